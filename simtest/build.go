@@ -32,6 +32,8 @@ func again(t *testing.T) {
 	args := []string{"-test.run=" + onlyThis(t), "-test.timeout=0", "-test.v=" + fmt.Sprint(testing.Verbose()), "-test.short=" + fmt.Sprint(testing.Short())}
 	c := exec.CommandContext(t.Context(), binary, append(args, flag.Args()...)...)
 	c.Env = append(os.Environ(), bubble.Environment...)
+	// Each seed has a process of its own, and with the race detector, each would wait for a second when it ends.
+	c.Env = append(c.Env, "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if err := c.Run(); err != nil {
 		t.Fatalf("the simulation has failed: %v", err)
