@@ -94,7 +94,9 @@ func (s *Schedule) Validate() error {
 	}
 	c.between("durationNs", s.DurationNs, 1, maxTime)
 	c.between("healNs", s.HealNs, 1, maxTime)
+	c.between("maxEvents", s.MaxEvents, 0, maxBytes)
 	c.oneOf("heal", s.Heal, "", HealAll, HealQuorum)
+	c.oneOf("restart", s.Restart, "", Stop, Crash, PowerLoss)
 	s.Network.check(&c)
 	s.Disk.check(&c)
 	c.between("clock.wallSpreadNs", s.Clock.WallSpreadNs, 0, maxTime)
@@ -214,6 +216,7 @@ func (w *WorkloadSpec) check(c *fieldCheck) {
 	c.ppm("workload.linearizablePPM", w.LinearizablePPM)
 	c.ppm("workload.fromStartPPM", w.FromStartPPM)
 	c.between("workload.valueBytes", int64(w.ValueBytes), 16, maxValueBytes)
+	c.between("workload.maxBurst", int64(w.MaxBurst), 0, 100_000)
 	c.between("workload.maxRecords", int64(w.MaxRecords), 0, 1000)
 	c.between("workload.fetchBytes", int64(w.FetchBytes), 0, 1<<30)
 	c.between("workload.attemptTimeoutNs", w.AttemptTimeoutNs, 0, maxTime)
@@ -259,7 +262,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 		c.between(fmt.Sprintf("%s.nodes[%d]", at, i), int64(min(n, 2*maxNodes+1)), 1, int64(s.Nodes+s.Joiners))
 	}
 	c.oneOf(at+".role", f.Role, "", RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll)
-	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO)
+	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare)
 	c.between(at+".nth", int64(f.Nth), 0, maxNth)
 	c.between(at+".bytesPerSecond", f.BytesPerSecond, 0, maxBytes)
 	c.between(at+".bytes", f.Bytes, 0, maxBytes)

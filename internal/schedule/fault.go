@@ -78,7 +78,7 @@ type Fault struct {
 	// Bytes depends on the kind of fault. For a full disk, it is the capacity of the disk, and
 	// removing files makes room. If this capacity is 0, no file can grow, even after other files
 	// were removed. For a batch limit, Bytes is the size of the largest batch, and for a frame limit
-	// the size of the largest frame.
+	// the size of the largest frame. For a change of a topic, it is the size of segments, unless it is 0.
 	Bytes int64 `json:"bytes,omitempty"`
 
 	// Of is the resource that is used up in a shortage: "descriptors", "inodes" or "copies". The
@@ -129,6 +129,7 @@ const (
 	OnRecoveryIO    = "recovery-io"
 	OnStageIO       = "stage-io"
 	OnInstallIO     = "install-io"
+	OnRare          = "rare" // an event of a kind that the run has seldom seen so far
 	DirectionIn     = "in"
 	DirectionOut    = "out"
 )

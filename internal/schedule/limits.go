@@ -29,6 +29,8 @@ var limits = []Limit{
 	{"LostEvery", times(200*time.Millisecond, 5*time.Second)},
 	{"MaxFetchBytes", []int64{1 << 10, 32 << 10}},
 	{"MaxInflight", []int64{1, 2, 8}},
+	{"MaxUncommitted", []int64{2 << 10, 32 << 10}},
+	{"MaxWaiters", []int64{2, 8}},
 	{"MovesAtOnce", []int64{3}},
 	{"OutboxBytes", []int64{64 << 10, 1 << 20}},
 	{"RepairEvery", times(100*time.Millisecond, 3*time.Second)},

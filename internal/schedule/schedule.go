@@ -56,10 +56,18 @@ type Schedule struct {
 	DurationNs int64 `json:"durationNs"` // length of the phase in which faults strike
 	HealNs     int64 `json:"healNs"`     // time limit for the recovery after the faults
 
+	// MaxEvents ends the phase with faults before DurationNs, soon after the trace has so many events. It limits the
+	// real time of a run, but does not depend on the machine. 0 means no limit.
+	MaxEvents int64 `json:"maxEvents,omitempty"`
+
 	// Heal selects the nodes that are healed when the faults end. The default is HealAll. HealQuorum
 	// first heals only a random selection of nodes that has a quorum of every group. It heals the
 	// other nodes after the selected ones have recovered.
 	Heal string `json:"heal,omitempty"`
+
+	// Restart says how all nodes end and start once more after the cluster has recovered: Stop, Crash or PowerLoss.
+	// If it is empty, they keep running.
+	Restart string `json:"restart,omitempty"`
 
 	// Beyond allows more disk damage than the protocol tolerates.
 	Beyond bool `json:"beyond,omitempty"`
@@ -263,6 +271,7 @@ type WorkloadSpec struct {
 	FromStartPPM uint64 `json:"fromStartPPM,omitempty"`
 	ValueBytes   int    `json:"valueBytes"`           // size of a record's value, from 16 B to 64 KiB
 	MaxRecords   int    `json:"maxRecords,omitempty"` // largest number of records in a batch; default 1
+	MaxBurst     int    `json:"maxBurst,omitempty"`   // most batches that a client sometimes sends without a pause
 	FetchBytes   int    `json:"fetchBytes,omitempty"` // largest size of an answer to a fetch; default 16 KiB
 
 	AttemptTimeoutNs int64 `json:"attemptTimeoutNs,omitempty"` // timeout of one attempt; 200 ms to 5 s, default 1 s

@@ -48,6 +48,7 @@ func triggerText(f *Fault) string {
 		OnRecoveryIO: "an operation of the disk in recovery",
 		OnStageIO:    "an operation on a fetched file",
 		OnInstallIO:  "an operation of the disk before a fetched snapshot was installed",
+		OnRare:       "a rare event",
 	}[f.On]
 	switch {
 	case what == "":
