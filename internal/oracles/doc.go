@@ -13,6 +13,7 @@
 //	alarm.go       reports of damaged files, which must be true
 //	insync.go      which replicas are really in sync, whatever their leader reports
 //	unused.go      files that nobody needs any more
+//	leftovers.go   work that idle nodes still have in progress
 //	lost.go        proofs that a group cannot recover
 //	phases.go      the protocol phases of a group, such as an election
 package oracles
