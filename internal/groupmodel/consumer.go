@@ -31,10 +31,28 @@ func (c *coordinator) told(t *talk, r *request, have *groups.Group, a *kmsg.Cons
 		return fmt.Sprintf("member %s gets epoch %d, but epoch %d is replicated", id, a.MemberEpoch, s.Epoch)
 	case a.MemberEpoch == s.Epoch && a.Assignment != nil && !slices.Equal(assigned(a), s.Assigned):
 		return fmt.Sprintf("member %s gets the partitions %v, but %v are replicated", id, assigned(a), s.Assigned)
+	case forgetsEpoch(r, q, s) && !c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true }):
+		return fmt.Sprintf("member %s gets epoch %d, and would be fenced with epoch %d if this answer were lost", id, s.Epoch, q.MemberEpoch)
+	case a.Assignment == nil && len(s.Assigned) > 0 && full(q):
+		return fmt.Sprintf("member %s is not told its partitions, although its heartbeat has all fields", id)
 	case !says(s, q) && !c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true }):
 		return fmt.Sprintf("what member %s has said about itself is not replicated", id)
 	}
 	return behind(r, s, have)
+}
+
+// forgetsEpoch reports whether a heartbeat has raised the epoch of a member, and the one before is not valid any more.
+func forgetsEpoch(r *request, q *kmsg.ConsumerGroupHeartbeatRequest, s *groups.Consumer) bool {
+	if r.before == nil || q.MemberEpoch == 0 {
+		return false
+	}
+	was := r.before.Consumers.Find(s.ID)
+	return was != nil && was.Epoch == q.MemberEpoch && s.Epoch > was.Epoch && s.Previous != was.Epoch
+}
+
+// full reports whether a heartbeat has all fields. A member sends such a one when an answer may have been lost.
+func full(q *kmsg.ConsumerGroupHeartbeatRequest) bool {
+	return q.RebalanceTimeoutMillis != -1 && q.Topics != nil && (q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil)
 }
 
 // assigned returns the partitions in the answer to a heartbeat.

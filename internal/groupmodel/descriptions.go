@@ -64,7 +64,7 @@ func (m *Model) fetched(node env.NodeID, a *kmsg.OffsetFetchResponseGroup, all b
 		}
 		return ""
 	}
-	valid := func(o *groups.Offset) bool { return !m.Cluster().Deleted(metadata.TopicID(o.TopicID)) }
+	valid := func(o *groups.Offset) bool { return !m.ClusterOn(node).Deleted(metadata.TopicID(o.TopicID)) }
 	count := 0
 	for i := range a.Topics {
 		for _, p := range a.Topics[i].Partitions {

@@ -25,6 +25,8 @@ type World struct {
 	State func(n env.NodeID, partition int32) *groups.State
 	// Cluster returns the newest metadata.
 	Cluster func() *metadata.State
+	// ClusterOn returns the metadata that a node has.
+	ClusterOn func(env.NodeID) *metadata.State
 	// ClockErrors returns how much too early an offset may expire because the clocks of a majority are or were
 	// wrong, and how much too late because any clock is or was.
 	ClockErrors func() (early, late time.Duration)

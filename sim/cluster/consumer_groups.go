@@ -22,6 +22,7 @@ func (c *Cluster) newGroupModel() *groupmodel.Model {
 			newest = cmp.Or(c.latest(), newest)
 			return newest
 		},
+		ClusterOn: func(n env.NodeID) *metadata.State { return c.hosts[n-1].process.node.Cluster() },
 		ClockErrors: func() (early, late time.Duration) {
 			c.lookAtClocks()
 			return time.Duration(c.clocks.aheadNs + c.clocks.behindNs + c.slackNs()), time.Duration(c.lateNs() + c.slackNs())
