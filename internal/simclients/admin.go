@@ -25,10 +25,11 @@ type Administrator struct {
 	groupClient
 	versions map[int16][2]int16 // the first and the last version of each request; nil until a node has listed them
 	facts    facts
-	topics   []string             // names of the topics that it has asked for
-	chosen   map[string][][]int32 // the nodes that requests have chosen for each partition; nil if they have not
-	serial   int                  // number of topics so far
-	cluster  string               // id of the cluster; empty until a node has told it
+	rules    []kmsg.CreateACLsRequestCreation // the access rules that it creates and deletes
+	topics   []string                         // names of the topics that it has asked for
+	chosen   map[string][][]int32             // the nodes that requests have chosen for each partition; nil if they have not
+	serial   int                              // number of topics so far
+	cluster  string                           // id of the cluster; empty until a node has told it
 	logDir   string
 	first    int // how many requests are left that prepare the cluster
 	closed   bool
@@ -58,7 +59,7 @@ func NewAdministrator(c Cluster, number int, perMinute int64) *Administrator {
 	draw := c.Kernel().Rand("administrator", uint64(number))
 	return &Administrator{
 		groupClient: groupClient{c: c, draw: draw, conn: &kafkaConn{c: c, from: number}},
-		first:       8, facts: facts{}, chosen: map[string][][]int32{}, every: time.Minute / time.Duration(perMinute),
+		first:       8, facts: facts{}, rules: drawRules(draw), chosen: map[string][][]int32{}, every: time.Minute / time.Duration(perMinute),
 	}
 }
 
@@ -106,6 +107,9 @@ func (a *Administrator) Settle() {
 	}
 	for range a.topics {
 		last = append(last, (*Administrator).describeSettings)
+	}
+	if a.c.Schedule().Restart != "" && a.draw.Chance(1, 4) {
+		last = append(last, (*Administrator).addCrowd)
 	}
 	var next func()
 	next = func() {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/input/decimal"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // adminUsers are the users whose credentials an administrator changes.
@@ -166,6 +167,30 @@ var adminRules = []kmsg.CreateACLsRequestCreation{
 	{ResourceType: 4, ResourceName: "kafka-cluster", ResourcePatternType: 3, Principal: "User:u3", Host: "*", Operation: 10, PermissionType: 2},
 }
 
+// drawRules returns adminRules and some twins of them, which differ in a single field. Code that forgets a field when it
+// compares, sorts or groups rules confuses such twins.
+func drawRules(draw *sim.Rand) []kmsg.CreateACLsRequestCreation {
+	all := slices.Clone(adminRules)
+	for range 8 {
+		at := draw.Pick(len(all))
+		twin, other := all[at], adminRules[draw.Pick(len(adminRules))]
+		switch draw.Pick(4) {
+		case 0:
+			twin.Host = map[string]string{"*": "10.0.0.1", "10.0.0.1": "*"}[twin.Host]
+		case 1:
+			twin.Principal = other.Principal
+		case 2:
+			twin.Operation = other.Operation
+		default:
+			twin.PermissionType = 5 - twin.PermissionType // allow and deny
+		}
+		if !slices.ContainsFunc(all, func(r kmsg.CreateACLsRequestCreation) bool { return ruleText(&r) == ruleText(&twin) }) {
+			all = slices.Insert(all, at, twin) // createRules creates neighbours together
+		}
+	}
+	return all
+}
+
 func ruleText(r *kmsg.CreateACLsRequestCreation) string {
 	return fmt.Sprintf("the rule (%d %q %d, %s from %s, operation %d, permission %d)",
 		r.ResourceType, r.ResourceName, r.ResourcePatternType, r.Principal, r.Host, r.Operation, r.PermissionType)
@@ -177,12 +202,12 @@ const exists = "exists"
 // createRules creates some rules. Others in the request are not possible.
 func (a *Administrator) createRules(next func()) {
 	request, wrong := kmsg.NewPtrCreateACLsRequest(), -1
-	first := a.draw.Pick(len(adminRules))
+	first := a.draw.Pick(len(a.rules))
 	for i := range 1 + a.draw.Pick(4) {
-		request.Creations = append(request.Creations, adminRules[(first+i)%len(adminRules)])
+		request.Creations = append(request.Creations, a.rules[(first+i)%len(a.rules)])
 	}
 	if a.wrong() {
-		one := adminRules[0]
+		one := a.rules[0]
 		one.Principal = "u1" // it lacks the type
 		wrong = a.draw.Pick(len(request.Creations) + 1)
 		request.Creations = slices.Insert(request.Creations, wrong, one)
@@ -214,7 +239,7 @@ func (a *Administrator) createRules(next func()) {
 func (a *Administrator) deleteRules(next func()) {
 	request := kmsg.NewPtrDeleteACLsRequest()
 	for range 1 + a.draw.Pick(2) {
-		one := &adminRules[a.draw.Pick(len(adminRules))]
+		one := &a.rules[a.draw.Pick(len(a.rules))]
 		filter := kmsg.NewDeleteACLsRequestFilter()
 		filter.Principal = &one.Principal
 		filter.ResourceType, filter.ResourcePatternType, filter.Operation, filter.PermissionType = 1, 1, 1, 1
@@ -240,14 +265,14 @@ func (a *Administrator) deleteRules(next func()) {
 				a.judgeDeletion(&request.Filters[i], &answer.Results[i], effects)
 				continue
 			}
-			for k := range adminRules {
-				if selects(&request.Filters[i], &adminRules[k]) {
-					effects[ruleText(&adminRules[k])] = uncertain
+			for k := range a.rules {
+				if selects(&request.Filters[i], &a.rules[k]) {
+					effects[ruleText(&a.rules[k])] = uncertain
 				}
 			}
 		}
-		for i := range adminRules {
-			name := ruleText(&adminRules[i])
+		for i := range a.rules {
+			name := ruleText(&a.rules[i])
 			if o, selected := effects[name]; selected {
 				a.change(name, "", o)
 			}
@@ -275,10 +300,10 @@ func (a *Administrator) judgeDeletion(f *kmsg.DeleteACLsRequestFilter, result *k
 		})] = true
 	}
 	o := a.outcomeOf("the deletion of access rules", result.ErrorCode, a.excused()...)
-	for i := range adminRules {
-		name := ruleText(&adminRules[i])
+	for i := range a.rules {
+		name := ruleText(&a.rules[i])
 		switch {
-		case selects(f, &adminRules[i]):
+		case selects(f, &a.rules[i]):
 			if o == carriedOut {
 				a.sees(name, map[bool]string{true: exists}[deleted[name]], false) // the answer shows what existed before
 			}
@@ -294,7 +319,7 @@ func (a *Administrator) describeRules(next func()) {
 	request := kmsg.NewPtrDescribeACLsRequest()
 	request.ResourceType, request.ResourcePatternType, request.Operation, request.PermissionType = 1, 1, 1, 1
 	if a.draw.Chance(1, 2) {
-		request.Principal = &adminRules[a.draw.Pick(len(adminRules))].Principal
+		request.Principal = &a.rules[a.draw.Pick(len(a.rules))].Principal
 	}
 	a.send(request, 1, func(r kmsg.Response) {
 		defer next()
@@ -311,9 +336,9 @@ func (a *Administrator) describeRules(next func()) {
 				})] = exists
 			}
 		}
-		for i := range adminRules {
-			name := ruleText(&adminRules[i])
-			if request.Principal == nil || *request.Principal == adminRules[i].Principal {
+		for i := range a.rules {
+			name := ruleText(&a.rules[i])
+			if request.Principal == nil || *request.Principal == a.rules[i].Principal {
 				a.sees(name, seen[name], false)
 			}
 			delete(seen, name)

@@ -32,14 +32,13 @@ func (a *Administrator) anyTopic() (string, bool) {
 	return a.topics[a.draw.Pick(len(a.topics))], true
 }
 
-// Loses is called when somebody else deletes a topic. It returns false if the topic is not the
-// administrator's.
+// Loses is called when somebody else deletes a topic. It returns false if the topic is not that of an
+// administrator, or of the operator of a consumer group.
 func (a *Administrator) Loses(topic string) bool {
-	if a == nil || !strings.HasPrefix(topic, AdminTopics) {
-		return false
+	if a != nil {
+		a.forgetTopic(topic)
 	}
-	a.forgetTopic(topic)
-	return true
+	return strings.HasPrefix(topic, AdminTopics)
 }
 
 func (a *Administrator) forgetTopic(topic string) {

@@ -46,6 +46,7 @@ func (a *groupOperator) act() {
 	acts := []func(){
 		a.hang, a.hang, a.resubscribe, a.resubscribe, a.joinInVain, a.removeMember, a.commitWrongly, a.commitWrongly,
 		a.commitSimple, a.commitSimple, a.commitSimple, a.describe, a.describe, a.fetchAll, a.deleteOffsets, a.deleteGroup, a.redeploy,
+		a.replaceTopic,
 	}
 	acts[a.draw.Pick(len(acts))]()
 }
@@ -170,6 +171,29 @@ func (a *groupOperator) commitSimple() {
 	}
 	request.Topics = append(request.Topics, commitOf(Topic, int32(a.draw.Pick(a.c.Schedule().Partitions)), a.draw.Between(0, 1000), tag))
 	a.simple.send(request, ignore)
+}
+
+// replaceTopic commits an offset for a topic, and creates another topic under the same name. The offset must be gone then.
+func (a *groupOperator) replaceTopic() {
+	name := AdminTopics + "of-" + a.group
+	create, remove := kmsg.NewPtrCreateTopicsRequest(), kmsg.NewPtrDeleteTopicsRequest()
+	create.Version, create.TimeoutMillis = 4, adminTimeoutMs
+	create.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: 1, ReplicationFactor: -1}}
+	remove.Version, remove.TimeoutMillis, remove.TopicNames = 3, adminTimeoutMs, []string{name}
+	a.g.all.tags++
+	commit, fetch := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewPtrOffsetFetchRequest()
+	commit.Version, commit.Group, commit.Generation = 7, a.simple.group, -1
+	commit.Topics = []kmsg.OffsetCommitRequestTopic{commitOf(name, 0, a.draw.Between(0, 1000), fmt.Sprintf("#%d", a.g.all.tags))}
+	fetch.Version, fetch.Group = int16(a.draw.Between(1, 7)), a.simple.group
+	fetch.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: name, Partitions: []int32{0}}}
+	a.simple.find(func() { a.inTurn(create, commit, remove, create, fetch) })
+}
+
+// inTurn sends requests to the coordinator of the group without members, each after the answer to the one before.
+func (a *groupOperator) inTurn(all ...kmsg.Request) {
+	if len(all) > 0 && a.simple.coordinator != 0 && !a.g.all.closed {
+		a.ask(a.simple.coordinator, all[0], adminPatience, func(kmsg.Response) { a.inTurn(all[1:]...) })
+	}
 }
 
 // either returns the client of one of the two groups.

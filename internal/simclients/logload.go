@@ -160,6 +160,8 @@ func (c *logClient) operation(then func()) {
 	part := l.live[c.draw.Pick(len(l.live))]
 	dice := int64(c.draw.Below(uint64(l.rate())))
 	switch {
+	case dice < l.spec.ProducesPerMinute && l.spec.MaxBurst > 0 && c.draw.Chance(1, burstEvery):
+		c.burst(part, then)
 	case dice < l.spec.ProducesPerMinute:
 		c.produce(part, func(bool) { then() })
 	case dice < l.spec.ProducesPerMinute+l.spec.FetchesPerMinute:
