@@ -112,6 +112,8 @@ type Cluster struct {
 	ended    bool    // the run has ended; no process is started any more
 
 	underFaults oracles.UnderFaults
+	// occurrences counts the events of each class since the load began. It is nil unless a fault waits for a rare one.
+	occurrences map[eventClass]uint
 
 	monitor    *checker.Monitor
 	probes     *probes.Prober
@@ -143,6 +145,9 @@ type Cluster struct {
 	loadedNs sim.Time
 	movedNs  sim.Time // when a partition was last created, or got other target nodes
 	jobsNs   sim.Time // when the run last looked at the background jobs
+	// askedNs says when each client has last sent a request to each node.
+	askedNs  map[clientAnd[env.NodeID]]sim.Time
+	searches map[clientAnd[env.GroupID]]search
 	// producerIDs has the producer ids that the nodes have given out.
 	producerIDs map[int64]env.NodeID
 }
@@ -156,6 +161,7 @@ func newCluster(s Schedule, o Options) *Cluster {
 	c := &Cluster{
 		schedule: s, options: o, k: sim.New(s.Seed), entropy: new(entropy),
 		links: map[[2]netmodel.Addr]*link{}, faults: map[string]int{}, judged: map[string]uint64{}, producerIDs: map[int64]env.NodeID{},
+		askedNs: map[clientAnd[env.NodeID]]sim.Time{}, searches: map[clientAnd[env.GroupID]]search{},
 	}
 	c.k.SetSink(o.Sink)
 	c.k.SetInspector(c.inspect)

@@ -19,7 +19,7 @@ import (
 const OracleDeadlines = "deadlines"
 
 var _ = checker.Declare(checker.Oracle{
-	Name: OracleDeadlines, About: "moves, drains, deletions, replacements of replicas, and checkpoints that free journal files make progress while nothing is wrong",
+	Name: OracleDeadlines, About: "moves, drains, deletions, replacements of replicas, returns of leaders, clean stops, and checkpoints that free journal files make progress while nothing is wrong",
 	Meaning: "The cluster has stopped working on something that it has to do by itself.",
 })
 
@@ -147,15 +147,28 @@ func (c *Cluster) unfinishedChanges() (all []duty) {
 // ledElsewhere returns the return of a partition's leadership to its preferred leader as a duty, if another
 // node leads. After several returns in vain, nodes wait for minutes, so only the first ones are judged.
 func (c *Cluster) ledElsewhere(p *metadata.Partition) (j duty, away bool) {
-	if int(p.Group) > len(c.groups) || p.Unreplicated || p.Moving() {
+	if int(p.Group) > len(c.groups) {
 		return j, false
 	}
 	g := c.groups[p.Group-1]
-	leader, to := g.leaderHost(), c.hosts[p.Wish[0]-1]
-	if leader == nil || leader == to || g.elections > 3 || g.isMetadata || !slices.Contains(leader.status(g.id).ISR, to.id) || to.clockOff() || leader.clockOff() {
+	to := c.awaitedLeader(g, p)
+	if to == nil || g.elections > 3 {
 		return j, false
 	}
 	return duty{what: fmt.Sprintf("the return of group %d to its preferred leader on node %d", g.id, to.id), state: g.term, lasts: 20 * time.Second}, true
+}
+
+// awaitedLeader returns the preferred leader of a partition if it could lead, but another node does. Otherwise, and if
+// p is nil, it returns nil.
+func (c *Cluster) awaitedLeader(g *group, p *metadata.Partition) *host {
+	if p == nil || p.Unreplicated || p.Moving() || g.isMetadata {
+		return nil
+	}
+	leader, to := g.leaderHost(), c.hosts[p.Wish[0]-1]
+	if leader == nil || leader == to || !slices.Contains(leader.status(g.id).ISR, to.id) || to.clockOff() || leader.clockOff() {
+		return nil
+	}
+	return to
 }
 
 // clockOff reports whether the wall clock of a host may be so wrong that the node should not lead.

@@ -8,10 +8,11 @@
 //	process.go              a process on a machine; its event loop is in package sim/eventloop
 //	clock.go                the clocks of a machine
 //	cluster.go, run.go      a run and its phases; heal.go heals the machines at the end
+//	aftermath.go            the last phase, which looks for harm that has not shown yet
 //
 //	schedule.go             names the schedule and its faults, which package internal/schedule has
 //	fault.go                what faults of each kind do; fault_*.go has how they begin and end
-//	fault_fire.go           when they strike, and whom
+//	fault_fire.go           when they strike, and whom; fault_rare.go finds rare events for them
 //	atlas.go                how much damage is allowed
 //
 //	tracer.go               passes the events of nodes to everybody who wants to know them
@@ -33,6 +34,9 @@
 //	honest.go               the oracles for the answers of nodes, and for timestamps
 //	wrong_clocks.go         what time nodes may believe if wall clocks are wrong
 //	partition_model.go      compares logs with their model, which package internal/logmodel has
+//	segments.go             checks where segments end
+//	finds_leader.go         the oracle for the client library
+//	fetch_state.go          reads the metadata as programs read a state of their own
 //	consumer_groups.go      tells the model of consumer groups (package internal/groupmodel) what happens
 //	background.go           the oracle for retention, compaction and checkpoints
 //	readback.go             reads the logs at the end of a run
@@ -58,8 +62,12 @@
 //     demanded if Engine.IdleNs is set and at most 300 ms.
 //
 // In the third phase the other nodes are healed as well, and the whole cluster has HealNs to
-// settle. Then every log is read from its leader, and the copies on all replicas are compared by
-// their digests.
+// settle.
+//
+// In the last phase nobody sends requests, and the nodes must end all work that they have in progress.
+// With Schedule.Restart, the leaders must also return to their preferred nodes, and then all nodes
+// restart and settle again. Finally every log is read from its leader, and the copies on all replicas
+// are compared by their digests.
 //
 // # What damage excuses
 //

@@ -160,13 +160,32 @@ func (c *Cluster) beginAddPartitions(f *Fault, _ []*host) {
 }
 
 func (c *Cluster) beginAlterTopic(f *Fault, _ []*host) {
-	c.alterTopic(int64(max(f.Count, 1)))
+	c.alterTopic(Topic, metadata.MinISR, int64(max(f.Count, 1)))
+	if f.Bytes > 0 {
+		c.alterSegments(f.Bytes)
+	}
 }
 
-func (c *Cluster) endAlterTopic(_ *Fault, _ []*host) { c.alterTopic(int64(c.schedule.MinISR)) }
+func (c *Cluster) endAlterTopic(f *Fault, _ []*host) {
+	c.alterTopic(Topic, metadata.MinISR, int64(c.schedule.MinISR))
+	if f.Bytes > 0 {
+		c.alterSegments(c.engineConfig(1).Log.SegmentBytes)
+	}
+}
 
-func (c *Cluster) alterTopic(minISR int64) {
-	c.operator.run(metadata.AlterTopic{Name: Topic, Set: []metadata.Setting{{Key: metadata.MinISR, Value: minISR}}}, func(engine.AdminResponse) {})
+// alterSegments sets the size of segments in all topics to which clients write. Unlike min ISR, it is a setting that
+// leaders have to replicate.
+func (c *Cluster) alterSegments(bytes int64) {
+	c.alterTopic(Topic, metadata.SegmentBytes, bytes)
+	for _, made := range c.operator.created {
+		if !made.leaving {
+			c.alterTopic(made.name, metadata.SegmentBytes, bytes)
+		}
+	}
+}
+
+func (c *Cluster) alterTopic(name string, key metadata.Key, value int64) {
+	c.operator.run(metadata.AlterTopic{Name: name, Set: []metadata.Setting{{Key: key, Value: value}}}, func(engine.AdminResponse) {})
 }
 
 // beginReassign moves the replicas of a partition to the targets.

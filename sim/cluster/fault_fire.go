@@ -29,6 +29,9 @@ func (c *Cluster) plan() {
 	for i := range c.schedule.Faults {
 		f := &c.schedule.Faults[i]
 		c.k.After(time.Duration(f.AtNs), func() { c.fire(f) })
+		if f.On == OnRare && c.occurrences == nil {
+			c.occurrences = map[eventClass]uint{}
+		}
 	}
 }
 
@@ -63,7 +66,7 @@ func (c *Cluster) fire(f *Fault) {
 // after the fault's delay. If there is no delay and the event is the end of a disk operation, the
 // fault begins before the process gets the result of the operation.
 func (c *Cluster) strike(f *Fault, h *host) {
-	if f.DelayNs == 0 && f.On != OnWrite && f.On != OnStart {
+	if f.DelayNs == 0 && f.On != OnWrite && f.On != OnStart && f.On != OnRare {
 		c.begin(f, []*host{h})
 		return
 	}
@@ -114,7 +117,7 @@ func (c *Cluster) missed() (all []string) {
 		case struck[f]:
 			continue
 		case f.AtNs >= c.schedule.DurationNs || c.loadedNs+f.AtNs >= c.healedNs || f.On == OnTime && c.loadedNs+f.AtNs+f.DelayNs >= c.healedNs:
-			why = fmt.Sprintf("the phase with faults ends %v after the start", Rounded(c.schedule.DurationNs))
+			why = fmt.Sprintf("the phase with faults ends %v after the start", Rounded(c.healedNs))
 		case kinds[f.Kind].may != nil:
 			why = "the nodes that would have remained had damaged disks or were too few, or no node matched its targets at that time"
 		case f.On != "" && f.On != OnTime:

@@ -45,6 +45,7 @@ type group struct {
 
 	commands commands // indexes of the applied commands; only for state machines other than the log
 	expired  []checker.Expiry
+	trims    []int64 // the offsets below which records were deleted
 	model    model
 	jobs     [leaderJobs]job
 	active   active

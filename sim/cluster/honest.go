@@ -30,6 +30,7 @@ import (
 //   - OFFSET_OUT_OF_RANGE: the answer also says where the log ends, so that a consumer can go on.
 //   - NOT_ENOUGH_REPLICAS_AFTER_APPEND and REQUEST_TIMED_OUT: the time that the request allows is
 //     over.
+//   - UNKNOWN_SERVER_ERROR is never true: the node has met an error that it has no code for.
 //
 // The conditions are those of Kafka's protocol, with the differences in docs/kafka.md and
 // docs/bounds.md. Codes about the content of a batch are judged elsewhere. LEADER_NOT_AVAILABLE is
@@ -71,7 +72,7 @@ func (c *Cluster) contradicts(p *process, g *group, a *clientAnswer) string {
 	case engine.UnknownTopicOrPartition:
 		return "the partition exists"
 	case engine.ThrottlingQuotaExceeded:
-		if limit := limitFor(a.kind); !p.usesHalf(limit) {
+		if limit := limitFor(a.kind); !p.usesHalf(limit) && c.schedule.Limits["MaxWaiters"]+c.schedule.Limits["MaxUncommitted"] == 0 {
 			return "it has used less than half of " + limit
 		}
 	case engine.NotEnoughReplicas:
@@ -103,8 +104,8 @@ func (p *process) took(a *clientAnswer) int64 {
 //
 // Other limits can cause the same error, but do not matter here. BacklogBytes causes the error only
 // in partitions without a raft group, and limitFor is not used for these partitions. Each partition
-// also has the limits MaxWaiters and MaxUncommitted (see engine.Config). They are so large that no
-// simulated client reaches them.
+// also has the limits MaxWaiters and MaxUncommitted (see engine.Config). Simulated clients reach
+// them only if the schedule lowers them, and the error is not judged then.
 func limitFor(kind checker.OpKind) string {
 	if kind == checker.Fetch {
 		return "FetchBytes"
@@ -222,10 +223,13 @@ type clientAnswer struct {
 	end       int64 // the end of the log, or of the acknowledged batch, according to the answer; or -1
 }
 
-// judgeAnswer passes an answer to the oracles. It skips answers about topics other than the load's,
-// and answers about unreplicated partitions. It also skips answers from a node that was given up
+// judgeAnswer passes an answer to the oracles. Most of them skip answers about topics other than the load's,
+// and answers about unreplicated partitions. They also skip answers from a node that was given up
 // (host.givenUp), because the cluster continues without this node.
 func (c *Cluster) judgeAnswer(node env.NodeID, a *clientAnswer) {
+	if a.code == engine.UnknownServerError {
+		c.rule(OracleHonestErrors, fmt.Sprintf("node %d answers a %v for %s/%d with %v, after which clients give up", node, a.kind, a.topic, a.partition, a.code))
+	}
 	if a.topic != Topic || int(a.partition) >= len(c.loaded) || c.hosts[node-1].givenUp {
 		return
 	}

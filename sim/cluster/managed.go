@@ -348,7 +348,7 @@ func (c *Cluster) unsettledState() string {
 		if own := h.process.node.Cluster(); own == nil || own.Version() != s.Version() {
 			return fmt.Sprintf("node %d does not have the newest state of the cluster", h.id)
 		}
-		if n, known := s.Node(h.id); !known || n.State == metadata.Joining {
+		if n, known := s.Node(h.id); !known || n.State == metadata.Joining || n.Incarnation != h.process.announced {
 			return fmt.Sprintf("node %d has not registered itself", h.id)
 		}
 	}
@@ -357,7 +357,7 @@ func (c *Cluster) unsettledState() string {
 			return fmt.Sprintf("topic %d, %s, is still being deleted", t.ID, t.Name)
 		}
 		for p := range s.Partitions(t) {
-			if problem := cmp.Or(c.unfulfilled(p), unreplaced(s, p)); problem != "" {
+			if problem := cmp.Or(c.unfulfilled(p), unreplaced(s, p), c.outdatedSettings(s, p)); problem != "" {
 				return fmt.Sprintf("group %d: %s", p.Group, problem)
 			}
 		}

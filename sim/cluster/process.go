@@ -27,6 +27,7 @@ type process struct {
 	host        *host
 	loop        *eventloop.Loop
 	incarnation uint64
+	announced   uint64 // the incarnation by which other nodes know the process
 	origin      int64  // time that the host's clock showed when the process began
 	key         uint64 // together with `turn`, determines what crypto/rand.Reader returns
 	turn        uint64

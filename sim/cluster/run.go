@@ -78,6 +78,8 @@ func (c *Cluster) boot() bool {
 	}
 	for _, h := range first {
 		h.endProcess()
+		h.disk.Crash()
+		h.disk.PowerLoss(diskmodel.LossAny) // what Format has written must be durable
 		c.k.After(c.bootDelay(h), h.start)
 	}
 	if c.schedule.Managed {
@@ -131,6 +133,7 @@ func (c *Cluster) runFaults() {
 	if rate := c.schedule.Workload.AdminRequestsPerMinute; rate > 0 {
 		c.admin = simclients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
 		c.admin.Start()
+		c.fetchMetadata()
 	}
 	if c.options.LiftNs > 0 {
 		c.k.At(max(c.options.LiftNs, c.k.Now()), c.liftFaults)
@@ -140,7 +143,19 @@ func (c *Cluster) runFaults() {
 	if l, ok := c.load.(Lasting); ok {
 		end = max(end, c.loadedNs+sim.Time(l.Lasts()))
 	}
-	c.k.Run(end)
+	c.runLoad(end)
+}
+
+// runLoad runs the simulation until the given time, or until the run has had Schedule.MaxEvents events.
+func (c *Cluster) runLoad(end sim.Time) {
+	most := uint64(c.schedule.MaxEvents)
+	if most == 0 {
+		c.k.Run(end)
+		return
+	}
+	for c.k.Now() < end && c.k.Recorded() < most {
+		c.k.Run(min(c.k.Now()+sim.Time(lookEvery), end))
+	}
 }
 
 // converge heals the nodes, and reports whether the cluster recovers in time. If the schedule demands
@@ -185,7 +200,7 @@ func (c *Cluster) converge() bool {
 		c.judgeTopics()
 	}
 	c.judgeDamage()
-	return true
+	return c.aftermath()
 }
 
 // judgeDamage reports damage that a node has found and not repaired. It first waits for the
@@ -393,8 +408,11 @@ func (c *Cluster) isLost(g *group, from, end int64) bool {
 	return c.schedule.Beyond && g.copies().LostBatch(from, end) != ""
 }
 
-// uses reports whether a segment file is part of the replica's log.
+// uses reports whether a segment file is part of the replica's log, or may be so because its node is down.
 func (r *replica) uses(name string) bool {
+	if !r.host.serves() {
+		return true
+	}
 	own, ok := r.host.process.node.Machine(r.group.id).(*wal.Log)
 	return !ok || slices.ContainsFunc(own.Segments(), func(s wal.SegmentInfo) bool { return s.Name == name })
 }

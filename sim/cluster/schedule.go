@@ -74,6 +74,7 @@ const (
 	OnRecoveryIO    = schedule.OnRecoveryIO
 	OnStageIO       = schedule.OnStageIO
 	OnInstallIO     = schedule.OnInstallIO
+	OnRare          = schedule.OnRare
 	DirectionIn     = schedule.DirectionIn
 	DirectionOut    = schedule.DirectionOut
 )

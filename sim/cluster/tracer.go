@@ -102,6 +102,7 @@ func (c *Cluster) feed(e checker.Event) {
 func (p *process) follow(e *env.Event) {
 	c := p.c
 	p.followSnapshot(e)
+	p.noteRare(e)
 	switch e.Kind {
 	case env.EventWritten:
 		p.host.recordWrite(e.File, e.Offset, e.Length)
@@ -114,11 +115,18 @@ func (p *process) follow(e *env.Event) {
 		c.count.resyncedBytes += uint64(e.Length)
 	case env.EventCheckpoint:
 		c.count.checkpoints++
+		p.judgeSegments(c.groups[e.Group-1])
 	case env.EventRecycled:
 		p.host.recycled(e.File)
 		c.count.recycled++
 	case env.EventRetention:
 		c.expires(p, c.groups[e.Group-1], e)
+	case env.EventTrim:
+		if g := c.groups[e.Group-1]; !slices.Contains(g.trims, e.Offset) {
+			g.trims = append(g.trims, e.Offset)
+		}
+	case env.EventBooted:
+		p.announced = e.Incarnation()
 	case env.EventReadBack:
 		c.count.readBacks++
 	case env.EventFull, env.EventSpace:

@@ -188,6 +188,7 @@ func (s clientView) Until(budget time.Duration, cond func() bool) bool {
 func (s clientView) Schedule() *Schedule { return &s.c.schedule }
 
 func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to simclients.Node, reply func(int, func())), failed func(error)) *Attempt {
+	s.c.askedNs[clientAnd[env.NodeID]{client, node}] = s.c.k.Now()
 	return s.c.call(client, node, bytes, func(n *engine.Node, reply func(int, func())) {
 		invoke(watchedNode{n, s.c, node}, reply)
 	}, failed)
@@ -199,6 +200,7 @@ func (s clientView) Probes() *probes.Prober { return s.c.probes }
 // end a failover.
 func (s clientView) Produced(op *checker.Op, group env.GroupID, bytes int) {
 	s.c.judgeTimestamp(op)
+	s.c.judgeSearch(op, s.c.groups[group-1])
 	if op.Outcome != checker.OK {
 		return
 	}
