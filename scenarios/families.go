@@ -67,7 +67,7 @@ var families = []family{
 	{name: "join", managed: true, onPPM: 700_000, draw: drawJoin},
 	{name: "create topic", managed: true, onPPM: 500_000, draw: drawCreateTopic},
 	{name: "add partitions", managed: true, onPPM: 300_000, draw: drawAddPartitions},
-	{name: "alter topic", managed: true, onPPM: 200_000, draw: drawAlterTopic},
+	{name: "alter topic", managed: true, onPPM: 400_000, draw: drawAlterTopic},
 	{name: "reassign", managed: true, onPPM: 700_000, draw: drawReassign},
 	{name: "drain", managed: true, onPPM: 250_000, draw: drawDrain},
 	{name: "decommission", managed: true, onPPM: 250_000, draw: drawDecommission},

@@ -77,7 +77,10 @@ func drawAddPartitions(_ *cluster.Schedule, draw *sim.Rand, at int64) []cluster.
 }
 
 func drawAlterTopic(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
-	return []cluster.Fault{{AtNs: at, ForNs: drawNs(draw, time.Second, 8*time.Second), Kind: cluster.AlterTopic, Count: 1 + draw.Pick(s.Replication)}}
+	return []cluster.Fault{{
+		AtNs: at, ForNs: drawNs(draw, time.Second, 8*time.Second), Kind: cluster.AlterTopic,
+		Count: 1 + draw.Pick(s.Replication), Bytes: pick(draw, int64(0), 1<<10, 4<<10),
+	}}
 }
 
 func drawReassign(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
@@ -86,9 +89,13 @@ func drawReassign(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault
 		nodes[i] = uint64(i + 1)
 	}
 	draw.Shuffle(len(nodes), func(i, k int) { nodes[i], nodes[k] = nodes[k], nodes[i] })
+	replicas := s.Replication
+	if draw.Chance(1, 3) { // no fewer than the fault alter-topic may demand in sync
+		replicas += draw.Pick(len(nodes) - replicas + 1)
+	}
 	return []cluster.Fault{{
 		AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 10*time.Second), Kind: cluster.Reassign,
-		Group: 1 + draw.Below(uint64(s.Partitions)), Nodes: nodes[:s.Replication],
+		Group: 1 + draw.Below(uint64(s.Partitions)), Nodes: nodes[:replicas],
 	}}
 }
 

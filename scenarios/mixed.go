@@ -27,6 +27,9 @@ func mixed() Scenario {
 			drawLimits(&s, sim.NewRand(seed, "mixed.limits", 0))
 			drawPlacement(&s, seed)
 			drawTopicSettings(&s, sim.NewRand(seed, "mixed.topic-settings", 0))
+			drawBursts(&s, sim.NewRand(seed, "mixed.bursts", 0))
+			drawAmbushes(&s, sim.NewRand(seed, "mixed.ambushes", 0))
+			drawEnd(&s, sim.NewRand(seed, "mixed.end", 0))
 			return s
 		},
 	}

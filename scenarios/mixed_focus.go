@@ -62,7 +62,7 @@ func drawTempo(s *cluster.Schedule, draw *sim.Rand) {
 		for i := range s.Faults {
 			s.Faults[i].AtNs *= slower
 		}
-		for _, rate := range []*int64{&w.ProducesPerMinute, &w.FetchesPerMinute, &w.ListsPerMinute, &w.DeletesPerMinute, &w.GroupActsPerMinute} {
+		for _, rate := range []*int64{&w.ProducesPerMinute, &w.FetchesPerMinute, &w.ListsPerMinute, &w.DeletesPerMinute, &w.SearchesPerMinute, &w.GroupActsPerMinute, &w.AdminRequestsPerMinute} {
 			*rate = (*rate + slower - 1) / slower
 		}
 	case 2:
@@ -70,5 +70,22 @@ func drawTempo(s *cluster.Schedule, draw *sim.Rand) {
 		s.DurationNs = max(s.DurationNs/faster, min(s.DurationNs, int64(shortRun)/2))
 		w.ProducesPerMinute *= faster
 		s.Engine.ShipBytesPerSecond *= faster // a replica that was away must still get the log in time
+	}
+}
+
+// drawEnd draws how much a run may cost, and whether all nodes restart at its end. Without a limit, the few runs that
+// are both long and busy would take most of the time of a sweep. With it, each size of runs gets about the same share.
+func drawEnd(s *cluster.Schedule, draw *sim.Rand) {
+	s.MaxEvents = 50_000
+	for s.MaxEvents < 2_000_000 && draw.Chance(1, 5) {
+		s.MaxEvents *= 4
+	}
+	s.Restart = pick(draw, "", "", "", cluster.Stop, cluster.Stop, cluster.Crash, cluster.PowerLoss)
+}
+
+// drawBursts lets the clients of some runs send many batches at once now and then.
+func drawBursts(s *cluster.Schedule, draw *sim.Rand) {
+	if draw.Chance(1, 3) {
+		s.Workload.MaxBurst = pick(draw, 16, 16, 128, 128, 4096)
 	}
 }

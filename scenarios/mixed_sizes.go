@@ -26,6 +26,10 @@ func drawSizes(s *cluster.Schedule, seed uint64) {
 		s.Workload.DeletesPerMinute = max(s.Workload.DeletesPerMinute, pick(draw, int64(60), 240))
 		s.Engine.LogTailBytes = 1 << 10
 	}
+	if sim.NewRand(seed, "mixed.impatient", 0).Chance(1, 6) {
+		s.Workload.AttemptTimeoutNs = min(s.Workload.AttemptTimeoutNs, int64(time.Second)/2)
+		s.Workload.DeadlineNs = s.Workload.AttemptTimeoutNs // there is hardly time for a second attempt
+	}
 	if draw := sim.NewRand(seed, "mixed.small-messages", 0); draw.Chance(1, 5) {
 		// A message to a follower has at least one entry. With these limits it seldom has more, so a
 		// follower that was away needs many messages to catch up.
@@ -33,15 +37,18 @@ func drawSizes(s *cluster.Schedule, seed uint64) {
 	}
 }
 
-// drawLimits gives some clusters one or several unusual limits, such as a single message in flight.
+// drawLimits gives half of the clusters up to 16 unusual limits, such as a single message in flight.
 func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
-	if !draw.Chance(1, 3) {
+	if !draw.Chance(1, 2) {
 		return
 	}
 	s.Limits = map[string]int64{}
-	for range draw.Between(1, 5) {
+	for range 1 << draw.Pick(5) {
 		l := pick(draw, schedule.Limits()...)
 		s.Limits[l.Name] = pick(draw, l.Values...)
+	}
+	if all := s.Limits["Ship.ServeQueue"]; all > 0 && s.Limits["Ship.PeerQueue"] > all {
+		s.Limits["Ship.PeerQueue"] = all // one peer cannot have more than the whole queue
 	}
 }
 
