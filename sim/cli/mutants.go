@@ -20,15 +20,16 @@ import (
 )
 
 type mutantFlags struct {
-	only    []string
-	dir     string
-	keep    string
-	page    string
-	known   string
-	budget  uint64
-	time    time.Duration
-	workers int
-	json    bool
+	only     []string
+	dir      string
+	keep     string
+	page     string
+	known    string
+	budget   uint64
+	time     time.Duration
+	workers  int
+	json     bool
+	together bool
 }
 
 func newMutants(r *explore.Registry) *cobra.Command {
@@ -42,7 +43,9 @@ func newMutants(r *explore.Registry) *cobra.Command {
 			"in its header reports a violation; with the oracle \"any\", each of them will do. If a\n" +
 			"bug is not found within --budget seeds and --time, the exit code is 1.\n\n" +
 			"With --known, the seed that found a bug according to a page of --markdown is tried\n" +
-			"first. Usually it still finds the bug, so the other seeds need not be run.",
+			"first. Usually it still finds the bug, so the other seeds need not be run.\n\n" +
+			"With --together, all bugs for the oracle \"any\" are in the same runs, so --time is spent\n" +
+			"once. A bug counts as found only if a seed also fails with this bug alone.",
 		Example: "  sim mutants --only B01,B34 --budget 500\n" +
 			"  sim mutants --only B34 --keep out && out/B34 shrink --seed N     # N is the printed seed",
 		Args: noArgs,
@@ -56,6 +59,7 @@ func newMutants(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.known, "known", "", "first try the seeds that found the bugs according to this Markdown `FILE`")
 	flags.Uint64Var(&f.budget, "budget", 500, "run at most this number of `SEEDS` for each bug")
 	flags.DurationVar(&f.time, "time", 0, "look for each bug only this long, such as 3m; without --budget, the number of seeds has no limit then")
+	flags.BoolVar(&f.together, "together", false, "look for all bugs at once that any oracle may find")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object")
 	return c
@@ -91,7 +95,7 @@ func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	hunt := &explore.Hunt{
-		Module: module, Seeds: f.budget, Time: f.time, Known: known, Keep: f.keep,
+		Module: module, Seeds: f.budget, Time: f.time, Known: known, Keep: f.keep, Together: f.together,
 		Pool: explore.Pool{Workers: f.workers, Budget: explore.DefaultBudget()},
 	}
 	out := c.OutOrStdout()

@@ -28,6 +28,9 @@ type Hunt struct {
 	// Keep is the folder in which each binary with a planted bug is saved under the bug's id. If it
 	// is empty, no binary is saved.
 	Keep string
+	// Together switches all bugs on at once that any oracle may find in the scenario of the first bug. This is much
+	// faster if most of them are not found. Known is not used for these bugs.
+	Together bool
 }
 
 // Catch says whether and how a planted bug was found.
@@ -75,6 +78,11 @@ func (h *Hunt) Each(ctx context.Context, mutants []Mutant, dir string) iter.Seq2
 		defer running.Wait()
 		defer stop()
 		shared := h.buildTogether(ctx, mutants, dir)
+		searched, err := h.together(ctx, mutants, shared)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
 		var begun atomic.Int64
 		for range atOnce {
 			running.Go(func() {
@@ -83,11 +91,12 @@ func (h *Hunt) Each(ctx context.Context, mutants []Mutant, dir string) iter.Seq2
 					if i >= len(mutants) {
 						return
 					}
-					var catch *Catch
-					var err error
-					if slices.Contains(shared.ids, mutants[i].ID) {
+					catch, err := searched[mutants[i].ID], error(nil)
+					switch {
+					case catch != nil:
+					case slices.Contains(shared.ids, mutants[i].ID):
 						catch, err = one.hunt(ctx, &mutants[i], shared.binary)
-					} else {
+					default:
 						catch, err = one.Run(ctx, &mutants[i], dir)
 					}
 					results[i] <- result{catch, err}

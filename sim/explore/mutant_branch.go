@@ -147,7 +147,7 @@ func (f *sourceFile) branch(id string, d declaration, patched *sourceFile, p dec
 			f.between(node.Pos(), node.Body.Lbrace) != patched.between(to.Pos(), to.Body.Lbrace) {
 			return nil, false
 		}
-		text := fmt.Sprintf("\nif plantedBug == %q {%s\n", id, patched.between(to.Body.Lbrace+1, to.Body.Rbrace))
+		text := fmt.Sprintf("\nif plantedBugs[%q] {%s\n", id, patched.between(to.Body.Lbrace+1, to.Body.Rbrace))
 		if to.Type.Results == nil {
 			text += "return\n" // otherwise the original body would run after the patched one
 		}

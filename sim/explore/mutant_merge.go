@@ -14,14 +14,14 @@ import (
 // the runs that find a bug. A function that several patches change gets a branch for each patch:
 //
 //	func (j *Journal) submit() {
-//		if plantedBug == "B01" {
+//		if plantedBugs["B01"] {
 //			... the body as B01 changes it
 //			return
 //		}
 //		... the body without a bug
 //	}
 //
-// plantedBug is a variable of each changed package. It is read from the environment when the
+// plantedBugs is a variable of each changed package. It is read from the environment when the
 // program starts. Functions, types and fields that a patch adds are always in the program,
 // whichever bug is selected. A patch that changes anything else, such as a constant or a signature,
 // cannot be merged.
@@ -31,9 +31,25 @@ type merger struct {
 	added map[string]string // text of the added declarations and fields, by folder and name
 }
 
-// plantedBugVariable is the environment variable with the id of the planted bug to switch on. Programs
-// that contain several planted bugs read it.
+// plantedBugVariable is the environment variable with the ids of the planted bugs to switch on, separated by
+// commas. Programs that contain several planted bugs read it.
 const plantedBugVariable = "LOCKSTEP_PLANTED_BUG"
+
+const selectorSource = `package %s
+
+import (
+	"os"
+	"strings"
+)
+
+var plantedBugs = func() map[string]bool {
+	on := map[string]bool{}
+	for _, id := range strings.Split(os.Getenv(%q), ",") {
+		on[id] = true
+	}
+	return on
+}()
+`
 
 // errNotMerged means that a planted bug cannot be in the same program as the others, so it needs a
 // build of its own.
@@ -122,14 +138,14 @@ func (m *merger) insert(f mergedFile) {
 	}
 }
 
-// merged returns the changed files, and for each package the file that declares plantedBug.
+// merged returns the changed files, and for each package the file that declares plantedBugs.
 func (m *merger) merged() []change {
 	var changed []change
 	for _, f := range m.files {
 		changed = append(changed, change{f.path, f.text()})
 		selector := change{
 			path: path.Join(path.Dir(f.path), "planted_bug.go"),
-			text: fmt.Appendf(nil, "package %s\n\nimport \"os\"\n\nvar plantedBug = os.Getenv(%q)\n", f.source.pkg, plantedBugVariable),
+			text: fmt.Appendf(nil, selectorSource, f.source.pkg, plantedBugVariable),
 		}
 		if !slices.ContainsFunc(changed, func(c change) bool { return c.path == selector.path }) {
 			changed = append(changed, selector)

@@ -18,6 +18,8 @@ func topologyEdits() []edit {
 		func(s *cluster.Schedule) { partitions(s, s.Partitions-1) },
 		func(s *cluster.Schedule) { unreplicated(s, 0) },
 		func(s *cluster.Schedule) { s.Limits, s.Racks, s.TopicSettings = nil, nil, nil },
+		func(s *cluster.Schedule) { s.Restart = "" },
+		func(s *cluster.Schedule) { s.MaxEvents = 0 },
 		func(s *cluster.Schedule) { unreplicated(s, s.Unreplicated-1) },
 	}
 	for _, n := range []int{1, 2, 3, 5} {

@@ -26,6 +26,12 @@ func (p *page) cluster(s *cluster.Schedule) {
 			healed = "with a quorum of each group healed and the rest broken"
 		}
 		row("time", fmt.Sprintf("%v of load and faults, then up to %v to recover, %s", cluster.Rounded(s.DurationNs), cluster.Rounded(s.HealNs), healed))
+		if s.MaxEvents > 0 {
+			row("limit", fmt.Sprintf("load and faults end earlier after %d events", s.MaxEvents))
+		}
+		if s.Restart != "" {
+			row("at last", "all nodes start again after a "+s.Restart)
+		}
 		if s.Beyond {
 			row("damage", "may go beyond what the protocol promises to survive")
 		}

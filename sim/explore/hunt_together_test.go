@@ -1,0 +1,43 @@
+//go:build unix
+
+package explore
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// flawedWorker fails at seed 3 with bug A or E, at seed 5 with bug F, and at seed 2 only if it has both B and C.
+const flawedWorker = `#!/bin/sh
+echo '{"worker":1}'
+while read -r request; do
+  seed=${request##*:}
+  case "${seed%?} $LOCKSTEP_PLANTED_BUG" in
+    "3 "*[AE]* | "5 "*F* | "2 "*B*C*) echo '{"outcome":{"violations":[{"oracle":"crash"}]}}' ;;
+    *) echo '{"outcome":{"passed":true}}' ;;
+  esac
+done
+`
+
+func TestBugsThatAreOnTogetherCountOnlyAlone(t *testing.T) {
+	worker := filepath.Join(t.TempDir(), "worker")
+	if err := os.WriteFile(worker, []byte(flawedWorker), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	var mutants []Mutant
+	for _, id := range "ABCDEF" {
+		mutants = append(mutants, Mutant{ID: string(id), Oracle: AnyOracle, Scenario: "mixed"})
+	}
+	h := Hunt{Seeds: 8, Pool: Pool{Budget: DefaultBudget()}}
+	got, err := h.searchTogether(t.Context(), mutants, worker)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, seed := range map[string]uint64{"A": 3, "B": 0, "C": 0, "D": 0, "E": 3, "F": 5} {
+		c := got[id]
+		if c == nil || c.ID != id || c.Found != (seed > 0) || c.Seed != seed || !c.Found && c.Seeds != h.Seeds {
+			t.Errorf("%s: %+v, want seed %d", id, c, seed)
+		}
+	}
+}
