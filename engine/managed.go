@@ -46,6 +46,7 @@ type managed struct {
 	membersChanged  bool          // a group may have changed its members, so a move may be complete
 
 	questions []*question // questions to the controller that have no answer yet
+	answered  answers     // what this node has answered as the controller
 	barriers  []barrier
 	elections []*election // clients that wait until the preferred leader of a partition leads
 

@@ -14,7 +14,7 @@ import (
 // this node needs. If it is nil, the node asks for an index of the metadata group's log. Once
 // the node has applied the log up to this index, it knows every change that was acknowledged before
 // the question. A question is sent again until it is answered, so a command may take effect more
-// than once.
+// than once, but not after the controller has answered it (see answers).
 type question struct {
 	id             uint64
 	command        metadata.Command
@@ -155,9 +155,15 @@ func (m *managed) receive(from env.NodeID, o *wire.Control) {
 		m.settleQuestion(o.ID, o)
 	case o.Kind == wire.ControlLeads:
 		m.receiveLeaders(from, o.Data)
+	case m.answered.byID[o.ID] != nil:
+		m.n.Send(from, wire.Message{Group: metadataGroup, Own: m.answered.byID[o.ID]})
 	case o.ID != 0:
+		command := len(o.Data) > 0
 		m.reply(o.Data, func(answer *wire.Control) {
 			answer.ID = o.ID
+			if command && answer.Code != wire.NotHere {
+				m.answered.remember(answer)
+			}
 			m.n.Send(from, wire.Message{Group: metadataGroup, Own: answer})
 		})
 	case m.home.replica.Leading():

@@ -1,0 +1,37 @@
+package engine
+
+import "github.com/lockstep-log/lockstep/engine/wire"
+
+// answers has the controller's newest final answers to the commands of other nodes. A copy of a command may still be on
+// its way when the node gets the answer, because the node has repeated it or the network has. If the controller executed
+// that copy, it could undo a later command: an access rule that was created and deleted would be back.
+//
+// Known gap: a new controller does not know the answers of the one before.
+type answers struct {
+	byID  map[uint64]*wire.Control
+	order []uint64 // the ids, the oldest first
+	bytes int
+}
+
+const (
+	// answersBytes limits the memory for answers, which is enough for several thousand of them.
+	answersBytes = 1 << 20
+	// answerBytes is about how much memory an answer needs in addition to its data.
+	answerBytes = 200
+)
+
+// remember keeps an answer, unless its command has one already, and forgets the oldest ones.
+func (a *answers) remember(o *wire.Control) {
+	if a.byID == nil {
+		a.byID = map[uint64]*wire.Control{}
+	}
+	if a.byID[o.ID] != nil {
+		return
+	}
+	a.byID[o.ID], a.order, a.bytes = o, append(a.order, o.ID), a.bytes+answerBytes+len(o.Data)
+	for a.bytes > answersBytes && len(a.order) > 1 {
+		a.bytes -= answerBytes + len(a.byID[a.order[0]].Data)
+		delete(a.byID, a.order[0])
+		a.order = a.order[1:]
+	}
+}
