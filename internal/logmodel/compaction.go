@@ -14,6 +14,8 @@ type compaction struct {
 	last  uint64 // index of the command that ended the last compaction
 	clean int64  // offset up to which the log was compacted last
 	exact bool   // the model knows exactly which records the last compaction has left
+	// Tombstones below the offset doubted may have outlived their plan. They stay until another plan names them.
+	doubted int64
 }
 
 // plan is a command that begins a compaction of the log below the offset `end`.
@@ -78,7 +80,10 @@ func (p *Partition) swap(index uint64, body []byte) (wrong string) {
 	}
 	done := p.plan
 	p.cancel()
-	p.last, p.clean, p.exact = index, done.end, done.plain && done.shares == 1
+	p.last, p.clean, p.exact = index, done.end, done.plain && done.shares == 1 && done.deleted >= p.doubted
+	if !p.exact {
+		p.doubted = max(p.doubted, done.deleted)
+	}
 	p.cover = append(p.cover, covered{done.end, done.nowMs})
 	tombstones := p.remove(index, number(body[header:]), &done)
 	if !p.exact {

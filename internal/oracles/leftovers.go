@@ -80,7 +80,7 @@ var inProgress = map[string]string{
 	"wal.Pool":              "evicting waiting",
 	"wal.handle":            "opening pending waiting",
 	"wal.place":             "syncs",
-	"wal.segment":           "job retrying waiting",
+	"wal.segment":           "retrying waiting",
 }
 
 // Work is a field in the memory of a node that shows work in progress.

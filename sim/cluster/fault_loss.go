@@ -90,7 +90,22 @@ func mostOf(hosts []*host, gone func(*host) bool) bool {
 // unreplaced returns a partition that still has a removed node among its targets, although enough nodes are active
 // to replace it, or "".
 func unreplaced(s *metadata.State, p *metadata.Partition) string {
-	active, lost := 0, env.NodeID(0)
+	lost, active := lostTarget(s, p)
+	if lost == 0 || p.Unreplicated || active < len(p.Wish) {
+		return ""
+	}
+	return fmt.Sprintf("it should still have a replica on node %d, which was removed", lost)
+}
+
+// lacksNodes reports whether a partition cannot get all of its replicas, because one of its targets was removed and no
+// other node is left. A move to these targets does not end.
+func lacksNodes(s *metadata.State, p *metadata.Partition) bool {
+	lost, active := lostTarget(s, p)
+	return lost != 0 && active < len(p.Wish)
+}
+
+// lostTarget returns a removed node among the targets of a partition, or 0, and the number of active nodes.
+func lostTarget(s *metadata.State, p *metadata.Partition) (lost env.NodeID, active int) {
 	for n := range s.Nodes() {
 		switch {
 		case n.State == metadata.Active:
@@ -99,8 +114,5 @@ func unreplaced(s *metadata.State, p *metadata.Partition) string {
 			lost = n.ID
 		}
 	}
-	if lost == 0 || p.Unreplicated || active < len(p.Wish) {
-		return ""
-	}
-	return fmt.Sprintf("it should still have a replica on node %d, which was removed", lost)
+	return lost, active
 }

@@ -357,7 +357,7 @@ func (c *Cluster) unsettledState() string {
 			return fmt.Sprintf("topic %d, %s, is still being deleted", t.ID, t.Name)
 		}
 		for p := range s.Partitions(t) {
-			if problem := cmp.Or(c.unfulfilled(p), unreplaced(s, p), c.outdatedSettings(s, p)); problem != "" {
+			if problem := cmp.Or(c.unfulfilled(s, p), unreplaced(s, p), c.outdatedSettings(s, p)); problem != "" {
 				return fmt.Sprintf("group %d: %s", p.Group, problem)
 			}
 		}
@@ -386,8 +386,11 @@ func (c *Cluster) unsettledMetadata(g *group) string {
 }
 
 // unfulfilled returns how a partition's replicas differ from its target
-// replicas, or "".
-func (c *Cluster) unfulfilled(p *metadata.Partition) string {
+// replicas, or "". They may differ if the cluster has too few nodes.
+func (c *Cluster) unfulfilled(s *metadata.State, p *metadata.Partition) string {
+	if lacksNodes(s, p) {
+		return ""
+	}
 	g, have := c.groups[p.Group-1], []env.NodeID(nil)
 	for _, r := range g.members {
 		have = append(have, r.host.id)
@@ -414,7 +417,7 @@ func (c *Cluster) orphans(s *metadata.State) string {
 			if !ok || id == metadataGroup {
 				continue
 			}
-			if p := s.Partition(id); p == nil || !slices.Contains(p.Wish, h.id) {
+			if p := s.Partition(id); p == nil || !slices.Contains(p.Wish, h.id) && !lacksNodes(s, p) {
 				return fmt.Sprintf("node %d still has %s", h.id, name)
 			}
 		}
