@@ -63,8 +63,12 @@ func combined(mutants []Mutant) *Mutant {
 }
 
 // fewest removes ever smaller parts of the bugs with which a run has failed, as long as it still fails. It returns the
-// bugs that are left, and the result of their run.
+// bugs that are left, and the result of their run. None is left if the run fails without any bug.
 func (h *Hunt) fewest(ctx context.Context, mutants []Mutant, binary string, failed *Catch) ([]Mutant, *Catch, error) {
+	none := Mutant{Oracle: AnyOracle, Scenario: mutants[0].Scenario}
+	if c, err := h.search(ctx, &none, binary, failed.Seed, failed.Seed); err != nil || c.Found {
+		return nil, c, err
+	}
 	for size := (len(mutants) + 1) / 2; len(mutants) > 1; size = (size + 1) / 2 {
 		before := len(mutants)
 		for at := 0; at < len(mutants) && size < len(mutants); {

@@ -8,13 +8,14 @@ import (
 	"testing"
 )
 
-// flawedWorker fails at seed 3 with bug A or E, at seed 5 with bug F, and at seed 2 only if it has both B and C.
+// flawedWorker fails at seed 3 with bug A or E, at seed 5 with bug F, at seed 2 only if it has both B and C, and
+// at seed 7 in any case.
 const flawedWorker = `#!/bin/sh
 echo '{"worker":1}'
 while read -r request; do
   seed=${request##*:}
   case "${seed%?} $LOCKSTEP_PLANTED_BUG" in
-    "3 "*[AE]* | "5 "*F* | "2 "*B*C*) echo '{"outcome":{"violations":[{"oracle":"crash"}]}}' ;;
+    "3 "*[AE]* | "5 "*F* | "2 "*B*C* | "7 "*) echo '{"outcome":{"violations":[{"oracle":"crash"}]}}' ;;
     *) echo '{"outcome":{"passed":true}}' ;;
   esac
 done
