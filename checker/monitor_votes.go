@@ -29,6 +29,8 @@ func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
 	switch {
 	case e.Index > reached:
 		m.object(oStoredCommit, e, "group %d: replica %d stores commit index %d, but its disk has the log only up to %d", r.group.ID, r.id, e.Index, reached)
+	case len(r.staged) > 0 && slices.Max(r.staged) >= known:
+		// The replica may have installed this snapshot, which it reports only when the journal has a record of it, too.
 	case isNew && e.Index != 0 && max(e.Index, r.checkpoint) < min(known, reached):
 		m.object(oStoredCommit, e, "group %d: replica %d stores entries up to %d with commit index %d, but knows %d", r.group.ID, r.id, e.Last, e.Index, known)
 	}
