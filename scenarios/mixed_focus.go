@@ -18,7 +18,7 @@ func subjects() []Scenario {
 		retention(), retention(), retries(), retries(), idleGroups(), idleGroups(), steadyWrites(),
 		oneReplica(), hastyChanges(), lastCopy(), givenUp(), stalledLeader(), wrongClock(), leasesUnderDrift(),
 		snapshotCatchUp(), journalReclaim(), journalFull(), filledDisk(), shortage(), lostDisk(), recycledTorn(),
-		rotInJournal(), rotInSegments(), rotInCheckpoint(), replacedUnderLoad(),
+		rotInJournal(), rotInSegments(), rotInCheckpoint(), replacedUnderLoad(), largeBatches(), largeBatches(),
 	}
 }
 
@@ -85,7 +85,7 @@ func drawEnd(s *cluster.Schedule, draw *sim.Rand) {
 
 // drawBursts lets the clients of some runs send many batches at once now and then.
 func drawBursts(s *cluster.Schedule, draw *sim.Rand) {
-	if draw.Chance(1, 3) {
+	if draw.Chance(1, 3) && s.Workload.ValueBytes < 4<<10 {
 		s.Workload.MaxBurst = pick(draw, 16, 16, 128, 128, 4096)
 	}
 }

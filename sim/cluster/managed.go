@@ -97,7 +97,7 @@ func (c *Cluster) configure(g *group, s *metadata.State, p *metadata.Partition) 
 	}
 	g.part.MinISR, g.lagNs = int(get(metadata.MinISR)), get(metadata.LagMs)*million
 	g.part.RetentionBytes, g.part.RetentionMs = get(metadata.RetentionBytes), get(metadata.RetentionMs)
-	if !configs.Compaction().Delete {
+	if get(metadata.CleanupPolicy) == metadata.PolicyCompact {
 		g.part.RetentionBytes, g.part.RetentionMs = 0, 0
 	}
 }
