@@ -103,22 +103,17 @@ func (p *process) follow(e *env.Event) {
 	c := p.c
 	p.followSnapshot(e)
 	p.noteRare(e)
+	c.count.event(e)
 	switch e.Kind {
 	case env.EventWritten:
 		p.host.recordWrite(e.File, e.Offset, e.Length)
 		if len(p.host.armed) > 0 {
 			p.host.trigger(OnWrite)
 		}
-	case env.EventTornTail:
-		c.count.tornTails++
-	case env.EventResynced:
-		c.count.resyncedBytes += uint64(e.Length)
 	case env.EventCheckpoint:
-		c.count.checkpoints++
 		p.judgeSegments(c.groups[e.Group-1])
 	case env.EventRecycled:
 		p.host.recycled(e.File)
-		c.count.recycled++
 	case env.EventRetention:
 		c.expires(p, c.groups[e.Group-1], e)
 	case env.EventTrim:
@@ -127,8 +122,6 @@ func (p *process) follow(e *env.Event) {
 		}
 	case env.EventBooted:
 		p.announced = e.Incarnation()
-	case env.EventReadBack:
-		c.count.readBacks++
 	case env.EventFull, env.EventSpace:
 		p.full = e.Kind == env.EventFull
 		p.host.noteFull()
@@ -161,6 +154,23 @@ func (p *process) follow(e *env.Event) {
 	}
 	if m := p.member(e.Group); m != nil {
 		m.follow(c, e)
+	}
+}
+
+// event counts the kinds of events that the result of a run lists.
+func (n *counts) event(e *env.Event) {
+	switch e.Kind {
+	case env.EventTornTail:
+		n.tornTails++
+	case env.EventResynced:
+		n.resyncedBytes += uint64(e.Length)
+	case env.EventCheckpoint:
+		n.checkpoints++
+	case env.EventRecycled:
+		n.recycled++
+	case env.EventReadBack:
+		n.readBacks++
+	default:
 	}
 }
 
