@@ -45,7 +45,7 @@ func newMutants(r *explore.Registry) *cobra.Command {
 			"With --known, the seed that found a bug according to a page of --markdown is tried\n" +
 			"first. Usually it still finds the bug, so the other seeds need not be run.\n\n" +
 			"With --together, all bugs for the oracle \"any\" are in the same runs, so --time is spent\n" +
-			"once. A bug counts as found only if a seed also fails with this bug alone.",
+			"once, by one worker. A bug counts as found only if a seed also fails with it alone.",
 		Example: "  sim mutants --only B01,B34 --budget 500\n" +
 			"  sim mutants --only B34 --keep out && out/B34 shrink --seed N     # N is the printed seed",
 		Args: noArgs,
@@ -68,6 +68,9 @@ func newMutants(r *explore.Registry) *cobra.Command {
 func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if f.budget < 1 || f.budget > maxSeeds || f.workers < 1 || f.workers > 1024 {
 		return badInput("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(maxSeeds))
+	}
+	if f.together && f.keep != "" {
+		return badInput("--together and --keep cannot be combined: a saved sim has only one bug")
 	}
 	if f.time < 0 {
 		return badInput("--time %v: it must not be negative", f.time)

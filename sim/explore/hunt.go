@@ -42,9 +42,8 @@ type Catch struct {
 	Found    bool   `json:"found"`
 	By       string `json:"by,omitempty"` // the oracle that found the bug: Oracle, unless that is AnyOracle
 	// Seed is the lowest seed with which the expected oracle found the bug, or 0 if it did not find the
-	// bug. Seeds start at 1, so this is also the number of seeds that were needed. There is one
-	// exception: if the seed in Hunt.Known still finds the bug, Seed is that seed, and lower ones were
-	// not tried.
+	// bug. Seeds start at 1, so this is also the number of seeds that were needed. With
+	// Hunt.Known or Hunt.Together, a lower seed may find the bug, too.
 	Seed    uint64 `json:"seed"`
 	Message string `json:"message,omitempty"`
 	Seeds   uint64 `json:"seeds"` // number of seeds that were run
@@ -115,6 +114,8 @@ func (h *Hunt) Each(ctx context.Context, mutants []Mutant, dir string) iter.Seq2
 type together struct {
 	binary string
 	ids    []string
+	// functions has the functions that each bug changes, as a file and a position.
+	functions map[string][]string
 }
 
 // buildTogether builds one binary with all bugs that can be merged. Each bug that is not in the
@@ -125,11 +126,18 @@ func (h *Hunt) buildTogether(ctx context.Context, mutants []Mutant, dir string) 
 	if len(mutants) < 2 || h.Keep != "" {
 		return together{}
 	}
-	var built together
+	built := together{functions: map[string][]string{}}
 	m := merger{tree: &tree{module: h.Module}, added: map[string]string{}}
 	for i := range mutants {
 		if err := m.add(ctx, &mutants[i]); err == nil {
 			built.ids = append(built.ids, mutants[i].ID)
+		}
+	}
+	for _, f := range m.files {
+		for _, i := range f.inserts {
+			if i.bug != "" {
+				built.functions[i.bug] = append(built.functions[i.bug], fmt.Sprint(f.path, ":", i.at))
+			}
 		}
 	}
 	var err error

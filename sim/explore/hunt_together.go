@@ -2,24 +2,50 @@ package explore
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 )
 
-// together returns the results of the bugs to which Hunt.Together applies, by their ids.
+// together returns the results of the bugs to which Hunt.Together applies, by their ids. Of several bugs in one function,
+// only one can be on, so the others have to wait for another search.
 func (h *Hunt) together(ctx context.Context, mutants []Mutant, built together) (map[string]*Catch, error) {
-	chosen := slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
+	results := map[string]*Catch{}
+	left := slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
 		return !h.Together || m.Oracle != AnyOracle || m.Scenario != mutants[0].Scenario || !slices.Contains(built.ids, m.ID)
 	})
-	return h.searchTogether(ctx, chosen, built.binary)
+	for len(left) > 0 {
+		var now []Mutant
+		now, left = apart(left, built.functions)
+		found, err := h.searchTogether(ctx, now, built.binary)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(results, found)
+	}
+	return results, nil
+}
+
+// apart divides bugs into as many as change different functions, and the rest.
+func apart(mutants []Mutant, functions map[string][]string) (chosen, rest []Mutant) {
+	var taken []string
+	for _, m := range mutants {
+		if slices.ContainsFunc(functions[m.ID], func(f string) bool { return slices.Contains(taken, f) }) {
+			rest = append(rest, m)
+			continue
+		}
+		chosen, taken = append(chosen, m), append(taken, functions[m.ID]...)
+	}
+	return chosen, rest
 }
 
 // searchTogether looks for several bugs in the same runs, so that those which are not found take the time of one. If a
 // run fails, it switches bugs off until as few as possible are left. A single one is found, and stays off from then on.
 //
-// A bug that is found here also lets this seed fail when it is alone. But a bug changes the runs of the others, and hides
-// those in the same function while it is on. So a search for each of them may find others, and at other seeds.
+// A bug that is found here also lets this seed fail when it is alone. But a bug changes the runs of the others, and a
+// seed at which only several together fail is skipped. So a search for each of them may find others, and at other seeds.
 func (h *Hunt) searchTogether(ctx context.Context, mutants []Mutant, binary string) (map[string]*Catch, error) {
 	results, one := map[string]*Catch{}, *h
 	one.Pool.Workers = 1 // Hunt.Time is that of one processor
@@ -63,11 +89,14 @@ func combined(mutants []Mutant) *Mutant {
 }
 
 // fewest removes ever smaller parts of the bugs with which a run has failed, as long as it still fails. It returns the
-// bugs that are left, and the result of their run. None is left if the run fails without any bug.
+// bugs that are left, and the result of their run.
 func (h *Hunt) fewest(ctx context.Context, mutants []Mutant, binary string, failed *Catch) ([]Mutant, *Catch, error) {
 	none := Mutant{Oracle: AnyOracle, Scenario: mutants[0].Scenario}
-	if c, err := h.search(ctx, &none, binary, failed.Seed, failed.Seed); err != nil || c.Found {
-		return nil, c, err
+	switch c, err := h.search(ctx, &none, binary, failed.Seed, failed.Seed); {
+	case err != nil:
+		return nil, nil, err
+	case c.Found:
+		return nil, nil, fmt.Errorf("seed %d of %s fails without any planted bug: %s", c.Seed, c.Scenario, c.Message)
 	}
 	for size := (len(mutants) + 1) / 2; len(mutants) > 1; size = (size + 1) / 2 {
 		before := len(mutants)

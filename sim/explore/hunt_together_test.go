@@ -5,17 +5,18 @@ package explore
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
 // flawedWorker fails at seed 3 with bug A or E, at seed 5 with bug F, at seed 2 only if it has both B and C, and
-// at seed 7 in any case.
+// at seed 9 in any case.
 const flawedWorker = `#!/bin/sh
 echo '{"worker":1}'
 while read -r request; do
   seed=${request##*:}
   case "${seed%?} $LOCKSTEP_PLANTED_BUG" in
-    "3 "*[AE]* | "5 "*F* | "2 "*B*C* | "7 "*) echo '{"outcome":{"violations":[{"oracle":"crash"}]}}' ;;
+    "3 "*[AE]* | "5 "*F* | "2 "*B*C* | "9 "*) echo '{"outcome":{"violations":[{"oracle":"crash"}]}}' ;;
     *) echo '{"outcome":{"passed":true}}' ;;
   esac
 done
@@ -40,5 +41,16 @@ func TestBugsThatAreOnTogetherCountOnlyAlone(t *testing.T) {
 		if c == nil || c.ID != id || c.Found != (seed > 0) || c.Seed != seed || !c.Found && c.Seeds != h.Seeds {
 			t.Errorf("%s: %+v, want seed %d", id, c, seed)
 		}
+	}
+	h.Seeds = 9
+	if _, err := h.searchTogether(t.Context(), mutants, worker); err == nil || !strings.Contains(err.Error(), "seed 9 of mixed fails without") {
+		t.Errorf("a seed that always fails gives the error %v", err)
+	}
+}
+
+func TestBugsInOneFunctionAreNotOnTogether(t *testing.T) {
+	chosen, rest := apart([]Mutant{{ID: "A"}, {ID: "B"}, {ID: "C"}}, map[string][]string{"A": {"f"}, "B": {"g", "f"}, "C": {"g"}})
+	if combined(chosen).ID != "A,C" || combined(rest).ID != "B" {
+		t.Errorf("first %v, then %v", chosen, rest)
 	}
 }

@@ -133,7 +133,7 @@ func (f *sourceFile) addition(d declaration) insertion {
 	case *ast.TypeSpec:
 		text = "\ntype " + d.text + "\n"
 	}
-	return insertion{at, d.name, text}
+	return insertion{at: at, name: d.name, text: text}
 }
 
 // branch returns the insertions that add the patched version of a declaration to the original one.
@@ -151,7 +151,7 @@ func (f *sourceFile) branch(id string, d declaration, patched *sourceFile, p dec
 		if to.Type.Results == nil {
 			text += "return\n" // otherwise the original body would run after the patched one
 		}
-		return []insertion{{f.offset(node.Body.Lbrace + 1), "", text + "}\n"}}, true
+		return []insertion{{at: f.offset(node.Body.Lbrace + 1), text: text + "}\n", bug: id}}, true
 	case *ast.TypeSpec:
 		from, ok := node.Type.(*ast.StructType)
 		to, isStruct := p.node.(*ast.TypeSpec).Type.(*ast.StructType)
@@ -194,7 +194,7 @@ func (f *sourceFile) fields(name string, from *ast.StructType, patched *sourceFi
 		if len(field.Names) != 1 {
 			return nil, false
 		}
-		inserts = append(inserts, insertion{f.offset(from.Fields.Closing), name + "." + field.Names[0].Name, text + "\n"})
+		inserts = append(inserts, insertion{at: f.offset(from.Fields.Closing), name: name + "." + field.Names[0].Name, text: text + "\n"})
 	}
 	return inserts, kept == len(old)
 }
