@@ -6,7 +6,8 @@ import "github.com/lockstep-log/lockstep/engine/wire"
 // its way when the node gets the answer, because the node has repeated it or the network has. If the controller executed
 // that copy, it could undo a later command: an access rule that was created and deleted would be back.
 //
-// Known gap: a new controller does not know the answers of the one before.
+// Known gap: a late copy is executed if it reaches a controller that has not given the answer, or has restarted or
+// forgotten the answer since.
 type answers struct {
 	byID  map[uint64]*wire.Control
 	order []uint64 // the ids, the oldest first

@@ -14,7 +14,7 @@ import (
 // this node needs. If it is nil, the node asks for an index of the metadata group's log. Once
 // the node has applied the log up to this index, it knows every change that was acknowledged before
 // the question. A question is sent again until it is answered, so a command may take effect more
-// than once, but not after the controller has answered it (see answers).
+// than once. The type answers limits the harm of that.
 type question struct {
 	id             uint64
 	command        metadata.Command

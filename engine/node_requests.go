@@ -56,7 +56,8 @@ func (n *Node) ReadIndex(g env.GroupID, timeout time.Duration, done func(Propose
 // FetchState may be called on every node, and is meant for nodes without a replica of the group. It gets
 // the whole state from the leader, whose state machine must implement machine.Exporter. The state is in
 // ProposeResponse.Result.Data, and has every write that was acknowledged before the call.
-// ProposeResponse.Index is the last index that it includes.
+// ProposeResponse.Index is the last index that it includes. Only the controller has the state of the metadata
+// group for this method: other nodes use ClusterBarrier and Cluster.
 func (n *Node) FetchState(g env.GroupID, timeout time.Duration, done func(ProposeResponse)) {
 	n.request(g, wire.WholeState, nil, timeout, done)
 }

@@ -77,6 +77,9 @@ func drawTempo(s *cluster.Schedule, draw *sim.Rand) {
 // are both long and busy would take most of the time of a sweep. With it, each size of runs gets about the same share.
 func drawEnd(s *cluster.Schedule, draw *sim.Rand) {
 	s.MaxEvents = 50_000
+	if s.DurationNs > int64(2*time.Minute) {
+		s.MaxEvents *= 3 // such a run is meant to let time pass
+	}
 	for s.MaxEvents < 2_000_000 && draw.Chance(1, 5) {
 		s.MaxEvents *= 4
 	}

@@ -197,6 +197,7 @@ func (a *Administrator) alterLogDirs(next func()) {
 		case !ok:
 		case len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1:
 			a.garbled(request, "it names one partition")
+		case answer.Topics[0].Partitions[0].ErrorCode == unknownTopic && a.settled == 0: // the node answers from its own metadata, which may be old
 		default:
 			o := a.outcomeOf(fmt.Sprintf("a move of logs from %q to %q", a.logDir, dir.Dir), answer.Topics[0].Partitions[0].ErrorCode, logDirNotFound)
 			if code := answer.Topics[0].Partitions[0].ErrorCode; o == carriedOut && other || !other && code == logDirNotFound {

@@ -15,6 +15,9 @@ import (
 // aftermath looks for harm that the faults have done, although the cluster has recovered: in the memory of the nodes,
 // and then on their disks. It reports whether the cluster still works.
 func (c *Cluster) aftermath() bool {
+	if !c.allServe() && !c.settle("the cluster") { // a node may have stopped itself because of damage
+		return false
+	}
 	began := c.k.Now()
 	c.judgeLeftovers()
 	if c.schedule.Restart != "" {
@@ -72,6 +75,9 @@ func (c *Cluster) awaitPreferred() {
 	waiting := slices.Clone(c.groups)
 	for until := c.k.Now() + returnsWithin; ; c.k.Run(c.k.Now() + sim.Time(5*lookEvery)) {
 		s := c.newest()
+		if s == nil {
+			return // no node serves, which the caller reports
+		}
 		waiting = slices.DeleteFunc(waiting, func(g *group) bool { return c.awaitedLeader(g, s.Partition(g.id)) == nil })
 		if len(waiting) == 0 {
 			c.rule(OracleDeadlines, "")

@@ -36,7 +36,7 @@
 //	partition_model.go      compares logs with their model, which package internal/logmodel has
 //	segments.go             checks where segments end
 //	finds_leader.go         the oracle for the client library
-//	fetch_state.go          reads the metadata as programs read a state of their own
+//	fetch_state.go          fetches whole states, as programs that replicate their own do
 //	consumer_groups.go      tells the model of consumer groups (package internal/groupmodel) what happens
 //	background.go           the oracle for retention, compaction and checkpoints
 //	readback.go             reads the logs at the end of a run

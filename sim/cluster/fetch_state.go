@@ -2,48 +2,60 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
-// fetchMetadata asks a random node for the whole state of the metadata group, again and again until the faults end.
+// fetchStates asks for the whole state of the metadata or of consumer groups, again and again until the faults end.
 // Programs that replicate a state of their own read it in this way on nodes without a replica.
-func (c *Cluster) fetchMetadata() {
-	draw := c.k.Rand("fetch-metadata", 0)
-	var next func()
-	next = func() {
-		if c.healed {
-			return
-		}
-		nodes, known := World{c}.Nodes(), c.latest()
-		c.call(c.operatorClient(), nodes[draw.Pick(len(nodes))], simclients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
-			n.FetchState(metadataGroup, operatorPatience, func(r engine.ProposeResponse) {
-				c.judgeFetched(known, &r)
-				reply(simclients.OverheadBytes+len(r.Result.Data), func() {})
-			})
-		}, func(error) {})
-		c.k.After(draw.Duration(0, 4*time.Second), next)
+func (c *Cluster) fetchStates(draw *sim.Rand) {
+	if c.healed {
+		return
 	}
-	next()
+	c.k.After(draw.Duration(0, 3*time.Second), func() { c.fetchStates(draw) })
+	g, nodes := c.groups[metadataGroup-1], World{c}.Nodes()
+	if others := slices.DeleteFunc(slices.Clone(c.groups), func(g *group) bool { return !g.coordinates || g.deleted }); len(others) > 0 && draw.Chance(2, 3) {
+		g = others[draw.Pick(len(others))]
+	}
+	if !c.working(g) {
+		return
+	}
+	node, applied := nodes[draw.Pick(len(nodes))], g.leader.current().applied
+	if g.isMetadata {
+		node = g.leader.host.id // other nodes do not pass on requests for this group
+	}
+	c.call(c.operatorClient(), node, simclients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
+		n.FetchState(g.id, operatorPatience, func(r engine.ProposeResponse) {
+			c.judgeFetched(g, applied, &r)
+			reply(simclients.OverheadBytes+len(r.Result.Data), func() {})
+		})
+	}, func(error) {})
 }
 
-// judgeFetched checks that a fetched state can be loaded, and is not older than one that a node had before the request.
-func (c *Cluster) judgeFetched(known *metadata.State, r *engine.ProposeResponse) {
-	if r.Err != engine.None || known == nil || c.takenNs != 0 { // a node that continues alone may lack some changes
+// judgeFetched checks that a fetched state can be loaded, and has what the leader had applied before the request.
+func (c *Cluster) judgeFetched(g *group, applied uint64, r *engine.ProposeResponse) {
+	if r.Err != engine.None || c.takenNs != 0 { // a node that continues alone may lack some entries
 		return
 	}
-	loaded, err := metadata.Decode(r.Result.Data)
-	if err != nil {
-		c.rule(checker.SnapshotSafety, fmt.Sprintf("the metadata that a node has fetched from its leader cannot be loaded: %v", err))
-		return
+	var err error
+	if g.isMetadata {
+		_, err = metadata.Decode(r.Result.Data)
+	} else {
+		err = groups.NewState().Load(r.Result.Data)
 	}
 	problem := ""
-	if got := loaded.Version(); got < known.Version() {
-		problem = fmt.Sprintf("a node has fetched version %d of the metadata from its leader, although version %d existed before", got, known.Version())
+	switch {
+	case err != nil:
+		problem = fmt.Sprintf("group %d: a fetched state cannot be loaded: %v", g.id, err)
+	case r.Index < applied:
+		problem = fmt.Sprintf("group %d: a fetched state ends at index %d, although the leader had applied index %d before", g.id, r.Index, applied)
 	}
-	c.rule(checker.Linearizability, problem)
+	c.rule(checker.SnapshotSafety, problem)
 }

@@ -13,7 +13,7 @@ import (
 // oracleFindsLeader is the oracle for the client library. A partition that works is of no use to a client that asks only
 // other nodes.
 var oracleFindsLeader = checker.Declare(checker.Oracle{
-	Name: "finds-leader", About: "a client whose requests fail soon asks the leader of the partition",
+	Name: "finds-leader", About: "after a few failed attempts, a client asks the leader of the partition",
 	Meaning: "A client asked the wrong nodes again and again, so its requests failed although the partition had a leader.",
 })
 

@@ -72,7 +72,7 @@ func (c *Cluster) contradicts(p *process, g *group, a *clientAnswer) string {
 	case engine.UnknownTopicOrPartition:
 		return "the partition exists"
 	case engine.ThrottlingQuotaExceeded:
-		if limit := limitFor(a.kind); !p.usesHalf(limit) && c.schedule.Limits["MaxWaiters"]+c.schedule.Limits["MaxUncommitted"] == 0 {
+		if limit := limitFor(a.kind); !p.usesHalf(limit) && !c.limitsPartitions(a.kind) {
 			return "it has used less than half of " + limit
 		}
 	case engine.NotEnoughReplicas:
@@ -104,13 +104,20 @@ func (p *process) took(a *clientAnswer) int64 {
 //
 // Other limits can cause the same error, but do not matter here. BacklogBytes causes the error only
 // in partitions without a raft group, and limitFor is not used for these partitions. Each partition
-// also has the limits MaxWaiters and MaxUncommitted (see engine.Config). Simulated clients reach
-// them only if the schedule lowers them, and the error is not judged then.
+// also has the limits MaxWaiters and MaxUncommitted (see engine.Config), for which there is
+// limitsPartitions.
 func limitFor(kind checker.OpKind) string {
 	if kind == checker.Fetch {
 		return "FetchBytes"
 	}
 	return "Journal.PendingBytes"
+}
+
+// limitsPartitions reports whether the schedule gives each partition such a low limit for this kind of request that the
+// simulated clients can reach it.
+func (c *Cluster) limitsPartitions(kind checker.OpKind) bool {
+	waiters, bytes := c.schedule.Limits["MaxWaiters"], c.schedule.Limits["MaxUncommitted"]
+	return waiters > 0 && waiters < 1000 || kind != checker.Fetch && bytes > 0 && bytes < 4<<20
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the

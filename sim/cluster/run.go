@@ -76,10 +76,13 @@ func (c *Cluster) boot() bool {
 		c.violate(checker.Convergence, fmt.Sprintf("only %d of %d nodes were formatted within %v", formatted, len(first), bootBudget))
 		return false
 	}
+	unplugged := sim.NewRand(c.schedule.Seed, "unplugged", 0).Chance(1, 2) // what Format has written must be durable
 	for _, h := range first {
 		h.endProcess()
-		h.disk.Crash()
-		h.disk.PowerLoss(diskmodel.LossAny) // what Format has written must be durable
+		if unplugged {
+			h.disk.Crash()
+			h.disk.PowerLoss(diskmodel.LossAny)
+		}
 		c.k.After(c.bootDelay(h), h.start)
 	}
 	if c.schedule.Managed {
@@ -133,7 +136,9 @@ func (c *Cluster) runFaults() {
 	if rate := c.schedule.Workload.AdminRequestsPerMinute; rate > 0 {
 		c.admin = simclients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
 		c.admin.Start()
-		c.fetchMetadata()
+	}
+	if c.admin != nil || c.groupModel != nil {
+		c.fetchStates(c.k.Rand("fetch-states", 0))
 	}
 	if c.options.LiftNs > 0 {
 		c.k.At(max(c.options.LiftNs, c.k.Now()), c.liftFaults)
