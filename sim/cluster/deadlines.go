@@ -174,6 +174,16 @@ func (c *Cluster) awaitedLeader(g *group, p *metadata.Partition) *host {
 // clockOff reports whether the wall clock of a host may be so wrong that the node should not lead.
 func (h *host) clockOff() bool { return max(h.aheadNs, h.behindNs) > int64(20*time.Second) }
 
+// throttledCopies returns how long a node needs to fetch all logs if the schedule limits the speed of that, and otherwise 0.
+func (c *Cluster) throttledCopies() (all sim.Time) {
+	for _, g := range c.groups {
+		if c.schedule.Engine.ShipBytesPerSecond > 0 && !g.deleted {
+			all += sim.Time(c.copyTime(g))
+		}
+	}
+	return all
+}
+
 // copyTime returns how long it may take to send the files of a group to another node.
 func (c *Cluster) copyTime(g *group) time.Duration {
 	bytes := int64(0)

@@ -240,6 +240,9 @@ func (c *Cluster) settle(who string) bool {
 			return true
 		}
 		if c.k.Now() >= deadline {
+			deadline += c.throttledCopies()
+		}
+		if c.k.Now() >= deadline {
 			c.notSettled(who, problem)
 			return false
 		}
