@@ -24,10 +24,10 @@ func mixed() Scenario {
 				s = everything(seed)
 			}
 			drawTempo(&s, sim.NewRand(seed, "mixed.tempo", 0))
+			drawBursts(&s, sim.NewRand(seed, "mixed.bursts", 0))
 			drawLimits(&s, sim.NewRand(seed, "mixed.limits", 0))
 			drawPlacement(&s, seed)
 			drawTopicSettings(&s, sim.NewRand(seed, "mixed.topic-settings", 0))
-			drawBursts(&s, sim.NewRand(seed, "mixed.bursts", 0))
 			drawAmbushes(&s, sim.NewRand(seed, "mixed.ambushes", 0))
 			drawEnd(&s, sim.NewRand(seed, "mixed.end", 0))
 			return s

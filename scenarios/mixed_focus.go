@@ -86,9 +86,12 @@ func drawEnd(s *cluster.Schedule, draw *sim.Rand) {
 	s.Restart = pick(draw, "", "", "", cluster.Stop, cluster.Stop, cluster.Crash, cluster.PowerLoss)
 }
 
+// largeValue is the size of records from which logs grow to megabytes without bursts.
+const largeValue = 4 << 10
+
 // drawBursts lets the clients of some runs send many batches at once now and then.
 func drawBursts(s *cluster.Schedule, draw *sim.Rand) {
-	if draw.Chance(1, 3) && s.Workload.ValueBytes < 4<<10 {
+	if draw.Chance(1, 3) && s.Workload.ValueBytes < largeValue {
 		s.Workload.MaxBurst = pick(draw, 16, 16, 128, 128, 4096)
 	}
 }

@@ -47,6 +47,9 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 		l := pick(draw, schedule.Limits()...)
 		s.Limits[l.Name] = pick(draw, l.Values...)
 	}
+	if s.Workload.MaxBurst > 0 || s.Workload.ValueBytes >= largeValue {
+		delete(s.Limits, "Ship.StageBytes") // a node would rightly refuse the snapshot of such a long log
+	}
 	if all := s.Limits["Ship.ServeQueue"]; all > 0 && s.Limits["Ship.PeerQueue"] > all {
 		s.Limits["Ship.PeerQueue"] = all // one peer cannot have more than the whole queue
 	}
