@@ -185,3 +185,24 @@ func owns(q *kmsg.ConsumerGroupHeartbeatRequest, p groups.Partition) bool {
 		return topicOf(t.TopicID) == p.Topic && slices.Contains(t.Partitions, p.Number)
 	})
 }
+
+// welcome begins the sessions of new members. If the coordinator has chosen the id of a member, no request has named it yet.
+func (c *coordinator) welcome(t *talk, was, now *groups.Group) {
+	begin := func(id string) {
+		if e := t.member(id); e.asked == 0 {
+			e.asked = c.m.Local(c.node)
+		}
+	}
+	for _, s := range now.Members {
+		if !slices.ContainsFunc(was.Members, func(o groups.Member) bool { return o.ID == s.ID }) {
+			begin(s.ID)
+		}
+	}
+	if now.Consumers != nil {
+		for _, s := range now.Consumers.Members {
+			if was.Consumers.Find(s.ID) == nil {
+				begin(s.ID)
+			}
+		}
+	}
+}

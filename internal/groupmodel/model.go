@@ -150,6 +150,7 @@ func (m *Model) changed(h *home, c *coordinator, id string, was *record, now *gr
 			m.rule(checker.GroupOwnership, id, fmt.Sprintf("its generation goes back from %d to %d", before.Generation, now.Generation))
 		}
 		m.judgeMembers(c, t, before.Group, next.Group)
+		c.welcome(t, before.Group, next.Group)
 		m.judgeOffsets(h, c, before, next)
 		if now == nil {
 			m.judgeDeletion(c, before)
