@@ -12,14 +12,14 @@ import (
 // drawAmbushes adds faults that strike a node right after it has done something rare, such as proposing a change of
 // members. Most of them make this one step fail and leave the process alive, with whatever the failure has left behind.
 func drawAmbushes(s *cluster.Schedule, draw *sim.Rand) {
-	if !draw.Chance(1, 2) {
+	// The simulated operator of a takeover does not expect that its tool fails for other reasons than its own fault names.
+	if !draw.Chance(1, 2) || slices.ContainsFunc(s.Faults, func(f cluster.Fault) bool { return f.Kind == cluster.TakeOver }) {
 		return
 	}
 	kinds := []string{
 		cluster.OneWay, cluster.OneWay, cluster.OneWay, cluster.Partition, cluster.Clog, cluster.StallDisk, cluster.Pause,
 		cluster.FullDisk, cluster.Stop, cluster.Crash, cluster.PowerLoss,
 	}
-	takesOver := slices.ContainsFunc(s.Faults, func(f cluster.Fault) bool { return f.Kind == cluster.TakeOver })
 	planned, every := len(s.Faults), max(draw.Duration(time.Second, 4*time.Second), time.Duration(s.DurationNs/40))
 	for at := drawNs(draw, 0, every); at < s.DurationNs-int64(2*time.Second); at += drawNs(draw, 0, 2*every) {
 		f := cluster.Fault{
@@ -39,9 +39,7 @@ func drawAmbushes(s *cluster.Schedule, draw *sim.Rand) {
 		if planned > 0 && draw.Chance(1, 3) {
 			follow(&f, &s.Faults[draw.Pick(planned)], draw)
 		}
-		if f.Kind != cluster.FullDisk || !takesOver { // the operator's tool for a takeover needs room
-			s.Faults = append(s.Faults, f)
-		}
+		s.Faults = append(s.Faults, f)
 	}
 	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
 }

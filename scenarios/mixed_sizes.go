@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/schedule"
@@ -42,17 +43,27 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 	if !draw.Chance(1, 2) {
 		return
 	}
-	s.Limits = map[string]int64{}
 	for range 1 << draw.Pick(5) {
 		l := pick(draw, schedule.Limits()...)
-		s.Limits[l.Name] = pick(draw, l.Values...)
-	}
-	if s.Workload.MaxBurst > 0 || s.Workload.ValueBytes >= largeValue {
-		delete(s.Limits, "Ship.StageBytes") // a node would rightly refuse the snapshot of such a long log
+		if value := pick(draw, l.Values...); suits(l.Name, &s.Workload) {
+			if s.Limits == nil {
+				s.Limits = map[string]int64{}
+			}
+			s.Limits[l.Name] = value
+		}
 	}
 	if all := s.Limits["Ship.ServeQueue"]; all > 0 && s.Limits["Ship.PeerQueue"] > all {
 		s.Limits["Ship.PeerQueue"] = all // one peer cannot have more than the whole queue
 	}
+}
+
+// suits reports whether nodes can take a load in spite of a low limit. They rightly refuse large batches if they may hold
+// only a few bytes, and the snapshot of a long log if it is larger than they may fetch.
+func suits(limit string, w *cluster.WorkloadSpec) bool {
+	if w.ValueBytes >= largeValue {
+		return !strings.HasSuffix(limit, "Bytes")
+	}
+	return limit != "Ship.StageBytes" || w.MaxBurst == 0
 }
 
 // drawTopicSettings gives the topics of some managed clusters settings that Kafka's clients can give.

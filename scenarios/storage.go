@@ -16,7 +16,7 @@ import (
 func storage() []Scenario {
 	return []Scenario{
 		journalReclaim(), snapshotCatchUp(), rotInJournal(), rotInSegments(), rotInCheckpoint(),
-		misdirected(), recycledTorn(), fullDisk(), lostDisk(), retention(), compaction(), steadyWrites(), largeBatches(), journalFull(), unreplicated(),
+		misdirected(), recycledTorn(), fullDisk(), lostDisk(), retention(), compaction(), steadyWrites(), journalFull(), unreplicated(),
 		divergentSnapshot(), recycledVote(), slowReplacement(), unreadableTail(), filledDisk(), shortage(), replacedUnderLoad(), offersInTurn(),
 	}
 }

@@ -67,9 +67,11 @@ func (c *Cluster) judgeLeftovers() {
 // first, and twice as long after each return in vain, six times at most.
 const returnsWithin = sim.Time(6 * time.Minute)
 
-// awaitPreferred waits until each partition of a managed cluster has had its preferred leader.
+// awaitPreferred waits until each partition of a managed cluster has had its preferred leader. That needs a majority of
+// right wall clocks, because a node does not get to lead while its clock differs from the others.
 func (c *Cluster) awaitPreferred() {
-	if !c.schedule.Managed {
+	right := slices.DeleteFunc(slices.Clone(c.present()), (*host).clockOff)
+	if !c.schedule.Managed || 2*len(right) <= len(c.present()) {
 		return
 	}
 	waiting := slices.Clone(c.groups)
