@@ -135,6 +135,7 @@ func loadEdits() []edit {
 		load(func(w *cluster.WorkloadSpec) { w.AssignedIDs, w.FirstSequence = 0, 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.FromStartPPM = 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.CarelessPPM = 0 }),
+		load(func(w *cluster.WorkloadSpec) { w.MaxBurst = 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.LargePPM, w.LargeBytes = 0, 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.Producers, w.InFlight = 0, 0 }),
 		load(func(w *cluster.WorkloadSpec) { lower(&w.Producers, 1) }),

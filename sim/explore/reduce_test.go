@@ -35,14 +35,16 @@ func reduced(t *testing.T, s cluster.Schedule, width int, fails func(*cluster.Sc
 // mixed returns the schedule of a seed in the scenario "mixed".
 func mixed(seed uint64) cluster.Schedule { return scenarios.All()[0].Schedule(seed) }
 
-// mixedSchedule returns a schedule with many faults of many kinds.
+// mixedSchedule returns the first schedule, from the given seed on, that has many faults and the usual load.
 func mixedSchedule(t *testing.T, seed uint64) cluster.Schedule {
 	t.Helper()
-	s := mixed(seed)
-	if len(s.Faults) < 5 {
-		t.Fatalf("only %d faults", len(s.Faults))
+	for try := range uint64(20) {
+		if s := mixed(seed + try); len(s.Faults) >= 5 && s.Nodes >= 3 && s.Workload.ProducesPerMinute >= 100 {
+			return s
+		}
 	}
-	return s
+	t.Fatalf("20 seeds from %d on have few faults or little load", seed)
+	return cluster.Schedule{}
 }
 
 // crashThenPartition reports a failure if a partition begins two seconds or more after a
