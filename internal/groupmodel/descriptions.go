@@ -130,7 +130,7 @@ func (m *Model) consumers(node env.NodeID, a *kmsg.ConsumerGroupDescribeResponse
 	stable := true
 	for i := range a.Members {
 		s := have.Consumers.Find(a.Members[i].MemberID)
-		if s == nil || s.Epoch != a.Members[i].MemberEpoch || !m.same(s.Assigned, &a.Members[i].Assignment) || !m.same(s.Target, &a.Members[i].TargetAssignment) {
+		if s == nil || s.Epoch != a.Members[i].MemberEpoch || !m.same(node, s.Assigned, &a.Members[i].Assignment) || !m.same(node, s.Target, &a.Members[i].TargetAssignment) {
 			return fmt.Sprintf("member %s is described with an epoch or partitions that it does not have", a.Members[i].MemberID)
 		}
 		stable = stable && s.Epoch == have.Generation && len(s.Revoking) == 0 && slices.Equal(s.Assigned, s.Target)
@@ -145,14 +145,15 @@ func (m *Model) consumers(node env.NodeID, a *kmsg.ConsumerGroupDescribeResponse
 	return ""
 }
 
-// same reports whether a description has exactly these partitions. Partitions of deleted topics are left out.
-func (m *Model) same(all groups.Partitions, described *kmsg.Assignment) bool {
+// same reports whether a description has exactly these partitions. The node leaves out those of topics that it knows to
+// be deleted.
+func (m *Model) same(node env.NodeID, all groups.Partitions, described *kmsg.Assignment) bool {
 	var shown []groups.Partition
 	for _, t := range described.TopicPartitions {
 		for _, number := range t.Partitions {
 			shown = append(shown, groups.Partition{Topic: topicOf(t.TopicID), Number: number})
 		}
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(p groups.Partition) bool { return m.Cluster().Deleted(metadata.TopicID(p.Topic)) })
+	all = slices.DeleteFunc(slices.Clone(all), func(p groups.Partition) bool { return m.ClusterOn(node).Deleted(metadata.TopicID(p.Topic)) })
 	return slices.Equal(all, groups.NewPartitions(shown...))
 }
