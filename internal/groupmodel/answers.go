@@ -250,8 +250,9 @@ func (c *coordinator) left(r *request, have *groups.Group, a *kmsg.LeaveGroupRes
 		gone := !slices.ContainsFunc(have.Members, func(s groups.Member) bool {
 			return s.SessionMs > 0 && (s.ID == id || id == "" && s.Instance == instance)
 		})
-		// After about five seconds, the coordinator gives up the replication. The member has left all the same.
-		if code == 0 && !gone && c.m.Local(c.node)-r.at < replicationTakes-time.Second {
+		// The coordinator gives up the replication after about five seconds, or at once if too many entries wait. The member
+		// has left all the same.
+		if code == 0 && !gone && c.m.Local(c.node)-r.at < replicationTakes-time.Second && !c.m.Congested(c.node, c.m.homeOf(r.group).number) {
 			return fmt.Sprintf("%s%s has left, but this is not replicated", id, instance)
 		}
 		return ""

@@ -31,6 +31,7 @@ func newWorld() *world {
 
 		Cluster:     func() *metadata.State { return new(metadata.State) },
 		ClusterOn:   func(env.NodeID) *metadata.State { return new(metadata.State) },
+		Congested:   func(env.NodeID, int32) bool { return false },
 		ClockErrors: func() (early, late time.Duration) { return 0, 0 },
 		Rule: func(oracle, problem string) {
 			if problem != "" {

@@ -110,7 +110,7 @@ func (c *Cluster) restartAll() {
 func (c *Cluster) outdatedSettings(s *metadata.State, p *metadata.Partition) string {
 	g, configs := c.groups[p.Group-1], s.ConfigsOf(p)
 	segmentBytes, _ := configs.Get(metadata.SegmentBytes)
-	if g.part.MinISR > len(g.members) {
+	if g.part.MinISR > g.present() {
 		return "" // the leader cannot propose anything
 	}
 	for _, r := range g.members {
@@ -127,4 +127,14 @@ func (c *Cluster) outdatedSettings(s *metadata.State, p *metadata.Partition) str
 		}
 	}
 	return ""
+}
+
+// present returns how many members of the group are on machines that still belong to the cluster.
+func (g *group) present() (n int) {
+	for _, r := range g.members {
+		if !r.host.absent {
+			n++
+		}
+	}
+	return n
 }

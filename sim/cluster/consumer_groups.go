@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/memstate"
@@ -23,11 +25,23 @@ func (c *Cluster) newGroupModel() *groupmodel.Model {
 			return newest
 		},
 		ClusterOn: func(n env.NodeID) *metadata.State { return c.hosts[n-1].process.node.Cluster() },
+		Congested: c.congested,
 		ClockErrors: func() (early, late time.Duration) {
 			c.lookAtClocks()
 			return time.Duration(c.clocks.aheadNs + c.clocks.behindNs + c.slackNs()), time.Duration(c.lateNs() + c.slackNs())
 		},
 		Rule: c.rule, Session: cfg.ConsumerSession, Retention: cmp.Or(cfg.OffsetRetention, 7*24*time.Hour),
+	})
+}
+
+// congested reports whether a partition of __consumer_offsets has uncommitted entries on a node, and a low limit for them.
+func (c *Cluster) congested(node env.NodeID, partition int32) bool {
+	return c.limitsPartitions(checker.Produce) && slices.ContainsFunc(c.groups, func(g *group) bool {
+		if !g.coordinates || g.deleted || g.part.Partition != partition {
+			return false
+		}
+		m := c.hosts[node-1].process.known(g)
+		return m != nil && m.truth.End > m.applied
 	})
 }
 
