@@ -57,7 +57,7 @@ func newMutants(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.keep, "keep", "", "save a sim that contains the bug in this `FOLDER`, under the bug's id")
 	flags.StringVar(&f.page, "markdown", "", "update the table of results in this Markdown `FILE`")
 	flags.StringVar(&f.known, "known", "", "first try the seeds that found the bugs according to this Markdown `FILE`")
-	flags.Uint64Var(&f.budget, "budget", 500, "run at most this number of `SEEDS` for each bug")
+	flags.Uint64Var(&f.budget, "budget", 1000, "run at most this number of `SEEDS` for each bug")
 	flags.DurationVar(&f.time, "time", 0, "look for each bug only this long, such as 3m; without --budget, the number of seeds has no limit then")
 	flags.BoolVar(&f.together, "together", false, "look for all bugs at once that any oracle may find")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
