@@ -12,6 +12,9 @@ type Batch struct {
 	Epoch         int16
 	FirstSequence int32
 	Count         int32 // number of records
+
+	Transactional bool   // the batch belongs to a transaction
+	Permit        Permit // opens the transaction in this partition; not needed once it is open
 }
 
 // LastSequence returns the sequence of the batch's last record.

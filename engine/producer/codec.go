@@ -3,6 +3,7 @@ package producer
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -12,7 +13,10 @@ const HeaderBytes = 16
 
 // The format of an encoded table. The package comment describes it.
 const (
-	version          = 1
+	version              = 1
+	transactionalVersion = 2 // transactions follow the producers
+
+	windowBytes      = 4 // size of a window without its batches
 	producerBytes    = 20
 	batchBytes       = 16
 	minProducerBytes = producerBytes + batchBytes // size of a producer with one batch
@@ -20,7 +24,7 @@ const (
 
 // EncodedBytes returns the size of the encoded table.
 func (t *Table) EncodedBytes() int {
-	n := HeaderBytes
+	n := HeaderBytes + len(t.transactions.appendTo(nil))
 	for at := t.order.oldest; at != nowhere; at = t.entries[at].newer {
 		n += producerBytes + int(t.entries[at].window.count)*batchBytes
 	}
@@ -34,22 +38,58 @@ func (s State) EncodedBytes() int { return producerBytes + s.Batches*batchBytes 
 // AppendTo appends the encoded table to dst. The encoding does not contain the settings.
 func (t *Table) AppendTo(dst []byte) []byte {
 	dst = slices.Grow(dst, t.EncodedBytes())
-	dst = binary.LittleEndian.AppendUint32(dst, version)
+	dst = binary.LittleEndian.AppendUint32(dst, t.version())
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(t.places)))
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(t.timeMs))
 	for _, at := range t.sorted() {
 		e := &t.entries[at]
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(e.id))
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(e.timeMs))
-		dst = binary.LittleEndian.AppendUint16(dst, uint16(e.window.epoch))
-		dst = binary.LittleEndian.AppendUint16(dst, uint16(e.window.count))
-		for _, s := range e.window.batches[:e.window.count] {
-			dst = binary.LittleEndian.AppendUint32(dst, uint32(s.first))
-			dst = binary.LittleEndian.AppendUint32(dst, uint32(s.last))
-			dst = binary.LittleEndian.AppendUint64(dst, uint64(s.base))
-		}
+		dst = e.window.appendTo(dst)
+	}
+	return t.transactions.appendTo(dst)
+}
+
+func (t *Table) version() uint32 {
+	if t.transactions.used() {
+		return transactionalVersion
+	}
+	return version
+}
+
+func (w *window) appendTo(dst []byte) []byte {
+	dst = binary.LittleEndian.AppendUint16(dst, uint16(w.epoch))
+	dst = binary.LittleEndian.AppendUint16(dst, uint16(w.count))
+	for _, s := range w.batches[:w.count] {
+		dst = binary.LittleEndian.AppendUint32(dst, uint32(s.first))
+		dst = binary.LittleEndian.AppendUint32(dst, uint32(s.last))
+		dst = binary.LittleEndian.AppendUint64(dst, uint64(s.base))
 	}
 	return dst
+}
+
+// decode reads what appendTo has written, and returns the bytes that follow.
+func (w *window) decode(p []byte) (rest []byte, err error) {
+	if len(p) < windowBytes {
+		return nil, errors.New("cut off")
+	}
+	epoch, count := binary.LittleEndian.Uint16(p), binary.LittleEndian.Uint16(p[2:])
+	if p = p[windowBytes:]; int16(epoch) < 0 || count < 1 || count > Window || len(p) < int(count)*batchBytes {
+		return nil, fmt.Errorf("epoch %d, %d batches in %d bytes", int16(epoch), count, len(p))
+	}
+	*w = window{epoch: int16(epoch), count: int16(count)}
+	for i := range w.batches[:count] {
+		w.batches[i] = sequences{
+			first: int32(binary.LittleEndian.Uint32(p)),
+			last:  int32(binary.LittleEndian.Uint32(p[4:])),
+			base:  int64(binary.LittleEndian.Uint64(p[8:])),
+		}
+		p = p[batchBytes:]
+	}
+	if !w.consistent() {
+		return nil, fmt.Errorf("batches %+v", w.batches[:count])
+	}
+	return p, nil
 }
 
 // Decode reads an encoded table. p must have no bytes after the table. s has the log's settings,
@@ -59,8 +99,9 @@ func Decode(p []byte, s Settings) (*Table, error) {
 	if len(p) < HeaderBytes {
 		return nil, fmt.Errorf("%w: %d bytes, a header has %d", ErrMalformed, len(p), HeaderBytes)
 	}
-	if v := binary.LittleEndian.Uint32(p); v != version {
-		return nil, fmt.Errorf("%w: format %d, this program reads %d", ErrVersion, v, version)
+	v := binary.LittleEndian.Uint32(p)
+	if v != version && v != transactionalVersion {
+		return nil, fmt.Errorf("%w: format %d, this program reads %d and %d", ErrVersion, v, version, transactionalVersion)
 	}
 	count := int64(binary.LittleEndian.Uint32(p[4:]))
 	t.timeMs = int64(binary.LittleEndian.Uint64(p[8:]))
@@ -72,9 +113,14 @@ func Decode(p []byte, s Settings) (*Table, error) {
 	if count > 0 {
 		t.places = make(map[int64]int32, count)
 	}
+	var err error
 	for at := range t.entries {
-		var err error
 		if rest, err = t.decodeProducer(int32(at), rest); err != nil {
+			return nil, err
+		}
+	}
+	if v == transactionalVersion {
+		if rest, err = t.decodeTransactions(rest); err != nil {
 			return nil, err
 		}
 	}
@@ -94,26 +140,14 @@ func (t *Table) decodeProducer(at int32, p []byte) (rest []byte, err error) {
 		return bad("cut off")
 	}
 	e.id, e.timeMs = int64(binary.LittleEndian.Uint64(p)), int64(binary.LittleEndian.Uint64(p[8:]))
-	epoch, count := binary.LittleEndian.Uint16(p[16:]), binary.LittleEndian.Uint16(p[18:])
-	switch p = p[producerBytes:]; {
+	switch {
 	case e.id < 0 || at > 0 && e.id <= t.entries[at-1].id:
 		return bad("ids do not rise")
 	case e.timeMs < 0 || e.timeMs > t.timeMs || t.expired(e.timeMs):
 		return bad(fmt.Sprintf("last seen at %d, log time is %d", e.timeMs, t.timeMs))
-	case int16(epoch) < 0 || count < 1 || count > Window || len(p) < int(count)*batchBytes:
-		return bad(fmt.Sprintf("epoch %d, %d batches in %d bytes", int16(epoch), count, len(p)))
 	}
-	e.window = window{epoch: int16(epoch), count: int16(count)}
-	for i := range e.window.batches[:count] {
-		e.window.batches[i] = sequences{
-			first: int32(binary.LittleEndian.Uint32(p)),
-			last:  int32(binary.LittleEndian.Uint32(p[4:])),
-			base:  int64(binary.LittleEndian.Uint64(p[8:])),
-		}
-		p = p[batchBytes:]
-	}
-	if !e.window.consistent() {
-		return bad(fmt.Sprintf("batches %+v", e.window.batches[:count]))
+	if p, err = e.window.decode(p[producerBytes-windowBytes:]); err != nil {
+		return bad(err.Error())
 	}
 	t.places[e.id] = at
 	return p, nil

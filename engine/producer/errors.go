@@ -15,6 +15,11 @@ var (
 	ErrInvalidProducerEpoch = errors.New("invalid producer epoch")
 	// ErrInvalidBatch is code 87: a field of the batch is out of range.
 	ErrInvalidBatch = errors.New("invalid record")
+	// ErrInTransaction is code 48: the producer has an open transaction, and the batch is not part of it.
+	ErrInTransaction = errors.New("batch outside of the producer's open transaction")
+	// ErrNoTransaction means that the transaction is not open in this partition, and that the batch has no
+	// valid permit. Only the coordinator knows whether the transaction has ended, so the client tries again.
+	ErrNoTransaction = errors.New("transaction is not open")
 )
 
 // These are the errors of encoded tables and of settings.
@@ -25,7 +30,7 @@ var (
 )
 
 // Refusal is the error for a batch that must not be appended. The field Why is
-// ErrOutOfOrderSequence, ErrInvalidProducerEpoch or ErrInvalidBatch. The other fields hold the batch
+// one of the reasons above. The other fields hold the batch
 // and the values that were expected. They depend only on the table and the batch, so they are the
 // same on every replica.
 type Refusal struct {
@@ -45,6 +50,8 @@ func (r *Refusal) Error() string {
 	case errors.Is(r.Why, ErrOutOfOrderSequence):
 		return fmt.Sprintf("%v: producer %d sends sequence %d in epoch %d, expected %d after epoch %d",
 			r.Why, b.ProducerID, b.FirstSequence, b.Epoch, r.Next, r.Epoch)
+	case errors.Is(r.Why, ErrNoTransaction), errors.Is(r.Why, ErrInTransaction):
+		return fmt.Sprintf("%v: producer %d, epoch %d", r.Why, b.ProducerID, b.Epoch)
 	default:
 		return fmt.Sprintf("%v: producer %d, epoch %d, sequence %d, %d records: none may be negative, and there must be a record",
 			r.Why, b.ProducerID, b.Epoch, b.FirstSequence, b.Count)

@@ -19,6 +19,9 @@ func (t *Table) Fingerprint() uint64 {
 	for at := t.order.oldest; at != nowhere; at = t.entries[at].newer {
 		sum += t.entries[at].digest()
 	}
+	for _, b := range t.transactions.appendTo(nil) {
+		sum = mix(sum, uint64(b), 0)
+	}
 	return sum
 }
 

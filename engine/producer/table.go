@@ -45,6 +45,8 @@ type Table struct {
 	places   map[int64]int32 // for each producer id, its index in entries
 	entries  []entry         // producers and free entries, in any order
 	order    order
+
+	transactions transactions
 }
 
 // entry has one producer, or is free.
@@ -72,20 +74,29 @@ type Decision struct {
 	Base, Last int64
 }
 
-// Check decides what to do with a batch. If the batch must be refused, the error is a *Refusal with
-// the reason ErrOutOfOrderSequence, ErrInvalidProducerEpoch or ErrInvalidBatch.
+// Check decides what to do with a batch. If the batch must be refused, the error is a *Refusal.
 func (t *Table) Check(b Batch) (Decision, error) {
-	if b.ProducerID == None {
+	if b.ProducerID == None && !b.Transactional {
 		return Decision{}, nil
 	}
 	if !b.valid() {
 		return Decision{}, &Refusal{Why: ErrInvalidBatch, Batch: b, Epoch: -1}
 	}
-	at, known := t.places[b.ProducerID]
-	if !known {
+	open := t.transactions.byID[b.ProducerID]
+	if why := t.transactions.refuse(b, open); why != nil {
+		return Decision{}, &Refusal{Why: why, Batch: b, Epoch: -1}
+	}
+	var w *window
+	switch at, known := t.places[b.ProducerID]; {
+	case known:
+		w = &t.entries[at].window
+	case open != nil:
+		w = &open.window
+	case b.Permit.Fresh && b.FirstSequence != 0:
+		return Decision{}, &Refusal{Why: ErrOutOfOrderSequence, Batch: b, Epoch: b.Epoch}
+	default:
 		return Decision{}, nil
 	}
-	w := &t.entries[at].window
 	next := NextSequence(w.newest().last, 1)
 	switch {
 	case b.Epoch < w.epoch:
@@ -127,9 +138,19 @@ func (t *Table) note(b Batch, base int64) {
 		at = t.place(b.ProducerID)
 	}
 	e := &t.entries[at]
+	open := t.transactions.byID[b.ProducerID]
+	if open != nil {
+		e.window = open.window
+	}
 	e.timeMs = t.timeMs
 	e.window.push(b.Epoch, sequences{first: b.FirstSequence, last: b.LastSequence(), base: base})
 	t.order.add(t.entries, at)
+	switch {
+	case open != nil:
+		open.window = e.window
+	case b.Transactional:
+		t.transactions.add(&transaction{id: b.ProducerID, first: base, permit: b.Permit, window: e.window})
+	}
 }
 
 // place gives a new producer an entry, and returns the index of the entry. If the table is full, it
@@ -175,11 +196,14 @@ func (t *Table) TimeMs() int64 { return t.timeMs }
 
 // End returns the offset after the newest batch of any producer in the table. The log cannot end
 // before this offset.
-func (t *Table) End() int64 {
-	if t.order.newest == nowhere {
-		return 0
+func (t *Table) End() (offset int64) {
+	if t.order.newest != nowhere {
+		offset = t.entries[t.order.newest].window.newest().lastOffset() + 1
 	}
-	return t.entries[t.order.newest].window.newest().lastOffset() + 1
+	for _, o := range t.transactions.open {
+		offset = max(offset, o.window.newest().lastOffset()+1)
+	}
+	return offset
 }
 
 // State describes a producer for tools that show the table.

@@ -35,3 +35,14 @@ func Batches(b []byte) iter.Seq2[[]byte, error] {
 		}
 	}
 }
+
+// End returns the offset after the last of the consecutive batches in b, or 0 if there is none.
+func End(b []byte) (offset int64) {
+	for {
+		h, err := ParseHeader(b)
+		if err != nil || h.Bytes > len(b) {
+			return offset
+		}
+		offset, b = h.NextOffset(), b[h.Bytes:]
+	}
+}

@@ -67,6 +67,12 @@ func (h *Header) Compressed() bool { return h.Attributes&codecMask != 0 }
 // has appended them (Kafka's LogAppendTime).
 func (h *Header) AppendTime() bool { return h.Attributes&logAppendTimeBit != 0 }
 
+// Transactional reports whether the batch belongs to a transaction of its producer.
+func (h *Header) Transactional() bool { return h.Attributes&transactionalBit != 0 }
+
+// Control reports whether the batch is a marker that ends a transaction. It has no records of users.
+func (h *Header) Control() bool { return h.Attributes&controlBit != 0 }
+
 // Zstd reports whether the records are compressed with zstd, which old clients cannot read.
 func (h *Header) Zstd() bool { return h.Attributes&codecMask == codecZstd }
 

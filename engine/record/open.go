@@ -59,10 +59,10 @@ type Opener struct{ decompressor }
 
 // Open checks a batch from a client. b must be exactly one batch, and consumers must be able to
 // read it. If maxBytes is not 0, a larger batch is refused. Open does not allocate if the records
-// are not compressed.
+// are not compressed. It accepts a batch of a transaction, but no marker.
 func (o *Opener) Open(b []byte, maxBytes int) Opened {
 	out := Opened{batch: b}
-	out.Header, out.Err = validateHeader(b, maxBytes, false)
+	out.Header, out.Err = validateHeader(b, maxBytes, withTransactions)
 	if out.Err == nil {
 		out.contents, out.Err = o.inspect(b, &out.Header)
 	}

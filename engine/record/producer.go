@@ -14,5 +14,10 @@ func SetProducer(batch []byte, id int64, epoch int16, baseSequence int32) {
 	binary.BigEndian.PutUint64(batch[producerIDAt:], uint64(id))
 	binary.BigEndian.PutUint16(batch[producerEpochAt:], uint16(epoch))
 	binary.BigEndian.PutUint32(batch[baseSequenceAt:], uint32(baseSequence))
+	seal(batch)
+}
+
+// seal updates the checksum of a batch.
+func seal(batch []byte) {
 	binary.BigEndian.PutUint32(batch[checksumAt:], crc32.Checksum(batch[attributesAt:], castagnoli))
 }

@@ -57,13 +57,17 @@ func (r *Reader) Records(batch []byte) iter.Seq2[Record, error] {
 
 // RecordsFrom iterates over the records in consecutive batches, such as the answer to a fetch
 // request. It begins with the record at the given offset and skips earlier records of the first
-// batch. It ends with the first error of Batches or Records.
+// batch, and the markers of transactions. So the next request should begin at End(batches), and not after
+// the last record. It ends with the first error of Batches or Records.
 func RecordsFrom(offset int64, batches []byte) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		for batch, err := range Batches(batches) {
 			if err != nil {
 				yield(Record{}, err)
 				return
+			}
+			if batch[attributesAt+1]&controlBit != 0 {
+				continue
 			}
 			for r, err := range Records(batch) {
 				if err == nil && r.Offset < offset {

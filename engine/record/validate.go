@@ -9,16 +9,33 @@ import (
 
 // Validate checks a batch before a log accepts it, and returns its header. b must be exactly one
 // batch. If maxBytes is not 0, a larger batch is refused. The base offset need not be 0, but no
-// record may have a negative or too large offset.
+// record may have a negative or too large offset. Batches of transactions are refused.
 func Validate(b []byte, maxBytes int) (Header, error) {
-	h, err := validateHeader(b, maxBytes, false)
+	h, err := validateHeader(b, maxBytes, plainOnly)
 	return validateRecords(b, h, err)
 }
 
-// ValidateCompacted is like Validate without a size limit. It also accepts a batch from which
-// compaction has removed records.
+// ValidateStored is like Validate without a size limit. It also accepts the batches and the markers of
+// transactions.
+func ValidateStored(b []byte) (Header, error) {
+	h, err := validateHeader(b, 0, withMarkers)
+	return validateRecords(b, h, err)
+}
+
+// leniency says which batches are valid. Each value also accepts what those before it accept.
+type leniency uint8
+
+const (
+	plainOnly leniency = iota
+	withTransactions
+	withMarkers
+	withGaps // compaction may have removed some of the records, but not all
+)
+
+// ValidateCompacted is like ValidateStored. It also accepts a batch from which compaction has removed
+// records.
 func ValidateCompacted(b []byte) (Header, error) {
-	h, err := validateHeader(b, 0, true)
+	h, err := validateHeader(b, 0, withGaps)
 	return validateRecords(b, h, err)
 }
 
@@ -34,9 +51,8 @@ func validateRecords(b []byte, h Header, err error) (Header, error) {
 	return h, nil
 }
 
-// validateHeader checks everything in a batch except the records. If `compacted` is true,
-// compaction may have removed some of the records, but not all.
-func validateHeader(b []byte, maxBytes int, compacted bool) (Header, error) {
+// validateHeader checks everything in a batch except the records.
+func validateHeader(b []byte, maxBytes int, accept leniency) (Header, error) {
 	h, err := ParseHeader(b)
 	if err != nil {
 		return Header{}, err
@@ -55,22 +71,22 @@ func validateHeader(b []byte, maxBytes int, compacted bool) (Header, error) {
 	if got := crc32.Checksum(b[attributesAt:], castagnoli); got != want {
 		return Header{}, fmt.Errorf("%w: bytes give %08x, header says %08x", ErrChecksum, got, want)
 	}
-	if err := h.acceptable(compacted); err != nil {
+	if err := h.acceptable(accept); err != nil {
 		return Header{}, err
 	}
 	return h, nil
 }
 
 // acceptable returns an error if a log must not accept a batch with this header.
-func (h *Header) acceptable(compacted bool) error {
+func (h *Header) acceptable(accept leniency) error {
 	switch {
-	case h.Attributes&controlBit != 0:
+	case h.Control() && accept < withMarkers:
 		return ErrControl
-	case h.Attributes&transactionalBit != 0:
+	case h.Transactional() && accept < withTransactions:
 		return ErrTransactional
 	case h.Attributes&codecMask > highestKnownCodec:
 		return fmt.Errorf("%w: %d", ErrCodec, h.Attributes&codecMask)
-	case h.Count < 1 || h.removed() < 0 || h.removed() > 0 && !compacted:
+	case h.Count < 1 || h.removed() < 0 || h.removed() > 0 && accept < withGaps:
 		return fmt.Errorf("%w: %d records, last offset delta %d", ErrCount, h.Count, h.LastOffsetDelta)
 	case h.BaseOffset < 0 || h.BaseOffset > math.MaxInt64-int64(h.LastOffsetDelta)-1:
 		return fmt.Errorf("%w: base offset %d, %d records", ErrOffset, h.BaseOffset, h.Count)
