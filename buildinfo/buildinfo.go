@@ -18,8 +18,8 @@ const module = "github.com/lockstep-log/lockstep"
 // Text returns what a command prints for --version. It has three lines: the version of the source,
 // the Go release with the platform, and the versions of log files that it can read.
 func Text() string {
-	return fmt.Sprintf("version: %s\nGo: %s %s/%s\nlog files: version %d, and %d for compacted topics\n",
-		Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH, wal.FileVersion, wal.CompactedFileVersion)
+	return fmt.Sprintf("version: %s\nGo: %s %s/%s\nlog files: version %d, %d for compacted topics, and %d with transactions\n",
+		Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH, wal.FileVersion, wal.CompactedFileVersion, wal.TransactionalFileVersion)
 }
 
 // Version returns the version of this module in the running program, and the commit if it is known.

@@ -210,7 +210,7 @@ func recordsIn(command []byte) int64 {
 	if !wal.IsBatchCommand(command) {
 		return 0
 	}
-	h, err := record.ParseHeader(command[1:])
+	h, err := record.ParseHeader(wal.BatchOf(command))
 	if err != nil {
 		return 0
 	}

@@ -64,7 +64,7 @@ func (s *screen) flush() error {
 }
 
 // show prints the records of the batches, beginning at the offset `next`. It returns the offset
-// after the last printed record.
+// after the batches.
 func (s *screen) show(partition int32, next int64, batches []byte, offsets bool) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,10 +77,9 @@ func (s *screen) show(partition int32, next int64, batches []byte, offsets bool)
 			fmt.Fprintf(s.out, "%d:%d\t", partition, r.Offset)
 		}
 		fmt.Fprintf(s.out, "%s\n", r.Value)
-		next = r.Offset + 1
 		s.records++
 	}
-	return next, s.out.Flush()
+	return max(next, record.End(batches)), s.out.Flush()
 }
 
 // drawEvery is how often the progress line is updated.

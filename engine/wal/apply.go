@@ -21,7 +21,7 @@ func (l *Log) Apply(e machine.Entry) machine.Result {
 	l.state.index, l.state.term = e.Index, e.Term
 	before := l.state.end
 	offset, err := l.execute(e)
-	repeated := offset >= 0 && l.state.end == before && e.Data[0] == kindBatch
+	repeated := offset >= 0 && l.state.end == before && IsBatchCommand(e.Data)
 	return machine.Result{Offset: offset, Repeated: repeated, Err: err}
 }
 
@@ -34,6 +34,10 @@ func (l *Log) execute(e machine.Entry) (offset int64, err error) {
 	switch kind := e.Data[0]; {
 	case kind == kindBatch:
 		return l.appendBatch(e.Data[1:], e.Term)
+	case kind == kindTransactional:
+		return l.appendTransactional(e.Data[1:], e.Term)
+	case kind == kindMarker:
+		return -1, l.mark(e.Data[1:], e.Term)
 	case kind == kindSettings:
 		s, err := parseSettingsCommand(e.Data[1:])
 		if err == nil {
@@ -71,7 +75,11 @@ func (l *Log) appendBatch(batch []byte, term uint64) (int64, error) {
 // appendValid is like appendBatch, but does not validate the batch again. h is the header of the
 // batch.
 func (l *Log) appendValid(batch []byte, h *record.Header, term uint64) (int64, error) {
-	from := producerBatch(h)
+	return l.appendFrom(batch, h, producerBatch(h), term)
+}
+
+// appendFrom appends a valid batch unless the table of producers objects.
+func (l *Log) appendFrom(batch []byte, h *record.Header, from producer.Batch, term uint64) (int64, error) {
 	decision, err := l.producers.Check(from)
 	switch {
 	case err != nil:
@@ -83,7 +91,11 @@ func (l *Log) appendValid(batch []byte, h *record.Header, term uint64) (int64, e
 	case int64(len(batch)) > l.state.settings.MaxBatchBytes:
 		return -1, fmt.Errorf("%w: %d bytes, limit %d", record.ErrTooLarge, len(batch), l.state.settings.MaxBatchBytes)
 	}
-	return l.extend(batch, h, from, term)
+	base, err := l.extend(batch, h, term)
+	if err == nil {
+		l.producers.Appended(from, base, h.MaxTimestamp)
+	}
+	return base, err
 }
 
 func producerBatch(h *record.Header) producer.Batch {
@@ -91,7 +103,7 @@ func producerBatch(h *record.Header) producer.Batch {
 }
 
 // extend appends a batch that has passed all checks.
-func (l *Log) extend(batch []byte, h *record.Header, from producer.Batch, term uint64) (int64, error) {
+func (l *Log) extend(batch []byte, h *record.Header, term uint64) (int64, error) {
 	base := l.state.end
 	if term > math.MaxInt32 || base > math.MaxInt64-int64(h.Count) {
 		return -1, fmt.Errorf("%w: %d records at offset %d in term %d", ErrLogFull, h.Count, base, term)
@@ -119,6 +131,5 @@ func (l *Log) extend(batch []byte, h *record.Header, from producer.Batch, term u
 	l.state.enter(term)
 	l.state.chain = extendChain(l.state.chain, stamped[:record.HeaderBytes])
 	l.state.end = next
-	l.producers.Appended(from, base, h.MaxTimestamp)
 	return base, nil
 }

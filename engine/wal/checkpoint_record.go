@@ -81,12 +81,17 @@ const FileVersion = checkpointVersion
 // releases cannot read it.
 const CompactedFileVersion = plainVersion
 
+// TransactionalFileVersion is the version of a log's files if the log has had a transaction. Earlier
+// releases cannot read it.
+const TransactionalFileVersion = transactionalVersion
+
 // Format of a checkpoint record; see the package comment.
 const (
 	checkpointMagic       = 0x5043574c // "LWCP"
 	checkpointVersion     = 4
 	compactedVersion      = 5 // version of a record that includes the state of compaction
 	plainVersion          = 6 // the same, if a plan has used the rule of plan.plain
+	transactionalVersion  = 7 // the same, with extent.Aborts
 	checkpointSumAt       = 12
 	checkpointHeaderBytes = 176
 	unfinishedAt          = checkpointHeaderBytes + compactionBytes + 8 // only if there is a state of compaction
@@ -97,6 +102,14 @@ const (
 
 	compactedFlag = 1 << 62 // marks a compacted segment, in the field for its index interval
 )
+
+// extentSize returns the size of a segment's entry in a record of the given version.
+func extentSize(version uint32) int {
+	if version == transactionalVersion {
+		return extentBytes + 8
+	}
+	return extentBytes
+}
 
 // public returns the part of the checkpoint that the engine uses.
 func (c *checkpoint) public() machine.Checkpoint {
@@ -109,7 +122,7 @@ func (c *checkpoint) bytes() int {
 	if c.version() != checkpointVersion {
 		n += compactionBytes + 8 + len(c.unfinished)
 	}
-	return n + len(c.segments)*extentBytes + len(c.state.terms)*termStartBytes +
+	return n + len(c.segments)*extentSize(c.version()) + len(c.state.terms)*termStartBytes +
 		len(c.producers) + len(c.meta)
 }
 
@@ -117,6 +130,8 @@ func (c *checkpoint) bytes() int {
 // represent the state of the log, so that earlier programs can read it, too, if possible.
 func (c *checkpoint) version() uint32 {
 	switch {
+	case c.state.transactional:
+		return transactionalVersion
 	case c.state.compaction == (compaction{}):
 		return checkpointVersion
 	case c.state.compaction.plain:
@@ -179,6 +194,9 @@ func (c *checkpoint) appendTables(p []byte) []byte {
 		p = u64(p, uint64(e.MaxTime))
 		p = u32(p, e.Sum)
 		p = u32(p, e.Generation)
+		if c.state.transactional {
+			p = u64(p, uint64(e.Aborts))
+		}
 	}
 	for _, t := range c.state.terms {
 		p = u64(p, t.Term)
@@ -192,7 +210,7 @@ func (c *checkpoint) appendTables(p []byte) []byte {
 // writes each version that this program knows into a copy of the record, and verifies the checksum.
 func rottenVersion(p []byte) bool {
 	p = bytes.Clone(p)
-	for version := uint32(checkpointVersion); version <= plainVersion; version++ {
+	for version := uint32(checkpointVersion); version <= transactionalVersion; version++ {
 		binary.LittleEndian.PutUint32(p[4:], version)
 		if sumAround(p, checkpointSumAt) == binary.LittleEndian.Uint32(p[checkpointSumAt:]) {
 			return true
@@ -212,14 +230,14 @@ func parseCheckpoint(p []byte) (checkpoint, error) {
 	}
 	u32 := func(at int) uint32 { return binary.LittleEndian.Uint32(p[at:]) }
 	u64 := func(at int) uint64 { return binary.LittleEndian.Uint64(p[at:]) }
-	known := u32(4) >= checkpointVersion && u32(4) <= plainVersion
+	known := u32(4) >= checkpointVersion && u32(4) <= transactionalVersion
 	switch {
 	case u32(0) != checkpointMagic:
 		return bad("magic %08x", u32(0))
 	case !known && !rottenVersion(p):
-		return checkpoint{}, fmt.Errorf("%w: checkpoint record: format %d, this program reads %d to %d", ErrVersion, u32(4), checkpointVersion, plainVersion)
+		return checkpoint{}, fmt.Errorf("%w: checkpoint record: format %d, this program reads %d to %d", ErrVersion, u32(4), checkpointVersion, transactionalVersion)
 	case !known:
-		return bad("format %d, and all else in format %d to %d", u32(4), checkpointVersion, plainVersion)
+		return bad("format %d, and all else in format %d to %d", u32(4), checkpointVersion, transactionalVersion)
 	case u32(8) != uint32(len(p)):
 		return bad("%d bytes, it says %d", len(p), u32(8))
 	case u32(checkpointSumAt) != sumAround(p, checkpointSumAt):
@@ -231,7 +249,7 @@ func parseCheckpoint(p []byte) (checkpoint, error) {
 	}
 	segments, terms, producers, meta := uint64(u32(124)), uint64(u32(128)), uint64(u32(132)), uint64(u32(136))
 	tables := tablesAt(p)
-	if want := tables + segments*extentBytes + terms*termStartBytes + producers + meta; want != uint64(len(p)) {
+	if want := tables + segments*uint64(extentSize(u32(4))) + terms*termStartBytes + producers + meta; want != uint64(len(p)) {
 		return bad("%d bytes, its tables need %d", len(p), want)
 	}
 	c := checkpoint{
@@ -242,7 +260,7 @@ func parseCheckpoint(p []byte) (checkpoint, error) {
 		lastEntry:  int64(u64(152)),
 		state: state{
 			index: u64(24), term: u64(32), start: int64(u64(40)), end: int64(u64(48)),
-			chain: u64(56), settings: settings,
+			chain: u64(56), settings: settings, transactional: u32(4) == transactionalVersion,
 		},
 	}
 	if u32(4) != checkpointVersion {
@@ -303,7 +321,10 @@ func (c *checkpoint) parseTables(p []byte, segments, terms int) (rest []byte) {
 			MaxTime: int64(u64(32)), Sum: binary.LittleEndian.Uint32(p[40:]), Generation: binary.LittleEndian.Uint32(p[44:]),
 			Compacted: u64(24)&compactedFlag != 0,
 		}
-		p = p[extentBytes:]
+		if c.state.transactional {
+			c.segments[i].Aborts = int64(u64(extentBytes))
+		}
+		p = p[extentSize(c.version()):]
 	}
 	c.state.terms = make([]termStart, terms)
 	for i := range c.state.terms {
@@ -333,7 +354,7 @@ func (c *checkpoint) consistent() error {
 		return fmt.Errorf("segments begin at %d, the log at %d", next, s.start)
 	}
 	for i, e := range c.segments {
-		if e.Base != next || e.End <= e.Base || e.Bytes < 1 || e.Interval < 1 {
+		if e.Base != next || e.End <= e.Base || e.Bytes < 1 || e.Interval < 1 || e.Aborts < 0 || e.Aborts >= e.End {
 			return fmt.Errorf("segment %d: offsets %d to %d after %d, %d bytes, index interval %d", i, e.Base, e.End, next, e.Bytes, e.Interval)
 		}
 		next = e.End

@@ -3,18 +3,22 @@ package wal
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/lockstep-log/lockstep/engine/producer"
 )
 
 // Kinds of commands, the first byte of an entry's data. Zero is reserved. Kinds from
 // firstForeignKind on belong to other layers of the engine; the log ignores them.
 const (
-	kindBatch        = 1
-	kindSettings     = 2
-	kindTrim         = 3
-	kindSeal         = 4
-	kindPlan         = 5
-	kindSwap         = 6
-	firstForeignKind = 128
+	kindBatch         = 1
+	kindSettings      = 2
+	kindTrim          = 3
+	kindSeal          = 4
+	kindPlan          = 5
+	kindSwap          = 6
+	kindTransactional = 7
+	kindMarker        = 8
+	firstForeignKind  = 128
 )
 
 const settingsVersion = 3
@@ -30,8 +34,18 @@ func AppendBatchCommand(dst, batch []byte) []byte {
 	return append(append(dst, kindBatch), batch...)
 }
 
-// IsBatchCommand reports whether AppendBatchCommand made the command.
-func IsBatchCommand(command []byte) bool { return len(command) > 0 && command[0] == kindBatch }
+// IsBatchCommand reports whether a command has a batch of a client.
+func IsBatchCommand(command []byte) bool {
+	return len(command) > 0 && (command[0] == kindBatch || command[0] == kindTransactional)
+}
+
+// BatchOf returns the batch of a command for which IsBatchCommand is true.
+func BatchOf(command []byte) []byte {
+	if command[0] == kindTransactional {
+		return command[min(len(command), 1+producer.PermitBytes):]
+	}
+	return command[1:]
+}
 
 // AppendSettingsCommand appends to dst a command that changes the settings. Invalid settings are
 // rejected when the entry is applied.

@@ -18,6 +18,9 @@ import (
 //
 // A tombstone is a record without a value, which deletes its key. It stays until consumers have had
 // time to read it.
+//
+// A plan ends before the first open transaction. Aborted batches replace no records. They are removed,
+// and so are all markers.
 
 // compaction is the replicated state of compaction. Its zero value is the state of a log that was never
 // compacted.
@@ -112,7 +115,7 @@ func (l *Log) compact(kind byte, p []byte) error {
 // earlier compaction is not finished, it is given up.
 func (l *Log) accept(p plan) error {
 	c, set := &l.state.compaction, &l.state.settings
-	if p.end <= 0 || p.end > l.state.end || p.shares == 0 || p.share >= p.shares {
+	if p.end <= 0 || p.end > l.decidedTo() || p.shares == 0 || p.share >= p.shares {
 		return fmt.Errorf("%w: end %d, share %d of %d", ErrCompaction, p.end, p.share, p.shares)
 	}
 	if c.plain && !p.plain || !c.plain && p.plain && p.share > 0 {
@@ -212,7 +215,7 @@ func (l *Log) NextCompaction(nowMs, latestMs int64, set CompactionSettings) []by
 	}
 	var dirty, all int64
 	for _, s := range l.segments[:max(0, len(l.segments)-1)] {
-		if set.MinLagMs > 0 && s.MaxTime > nowMs-set.MinLagMs {
+		if s.End > l.decidedTo() || set.MinLagMs > 0 && s.MaxTime > nowMs-set.MinLagMs {
 			break
 		}
 		p.end = s.End

@@ -19,6 +19,7 @@ type compactionJob struct {
 	plan       plan
 	generation uint32      // generation of the new files, which is a part of their names
 	sources    []*segment  // the old segments
+	aborting   []*segment  // the segments whose markers abort batches of the old ones
 	terms      []termStart // the terms of the batches in `sources`
 	replaced   int         // value of Log.replaced at the start; if that changes, the job is obsolete
 
@@ -105,6 +106,9 @@ func (l *Log) startJob(p plan, sources []*segment) *compactionJob {
 	j := &compactionJob{
 		plan: p, generation: l.nextGeneration(), sources: sources, terms: slices.Clone(l.state.terms),
 		replaced: l.replaced, trimsAt: l.patientUntil(),
+	}
+	if len(sources) > 0 {
+		j.aborting = l.aborting(sources[0].Base, p.end)
 	}
 	l.run(j)
 	return j
@@ -212,10 +216,11 @@ type seen struct {
 
 // compactor writes the new segments of a compaction.
 type compactor struct {
-	l      *Log
-	t      *env.Task
-	job    *compactionJob
-	filter record.Filter
+	l       *Log
+	t       *env.Task
+	job     *compactionJob
+	filter  record.Filter
+	aborted abortedSet
 
 	newest map[keyHash]int64 // the offset of the newest record of each key
 	seen   []seen            // the records of the batch that is read now
@@ -243,6 +248,11 @@ func (c *compactor) run() error {
 	}
 	c.filter.Pause = func() { c.t.Await(c.l.env.Clock.Post) }
 	c.next = c.job.sources[0].Base
+	aborted, err := c.l.loadAborted(c.t, c.job.aborting, c.next, c.job.plan.end)
+	if err != nil {
+		return err
+	}
+	c.aborted = newAbortedSet(aborted)
 	for _, visit := range []func([]byte, *record.Header) error{c.learn, c.copy} {
 		for _, s := range c.job.sources {
 			if err := c.l.walk(c.t, s, s.extent, c.job.terms, c.pace, visit); err != nil {
@@ -295,7 +305,10 @@ func (c *compactor) hash(key []byte) (h keyHash, mine bool) {
 }
 
 // learn updates c.newest with the records of a batch.
-func (c *compactor) learn(batch []byte, _ *record.Header) error {
+func (c *compactor) learn(batch []byte, h *record.Header) error {
+	if c.aborted.hides(h) {
+		return nil
+	}
 	c.seen = c.seen[:0]
 	err := c.filter.Each(batch, func(r record.Keyed) {
 		if r.Key == nil {
@@ -355,6 +368,12 @@ func (c *compactor) copy(batch []byte, h *record.Header) error {
 // offset as the plan.
 func (c *compactor) reduce(batch []byte, h *record.Header) (kept []byte, removed int, err error) {
 	p := &c.job.plan
+	if c.aborted.hides(h) {
+		if h.NextOffset() == p.end {
+			return batch, 0, nil // if it was aborted, its marker is in a later segment and stays, too
+		}
+		return nil, int(h.Count), nil
+	}
 	if p.plain {
 		return c.filter.KeepPlain(batch, int(min(p.batchBytes, p.segmentBytes)), func(r record.Keyed) bool {
 			return c.needed(r) || r.Offset == p.end-1

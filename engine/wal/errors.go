@@ -27,6 +27,9 @@ var (
 	// ErrReplaced means that a snapshot replaced the log during the read. The caller should
 	// read again.
 	ErrReplaced = errors.New("log was replaced by a snapshot")
+	// ErrCompacting means that committed records cannot be read until this replica has written its
+	// compacted segments.
+	ErrCompacting = errors.New("segments are being compacted")
 	// ErrStopped means that a write or a sync has failed, or that the log was closed.
 	ErrStopped = errors.New("log has stopped")
 	// ErrDeadline means that a search has not ended before its deadline.
@@ -43,5 +46,6 @@ var (
 	ErrSettings       = errors.New("invalid log settings")
 	ErrTrim           = errors.New("invalid trim")
 	ErrCompaction     = errors.New("invalid or outdated command of a compaction")
+	ErrTransaction    = errors.New("invalid command of a transaction")
 	ErrLogFull        = errors.New("log is full") // the next offset or term does not fit its field
 )

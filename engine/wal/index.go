@@ -14,6 +14,7 @@ import (
 // segments have equal indexes.
 type index struct {
 	entries []indexEntry
+	aborted []Aborted // in the order of their markers
 	// prior is 0 if all entries of the index are in memory, in the field `entries`. Otherwise the
 	// older entries are only in the index file, and prior is 1 plus the Pos of the last one of them.
 	prior int64
@@ -62,26 +63,37 @@ func (x *index) span(offset, segmentBytes int64) (from indexEntry, to int64) {
 const (
 	indexMagic       = 0x5849574c // "LWIX"
 	indexVersion     = 2
+	abortedVersion   = 3 // aborted transactions follow the entries
 	indexHeaderBytes = 48
+	abortedBytes     = 24
 	indexEntryBytes  = 16
 )
 
 // encodeIndex returns the content of the index file of segment e.
 func encodeIndex(e extent, x *index) []byte {
-	dst := make([]byte, 0, indexHeaderBytes+len(x.entries)*indexEntryBytes)
+	version := uint32(indexVersion)
+	if len(x.aborted) > 0 {
+		version = abortedVersion
+	}
+	dst := make([]byte, 0, indexHeaderBytes+len(x.entries)*indexEntryBytes+len(x.aborted)*abortedBytes)
 	dst = binary.LittleEndian.AppendUint32(dst, indexMagic)
-	dst = binary.LittleEndian.AppendUint32(dst, indexVersion)
+	dst = binary.LittleEndian.AppendUint32(dst, version)
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(e.Base))
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(e.Bytes))
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(e.Interval))
 	dst = binary.LittleEndian.AppendUint32(dst, e.Sum)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(x.entries)))
-	dst = binary.LittleEndian.AppendUint32(dst, 0)
+	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(x.aborted)))
 	sumAt := len(dst)
 	dst = binary.LittleEndian.AppendUint32(dst, 0)
 	for _, entry := range x.entries {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(entry.Offset))
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(entry.Pos))
+	}
+	for _, a := range x.aborted {
+		for _, v := range [...]int64{a.ProducerID, a.First, a.Marker} {
+			dst = binary.LittleEndian.AppendUint64(dst, uint64(v))
+		}
 	}
 	binary.LittleEndian.PutUint32(dst[sumAt:], sumAround(dst, sumAt))
 	return dst
@@ -89,16 +101,19 @@ func encodeIndex(e extent, x *index) []byte {
 
 // parseIndex reads an index file and checks that it belongs to segment e.
 func parseIndex(p []byte, e extent) (*index, error) {
-	if len(p) < indexHeaderBytes || (len(p)-indexHeaderBytes)%indexEntryBytes != 0 {
+	u32 := func(at int) uint64 { return uint64(binary.LittleEndian.Uint32(p[at:])) }
+	i64 := func(at int) int64 { return int64(binary.LittleEndian.Uint64(p[at:])) }
+	if len(p) < indexHeaderBytes || indexHeaderBytes+u32(36)*indexEntryBytes+u32(40)*abortedBytes != uint64(len(p)) {
 		return nil, fmt.Errorf("%w: index of %d bytes", ErrDamaged, len(p))
 	}
-	count := (len(p) - indexHeaderBytes) / indexEntryBytes
+	count := int(u32(36))
+	abortedAt := indexHeaderBytes + count*indexEntryBytes
 	x := &index{entries: make([]indexEntry, 0, count)}
-	for at := indexHeaderBytes; at < len(p); at += indexEntryBytes {
-		entry := indexEntry{
-			Offset: int64(binary.LittleEndian.Uint64(p[at:])),
-			Pos:    int64(binary.LittleEndian.Uint64(p[at+8:])),
-		}
+	for at := abortedAt; at < len(p); at += abortedBytes {
+		x.aborted = append(x.aborted, Aborted{i64(at), i64(at + 8), i64(at + 16)})
+	}
+	for at := indexHeaderBytes; at < abortedAt; at += indexEntryBytes {
+		entry := indexEntry{Offset: i64(at), Pos: i64(at + 8)}
 		if err := x.follows(entry, e); err != nil {
 			return nil, err
 		}

@@ -151,6 +151,12 @@ func inspectIndex(p []byte, item *Item, visit func(Item)) {
 			What: fmt.Sprintf("offset %d at %d", entry.Offset, entry.Pos),
 		})
 	}
+	for i, a := range x.aborted {
+		visit(Item{
+			Offset: int64(indexHeaderBytes + len(x.entries)*indexEntryBytes + i*abortedBytes), Length: abortedBytes,
+			What: fmt.Sprintf("aborted transaction of producer %d, offsets %d to %d", a.ProducerID, a.First, a.Marker),
+		})
+	}
 	item.What = fmt.Sprintf("index of segment %d with %d bytes, sum %08x", e.Base, e.Bytes, e.Sum)
 	visit(*item)
 }
@@ -175,8 +181,8 @@ func inspectRecord(p []byte, name string, item *Item, visit func(Item)) {
 		at = inspectCompaction(&c, at, visit)
 	}
 	for _, e := range c.segments {
-		visit(Item{Offset: at, Length: extentBytes, What: fmt.Sprintf("segment %s of offsets %d to %d, %d bytes, sum %08x", e.fileName(), e.Base, e.End, e.Bytes, e.Sum)})
-		at += extentBytes
+		visit(Item{Offset: at, Length: int64(extentSize(c.version())), What: fmt.Sprintf("segment %s of offsets %d to %d, %d bytes, sum %08x", e.fileName(), e.Base, e.End, e.Bytes, e.Sum)})
+		at += int64(extentSize(c.version()))
 	}
 	for _, t := range s.terms {
 		visit(Item{Offset: at, Length: termStartBytes, What: fmt.Sprintf("term %d begins at offset %d", t.Term, t.Start)})
@@ -206,6 +212,7 @@ func inspectProducers(c *checkpoint, at int64, visit func(Item)) int64 {
 	if err != nil {
 		panic("wal: the checkpoint's producer table was good and is not: " + err.Error())
 	}
+	end := at + int64(len(c.producers))
 	visit(Item{Offset: at, Length: producer.HeaderBytes, What: fmt.Sprintf("%d producers at log time %d ms", table.Len(), table.TimeMs())})
 	at += producer.HeaderBytes
 	for _, s := range table.States() {
@@ -215,5 +222,8 @@ func inspectProducers(c *checkpoint, at int64, visit func(Item)) int64 {
 			s.ProducerID, s.Epoch, s.Batches, s.LastSequence, s.LastOffset, s.LastTimeMs)})
 		at += n
 	}
-	return at
+	if at < end {
+		visit(Item{Offset: at, Length: end - at, What: fmt.Sprintf("open transactions %+v", table.Transactions())})
+	}
+	return end
 }

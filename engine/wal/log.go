@@ -78,6 +78,9 @@ type state struct {
 	settings    Settings
 	terms       []termStart
 	compaction  compaction
+	// transactional is true once a command of a transaction was applied. Earlier releases must not open
+	// the log then.
+	transactional bool
 }
 
 // Log is one partition's log, a machine.StateMachine. All methods must be called on the

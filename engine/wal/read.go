@@ -203,7 +203,7 @@ func (l *Log) indexOf(t *env.Task, s *segment) (*index, error) {
 func (l *Log) mergeIndex(s *segment, x *index, scanned bool) {
 	switch {
 	case s.unloaded != nil:
-		s.index = &index{entries: slices.Concat(x.entries, s.index.entries)}
+		s.index = &index{entries: slices.Concat(x.entries, s.index.entries), aborted: slices.Concat(x.aborted, s.index.aborted)}
 		s.unloaded = nil
 		// If there is an index file, it was written for an earlier checkpoint and may lack the
 		// newest entries. So the next checkpoint must write it again.

@@ -18,7 +18,10 @@ const scanBytes = 256 << 10
 func (l *Log) scan(t *env.Task, s *segment, e extent, terms []termStart, pace func(*env.Task, int64)) (*index, error) {
 	x := &index{}
 	next, pos := e.Base, int64(0)
-	err := l.walk(t, s, e, terms, pace, func(_ []byte, h *record.Header) error {
+	err := l.walk(t, s, e, terms, pace, func(batch []byte, h *record.Header) error {
+		if a, aborts := abortedBy(batch, h); aborts && !e.Compacted {
+			x.aborted = append(x.aborted, a)
+		}
 		x.add(next, pos, e.Interval)
 		next = h.NextOffset()
 		pos += int64(h.Bytes)
@@ -114,5 +117,5 @@ func validate(batch []byte, compacted bool) (record.Header, error) {
 	if compacted {
 		return record.ValidateCompacted(batch)
 	}
-	return record.Validate(batch, 0)
+	return record.ValidateStored(batch)
 }

@@ -27,6 +27,9 @@ type extent struct {
 	// before a batch, the index entry of the batch has the first missing offset instead of the
 	// batch's base offset. So a search for any of the missing offsets finds this batch.
 	Compacted bool
+	// Aborts is 1 plus the lowest offset that a marker in this segment aborts. It is 0 if there is no such
+	// marker, and in compacted segments.
+	Aborts int64
 }
 
 // same reports whether e and o describe segments with equal bytes.

@@ -128,7 +128,7 @@ func (l *Log) forgetSources(j *compactionJob) {
 	for _, s := range j.target {
 		s.job = nil
 	}
-	j.sources, j.replaces = nil, nil
+	j.sources, j.replaces, j.aborting = nil, nil, nil
 }
 
 // triesAgain reports whether the compaction j is running, or has failed because the disk was full.
