@@ -166,6 +166,15 @@ type TuningConfig struct {
 	// Default: 45s.
 	ConsumerSession Duration `yaml:"consumerSession,omitempty"`
 
+	// MaxTransactionTimeout is the longest transaction.timeout.ms that a producer may have. An abandoned
+	// transaction holds up readers of committed records for its timeout. The value should be the same on
+	// all nodes. Default: 15m.
+	MaxTransactionTimeout Duration `yaml:"maxTransactionTimeout,omitempty"`
+
+	// TransactionalIDExpiry is how long a transactional id is remembered after its last transaction. The
+	// value should be the same on all nodes. Default: 168h.
+	TransactionalIDExpiry Duration `yaml:"transactionalIdExpiry,omitempty"`
+
 	// MaxBatchBytes is the size of the largest record batch. It should be the same on all nodes.
 	// While the values differ, the smallest value among the nodes of a partition applies to that
 	// partition. Default: 1 MiB.
@@ -308,6 +317,8 @@ func (c *Config) Engine() engine.Config {
 	}
 	set(&e.ProduceTimeout, time.Duration(t.ProduceTimeout))
 	set(&e.ConsumerSession, time.Duration(t.ConsumerSession))
+	set(&e.MaxTransactionTimeout, time.Duration(t.MaxTransactionTimeout))
+	set(&e.TransactionalIDExpiry, time.Duration(t.TransactionalIDExpiry))
 	set(&e.MaxBatchBytes, t.MaxBatchBytes)
 	set(&e.Log.MaxBatchBytes, int64(t.MaxBatchBytes))
 	set(&e.MaxFetchBytes, t.MaxFetchBytes)

@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // StateMachine is the state that a raft group replicates: the log of a partition, or a state
@@ -36,6 +37,11 @@ type ProduceRequest struct {
 	// That can take long, so the caller should do it outside the event loop. If Opened is missing
 	// or belongs to another batch, the node calls Open itself, on the event loop.
 	Opened record.Opened
+	// TransactionalID must be set if the batch belongs to a transaction.
+	TransactionalID string
+	// AddsPartition is true if the batch adds the partition to its transaction (KIP-890). Otherwise the
+	// client must have done that.
+	AddsPartition bool
 }
 
 // ProduceResponse answers a ProduceRequest. If Err is None, the batch is committed, applied, and
@@ -82,6 +88,8 @@ type FetchRequest struct {
 	// lease if Config.Lease is set), so that the answer contains everything that was acknowledged
 	// before the request.
 	Linearizable bool
+	// ReadCommitted makes the answer end before the first open transaction, and list the aborted ones.
+	ReadCommitted bool
 	// If Group is not nil, this fetch waits together with the other fetches of the group: see
 	// FetchGroup.
 	Group *FetchGroup
@@ -123,6 +131,11 @@ type FetchResponse struct {
 	// later reads. Call it at most once, on the event loop, and only when nobody uses Batches any
 	// more. Without this call, the memory is garbage-collected.
 	Release func()
+	// LastStable is the offset below which all transactions have ended, or -1 if HighWatermark is. Aborted
+	// has the transactions whose batches the reader must skip, if the request has ReadCommitted. The gRPC
+	// service transmits neither.
+	LastStable int64
+	Aborted    []wal.Aborted
 }
 
 // ListOffsetsRequest asks for the offset of the first record whose timestamp is not lower than
@@ -134,6 +147,8 @@ type ListOffsetsRequest struct {
 	Timestamp   int64 // ms since the Unix epoch, or a special timestamp
 	LeaderEpoch int32
 	Timeout     time.Duration
+	// ReadCommitted makes the log seem to end at the last stable offset, before the first open transaction.
+	ReadCommitted bool
 }
 
 // ListOffsetsResponse answers a ListOffsetsRequest. It takes into account every record that was

@@ -25,6 +25,8 @@ const (
 	NotController                Code = 41
 	OutOfOrderSequenceNumber     Code = 45
 	InvalidProducerEpoch         Code = 47
+	InvalidTxnState              Code = 48
+	InvalidProducerIDMapping     Code = 49
 	KafkaStorageError            Code = 56
 	FencedLeaderEpoch            Code = 74
 	UnknownLeaderEpoch           Code = 75
@@ -79,18 +81,23 @@ func (c Code) String() string {
 		return "INVALID_RECORD"
 	case ThrottlingQuotaExceeded:
 		return "THROTTLING_QUOTA_EXCEEDED"
-	case TopicAuthorizationFailed, GroupAuthorizationFailed, ClusterAuthorizationFailed:
+	case TopicAuthorizationFailed, GroupAuthorizationFailed, ClusterAuthorizationFailed, InvalidTxnState, InvalidProducerIDMapping:
 		return deniedName(c)
 	case UnknownServerError:
 	}
 	return adminName(c)
 }
 
-// deniedName returns Kafka's name of an error code for requests that the access rules deny.
+// deniedName returns Kafka's name of an error code for requests that the access rules or the state of a
+// transaction forbid.
 func deniedName(c Code) string {
 	switch c {
 	case TopicAuthorizationFailed:
 		return "TOPIC_AUTHORIZATION_FAILED"
+	case InvalidTxnState:
+		return "INVALID_TXN_STATE"
+	case InvalidProducerIDMapping:
+		return "INVALID_PRODUCER_ID_MAPPING"
 	case GroupAuthorizationFailed:
 		return "GROUP_AUTHORIZATION_FAILED"
 	default:
@@ -158,7 +165,8 @@ func (c Code) Transient() bool {
 		OffsetNotAvailable, PreferredLeaderNotAvailable, ThrottlingQuotaExceeded:
 		return true
 	case UnknownServerError, None, OffsetOutOfRange, CorruptMessage, UnknownTopicOrPartition,
-		MessageTooLarge, TopicAuthorizationFailed, GroupAuthorizationFailed, ClusterAuthorizationFailed, InvalidTimestamp, InvalidRecord, OutOfOrderSequenceNumber, InvalidProducerEpoch:
+		MessageTooLarge, TopicAuthorizationFailed, GroupAuthorizationFailed, ClusterAuthorizationFailed, InvalidTimestamp, InvalidRecord, OutOfOrderSequenceNumber, InvalidProducerEpoch,
+		InvalidTxnState, InvalidProducerIDMapping:
 	}
 	return false
 }

@@ -120,6 +120,12 @@ type Config struct {
 	// after its commit if the group has no members that read the topic (Kafka's offsets.retention.minutes).
 	// Default 0, which means 7 d.
 	OffsetRetention time.Duration
+	// MaxTransactionTimeout is the longest timeout that a producer may give its transactions (Kafka's
+	// transaction.max.timeout.ms). Default 0, which means 15 min.
+	MaxTransactionTimeout time.Duration
+	// TransactionalIDExpiry is how long a transactional id is remembered after its last use (Kafka's
+	// transactional.id.expiration.ms). Default 0, which means 7 d.
+	TransactionalIDExpiry time.Duration
 	// MaxInflight limits the number of append messages in flight to one follower. Default 256.
 	MaxInflight int
 	// MaxInflightByte limits the bytes in flight to one follower. Default 8 MiB.
@@ -285,6 +291,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%w: ConsumerSession %v; need at least 1s", ErrConfig, c.ConsumerSession)
 	case c.OffsetRetention < 0:
 		return fmt.Errorf("%w: OffsetRetention %v; need 0 or more", ErrConfig, c.OffsetRetention)
+	case c.MaxTransactionTimeout < 0 || c.TransactionalIDExpiry < 0:
+		return fmt.Errorf("%w: MaxTransactionTimeout %v, TransactionalIDExpiry %v; need 0 or more", ErrConfig, c.MaxTransactionTimeout, c.TransactionalIDExpiry)
 	case c.FrameBytes < 0:
 		return fmt.Errorf("%w: FrameBytes %d; need 0 or more", ErrConfig, c.FrameBytes)
 	case c.MaxInflightByte < uint64(cmp.Or(c.FrameBytes, defaultFrameBytes)):

@@ -20,9 +20,12 @@ type need struct {
 // needOf returns the feature that a command needs. The result is false if every node knows the command.
 func (m *managed) needOf(c metadata.Command) (need, bool) {
 	create, ok := c.(metadata.CreateTopic)
+	_, enables := c.(metadata.EnableTransactions)
 	switch {
 	case ok && create.Groups:
 		return need{announce.Groups, false, "can store consumer groups"}, true
+	case enables:
+		return need{announce.Transactions, m.current().HasTransactions(), "knows transactions"}, true
 	case metadata.NeedsAccess(c):
 		return need{announce.Access, m.current().HasAccess(), "knows users, access rules and quotas"}, true
 	case metadata.NeedsGiven(c):

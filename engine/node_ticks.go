@@ -44,6 +44,9 @@ func (n *Node) onTick() {
 		for _, c := range n.Coordinators() {
 			c.Expire(n.expiryMs())
 		}
+		for _, c := range n.TransactionCoordinators() {
+			c.Expire(n.expiryMs())
+		}
 		n.cleanStaged()
 	}
 }

@@ -57,6 +57,7 @@ type partition struct {
 	placement
 	early      []earlyRequest // requests that wait until this node can serve as the new leader
 	fetches    fetches
+	permits    permits
 	retention  retention
 	compaction compaction
 	coordination

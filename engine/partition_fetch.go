@@ -16,6 +16,7 @@ type fetch struct {
 	deadline time.Duration
 	done     func(FetchResponse) // nil once it is answered
 	have     []byte              // the batches that were read so far, while the fetch waits for more
+	aborted  []wal.Aborted       // the aborted transactions in the batches that were read last
 	counted  int                 // size of the batches that FetchGroup.bytes includes for this fetch
 	joined   bool                // the fetch is in the list of its FetchGroup
 	// confirmed is true if this node has confirmed its leadership since the request arrived.
@@ -48,7 +49,7 @@ func (n *Node) Fetch(r FetchRequest, done func(FetchResponse)) {
 func (n *Node) fetch(p *partition, code Code, r FetchRequest, done func(FetchResponse)) {
 	if code != None {
 		leader, epoch := n.leaderHint(r.Topic, r.Partition)
-		done(FetchResponse{Err: code, HighWatermark: -1, LogStart: -1, Leader: leader, LeaderEpoch: epoch})
+		done(FetchResponse{Err: code, HighWatermark: -1, LastStable: -1, LogStart: -1, Leader: leader, LeaderEpoch: epoch})
 		r.Group.end()
 		return
 	}
@@ -99,7 +100,7 @@ func (p *partition) fetch(f *fetch) {
 		p.answerFetch(f, code, nil)
 		return
 	}
-	if f.request.Offset == end {
+	if end = p.readEnd(f.request.ReadCommitted); f.request.Offset >= end {
 		p.await(f, nil)
 		return
 	}
@@ -116,15 +117,24 @@ func (p *partition) fetch(f *fetch) {
 		lent = append(lent, b)
 		return b
 	}
-	p.log.ReadInto(memory, f.request.Offset, end, f.request.MaxBytes, func(batches []byte, err error) {
+	read := func(batches []byte, err error) {
 		n.fetched -= bytes
 		f.lent = append(f.lent, lent...)
 		p.read(f, end, batches, err)
+	}
+	log, ok := p.log.(*wal.Log)
+	if !ok || !f.request.ReadCommitted {
+		p.log.ReadInto(memory, f.request.Offset, end, f.request.MaxBytes, read)
+		return
+	}
+	log.ReadCommitted(memory, f.request.Offset, end, f.request.MaxBytes, func(batches []byte, aborted []wal.Aborted, err error) {
+		f.aborted = aborted
+		read(batches, err)
 	})
 }
 
-// read handles the batches that the log has read for a fetch. The parameter `end` is the log end
-// offset from the time when the read began. Since then the fetch may have been answered, the log
+// read handles the batches that the log has read for a fetch. The parameter `end` is the result of
+// readEnd from the time when the read began. Since then the fetch may have been answered, the log
 // may have grown, or this node may have lost the leadership.
 func (p *partition) read(f *fetch, end int64, batches []byte, err error) {
 	if i := slices.Index(p.fetches.reading, f); i >= 0 {
@@ -134,14 +144,16 @@ func (p *partition) read(f *fetch, end int64, batches []byte, err error) {
 	case f.done == nil:
 	case errors.Is(err, wal.ErrReplaced):
 		p.fetch(f)
+	case errors.Is(err, wal.ErrCompacting):
+		p.await(f, nil)
 	case errors.Is(err, wal.ErrOffsetOutOfRange): // the records were deleted meanwhile
 		p.answerFetch(f, OffsetOutOfRange, nil)
 	case err != nil:
 		p.answerFetch(f, KafkaStorageError, nil)
 	// The response has enough bytes, or further batches would exceed MaxBytes of the request.
-	case f.enough(batches), endOf(batches) < end:
+	case f.enough(batches), record.End(batches) < end:
 		p.answerRecords(f, batches)
-	case p.log.EndOffset() != end, p.checkFetch(&f.request) != None:
+	case p.readEnd(f.request.ReadCommitted) != end, p.checkFetch(&f.request) != None:
 		p.fetch(f)
 	default:
 		p.await(f, batches)
@@ -160,18 +172,13 @@ func (f *fetch) enough(batches []byte) bool {
 	return g.bytes >= f.request.MinBytes
 }
 
-// endOf returns the offset after the last record of the given batches.
-func endOf(batches []byte) int64 {
-	end := int64(0)
-	for b, err := range record.Batches(batches) {
-		if err != nil {
-			break
-		}
-		if h, err := record.ParseHeader(b); err == nil {
-			end = h.NextOffset()
-		}
+// readEnd returns the offset at which the log ends for a reader: the last stable offset if it reads only
+// committed records, and otherwise the high watermark.
+func (p *partition) readEnd(committed bool) int64 {
+	if log, ok := p.log.(*wal.Log); ok && committed {
+		return log.StableOffset()
 	}
-	return end
+	return p.log.EndOffset()
 }
 
 func (p *partition) checkFetch(r *FetchRequest) Code {
@@ -230,11 +237,14 @@ func (p *partition) answerFetch(f *fetch, code Code, batches []byte) {
 	}
 	f.done = nil
 	response := FetchResponse{
-		Err: code, HighWatermark: -1, LogStart: p.log.StartOffset(), Batches: batches,
+		Err: code, HighWatermark: -1, LastStable: -1, LogStart: p.log.StartOffset(), Batches: batches,
 		Leader: p.leader(), LeaderEpoch: p.leaderEpoch(),
 	}
 	if code == None || code == OffsetOutOfRange {
-		response.HighWatermark = p.log.EndOffset()
+		response.HighWatermark, response.LastStable = p.log.EndOffset(), p.readEnd(true)
+	}
+	if len(batches) > 0 {
+		response.Aborted = f.aborted
 	}
 	if lent := f.lent; len(lent) > 0 {
 		response.Release = func() { p.node.reads.give(lent) }

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
+	"github.com/lockstep-log/lockstep/engine/transactions"
 )
 
 // GroupTopic is the topic that stores consumer groups. It is created when a client first looks for
@@ -25,8 +26,9 @@ const groupPartitions = 16
 
 // coordination is the coordinator of a partition of GroupTopic.
 type coordination struct {
-	coordinator *groups.Coordinator // nil if this node does not lead the partition
-	term        uint64              // the term in which the node leads
+	coordinator  *groups.Coordinator       // nil if this node does not lead the partition
+	transactions *transactions.Coordinator // nil if coordinator is
+	term         uint64                    // the term in which the node leads
 }
 
 // coordinate is called at each tick. It starts a coordinator for each partition of GroupTopic that
@@ -42,7 +44,9 @@ func (n *Node) coordinate() {
 	}
 	for number := range int32(t.Partitions()) {
 		if p := n.partitionOf(t.Group(number)); p != nil {
-			p.coordinate()
+			if p.coordinate(); p.transactions != nil {
+				p.transactions.Tick()
+			}
 		}
 	}
 }
@@ -55,12 +59,14 @@ func (p *partition) coordinate() {
 	c := &p.coordination
 	leads := p.serves() && !p.ended && p.checkLeader() == nil
 	if was := c.coordinator; was != nil && (!leads || c.term != p.replica.Term()) {
-		c.coordinator = nil
+		ended := c.transactions
+		c.coordinator, c.transactions = nil, nil
 		was.Close()
+		ended.Close()
 	}
 	if leads && c.coordinator == nil {
 		term := p.replica.Term()
-		c.term = term
+		c.term, c.transactions = term, p.newTransactionCoordinator(machine, term)
 		c.coordinator = groups.New(groups.Host{
 			Clock: p.node.env.Clock, Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.wallMs,
 			KnowsRetention: func() bool { return p.node.EveryNodeKnows(announce.OffsetRetention) },
@@ -226,7 +232,10 @@ func (n *Node) findGroup(group string) (*partition, Code) {
 // not exist yet. The function `done` gets 0 if the coordinator is not known in time, and the client
 // then asks again. It also gets 0 if there can be no coordinator, for example in a static cluster.
 func (n *Node) FindCoordinator(group string, timeout time.Duration, done func(env.NodeID)) {
-	number := n.groupPartition(group)
+	n.findCoordinator(n.groupPartition(group), timeout, done)
+}
+
+func (n *Node) findCoordinator(number int32, timeout time.Duration, done func(env.NodeID)) {
 	if spec := n.lookUp(GroupTopic, number); spec != nil && !spec.Groups {
 		done(0) // the topic is from an earlier release, and stores records instead of groups
 		return

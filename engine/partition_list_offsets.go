@@ -38,9 +38,9 @@ func (n *Node) listOffsets(p *partition, code Code, r ListOffsetsRequest, done f
 		case r.Timestamp == Earliest:
 			answer(None, p.place(p.log.StartOffset()))
 		case r.Timestamp == Latest:
-			answer(None, record.Timed{Offset: p.log.EndOffset(), Timestamp: record.NoTimestamp, LeaderEpoch: p.leaderEpoch()})
+			answer(None, record.Timed{Offset: p.readEnd(r.ReadCommitted), Timestamp: record.NoTimestamp, LeaderEpoch: p.leaderEpoch()})
 		default:
-			p.search(r.Timestamp, deadline, answer)
+			p.search(r.Timestamp, r.ReadCommitted, deadline, answer)
 		}
 	})
 }

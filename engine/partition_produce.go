@@ -14,6 +14,7 @@ import (
 // node is killed. If the request is refused, `done` is usually called at once. But if this node
 // does not know the partition, it first tries to get the newest metadata. And if it was just elected
 // as the leader, it first waits until it can serve. Each of these attempts takes at most learnTime.
+// The first batch of a transaction waits for the transaction's coordinator.
 // If the request is accepted, `done` is called when the batch is acknowledged, when this node loses
 // the leadership, or at the deadline.
 func (n *Node) Produce(r ProduceRequest, done func(ProduceResponse)) {
@@ -67,7 +68,14 @@ func (n *Node) produce(p *partition, code Code, r ProduceRequest, done func(Prod
 		done(a)
 		return
 	}
-	p.produce(r.Batch, header, corrected, orDefault(r.Timeout, n.cfg.ProduceTimeout), answer)
+	timeout := orDefault(r.Timeout, n.cfg.ProduceTimeout)
+	if !header.Transactional() {
+		p.produce(r.Batch, header, corrected, timeout, answer)
+	} else if code := p.refuseTransaction(&r, &header); code != None {
+		answer(code, false, -1)
+	} else if permit, ready := p.permitFor(&r, &header, done); ready {
+		p.produceInTransaction(permit, r.Batch, header, corrected, timeout, answer)
+	}
 }
 
 func (p *partition) produced(code Code, base int64) ProduceResponse {
@@ -81,6 +89,10 @@ func rejection(err error) Code {
 		return OutOfOrderSequenceNumber
 	case errors.Is(err, producer.ErrInvalidProducerEpoch):
 		return InvalidProducerEpoch
+	case errors.Is(err, producer.ErrInTransaction):
+		return InvalidTxnState
+	case errors.Is(err, producer.ErrNoTransaction):
+		return NotEnoughReplicas // the client sends the batch again, and the coordinator is asked
 	default:
 		return InvalidRecord
 	}

@@ -145,8 +145,13 @@ func (r replicated) produce(batch []byte, header record.Header, corrected bool, 
 	p.raiseBatchLimit(len(batch))
 	command := n.commands.take(len(batch) + 2)
 	command = wal.AppendBatchCommand(replica.AppendCommand(command), batch)
+	p.proposeBatch(command, len(batch), header, corrected, timeout, answer)
+}
+
+// proposeBatch proposes a command that ends with a batch of the given size.
+func (p *partition) proposeBatch(command []byte, batchBytes int, header record.Header, corrected bool, timeout time.Duration, answer produced) {
 	if corrected {
-		setTimestamps(command[len(command)-len(batch):], &header)
+		setTimestamps(command[len(command)-batchBytes:], &header)
 	}
 	p.replica.Propose(command, timeout, func(o replica.Outcome) {
 		switch {

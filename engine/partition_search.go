@@ -19,7 +19,7 @@ type searches struct {
 
 // search finds the first record whose timestamp is at least the given one. If the parameter
 // `timestamp` is MaxTimestamp, search finds the record with the largest timestamp.
-func (p *partition) search(timestamp int64, deadline time.Duration, answer func(Code, record.Timed)) {
+func (p *partition) search(timestamp int64, committed bool, deadline time.Duration, answer func(Code, record.Timed)) {
 	n := p.node
 	if n.searches.waiting >= n.cfg.MaxWaiters {
 		answer(ThrottlingQuotaExceeded, record.NoRecord)
@@ -40,7 +40,7 @@ func (p *partition) search(timestamp int64, deadline time.Duration, answer func(
 		}
 		var found record.Timed
 		var err error
-		if end := p.log.EndOffset(); timestamp == MaxTimestamp {
+		if end := p.readEnd(committed); timestamp == MaxTimestamp {
 			found, err = p.log.Newest(t, end, deadline)
 		} else {
 			found, err = p.log.FirstSince(t, timestamp, end, deadline)

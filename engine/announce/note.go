@@ -41,13 +41,15 @@ const (
 	// Requests means that the program serves requests that another node has passed on to the leader of a
 	// group (engine.Node.Execute).
 	Requests
+	// Transactions means that the program knows the commands of transactions (metadata.EnableTransactions).
+	Transactions
 )
 
 // Features is a set of features.
 type Features uint64
 
 // Known is the set of all features of this program.
-const Known = Features(1)<<Notes | Features(1)<<Compaction | Features(1)<<Groups | Features(1)<<Access | Features(1)<<OffsetRetention | Features(1)<<GivenSettings | Features(1)<<PlainRewrites | Features(1)<<Requests
+const Known = Features(1)<<Notes | Features(1)<<Compaction | Features(1)<<Groups | Features(1)<<Access | Features(1)<<OffsetRetention | Features(1)<<GivenSettings | Features(1)<<PlainRewrites | Features(1)<<Requests | Features(1)<<Transactions
 
 // Has reports whether the feature is in the set.
 func (s Features) Has(f Feature) bool { return s>>f&1 == 1 }

@@ -7,12 +7,13 @@ import (
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 
-// These versions are the first byte of an encoded state and of an encoded entry. Only a state that needs
-// expiringStateVersion has it, because the release 8fbb8ade does not know it.
+// These versions are the first byte of an encoded state and of an encoded entry. A state has the lowest
+// version that it needs, because the release 8fbb8ade knows only the first.
 const (
-	stateVersion         = 1
-	expiringStateVersion = 2 // offsets have the field ExpiresMs
-	commandVersion       = 1
+	stateVersion              = 1
+	expiringStateVersion      = 2 // offsets have the field ExpiresMs
+	transactionalStateVersion = 3 // the same, followed by pending offsets and transactional ids
+	commandVersion            = 1
 )
 
 // writer appends values in the encoding of this package. Numbers are varints. Texts and lists begin

@@ -25,6 +25,9 @@ const (
 	// kindExpiring is a commit whose offsets have the field ExpiresMs. Nodes of the release 8fbb8ade do
 	// not know it.
 	kindExpiring = 7
+
+	kindHold = 8
+	kindMark = 9
 )
 
 // put creates a group of the classic protocol. If the group exists, the command replaces everything
@@ -54,12 +57,20 @@ type commit struct {
 }
 
 func (c commit) apply(s *State) {
-	g := s.groups[c.group]
-	if g == nil {
-		g = &Group{ID: c.group, EmptySinceMs: c.nowMs}
-		s.groups[c.group] = g
+	s.store(c.group, c.nowMs, c.offsets...)
+	for i := range c.offsets {
+		s.pending.drop(c.group, &c.offsets[i])
 	}
-	for _, o := range c.offsets {
+}
+
+// store sets offsets of a group, and creates the group if it does not exist.
+func (s *State) store(group string, nowMs int64, offsets ...Offset) {
+	g := s.groups[group]
+	if g == nil {
+		g = &Group{ID: group, EmptySinceMs: nowMs}
+		s.groups[group] = g
+	}
+	for _, o := range offsets {
 		i, found := g.find(o.Topic, o.Partition)
 		if !found {
 			g.Offsets = slices.Insert(g.Offsets, i, Offset{})
@@ -89,8 +100,9 @@ type forget struct {
 func (c forget) apply(s *State) {
 	g := s.groups[c.group]
 	for i := range c.offsets {
+		s.pending.drop(c.group, &c.offsets[i])
 		if g == nil {
-			return
+			continue
 		}
 		if at, found := g.find(c.offsets[i].Topic, c.offsets[i].Partition); found {
 			g.Offsets = slices.Delete(g.Offsets, at, at+1)
@@ -107,7 +119,10 @@ func (c forget) write(w *writer) {
 // remove deletes a group with its offsets.
 type remove struct{ group string }
 
-func (c remove) apply(s *State) { delete(s.groups, c.group) }
+func (c remove) apply(s *State) {
+	delete(s.groups, c.group)
+	s.pending.set(c.group, nil)
+}
 
 func (c remove) write(w *writer) {
 	w.b = append(w.b, kindDelete)
@@ -173,6 +188,10 @@ func decode(b []byte) (commands []command, err error) {
 			c = r.reshape()
 		case kindDepart:
 			c = depart{r.text(), r.text()}
+		case kindHold:
+			c = hold{r.text(), r.transactional(), r.offsets()}
+		case kindMark:
+			c = r.mark()
 		default:
 			return nil, fmt.Errorf("%w: kind %d", ErrCommand, kind)
 		}

@@ -19,6 +19,7 @@ const (
 	OK                        Code = 0
 	MessageTooLarge           Code = 10
 	OffsetMetadataTooLarge    Code = 12
+	CoordinatorLoadInProgress Code = 14
 	CoordinatorNotAvailable   Code = 15
 	NotCoordinator            Code = 16
 	IllegalGeneration         Code = 22
@@ -259,13 +260,19 @@ type CommitRequest struct {
 	// are kept as long as all others.
 	RetentionMs *int64
 	Offsets     []Offset
+	// Transaction is nil unless the offsets are committed within a transaction.
+	Transaction *Transactional
 }
 
 // Commit stores offsets of a group. The function `done` gets one code for each offset.
 func (c *Coordinator) Commit(r CommitRequest, done func([]Code)) {
 	r.Group = c.stored(r.Group)
 	codes := make([]Code, len(r.Offsets))
-	code := c.mayCommit(&r)
+	may := c.mayCommit
+	if r.Transaction != nil {
+		may = c.mayHold
+	}
+	code := may(&r)
 	accepted, nowMs := make([]Offset, 0, len(r.Offsets)), c.host.NowMs()
 	expiresMs := c.expiry(&r, nowMs)
 	for i, o := range r.Offsets {
@@ -285,7 +292,7 @@ func (c *Coordinator) Commit(r CommitRequest, done func([]Code)) {
 		done(codes)
 		return
 	}
-	c.replicate(r.Group, commit{r.Group, nowMs, accepted}, func(code Code) {
+	answer := func(code Code) {
 		if code == MessageTooLarge {
 			code = InvalidCommitOffsetSize
 		}
@@ -293,7 +300,12 @@ func (c *Coordinator) Commit(r CommitRequest, done func([]Code)) {
 			codes[i] = cmp.Or(codes[i], code)
 		}
 		done(codes)
-	})
+	}
+	if r.Transaction != nil {
+		c.holdOffsets(hold{r.Group, *r.Transaction, accepted}, answer)
+		return
+	}
+	c.replicate(r.Group, commit{r.Group, nowMs, accepted}, answer)
 }
 
 // expiry returns the value of Offset.ExpiresMs for a commit.

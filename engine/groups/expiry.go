@@ -19,7 +19,7 @@ func (c *Coordinator) Expire(nowMs int64) {
 	old := func(ms int64) bool { return nowMs-ms > c.host.Retention.Milliseconds() }
 	ignore := func(Code) {}
 	for _, id := range state.IDs() {
-		if nowMs == 0 || c.flying[id] > 0 {
+		if nowMs == 0 || c.flying[id] > 0 || len(state.Pending(id)) > 0 {
 			continue // a new commit of this group may not be applied yet
 		}
 		g := state.Group(id)

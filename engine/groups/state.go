@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 
@@ -74,8 +75,13 @@ func (g *Group) find(topic string, partition int32) (int, bool) {
 // State has the groups of one coordinator. It implements memstate.State. Its zero value is not ready
 // to use; see NewState.
 type State struct {
-	groups map[string]*Group
+	groups       map[string]*Group
+	pending      pending
+	transactions transactions.State
 }
+
+// Transactions returns the transactional ids that are stored together with these groups.
+func (s *State) Transactions() *transactions.State { return &s.transactions }
 
 // NewState returns a state without groups.
 func NewState() *State { return &State{groups: map[string]*Group{}} }
@@ -91,6 +97,9 @@ var ErrCommand = errors.New("malformed command of a consumer group")
 
 // Apply implements memstate.State. An entry has one or more commands.
 func (s *State) Apply(e machine.Entry) machine.Result {
+	if transactions.IsCommand(e.Data) {
+		return s.transactions.Apply(e)
+	}
 	commands, err := decode(e.Data)
 	if err != nil {
 		return machine.Result{Err: err}
@@ -104,7 +113,10 @@ func (s *State) Apply(e machine.Entry) machine.Result {
 // Save implements memstate.State.
 func (s *State) Save(dst []byte) []byte {
 	w := writer{b: append(dst, stateVersion)}
-	if s.expires() {
+	transactional := s.pending.used() || s.transactions.Len() > 0
+	if transactional {
+		w.b[len(dst)], w.expires = transactionalStateVersion, true
+	} else if s.expires() {
 		w.b[len(dst)], w.expires = expiringStateVersion, true
 	}
 	w.count(len(s.groups))
@@ -113,7 +125,11 @@ func (s *State) Save(dst []byte) []byte {
 		w.offsets(s.groups[id].Offsets)
 		w.consumers(s.groups[id].Consumers)
 	}
-	return w.b
+	if !transactional {
+		return w.b
+	}
+	w.pending(&s.pending)
+	return s.transactions.Save(w.b)
 }
 
 // expires reports whether a client has said how long an offset is kept.
@@ -128,15 +144,20 @@ func (s *State) expires() bool {
 
 // Load implements memstate.State.
 func (s *State) Load(b []byte) error {
-	if len(b) == 0 || b[0] != stateVersion && b[0] != expiringStateVersion {
+	if len(b) == 0 || b[0] < stateVersion || b[0] > transactionalStateVersion {
 		return fmt.Errorf("%w: unknown version", ErrCommand)
 	}
-	r := reader{Reader: varints.Reader{B: b[1:]}, expires: b[0] == expiringStateVersion}
+	r := reader{Reader: varints.Reader{B: b[1:]}, expires: b[0] >= expiringStateVersion}
 	for range r.count() {
 		g := r.group()
 		g.Offsets = r.offsets()
 		g.Consumers = r.consumers()
 		s.groups[g.ID] = g
+	}
+	if b[0] == transactionalStateVersion && !r.Bad {
+		if s.pending = r.pending(); !r.Bad {
+			return s.transactions.Load(r.B)
+		}
 	}
 	return r.end()
 }

@@ -29,7 +29,7 @@ func init() { // init avoids a cycle: the methods in the table read the table th
 		// Versions 0 to 2 of the produce request have older record formats, which the server
 		// refuses. The table must list these versions nevertheless. Otherwise librdkafka 2.0 sends
 		// records uncompressed, even if compression is enabled in the client (KAFKA-18659).
-		{produceKey, 0, 11, (*Server).produce},
+		{produceKey, 0, 12, (*Server).produce},
 		{1, 4, 12, (*Server).fetch},
 		{2, 1, 7, (*Server).listOffsets},
 		{3, 0, 12, (*Server).metadata},
@@ -49,6 +49,11 @@ func init() { // init avoids a cycle: the methods in the table read the table th
 		{21, 0, 2, (*Server).deleteRecords},
 		{22, 0, 5, (*Server).initProducerID},
 		{23, 2, 4, (*Server).offsetForLeaderEpoch},
+		{24, 0, 3, transactional((*Server).addToTransaction)},
+		{25, 0, 4, transactional((*Server).addOffsets)},
+		{26, 0, 5, transactional((*Server).endTransaction)},
+		{27, 0, 1, transactional((*Server).writeMarkers)},
+		{28, 0, 5, transactional((*Server).commitInTransaction)},
 		{29, 0, 3, (*Server).describeACLs},
 		{30, 0, 3, (*Server).createACLs},
 		{31, 0, 3, (*Server).deleteACLs},
@@ -69,6 +74,9 @@ func init() { // init avoids a cycle: the methods in the table read the table th
 		{50, 0, 0, (*Server).describeUsers},
 		{51, 0, 0, (*Server).alterUsers},
 		{60, 0, 1, (*Server).describeCluster},
+		{61, 0, 0, transactional((*Server).describeProducers)},
+		{65, 0, 0, transactional((*Server).describeTransactions)},
+		{66, 0, 2, transactional((*Server).listTransactions)},
 		{68, 0, 1, (*Server).consumerGroupHeartbeat},
 		{69, 0, 1, (*Server).consumerGroupDescribe},
 	}

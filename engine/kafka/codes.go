@@ -44,7 +44,7 @@ var repeated = map[kmsg.Key][]repeat{
 	kmsg.DeleteRecords: {{engine.NotLeaderOrFollower, 0}, {engine.RequestTimedOut, 0}, {engine.KafkaStorageError, 1}},
 	kmsg.Metadata:      {{engine.LeaderNotAvailable, 0}},
 
-	kmsg.InitProducerID: {{loading, 0}},
+	kmsg.InitProducerID: {{loading, 0}, {unavailable, 0}},
 	kmsg.OffsetFetch:    {{loading, 0}},
 
 	kmsg.FindCoordinator:        coordinated,
@@ -59,6 +59,15 @@ var repeated = map[kmsg.Key][]repeat{
 	kmsg.DeleteGroups:           coordinated,
 	kmsg.ConsumerGroupHeartbeat: coordinated,
 	kmsg.ConsumerGroupDescribe:  coordinated,
+
+	kmsg.AddPartitionsToTxn:   coordinated,
+	kmsg.AddOffsetsToTxn:      coordinated,
+	kmsg.EndTxn:               coordinated,
+	kmsg.TxnOffsetCommit:      coordinated,
+	kmsg.DescribeTransactions: coordinated,
+	kmsg.ListTransactions:     coordinated,
+	kmsg.DescribeProducers:    {{engine.NotLeaderOrFollower, 0}},
+	kmsg.WriteTxnMarkers:      {{engine.NotLeaderOrFollower, 0}},
 
 	kmsg.CreateTopics:     {{engine.NotController, 0}, {engine.RequestTimedOut, 0}, {engine.ThrottlingQuotaExceeded, 6}},
 	kmsg.DeleteTopics:     {{engine.NotController, 0}, {engine.RequestTimedOut, 0}, {engine.ThrottlingQuotaExceeded, 5}},
@@ -76,7 +85,7 @@ var (
 // coordinator after the first one, and repeat the request at the same node after the second one.
 const (
 	unavailable = engine.Code(groups.CoordinatorNotAvailable)
-	loading     = engine.Code(14) // COORDINATOR_LOAD_IN_PROGRESS
+	loading     = engine.Code(groups.CoordinatorLoadInProgress)
 )
 
 // codeFor returns the error code that a client gets instead of `code`.

@@ -46,6 +46,8 @@ func groupsOf(request kmsg.Request) []string {
 		return []string{r.Group}
 	case *kmsg.OffsetCommitRequest:
 		return []string{r.Group}
+	case *kmsg.TxnOffsetCommitRequest:
+		return []string{r.Group}
 	case *kmsg.OffsetDeleteRequest:
 		return []string{r.Group}
 	case *kmsg.ConsumerGroupHeartbeatRequest:

@@ -22,6 +22,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 		limit(out, int(request.MaxBytes))
 		done(out)
 	})
+	committed := request.IsolationLevel == readCommitted
 	together := &engine.FetchGroup{}
 	minBytes, maxWait := int(min(request.MinBytes, request.MaxBytes)), milliseconds(request.MaxWaitMillis)
 	if minBytes <= 0 {
@@ -35,9 +36,12 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 			s.node.Fetch(engine.FetchRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Offset: in.FetchOffset, LeaderEpoch: in.CurrentLeaderEpoch,
 				MaxBytes: int(max(1, min(in.PartitionMaxBytes, request.MaxBytes))), MinBytes: minBytes, MaxWait: maxWait,
-				Group: together,
+				Group: together, ReadCommitted: committed,
 			}, func(a engine.FetchResponse) {
-				fetched(p, &a)
+				if s.transactions == nil {
+					a.LastStable = a.HighWatermark
+				}
+				fetched(p, &a, committed)
 				if a.Release != nil {
 					r.release = append(r.release, a.Release)
 				}
@@ -47,10 +51,18 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 	}
 }
 
-func fetched(p *kmsg.FetchResponseTopicPartition, a *engine.FetchResponse) {
+// readCommitted is the isolation level of clients that read only committed records.
+const readCommitted = 1
+
+func fetched(p *kmsg.FetchResponseTopicPartition, a *engine.FetchResponse, committed bool) {
 	p.ErrorCode, p.HighWatermark, p.LogStartOffset = int16(a.Err), a.HighWatermark, a.LogStart
-	// There are no transactions, so every committed record is stable.
-	p.LastStableOffset = a.HighWatermark
+	p.LastStableOffset = a.LastStable
+	if committed && a.Err == engine.None {
+		p.AbortedTransactions = make([]kmsg.FetchResponseTopicPartitionAbortedTransaction, len(a.Aborted))
+		for i, one := range a.Aborted {
+			p.AbortedTransactions[i].ProducerID, p.AbortedTransactions[i].FirstOffset = one.ProducerID, one.First
+		}
+	}
 	if len(a.Batches) > 0 {
 		p.RecordBatches = a.Batches
 	}
@@ -64,7 +76,7 @@ func limit(out *kmsg.FetchResponse, maxBytes int) {
 		for k := range out.Topics[i].Partitions {
 			p := &out.Topics[i].Partitions[k]
 			if sum > 0 && sum+len(p.RecordBatches) > maxBytes {
-				p.RecordBatches = []byte{}
+				p.RecordBatches, p.AbortedTransactions = []byte{}, p.AbortedTransactions[:0]
 			}
 			sum += len(p.RecordBatches)
 		}

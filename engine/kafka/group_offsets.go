@@ -15,9 +15,18 @@ func (s *Server) commitOffsets(r *Request, done func(kmsg.Response)) {
 	if r.Version >= 2 && r.Version <= 4 && request.RetentionTimeMillis != -1 {
 		commit.RetentionMs = &request.RetentionTimeMillis
 	}
-	c, state := s.node.Coordinator(request.Group), s.node.Cluster()
-	for i := range request.Topics {
-		in, topic := &request.Topics[i], kmsg.NewOffsetCommitResponseTopic()
+	s.commit(commit, request.Topics, func(topics []kmsg.OffsetCommitResponseTopic) {
+		out.Topics = topics
+		done(out)
+	})
+}
+
+// commit adds the offsets of the given topics to a commit, and executes it.
+func (s *Server) commit(commit groups.CommitRequest, topics []kmsg.OffsetCommitRequestTopic, done func([]kmsg.OffsetCommitResponseTopic)) {
+	var out []kmsg.OffsetCommitResponseTopic
+	c, state := s.node.Coordinator(commit.Group), s.node.Cluster()
+	for i := range topics {
+		in, topic := &topics[i], kmsg.NewOffsetCommitResponseTopic()
 		topic.Topic = in.Topic
 		var known *metadata.Topic
 		if c != nil {
@@ -38,16 +47,16 @@ func (s *Server) commitOffsets(r *Request, done func(kmsg.Response)) {
 			}
 			topic.Partitions = append(topic.Partitions, one)
 		}
-		out.Topics = append(out.Topics, topic)
+		out = append(out, topic)
 	}
 	if c == nil {
 		done(out)
 		return
 	}
 	c.Commit(commit, func(codes []groups.Code) {
-		for i := range out.Topics {
-			for k := range out.Topics[i].Partitions {
-				if p := &out.Topics[i].Partitions[k]; p.ErrorCode == 0 {
+		for i := range out {
+			for k := range out[i].Partitions {
+				if p := &out[i].Partitions[k]; p.ErrorCode == 0 {
 					p.ErrorCode, codes = int16(codes[0]), codes[1:]
 				}
 			}
@@ -63,7 +72,11 @@ type offsetWanted struct {
 	member string // id of the member that asks; empty if the request does not name it
 	epoch  int32  // epoch of the member that asks, or -1
 	topics []kmsg.OffsetFetchRequestGroupTopic
+	stable bool // the client wants an error for offsets that an open transaction may change
 }
+
+// unstableOffsetCommit is Kafka's error code UNSTABLE_OFFSET_COMMIT, after which clients ask again.
+const unstableOffsetCommit = 88
 
 func (s *Server) fetchOffsets(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.OffsetFetchRequest)
@@ -73,14 +86,14 @@ func (s *Server) fetchOffsets(r *Request, done func(kmsg.Response)) {
 		one := countdown(len(request.Groups), func() { done(out) })
 		for i := range request.Groups {
 			g := &request.Groups[i]
-			s.offsetsOf(offsetWanted{g.Group, value(g.MemberID), g.MemberEpoch, g.Topics}, func(found kmsg.OffsetFetchResponseGroup) {
+			s.offsetsOf(offsetWanted{g.Group, value(g.MemberID), g.MemberEpoch, g.Topics, request.RequireStable}, func(found kmsg.OffsetFetchResponseGroup) {
 				out.Groups[i] = found
 				one()
 			})
 		}
 		return
 	}
-	wanted := offsetWanted{group: request.Group, epoch: -1}
+	wanted := offsetWanted{group: request.Group, epoch: -1, stable: request.RequireStable}
 	if request.Topics != nil {
 		wanted.topics = []kmsg.OffsetFetchRequestGroupTopic{}
 	}
@@ -152,7 +165,9 @@ func (s *Server) offsetsNow(wanted offsetWanted, code groups.Code) kmsg.OffsetFe
 		for _, number := range wanted.topics[i].Partitions {
 			p := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 			p.Partition, p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode = number, -1, -1, new(""), out.ErrorCode
-			if g != nil {
+			if code == groups.OK && wanted.stable && c.Unstable(wanted.group, t.Topic, number) {
+				p.ErrorCode = unstableOffsetCommit
+			} else if g != nil {
 				if o := g.Find(t.Topic, number); o != nil && valid(o) {
 					p.Offset, p.LeaderEpoch, p.Metadata = o.Offset, o.LeaderEpoch, new(o.Metadata)
 				}

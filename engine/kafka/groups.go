@@ -8,9 +8,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
-// groupCoordinator is the CoordinatorType of a request for the coordinator of a consumer group. Other
-// types, such as that for transactions, are refused.
-const groupCoordinator = 0
+// These are the values of CoordinatorType that are served.
+const (
+	groupCoordinator       = 0
+	transactionCoordinator = 1
+)
 
 func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.FindCoordinatorRequest)
@@ -32,8 +34,11 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 		c := &out.Coordinators[i]
 		*c = kmsg.NewFindCoordinatorResponseCoordinator()
 		c.Key, c.NodeID, c.Port = key, -1, -1
-		if request.CoordinatorType != groupCoordinator {
-			c.ErrorCode, c.ErrorMessage = transactionalIDAuthFailed, text("there are no transactions")
+		find := s.node.FindCoordinator
+		if request.CoordinatorType == transactionCoordinator && s.transactions != nil {
+			find = s.transactions.FindTransactionCoordinator
+		} else if request.CoordinatorType != groupCoordinator {
+			c.ErrorCode, c.ErrorMessage = transactionalIDAuthFailed, text("there is no coordinator of this type")
 			one()
 			continue
 		}
@@ -42,7 +47,7 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 			one()
 			continue
 		}
-		s.node.FindCoordinator(key, metadataWait, func(node env.NodeID) {
+		find(key, metadataWait, func(node env.NodeID) {
 			if host, port, ok := s.address(node); ok {
 				c.NodeID, c.Host, c.Port = int32(node), host, port
 				one()
@@ -66,7 +71,7 @@ func (s *Server) noCoordinator(then func(code int16, message *string)) {
 	}
 	s.newest(metadataWait, func(_ *metadata.State, bad *metadata.Error) {
 		if bad != nil && bad.Code == metadata.InvalidRequest {
-			then(bad.Code, text("this cluster is static, so it has no consumer groups: assign partitions to the consumer"))
+			then(bad.Code, text("this cluster is static, so it has no consumer groups and no transactions: assign partitions to the consumer"))
 			return
 		}
 		then(int16(groups.CoordinatorNotAvailable), nil)

@@ -39,7 +39,7 @@ func (g GuardedTopics) Produce(r engine.ProduceRequest, done func(engine.Produce
 // Fetch implements Topics.
 func (g GuardedTopics) Fetch(r engine.FetchRequest, done func(engine.FetchResponse)) {
 	if !g.may(access.Read, r.Topic) {
-		done(engine.FetchResponse{Err: engine.TopicAuthorizationFailed, HighWatermark: -1, LogStart: -1, LeaderEpoch: -1})
+		done(engine.FetchResponse{Err: engine.TopicAuthorizationFailed, HighWatermark: -1, LastStable: -1, LogStart: -1, LeaderEpoch: -1})
 		return
 	}
 	g.Topics.Fetch(r, done)

@@ -44,7 +44,7 @@ func (s *Server) listOffsets(r *Request, done func(kmsg.Response)) {
 			}
 			s.node.ListOffsets(engine.ListOffsetsRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Timestamp: in.Timestamp, LeaderEpoch: in.CurrentLeaderEpoch,
-				Timeout: answerWithin,
+				Timeout: answerWithin, ReadCommitted: request.IsolationLevel == readCommitted,
 			}, func(a engine.ListOffsetsResponse) {
 				if p.ErrorCode = int16(a.Err); a.Err == engine.None {
 					p.Offset, p.Timestamp, p.LeaderEpoch = a.Offset, a.Timestamp, a.RecordEpoch

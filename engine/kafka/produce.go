@@ -35,7 +35,7 @@ var withoutLogStart = []engine.Code{
 func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.ProduceRequest)
 	out := request.ResponseKind().(*kmsg.ProduceResponse)
-	refusal := refused(request)
+	refusal := s.refused(r)
 	total := 0
 	for i := range request.Topics {
 		topic := kmsg.NewProduceResponseTopic()
@@ -67,6 +67,7 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 			s.node.Produce(engine.ProduceRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Batch: in.Records, LeaderEpoch: -1,
 				Timeout: milliseconds(request.TimeoutMillis), Opened: r.openedAt(batch),
+				TransactionalID: value(request.TransactionID), AddsPartition: r.Version >= firstAddingProduce,
 			}, func(a engine.ProduceResponse) {
 				code := produceError(&a)
 				p.ErrorCode = int16(code)
@@ -118,27 +119,29 @@ func anyRefused(r *kmsg.ProduceResponse) bool {
 }
 
 // refused returns an error code if the whole request must be refused, and 0 otherwise.
-func refused(r *kmsg.ProduceRequest) int16 {
+func (s *Server) refused(request *Request) int16 {
+	r := request.Body.(*kmsg.ProduceRequest)
 	switch {
 	case r.Acks < -1 || r.Acks > 1:
 		return invalidRequiredAcks
 	case r.Version < firstCurrentFormat:
 		return unsupportedForMessageFormat
-	case r.TransactionID != nil:
+	case request.noTransaction, r.TransactionID != nil && s.transactions == nil, r.TransactionID == nil && anyBatch(r, (*record.Header).Transactional):
 		return transactionalIDAuthFailed
-	case r.Version < firstZstd && hasZstd(r):
+	case r.Version < firstZstd && anyBatch(r, (*record.Header).Zstd): // KIP-110
 		return unsupportedCompression
 	default:
 		return 0
 	}
 }
 
-// hasZstd reports whether a batch of the request is compressed with zstd. Like Kafka, a node refuses
-// zstd in requests with a version below firstZstd (KIP-110).
-func hasZstd(r *kmsg.ProduceRequest) bool {
+// anyBatch reports whether the header of a batch in the request has a property.
+func anyBatch(r *kmsg.ProduceRequest, has func(*record.Header) bool) bool {
+	var h record.Header
+	var err error
 	for i := range r.Topics {
 		for k := range r.Topics[i].Partitions {
-			if h, err := record.ParseHeader(r.Topics[i].Partitions[k].Records); err == nil && h.Zstd() {
+			if h, err = record.ParseHeader(r.Topics[i].Partitions[k].Records); err == nil && has(&h) {
 				return true
 			}
 		}
@@ -166,8 +169,7 @@ func (s *Server) initProducerID(r *Request, done func(kmsg.Response)) {
 	out := request.ResponseKind().(*kmsg.InitProducerIDResponse)
 	out.ProducerID, out.ProducerEpoch = -1, -1
 	if request.TransactionalID != nil {
-		out.ErrorCode = transactionalIDAuthFailed
-		done(out)
+		transactional((*Server).initTransactions)(s, r, done)
 		return
 	}
 	s.node.NewProducerID(answerWithin, func(id int64, code engine.Code) {

@@ -12,6 +12,9 @@ import (
 // The parts of an accepted request are checked later (see authorized). Only super users may send
 // requests of a type that is not listed here.
 func refuseAll(c *access.Caller, r *Request) kmsg.Response {
+	if refusal, handled := refuseTransaction(c, r.Body); handled {
+		return refusal
+	}
 	if group, op := groupNamedBy(r.Body); op != 0 {
 		switch {
 		case !c.May(op, access.Group, group):
@@ -123,6 +126,9 @@ func split[T, A any](list *[]T, allowed func(*T) bool, refuse func(*T) A) (refus
 // function may be nil.
 func refuseSome(c *access.Caller, r *Request) func(kmsg.Response) {
 	if f := refuseTopics(c, r); f != nil {
+		return f
+	}
+	if f := refuseTransactions(c, r); f != nil {
 		return f
 	}
 	if f := refuseConfigs(c, r); f != nil {
@@ -335,6 +341,9 @@ func refuseOffsets(c *access.Caller, q *kmsg.OffsetFetchRequest) func(kmsg.Respo
 
 // failed returns a response in which everything that the request asks for has an error.
 func failed(body kmsg.Request, code int16) kmsg.Response {
+	if out := failedTransaction(body, code); out != nil {
+		return out
+	}
 	out := body.ResponseKind()
 	switch a := out.(type) {
 	case *kmsg.JoinGroupResponse:

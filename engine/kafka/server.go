@@ -37,7 +37,8 @@ type Node interface {
 
 // Server answers requests. All methods must be called on the node's event loop.
 type Server struct {
-	node Node
+	node         Node
+	transactions Transactions // nil if the node has none
 	// LogDir is the name of the directory with this node's logs, as Kafka's tools show it.
 	LogDir string
 	// Protected is true if the access rules of the cluster decide what a client may do. If it is
@@ -55,7 +56,11 @@ type Server struct {
 }
 
 // NewServer returns a server for a node.
-func NewServer(n Node) *Server { return &Server{node: n, Meter: new(quota.Meter)} }
+func NewServer(n Node) *Server {
+	s := &Server{node: n, Meter: new(quota.Meter)}
+	s.transactions, _ = n.(Transactions)
+	return s
+}
 
 // Handle answers a request. It calls `done` exactly once, possibly before Handle returns. The
 // argument of `done` is nil if there is no response to send and no quota makes the client wait. If
@@ -101,6 +106,12 @@ func supported(version, code int16) kmsg.Response {
 		key.ApiKey, key.MinVersion, key.MaxVersion = v.key, v.min, v.max
 		out.ApiKeys = append(out.ApiKeys, key)
 	}
+	// Clients use KIP-890 if this feature has the version 2. It never changes, because all programs that have
+	// transactions have this version.
+	const feature = "transaction.version"
+	out.SupportedFeatures = []kmsg.ApiVersionsResponseSupportedFeature{{Name: feature, MinVersion: 2, MaxVersion: 2}}
+	out.FinalizedFeatures = []kmsg.ApiVersionsResponseFinalizedFeature{{Name: feature, MinVersionLevel: 2, MaxVersionLevel: 2}}
+	out.FinalizedFeaturesEpoch = 1
 	return out
 }
 

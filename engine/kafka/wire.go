@@ -31,6 +31,8 @@ type Request struct {
 	// the server does not support.
 	Body kmsg.Request
 
+	noTransaction bool // the access rules forbid the transactional id of a produce
+
 	release []func()        // passed on to Response.release
 	later   []func()        // passed on to Response.later
 	opened  []record.Opened // results of Open for the batches of a produce, in the order of the request

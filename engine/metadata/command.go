@@ -47,6 +47,8 @@ const (
 
 	kindCreateTopicGiven kind = 20
 	kindAlterTopicGiven  kind = 21
+
+	kindEnableTransactions kind = 22
 )
 
 // Command is a change of the state. Only types of this package implement it.
@@ -60,27 +62,28 @@ type Command interface {
 
 // bodies has, for each kind of command, the function that decodes its fields.
 var bodies = [...]func(r *reader) Command{
-	kindRegisterNode:      readRegisterNode,
-	kindRemoveNode:        readRemoveNode,
-	kindDrainNode:         readDrainNode,
-	kindUndrainNode:       readUndrainNode,
-	kindCreateTopic:       readCreateTopic,
-	kindDeleteTopic:       readDeleteTopic,
-	kindReportDropped:     readReportDropped,
-	kindAlterTopic:        readAlterTopic,
-	kindAddPartitions:     readAddPartitions,
-	kindReassign:          readReassign,
-	kindCancelReassign:    readCancelReassign,
-	kindSettled:           readSettled,
-	kindAllocateProducers: readAllocateProducers,
-	kindCreateTopicLater:  readCreateTopic,
-	kindAlterTopicLater:   readAlterTopic,
-	kindAlterUser:         readAlterUser,
-	kindCreateRules:       readCreateRules,
-	kindDeleteRules:       readDeleteRules,
-	kindAlterQuota:        readAlterQuota,
-	kindCreateTopicGiven:  readCreateTopicGiven,
-	kindAlterTopicGiven:   readAlterTopicGiven,
+	kindRegisterNode:       readRegisterNode,
+	kindRemoveNode:         readRemoveNode,
+	kindDrainNode:          readDrainNode,
+	kindUndrainNode:        readUndrainNode,
+	kindCreateTopic:        readCreateTopic,
+	kindDeleteTopic:        readDeleteTopic,
+	kindReportDropped:      readReportDropped,
+	kindAlterTopic:         readAlterTopic,
+	kindAddPartitions:      readAddPartitions,
+	kindReassign:           readReassign,
+	kindCancelReassign:     readCancelReassign,
+	kindSettled:            readSettled,
+	kindAllocateProducers:  readAllocateProducers,
+	kindCreateTopicLater:   readCreateTopic,
+	kindAlterTopicLater:    readAlterTopic,
+	kindAlterUser:          readAlterUser,
+	kindCreateRules:        readCreateRules,
+	kindDeleteRules:        readDeleteRules,
+	kindAlterQuota:         readAlterQuota,
+	kindCreateTopicGiven:   readCreateTopicGiven,
+	kindAlterTopicGiven:    readAlterTopicGiven,
+	kindEnableTransactions: func(*reader) Command { return EnableTransactions{} },
 }
 
 // AppendCommand encodes a command. The bytes are the data of a log entry.

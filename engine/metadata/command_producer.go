@@ -31,3 +31,19 @@ func (c AllocateProducers) apply(t *transaction) (Answer, *Error) {
 	t.changed = true
 	return Producers{first, c.Count}, nil
 }
+
+// EnableTransactions records that all nodes know the commands of transactions, so that these may be proposed
+// from now on, also while a node is down. A node with an older program stops when it has to apply this
+// command, before its logs can differ from those of the others. The command may be repeated.
+type EnableTransactions struct{}
+
+func (EnableTransactions) kind() kind             { return kindEnableTransactions }
+func (EnableTransactions) body(dst []byte) []byte { return dst }
+
+func (EnableTransactions) apply(t *transaction) (Answer, *Error) {
+	t.changed, t.transactions = !t.transactions, true
+	return Done{t.changed}, nil
+}
+
+// HasTransactions reports whether EnableTransactions was applied.
+func (s *State) HasTransactions() bool { return s.transactions }

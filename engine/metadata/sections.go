@@ -28,6 +28,7 @@ func allSections() []section {
 		{2, func(s *State) bool { return len(s.rules.All()) == 0 }, func(s *State, dst []byte) []byte { return appendRules(dst, s.rules.All()) }, (*decoder).allRules},
 		{3, func(s *State) bool { return len(s.quotas.All()) == 0 }, appendQuotas, (*decoder).allQuotas},
 		{4, func(s *State) bool { return !s.HasGiven() }, appendAllGiven, (*decoder).allGiven},
+		{5, func(s *State) bool { return !s.transactions }, func(_ *State, dst []byte) []byte { return dst }, func(d *decoder) { d.t.transactions = true }},
 	}
 }
 
@@ -124,7 +125,8 @@ func (d *decoder) allRules() {
 }
 
 // WithoutKeys returns a copy of the state that administrators may see. In the copy, the salts and keys
-// of all users are zero.
+// of all users are zero. It does not say whether transactions are enabled, because older tools could not read
+// that.
 func (s *State) WithoutKeys() *State {
 	next := *s
 	users := make([]*access.User, 0, len(s.users.All()))
@@ -136,7 +138,7 @@ func (s *State) WithoutKeys() *State {
 		}
 		users = append(users, shown)
 	}
-	next.users = access.NewUsers(users)
+	next.users, next.transactions = access.NewUsers(users), false
 	return &next
 }
 
@@ -161,6 +163,7 @@ func (s *State) WithoutGiven() *State {
 func (s *State) Public() *State {
 	next := *s
 	next.users, next.rules, next.quotas = access.Users{}, access.Rules{}, quota.Quotas{}
+	next.transactions = false
 	e := new(edit)
 	for id, t := range s.topics.all() {
 		if configs := t.Configs.withoutLater(); t.Groups || configs != t.Configs || len(t.Given) > 0 {

@@ -31,6 +31,8 @@ type State struct {
 	rules  access.Rules
 	quotas quota.Quotas
 
+	transactions bool // see EnableTransactions
+
 	// The fields below are indexes. They are computed from the fields above. A topic that is being
 	// deleted stays in the index `names` until a new topic may get its name.
 	names  trie[[]TopicID] // topics by a hash of their name (see bucket), except those whose name is free again

@@ -1,0 +1,128 @@
+package transactions
+
+import (
+	"encoding/binary"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/engine/varints"
+)
+
+// mostIDs limits the transactional ids of one coordinator.
+const mostIDs = 1 << 16
+
+// State has the transactional ids of one coordinator. The zero value is ready to use.
+type State struct {
+	ids    map[string]*Transaction
+	active []*Transaction // those that are ongoing, or whose markers are missing
+}
+
+// Len returns the number of transactional ids.
+func (s *State) Len() int { return len(s.ids) }
+
+// Find returns the state of a transactional id, or nil. The caller must not change it.
+func (s *State) Find(id string) *Transaction { return s.ids[id] }
+
+// IDs returns all transactional ids in ascending order.
+func (s *State) IDs() []string { return slices.Sorted(maps.Keys(s.ids)) }
+
+// Apply executes an entry for which IsCommand is true. DecodeAnswer reads the result.
+func (s *State) Apply(e machine.Entry) machine.Result {
+	c, err := DecodeCommand(e.Data)
+	if err != nil {
+		return machine.Result{Err: err}
+	}
+	answer := Refused(s.execute(&c, e.Index))
+	if t := s.ids[c.ID]; answer.Code == OK && t != nil {
+		answer.Producer, answer.Fresh = t.Producer, !t.Used
+	}
+	return machine.Result{Data: answer.encode()}
+}
+
+func (s *State) execute(c *Command, index uint64) (code Code) {
+	t := s.ids[c.ID]
+	if t == nil {
+		return s.create(c, index)
+	}
+	was := t.Phase
+	switch c.Kind {
+	case Init:
+		code = t.init(c, index)
+	case Add, Verify:
+		code = t.add(c, index)
+	case End:
+		code = t.end(c, index)
+	case advance:
+		code = t.advance(c, index)
+	case expire:
+		if c.Since == t.Since && !was.active() {
+			delete(s.ids, c.ID)
+		}
+	}
+	switch now := t.Phase.active(); {
+	case now && !was.active():
+		s.active = append(s.active, t)
+	case !now && was.active():
+		s.active = slices.DeleteFunc(s.active, func(other *Transaction) bool { return other == t })
+	}
+	return code
+}
+
+// create executes a command for a transactional id that is not known.
+func (s *State) create(c *Command, index uint64) Code {
+	switch {
+	case c.Kind != Init:
+		return InvalidProducerIDMapping
+	case len(s.ids) >= mostIDs:
+		return PolicyViolation
+	case c.Spare < 0: // the id has expired since the command was proposed
+		return ConcurrentTransactions
+	}
+	t := &Transaction{ID: c.ID, Producer: Producer{ID: c.Spare}, Last: Nobody, Ran: Nobody, TimeoutMs: c.TimeoutMs}
+	t.enter(Empty, c, index)
+	s.put(t)
+	return OK
+}
+
+func (s *State) put(t *Transaction) {
+	if s.ids == nil {
+		s.ids = map[string]*Transaction{}
+	}
+	if s.ids[t.ID] = t; t.Phase.active() {
+		s.active = append(s.active, t)
+	}
+}
+
+// Save appends the encoded state.
+func (s *State) Save(b []byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(s.ids)))
+	for _, id := range s.IDs() {
+		t := s.ids[id]
+		b = append(appendText(b, id), byte(t.Phase))
+		b = appendProducer(appendProducer(appendProducer(b, t.Producer), t.Last), t.Ran)
+		b = appendNumbers(b, int64(t.TimeoutMs), int64(t.Since), t.SinceMs, t.StartMs)
+		b = appendPartitions(appendFlag(b, t.Used), t.Partitions)
+	}
+	return b
+}
+
+// Load fills an empty state with what Save has written.
+func (s *State) Load(b []byte) error {
+	r := reader{varints.Reader{B: b}}
+	for range r.Count(mostIDs) {
+		t := &Transaction{ID: r.Text(math.MaxInt), Phase: Phase(r.Byte())}
+		t.Producer, t.Last, t.Ran = r.producer(), r.producer(), r.producer()
+		t.TimeoutMs, t.Since, t.SinceMs, t.StartMs = r.Int32(), uint64(r.Varint()), r.Varint(), r.Varint()
+		t.Used, t.Partitions = r.Flag(), r.partitions()
+		if r.Bad || t.Phase > CompleteAbort || s.ids[t.ID] != nil {
+			return ErrMalformed
+		}
+		s.put(t)
+	}
+	if r.Bad || len(r.B) > 0 {
+		return ErrMalformed
+	}
+	return nil
+}
