@@ -101,7 +101,7 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 		cfg: cfg, loop: loop, counters: newCounters(), refusals: secure.NewRefusals(cfg.Log), closing: make(chan struct{}), requests: cfg.Requests, fields: memory.NewBudget(cfg.Requests.Use().Limit), answers: cfg.Answers,
 		openers: make(chan *record.Opener, runtime.GOMAXPROCS(0)), open: map[*connection]struct{}{},
 	}
-	s.server = kafka.NewServer(countedNode{node, s.counters})
+	s.server = kafka.NewServer(counted(node, s.counters))
 	s.server.CanonicalHost = login.Host
 	s.server.LogDir, s.server.Protected, s.server.SuperUsers = cfg.LogDir, cfg.demandsLogin(), cfg.SuperUsers
 	s.server.Clock = loop
