@@ -58,6 +58,16 @@ func fencedFor(knowsFenced bool, code transactions.Code) int16 {
 	return int16(code)
 }
 
+// abortableFor is for a request that writes to a partition which its transaction does not include. Newer
+// clients learn that they only have to abort the transaction (KIP-890).
+func abortableFor(knowsAbortable bool, code int16) int16 {
+	const transactionAbortable = 120
+	if code == int16(transactions.InvalidTxnState) && knowsAbortable {
+		return transactionAbortable
+	}
+	return code
+}
+
 // initTransactions answers InitProducerId with a transactional id.
 func (s *Server) initTransactions(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.InitProducerIDRequest)
@@ -183,7 +193,7 @@ func (s *Server) commitInTransaction(r *Request, done func(kmsg.Response)) {
 			done(failed(request, int16(loading))) // the client has found the right coordinator of the group
 			return
 		default:
-			done(failed(request, fencedFor(false, code)))
+			done(failed(request, abortableFor(r.Version >= 4, fencedFor(false, code))))
 			return
 		}
 		commit := groups.CommitRequest{
