@@ -206,7 +206,7 @@ func (t *Transaction) end(c *Command, index uint64) Code {
 		return ConcurrentTransactions
 	default:
 		// No partition was added, but a batch may still be on its way. The new epoch keeps it out.
-		next = CompleteAbort
+		next, t.StartMs = CompleteAbort, c.NowMs
 	}
 	if !c.NewEpoch {
 		t.Used = true
