@@ -20,6 +20,11 @@ func (k *kafkaUse) newFeatures(step int, upgraded bool) {
 	k.settingsAsGiven(upgraded)
 	k.offsetsWithTheirOwnRetention(step, upgraded)
 	k.compressedBatchesAreCleaned(step, upgraded)
+	if upgraded {
+		k.transactionsWork()
+	} else {
+		k.transactionsAreRefused()
+	}
 }
 
 // settingsAsGiven creates a topic whose retention.ms is too large for the release.

@@ -2,22 +2,27 @@ package main
 
 import (
 	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/internal/live"
 )
 
 // TestReleasedNodeBesideTodays checks that a cluster goes on working while one of its nodes runs the
-// newest release and the others run today's version, whichever of them is the controller. New features
-// must wait for the upgrade of the last node, and then work.
+// newest release and the others run today's version, whichever of them is the controller. A
+// producer writes all the time. New features must wait for the upgrade of the last node, and then work.
 func TestReleasedNodeBesideTodays(t *testing.T) {
 	onlyLive(t)
 	binary := released(t, newestRelease)
 	k := startKafkaUse(t, binary)
 	k.work()
+	checkLoad := k.steadyLoad()
 	old := k.controller()
 	for _, n := range k.nodes {
 		if n != old {
@@ -34,6 +39,9 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 		k.changeAccess(step)
 		k.newFeatures(step, false)
 	}
+	returning := k.controller() // it has refused the new features, and must have stored nothing of them
+	k.restart(returning, binary)
+	k.restart(returning, "")
 	before := k.stored()
 	k.restart(old, "")
 	if after := k.stored(); after != before {
@@ -41,12 +49,55 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 	}
 	k.newFeatures(2, true)
 	k.work()
+	checkLoad()
+	k.releasedToolsWork(binary)
+	k.releaseCannotReturn(binary)
+}
+
+// steadyLoad writes one record after the other. The function that it returns ends that, and checks that the
+// topic has each record once, in the right order.
+func (k *kafkaUse) steadyLoad() (check func()) {
+	k.t.Helper()
+	const topic = "steady"
+	if _, err := k.admin().CreateTopic(k.t.Context(), 1, 3, nil, topic); err != nil {
+		k.t.Fatal(err)
+	}
+	c, written := k.client(kgo.UnknownTopicRetries(-1)), 0
+	var ended atomic.Bool
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ; !ended.Load(); written++ {
+			if err := c.ProduceSync(k.t.Context(), &kgo.Record{Topic: topic, Value: fmt.Append(nil, written)}).FirstErr(); err != nil {
+				if k.t.Context().Err() == nil {
+					k.t.Errorf("record %d of the steady load: %v", written, err)
+				}
+				return
+			}
+		}
+	})
+	end := func() { ended.Store(true); running.Wait() }
+	k.t.Cleanup(end)
+	return func() {
+		k.t.Helper()
+		end()
+		all := k.readAll(topic)
+		for i, r := range all {
+			if string(r.Value) != strconv.Itoa(i) {
+				k.t.Fatalf("the steady load has record %s at offset %d", r.Value, r.Offset)
+			}
+		}
+		if len(all) != written {
+			k.t.Errorf("%d records of the steady load were acknowledged, and the topic has %d", written, len(all))
+		}
+		k.t.Logf("the steady load has written %d records", written)
+	}
 }
 
 // restart stops a node, and starts the given program in its place.
 func (k *kafkaUse) restart(n *live.Node, binary string) {
 	k.t.Helper()
 	stop(k.t, n)
+	n.Kill() // so that the next stop does not mean a node that has run in this process
 	n.Program = binary
 	startAgain(k.t, n)
 	awaitStatus(k.t, n.Config.Listen, "whole", live.Whole)
