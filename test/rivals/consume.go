@@ -13,13 +13,7 @@ import (
 // measureConsume measures how fast records are read. The records are in the page cache.
 func (c *contest) measureConsume(ctx context.Context, round int) error {
 	var turns []turn
-	for _, s := range []struct {
-		name string
-		*servers
-	}{{"Lockstep", &c.lockstep}, {"Kafka", &c.kafka}} {
-		if len(s.addresses) == 0 {
-			continue
-		}
+	for _, s := range c.speakingKafka() {
 		turns = append(turns, func() error {
 			speed, err := consumeGo(ctx, s.addresses, c.records)
 			if err != nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -92,14 +93,14 @@ func (c *contest) prepare(ctx context.Context) error {
 	return err
 }
 
-// prepareTopics creates the topics and fills the one that is read.
+// prepareTopics creates the topics and fills the one that is read, if a part reads it.
 func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.AlwaysRetryEOF())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	if err := createTopics(ctx, client); err != nil {
+	if err := createTopics(ctx, client); err != nil || !strings.Contains(c.options.parts, "consume") {
 		return err
 	}
 	_, err = c.produceGo(ctx, seeds, readTopic, c.records)
@@ -144,11 +145,27 @@ func createTopics(ctx context.Context, client *kgo.Client) error {
 // the other.
 func (c *contest) parts() map[string]func(ctx context.Context, round int) error {
 	return map[string]func(context.Context, int) error{
-		"produce": c.measureProduce,
-		"single":  func(ctx context.Context, round int) error { return c.measureSingle(ctx, round, "") },
-		"busy":    c.measureBusy,
-		"consume": c.measureConsume,
+		"produce":      c.measureProduce,
+		"single":       func(ctx context.Context, round int) error { return c.measureSingle(ctx, round, "") },
+		"busy":         c.measureBusy,
+		"consume":      c.measureConsume,
+		"transactions": c.measureTransactions,
 	}
+}
+
+// rival is a cluster with its name in the results.
+type rival struct {
+	name string
+	*servers
+}
+
+// speakingKafka returns the clusters that take part and serve Kafka's clients.
+func (c *contest) speakingKafka() []rival {
+	all := []rival{{"Lockstep", &c.lockstep}}
+	if len(c.kafka.addresses) > 0 {
+		all = append(all, rival{"Kafka", &c.kafka})
+	}
+	return all
 }
 
 // turn makes one measurement, with one client program and one cluster.

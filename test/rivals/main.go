@@ -34,7 +34,7 @@ func main() {
 	flag.IntVar(&o.records, "records", 600_000, "`number` of records of 1 KiB that a turn produces or consumes; rivals that are slower get fewer. With fewer records, Java compiles for most of the time")
 	flag.IntVar(&o.singles, "singles", 1000, "`number` of records that a turn sends one after the other")
 	flag.IntVar(&o.warm, "warm", 3<<19, "`number` of records that Lockstep gets before the first round, so that no round measures nodes that have only just started")
-	flag.StringVar(&o.parts, "parts", "produce,single,busy,consume", "what to measure")
+	flag.StringVar(&o.parts, "parts", "produce,single,busy,consume", "what to measure; there is also the part transactions")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -65,6 +65,7 @@ advertised.listeners=PLAINTEXT://%[3]s
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 offsets.topic.num.partitions=4
+transaction.state.log.num.partitions=16
 log.dirs=%[5]s
 `
 
