@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,11 @@ type batch struct {
 	Epoch    int   // relative to the present epoch of the producer
 	Sequence int   // relative to the next sequence number
 	Fault    fault
+	// By is the transactional id of the producer, or empty. If it is set, Producer is ignored, and Epoch is a
+	// placeholder such as presentInstance.
+	By      string
+	Outside bool // the producer has a transactional id, but the batch does not belong to a transaction
+	Again   bool // the batch repeats the one that the producer has just sent
 }
 
 // fault is a way in which a batch is invalid.
@@ -51,6 +57,7 @@ var epochMs = time.Now().Add(-time.Hour).UnixMilli()
 type stream struct {
 	producer int
 	at       place
+	epoch    int16 // only of producers with a transactional id
 }
 
 // position is the epoch and the sequence number with which a stream continues.
@@ -103,8 +110,10 @@ func (s *batch) build(w *world, at place) []byte {
 		b = record.WithCompressed(b, s.Codec, packed)
 	}
 	be := binary.BigEndian
-	if s.Producer >= 0 && s.Producer < len(w.producers) {
-		key := stream{s.Producer, at}
+	if s.By != "" {
+		s.sign(b, w, at)
+	} else if s.Producer >= 0 && s.Producer < len(w.producers) {
+		key := stream{producer: s.Producer, at: at}
 		now := w.written[key]
 		epoch, next := max(0, now.epoch+int16(s.Epoch)), now.next
 		if s.Epoch > 0 {
@@ -181,14 +190,19 @@ func (w *world) describe(b []byte, at place) string {
 		one := b[:size]
 		b = b[size:]
 		producer := int64(be.Uint64(one[producerAt:]))
-		for i, id := range w.producers {
-			if id == producer {
-				producer = int64(i) // the number of the producer, because each cluster assigns its own ids
+		if i := slices.Index(w.producers, producer); i >= 0 {
+			producer = int64(i) // the number of the producer, because each cluster assigns its own ids
+		}
+		offset := int64(be.Uint64(one))
+		if m, is := markerIn(one); is {
+			if !slices.Contains(w.idle[at], offset) {
+				out = append(out, fmt.Sprintf("offset %d %s producer %d", w.withoutIdle(at, offset), m.common, producer))
 			}
+			continue
 		}
 		sound := crc32.Checksum(one[attributesAt:], castagnoli) == be.Uint32(one[checksumAt:])
 		out = append(out, fmt.Sprintf("offset %d epoch %s attributes %d times %s %s producer %d/%d/%d last %d records %d: %d bytes %08x, checksum %v",
-			be.Uint64(one), w.age(at, int32(be.Uint32(one[epochAt:]))), be.Uint16(one[attributesAt:]),
+			w.withoutIdle(at, offset), w.age(at, int32(be.Uint32(one[epochAt:]))), be.Uint16(one[attributesAt:]),
 			timeShown(int64(be.Uint64(one[lastDeltaAt+4:]))), timeShown(int64(be.Uint64(one[lastDeltaAt+12:]))),
 			producer, be.Uint16(one[producerAt+8:]), be.Uint32(one[producerAt+10:]), be.Uint32(one[lastDeltaAt:]), be.Uint32(one[countAt:]),
 			size, crc32.ChecksumIEEE(one[headerBytes:]), sound))

@@ -96,8 +96,9 @@ func newCluster(t *testing.T, name string, addresses []string) *cluster {
 
 // These are error codes of Kafka.
 const (
-	requestTimedOut    = 7 // on a busy machine, the cluster may need longer than a request waits
-	topicAlreadyExists = 36
+	requestTimedOut        = 7 // on a busy machine, the cluster may need longer than a request waits
+	topicAlreadyExists     = 36
+	concurrentTransactions = 51
 )
 
 func (c *cluster) disconnect(i int) {

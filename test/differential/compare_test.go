@@ -27,6 +27,10 @@ type difference struct {
 	old         bool // records older than the maximum age of a segment were sent to the partition
 	deleted     bool // records of the partition were deleted
 	compressed  bool // the topic was told how to compress its records
+	idle        bool // Apache Kafka has markers in the partition that end no batch
+	overtaken   bool // see world.overtaken
+	displaced   bool // see world.displaced
+	begun       bool // see world.begun
 }
 
 func (d *difference) String() string {
@@ -69,7 +73,11 @@ func outcome(err error) string {
 
 func (c *comparison) check(at cursor, k, o string) {
 	if k != o {
-		c.found = append(c.found, difference{c.step, at.field, at.keys, k, o, c.kafka.untimed[at.at], c.kafka.old[at.at], c.kafka.deleted[at.at], c.kafka.compressed[at.at.topic]})
+		c.found = append(c.found, difference{
+			c.step, at.field, at.keys, k, o,
+			c.kafka.untimed[at.at], c.kafka.old[at.at], c.kafka.deleted[at.at], c.kafka.compressed[at.at.topic],
+			len(c.kafka.idle[at.at]) > 0, c.kafka.overtaken[at.at], c.ours.displaced[sender(c.step.request)], c.ours.begun[sender(c.step.request)],
+		})
 	}
 }
 
@@ -107,6 +115,8 @@ func (c *comparison) values(at cursor, name string, k, o reflect.Value) {
 		c.arrays(at, k, o)
 	case k.Kind() == reflect.Struct:
 		c.structs(at, k, o)
+	case name == "Offset" && strings.HasPrefix(at.field, "OffsetFetch."): // the client has chosen it, not the log
+		c.check(at, text(k), text(o))
 	default:
 		c.check(at, c.kafka.shown(at.at, name, k), c.ours.shown(at.at, name, o))
 	}
@@ -141,7 +151,7 @@ type element struct {
 }
 
 // elements returns the elements of an array with the fields that identify them. It leaves out topics
-// that the test has created in other sequences of requests.
+// and transactional ids that the test has created in other sequences of requests.
 func (w *world) elements(v reflect.Value) (out []element) {
 	for i := range v.Len() {
 		one := v.Index(i)
@@ -154,6 +164,13 @@ func (w *world) elements(v reflect.Value) (out []element) {
 				}
 				break
 			}
+		}
+		if id := one.FieldByName("TransactionalID"); id.IsValid() {
+			if key = id.String(); key != "" && !strings.HasPrefix(key, w.prefix) {
+				continue
+			}
+		} else if one.FieldByName("LastSequence").IsValid() {
+			key = w.producerShown(one.FieldByName("ProducerID").Int())
 		}
 		if key == "" && one.FieldByName("Topic").IsValid() && text(one.FieldByName("Topic")) != "" {
 			continue
@@ -199,7 +216,7 @@ func (w *world) shown(at place, name string, v reflect.Value) string {
 		return w.age(at, int32(v.Int()))
 	case "RecordBatches":
 		return strconv.Quote(w.describe(v.Bytes(), at))
-	case "Timestamp", "LogAppendTime":
+	case "Timestamp", "LogAppendTime", "LastTimestamp", "StartTimestamp":
 		return timeShown(v.Int())
 	case "TopicID":
 		return w.idShown(v.Interface().([16]byte))
@@ -208,13 +225,15 @@ func (w *world) shown(at place, name string, v reflect.Value) string {
 	case "ControllerID": // Apache Kafka names any node, because all forward requests to the controller
 		return strconv.FormatBool(v.Int() > 0 && int(v.Int()) <= len(w.addresses))
 	case "ProducerID":
-		return strconv.FormatBool(v.Int() >= 0)
+		return w.producerShown(v.Int())
+	case "BaseOffset", "FirstOffset", "HighWatermark", "LastStableOffset", "CurrentTxnStartOffset", "Offset":
+		return strconv.FormatInt(w.withoutIdle(at, v.Int()), 10)
 	case "Port":
 		return "of node " + strconv.Itoa(1+slices.IndexFunc(w.addresses, func(a string) bool {
 			_, port, err := net.SplitHostPort(a)
 			return err == nil && port == strconv.FormatInt(v.Int(), 10)
 		}))
-	case "ISR", "OfflineReplicas":
+	case "ISR", "OfflineReplicas", "Partitions":
 		list := slices.Clone(v.Interface().([]int32))
 		slices.Sort(list)
 		return fmt.Sprint(list)

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,6 +39,8 @@ type pair struct {
 	runs        int
 }
 
+var pairs atomic.Int64 // how many there are, in all tests
+
 // findings has what the sequences of all workers have shown.
 type findings struct {
 	sync.Mutex
@@ -49,20 +52,28 @@ type findings struct {
 // and to Apache Kafka, and compares the answers.
 func TestAnswersAreThoseOfApacheKafka(t *testing.T) {
 	t.Parallel()
+	compareSequences(t, (*draw).sequence, permissions, func(key kmsg.Key) bool {
+		return !slices.Contains(slices.Concat(ofGroups, ofUsers, ofTransactions), key)
+	})
+}
+
+// compareSequences compares the answers to the sequences that `sequence` draws. A long run has to show all
+// `intended` differences, and to send all versions of the requests for which `drawn` is true.
+func compareSequences(t *testing.T, sequence func(*draw) []step, intended []permission, drawn func(kmsg.Key) bool) {
 	nodes := addressesOfKafka(t)
 	ours := startOurs(t, len(nodes))
 	seeds := make(chan uint64)
 	all, wait := findings{known: map[string]bool{}, sent: map[string]bool{}}, sync.WaitGroup{}
 	var versions []kmsg.ApiVersionsResponseApiKey
 	for i := range workers {
-		p := &pair{kafka: newCluster(t, "Apache Kafka", nodes), ours: newCluster(t, "Lockstep", ours), name: fmt.Sprintf("%d-%d", time.Now().Unix(), i)}
+		p := &pair{kafka: newCluster(t, "Apache Kafka", nodes), ours: newCluster(t, "Lockstep", ours), name: fmt.Sprintf("%d-%d", time.Now().Unix(), pairs.Add(1))}
 		if i == 0 {
-			versions = p.common(t)
+			versions = p.common(t, drawn)
 		}
 		wait.Go(func() {
 			for seed := range seeds {
 				d := &draw{Rand: rand.New(rand.NewPCG(seed, 0)), nodes: len(nodes), versions: versions}
-				if err := p.examine(t, seed, d.sequence(), &all); err != nil {
+				if err := p.examine(t, seed, sequence(d), &all); err != nil {
 					t.Errorf("seed %d: %v", seed, err)
 				}
 			}
@@ -73,8 +84,10 @@ func TestAnswersAreThoseOfApacheKafka(t *testing.T) {
 	}
 	close(seeds)
 	wait.Wait()
-	for i := range permissions {
-		t.Logf("%d times: %s: %s", permissions[i].applied, permissions[i].field, permissions[i].reason)
+	permitting.Lock()
+	defer permitting.Unlock()
+	for i := range intended {
+		t.Logf("%d times: %s: %s", intended[i].applied, intended[i].field, intended[i].reason)
 	}
 	if *sequences >= longRun {
 		for _, one := range versions {
@@ -84,8 +97,8 @@ func TestAnswersAreThoseOfApacheKafka(t *testing.T) {
 				}
 			}
 		}
-		for i := range permissions {
-			if one := &permissions[i]; one.applied == 0 && one.nodes <= len(nodes) && (!one.rare || *sequences >= 10*longRun) {
+		for i := range intended {
+			if one := &intended[i]; one.applied == 0 && one.nodes <= len(nodes) && (!one.rare || *sequences >= 10*longRun) {
 				t.Errorf("never seen: %s: %s", one.field, one.reason)
 			}
 		}
@@ -149,8 +162,8 @@ var ofUsers = []kmsg.Key{
 	kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials,
 }
 
-// common returns the requests that both clusters serve, in the versions that both serve.
-func (p *pair) common(t *testing.T) (out []kmsg.ApiVersionsResponseApiKey) {
+// common returns the requests for which `drawn` is true, in the versions that both clusters serve.
+func (p *pair) common(t *testing.T, drawn func(kmsg.Key) bool) (out []kmsg.ApiVersionsResponseApiKey) {
 	t.Helper()
 	kafka, err := p.kafka.versions()
 	if err != nil {
@@ -161,7 +174,7 @@ func (p *pair) common(t *testing.T) (out []kmsg.ApiVersionsResponseApiKey) {
 		t.Fatal(err)
 	}
 	for _, key := range sortedKeys(ours) {
-		if slices.Contains(ofGroups, kmsg.Key(key)) || slices.Contains(ofUsers, kmsg.Key(key)) {
+		if !drawn(kmsg.Key(key)) {
 			continue
 		}
 		one, theirs := ours[key], kafka[key]
@@ -185,7 +198,7 @@ func (d *difference) kind() string {
 // because one of the clusters may be a moment behind.
 var reading = []kmsg.Key{
 	kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata, kmsg.ApiVersions, kmsg.OffsetForLeaderEpoch, kmsg.DescribeConfigs, kmsg.DescribeLogDirs,
-	kmsg.ListPartitionReassignments, kmsg.DescribeCluster,
+	kmsg.ListPartitionReassignments, kmsg.DescribeCluster, kmsg.OffsetFetch, kmsg.DescribeProducers, kmsg.DescribeTransactions, kmsg.ListTransactions,
 }
 
 // administrative has the requests that change the cluster. After such a request, the nodes need a
@@ -210,6 +223,11 @@ func (p *pair) run(steps []step, until string) (all []difference, err error) {
 		}
 		if slices.Contains(administrative, kmsg.Key(steps[i].request.Key())) || unacknowledged(steps[i].request) {
 			if err := both(kafka, ours, (*world).settle); err != nil {
+				return all, err
+			}
+		}
+		if r := steps[i].request; mayEnd(r) {
+			if err := both(kafka, ours, func(w *world) error { return w.settleTransaction(sender(r)) }); err != nil {
 				return all, err
 			}
 		}
@@ -253,8 +271,10 @@ func (p *pair) step(s *step, kafka, ours *world) (bad []difference, diverged boo
 		bad = nil
 		for _, d := range compare(s, kafka, ours, k, o, kErr, oErr) {
 			diverged = diverged || !reads && strings.HasSuffix(d.field, ".ErrorCode") && (d.kafka == "0") != (d.ours == "0")
-			if permit(&d) == nil {
+			if intended := permit(&d); intended == nil {
 				bad = append(bad, d)
+			} else if intended.final {
+				diverged = true
 			}
 		}
 		if !reads || len(bad) == 0 || !until.IsZero() && time.Now().After(until) {

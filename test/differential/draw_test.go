@@ -119,10 +119,9 @@ func (d *draw) produce(r *kmsg.ProduceRequest) (batches []batch) {
 	for i := range r.Topics {
 		for range r.Topics[i].Partitions {
 			b := d.batch(codec)
-			if r.Acks == 0 && (b.Fault == appendTime || b.Fault == transactional) {
-				// Apache Kafka accepts a batch with the first fault, and refuses all batches of a request if one
-				// has the second fault. This project refuses only the batches with a fault, so the logs would
-				// differ. With acks 0, no answer would show why.
+			if r.Acks == 0 && b.Fault == appendTime {
+				// Apache Kafka accepts such a batch and this project refuses it, so the logs would differ. With
+				// acks 0, no answer would show why.
 				b.Fault = noFault
 			}
 			batches = append(batches, b)

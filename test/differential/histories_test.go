@@ -305,17 +305,31 @@ var histories = map[string]func(c *cluster, name string) string{
 // TestHistoriesAreThoseOfApacheKafka does the same to both clusters, and compares what a client sees.
 func TestHistoriesAreThoseOfApacheKafka(t *testing.T) {
 	t.Parallel()
+	compareHistories(t, "history", histories, nil)
+}
+
+// otherwise is what the clusters show after a history in which they differ on purpose.
+type otherwise struct{ kafka, ours, reason string }
+
+// compareHistories expects the same from both clusters, unless `intended` has the title of a history. The
+// parameter `kind` becomes a part of all names.
+func compareHistories(t *testing.T, kind string, all map[string]func(*cluster, string) string, intended map[string]otherwise) {
 	nodes := addressesOfKafka(t)
 	both := []*cluster{newCluster(t, "Apache Kafka", nodes), newCluster(t, "Lockstep", startOurs(t, len(nodes)))}
 	stamp := time.Now().Unix()
-	for i, title := range sortedKeys(histories) {
+	for i, title := range sortedKeys(all) {
 		seen, wait := make([]string, len(both)), sync.WaitGroup{}
 		for k, c := range both {
-			wait.Go(func() { seen[k] = histories[title](c, fmt.Sprintf("%d-history-%d", stamp, i)) })
+			wait.Go(func() { seen[k] = all[title](c, fmt.Sprintf("%d-%s-%d", stamp, kind, i)) })
 		}
-		if wait.Wait(); seen[0] != seen[1] {
+		wait.Wait()
+		want, differs := intended[title]
+		switch {
+		case differs && seen[0] == want.kafka && seen[1] == want.ours:
+			t.Logf("%s: %s instead of %s: %s", title, seen[1], seen[0], want.reason)
+		case differs || seen[0] != seen[1]:
 			t.Errorf("%s:\n  Apache Kafka: %s\n  Lockstep: %s", title, seen[0], seen[1])
-		} else {
+		default:
 			t.Logf("%s: %s", title, seen[0])
 		}
 	}
@@ -354,24 +368,34 @@ func asked[R kmsg.Response](c *cluster, node int, r kmsg.Request) R {
 	return answer.(R)
 }
 
-// do sends a request to the node that serves it: the coordinator of a group, or node 1.
+// do sends a request to the node that serves it: its coordinator, or node 1.
 func (c *cluster) do(r kmsg.Request) kmsg.Response {
-	node := 1
-	switch r := r.(type) {
-	case *kmsg.OffsetCommitRequest:
-		node = c.coordinator(r.Group)
-	case *kmsg.OffsetFetchRequest:
-		node = c.coordinator(r.Group)
-	case *kmsg.OffsetDeleteRequest:
-		node = c.coordinator(r.Group)
-	case *kmsg.ListGroupsRequest:
+	if _, ok := r.(*kmsg.ListGroupsRequest); ok {
 		all := &kmsg.ListGroupsResponse{}
 		for i := range c.addresses {
 			all.Groups = append(all.Groups, asked[*kmsg.ListGroupsResponse](c, i+1, r).Groups...)
 		}
 		return all
 	}
-	return asked[kmsg.Response](c, node, r)
+	return asked[kmsg.Response](c, c.coordinatorFor(r, func(name string) string { return name }), r)
+}
+
+// coordinatorFor returns the coordinator that serves a request, or node 1 if it needs none. The function `name`
+// turns the request's group or transactional id into the one that the cluster knows.
+func (c *cluster) coordinatorFor(r kmsg.Request, name func(string) string) int {
+	switch r := r.(type) {
+	case *kmsg.OffsetCommitRequest, *kmsg.OffsetDeleteRequest, *kmsg.TxnOffsetCommitRequest, *kmsg.OffsetFetchRequest:
+		return c.coordinator(name(reflect.ValueOf(r).Elem().FieldByName("Group").String()))
+	case *kmsg.InitProducerIDRequest, *kmsg.AddPartitionsToTxnRequest, *kmsg.AddOffsetsToTxnRequest, *kmsg.EndTxnRequest:
+		if id := sender(r); id != "" {
+			return c.transactionCoordinator(name(id))
+		}
+	case *kmsg.DescribeTransactionsRequest:
+		if id := r.TransactionalIDs[0]; id != "" {
+			return c.transactionCoordinator(name(id))
+		}
+	}
+	return 1
 }
 
 // pipelined sends requests at once, without waiting for the answers to the earlier ones.
@@ -459,20 +483,27 @@ func (c *cluster) write(topic string, partition int32, values ...string) {
 
 // each calls f for each record in partition 0 of a topic.
 func (c *cluster) each(topic string, f func(*record.Record)) {
+	c.eachBatch(1, place{topic, 0}, func(batch []byte) {
+		for one, err := range record.Records(batch) {
+			if err != nil {
+				panic(err)
+			}
+			f(&one)
+		}
+	})
+}
+
+// eachBatch calls f for each batch in a partition that the given node leads.
+func (c *cluster) eachBatch(node int, at place, f func([]byte)) {
 	for offset := int64(0); ; {
 		r, t, p := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-		r.Version, r.MaxBytes, t.Topic, p.FetchOffset, p.PartitionMaxBytes = 11, 1<<20, topic, offset, 1<<20
+		r.Version, r.MaxBytes, t.Topic, p.Partition, p.FetchOffset, p.PartitionMaxBytes = 11, 1<<20, at.topic, at.partition, offset, 1<<20
 		t.Partitions = append(t.Partitions, p)
 		r.Topics = append(r.Topics, t)
-		batches, before := c.do(r).(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches, offset
+		batches, before := asked[*kmsg.FetchResponse](c, node, r).Topics[0].Partitions[0].RecordBatches, offset
 		for len(batches) >= headerBytes && len(batches) >= int(binary.BigEndian.Uint32(batches[8:]))+12 {
 			size := int(binary.BigEndian.Uint32(batches[8:])) + 12
-			for one, err := range record.Records(batches[:size]) {
-				if err != nil {
-					panic(err)
-				}
-				f(&one)
-			}
+			f(batches[:size])
 			offset = int64(binary.BigEndian.Uint64(batches)) + int64(binary.BigEndian.Uint32(batches[lastDeltaAt:])) + 1
 			batches = batches[size:]
 		}

@@ -64,6 +64,10 @@ log.cleaner.dedupe.buffer.size=4194304
 log.cleaner.backoff.ms=1000
 offsets.retention.check.interval.ms=1000
 offsets.topic.replication.factor=$nodes
+transaction.abort.timed.out.transaction.cleanup.interval.ms=200
+transaction.state.log.num.partitions=6
+transaction.state.log.min.isr=1
+transaction.state.log.replication.factor=$nodes
 P
   "${java[@]}" kafka.tools.StorageTool format -t AAAAAAAAAAAAAAAAAAAAAQ -c "$home/properties" >"$home/format" 2>&1
   "${java[@]}" kafka.Kafka "$home/properties" >"$home/log" 2>&1 &

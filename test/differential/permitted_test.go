@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"cmp"
 	"os"
 	"reflect"
 	"regexp"
@@ -29,18 +30,22 @@ type permission struct {
 	// rare means that the difference may be missing in a run of longRun sequences. It must appear in a
 	// run that is ten times as long.
 	rare bool
+	// final means that the clusters have different states from then on, so the sequence ends.
+	final bool
 
 	pattern *regexp.Regexp
 	applied int
 }
 
-// permissions has all intended differences. In a long run, each of them must appear.
+// permissions has the intended differences, except those of transactions (see transactionPermissions). In a
+// long run, each of them must appear.
 var permissions = []permission{
 	{field: `.*\.ErrorMessage`, reason: "the texts for people are this project's own"},
 
 	{field: `ApiVersions\.ApiKeys`, kafka: present, ours: absent, reason: "docs/kafka.md lists what is served"},
 	{field: `ApiVersions\.ApiKeys\.M..Version`, reason: "clients choose the newest version that both sides know"},
-	{field: `ApiVersions\.(Supported|Finalized)Features(Epoch)?`, reason: "clients use them for groups and transactions only"},
+	{field: `ApiVersions\.(Supported|Finalized)Features(Epoch)?`, reason: "clients use only transaction.version"},
+	{field: `ApiVersions\.SupportedFeatures\.MinVersion`, kafka: "0", ours: "2", reason: "transaction.version cannot be lowered; clients without KIP-890 work nevertheless"},
 
 	{
 		field: `(CreateTopics\.Topics|(IncrementalA|A)lterConfigs\.Resources)\.ErrorCode`, kafka: "0", ours: invalidConfig, when: gap,
@@ -86,7 +91,6 @@ var permissions = []permission{
 		field: `Produce\.Topics\.Partitions\.ErrorCode`, ours: "76", when: olderThan(7),
 		reason: "an old producer that uses zstd is refused before anything else is checked",
 	},
-	{field: `Produce\.Topics\.Partitions\.ErrorCode`, kafka: "53", when: with(transactional), reason: "there are no transactions, so such a batch is only one more invalid batch"},
 	{field: `Produce\.Topics\.Partitions\.ErrorCode`, kafka: "-1", ours: "87", reason: "an unknown codec is an error of the client, not of the server"},
 	{
 		field: `Produce\.Topics\.Partitions\.LogStartOffset`, kafka: "-1", when: func(d *difference) bool { return with(twoBatches)(d) || with(oldMagic)(d) || with(cutOff)(d) },
@@ -312,8 +316,12 @@ var permitting sync.Mutex // for the fields pattern and applied of all permissio
 func permit(d *difference) *permission {
 	permitting.Lock()
 	defer permitting.Unlock()
-	for i := range permissions {
-		p := &permissions[i]
+	return cmp.Or(firstThatApplies(permissions, d), firstThatApplies(transactionPermissions, d))
+}
+
+func firstThatApplies(all []permission, d *difference) *permission {
+	for i := range all {
+		p := &all[i]
 		if p.pattern == nil {
 			p.pattern = regexp.MustCompile("^(?:" + p.field + ")$")
 		}

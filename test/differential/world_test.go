@@ -46,6 +46,16 @@ type world struct {
 	compressed map[string]bool // topics that were told how to compress their records
 	sent       []sent          // the batches of idempotent producers in the last produce request
 	peer       *world          // the other cluster
+
+	instances map[string][]instance // what the producers of each transactional id were told, the newest last
+	idle      map[place][]int64     // offsets of the markers that end no batch, in ascending order
+	signed    sent                  // the last batch of a producer with a transactional id
+	// displaced has the transactional ids for which InitProducerId has aborted a transaction, and has not been
+	// repeated yet.
+	displaced map[string]bool
+	begun     map[string]bool  // transactional ids for which a transaction may have begun since InitProducerId
+	committer map[place]string // who has last committed an offset: a transactional id, or "" for a plain commit
+	overtaken map[place]bool   // partitions for which somebody else has committed an offset after a transaction
 }
 
 type place struct {
@@ -60,6 +70,8 @@ func newWorld(c *cluster, prefix string) *world {
 	return &world{
 		cluster: c, prefix: prefix, ids: map[string][16]byte{}, partitions: map[place]led{}, written: map[stream]position{},
 		untimed: map[place]bool{}, old: map[place]bool{}, deleted: map[place]bool{}, compressed: map[string]bool{},
+		instances: map[string][]instance{}, idle: map[place][]int64{}, displaced: map[string]bool{},
+		begun: map[string]bool{}, committer: map[place]string{}, overtaken: map[place]bool{},
 	}
 }
 
@@ -98,6 +110,7 @@ func (w *world) translate(s *step) kmsg.Request {
 	}
 	w.sent = nil
 	t := translation{world: w, batches: s.batches}
+	w.identify(r)
 	t.walk(reflect.ValueOf(r).Elem())
 	return r
 }
@@ -126,6 +139,10 @@ func (t *translation) field(in reflect.Value, name string, v reflect.Value) {
 	switch name {
 	case "Topic", "TopicNames":
 		t.names(v)
+	case "Group", "TransactionID", "TransactionalID", "TransactionalIDs", "TransactionalIDPattern":
+		t.names(v)
+	case "FetchOffset":
+		v.SetInt(t.withIdle(t.at, v.Int()))
 	case "ResourceName":
 		if in.FieldByName("ResourceType").Interface() == kmsg.ConfigResourceTypeTopic {
 			t.names(v)
@@ -177,16 +194,19 @@ func (t *translation) names(v reflect.Value) {
 
 // do sends the request of a step.
 func (w *world) do(s *step) (kmsg.Response, error) {
+	if s.request.Key() == kmsg.ListTransactions.Int16() {
+		return w.listTransactions(w.translate(s))
+	}
 	answer, err := w.ask(w.route(s), w.translate(s))
 	if err == nil {
-		w.learn(answer)
+		w.learn(s.request, answer)
 	}
 	return answer, err
 }
 
-// route returns the node for a step: the leader of the first partition of the request.
+// route returns the node for a step: its coordinator, or the leader of the first partition of the request.
 func (w *world) route(s *step) int {
-	node := 1
+	node := w.coordinatorFor(s.request, w.name)
 	if p := first(s.request); p != nil {
 		if known, ok := w.partitions[*p]; ok && known.leader > 0 {
 			node = int(known.leader)
@@ -209,18 +229,42 @@ func first(r kmsg.Request) *place {
 		}
 		p := topics.Index(0).FieldByName("Partitions").Index(0)
 		return &place{topics.Index(0).FieldByName("Topic").String(), int32(p.FieldByName("Partition").Int())}
+	case *kmsg.DescribeProducersRequest:
+		return &place{r.Topics[0].Topic, r.Topics[0].Partitions[0]}
 	default:
 		return nil
 	}
 }
 
 // learn stores the parts of an answer on which later requests depend.
-func (w *world) learn(answer kmsg.Response) {
+func (w *world) learn(request kmsg.Request, answer kmsg.Response) {
+	if id := sender(request); id != "" && !mayEnd(request) {
+		w.begun[id] = true
+	}
 	switch a := answer.(type) {
 	case *kmsg.InitProducerIDResponse:
-		if a.ErrorCode == 0 {
-			w.producers = append(w.producers, a.ProducerID)
+		if id := sender(request); a.ErrorCode == 0 {
+			w.told(id, instance{a.ProducerID, a.ProducerEpoch})
+			w.displaced[id], w.begun[id] = false, false
+		} else if a.ErrorCode == concurrentTransactions {
+			w.displaced[id] = true
 		}
+	case *kmsg.OffsetCommitResponse:
+		w.committed("", place{"a", a.Topics[0].Partitions[0].Partition})
+	case *kmsg.TxnOffsetCommitResponse:
+		for _, t := range a.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode == 0 {
+					w.committed(request.(*kmsg.TxnOffsetCommitRequest).TransactionalID, place{"a", p.Partition})
+				}
+			}
+		}
+	case *kmsg.EndTxnResponse:
+		if a.ErrorCode == 0 && a.Version >= firstNewEpoch {
+			w.told(sender(request), instance{a.ProducerID, a.ProducerEpoch})
+		}
+	case *kmsg.FetchResponse:
+		tidyAborted(a)
 	case *kmsg.ProduceResponse:
 		w.acknowledged(a)
 	default:
