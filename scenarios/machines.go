@@ -46,7 +46,7 @@ func withoutLogs(s cluster.Schedule) cluster.Schedule {
 	}
 	s.Unreplicated = 0
 	s.Workload.ConsumerGroups, s.Workload.GroupMembers, s.Workload.ConsumerProtocolGroups = 0, 0, 0
-	s.Workload.AdminRequestsPerMinute = 0
+	s.Workload.AdminRequestsPerMinute, s.Workload.TransactionalIDs = 0, 0
 	s.Engine.CheckpointBytes /= smallCommands
 	s.Engine.RetentionBytes, s.Engine.RetentionNs, s.Workload.DeletesPerMinute = 0, 0, 0
 	return s

@@ -18,7 +18,10 @@ func mixed() Scenario {
 		About: "random topology, settings and load under random, overlapping faults of all kinds",
 		Schedule: func(seed uint64) cluster.Schedule {
 			var s cluster.Schedule
-			if draw := sim.NewRand(seed, "mixed.focus", 0); draw.Chance(1, 2) {
+			if draw := sim.NewRand(seed, "mixed.focus", 0); withTransactions(seed) {
+				s = transactions().Schedule(seed)
+				s.Scenario = "mixed"
+			} else if draw.Chance(1, 2) {
 				s = focus(seed, draw)
 			} else {
 				s = everything(seed)

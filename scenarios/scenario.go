@@ -34,7 +34,7 @@ var ErrUnknown = errors.New("unknown scenario")
 // All returns all scenarios. The first one is the default.
 func All() []Scenario {
 	return slices.Concat([]Scenario{
-		mixed(), managed(), benchR1(), consumerGroups(), consumerProtocol(),
+		mixed(), managed(), benchR1(), consumerGroups(), consumerProtocol(), transactions(),
 		leaderElection(), networkPartition(), crashRecovery(), slowFollower(), loadWithFailover(),
 		killRestartAck(), powerLossAll(), partKill(), rotPartKill(), pausedLeader(), suspendedLeader(), suspendedLeaderWithLeases(), wrongClock(),
 		leasesUnderDrift(), leasesBeyondDrift(), delayedTransfer(), idleGroups(), stalledLeader(), retries(), lonelyCandidate(), lateAnswers(), unprovenLeader(), hastyChanges(), absentVoters(), oneReplica(), givenUp(), lastCopy(),

@@ -340,7 +340,9 @@ func (c *Coordinator) mayCommit(r *CommitRequest) Code {
 	case g.phase == syncing:
 		return RebalanceInProgress
 	}
-	g.heard(m)
+	if r.Transaction == nil { // the producer of a transaction may outlive the member
+		g.heard(m)
+	}
 	return OK
 }
 

@@ -21,5 +21,5 @@
 // # What it leaves out
 //
 //   - Topics that a request names only by their ids.
-//   - Transactional ids. The cluster has no transactions.
+//   - Transactional ids. The tests of engine/kafka check their rules.
 package accessmodel

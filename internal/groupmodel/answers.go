@@ -17,6 +17,14 @@ import (
 // returned function before the client gets it.
 func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Response)) {
 	r := &request{node: node, at: m.Local(node), trueAt: m.Now(), group: groupOf(body), body: body}
+	if q, ok := body.(*kmsg.TxnOffsetCommitRequest); ok { // the oracle exactly-once judges which of them take effect
+		for _, t := range q.Topics {
+			for _, p := range t.Partitions {
+				h, at := m.homeOf(q.Group), place{q.Group, t.Topic, p.Partition}
+				h.commits[at] = append(h.commits[at], &commit{request: r, offset: p.Offset, epoch: p.LeaderEpoch, metadata: text(p.Metadata), keep: -1})
+			}
+		}
+	}
 	if !concerns(body) {
 		return func(kmsg.Response) {}
 	}

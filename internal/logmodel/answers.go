@@ -8,6 +8,7 @@ import (
 // Moment is the state of the log when a request arrived.
 type Moment struct {
 	start, end int64
+	stable     int64
 	index      uint64
 	term       int32
 	// Late means that the node that answers may still serve the old segments of a compacted log.
@@ -16,7 +17,7 @@ type Moment struct {
 
 // Now returns the present moment.
 func (p *Partition) Now() Moment {
-	return Moment{start: p.start, end: p.end, index: p.Index(), term: p.term}
+	return Moment{start: p.start, end: p.end, stable: p.Stable(), index: p.Index(), term: p.term}
 }
 
 // certain reports whether a record was in the log all the time since a moment.
@@ -183,7 +184,7 @@ func (p *Partition) wrongBatch(asked *Moment, b *Batch, bytes []byte) string {
 		}
 		return ""
 	}
-	if b.Base >= p.clean {
+	if b.Base >= p.clean && !b.Control {
 		return "the log has another batch there"
 	}
 	all, err := p.reader.Read(bytes)
@@ -194,7 +195,7 @@ func (p *Partition) wrongBatch(asked *Moment, b *Batch, bytes []byte) string {
 	for i := range all[0].Records {
 		r := &all[0].Records[i]
 		largest = max(largest, r.TimeMs)
-		if was := p.find(r.Offset); was == nil || !was.same(r) || r.Offset >= asked.start && !p.possible(was, asked) {
+		if was := p.find(r.Offset); was == nil || !was.same(r) || was.producer != b.Producer || r.Offset >= asked.start && !p.possible(was, asked) {
 			return fmt.Sprintf("the log has no such record at offset %d", r.Offset)
 		}
 	}

@@ -20,6 +20,8 @@ type Batch struct {
 	Sequence      int32 // of the first record
 	Bytes         int
 	Sum           uint32 // checksum in the header
+	Transactional bool
+	Control       bool // the batch is the marker of a transaction
 	Records       []Record
 }
 
@@ -32,8 +34,10 @@ type Record struct {
 	Tombstone bool // the value is null
 	Content   uint32
 
-	epoch   int32
-	removed uint64 // index of the command that ended the compaction which removed the record; 0 if none did
+	epoch    int32
+	producer int64
+	fate     Fate
+	removed  uint64 // index of the command that ended the compaction which removed the record; 0 if none did
 }
 
 // The attributes of a batch, as in Kafka's documentation of the record batch.
@@ -76,7 +80,7 @@ func (r *Reader) Next(b []byte) (batch Batch, raw kmsg.RecordBatch, rest []byte,
 		Base: raw.FirstOffset, Next: raw.FirstOffset + int64(raw.LastOffsetDelta) + 1,
 		Epoch: raw.PartitionLeaderEpoch, LargestMs: raw.MaxTimestamp,
 		Producer: raw.ProducerID, ProducerEpoch: raw.ProducerEpoch, Sequence: raw.FirstSequence,
-		Bytes: int(size), Sum: uint32(raw.CRC),
+		Bytes: int(size), Sum: uint32(raw.CRC), Transactional: raw.Attributes&transactional != 0, Control: raw.Attributes&control != 0,
 	}, raw, b[size:], nil
 }
 
@@ -88,7 +92,7 @@ func (r *Reader) Read(b []byte) (all []Batch, err error) {
 		if err != nil {
 			return all, err
 		}
-		if sum := crc32.Checksum(whole[sumFrom:batch.Bytes], castagnoli); sum != batch.Sum || raw.Magic != 2 || raw.Attributes&(control|transactional) != 0 {
+		if sum := crc32.Checksum(whole[sumFrom:batch.Bytes], castagnoli); sum != batch.Sum || raw.Magic != 2 || batch.Control && !batch.Transactional {
 			return all, fmt.Errorf("%w: checksum %08x instead of %08x, version %d, attributes %#x", errBatch, batch.Sum, sum, raw.Magic, raw.Attributes)
 		}
 		if batch.Records, err = r.records(&raw); err != nil {
@@ -121,6 +125,9 @@ func (r *Reader) records(raw *kmsg.RecordBatch) ([]Record, error) {
 		at := raw.FirstTimestamp + one.TimestampDelta64
 		if raw.Attributes&logAppendTime != 0 {
 			at = raw.MaxTimestamp
+		}
+		if raw.Attributes&control != 0 {
+			one.Value, one.Headers = []byte{}, nil // clients read only the key of a marker
 		}
 		all = append(all, Record{
 			Offset: raw.FirstOffset + int64(one.OffsetDelta), TimeMs: at, epoch: raw.PartitionLeaderEpoch,

@@ -61,8 +61,8 @@ func (p *Partition) plans(index uint64, body []byte) (wrong string) {
 		index: index, plain: body[0] == 2, end: number(body[1:]), deleted: number(body[9:]), nowMs: number(body[17:]),
 		shares: binary.LittleEndian.Uint32(body[29:]),
 	}
-	if next.end <= 0 || next.end > p.end || next.shares == 0 {
-		return fmt.Sprintf("a plan to compact the log up to %d, which ends at %d, in %d parts", next.end, p.end, next.shares)
+	if next.end <= 0 || next.end > p.Decided() || next.shares == 0 {
+		return fmt.Sprintf("a plan to compact the log up to %d, whose transactions have ended up to %d, in %d parts", next.end, p.Decided(), next.shares)
 	}
 	p.plan = next
 	return ""
@@ -102,24 +102,28 @@ func (p *Partition) swap(index uint64, body []byte) (wrong string) {
 }
 
 // remove marks the records that the compaction removes. These are all records with a newer one of the same
-// key, those without a key, and tombstones that are old enough. The last record always stays. The result
+// key, those without a key, tombstones that are old enough, aborted records and markers. The last record
+// always stays, and its whole batch if that is aborted. The result
 // says whether tombstones stay, at or after the offset `from`, that a later compaction has to remove.
 func (p *Partition) remove(index uint64, from int64, c *plan) (tombstones bool) {
 	newest := map[string]int64{}
-	end := p.from(c.end)
+	end, last := p.from(c.end), c.end-1
+	if i := slices.IndexFunc(p.batches, func(b Batch) bool { return b.Next == c.end }); i >= 0 && p.FateAt(last) == Aborted {
+		last = p.batches[i].Base
+	}
 	for i := range p.records[:end] {
-		if r := &p.records[i]; r.removed == 0 && r.Keyed {
+		if r := &p.records[i]; r.removed == 0 && r.Keyed && !r.fate.hidden() {
 			newest[r.Key] = r.Offset
 		}
 	}
 	for i := range p.records[:end] {
 		r := &p.records[i]
-		needed := r.Keyed && newest[r.Key] == r.Offset && (!r.Tombstone || r.Offset >= c.deleted)
+		needed := !r.fate.hidden() && r.Keyed && newest[r.Key] == r.Offset && (!r.Tombstone || r.Offset >= c.deleted)
 		switch {
 		case r.removed != 0:
 		case needed:
 			tombstones = tombstones || r.Tombstone && r.Offset >= from
-		case r.Offset != c.end-1:
+		case r.Offset < last:
 			r.removed = index
 		}
 	}
@@ -133,7 +137,7 @@ func (p *Partition) Compacted() (end int64, index uint64) { return p.clean, p.la
 // Tombstone reports whether the log still has a tombstone below an offset.
 func (p *Partition) Tombstone(below int64) bool {
 	for _, r := range p.between(p.start, below) {
-		if r.Tombstone && r.Keyed && r.removed == 0 {
+		if r.Tombstone && r.Keyed && r.removed == 0 && !r.fate.hidden() {
 			return true
 		}
 	}

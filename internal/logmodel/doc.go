@@ -10,6 +10,7 @@
 //	batch.go       reads record batches
 //	producers.go   idempotent producers (KIP-98, KIP-360)
 //	partition.go   executes the commands of the log
+//	transactions.go  open transactions, their markers and the last stable offset
 //	compaction.go  which records compaction removes
 //	answers.go     what a node may answer to ListOffsets, OffsetForLeaderEpoch and Fetch
 //

@@ -25,6 +25,8 @@ const (
 	sealCommand
 	planCommand
 	swapCommand
+	transactionalCommand
+	markerCommand
 	otherCommands = 128 // from here on, commands are not for the log
 )
 
@@ -39,6 +41,7 @@ type Outcome struct {
 type Mark struct {
 	Outcome
 	Start, End int64
+	Stable     int64  // last stable offset
 	TimeMs     int64  // largest timestamp of all batches so far
 	Bytes      int64  // size of all commands so far
 	Producers  uint64 // see Digest
@@ -70,11 +73,12 @@ type Partition struct {
 	timeMs    int64 // largest timestamp of all batches
 
 	compaction
+	transactions
 }
 
 // New returns an empty partition whose log has these settings.
 func New(s Settings) *Partition {
-	return &Partition{reader: NewReader(), settings: s, refused: map[string]int{}}
+	return &Partition{reader: NewReader(), settings: s, refused: map[string]int{}, transactions: transactions{decided: map[uint64]uint64{}}}
 }
 
 // Index returns the index of the last command, or 0 if there was none.
@@ -117,7 +121,11 @@ func (p *Partition) Apply(index, term uint64, command []byte) (wrong string) {
 	if len(command) > 0 {
 		switch kind, body := command[0], command[1:]; {
 		case kind == batchCommand:
-			out, wrong = p.append(body)
+			out, wrong = p.append(body, nil)
+		case kind == transactionalCommand:
+			out, wrong = p.appendInTransaction(body)
+		case kind == markerCommand:
+			wrong = p.mark(body)
 		case kind == settingsCommand:
 			if len(body) != 1+7*8 {
 				wrong = fmt.Sprintf("a settings command of %d bytes", len(body))
@@ -143,22 +151,28 @@ func (p *Partition) Apply(index, term uint64, command []byte) (wrong string) {
 		}
 	}
 	p.bytes += int64(len(command))
-	p.marks = append(p.marks, Mark{Outcome: out, Start: p.start, End: p.end, TimeMs: p.timeMs, Bytes: p.bytes, Producers: Digest(p.producers)})
+	p.marks = append(p.marks, Mark{Outcome: out, Start: p.start, End: p.end, Stable: p.Stable(), TimeMs: p.timeMs, Bytes: p.bytes, Producers: Digest(p.producers)})
 	return wrong
 }
 
 func number(b []byte) int64 { return int64(binary.LittleEndian.Uint64(b)) }
 
-// append adds a batch to the log, unless the log has it already or must refuse it.
-func (p *Partition) append(body []byte) (out Outcome, wrong string) {
+// append adds a batch to the log, unless the log has it already or must refuse it. `given` is nil if the
+// batch is not part of a transaction.
+func (p *Partition) append(body []byte, given *permit) (out Outcome, wrong string) {
 	out = Outcome{Offset: -1}
 	all, err := p.reader.Read(body)
 	if err != nil || len(all) != 1 {
 		return out, fmt.Sprintf("a batch that consumers cannot read: %v", err)
 	}
 	b := &all[0]
-	wrong = badHeader(b)
-	base, code := p.check(b)
+	if wrong = badHeader(b); b.Control || b.Transactional != (given != nil) {
+		return out, "a batch whose attributes do not fit its command"
+	}
+	base, code := int64(-1), p.admit(b, given)
+	if code == 0 {
+		base, code = p.check(b)
+	}
 	switch {
 	case code != 0:
 		out.Code = code
@@ -171,21 +185,31 @@ func (p *Partition) append(body []byte) (out Outcome, wrong string) {
 		out.Code = InvalidRecord
 		return out, wrong
 	}
+	if given == nil {
+		p.store(b, Plain)
+	} else {
+		p.store(b, Open)
+	}
+	p.remember(b, given)
+	out.Offset = b.Base
+	return out, wrong
+}
+
+// store gives a batch and its records their offsets, and keeps them.
+func (p *Partition) store(b *Batch, fate Fate) {
 	b.Base, b.Next, b.Epoch = p.end, p.end+int64(len(b.Records)), p.term
 	if n := len(p.epochs); n == 0 || p.epochs[n-1].epoch != p.term {
 		p.epochs = append(p.epochs, epochStart{p.term, b.Base})
 	}
 	for i := range b.Records {
-		b.Records[i].Offset, b.Records[i].epoch = b.Base+int64(i), p.term
+		r := &b.Records[i]
+		r.Offset, r.epoch, r.producer, r.fate = b.Base+int64(i), p.term, b.Producer, fate
 	}
 	p.end = b.Next
-	p.remember(b)
 	p.records = append(p.records, b.Records...)
 	kept := *b
 	kept.Records = nil
 	p.batches = append(p.batches, kept)
-	out.Offset = b.Base
-	return out, wrong
 }
 
 // badHeader checks what leaders promise about batches before they replicate them: the offsets begin at 0

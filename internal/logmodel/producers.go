@@ -46,11 +46,10 @@ func (p *Partition) check(b *Batch) (base int64, code int) {
 	case b.Producer < 0 || b.ProducerEpoch < 0 || b.Sequence < 0:
 		return -1, InvalidRecord
 	}
-	i := slices.IndexFunc(p.producers, func(o Producer) bool { return o.ID == b.Producer })
-	if i < 0 {
+	known := p.known(b.Producer)
+	if known == nil {
 		return -1, 0 // an unknown producer may begin anywhere
 	}
-	known := &p.producers[i]
 	next := after(known.Last, 1)
 	if b.ProducerEpoch < known.Epoch {
 		return -1, InvalidProducerEpoch
@@ -70,15 +69,26 @@ func (p *Partition) check(b *Batch) (base int64, code int) {
 	return -1, 0
 }
 
-// remember adds an appended batch to its producer, and forgets producers.
-func (p *Partition) remember(b *Batch) {
+// known returns what the partition remembers of a producer, or nil.
+func (p *Partition) known(id int64) *Producer {
+	if i := slices.IndexFunc(p.producers, func(o Producer) bool { return o.ID == id }); i >= 0 {
+		return &p.producers[i]
+	}
+	if t := p.transactionOf(id); t != nil {
+		return &t.Producer
+	}
+	return nil
+}
+
+// remember adds an appended batch to its producer and its transaction, and forgets producers.
+func (p *Partition) remember(b *Batch, given *permit) {
 	p.timeMs = max(p.timeMs, b.LargestMs)
 	if b.Producer != -1 {
 		one := Producer{ID: b.Producer}
-		if i := slices.IndexFunc(p.producers, func(o Producer) bool { return o.ID == b.Producer }); i >= 0 {
-			one = p.producers[i]
-			p.producers = slices.Delete(p.producers, i, i+1)
+		if known := p.known(b.Producer); known != nil {
+			one = *known
 		}
+		p.producers = slices.DeleteFunc(p.producers, func(o Producer) bool { return o.ID == b.Producer })
 		if one.Epoch != b.ProducerEpoch {
 			one.batches = nil
 		}
@@ -87,6 +97,11 @@ func (p *Partition) remember(b *Batch) {
 		one.batches = one.batches[max(0, len(one.batches)-remembered):]
 		one.Epoch, one.Last, one.Offset, one.TimeMs, one.Batches = b.ProducerEpoch, last, b.Next-1, p.timeMs, len(one.batches)
 		p.producers = append(p.producers, one)
+		if t := p.transactionOf(b.Producer); t != nil {
+			t.Producer = one
+		} else if given != nil {
+			p.open = append(p.open, transaction{one, b.Base, *given})
+		}
 	}
 	p.forget()
 }

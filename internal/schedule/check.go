@@ -117,6 +117,9 @@ func (s *Schedule) Validate() error {
 	if c.err == nil && !s.Managed && s.Workload.ConsumerGroups > 0 {
 		c.err = &fieldError{"managed", "only a managed cluster has consumer groups"}
 	}
+	if c.err == nil && !s.Managed && s.Workload.TransactionalIDs > 0 {
+		c.err = &fieldError{"managed", "only a managed cluster has transactions"}
+	}
 	if c.err == nil && !s.Managed && s.Workload.AdminRequestsPerMinute > 0 {
 		c.err = &fieldError{"managed", "only a managed cluster has an administrator"}
 	}
@@ -202,6 +205,7 @@ func (e *Engine) check(c *fieldCheck) {
 		c.between("engine.consumerSessionNs", e.ConsumerSessionNs, 1000*million, maxTime)
 	}
 	c.between("engine.offsetRetentionNs", e.OffsetRetentionNs, 0, maxTime)
+	c.between("engine.transactionalIdExpiryNs", e.TransactionalIDExpiryNs, 0, maxTime)
 	c.between("engine.restartNs", e.RestartNs, 0, maxTime)
 }
 
@@ -234,6 +238,10 @@ func (w *WorkloadSpec) check(c *fieldCheck) {
 		c.between("workload.groupTimeoutNs", w.GroupTimeoutNs, 6000*million, maxTime/48)
 	}
 	c.between("workload.groupActsPerMinute", w.GroupActsPerMinute, 0, 6000)
+	c.between("workload.transactionalIds", int64(w.TransactionalIDs), 0, maxGroupMembers)
+	if w.TransactionTimeoutNs != 0 {
+		c.between("workload.transactionTimeoutNs", w.TransactionTimeoutNs, 1000*million, maxTime/48)
+	}
 	c.between("workload.adminRequestsPerMinute", w.AdminRequestsPerMinute, 0, 60_000)
 	c.oneOf("workload.cleanupPolicy", w.CleanupPolicy, "", CleanupCompact, CleanupBoth)
 	c.between("workload.keys", int64(w.Keys), 0, 1000)

@@ -247,6 +247,8 @@ type Engine struct {
 	// group are kept after their last use. Sensible values are 5 s or more; 0 means a week.
 	ConsumerSessionNs int64 `json:"consumerSessionNs,omitempty"`
 	OffsetRetentionNs int64 `json:"offsetRetentionNs,omitempty"`
+	// TransactionalIDExpiryNs is how long a transactional id is remembered after its last use. 0 means a week.
+	TransactionalIDExpiryNs int64 `json:"transactionalIdExpiryNs,omitempty"`
 	// Rebalance makes the controller of a managed cluster move partitions until they are spread evenly.
 	Rebalance bool `json:"rebalance,omitempty"`
 	// RestartNs is the time after which a supervisor restarts a node that has stopped itself.
@@ -311,6 +313,11 @@ type WorkloadSpec struct {
 	// changes its subscription or joins in vain, an administrator removes a member or deletes offsets, or
 	// all members change to the other protocol. 0 means never.
 	GroupActsPerMinute int64 `json:"groupActsPerMinute,omitempty"`
+	// TransactionalIDs is the number of transactional producers, which need a managed cluster. They write to a
+	// topic of their own, and commit the offsets of a consumer group of their own. They die, pause and are
+	// replaced. TransactionTimeoutNs is the longest timeout of their transactions; 0 means 3 s.
+	TransactionalIDs     int   `json:"transactionalIds,omitempty"`
+	TransactionTimeoutNs int64 `json:"transactionTimeoutNs,omitempty"`
 	// AdminRequestsPerMinute is how often an administrator sends a request in Kafka's protocol. The
 	// requests create, change, describe and delete topics, settings, users, access rules and quotas of its
 	// own, move partitions and elect leaders. Users with few rights send as many other requests. All of them need

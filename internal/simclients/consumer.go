@@ -171,7 +171,7 @@ func (p *consumer) step() {
 		p.commit(p.joined && p.draw.Chance(1, 2), p.join)
 	case slices.ContainsFunc(p.owned, func(o *position) bool { return o.offset < 0 }):
 		p.fetchOffsets()
-	case len(p.owned) == 0 || p.seat.group.all.closed:
+	case len(p.owned) == 0 || p.seat.group.all.closed || p.seat.group.transacts:
 		p.after(p.seat.habits.think, p.step)
 	default:
 		p.read()

@@ -32,7 +32,7 @@ func (p *consumer) commit(wanted bool, then func()) {
 		topic.Partitions = append(topic.Partitions, one)
 		ops = append(ops, len(q.seen.Offsets)+len(ops))
 	}
-	if !wanted || p.coordinator == 0 || len(ops) == 0 {
+	if !wanted || p.seat.group.transacts || p.coordinator == 0 || len(ops) == 0 {
 		then()
 		return
 	}

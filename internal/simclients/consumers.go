@@ -46,6 +46,7 @@ type consumerGroup struct {
 	seats       []*seat
 	auditor     *auditor
 	changes     bool // the group may be deleted, and its members may change to another protocol
+	transacts   bool // the members neither read nor commit, because transactions do that for them
 	deleted     bool // somebody has asked to delete the group
 }
 
@@ -71,22 +72,33 @@ func NewConsumers(c Cluster, first int) *Consumers {
 		draw := c.Kernel().Rand("group", uint64(i))
 		g := &consumerGroup{all: all, id: fmt.Sprintf("group-%d", i+1), cooperative: draw.Chance(1, 2)}
 		g.assigns, g.changes = i >= w.ConsumerGroups-w.ConsumerProtocolGroups, w.GroupActsPerMinute > 0
-		for range groupMembers(w) {
-			g.seats = append(g.seats, newSeat(g, first, draw.Chance(1, 3)))
-			first++
-		}
-		g.auditor = newAuditor(g, first)
-		first++
-		all.groups = append(all.groups, g)
+		first = all.add(g, groupMembers(w), first, draw)
+	}
+	if w.TransactionalIDs > 0 {
+		draw := c.Kernel().Rand(transactionGroup, 0)
+		g := &consumerGroup{all: all, id: transactionGroup, cooperative: draw.Chance(1, 2), assigns: draw.Chance(1, 2), transacts: true}
+		all.add(g, w.TransactionalIDs, first, draw)
 	}
 	return all
+}
+
+// add adds a group whose clients have the numbers from `first` on, and returns the next free number.
+func (q *Consumers) add(g *consumerGroup, members, first int, draw *sim.Rand) (next int) {
+	for i := range members {
+		g.seats = append(g.seats, newSeat(g, first+i, draw.Chance(1, 3)))
+	}
+	g.auditor = newAuditor(g, first+members)
+	q.groups = append(q.groups, g)
+	return first + members + 1
 }
 
 func groupMembers(w *schedule.WorkloadSpec) int { return max(w.GroupMembers, 1) }
 
 // CountConsumers returns the number of clients that the consumer groups need: one for each member,
 // and an auditor for each group.
-func CountConsumers(w *schedule.WorkloadSpec) int { return w.ConsumerGroups * (groupMembers(w) + 1) }
+func CountConsumers(w *schedule.WorkloadSpec) int {
+	return w.ConsumerGroups*(groupMembers(w)+1) + CountTransactors(w) // transactions have a group of their own
+}
 
 func newSeat(g *consumerGroup, number int, static bool) *seat {
 	c := g.all.c
@@ -130,7 +142,9 @@ func (q *Consumers) Start() {
 			q.c.Kernel().After(s.draw.Duration(0, 5*time.Second), s.come)
 		}
 		q.c.Kernel().After(time.Second, g.auditor.audit)
-		newGroupOperator(g).work()
+		if !g.transacts {
+			newGroupOperator(g).work()
+		}
 	}
 }
 
@@ -147,7 +161,9 @@ func (q *Consumers) History() *checker.Consumers {
 	vanish := s.Workload.GroupActsPerMinute > 0
 	seen.Assignments = slices.DeleteFunc(seen.Assignments, func(a checker.Assignment) bool { return deleted(a.Group) })
 	seen.Tenures = slices.DeleteFunc(seen.Tenures, func(t checker.Tenure) bool { return deleted(t.Group) })
-	seen.Offsets = slices.DeleteFunc(seen.Offsets, func(o checker.OffsetOp) bool { return deleted(o.Group) || vanish && !o.Commit && o.Tag == "" })
+	seen.Offsets = slices.DeleteFunc(seen.Offsets, func(o checker.OffsetOp) bool {
+		return deleted(o.Group) || o.Group == transactionGroup || vanish && !o.Commit && o.Tag == ""
+	})
 	return seen
 }
 

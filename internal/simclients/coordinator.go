@@ -21,13 +21,14 @@ const (
 
 // groupClient sends requests to the coordinator of a consumer group.
 type groupClient struct {
-	c           Cluster
-	conn        *kafkaConn
-	draw        *sim.Rand
-	group       string
-	coordinator env.NodeID // 0 if it is not known
-	unanswered  int        // number of requests to the coordinator since its last answer
-	patient     int        // how many requests in a row may get no answer before the client looks for another coordinator
+	c             Cluster
+	conn          *kafkaConn
+	draw          *sim.Rand
+	group         string
+	transactional bool       // `group` is a transactional id
+	coordinator   env.NodeID // 0 if it is not known
+	unanswered    int        // number of requests to the coordinator since its last answer
+	patient       int        // how many requests in a row may get no answer before the client looks for another coordinator
 }
 
 // ask sends a request to a node. It calls done with the response, or with nil if there is none in time.
@@ -77,6 +78,9 @@ func (g *groupClient) askCoordinator(request kmsg.Request, patience time.Duratio
 func (g *groupClient) find(done func()) {
 	request := kmsg.NewPtrFindCoordinatorRequest()
 	request.Version = int16(g.draw.Between(0, 4))
+	if g.transactional {
+		request.Version, request.CoordinatorType = max(request.Version, 1), 1
+	}
 	request.CoordinatorKey, request.CoordinatorKeys = g.group, []string{g.group}
 	node := anyNode(g.c, g.draw)
 	g.ask(node, request, coordinatorPatience, func(r kmsg.Response) {

@@ -1,4 +1,4 @@
-// Package simclients simulates the clients of a cluster: producers, readers and consumer groups. They
+// Package simclients simulates the clients of a cluster: producers, readers, consumer groups and transactions. They
 // reach the cluster only through the interface Cluster, which package sim/cluster implements.
 //
 // # Reading order
@@ -20,6 +20,8 @@
 //	consumer_admin.go    what operators and their tools do with groups, and what goes wrong in programs
 //	admin.go             the administrator of the cluster; admin_*.go have its requests
 //	admin_users.go       users with few rights, who send some of these requests
+//	transactions.go      transactional producers and a reader of their records; transactor*.go have a process
+//	                     of a producer, transactions_judge.go the oracles
 //	coordinator.go       requests to the coordinator of a group
 //
 // # Promises

@@ -14,7 +14,7 @@ import (
 )
 
 // elsewhere has the requests that only the tests of package adapter and test/differential send.
-var elsewhere = []string{"InitProducerIDRequest", "OffsetForLeaderEpochRequest"}
+var elsewhere = []string{"OffsetForLeaderEpochRequest"}
 
 // TestEveryRequestIsSent checks that simulated clients send each request that nodes serve.
 func TestEveryRequestIsSent(t *testing.T) {

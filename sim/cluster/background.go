@@ -210,7 +210,7 @@ func (c *Cluster) dirty(g *group, segments []wal.SegmentInfo) bool {
 	youngMs := (epochNs+c.k.Now()-behind-g.leader.host.clock.wallLost-c.slackNs())/million - c.compactionLag()
 	all, dirty := int64(0), int64(0)
 	for _, s := range segments[:max(len(segments)-1, 0)] {
-		if largest, untimed := g.model.Largest(s.Base, s.End); c.compactionLag() > 0 && (untimed || largest > youngMs) {
+		if largest, untimed := g.model.Largest(s.Base, s.End); s.End > g.model.Decided() || c.compactionLag() > 0 && (untimed || largest > youngMs) {
 			break
 		}
 		if all += s.Bytes; s.End > clean {

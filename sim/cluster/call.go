@@ -217,10 +217,19 @@ func (n watchedNode) ListOffsets(r engine.ListOffsetsRequest, done func(engine.L
 		if r.Timestamp == engine.Latest {
 			end = a.Offset
 			n.c.toldEnd(n.id, r.Topic, r.Partition, a.Err, a.Offset)
+			if r.ReadCommitted {
+				q.judge(a.Err, func() string { return fmt.Sprintf("the answer for the last stable offset is %d", a.Offset) },
+					func(m *logmodel.Partition) string { return m.WrongEnd(q.asked, a.Offset) })
+			}
 		} else {
 			q.judge(a.Err, func() string {
 				return fmt.Sprintf("the answer for timestamp %d is offset %d with timestamp %d in epoch %d", r.Timestamp, a.Offset, a.Timestamp, a.RecordEpoch)
 			}, func(m *logmodel.Partition) string {
+				if r.ReadCommitted {
+					if q.asked = q.asked.Committed(); a.Offset >= m.Stable() {
+						return fmt.Sprintf("the last stable offset is %d", m.Stable())
+					}
+				}
 				return m.WrongOffset(q.asked, r.Timestamp, logmodel.Found{Offset: a.Offset, TimeMs: a.Timestamp, Epoch: a.RecordEpoch})
 			})
 		}

@@ -140,7 +140,9 @@ type Cluster struct {
 
 	healedNs sim.Time
 	// wholeNs is when all nodes were healed. If only a quorum is healed first, this is later than healedNs.
-	wholeNs  sim.Time
+	wholeNs      sim.Time
+	transactions *simclients.Transactions // nil if the load has none
+
 	takenNs  sim.Time // when an operator let the last node continue alone; 0 if this did not happen
 	loadedNs sim.Time
 	movedNs  sim.Time // when a partition was last created, or got other target nodes
@@ -195,7 +197,7 @@ func newCluster(s Schedule, o Options) *Cluster {
 	if !s.Managed {
 		c.loaded = c.groups
 	}
-	if s.Workload.ConsumerGroups > 0 {
+	if simclients.CountConsumers(&s.Workload) > 0 {
 		c.groupModel = c.newGroupModel()
 	}
 	c.monitor = c.newMonitor()
@@ -329,10 +331,11 @@ func (c *Cluster) engineConfig(node env.NodeID) engine.Config {
 	cfg.ConsumerSession = consumerSession(e)
 	cfg.Rebalance = e.Rebalance
 	set(&cfg.OffsetRetention, time.Duration(e.OffsetRetentionNs))
+	cfg.TransactionalIDExpiry, cfg.MaxTransactionTimeout = time.Duration(e.TransactionalIDExpiryNs), simclients.TransactionTimeout(&c.schedule.Workload)
 	cfg.Lease = leaseConfig(e)
 	cfg.Idle = idleConfig(e)
 	cfg.StallAfter = time.Duration(e.StallNs)
-	if c.schedule.Workload.KafkaClients > 0 || c.schedule.Workload.ConsumerGroups > 0 || c.schedule.Workload.AdminRequestsPerMinute > 0 {
+	if c.schedule.Workload.KafkaClients > 0 || simclients.CountConsumers(&c.schedule.Workload) > 0 || c.schedule.Workload.AdminRequestsPerMinute > 0 {
 		cfg.KafkaAddress = fmt.Sprintf("node%d:9092", node)
 	}
 	if limit != 0 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/simclients"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -124,10 +125,10 @@ func (c *Cluster) cutClients(targets []*host, by int) {
 
 // clients returns the number of clients. These are the clients of the schedule, and one that writes
 // at the end of the run to prove that the cluster works. A managed cluster also has the operator,
-// and the clients of the consumer groups.
+// the administrator, and the clients of consumer groups and transactions.
 func (c *Cluster) clients() int {
 	if c.schedule.Managed {
-		return c.administratorClient() + 1
+		return c.administratorClient() + 1 + simclients.CountTransactors(&c.schedule.Workload)
 	}
 	return c.schedule.Workload.Clients + 1
 }

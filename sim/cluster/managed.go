@@ -293,7 +293,7 @@ func (c *Cluster) createLoad() bool {
 	if c.factor() == 0 {
 		c.judgeFactor(c.newest().Topic(Topic), usual)
 	}
-	return true
+	return c.createTransacted()
 }
 
 // allActive reports whether all initial nodes have registered themselves.

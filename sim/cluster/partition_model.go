@@ -96,6 +96,8 @@ func differs(want *logmodel.Mark, most int64, log *wal.Log, end int64) string {
 	// On a full disk, a replica may delete records before it has applied the command that deletes them.
 	case end != want.End || log.StartOffset() < want.Start || log.StartOffset() > max(want.Start, most):
 		return fmt.Sprintf("the log has the offsets %d to %d instead of %d to %d", log.StartOffset(), end, want.Start, want.End)
+	case log.StableOffset() != max(want.Stable, log.StartOffset()):
+		return fmt.Sprintf("the last stable offset is %d instead of %d", log.StableOffset(), want.Stable)
 	case log.NewestMs() != want.TimeMs:
 		return fmt.Sprintf("the largest timestamp is %d instead of %d", log.NewestMs(), want.TimeMs)
 	case logmodel.Digest(producers) != want.Producers:
@@ -173,7 +175,7 @@ func (q *question) wrongLimits(start, end int64) string {
 
 // judgeRefusal checks that the log has refused a batch of an idempotent producer if the node says so.
 func (n watchedNode) judgeRefusal(r *engine.ProduceRequest, code engine.Code) {
-	if code != engine.OutOfOrderSequenceNumber && code != engine.InvalidProducerEpoch {
+	if code != engine.OutOfOrderSequenceNumber && (code != engine.InvalidProducerEpoch || r.TransactionalID != "") { // the coordinator may fence, too
 		return
 	}
 	h, err := record.ParseHeader(r.Batch)

@@ -30,7 +30,7 @@ func (c *Cluster) readBack() {
 		switch {
 		case g.deleted:
 			continue
-		case g.isMetadata, g.coordinates:
+		case g.isMetadata, g.coordinates, g.part.Topic == simclients.TransactionTopic:
 			log.Replicas = c.digest(g)
 			c.logs = append(c.logs, log)
 			continue

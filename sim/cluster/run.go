@@ -43,6 +43,9 @@ func Run(s Schedule, o Options) (*Result, error) {
 	if e, ok := c.load.(Ender); ok {
 		e.End()
 	}
+	if c.transactions != nil {
+		c.transactions.End()
+	}
 	c.shutdown()
 	return c.result(), nil
 }
@@ -133,6 +136,9 @@ func (c *Cluster) runFaults() {
 	c.load.Start()
 	c.consumers = simclients.NewConsumers(clientView{World{c}}, c.operatorClient()+1)
 	c.consumers.Start()
+	if c.transactions = simclients.NewTransactions(clientView{World{c}}, c.consumers, c.administratorClient()+1); c.transactions != nil {
+		c.transactions.Start()
+	}
 	if rate := c.schedule.Workload.AdminRequestsPerMinute; rate > 0 {
 		c.admin = simclients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
 		c.admin.Start()
@@ -170,6 +176,9 @@ func (c *Cluster) converge() bool {
 	c.heal(c.chooseCore())
 	c.load.Close()
 	c.consumers.Close()
+	if c.transactions != nil {
+		c.transactions.Close()
+	}
 	if c.admin != nil {
 		c.admin.Close()
 	}
@@ -185,7 +194,10 @@ func (c *Cluster) converge() bool {
 	if !c.settle("the cluster") {
 		return false
 	}
-	if c.schedule.Workload.ConsumerGroups > 0 {
+	if c.transactions != nil {
+		c.settleTransactions()
+	}
+	if c.groupModel != nil {
 		c.consumers.Settle()
 		if !c.settle("the cluster") { // the consumers have caused new work
 			return false

@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/logmodel"
+	"github.com/lockstep-log/lockstep/internal/simclients"
+)
+
+// createTransacted creates the topic to which transactions write, if the load has some, and waits until its
+// partitions work.
+func (c *Cluster) createTransacted() bool {
+	if c.schedule.Workload.TransactionalIDs == 0 {
+		return true
+	}
+	c.operator.run(metadata.CreateTopic{
+		Name: simclients.TransactionTopic, Partitions: int32(c.schedule.Partitions), Factor: c.factor(),
+		Configs: c.loadSettings(), Given: c.loadTexts(), Token: 2,
+	}, func(engine.AdminResponse) {})
+	works := c.until(bootBudget, func() bool {
+		c.newest()
+		all := c.transacted()
+		return len(all) > 0 && !slices.ContainsFunc(all, func(g *group) bool { return !c.working(g) })
+	})
+	if !works {
+		c.violate(checker.Convergence, fmt.Sprintf("the topic for transactions did not work within %v of its creation", bootBudget))
+	}
+	return works
+}
+
+// transacted returns the groups of the topic to which transactions write, in the order of their partitions.
+func (c *Cluster) transacted() (all []*group) {
+	for _, g := range c.groups {
+		if g.part.Topic == simclients.TransactionTopic {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// transactionsKept reports whether the cluster still has everything that it knew about transactions.
+func (c *Cluster) transactionsKept() bool {
+	return c.takenNs == 0 && !slices.ContainsFunc(c.groups, func(g *group) bool {
+		return g.coordinates && g.deleted || g.part.Topic == simclients.TransactionTopic && (g.deleted || g.model.Partition == nil)
+	})
+}
+
+// settleTransactions is called when the cluster has recovered. It waits until all transactions have ended,
+// unless some partition has too few replicas left to accept a marker.
+func (c *Cluster) settleTransactions() {
+	short := func(g *group) bool {
+		return (g.coordinates || g.part.Topic == simclients.TransactionTopic) && !c.acknowledgeable(g)
+	}
+	if !c.transactionsKept() || slices.ContainsFunc(c.groups, short) {
+		return
+	}
+	c.transactions.Settle(c.openTransaction)
+	var logs []*logmodel.Partition
+	for _, g := range c.transacted() {
+		logs = append(logs, g.model.Partition)
+	}
+	c.transactions.Judge(logs)
+}
+
+// openTransaction describes a transaction that is open in some partition, or returns "".
+func (c *Cluster) openTransaction() string {
+	for _, g := range c.transacted() {
+		if mark, _ := g.model.At(g.model.Index()); g.model.Decided() < mark.End {
+			return fmt.Sprintf("group %d: the transaction at offset %d is still open", g.id, g.model.Decided())
+		}
+	}
+	for _, g := range c.groups {
+		if leader := g.leaderHost(); g.coordinates && leader != nil {
+			if s := c.groupsOn(leader.id, g.part.Partition); s != nil && len(s.AllPending()) > 0 {
+				return fmt.Sprintf("group %d: a transaction of producer %d still holds offsets", g.id, s.AllPending()[0].ProducerID)
+			}
+		}
+	}
+	return ""
+}
