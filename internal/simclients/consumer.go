@@ -264,7 +264,7 @@ func optional(s string) *string {
 // leave makes the member leave its group, and ends its process. The member comes back later.
 func (p *consumer) leave() {
 	s := p.seat
-	away := s.draw.Duration(200*time.Millisecond, 8*time.Second)
+	away := s.group.hurry(s.draw.Duration(200*time.Millisecond, 8*time.Second))
 	finish := func() {
 		p.end()
 		p.c.Kernel().After(away, s.comeBack)

@@ -105,6 +105,7 @@ func newSeat(g *consumerGroup, number int, static bool) *seat {
 	s := &seat{group: g, number: number, draw: c.Kernel().Rand("consumer", uint64(number))}
 	s.habits = drawGroupHabits(s.draw, static, time.Duration(c.Schedule().Workload.GroupTimeoutNs))
 	s.adapt()
+	s.habits.beatEvery, s.habits.think = g.hurry(s.habits.beatEvery), g.hurry(s.habits.think)
 	if static {
 		s.instance = fmt.Sprintf("instance-%d", number)
 	}
@@ -139,13 +140,21 @@ func (q *Consumers) SetNodes(nodes []env.NodeID) {
 func (q *Consumers) Start() {
 	for _, g := range q.groups {
 		for _, s := range g.seats {
-			q.c.Kernel().After(s.draw.Duration(0, 5*time.Second), s.come)
+			q.c.Kernel().After(g.hurry(s.draw.Duration(0, 5*time.Second)), s.come)
 		}
 		q.c.Kernel().After(time.Second, g.auditor.audit)
 		if !g.transacts {
 			newGroupOperator(g).work()
 		}
 	}
+}
+
+// hurry shortens a wait in the group of transactions, whose partitions have to move while a transaction is open.
+func (g *consumerGroup) hurry(d time.Duration) time.Duration {
+	if g.transacts {
+		return d / 5
+	}
+	return d
 }
 
 // History returns what the consumers have seen, for the oracles. These do not know that offsets expire and that

@@ -146,6 +146,7 @@ func (p *transactor) become(id int64, epoch int16) {
 func (p *transactor) transact(t *env.Task) *transaction {
 	x := &transaction{id: p.id, born: p.born, producer: p.self.ID, epoch: p.self.Epoch}
 	commit := p.readOffset(t, x)
+	p.dawdle(t, x)
 	for range p.draw.Between(1, 4) {
 		x.batches = append(x.batches, p.newBatch(int32(p.draw.Pick(len(p.leaders)))))
 	}
@@ -157,6 +158,7 @@ func (p *transactor) transact(t *env.Task) *transaction {
 	ok := p.produce(t, x)
 	if ok && commit != nil {
 		ok = p.commitOffset(t, commit)
+		p.dawdle(t, x)
 	}
 	if !p.modern && slices.ContainsFunc(x.batches, func(b *transactionalBatch) bool { return b.base < 0 }) {
 		p.renew = true // there may be a gap in the sequences
@@ -196,6 +198,17 @@ func (p *transactor) readOffset(t *env.Task, x *transaction) *kmsg.TxnOffsetComm
 		{Partition: partition, Offset: x.offset.from + 1, LeaderEpoch: -1, Metadata: new(fmt.Sprintf("#%d", p.q.next()))},
 	}}}
 	return request
+}
+
+// dawdle sometimes makes the process's member leave its group while the transaction copies a record, and gives
+// another member time to copy the same one.
+func (p *transactor) dawdle(t *env.Task, x *transaction) {
+	member := p.id.seat.process
+	if x.offset == nil || member == nil || member.paused || p.q.closed || !p.draw.Chance(1, 8) {
+		return
+	}
+	member.leave()
+	p.q.sleep(t, p.draw.Duration(p.timeout/2, p.timeout))
 }
 
 // demand sends a request of the transaction to a coordinator, and reports whether it has succeeded.
