@@ -27,6 +27,7 @@ func largeBatches() Scenario {
 			w.ValueBytes, w.MaxRecords, w.ProducesPerMinute, w.FetchesPerMinute = 60<<10, 8, 400, 60
 			drawMixed(&s, seed)
 			s.Faults = slices.DeleteFunc(s.Faults, func(f cluster.Fault) bool { return f.Bytes > 0 || f.BytesPerSecond > 0 }) // they are made for small batches
+			e.SmallNodes, e.SmallBatchBytes = 0, 0                                                                            // such a node would refuse every batch
 			e.ScrubBytesPerSecond = 16 << 20
 			return s
 		},
