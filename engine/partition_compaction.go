@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
@@ -81,14 +82,14 @@ func (p *partition) propose(command []byte, proposing *bool) {
 		return
 	}
 	if !p.hasSpace(int64(len(command))) {
-		p.retryCompaction()
+		p.retryCompaction(replica.ErrStorage)
 		return
 	}
 	*proposing = true
 	p.replica.Propose(append(replica.AppendCommand(nil), command...), p.node.cfg.ProduceTimeout, func(o replica.Outcome) {
 		*proposing = false
 		if o.Err != nil {
-			p.retryCompaction()
+			p.retryCompaction(o.Err)
 		}
 	})
 }
@@ -96,12 +97,19 @@ func (p *partition) propose(command []byte, proposing *bool) {
 // retryCompaction is called when a command could not be proposed or has failed. If the replicas have
 // written new segments, these must become part of the log soon. Retention waits for that, but only
 // for a short time, and then it cancels the compaction.
-func (p *partition) retryCompaction() {
-	if log, ok := p.machine.(*wal.Log); !ok || !log.Planned() || p.compaction.retrying {
+//
+// A command that was refused for overload is repeated after a tick. At the next regular attempt, the
+// trim and the end of a segment would come first again, and might take the room that is left.
+func (p *partition) retryCompaction(err error) {
+	wait, overloaded := p.node.cfg.LostEvery, errors.Is(err, replica.ErrOverloaded)
+	if overloaded {
+		wait = p.node.cfg.Tick
+	}
+	if log, ok := p.machine.(*wal.Log); !ok || !log.Planned() && !overloaded || p.compaction.retrying {
 		return
 	}
 	p.compaction.retrying = true
-	p.node.env.Clock.AfterFunc(p.node.cfg.LostEvery, func() {
+	p.node.env.Clock.AfterFunc(wait, func() {
 		p.compaction.retrying = false
 		p.continueCompaction()
 	})
