@@ -41,9 +41,7 @@ func (n *Node) onTick() {
 	if n.trims.passed(now, n.cfg.RetentionEvery) {
 		n.retain()
 		n.compactLogs()
-		for _, c := range n.Coordinators() {
-			c.Expire(n.expiryMs())
-		}
+		n.expireOffsets()
 		n.cleanStaged()
 	}
 }

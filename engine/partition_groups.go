@@ -211,6 +211,17 @@ func (n *Node) Coordinators() (all []*groups.Coordinator) {
 	return all
 }
 
+// expireOffsets removes old offsets of the groups that this node coordinates. It leaves out partitions with a
+// change that has timed out and may still be applied: that may be a commit, which the removal would undo.
+func (n *Node) expireOffsets() {
+	n.coordinate()
+	for p := range n.hosted() {
+		if p.coordinator != nil && !p.replica.InDoubt() {
+			p.coordinator.Expire(n.expiryMs())
+		}
+	}
+}
+
 func (n *Node) findGroup(group string) (*partition, Code) {
 	spec := n.lookUp(GroupTopic, n.groupPartition(group))
 	if spec == nil || !spec.Groups || !n.Ready() {

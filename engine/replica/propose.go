@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -86,6 +87,12 @@ func (r *Replica) propose(data []byte, space bool, timeout time.Duration, done f
 	r.proposals.bytes += uint64(len(data))
 	r.cfg.Journal.Expect(int64(len(data)))
 	r.requestFlush()
+}
+
+// InDoubt reports whether a proposal was answered at its deadline, and its entry is not applied yet. The
+// state machine may then change before the next proposal is applied, although nobody waits for an answer.
+func (r *Replica) InDoubt() bool {
+	return slices.ContainsFunc(r.waiters.queue[r.waiters.applied:], func(p *proposal) bool { return p.done == nil })
 }
 
 // takeQueued empties the queue and returns its proposals.
