@@ -184,10 +184,14 @@ func (c *Cluster) throttledCopies() (all sim.Time) {
 	return all
 }
 
-// copyTime returns how long it may take to send the files of a group to another node.
+// copyTime returns how long it may take to send the files of a group to another node. During an election,
+// the files of the last leader count.
 func (c *Cluster) copyTime(g *group) time.Duration {
-	bytes := int64(0)
-	if h := g.leaderHost(); h != nil {
+	bytes, h := int64(0), g.leaderHost()
+	if h == nil && g.leader != nil {
+		h = g.leader.host
+	}
+	if h != nil {
 		bytes = h.disk.SizeOf("groups/" + strconv.FormatUint(uint64(g.id), 10))
 	}
 	rate := int64(1 << 20)
