@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -182,6 +183,15 @@ func (c *Cluster) throttledCopies() (all sim.Time) {
 		}
 	}
 	return all
+}
+
+// slowMoves returns how much longer than usual the controller needs to move all partitions if the schedule raises
+// LostEvery. A new replica learns its id only when it repeats its request, and only MovesAtOnce partitions move at a time.
+func (c *Cluster) slowMoves() sim.Time {
+	usual := engine.DefaultConfig()
+	atOnce := cmp.Or(c.schedule.Limits["MovesAtOnce"], int64(usual.MovesAtOnce))
+	rounds := (int64(len(c.groups)) + atOnce - 1) / atOnce
+	return rounds * sim.Time(max(c.lostEvery()-usual.LostEvery, 0))
 }
 
 // copyTime returns how long it may take to send the files of a group to another node. During an election,

@@ -254,10 +254,14 @@ func (c *Cluster) settle(who string) bool {
 // rebalances itself, each new plan has the whole time, but there may be only a few.
 func (c *Cluster) recoveredBy(begun sim.Time) sim.Time {
 	const plans = 10
-	if !c.schedule.Engine.Rebalance {
+	switch {
+	case c.schedule.Engine.Rebalance:
+		return min(max(begun, c.movedNs)+c.schedule.HealNs, begun+plans*c.schedule.HealNs)
+	case c.movedNs > begun:
+		return begun + c.schedule.HealNs + c.slowMoves()
+	default:
 		return begun + c.schedule.HealNs
 	}
-	return min(max(begun, c.movedNs)+c.schedule.HealNs, begun+plans*c.schedule.HealNs)
 }
 
 // notSettled is called when the healed nodes have not recovered in time. This is normally a
