@@ -240,7 +240,7 @@ func (c *Cluster) settle(who string) bool {
 			return true
 		}
 		if c.k.Now() >= deadline {
-			deadline += c.throttledCopies()
+			deadline += c.throttledCopies() + c.hopelessWait()
 		}
 		if c.k.Now() >= deadline {
 			c.notSettled(who, problem)
