@@ -7,8 +7,8 @@ import (
 )
 
 // waiters holds the proposals of this leader's term, in log order, until their entries are
-// acknowledged. A proposal whose deadline passes is answered at once, but stays in the queue. When
-// leadership is lost, all proposals are answered and removed.
+// acknowledged. A proposal whose deadline passes is answered at once, but stays in the queue until its
+// entry is applied. When leadership is lost, all proposals are answered and removed.
 type waiters struct {
 	queue   []*proposal // sorted by index
 	head    int         // number of proposals at the beginning of queue that are acknowledged
@@ -39,9 +39,9 @@ func (w *waiters) apply(term, index uint64, result machine.Result, end int64) {
 
 // acknowledge answers the proposals up to and including the given index of the log, as far as the
 // log is applied. Before it answers a proposal with success, it passes the proposal to the function
-// `each`.
+// `each`. Proposals that were answered at their deadline need no acknowledgement, which may never come.
 func (w *waiters) acknowledge(index uint64, each func(*proposal)) {
-	for w.head < w.applied && w.queue[w.head].index <= index {
+	for w.head < w.applied && (w.queue[w.head].index <= index || w.queue[w.head].done == nil) {
 		p := w.queue[w.head]
 		w.queue[w.head] = nil
 		w.head++
