@@ -148,6 +148,8 @@ func (l *Log) run(j *compactionJob) {
 			switch {
 			case errors.Is(err, env.ErrNoSpace):
 				j.retryAt += fullRetry - jobRetry
+			case len(j.sources) == 0: // a trim was faster than the plan, which says nothing about the next one
+				j.retryAt -= jobRetry
 			case errors.Is(err, errTooManyKeys):
 				l.shares = max(l.shares, min(2*j.plan.shares, mostShares))
 			}
