@@ -116,6 +116,10 @@ func (c *coordinator) refuses(t *talk, r *request, have *groups.Group, code int1
 	if was == nil || s == nil {
 		return ""
 	}
+	joins := func(_ *request, o *kmsg.ConsumerGroupHeartbeatRequest) bool { return o.MemberEpoch == 0 }
+	if groups.Code(code) == groups.UnknownMemberID && s.Epoch > was.Epoch && q.MemberEpoch > 0 && c.heartbeats(r.group, s.ID, joins) {
+		return "" // the member was removed while this request waited, and a later request has made it a member again
+	}
 	switch groups.Code(code) {
 	case groups.UnknownMemberID, groups.FencedInstanceID, groups.GroupIDNotFound:
 		return fmt.Sprintf("member %s gets the error code %d, although it is a member", s.ID, code)
