@@ -30,6 +30,7 @@ func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Re
 			c.hear(r)
 		}
 		if q, ok := body.(*kmsg.OffsetCommitRequest); ok {
+			r.waited = c != nil && c.waits(q.Group, q.MemberID)
 			h.asked(r, q)
 		}
 	}

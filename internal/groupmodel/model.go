@@ -235,5 +235,6 @@ type request struct {
 	body   kmsg.Request
 	before *groups.Group // what the node had of the group when the request arrived
 	newest int32         // the newest generation that was announced at that time
+	waited bool          // only for commits: the member waited for the end of a rebalance at that time
 	ended  bool          // nobody waits for the answer any more, but the request may still take effect
 }

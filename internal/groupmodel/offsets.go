@@ -246,7 +246,7 @@ func (c *coordinator) mayNot(t *talk, r *request, have *groups.Group, topic stri
 		switch {
 		case q.Generation < 0 && slices.ContainsFunc(have.Members, func(s groups.Member) bool { return c.sure(t, before, s.ID, have.Generation) }):
 			return "the group has members, and only they may commit"
-		case c.waits(q.Group, q.MemberID) && q.Generation >= max(t.newest, have.Generation):
+		case c.waits(q.Group, q.MemberID) && q.Generation >= max(t.newest, have.Generation), r.waited && q.Generation >= max(r.newest, before.Generation):
 			return "" // a member may commit until the rebalance has ended, also in the first one, which follows generation 0
 		case q.Generation >= 0 && !t.in(before, q.MemberID, q.Generation, r.newest) && !t.in(have, q.MemberID, q.Generation, r.newest):
 			return "there is no such member in the newest generation"
