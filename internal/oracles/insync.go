@@ -18,7 +18,12 @@ type Log struct {
 	End     uint64   // index of the last entry
 	Durable uint64   // index of the last durable entry
 	growth  []growth // when the log grew and where it ended then, oldest first
+	// replaced has the ends of the log that were replaced before they were durable, oldest first. The disk
+	// still writes them, and only then the entries that have taken their place.
+	replaced []indexes
 }
+
+type indexes struct{ first, last uint64 }
 
 type growth struct {
 	at  Instant
@@ -35,13 +40,16 @@ type Instant struct {
 // Recovered is called when a new process has found a log on its disk, and when the replica has
 // installed a snapshot. In both cases, the log ends at the index `last`.
 func (l *Log) Recovered(now Instant, last uint64) {
-	l.End, l.Durable = last, last
+	l.End, l.Durable, l.replaced = last, last, nil
 	l.growth = append(l.growth[:0], growth{now, last})
 }
 
 // Entry records a new entry at the given index. The new entry replaces all entries that the log had
 // from this index on.
 func (l *Log) Entry(now Instant, index uint64) {
+	if index <= l.End && l.Durable < l.End {
+		l.replaced = append(l.replaced, indexes{index, l.End})
+	}
 	l.End = index
 	l.Durable = min(l.Durable, index-1)
 	for n := len(l.growth); n > 0 && l.growth[n-1].end >= index; n-- {
@@ -57,8 +65,18 @@ func (l *Log) Entry(now Instant, index uint64) {
 	l.growth = append(l.growth, growth{now, index})
 }
 
-// Persisted is called when all entries up to an index are durable.
-func (l *Log) Persisted(last uint64) { l.Durable = min(max(l.Durable, last), l.End) }
+// Persisted is called when all entries up to an index are durable. Entries that were replaced meanwhile do not
+// count.
+func (l *Log) Persisted(last uint64) {
+	valid := last
+	for _, r := range l.replaced {
+		valid = min(valid, r.first-1)
+	}
+	if len(l.replaced) > 0 && last >= l.replaced[0].last {
+		l.replaced = l.replaced[1:]
+	}
+	l.Durable = min(max(l.Durable, valid), l.End)
+}
 
 // caughtUpAt is called for the log of a leader. It returns the moment at which the log grew beyond
 // the given index, or `now` if the log has no later entries. A follower with all entries up to the
