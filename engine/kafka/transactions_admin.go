@@ -113,8 +113,9 @@ func (s *Server) describeProducers(r *Request, done func(kmsg.Response)) {
 	for i := range out.Topics {
 		total += len(out.Topics[i].Partitions)
 	}
+	allowed := out.Topics // `done` adds the topics that the access rules forbid, and may be called at once
 	one := countdown(total, func() { done(out) })
-	for _, topic := range out.Topics {
+	for _, topic := range allowed {
 		for k := range topic.Partitions {
 			p := &topic.Partitions[k]
 			s.transactions.Producers(topic.Topic, p.Partition, func(all []engine.ActiveProducer, code engine.Code) {
