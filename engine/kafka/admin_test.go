@@ -136,13 +136,13 @@ func known(t *rapid.T, v reflect.Value) {
 func TestEveryAdministrativeRequestIsAnswered(t *testing.T) {
 	var all []kmsg.ApiVersionsResponseApiKey
 	for _, one := range apis(t) {
-		if key := one.ApiKey; key >= 19 && key <= 21 || key >= 29 && key != 36 {
+		if key := one.ApiKey; key >= 19 && key <= 21 || key >= 24 && key != 36 {
 			all = append(all, one)
 		}
 	}
 	changed := 0
 	rapid.Check(t, func(t *rapid.T) {
-		n := newMetadataNode(t)
+		n := newTransactingNode(t)
 		server, before := kafka.NewServer(n), n.state
 		for range rapid.IntRange(1, 4).Draw(t, "requests") {
 			one := rapid.SampledFrom(all).Draw(t, "request")

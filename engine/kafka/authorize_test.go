@@ -49,12 +49,13 @@ type need struct {
 
 var (
 	describeCluster, alterCluster = need{access.Describe, access.Cluster}, need{access.Alter, access.Cluster}
-	readGroup                     = need{access.Read, access.Group}
+	readGroup, writeTopic         = need{access.Read, access.Group}, need{access.Write, access.Topic}
+	describeID, writeID           = need{access.Describe, access.TransactionalID}, need{access.Write, access.TransactionalID}
 )
 
-// needs lists the rights that a user needs for each request, if the request names the topic "a" and
-// the group "a". Two requests are missing, because everybody may send them: DescribeCluster, and
-// ListGroups, whose response leaves out groups that the user may not see.
+// needs lists the rights that a user needs for each request, if its topic, group and transactional id are
+// named "a". Three requests are missing, because everybody may send them: DescribeCluster, and ListGroups and
+// ListTransactions, whose responses leave out what the user may not see.
 var needs = map[kmsg.Key][]need{
 	kmsg.Produce:                      {{access.Write, access.Topic}},
 	kmsg.Fetch:                        {{access.Read, access.Topic}},
@@ -73,6 +74,13 @@ var needs = map[kmsg.Key][]need{
 	kmsg.DeleteRecords:                {{access.Delete, access.Topic}},
 	kmsg.InitProducerID:               {{access.Write, access.Topic}},
 	kmsg.OffsetForLeaderEpoch:         {{access.Describe, access.Topic}},
+	kmsg.AddPartitionsToTxn:           {writeID, writeTopic},
+	kmsg.AddOffsetsToTxn:              {writeID, readGroup},
+	kmsg.EndTxn:                       {writeID},
+	kmsg.WriteTxnMarkers:              {alterCluster},
+	kmsg.TxnOffsetCommit:              {writeID, readGroup, {access.Read, access.Topic}},
+	kmsg.DescribeProducers:            {{access.Read, access.Topic}},
+	kmsg.DescribeTransactions:         {describeID},
 	kmsg.DescribeACLs:                 {describeCluster},
 	kmsg.CreateACLs:                   {alterCluster},
 	kmsg.DeleteACLs:                   {alterCluster},
@@ -95,12 +103,15 @@ var needs = map[kmsg.Key][]need{
 	kmsg.ConsumerGroupDescribe:        {{access.Describe, access.Group}},
 }
 
-// once gives each list of a request one element, and each text the value "a".
+// once gives each list of a request one element, and each text the value "a". Transactional ids that are
+// optional stay null.
 func once(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if name := v.Type().Field(i).Name; name != "Version" && name != "UnknownTags" && name != "TransactionID" && name != "TransactionalID" && name != "TopicID" {
+			name := v.Type().Field(i).Name
+			optional := (name == "TransactionID" || name == "TransactionalID") && v.Field(i).Kind() == reflect.Pointer
+			if name != "Version" && name != "UnknownTags" && name != "TopicID" && !optional {
 				once(v.Field(i))
 			}
 		}
@@ -130,7 +141,7 @@ func denials(v reflect.Value) (n int) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if name := v.Type().Field(i).Name; name == "ErrorCode" && slices.Contains([]int64{29, 30, 31}, v.Field(i).Int()) {
+			if name := v.Type().Field(i).Name; name == "ErrorCode" && slices.Contains([]int64{29, 30, 31, 53}, v.Field(i).Int()) {
 				n++
 			} else if name != "ConfigErrorCode" {
 				n += denials(v.Field(i))
@@ -145,11 +156,20 @@ func denials(v reflect.Value) (n int) {
 	return n
 }
 
-// answerAs sends a request to a server with access control, as a user who has only the given rights. It
-// returns the response as a client decodes it, with the fields of its version.
+// answerAs is like transactingNode.answerAs, for a request that names "a" everywhere.
 func answerAs(t *testing.T, key kmsg.Key, version int16, rights []need) kmsg.Response {
 	t.Helper()
-	n := newMetadataNode(t)
+	body := filled(kmsg.RequestForKey(int16(key)), version)
+	if p, ok := body.(*kmsg.ProduceRequest); ok {
+		p.Acks = 1
+	}
+	return newTransactingNode(t).answerAs(t, body, rights)
+}
+
+// answerAs sends a request to a server with access control, as a user who has only the given rights. It
+// returns the response as a client decodes it, with the fields of its version.
+func (n *transactingNode) answerAs(t *testing.T, body kmsg.Request, rights []need) kmsg.Response {
+	t.Helper()
 	for _, r := range rights {
 		name := "a"
 		if r.kind == access.Cluster {
@@ -157,18 +177,12 @@ func answerAs(t *testing.T, key kmsg.Key, version int16, rights []need) kmsg.Res
 		}
 		n.do(t, metadata.CreateRules{Rules: []access.Rule{{Type: r.kind, Pattern: access.Literal, Name: name, Principal: "User:u", Host: "*", Operation: r.op, Permission: access.Allow}}})
 	}
-	server := kafka.NewServer(openNode{n})
+	server := kafka.NewServer(n)
 	server.Protected = true
-	body := kmsg.RequestForKey(int16(key))
-	body.SetVersion(version)
-	once(reflect.ValueOf(body).Elem())
-	if p, ok := body.(*kmsg.ProduceRequest); ok {
-		p.Acks = 1
-	}
 	var got kmsg.Response
-	server.Handle(&kafka.Request{Key: int16(key), Version: version, Body: body, Principal: "User:u", Host: "/1.2.3.4"}, func(a *kafka.Response) { got = a.Body })
+	server.Handle(&kafka.Request{Key: body.Key(), Version: body.GetVersion(), Body: body, Principal: "User:u", Host: "/1.2.3.4"}, func(a *kafka.Response) { got = a.Body })
 	if got == nil {
-		t.Fatalf("%s got no response", key.Name())
+		t.Fatalf("%T got no response", body)
 	}
 	decoded := body.ResponseKind()
 	if err := decoded.ReadFrom(got.AppendTo(nil)); err != nil {
@@ -183,7 +197,7 @@ func TestRequestsNeedRights(t *testing.T) {
 	for _, one := range apis(t) {
 		key := kmsg.Key(one.ApiKey)
 		wanted, listed := needs[key]
-		if slices.Contains([]kmsg.Key{kmsg.SASLHandshake, kmsg.ApiVersions, kmsg.SASLAuthenticate, kmsg.DescribeCluster, kmsg.ListGroups}, key) {
+		if slices.Contains([]kmsg.Key{kmsg.SASLHandshake, kmsg.ApiVersions, kmsg.SASLAuthenticate, kmsg.DescribeCluster, kmsg.ListGroups, kmsg.ListTransactions}, key) {
 			continue
 		}
 		if !listed {
