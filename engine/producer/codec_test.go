@@ -90,9 +90,9 @@ func TestDecodeRefusesOtherBytes(t *testing.T) {
 
 func TestEncodingOfAnotherVersion(t *testing.T) {
 	p := sample(t).AppendTo(nil)
-	p[0] = 2
+	p[0] = 3
 	_, err := producer.Decode(p, small)
-	if !errors.Is(err, producer.ErrVersion) || err.Error() != "producer table was written by another version: format 2, this program reads 1" {
+	if !errors.Is(err, producer.ErrVersion) || err.Error() != "producer table was written by another version: format 3, this program reads 1 and 2" {
 		t.Error(err)
 	}
 }
@@ -100,8 +100,13 @@ func TestEncodingOfAnotherVersion(t *testing.T) {
 // TestFingerprintDependsOnEveryBit checks that a change of any bit of the table changes the
 // fingerprint.
 func TestFingerprintDependsOnEveryBit(t *testing.T) {
-	p := sample(t).AppendTo(nil)
-	seen := map[uint64]int{sample(t).Fingerprint(): -1}
+	everyBitCounts(t, sample(t))
+	everyBitCounts(t, transacted(t))
+}
+
+func everyBitCounts(t *testing.T, table *producer.Table) {
+	p := table.AppendTo(nil)
+	seen := map[uint64]int{table.Fingerprint(): -1}
 	for i := range 8 * len(p) {
 		q := bytes.Clone(p)
 		q[i/8] ^= 1 << (i % 8)
@@ -129,6 +134,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(l.table.AppendTo(nil), int64(3), int64(1000))
 	l.append(batch(3, 0, 0, 1), 50)
 	f.Add(l.table.AppendTo(nil), int64(2), int64(0))
+	f.Add(transacted(new(testing.T)).AppendTo(nil), int64(3), int64(1000))
 	f.Fuzz(func(t *testing.T, p []byte, most, expiry int64) {
 		s := producer.Settings{MaxProducers: most, ExpiryMs: expiry}
 		if s.Validate() != nil {
@@ -144,15 +150,13 @@ func FuzzDecode(f *testing.F) {
 		if !bytes.Equal(table.AppendTo(nil), p) {
 			t.Fatalf("%x was read as %x", p, table.AppendTo(nil))
 		}
-		end := int64(0)
-		for _, one := range table.States() {
-			end = max(end, one.LastOffset+1)
-		}
+		end := table.End()
 		if end < 0 || end > 1<<62 {
 			return
 		}
 		for _, one := range table.States() {
 			b := batch(one.ProducerID, one.Epoch, producer.NextSequence(one.LastSequence, 1), 3)
+			_, b.Transactional = table.Transaction(one.ProducerID)
 			if d, err := table.Check(b); err != nil || d.Duplicate {
 				t.Fatalf("%+v: %+v, %v", b, d, err)
 			}
