@@ -203,8 +203,8 @@ func (c *compacted) readSome(p *process) {
 	}
 }
 
-// check lets all replicas catch up and compares them with each other and with the records.
-func (c *compacted) check(seed uint64) {
+// converge lets all replicas catch up and compares them with each other.
+func (c *compacted) converge(seed uint64) {
 	for _, p := range c.replicas {
 		p.apply(c.h, uint64(len(c.h)))
 		p.steps(1 << 20)
@@ -224,6 +224,12 @@ func (c *compacted) check(seed uint64) {
 		}
 		equal(c.t, want, p)
 	}
+}
+
+// check is like converge, and also compares the replicas with the records.
+func (c *compacted) check(seed uint64) {
+	c.converge(seed)
+	want := c.replicas[0]
 	start := want.log.StartOffset()
 	newest := map[string]record.Record{}
 	for _, r := range c.records[start:] {
