@@ -34,6 +34,7 @@ var goldenCommands = []struct {
 	{"010b020203", metadata.CancelReassign{Groups: []env.GroupID{2, 3}}},
 	{"010c02020102" + "0a09", metadata.Settled{Group: 2, Nodes: []env.NodeID{1, 2}, ConfigIndex: 10, WishVersion: 9}},
 	{"010de807", metadata.AllocateProducers{Count: 1000}},
+	{"0116", metadata.EnableTransactions{}},
 	{"010e0174" + "0206" + "00" + "02" + "0704" + "0a00" + "00", metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3, Configs: []metadata.Setting{{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact}, {Key: metadata.MinCompactionLagMs, Value: 0}}}},
 	{"010f017407" + "0108c0843d" + "00", metadata.AlterTopic{Name: "t", ID: 7, Set: []metadata.Setting{{Key: metadata.MinDirtyRatio, Value: 500_000}}}},
 	{"010f017407" + "010301" + "010b", metadata.AlterTopic{Name: "t", ID: 7, Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: metadata.Forever}}, Unset: []metadata.Key{metadata.SegmentMs}}},
