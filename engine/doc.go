@@ -46,6 +46,8 @@
 //	How do replicated and unreplicated partitions differ?        partition_kind.go
 //	When is a produce refused, and when is it acknowledged?      partition_produce.go, partition_replicated.go
 //	Where are the timestamps of produced records corrected?      partition_produce.go, node_clock.go
+//	When does a batch of a transaction wait, and for whom?       partition_transactions.go
+//	How does an operator find and abort a transaction?           partition_producers.go
 //	When do fetches wait?                                        partition_fetch.go
 //	What happens to requests that a new leader gets too early?   partition_early.go
 //	When are records deleted, and when their files?              partition_retention.go, wal/trim.go
@@ -65,6 +67,7 @@
 //	How does a client make the preferred leader lead?            managed_elections.go
 //	Who moves partitions away from a node that drains?           controller_moves.go
 //	When does a node count as silent, and what happens then?     controller_silence.go
+//	When are transactions enabled? How do markers travel?        managed_transactions.go
 //	When can Kafka clients reach a node?                         node_knows.go
 //
 // # Promises
@@ -75,6 +78,8 @@
 //     ProduceResponse.Unknown is true.
 //   - ListOffsets and linearizable fetches see everything that was acknowledged to any client
 //     before the request. Other fetches return committed records, but not necessarily the newest.
+//   - Requests with ReadCommitted see the log only up to the first open transaction, and fetches list
+//     the aborted transactions in their batches.
 //   - A damaged partition never stops other partitions.
 //   - A failed write or sync stops the node, and the data that was to be written is not
 //     acknowledged. A full disk does not stop the node: see "A full disk".
@@ -137,6 +142,14 @@
 //     without records.
 //   - The other nodes drop everything that a removed node sends. So the removed node does not learn
 //     that it was removed. It keeps trying to reach them until an operator stops it.
+//
+// # Transactions
+//
+// Package transactions describes the protocol and its promises. The leaders of the partitions of
+// GroupTopic coordinate transactional ids as well as consumer groups, so only managed clusters have
+// transactions. They are enabled for good when the first transactional producer starts
+// (metadata.EnableTransactions). That waits until every node has announced that it knows them.
+// Unreplicated partitions take part in no transaction.
 //
 // # Time
 //

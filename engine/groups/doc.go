@@ -7,7 +7,8 @@
 // state.go has the replicated [State] of all groups. command.go has the commands that change it,
 // and codec.go encodes both. coordinator.go has the [Coordinator], which exists only on the leader
 // of the raft group. describe.go describes groups for Kafka's tools, expiry.go removes old offsets,
-// and subscriptions.go finds out which topics a group reads.
+// and subscriptions.go finds out which topics a group reads. pending.go has the offsets that are committed
+// within transactions. The State also stores transactional ids, for package transactions.
 //
 // The classic protocol: group.go has the members of a group and their timers. rebalance.go has the
 // requests by which they join a group and receive their assignments.
@@ -48,11 +49,14 @@
 //     goes on as if nobody had asked for the change. [group-ownership, committed-offsets]
 //   - While a group has members, only they may commit its offsets, and only in the newest generation. In
 //     the consumer protocol, a member may also commit in an earlier epoch, for partitions that it has
-//     kept since. [committed-offsets]
+//     kept since. A transaction may also commit without naming a member, as in Kafka. [committed-offsets]
 //   - A committed offset stays until it, its group or its topic is deleted, or until the group has had no
 //     members, and the topic no commits, for the retention time (Host.Retention). While members read the
 //     topic, it does not expire. It never decreases, unless a member commits a lower one. It also stays
 //     when the group changes its protocol. [committed-offsets]
+//   - An offset that is committed within a transaction is pending until the transaction's marker arrives.
+//     Only a commit marker makes it the group's offset. Of two commits for a partition, the later one
+//     wins, whatever the order of their markers. [atomic-transactions]
 //   - An offset that nobody uses is removed after the retention time. [committed-offsets]
 //   - A member that sends no request for the length of its session timeout is removed. When another
 //     node becomes the coordinator, the timeout begins again for each member. The new coordinator
@@ -66,12 +70,16 @@
 //
 // # Formats
 //
-// Numbers are varints. Texts and lists begin with their length. The first byte is a version, 1.
+// Numbers are varints. Texts and lists begin with their length. The first byte is a version. That of an
+// entry is 1, and entries that begin with 2 belong to package transactions. A state has the lowest version
+// that can hold it.
 //
 //	entry    commands: kind (1 put a classic group, 2 commit offsets, 3 remove offsets, 4 delete a group,
-//	         5 change a group of the consumer protocol, 6 a member of a classic group has left), fields
+//	         5 change a group of the consumer protocol, 6 a member of a classic group has left, 7 commit
+//	         offsets that expire, 8 commit offsets within a transaction, 9 marker), fields
 //	state    all groups, ordered by id, each with its offsets, ordered by topic and partition, and with its
-//	         members of the consumer protocol
+//	         members of the consumer protocol. From version 2 on, offsets say when they expire. In version 3,
+//	         the fence (producer.Fence), the pending offsets by group, and the transactional ids follow
 //
 // # Known gaps
 //

@@ -7,7 +7,7 @@
 // # Reading order
 //
 // wire.go has the frames of requests and responses. api.go lists the requests that are served, with
-// their versions. server.go has the Server. authorize.go and refusals.go check the access rules.
+// their versions. server.go has the Server. authorize.go and refusals*.go check the access rules.
 // Each of the other files answers a few related requests.
 //
 // # Promises
@@ -22,14 +22,19 @@
 //     min.insync.replicas replicas. This also applies to acks=1. With acks=0 there is no response,
 //     as the protocol demands.
 //   - Each part of a request needs the same permission as in Apache Kafka. The parts that a user may not use
-//     are refused and change nothing, and the others are carried out. A response says nothing about topics
-//     and groups that the user may not see. Oracles: access-control, administration.
+//     are refused and change nothing, and the others are carried out. A response says nothing about topics,
+//     groups and transactional ids that the user may not see. Oracles: access-control, administration.
+//   - Transactions keep the promises of package transactions, with and without KIP-890. The version of a
+//     request says which protocol the client uses. Oracles: atomic-transactions, read-committed, fencing,
+//     transactions-end.
 //
 // # Known gaps
 //
 //   - Some of Kafka's settings have a fixed value here, which describes what the engine does. Other
 //     values are refused (settings.go).
-//   - There are no transactions and no fetch sessions.
+//   - There are no fetch sessions.
+//   - WriteTxnMarkers only aborts transactions, for operators. Coordinators do not use it, nor the versions
+//     of AddPartitionsToTxn that Kafka's brokers send to each other.
 //   - A record batch must have Kafka's current format (version 2), which all clients since 2017
 //     use.
 package kafka

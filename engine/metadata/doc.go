@@ -133,7 +133,7 @@
 //   - These commands may be repeated, and change nothing the second time: RegisterNode, RemoveNode,
 //     DrainNode, UndrainNode, CreateTopic with a token (a random number that identifies the
 //     command), DeleteTopic with an id, ReportDropped, AlterTopic, Reassign, CancelReassign,
-//     Settled, AlterUser, CreateRules, DeleteRules, AlterQuota.
+//     Settled, AlterUser, CreateRules, DeleteRules, AlterQuota, EnableTransactions.
 //   - Every command that DecodeCommand accepts can be applied to every state that Decode accepts.
 //     Both can be encoded again.
 //
@@ -185,6 +185,7 @@
 //	20 CreateTopic        as 5, then a list of settings as they were given: text name, text value
 //	21 AlterTopic         as 8, then the same list, and a list of the names of settings that lose
 //	                      their text
+//	22 EnableTransactions no fields
 //
 // Settings with keys from 7 on need the kinds 14 and 15, because the first release does not know
 // these keys. It would decode and reject a command of kind 5 or 8 with such a key, while later
@@ -243,6 +244,7 @@
 //	2 list of rules in the order of access.Rule.Compare
 //	3 list of quotas in the order of quota.Entity.Compare: entity, limit of each kind in thousandths
 //	4 list of topics by id: id, list of settings as they were given, by name: text name, text value
+//	5 no content: the section exists if transactions are enabled
 //
 // A partition (one that was deleted is the single byte 0):
 //

@@ -1,16 +1,19 @@
 // Package producer remembers a partition's idempotent producers. If a client sends a batch twice,
-// the batch is therefore appended only once. The table of producers is part of the log's replicated
-// state. The package does no I/O and uses no clock.
+// the batch is therefore appended only once. It also knows which transactions are open in the
+// partition. The table of producers is part of the log's replicated state. The package does no I/O and
+// uses no clock.
 //
 // # A guided tour
 //
-//	batch.go        the fields of a record batch that this package needs; computes sequence numbers
-//	window.go       remembers the last batches of one producer
-//	table.go        holds the windows and decides what to do with a batch
-//	order.go        sorts the producers by their last append, and removes the oldest first
-//	errors.go       the reasons for refusing a batch
-//	codec.go        encodes the table
-//	fingerprint.go  computes the fingerprint of the table
+//	batch.go         the fields of a record batch that this package needs; computes sequence numbers
+//	window.go        remembers the last batches of one producer
+//	table.go         holds the windows and decides what to do with a batch
+//	order.go         sorts the producers by their last append, and removes the oldest first
+//	permit.go        what coordinators send: permits and markers; the fence against late permits
+//	transactions.go  the open transactions
+//	errors.go        the reasons for refusing a batch
+//	codec.go         encodes the table
+//	fingerprint.go   computes the fingerprint of the table
 //
 // # How a log uses it
 //
@@ -47,7 +50,8 @@
 //   - A later epoch must start at sequence 0, otherwise the error is 45. When a later epoch starts,
 //     the batches of the previous epoch are forgotten.
 //   - An earlier epoch is refused with [ErrInvalidProducerEpoch] (47).
-//   - An unknown producer may start at any sequence in any epoch.
+//   - An unknown producer may start at any sequence in any epoch. With a permit for the first
+//     transaction of an epoch ([Permit.Fresh]), it must start at 0.
 //   - A producer id with a negative epoch or sequence is refused with [ErrInvalidBatch] (87).
 //
 // Two codes of the protocol are never used:
@@ -57,6 +61,20 @@
 //     producer may start at any sequence. So the error is 45, as in Kafka since version 1.0.
 //   - UNKNOWN_PRODUCER_ID (59), because unknown producers are accepted.
 //
+// # Transactions
+//
+// Package transactions describes the protocol. The table adds these rules:
+//
+//   - The first batch of a transaction needs a [Permit] that is newer than every marker of the same
+//     coordinator ([Fence]). Otherwise the error is [ErrNoTransaction]. Later batches need no permit.
+//   - While a producer's transaction is open, its batches of a later epoch get the same error, and
+//     batches outside of the transaction get [ErrInTransaction] (48).
+//   - A [Marker] ends the open transaction of its producer and epoch if it is newer than the permit that
+//     opened it. Any other marker only raises the fence.
+//
+// For each marker, the log calls [Table.CheckMarker], appends a control batch if a transaction ends, and
+// calls [Table.Marked].
+//
 // # When a producer is forgotten
 //
 // Log time is the largest timestamp of any batch appended so far. It never decreases and depends on
@@ -65,7 +83,8 @@
 // least recently is forgotten first. Both limits are settings of the log, which only commands
 // change.
 //
-// If a forgotten producer sends a late retry, the batch is appended again.
+// If a forgotten producer sends a late retry, the batch is appended again. But an open
+// transaction is never forgotten, and has its own copy of the producer's last batches.
 //
 // # Encoding
 //
@@ -73,7 +92,7 @@
 // and each has only one encoding.
 //
 //	offset  bytes  field
-//	     0      4  format version, 1
+//	     0      4  format version: 1, or 2 if the partition has had a transaction
 //	     4      4  number of producers
 //	     8      8  log time in ms
 //	    16      -  each producer:
@@ -83,6 +102,18 @@
 //	    18      2    number of batches, 1 to 5
 //	    20     16    each batch, the oldest first: first sequence (4), last
 //	                 sequence (4), base offset (8)
+//
+// In version 2, this follows the producers:
+//
+//	bytes  field
+//	    4  number of coordinators
+//	   16  each coordinator, by raft group: the group (8), index of its newest marker (8)
+//	    4  number of open transactions
+//	    -  each transaction, the oldest first: producer id (8), first offset (8), permit (17), then the
+//	       epoch and the batches as in a producer
+//
+// A permit is: coordinator (8), index (8), fresh (1). A marker is: coordinator (8), index (8), producer
+// id (8), time in ms (8), epoch (2), commit (1).
 //
 // There is no checksum, because the file that contains the table has one. The version is at offset
 // 0 in every format. [Decode] returns [ErrVersion] for an unknown version, and [ErrMalformed] for
@@ -95,10 +126,13 @@
 // Unit tests check the others.
 //
 //   - Check changes nothing. Check and Appended do not allocate once the table has reached its
-//     largest number of producers. Only the error for a refused batch is allocated.
-//   - A table depends only on its settings and the calls of Appended and SetSettings. Equal calls
-//     give equal encodings and fingerprints, even if a replica started from a decoded table.
+//     largest number of producers. Only the error for a refused batch, and a transaction that
+//     begins, are allocated.
+//   - A table depends only on its settings and the calls of Appended, Marked and SetSettings. Equal
+//     calls give equal encodings and fingerprints, even if a replica started from a decoded table.
 //     [log-state]
+//   - Once the marker of a transaction has arrived, no batch opens that transaction again, and no copy
+//     of the marker ends a later one. [transactions-end, atomic-transactions]
 //   - Decode checks everything, and allocates memory only in proportion to its input.
 //   - A batch that is sent again while it is remembered is recognized, also if its sequence numbers
 //     begin again at 0 within it. Other batches are accepted or refused by the rules above.
@@ -108,7 +142,8 @@
 // # Limits
 //
 // A producer takes 112 bytes of memory plus its place in a map, and 36 to 100 bytes when encoded. A
-// table without producers allocates no memory.
+// table without producers allocates no memory. MaxProducers does not limit the open transactions. Each
+// transactional id has at most one, and coordinators limit these ids.
 //
 // # Known gaps
 //
@@ -121,5 +156,7 @@
 //     has no such limit.
 //   - If the first batch of a producer is lost and the second arrives, the producer starts at the
 //     second, and a retry of the first is refused with 45. Kafka has the same rule. A client with
-//     one connection that sends in order is not affected.
+//     one connection that sends in order is not affected, unless its first batch is refused for a
+//     passing reason. A missing permit is such a reason, if the transaction is not the first of its
+//     epoch. The client then has to abort the transaction.
 package producer

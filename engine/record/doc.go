@@ -28,6 +28,18 @@
 // varint offset delta, key and value (varint length, or -1 for null, then the bytes), and a
 // varint number of headers (key, value).
 //
+// # Markers
+//
+// A [Marker] ends a transaction. It is a batch with the attributes 4 and 5, the producer's id and epoch, the
+// base sequence -1, and one record:
+//
+//	key     version, 0 (2 bytes); 0 for an abort or 1 for a commit (2)
+//	value   version, 0 (2 bytes); epoch of the coordinator, 0 (4)
+//	header  only in an abort: "first", with the offset at which the transaction begins (8 bytes)
+//
+// Only a log writes markers. So an [Opener] accepts batches of transactions but no markers, [ValidateStored]
+// accepts both, and [Validate] neither.
+//
 // # Promises
 //
 // The name behind a promise is the oracle of the simulator that checks it, see docs/oracles.md.
@@ -41,8 +53,8 @@
 //     after them.
 //   - An [Opener] also checks that compressed records can be read, and that timestamps are in
 //     range. Leaders use it for batches from clients. For committed batches, replicas use only
-//     Validate. Earlier versions of this program do the same, so all replicas accept the same
-//     batches. [log-state]
+//     Validate, or ValidateStored within a transaction. Earlier versions of this program do the same,
+//     so all replicas accept the same batches. [log-state]
 //   - The results of [Split], [Batches] and [Records] share memory with the argument, except for
 //     records that were compressed.
 //   - The batches that a leader replicates have the largest timestamp of their records in the
@@ -73,6 +85,6 @@
 //     retention treats the batch as written when it arrived.
 //   - Producer id, epoch and sequence are handled by package producer.
 //   - Formats 0 and 1 are not supported ([ErrMagic]).
-//   - Transactional batches are refused, because there are no transactions.
+//   - [RecordsFrom] skips markers, but not the records of aborted transactions.
 //   - In records, varints may be longer than necessary, as in Kafka.
 package record

@@ -7,7 +7,8 @@
 //
 // command.go defines what an entry can contain; apply.go and trim.go execute it. retention.go
 // computes from the retention settings where the log should begin. Package producer has the table
-// of idempotent producers, in which apply.go looks for repeated batches.
+// of idempotent producers, in which apply.go looks for repeated batches. transactions.go executes the
+// batches and markers of transactions, and aborted.go tells readers which batches they must skip.
 //
 // New bytes go to the tail, the end of the log in memory (tail.go). The tail consists of chunks,
 // which are also the write buffers: a full chunk is written to the segment's file (file.go), or
@@ -57,10 +58,18 @@
 //   - Compaction keeps the newest record of each key, and the order, offsets and timestamps of the
 //     records that it keeps. A tombstone stays as long as an older record of its key does.
 //     [compaction]
+//   - Below [Log.StableOffset], every transaction has its marker. [Log.ReadCommitted] lists each aborted
+//     transaction that has a batch in its result, also after a restart, a trim, an install or a
+//     compaction. [read-committed]
+//   - A batch of a transaction is appended only while the transaction is open or with a valid permit,
+//     and a marker only if it ends a transaction. [log-state]
+//   - Compaction stops before the first open transaction. It removes markers and aborted batches, and an
+//     aborted record replaces no other. [read-committed]
 //   - It is always known which file is damaged. Each batch has a checksum, an offset and a term.
 //     The checkpoint and the index of a segment have the checksum of the whole segment. Each
 //     checkpoint has a checksum and an id. These checks also find stale bytes and writes that went
-//     to the wrong place. A damaged segment affects only reads of its own records ([DamageError]).
+//     to the wrong place. A damaged segment affects only reads of its own records ([DamageError]),
+//     and committed reads of the transactions that it aborts.
 //     Repair replaces it with a copy from any replica, if the copy has the right checksum. Assemble
 //     makes such a copy from several damaged ones. Damaged indexes are built again from their
 //     segments. Each checkpoint has two files of equal bytes, so a damaged one can be written
@@ -152,7 +161,8 @@
 //	offset  bytes  field
 //	     0      4  magic "LWCP"
 //	     4      4  format version: 4, or 5 if the log has a state of compaction, or 6 if this state
-//	               has a plan of version 2
+//	               has a plan of version 2, or 7 once the log has applied a batch or a marker of a
+//	               transaction
 //	     8      4  length of the record; the file may end in zeros
 //	    12      4  CRC32C of everything else
 //	    16      8  checkpoint id
@@ -182,6 +192,8 @@
 //	     -     48  per segment: base offset, end offset, length, index interval (bit 62: the
 //	               segment is compacted), largest timestamp in ms (8 each), CRC32C (4),
 //	               generation (4); the last one is the active segment
+//	            8  in version 7, after each segment: 1 plus the lowest offset that its markers
+//	               abort; 0 if they abort nothing, or if the segment is compacted
 //	           16  per term that has a batch in a segment: term, offset of its
 //	               first record
 //	            -  producer table, see package producer
@@ -199,15 +211,17 @@
 //
 //	offset  bytes  field
 //	     0      4  magic "LWIX"
-//	     4      4  format version, 2
+//	     4      4  format version: 2, or 3 if it lists aborted transactions
 //	     8      8  base offset
 //	    16      8  length of the segment
 //	    24      8  index interval
 //	    32      4  CRC32C of the segment
 //	    36      4  number of entries
-//	    40      4  reserved, 0
+//	    40      4  number of aborted transactions
 //	    44      4  CRC32C of everything else
 //	    48     16  per entry: base offset of a batch, its position
+//	     -     24  per abort marker in the segment: producer id, first offset of the transaction,
+//	               offset of the marker; compacted segments list none
 //
 // File "seeds", the list of leftover segments:
 //
@@ -221,8 +235,8 @@
 // Command, as an entry's data:
 //
 //	offset  bytes  field
-//	     0      1  kind: 1 batch, 2 settings, 3 trim, 4 seal, 5 plan, 6 swap; the log ignores 128
-//	               and above
+//	     0      1  kind: 1 batch, 2 settings, 3 trim, 4 seal, 5 plan, 6 swap, 7 batch of a
+//	               transaction, 8 marker; the log ignores 128 and above
 //	     1      -  kind 1: one record batch, format 2
 //	     1      1  kind 2: encoding version, 3
 //	     2     56  kind 2: the settings as in a checkpoint record
@@ -242,8 +256,11 @@
 //	    11      4  kind 6: number of segments
 //	    15     36  kind 6, per segment: base offset, end offset, length, largest timestamp (8 each),
 //	               CRC32C (4)
+//	     1     17  kind 7: a permit, see package producer; zeros if the transaction is open
+//	    18      -  kind 7: one record batch
+//	     1     35  kind 8: a marker, see package producer
 //
-// Kinds 4 to 6, and version 2 of kind 5, are proposed only when all nodes of the cluster know them.
+// Kinds 4 to 8, and version 2 of kind 5, are proposed only when all nodes of the cluster know them.
 //
 // # Limits and known gaps
 //
@@ -287,7 +304,13 @@
 //     compressed, so the log may grow. If they need more than Settings.MaxBatchBytes or
 //     Settings.SegmentBytes, they are divided into several batches. But a single record may need
 //     more than that.
-//   - The last record that a compaction reads always stays until the next one.
+//   - The last record that a compaction reads always stays until the next one, even if it is a marker
+//     or was aborted.
+//   - A replica that has applied a swap serves no committed reads of these offsets until it has the new
+//     segments ([ErrCompacting]). This applies only to logs that have had a transaction.
+//   - A committed read needs the indexes of the later segments that abort its batches. If such an index
+//     is lost and its segment is damaged, the read fails until the segment is repaired.
+//   - A trim does not wait for open transactions, so it may delete their first batches.
 //   - A compacted log has at least eight segments if its records are as old as Settings.RetentionMs.
 //     A record may therefore stay for an eighth of that time longer than in a log that is not compacted.
 //   - A trim cancels a compaction. If clients delete records more often than a log can be compacted,
