@@ -81,7 +81,7 @@ func TestDecodeCommandRefuses(t *testing.T) {
 		"one byte":         {[]byte{1}, metadata.ErrMalformed},
 		"another version":  {[]byte{2, 3, 5}, metadata.ErrVersion},
 		"kind 0":           {[]byte{1, 0, 5}, metadata.ErrVersion},
-		"a later kind":     {[]byte{1, 22, 5}, metadata.ErrVersion},
+		"a later kind":     {[]byte{1, 23, 5}, metadata.ErrVersion},
 		"a later setting":  {[]byte{1, 8, 1, 't', 0, 1, 7, 4, 0}, metadata.ErrMalformed},
 		"a later unset":    {[]byte{1, 8, 1, 't', 0, 0, 1, 11}, metadata.ErrMalformed},
 		"no texts":         {[]byte{1, 21, 1, 't', 0, 0, 0, 0, 0}, metadata.ErrMalformed},
