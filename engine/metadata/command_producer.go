@@ -34,7 +34,7 @@ func (c AllocateProducers) apply(t *transaction) (Answer, *Error) {
 
 // EnableTransactions records that all nodes know the commands of transactions, so that these may be proposed
 // from now on, also while a node is down. A node with an older program stops when it has to apply this
-// command, before its logs can differ from those of the others. The command may be repeated.
+// command, so it cannot go on with logs whose commands it does not know. The command may be repeated.
 type EnableTransactions struct{}
 
 func (EnableTransactions) kind() kind             { return kindEnableTransactions }
