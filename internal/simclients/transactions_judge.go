@@ -10,43 +10,35 @@ import (
 
 // These are the oracles for transactions. They look for the anomalies that Jepsen has found in Kafka and its
 // kin: aborted and intermediate reads, torn transactions, lost and doubled writes, and transactions that hang.
-const (
-	OracleAtomic          = "atomic-transactions"
-	OracleReadCommitted   = "read-committed"
-	OracleFencing         = "fencing"
-	OracleExactlyOnce     = "exactly-once"
-	OracleTransactionsEnd = "transactions-end"
-)
-
-const afterLoss = "a node has continued alone after the loss of a majority"
-
 var (
-	_ = checker.Declare(checker.Oracle{
-		Name: OracleAtomic, Unless: afterLoss,
+	OracleAtomic = checker.Declare(checker.Oracle{
+		Name: "atomic-transactions", Unless: afterLoss,
 		About:   "all batches of a transaction are committed, each once, or none is; they are if the commit was acknowledged, and only if it was requested and not refused",
 		Meaning: "A transaction was torn, lost or stored twice, or was committed against the will of its producer.",
 	})
-	_ = checker.Declare(checker.Oracle{
-		Name: OracleReadCommitted, Unless: afterLoss,
+	OracleReadCommitted = checker.Declare(checker.Oracle{
+		Name: "read-committed", Unless: afterLoss,
 		About:   "a reader with read_committed gets no record that is aborted, or whose commit was not requested yet, and skips no committed one",
 		Meaning: "A reader got a record that it must not see, or missed one.",
 	})
-	_ = checker.Declare(checker.Oracle{
-		Name: OracleFencing, Unless: afterLoss,
+	OracleFencing = checker.Declare(checker.Oracle{
+		Name: "fencing", Unless: afterLoss,
 		About:   "once a new producer has got its epoch, earlier ones with the same transactional id commit nothing",
 		Meaning: "A producer that had been replaced committed a transaction.",
 	})
-	_ = checker.Declare(checker.Oracle{
-		Name: OracleExactlyOnce, Unless: afterLoss + ", or offsets expire",
+	OracleExactlyOnce = checker.Declare(checker.Oracle{
+		Name: "exactly-once", Unless: afterLoss + ", or offsets expire",
 		About:   "members of a group that commit their offsets in transactions copy each record exactly once, and the group's offsets say how far",
 		Meaning: "Offsets and records of a transaction did not become visible together, or two members copied the same record.",
 	})
-	_ = checker.Declare(checker.Oracle{
-		Name: OracleTransactionsEnd, Unless: afterLoss,
+	OracleTransactionsEnd = checker.Declare(checker.Oracle{
+		Name: "transactions-end", Unless: afterLoss,
 		About:   "an abandoned transaction ends soon after its timeout, readers then reach the end of the log, and its id can commit again",
 		Meaning: "A transaction hangs, so readers or producers wait for ever.",
 	})
 )
+
+const afterLoss = "a node has continued alone after the loss of a majority"
 
 // batchID identifies a batch of a transaction.
 type batchID struct {
