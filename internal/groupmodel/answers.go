@@ -259,8 +259,8 @@ func (c *coordinator) left(r *request, have *groups.Group, a *kmsg.LeaveGroupRes
 		gone := !slices.ContainsFunc(have.Members, func(s groups.Member) bool {
 			return s.SessionMs > 0 && (s.ID == id || id == "" && s.Instance == instance)
 		})
-		// The coordinator gives up the replication after about five seconds, or at once if too many entries wait. The member
-		// has left all the same.
+		// The coordinator gives up the replication after about five seconds, or at once if it has no room for the entry. The
+		// member has left all the same.
 		if code == 0 && !gone && c.m.Local(c.node)-r.at < replicationTakes-time.Second && !c.m.Congested(c.node, c.m.homeOf(r.group).number) {
 			return fmt.Sprintf("%s%s has left, but this is not replicated", id, instance)
 		}

@@ -34,14 +34,16 @@ func (c *Cluster) newGroupModel() *groupmodel.Model {
 	})
 }
 
-// congested reports whether a partition of __consumer_offsets has uncommitted entries on a node, and a low limit for them.
+// congested reports whether a node may refuse a proposal for a partition of __consumer_offsets at once: there is no
+// room on the disks, or the partition has uncommitted entries and a low limit for them.
 func (c *Cluster) congested(node env.NodeID, partition int32) bool {
-	return c.limitsPartitions(checker.Produce) && slices.ContainsFunc(c.groups, func(g *group) bool {
+	p := c.hosts[node-1].process
+	return slices.ContainsFunc(c.groups, func(g *group) bool {
 		if !g.coordinates || g.deleted || g.part.Partition != partition {
 			return false
 		}
-		m := c.hosts[node-1].process.known(g)
-		return m != nil && m.truth.End > m.applied
+		m := p.known(g)
+		return m != nil && (c.limitsPartitions(checker.Produce) && m.truth.End > m.applied || c.lacksStorage(p, g))
 	})
 }
 
