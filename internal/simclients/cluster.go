@@ -40,6 +40,9 @@ type Cluster interface {
 	// result is nil if nobody observes the run.
 	Observe(client int, node env.NodeID, request string) *Attempt
 
+	// Straggle does what a leader does with the first batch of a transaction in a partition of TransactionTopic, but
+	// slowly: it gets a permit now, and proposes the batch after the delay.
+	Straggle(client int, partition int32, r engine.PermitRequest, batch []byte, delay time.Duration)
 	// Probes counts rare situations. Clients tell it what they ask and which answers they get.
 	Probes() *probes.Prober
 	// Produced is called when a client knows the result of a produce, whose batch had the given size.

@@ -37,6 +37,10 @@ func (p *transactor) newBatch(partition int32) *transactionalBatch {
 // abort.
 func (p *transactor) produce(t *env.Task, x *transaction) bool {
 	hasty, failed := !p.calm && p.draw.Chance(1, 10), false
+	if hasty && p.draw.Chance(1, 2) {
+		p.straggle(t, x.batches[0])
+		return false
+	}
 	for tries := p.draw.Between(2, 12); tries > 0 && !failed && p.step(t); tries-- {
 		left := slices.DeleteFunc(slices.Clone(x.batches), func(b *transactionalBatch) bool { return b.base >= 0 })
 		nodes := make([]env.NodeID, len(left))
@@ -68,6 +72,15 @@ func (p *transactor) produce(t *env.Task, x *transaction) bool {
 		p.q.sleep(t, p.draw.Duration(0, coordinatorPause))
 	}
 	return false
+}
+
+// straggle hands a batch to a leader that is slow between the permit and the proposal, so that the batch may follow
+// the marker by seconds. On the simulated links alone, a marker hardly ever overtakes a permit.
+func (p *transactor) straggle(t *env.Task, b *transactionalBatch) {
+	p.abandoned = true
+	ask := engine.PermitRequest{TransactionalID: p.id.name, Producer: p.self, Add: p.modern}
+	p.q.c.Straggle(p.id.number, b.partition, ask, b.bytes, p.draw.Duration(0, 3*time.Second))
+	p.q.sleep(t, p.draw.Duration(0, 200*time.Millisecond))
 }
 
 // sendBatch sends a batch once. `next` is true if all earlier batches of its partition are acknowledged. `done`

@@ -3,10 +3,14 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/producer"
+	"github.com/lockstep-log/lockstep/engine/transactions"
+	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/logmodel"
 	"github.com/lockstep-log/lockstep/internal/simclients"
 )
@@ -81,4 +85,27 @@ func (c *Cluster) openTransaction() string {
 		}
 	}
 	return ""
+}
+
+// Straggle implements simclients.Cluster.
+func (s clientView) Straggle(client int, partition int32, r engine.PermitRequest, batch []byte, delay time.Duration) {
+	c := s.c
+	g := c.transacted()[partition]
+	onLeader := func(f func(*engine.Node)) {
+		if leader := g.leaderHost(); leader != nil && !c.healed {
+			c.call(client, leader.id, simclients.OverheadBytes, func(n *engine.Node, _ func(int, func())) { f(n) }, func(error) {})
+		}
+	}
+	r.Partition = transactions.Partition{Topic: uint64(g.topic), Group: g.id}
+	onLeader(func(n *engine.Node) {
+		n.Permit(r, func(permit producer.Permit, code transactions.Code) {
+			if code != transactions.OK || delay%4 == 0 {
+				permit = producer.Permit{} // the leader believes that the transaction is open
+			}
+			command := wal.AppendTransactionalCommand(nil, permit, batch)
+			c.k.After(delay, func() {
+				onLeader(func(n *engine.Node) { n.Propose(g.id, command, 0, func(engine.ProposeResponse) {}) })
+			})
+		})
+	})
 }
