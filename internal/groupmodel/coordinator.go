@@ -58,9 +58,14 @@ func (m *Model) Elected(node env.NodeID, partition int32, term uint64) {
 	h := m.homes[partition]
 	c := &coordinator{m: m, node: node, term: term, began: m.Local(node), talks: map[string]*talk{}}
 	h.coordinators, h.calm = append(h.coordinators, c), calm{}
-	for _, r := range m.pending { // a node that was just elected lets requests wait until it can serve them
-		if r.node == node && !r.ended && r.group != "" && m.homeOf(r.group) == h {
-			c.hear(r)
+	c.eachWaiting(h, c.hear) // a node that was just elected lets requests wait until it can serve them
+}
+
+// eachWaiting calls f for each request about a single group in h that the node has not answered yet.
+func (c *coordinator) eachWaiting(h *home, f func(*request)) {
+	for _, r := range c.m.pending {
+		if r.node == c.node && !r.ended && r.group != "" && c.m.homeOf(r.group) == h {
+			f(r)
 		}
 	}
 }
@@ -170,29 +175,43 @@ func (t *talk) forget(generation int32) {
 // hear is called when a request about a single group arrives.
 func (c *coordinator) hear(r *request) {
 	t, now := c.talk(r.group), c.m.Local(c.node)
-	leaves := func(id, instance string) {
-		for _, one := range c.named(t, r.group, id, instance) {
-			t.member(one).leaves = max(now, 1)
-		}
-	}
 	switch q := r.body.(type) {
 	case *kmsg.JoinGroupRequest:
 		t.causes[r] = now
 		if q.MemberID != "" {
 			t.member(q.MemberID).joins = append(t.member(q.MemberID).joins, q)
-		} else if q.InstanceID != nil {
-			leaves("", *q.InstanceID) // the new process takes the place of the old one
 		}
 	case *kmsg.LeaveGroupRequest:
 		t.causes[r] = now
+	case *kmsg.SyncGroupRequest:
+		c.assigned(t, q)
+	}
+	c.markLeaving(r)
+	if id := senderOf(r.body); id != "" {
+		t.member(id).asked = now
+	}
+}
+
+// markLeaving marks the members that a request removes or replaces.
+func (c *coordinator) markLeaving(r *request) {
+	t := c.talk(r.group)
+	leaves := func(id, instance string) {
+		for _, one := range c.named(t, r.group, id, instance) {
+			t.member(one).leaves = max(c.m.Local(c.node), 1)
+		}
+	}
+	switch q := r.body.(type) {
+	case *kmsg.JoinGroupRequest:
+		if q.MemberID == "" && q.InstanceID != nil {
+			leaves("", *q.InstanceID) // the new process takes the place of the old one
+		}
+	case *kmsg.LeaveGroupRequest:
 		if q.Version < 3 {
 			leaves(q.MemberID, "")
 		}
 		for i := range q.Members {
 			leaves(q.Members[i].MemberID, text(q.Members[i].InstanceID))
 		}
-	case *kmsg.SyncGroupRequest:
-		c.assigned(t, q)
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		switch {
 		case q.MemberEpoch == -1:
@@ -200,9 +219,6 @@ func (c *coordinator) hear(r *request) {
 		case q.MemberEpoch == 0 && q.InstanceID != nil:
 			leaves("", *q.InstanceID)
 		}
-	}
-	if id := senderOf(r.body); id != "" {
-		t.member(id).asked = now
 	}
 }
 

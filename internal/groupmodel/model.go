@@ -108,6 +108,11 @@ func (m *Model) lasting(oracle, group, who, problem string) {
 // The first replica that applies an entry shows what it has changed. The others must agree.
 func (m *Model) Applied(node env.NodeID, partition int32, index, term uint64) {
 	h, s := m.homes[partition], m.State(node, partition)
+	if c := h.at(node); c != nil && term < c.term {
+		// A new coordinator serves requests only after it has applied the entries of earlier terms. Such an entry
+		// may add the static member that a waiting request names by its instance id.
+		c.eachWaiting(h, c.markLeaving)
+	}
 	if s == nil || index < h.index {
 		return
 	}
