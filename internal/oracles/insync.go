@@ -158,7 +158,7 @@ type Tenure struct {
 	badAt   sim.Time // when a fault last slowed down a link or a disk of the group; -1 if none did
 	// stuck is true if the leader has had an uncommitted entry for a long time, and cannot commit it,
 	// because too few members have it. For example, this happens if one follower is paused and the
-	// other one refuses the entry because of its size.
+	// other one refuses the entry because of its size, or if the disks still write earlier entries.
 	stuck bool
 }
 
@@ -177,10 +177,8 @@ func (t *Tenure) Look(s *Sight) {
 	if s.Disturbed {
 		t.badAt = now
 	}
-	// The variable `committed` is the time at which the leader's oldest uncommitted entry was
-	// added. If all entries are committed, it is the current time.
-	committed, _ := s.Log.caughtUpAt(s.Now, s.Commit)
-	t.stuck = now-committed.True > s.ToleranceNs/2 && !s.canCommit()
+	appended, _ := s.Log.caughtUpAt(s.Now, s.committable()) // of the oldest entry that cannot be committed yet
+	t.stuck = now-appended.True > s.ToleranceNs/2
 	for i := range s.Members {
 		if m := &s.Members[i]; m.Node != s.Leader.Node {
 			t.look(&t.watches[i], s, m)
@@ -188,12 +186,22 @@ func (t *Tenure) Look(s *Sight) {
 	}
 }
 
-// canCommit reports whether the leader can commit its next entry. For that, the entry must be durable on a
-// quorum of members that run and are connected to the leader.
-func (s *Sight) canCommit() bool {
+// committable returns the highest index that the leader has committed or can commit. For that, the entry must be
+// durable on a quorum of members that run and are connected to the leader.
+func (s *Sight) committable() uint64 {
+	index := s.Commit
+	for i := range s.Members {
+		if durable := s.Members[i].Log.Durable; durable > index && s.onQuorum(durable) {
+			index = durable
+		}
+	}
+	return index
+}
+
+func (s *Sight) onQuorum(index uint64) bool {
 	have := 0
 	for i := range s.Members {
-		if m := &s.Members[i]; m.Log.Durable > s.Commit && m.Healthy && !m.Fenced {
+		if m := &s.Members[i]; m.Log.Durable >= index && m.Healthy && !m.Fenced {
 			have++
 		}
 	}
