@@ -32,7 +32,7 @@
 // is empty if the feature works. The names of all features are in features_test.go. The program for
 // kcat has only this task.
 //
-//	{"feature": "transactions", "reason": "there are no transactions"}
+//	{"feature": "transactions", "reason": "the aborted record was read"}
 //
 // # Tests
 //

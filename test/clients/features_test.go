@@ -24,7 +24,7 @@ var features = []struct{ name, text string }{
 	{"produce", "write and read records with keys, headers and timestamps"},
 	{"compression", "gzip, Snappy, LZ4 and Zstandard"},
 	{"idempotence", "idempotent producer"},
-	{"transactions", "transactions"},
+	{"transactions", "commit and abort transactions, and read only what is committed"},
 	{"time", "find an offset by time"},
 	{"group", "consumer group whose members share a topic, and continue at its offsets"},
 	{"new group", "the same with the new protocol (KIP-848)"},
@@ -34,12 +34,6 @@ var features = []struct{ name, text string }{
 	{"settings", "change and describe the settings of a topic"},
 	{"delete records", "delete records below an offset"},
 	{"cluster", "describe the cluster"},
-}
-
-// missing are the features that the cluster does not have, with the reason. The test fails if a client
-// can use one of these features, or if it cannot use a feature that is not listed here.
-var missing = map[string]string{
-	"transactions": "the cluster has no transactions",
 }
 
 // results are the results of a client: for each feature "" if it works, or else the client's message.
@@ -58,14 +52,8 @@ func TestFeatures(t *testing.T) {
 			c.adapter("topic", "create", prefix+"-group", "--partitions", "2", "--timeout", "2m")
 			all[one.name] = one.features(t, c.servers(), prefix)
 			for _, f := range features {
-				reason, used := all[one.name][f.name]
-				switch why := missing[f.name]; {
-				case why == "" && reason != "":
+				if reason := all[one.name][f.name]; reason != "" {
 					t.Errorf("%s: %s", f.text, reason)
-				case why != "" && used && reason == "":
-					t.Errorf("%s: works, although %s", f.text, why)
-				case reason != "":
-					t.Logf("%s: %s", f.text, reason)
 				}
 			}
 		})
@@ -121,23 +109,13 @@ What each client can do with a cluster of three nodes. A dash means that the cli
 	for _, f := range features {
 		fmt.Fprintf(&b, "| %s |", f.text)
 		for _, c := range clients {
-			reason, used := all[c.name][f.name]
-			switch {
-			case !used:
-				b.WriteString(" – |")
-			case reason == "":
+			if _, used := all[c.name][f.name]; used {
 				b.WriteString(" yes |")
-			default:
-				b.WriteString(" **no** |")
+			} else {
+				b.WriteString(" – |")
 			}
 		}
 		b.WriteString("\n")
-	}
-	b.WriteString("\n| not possible | reason |\n|---|---|\n")
-	for _, f := range features {
-		if why := missing[f.name]; why != "" {
-			fmt.Fprintf(&b, "| %s | %s |\n", f.text, why)
-		}
 	}
 	b.WriteString("\n`franz-go` has a large test suite, which also passes with this cluster. Some of its tests are left out:\n\n| tests | reason |\n|---|---|\n")
 	for _, one := range suiteWithout {

@@ -11,12 +11,11 @@ import (
 )
 
 // suiteWithout has the tests of franz-go that do not run against this cluster, with the reason. runSuite
-// does not start the tests of the first two entries. The other tests start, and then skip themselves.
+// does not start the tests of the first entry. The other tests start, and then skip themselves.
 var suiteWithout = []struct {
 	tests  []string
 	reason string
 }{
-	{[]string{"TestTxnEtl"}, missing["transactions"]},
 	{[]string{"Test848RegexBrokerResolves"}, "it reads the internal topic `__consumer_offsets`, which has no records here"},
 	{[]string{"TestShareGroup", "TestShareGroupETL", "TestShareGroupAckOnClose", "TestShareGroupOffsetsAdmin", "TestConsumeRegexShareSkipsInternal"}, "the cluster has no share groups"},
 	{[]string{"TestSCRAMAuth", "TestSCRAMAuthBadCredentials", "TestOAuthAuth"}, "the test cluster has no users"},
@@ -58,7 +57,7 @@ func runSuite(t *testing.T, c *cluster, binary, directory, tests string) (passed
 	t.Helper()
 	log := logFile(t, "franz-go suite "+strings.Trim(tests, ".^$"))
 	cmd := exec.CommandContext(t.Context(), binary, "-test.v", "-test.timeout", "15m", "-test.run", tests,
-		"-test.skip", "^("+strings.Join(slices.Concat(suiteWithout[0].tests, suiteWithout[1].tests), "|")+")$")
+		"-test.skip", "^("+strings.Join(suiteWithout[0].tests, "|")+")$")
 	cmd.Dir = directory
 	cmd.Env = append(os.Environ(), "KGO_SEEDS="+c.servers(), "KGO_TEST_RECORDS=20000", "KGO_LOG_LEVEL=none")
 	cmd.Stdout, cmd.Stderr = log, log

@@ -82,9 +82,9 @@ class Features:
         check(not errors, errors)
         return offsets
 
-    def read(self, offset):
+    def read(self, offset, **settings):
         """Reads one record of the data topic."""
-        consumer = self.consumer()
+        consumer = self.consumer(**settings)
         consumer.assign([TopicPartition(self.data, 0, offset)])
         record = consumer.poll(60)
         consumer.close()
@@ -108,11 +108,17 @@ class Features:
         check(sent == list(range(sent[0], sent[0] + 100)), "offsets have gaps")
 
     def transactions(self):
+        """Aborts one transaction and commits the next. Only a reader of uncommitted records may see the first one."""
         producer = Producer({"bootstrap.servers": self.servers, "transactional.id": self.prefix})
-        producer.init_transactions(20)
-        producer.begin_transaction()
-        producer.produce(self.data, "in a transaction", partition=0)
-        producer.commit_transaction(20)
+        producer.init_transactions(60)
+        offsets = []
+        for value, end in ("aborted", producer.abort_transaction), ("committed", producer.commit_transaction):
+            producer.begin_transaction()
+            producer.produce(self.data, value, partition=0, on_delivery=lambda _, r: offsets.append(r.offset()))
+            producer.flush()
+            end(60)
+        check(self.read(offsets[0], isolation_level="read_uncommitted").value() == b"aborted", "the aborted record is not in the log")
+        check(self.read(offsets[0], isolation_level="read_committed").value() == b"committed", "the aborted record was read")
 
     def time(self):
         later = int(time.time() * 1000) + 1000

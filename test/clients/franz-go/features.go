@@ -71,11 +71,13 @@ func (f *features) send(records []*kgo.Record, options ...kgo.Opt) error {
 }
 
 // read reads the record at an offset of the data topic.
-func (f *features) read(offset int64) (*kgo.Record, error) {
-	c := f.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{f.data: {0: kgo.NewOffset().At(offset)}}))
+func (f *features) read(offset int64, options ...kgo.Opt) (*kgo.Record, error) {
+	c := f.client(append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{f.data: {0: kgo.NewOffset().At(offset)}}))...)
 	defer c.Close()
+	limited, cancel := context.WithTimeout(f.ctx, time.Minute)
+	defer cancel()
 	for {
-		fetches := c.PollFetches(f.ctx)
+		fetches := c.PollFetches(limited)
 		if err := fetches.Err(); err != nil {
 			return nil, err
 		}
@@ -136,18 +138,35 @@ func (f *features) idempotence() error {
 	return nil
 }
 
+// transactions aborts one transaction and commits the next. Only a reader of uncommitted records may
+// see the first one.
 func (f *features) transactions() error {
 	c := f.client(kgo.TransactionalID(f.prefix))
 	defer c.Close()
-	limited, cancel := context.WithTimeout(f.ctx, 20*time.Second)
+	limited, cancel := context.WithTimeout(f.ctx, time.Minute)
 	defer cancel()
-	if err := c.BeginTransaction(); err != nil {
-		return err
+	aborted, committed := &kgo.Record{Topic: f.data, Value: []byte("aborted")}, &kgo.Record{Topic: f.data, Value: []byte("committed")}
+	for _, r := range []*kgo.Record{aborted, committed} {
+		if err := c.BeginTransaction(); err != nil {
+			return err
+		}
+		if err := c.ProduceSync(limited, r).FirstErr(); err != nil {
+			return err
+		}
+		if err := c.EndTransaction(limited, r == committed); err != nil {
+			return err
+		}
 	}
-	if err := c.ProduceSync(limited, &kgo.Record{Topic: f.data, Value: []byte("in a transaction")}).FirstErr(); err != nil {
-		return err
+	for want, level := range map[string]kgo.IsolationLevel{"aborted": kgo.ReadUncommitted(), "committed": kgo.ReadCommitted()} {
+		got, err := f.read(aborted.Offset, kgo.FetchIsolationLevel(level))
+		if err != nil {
+			return err
+		}
+		if string(got.Value) != want {
+			return fmt.Errorf("the first record is %q instead of %q", got.Value, want)
+		}
 	}
-	return c.EndTransaction(limited, kgo.TryCommit)
+	return nil
 }
 
 func (f *features) time() error {

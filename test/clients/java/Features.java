@@ -155,13 +155,34 @@ class Features {
         }
     }
 
-    void transactions() {
-        try (var producer = producer(Map.of("transactional.id", prefix, "max.block.ms", 20_000))) {
+    /** Aborts one transaction and commits the next. Only a reader of uncommitted records may see the first one. */
+    void transactions() throws Exception {
+        long offset;
+        try (var producer = producer(Map.of("transactional.id", prefix))) {
             producer.initTransactions();
             producer.beginTransaction();
-            producer.send(new ProducerRecord<>(data.topic(), 0, null, "in a transaction"));
+            offset = producer.send(new ProducerRecord<>(data.topic(), 0, null, "aborted")).get().offset();
+            producer.abortTransaction();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(data.topic(), 0, null, "committed"));
             producer.commitTransaction();
         }
+        check(first(offset, "read_uncommitted").equals("aborted"), "the aborted record is not in the log");
+        check(first(offset, "read_committed").equals("committed"), "the aborted record was read");
+    }
+
+    /** Returns the first value that a reader of the data topic gets, from an offset on. */
+    String first(long offset, String isolation) throws Exception {
+        var values = new ArrayList<String>();
+        try (var consumer = consumer(Map.of("isolation.level", isolation))) {
+            consumer.assign(List.of(data));
+            consumer.seek(data, offset);
+            soon(() -> {
+                consumer.poll(Duration.ofSeconds(1)).forEach(r -> values.add(r.value()));
+                return !values.isEmpty();
+            }, "there is no record");
+        }
+        return values.get(0);
     }
 
     void time() throws Exception {

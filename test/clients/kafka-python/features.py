@@ -64,9 +64,9 @@ class Features:
         producer.close()
         return offsets
 
-    def read(self, offset):
+    def read(self, offset, **settings):
         """Reads one record of the data topic."""
-        consumer = self.consumer()
+        consumer = self.consumer(consumer_timeout_ms=60_000, **settings)
         consumer.assign([self.data])
         consumer.seek(self.data, offset)
         record = next(consumer)
@@ -90,14 +90,19 @@ class Features:
         check(sent == list(range(sent[0], sent[0] + 100)), "offsets have gaps")
 
     def transactions(self):
-        producer = KafkaProducer(bootstrap_servers=self.servers, transactional_id=self.prefix, max_block_ms=20_000)
+        """Aborts one transaction and commits the next. Only a reader of uncommitted records may see the first one."""
+        producer = KafkaProducer(bootstrap_servers=self.servers, transactional_id=self.prefix)
+        offsets = []
         try:
             producer.init_transactions()
-            producer.begin_transaction()
-            producer.send(self.data.topic, b"in a transaction", partition=0)
-            producer.commit_transaction()
+            for value, end in (b"aborted", producer.abort_transaction), (b"committed", producer.commit_transaction):
+                producer.begin_transaction()
+                offsets.append(producer.send(self.data.topic, value, partition=0).get(timeout=60).offset)
+                end()
         finally:
             producer.close(timeout=1)
+        check(self.read(offsets[0], isolation_level="read_uncommitted").value == b"aborted", "the aborted record is not in the log")
+        check(self.read(offsets[0], isolation_level="read_committed").value == b"committed", "the aborted record was read")
 
     def time(self):
         later = int(time.time() * 1000) + 1000

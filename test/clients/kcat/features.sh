@@ -44,8 +44,22 @@ idempotence() {
   same 100 "$((after - before))"
 }
 
+# first OFFSET ISOLATION prints the first value that a reader of the data topic gets, from an offset on.
+first() { timeout 60 kcat -b "$servers" -t "$data" -p 0 -C -o "$1" -c 1 -q -f %s -X isolation.level="$2"; }
+
+# A producer is killed in its transaction. The next one with its id aborts that transaction, and commits another.
 transactions() {
-  printf 'in a transaction' | timeout 30 kcat -b "$servers" -t "$data" -p 0 -P -X transactional.id="$shared"
+  local producer=(kcat -b "$servers" -t "$data" -p 0 -P -m 60 -X transactional.id="$shared") offset written
+  offset=$(($(last %o) + 1))
+  mkfifo "$work/input"
+  "${producer[@]}" <>"$work/input" & # this input never ends
+  printf 'aborted\n%.0s' {1..1000} >"$work/input" # many lines, because kcat reads whole blocks
+  written=$(first "$offset" read_uncommitted)
+  kill -KILL $!
+  wait $!
+  same aborted "$written" || return
+  printf committed | timeout 120 "${producer[@]}" || return
+  same committed "$(first "$offset" read_committed)"
 }
 
 by_time() {
