@@ -121,10 +121,10 @@ type Config struct {
 	// Default 0, which means 7 d.
 	OffsetRetention time.Duration
 	// MaxTransactionTimeout is the longest timeout that a producer may give its transactions (Kafka's
-	// transaction.max.timeout.ms). Default 0, which means 15 min.
+	// transaction.max.timeout.ms). Default 15 min, which 0 also means.
 	MaxTransactionTimeout time.Duration
 	// TransactionalIDExpiry is how long a transactional id is remembered after its last use (Kafka's
-	// transactional.id.expiration.ms). Default 0, which means 7 d.
+	// transactional.id.expiration.ms). Default 7 d, which 0 also means.
 	TransactionalIDExpiry time.Duration
 	// MaxInflight limits the number of append messages in flight to one follower. Default 256.
 	MaxInflight int
@@ -252,6 +252,7 @@ func DefaultConfig() Config {
 		Tick: 50 * time.Millisecond, ElectionTicks: 10, ISRLag: 10 * time.Second,
 		MaxBatchBytes: 1 << 20, MaxAhead: time.Hour, MaxFetchBytes: 4 << 20, MaxWaiters: 10_000,
 		ProduceTimeout: 30 * time.Second, ConsumerSession: defaultConsumerSession,
+		MaxTransactionTimeout: 15 * time.Minute, TransactionalIDExpiry: 7 * 24 * time.Hour,
 		MaxInflight: 256, MaxInflightByte: 8 << 20, MaxUncommitted: 64 << 20,
 		CheckpointBytes: 64 << 20, CheckpointFiles: 4, SnapshotTimeout: 10 * time.Second,
 		CheckpointsAtOnce: 4, FrameBytes: defaultFrameBytes, OutboxBytes: 64 << 20, FetchBytes: 64 << 20, BacklogBytes: 256 << 20,
