@@ -49,6 +49,8 @@ func (c *Config) limits() []rpc.Setting {
 		{Key: "tuning.maxBatchBytes", Value: strconv.Itoa(e.MaxBatchBytes)},
 		{Key: "tuning.tick", Value: e.Tick.String()},
 		{Key: "tuning.consumerSession", Value: e.ConsumerSession.String()},
+		{Key: "tuning.maxTransactionTimeout", Value: e.MaxTransactionTimeout.String()},
+		{Key: "tuning.transactionalIdExpiry", Value: e.TransactionalIDExpiry.String()},
 	}
 	if c.NewMachine != nil {
 		all = append(all, rpc.Setting{Key: stateRules, Value: strconv.FormatUint(c.StateVersion, 10)})

@@ -195,6 +195,16 @@ tuning:
   # Default: 45s.
   #consumerSession: 45s
 
+  # The longest transaction.timeout.ms that a producer may have. An abandoned transaction holds up
+  # readers of committed records for its timeout. The value should be the same on all nodes.
+  # Default: 15m.
+  #maxTransactionTimeout: 15m
+
+  # How long a transactional id is remembered after its last transaction. The value should be the
+  # same on all nodes.
+  # Default: 168h.
+  #transactionalIdExpiry: 168h
+
   # The size of the largest record batch. It should be the same on all nodes. While the values
   # differ, the smallest value among the nodes of a partition applies to that partition.
   # Default: 1 MiB.
