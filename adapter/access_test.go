@@ -201,7 +201,13 @@ func TestProjectClientsNeedRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range []metadata.Command{metadata.DeleteTopic{Name: "own"}, metadata.DrainNode{Node: 1}, adapter.NewPassword("alice", "another"), metadata.CreateTopic{Name: "new", Partitions: 1, Factor: 1}} {
+	for _, command := range []metadata.Command{
+		metadata.DeleteTopic{Name: "own"},
+		metadata.DrainNode{Node: 1},
+		adapter.NewPassword("alice", "another"),
+		metadata.CreateTopic{Name: "new", Partitions: 1, Factor: 1},
+		metadata.EnableTransactions{},
+	} {
 		if _, err := a.Do(ctx, command); !errors.Is(err, adapter.ErrInput) || !strings.Contains(err.Error(), "no access rule") {
 			t.Errorf("%T as alice: %v", command, err)
 		}
