@@ -140,7 +140,9 @@ func acknowledged(r client.ProduceResult, err error) (client.ProduceResult, erro
 	return r, err
 }
 
-// Fetch reads record batches of one partition, beginning at an offset.
+// Fetch reads record batches of one partition, beginning at an offset. The next fetch begins at
+// record.End of the batches. They include those of open and aborted transactions: r.ReadCommitted has no
+// effect here.
 func (c *Client) Fetch(ctx context.Context, r engine.FetchRequest, timeout time.Duration) (client.FetchResult, error) {
 	return run(ctx, c, func(done func(client.FetchResult)) { c.client.Fetch(r, timeout, done) })
 }

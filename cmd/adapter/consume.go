@@ -51,6 +51,10 @@ topic is read from its first record. If standard error is a terminal, its last
 line shows the number of records, the rate, and how many records are still to be
 read.
 
+The records of transactions are printed whether they are committed or not. For
+only the committed ones, use a Kafka client with isolation.level=read_committed.
+The end of a transaction has an offset of its own, for which nothing is printed.
+
 Without --timeout, the command waits up to 30s for the cluster at the start, and
 with --to-end also later. If the cluster becomes unreachable while the command
 waits for new records, it keeps trying until it is interrupted. With --timeout,

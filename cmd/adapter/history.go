@@ -104,14 +104,36 @@ func (r *recorder) poll(ctx context.Context, request engine.FetchRequest, timeou
 		return answer, err
 	}
 	op.HighWatermark, op.LogStart = max(answer.HighWatermark, 0), max(answer.LogStart, 0)
-	for rec, err := range record.RecordsFrom(request.Offset, answer.Batches) {
-		if err != nil {
-			break // the consumer reports the error
-		}
-		op.Fetched = append(op.Fetched, checker.FetchedRecord{Offset: rec.Offset, Value: string(rec.Value)})
-	}
+	op.Fetched, _ = fetched(request.Offset, answer.Batches) // the consumer reports the error
 	r.returned(op, answer.Outcome)
 	return answer, nil
+}
+
+// fetched returns the records of an answer from an offset on, up to the first error. The marker of a
+// transaction counts as a record, because "sim check" would take its offset for a lost one.
+func fetched(from int64, batches []byte) (all []checker.FetchedRecord, err error) {
+	for batch, err := range record.Batches(batches) {
+		if err != nil {
+			return all, err
+		}
+		if m, ok := record.ParseMarker(batch); ok {
+			all = append(all, checker.FetchedRecord{Offset: record.End(batch) - 1, Value: markerText(m)})
+		}
+		for rec, err := range record.RecordsFrom(from, batch) {
+			if err != nil {
+				return all, err
+			}
+			all = append(all, checker.FetchedRecord{Offset: rec.Offset, Value: string(rec.Value)})
+		}
+	}
+	return all, nil
+}
+
+func markerText(m record.Marker) string {
+	if m.Commit {
+		return fmt.Sprintf("(producer %d commits)", m.ProducerID)
+	}
+	return fmt.Sprintf("(producer %d aborts)", m.ProducerID)
 }
 
 // consumes returns the number of the client for the partition of a fetch, because the history has a
@@ -191,11 +213,8 @@ func (r *recorder) fetch(ctx context.Context, topic string, partition int32, fro
 		return nil, err
 	}
 	op.HighWatermark = answer.HighWatermark
-	for rec, err := range record.RecordsFrom(from, answer.Batches) {
-		if err != nil {
-			return nil, err
-		}
-		op.Fetched = append(op.Fetched, checker.FetchedRecord{Offset: rec.Offset, Value: string(rec.Value)})
+	if op.Fetched, err = fetched(from, answer.Batches); err != nil {
+		return nil, err
 	}
 	if len(op.Fetched) == 0 {
 		return nil, fmt.Errorf("%s/%d: no record at offset %d, although the log ends later", topic, partition, from)
