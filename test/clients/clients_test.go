@@ -70,9 +70,13 @@ func python(name string) client {
 	}
 }
 
+// ready has the names of the clients that this process has built.
+var ready = map[string]bool{}
+
 // chosen builds the clients that LOCKSTEP_CLIENTS names, and returns them. It leaves out a client if a
-// command that the client needs is not installed.
-func chosen(t *testing.T) (out []client) {
+// command that the client needs is not installed, or if `only` has names and lacks that of the client.
+// A test must call it before t.Parallel.
+func chosen(t *testing.T, only ...string) (out []client) {
 	t.Helper()
 	names := os.Getenv("LOCKSTEP_CLIENTS")
 	if names == "" {
@@ -87,7 +91,7 @@ func chosen(t *testing.T) (out []client) {
 		t.Fatal(err)
 	}
 	for _, c := range clients {
-		if names != "all" && !slices.Contains(strings.Split(names, ","), c.name) {
+		if names != "all" && !slices.Contains(strings.Split(names, ","), c.name) || len(only) > 0 && !slices.Contains(only, c.name) {
 			continue
 		}
 		t.Run("build "+c.name, func(t *testing.T) {
@@ -96,8 +100,11 @@ func chosen(t *testing.T) (out []client) {
 					t.Skipf("%s is not tested, because %s is not installed", c.name, command)
 				}
 			}
-			for _, command := range c.build {
-				execute(t, command...)
+			if !ready[c.name] {
+				for _, command := range c.build {
+					execute(t, command...)
+				}
+				ready[c.name] = true
 			}
 			out = append(out, c)
 		})

@@ -3,6 +3,7 @@ package clients_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -86,6 +87,18 @@ func (c *cluster) adapter(args ...string) string {
 
 // servers returns the addresses for Kafka clients.
 func (c *cluster) servers() string { return strings.Join(c.Kafka(), ",") }
+
+// client returns a Kafka client for the test itself.
+func (c *cluster) client(options ...kgo.Opt) *kgo.Client {
+	c.t.Helper()
+	// The client finds a new leader sooner than by default.
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(c.Kafka()...), kgo.AlwaysRetryEOF(), kgo.MetadataMinAge(250*time.Millisecond))...)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(client.Close)
+	return client
+}
 
 // leader returns the node that leads a partition.
 func (c *cluster) leader(topic string, partition int32) (leader *live.Node) {

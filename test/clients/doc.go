@@ -3,7 +3,8 @@
 //
 //	LOCKSTEP_CLIENTS=all go test -v ./test/clients      # or LOCKSTEP_CLIENTS=java,kafka-python
 //
-// With -short, the tests kill fewer leaders, and they kill no members of consumer groups.
+// With -short, the tests kill fewer leaders, and they kill no members of consumer groups that
+// have no transactions.
 //
 // # Programs
 //
@@ -27,6 +28,20 @@
 //	{"event": "failed", "value": "the line"}
 //	{"event": "consumed", "partition": 0, "offset": 12, "value": "the line"}
 //
+// Two more tasks use transactions, and run until they are killed. Programs with the same TO share the
+// work. MEMBER is the name of one of them, which the next process takes over after a kill.
+//
+//	copy SERVERS FROM TO MEMBER   copies each record of the topic FROM to the topic TO, exactly once;
+//	                              only Java, franz-go and confluent-kafka
+//	count SERVERS FROM TO MEMBER  writes each new count of a word in FROM to TO, with Kafka Streams and
+//	                              exactly_once_v2; only Java
+//
+// After the line "stall" on the standard input, the program stops in its next transaction, and prints a
+// record of that transaction. After the line "throw", a thread of Kafka Streams ends with an exception.
+//
+//	{"event": "stalled", "value": "KEY VALUE"}
+//	{"event": "thrown", "value": "KEY VALUE"}
+//
 // The task `features` needs two topics: PREFIX-data with one partition, and PREFIX-group with two
 // partitions. The program prints an object for each feature that the client has. The field `reason`
 // is empty if the feature works. The names of all features are in features_test.go. The program for
@@ -39,6 +54,10 @@
 // A test starts the nodes (cluster_test.go) and the programs of all clients (programs_test.go), and
 // sends records to the producers (load_test.go). It records what it has sent and what the programs
 // print (history_test.go), and checks this history with "sim check". The errors of all processes
-// are in out/clients/logs. TestFeatures writes docs/clients.md, and TestSuiteOfFranzGo runs
-// franz-go's own tests. To add a client, write its program and list it in clients_test.go.
+// are in out/clients/logs. The tests of transactions instead compare what a reader of committed records
+// gets (output_test.go) with the output that follows from the input (pipeline_test.go).
+//
+// TestFeatures writes docs/clients.md, TestSuiteOfFranzGo runs franz-go's own tests, and
+// TestToolForTransactions runs kafka-transactions.sh. To add a client, write its program and list it in
+// clients_test.go.
 package clients

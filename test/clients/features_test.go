@@ -117,6 +117,8 @@ What each client can do with a cluster of three nodes. A dash means that the cli
 		}
 		b.WriteString("\n")
 	}
+	b.WriteString("\nWith transactions, programs with franz-go, Java and confluent-kafka copy a topic exactly once while they and the nodes are killed. " +
+		"Kafka Streams with `exactly_once_v2` counts words correctly while nodes, instances and stream threads are killed.\n")
 	b.WriteString("\n`franz-go` has a large test suite, which also passes with this cluster. Some of its tests are left out:\n\n| tests | reason |\n|---|---|\n")
 	for _, one := range suiteWithout {
 		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(one.tests, ", "), one.reason)

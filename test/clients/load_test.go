@@ -133,11 +133,7 @@ func (p *program) reaches(events int64) {
 	p.t.Helper()
 	running := true
 	if !livetest.Eventually(func() bool {
-		select {
-		case <-p.ended:
-			running = false
-		default:
-		}
+		running = p.running()
 		return p.events.Load() >= events || !running || p.t.Failed()
 	}) || !running && p.events.Load() < events {
 		p.fail(fmt.Sprintf("has %d records instead of %d", p.events.Load(), events))

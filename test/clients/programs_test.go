@@ -102,6 +102,15 @@ func (p *program) fail(why string) {
 	p.t.Errorf("%s %s; see %s", p.name, why, p.log.Name())
 }
 
+func (p *program) running() bool {
+	select {
+	case <-p.ended:
+		return false
+	default:
+		return true
+	}
+}
+
 func (p *program) kill() {
 	_ = p.cmd.Process.Kill() // fails only if the process has ended
 	<-p.ended

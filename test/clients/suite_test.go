@@ -25,9 +25,7 @@ var suiteWithout = []struct {
 // TestSuiteOfFranzGo runs the tests of franz-go itself against the cluster. They write and read many
 // records through consumer groups, while members join and leave these groups.
 func TestSuiteOfFranzGo(t *testing.T) {
-	if !slices.ContainsFunc(chosen(t), func(c client) bool { return c.name == "franz-go" }) {
-		t.Skip("franz-go is not chosen")
-	}
+	chosen(t, "franz-go")
 	const suite = "github.com/twmb/franz-go/pkg/kgo"
 	binary, err := filepath.Abs(built + "kgo.test")
 	if err != nil {

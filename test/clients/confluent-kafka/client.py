@@ -6,6 +6,7 @@ import sys
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
 from features import Features
+from transactions import copy
 
 
 def report(event, record):
@@ -82,4 +83,5 @@ def features(servers, prefix):
 
 
 if __name__ == "__main__":
-    {"produce": produce, "consume": consume, "group": group, "pattern": pattern, "features": features}[sys.argv[1]](*sys.argv[2:])
+    tasks = {"produce": produce, "consume": consume, "group": group, "pattern": pattern, "copy": copy, "features": features}
+    tasks[sys.argv[1]](*sys.argv[2:])

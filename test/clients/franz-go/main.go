@@ -26,6 +26,8 @@ func main() {
 			kgo.ConsumerGroup(os.Args[4]), kgo.Balancers(kgo.StickyBalancer()), kgo.ServerSideBalancer())
 	case "pattern":
 		consume(kgo.SeedBrokers(servers...), kgo.ConsumeRegex(), kgo.ConsumeTopics(topic), kgo.AlwaysRetryEOF(), kgo.ConsumerGroup(os.Args[4]))
+	case "copy":
+		copyTopic(servers, topic, os.Args[4], os.Args[5])
 	case "features":
 		useFeatures(servers, os.Args[3])
 	}

@@ -5,6 +5,7 @@ import java.io.StringReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -23,6 +24,8 @@ public class Client {
             case "group" -> group(args[1], args[2], args[3]);
             case "pattern" -> pattern(args[1], args[2], args[3]);
             case "newcomers" -> newcomers(args[1], args[2]);
+            case "copy" -> new Copy(args[1], args[2], args[3], args[4]).run();
+            case "count" -> new WordCount().run(args[1], args[2], args[3], args[4]);
             case "features" -> new Features(args[1], args[2]).all();
             default -> throw new IllegalArgumentException(args[0]);
         }
@@ -101,6 +104,14 @@ public class Client {
             for (var record : consumer.poll(Duration.ofSeconds(1))) {
                 report("consumed", record.partition(), record.offset(), record.value());
             }
+        }
+    }
+
+    /** Prints a record of the open transaction, and never returns. */
+    static void stall(String key, String value) {
+        report("stalled", 0, 0, key + " " + value);
+        while (true) {
+            LockSupport.park();
         }
     }
 

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"log"
+	"os"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// copyTopic copies the records of a topic exactly once. Each transaction has the copies of one poll, and
+// the group's offsets behind the originals.
+func copyTopic(servers []string, from, to, member string) {
+	var stall atomic.Bool
+	go func() { stall.Store(bufio.NewScanner(os.Stdin).Scan()) }()
+	session, err := kgo.NewGroupTransactSession(
+		kgo.SeedBrokers(servers...),
+		kgo.ConsumeTopics(from),
+		kgo.ConsumerGroup(to),
+		kgo.InstanceID(member), // the next process with this name gets the partitions at once
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.TransactionalID(member),
+		kgo.DefaultProduceTopic(to),
+		kgo.AlwaysRetryEOF(),
+	)
+	if err != nil {
+		log.Fatal(err)
+	}
+	ctx := context.Background()
+	// This ends what an earlier process with this name has left open. Otherwise its offsets would hold up
+	// the first poll until the transaction times out.
+	if _, _, err := session.Client().ProducerID(ctx); err != nil {
+		log.Fatal(err)
+	}
+	for {
+		fetches := session.PollFetches(ctx)
+		fetches.EachError(func(_ string, _ int32, err error) { log.Print(err) })
+		var copies []*kgo.Record
+		fetches.EachRecord(func(r *kgo.Record) { copies = append(copies, kgo.KeySliceRecord(r.Key, r.Value)) })
+		if len(copies) == 0 {
+			continue
+		}
+		if err := session.Begin(); err != nil {
+			log.Fatal(err)
+		}
+		failed := session.ProduceSync(ctx, copies...).FirstErr()
+		if failed != nil {
+			log.Print(failed)
+		} else if stall.Load() {
+			printLine(map[string]any{"event": "stalled", "value": string(copies[0].Key) + " " + string(copies[0].Value)})
+			select {}
+		}
+		// After an abort, the session goes back to the committed offsets.
+		if _, err := session.End(ctx, failed == nil); err != nil {
+			log.Fatal(err)
+		}
+	}
+}
