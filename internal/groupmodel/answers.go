@@ -17,6 +17,14 @@ import (
 // returned function before the client gets it.
 func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Response)) {
 	r := &request{node: node, at: m.Local(node), trueAt: m.Now(), group: groupOf(body), body: body}
+	if q, ok := body.(*kmsg.TxnOffsetCommitRequest); ok { // the oracle exactly-once judges which of them take effect
+		for _, t := range q.Topics {
+			for _, p := range t.Partitions {
+				h, at := m.homeOf(q.Group), place{q.Group, t.Topic, p.Partition}
+				h.commits[at] = append(h.commits[at], &commit{request: r, offset: p.Offset, epoch: p.LeaderEpoch, metadata: text(p.Metadata), keep: -1})
+			}
+		}
+	}
 	if !concerns(body) {
 		return func(kmsg.Response) {}
 	}
@@ -30,6 +38,7 @@ func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Re
 			c.hear(r)
 		}
 		if q, ok := body.(*kmsg.OffsetCommitRequest); ok {
+			r.waited = c != nil && c.waits(q.Group, q.MemberID)
 			h.asked(r, q)
 		}
 	}
@@ -250,8 +259,8 @@ func (c *coordinator) left(r *request, have *groups.Group, a *kmsg.LeaveGroupRes
 		gone := !slices.ContainsFunc(have.Members, func(s groups.Member) bool {
 			return s.SessionMs > 0 && (s.ID == id || id == "" && s.Instance == instance)
 		})
-		// The coordinator gives up the replication after about five seconds, or at once if too many entries wait. The member
-		// has left all the same.
+		// The coordinator gives up the replication after about five seconds, or at once if it has no room for the entry. The
+		// member has left all the same.
 		if code == 0 && !gone && c.m.Local(c.node)-r.at < replicationTakes-time.Second && !c.m.Congested(c.node, c.m.homeOf(r.group).number) {
 			return fmt.Sprintf("%s%s has left, but this is not replicated", id, instance)
 		}

@@ -27,7 +27,8 @@ type World struct {
 	Cluster func() *metadata.State
 	// ClusterOn returns the metadata that a node has.
 	ClusterOn func(env.NodeID) *metadata.State
-	// Congested reports whether a node may refuse proposals for a partition, because too many are not committed yet.
+	// Congested reports whether a node may refuse proposals for a partition, because too many are not committed yet,
+	// or because disks are full.
 	Congested func(n env.NodeID, partition int32) bool
 	// ClockErrors returns how much too early an offset may expire because the clocks of a majority are or were
 	// wrong, and how much too late because any clock is or was.
@@ -108,6 +109,11 @@ func (m *Model) lasting(oracle, group, who, problem string) {
 // The first replica that applies an entry shows what it has changed. The others must agree.
 func (m *Model) Applied(node env.NodeID, partition int32, index, term uint64) {
 	h, s := m.homes[partition], m.State(node, partition)
+	if c := h.at(node); c != nil && term < c.term {
+		// A new coordinator serves requests only after it has applied the entries of earlier terms. Such an entry
+		// may add the static member that a waiting request names by its instance id.
+		c.eachWaiting(h, c.markLeaving)
+	}
 	if s == nil || index < h.index {
 		return
 	}
@@ -235,5 +241,6 @@ type request struct {
 	body   kmsg.Request
 	before *groups.Group // what the node had of the group when the request arrived
 	newest int32         // the newest generation that was announced at that time
+	waited bool          // only for commits: the member waited for the end of a rebalance at that time
 	ended  bool          // nobody waits for the answer any more, but the request may still take effect
 }

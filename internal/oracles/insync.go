@@ -18,7 +18,12 @@ type Log struct {
 	End     uint64   // index of the last entry
 	Durable uint64   // index of the last durable entry
 	growth  []growth // when the log grew and where it ended then, oldest first
+	// replaced has the ends of the log that were replaced before they were durable, oldest first. The disk
+	// still writes them, and only then the entries that have taken their place.
+	replaced []indexes
 }
+
+type indexes struct{ first, last uint64 }
 
 type growth struct {
 	at  Instant
@@ -35,13 +40,16 @@ type Instant struct {
 // Recovered is called when a new process has found a log on its disk, and when the replica has
 // installed a snapshot. In both cases, the log ends at the index `last`.
 func (l *Log) Recovered(now Instant, last uint64) {
-	l.End, l.Durable = last, last
+	l.End, l.Durable, l.replaced = last, last, nil
 	l.growth = append(l.growth[:0], growth{now, last})
 }
 
 // Entry records a new entry at the given index. The new entry replaces all entries that the log had
 // from this index on.
 func (l *Log) Entry(now Instant, index uint64) {
+	if index <= l.End && l.Durable < l.End {
+		l.replaced = append(l.replaced, indexes{index, l.End})
+	}
 	l.End = index
 	l.Durable = min(l.Durable, index-1)
 	for n := len(l.growth); n > 0 && l.growth[n-1].end >= index; n-- {
@@ -57,8 +65,18 @@ func (l *Log) Entry(now Instant, index uint64) {
 	l.growth = append(l.growth, growth{now, index})
 }
 
-// Persisted is called when all entries up to an index are durable.
-func (l *Log) Persisted(last uint64) { l.Durable = min(max(l.Durable, last), l.End) }
+// Persisted is called when all entries up to an index are durable. Entries that were replaced meanwhile do not
+// count.
+func (l *Log) Persisted(last uint64) {
+	valid := last
+	for _, r := range l.replaced {
+		valid = min(valid, r.first-1)
+	}
+	if len(l.replaced) > 0 && last >= l.replaced[0].last {
+		l.replaced = l.replaced[1:]
+	}
+	l.Durable = min(max(l.Durable, valid), l.End)
+}
 
 // caughtUpAt is called for the log of a leader. It returns the moment at which the log grew beyond
 // the given index, or `now` if the log has no later entries. A follower with all entries up to the
@@ -140,7 +158,7 @@ type Tenure struct {
 	badAt   sim.Time // when a fault last slowed down a link or a disk of the group; -1 if none did
 	// stuck is true if the leader has had an uncommitted entry for a long time, and cannot commit it,
 	// because too few members have it. For example, this happens if one follower is paused and the
-	// other one refuses the entry because of its size.
+	// other one refuses the entry because of its size, or if the disks still write earlier entries.
 	stuck bool
 }
 
@@ -159,10 +177,8 @@ func (t *Tenure) Look(s *Sight) {
 	if s.Disturbed {
 		t.badAt = now
 	}
-	// The variable `committed` is the time at which the leader's oldest uncommitted entry was
-	// added. If all entries are committed, it is the current time.
-	committed, _ := s.Log.caughtUpAt(s.Now, s.Commit)
-	t.stuck = now-committed.True > s.ToleranceNs/2 && !s.canCommit()
+	appended, _ := s.Log.caughtUpAt(s.Now, s.committable()) // of the oldest entry that cannot be committed yet
+	t.stuck = now-appended.True > s.ToleranceNs/2
 	for i := range s.Members {
 		if m := &s.Members[i]; m.Node != s.Leader.Node {
 			t.look(&t.watches[i], s, m)
@@ -170,12 +186,22 @@ func (t *Tenure) Look(s *Sight) {
 	}
 }
 
-// canCommit reports whether the leader can commit its next entry. For that, the entry must be durable on a
-// quorum of members that run and are connected to the leader.
-func (s *Sight) canCommit() bool {
+// committable returns the highest index that the leader has committed or can commit. For that, the entry must be
+// durable on a quorum of members that run and are connected to the leader.
+func (s *Sight) committable() uint64 {
+	index := s.Commit
+	for i := range s.Members {
+		if durable := s.Members[i].Log.Durable; durable > index && s.onQuorum(durable) {
+			index = durable
+		}
+	}
+	return index
+}
+
+func (s *Sight) onQuorum(index uint64) bool {
 	have := 0
 	for i := range s.Members {
-		if m := &s.Members[i]; m.Log.Durable > s.Commit && m.Healthy && !m.Fenced {
+		if m := &s.Members[i]; m.Log.Durable >= index && m.Healthy && !m.Fenced {
 			have++
 		}
 	}

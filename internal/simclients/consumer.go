@@ -171,7 +171,7 @@ func (p *consumer) step() {
 		p.commit(p.joined && p.draw.Chance(1, 2), p.join)
 	case slices.ContainsFunc(p.owned, func(o *position) bool { return o.offset < 0 }):
 		p.fetchOffsets()
-	case len(p.owned) == 0 || p.seat.group.all.closed:
+	case len(p.owned) == 0 || p.seat.group.all.closed || p.seat.group.transacts:
 		p.after(p.seat.habits.think, p.step)
 	default:
 		p.read()
@@ -264,7 +264,7 @@ func optional(s string) *string {
 // leave makes the member leave its group, and ends its process. The member comes back later.
 func (p *consumer) leave() {
 	s := p.seat
-	away := s.draw.Duration(200*time.Millisecond, 8*time.Second)
+	away := s.group.hurry(s.draw.Duration(200*time.Millisecond, 8*time.Second))
 	finish := func() {
 		p.end()
 		p.c.Kernel().After(away, s.comeBack)

@@ -46,6 +46,7 @@ type consumerGroup struct {
 	seats       []*seat
 	auditor     *auditor
 	changes     bool // the group may be deleted, and its members may change to another protocol
+	transacts   bool // the members neither read nor commit, because transactions do that for them
 	deleted     bool // somebody has asked to delete the group
 }
 
@@ -71,28 +72,40 @@ func NewConsumers(c Cluster, first int) *Consumers {
 		draw := c.Kernel().Rand("group", uint64(i))
 		g := &consumerGroup{all: all, id: fmt.Sprintf("group-%d", i+1), cooperative: draw.Chance(1, 2)}
 		g.assigns, g.changes = i >= w.ConsumerGroups-w.ConsumerProtocolGroups, w.GroupActsPerMinute > 0
-		for range groupMembers(w) {
-			g.seats = append(g.seats, newSeat(g, first, draw.Chance(1, 3)))
-			first++
-		}
-		g.auditor = newAuditor(g, first)
-		first++
-		all.groups = append(all.groups, g)
+		first = all.add(g, groupMembers(w), first, draw)
+	}
+	if w.TransactionalIDs > 0 {
+		draw := c.Kernel().Rand(transactionGroup, 0)
+		g := &consumerGroup{all: all, id: transactionGroup, cooperative: draw.Chance(1, 2), assigns: draw.Chance(1, 2), transacts: true}
+		all.add(g, w.TransactionalIDs, first, draw)
 	}
 	return all
+}
+
+// add adds a group whose clients have the numbers from `first` on, and returns the next free number.
+func (q *Consumers) add(g *consumerGroup, members, first int, draw *sim.Rand) (next int) {
+	for i := range members {
+		g.seats = append(g.seats, newSeat(g, first+i, draw.Chance(1, 3)))
+	}
+	g.auditor = newAuditor(g, first+members)
+	q.groups = append(q.groups, g)
+	return first + members + 1
 }
 
 func groupMembers(w *schedule.WorkloadSpec) int { return max(w.GroupMembers, 1) }
 
 // CountConsumers returns the number of clients that the consumer groups need: one for each member,
 // and an auditor for each group.
-func CountConsumers(w *schedule.WorkloadSpec) int { return w.ConsumerGroups * (groupMembers(w) + 1) }
+func CountConsumers(w *schedule.WorkloadSpec) int {
+	return w.ConsumerGroups*(groupMembers(w)+1) + CountTransactors(w) // transactions have a group of their own
+}
 
 func newSeat(g *consumerGroup, number int, static bool) *seat {
 	c := g.all.c
 	s := &seat{group: g, number: number, draw: c.Kernel().Rand("consumer", uint64(number))}
 	s.habits = drawGroupHabits(s.draw, static, time.Duration(c.Schedule().Workload.GroupTimeoutNs))
 	s.adapt()
+	s.habits.beatEvery, s.habits.think = g.hurry(s.habits.beatEvery), g.hurry(s.habits.think)
 	if static {
 		s.instance = fmt.Sprintf("instance-%d", number)
 	}
@@ -127,11 +140,21 @@ func (q *Consumers) SetNodes(nodes []env.NodeID) {
 func (q *Consumers) Start() {
 	for _, g := range q.groups {
 		for _, s := range g.seats {
-			q.c.Kernel().After(s.draw.Duration(0, 5*time.Second), s.come)
+			q.c.Kernel().After(g.hurry(s.draw.Duration(0, 5*time.Second)), s.come)
 		}
 		q.c.Kernel().After(time.Second, g.auditor.audit)
-		newGroupOperator(g).work()
+		if !g.transacts {
+			newGroupOperator(g).work()
+		}
 	}
+}
+
+// hurry shortens a wait in the group of transactions, whose partitions have to move while a transaction is open.
+func (g *consumerGroup) hurry(d time.Duration) time.Duration {
+	if g.transacts {
+		return d / 5
+	}
+	return d
 }
 
 // History returns what the consumers have seen, for the oracles. These do not know that offsets expire and that
@@ -147,7 +170,9 @@ func (q *Consumers) History() *checker.Consumers {
 	vanish := s.Workload.GroupActsPerMinute > 0
 	seen.Assignments = slices.DeleteFunc(seen.Assignments, func(a checker.Assignment) bool { return deleted(a.Group) })
 	seen.Tenures = slices.DeleteFunc(seen.Tenures, func(t checker.Tenure) bool { return deleted(t.Group) })
-	seen.Offsets = slices.DeleteFunc(seen.Offsets, func(o checker.OffsetOp) bool { return deleted(o.Group) || vanish && !o.Commit && o.Tag == "" })
+	seen.Offsets = slices.DeleteFunc(seen.Offsets, func(o checker.OffsetOp) bool {
+		return deleted(o.Group) || o.Group == transactionGroup || vanish && !o.Commit && o.Tag == ""
+	})
 	return seen
 }
 

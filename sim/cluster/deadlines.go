@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -184,10 +185,32 @@ func (c *Cluster) throttledCopies() (all sim.Time) {
 	return all
 }
 
-// copyTime returns how long it may take to send the files of a group to another node.
+// hopelessWait returns how long a leader waits for the acknowledgement of a command of its own, if a group has lost so
+// many machines that none can come. The group stays awake meanwhile. If there is no such group, it returns 0.
+func (c *Cluster) hopelessWait() sim.Time {
+	if !slices.ContainsFunc(c.groups, func(g *group) bool { return !g.deleted && g.part.MinISR > g.present() }) {
+		return 0
+	}
+	return sim.Time(engine.DefaultConfig().ProduceTimeout)
+}
+
+// slowMoves returns how much longer than usual the controller needs to move all partitions if the schedule raises
+// LostEvery. A new replica learns its id only when it repeats its request, and only MovesAtOnce partitions move at a time.
+func (c *Cluster) slowMoves() sim.Time {
+	usual := engine.DefaultConfig()
+	atOnce := cmp.Or(c.schedule.Limits["MovesAtOnce"], int64(usual.MovesAtOnce))
+	rounds := (int64(len(c.groups)) + atOnce - 1) / atOnce
+	return rounds * sim.Time(max(c.lostEvery()-usual.LostEvery, 0))
+}
+
+// copyTime returns how long it may take to send the files of a group to another node. During an election,
+// the files of the last leader count.
 func (c *Cluster) copyTime(g *group) time.Duration {
-	bytes := int64(0)
-	if h := g.leaderHost(); h != nil {
+	bytes, h := int64(0), g.leaderHost()
+	if h == nil && g.leader != nil {
+		h = g.leader.host
+	}
+	if h != nil {
 		bytes = h.disk.SizeOf("groups/" + strconv.FormatUint(uint64(g.id), 10))
 	}
 	rate := int64(1 << 20)

@@ -43,6 +43,9 @@ func Run(s Schedule, o Options) (*Result, error) {
 	if e, ok := c.load.(Ender); ok {
 		e.End()
 	}
+	if c.transactions != nil {
+		c.transactions.End()
+	}
 	c.shutdown()
 	return c.result(), nil
 }
@@ -133,6 +136,9 @@ func (c *Cluster) runFaults() {
 	c.load.Start()
 	c.consumers = simclients.NewConsumers(clientView{World{c}}, c.operatorClient()+1)
 	c.consumers.Start()
+	if c.transactions = simclients.NewTransactions(clientView{World{c}}, c.consumers, c.administratorClient()+1); c.transactions != nil {
+		c.transactions.Start()
+	}
 	if rate := c.schedule.Workload.AdminRequestsPerMinute; rate > 0 {
 		c.admin = simclients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
 		c.admin.Start()
@@ -170,6 +176,9 @@ func (c *Cluster) converge() bool {
 	c.heal(c.chooseCore())
 	c.load.Close()
 	c.consumers.Close()
+	if c.transactions != nil {
+		c.transactions.Close()
+	}
 	if c.admin != nil {
 		c.admin.Close()
 	}
@@ -185,7 +194,10 @@ func (c *Cluster) converge() bool {
 	if !c.settle("the cluster") {
 		return false
 	}
-	if c.schedule.Workload.ConsumerGroups > 0 {
+	if c.transactions != nil {
+		c.settleTransactions()
+	}
+	if c.groupModel != nil {
 		c.consumers.Settle()
 		if !c.settle("the cluster") { // the consumers have caused new work
 			return false
@@ -240,7 +252,7 @@ func (c *Cluster) settle(who string) bool {
 			return true
 		}
 		if c.k.Now() >= deadline {
-			deadline += c.throttledCopies()
+			deadline += c.throttledCopies() + c.hopelessWait()
 		}
 		if c.k.Now() >= deadline {
 			c.notSettled(who, problem)
@@ -254,10 +266,14 @@ func (c *Cluster) settle(who string) bool {
 // rebalances itself, each new plan has the whole time, but there may be only a few.
 func (c *Cluster) recoveredBy(begun sim.Time) sim.Time {
 	const plans = 10
-	if !c.schedule.Engine.Rebalance {
+	switch {
+	case c.schedule.Engine.Rebalance:
+		return min(max(begun, c.movedNs)+c.schedule.HealNs, begun+plans*c.schedule.HealNs)
+	case c.movedNs > begun:
+		return begun + c.schedule.HealNs + c.slowMoves()
+	default:
 		return begun + c.schedule.HealNs
 	}
-	return min(max(begun, c.movedNs)+c.schedule.HealNs, begun+plans*c.schedule.HealNs)
 }
 
 // notSettled is called when the healed nodes have not recovered in time. This is normally a
