@@ -116,7 +116,7 @@ func (p *partition) release(producerID int64, one *permit) {
 // permitCode returns the code for a batch whose coordinator has given no permit. As in Kafka, all passing
 // failures become NotEnoughReplicas, after which every client sends the batch again.
 func permitCode(code transactions.Code) Code {
-	switch code { //nolint:exhaustive // the others are passing failures
+	switch code {
 	case transactions.ProducerFenced:
 		return InvalidProducerEpoch
 	case transactions.InvalidTxnState:

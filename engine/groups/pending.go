@@ -149,11 +149,12 @@ func (w *writer) transactional(t Transactional) {
 }
 
 func (r *reader) transactional() Transactional {
-	t, ok := Transactional{ProducerID: r.Varint(), Epoch: int16(r.Varint())}, false
-	if t.Permit, ok = producer.ParsePermit([]byte(r.text())); !ok {
+	id, epoch := r.Varint(), int16(r.Varint())
+	permit, ok := producer.ParsePermit([]byte(r.text()))
+	if !ok {
 		r.Fail()
 	}
-	return t
+	return Transactional{id, epoch, permit}
 }
 
 func (w *writer) pending(p *pending) {

@@ -187,7 +187,7 @@ func (s *Server) commitInTransaction(r *Request, done func(kmsg.Response)) {
 	by := transactions.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch}
 	ask := engine.PermitRequest{TransactionalID: request.TransactionalID, Producer: by, Partition: p, Add: r.Version >= firstAddingCommit}
 	s.transactions.Permit(ask, func(permit producer.Permit, code transactions.Code) {
-		switch code { //nolint:exhaustive // the other codes are passed on
+		switch code {
 		case transactions.OK:
 		case transactions.CoordinatorNotAvailable, transactions.ConcurrentTransactions:
 			done(failed(request, int16(loading))) // the client has found the right coordinator of the group

@@ -124,7 +124,8 @@ func (s *transactions) appendTo(dst []byte) []byte {
 
 // decodeTransactions reads what transactions.appendTo has written, and returns the bytes that follow.
 func (t *Table) decodeTransactions(p []byte) (rest []byte, err error) {
-	s, ok := &t.transactions, false
+	s := &t.transactions
+	var ok bool
 	if s.fence, p, ok = CutFence(p); !ok || len(p) < 4 {
 		return nil, fmt.Errorf("%w: the decisions of coordinators", ErrMalformed)
 	}

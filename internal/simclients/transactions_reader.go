@@ -64,7 +64,7 @@ func (r *committedReader) fetch(t *env.Task, partition, waitMs int32) (atEnd boo
 		return false
 	}
 	a := &response.Topics[0].Partitions[0]
-	switch engine.Code(a.ErrorCode) { //nolint:exhaustive // after other errors, the reader looks for the leader
+	switch engine.Code(a.ErrorCode) {
 	case engine.None:
 	case engine.OffsetOutOfRange:
 		r.positions[partition] = max(a.LogStartOffset, 0)
