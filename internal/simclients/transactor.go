@@ -99,12 +99,15 @@ func (p *transactor) insist(t *env.Task, to *groupClient, request kmsg.Request) 
 	return nil, noAnswer, unsure
 }
 
+// abortable is Kafka's error code TRANSACTION_ABORTABLE.
+const abortable = 120
+
 // refused handles an error after which a transaction cannot go on. The process ends if it may have been
 // replaced, like Kafka's Java client, or asks for a new epoch, like franz-go.
 func (p *transactor) refused(request kmsg.Request, code int16) {
 	switch code {
 	case noAnswer, int16(groups.IllegalGeneration), int16(groups.UnknownMemberID), int16(groups.FencedInstanceID):
-	case int16(transactions.ProducerFenced), int16(engine.InvalidProducerEpoch), int16(transactions.InvalidProducerIDMapping), int16(transactions.InvalidTxnState):
+	case int16(transactions.ProducerFenced), int16(engine.InvalidProducerEpoch), int16(transactions.InvalidProducerIDMapping), int16(transactions.InvalidTxnState), abortable:
 		p.dead, p.renew = p.dead || p.draw.Chance(1, 3), true
 	default:
 		p.own.conn.garbled(p.own.coordinator, request, fmt.Errorf("unexpected error code %d", code))
