@@ -20,7 +20,7 @@ func mixed() Scenario {
 			var s cluster.Schedule
 			if draw := sim.NewRand(seed, "mixed.focus", 0); withTransactions(seed) {
 				s = transactions().Schedule(seed)
-				s.Scenario = "mixed"
+				s.Scenario, s.Workload.MaxRecords = "mixed", cluster.Defaults(seed).Workload.MaxRecords
 			} else if draw.Chance(1, 2) {
 				s = focus(seed, draw)
 			} else {

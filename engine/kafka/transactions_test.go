@@ -277,7 +277,7 @@ func TestOffsetsAreUnstableUntilTheirMarker(t *testing.T) {
 	commit := filled(kmsg.NewPtrTxnOffsetCommitRequest(), 5)
 	commit.Generation, commit.Topics[0].Partitions[0].Offset = 1, 7
 	for code, want := range map[transactions.Code]int16{
-		transactions.ProducerFenced: 47, transactions.InvalidTxnState: 48, transactions.ConcurrentTransactions: 14,
+		transactions.ProducerFenced: 47, transactions.InvalidTxnState: 120, transactions.ConcurrentTransactions: 14,
 		transactions.CoordinatorNotAvailable: 14, transactions.OK: int16(groups.IllegalGeneration),
 	} {
 		n.code = code

@@ -29,6 +29,7 @@ var needs = map[kmsg.Key]need{
 	kmsg.ListOffsets:                  {topic: access.Describe},
 	kmsg.Metadata:                     {topic: access.Describe},
 	kmsg.OffsetForLeaderEpoch:         {topic: access.Describe},
+	kmsg.DescribeProducers:            {topic: access.Read},
 	kmsg.DeleteRecords:                {topic: access.Delete},
 	kmsg.DeleteTopics:                 {topic: access.Delete},
 	kmsg.CreateTopics:                 {topic: access.Create}, // or the same on the cluster, see mayUse

@@ -62,7 +62,7 @@ type Partition struct {
 	bytes   int64  // size of all commands
 	marks   []Mark // the state after each command
 	term    int32  // term of the last command
-	refused map[string]int
+	refused map[string]bool // attempts, each with the code that it got
 
 	start, end int64
 	batches    []Batch  // without their records
@@ -78,7 +78,7 @@ type Partition struct {
 
 // New returns an empty partition whose log has these settings.
 func New(s Settings) *Partition {
-	return &Partition{reader: NewReader(), settings: s, refused: map[string]int{}, transactions: transactions{decided: map[uint64]uint64{}}}
+	return &Partition{reader: NewReader(), settings: s, refused: map[string]bool{}, transactions: transactions{decided: map[uint64]uint64{}}}
 }
 
 // Index returns the index of the last command, or 0 if there was none.
@@ -176,7 +176,7 @@ func (p *Partition) append(body []byte, given *permit) (out Outcome, wrong strin
 	switch {
 	case code != 0:
 		out.Code = code
-		p.refused[attemptOf(b.Producer, b.ProducerEpoch, b.Sequence, len(b.Records))] = code
+		p.refused[attemptOf(b.Producer, b.ProducerEpoch, b.Sequence, len(b.Records), code)] = true
 		return out, wrong
 	case base >= 0:
 		out.Offset, out.Repeated = base, true
@@ -228,14 +228,15 @@ func badHeader(b *Batch) string {
 	return ""
 }
 
-// attemptOf identifies a batch of an idempotent producer.
-func attemptOf(producer int64, epoch int16, sequence int32, records int) string {
-	return fmt.Sprint(producer, epoch, sequence, records)
+// attemptOf identifies a batch of an idempotent producer, and its error code. Copies of a batch may
+// get different codes.
+func attemptOf(producer int64, epoch int16, sequence int32, records, code int) string {
+	return fmt.Sprint(producer, epoch, sequence, records, code)
 }
 
 // Refuses reports whether the partition has refused this batch with the given error code.
 func (p *Partition) Refuses(producer int64, epoch int16, sequence int32, records, code int) bool {
-	return p.refused[attemptOf(producer, epoch, sequence, records)] == code
+	return p.refused[attemptOf(producer, epoch, sequence, records, code)]
 }
 
 // from returns the position of the first record at or after an offset.

@@ -23,6 +23,7 @@ var constants = map[string]string{
 	"Lease.IdleAfter":       "decides only when leases are not renewed",
 	"Journal.ReserveSpares": "must not exceed Journal.Spares, which varies",
 	"Ship.ChunkTimeout":     "the network varies instead",
+	"MaxTransactionTimeout": "is the longest timeout that the load chooses, which varies",
 	"StateVersion":          "for the programs of users",
 	"Log.RetentionBytes":    "a field of each partition", "Log.RetentionMs": "a field of each partition",
 }
