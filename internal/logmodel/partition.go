@@ -58,10 +58,10 @@ type Partition struct {
 	reader   *Reader
 	settings Settings
 
-	first   uint64 // index of the first command
-	bytes   int64  // size of all commands
-	marks   []Mark // the state after each command
-	term    int32  // term of the last command
+	first   uint64          // index of the first command
+	bytes   int64           // size of all commands
+	marks   []Mark          // the state after each command
+	term    int32           // term of the last command
 	refused map[string]bool // attempts, each with the code that it got
 
 	start, end int64
