@@ -41,6 +41,7 @@ type member struct {
 	instance string
 	joins    []*kmsg.JoinGroupRequest
 	told     int32 // the epoch in the last answer to a heartbeat of the consumer protocol
+	earlier  int32 // the last epoch that differed from told, because copies of a heartbeat get the same answer
 }
 
 // round is a generation of the classic protocol, as the coordinator has announced it.
