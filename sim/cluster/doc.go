@@ -8,6 +8,7 @@
 //	process.go              a process on a machine; its event loop is in package sim/eventloop
 //	clock.go                the clocks of a machine
 //	cluster.go, run.go      a run and its phases; heal.go heals the machines at the end
+//	settle.go               whether the cluster has recovered from the faults
 //	aftermath.go            the last phase, which looks for harm that has not shown yet
 //
 //	schedule.go             names the schedule and its faults, which package internal/schedule has

@@ -3,8 +3,8 @@
 //
 //	LOCKSTEP_CLIENTS=all go test -v ./test/clients      # or LOCKSTEP_CLIENTS=java,kafka-python
 //
-// With -short, the tests kill fewer leaders, and they kill no members of consumer groups that
-// have no transactions.
+// With -short, the tests kill fewer leaders, and they kill members of consumer groups only
+// in the tests of transactions.
 //
 // # Programs
 //
