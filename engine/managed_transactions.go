@@ -6,11 +6,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
@@ -197,9 +197,13 @@ type PermitRequest struct {
 	Timeout time.Duration // at most 5 s, which is also the default
 }
 
+// TransactionCode is the error code of Kafka's protocol with which a coordinator answers. 0 means success.
+type TransactionCode = transactions.Code
+
 // Permit asks the coordinator of a transaction, which may be any node. The function `done` is called once,
-// unless the node is killed. If the coordinator does not answer, the code is CoordinatorNotAvailable.
-func (n *Node) Permit(r PermitRequest, done func(producer.Permit, transactions.Code)) {
+// unless the node is killed. If the coordinator does not answer, the code is CoordinatorNotAvailable. After
+// any error, the permit is zero.
+func (n *Node) Permit(r PermitRequest, done func(producer.Permit, TransactionCode)) {
 	c := transactions.Command{
 		Kind: transactions.Verify, ID: r.TransactionalID, Producer: r.Producer, Partitions: []transactions.Partition{r.Partition},
 		NowMs: n.wallMs(), Spare: -1,

@@ -10,10 +10,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 

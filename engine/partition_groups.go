@@ -10,10 +10,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 )
 
 // GroupTopic is the topic that stores consumer groups. It is created when a client first looks for

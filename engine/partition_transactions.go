@@ -3,10 +3,10 @@ package engine
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 

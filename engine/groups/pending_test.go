@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/producer"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 )
 
 // offsetRequest returns a commit of partition t/0 for the group "g", from a consumer that is no member.

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 )
 
 // Transactions is what the server needs of a Node to serve transactions; *engine.Node implements it. With

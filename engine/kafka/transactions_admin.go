@@ -9,8 +9,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 )
 
 // transactionalIDNotFound is Kafka's error code TRANSACTIONAL_ID_NOT_FOUND.

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -13,8 +14,9 @@ import (
 func TestFieldsInProgressExist(t *testing.T) {
 	files, _ := filepath.Glob("../../engine/*.go") // the pattern is valid
 	below, _ := filepath.Glob("../../engine/*/*.go")
+	internal, _ := filepath.Glob("../../engine/internal/*/*.go")
 	exists := map[string]bool{}
-	for _, name := range append(files, below...) {
+	for _, name := range slices.Concat(files, below, internal) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)

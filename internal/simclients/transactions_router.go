@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -70,8 +69,15 @@ func (r *router) leader(t *env.Task, partition int32) env.NodeID {
 // noAnswer stands for the error code if a request has no final answer.
 const noAnswer = -2
 
-// unstableOffsets is Kafka's error code UNSTABLE_OFFSET_COMMIT.
-const unstableOffsets = 88
+// These are Kafka's error codes for transactions.
+const (
+	invalidTxnState          = 48
+	invalidProducerIDMapping = 49
+	concurrentTransactions   = 51
+	unstableOffsets          = 88
+	producerFenced           = 90
+	abortable                = 120
+)
 
 // tell sends a request to a coordinator once. The code is noAnswer if the request should be repeated. The
 // result `unsure` is true if it may take effect nevertheless.
@@ -86,7 +92,7 @@ func (r *router) tell(t *env.Task, to *groupClient, request kmsg.Request) (a kms
 	case noAnswer, int16(groups.NotCoordinator), int16(groups.CoordinatorNotAvailable):
 		to.coordinator = 0
 		return nil, noAnswer, true
-	case int16(groups.CoordinatorLoadInProgress), int16(transactions.ConcurrentTransactions), unstableOffsets, unknownTopic:
+	case int16(groups.CoordinatorLoadInProgress), concurrentTransactions, unstableOffsets, unknownTopic:
 		return nil, noAnswer, false
 	default:
 		return a, code, false

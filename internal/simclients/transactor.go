@@ -10,7 +10,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 )
 
 // transactor is one process of a transactional producer. Before each request it may die or pause, and another
@@ -26,18 +25,26 @@ type transactor struct {
 	calm    bool // nothing happens to the process, and it outlives Transactions.Close
 	dead    bool
 
-	self      transactions.Producer
+	self      identity
 	born      uint64 // logical time at which the process had its first epoch
 	renew     bool   // the process needs a new epoch before its next transaction
 	sequences []int32
 }
+
+// identity is a producer's id and epoch.
+type identity struct {
+	ID    int64
+	Epoch int16
+}
+
+var noIdentity = identity{-1, -1}
 
 func newTransactor(id *transactionalID) *transactor {
 	q, draw := id.all, id.draw
 	longest := TransactionTimeout(&q.c.Schedule().Workload)
 	p := &transactor{
 		router: newRouter(q, id.number, id.name, draw), id: id, modern: draw.Chance(1, 2),
-		timeout: draw.Duration(longest/4, longest), self: transactions.Nobody, renew: true,
+		timeout: draw.Duration(longest/4, longest), self: noIdentity, renew: true,
 	}
 	if draw.Chance(1, 3) {
 		p.patience = draw.Duration(20*time.Millisecond, 300*time.Millisecond)
@@ -99,15 +106,12 @@ func (p *transactor) insist(t *env.Task, to *groupClient, request kmsg.Request) 
 	return nil, noAnswer, unsure
 }
 
-// abortable is Kafka's error code TRANSACTION_ABORTABLE.
-const abortable = 120
-
 // refused handles an error after which a transaction cannot go on. The process ends if it may have been
 // replaced, like Kafka's Java client, or asks for a new epoch, like franz-go.
 func (p *transactor) refused(request kmsg.Request, code int16) {
 	switch code {
 	case noAnswer, int16(groups.IllegalGeneration), int16(groups.UnknownMemberID), int16(groups.FencedInstanceID):
-	case int16(transactions.ProducerFenced), int16(engine.InvalidProducerEpoch), int16(transactions.InvalidProducerIDMapping), int16(transactions.InvalidTxnState), abortable:
+	case producerFenced, int16(engine.InvalidProducerEpoch), invalidProducerIDMapping, invalidTxnState, abortable:
 		p.dead, p.renew = p.dead || p.draw.Chance(1, 3), true
 	default:
 		p.own.conn.garbled(p.own.coordinator, request, fmt.Errorf("unexpected error code %d", code))
@@ -119,7 +123,7 @@ func (p *transactor) refused(request kmsg.Request, code int16) {
 func (p *transactor) init(t *env.Task) {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = int16(p.draw.Between(0, 5)), &p.id.name, int32(p.timeout.Milliseconds())
-	if request.ProducerID, request.ProducerEpoch = p.self.ID, p.self.Epoch; p.self != transactions.Nobody {
+	if request.ProducerID, request.ProducerEpoch = p.self.ID, p.self.Epoch; p.self != noIdentity {
 		request.Version = max(request.Version, 3)
 	}
 	asked := p.q.next()
@@ -131,7 +135,7 @@ func (p *transactor) init(t *env.Task) {
 		return
 	}
 	got := a.(*kmsg.InitProducerIDResponse)
-	if p.self == transactions.Nobody {
+	if p.self == noIdentity {
 		p.born = p.q.next()
 		p.id.births = append(p.id.births, birth{asked, p.born})
 	} else if p.q.c.Schedule().Engine.TransactionalIDExpiryNs > 0 && got.ProducerID != p.self.ID {
@@ -141,7 +145,7 @@ func (p *transactor) init(t *env.Task) {
 }
 
 func (p *transactor) become(id int64, epoch int16) {
-	p.self, p.sequences = transactions.Producer{ID: id, Epoch: epoch}, make([]int32, len(p.leaders))
+	p.self, p.sequences = identity{ID: id, Epoch: epoch}, make([]int32, len(p.leaders))
 	p.renew, p.abandoned = false, false
 }
 
@@ -289,7 +293,7 @@ func (p *transactor) describe(t *env.Task, committed bool) {
 		want = []string{"PrepareCommit", "CompleteCommit"}
 	}
 	problem := ""
-	if (transactions.Producer{ID: d.ProducerID, Epoch: d.ProducerEpoch}) == p.self && !slices.Contains(want, d.State) && d.State != "Empty" {
+	if (identity{ID: d.ProducerID, Epoch: d.ProducerEpoch}) == p.self && !slices.Contains(want, d.State) && d.State != "Empty" {
 		problem = d.State
 	}
 	p.q.rule(OracleAtomic, problem, "the transaction of %s is described as %s after its end was acknowledged", p.id.name, problem)

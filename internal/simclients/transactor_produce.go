@@ -78,7 +78,8 @@ func (p *transactor) produce(t *env.Task, x *transaction) bool {
 // the marker by seconds. On the simulated links alone, a marker hardly ever overtakes a permit.
 func (p *transactor) straggle(t *env.Task, b *transactionalBatch) {
 	p.abandoned = true
-	ask := engine.PermitRequest{TransactionalID: p.id.name, Producer: p.self, Add: p.modern}
+	ask := engine.PermitRequest{TransactionalID: p.id.name, Add: p.modern}
+	ask.Producer.ID, ask.Producer.Epoch = p.self.ID, p.self.Epoch
 	p.q.c.Straggle(p.id.number, b.partition, ask, b.bytes, p.draw.Duration(0, 3*time.Second))
 	p.q.sleep(t, p.draw.Duration(0, 200*time.Millisecond))
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
-	"github.com/lockstep-log/lockstep/engine/transactions"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/logmodel"
 	"github.com/lockstep-log/lockstep/internal/simclients"
@@ -96,10 +95,10 @@ func (s clientView) Straggle(client int, partition int32, r engine.PermitRequest
 			c.call(client, leader.id, simclients.OverheadBytes, func(n *engine.Node, _ func(int, func())) { f(n) }, func(error) {})
 		}
 	}
-	r.Partition = transactions.Partition{Topic: uint64(g.topic), Group: g.id}
+	r.Partition.Topic, r.Partition.Group = uint64(g.topic), g.id
 	onLeader(func(n *engine.Node) {
-		n.Permit(r, func(permit producer.Permit, code transactions.Code) {
-			if code != transactions.OK || delay%4 == 0 {
+		n.Permit(r, func(permit producer.Permit, _ engine.TransactionCode) {
+			if delay%4 == 0 {
 				permit = producer.Permit{} // the leader believes that the transaction is open
 			}
 			command := wal.AppendTransactionalCommand(nil, permit, batch)

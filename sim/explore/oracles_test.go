@@ -61,7 +61,8 @@ func TestPromisesNameOracles(t *testing.T) {
 		known[o.Name] = true
 	}
 	pages, _ := filepath.Glob("../../engine/*/doc.go") // the pattern is valid
-	for _, name := range pages {
+	internal, _ := filepath.Glob("../../engine/internal/*/doc.go")
+	for _, name := range append(pages, internal...) {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
