@@ -1,8 +1,8 @@
 package explore
 
 import (
+	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -29,17 +29,15 @@ func TestPromisesNameTheirOracles(t *testing.T) {
 	for _, o := range checker.AllOracles() {
 		known[o.Name] = true
 	}
-	entries, err := os.ReadDir("../../engine")
-	if err != nil {
-		t.Fatal(err)
-	}
+	engine := os.DirFS("../../engine")
+	public, _ := fs.Glob(engine, "*") // the patterns are valid
+	internal, _ := fs.Glob(engine, "internal/*")
 	named := 0
-	for _, entry := range entries {
-		name := entry.Name()
-		if !entry.IsDir() || withoutPromises[name] != "" {
+	for _, name := range append(public, internal...) {
+		if info, err := fs.Stat(engine, name); err == nil && !info.IsDir() || name == "internal" || withoutPromises[name] != "" {
 			continue
 		}
-		text, err := os.ReadFile(filepath.Join("../../engine", name, "doc.go"))
+		text, err := fs.ReadFile(engine, name+"/doc.go")
 		if err != nil || !promised.Match(text) {
 			t.Errorf("engine/%s/doc.go has no section \"Promises\" (%v)", name, err)
 		}
