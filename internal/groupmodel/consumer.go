@@ -25,9 +25,9 @@ func (c *coordinator) told(t *talk, r *request, have *groups.Group, a *kmsg.Cons
 	}
 	e := c.accepted(t, r, id)
 	e.instance = text(q.InstanceID)
-	if a.MemberEpoch != e.told {
-		e.earlier, e.told = e.told, a.MemberEpoch
-	}
+	// Another heartbeat that was answered first may have raised the epoch, too. As in Kafka, only the last two are valid.
+	overtaken := s != nil && s.Previous > q.MemberEpoch && slices.Contains(e.told, s.Previous)
+	e.told = slices.Compact(append(e.told, a.MemberEpoch))
 	switch {
 	case s == nil:
 		return fmt.Sprintf("member %s gets epoch %d, but it is not a member", id, a.MemberEpoch)
@@ -35,7 +35,7 @@ func (c *coordinator) told(t *talk, r *request, have *groups.Group, a *kmsg.Cons
 		return fmt.Sprintf("member %s gets epoch %d, but epoch %d is replicated", id, a.MemberEpoch, s.Epoch)
 	case a.MemberEpoch == s.Epoch && a.Assignment != nil && !slices.Equal(assigned(a), s.Assigned):
 		return fmt.Sprintf("member %s gets the partitions %v, but %v are replicated", id, assigned(a), s.Assigned)
-	case forgetsEpoch(r, q, s) && s.Previous != e.earlier && !c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true }):
+	case forgetsEpoch(r, q, s) && !overtaken && !c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true }):
 		return fmt.Sprintf("member %s gets epoch %d, and would be fenced with epoch %d if this answer were lost", id, s.Epoch, q.MemberEpoch)
 	case a.Assignment == nil && len(s.Assigned) > 0 && full(q):
 		return fmt.Sprintf("member %s is not told its partitions, although its heartbeat has all fields", id)

@@ -40,8 +40,7 @@ type member struct {
 	revoked  time.Duration // when this was replicated
 	instance string
 	joins    []*kmsg.JoinGroupRequest
-	told     int32 // the epoch in the last answer to a heartbeat of the consumer protocol
-	earlier  int32 // the last epoch that differed from told, because copies of a heartbeat get the same answer
+	told     []int32 // the epochs in the answers to its heartbeats of the consumer protocol
 }
 
 // round is a generation of the classic protocol, as the coordinator has announced it.
