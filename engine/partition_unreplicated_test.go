@@ -69,6 +69,12 @@ func TestUnreplicatedProducers(t *testing.T) {
 			t.Errorf("%d: %+v, want %v at %d", i, r, c.want, c.base)
 		}
 	}
+	all := ask(t, h, func(done func([]engine.ActiveProducer)) {
+		h.node.Producers("t", 1, func(all []engine.ActiveProducer, _ engine.Code) { done(all) })
+	})
+	if len(all) != 1 || all[0].ID != 7 || all[0].Epoch != 1 || all[0].LastSequence != 3 {
+		t.Errorf("the partition describes its producers as %+v, want producer 7 in epoch 1 with sequence 3", all)
+	}
 }
 
 func TestUnreplicated(t *testing.T) {

@@ -31,6 +31,10 @@ func unreplicated() Scenario {
 			}
 			s.Workload.MaxRecords = pick(draw, 1, 4)
 			s.Disk.SyncNs = int64(pick(draw, 200*time.Microsecond, 2*time.Millisecond, 8*time.Millisecond))
+			if more := sim.NewRand(seed, name+".services", 0); more.Chance(1, 2) {
+				drawProducers(&s.Workload, more)
+				drawServices(&s, more)
+			}
 			node := uint64(1 + draw.Pick(s.Unreplicated))
 			at := drawNs(draw, 2*time.Second, 3*time.Second)
 			s.Faults = append(s.Faults, pageCacheTrap(draw, time.Duration(at), node, s.Disk.SyncNs)...)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
@@ -95,6 +96,9 @@ func (l *Log) EndOffset() int64 { return l.end }
 
 // NewestMs returns the largest timestamp of all batches that were ever appended, or 0 if there is none.
 func (l *Log) NewestMs() int64 { return l.wal.NewestMs() }
+
+// Producers returns the idempotent producers that the log remembers.
+func (l *Log) Producers() []producer.State { return l.wal.Producers() }
 
 // StartOffset returns the durable log start offset.
 func (l *Log) StartOffset() int64 { return l.start }

@@ -77,7 +77,7 @@ func (l *Log) ProduceValid(batch []byte, h *record.Header, deadline time.Duratio
 	w.bytes = int64(len(batch))
 	l.wait(w)
 	l.appended += w.bytes
-	l.traceWritten(base, w.bytes)
+	l.traceWritten(base, batch)
 	l.schedule()
 }
 

@@ -4,9 +4,10 @@ import "github.com/lockstep-log/lockstep/engine/env"
 
 // traceWritten traces the file and the position of a batch that was just appended. The bytes may
 // still be in memory.
-func (l *Log) traceWritten(base, bytes int64) {
+func (l *Log) traceWritten(base int64, batch []byte) {
 	file, size := l.wal.Tip()
-	e := env.Event{Kind: env.EventWritten, File: file, Offset: size - bytes, Length: bytes}
+	bytes := int64(len(batch))
+	e := env.Event{Kind: env.EventWritten, File: file, Offset: size - bytes, Length: bytes, Data: batch}
 	e.SetOffsets(base, l.wal.EndOffset())
 	l.cfg.Trace(e)
 }

@@ -183,7 +183,7 @@ type Event struct {
 	File    string
 	Text    string
 	Set     []NodeID
-	Data    []byte // the entry's data, valid only during the call of Trace; set only in EventApply
+	Data    []byte // the entry in EventApply, the batch in an unreplicated log's EventWritten; valid only during Trace
 
 	// Stack is only for people. It differs between builds and machines, so traces, hashes and
 	// messages must not contain it.

@@ -11,6 +11,7 @@
 //	producers.go   idempotent producers (KIP-98, KIP-360)
 //	partition.go   executes the commands of the log
 //	transactions.go  open transactions, their markers and the last stable offset
+//	unreplicated.go  a partition with a single copy, which has no raft log
 //	compaction.go  which records compaction removes
 //	answers.go     what a node may answer to ListOffsets, OffsetForLeaderEpoch and Fetch
 //

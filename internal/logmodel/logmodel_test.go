@@ -211,3 +211,29 @@ func TestProducers(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreplicated(t *testing.T) {
+	u := NewUnreplicated(Settings{MaxBatchBytes: 1 << 20})
+	sent := func(sequence int32) []byte {
+		b := batchOf([]int64{10, 20})[1:]
+		record.SetProducer(b, 7, 0, sequence)
+		return b
+	}
+	if wrong := u.Append(sent(0), 0) + u.Append(sent(2), 2); wrong != "" {
+		t.Fatal(wrong)
+	}
+	if u.Append(sent(2), 4) == "" || u.Append(sent(6), 4) == "" {
+		t.Error("a repeated batch or one after a gap may be appended")
+	}
+	u.Durable(2)
+	if start, end := u.Limits(1); start != 0 || end != 2 {
+		t.Errorf("clients can read the offsets %d to %d, want 0 to 2", start, end)
+	}
+	if wrong := u.Recover(0, 2); wrong != "" || u.Refusal(sent(4)) != OutOfOrderSequence || u.Append(sent(2), 2) != "" {
+		t.Errorf("the producer has not forgotten a batch that a restart has lost: %q", wrong)
+	}
+	u.Trim(2)
+	if u.Limits(2); u.Recover(0, 4) == "" || u.Recover(2, 3) == "" {
+		t.Error("a restart may bring deleted records back, or keep a part of a batch")
+	}
+}

@@ -71,7 +71,7 @@ const (
 
 // judgeJobs looks at the background jobs of a group's leader, and at the checkpoints of all its members.
 func (c *Cluster) judgeJobs(g *group) {
-	if g.model.Partition == nil || g.deleted {
+	if g.model.Partition == nil || g.deleted || g.unreplicated != nil {
 		return
 	}
 	for _, r := range g.members {

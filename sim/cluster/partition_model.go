@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -40,11 +41,12 @@ var (
 // committed entries.
 type model struct {
 	*logmodel.Partition
+	single   *logmodel.Unreplicated // the same model, if the partition has a single copy
 	ended    bool
 	compared uint64 // index of the last compaction whose files were compared with the model
 }
 
-func (m *model) end() { m.Partition, m.ended = nil, true }
+func (m *model) end() { m.Partition, m.single, m.ended = nil, nil, true }
 
 // compareLog is called when a replica has applied an entry. It compares the state of the replica with the
 // model, which gets the entry if no other replica has applied it before.
@@ -73,6 +75,32 @@ func (p *process) compareLog(e *env.Event) {
 	}
 	if want, known := m.At(e.Index); known {
 		p.c.ruleLog(OracleLogState, g, p.host.id, fmt.Sprintf("after entry %d", e.Index), differs(&want, m.Start(), log, e.Offset))
+	}
+}
+
+// compareUnreplicated is called for each event of an unreplicated log. It tells the model what the log has done.
+func (m *member) compareUnreplicated(c *Cluster, e *env.Event) {
+	g := m.group
+	if g.model.single == nil {
+		if g.model.ended {
+			return
+		}
+		// Topics have no settings for their producers, and the nodes have checked the size of a batch already.
+		set := logmodel.Settings(c.engineConfig(m.host.id).Log)
+		set.MaxBatchBytes = math.MaxInt64
+		g.model.single = logmodel.NewUnreplicated(set)
+		g.model.Partition = g.model.single.Partition
+	}
+	switch first, end := e.Offsets(); e.Kind {
+	case env.EventWritten:
+		c.ruleLog(OracleLogState, g, m.host.id, fmt.Sprintf("a batch was appended at offset %d", first), g.model.single.Append(e.Data, first))
+	case env.EventRecovered:
+		c.ruleLog(OracleLogState, g, m.host.id, fmt.Sprintf("the offsets %d to %d were recovered", first, end), g.model.single.Recover(first, end))
+	case env.EventPersisted:
+		g.model.single.Durable(end)
+	case env.EventTrim:
+		g.model.single.Trim(e.Offset)
+	default: // other events change nothing here
 	}
 }
 
@@ -109,7 +137,7 @@ func differs(want *logmodel.Mark, most int64, log *wal.Log, end int64) string {
 // judgeAcked checks the offset with which a leader answers a proposal, and that a batch which the log had
 // already does not count as new records.
 func (c *Cluster) judgeAcked(g *group, e *env.Event) {
-	if g.model.Partition == nil {
+	if g.model.Partition == nil || g.unreplicated != nil {
 		return
 	}
 	want, known := g.model.At(e.Index)
@@ -140,7 +168,9 @@ func (n watchedNode) asks(topic string, partition int32) question {
 		if g.part.Topic != topic || g.part.Partition != partition {
 			continue
 		}
-		if log, ok := n.Node.Machine(g.id).(*wal.Log); ok && g.model.Partition != nil && !g.deleted {
+		if g.model.single != nil && !g.deleted && g.members[0].host.id == n.id {
+			q.g, q.asked = g, g.model.single.Now()
+		} else if log, ok := n.Node.Machine(g.id).(*wal.Log); ok && g.model.Partition != nil && !g.deleted {
 			q.g, q.asked = g, g.model.Now()
 			// A replica that lags behind, or still writes its files, has records that the others have removed.
 			_, compacted := g.model.Compacted()
@@ -167,8 +197,14 @@ func (q *question) judge(code engine.Code, answer func() string, wrong func(*log
 // wrongLimits compares the offsets at which a log begins and ends, according to an answer, with what the node
 // has at this moment.
 func (q *question) wrongLimits(start, end int64) string {
-	if log, ok := q.n.Node.Machine(q.g.id).(*wal.Log); ok && (log.StartOffset() != start || log.EndOffset() != end) {
-		return fmt.Sprintf("it says that the log has the offsets %d to %d, but they are %d to %d", start, end, log.StartOffset(), log.EndOffset())
+	first, next := start, end
+	if log, ok := q.n.Node.Machine(q.g.id).(*wal.Log); ok {
+		first, next = log.StartOffset(), log.EndOffset()
+	} else if single := q.g.model.single; single != nil {
+		first, next = single.Limits(start)
+	}
+	if first != start || next != end {
+		return fmt.Sprintf("it says that the log has the offsets %d to %d, but they are %d to %d", start, end, first, next)
 	}
 	return ""
 }
@@ -181,7 +217,11 @@ func (n watchedNode) judgeRefusal(r *engine.ProduceRequest, code engine.Code) {
 	h, err := record.ParseHeader(r.Batch)
 	if q := n.asks(r.Topic, r.Partition); err == nil && q.g != nil {
 		wrong := ""
-		if !q.g.model.Refuses(h.ProducerID, h.ProducerEpoch, h.BaseSequence, int(h.Count), int(code)) {
+		refused := q.g.model.Refuses(h.ProducerID, h.ProducerEpoch, h.BaseSequence, int(h.Count), int(code))
+		if single := q.g.model.single; single != nil {
+			refused = single.Refusal(r.Batch) == int(code)
+		}
+		if !refused {
 			wrong = "the log has not refused the batch for this reason"
 		}
 		n.c.ruleLog(OracleLogState, q.g, n.id, fmt.Sprintf("producer %d got the answer %v for sequence %d in epoch %d", h.ProducerID, code, h.BaseSequence, h.ProducerEpoch), wrong)

@@ -56,6 +56,7 @@ func (g *group) unreplicatedHost() *host {
 }
 
 func (m *member) followUnreplicated(c *Cluster, e *env.Event) {
+	m.compareUnreplicated(c, e)
 	a := m.group.unreplicated
 	switch e.Kind {
 	case env.EventFenced:
@@ -142,6 +143,7 @@ func (c *Cluster) loseUnreplicated(h *host) {
 	for _, g := range c.groups {
 		if g.unreplicated != nil && g.members[0].host == h {
 			*g.unreplicated = unreplicatedLog{lost: true, lostNs: c.k.Now()}
+			g.model = model{ended: g.model.ended}
 			if h.damage.groups == nil {
 				h.damage.groups = map[env.GroupID]bool{}
 			}
