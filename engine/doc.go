@@ -80,6 +80,8 @@
 //     before the request. Other fetches return committed records, but not necessarily the newest.
 //   - Requests with ReadCommitted see the log only up to the first open transaction, and fetches list
 //     the aborted transactions in their batches.
+//   - A command of Execute is applied at most once, and never if it fails with a known outcome. The
+//     result of ReadIndex covers everything that was committed before. Oracle: passed-on.
 //   - A damaged partition never stops other partitions.
 //   - A failed write or sync stops the node, and the data that was to be written is not
 //     acknowledged. A full disk does not stop the node: see "A full disk".

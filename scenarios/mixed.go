@@ -26,6 +26,9 @@ func mixed() Scenario {
 			} else {
 				s = everything(seed)
 			}
+			if draw := sim.NewRand(seed, "mixed.commands", 0); draw.Chance(1, 8) {
+				s.Workload.CommandsPerMinute = pick(draw, int64(60), 600, 2400)
+			}
 			drawTempo(&s, sim.NewRand(seed, "mixed.tempo", 0))
 			drawBursts(&s, sim.NewRand(seed, "mixed.bursts", 0))
 			drawLimits(&s, sim.NewRand(seed, "mixed.limits", 0))

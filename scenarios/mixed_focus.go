@@ -62,7 +62,7 @@ func drawTempo(s *cluster.Schedule, draw *sim.Rand) {
 		for i := range s.Faults {
 			s.Faults[i].AtNs *= slower
 		}
-		for _, rate := range []*int64{&w.ProducesPerMinute, &w.FetchesPerMinute, &w.ListsPerMinute, &w.DeletesPerMinute, &w.SearchesPerMinute, &w.GroupActsPerMinute, &w.AdminRequestsPerMinute} {
+		for _, rate := range []*int64{&w.ProducesPerMinute, &w.FetchesPerMinute, &w.ListsPerMinute, &w.DeletesPerMinute, &w.SearchesPerMinute, &w.CommandsPerMinute, &w.GroupActsPerMinute, &w.AdminRequestsPerMinute} {
 			*rate = (*rate + slower - 1) / slower
 		}
 	case 2:

@@ -217,6 +217,7 @@ func (w *WorkloadSpec) check(c *fieldCheck) {
 	c.between("workload.listsPerMinute", w.ListsPerMinute, 0, most)
 	c.between("workload.deletesPerMinute", w.DeletesPerMinute, 0, most)
 	c.between("workload.searchesPerMinute", w.SearchesPerMinute, 0, most)
+	c.between("workload.commandsPerMinute", w.CommandsPerMinute, 0, most)
 	c.ppm("workload.linearizablePPM", w.LinearizablePPM)
 	c.ppm("workload.fromStartPPM", w.FromStartPPM)
 	c.between("workload.valueBytes", int64(w.ValueBytes), 16, maxValueBytes)

@@ -267,6 +267,9 @@ type WorkloadSpec struct {
 	// SearchesPerMinute is the rate of requests for the offset of a timestamp or of a leader epoch, and
 	// for producer ids.
 	SearchesPerMinute int64 `json:"searchesPerMinute,omitempty"`
+	// CommandsPerMinute is the rate of commands and requests for a read index that any node takes and passes to
+	// the leader, as for a program with its own state machine. The commands change no log.
+	CommandsPerMinute int64 `json:"commandsPerMinute,omitempty"`
 	// LinearizablePPM is the share of fetches that must be linearizable.
 	LinearizablePPM uint64 `json:"linearizablePPM,omitempty"`
 	// FromStartPPM is the share of fetches that begin again at the start of the log.

@@ -150,6 +150,8 @@ type Cluster struct {
 	// askedNs says when each client has last sent a request to each node.
 	askedNs  map[clientAnd[env.NodeID]]sim.Time
 	searches map[clientAnd[env.GroupID]]search
+	// passed has the commands of passRequests, by their numbers.
+	passed []passedCommand
 	// producerIDs has the producer ids that the nodes have given out.
 	producerIDs map[int64]env.NodeID
 }

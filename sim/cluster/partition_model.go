@@ -69,6 +69,7 @@ func (p *process) compareLog(e *env.Event) {
 			command = e.Data[1:]
 		}
 		p.c.ruleLog(OracleLogState, g, p.host.id, fmt.Sprintf("entry %d", e.Index), m.Apply(e.Index, e.Term, command))
+		p.executed(g, e.Index, command)
 		if !strings.HasPrefix(g.part.Topic, simclients.AdminTopics) { // an administrator may change the settings of its topics
 			p.c.ruleLog(checker.Compaction, g, p.host.id, fmt.Sprintf("entry %d", e.Index), m.WrongPlan(e.Index, p.c.tombstonesStay(), p.c.compactionLag()))
 		}

@@ -141,6 +141,9 @@ func (c *Cluster) runFaults() {
 	if c.admin != nil || c.groupModel != nil {
 		c.fetchStates(c.k.Rand("fetch-states", 0))
 	}
+	if c.schedule.Workload.CommandsPerMinute > 0 {
+		c.passRequests(c.k.Rand("passed-on", 0))
+	}
 	if c.options.LiftNs > 0 {
 		c.k.At(max(c.options.LiftNs, c.k.Now()), c.liftFaults)
 	}

@@ -131,6 +131,7 @@ func loadEdits() []edit {
 		load(func(w *cluster.WorkloadSpec) { w.DeletesPerMinute /= 2 }),
 		load(func(w *cluster.WorkloadSpec) { w.SearchesPerMinute = 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.SearchesPerMinute /= 2 }),
+		load(func(w *cluster.WorkloadSpec) { w.CommandsPerMinute = 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.AgeNs = 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.AssignedIDs, w.FirstSequence = 0, 0 }),
 		load(func(w *cluster.WorkloadSpec) { w.FromStartPPM = 0 }),

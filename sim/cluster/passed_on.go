@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// oraclePassedOn is the oracle for Node.Execute and Node.ReadIndex. Programs with a state machine of their own call
+// these methods on any node, which passes the request to the leader.
+var oraclePassedOn = checker.Declare(checker.Oracle{
+	Name: "passed-on", About: "a command that any node takes is executed at most once, as its answer says, and a read index covers all that was committed before",
+	Meaning: "A program's command was executed twice, or although it was refused, or a program could read an outdated state.",
+	Unless:  "a node has continued alone after the loss of a majority",
+})
+
+// foreignCommand is the first byte of the commands in this file. Logs ignore such commands. The number of the command
+// follows, in 8 bytes.
+const foreignCommand = 0xc0
+
+// passedCommand is what became of a command.
+type passedCommand struct {
+	index   uint64      // where it is in the log; 0 if no replica has applied it
+	refusal engine.Code // the error in its answer, if that says that the command will never be executed
+}
+
+// passRequests sends commands and requests for a read index to any node, at the rate of the schedule, until the
+// faults end.
+func (c *Cluster) passRequests(draw *sim.Rand) {
+	if c.healed {
+		return
+	}
+	c.k.After(draw.Duration(0, 2*time.Minute/time.Duration(c.schedule.Workload.CommandsPerMinute)), func() { c.passRequests(draw) })
+	logs := slices.DeleteFunc(slices.Clone(c.groups), func(g *group) bool { return g.model.Partition == nil || g.deleted })
+	if len(logs) == 0 {
+		return
+	}
+	nodes := World{c}.Nodes()
+	g, node := logs[draw.Pick(len(logs))], nodes[draw.Pick(len(nodes))]
+	timeout, committed := draw.Duration(0, time.Second), g.model.Index()
+
+	var command []byte
+	if draw.Chance(2, 3) {
+		command = binary.LittleEndian.AppendUint64([]byte{foreignCommand}, uint64(len(c.passed)))
+		command = append(command, make([]byte, draw.Pick(c.schedule.Workload.ValueBytes))...)
+		c.passed = append(c.passed, passedCommand{})
+	}
+	c.call(c.operatorClient(), node, simclients.OverheadBytes+len(command), func(n *engine.Node, reply func(int, func())) {
+		done := func(r engine.ProposeResponse) {
+			if c.takenNs == 0 {
+				c.ruleLog(oraclePassedOn, g, node, "a request that was passed on", c.wrongAnswer(command, committed, &r))
+			}
+			reply(simclients.OverheadBytes, func() {})
+		}
+		if command == nil {
+			n.ReadIndex(g.id, timeout, done)
+		} else {
+			n.Execute(g.id, command, timeout, done)
+		}
+	}, func(error) {})
+}
+
+// wrongAnswer returns what is wrong with the answer to a command, or "". If the command is nil, the answer has a read
+// index, and the log was committed up to the given index before the request.
+func (c *Cluster) wrongAnswer(command []byte, committed uint64, r *engine.ProposeResponse) string {
+	if command == nil {
+		if r.Err == engine.None && r.Index < committed {
+			return fmt.Sprintf("the read index is %d, although entry %d was committed before", r.Index, committed)
+		}
+		return ""
+	}
+	one := &c.passed[binary.LittleEndian.Uint64(command[1:])]
+	switch {
+	case r.Err == engine.None && (r.Index != one.index || r.Index == 0):
+		return fmt.Sprintf("the answer has index %d, but the log has the command at index %d", r.Index, one.index)
+	case r.Err == engine.None || r.Unknown:
+		return ""
+	case one.index != 0:
+		return fmt.Sprintf("the command is refused with %v, but it was executed at index %d", r.Err, one.index)
+	}
+	one.refusal = r.Err
+	return ""
+}
+
+// executed is called when a command is applied for the first time. It judges those of passRequests.
+func (p *process) executed(g *group, index uint64, command []byte) {
+	if len(p.c.passed) == 0 || len(command) == 0 || command[0] != foreignCommand {
+		return
+	}
+	one, wrong := &p.c.passed[binary.LittleEndian.Uint64(command[1:])], ""
+	switch {
+	case one.index != 0:
+		wrong = fmt.Sprintf("its command was executed at index %d already", one.index)
+	case one.refusal != engine.None:
+		wrong = fmt.Sprintf("its command was refused with %v", one.refusal)
+	}
+	one.index = index
+	p.c.ruleLog(oraclePassedOn, g, p.host.id, fmt.Sprintf("entry %d", index), wrong)
+}
