@@ -18,6 +18,7 @@ const (
 	KindMisdirected
 	KindLostWrite // old bytes, because a write never reached the medium
 	KindLostEntry // the name of the file is lost; Off and N are 0
+	KindLostEnd   // bytes that were cut off the file, and not written again
 	damageKinds
 )
 
@@ -26,7 +27,7 @@ func (k DamageKind) String() string {
 	if k == 0 || k >= damageKinds {
 		return "damage?"
 	}
-	return [...]string{"", "rot", "unreadable", "misdirected", "lost write", "lost entry"}[k]
+	return [...]string{"", "rot", "unreadable", "misdirected", "lost write", "lost entry", "lost end"}[k]
 }
 
 // Damage is a damaged range of a file, N bytes at Off. The first and the last byte of it are wrong;
@@ -144,6 +145,23 @@ func (d *Disk) Misdirect(name string, off, to, n int64) bool {
 		return false
 	}
 	d.Stray(name, to, wrote[off:off+n], KindMisdirected)
+	return true
+}
+
+// LoseEnd cuts a file off at the given size, as a check of the file system or an interrupted copy may do. It returns
+// false if the file is not longer than that, or has unsynced changes.
+func (d *Disk) LoseEnd(name string, size int64) bool {
+	n := d.file(name)
+	if n == nil || size < 0 || size >= n.durable.size || len(n.changes) > 0 || n.diverged {
+		return false
+	}
+	o, end := n.laid(), n.durable.size
+	missing := o.missing.with(size, end)
+	o.written(size, end)
+	o.missing = missing
+	n.cache.truncate(size, &n.durable, &d.pages)
+	n.durable.become(&n.cache, &d.pages)
+	d.recordFault(opLoseEnd, n.id, uint64(size), int(end-size))
 	return true
 }
 

@@ -63,6 +63,8 @@ func describeFault(kind opKind, id uint64, e sim.Event) string {
 		return fmt.Sprintf("file #%d has the wrong bytes at %d, %d bytes, because of an earlier write", id, e.C, e.Bytes)
 	case opLoseEntry:
 		return fmt.Sprintf("the name of file #%d is lost", id)
+	case opLoseEnd:
+		return fmt.Sprintf("file #%d loses its end at %d, %d bytes", id, e.C, e.Bytes)
 	case opFailSyncs:
 		return fmt.Sprintf("the next %d syncs are to fail", e.C)
 	case opSlow:

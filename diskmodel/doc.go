@@ -69,10 +69,12 @@
 //   - LoseEntry removes the durable name of a file for every process. Open handles still work. A
 //     new file may take the name. Once the name of the new file is durable, the old file is lost
 //     for good. A directory that has only lost entries cannot be removed.
+//   - LoseEnd makes a file shorter. The lost bytes count as damage until they are written again, or
+//     the file is truncated before them.
 //
 // LiftFaults undoes all faults except a lost device. Reads then return all bytes as they were
-// written, even if the device had lost the write. Only bytes that a power loss or a failed sync has
-// lost do not return. Damaged lists the damage, and Intact checks a range.
+// written, even if the device had lost the write. Only bytes that a power loss, a failed sync or
+// LoseEnd has lost do not return. Damaged lists the damage, and Intact checks a range.
 //
 // Durable reports which bytes would survive a power loss at this moment. The durability oracle uses
 // it. Durable ignores damage. For example, a write that the device lost counts as durable after a
@@ -105,6 +107,7 @@
 //	MisdirectNextWrite    bytes, in whole sectors         1 to 64 sectors in either direction
 //	LoseNextWrite         writes                          1
 //	LoseEntry             names                           1
+//	LoseEnd               files                           1, from the beginning of any sector
 //	Lose, Replace         the device                      1
 //
 // # Limits

@@ -85,3 +85,24 @@ func TestDirectoryOfALostEntry(t *testing.T) {
 		t.Errorf("the removal ended with %v, %d errors", got, s.Stats().Errors)
 	}
 }
+
+func TestLoseEnd(t *testing.T) {
+	s := newStory(t, 1)
+	s.durableFile("a", "abcdef")
+	if s.LoseEnd("a", 6) || s.LoseEnd("b", 0) || !s.LoseEnd("a", 2) {
+		t.Fatal("only bytes that exist can be lost")
+	}
+	s.PowerLoss(LoseAll)
+	s.boot()
+	s.holds("a", "ab")
+	s.damaged(Damage{"a", 2, 4, KindLostEnd})
+
+	f := s.open("a")
+	s.write(f, "ef", 4)
+	if s.LoseEnd("a", 1) {
+		t.Error("a file with unsynced bytes has lost its end")
+	}
+	s.must(s.sync(f))
+	s.holds("a", "ab\x00\x00ef")
+	s.damaged(Damage{"a", 2, 2, KindLostEnd})
+}

@@ -80,8 +80,8 @@ func (d *Disk) syncFails() bool {
 }
 
 // LiftFaults repairs all damage to files and names. It also ends all other faults, except a lost
-// device. Operations that were stalled or throttled continue at once. Bytes that a power loss or a
-// failed sync has lost do not return.
+// device. Operations that were stalled or throttled continue at once. Bytes that a power loss, a
+// failed sync or LoseEnd has lost do not return.
 func (d *Disk) LiftFaults() {
 	lifted := d.switchOff()
 	for _, n := range d.files {

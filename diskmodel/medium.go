@@ -168,5 +168,8 @@ func (n *node) damages(out []Damage) []Damage {
 	for _, u := range n.overlay.unreadable {
 		out = append(out, Damage{n.name, u.off, u.end - u.off, KindUnreadable})
 	}
+	for _, m := range n.overlay.missing {
+		out = append(out, Damage{n.name, m.off, m.end - m.off, KindLostEnd})
+	}
 	return out
 }

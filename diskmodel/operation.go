@@ -47,6 +47,7 @@ const (
 	opCapacity
 	opShortage
 	opStray
+	opLoseEnd
 	opKinds
 )
 
@@ -58,7 +59,7 @@ func (k opKind) String() string {
 		"", "read", "write", "truncate", "size", "sync", "open", "rename", "remove", "mkdir", "list", "syncdir", "crash", "power loss",
 		"rot", "unreadable", "misdirect the next write", "lose the next write", "forget orders", "strayed write", "lost entry",
 		"full", "sync errors", "fail syncs", "slow", "stall", "throttle", "lost device", "new device", "faults lifted",
-		"capacity", "shortage", "old write strayed",
+		"capacity", "shortage", "old write strayed", "lost end",
 	}[k]
 }
 

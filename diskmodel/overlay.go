@@ -11,10 +11,11 @@ import (
 // Invariants:
 //  1. The patches are sorted and do not overlap. Each one begins and ends with a byte that has a
 //     wrong bit.
-//  2. No damage is after the end of the file on the medium.
+//  2. Only missing bytes can be after the end of the file on the medium.
 type overlay struct {
 	patches    []patch
 	unreadable extents
+	missing    extents // what LoseEnd has cut off; it reads as zeros if the file has grown again
 }
 
 // patch is a range with wrong bytes. A bit in mask is set if the medium has the wrong value for it.
@@ -26,7 +27,7 @@ type patch struct {
 
 func (p *patch) end() int64 { return p.off + int64(len(p.mask)) }
 
-func (o *overlay) empty() bool { return len(o.patches) == 0 && len(o.unreadable) == 0 }
+func (o *overlay) empty() bool { return len(o.patches)+len(o.unreadable)+len(o.missing) == 0 }
 
 // cover records which bits of a file are wrong on the medium: the bits that are set in `mask`. The
 // first byte of `mask` is for the byte at the offset `off`. Earlier patches of these bytes are
@@ -75,7 +76,7 @@ func trimmed(p patch) []patch {
 // written removes all damage in [off, end), because these bytes were written again.
 func (o *overlay) written(off, end int64) {
 	o.uncover(off, end)
-	o.unreadable = o.unreadable.without(off, end)
+	o.unreadable, o.missing = o.unreadable.without(off, end), o.missing.without(off, end)
 }
 
 // flip inverts bits of one byte. If a patch already covers the byte, the patch keeps its kind.
@@ -111,5 +112,5 @@ func (o *overlay) intact(off, end int64) bool {
 			return false
 		}
 	}
-	return !o.unreadable.overlaps(off, end)
+	return !o.unreadable.overlaps(off, end) && !o.missing.overlaps(off, end)
 }

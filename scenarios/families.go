@@ -88,6 +88,7 @@ var damages = []family{
 	{name: "lost entry", onPPM: 250_000, draw: drawLostEntry},
 	{name: "lost disk", onPPM: 250_000, draw: drawLostDisk},
 	{name: "full disk", onPPM: 300_000, draw: drawFullDisk},
+	{name: "lost end", apart: true, onPPM: 250_000, draw: drawLostEnd},
 }
 
 // drawTarget draws the target of a fault: either a replica with a certain role in a random group,

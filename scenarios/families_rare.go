@@ -20,6 +20,14 @@ var rareFamilies = []family{
 	{name: "deaf leader", apart: true, onPPM: 150_000, draw: drawDeafLeader},
 	{name: "second thoughts", apart: true, managed: true, onPPM: 500_000, draw: drawSecondThoughts},
 	{name: "lost nodes", apart: true, managed: true, onPPM: 400_000, draw: drawLostNodes},
+	{name: "lost end", apart: true, onPPM: 100_000, draw: drawLostEnd},
+}
+
+// drawLostEnd cuts the end off a file.
+func drawLostEnd(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
+	faults := drawLostEntry(s, draw, at)
+	faults[0].Kind = cluster.LostEnd
+	return faults
 }
 
 // drawMuteLeader drops all messages that a leader sends to the other nodes, and ends the leader's

@@ -99,6 +99,9 @@ func damageOnlyCopy(draw *sim.Rand, at int64, node uint64) []cluster.Fault {
 		f.Kind, f.Area = cluster.BadRead, cluster.AreaSegment
 	case 4:
 		f.Kind, f.ForNs, f.Area, f.Mode = cluster.LostEntry, int64(300*time.Millisecond), cluster.AreaSegment, "all"
+		if draw.Chance(1, 2) {
+			f.Kind, f.Area = cluster.LostEnd, pick(draw, cluster.AreaSegment, cluster.AreaCheckpoint)
+		}
 	default:
 		f.Kind, f.ForNs = cluster.LostDisk, int64(300*time.Millisecond)
 	}

@@ -1,6 +1,7 @@
 package oracles
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -223,17 +224,17 @@ func (c *Copy) segmentFile(id env.GroupID, base int64) segmentFile {
 // returns the damage to the disk that explains it. Without such damage, both results are empty.
 func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 	if pos >= int64(len(f.content)) {
-		return record.Header{}, f.missing
+		return record.Header{}, cmp.Or(f.missing, f.damage(pos, 1))
 	}
 	if damage := f.damage(pos, record.HeaderBytes); damage != "" {
 		return record.Header{}, damage
 	}
 	rest := f.content[pos:]
 	h, err := record.ParseHeader(rest)
-	if err != nil || h.BaseOffset < next || h.Bytes > len(rest) {
+	if err != nil || h.BaseOffset < next {
 		return record.Header{}, ""
 	}
-	if damage := f.damage(pos, int64(h.Bytes)); damage != "" {
+	if damage := f.damage(pos, int64(h.Bytes)); damage != "" || h.Bytes > len(rest) {
 		return record.Header{}, damage
 	}
 	if _, err := record.ValidateCompacted(rest[:h.Bytes]); err != nil {

@@ -86,6 +86,8 @@ const (
 	// LostEntry turns the targets off, and permanently deletes the directory entry of one file on
 	// each target's disk.
 	LostEntry = "lost-entry"
+	// LostEnd turns the targets off, and cuts the end off one file on each target's disk.
+	LostEnd = "lost-end"
 	// LostDisk turns the targets off and replaces their disks with empty ones.
 	LostDisk = "lost-disk"
 	// SwapDisks moves each target's disk to the next target.
@@ -268,6 +270,7 @@ var kinds = []Kind{
 	{Name: LostWrite, Family: damage, Title: "silent loss of the next write of", Span: Waits, Damages: true},
 	{Name: LostEntry, Family: damage, Title: "power loss, and loss of a file's name, on", Span: Returns, Damages: true},
 	{Name: LostDisk, Family: damage, Title: "loss of the disk of", Span: Returns, Weaker: Crash},
+	{Name: LostEnd, Family: damage, Title: "power loss, and loss of a file's end, on", Span: Returns, Damages: true},
 
 	{
 		Name: WallJump, Family: clocks, Title: "jump of the wall clock of", Span: Momentary, Runs: Nodes,

@@ -21,6 +21,7 @@ const (
 	MisdirectedWrite = schedule.MisdirectedWrite
 	LostWrite        = schedule.LostWrite
 	LostEntry        = schedule.LostEntry
+	LostEnd          = schedule.LostEnd
 	LostDisk         = schedule.LostDisk
 )
 
@@ -30,6 +31,7 @@ func init() {
 	kinds[MisdirectedWrite] = healed((*Cluster).beginMisdirectedWrite, (*Cluster).endWriteFaults)
 	kinds[LostWrite] = healed((*Cluster).beginLostWrite, (*Cluster).endWriteFaults)
 	kinds[LostEntry] = healed((*Cluster).beginLostEntry, (*Cluster).release)
+	kinds[LostEnd] = healed((*Cluster).beginLostEnd, (*Cluster).release)
 	kinds[LostDisk] = healed((*Cluster).beginLostDisk, (*Cluster).release)
 }
 
@@ -97,7 +99,7 @@ func (c *Cluster) chooseSectors(f *Fault, h *host) []sector {
 // contain only zeros. It also omits the end of the journal and of unreplicated logs, because damage
 // there looks like an incomplete write, and no system can tell the difference.
 //
-// There are exceptions for the journal. The faults LostEntry and BadRead can always be detected, so
+// There are exceptions for the journal. The faults LostEntry, LostEnd and BadRead can always be detected, so
 // they may strike its end. BadRead may also strike the sector after the end, where the next batch
 // would begin, although that sector contains only zeros. But if an earlier write to the file was
 // lost, BadRead must not strike the end. A node notices the lost write only because later batches
@@ -108,7 +110,7 @@ func (c *Cluster) damageableSectors(f *Fault, h *host, name string) []sector {
 		return filledSectors(name, raw, 0)
 	}
 	area, _ := schedule.AreaOf(name)
-	if area == AreaJournal && f.Kind != LostEntry && (f.Kind != BadRead || h.hasDamage(name, diskmodel.KindLostWrite, diskmodel.KindMisdirected)) {
+	if area == AreaJournal && f.Kind != LostEntry && f.Kind != LostEnd && (f.Kind != BadRead || h.hasDamage(name, diskmodel.KindLostWrite, diskmodel.KindMisdirected)) {
 		raw = raw[:min(int64(len(raw)), h.sealedEnd(name))]
 	}
 	if r := h.unreplicatedAt(name); r != nil {
@@ -184,6 +186,17 @@ func (c *Cluster) beginLostEntry(f *Fault, targets []*host) {
 		c.countLoss(h.powerLoss(lossModes[f.Mode]))
 		if at := c.chooseSectors(f, h); len(at) > 0 && h.disk.LoseEntry(at[0].file) {
 			c.damaged(h, at[0].file, "name lost", 0)
+		}
+	}
+}
+
+// beginLostEnd turns the machine off, and cuts a file off at the beginning of one of its sectors.
+func (c *Cluster) beginLostEnd(f *Fault, targets []*host) {
+	for _, h := range targets {
+		h.down++
+		c.countLoss(h.powerLoss(lossModes[f.Mode]))
+		if at := c.chooseSectors(f, h); len(at) > 0 && h.disk.LoseEnd(at[0].file, at[0].off) {
+			c.damaged(h, at[0].file, "end lost", at[0].off)
 		}
 	}
 }

@@ -206,7 +206,7 @@ func TestTheNextOnlyVoterOfTheMetadataIsUndamaged(t *testing.T) {
 func TestDiskFaultsReachPrograms(t *testing.T) {
 	for kind, want := range map[string]error{
 		FailSync: errSync, SyncErrors: errSync, FullDisk: env.ErrNoSpace, Shortage: env.ErrNoSpace, BadRead: errRead,
-		Rot: errWrong, MisdirectedWrite: errWrong, LostWrite: errWrong, LostEntry: errGone, LostDisk: errGone,
+		Rot: errWrong, MisdirectedWrite: errWrong, LostWrite: errWrong, LostEntry: errGone, LostEnd: errGone, LostDisk: errGone,
 	} {
 		t.Run(kind, func(t *testing.T) {
 			p := &appender{}

@@ -73,12 +73,12 @@
 // # What damage excuses
 //
 // Some failures are not a violation if a disk was damaged. Damage means flipped bits, unreadable
-// sectors, lost and misdirected writes, lost file names, or a lost disk. Crashes, power losses and
+// sectors, lost and misdirected writes, lost names or ends of files, or a lost disk. Crashes, power losses and
 // network faults excuse nothing.
 //
 // A set of rules, the fault atlas, allows damage only where fewer than half of a group's replicas
 // are damaged. At the end of the journal, where no later batch and no seal proves that the bytes
-// were durable, damage can look like an incomplete write. Only unreadable sectors and lost names
+// were durable, damage can look like an incomplete write. Only unreadable sectors, lost names and lost ends
 // are injected there, because these can always be detected.
 //
 // Until the second phase, a replica with damaged files may be fenced, and its in-sync state is not

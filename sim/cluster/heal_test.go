@@ -171,6 +171,7 @@ func TestDamageStrikesItsArea(t *testing.T) {
 		Rot:              {AreaJournal, AreaSegment, AreaCheckpoint},
 		BadRead:          {AreaSegment, AreaCheckpoint},
 		LostEntry:        {AreaJournal, AreaSegment, AreaIndex, AreaCheckpoint},
+		LostEnd:          {AreaJournal, AreaSegment, AreaCheckpoint},
 		LostWrite:        {AreaSegment, AreaIndex, AreaCheckpoint},
 		MisdirectedWrite: {AreaSegment},
 	} {
