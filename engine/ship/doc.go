@@ -181,4 +181,6 @@
 //   - If a repair is interrupted and never repeated, its files stay until Clean or Leave is called.
 //   - Only the nodes that offered a snapshot have its manifest. If all of them are gone, staging
 //     fails. The transfer of the next snapshot that a leader offers then reuses the staged files.
+//   - A snapshot does not keep its files from being deleted. If records are deleted as fast as a
+//     node can fetch them, its transfers fail until the load is lower.
 package ship

@@ -166,6 +166,9 @@ func subscribes(s *groups.Consumer, topic string) bool {
 // overdueOffset returns an offset that should have been removed, or "". The group has had the same coordinator
 // since `calm`.
 func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, problem string) {
+	if members(g.Group) == 0 && m.forms(g) {
+		return "", ""
+	}
 	_, delay := m.ClockErrors()
 	for i := range g.Offsets {
 		o := &g.Offsets[i]
@@ -184,6 +187,15 @@ func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, prob
 		}
 	}
 	return "", ""
+}
+
+// forms reports whether members have joined an empty group, or wait to join it. In the classic protocol, they are
+// replicated only at the end of their first rebalance.
+func (m *Model) forms(g *record) bool {
+	return len(g.uses) > 0 && g.uses[len(g.uses)-1] > g.emptied || slices.ContainsFunc(m.pending, func(r *request) bool {
+		_, joins := r.body.(*kmsg.JoinGroupRequest)
+		return joins && r.group == g.ID && !r.ended
+	})
 }
 
 // expiryTakes is how late an offset may be removed. The coordinators of a simulated cluster look for old offsets

@@ -130,15 +130,20 @@ func (a *groupOperator) removeMember() {
 func (a *groupOperator) commitWrongly() {
 	request, q := kmsg.NewPtrOffsetCommitRequest(), a.g.all
 	request.Version, request.Group, request.Generation = 9, a.group, -1
+	fences := int32(-1) // members of earlier generations cannot commit after this commit
 	if p := a.member(); p != nil && a.draw.Chance(3, 4) {
 		request.MemberID, request.Generation = p.id, max(p.generation-int32(a.draw.Pick(3)), 0)
+		// In the consumer protocol, the partition may belong to another member, whose earlier epoch is still valid.
+		if p.assignee == nil {
+			fences = request.Generation
+		}
 	}
 	q.tags++
 	at, tag := int32(a.draw.Pick(a.c.Schedule().Partitions)), fmt.Sprintf("#%d", q.tags)
 	request.Topics = []kmsg.OffsetCommitRequestTopic{commitOf(Topic, at, int64(a.draw.Pick(100)), tag)}
 	if a.coordinator != 0 {
 		q.seen.Offsets = append(q.seen.Offsets, checker.OffsetOp{
-			Commit: true, Group: a.group, Place: place(at), Member: request.MemberID, Generation: request.Generation,
+			Commit: true, Group: a.group, Place: place(at), Member: request.MemberID, Generation: fences,
 			Offset: request.Topics[0].Partitions[0].Offset, Tag: tag, Client: a.conn.from, Call: q.next(), CallNs: a.c.Kernel().Now(), Outcome: checker.Unknown,
 		})
 	}

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/internal/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -82,7 +85,7 @@ func (c *Cluster) unfinished() (all []duty) {
 			case m.fenced && !c.schedule.Beyond:
 				all = append(all, duty{what: fmt.Sprintf("the replacement of the replica of group %d on node %d", g.id, r.host.id), state: uint64(r.id), lasts: c.copyTime(g)})
 			case !m.fenced && r.applied() < leader.applied():
-				all = append(all, duty{what: fmt.Sprintf("the replica of group %d on node %d, which is behind its leader,", g.id, r.host.id), state: m.applied, lasts: c.copyTime(g)})
+				all = append(all, duty{what: fmt.Sprintf("the replica of group %d on node %d, which is behind its leader,", g.id, r.host.id), state: sim.Mix(m.applied, m.outrun), lasts: c.copyTime(g)})
 			}
 		}
 	}
@@ -93,6 +96,17 @@ func (c *Cluster) unfinished() (all []duty) {
 		}
 	}
 	return all
+}
+
+// noteOutrun is called when a replica could not fetch a snapshot. If the nodes have deleted records of the snapshot
+// meanwhile, the replica begins again with a newer one. That is progress: it cannot succeed while the load fills the
+// whole retention faster than the replica can copy it.
+func (m *member) noteOutrun(e *env.Event) {
+	if model := m.group.model.Partition; model != nil && strings.Contains(e.Text, ship.ErrGone.Error()) {
+		if offered, known := model.At(e.Index); known && offered.Start < model.Start() {
+			m.outrun++
+		}
+	}
 }
 
 // spareFiles is how many files a journal may have in addition to those that it keeps for slow followers. The
@@ -113,7 +127,7 @@ func (c *Cluster) unfinishedChanges() (all []duty) {
 		state := sim.Mix(p.WishVersion, g.configured)
 		for _, r := range g.others {
 			if m := r.current(); m != nil {
-				state = sim.Mix(state, m.applied)
+				state = sim.Mix(state, m.applied, m.outrun)
 			}
 		}
 		all = append(all, duty{what: "the move of group " + strconv.Itoa(int(p.Group)), state: state, lasts: c.copyTime(g)})

@@ -68,6 +68,7 @@ func (c *Cluster) mayBeLost(h *host) bool {
 		slices.ContainsFunc(left, func(o *host) bool { return !slices.Contains(c.remaining(h), o) || o.damage.any() }) {
 		return false
 	}
+	lost := func(o *host) bool { return o == h || o.lostNs != 0 } // a node that was removed may still be a voter
 	return !slices.ContainsFunc(c.groups, func(g *group) bool {
 		all := append(hostsOf(g.members), hostsOf(g.outgoing)...)
 		if p := s.Partition(g.id); p != nil {
@@ -76,7 +77,7 @@ func (c *Cluster) mayBeLost(h *host) bool {
 			}
 		}
 		slices.SortFunc(all, func(a, b *host) int { return int(a.id) - int(b.id) })
-		return !g.deleted && slices.ContainsFunc([][]*host{all, hostsOf(g.members), hostsOf(g.outgoing), g.targets}, func(set []*host) bool { return !mostOf(set, gone) })
+		return !g.deleted && slices.ContainsFunc([][]*host{all, hostsOf(g.members), hostsOf(g.outgoing), g.targets}, func(set []*host) bool { return !mostOf(set, lost) })
 	})
 }
 

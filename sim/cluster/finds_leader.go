@@ -34,7 +34,9 @@ type clientAnd[T env.NodeID | env.GroupID] struct {
 // follows their hints, so it reaches the leader within two attempts for each node.
 func (c *Cluster) judgeSearch(op *checker.Op, g *group) {
 	key, leader := clientAnd[env.GroupID]{op.Client, g.id}, g.leaderHost()
-	if !engine.Code(op.Code).Transient() || leader == nil || !slices.Contains(c.present(), leader) || leader.leaving ||
+	// Only a node that takes itself for the leader counts its replicas. The client cannot know better.
+	code := engine.Code(op.Code)
+	if !code.Transient() || code == engine.NotEnoughReplicas || leader == nil || !slices.Contains(c.present(), leader) || leader.leaving ||
 		c.askedNs[clientAnd[env.NodeID]{op.Client, leader.id}] >= op.CallNs {
 		delete(c.searches, key)
 		return

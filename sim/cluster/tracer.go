@@ -259,7 +259,10 @@ func (m *member) follow(c *Cluster, e *env.Event) {
 		c.mark(Mark{Kind: MarkISR, Node: uint64(m.host.id), Group: uint64(m.group.id), Term: m.term, Nodes: nodesOf(e.Set)})
 	case env.EventLeaseRead:
 		c.judgeLeaseRead(m, e)
-	case env.EventQuiet, env.EventWoken, env.EventTransfer, env.EventSnapshotSent, env.EventSnapshotFailed:
+	case env.EventSnapshotFailed:
+		m.noteOutrun(e)
+		m.followLeading(c, e)
+	case env.EventQuiet, env.EventWoken, env.EventTransfer, env.EventSnapshotSent:
 		m.followLeading(c, e)
 	default: // other events change nothing here
 	}
