@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"time"
 )
 
 // Operating systems by default choose the local ports of outgoing connections above last. So no
@@ -80,5 +81,21 @@ func Addresses(n int) (addresses []string, err error) {
 		addresses = append(addresses, l.Addr().String())
 	}
 	closeAll(all)
+	for _, address := range addresses {
+		awaitClosed(address)
+	}
 	return addresses, err
+}
+
+// awaitClosed waits until a listener that this process has closed is gone. While another goroutine starts a program,
+// the new process has a copy of every socket for a moment, so the port is still in use.
+func awaitClosed(address string) {
+	for range 5000 {
+		c, err := net.DialTimeout("tcp", address, 100*time.Millisecond)
+		if err != nil {
+			return
+		}
+		_ = c.Close() // nothing was sent
+		time.Sleep(time.Millisecond)
+	}
 }
