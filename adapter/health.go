@@ -50,7 +50,7 @@ func (n *Node) wasRemoved() bool {
 		return true
 	}
 	m := n.engine.Metadata([]string{})
-	if m.Controller != 0 {
+	if m.Controller != 0 && !n.unlisted { // a removed node may still hear who the controller is
 		return false
 	}
 	if !n.checkingList {
@@ -67,6 +67,8 @@ func (n *Node) checkList(nodes []engine.NodeInfo) {
 	listed := controllersNodes(n.cfg.Cluster, nodes, ClusterStatus(n.ctx, nodes))
 	n.loop.Submit(func() {
 		n.checkingList = false
-		n.unlisted = listed != nil && !slices.ContainsFunc(listed, self)
+		if listed != nil { // without an answer, the last one still holds
+			n.unlisted = !slices.ContainsFunc(listed, self)
+		}
 	})
 }
