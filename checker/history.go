@@ -32,6 +32,8 @@ type Group struct {
 	// Members are the voters at the beginning. If the list is empty, all checks that need a quorum
 	// are skipped.
 	Members []Member `json:"members"`
+	// Learners are the ids of the replicas that are members without a vote at the beginning.
+	Learners []uint64 `json:"learners,omitempty"`
 }
 
 // LogRecord is one record of the agreed log (see Log).

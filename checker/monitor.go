@@ -172,6 +172,7 @@ func (m *Monitor) addGroup(g Group) *group {
 		r.lives = true
 		genesis.voters = append(genesis.voters, r)
 	}
+	genesis.learners = m.all(out, g.Learners)
 	return out
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -73,6 +74,11 @@ func (c *Cluster) checked(g *group) checker.Group {
 	out := checker.Group{ID: uint64(g.id), Topic: p.Topic, Partition: p.Partition, MinISR: p.MinISR, Unreplicated: p.Unreplicated}
 	if c.schedule.Managed {
 		out.MinISR = 0 // min ISR can change, so the event of each acknowledgement carries the present value
+	}
+	if g.isMetadata {
+		for _, r := range c.topology.Metadata[control.Seats(c.schedule.Nodes):] {
+			out.Learners = append(out.Learners, uint64(r.ID))
+		}
 	}
 	for _, r := range g.members {
 		out.Members = append(out.Members, checker.Member{Replica: uint64(cmp.Or(r.first, r.id)), Node: uint64(r.host.id)})
