@@ -76,6 +76,10 @@ func drawAll(name string, seed uint64) cluster.Schedule {
 	s := cluster.Defaults(seed)
 	s.Scenario = name
 	drawTopology(&s, sim.NewRand(seed, "mixed.topology", 0))
+	if draw := sim.NewRand(seed, "mixed.even", 0); draw.Chance(1, 10) { // half of such a cluster is no majority
+		s.Nodes, s.Replication = 4, pick(draw, 3, 4)
+		s.MinISR = min(s.MinISR, 3)
+	}
 	drawNetwork(&s.Network, sim.NewRand(seed, "mixed.network", 0))
 	drawDisk(&s.Disk, sim.NewRand(seed, "mixed.disk", 0))
 	drawEngine(&s.Engine, sim.NewRand(seed, "mixed.engine", 0))

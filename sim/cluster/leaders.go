@@ -280,7 +280,7 @@ func (c *Cluster) restless() string {
 		if g.quietNs > 0 && c.k.Now()-g.quietNs >= settledAfter {
 			g.restedNs = c.k.Now()
 		}
-		if !g.deleted && g.unreplicated == nil && !g.isMetadata && !g.coordinates && g.restedNs < c.wholeNs {
+		if !g.deleted && g.unreplicated == nil && !g.isMetadata && !g.coordinates && g.restedNs < c.wholeNs && !c.movesInVain(g) {
 			return fmt.Sprintf("group %d does not become quiescent, although nobody uses it", g.id)
 		}
 	}
