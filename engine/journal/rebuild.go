@@ -171,6 +171,7 @@ func (r *recovery) applyNewestFile(f *chainFile) position {
 		err := &DamageError{File: f.file.name, Offset: f.file.size, What: fmt.Sprintf("ends here, %d bytes were durable", whole)}
 		r.addFinding(f, f.file.size, whole, err)
 		r.journal.fenceAll(err)
+		defer r.fenceAllAfterCopies(err) // the rest of the file may give a group a new replica, which has lost records, too
 		end = min(end, roundUp(f.file.size-sectorBytes+1))
 	}
 	f.file.end = end

@@ -121,6 +121,30 @@ func TestDamagedAdoption(t *testing.T) {
 	}
 }
 
+// TestLostEndAfterAnAdoption cuts the end off the newest file, in which a group has got a new replica. That replica
+// may have lost records, too, so the group must be fenced again.
+func TestLostEndAfterAnAdoption(t *testing.T) {
+	for _, records := range []uint64{1, 40} { // recovery copies a short file, and keeps a long one
+		n := newNode(t, 1, testConfig(), 2)
+		n.open()
+		n.j.Fence(2, errors.New("lost"))
+		n.adopt(2, 107, 0, 0)
+		file, _, _ := n.j.SpecialRecord(2)
+		for i := range records {
+			n.put(2, journal.HardState{Term: 4}, span(i+1, i+1, 4, "new"))
+		}
+		n.settle()
+		n.kill()
+		f := n.inode(file)
+		f.cache, f.durable = f.cache[:len(f.cache)-512], f.durable[:len(f.durable)-512]
+		for range 2 {
+			n.open()
+			n.wantFenced(1, 2)
+			n.powerLoss(loseAll)
+		}
+	}
+}
+
 // TestRestartOverASuffix checks that no old entry comes back after a snapshot has replaced the
 // conflicting end of a log (planted bug B13).
 func TestRestartOverASuffix(t *testing.T) {

@@ -41,9 +41,7 @@ func (r *recovery) judgeUnreadableTail(f *chainFile, tail int64) {
 	err := &DamageError{File: f.file.name, Offset: tail, What: fmt.Sprintf("read: %v; %s", f.scan.failed, InDoubt)}
 	r.addFinding(f, w.start, w.end, err)
 	if !w.known {
-		for _, g := range r.journal.groups.ordered {
-			r.fenceAfterCopies(g, err)
-		}
+		r.fenceAllAfterCopies(err)
 		return
 	}
 	for _, b := range w.batches {
@@ -57,6 +55,13 @@ func (r *recovery) judgeUnreadableTail(f *chainFile, tail int64) {
 				r.fenceAfterCopies(g, err)
 			}
 		}
+	}
+}
+
+// fenceAllAfterCopies fences every group, because the end of the journal may have held records of any of them.
+func (r *recovery) fenceAllAfterCopies(err error) {
+	for _, g := range r.journal.groups.ordered {
+		r.fenceAfterCopies(g, err)
 	}
 }
 
