@@ -46,7 +46,7 @@ func (x *transfer) assemble(t *env.Task, whole error) error {
 	case failed != nil:
 		return failed
 	case err == nil && p.have == x.file.Bytes && p.sum == x.file.Sum:
-		return x.finish(t, p)
+		return p.finish(t)
 	case err == nil:
 		err = errors.New("the good parts of all copies do not fit together")
 	}

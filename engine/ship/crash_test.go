@@ -159,6 +159,31 @@ func TestDamagedStagedFiles(t *testing.T) {
 	}
 }
 
+// TestNamesAfterAFailedSync checks that the files of an earlier process get durable names, although the sync of their
+// directory has failed, and no later sync makes up for that.
+func TestNamesAfterAFailedSync(t *testing.T) {
+	for syncs, ended := 0, false; !ended; syncs++ {
+		w := newWorld(t, 23, 2, small)
+		files := randomFiles(23, 300, 200, 3000)
+		w.replicate(files)
+		ref, h, left := w.offer(10), w.host(1), syncs
+		h.disk.Observe(func(s diskmodel.Step) {
+			if s.Kind == diskmodel.StepRename {
+				if left--; left == -1 {
+					h.disk.FailNextSync(1)
+				}
+			}
+		})
+		o := w.stage(ref, nil)
+		w.until(func() bool { return o.done > 0 })
+		ended = o.err == nil
+		h.disk.Observe(nil)
+		h.crash(false, 0)
+		h.boot()
+		w.mustStage(ref, files)
+	}
+}
+
 // TestDamagedPart damages the staged bytes of an incomplete file. The next transfer must fetch no
 // more than these bytes again.
 func TestDamagedPart(t *testing.T) {

@@ -86,7 +86,8 @@
 // After a crash, or when another snapshot is staged, these existing files are reused:
 //
 //   - the manifest, if it is the one that the Ref names
-//   - a complete file that the new manifest lists, if its checksum is right
+//   - a complete file that the new manifest lists, if its checksum is right. It is renamed to a part and
+//     back, because the sync of its name may have failed
 //   - a complete file that is shorter than in the new manifest: it is the beginning of the new
 //     version
 //   - the bytes of a part that are durable according to its slot, if their checksum is right

@@ -108,12 +108,20 @@ func (x *transfer) findWhole(t *env.Task, info machine.FileInfo) (there, grown b
 			return false, false, err // the transfer was stopped, so the file is not verified
 		}
 		if ok && sum == info.Sum {
-			x.s.registry.read(path, info)
 			x.reused(size)
-			return true, false, nil
+			return true, false, x.nameAgain(t, info)
 		}
 	}
 	return false, false, x.s.registry.remove(t, path)
+}
+
+// nameAgain gives a complete file of an earlier process its name once more. If that process failed to sync the
+// directory, the name is visible, but no later sync would make it durable (see package checkpoints).
+func (x *transfer) nameAgain(t *env.Task, info machine.FileInfo) error {
+	if err := x.s.registry.rename(t, x.at.whole(info.Name), x.at.part(info.Name)); err != nil {
+		return err
+	}
+	return x.complete(t, info)
 }
 
 // sumOf returns the checksum of a file's first n bytes. ok is false if the bytes cannot be read.
@@ -211,8 +219,7 @@ func (p *part) restart(t *env.Task) error {
 	return t.Truncate(p.file, 0)
 }
 
-// finish marks the file as complete by renaming it. The next SyncDir of the transfer makes the name
-// durable.
+// finish syncs the file, and marks it as complete.
 func (p *part) finish(t *env.Task) error {
 	if p.have != p.info.Bytes || p.sum != p.info.Sum {
 		panic(fmt.Sprintf("ship: %s is finished with %d bytes of sum %08x", p.info.Name, p.have, p.sum))
@@ -220,12 +227,7 @@ func (p *part) finish(t *env.Task) error {
 	if err := t.Sync(p.file); err != nil {
 		return err
 	}
-	whole := p.x.at.whole(p.info.Name)
-	if err := p.x.s.registry.rename(t, p.x.at.part(p.info.Name), whole); err != nil {
-		return err
-	}
-	p.x.s.registry.read(whole, p.info)
-	return nil
+	return p.x.complete(t, p.info)
 }
 
 func (p *part) close() { p.file.Close() }

@@ -248,7 +248,7 @@ func (x *transfer) get(t *env.Task, info machine.FileInfo) error {
 			if slices.Contains(d.sources, x.first) {
 				x.first = d.sources[d.current]
 			}
-			return x.finish(t, p)
+			return p.finish(t)
 		}
 		if err := p.restart(t); err != nil {
 			return err
@@ -259,13 +259,15 @@ func (x *transfer) get(t *env.Task, info machine.FileInfo) error {
 	}
 }
 
-// finish marks a file as complete. It also syncs the directory after every StageSyncBytes bytes of
-// complete files. Without these syncs, a crash could lose the names of many small files.
-func (x *transfer) finish(t *env.Task, p *part) error {
-	if err := p.finish(t); err != nil {
+// complete marks a verified and synced part as complete, by renaming it. It also syncs the directory after every
+// StageSyncBytes bytes of complete files. Without these syncs, a crash could lose the names of many small files.
+func (x *transfer) complete(t *env.Task, info machine.FileInfo) error {
+	whole := x.at.whole(info.Name)
+	if err := x.s.registry.rename(t, x.at.part(info.Name), whole); err != nil {
 		return err
 	}
-	if x.unnamed += p.info.Bytes; x.unnamed < x.s.cfg.StageSyncBytes {
+	x.s.registry.read(whole, info)
+	if x.unnamed += info.Bytes; x.unnamed < x.s.cfg.StageSyncBytes {
 		return nil
 	}
 	x.unnamed = 0
