@@ -149,6 +149,9 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 	for !p.ended {
 		p.buildMachine(0)
 		c, err := env.AwaitResult(t, p.machine.Open)
+		if err != nil && !p.node.Ready() {
+			return nil, nil //nolint:nilnil,nilerr // the node stops and has closed the log, whose files may be good
+		}
 		if err != nil && p.keeper != nil {
 			err = p.repairOrReformat(t, err)
 		} else if err == nil {
