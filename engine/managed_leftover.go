@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
@@ -24,18 +25,31 @@ func (m *managed) removeDropped(t *env.Task, groups []env.GroupID) error {
 	return nil
 }
 
+// removedSuffix ends the name of a group's directory while its files are being removed.
+const removedSuffix = ".removed"
+
+// removeFiles removes the directories of groups. It renames them first. Otherwise a crash could leave some of a
+// log's files, and a later replica of the group would report the others as damage.
 func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
-	for _, g := range groups {
-		if err := removeAll(t, m.n.env.Disk, machineDir(g)); err != nil {
-			return fmt.Errorf("engine: remove the files of group %d: %w", g, err)
-		}
-	}
 	if len(groups) == 0 {
 		return nil
 	}
-	// If only some of the removals were durable, a power loss would bring back the other files, and the
-	// next start would report damage.
-	if err := t.SyncDir(m.n.env.Disk, groupsDir); err != nil {
+	disk, dirs := m.n.env.Disk, make([]string, len(groups))
+	for i, g := range groups {
+		// If the new name is refused, for example on a full disk, the files must still go.
+		if dirs[i] = machineDir(g); t.Rename(disk, dirs[i], dirs[i]+removedSuffix) == nil {
+			dirs[i] += removedSuffix
+		}
+	}
+	if err := t.SyncDir(disk, groupsDir); err != nil && !errors.Is(err, env.ErrNoSpace) {
+		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
+	}
+	for _, dir := range dirs {
+		if err := removeAll(t, disk, dir); err != nil {
+			return fmt.Errorf("engine: remove %s: %w", dir, err)
+		}
+	}
+	if err := t.SyncDir(disk, groupsDir); err != nil {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
 	}
 	return nil
@@ -63,13 +77,18 @@ func removeAll(t *env.Task, disk env.Disk, dir string) error {
 }
 
 // findLeftover finds directories of groups that are not in the journal. They exist if the node
-// crashed while it created or removed replicas.
+// crashed while it created or removed replicas. It finishes removals that had begun.
 func (m *managed) findLeftover(t *env.Task) error {
 	names, err := t.List(m.n.env.Disk, groupsDir)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return fmt.Errorf("engine: list %s: %w", groupsDir, err)
 	}
 	for _, name := range names {
+		if dir := groupsDir + "/" + name; strings.HasSuffix(name, removedSuffix) {
+			if err := removeAll(t, m.n.env.Disk, dir); err != nil {
+				return fmt.Errorf("engine: remove %s: %w", dir, err)
+			}
+		}
 		g, err := strconv.ParseUint(name, 10, 64)
 		if err == nil && m.n.partitionOf(env.GroupID(g)) == nil {
 			m.leftover = append(m.leftover, env.GroupID(g))

@@ -247,6 +247,36 @@ func TestCrashWhileReplicasAreCreatedAndRemoved(t *testing.T) {
 	}
 }
 
+// TestTheFilesOfAReplicaGoTogether checks that a log never has only some of its files while they are removed. After a
+// crash, the next replica of the group on this node would report the others as damage.
+func TestTheFilesOfAReplicaGoTogether(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	g := w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3}).(metadata.TopicCreated).First
+	w.produce("a", 0, "one")
+	h := w.nodes[0]
+	w.until(func() bool { return h.hasDirectory(g) }, "the replica")
+	checkpoints := func() (count int) {
+		for _, name := range h.disk.Files() {
+			if strings.HasPrefix(name, fmt.Sprintf("groups/%d/checkpoint", g)) {
+				count++
+			}
+		}
+		return count
+	}
+	h.disk.Observe(func(s diskmodel.Step) {
+		if checkpoints() == 1 && s.Kind == diskmodel.StepRemove {
+			t.Errorf("after the removal of %s, the node has %v", s.Name, h.disk.Files())
+		}
+	})
+	w.administer(metadata.DeleteTopic{Name: "a"})
+	w.until(func() bool { return h.node.Cluster().PartitionCount() == 0 }, "the end of the topic")
+	if slices.ContainsFunc(h.disk.Files(), func(name string) bool { return strings.HasPrefix(name, fmt.Sprint("groups/", g)) }) {
+		t.Errorf("the node still has %v", h.disk.Files())
+	}
+}
+
 // TestPreferredLeadersLead checks that the preferred leaders lead, also after one of them was
 // stopped and has started again.
 func TestPreferredLeadersLead(t *testing.T) {

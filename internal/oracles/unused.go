@@ -20,7 +20,9 @@ func UnusedFile(node env.NodeID, files []string, machineOf func(env.GroupID) mac
 	var checkpoint string    // the first file of a checkpoint
 	for _, name := range files {
 		id, ok := schedule.GroupOfFile(name)
-		if !ok {
+		if !ok && strings.HasPrefix(name, "groups/") {
+			return fmt.Sprintf("node %d still has %s, which belongs to no group", node, name)
+		} else if !ok {
 			continue
 		}
 		if id != group {
