@@ -181,6 +181,9 @@ func TestNamesAfterAFailedSync(t *testing.T) {
 		h.crash(false, 0)
 		h.boot()
 		w.mustStage(ref, files)
+		if name := dir + "/stage.manifest"; !h.disk.Durable(name, 0, ref.Bytes) {
+			t.Errorf("%s is not durable", name)
+		}
 	}
 }
 

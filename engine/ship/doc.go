@@ -106,6 +106,7 @@
 //	sync of a part, but not of its slot   the part up to its last slot
 //	torn write of a slot                  the part up to the other slot
 //	rename of a complete part             the part up to its last slot, or the complete file
+//	rename of a complete file to a part   the complete file, or a part that is fetched again
 //	last sync of the directory            all files of the snapshot
 //
 // If the disk is full, the transfer fails with env.ErrNoSpace, and its staged files are removed to

@@ -18,8 +18,7 @@ func (x *transfer) getManifest(t *env.Task) error {
 	if err != nil {
 		return err
 	}
-	fetched := b == nil
-	if fetched {
+	if b == nil {
 		if b, err = x.fetchManifest(t); err != nil {
 			return err
 		}
@@ -32,10 +31,7 @@ func (x *transfer) getManifest(t *env.Task) error {
 		return fmt.Errorf("%w: it is of group %d at index %d, not of group %d at %d", ErrManifest, g, m.Checkpoint.Index, x.group, x.ref.Index)
 	}
 	x.manifest = m
-	if !fetched {
-		return nil
-	}
-	return x.writeManifest(t, b)
+	return x.writeManifest(t, b) // also a staged one, because an earlier process may have failed to sync its name
 }
 
 // stagedManifest returns the manifest that an earlier transfer has staged. It returns nil if there
