@@ -357,6 +357,8 @@
 //     taken for a torn tail.
 //   - The loss of the newest file is not noticed if the witness is lost too, or if both slots of
 //     the witness are damaged. The remaining journal then looks complete.
+//   - If the newest file has grown beyond the length in its head, and then loses only what it has
+//     grown by, this is taken for a torn tail.
 //   - Damage that Scrub finds is not repaired in place: the file stays damaged until no group needs
 //     it. If the process ends before that, the next Open fences the groups whose records are
 //     damaged, even if a checkpoint covers them.

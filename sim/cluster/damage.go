@@ -113,6 +113,9 @@ func (c *Cluster) damageableSectors(f *Fault, h *host, name string) []sector {
 	if area == AreaJournal && f.Kind != LostEntry && f.Kind != LostEnd && (f.Kind != BadRead || h.hasDamage(name, diskmodel.KindLostWrite, diskmodel.KindMisdirected)) {
 		raw = raw[:min(int64(len(raw)), h.sealedEnd(name))]
 	}
+	if area == AreaJournal && f.Kind == LostEnd { // the head does not know of later growth, see the gaps of package journal
+		raw = raw[:min(int64(len(raw)), c.journals.FileBytes)]
+	}
 	if r := h.unreplicatedAt(name); r != nil {
 		raw = raw[:min(int64(len(raw)), r.detectableEnd(name))]
 	}
