@@ -50,6 +50,7 @@ func (n *Node) wasRemoved() bool {
 		return true
 	}
 	m := n.engine.Metadata([]string{})
+	n.unlisted = n.unlisted && m.Controller != env.NodeID(n.cfg.Node) // no other node could correct an outdated list then
 	if m.Controller != 0 && !n.unlisted { // a removed node may still hear who the controller is
 		return false
 	}
