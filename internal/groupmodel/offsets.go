@@ -166,7 +166,7 @@ func subscribes(s *groups.Consumer, topic string) bool {
 // overdueOffset returns an offset that should have been removed, or "". The group has had the same coordinator
 // since `calm`.
 func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, problem string) {
-	if members(g.Group) == 0 && m.forms(g) {
+	if members(g.Group) == 0 && m.forms(g, calm) {
 		return "", ""
 	}
 	_, delay := m.ClockErrors()
@@ -190,9 +190,10 @@ func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, prob
 }
 
 // forms reports whether members have joined an empty group, or wait to join it. In the classic protocol, they are
-// replicated only at the end of their first rebalance.
-func (m *Model) forms(g *record) bool {
-	return len(g.uses) > 0 && g.uses[len(g.uses)-1] > g.emptied || slices.ContainsFunc(m.pending, func(r *request) bool {
+// replicated only at the end of their first rebalance. A new coordinator does not know them, so only the time since `calm`
+// counts.
+func (m *Model) forms(g *record, calm time.Duration) bool {
+	return len(g.uses) > 0 && g.uses[len(g.uses)-1] > max(g.emptied, calm) || slices.ContainsFunc(m.pending, func(r *request) bool {
 		_, joins := r.body.(*kmsg.JoinGroupRequest)
 		return joins && r.group == g.ID && !r.ended
 	})

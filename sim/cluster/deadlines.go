@@ -104,7 +104,7 @@ func (c *Cluster) unfinished() (all []duty) {
 func (m *member) noteOutrun(e *env.Event) {
 	if model := m.group.model.Partition; model != nil && strings.Contains(e.Text, ship.ErrGone.Error()) {
 		if offered, known := model.At(e.Index); known && offered.Start < model.Start() {
-			m.outrun++
+			m.outrun = max(m.outrun, e.Index)
 		}
 	}
 }

@@ -88,7 +88,7 @@ type member struct {
 	voters      [2][]env.ReplicaID // new and old voters of the newest configuration; nil if unknown
 	leading     leading
 	saved       uint64              // index of the newest checkpoint
-	outrun      uint64              // how many snapshots came too late, because their records were deleted during the fetch
+	outrun      uint64              // index of the newest snapshot whose records were deleted during the fetch
 	saves       job                 // the next checkpoint
 	shown       oracles.SharedState // the state that observeState has reported last
 }
