@@ -190,7 +190,9 @@ func (a *Administrator) addWrongTopic(request *kmsg.CreateTopicsRequest, all *pa
 func (a *Administrator) created(request *kmsg.CreateTopicsRequest, one *kmsg.CreateTopicsRequestTopic, again bool, answer *kmsg.CreateTopicsResponseTopic) {
 	topic, count, o := one.Topic, max(one.NumPartitions, int32(len(one.ReplicaAssignment))), uncertain
 	if answer != nil {
-		if answer.ErrorCode == topicExists && a.facts.of(topicName(topic)).exists() {
+		// A deleted topic keeps its name until all its nodes have removed it. The oracle deadlines judges how long.
+		deleting := again && strings.Contains(*cmp.Or(answer.ErrorMessage, new("")), "is being deleted")
+		if answer.ErrorCode == topicExists && (deleting || a.facts.of(topicName(topic)).exists()) {
 			return
 		}
 		o = a.outcomeOf("the creation of "+topic, answer.ErrorCode, append(a.excused(), invalidFactor, invalidPlacement)...)

@@ -84,7 +84,8 @@ func (e *operatorCommand) ask() {
 			n.RemoveLost(remove.Node, patience/2, done)
 			return
 		}
-		n.Administer(e.command, patience, done)
+		// The node may use up its time while it waits for the leaders of a new topic, and its answer must still count.
+		n.Administer(e.command, patience-operatorPause, done)
 	}, func(error) { once(func() { e.again(0, true) })() })
 }
 
