@@ -73,6 +73,13 @@ func (c *Cluster) leadershipBudget(g *group) time.Duration {
 	cfg := engine.DefaultConfig()
 	timeout := 2 * time.Duration(cfg.ElectionTicks) * cfg.Tick
 	budget := time.Duration(c.unheardNs()) + electionAttempts*(timeout+c.electionTime(g))
+	// Replicas double their timeout, up to three times, after each election that a stalled disk has made fail.
+	for _, r := range g.members {
+		if m := r.current(); m != nil && c.faults[StallDisk] > 0 && m.term > g.outage.term+1 {
+			budget += timeout<<min(m.term-g.outage.term-1, 3) - timeout
+			break
+		}
+	}
 	lacks := func(r *replica) bool { return r.host.fit() && r.host.process.node.Replica(g.id) == nil }
 	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), lacks), nil) {
 		budget += 3 * c.lostEvery()
