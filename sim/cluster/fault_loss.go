@@ -76,6 +76,9 @@ func (c *Cluster) mayBeLost(h *host) bool {
 				all = append(all, c.hosts[id-1])
 			}
 		}
+		if g.isMetadata { // it may be growing, and give the next vote to a node whose loss it has not noticed yet
+			all = append(all, slices.DeleteFunc(slices.Clone(c.present()), func(o *host) bool { return !gone(o) })...)
+		}
 		slices.SortFunc(all, func(a, b *host) int { return int(a.id) - int(b.id) })
 		return !g.deleted && slices.ContainsFunc([][]*host{all, hostsOf(g.members), hostsOf(g.outgoing), g.targets}, func(set []*host) bool { return !mostOf(set, lost) })
 	})
