@@ -38,6 +38,7 @@
 //	segments.go             checks where segments end
 //	finds_leader.go         the oracle for the client library
 //	fetch_state.go          fetches whole states, as programs that replicate their own do
+//	passed_on.go            sends their commands and reads to any node, and judges the answers
 //	consumer_groups.go      tells the model of consumer groups (package internal/groupmodel) what happens
 //	background.go           the oracle for retention, compaction and checkpoints
 //	readback.go             reads the logs at the end of a run
