@@ -50,7 +50,8 @@ func (n *Node) wasRemoved() bool {
 		return true
 	}
 	m := n.engine.Metadata([]string{})
-	n.unlisted = n.unlisted && m.Controller != env.NodeID(n.cfg.Node) // no other node could correct an outdated list then
+	// If this node is the controller, no other node could correct an outdated list.
+	n.unlisted = n.unlisted && m.Controller != env.NodeID(n.cfg.Node)
 	if m.Controller != 0 && !n.unlisted { // a removed node may still hear who the controller is
 		return false
 	}

@@ -90,12 +90,12 @@ func Addresses(n int) (addresses []string, err error) {
 // awaitClosed waits until a listener that this process has closed is gone. While another goroutine starts a program,
 // the new process has a copy of every socket for a moment, so the port is still in use.
 func awaitClosed(address string) {
-	for range 5000 {
-		c, err := net.DialTimeout("tcp", address, 100*time.Millisecond)
-		if err != nil {
-			return
-		}
-		_ = c.Close() // nothing was sent
-		time.Sleep(time.Millisecond)
+	c, err := net.DialTimeout("tcp", address, time.Second)
+	if err != nil {
+		return
 	}
+	// Nobody accepts the connection, so it is reset when the last copy of the listener is closed.
+	_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
+	_, _ = c.Read(make([]byte, 1))
+	_ = c.Close()
 }

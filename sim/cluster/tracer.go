@@ -142,6 +142,9 @@ func (p *process) follow(e *env.Event) {
 	case env.EventSnapshotStaged:
 		p.judgeStaged(e.Group)
 	case env.EventSnapshotFailed:
+		if m := p.member(e.Group); m != nil {
+			m.noteOutrun(e)
+		}
 		why, refused := strings.CutPrefix(e.Text, raftreplica.NotInstalled)
 		if refused && !p.host.refused() && !p.host.damage.groups[e.Group] && !strings.Contains(why, env.ErrNoSpace.Error()) {
 			c.violate(oracleCrash, fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d although its disk is neither damaged nor full: %s", p.host.id, e.Group, e.Index, why))
@@ -259,10 +262,7 @@ func (m *member) follow(c *Cluster, e *env.Event) {
 		c.mark(Mark{Kind: MarkISR, Node: uint64(m.host.id), Group: uint64(m.group.id), Term: m.term, Nodes: nodesOf(e.Set)})
 	case env.EventLeaseRead:
 		c.judgeLeaseRead(m, e)
-	case env.EventSnapshotFailed:
-		m.noteOutrun(e)
-		m.followLeading(c, e)
-	case env.EventQuiet, env.EventWoken, env.EventTransfer, env.EventSnapshotSent:
+	case env.EventQuiet, env.EventWoken, env.EventTransfer, env.EventSnapshotSent, env.EventSnapshotFailed:
 		m.followLeading(c, e)
 	default: // other events change nothing here
 	}
