@@ -49,6 +49,7 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 			return fmt.Errorf("engine: remove %s: %w", dir, err)
 		}
 	}
+	// A directory that has kept its name must not come back with some of its files after a power loss.
 	if err := t.SyncDir(disk, groupsDir); err != nil {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
 	}

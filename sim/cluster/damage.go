@@ -99,7 +99,7 @@ func (c *Cluster) chooseSectors(f *Fault, h *host) []sector {
 // contain only zeros. It also omits the end of the journal and of unreplicated logs, because damage
 // there looks like an incomplete write, and no system can tell the difference.
 //
-// There are exceptions for the journal. The faults LostEntry, LostEnd and BadRead can always be detected, so
+// There are exceptions for the journal. The faults LostEntry, LostEnd and BadRead cannot be taken for an incomplete write, so
 // they may strike its end. BadRead may also strike the sector after the end, where the next batch
 // would begin, although that sector contains only zeros. But if an earlier write to the file was
 // lost, BadRead must not strike the end. A node notices the lost write only because later batches

@@ -25,6 +25,7 @@ const OracleDeadlines = "deadlines"
 var _ = checker.Declare(checker.Oracle{
 	Name: OracleDeadlines, About: "moves, drains, deletions, replacements of replicas, returns of leaders, clean stops, and checkpoints that free journal files make progress while nothing is wrong",
 	Meaning: "The cluster has stopped working on something that it has to do by itself.",
+	Unless:  "records are deleted faster than a replica can copy them",
 })
 
 // duty is something that the cluster has to finish by itself.

@@ -73,7 +73,8 @@ func (c *Cluster) leadershipBudget(g *group) time.Duration {
 	cfg := engine.DefaultConfig()
 	timeout := 2 * time.Duration(cfg.ElectionTicks) * cfg.Tick
 	budget := time.Duration(c.unheardNs()) + electionAttempts*(timeout+c.electionTime(g))
-	// Replicas double their timeout, up to three times, after each election that a stalled disk has made fail.
+	// Replicas double their timeout, up to three times, after each election that was too slow. This is allowed for
+	// only in runs in which a disk has stalled.
 	for _, r := range g.members {
 		if m := r.current(); m != nil && c.faults[StallDisk] > 0 && m.term > g.outage.term+1 {
 			budget += timeout<<min(m.term-g.outage.term-1, 3) - timeout
