@@ -98,6 +98,7 @@ type outage struct {
 	leading  bool          // whether reassessGroup found a working leader when it was last called
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
+	began    sim.Time      // when it was lost
 	reported sim.Time      // start of the last outage that was reported as too long; prevents a second report
 	budget   time.Duration // how long the present outage may last; see leadershipBudget
 	election stopwatch

@@ -74,9 +74,10 @@ func (c *Cluster) leadershipBudget(g *group) time.Duration {
 	timeout := 2 * time.Duration(cfg.ElectionTicks) * cfg.Tick
 	budget := time.Duration(c.unheardNs()) + electionAttempts*(timeout+c.electionTime(g))
 	// Replicas double their timeout, up to three times, after each election that was too slow. This is allowed for
-	// only in runs in which a disk has stalled.
+	// only if the disk of a member has stalled since the leader was lost.
+	stalled := slices.ContainsFunc(g.members, func(r *replica) bool { return r.host.stalledTo > g.outage.began })
 	for _, r := range g.members {
-		if m := r.current(); m != nil && c.faults[StallDisk] > 0 && m.term > g.outage.term+1 {
+		if m := r.current(); m != nil && stalled && m.term > g.outage.term+1 {
 			budget += timeout<<min(m.term-g.outage.term-1, 3) - timeout
 			break
 		}
