@@ -87,6 +87,7 @@ type node struct {
 	stageStalls  bool // while this is true, Stage makes no progress
 	events       map[env.EventKind]int
 	onEvent      func(env.Event)
+	beforeFlush  func()
 	lastErr      error
 }
 
@@ -380,6 +381,9 @@ func (n *node) Wake(r *Replica) {
 	n.woken[r] = true
 	n.loop.Post(func() {
 		n.woken[r] = false
+		if n.beforeFlush != nil {
+			n.beforeFlush()
+		}
 		r.Flush()
 	})
 }

@@ -102,6 +102,7 @@ func (r *Replica) check() {
 // stage already.
 func (r *Replica) stopRaft(next stage) {
 	r.rn, r.role, r.leader = nil, env.Follower, 0
+	r.withdrawUnsent()
 	if next > r.life.stage {
 		become(r, &r.life.stage, next)
 	}

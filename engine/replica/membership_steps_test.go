@@ -239,6 +239,28 @@ func TestVotersMustRespondBeforeTheyAreLeftAlone(t *testing.T) {
 	}
 }
 
+// TestAnAbandonedExchangeIsForgotten checks that the leader plans an exchange of voters anew if the target
+// replicas change and change back. What the new voters have answered before proves nothing.
+func TestAnAbandonedExchangeIsForgotten(t *testing.T) {
+	c := newClusterOn(t, 3, 3, 1, withQuiescence)
+	c.setMinISROne()
+	c.produce(5)
+	l := c.leader()
+	away := c.other(l)
+	away.crash(false)
+	c.moveTo(away.id)
+	c.run(5 * time.Second)
+	if l.r.changes.exchange.voters == nil {
+		t.Fatal("the leader plans no exchange")
+	}
+	c.moveTo(1, 2, 3)
+	l.r.quiescence.offerAt = 0 // so that it may quiesce before it reviews the members again
+	c.until(l.r.Resting, "quiescent leader")
+	if e := l.r.changes.exchange; e.voters != nil {
+		t.Errorf("the leader still plans the exchange %+v", e)
+	}
+}
+
 // newSingleVoter returns a cluster of three nodes whose group has shrunk to the replica on node 1. Its min
 // ISR is 1.
 func newSingleVoter(t *testing.T, seed uint64) *cluster {

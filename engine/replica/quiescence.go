@@ -125,7 +125,7 @@ func (r *Replica) hasWork() bool {
 		len(r.proposals.queued) > 0 || r.waiters.len() > 0 ||
 		len(r.reads.waiting)+len(r.reads.inflight)+len(r.reads.confirmed) > 0 || r.leases.timerArmed ||
 		len(r.sendings) > 0 || r.install.phase != noSnapshot ||
-		s.pending != 0 || c.pending > r.applied || c.markDue || len(c.reports) > 0 ||
+		s.pending != 0 || c.pending > r.applied || c.markDue || len(c.reports) > 0 || c.exchange.voters != nil ||
 		!r.membersSettled()
 }
 

@@ -71,6 +71,7 @@ func (r *Replica) drain() {
 	for r.rn != nil && r.rn.HasReady() {
 		r.ready(r.rn.Ready())
 	}
+	r.withdrawUnsent()
 }
 
 func (r *Replica) ready(rd raft.Ready) {
@@ -243,6 +244,9 @@ func (r *Replica) send(m *raftpb.Message) {
 	}
 	switch m.GetType() {
 	case raftpb.MsgSnap:
+		if r.role != env.Leader || m.GetTerm() != r.term {
+			return // the same Ready has deposed the leader that made the message
+		}
 		r.sendings.began(r, m)
 	case raftpb.MsgTimeoutNow:
 		r.leases.revoke(r, "leadership is handed over")

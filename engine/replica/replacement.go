@@ -93,6 +93,7 @@ func (l *Lost) member() membership.Member {
 // need no change of the membership any more, and reports that were not repeated within reportLife.
 // From changes.caughtUp, it removes replicas that are not learners any more. Old reports would keep
 // the group awake. Old entries of either list would make the leader take part in every tick.
+// forgetFinished also gives up an exchange of voters that are not the target replicas any more.
 func (r *Replica) forgetFinished(now time.Duration) {
 	c := &r.changes
 	c.reports = slices.DeleteFunc(c.reports, func(l Lost) bool { return now-l.At > reportLife || r.settled(l) })
@@ -100,6 +101,9 @@ func (r *Replica) forgetFinished(now time.Duration) {
 		m, member := r.members.Member(s.id)
 		return !member || !m.Learner
 	})
+	if !slices.Equal(c.exchange.voters, r.target().Voters) {
+		c.exchange = exchange{}
+	}
 }
 
 // settled reports whether a node's report that it needs a new replica (Lost) needs no change of the

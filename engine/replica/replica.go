@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/membership"
+	"github.com/lockstep-log/lockstep/engine/ship"
 )
 
 // Replica is one member of a raft group. All its methods run on the event loop.
@@ -43,7 +44,8 @@ type Replica struct {
 	leases    leases
 
 	checkpoints checkpoints
-	sendings    sendings // snapshots that this leader sends to other members
+	sendings    sendings   // snapshots that this leader sends to other members
+	unsent      []ship.Ref // snapshots that raft has asked for, and whose messages are not sent yet
 	notices     commitNotices
 	install     install // snapshot that this replica gets from the leader
 

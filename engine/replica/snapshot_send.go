@@ -52,11 +52,21 @@ func (r *Replica) latestSnapshot() (*raftpb.Snapshot, error) {
 	if err != nil {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
+	r.unsent = append(r.unsent, ref)
 	index, term := manifest.Checkpoint.Index, manifest.Checkpoint.Term
 	return &raftpb.Snapshot{
 		Data:     ref.Append(nil),
 		Metadata: &raftpb.SnapshotMetadata{ConfState: m.members.ConfState(), Index: &index, Term: &term},
 	}, nil
+}
+
+// withdrawUnsent withdraws the snapshots whose messages will never be sent. This replica may have ceased
+// to lead since raft asked for them, or their receivers may have left the group.
+func (r *Replica) withdrawUnsent() {
+	for _, ref := range r.unsent {
+		r.cfg.Host.Withdraw(ref)
+	}
+	r.unsent = nil
 }
 
 // began records that raft has sent a snapshot to a member.
@@ -65,6 +75,8 @@ func (s *sendings) began(r *Replica, m *raftpb.Message) {
 	if err != nil {
 		panic("a snapshot that this replica did not offer: " + err.Error())
 	}
+	at := slices.Index(r.unsent, ref)
+	r.unsent = slices.Delete(r.unsent, at, at+1)
 	to := env.ReplicaID(m.GetTo())
 	s.end(r, to)
 	now := r.now()

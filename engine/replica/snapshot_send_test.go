@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -48,6 +50,37 @@ func TestALostSnapshotMessageIsRepeated(t *testing.T) {
 			}
 			if failed, installed := l.events[env.EventSnapshotFailed], n.events[env.EventSnapshot]; failed != 0 || installed != 1 {
 				t.Errorf("the leader gave up %d snapshots, and the member installed %d", failed, installed)
+			}
+		})
+	}
+}
+
+// TestASnapshotThatIsNotSentIsWithdrawn checks that a leader forgets a snapshot if it ceases to lead after
+// raft has asked for the snapshot, and before the message is sent.
+func TestASnapshotThatIsNotSentIsWithdrawn(t *testing.T) {
+	for name, end := range map[string]func(r *Replica){
+		"deposed": func(r *Replica) {
+			m := &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(uint64(r.members.Members[2].ID)), Term: new(r.term + 1)}
+			if err := r.rn.Step(m); err != nil {
+				t.Error(err)
+			}
+		},
+		"retired": (*Replica).Retire,
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := clusterBehindSnapshot(t)
+			l := c.leader()
+			l.beforeFlush = func() {
+				if len(l.offers) > 0 {
+					l.beforeFlush = nil
+					end(l.r)
+				}
+			}
+			c.nodes[2].boot(false)
+			c.until(func() bool { return l.beforeFlush == nil }, "offer")
+			c.run(time.Millisecond)
+			if len(l.offers)+len(l.r.sendings) > 0 {
+				t.Errorf("the former leader offers %d snapshots and sends %d", len(l.offers), len(l.r.sendings))
 			}
 		})
 	}
