@@ -200,15 +200,6 @@ func (c *Cluster) throttledCopies() (all sim.Time) {
 	return all
 }
 
-// hopelessWait returns how long a leader waits for the acknowledgement of a command of its own, if a group has lost so
-// many machines that none can come. The group stays awake meanwhile. If there is no such group, it returns 0.
-func (c *Cluster) hopelessWait() sim.Time {
-	if !slices.ContainsFunc(c.groups, func(g *group) bool { return !g.deleted && g.part.MinISR > g.present() }) {
-		return 0
-	}
-	return sim.Time(engine.DefaultConfig().ProduceTimeout)
-}
-
 // slowMoves returns how much longer than usual the controller needs to move all partitions if the schedule raises
 // LostEvery. A new replica learns its id only when it repeats its request, and only MovesAtOnce partitions move at a time.
 func (c *Cluster) slowMoves() sim.Time {

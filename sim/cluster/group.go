@@ -99,6 +99,7 @@ type outage struct {
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
 	began    sim.Time      // when it was lost
+	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
 	reported sim.Time      // start of the last outage that was reported as too long; prevents a second report
 	budget   time.Duration // how long the present outage may last; see leadershipBudget
 	election stopwatch

@@ -39,6 +39,10 @@ func (c *Cluster) judgeLeadership(g *group) {
 		o.budget = 0
 		return
 	}
+	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), (*replica).unheardOf), nil) {
+		o.unknown = c.k.Now()
+	}
+	since = max(since, o.unknown)
 	o.budget = max(o.budget, c.leadershipBudget(g))
 	if since == o.reported || c.k.Now()-since < sim.Time(o.budget) || c.elects(g) {
 		return
@@ -46,6 +50,17 @@ func (c *Cluster) judgeLeadership(g *group) {
 	o.reported = since
 	c.violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
 		g.id, o.budget.Round(time.Millisecond)))
+}
+
+// unheardOf reports whether the node of a replica has not got the metadata yet that tells it about the group. The
+// oracles for the metadata group judge how long that may take.
+func (r *replica) unheardOf() bool {
+	h, id := r.host, r.group.id
+	if !h.c.schedule.Managed || r.group.isMetadata || !h.serves() || h.process.node.Replica(id) != nil {
+		return false
+	}
+	s := h.process.node.Cluster()
+	return s == nil || s.Partition(id) == nil
 }
 
 // elects reports whether a group has elected a leader that has not committed an entry of its term
@@ -280,7 +295,8 @@ const longestIdle = int64(300 * time.Millisecond)
 
 // restless returns a message about a group that has not become quiescent since all nodes were
 // healed. It returns "" if there is none. It ignores groups that the cluster itself uses all the
-// time.
+// time. These include a group that has lost too many machines for its min ISR, because its leader repeats the
+// commands of retention and compaction in vain.
 func (c *Cluster) restless() string {
 	if idle := c.schedule.Engine.IdleNs; idle == 0 || idle > longestIdle || !c.wholeCore() {
 		return ""
@@ -289,7 +305,8 @@ func (c *Cluster) restless() string {
 		if g.quietNs > 0 && c.k.Now()-g.quietNs >= settledAfter {
 			g.restedNs = c.k.Now()
 		}
-		if !g.deleted && g.unreplicated == nil && !g.isMetadata && !g.coordinates && g.restedNs < c.wholeNs && !c.movesInVain(g) {
+		used := g.isMetadata || g.coordinates || g.part.MinISR > g.present()
+		if !g.deleted && g.unreplicated == nil && !used && g.restedNs < c.wholeNs && !c.movesInVain(g) {
 			return fmt.Sprintf("group %d does not become quiescent, although nobody uses it", g.id)
 		}
 	}

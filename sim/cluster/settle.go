@@ -32,7 +32,7 @@ func (c *Cluster) settle(who string) bool {
 			return true
 		}
 		if c.k.Now() >= deadline {
-			deadline += c.throttledCopies() + c.hopelessWait()
+			deadline += c.throttledCopies()
 		}
 		if c.k.Now() >= deadline {
 			c.notSettled(who, problem)
