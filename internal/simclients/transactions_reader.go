@@ -19,6 +19,7 @@ type committedReader struct {
 	positions []int64
 	reads     []map[int64]reading // for each partition, by offset
 	final     []int64             // the group's offsets at the end of the run; nil until they are known
+	rewound   bool                // the last reading, which begins at offset 0, has begun
 }
 
 // reading says what the reader has done with a record.
@@ -136,12 +137,15 @@ func (r *committedReader) producers(t *env.Task, node env.NodeID, partition int3
 }
 
 // last reads all records and the group's offsets, when all producers have ended. It reports whether that has
-// succeeded, and whether no node lists a transaction that has not ended.
+// succeeded, and whether no node lists a transaction that has not ended. After a failure, the next call continues
+// where this one has stopped, because a long log can hardly be read without the loss of a message.
 func (r *committedReader) last(t *env.Task) bool {
-	r.patience = 10 * time.Second
+	if !r.rewound {
+		r.patience, r.rewound = 10*time.Second, true
+		clear(r.positions)
+	}
 	var offsets []int64
 	for partition := range int32(len(r.positions)) {
-		r.positions[partition] = 0
 		for before := int64(-1); !r.fetch(t, partition, 0); before = r.positions[partition] {
 			if r.positions[partition] == before {
 				return false
