@@ -29,6 +29,8 @@ type talk struct {
 	newest  int32            // the newest of them
 	// causes has the requests that may have begun a rebalance since the newest round, with their times.
 	causes map[*request]time.Duration
+	// ousted counts, for each instance id, the requests that remove or replace whichever member has it.
+	ousted map[string]int
 }
 
 // member is what a coordinator knows about a member from its requests.
@@ -150,7 +152,7 @@ func (h *home) at(node env.NodeID) *coordinator {
 func (c *coordinator) talk(group string) *talk {
 	t := c.talks[group]
 	if t == nil {
-		t = &talk{members: map[string]*member{}, rounds: map[int32]*round{}, causes: map[*request]time.Duration{}}
+		t = &talk{members: map[string]*member{}, rounds: map[int32]*round{}, causes: map[*request]time.Duration{}, ousted: map[string]int{}}
 		c.talks[group] = t
 	}
 	return t
@@ -163,6 +165,12 @@ func (t *talk) member(id string) *member {
 		t.members[id] = e
 	}
 	return e
+}
+
+// oustedUnseen reports whether a static member has not been told its id, and a request other than its own has named
+// its instance id. The model could not mark the member as leaving then, if its entry was not replicated yet.
+func (t *talk) oustedUnseen(s *groups.Member) bool {
+	return s.Instance != "" && t.member(s.ID).heard == 0 && t.ousted[s.Instance] > 1
 }
 
 // forget is called when the group was deleted. Its next generations begin anew.
@@ -196,6 +204,9 @@ func (c *coordinator) hear(r *request) {
 func (c *coordinator) markLeaving(r *request) {
 	t := c.talk(r.group)
 	leaves := func(id, instance string) {
+		if id == "" {
+			t.ousted[instance]++
+		}
 		for _, one := range c.named(t, r.group, id, instance) {
 			t.member(one).leaves = max(c.m.Local(c.node), 1)
 		}

@@ -42,7 +42,7 @@ func (c *coordinator) goes(t *talk, g *groups.Group, s *groups.Member, next *gro
 	if d := t.rounds[next.Generation]; d != nil && next.Generation > g.Generation {
 		unrest, until = d.unrest, d.at
 	}
-	if stays || s.SessionMs == 0 || e.leaves > 0 || end <= now || unrest+rebalanceOf(s) <= until {
+	if stays || s.SessionMs == 0 || e.leaves > 0 || t.oustedUnseen(s) || end <= now || unrest+rebalanceOf(s) <= until {
 		return ""
 	}
 	return fmt.Sprintf("member %s is removed %v before its session ends, and it had more time to join again", s.ID, end-now)
