@@ -41,8 +41,9 @@
 //
 //	answer     what the fetching node does
 //	ok         accepts the piece. If length, offset or checksum are wrong, it requests the piece again.
-//	busy       requests the piece again after ChunkTimeout/8. A node that is busy for a
-//	           whole timeout counts as one that does not answer.
+//	busy       requests the piece again when another piece arrives, or else after
+//	           ChunkTimeout/8. A node that is busy for a whole timeout counts as one that does
+//	           not answer.
 //	gone       does not request this file from that node again
 //	not here   the same as after gone
 //	damaged    the same as after gone

@@ -70,9 +70,11 @@ type piece struct {
 	off       int64
 	count     int
 	due       time.Duration // when the piece may be requested
+	allowed   time.Duration // when the limit of bytes per second allows that; at most `due`
 	at        time.Duration // when the piece was last requested
 	expires   time.Duration
 	asked     bool
+	refused   bool       // whether the piece waits because the source was busy
 	repeated  bool       // whether the piece was requested again before its timeout
 	overtaken int        // number of later requests that were answered before this one
 	questions []question // all requests for this piece; the answer to any of them is accepted
@@ -229,7 +231,8 @@ func (d *download) timeout() time.Duration { return d.s.cfg.ChunkTimeout << d.do
 // requestLater schedules another request for a piece.
 func (d *download) requestLater(p *piece, wait time.Duration) {
 	now := d.s.now()
-	p.asked, p.due = false, max(now+wait, d.s.receive.take(now, p.count))
+	p.asked, p.allowed = false, d.s.receive.take(now, p.count)
+	p.due, p.refused = max(now+wait, p.allowed), wait > 0
 }
 
 // expire is called by the timer when a piece may be requested, or when an answer is late. If
@@ -424,6 +427,10 @@ func (d *download) accept(p *piece, q question, from env.NodeID, o *wire.Control
 	p.data = o.Data
 	d.typical = max(took, d.typical-d.typical/8, 1)
 	d.countOvertaken(p, q)
+	// The source has room for another request now, so a piece that it has refused need not wait any longer.
+	if i := slices.IndexFunc(d.pieces, func(o *piece) bool { return o.refused && !o.asked && o.data == nil }); i >= 0 {
+		d.pieces[i].due, d.pieces[i].refused = d.pieces[i].allowed, false
+	}
 	if d.doublings == 0 || took > d.timeout()/4 {
 		d.fastAnswers = 0
 	} else if d.fastAnswers++; d.fastAnswers >= d.s.cfg.Window {

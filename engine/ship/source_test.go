@@ -347,6 +347,21 @@ func TestBusySource(t *testing.T) {
 	}
 }
 
+// TestSourceWithAShortQueue checks that a piece which a node has refused is requested again as soon as that node
+// has delivered another one.
+func TestSourceWithAShortQueue(t *testing.T) {
+	cfg := small
+	cfg.Window, cfg.ServeQueue, cfg.ChunkTimeout = 6, 2, time.Minute
+	w := newWorld(t, 37, 2, cfg)
+	files := randomFiles(37, 9000, 9000, 9000)
+	w.replicate(files)
+	began := w.k.Now()
+	w.mustStage(w.offer(10), files)
+	if took, s := time.Duration(w.k.Now()-began), w.host(1).p.ship.Stats(); s.Busy == 0 || took > cfg.ChunkTimeout/8 {
+		t.Errorf("the transfer took %v: %+v", took, s)
+	}
+}
+
 // TestOffers checks that a manifest is served until Withdraw was called as often as Offer.
 func TestOffers(t *testing.T) {
 	w := newWorld(t, 38, 2, small)
