@@ -30,6 +30,12 @@ func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Re
 	}
 	var c *coordinator
 	m.pending = append(m.pending, r)
+	if q, ok := body.(*kmsg.DeleteGroupsRequest); ok {
+		r.doomed = map[string]*groups.Group{}
+		for _, id := range q.Groups {
+			r.doomed[id] = m.stored(node, id)
+		}
+	}
 	if r.group != "" {
 		r.before = m.stored(node, r.group)
 		h := m.homeOf(r.group)
@@ -47,7 +53,7 @@ func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Re
 			m.pending = slices.DeleteFunc(m.pending, func(o *request) bool { return o == r })
 		}
 		if r.group == "" {
-			m.described(node, body, a)
+			m.described(r, a)
 			return
 		}
 		if c = m.homeOf(r.group).at(node); c != nil {

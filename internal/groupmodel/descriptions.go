@@ -13,10 +13,11 @@ import (
 )
 
 // described judges the answers to requests that may be about several groups.
-func (m *Model) described(node env.NodeID, body kmsg.Request, answer kmsg.Response) {
+func (m *Model) described(r *request, answer kmsg.Response) {
+	node := r.node
 	switch a := answer.(type) {
 	case *kmsg.OffsetFetchResponse:
-		q := body.(*kmsg.OffsetFetchRequest)
+		q := r.body.(*kmsg.OffsetFetchRequest)
 		if q.Version < 8 {
 			one := kmsg.OffsetFetchResponseGroup{Group: q.Group, ErrorCode: a.ErrorCode}
 			for i := range a.Topics {
@@ -43,13 +44,18 @@ func (m *Model) described(node env.NodeID, body kmsg.Request, answer kmsg.Respon
 		}
 	case *kmsg.DeleteGroupsResponse:
 		for i := range a.Groups {
-			problem := ""
-			if g := m.stored(node, a.Groups[i].Group); a.Groups[i].ErrorCode == 0 && g != nil && len(g.Offsets) > 0 && members(g) == 0 {
+			problem, id := "", a.Groups[i].Group
+			if g := m.stored(node, id); a.Groups[i].ErrorCode == 0 && keepsOffsets(r.doomed[id], g) && members(g) == 0 {
 				problem = "it is said to be deleted, and still has offsets"
 			}
-			m.rule(checker.CommittedOffsets, a.Groups[i].Group, problem)
+			m.rule(checker.CommittedOffsets, id, problem)
 		}
 	}
+}
+
+// keepsOffsets reports whether a group still has an offset that it had before. Other offsets were committed since.
+func keepsOffsets(was, now *groups.Group) bool {
+	return was != nil && now != nil && slices.ContainsFunc(now.Offsets, func(o groups.Offset) bool { return slices.Contains(was.Offsets, o) })
 }
 
 // fetched judges committed offsets that a client gets. They must be exactly what is replicated.

@@ -239,8 +239,9 @@ type request struct {
 	trueAt time.Duration
 	group  string // empty if the request names several groups
 	body   kmsg.Request
-	before *groups.Group // what the node had of the group when the request arrived
-	newest int32         // the newest generation that was announced at that time
-	waited bool          // only for commits: the member waited for the end of a rebalance at that time
-	ended  bool          // nobody waits for the answer any more, but the request may still take effect
+	before *groups.Group            // what the node had of the group when the request arrived
+	doomed map[string]*groups.Group // the same for each group that the request deletes
+	newest int32                    // the newest generation that was announced at that time
+	waited bool                     // only for commits: the member waited for the end of a rebalance at that time
+	ended  bool                     // nobody waits for the answer any more, but the request may still take effect
 }

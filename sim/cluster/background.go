@@ -96,6 +96,7 @@ func (c *Cluster) judgeJobs(g *group) {
 	}
 	if compacts {
 		c.judgeActive(g, segments, limit)
+		compacted += g.sealed.look(log.StartOffset(), segments)
 	}
 	for i, one := range [leaderJobs]struct {
 		due      bool
@@ -113,6 +114,23 @@ func (c *Cluster) judgeJobs(g *group) {
 			c.violate(OracleBackground, fmt.Sprintf("group %d: %s has been due on node %d for %v", g.id, jobNames[i], h.id, one.limit.Round(time.Second)))
 		}
 	}
+}
+
+// sealed counts how often retention has deleted all sealed segments of a log at once. They need no compaction
+// then, and the next ones have the whole time.
+type sealed struct {
+	end     int64 // where they ended at the last look; 0 if there were none
+	deleted uint64
+}
+
+func (s *sealed) look(start int64, segments []wal.SegmentInfo) uint64 {
+	if s.end > 0 && start >= s.end {
+		s.deleted++
+	}
+	if s.end = 0; len(segments) > 1 {
+		s.end = segments[len(segments)-2].End
+	}
+	return s.deleted
 }
 
 // active is the newest segment of a leader's log, as the run has seen it.

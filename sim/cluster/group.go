@@ -49,6 +49,7 @@ type group struct {
 	model    model
 	jobs     [leaderJobs]job
 	active   active
+	sealed   sealed
 
 	compactedTo int64    // offset up to which the log was compacted; 0 if it never was
 	compactions uint64   // log index of the newest compaction; 0 if there was none
