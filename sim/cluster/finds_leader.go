@@ -30,13 +30,20 @@ type clientAnd[T env.NodeID | env.GroupID] struct {
 	other  T
 }
 
+// noteClaim is called for each answer of a node. Some refusals come only from a node that takes itself for the leader.
+// A client that gets them cannot know better.
+func (g *group) noteClaim(from *host, code engine.Code) {
+	claims := code == engine.NotEnoughReplicas || code == engine.NotEnoughReplicasAfterAppend || code == engine.ThrottlingQuotaExceeded
+	if claims && from != g.leaderHost() {
+		g.claimedNs = from.c.k.Now()
+	}
+}
+
 // judgeSearch is called when a produce has ended. A client that does not know the leader asks all nodes in turn, and
 // follows their hints, so it reaches the leader within two attempts for each node.
 func (c *Cluster) judgeSearch(op *checker.Op, g *group) {
 	key, leader := clientAnd[env.GroupID]{op.Client, g.id}, g.leaderHost()
-	// Only a node that takes itself for the leader counts its replicas. The client cannot know better.
-	code := engine.Code(op.Code)
-	if !code.Transient() || code == engine.NotEnoughReplicas || leader == nil || !slices.Contains(c.present(), leader) || leader.leaving ||
+	if !engine.Code(op.Code).Transient() || g.claimedNs >= op.CallNs || leader == nil || !slices.Contains(c.present(), leader) || leader.leaving ||
 		c.askedNs[clientAnd[env.NodeID]{op.Client, leader.id}] >= op.CallNs {
 		delete(c.searches, key)
 		return

@@ -51,6 +51,8 @@ type group struct {
 	active   active
 	sealed   sealed
 
+	claimedNs sim.Time // when a former leader last answered a client as if it still led
+
 	compactedTo int64    // offset up to which the log was compacted; 0 if it never was
 	compactions uint64   // log index of the newest compaction; 0 if there was none
 	quietNs     sim.Time // since when all replicas are quiescent; 0 if one is awake

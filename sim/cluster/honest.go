@@ -245,6 +245,7 @@ func (c *Cluster) judgeAnswer(node env.NodeID, a *clientAnswer) {
 		return
 	}
 	c.judgeError(c.hosts[node-1], g, a)
+	g.noteClaim(c.hosts[node-1], a.code)
 	outOfRange := a.code == engine.OffsetOutOfRange
 	if a.code == engine.None && a.end >= 0 || outOfRange {
 		c.monitor.ObserveAnswer(checker.Answer{
