@@ -50,7 +50,8 @@ func Format(t *env.Task, e env.Env, cfg Config, mode FormatMode) error {
 	case err != nil:
 		return fmt.Errorf("engine: format: %w", err)
 	}
-	var tasks env.Tasks
+	var tasks env.Tasks // of the state machines
+	defer tasks.Stop()
 	var genesis []journal.Genesis
 	partitions, err := formatted(&cfg, mode)
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // TestFormatAfterAFailedFormat lets each sync of a Format fail in turn (see formatsAgain).
@@ -88,6 +90,25 @@ func (h *host) killedFormat(n int) (killed bool) {
 	h.disk.FailNextSync(0)
 	h.loop.End()
 	return killed
+}
+
+// TestAStoppedFormatLeavesNoTask stops the task of Format while a state machine is being formatted. A task of the
+// state machine that stayed would keep the memory of a whole simulation.
+func TestAStoppedFormatLeavesNoTask(t *testing.T) {
+	h := newWorld(t, 1, nil).nodes[0]
+	var own env.Tasks
+	var ofMachine *env.Tasks
+	e, cfg := h.env(), h.w.config(h.id)
+	cfg.NewMachine = func(s engine.MachineSpec) machine.StateMachine {
+		ofMachine = s.Tasks
+		return wal.New(s.Env, s.Tasks, wal.Config{Dir: s.Dir, Genesis: cfg.Log}, s.Fail)
+	}
+	h.do(func() { own.Go("format", func(task *env.Task) { t.Error("Format has ended:", engine.Format(task, e, cfg, engine.FormatFirst)) }) })
+	h.w.until(func() bool { return ofMachine != nil && ofMachine.Live() > 0 }, "task of the state machine")
+	h.do(own.Stop)
+	if n := ofMachine.Live(); n > 0 {
+		t.Errorf("%d tasks are left", n)
+	}
 }
 
 // TestFormatChangesNothingBesideAWitness formats the disk of a node that has lost all files except for
