@@ -72,7 +72,8 @@
 // # Limits
 //
 // The memory of a sweep grows with the number of failures, but not with the number of seeds. A
-// worker's memory is only limited on systems that have /proc.
+// worker's memory is only limited on systems that have /proc. A worker whose runs leak memory is
+// replaced before the collection of garbage slows it down.
 //
 // # Known gaps
 //

@@ -20,11 +20,14 @@ func CollectRarely() {
 }
 
 // collectBetweenRuns collects garbage if earlier runs have left much of it. Between two runs almost
-// no memory is in use, so this takes little time.
-func collectBetweenRuns() {
+// no memory is in use, so this takes little time. It reports whether the runs have leaked so much that the
+// collections during further runs would slow these down.
+func collectBetweenRuns() (leaked bool) {
 	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	if m.HeapAlloc > collectAbove {
-		runtime.GC()
+	if runtime.ReadMemStats(&m); m.HeapAlloc <= collectAbove {
+		return false
 	}
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return m.HeapAlloc > WorkerHeapBytes/2
 }

@@ -40,7 +40,7 @@ type process struct {
 	stderr  tail
 	budget  Budget
 	peak    int64 // largest memory of the worker so far, in bytes
-	spent   bool  // the worker has ended after its only run, and another one makes the next run
+	spent   bool  // the worker has ended after a run (reply.Alone), and another one makes the next run
 }
 
 // ErrWorker means that a worker process cannot be started, which is not the fault of a run.
@@ -96,7 +96,7 @@ func (p *process) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// renew starts another worker if the last one has made its only run.
+// renew starts another worker if the last one has asked for that.
 func (p *process) renew() error {
 	if !p.spent {
 		return nil

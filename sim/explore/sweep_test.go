@@ -32,6 +32,10 @@ func TestMain(m *testing.M) {
 }
 
 func scriptedWorker(script string) {
+	if script == "leaky" {
+		leakyWorker()
+		return
+	}
 	if script == "mute" {
 		fmt.Fprintln(os.Stderr, "panic: no such command")
 		return

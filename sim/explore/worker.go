@@ -37,7 +37,8 @@ type (
 		PeakBytes int64 `json:"peakBytes"`
 		// Last means that the run hangs, so the worker ends after this reply.
 		Last bool `json:"last,omitempty"`
-		// Alone means that the worker ends after this reply, because a process can make only one run.
+		// Alone means that the worker ends after this reply, and that another one takes its place. Either a process
+		// can make only one run, or the runs have leaked much memory.
 		Alone bool `json:"alone,omitempty"`
 	}
 )
@@ -61,10 +62,9 @@ func (r *Registry) Worker(in io.Reader, out io.Writer) error {
 		} else if err != nil {
 			return fmt.Errorf("worker: unreadable request: %w", err)
 		}
-		collectBetweenRuns()
 		a := r.answer(req)
 		a.Last = blocked.Load()
-		a.Alone = r.Alone && !a.Last
+		a.Alone = !a.Last && (r.Alone || collectBetweenRuns())
 		if err := encode.Encode(a); err != nil || a.Last || a.Alone {
 			return err
 		}
