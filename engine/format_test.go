@@ -103,7 +103,9 @@ func TestAStoppedFormatLeavesNoTask(t *testing.T) {
 		ofMachine = s.Tasks
 		return wal.New(s.Env, s.Tasks, wal.Config{Dir: s.Dir, Genesis: cfg.Log}, s.Fail)
 	}
-	h.do(func() { own.Go("format", func(task *env.Task) { t.Error("Format has ended:", engine.Format(task, e, cfg, engine.FormatFirst)) }) })
+	h.do(func() {
+		own.Go("format", func(task *env.Task) { t.Error("Format has ended:", engine.Format(task, e, cfg, engine.FormatFirst)) })
+	})
 	h.w.until(func() bool { return ofMachine != nil && ofMachine.Live() > 0 }, "task of the state machine")
 	h.do(own.Stop)
 	if n := ofMachine.Live(); n > 0 {

@@ -130,6 +130,7 @@ func (j *Journal) dropGroup(g *group) {
 	j.groups.ordered = slices.DeleteFunc(j.groups.ordered, func(o *group) bool { return o == g })
 	j.deferred = slices.DeleteFunc(j.deferred, func(o *group) bool { return o == g })
 	j.queue.remove(g)
+	g.pendingResets = 0
 	g.view.end()
 }
 
