@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -273,9 +274,9 @@ func (c *Cluster) outlived(g *group) bool {
 }
 
 // compactsNot reports whether a full disk still prevents the compaction of a log. A compaction needs room
-// before it frees any, so nodes wait.
+// before it frees any, so nodes wait. They also do if the replica on that disk has left the group since.
 func (g *group) compactsNot(now sim.Time) bool {
-	for _, r := range g.members {
+	for _, r := range slices.Concat(g.members, g.others) {
 		h := r.host
 		if len(h.fullAt) > 0 && h.clock.local(now)-h.fullAt[h.id-1] <= fullDiskMemory || h.shortageEnd != 0 {
 			return true
