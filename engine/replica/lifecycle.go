@@ -103,6 +103,7 @@ func (r *Replica) check() {
 func (r *Replica) stopRaft(next stage) {
 	r.rn, r.role, r.leader = nil, env.Follower, 0
 	r.withdrawUnsent()
+	r.endExpectation()
 	if next > r.life.stage {
 		become(r, &r.life.stage, next)
 	}
@@ -123,6 +124,7 @@ func (r *Replica) Retire() {
 // answered.
 func (r *Replica) Kill() {
 	r.endQuiescence()
+	r.endExpectation()
 	r.rn = nil
 	become(r, &r.life.stage, killed)
 	r.proposals.queued, r.lent, r.waiters, r.reads = nil, lent{}, waiters{}, reads{}

@@ -47,6 +47,7 @@ func (r *Replica) requestFlush() {
 }
 
 func (r *Replica) flush() {
+	r.endExpectation()
 	r.proposeQueued()
 	r.reads.issue(r)
 	r.drain()

@@ -179,8 +179,22 @@ func (r *Replica) cutToRoom(m *raftpb.Message) bool {
 			m.Entries = m.Entries[:known+i]
 			return known+i > 0
 		}
+		r.expect(int64(len(e.GetData())))
 	}
 	return true
+}
+
+// expect reserves room in the journal for an entry that raft keeps until the next Flush. Otherwise all appends that
+// arrive in one turn of the event loop would get the same room.
+func (r *Replica) expect(bytes int64) {
+	r.expected += bytes
+	r.cfg.Journal.Expect(bytes)
+}
+
+// endExpectation gives up the room that expect has reserved.
+func (r *Replica) endExpectation() {
+	r.cfg.Journal.Expect(-r.expected)
+	r.expected = 0
 }
 
 // countKnown returns how many entries at the beginning of an append are already in the log of this

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/isr"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -254,6 +255,7 @@ func TestFullDiskAcceptsEntriesThatMakeRoom(t *testing.T) {
 		"more than fits":        {[][]byte{make([]byte, SmallAppendBytes), make([]byte, 1)}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
+			r.cfg.Journal = new(journal.Journal)
 			m := &raftpb.Message{}
 			for i, data := range c.entries {
 				m.Entries = append(m.Entries, &raftpb.Entry{Index: new(uint64(i + 1)), Data: data})

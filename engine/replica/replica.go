@@ -30,6 +30,7 @@ type Replica struct {
 	raftState
 	reported   reported
 	flushAsked bool
+	expected   int64 // bytes of received entries for which the journal keeps room until the next Flush
 
 	members   membership.State // membership as of the last applied entry
 	changes   changes
