@@ -19,11 +19,22 @@ type plan struct {
 func newPlan(s *State, limit int, silent Silent) *plan {
 	pl := &plan{s: s, loads: loadsOf(s, silent), room: limit, moved: map[env.GroupID]bool{}}
 	for p := range s.Moving() {
-		if s.hasQuorumLeft(p.Before) {
+		if s.canEnd(p) {
 			pl.room--
 		}
 	}
 	return pl
+}
+
+// canEnd reports whether a move can end with the nodes that the cluster has. Other moves must not hold up the rest.
+func (s *State) canEnd(p *Partition) bool {
+	left := 0
+	for n := range s.Nodes() {
+		if n.State != Gone {
+			left++
+		}
+	}
+	return left >= len(p.Wish) && s.hasQuorumLeft(p.Before)
 }
 
 // hasQuorumLeft reports whether more than half of a partition's nodes are still in the cluster. If
@@ -68,7 +79,7 @@ type Stuck struct {
 // it. It moves no other replicas.
 //
 // At most `limit` partitions move at a time, including those that are moving already. Partitions
-// without a quorum do not count, because their moves never end (see hasQuorumLeft). The command is
+// without a quorum or without enough nodes do not count, because their moves never end. The command is
 // nil if no move is needed or possible now. The second result lists the partitions that cannot
 // leave their node.
 func (s *State) Evacuate(limit int, silent Silent) (*Reassign, []Stuck) {
@@ -232,7 +243,7 @@ func (s *State) Rebalance(limit int) *Reassign {
 	pl := newPlan(s, limit, None)
 	pl.spreadRacks()
 	pl.levelLoads()
-	if len(pl.moves) == 0 && s.MovingCount() == 0 {
+	if len(pl.moves) == 0 && pl.room == limit {
 		pl.levelLeaders(limit)
 	}
 	return pl.reassign()

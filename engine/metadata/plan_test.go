@@ -242,6 +242,17 @@ func TestRebalanceSpreadsLeaders(t *testing.T) {
 	}
 }
 
+// TestRebalanceBesideAMoveThatCannotEnd lets a partition move to all nodes, of which one is then lost.
+func TestRebalanceBesideAMoveThatCannotEnd(t *testing.T) {
+	c := newCluster(t, "", "", "", "")
+	c.do(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1, 2, 3}, {1, 2, 3}, {1, 2, 3}}})
+	c.do(metadata.Reassign{Moves: []metadata.Move{{Group: c.Topic("t").Group(0), Nodes: []env.NodeID{1, 2, 3, 4}}}})
+	c.do(metadata.RemoveNode{Node: 4, Force: true})
+	if moves := c.Rebalance(1); moves == nil {
+		t.Fatal("node 1 stays the preferred leader of all partitions")
+	}
+}
+
 // TestRebalanceSpreadsLeadersStepByStep checks that preferred leaders become even although that needs two changes,
 // and each plan may have only one.
 func TestRebalanceSpreadsLeadersStepByStep(t *testing.T) {
