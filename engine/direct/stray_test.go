@@ -61,6 +61,31 @@ func TestOlderSegmentsStayUntilTheCheckpointIsDurable(t *testing.T) {
 	}
 }
 
+// TestSegmentBytesThatACrashUndoes changes the size of segments, which only the next checkpoint stores. After a
+// crash, the segments must end where they did before.
+func TestSegmentBytesThatACrashUndoes(t *testing.T) {
+	for _, bytes := range []int64{1 << 8, 1 << 14} {
+		l := fresh(t, 1, func(c *direct.Config) { c.Log.Genesis.SegmentBytes, c.CheckpointBytes = 1<<10, 1<<20 })
+		set := l.log.Settings()
+		set.SegmentBytes = bytes
+		l.log.Configure(set)
+		for i := range 20 {
+			if _, _, err := l.produce(i, 2); err != nil {
+				t.Fatal(err)
+			}
+		}
+		want := len(l.log.Segments())
+		l.end(-1)
+		n := boot(t, l.kernel, l.disk, nil)
+		if err := n.in(n.log.Open); err != nil {
+			t.Fatalf("segments of %d bytes: %v", bytes, err)
+		}
+		if got := len(n.log.Segments()); n.log.EndOffset() != 40 || got != want {
+			t.Errorf("segments of %d bytes: the log ends at %d and has %d segments, want 40 and %d", bytes, n.log.EndOffset(), got, want)
+		}
+	}
+}
+
 // TestATrimThatACrashUndoes trims all records on a full disk. The trim's checkpoint finds no space,
 // so a crash undoes the trim. Before the crash, the test appends a batch, which gets into a new
 // segment although the last segment is not full. This batch must be recovered, even if it is larger

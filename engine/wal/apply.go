@@ -110,7 +110,7 @@ func (l *Log) extend(batch []byte, h *record.Header, term uint64) (int64, error)
 	}
 	next := base + int64(h.Count)
 	s := l.active()
-	if s == nil || l.rollNext || l.state.compaction.sealed || s.Bytes > 0 && s.Bytes+int64(len(batch)) > l.state.settings.SegmentBytes {
+	if s == nil || l.rollNext || l.state.compaction.sealed || !l.salvaging && s.Bytes > 0 && s.Bytes+int64(len(batch)) > l.state.settings.SegmentBytes {
 		s = l.roll()
 	}
 	if !l.tail.fits(len(batch)) {

@@ -107,6 +107,7 @@ type Log struct {
 	durable stored // the newest durable checkpoint
 
 	rollNext  bool       // the next batch begins a new segment
+	salvaging bool       // Salvage decides where segments begin, whatever their size
 	trimmed   []*segment // segments that were trimmed; the durable checkpoint may need their files
 	bad       []BadFile  // damaged segments, by offset
 	leftovers []leftover // old segments that stayed on the disk when the log lost its checkpoint

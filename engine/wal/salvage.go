@@ -69,11 +69,8 @@ func (l *Log) Salvage(t *env.Task, durable int64) (Salvaged, error) {
 	if w.dirt {
 		found.File, found.Pos = w.file, w.pos
 	}
-	for _, b := range w.batches {
-		w.beginAgain()
-		if _, err := l.Append(b); err != nil {
-			return found, fmt.Errorf("%w: offset %d: %w", ErrDamaged, l.state.end, err)
-		}
+	if err := w.appendAgain(); err != nil {
+		return found, err
 	}
 	if s := l.active(); s != nil && l.store.Path(s.fileName()) != w.file && w.bytes > 0 {
 		return found, fmt.Errorf("%w: the last segment is %s, not %s", ErrDamaged, w.file, s.file.name)
@@ -165,20 +162,23 @@ type begun struct {
 	batches [][]byte
 }
 
-// beginAgain is called before a recovered batch is appended. If the batch was the first one of its
-// segment before the crash, beginAgain begins a new segment. The method Append is not enough,
-// because it begins a new segment only when the previous one is full. A segment also ends when all
-// records of the log are trimmed. If the crash has undone such a trim, only the file names show
-// where the next segment began.
-func (w *salvage) beginAgain() {
+// appendAgain appends the recovered batches. Only the names of the files show where segments begin. The settings in
+// the checkpoint do not, because SegmentBytes may have changed since. A segment also ends when all records of the
+// log are trimmed, and the crash may have undone that trim.
+func (w *salvage) appendAgain() error {
 	l := w.log
-	s := l.active()
-	if s == nil || s.Base == l.state.end {
-		return // the active segment is empty, or the next batch begins a new segment anyway
+	l.salvaging = true
+	defer func() { l.salvaging = false }()
+	for _, b := range w.batches {
+		s := l.active() // if it is nil, Append begins a segment
+		if s != nil && s.Base != l.state.end && slices.ContainsFunc(w.begun, func(b begun) bool { return b.base == l.state.end }) {
+			l.roll()
+		}
+		if _, err := l.Append(b); err != nil {
+			return fmt.Errorf("%w: offset %d: %w", ErrDamaged, l.state.end, err)
+		}
 	}
-	if slices.ContainsFunc(w.begun, func(b begun) bool { return b.base == l.state.end }) {
-		l.roll()
-	}
+	return nil
 }
 
 // rewriteUnnamed writes segments to new files if the names of their old files may not be durable.
