@@ -108,14 +108,15 @@ func lacksNodes(s *metadata.State, p *metadata.Partition) bool {
 	return lost != 0 && active < len(p.Wish)
 }
 
-// movesInVain reports whether a group is in a move that lacks nodes. Its leader stays awake to continue it.
+// movesInVain reports whether a group is in a move that lacks nodes, or in the replacement of a replica on a node that was
+// then removed. Its leader stays awake to continue.
 func (c *Cluster) movesInVain(g *group) bool {
 	s := c.latest()
 	if s == nil {
 		return false
 	}
 	p := s.Partition(g.id)
-	return p != nil && p.Moving() && lacksNodes(s, p)
+	return p != nil && (p.Moving() || len(g.members) < len(p.Wish)) && lacksNodes(s, p)
 }
 
 // lostTarget returns a removed node among the targets of a partition, or 0, and the number of active nodes.
