@@ -192,4 +192,8 @@
 // forgotten their promises, the others are not a quorum and cannot elect a leader. The group then
 // stops for good, but it gives no wrong answers. The last resort is to let one replica continue
 // alone (takeover.go).
+//
+// After three elections have failed on slow disks or links, the members wait eight times as long before the next
+// one, and up to 24 times as long if the first voters are down. So a group may lack a leader for up to 24 s
+// after such a fault has ended, with the default tick.
 package replica

@@ -173,6 +173,7 @@
 //     group's links and disks, that is a violation of "leadership", even in the first phase and
 //     without requests. On fast links and disks the limit is 5 s. If idle groups become quiescent,
 //     the limit is longer, because their nodes need more time to notice that a leader is gone.
+//     It is also longer if a fault has made several elections fail, because replicas then slow down.
 //   - Data loss: acknowledged records that the agreed log lacks.
 //   - ISR accuracy: the share of reported in-sync states that are true, over all samples and
 //     members for which the truth is known.

@@ -35,9 +35,9 @@ func init() {
 // diskFaults says how the faults in host.faults affect the host's disk at present. It does not include
 // lasting damage.
 type diskFaults struct {
-	slowNs    int64    // delay of each operation: the sum of all slow-disk faults
-	stalledTo sim.Time // when the last stall ends or has ended
-	foreign   bool     // the disk belongs to another host
+	slowNs    int64 // delay of each operation: the sum of all slow-disk faults
+	stalledTo sim.Time
+	foreign   bool // the disk belongs to another host
 
 	refusals uint64 // value of the disk's Stats.Errors when the present process began
 	// roomRefusals is the value of the disk's Stats.NoSpace when the present process began.

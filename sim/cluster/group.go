@@ -101,7 +101,7 @@ type outage struct {
 	leading  bool          // whether reassessGroup found a working leader when it was last called
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
-	began    sim.Time      // when it was lost
+	hindered bool          // a fault has made elections impossible after one had begun
 	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
 	reported sim.Time      // start of the last outage that was reported as too long; prevents a second report
 	budget   time.Duration // how long the present outage may last; see leadershipBudget

@@ -216,7 +216,7 @@ func (c *Cluster) healLink(from, to netmodel.Addr) {
 
 // healDisk ends the faults of the disk that are not stacked.
 func (h *host) healDisk() {
-	h.diskFaults = diskFaults{stalledTo: min(h.stalledTo, h.c.k.Now()), refusals: h.refusals, roomRefusals: h.roomRefusals, short: h.short, shortageEnd: h.shortageEnd}
+	h.diskFaults = diskFaults{refusals: h.refusals, roomRefusals: h.roomRefusals, short: h.short, shortageEnd: h.shortageEnd}
 	for _, o := range h.writeFaults {
 		o.over = true
 	}

@@ -36,7 +36,7 @@ func (c *Cluster) judgeLeadership(g *group) {
 	o := &g.outage
 	since := o.election.since
 	if o.leading || !o.election.on || since < 0 {
-		o.budget = 0
+		o.budget, o.hindered = 0, !o.leading && (o.hindered || g.electionsTried() > 0)
 		return
 	}
 	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), (*replica).unheardOf), nil) {
@@ -50,6 +50,16 @@ func (c *Cluster) judgeLeadership(g *group) {
 	o.reported = since
 	c.violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
 		g.id, o.budget.Round(time.Millisecond)))
+}
+
+// electionsTried returns how many terms have begun since the group had a working leader.
+func (g *group) electionsTried() (n uint64) {
+	for _, r := range g.members {
+		if m := r.current(); m != nil && m.term > g.outage.term {
+			n = max(n, m.term-g.outage.term)
+		}
+	}
+	return n
 }
 
 // unheardOf reports whether the node of a replica has not got the metadata yet that tells it about the group. The
@@ -88,14 +98,10 @@ func (c *Cluster) leadershipBudget(g *group) time.Duration {
 	cfg := engine.DefaultConfig()
 	timeout := 2 * time.Duration(cfg.ElectionTicks) * cfg.Tick
 	budget := time.Duration(c.unheardNs()) + electionAttempts*(timeout+c.electionTime(g))
-	// Replicas double their timeout, up to three times, after each election that was too slow. This is allowed for
-	// only if the disk of a member has stalled since the leader was lost.
-	stalled := slices.ContainsFunc(g.members, func(r *replica) bool { return r.host.stalledTo > g.outage.began })
-	for _, r := range g.members {
-		if m := r.current(); m != nil && stalled && m.term > g.outage.term+1 {
-			budget += timeout<<min(m.term-g.outage.term-1, 3) - timeout
-			break
-		}
+	// Replicas double their timeout, up to three times, after each election that was too slow, and some of them then wait
+	// three timeouts. This is allowed for only if a fault has hindered one of these elections.
+	if tried := g.electionsTried(); g.outage.hindered && tried > 1 {
+		budget += 3*timeout<<min(tried-1, 3) - timeout
 	}
 	lacks := func(r *replica) bool { return r.host.fit() && r.host.process.node.Replica(g.id) == nil }
 	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), lacks), nil) {

@@ -32,7 +32,7 @@ func (c *Cluster) reassessGroup(g *group) {
 		c.electionOver(g)
 		o.leading, o.term = true, g.term
 	case !working && o.leading:
-		o.leading, o.loss, o.began = false, c.lossOf(g), c.k.Now()
+		o.leading, o.loss = false, c.lossOf(g)
 		o.election, o.failover = stopwatch{on: true, since: -1}, stopwatch{on: true, since: -1}
 	}
 	if !working {
