@@ -2,6 +2,7 @@ package journal
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -80,7 +81,9 @@ func (j *Journal) fewBytes() int64 { return j.cfg.FileBytes / fewFraction }
 //
 //  1. The group keeps old files that no checkpoint can release, and the journal needs the room. The
 //     journal needs the room if these files take more than half of the allowed size
-//     (smallOnlyFrom), or if Takes has refused an append.
+//     (smallOnlyFrom), or if Takes has refused an append. But if the journal is nearly full, the entries
+//     stay while a file that is as old waits for the checkpoint of another group. Moving them would
+//     release nothing, and take the room of appends that were accepted already.
 //  2. The group has few entries (fewBytes), and would soon have to make a checkpoint (see
 //     Laggards).
 //
@@ -90,12 +93,19 @@ func (j *Journal) movable() (all []blocker) {
 	if j.space.laggardFiles > 0 {
 		late, _ = j.newestToFree(j.space.laggardFiles - 1)
 	}
+	few := func(b blocker) bool { return b.oldest <= late && b.bytes <= j.fewBytes() }
+	awaited := uint64(math.MaxUint64) // the oldest file that waits for a checkpoint
 	for _, g := range j.groups.ordered {
 		b, ok := g.blocker()
-		if ok && (g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2) ||
-			b.oldest <= late && b.bytes <= j.fewBytes()) {
+		switch {
+		case ok && (few(b) || g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2)):
 			all = append(all, b)
+		case b.group != nil && !g.nothingToCheckpoint():
+			awaited = min(awaited, b.oldest)
 		}
+	}
+	if len(all) > 0 && (j.space.refused > 0 || j.Room() < j.cfg.FileBytes/2) {
+		all = slices.DeleteFunc(all, func(b blocker) bool { return b.oldest >= awaited && !few(b) })
 	}
 	slices.SortStableFunc(all, func(a, b blocker) int { return cmp.Compare(a.oldest, b.oldest) })
 	bytes := int64(0)
