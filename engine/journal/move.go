@@ -50,6 +50,7 @@ type blocker struct {
 	group   *group
 	entries []*raftpb.Entry
 	oldest  uint64 // sequence number of the oldest file that the group needs
+	vain    bool   // a file that is as old waits for the checkpoint of another group, so a move releases nothing yet
 	bytes   int64  // length of the entries in a record
 }
 
@@ -104,8 +105,11 @@ func (j *Journal) movable() (all []blocker) {
 			awaited = min(awaited, b.oldest)
 		}
 	}
+	for i := range all {
+		all[i].vain = all[i].oldest >= awaited
+	}
 	if len(all) > 0 && (j.space.refused > 0 || j.Room() < j.cfg.FileBytes/2) {
-		all = slices.DeleteFunc(all, func(b blocker) bool { return b.oldest >= awaited && !few(b) })
+		all = slices.DeleteFunc(all, func(b blocker) bool { return b.vain && !few(b) })
 	}
 	slices.SortStableFunc(all, func(a, b blocker) int { return cmp.Compare(a.oldest, b.oldest) })
 	bytes := int64(0)
@@ -144,8 +148,8 @@ func (j *Journal) settleMoved(f *file, records []writtenRecord) {
 }
 
 // rollToMove begins a new file if some group keeps old files because of entries that no checkpoint
-// can cover. These entries are moved into the new file, and the old files are released unless
-// another group needs them. If the journal is already beginning a new file, rollToMove does
+// can cover. These entries are moved into the new file, and the old files are released. It begins
+// none while these files also wait for the checkpoint of another group. If the journal is already beginning a new file, rollToMove does
 // nothing, because the entries are moved into that file. So repeated calls do not make the journal
 // begin one file after the other.
 func (j *Journal) rollToMove() {
@@ -153,7 +157,7 @@ func (j *Journal) rollToMove() {
 		return
 	}
 	now := j.current().seq
-	j.writer.rollWanted = slices.ContainsFunc(j.movable(), func(b blocker) bool { return b.group.nothingToCheckpoint() && b.oldest < now })
+	j.writer.rollWanted = slices.ContainsFunc(j.movable(), func(b blocker) bool { return b.group.nothingToCheckpoint() && b.oldest < now && !b.vain })
 	if j.writer.rollWanted {
 		j.flushSoon()
 	}

@@ -28,13 +28,14 @@ func newPlan(s *State, limit int, silent Silent) *plan {
 
 // canEnd reports whether a move can end with the nodes that the cluster has. Other moves must not hold up the rest.
 func (s *State) canEnd(p *Partition) bool {
-	left := 0
+	active, lost := 0, false
 	for n := range s.Nodes() {
-		if n.State != Gone {
-			left++
+		if n.State == Active {
+			active++
 		}
+		lost = lost || n.State == Gone && slices.Contains(p.Wish, n.ID)
 	}
-	return left >= len(p.Wish) && s.hasQuorumLeft(p.Before)
+	return (!lost || active >= len(p.Wish)) && s.hasQuorumLeft(p.Before)
 }
 
 // hasQuorumLeft reports whether more than half of a partition's nodes are still in the cluster. If

@@ -242,9 +242,11 @@ func TestRebalanceSpreadsLeaders(t *testing.T) {
 	}
 }
 
-// TestRebalanceBesideAMoveThatCannotEnd lets a partition move to all nodes, of which one is then lost.
+// TestRebalanceBesideAMoveThatCannotEnd lets a partition move to all active nodes, of which one is then lost. A
+// drained node cannot take its place.
 func TestRebalanceBesideAMoveThatCannotEnd(t *testing.T) {
-	c := newCluster(t, "", "", "", "")
+	c := newCluster(t, "", "", "", "", "")
+	c.do(metadata.DrainNode{Node: 5})
 	c.do(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1, 2, 3}, {1, 2, 3}, {1, 2, 3}}})
 	c.do(metadata.Reassign{Moves: []metadata.Move{{Group: c.Topic("t").Group(0), Nodes: []env.NodeID{1, 2, 3, 4}}}})
 	c.do(metadata.RemoveNode{Node: 4, Force: true})
