@@ -201,6 +201,7 @@ func (c *coordinator) joined(t *talk, r *request, have *groups.Group, a *kmsg.Jo
 	e.heard, e.instance = c.m.Local(c.node), text(q.InstanceID)
 	if q.MemberID == "" {
 		e.joins = append(e.joins, q)
+		t.ousted[e.instance] = max(t.ousted[e.instance]-1, 0)
 	}
 	d := t.rounds[a.Generation]
 	switch {

@@ -29,7 +29,8 @@ type talk struct {
 	newest  int32            // the newest of them
 	// causes has the requests that may have begun a rebalance since the newest round, with their times.
 	causes map[*request]time.Duration
-	// ousted counts, for each instance id, the requests that remove or replace whichever member has it.
+	// ousted counts, for each instance id, the requests that remove or replace whichever member has it. A join
+	// counts until it has succeeded.
 	ousted map[string]int
 }
 

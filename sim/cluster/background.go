@@ -276,13 +276,12 @@ func (c *Cluster) outlived(g *group) bool {
 // compactsNot reports whether a full disk still prevents the compaction of a log. A compaction needs room
 // before it frees any, so nodes wait. They also do if the replica on that disk has left the group since.
 func (g *group) compactsNot(now sim.Time) bool {
-	for _, r := range slices.Concat(g.members, g.others) {
+	wasFull := func(r *replica) bool {
 		h := r.host
-		if len(h.fullAt) > 0 && h.clock.local(now)-h.fullAt[h.id-1] <= fullDiskMemory || h.shortageEnd != 0 {
-			return true
-		}
+		return len(h.fullAt) > 0 && h.clock.local(now)-h.fullAt[h.id-1] <= fullDiskMemory
 	}
-	return false
+	return slices.ContainsFunc(g.members, func(r *replica) bool { return wasFull(r) || r.host.shortageEnd != 0 }) ||
+		slices.ContainsFunc(g.others, wasFull)
 }
 
 // judgeCheckpoints checks that a replica makes a checkpoint soon after it has applied enough entries. Without

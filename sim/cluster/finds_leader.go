@@ -30,12 +30,18 @@ type clientAnd[T env.NodeID | env.GroupID] struct {
 	other  T
 }
 
+// claim is the last answer of a former leader that still took itself for the leader.
+type claim struct {
+	node env.NodeID
+	atNs sim.Time
+}
+
 // noteClaim is called for each answer of a node. Some refusals come only from a node that takes itself for the leader.
 // A client that gets them cannot know better.
 func (g *group) noteClaim(from *host, code engine.Code) {
 	claims := code == engine.NotEnoughReplicas || code == engine.NotEnoughReplicasAfterAppend || code == engine.ThrottlingQuotaExceeded
 	if claims && from != g.leaderHost() {
-		g.claimedNs = from.c.k.Now()
+		g.claim = claim{from.id, from.c.k.Now()}
 	}
 }
 
@@ -43,8 +49,9 @@ func (g *group) noteClaim(from *host, code engine.Code) {
 // follows their hints, so it reaches the leader within two attempts for each node.
 func (c *Cluster) judgeSearch(op *checker.Op, g *group) {
 	key, leader := clientAnd[env.GroupID]{op.Client, g.id}, g.leaderHost()
-	if !engine.Code(op.Code).Transient() || g.claimedNs >= op.CallNs || leader == nil || !slices.Contains(c.present(), leader) || leader.leaving ||
-		c.askedNs[clientAnd[env.NodeID]{op.Client, leader.id}] >= op.CallNs {
+	asked := func(node env.NodeID) bool { return c.askedNs[clientAnd[env.NodeID]{op.Client, node}] >= op.CallNs }
+	if !engine.Code(op.Code).Transient() || leader == nil || !slices.Contains(c.present(), leader) || leader.leaving ||
+		asked(leader.id) || g.claim.atNs >= op.CallNs && asked(g.claim.node) {
 		delete(c.searches, key)
 		return
 	}

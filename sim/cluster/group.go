@@ -50,8 +50,7 @@ type group struct {
 	jobs     [leaderJobs]job
 	active   active
 	sealed   sealed
-
-	claimedNs sim.Time // when a former leader last answered a client as if it still led
+	claim    claim
 
 	compactedTo int64    // offset up to which the log was compacted; 0 if it never was
 	compactions uint64   // log index of the newest compaction; 0 if there was none
@@ -101,7 +100,7 @@ type outage struct {
 	leading  bool          // whether reassessGroup found a working leader when it was last called
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
-	hindered bool          // a fault has made elections impossible after one had begun
+	hindered uint64        // how many elections had begun when a fault last made them impossible
 	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
 	reported sim.Time      // start of the last outage that was reported as too long; prevents a second report
 	budget   time.Duration // how long the present outage may last; see leadershipBudget

@@ -36,7 +36,9 @@ func (c *Cluster) judgeLeadership(g *group) {
 	o := &g.outage
 	since := o.election.since
 	if o.leading || !o.election.on || since < 0 {
-		o.budget, o.hindered = 0, !o.leading && (o.hindered || g.electionsTried() > 0)
+		if o.budget, o.hindered = 0, 0; !o.leading {
+			o.hindered = g.electionsTried()
+		}
 		return
 	}
 	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), (*replica).unheardOf), nil) {
@@ -99,9 +101,9 @@ func (c *Cluster) leadershipBudget(g *group) time.Duration {
 	timeout := 2 * time.Duration(cfg.ElectionTicks) * cfg.Tick
 	budget := time.Duration(c.unheardNs()) + electionAttempts*(timeout+c.electionTime(g))
 	// Replicas double their timeout, up to three times, after each election that was too slow, and some of them then wait
-	// three timeouts. This is allowed for only if a fault has hindered one of these elections.
-	if tried := g.electionsTried(); g.outage.hindered && tried > 1 {
-		budget += 3*timeout<<min(tried-1, 3) - timeout
+	// three timeouts. This is allowed for only after elections that a fault has hindered.
+	if tried := g.electionsTried(); g.outage.hindered > 0 && tried > 1 {
+		budget += 3*timeout<<min(tried-1, g.outage.hindered, 3) - timeout
 	}
 	lacks := func(r *replica) bool { return r.host.fit() && r.host.process.node.Replica(g.id) == nil }
 	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), lacks), nil) {

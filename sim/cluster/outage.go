@@ -105,6 +105,9 @@ func (c *Cluster) elected(g *group, m *member) {
 		c.count.leaderChanges++
 	}
 	c.count.elections++
+	if g.leader != m.replica {
+		g.jobs, g.active = [leaderJobs]job{}, active{} // their times are those of another clock
+	}
 	g.term, g.leader = m.term, m.replica
 	g.elections++
 	c.mark(Mark{Kind: MarkLeader, Group: uint64(g.id), Node: uint64(m.host.id), Term: m.term})
