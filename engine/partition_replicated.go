@@ -214,7 +214,28 @@ func (r replicated) applySettings() {
 	}
 	p.agreement.proposing = true
 	command := wal.AppendSettingsCommand(replica.AppendCommand(nil), wants)
-	p.replica.ProposeSmall(command, p.node.cfg.ProduceTimeout, func(replica.Outcome) { p.agreement.proposing = false })
+	p.replica.ProposeSmall(command, p.node.cfg.ProduceTimeout, func(o replica.Outcome) {
+		p.agreement.proposing = false
+		// If replicas are missing, the entry that brings them back into the in-sync set causes the next attempt.
+		if o.Err != nil && !errors.Is(o.Err, replica.ErrNotEnoughReplicas) {
+			r.retrySettings()
+		}
+	})
+}
+
+// retrySettings makes another attempt after a while. Nothing else does so if the partition is idle and keeps its
+// leader, for example after a transfer of leadership has failed.
+func (r replicated) retrySettings() {
+	p := r.p
+	if p.agreement.retrying {
+		return
+	}
+	p.agreement.retrying = true
+	p.node.env.Clock.AfterFunc(p.node.cfg.LostEvery, func() {
+		if p.agreement.retrying = false; !p.ended && p.node.Ready() {
+			r.applySettings()
+		}
+	})
 }
 
 func (r replicated) placementChanged() {

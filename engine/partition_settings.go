@@ -9,6 +9,7 @@ import (
 // agreement shows which changes of the log's settings this node has proposed as the leader.
 type agreement struct {
 	proposing bool   // the settings of the topic were proposed, and are not applied yet
+	retrying  bool   // a timer will propose them again
 	term      uint64 // the term in which raiseBatchLimit has proposed a new batch limit
 }
 
