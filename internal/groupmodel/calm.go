@@ -138,13 +138,24 @@ func (c *coordinator) classicStays(h *home, t *talk, g *record) (who, problem st
 		}
 		end := max(h.calm.local, t.member(s.ID).asked, t.member(s.ID).heard) + time.Duration(s.SessionMs)*time.Millisecond
 		if t.newest > g.Generation || c.unrestSince(t, g.Group) < now {
-			end += 3 * c.longestRebalance(h, g.ID)
+			end = max(end, t.abandoned(g.Generation)) + 3*c.longestRebalance(h, g.ID)
 		}
 		if now > end+slack {
 			return s.ID, fmt.Sprintf("member %s is still there %v after its session", s.ID, now-end)
 		}
 	}
 	return "", ""
+}
+
+// abandoned returns when the last generation was announced whose leader has sent no assignments, or 0 if there is none
+// after the stored one. The coordinator cannot store such a generation.
+func (t *talk) abandoned(stored int32) time.Duration {
+	for generation := t.newest; generation > stored; generation-- {
+		if d := t.rounds[generation]; d != nil && len(d.assignments) == 0 {
+			return d.at
+		}
+	}
+	return 0
 }
 
 // unassigned returns a problem if a group of the consumer protocol does not assign a partition that its members read.
