@@ -149,9 +149,9 @@ func (j *Journal) settleMoved(f *file, records []writtenRecord) {
 
 // rollToMove begins a new file if some group keeps old files because of entries that no checkpoint
 // can cover. These entries are moved into the new file, and the old files are released. It begins
-// none while these files also wait for the checkpoint of another group. If the journal is already beginning a new file, rollToMove does
-// nothing, because the entries are moved into that file. So repeated calls do not make the journal
-// begin one file after the other.
+// none while these files also wait for the checkpoint of another group. If the journal is already
+// beginning a new file, rollToMove does nothing, because the entries are moved into that file. So
+// repeated calls do not make the journal begin one file after the other.
 func (j *Journal) rollToMove() {
 	if j.writer.rollWanted || j.phase.activity == rolling || j.stopped() {
 		return

@@ -101,6 +101,8 @@ type outage struct {
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
 	hindered uint64        // how many elections had begun when a fault last made them impossible
+	slowed   uint64        // how often the replicas may have doubled their timeouts before the last leader was elected
+	ended    sim.Time      // when the last leader began to work
 	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
 	reported sim.Time      // start of the last outage that was reported as too long; prevents a second report
 	budget   time.Duration // how long the present outage may last; see leadershipBudget

@@ -64,6 +64,24 @@ func (g *group) electionsTried() (n uint64) {
 	return n
 }
 
+// doublings returns how often the replicas of a group may have doubled their election timeout. They do so after each
+// election that was too slow, up to three times. Only elections that a fault has hindered count: those of the present
+// outage, and those of the one before if the leader between them has worked only briefly.
+func (g *group) doublings() uint64 {
+	o := &g.outage
+	return min(o.slowed+min(max(g.electionsTried(), 1)-1, o.hindered), 3)
+}
+
+// paceReturns is the number of configured election timeouts for which a leader must work until all doublings are
+// undone. Each step takes one timeout of the length that it halves.
+const paceReturns = 8 + 4 + 2
+
+// electionTimeout returns the configured election timeout.
+func electionTimeout() time.Duration {
+	cfg := engine.DefaultConfig()
+	return time.Duration(cfg.ElectionTicks) * cfg.Tick
+}
+
 // unheardOf reports whether the node of a replica has not got the metadata yet that tells it about the group. The
 // oracles for the metadata group judge how long that may take.
 func (r *replica) unheardOf() bool {
@@ -97,13 +115,10 @@ const electionAttempts = 5
 // A node that was away when the group was created has no replica yet, and may have lost its place in the metadata group,
 // too. It then asks for a place, gets the metadata and asks for its replicas, and may have to repeat each of these steps.
 func (c *Cluster) leadershipBudget(g *group) time.Duration {
-	cfg := engine.DefaultConfig()
-	timeout := 2 * time.Duration(cfg.ElectionTicks) * cfg.Tick
+	timeout := 2 * electionTimeout()
 	budget := time.Duration(c.unheardNs()) + electionAttempts*(timeout+c.electionTime(g))
-	// Replicas double their timeout, up to three times, after each election that was too slow, and some of them then wait
-	// three timeouts. This is allowed for only after elections that a fault has hindered.
-	if tried := g.electionsTried(); g.outage.hindered > 0 && tried > 1 {
-		budget += 3*timeout<<min(tried-1, g.outage.hindered, 3) - timeout
+	if n := g.doublings(); n > 0 {
+		budget += 3*timeout<<n - timeout // some replicas that have slowed down wait three timeouts
 	}
 	lacks := func(r *replica) bool { return r.host.fit() && r.host.process.node.Replica(g.id) == nil }
 	if !c.electorate(slices.DeleteFunc(slices.Concat(g.members, g.others), lacks), nil) {
