@@ -191,8 +191,8 @@ type Config struct {
 	LostEvery time.Duration
 	// MovesAtOnce limits how many partitions of a managed cluster move at the same time because
 	// their nodes drain or were removed. Partitions that an operator has reassigned count towards
-	// the limit, but are never delayed by it. 0 means that the controller moves no partition.
-	// Default 8.
+	// the limit, but are never delayed by it. A move that cannot end with the nodes that are left
+	// does not count. 0 means that the controller moves no partition. Default 8.
 	MovesAtOnce int
 	// VoterSilence is how long a voter of the metadata group may be silent. After that, a learner
 	// on another node replaces it as a voter. 0 means that no voter is replaced. Default 1 min;

@@ -244,7 +244,7 @@ func (s *State) Rebalance(limit int) *Reassign {
 	pl := newPlan(s, limit, None)
 	pl.spreadRacks()
 	pl.levelLoads()
-	if len(pl.moves) == 0 && pl.room == limit {
+	if len(pl.moves) == 0 && pl.room == limit { // no move that can end is planned or under way
 		pl.levelLeaders(limit)
 	}
 	return pl.reassign()
