@@ -42,7 +42,7 @@
 //     over, as env.Shortage demands of every disk. No data is lost.
 //     With MountProgram, all of them fail at once.
 //   - A lost device (Lose) refuses everything and has no files. Replace replaces it by an empty
-//     one.
+//     one, and Restore by one with the files of an earlier Backup.
 //   - SetSlow, Stall and SetThrottle delay operations, without changing the order within a file.
 //
 // When the medium is damaged (an overlay records which bits are wrong and which bytes are
