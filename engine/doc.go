@@ -218,11 +218,17 @@
 // damage. The other nodes can detect that, because they remember the highest incarnation of this
 // disk that they have seen. In a managed cluster, the node's registration also contains this
 // incarnation. The other nodes reject the node's messages and tell it why. The node then fences all
-// its replicas for good and ends with ErrOutdated.
+// its replicas for good and ends with ErrOutdated. In a managed cluster it also begins a new life
+// of its disk, so that it asks for fresh ids in groups that are younger than the copy.
 //
-// Known gaps: in a static cluster, the incarnations are forgotten once all other nodes have
-// restarted. In a managed cluster, another node does not know the newest incarnation if its copy of
-// the metadata is older than the registration.
+// Known gaps:
+//
+//   - A node of a static cluster forgets the incarnations of the others when it restarts. In a managed
+//     cluster, it does not know the newest one if its copy of the metadata is older than the registration.
+//   - A copy that starts with a higher incarnation than the original ever had is not detected. That
+//     happens if it was made while the last process of the original ran, or if it is restarted
+//     often enough before it has been told.
+//   - Unreplicated logs continue from the state of the copy.
 //
 // # A majority that is lost for good
 //

@@ -30,6 +30,9 @@ const atOnce = 32
 //	remove  the replica; the group's row in the journal; the files; then tell the controller
 func (m *managed) updateReplicas() {
 	n := m.n
+	if n.outdated {
+		return
+	}
 	place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
 	plan := control.Next(m.state, place, m.hosted(), replicasAtOnce)
 	m.reportAbsent(plan.Absent)

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -15,6 +16,10 @@ import (
 // frame of an earlier incarnation, they answer with the latest one that they know. The frame may also
 // be a late one that was sent before the sender's last restart. The answer then does no harm, because
 // the sender already has the latest incarnation.
+//
+// A node that knows the later incarnation only from the metadata cannot tell an old copy from a new
+// disk, so it cannot reject the frames for good. Instead it puts the incarnation at the beginning of
+// each frame that asks for a vote or an acknowledgement. An old copy then ends before it can answer.
 
 // ErrOutdated is the error with which a node ends if its data directory is an old copy. The journal
 // stores the text of this error as the reason why a replica was fenced. TakeOver looks for that
@@ -39,11 +44,32 @@ func (n *Node) suspects(f *wire.Frame, now time.Duration) bool {
 	if now-n.peers[f.From].began >= suspectFor && registered.Incarnation != never {
 		return false
 	}
-	if f.Incarnation >= registered.Incarnation && !env.Forked(f.Incarnation, registered.Incarnation) {
+	if !superseded(f.Incarnation, registered.Incarnation) {
 		return false
 	}
 	n.remind(f.From, registered.Disk, registered.Incarnation)
 	return true
+}
+
+// superseded reports whether a process with the incarnation `own` must not run if there was one with
+// the incarnation `known` on the same disk.
+func superseded(own, known uint64) bool { return own < known || env.Forked(own, known) }
+
+// withReminder returns the messages for one frame to another node. It puts that node's registered
+// incarnation before messages of raft, unless this node has heard from that incarnation or a later one.
+func (n *Node) withReminder(to env.NodeID, messages []wire.Message) []wire.Message {
+	if n.managed == nil || n.managed.state == nil {
+		return messages
+	}
+	registered, _ := n.managed.state.Node(to)
+	heard := uint64(0)
+	if p := n.peers[to]; p != nil {
+		heard = p.incarnation
+	}
+	if !superseded(heard, registered.Incarnation) || !slices.ContainsFunc(messages, func(m wire.Message) bool { return m.Raft != nil }) {
+		return messages
+	}
+	return append([]wire.Message{{Own: wire.IncarnationReminder(registered.Disk, registered.Incarnation)}}, messages...)
 }
 
 // remind sends another node the latest incarnation of that node's disk, as far as this node knows.
@@ -66,19 +92,37 @@ func (n *Node) remind(node env.NodeID, disk, incarnation uint64) {
 // When the node is started on this directory again, it asks for fresh ids.
 func (n *Node) reminded(disk, incarnation uint64) {
 	j := n.journal
-	if disk != j.Disk() && disk != j.Life() || incarnation <= j.Incarnation() && !env.Forked(incarnation, j.Incarnation()) || n.outdated {
+	if disk != j.Disk() && disk != j.Life() || !superseded(j.Incarnation(), incarnation) || n.outdated {
 		return
 	}
 	n.outdated = true
 	err := fmt.Errorf("%w: its newest incarnation is %x, but other nodes know incarnation %x, so the promises that it made in between are lost; move the directory away, and format the node again to replace its disk", ErrOutdated, j.Incarnation(), incarnation)
-	for _, p := range n.replicated {
-		p.replica.Fence(err)
-		j.Fence(p.spec.Group, err)
-	}
+	n.fenceAll(err)
 	n.tasks.Go("outdated", func(t *env.Task) {
+		if n.managed != nil && incarnation != never {
+			n.managed.renewDisk(t, err)
+		}
 		for _, p := range n.replicated {
 			t.Await(func(done func()) { j.Drained(p.spec.Group, done) })
 		}
 		n.fail(err)
 	})
+}
+
+func (n *Node) fenceAll(why error) {
+	for _, p := range n.replicated {
+		p.replica.Fence(why)
+		n.journal.Fence(p.spec.Group, why)
+	}
+}
+
+// renewDisk begins a new life of an outdated disk. The copy lacks the replicas that were created after
+// it was made. In the old life, the node would create them again under ids that have already voted.
+func (m *managed) renewDisk(t *env.Task, why error) {
+	n := m.n
+	for m.updating {
+		t.Sleep(n.env.Clock, n.cfg.Tick)
+	}
+	n.fenceAll(why) // the update may have created replicas
+	t.Await(n.journal.Renew)
 }

@@ -41,7 +41,7 @@ func (ps peers) admit(f *wire.Frame, now time.Duration) (fresh, ok bool) {
 	case p == nil:
 		p = &peer{disk: f.Disk}
 		ps[f.From] = p
-	case p.disk == f.Disk && (f.Incarnation < p.incarnation || env.Forked(f.Incarnation, p.incarnation)):
+	case p.disk == f.Disk && superseded(f.Incarnation, p.incarnation):
 		return false, false
 	case p.disk != f.Disk && slices.Contains(p.retired, f.Disk) && now-p.heard < retiredFor:
 		return false, false

@@ -95,7 +95,7 @@ func (n *Node) sendFrames(to env.NodeID, lane env.Lane, messages []wire.Message)
 		}
 		frame := wire.Frame{
 			Cluster: n.cfg.Cluster, From: n.cfg.Node, To: to,
-			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: messages[:count],
+			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: n.withReminder(to, messages[:count]),
 		}
 		n.env.Network.Send(to, lane, wire.AppendFrame(make([]byte, 0, size+64), &frame))
 		messages = messages[count:]

@@ -235,7 +235,7 @@
 //   - The newest head determines which groups exist. So a change of the groups needs a new file.
 //     All changes that wait share one new file. In one life of a disk, Format and Regroup create a
 //     replica of a group at most once; later replicas of the group come from Adopt. If a disk loses
-//     a part of its journal that may have listed groups, it begins another life.
+//     a part of its journal that may have listed groups, it begins another life. So does [Journal.Renew].
 //   - The journal's incarnation ([Journal.Incarnation]) grows with each Open, as long as the disk
 //     still has the newest journal file or the witness.
 //   - The first index is at most one above the durable checkpoint. A follower that needs older

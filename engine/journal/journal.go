@@ -90,9 +90,9 @@ func (j *Journal) Incarnation() uint64 { return j.incarnation<<32 | uint64(j.ran
 func (j *Journal) Disk() uint64 { return j.id.Disk }
 
 // Life returns a random number that identifies the present life of the disk. A life begins with
-// Format, or when Open finds that the journal's newest list of groups is lost. In the second case,
-// the journal may have forgotten groups that were on this disk, and the result of Born may be too
-// low.
+// Format, with Renew, or when Open finds that the journal's newest list of groups is lost. In the
+// last two cases, the journal may have forgotten groups that were on this disk, and the result of
+// Born may be too low.
 func (j *Journal) Life() uint64 { return j.groups.life }
 
 // Born returns the highest id of any group for which Format or Regroup has created a replica here,

@@ -21,10 +21,11 @@ type groupTable struct {
 	changes []groupChange // calls of Regroup that wait for the next file
 }
 
-// groupChange is one call of Regroup.
+// groupChange is one call of Regroup or Renew.
 type groupChange struct {
 	begin []Genesis
 	end   []env.GroupID
+	renew bool
 	done  func()
 }
 
@@ -71,6 +72,16 @@ func (j *Journal) Regroup(begin []Genesis, end []env.GroupID, done func()) error
 	return nil
 }
 
+// Renew begins a new life of the disk (see Life), and calls `done` when that is durable. It is for a
+// caller that has learnt that the journal may have forgotten groups. If the journal has stopped, `done`
+// is not called.
+func (j *Journal) Renew(done func()) {
+	if !j.stopped() {
+		j.groups.changes = append(j.groups.changes, groupChange{renew: true, done: done})
+		j.flushSoon()
+	}
+}
+
 // highestBegun returns the highest group id in the list `begin`, or `born` if that is higher. It
 // ignores groups without a replica id.
 func highestBegun(born env.GroupID, begin []Genesis) env.GroupID {
@@ -110,6 +121,9 @@ func (j *Journal) applyGroupChanges() []groupChange {
 			g.view.fenced = g.fenced != nil
 		}
 		j.groups.born = highestBegun(j.groups.born, r.begin)
+		if r.renew {
+			j.groups.born, j.groups.life = 0, newLife(j.env.Entropy)
+		}
 	}
 	return changes
 }

@@ -177,3 +177,17 @@ func TestLostOlderFileKeepsLife(t *testing.T) {
 		t.Fatalf("life %x after %x, groups %v", n.j.Life(), life, n.groups())
 	}
 }
+
+// TestRenew checks that a new life is durable, keeps the groups, and forgets which groups have begun.
+func TestRenew(t *testing.T) {
+	n := newNode(t, 1, smallConfig(), 2)
+	n.open()
+	life, done := n.j.Life(), false
+	n.j.Renew(func() { done = true })
+	n.settle()
+	n.crash(loseAll)
+	n.open()
+	if !done || n.j.Life() == life || n.j.Born() != 0 || len(n.groups()) != 2 {
+		t.Errorf("done %v, life %x after %x, born %d, groups %v", done, n.j.Life(), life, n.j.Born(), n.groups())
+	}
+}

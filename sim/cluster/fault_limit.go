@@ -130,6 +130,9 @@ func (c *Cluster) judgeRefused(h *host, frame []byte) {
 	}
 	c.judged[oracleSharedLink]++
 	c.probes.Reach(probes.FrameRefused)
+	if o := f.Messages[0].Own; o != nil && o.IsIncarnationReminder() {
+		f.Messages = f.Messages[1:] // it only accompanies the others
+	}
 	for i := range f.Messages {
 		if g := f.Messages[i].Group; g != f.Messages[0].Group {
 			c.violate(oracleSharedLink, fmt.Sprintf("node %d sent a frame of %d bytes, which is too large for node %d, with messages of groups %d and %d", f.From, len(frame), h.id, f.Messages[0].Group, g))
