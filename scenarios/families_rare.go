@@ -21,6 +21,7 @@ var rareFamilies = []family{
 	{name: "second thoughts", apart: true, managed: true, onPPM: 500_000, draw: drawSecondThoughts},
 	{name: "lost nodes", apart: true, managed: true, onPPM: 400_000, draw: drawLostNodes},
 	{name: "lost end", apart: true, onPPM: 100_000, draw: drawLostEnd},
+	{name: "old copy", apart: true, onPPM: 150_000, draw: drawOldCopy},
 }
 
 // drawLostEnd cuts the end off a file.

@@ -157,6 +157,8 @@ const (
 	WriteSwallowed
 	NameTaken
 	DiskLost
+	OldCopyRestored
+	OldCopyRefused
 	SpaceRefused
 	ReplicaFenced
 	DamageWithheld
@@ -399,6 +401,8 @@ var probes = [probeCount]Probe{
 	WriteSwallowed:   {Name: "damage/write-lost", About: "a disk reported success for a write that it had dropped"},
 	NameTaken:        {Name: "damage/name-lost", About: "a file lost its name"},
 	DiskLost:         {Name: "damage/disk-lost", About: "a machine lost its disk"},
+	OldCopyRestored:  {Name: "damage/old-copy", About: "a disk was restored from an old copy"},
+	OldCopyRefused:   {Name: "damage/old-copy-refused", About: "a node learnt that it runs on an old copy, and stopped itself"},
 	SpaceRefused:     {Name: "damage/no-space", About: "a process found its disk full"},
 	ReplicaFenced:    {Name: "damage/replica-fenced", About: "a replica was fenced"},
 	DamageWithheld:   {Name: "damage/withheld", About: "damage was not injected because too few replicas would have remained undamaged"},

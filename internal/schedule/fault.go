@@ -105,7 +105,8 @@ type Fault struct {
 
 	// Formatted is for targets that lose their disk. If Formatted is set, an operator formats the
 	// new disk, so that the node can start again. If Formatted is not set, the node does not serve
-	// until all faults are healed at the end of the run.
+	// until all faults are healed at the end of the run. An old copy is formatted in the same way,
+	// after its node has refused to run on it.
 	Formatted bool `json:"formatted,omitempty"`
 
 	// Unreplicated makes the created topic have one copy of each partition,

@@ -90,6 +90,9 @@ const (
 	LostEnd = "lost-end"
 	// LostDisk turns the targets off and replaces their disks with empty ones.
 	LostDisk = "lost-disk"
+	// OldCopy restarts the targets and copies their disks in between. When the fault ends, it turns them off
+	// and starts them on these copies.
+	OldCopy = "old-copy"
 	// SwapDisks moves each target's disk to the next target.
 	SwapDisks = "swap-disks"
 	// WallJump moves the targets' wall clocks by LatencyNs, for good.
@@ -271,6 +274,7 @@ var kinds = []Kind{
 	{Name: LostEntry, Family: damage, Title: "power loss, and loss of a file's name, on", Span: Returns, Damages: true},
 	{Name: LostDisk, Family: damage, Title: "loss of the disk of", Span: Returns, Weaker: Crash},
 	{Name: LostEnd, Family: damage, Title: "power loss, and loss of a file's end, on", Span: Returns, Damages: true},
+	{Name: OldCopy, Family: damage, Title: "copy, which is restored later, of the disk of", Span: Returns, Runs: Nodes, Weaker: LostDisk},
 
 	{
 		Name: WallJump, Family: clocks, Title: "jump of the wall clock of", Span: Momentary, Runs: Nodes,

@@ -23,9 +23,11 @@ import (
 // allowsDamage reports whether a file on a host's disk may be damaged. An empty
 // name means the whole disk.
 func (c *Cluster) allowsDamage(h *host, name string) bool {
-	if c.schedule.Beyond || c.guests != nil {
-		return true
-	}
+	return c.schedule.Beyond || c.guests != nil || c.tolerates(h, name)
+}
+
+// tolerates is like allowsDamage, but ignores Schedule.Beyond.
+func (c *Cluster) tolerates(h *host, name string) bool {
 	if c.schedule.Managed && !h.damage.any() && slices.ContainsFunc(c.hosts, func(o *host) bool { return o.damage.any() }) {
 		c.countWithheld()
 		return false // replicas move between machines, so one group could get several damaged replicas

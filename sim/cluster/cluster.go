@@ -252,6 +252,9 @@ func (c *Cluster) attach(p *process) env.Network {
 	if slices.ContainsFunc(c.schedule.Faults, func(f Fault) bool { return f.Kind == FrameLimit }) {
 		n = &limited{Network: n, p: p}
 	}
+	if slices.ContainsFunc(c.schedule.Faults, func(f Fault) bool { return f.Kind == OldCopy }) {
+		n = &witness{Network: n, p: p, heard: map[env.NodeID]uint64{}}
+	}
 	if c.options.network != nil {
 		n = c.options.network(p.host.id, n)
 	}

@@ -274,14 +274,20 @@ func (c *Cluster) beginLostDisk(f *Fault, targets []*host) {
 			h.crash()
 			continue
 		}
-		c.countLoss(h.powerLoss(lossModes["all"]))
-		h.disk.Lose()
-		h.disk.Replace()
-		h.written, h.blank, h.attended = nil, c.guests == nil, f.Formatted
-		c.feed(checker.Event{Kind: checker.EventDiskLost, Node: uint64(h.id)})
-		c.damaged(h, "", "disk lost", 0)
-		c.loseUnreplicated(h)
+		c.loseDisk(h, "disk lost")
+		h.blank, h.attended = c.guests == nil, f.Formatted
 	}
+}
+
+// loseDisk turns a machine off, replaces its disk with an empty one, and tells the oracles. The timeline shows `what`.
+func (c *Cluster) loseDisk(h *host, what string) {
+	c.countLoss(h.powerLoss(lossModes["all"]))
+	h.disk.Lose()
+	h.disk.Replace()
+	h.written, h.old.restored, h.old.unaware = nil, false, false
+	c.feed(checker.Event{Kind: checker.EventDiskLost, Node: uint64(h.id)})
+	c.damaged(h, "", what, 0)
+	c.loseUnreplicated(h)
 }
 
 // damaged records that a fault has damaged a file, or the whole disk if name is empty. From then

@@ -74,8 +74,8 @@
 // # What damage excuses
 //
 // Some failures are not a violation if a disk was damaged. Damage means flipped bits, unreadable
-// sectors, lost and misdirected writes, lost names or ends of files, or a lost disk. Crashes, power losses and
-// network faults excuse nothing.
+// sectors, lost and misdirected writes, lost names or ends of files, a lost disk, or one that is
+// restored from an old copy. Crashes, power losses and network faults excuse nothing.
 //
 // A set of rules, the fault atlas, allows damage only where fewer than half of a group's replicas
 // are damaged. At the end of the journal, where no later batch and no seal proves that the bytes

@@ -164,7 +164,7 @@ func (h *host) replaceDisk() {
 		p := h.process
 		if err == nil {
 			h.blank, h.reformatted, h.newcomer = false, !h.newcomer, false
-		} else if !h.refused() {
+		} else if !h.refused() && h.disk.Stats().NoSpace == h.roomRefusals {
 			h.c.violate(oracleCrash, fmt.Sprintf("node %d cannot be formatted again: %v", h.id, err))
 		}
 		h.c.k.After(0, func() { h.formatted(p, err) })

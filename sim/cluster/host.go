@@ -54,6 +54,7 @@ type host struct {
 	fullAt []int64
 	diskFaults
 	damage      damage
+	old         oldCopy
 	blank       bool // the disk is empty and must be formatted
 	reformatted bool // the disk was lost, and the new one was formatted
 
@@ -138,6 +139,9 @@ func (h *host) start() {
 		return
 	}
 	world, cfg := p.world(), h.c.engineConfig(h.id)
+	if h.old.unaware && !h.foreign {
+		world.Tracer = (*unaware)(p)
+	}
 	h.c.probes.Started(uint64(h.id), h.disk.Files())
 	h.trigger(OnStart)
 	p.loop.Do(func() {
@@ -191,6 +195,7 @@ func (h *host) failed(p *process, err error) {
 	}
 	h.c.mark(Mark{Kind: MarkStopped, Node: uint64(h.id), Text: err.Error()})
 	h.c.k.After(0, func() { h.restartLater(p) })
+	h.stoppedOnOldCopy(err)
 }
 
 // restartLater ends a process that failed and plans the next start.

@@ -176,9 +176,9 @@ func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int6
 const slowest = 50 * time.Millisecond
 
 // fit reports whether a host can take part in its groups: its node and its clock run, its disk
-// works, and it accepts frames of every size.
+// works and is no old copy, and it accepts frames of every size.
 func (h *host) fit() bool {
-	return h.awake() && h.slowNs <= int64(slowest) && !h.foreign && !h.excused(schedule.Elections)
+	return h.awake() && h.slowNs <= int64(slowest) && !h.foreign && !h.old.unaware && !h.excused(schedule.Elections)
 }
 
 // electable reports whether the group can elect a leader. For this, working replicas that are

@@ -1,0 +1,152 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/schedule"
+)
+
+// A node that runs on an old copy of its data directory has forgotten votes and entries, and cannot know it. So it
+// may say anything, and the other nodes must not rely on it. To check this, the oracles are told that the disk is
+// lost, and get no events of the node until it has learnt that it is outdated. If another node counts one of its
+// votes or acknowledgements, the oracles see an election or a commit without a quorum.
+
+// OldCopy is a kind of fault. docs/schedule.md describes it.
+const OldCopy = schedule.OldCopy
+
+func init() {
+	kinds[OldCopy] = healed((*Cluster).beginOldCopy, (*Cluster).endOldCopy)
+}
+
+// oldCopy is the state of the fault OldCopy on a host.
+type oldCopy struct {
+	backup   *diskmodel.Backup // nil unless a copy waits to be restored
+	by       *Fault            // the fault that has made the copy
+	restored bool              // the present disk was restored from the copy
+	unaware  bool              // the node has not learnt that yet, or has not stored it
+	// incarnations has those of the processes that started while the node was unaware. Their frames may arrive late.
+	incarnations []uint64
+}
+
+// beginOldCopy ends the process of each target, copies its disk, and starts it again.
+func (c *Cluster) beginOldCopy(f *Fault, targets []*host) {
+	for _, h := range targets {
+		h.crash()
+		if h.old.backup == nil && c.mayGoBack(h) {
+			h.old.backup, h.old.by = h.disk.Backup(), f
+		}
+		h.startUnlessDown()
+	}
+}
+
+// endOldCopy turns each target off, puts the copy back, and starts it again.
+func (c *Cluster) endOldCopy(f *Fault, targets []*host) {
+	for _, h := range targets {
+		backup := h.old.backup
+		if backup == nil || h.old.by != f {
+			continue
+		}
+		if h.old.backup = nil; !c.mayGoBack(h) {
+			c.mark(Mark{Kind: MarkDamage, Node: uint64(h.id), Text: fmt.Sprintf("node %d keeps its disk, because the atlas allows no old copy", h.id)})
+			continue
+		}
+		c.loseDisk(h, "old copy restored")
+		h.disk.Restore(backup)
+		h.old.restored, h.old.unaware = true, true
+		c.probes.Reach(probes.OldCopyRestored)
+		h.startUnlessDown()
+	}
+}
+
+// mayGoBack reports whether the disk of a host may be copied now, or be restored from a copy. Only other nodes can
+// detect an old copy. So the host must have no log that it can serve without them, even with Schedule.Beyond.
+func (c *Cluster) mayGoBack(h *host) bool {
+	alone := func(g *group) bool { return g.unreplicated != nil && g.members[0].host == h }
+	return !h.absent && !h.blank && !h.foreign && h.lostNs == 0 && !h.damage.any() && !slices.ContainsFunc(c.groups, alone) && c.tolerates(h, "")
+}
+
+// stoppedOnOldCopy is called when the process of a host has stopped itself. If it has found out that it is outdated,
+// an operator formats the disk, as the error asks. Without Fault.Formatted, that happens only in the second phase,
+// and until then the supervisor starts the node again and again.
+func (h *host) stoppedOnOldCopy(err error) {
+	if !h.old.restored || !errors.Is(err, engine.ErrOutdated) {
+		return
+	}
+	h.c.probes.Reach(probes.OldCopyRefused)
+	h.old.unaware = false
+	if h.old.by.Formatted || h.c.healed {
+		h.giveUpOldCopy()
+	}
+}
+
+// giveUpOldCopy lets an operator replace the restored disk by a formatted one.
+func (h *host) giveUpOldCopy() {
+	h.c.k.After(0, func() {
+		if h.old.restored && !h.foreign {
+			h.c.loseDisk(h, "old copy given up")
+			h.blank, h.attended = true, true
+			h.startUnlessDown()
+		}
+	})
+}
+
+// unaware is the env.Tracer of a process that does not know that it runs on an old copy. No oracle gets its events.
+type unaware process
+
+func (t *unaware) Trace(e env.Event) {
+	(*offline)(t).Trace(e)
+	if e.Kind == env.EventBooted {
+		t.announced = e.Incarnation()
+		t.host.old.incarnations = append(t.host.old.incarnations, t.announced)
+	}
+}
+
+// witness is the network of a process in a run with the fault OldCopy. The engine promises to refuse an old copy only
+// if it knows a later incarnation of the disk. So witness keeps track of what the process knows, and drops the frames
+// of an old copy if the process could not tell.
+type witness struct {
+	env.Network
+	env.Receiver
+	p     *process
+	heard map[env.NodeID]uint64 // the latest incarnation from which the process has got a frame
+}
+
+func (w *witness) Attach(r env.Receiver) {
+	w.Receiver = r
+	w.Network.Attach(w)
+}
+
+func (w *witness) Receive(from env.NodeID, lane env.Lane, frame []byte) {
+	f, err := wire.Decode(frame)
+	switch sender := w.p.c.hosts[from-1]; {
+	case err != nil || w.p.node == nil || !w.p.node.Ready():
+	case !slices.Contains(sender.old.incarnations, f.Incarnation):
+		if !sender.damage.any() {
+			w.heard[from] = max(w.heard[from], f.Incarnation)
+		}
+	case !w.canTell(&f):
+		if w.p.c.healed && sender.old.unaware {
+			sender.giveUpOldCopy() // perhaps no node is left that can tell
+		}
+		return
+	}
+	w.Receiver.Receive(from, lane, frame)
+}
+
+// canTell reports whether the process knows that the sender of a frame is outdated, from an earlier frame or from the metadata.
+func (w *witness) canTell(f *wire.Frame) bool {
+	later := func(known uint64) bool { return known > f.Incarnation || env.Forked(known, f.Incarnation) }
+	if s := w.p.node.Cluster(); s != nil {
+		if n, _ := s.Node(f.From); later(n.Incarnation) {
+			return true
+		}
+	}
+	return later(w.heard[f.From])
+}
