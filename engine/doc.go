@@ -227,7 +227,8 @@
 //     cluster, it does not know the newest one if its copy of the metadata is older than the registration.
 //   - A copy that starts with a higher incarnation than the original ever had is not detected. That
 //     happens if it was made while the last process of the original ran, or if it is restarted
-//     often enough before it has been told.
+//     often enough before it has ended with ErrOutdated.
+//   - The registration does not reveal a copy from an earlier life of the disk (journal.Journal.Life).
 //   - Unreplicated logs continue from the state of the copy.
 //
 // # A majority that is lost for good

@@ -30,9 +30,6 @@ const atOnce = 32
 //	remove  the replica; the group's row in the journal; the files; then tell the controller
 func (m *managed) updateReplicas() {
 	n := m.n
-	if n.outdated {
-		return
-	}
 	place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
 	plan := control.Next(m.state, place, m.hosted(), replicasAtOnce)
 	m.reportAbsent(plan.Absent)
@@ -126,6 +123,9 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	if err != nil {
 		return err
 	}
+	if n.outdated {
+		return journal.ErrClosed
+	}
 	if err := m.updateJournal(t, genesis, nil); err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	}
 	n.host(fresh...)
 	return t.Each(len(fresh), atOnce, func(t *env.Task, i int) error {
-		if !n.Ready() {
+		if !n.Ready() || n.outdated {
 			return journal.ErrClosed
 		}
 		return fresh[i].start(t)

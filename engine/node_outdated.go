@@ -97,32 +97,28 @@ func (n *Node) reminded(disk, incarnation uint64) {
 	}
 	n.outdated = true
 	err := fmt.Errorf("%w: its newest incarnation is %x, but other nodes know incarnation %x, so the promises that it made in between are lost; move the directory away, and format the node again to replace its disk", ErrOutdated, j.Incarnation(), incarnation)
-	n.fenceAll(err)
 	n.tasks.Go("outdated", func(t *env.Task) {
-		if n.managed != nil && incarnation != never {
-			n.managed.renewDisk(t, err)
+		for fenced := -1; fenced != len(n.replicated); { // an update that is under way may add replicas
+			fenced = len(n.replicated)
+			n.fenceAll(t, err)
 		}
-		for _, p := range n.replicated {
-			t.Await(func(done func()) { j.Drained(p.spec.Group, done) })
+		// The copy lacks the replicas that were created after it was made. In the same life of the disk, the node
+		// would create them again under ids that have already voted. The fences must be durable first, because
+		// reminders from the metadata do not apply to the new life.
+		if n.managed != nil && incarnation != never {
+			t.Await(j.Renew)
 		}
 		n.fail(err)
 	})
 }
 
-func (n *Node) fenceAll(why error) {
+// fenceAll fences all replicas at once, and waits until that is durable.
+func (n *Node) fenceAll(t *env.Task, why error) {
 	for _, p := range n.replicated {
 		p.replica.Fence(why)
 		n.journal.Fence(p.spec.Group, why)
 	}
-}
-
-// renewDisk begins a new life of an outdated disk. The copy lacks the replicas that were created after
-// it was made. In the old life, the node would create them again under ids that have already voted.
-func (m *managed) renewDisk(t *env.Task, why error) {
-	n := m.n
-	for m.updating {
-		t.Sleep(n.env.Clock, n.cfg.Tick)
+	if len(n.replicated) > 0 { // the journal writes the records of all groups in one order
+		t.Await(func(done func()) { n.journal.Drained(n.replicated[0].spec.Group, done) })
 	}
-	n.fenceAll(why) // the update may have created replicas
-	t.Await(n.journal.Renew)
 }
