@@ -18,13 +18,13 @@ func oldCopy() Scenario {
 		About: "a node is restored from an old copy of its data directory; no other node relies on it, and its replicas are replaced",
 		Schedule: func(seed uint64) cluster.Schedule {
 			s, draw := storageSchedule(name, seed)
-			s.DurationNs, s.HealNs = int64(16*time.Second), int64(30*time.Second)
-			s.Managed, s.Partitions = draw.Chance(2, 3), 1+draw.Pick(3)
+			s.DurationNs, s.HealNs = int64(18*time.Second), int64(30*time.Second)
+			s.Managed, s.Partitions = true, 1+draw.Pick(3) // all nodes of a static cluster might forget what they knew
 			s.Faults = drawOldCopy(&s, draw, drawNs(draw, 2*time.Second, 4*time.Second))
 			slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
 			return s
 		},
-		Check: checkReached(name, "damage/old-copy"),
+		Check: checkReached(name, "damage/old-copy-refused"),
 	}
 }
 

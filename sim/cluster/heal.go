@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -164,7 +166,7 @@ func (h *host) replaceDisk() {
 		p := h.process
 		if err == nil {
 			h.blank, h.reformatted, h.newcomer = false, !h.newcomer, false
-		} else if !h.refused() && h.disk.Stats().NoSpace == h.roomRefusals {
+		} else if short := errors.Is(err, env.ErrNoSpace) && h.disk.Stats().NoSpace > h.roomRefusals; !short && !h.refused() {
 			h.c.violate(oracleCrash, fmt.Sprintf("node %d cannot be formatted again: %v", h.id, err))
 		}
 		h.c.k.After(0, func() { h.formatted(p, err) })

@@ -66,15 +66,20 @@ func (g *group) electionsTried() (n uint64) {
 
 // doublings returns how often the replicas of a group may have doubled their election timeout. They do so after each
 // election that was too slow, up to three times. Only elections that a fault has hindered count: those of the present
-// outage, and those of the one before if the leader between them has worked only briefly.
+// outage, and those of earlier ones if the leaders since then have worked only briefly.
 func (g *group) doublings() uint64 {
 	o := &g.outage
 	return min(o.slowed+min(max(g.electionsTried(), 1)-1, o.hindered), 3)
 }
 
-// paceReturns is the number of configured election timeouts for which a leader must work until all doublings are
-// undone. Each step takes one timeout of the length that it halves.
-const paceReturns = 8 + 4 + 2
+// doublingsLeft returns how many of n doublings remain after a leader has worked for some time. It takes one
+// election timeout of the present length to undo one.
+func doublingsLeft(n uint64, worked time.Duration) uint64 {
+	for ; n > 0 && worked > electionTimeout()<<n; n-- {
+		worked -= electionTimeout() << n
+	}
+	return n
+}
 
 // electionTimeout returns the configured election timeout.
 func electionTimeout() time.Duration {

@@ -33,9 +33,7 @@ func (c *Cluster) reassessGroup(g *group) {
 		o.slowed, o.ended = g.doublings(), c.k.Now()
 		o.leading, o.term = true, g.term
 	case !working && o.leading:
-		if c.k.Now()-o.ended > sim.Time(paceReturns*electionTimeout()) {
-			o.slowed = 0
-		}
+		o.slowed = doublingsLeft(o.slowed, time.Duration(c.k.Now()-o.ended))
 		o.leading, o.loss = false, c.lossOf(g)
 		o.election, o.failover = stopwatch{on: true, since: -1}, stopwatch{on: true, since: -1}
 	}
