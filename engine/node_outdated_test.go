@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
@@ -119,6 +120,53 @@ func TestANodeFromABackup(t *testing.T) {
 		one.start()
 		if at := w.produce("a", 0, "three"); at != 2 {
 			t.Errorf("the third record is at %d", at)
+		}
+	}
+}
+
+// TestAnOldCopyIsKilledWhileItEnds kills a node on an old copy after each of its disk operations in turn, and starts
+// it again. The only other node that runs lacks a record, and knows the later incarnation only from the metadata.
+// The two must not elect a leader.
+func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
+	for n, ended := 1, false; !ended; n++ {
+		w := newManaged(t, 3, nil)
+		w.formatAndStart()
+		w.active(3)
+		w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3})
+		w.produce("a", 0, "one")
+		w.sleep(time.Second)
+		one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
+		three.crash()
+		backup := three.copied()
+		for range 5 { // a restart of the copy must not reach the last incarnation
+			three.crash()
+			three.start()
+			w.sleep(2 * time.Second)
+		}
+		two.crash()
+		w.produce("a", 0, "two")
+		one.crash()
+		three.crash()
+		three.restored(backup)
+
+		two.start()
+		w.sleep(time.Second)
+		three.start()
+		w.until(func() bool { return len(three.fencedGroups()) > 0 }, "fences of the old copy")
+		left := n
+		three.disk.Observe(func(diskmodel.Step) {
+			if left--; left == 0 {
+				three.disk.Crash()
+			}
+		})
+		w.until(func() bool { return left <= 0 || three.failed != nil }, "end of the old copy")
+		ended = three.failed != nil
+		three.disk.Observe(nil)
+		three.crash()
+		three.start()
+		w.sleep(10 * time.Second)
+		if len(two.led())+len(three.led()) > 0 {
+			t.Fatalf("killed after operation %d: a node without the record leads its partition", n)
 		}
 	}
 }
