@@ -2,57 +2,13 @@ package engine_test
 
 import (
 	"errors"
-	"maps"
-	"path"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
-
-// copied returns the contents of all files on the disk, by name.
-func (h *host) copied() map[string][]byte {
-	files := map[string][]byte{}
-	for _, name := range h.disk.Files() {
-		files[name], _ = h.disk.ReadRaw(name)
-	}
-	return files
-}
-
-// restored replaces the disk of a node by one with the given files, which come from an earlier call
-// of the method `copied`.
-func (h *host) restored(files map[string][]byte) {
-	h.w.t.Helper()
-	h.disk.Lose()
-	h.disk.Replace()
-	e := h.env()
-	var tasks env.Tasks
-	done := false
-	h.do(func() {
-		tasks.Go("restore", func(t *env.Task) {
-			for _, name := range slices.Sorted(maps.Keys(files)) {
-				dir := path.Dir(name)
-				_ = t.Mkdir(e.Disk, path.Dir(dir))
-				_ = t.Mkdir(e.Disk, dir)
-				f, err := t.Open(e.Disk, name, env.OpenNew)
-				if err == nil {
-					err = errors.Join(t.WriteAt(f, files[name], 0), t.Sync(f), t.SyncDir(e.Disk, dir), t.SyncDir(e.Disk, path.Dir(dir)))
-					f.Close()
-				}
-				if err != nil {
-					h.w.t.Errorf("%s: %v", name, err)
-				}
-			}
-			done = true
-		})
-	})
-	h.w.until(func() bool { return done }, "copy")
-	h.loop.End()
-}
 
 // TestANodeFromABackup starts a node from an old copy of its directory. The other nodes know a later
 // incarnation of the disk, so the node must end before it takes part in anything. After that, its
@@ -73,7 +29,7 @@ func TestANodeFromABackup(t *testing.T) {
 		w.sleep(5 * time.Second)
 		one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
 		three.crash()
-		backup := three.copied()
+		backup := three.disk.Backup()
 		for range lives {
 			three.start()
 			w.sleep(5 * time.Second)
@@ -88,7 +44,7 @@ func TestANodeFromABackup(t *testing.T) {
 		}
 		one.crash()
 		three.crash()
-		three.restored(backup)
+		three.disk.Restore(backup)
 		two.start()
 		three.start()
 		w.until(func() bool { return three.failed != nil }, "end of the old copy")
@@ -137,7 +93,7 @@ func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
 		w.sleep(time.Second)
 		one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
 		three.crash()
-		backup := three.copied()
+		backup := three.disk.Backup()
 		for range 5 { // a restart of the copy must not reach the last incarnation
 			three.crash()
 			three.start()
@@ -147,7 +103,7 @@ func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
 		w.produce("a", 0, "two")
 		one.crash()
 		three.crash()
-		three.restored(backup)
+		three.disk.Restore(backup)
 
 		two.start()
 		w.sleep(time.Second)
