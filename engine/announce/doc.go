@@ -17,7 +17,7 @@
 //
 // # How to add something that older nodes do not know
 //
-//  1. Add a Feature and append it to Known. Its number is fixed from the first release that has it.
+//  1. Add a Feature after the others. Its number is fixed from the first release that has it.
 //  2. Write the code that understands the new message or command. Every node that announces the
 //     feature must have this code.
 //  3. Before you send the message or propose the command, call engine.Node.EveryNodeKnows. As long as

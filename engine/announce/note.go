@@ -16,8 +16,7 @@ var ErrMalformed = errors.New("announce: malformed note")
 // other the numbers of their features, so a number must not change after a release.
 type Feature uint8
 
-// These are the features of this program that nodes announce. To add one, append it here and to
-// Known.
+// These are the features of this program that nodes announce. A new one goes at the end.
 const (
 	// Notes means that the program can encode and decode a Note. Every program that contains this
 	// package has this feature.
@@ -43,13 +42,15 @@ const (
 	Requests
 	// Transactions means that the program knows the commands of transactions (metadata.EnableTransactions).
 	Transactions
+
+	featureCount
 )
 
 // Features is a set of features.
 type Features uint64
 
 // Known is the set of all features of this program.
-const Known = Features(1)<<Notes | Features(1)<<Compaction | Features(1)<<Groups | Features(1)<<Access | Features(1)<<OffsetRetention | Features(1)<<GivenSettings | Features(1)<<PlainRewrites | Features(1)<<Requests | Features(1)<<Transactions
+const Known = Features(1)<<featureCount - 1
 
 // Has reports whether the feature is in the set.
 func (s Features) Has(f Feature) bool { return s>>f&1 == 1 }
