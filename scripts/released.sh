@@ -3,15 +3,15 @@
 # them: bin/adapter and bin/sim, with the source in src. Later calls find them there.
 #
 #   scripts/released.sh           the newest release; prints out/released/COMMIT
-#   scripts/released.sh 1e04403   an earlier release
+#   scripts/released.sh 1e04403   an earlier release; the other one is 8fbb8ade
 #
 # scripts/promises.sh compares today's version with the newest release. The tests of
-# upgrades in cmd/adapter also use the earlier one. Whoever makes a release writes its
+# upgrades in cmd/adapter also use the earlier ones. Whoever makes a release writes its
 # commit here.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-released=${1:-8fbb8ade}
+released=${1:-741a8ce1}
 
 dir=$PWD/out/released/$released
 if [ ! -e "$dir/bin/adapter" ]; then

@@ -23,30 +23,37 @@ import (
 )
 
 // TestReleasedKafkaDataIsOpenedWhole checks that the current version keeps what Kafka clients have
-// stored in a cluster of the newest release: consumer groups with their offsets, compacted topics,
-// users, access rules and quotas.
+// stored in a cluster of each release that serves them: consumer groups with their offsets, compacted
+// topics, users, access rules, quotas, and transactions that are committed, aborted or open.
 func TestReleasedKafkaDataIsOpenedWhole(t *testing.T) {
 	onlyLive(t)
-	binary := released(t, newestRelease)
-	for _, end := range []string{"killed", "stopped"} {
-		t.Run(end, func(t *testing.T) {
-			t.Parallel()
-			k := startKafkaUse(t, binary)
-			k.work()
-			k.awaitCompaction()
-			before := k.stored()
-			for _, n := range k.nodes {
-				configure(t, n, "authentication: none", "authentication: required")
-			}
-			replaceNodes(t, k.nodes, end)
-			k.awaitKafka()
-			k.user = "root"
-			if after := k.stored(); after != before {
-				t.Errorf("stored were\n%s\nand are\n%s", before, after)
-			}
-			k.work()
-			k.bobMayOnlyWriteOrders()
-		})
+	for _, release := range []string{secondRelease, newestRelease} {
+		binary := released(t, release)
+		for _, end := range []string{"killed", "stopped"} {
+			t.Run(release+", "+end, func(t *testing.T) {
+				t.Parallel()
+				k := startKafkaUse(t, binary)
+				k.work()
+				k.awaitCompaction()
+				transactions := func() {}
+				if release != secondRelease {
+					transactions = k.startLedger().work
+				}
+				before := k.stored()
+				for _, n := range k.nodes {
+					configure(t, n, "authentication: none", "authentication: required")
+				}
+				replaceNodes(t, k.nodes, end)
+				k.awaitKafka()
+				k.user = "root"
+				if after := k.stored(); after != before {
+					t.Errorf("stored were\n%s\nand are\n%s", before, after)
+				}
+				transactions()
+				k.work()
+				k.bobMayOnlyWriteOrders()
+			})
+		}
 	}
 }
 

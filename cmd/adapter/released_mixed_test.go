@@ -14,13 +14,36 @@ import (
 	"github.com/lockstep-log/lockstep/internal/live"
 )
 
-// TestReleasedNodeBesideTodays checks that a cluster goes on working while one of its nodes runs the
-// newest release and the others run today's version, whichever of them is the controller. A
-// producer writes all the time. New features must wait for the upgrade of the last node, and then work.
+// TestReleasedNodeBesideTodays checks that a cluster goes on working while one of its nodes runs a
+// release and the others run today's version, whichever of them is the controller. A producer writes
+// all the time. New features must wait for the upgrade of the last node, and then work.
 func TestReleasedNodeBesideTodays(t *testing.T) {
 	onlyLive(t)
-	binary := released(t, newestRelease)
-	k := startKafkaUse(t, binary)
+	t.Run(secondRelease, func(t *testing.T) {
+		t.Parallel()
+		binary := released(t, secondRelease)
+		k := startKafkaUse(t, binary)
+		k.upgradeInSteps(binary, k.featuresAfterSecondRelease)
+		k.releasedToolsWork(binary, markerValue)
+		k.releaseCannotReturn(binary)
+	})
+	t.Run(newestRelease, func(t *testing.T) {
+		t.Parallel()
+		binary := released(t, newestRelease)
+		k := startKafkaUse(t, binary)
+		l := k.startLedger()
+		k.upgradeInSteps(binary, func(step int, upgraded bool) {
+			l.work()
+			k.newFeatures(step, upgraded)
+		})
+		k.transactionsWork()
+		k.releasedToolsWork(binary, "")
+	})
+}
+
+// upgradeInSteps upgrades all nodes but one, and later the last one. It calls `use` in each step.
+func (k *kafkaUse) upgradeInSteps(binary string, use func(step int, upgraded bool)) {
+	t := k.t
 	k.work()
 	checkLoad := k.steadyLoad()
 	old := k.controller()
@@ -37,7 +60,7 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 		changeTopics(o, binary, step)
 		k.work()
 		k.changeAccess(step)
-		k.newFeatures(step, false)
+		use(step, false)
 	}
 	returning := k.controller() // it has refused the new features, and must have stored nothing of them
 	k.restart(returning, binary)
@@ -47,11 +70,9 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 	if after := k.stored(); after != before {
 		t.Errorf("stored were\n%s\nand are\n%s", before, after)
 	}
-	k.newFeatures(2, true)
+	use(2, true)
 	k.work()
 	checkLoad()
-	k.releasedToolsWork(binary)
-	k.releaseCannotReturn(binary)
 }
 
 // steadyLoad writes one record after the other. The function that it returns ends that, and checks that the

@@ -22,10 +22,11 @@ import (
 // The versions that were released to users.
 const (
 	firstRelease  = "1e04403"
-	newestRelease = "8fbb8ade"
+	secondRelease = "8fbb8ade"
+	newestRelease = "741a8ce1"
 )
 
-var releases = []string{firstRelease, newestRelease}
+var releases = []string{firstRelease, secondRelease, newestRelease}
 
 // released builds a released version, and returns the path of its adapter command.
 func released(t *testing.T, commit string) string {

@@ -73,8 +73,12 @@ func (k *kafkaUse) transactionsWork() {
 	}
 }
 
-// releasedToolsWork runs commands of the release against a cluster that has had transactions.
-func (k *kafkaUse) releasedToolsWork(binary string) {
+// markerValue is the line that a release without transactions prints for a marker.
+const markerValue = "\x00\x00\x00\x00\x00\x00\n"
+
+// releasedToolsWork runs commands of the release against a cluster that has had transactions. The release
+// prints `marker` for each marker.
+func (k *kafkaUse) releasedToolsWork(binary, marker string) {
 	k.t.Helper()
 	for _, one := range []struct{ line, want string }{
 		{"status", transferTopic},
@@ -82,8 +86,7 @@ func (k *kafkaUse) releasedToolsWork(binary string) {
 		{"topic describe " + transferTopic, transferTopic},
 		{"topic create afterwards --replicas 3", ""},
 		{"user list", "bob"},
-		// The release does not know markers, so it prints their values, which are six zeros.
-		{"consume " + transferTopic + " --from-beginning --to-end", strings.ReplaceAll("first|aborted|last|", "|", "\n\x00\x00\x00\x00\x00\x00\n")},
+		{"consume " + transferTopic + " --from-beginning --to-end", strings.ReplaceAll("first|aborted|last|", "|", "\n"+marker)},
 	} {
 		out, err := exec.Command(binary, append(strings.Fields(one.line), "--server", k.nodes[0].Config.Listen)...).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), one.want) {
@@ -92,7 +95,7 @@ func (k *kafkaUse) releasedToolsWork(binary string) {
 	}
 }
 
-// releaseCannotReturn starts the release on the data of a node that has had transactions. It has to refuse the
+// releaseCannotReturn starts the second release on the data of a node that has had transactions. It has to refuse the
 // metadata and the log of the topic, and must not damage them.
 func (k *kafkaUse) releaseCannotReturn(binary string) {
 	k.t.Helper()
