@@ -396,6 +396,7 @@ func (c *Cluster) beginGiveUp(f *Fault, targets []*host) {
 				h.leaving = false
 				return
 			}
+			h.forcedOut = true
 			c.probes.Reach(probes.NodeGivenUp)
 			c.operator.pending++ // the command counts as pending until the machine is taken away
 			c.k.After(time.Duration(f.ForNs), func() {

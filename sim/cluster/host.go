@@ -60,15 +60,16 @@ type host struct {
 
 	// The fields from `absent` to `givenUp` are only set if nodes can join and leave the cluster
 	// (Schedule.Managed).
-	absent   bool // the machine has not joined the cluster yet, or was removed
-	joining  bool // an operator has announced the machine to the cluster
-	newcomer bool // the machine joins the cluster and was never formatted
-	leaving  bool // the node is being removed from the cluster
-	drains   int  // number of faults whose command to drain the node has no answer yet
-	undrain  bool // the draining of the node must end after these answers
-	removed  bool
-	lostNs   sim.Time // when the machine was lost for good; 0 if it was not
-	givenUp  bool     // the cluster continues without the node, whose process must stop
+	absent    bool // the machine has not joined the cluster yet, or was removed
+	joining   bool // an operator has announced the machine to the cluster
+	newcomer  bool // the machine joins the cluster and was never formatted
+	leaving   bool // the node is being removed from the cluster
+	drains    int  // number of faults whose command to drain the node has no answer yet
+	undrain   bool // the draining of the node must end after these answers
+	removed   bool
+	forcedOut bool     // an operator has removed the node by force, with whatever only it has
+	lostNs    sim.Time // when the machine was lost for good; 0 if it was not
+	givenUp   bool     // the cluster continues without the node, whose process must stop
 	// attended says whether an operator formats an empty disk before the node starts.
 	attended    bool
 	writeFaults []*writeFault

@@ -154,6 +154,9 @@ func (c *Cluster) texts() func(record.Record) string {
 
 // fetch sends a request directly to a node and runs the simulation until the node answers.
 func (c *Cluster) fetch(h *host, request engine.FetchRequest) (answer engine.FetchResponse, err error) {
+	if !h.runsNode() {
+		return answer, h.errDown()
+	}
 	answered := false
 	p := h.process
 	p.loop.Do(func() {
@@ -164,6 +167,9 @@ func (c *Cluster) fetch(h *host, request engine.FetchRequest) (answer engine.Fet
 	}
 	return answer, nil
 }
+
+// errDown says that nothing can be read from the host. A node may stop itself while the logs are read.
+func (h *host) errDown() error { return fmt.Errorf("node %d does not run%s", h.id, because(h.lastErr)) }
 
 // digestAgain limits how often the digests of a group are computed. They are computed again if a
 // replica has changed meanwhile, for example because damaged data was repaired.
@@ -245,7 +251,13 @@ var errCompacting = errors.New("the log is still being compacted")
 // digestReplica returns the digest of a replica's state and, if the state machine is a log, the digests
 // of its segments.
 func (c *Cluster) digestReplica(r *replica) (checker.ReplicaDigest, error) {
+	if !r.host.runsNode() {
+		return checker.ReplicaDigest{}, r.host.errDown()
+	}
 	m := r.host.process.node.Machine(r.group.id)
+	if m == nil || r.group.isMetadata && r.current() == nil {
+		return checker.ReplicaDigest{}, fmt.Errorf("node %d has not opened its replica", r.host.id)
+	}
 	d := checker.ReplicaDigest{
 		Node: uint64(r.host.id), Replica: uint64(r.id), AppliedIndex: r.applied(), Fingerprint: m.Fingerprint(),
 	}
@@ -287,8 +299,8 @@ func (c *Cluster) digestReplica(r *replica) (checker.ReplicaDigest, error) {
 // applied returns the replica's applied index. For the metadata group, the index comes from the
 // events of the replica, because the status of a node does not include this group.
 func (r *replica) applied() uint64 {
-	if r.group.isMetadata {
-		return r.current().applied
+	if m := r.current(); m != nil && r.group.isMetadata {
+		return m.applied
 	}
 	return r.host.status(r.group.id).Applied
 }
@@ -310,6 +322,9 @@ func (c *Cluster) readSegment(h *host, log *wal.Log, s wal.SegmentInfo) ([]byte,
 // read returns at least one complete batch of a log, beginning with the one that contains the
 // offset `next`. It also returns the offset after the last batch.
 func (c *Cluster) read(h *host, log *wal.Log, next, end int64) (got []byte, after int64, err error) {
+	if !h.runsNode() {
+		return nil, 0, h.errDown()
+	}
 	answered, p := false, h.process
 	p.loop.Do(func() {
 		log.Read(next, end, readBackBytes, func(b []byte, e error) { got, err, answered = b, e, true })

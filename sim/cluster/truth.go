@@ -165,8 +165,16 @@ func (h *host) checkPartitions() {
 	}
 }
 
-// status returns what the host's node reports to users about a partition.
-func (h *host) status(id env.GroupID) engine.PartitionStatus { return h.process.node.Status(id) }
+// status returns what the host's node reports to users about a partition. It is empty if no node runs.
+func (h *host) status(id env.GroupID) engine.PartitionStatus {
+	if !h.runsNode() {
+		return engine.PartitionStatus{}
+	}
+	return h.process.node.Status(id)
+}
+
+// runsNode reports whether the host has a process, and this is not formatting the disk.
+func (h *host) runsNode() bool { return h.process != nil && h.process.node != nil }
 
 // tolerance returns how late a leader may notice that a follower has caught up or fallen behind. It
 // is the sum of toleranceBase, a few round trips and a commit.

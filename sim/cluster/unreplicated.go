@@ -242,11 +242,11 @@ func (c *Cluster) toldEnd(node env.NodeID, topic string, partition int32, code e
 }
 
 // readBackUnreplicated reads an unreplicated log at the end of the run. It skips records that the
-// log reports as lost. If the log does not answer because it is damaged or its machine is lost, nothing is
-// read, and the whole log counts as unread.
+// log reports as lost. If the log does not answer because it is damaged, or its machine is lost or was
+// given up, nothing is read, and the whole log counts as unread.
 func (c *Cluster) readBackUnreplicated(g *group, log checker.Log) {
 	r := g.members[0]
-	if g.unreplicatedHost() == nil && (r.damaged() || r.host.lostNs != 0) {
+	if g.unreplicatedHost() == nil && (r.damaged() || r.host.lostNs != 0 || r.host.forcedOut || r.host.givenUp) {
 		log.Unread = []checker.OffsetRange{{Base: 0, End: maxBytes}}
 	} else if err := c.readUnreplicated(g, &log); err != nil {
 		c.readable = false
