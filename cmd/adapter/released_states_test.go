@@ -1,0 +1,170 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/internal/live"
+)
+
+// TestReleasedStatesAreOpenedWhole checks that a program for package lockstep keeps its states, its
+// version and the ids of its commands when it is built with today's version instead of the newest release.
+func TestReleasedStatesAreOpenedWhole(t *testing.T) {
+	onlyLive(t)
+	old, today := buildCounters(t, filepath.Join(released(t, newestRelease), "../../src")), buildCounters(t, "../..")
+	for _, upgrade := range []string{"killed", "stopped", "node by node"} {
+		t.Run(upgrade, func(t *testing.T) {
+			t.Parallel()
+			c := startCounters(t, old)
+			c.work()
+			if upgrade == "node by node" {
+				for i := range c.processes {
+					c.end(i, os.Interrupt)
+					c.start(i, today)
+					c.work()
+				}
+				return
+			}
+			for i := range c.processes {
+				c.end(i, map[string]os.Signal{"killed": os.Kill, "stopped": os.Interrupt}[upgrade])
+			}
+			for i := range c.processes {
+				c.start(i, today)
+			}
+			c.work()
+		})
+	}
+}
+
+// buildCounters builds testdata/counters with the version whose source is in the directory `module`.
+func buildCounters(t *testing.T, module string) string {
+	t.Helper()
+	dir := t.TempDir()
+	source, err := filepath.Abs("testdata/counters/main.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{"counters/main.go": source}})
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	build := exec.Command("go", "build", "-trimpath", "-overlay", filepath.Join(dir, "overlay.json"), "-o", dir, "./counters")
+	build.Dir = module
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return filepath.Join(dir, "counters")
+}
+
+// counters is a cluster of the program testdata/counters.
+type counters struct {
+	t          *testing.T
+	dir        string
+	nodes, web []string // addresses
+	processes  [3]*live.Process
+	added      int // to each counter
+}
+
+func startCounters(t *testing.T, binary string) *counters {
+	t.Helper()
+	c := &counters{t: t, dir: t.TempDir()}
+	for range c.processes {
+		c.nodes, c.web = append(c.nodes, livetest.Address(t)), append(c.web, livetest.Address(t))
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			log, err := os.ReadFile(filepath.Join(c.dir, "log"))
+			t.Log(string(log), err)
+		}
+	})
+	for i := range c.processes {
+		c.start(i, binary)
+	}
+	// The counters stand still until the first version of the rules applies.
+	for _, key := range counterKeys {
+		probes := 0
+		if !livetest.Eventually(func() bool { probes++; return c.ask(0, fmt.Sprintf("%s?id=probe-%[1]s-%d", key, probes)) == 1 }) {
+			t.Fatal("the state was not upgraded")
+		}
+	}
+	c.added = 1
+	return c
+}
+
+// counterKeys has enough keys for both partitions.
+var counterKeys = []string{"a", "b", "c", "d"}
+
+func (c *counters) start(i int, binary string) {
+	c.t.Helper()
+	args := append([]string{filepath.Join(c.dir, fmt.Sprint("node-", i+1)), strconv.Itoa(i + 1), c.web[i]}, c.nodes...)
+	p, err := live.StartProcess(filepath.Join(c.dir, "log"), binary, args...)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(p.Kill)
+	c.processes[i] = p
+}
+
+func (c *counters) end(i int, signal os.Signal) {
+	c.t.Helper()
+	if err := c.processes[i].Signal(signal); err != nil {
+		c.t.Fatal(err)
+	}
+	if err := c.processes[i].Wait(); err != nil && signal != os.Kill {
+		c.t.Fatal(err)
+	}
+}
+
+// work reads each counter on each node, repeats its last command, and adds to it.
+func (c *counters) work() {
+	c.t.Helper()
+	const commands = 12
+	expect := func(node int, path string, want int) {
+		c.t.Helper()
+		if got := c.ask(node, path); got != want {
+			c.t.Fatalf("node %d answers %s with %d, want %d", node+1, path, got, want)
+		}
+	}
+	for _, key := range counterKeys {
+		for node := range c.processes {
+			expect(node, key, c.added)
+		}
+		for value := max(c.added, 2); value <= c.added+commands; value++ {
+			expect(value%len(c.processes), fmt.Sprintf("%s?id=%[1]s-%d", key, value), value)
+		}
+	}
+	c.added += commands
+}
+
+// ask repeats a request until it succeeds.
+func (c *counters) ask(node int, path string) (value int) {
+	c.t.Helper()
+	var body []byte
+	var err error
+	if !livetest.Eventually(func() bool {
+		var r *http.Response
+		if r, err = (&http.Client{Timeout: 10 * time.Second}).Get("http://" + c.web[node] + "/" + path); err != nil {
+			return false
+		}
+		defer r.Body.Close()
+		if body, err = io.ReadAll(r.Body); err == nil {
+			value, err = strconv.Atoi(string(body))
+		}
+		return err == nil
+	}) {
+		c.t.Fatalf("node %d, %s: %v: %s", node+1, path, err, body)
+	}
+	return value
+}
