@@ -20,6 +20,7 @@ type Disk struct {
 	covered      []int // buffer that syncEntries reuses
 
 	process *mount // the process that has the disk mounted, or nil
+	stamp   Stamp  // of the operation that is being carried out
 	entries queue  // directory operations and opens, in order
 	pages   pool
 	idle    []*operation
@@ -30,6 +31,7 @@ type Disk struct {
 
 	faults
 	stalledTo      sim.Time
+	syncsHeldTo    sim.Time
 	bytesPerSecond int64
 	transferredAt  sim.Time // time at which all running transfers will have ended
 	lost           bool

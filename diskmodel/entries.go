@@ -30,6 +30,8 @@ func (c *entryChange) follows(earlier *entryChange) bool {
 // see makes a change of directory entries visible to processes. It also adds the change to the list
 // of unsynced changes.
 func (d *Disk) see(c entryChange) {
+	d.touch(c.from.dir)
+	d.touch(c.to.dir)
 	if c.from.set() {
 		delete(c.from.dir.dir.entries, c.from.base)
 		c.from.dir.dir.names = nil

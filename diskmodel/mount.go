@@ -13,6 +13,7 @@ type mount struct {
 	dead bool
 
 	program bool // see MountProgram
+	stamp   Stamp
 }
 
 // ask adds an operation to the queue of its file, or to the queue that all directories share. If
@@ -22,7 +23,9 @@ func (m *mount) ask(op *operation) {
 		op.recycle()
 		return
 	}
-	op.queue.push(op)
+	if !m.holds(op) {
+		op.queue.push(op)
+	}
 }
 
 func (m *mount) entryOperation(kind opKind, name string) *operation {
@@ -110,6 +113,9 @@ func (op *operation) changeEntry() {
 }
 
 func (op *operation) fail(err error) {
+	if op.process.program {
+		err = op.exactly(err)
+	}
 	op.err = fmt.Errorf("%s %s: %w", op.kind, op.name, err)
 }
 
@@ -170,13 +176,13 @@ func (op *operation) rename() {
 	}
 	n, old := fromDir.child(fromBase), toDir.child(toBase)
 	switch {
-	case n == old:
+	case n == old && (n.dir == nil || !op.process.program): // package os never renames to a directory
 		return
 	case old != nil && (old.dir != nil || n.dir != nil):
 		op.fail(env.ErrExist)
 		return
 	case n.dir != nil && n.holds(toDir):
-		op.fail(fmt.Errorf("into itself: %w", env.ErrIO))
+		op.fail(ErrIntoItself)
 		return
 	}
 	d.see(entryChange{node: n, from: entry{fromDir, fromBase}, to: entry{toDir, toBase}})

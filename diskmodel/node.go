@@ -14,6 +14,7 @@ type node struct {
 	dir     *directory
 	queue   queue // the waiting operations of a file; unused for a directory
 	handles int
+	stamp   Stamp // only programs have stamps. A power loss does not undo them
 	// entryLost is set if LoseEntry has removed the node's durable name.
 	entryLost bool
 	// The directory entry of this node, as processes see it (at) and on the medium (durableAt).
@@ -50,7 +51,7 @@ func (d *directory) seen() []string {
 // newNode returns a new file or directory without a name.
 func (d *Disk) newNode(dir bool) *node {
 	d.lastNode++
-	n := &node{id: d.lastNode}
+	n := &node{id: d.lastNode, stamp: d.stamp}
 	if dir {
 		n.dir = newDirectory()
 	} else {

@@ -76,6 +76,7 @@ type operation struct {
 	off     int64
 	name    string
 	to      string
+	stamp   Stamp
 
 	// readyAt and transferredAt are set while a throttled operation is being carried out. At
 	// readyAt its latency has passed, and at transferredAt its bytes are transferred.
@@ -119,7 +120,7 @@ func (m *mount) operation(kind opKind, q *queue) *operation {
 		op.expire = op.expired
 		op.report = op.reported
 	}
-	op.process, op.queue, op.kind, op.requestedAt = m, q, kind, d.kernel.Now()
+	op.process, op.queue, op.kind, op.requestedAt, op.stamp = m, q, kind, d.kernel.Now(), m.stamp
 	return op
 }
 
@@ -222,6 +223,7 @@ func (op *operation) carryOut() {
 	if op.disk.lost {
 		op.refuse()
 	}
+	op.disk.stamp = op.stamp
 	if op.node != nil {
 		op.carryOutFile()
 	} else {
@@ -244,6 +246,7 @@ func (op *operation) carryOutFile() {
 			op.err = env.ErrNoSpace
 		} else if op.extends() {
 			n.truncate(op.off, &d.pages)
+			d.touch(n)
 		}
 	case op.kind == opSize:
 		op.n = n.cache.size
@@ -291,6 +294,7 @@ func (op *operation) write(bytes int) {
 	}
 	op.n = int64(bytes)
 	n.write(op.p[:bytes], op.off, &d.pages)
+	d.touch(n)
 	if len(d.orders) > 0 && op.err == nil {
 		d.meetOrder(n, op.off, int64(bytes))
 	}

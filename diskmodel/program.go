@@ -1,9 +1,12 @@
 package diskmodel
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // Errors that an ordinary program can tell apart. To the engine, they are all env.ErrIO.
@@ -11,6 +14,7 @@ var (
 	ErrIsDirectory   = fmt.Errorf("is a directory: %w", env.ErrIO)
 	ErrNotDirectory  = fmt.Errorf("not a directory: %w", env.ErrIO)
 	ErrNotEmpty      = fmt.Errorf("directory not empty: %w", env.ErrIO)
+	ErrIntoItself    = fmt.Errorf("into itself: %w", env.ErrIO)
 	ErrNoDescriptors = fmt.Errorf("too many open files: %w", env.ErrIO)
 )
 
@@ -28,6 +32,7 @@ type Info struct {
 	Name      string // without its directory
 	Bytes     int64
 	Directory bool
+	Stamp     Stamp // the time is that of the last change
 }
 
 // ProgramFile is a file of a ProgramDisk.
@@ -43,6 +48,48 @@ func (d *Disk) MountProgram(exec func(f func())) ProgramDisk {
 	d.Mount(exec)
 	d.process.program = true
 	return d.process
+}
+
+// HoldSyncs lets the syncs that a program asks for before a time begin only then. Its other operations overtake them.
+func (d *Disk) HoldSyncs(until sim.Time) { d.syncsHeldTo = max(d.syncsHeldTo, until) }
+
+// holds reports whether the operation has to wait because of HoldSyncs. If so, it is asked for again later.
+func (m *mount) holds(op *operation) bool {
+	d := m.disk
+	if !m.program || d.kernel.Now() >= d.syncsHeldTo || op.kind != opSync && op.kind != opSyncDir {
+		return false
+	}
+	var open env.File // the program may close and remove the file meanwhile
+	if op.node != nil && op.err == nil {
+		op.node.handles++
+		open = &file{process: m, node: op.node}
+	}
+	d.kernel.At(d.syncsHeldTo, func() {
+		if m.ask(op); open != nil {
+			open.Close()
+		}
+	})
+	return true
+}
+
+// exactly returns the error of Linux for a failure in which the engine needs no such distinction.
+func (op *operation) exactly(err error) error {
+	d := op.disk
+	if errors.Is(err, env.ErrNotExist) && (d.belowFile(op.name) || d.belowFile(op.to)) ||
+		errors.Is(err, env.ErrExist) && op.kind == opRename && d.file(op.to) != nil {
+		return ErrNotDirectory
+	}
+	return err
+}
+
+// belowFile reports whether one of the directories in a name is a file.
+func (d *Disk) belowFile(name string) bool {
+	for cut := strings.LastIndexByte(name, '/'); cut > 0; cut = strings.LastIndexByte(name[:cut], '/') {
+		if d.file(name[:cut]) != nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *mount) Stat(name string, done func(Info, error)) {
@@ -72,7 +119,7 @@ func (op *operation) stat() {
 }
 
 func (n *node) info(name string) Info {
-	return Info{Name: name, Bytes: n.cache.size, Directory: n.dir != nil}
+	return Info{Name: name, Bytes: n.cache.size, Directory: n.dir != nil, Stamp: n.stamp}
 }
 
 func (d *directory) infos() []Info {

@@ -1,6 +1,7 @@
 package netmodel
 
 import (
+	"errors"
 	"io"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 type Conn struct {
 	net           *Net
 	local, remote Endpoint
+	ip            IP          // the address that was dialled
 	peer          *Conn       // the other end; nil until the first packet has reached it
 	notify        func()      // called when Read or Write can do more, or when the connection has broken
 	dialled       func(error) // nil once the connection exists
@@ -22,9 +24,11 @@ type Conn struct {
 	gone   bool  // the operating system has forgotten the connection, and resets it if the other end sends
 	closed bool  // nobody reads any more
 	err    error // why the connection has broken
+	told   bool  // Read or Write has returned err
 
 	sending
 	receiving
+	pieces
 
 	// timer is for sending again: data, a request for a connection or, if there is neither, a question whether the
 	// other end still exists. It may fire too early, because it is not set again for each packet.
@@ -55,24 +59,34 @@ func (c *Conn) Local() Endpoint { return c.local }
 // Remote returns the other end.
 func (c *Conn) Remote() Endpoint { return c.remote }
 
-// Read returns 0 and no error if nothing has arrived.
+// IP returns the address of the listener's machine that was dialled.
+func (c *Conn) IP() IP { return c.ip }
+
+// Read returns 0 and no error if nothing has arrived. As with Linux, only one call of Read or Write says why the
+// connection has broken. After that, Read returns io.EOF, and Write returns ErrPipe.
 func (c *Conn) Read(b []byte) (int, error) {
-	if n := copy(b, c.in); n > 0 {
+	switch n := copy(b, c.in[:len(c.in)-c.withheld]); {
+	case n > 0:
 		c.consume(n)
 		return n, nil
+	case len(c.in) > 0:
+		return 0, nil
+	case c.ended || c.told:
+		return 0, io.EOF // even if a reset has followed the end
 	}
-	if c.ended {
-		return 0, io.EOF // even if a reset has followed, as with Linux
-	}
+	c.told = c.err != nil
 	return 0, c.err
 }
 
 // Write takes as many bytes as there is room for.
 func (c *Conn) Write(b []byte) (int, error) {
 	switch {
-	case c.err != nil:
+	case c.err != nil && !c.told:
+		if c.told = true; c.ended && errors.Is(c.err, ErrReset) {
+			return 0, errClosedAndReset
+		}
 		return 0, c.err
-	case c.fin:
+	case c.fin || c.told:
 		return 0, ErrPipe
 	}
 	n := min(len(b), bufferBytes-len(c.out))
@@ -97,6 +111,7 @@ func (c *Conn) Close() {
 	switch {
 	case c.closed || c.gone:
 	case len(c.in) > 0 || c.dialled != nil || c.listener != nil:
+		c.push() // Linux would have sent it at once
 		c.Abort()
 	default:
 		c.CloseWrite()
@@ -125,7 +140,7 @@ func (c *Conn) fail(err error) {
 	if c.gone {
 		return
 	}
-	c.err = err
+	c.err, c.withheld = err, 0
 	c.forget()
 	if done := c.dialled; done != nil {
 		c.dialled = nil

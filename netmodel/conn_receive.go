@@ -52,7 +52,7 @@ func (c *Conn) arrived(from int64, data []byte, last bool) {
 		c.acknowledge(true)
 		return
 	}
-	before := c.got
+	before, unread := c.got, len(c.in)
 	c.take(piece{from, data, last})
 	for len(c.early) > 0 && c.early[0].from <= c.got {
 		c.take(c.early[0])
@@ -72,7 +72,7 @@ func (c *Conn) arrived(from int64, data []byte, last bool) {
 		}
 	}
 	if c.got > before {
-		c.notify()
+		c.hand(len(c.in) - unread)
 	}
 }
 

@@ -63,6 +63,10 @@
 //
 //   - Bytes arrive in order, once, or not at all. What the link loses is sent again after 200 ms, and then ever later,
 //     or at once if later packets arrive. After 15 attempts, the connection has timed out.
+//   - What was written in one piece may become readable in several, and the other way round: see Link.SplitPPM and
+//     Link.JoinPPM.
+//   - A listener or a socket may be at only some IP addresses of its machine. The caller knows which addresses a machine
+//     has, and which of them others can reach.
 //   - Each direction has a buffer of 256 KiB at both ends. If nobody reads, Write takes nothing more. Either direction
 //     can be closed alone.
 //   - After the crash of a process, its machine closes the connections. After a power loss, nobody is told: the other

@@ -41,6 +41,12 @@ type Link struct {
 	// QueueBytes limits the bytes that wait for bandwidth on each lane. 0 means no limit. Sensible
 	// limits are 64 KiB to 16 MiB.
 	QueueBytes int64 `json:"queueBytes"`
+
+	// SplitPPM is the probability, for each 1,460 bytes or part of them, that data of a TCP connection becomes readable
+	// in two pieces, up to 100 us apart. The second piece may be split again.
+	SplitPPM uint64 `json:"splitPPM,omitempty"`
+	// JoinPPM is the probability that such data waits for up to 25.6 ms, and becomes readable with what has followed.
+	JoinPPM uint64 `json:"joinPPM,omitempty"`
 }
 
 // DefaultLink returns settings that resemble a network without faults within one data centre.
@@ -59,6 +65,7 @@ type link struct {
 	own      Link
 	cuts     int
 	rand     *sim.Rand
+	pieces   *sim.Rand               // for SplitPPM and JoinPPM; nil until it is needed
 	latest   [env.Lanes + 1]sim.Time // arrival time of the last frame of each lane
 	pipe     pipe
 

@@ -1,7 +1,9 @@
 package netmodel
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -15,6 +17,9 @@ var (
 	ErrTimedOut = errors.New("connection timed out")
 	ErrInUse    = errors.New("address already in use")
 	ErrPipe     = errors.New("broken pipe")
+
+	// errClosedAndReset is for a reset from an end that had closed the connection before. Linux calls that a broken pipe.
+	errClosedAndReset = fmt.Errorf("%w: %w", ErrPipe, ErrReset)
 )
 
 // Endpoint is one end of a connection.
@@ -36,16 +41,16 @@ const (
 // stack is what an operating system knows about its connections.
 type stack struct {
 	off       bool // without power
-	listeners map[uint16]*Listener
+	listeners []*Listener
 	conns     []*Conn // in the order in which they were made
-	sockets   map[uint16]*Socket
+	sockets   []*Socket
 	port      uint16 // the last one that was given to a dialling program
 }
 
 func (n *Net) stack(a Addr) *stack {
 	m := n.stacks[a]
 	if m == nil {
-		m = &stack{listeners: map[uint16]*Listener{}, sockets: map[uint16]*Socket{}, port: firstPort - 1}
+		m = &stack{port: firstPort - 1}
 		n.stacks[a] = m
 	}
 	return m
@@ -57,10 +62,15 @@ func (m *stack) freePort() uint16 {
 		if m.port++; m.port > lastPort {
 			m.port = firstPort
 		}
-		if m.listeners[m.port] == nil && !slices.ContainsFunc(m.conns, func(c *Conn) bool { return c.local.Port == m.port }) {
+		if m.overlapping(binding{AllIPs, m.port}) == nil && !slices.ContainsFunc(m.conns, func(c *Conn) bool { return c.local.Port == m.port }) {
 			return m.port
 		}
 	}
+}
+
+// overlapping returns a listener that is in the way of a new one, or nil.
+func (m *stack) overlapping(b binding) *Listener {
+	return first(m.listeners, func(l *Listener) bool { return l.overlaps(b) })
 }
 
 // PowerOn starts a machine after PowerOff. It knows nothing about its earlier connections.
@@ -75,25 +85,16 @@ func (n *Net) die(a Addr, power bool) {
 			c.forget()
 		}
 	}
-	m.sockets = map[uint16]*Socket{}
 	listeners := m.listeners
-	m.listeners = map[uint16]*Listener{}
-	for _, port := range sortedPorts(listeners) {
-		listeners[port].discard()
+	m.listeners, m.sockets = nil, nil
+	slices.SortStableFunc(listeners, func(a, b *Listener) int { return cmp.Compare(a.port, b.port) })
+	for _, l := range listeners {
+		l.discard()
 	}
 	for _, c := range slices.Clone(m.conns) {
 		c.notify = func() {}
 		c.Close()
 	}
-}
-
-func sortedPorts(l map[uint16]*Listener) []uint16 {
-	ports := make([]uint16, 0, len(l))
-	for port := range l { //lockstep:unordered sorted below
-		ports = append(ports, port)
-	}
-	slices.Sort(ports)
-	return ports
 }
 
 // resetConns breaks the connections between two addresses at both ends.
@@ -124,29 +125,35 @@ func (n *Net) Silence(a, b Addr) {
 
 // Listener accepts connections.
 type Listener struct {
-	net     *Net
-	at      Endpoint
+	net  *Net
+	addr Addr
+	binding
 	waiting []*Conn
 	notify  func() // called when a connection waits
 	closed  bool
 }
 
-// Listen accepts connections at an address. Port 0 chooses a free one.
+// Listen accepts connections at all IP addresses of a machine. Port 0 chooses a free one.
 func (n *Net) Listen(at Endpoint, notify func()) (*Listener, error) {
+	return n.ListenAt(at, AllIPs, notify)
+}
+
+// ListenAt is like Listen, for only some IP addresses.
+func (n *Net) ListenAt(at Endpoint, ip IP, notify func()) (*Listener, error) {
 	m := n.stack(at.Addr)
 	if at.Port == 0 {
 		at.Port = m.freePort()
 	}
-	if m.listeners[at.Port] != nil {
+	l := &Listener{net: n, addr: at.Addr, binding: binding{ip, at.Port}, notify: notify}
+	if m.overlapping(l.binding) != nil {
 		return nil, ErrInUse
 	}
-	l := &Listener{net: n, at: at, notify: notify}
-	m.listeners[at.Port] = l
+	m.listeners = append(m.listeners, l)
 	return l, nil
 }
 
 // Endpoint returns where the listener listens.
-func (l *Listener) Endpoint() Endpoint { return l.at }
+func (l *Listener) Endpoint() Endpoint { return Endpoint{l.addr, l.port} }
 
 // Accept returns the next connection, or nil if none waits.
 func (l *Listener) Accept() *Conn {
@@ -161,7 +168,8 @@ func (l *Listener) Accept() *Conn {
 // Close resets the connections that nobody has accepted.
 func (l *Listener) Close() {
 	if !l.closed {
-		delete(l.net.stack(l.at.Addr).listeners, l.at.Port)
+		m := l.net.stack(l.addr)
+		m.listeners = slices.DeleteFunc(m.listeners, func(o *Listener) bool { return o == l })
 		l.discard()
 	}
 }
@@ -177,9 +185,14 @@ func (l *Listener) discard() {
 // Dial connects an address with a listener, and calls done. If the listener's machine does not answer, this takes
 // two minutes.
 func (n *Net) Dial(from Addr, to Endpoint, done func(error)) *Conn {
+	return n.DialAt(from, to, AllIPs, done)
+}
+
+// DialAt is like Dial, and also reaches a listener that is only at this IP address of its machine.
+func (n *Net) DialAt(from Addr, to Endpoint, ip IP, done func(error)) *Conn {
 	m := n.stack(from)
 	c := n.newConn(m, Endpoint{from, m.freePort()}, to)
-	c.dialled = done
+	c.ip, c.dialled = ip, done
 	c.syn()
 	return c
 }
@@ -198,7 +211,7 @@ func (c *Conn) syn() {
 // asked is called when the request for a connection reaches the other machine.
 func (n *Net) asked(c *Conn) {
 	m := n.stack(c.remote.Addr)
-	l := m.listeners[c.remote.Port]
+	l := first(m.listeners, func(l *Listener) bool { return l.gets(binding{c.ip, c.remote.Port}) })
 	switch {
 	case m.off:
 		return
@@ -213,7 +226,7 @@ func (n *Net) asked(c *Conn) {
 		return
 	default:
 		c.peer = n.newConn(m, c.remote, c.local)
-		c.peer.peer = c
+		c.peer.peer, c.peer.ip = c, c.ip
 		c.peer.listener = l
 		c.peer.confirm()
 		return

@@ -8,40 +8,67 @@ import (
 
 // Socket sends and receives datagrams. They may get lost, and one that is damaged counts as lost.
 type Socket struct {
-	net     *Net
-	at      Endpoint
-	receive func(from Endpoint, data []byte)
+	net  *Net
+	addr Addr
+	binding
+	receive func(Datagram) (taken bool)
 }
 
-// OpenSocket opens a socket at an address. Port 0 chooses a free one. The function receive gets each datagram, and may
-// keep it.
+// Datagram is a packet of UDP.
+type Datagram struct {
+	From, To     Endpoint
+	FromIP, ToIP IP
+	Data         []byte
+}
+
+// OpenSocket opens a socket at all IP addresses of a machine. Port 0 chooses a free one. The function receive gets each
+// datagram, and may keep it.
 func (n *Net) OpenSocket(at Endpoint, receive func(from Endpoint, data []byte)) (*Socket, error) {
+	return n.OpenSocketAt(at, AllIPs, func(d Datagram) bool {
+		receive(d.From, d.Data)
+		return true
+	})
+}
+
+// OpenSocketAt is like OpenSocket, for only some IP addresses. If receive does not take a datagram, it is as if there
+// were no socket.
+func (n *Net) OpenSocketAt(at Endpoint, ip IP, receive func(Datagram) (taken bool)) (*Socket, error) {
 	m := n.stack(at.Addr)
-	for at.Port == 0 || m.sockets[at.Port] != nil {
+	s := &Socket{net: n, addr: at.Addr, binding: binding{ip, at.Port}, receive: receive}
+	for s.port == 0 || first(m.sockets, func(o *Socket) bool { return o.overlaps(s.binding) }) != nil {
 		if at.Port != 0 {
 			return nil, ErrInUse
 		}
-		if port := m.freePort(); m.sockets[port] == nil {
-			at.Port = port
-		}
+		s.port = m.freePort()
 	}
-	s := &Socket{net: n, at: at, receive: receive}
-	m.sockets[at.Port] = s
+	m.sockets = append(m.sockets, s)
 	return s, nil
 }
 
 // Endpoint returns the address of the socket.
-func (s *Socket) Endpoint() Endpoint { return s.at }
+func (s *Socket) Endpoint() Endpoint { return Endpoint{s.addr, s.port} }
 
 // Send sends a datagram.
-func (s *Socket) Send(to Endpoint, data []byte) {
-	data = slices.Clone(data)
-	s.net.transfer(s.at.Addr, to.Addr, headBytes+len(data), sim.Sum(data), func() {
-		if m := s.net.stack(to.Addr); !m.off && m.sockets[to.Port] != nil {
-			m.sockets[to.Port].receive(s.at, data)
+func (s *Socket) Send(to Endpoint, data []byte) { s.SendDatagram(Datagram{To: to, Data: data}, nil) }
+
+// SendDatagram sends a datagram from this socket. If the other machine has no socket for it, and refused is not nil, it
+// answers as ICMP does, and refused is called when this answer arrives.
+func (s *Socket) SendDatagram(d Datagram, refused func()) {
+	d.From, d.Data = s.Endpoint(), slices.Clone(d.Data)
+	s.net.transfer(s.addr, d.To.Addr, headBytes+len(d.Data), sim.Sum(d.Data), func() {
+		m := s.net.stack(d.To.Addr)
+		if m.off {
+			return
+		}
+		to := first(m.sockets, func(o *Socket) bool { return o.gets(binding{d.ToIP, d.To.Port}) })
+		if (to == nil || !to.receive(d)) && refused != nil {
+			s.net.packet(d.To.Addr, s.addr, 0, 0, refused)
 		}
 	})
 }
 
 // Close frees the address.
-func (s *Socket) Close() { delete(s.net.stack(s.at.Addr).sockets, s.at.Port) }
+func (s *Socket) Close() {
+	m := s.net.stack(s.addr)
+	m.sockets = slices.DeleteFunc(m.sockets, func(o *Socket) bool { return o == s })
+}

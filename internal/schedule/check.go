@@ -73,7 +73,7 @@ func (c *fieldCheck) oneOf(path, v string, allowed ...string) {
 func (s *Schedule) Validate() error {
 	var c fieldCheck
 	c.between("version", int64(s.Version), Version, Version)
-	c.between("nodes", int64(s.Nodes), 1, maxNodes)
+	c.between("nodes", int64(s.Nodes), 1, MaxMachines)
 	c.between("partitions", int64(s.Partitions), 1, maxPartitions)
 	c.between("replication", int64(s.Replication), 1, int64(s.Nodes))
 	c.between("minISR", int64(s.MinISR), 1, int64(s.Replication))
@@ -155,6 +155,8 @@ func (n *Network) check(c *fieldCheck) {
 	c.ppm("network.corruptPPM", n.CorruptPPM)
 	c.between("network.bytesPerSecond", n.BytesPerSecond, 0, maxBytes)
 	c.between("network.queueBytes", n.QueueBytes, 0, maxBytes)
+	c.ppm("network.splitPPM", n.SplitPPM)
+	c.ppm("network.joinPPM", n.JoinPPM)
 }
 
 func (d *Disk) check(c *fieldCheck) {
@@ -268,7 +270,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 	c.between(at+".count", int64(f.Count), 0, int64(s.Nodes))
 	c.between(at+".group", int64(min(f.Group, maxPartitions+maxUnreplicated+1)), 0, int64(s.groups()))
 	for i, n := range f.Nodes {
-		c.between(fmt.Sprintf("%s.nodes[%d]", at, i), int64(min(n, 2*maxNodes+1)), 1, int64(s.Nodes+s.Joiners))
+		c.between(fmt.Sprintf("%s.nodes[%d]", at, i), int64(min(n, math.MaxInt64)), 1, int64(s.Nodes+s.Joiners))
 	}
 	c.oneOf(at+".role", f.Role, "", RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll)
 	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare)
@@ -324,17 +326,8 @@ func Prepare(s *Schedule, programs bool) error {
 		return err
 	}
 	s.fill()
-	for i := range s.Faults {
-		f := &s.Faults[i]
-		k := KindOf(f.Kind)
-		switch {
-		case !programs && k.Runs == Programs:
-			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulating.md", i, f.Kind)
-		case programs && !k.ForPrograms():
-			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the nodes of a Lockstep cluster", i, f.Kind)
-		case programs && len(f.Nodes) == 0 && f.Role != RoleAll:
-			return fmt.Errorf("schedule: faults[%d].nodes: programs have no roles, so name the machines", i)
-		}
+	if programs {
+		return s.prepareForPrograms()
 	}
-	return nil
+	return s.refuseWhatIsForPrograms()
 }

@@ -42,6 +42,9 @@ type Fault struct {
 	On      string `json:"on,omitempty"`
 	Nth     int    `json:"nth,omitempty"`
 	DelayNs int64  `json:"delayNs,omitempty"`
+	// HoldsSyncs makes the syncs that a program begins after the event wait until the fault begins. So others have time
+	// to see what is not durable yet.
+	HoldsSyncs bool `json:"holdsSyncs,omitempty"`
 
 	// Mode says what a power loss does to unsynced writes. "all" destroys all of them, "prefix"
 	// keeps only the first ones, and "subset" destroys a random part. "torn" is like "prefix", but

@@ -11,6 +11,7 @@
 //	json.go      reads schedules
 //	limits.go    settings of nodes that schedules can change by name
 //	check.go     finds values that are not possible
+//	programs.go  what differs in runs of other programs
 package schedule
 
 import (
@@ -32,7 +33,7 @@ type Schedule struct {
 	Seed     uint64 `json:"seed"` // seed of all random choices in the run
 	Scenario string `json:"scenario"`
 
-	Nodes       int `json:"nodes"`       // number of nodes, 1 to 9
+	Nodes       int `json:"nodes"`       // number of nodes, 1 to 9, or of machines for programs, 1 to 64
 	Partitions  int `json:"partitions"`  // number of partitions of the load's topic, 1 to 1000
 	Replication int `json:"replication"` // replicas of each partition, 1 to Nodes
 	MinISR      int `json:"minISR"`      // min ISR of the topic, 1 to Replication
@@ -129,6 +130,11 @@ type Network struct {
 	// QueueBytes limits the bytes that wait in each lane of a link. The lanes are separate queues
 	// for votes, log entries and snapshots (env.Lane). Sensible values are 64 KiB to 16 MiB.
 	QueueBytes int64 `json:"queueBytes,omitempty"`
+
+	// SplitPPM and JoinPPM are for the TCP connections of programs. SplitPPM is the probability, for each 1,460 bytes or
+	// part of them, that data becomes readable in pieces. JoinPPM is the probability that it waits for the data after it.
+	SplitPPM uint64 `json:"splitPPM,omitempty"`
+	JoinPPM  uint64 `json:"joinPPM,omitempty"`
 }
 
 // Disk describes the disk of every node while no fault affects it. Probabilities are for each

@@ -56,6 +56,9 @@ func triggerText(f *Fault) string {
 	case f.DelayNs == 0 && f.On != OnWrite && f.On != OnStart:
 		return ", right after " + what
 	}
+	if f.HoldsSyncs {
+		what += ", while later syncs still wait"
+	}
 	return fmt.Sprintf(", %v after %s", Rounded(f.DelayNs), what)
 }
 

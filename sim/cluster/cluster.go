@@ -269,6 +269,7 @@ func (c *Cluster) linkConfig() netmodel.Link {
 		Tail: time.Duration(n.TailNs), TailPPM: n.TailPPM, LossPPM: n.LossPPM,
 		DuplicatePPM: n.DuplicatePPM, ReorderPPM: n.ReorderPPM, ReorderBy: time.Duration(n.ReorderNs),
 		CorruptPPM: n.CorruptPPM, BytesPerSecond: n.BytesPerSecond, QueueBytes: n.QueueBytes,
+		SplitPPM: n.SplitPPM, JoinPPM: n.JoinPPM,
 	}
 }
 

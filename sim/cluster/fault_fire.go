@@ -70,6 +70,9 @@ func (c *Cluster) strike(f *Fault, h *host) {
 		c.begin(f, []*host{h})
 		return
 	}
+	if f.HoldsSyncs && !c.lifted {
+		h.disk.HoldSyncs(c.k.Now() + f.DelayNs)
+	}
 	c.k.After(time.Duration(f.DelayNs), func() { c.begin(f, []*host{h}) })
 }
 
@@ -283,6 +286,9 @@ func (h *host) stepped(s diskmodel.Step) {
 	}
 	if len(h.armed) == 0 {
 		return
+	}
+	if s.Kind == diskmodel.StepWrite && s.Err == nil && h.c.guests != nil { // nodes report their writes themselves
+		h.trigger(OnWrite)
 	}
 	if s.Kind == diskmodel.StepSync || s.Kind == diskmodel.StepSyncDir {
 		h.trigger(OnSync)

@@ -1,0 +1,39 @@
+package diskmodel
+
+import (
+	"io/fs"
+	"strings"
+	"time"
+)
+
+// Stamp is what a program's operations note on the files and directories that they make or change.
+type Stamp struct {
+	Time time.Time   // by the program's clock
+	Perm fs.FileMode // only for new ones
+}
+
+// SetStamp sets the stamp of the operations that a program asks for from now on.
+func SetStamp(d ProgramDisk, s Stamp) {
+	m := d.(*mount)
+	m.stamp = s
+	if root := m.disk.root; root.stamp.Time.IsZero() {
+		root.stamp = Stamp{s.Time, 0o755}
+	}
+}
+
+// StatFile is like ProgramDisk.Stat, for an open file, which may have lost its name.
+func StatFile(f ProgramFile, done func(Info, error)) {
+	n := f.(*file).node
+	f.Size(func(bytes int64, err error) {
+		info := n.info(n.name[strings.LastIndexByte(n.name, '/')+1:])
+		info.Bytes = bytes
+		done(info, err)
+	})
+}
+
+// touch notes that the present operation has changed a file or a directory.
+func (d *Disk) touch(n *node) {
+	if n != nil && !d.stamp.Time.IsZero() {
+		n.stamp.Time = d.stamp.Time
+	}
+}

@@ -1,0 +1,50 @@
+package schedule
+
+import (
+	"fmt"
+	"slices"
+)
+
+// MaxMachines is how many machines that may fail a run of programs can have.
+const MaxMachines = 64
+
+// triggersOfPrograms has the values of Fault.On whose events occur in any program.
+var triggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
+
+// prepareForPrograms returns an error for a fault that cannot strike programs. It removes what only a cluster of the
+// engine has.
+func (s *Schedule) prepareForPrograms() error {
+	s.Managed, s.Joiners, s.Unreplicated, s.Racks, s.TopicSettings = false, 0, 0, nil, nil
+	load := Defaults(s.Seed).Workload
+	load.Clients = s.Workload.Clients
+	s.Workload = load
+	for i := range s.Faults {
+		switch f := &s.Faults[i]; {
+		case !KindOf(f.Kind).ForPrograms():
+			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the nodes of a Lockstep cluster", i, f.Kind)
+		case len(f.Nodes) == 0 && f.Role != RoleAll:
+			return fmt.Errorf("schedule: faults[%d].nodes: programs have no roles, so name the machines", i)
+		case len(f.Nodes) > 0 && slices.Max(f.Nodes) > uint64(s.Nodes):
+			return fmt.Errorf("schedule: faults[%d].nodes: there is no machine %d, because programs have no joiners", i, slices.Max(f.Nodes))
+		case f.On != "" && !slices.Contains(triggersOfPrograms, f.On):
+			return fmt.Errorf("schedule: faults[%d].on: %q occurs only in the nodes of a Lockstep cluster; programs have %q", i, f.On, triggersOfPrograms)
+		}
+	}
+	return nil
+}
+
+// refuseWhatIsForPrograms returns an error if a run of the engine's nodes cannot do what the schedule says.
+func (s *Schedule) refuseWhatIsForPrograms() error {
+	if s.Nodes > maxNodes {
+		return fmt.Errorf("schedule: nodes: %d is not within 1 to %d; only programs can have more, see docs/simulating.md", s.Nodes, maxNodes)
+	}
+	for i := range s.Faults {
+		switch f := &s.Faults[i]; {
+		case KindOf(f.Kind).Runs == Programs:
+			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulating.md", i, f.Kind)
+		case f.HoldsSyncs:
+			return fmt.Errorf("schedule: faults[%d].holdsSyncs: this is only for programs, see docs/simulating.md; for nodes, add the fault %q", i, StallDisk)
+		}
+	}
+	return nil
+}
