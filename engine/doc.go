@@ -33,7 +33,7 @@
 //	What does a start do, and in which order?                    node_recover.go, node_first_start.go
 //	What does a clean stop do? Which nodes lead after it?        node_stop.go, replica/leadership_transfer.go
 //	What happens when a write or a sync fails?                   node_stop.go (fail), journal/writer.go
-//	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go
+//	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go, node_marks.go
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
 //	What happens when a disk is full?                            node_full_disk.go
@@ -221,13 +221,15 @@
 // its replicas for good and ends with ErrOutdated. In a managed cluster it also begins a new life
 // of its disk, so that it asks for fresh ids in groups that are younger than the copy.
 //
+// A copy that was made while the node ran, or that was started often enough, has an incarnation that
+// looks right. So each frame also says how far the sender's journal is durable, and the receivers store
+// that. They refuse a new process whose journal has not come so far (node_marks.go).
+//
 // Known gaps:
 //
-//   - A node of a static cluster forgets the incarnations of the others when it restarts. In a managed
-//     cluster, it does not know the newest one if its copy of the metadata is older than the registration.
-//   - A copy that starts with a higher incarnation than the original ever had is not detected. That
-//     happens if it was made while the last process of the original ran, or if it is restarted
-//     often enough before it has ended with ErrOutdated.
+//   - A copy is not detected by nodes that have not seen the original further ahead. Together with
+//     them, it can form a majority that lacks acknowledged entries.
+//   - A node that crashes forgets what it saw in its last 50 ms, and after a power loss in its last second.
 //   - The registration does not reveal a copy from an earlier life of the disk (journal.Journal.Life).
 //   - Unreplicated logs continue from the state of the copy.
 //

@@ -106,6 +106,7 @@ type Node struct {
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.
 	peers     peers
+	marks     marks
 	announced announced
 	settings  settings
 	wallTime  wallTime

@@ -20,6 +20,9 @@ import (
 // A node that knows the later incarnation only from the metadata cannot tell an old copy from a new
 // disk, so it cannot reject the frames for good. Instead it puts the incarnation at the beginning of
 // each frame that asks for a vote or an acknowledgement. An old copy then ends before it can answer.
+//
+// Incarnations do not reveal a copy that was made while the node ran, or one that was started often
+// enough. The positions of the journal do (node_marks.go).
 
 // ErrOutdated is the error with which a node ends if its data directory is an old copy. The journal
 // stores the text of this error as the reason why a replica was fenced. TakeOver looks for that
@@ -87,16 +90,23 @@ func (n *Node) remind(node env.NodeID, disk, incarnation uint64) {
 //   - `incarnation` is later than the incarnation of this process.
 //   - `incarnation` belongs to another process that started from the same state of the directory.
 //
-// In both cases, the node fences all its replicas and ends. The journal stores the fences. So the
-// replicas never use their old ids again, even if the other nodes forget the later incarnation.
-// When the node is started on this directory again, it asks for fresh ids.
+// In both cases, the node ends.
 func (n *Node) reminded(disk, incarnation uint64) {
 	j := n.journal
-	if disk != j.Disk() && disk != j.Life() || !superseded(j.Incarnation(), incarnation) || n.outdated {
+	if (disk == j.Disk() || disk == j.Life()) && superseded(j.Incarnation(), incarnation) {
+		n.endAsOldCopy(fmt.Sprintf("its newest incarnation is %x, but other nodes know incarnation %x", j.Incarnation(), incarnation), incarnation != never)
+	}
+}
+
+// endAsOldCopy fences all replicas and ends the node. The journal stores the fences. So the replicas
+// never use their old ids again, even if the other nodes forget what they knew. When the node is
+// started on this directory again, it asks for fresh ids, unless the cluster has given it up.
+func (n *Node) endAsOldCopy(proof string, mayReturn bool) {
+	if n.outdated {
 		return
 	}
 	n.outdated = true
-	err := fmt.Errorf("%w: its newest incarnation is %x, but other nodes know incarnation %x, so the promises that it made in between are lost; move the directory away, and format the node again to replace its disk", ErrOutdated, j.Incarnation(), incarnation)
+	err := fmt.Errorf("%w: %s, so the promises that it made in between are lost; move the directory away, and format the node again to replace its disk", ErrOutdated, proof)
 	n.tasks.Go("outdated", func(t *env.Task) {
 		for fenced := -1; fenced != len(n.replicated); { // an update that is under way may add replicas
 			fenced = len(n.replicated)
@@ -105,8 +115,11 @@ func (n *Node) reminded(disk, incarnation uint64) {
 		// The copy lacks the replicas that were created after it was made. In the same life of the disk, the node
 		// would create them again under ids that have already voted. The fences must be durable first, because
 		// reminders from the metadata do not apply to the new life.
-		if n.managed != nil && incarnation != never {
-			t.Await(j.Renew)
+		if n.managed != nil && mayReturn {
+			t.Await(n.journal.Renew)
+		}
+		if mayReturn {
+			t.Await(n.journal.Disown)
 		}
 		n.fail(err)
 	})

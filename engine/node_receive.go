@@ -60,14 +60,17 @@ func (ps peers) admit(f *wire.Frame, now time.Duration) (fresh, ok bool) {
 }
 
 // Receive implements env.Receiver. It drops frames that are damaged, that belong to another cluster
-// or node, or that come from an earlier process of their sender. If a message is for a group that
-// has no replica on this node, Receive does not create one.
+// or node, or that come from an earlier process of their sender or from a snapshot of its disk. If a
+// message is for a group that has no replica on this node, Receive does not create one.
 func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 	if !n.Ready() {
 		return
 	}
 	frame, err := wire.Decode(b)
 	if err != nil || frame.Cluster != n.cfg.Cluster || frame.To != n.cfg.Node || frame.From != from {
+		return
+	}
+	if n.wentBack(&frame) || !n.trusts(&frame) {
 		return
 	}
 	now := n.env.Clock.Monotonic()
@@ -78,6 +81,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		}
 		return
 	}
+	n.noteMark(&frame)
 	if fresh {
 		delete(n.space.full, from)
 		delete(n.received, from) // a new process counts its requests anew
@@ -146,6 +150,8 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		return
 	case wire.ControlCommand, wire.ControlAnswer, wire.ControlLeads:
 		switch {
+		case o.IsIncarnationReminder() && o.Index != 0:
+			n.remindedOfMark(o)
 		case o.IsIncarnationReminder():
 			n.reminded(o.Disk, o.Incarnation)
 		case o.ID != 0 && (n.managed == nil || m.Group != metadataGroup): // static clusters have no metadata group
@@ -218,6 +224,7 @@ func (n *Node) PeerUp(peer env.NodeID) {
 	if !n.Ready() {
 		return
 	}
+	n.marks.of(peer).accepts = false // it may have restarted
 	n.announce(peer)
 	n.passedOn.connected(peer, true)
 	if n.managed != nil {
@@ -230,6 +237,7 @@ func (n *Node) PeerUp(peer env.NodeID) {
 
 // forget removes what is stored about a node that left the cluster.
 func (n *Node) forget(node env.NodeID) {
+	n.marks.forget(node)
 	if n.idle != nil {
 		n.idle.Forget(node)
 	}

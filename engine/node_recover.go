@@ -20,6 +20,7 @@ func (n *Node) recover(t *env.Task) error {
 		return err
 	}
 	j := n.journal
+	n.loadMarks(t)
 	n.ship = ship.New(n.env, &n.tasks, n.cfg.Ship, shipping{n})
 	j.OnDamage(n.damaged)
 	if n.cfg.Idle.IdleAfter != 0 {

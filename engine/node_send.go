@@ -97,7 +97,8 @@ func (n *Node) sendFrames(to env.NodeID, lane env.Lane, messages []wire.Message)
 			Cluster: n.cfg.Cluster, From: n.cfg.Node, To: to,
 			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: n.withReminder(to, messages[:count]),
 		}
-		n.env.Network.Send(to, lane, wire.AppendFrame(make([]byte, 0, size+64), &frame))
+		frame.Stamp = n.stamp(to)
+		n.env.Network.Send(to, lane, wire.AppendFrame(make([]byte, 0, size+96+len(frame.Stamp.History)), &frame))
 		messages = messages[count:]
 	}
 }

@@ -110,7 +110,7 @@ func (n *Node) retire() {
 // close makes everything durable, and closes the partitions and the journal. It continues after an
 // error, and returns the first one.
 func (n *Node) close(t *env.Task) error {
-	var first error
+	first := n.closeMarks(t)
 	// This node may be creating or removing replicas, and the current step should end first. The
 	// wait is limited, because on a full disk the step may wait for ever.
 	for end := n.env.Clock.Monotonic() + n.transferTimeout(); n.managed != nil && n.managed.updating && n.env.Clock.Monotonic() < end; {

@@ -268,6 +268,8 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 			}
 		}
 	}
+	// The directory may be a snapshot. A lost node that returns and knows better must not stop this one.
+	t.Await(n.journal.Disown)
 	for i, p := range slices.Backward(n.replicated) {
 		c := &r.Copies[i]
 		if !c.Usable || c.Stands && (n.managed == nil || p != n.managed.home) {

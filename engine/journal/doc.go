@@ -12,6 +12,9 @@
 //	seal       a batch without entries. Its watermark covers everything before it
 //	witness    a small file outside the journal's directory. It names the newest journal file,
 //	           so that Open detects if that file is missing
+//	mark       how far a process has durably written the journal. Other nodes remember it
+//	history    where the journal's earlier processes have ended. A journal that was restored
+//	           from a snapshot has a history that lacks later marks
 //	fenced     a replica that may have lost an entry or a vote. It must not take part in
 //	           its group until it is replaced
 //	unread     fenced only until the process ends, because the disk could not read some
@@ -55,6 +58,7 @@
 //	fence.go       fences groups whose data is damaged or cannot be read
 //	firstwrite.go  the first write of a file: its head, and records copied into it
 //	witness.go     the file outside the directory that shows whether a journal file is missing
+//	history.go     marks, and the history of the journal's processes
 //
 // Reading, in memory and from the files:
 //
@@ -197,8 +201,14 @@
 //	          32  8    disk
 //	          40  8    sequence number of the newest file
 //	          48  8    incarnation of the journal
-//	          56  452  zero
+//	          56  4    era: the number of calls of Disown
+//	          60  4    sequence number of the file with which the history begins; 0 if there is none
+//	          64  444  up to 27 processes, the oldest first, then zeros: the incarnation (8) and the
+//	                   position at which the process ended (8)
 //	          508 4    checksum
+//
+// The upper half of a position is the sequence number of a file, the lower half a sector in it. Programs
+// that know no history ignore it, and write zeros in its place.
 //
 // Magic and version stand at the same offsets in every version of the format. If a file has another
 // version, Open changes nothing and returns ErrVersion. There is one exception: if the checksum
@@ -238,6 +248,9 @@
 //     a part of its journal that may have listed groups, it begins another life. So does [Journal.Renew].
 //   - The journal's incarnation ([Journal.Incarnation]) grows with each Open, as long as the disk
 //     still has the newest journal file or the witness.
+//   - The history contains every mark that a process of this journal has reported, whatever crashes and
+//     reported damage lie in between. If the journal was restored from a copy, it lacks the marks of
+//     everything that was written after the copy (Lacks). Oracles: crash, old-copy-refused.
 //   - The first index is at most one above the durable checkpoint. A follower that needs older
 //     entries can therefore always be given a snapshot.
 //   - A full disk does not make the journal fail. Batches are written into files that have their
@@ -357,6 +370,8 @@
 //     taken for a torn tail.
 //   - The loss of the newest file is not noticed if the witness is lost too, or if both slots of
 //     the witness are damaged. The remaining journal then looks complete.
+//   - The history ends with the witness, and after 27 starts that wrote something. It forgives a torn
+//     last batch, which may be damage, and a newest file whose end is damaged or cannot be read.
 //   - If the newest file has grown beyond the length in its head, and then loses only what it has
 //     grown by, this is taken for a torn tail.
 //   - Damage that Scrub finds is not repaired in place: the file stays damaged until no group needs

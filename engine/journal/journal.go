@@ -30,6 +30,9 @@ type Journal struct {
 	incarnation uint64
 	randomHalf  uint32 // the lower half of the number that Incarnation returns
 
+	era, position uint64 // see Mark
+	history       []byte // see History
+
 	queue    queue
 	deferred []*group // groups whose commit index or checkpoint waits for the next batch
 	writer   writer

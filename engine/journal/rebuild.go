@@ -2,6 +2,7 @@ package journal
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -72,6 +73,7 @@ func (r *recovery) applyNewest() position {
 		last = r.files[n-1]
 		end.seq, end.offset = last.file.seq, last.head.end
 	}
+	r.ending = ending{max(end.seq, r.journal.witness.slot.seq), math.MaxInt64, true}
 	switch w := r.journal.witness.slot.seq; {
 	case w > end.seq:
 		r.fenceForLoss(r.missing(w, "the witness"))
@@ -167,7 +169,8 @@ func (r *recovery) applyOlder(f, next *chainFile) {
 // the position up to which the old files remain valid.
 func (r *recovery) applyNewestFile(f *chainFile) position {
 	end := max(f.scan.watermark(f.head.end, f.head.durableEnd), f.head.end)
-	if whole := max(f.head.fileBytes, end); whole > f.file.size {
+	whole := max(f.head.fileBytes, end)
+	if whole > f.file.size {
 		err := &DamageError{File: f.file.name, Offset: f.file.size, What: fmt.Sprintf("ends here, %d bytes were durable", whole)}
 		r.addFinding(f, f.file.size, whole, err)
 		r.journal.fenceAll(err)
@@ -184,8 +187,14 @@ func (r *recovery) applyNewestFile(f *chainFile) position {
 	r.resyncedBytes = tail - end
 	if f.scan.mayHaveBeenDurable(tail) {
 		r.judgeUnreadableTail(f, tail)
-	} else if f.scan.tornAt(tail) {
+		return prev
+	}
+	if f.scan.tornAt(tail) {
 		r.journal.env.Tracer.Trace(env.Event{Kind: env.EventTornTail, File: f.file.name, Offset: tail})
+		tail += sectorBytes // the batch may also have been durable, and damaged later
+	}
+	if whole <= f.file.size {
+		r.ending.offset, r.ending.appended = tail, tail > f.head.durableEnd
 	}
 	return prev
 }

@@ -101,6 +101,7 @@ type recovery struct {
 	retryHelps    bool  // this attempt had a read error; another attempt may succeed
 	resyncedBytes int64 // length of the batches that are copied because they may not be durable
 	findings      []finding
+	ending        ending
 }
 
 // chainFile is a journal file that recovery reads.
@@ -380,6 +381,7 @@ func (r *recovery) continueInNewFile(prev position) error {
 		}
 	}
 	j.incarnation = seq + 1
+	r.endLastRun()
 	for _, f := range r.files {
 		if f.file.seq <= prev.seq {
 			j.files = append(j.files, f.file)
@@ -389,7 +391,6 @@ func (r *recovery) continueInNewFile(prev position) error {
 	if err != nil {
 		return err
 	}
-	j.randomHalf = uint32(f.incarnation)
 	r.opened = append(r.opened, f)
 	// The old files must not be recycled before the new file exists, because they may hold the only
 	// durable copy of the records.

@@ -21,12 +21,13 @@ type groupTable struct {
 	changes []groupChange // calls of Regroup that wait for the next file
 }
 
-// groupChange is one call of Regroup or Renew.
+// groupChange is one call of Regroup, Renew or Disown.
 type groupChange struct {
-	begin []Genesis
-	end   []env.GroupID
-	renew bool
-	done  func()
+	begin  []Genesis
+	end    []env.GroupID
+	renew  bool
+	disown bool
+	done   func()
 }
 
 // Regroup begins the groups in `begin` with an empty log, and ends the groups in `end`. The
@@ -123,6 +124,9 @@ func (j *Journal) applyGroupChanges() []groupChange {
 		j.groups.born = highestBegun(j.groups.born, r.begin)
 		if r.renew {
 			j.groups.born, j.groups.life = 0, newLife(j.env.Entropy)
+		}
+		if r.disown {
+			j.witness.slot.history.era++
 		}
 	}
 	return changes

@@ -24,6 +24,7 @@ func (j *Journal) roll() {
 			return
 		}
 		j.stats.Rolls++
+		j.position = positionOf(f.seq, 0)
 		j.settleMoved(f, records)
 		j.appendTo(f)
 		for _, r := range changed {
@@ -59,6 +60,14 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 	spare := f.name
 	name := fileName(j.cfg.Dir, seq)
 	f.seq, f.incarnation = seq, j.env.Entropy.Uint64()
+	if seq == j.incarnation {
+		// The history must say where the previous process has ended before the new file hides that.
+		if j.beginRun(f); j.witness.handle != nil {
+			if err := j.writeSlot(t); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
 	copied := copies()
 	h := j.newHead(f, prev)
 	b, written := j.buildFirstWrite(f, h, copied)

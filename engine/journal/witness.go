@@ -17,11 +17,16 @@ import (
 // one of them. A slot is written and synced after a new journal file was renamed to its final name,
 // and before anything is appended to that file. The format is described in doc.go.
 //
+// The witness also holds the history of the journal (history.go). Open writes that into both slots.
+//
 // A lost witness is written again. If the witness and a journal file are lost together, the loss is
 // not noticed.
 const (
 	witnessMagic = 0x574a4b4c
 	witnessSlots = 2
+
+	witnessHistoryAt = 56
+	witnessSumAt     = 508
 )
 
 func witnessName(dir string) string { return dir + ".witness" }
@@ -38,6 +43,7 @@ type witnessSlot struct {
 	id          Identity
 	seq         uint64
 	incarnation uint64
+	history     history
 }
 
 // put writes the slot into the first sector of b.
@@ -50,7 +56,8 @@ func (w *witnessSlot) put(b []byte) {
 	for i, v := range [...]uint64{w.counter, w.id.Cluster, uint64(w.id.Node), w.id.Disk, w.seq, w.incarnation} {
 		le.PutUint64(b[8+8*i:], v)
 	}
-	le.PutUint32(b[508:], w.place().sum(b[:508]))
+	w.history.append(b[:witnessHistoryAt])
+	le.PutUint32(b[witnessSumAt:], w.place().sum(b[:witnessSumAt]))
 }
 
 // place returns the offset of the slot in the witness file, which depends on whether the counter is
@@ -72,14 +79,15 @@ func parseWitness(b []byte, slot int) (witnessSlot, error) {
 		id:          Identity{Cluster: le.Uint64(b[16:]), Node: env.NodeID(le.Uint64(b[24:])), Disk: le.Uint64(b[32:])},
 		seq:         le.Uint64(b[40:]),
 		incarnation: le.Uint64(b[48:]),
+		history:     parseHistory(b[witnessHistoryAt:witnessSumAt]),
 	}
-	if err := checkVersion(b[:508], le.Uint32(b[508:]), w.place()); err != nil {
+	if err := checkVersion(b[:witnessSumAt], le.Uint32(b[witnessSumAt:]), w.place()); err != nil {
 		return witnessSlot{}, err
 	}
 	if w.counter%witnessSlots != uint64(slot) {
 		return witnessSlot{}, errPlace
 	}
-	if w.place().sum(b[:508]) != le.Uint32(b[508:]) {
+	if w.place().sum(b[:witnessSumAt]) != le.Uint32(b[witnessSumAt:]) {
 		return witnessSlot{}, errChecksum
 	}
 	return w, nil
@@ -108,11 +116,18 @@ func newestSlot(b []byte) (witnessSlot, error) {
 // outside the journal's directory.
 func (j *Journal) updateWitness(t *env.Task, seq uint64) error {
 	w := &j.witness.slot
-	*w = witnessSlot{counter: w.counter + 1, id: j.id, seq: seq, incarnation: max(j.incarnation, w.incarnation)}
-	name := witnessName(j.cfg.Dir)
+	w.id, w.seq, w.incarnation = j.id, seq, max(j.incarnation, w.incarnation)
 	if j.witness.handle == nil {
-		return j.createWitness(t, name)
+		w.counter++
+		return j.createWitness(t, witnessName(j.cfg.Dir))
 	}
+	return j.writeSlot(t)
+}
+
+// writeSlot writes the witness into the older of its slots.
+func (j *Journal) writeSlot(t *env.Task) error {
+	w, name := &j.witness.slot, witnessName(j.cfg.Dir)
+	w.counter++
 	slot := make([]byte, sectorBytes)
 	w.put(slot)
 	if err := t.WriteAt(j.witness.handle, slot, w.place().offset); err != nil {

@@ -316,8 +316,11 @@ func (j *Journal) batchDurable() {
 	}
 	j.stats.Syncs++
 	b := &j.writer.inFlight
-	j.writer.offset, j.sealing.sealed = b.end, b.seal
 	f := j.current()
+	if !b.seal {
+		j.position = positionOf(f.seq, j.writer.offset)
+	}
+	j.writer.offset, j.sealing.sealed = b.end, b.seal
 	for i := range b.records {
 		r := &b.records[i]
 		j.traceRecord(env.EventPersisted, f, r)

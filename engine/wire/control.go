@@ -148,6 +148,11 @@ func (r *reader) control(kind byte) *Control {
 	if o.Kind == 0 || o.Kind >= controlKinds {
 		r.fail("an unknown kind of control message")
 	}
+	r.controlFields(o)
+	return o
+}
+
+func (r *reader) controlFields(o *Control) {
 	mask := r.uint16()
 	if mask&^controlKnownBits != 0 {
 		r.fail("unknown fields")
@@ -179,7 +184,6 @@ func (r *reader) control(kind byte) *Control {
 	if mask&controlDataBit != 0 {
 		o.Data = r.present()
 	}
-	return o
 }
 
 // controlLimits are the largest valid values of the numeric fields of Control, in the order of the bits

@@ -22,6 +22,10 @@
 //
 // The first twelve bytes keep their meaning in every version.
 //
+// The first message may be the frame's [Stamp]. It is encoded as a control message of the kind lost for the
+// group 0, which programs without stamps skip. Its fields are count: 83; term, index: era and position of the
+// sender's journal; incarnation, id: what the sender has seen of the receiver; data: the journal's history.
+//
 // # Message
 //
 //	uvarint  group
@@ -91,7 +95,8 @@
 //	                             incarnation: position of the piece
 //	                           also used for two notices, which answer no command and have no id:
 //	                             NodeHint: data: the registration of a node that can name the group's leader
-//	                             IncarnationReminder: disk; incarnation: the latest known one of this disk
+//	                             IncarnationReminder: disk; incarnation: the latest known one of this disk;
+//	                             term, index: if present, the era and a position that this process reported
 //	  11  leads        append  data: the groups that the node leads, see package engine; the group is 0
 //	  12  round        urgent  from: the leader; to, term; id: the round's number; count: for how many nanoseconds
 //	                           the receiver must not help to elect another leader

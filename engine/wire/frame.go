@@ -46,6 +46,7 @@ type Frame struct {
 	From, To    env.NodeID
 	Incarnation uint64 // incarnation of the sender, which grows with each start of its process
 	Disk        uint64 // disk id of the sender, drawn when its data directory was formatted
+	Stamp       Stamp
 	Messages    []Message
 }
 
@@ -53,6 +54,10 @@ type Frame struct {
 func AppendFrame(dst []byte, f *Frame) []byte {
 	start := len(dst)
 	dst = append(dst, make([]byte, HeaderBytes)...)
+	count := len(f.Messages)
+	if f.Stamp.Present {
+		dst, count = f.Stamp.append(dst), count+1
+	}
 	for i := range f.Messages {
 		dst = appendMessage(dst, &f.Messages[i])
 	}
@@ -63,7 +68,7 @@ func AppendFrame(dst []byte, f *Frame) []byte {
 	le := binary.LittleEndian
 	le.PutUint32(b[lengthAt:], uint32(len(b)))
 	le.PutUint32(b[versionAt:], version)
-	le.PutUint32(b[countAt:], uint32(len(f.Messages)))
+	le.PutUint32(b[countAt:], uint32(count))
 	le.PutUint64(b[clusterAt:], f.Cluster)
 	le.PutUint64(b[fromAt:], uint64(f.From))
 	le.PutUint64(b[toAt:], uint64(f.To))
@@ -91,6 +96,11 @@ func Decode(b []byte) (Frame, error) {
 		return Frame{}, fmt.Errorf("%w: %d messages in %d bytes", ErrMalformed, count, len(b)-HeaderBytes)
 	}
 	r := reader{b: b, at: HeaderBytes}
+	if count > 0 {
+		if f.Stamp = r.stamp(); f.Stamp.Present {
+			count--
+		}
+	}
 	var blocks []block
 	f.Messages, blocks = memoryFor(count)
 	for i := range f.Messages {

@@ -1,0 +1,127 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// A snapshot of a running node's disk has the incarnation of that process, so a start on the snapshot looks
+// like an ordinary restart. To tell the two apart, each frame says how far the sender's journal is durable,
+// and the receiver remembers this mark (node_marks_store.go). A new process adds the history of its journal to
+// its frames until the receiver has accepted it. If the history lacks the mark, the receiver drops the frames
+// and answers with the mark. The sender checks it, and ends (node_outdated.go).
+
+// marks has what this node knows about the journals of other nodes.
+type marks struct {
+	nodes []*peerMark // sorted by node
+	store markStore
+}
+
+// peerMark is the furthest that another node's journal was seen.
+type peerMark struct {
+	node env.NodeID
+	disk uint64
+	mark journal.Mark // its Position is 0 if nothing is known
+	// accepts says that the other node needs no history, because it has accepted this process. It is not stored.
+	accepts bool
+}
+
+func (ms *marks) of(node env.NodeID) *peerMark {
+	i, found := slices.BinarySearchFunc(ms.nodes, node, func(m *peerMark, node env.NodeID) int { return cmp.Compare(m.node, node) })
+	if !found {
+		ms.nodes = slices.Insert(ms.nodes, i, &peerMark{node: node})
+	}
+	return ms.nodes[i]
+}
+
+func (ms *marks) forget(node env.NodeID) {
+	ms.nodes = slices.DeleteFunc(ms.nodes, func(m *peerMark) bool { return m.node == node })
+}
+
+// stamp returns the stamp of a frame to another node.
+func (n *Node) stamp(to env.NodeID) wire.Stamp {
+	own, known := n.journal.Mark(), n.marks.of(to)
+	s := wire.Stamp{Present: true, Era: own.Era, Position: own.Position}
+	if p := n.peers[to]; p != nil {
+		if s.Seen = p.incarnation; known.mark.Incarnation == p.incarnation {
+			s.SeenPosition = known.mark.Position
+		}
+	}
+	if !known.accepts {
+		s.History = n.journal.History()
+	}
+	return s
+}
+
+// trusts reports whether the sender of a frame still has everything that this node has seen it write. If not, or
+// if the frame does not show it, trusts answers the sender.
+func (n *Node) trusts(f *wire.Frame) bool {
+	known, p := n.marks.of(f.From), n.peers[f.From]
+	known.accepts = !f.Stamp.Present || f.Stamp.Seen == n.journal.Incarnation()
+	switch {
+	case !f.Stamp.Present, known.mark.Position == 0, known.disk != f.Disk, known.mark.Incarnation == f.Incarnation:
+		return true
+	case p != nil && p.disk == f.Disk && p.incarnation == f.Incarnation:
+		return true // an earlier frame had the history
+	case f.Stamp.History == nil:
+		n.announce(f.From) // this node has restarted, which the stamp of the answer shows
+	case journal.Lacks(f.Stamp.History, known.mark):
+		n.Send(f.From, wire.Message{Own: markReminder(known)})
+	default:
+		return true
+	}
+	// Two nodes on snapshots may refuse each other. They must still learn about themselves.
+	for _, m := range f.Messages {
+		if m.Own != nil && m.Own.IsIncarnationReminder() && m.Own.Index != 0 {
+			n.remindedOfMark(m.Own)
+		}
+	}
+	return false
+}
+
+// noteMark remembers the mark in a frame that this node has accepted.
+func (n *Node) noteMark(f *wire.Frame) {
+	known := n.marks.of(f.From)
+	if f.Stamp.Position == 0 || known.mark.Incarnation == f.Incarnation && f.Stamp.Position <= known.mark.Position {
+		return
+	}
+	known.disk, known.mark = f.Disk, journal.Mark{Incarnation: f.Incarnation, Era: f.Stamp.Era, Position: f.Stamp.Position}
+	n.storeMarksSoon()
+}
+
+// markReminder returns the message that tells a node how far its journal has been.
+func markReminder(known *peerMark) *wire.Control {
+	o := wire.IncarnationReminder(known.disk, known.mark.Incarnation)
+	o.Term, o.Index = known.mark.Era, known.mark.Position
+	return o
+}
+
+// remindedOfMark ends the node if its journal lacks the mark in a reminder. The reminder may also answer a late
+// frame of an earlier process.
+func (n *Node) remindedOfMark(o *wire.Control) {
+	seen := journal.Mark{Incarnation: o.Incarnation, Era: o.Term, Position: o.Index}
+	if o.Disk == n.journal.Disk() && journal.Lacks(n.journal.History(), seen) {
+		n.endAsOldCopy(lacking(seen), true)
+	}
+}
+
+// wentBack reports whether the sender of a frame has seen this very process further ahead than it is, and ends
+// the node if so. That happens if a virtual machine is set back together with its memory.
+func (n *Node) wentBack(f *wire.Frame) bool {
+	own := n.journal.Mark()
+	if f.Stamp.Seen != own.Incarnation || f.Stamp.SeenPosition <= own.Position {
+		return false
+	}
+	own.Position = f.Stamp.SeenPosition
+	n.endAsOldCopy(lacking(own), true)
+	return true
+}
+
+func lacking(seen journal.Mark) string {
+	return fmt.Sprintf("another node has seen its journal further ahead (incarnation %x, position %x), as after the restore of a snapshot", seen.Incarnation, seen.Position)
+}
