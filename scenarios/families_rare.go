@@ -22,6 +22,7 @@ var rareFamilies = []family{
 	{name: "lost nodes", apart: true, managed: true, onPPM: 400_000, draw: drawLostNodes},
 	{name: "lost end", apart: true, onPPM: 100_000, draw: drawLostEnd},
 	{name: "old copy", apart: true, onPPM: 150_000, draw: drawOldCopy},
+	{name: "snapshot of a disk", apart: true, onPPM: 150_000, draw: drawDiskSnapshot},
 }
 
 // drawLostEnd cuts the end off a file.

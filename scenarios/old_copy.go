@@ -34,12 +34,7 @@ func drawOldCopy(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault 
 	if s.Replication < 3 || s.Unreplicated > 0 {
 		return nil // most disks would be spared
 	}
-	nodes := make([]uint64, s.Nodes)
-	for i := range nodes {
-		nodes[i] = uint64(i + 1)
-	}
-	draw.Shuffle(len(nodes), func(i, k int) { nodes[i], nodes[k] = nodes[k], nodes[i] })
-	target, stale, others := nodes[:1], nodes[1:2], nodes[2:]
+	target, stale, others := drawRoles(s, draw)
 	age := drawNs(draw, 2*time.Second, 6*time.Second)
 	back, during := at+age, func() int64 { return at + draw.Between(age/4, age*3/4) }
 	faults := []cluster.Fault{{AtNs: at, ForNs: age, Kind: cluster.OldCopy, Nodes: target, Formatted: draw.Chance(1, 3)}}
@@ -61,4 +56,14 @@ func drawOldCopy(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault 
 		maybe(cluster.Fault{AtNs: during(), ForNs: int64(time.Hour), Kind: cluster.CreateTopic, Count: 1})
 	}
 	return faults
+}
+
+// drawRoles chooses the node whose disk is copied, and a node that will miss entries.
+func drawRoles(s *cluster.Schedule, draw *sim.Rand) (target, stale, others []uint64) {
+	nodes := make([]uint64, s.Nodes)
+	for i := range nodes {
+		nodes[i] = uint64(i + 1)
+	}
+	draw.Shuffle(len(nodes), func(i, k int) { nodes[i], nodes[k] = nodes[k], nodes[i] })
+	return nodes[:1], nodes[1:2], nodes[2:]
 }

@@ -159,6 +159,7 @@ const (
 	DiskLost
 	OldCopyRestored
 	OldCopyRefused
+	OldCopyBelieved
 	SpaceRefused
 	ReplicaFenced
 	DamageWithheld
@@ -403,6 +404,7 @@ var probes = [probeCount]Probe{
 	DiskLost:         {Name: "damage/disk-lost", About: "a machine lost its disk"},
 	OldCopyRestored:  {Name: "damage/old-copy", About: "a disk was restored from an old copy"},
 	OldCopyRefused:   {Name: "damage/old-copy-refused", About: "a node learnt that it runs on an old copy, and stopped itself"},
+	OldCopyBelieved:  {Name: "damage/old-copy-believed", About: "a node that could not recognize an old copy got its messages of raft"},
 	SpaceRefused:     {Name: "damage/no-space", About: "a process found its disk full"},
 	ReplicaFenced:    {Name: "damage/replica-fenced", About: "a replica was fenced"},
 	DamageWithheld:   {Name: "damage/withheld", About: "damage was not injected because too few replicas would have remained undamaged"},

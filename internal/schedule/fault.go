@@ -112,6 +112,11 @@ type Fault struct {
 	// after its node has refused to run on it.
 	Formatted bool `json:"formatted,omitempty"`
 
+	// Running makes an old copy a snapshot: the node continues to run while its disk is copied.
+	Running bool `json:"running,omitempty"`
+	// Unnoticed lets the messages of an old copy also reach the nodes that cannot recognize it.
+	Unnoticed bool `json:"unnoticed,omitempty"`
+
 	// Unreplicated makes the created topic have one copy of each partition,
 	// without raft.
 	Unreplicated bool `json:"unreplicated,omitempty"`

@@ -91,7 +91,7 @@ const (
 	// LostDisk turns the targets off and replaces their disks with empty ones.
 	LostDisk = "lost-disk"
 	// OldCopy restarts the targets and copies their disks in between. When the fault ends, it turns them off
-	// and starts them on these copies.
+	// and starts them on these copies. With Fault.Running, the targets do not restart for the copy.
 	OldCopy = "old-copy"
 	// SwapDisks moves each target's disk to the next target.
 	SwapDisks = "swap-disks"

@@ -144,6 +144,7 @@ type Cluster struct {
 	transactions *simclients.Transactions // nil if the load has none
 
 	takenNs  sim.Time // when an operator let the last node continue alone; 0 if this did not happen
+	believed believed
 	loadedNs sim.Time
 	movedNs  sim.Time // when a partition was last created, or got other target nodes
 	jobsNs   sim.Time // when the run last looked at the background jobs
@@ -253,7 +254,7 @@ func (c *Cluster) attach(p *process) env.Network {
 		n = &limited{Network: n, p: p}
 	}
 	if slices.ContainsFunc(c.schedule.Faults, func(f Fault) bool { return f.Kind == OldCopy }) {
-		n = &witness{Network: n, p: p, heard: map[env.NodeID]uint64{}}
+		n = &witness{Network: n, p: p, heard: map[env.NodeID]uint64{}, accepted: map[env.NodeID]uint64{}}
 	}
 	if c.options.network != nil {
 		n = c.options.network(p.host.id, n)

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/probes"
 	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // A node that runs on an old copy of its data directory has forgotten votes and entries, and cannot know it. So it
@@ -29,20 +30,30 @@ func init() {
 type oldCopy struct {
 	backup   *diskmodel.Backup // nil unless a copy waits to be restored
 	by       *Fault            // the fault that has made the copy
-	restored bool              // the present disk was restored from the copy
-	unaware  bool              // the node has not learnt that yet, or has not stored it
+	copiedNs sim.Time
+	restored bool // the present disk was restored from the copy
+	unaware  bool // the node has not learnt that yet, or has not stored it
 	// incarnations has those of the processes that started while the node was unaware. Their frames may arrive late.
 	incarnations []uint64
+	snapshot     *snapshot // nil without Fault.Running
 }
 
-// beginOldCopy ends the process of each target, copies its disk, and starts it again.
+// beginOldCopy ends the process of each target, copies its disk, and starts it again. With Fault.Running, it only
+// copies the disk.
 func (c *Cluster) beginOldCopy(f *Fault, targets []*host) {
 	for _, h := range targets {
-		h.crash()
-		if h.old.backup == nil && c.mayGoBack(h) {
-			h.old.backup, h.old.by = h.disk.Backup(), f
+		if !f.Running {
+			h.crash()
 		}
-		h.startUnlessDown()
+		if h.old.backup == nil && c.mayGoBack(h) {
+			h.old.backup, h.old.by, h.old.copiedNs, h.old.snapshot = h.disk.Backup(), f, c.k.Now(), nil
+			if f.Running {
+				h.old.snapshot = &snapshot{frames: map[string]bool{}}
+			}
+		}
+		if !f.Running {
+			h.startUnlessDown()
+		}
 	}
 }
 
@@ -60,6 +71,9 @@ func (c *Cluster) endOldCopy(f *Fault, targets []*host) {
 		c.loseDisk(h, "old copy restored")
 		h.disk.Restore(backup)
 		h.old.restored, h.old.unaware = true, true
+		if s := h.old.snapshot; s != nil {
+			s.damages = c.count.damages
+		}
 		c.probes.Reach(probes.OldCopyRestored)
 		h.startUnlessDown()
 	}
@@ -102,6 +116,9 @@ type unaware process
 
 func (t *unaware) Trace(e env.Event) {
 	(*offline)(t).Trace(e)
+	if s := t.host.old.snapshot; s != nil && e.Kind == env.EventFenced {
+		s.fenced = true
+	}
 	if e.Kind == env.EventBooted {
 		t.announced = e.Incarnation()
 		t.host.old.incarnations = append(t.host.old.incarnations, t.announced)
@@ -109,13 +126,15 @@ func (t *unaware) Trace(e env.Event) {
 }
 
 // witness is the network of a process in a run with the fault OldCopy. The engine promises to refuse an old copy only
-// if it knows a later incarnation of the disk. So witness keeps track of what the process knows, and drops the frames
-// of an old copy if the process could not tell.
+// if it knows a later incarnation of the disk, or has seen its journal further ahead. So witness keeps track of what
+// the process knows, and drops the frames of an old copy if the process could not tell, except with Fault.Unnoticed.
 type witness struct {
 	env.Network
 	env.Receiver
 	p     *process
 	heard map[env.NodeID]uint64 // the latest incarnation from which the process has got a frame
+	// accepted has the incarnations that the process has named in its latest frames to the other nodes.
+	accepted map[env.NodeID]uint64
 }
 
 func (w *witness) Attach(r env.Receiver) {
@@ -129,9 +148,13 @@ func (w *witness) Receive(from env.NodeID, lane env.Lane, frame []byte) {
 	case err != nil || w.p.node == nil || !w.p.node.Ready():
 	case !slices.Contains(sender.old.incarnations, f.Incarnation):
 		if !sender.damage.any() {
+			w.noteAhead(sender, &f, frame)
 			w.heard[from] = max(w.heard[from], f.Incarnation)
 		}
-	case !w.canTell(&f):
+	case w.sawAhead(sender), w.canTell(&f):
+	case sender.old.by.Unnoticed && !w.p.c.healed:
+		w.p.c.believe(sender, &f)
+	default:
 		if w.p.c.healed && sender.old.unaware {
 			sender.giveUpOldCopy() // perhaps no node is left that can tell
 		}

@@ -177,7 +177,7 @@ func (c *Cluster) result() *Result {
 		ops = c.load.Operations()
 	}
 	history := c.history()
-	report := c.judge(history)
+	report := c.believed.excuse(c.judge(history))
 	r := &Result{
 		Unrecoverable: c.proof, Unproven: c.unproven(), Seed: c.schedule.Seed, Scenario: c.schedule.Scenario, Hash: c.k.Hash(),
 		Passed: report.Passed() && len(report.Violations) == 0, Violations: report.Violations,

@@ -102,6 +102,7 @@ func (c *Cluster) feed(e checker.Event) {
 func (p *process) follow(e *env.Event) {
 	c := p.c
 	p.followSnapshot(e)
+	p.followSnapshotted(e)
 	p.noteRare(e)
 	c.count.event(e)
 	switch e.Kind {
