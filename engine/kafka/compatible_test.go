@@ -265,3 +265,18 @@ func TestTopicsAreFoundByID(t *testing.T) {
 		}
 	}
 }
+
+// TestNodesReportAVersion asks as kafka-ui does. It reads the number before the hyphen, and needs 2.6 for quotas.
+func TestNodesReportAVersion(t *testing.T) {
+	r := kmsg.NewPtrDescribeConfigsRequest()
+	r.Version, r.Resources = 4, []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"}}
+	version := ""
+	for _, c := range ask[*kmsg.DescribeConfigsResponse](t, newMetadataNode(t), r).Resources[0].Configs {
+		if c.Name == "inter.broker.protocol.version" {
+			version = *c.Value
+		}
+	}
+	if version != "4.0-IV3" {
+		t.Errorf("the version is %q", version)
+	}
+}

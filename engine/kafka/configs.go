@@ -138,6 +138,10 @@ func byDefault(name, value string, kind kmsg.ConfigType) config {
 	return c
 }
 
+// kafkaVersion is the release of Apache Kafka whose features tools may expect: the first one with both the
+// consumer protocol of KIP-848 and transaction.version 2. The tool kafka-ui shows it, and enables functions by it.
+const kafkaVersion = "4.0-IV3"
+
 // brokerConfigs returns settings of this node that Kafka's tools look at. The parameter `state` is
 // nil in a static cluster.
 func brokerConfigs(state *metadata.State, node string) (out []config) {
@@ -145,6 +149,7 @@ func brokerConfigs(state *metadata.State, node string) (out []config) {
 		byDefault("auto.create.topics.enable", "false", kmsg.ConfigTypeBoolean),
 		byDefault("compression.type", "producer", kmsg.ConfigTypeString),
 		byDefault("delete.topic.enable", strconv.FormatBool(state != nil), kmsg.ConfigTypeBoolean),
+		byDefault("inter.broker.protocol.version", kafkaVersion, kmsg.ConfigTypeString),
 		byDefault("node.id", node, kmsg.ConfigTypeInt),
 		byDefault("num.partitions", strconv.Itoa(usualPartitions), kmsg.ConfigTypeInt),
 		byDefault("unclean.leader.election.enable", "false", kmsg.ConfigTypeBoolean),

@@ -14,7 +14,8 @@ type Marker struct {
 }
 
 // firstOffsetKey names the record header that has Marker.FirstOffset. Kafka's markers have no headers, and
-// its clients read only the key. With the header, a segment alone says which transactions its markers abort.
+// its clients get none (see PlainMarkers). With the header, a segment alone says which transactions its markers
+// abort.
 const firstOffsetKey = "first"
 
 // Batch returns the control batch, with base offset 0.
@@ -53,6 +54,50 @@ func ParseMarker(batch []byte) (m Marker, ok bool) {
 		}
 	}
 	return Marker{}, false
+}
+
+// PlainMarkers returns consecutive batches as Kafka's clients expect them: the markers have no headers. It does
+// not change its argument, and copies it only if a marker has a header.
+func PlainMarkers(batches []byte) []byte {
+	var out []byte
+	copied := 0
+	for at := 0; at < len(batches); {
+		h, err := ParseHeader(batches[at:])
+		if err != nil || h.Bytes > len(batches)-at {
+			break
+		}
+		if plain := plainMarker(batches[at:at+h.Bytes], &h); plain != nil {
+			if out == nil {
+				out = make([]byte, 0, len(batches))
+			}
+			out = append(append(out, batches[copied:at]...), plain...)
+			copied = at + h.Bytes
+		}
+		at += h.Bytes
+	}
+	if out == nil {
+		return batches
+	}
+	return append(out, batches[copied:]...)
+}
+
+// plainMarker returns a copy of a marker without its headers, or nil if the batch is no marker with headers.
+func plainMarker(batch []byte, h *Header) []byte {
+	if !h.Control() || h.Count != 1 {
+		return nil
+	}
+	for r, err := range Records(batch) {
+		if err == nil && len(r.Headers) > 0 {
+			b := NewBuilder(h.BaseTimestamp)
+			b.Add(r.Timestamp, r.Key, r.Value)
+			plain := b.Build()
+			copy(plain, batch[:lengthAt])
+			copy(plain[epochAt:], batch[epochAt:HeaderBytes])
+			seal(plain)
+			return plain
+		}
+	}
+	return nil
 }
 
 // SetTransactional marks a batch as a part of its producer's transaction, in place, and updates the
