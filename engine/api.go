@@ -95,27 +95,6 @@ type FetchRequest struct {
 	Group *FetchGroup
 }
 
-// FetchGroup joins the fetches that belong to one request of a client. As soon as one of them is
-// answered, the others stop waiting for more records and are answered, too. The zero value is ready
-// for use.
-type FetchGroup struct {
-	ended   bool
-	waiting []func() // each function answers one waiting fetch
-	bytes   int      // what the fetches have read so far
-}
-
-// end answers all waiting fetches of the group.
-func (g *FetchGroup) end() {
-	if g == nil || g.ended {
-		return
-	}
-	waiting := g.waiting
-	g.ended, g.waiting = true, nil
-	for _, answer := range waiting {
-		answer()
-	}
-}
-
 // FetchResponse contains consecutive batches of committed records. Each batch is complete. The
 // first batch contains the requested offset, and may begin before it. If compaction has removed the
 // whole batch with this offset, the response begins with the next batch.

@@ -96,7 +96,8 @@ type Node struct {
 	commands  commands
 	reads     readBuffers
 	opener    record.Opener // opens the batches of requests without record.Opened
-	fetched   int64         // sum of MaxBytes of the fetches whose records are being read
+	fetched   int64         // bytes that fetches are reading from the disk
+	diskReads diskReads     // reads that wait for their turn
 	searches  searches      // searches by timestamp
 	transfers []transfer    // requests of clients to transfer leadership that are not answered yet
 	passedOn  passedOn

@@ -20,6 +20,8 @@ const (
 	// two, and at least leastReadBytes.
 	readBufferBytes = 256 << 10
 	leastReadBytes  = 16 << 10
+	// oversize limits how many times larger than a read its buffer may be.
+	oversize = 4
 )
 
 // readBufferSize returns the size of a new buffer for a read of n bytes.
@@ -32,9 +34,13 @@ func readBufferSize(n int) int {
 	return (n + readBufferBytes - 1) / readBufferBytes * readBufferBytes
 }
 
-// take returns a buffer of n bytes, which may still have its earlier content.
+// take returns a buffer of n bytes, which may still have its earlier content. Its memory is never much
+// larger, because the limits of the node count only what is read.
 func (r *readBuffers) take(n int) []byte {
-	for last := len(r.unused) - 1; last >= 0; last-- {
+	if n < leastReadBytes/oversize {
+		return make([]byte, n)
+	}
+	for last := len(r.unused) - 1; last >= 0 && cap(r.unused[last]) <= oversize*n; last-- {
 		b := r.unused[last]
 		r.unused[last] = nil
 		r.unused, r.bytes = r.unused[:last], r.bytes-cap(b)
@@ -50,7 +56,7 @@ func (r *readBuffers) take(n int) []byte {
 // unusedReadBytes.
 func (r *readBuffers) give(buffers [][]byte) {
 	for _, b := range buffers {
-		if r.bytes+cap(b) <= unusedReadBytes {
+		if cap(b) >= leastReadBytes && r.bytes+cap(b) <= unusedReadBytes {
 			r.unused, r.bytes = append(r.unused, b), r.bytes+cap(b)
 		}
 	}

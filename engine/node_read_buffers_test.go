@@ -27,3 +27,14 @@ func TestReadBuffersAreReusedAndFreed(t *testing.T) {
 		t.Errorf("%d buffers are kept although none was needed", len(r.unused))
 	}
 }
+
+// TestSmallReadsGetSmallBuffers checks that the memory of a read is in proportion to its size.
+func TestSmallReadsGetSmallBuffers(t *testing.T) {
+	var r readBuffers
+	r.give([][]byte{make([]byte, 4<<20)})
+	for _, n := range []int{100, 5000, 300 << 10} {
+		if b := r.take(n); len(b) != n || cap(b) > oversize*n {
+			t.Errorf("a read of %d bytes got %d", n, cap(b))
+		}
+	}
+}

@@ -31,7 +31,7 @@ const maxWait = 24 * time.Hour
 // fetches are the reads of a partition that are not answered yet.
 type fetches struct {
 	waiting []*fetch // fetches that wait for more records
-	reading []*fetch // fetches that read from the disk
+	reading []*fetch // fetches that read from the disk, or wait for their turn to do so
 }
 
 // Fetch reads committed batches. The function `done` is called exactly once, unless the node is
@@ -50,7 +50,7 @@ func (n *Node) fetch(p *partition, code Code, r FetchRequest, done func(FetchRes
 	if code != None {
 		leader, epoch := n.leaderHint(r.Topic, r.Partition)
 		done(FetchResponse{Err: code, HighWatermark: -1, LastStable: -1, LogStart: -1, Leader: leader, LeaderEpoch: epoch})
-		r.Group.end()
+		r.Group.End()
 		return
 	}
 	if r.MaxBytes <= 0 || r.MaxBytes > n.cfg.MaxFetchBytes {
@@ -87,6 +87,9 @@ func (p *partition) confirm(f *fetch) {
 
 // fetch answers the request at once, or waits for more records if the request allows that.
 func (p *partition) fetch(f *fetch) {
+	p.unhold(f)
+	p.node.reads.give(f.lent) // the batches are read again
+	f.lent = nil
 	code, end := p.checkFetch(&f.request), p.log.EndOffset()
 	if code == OffsetOutOfRange && f.request.Offset > end && !f.confirmed {
 		// The requested offset is beyond the end of this node's log. Perhaps another node leads the
@@ -104,30 +107,72 @@ func (p *partition) fetch(f *fetch) {
 		p.await(f, nil)
 		return
 	}
-	n, bytes := p.node, int64(f.request.MaxBytes)
-	if len(p.fetches.reading)+len(p.fetches.waiting) >= n.cfg.MaxWaiters || n.fetched > 0 && n.fetched+bytes > n.cfg.FetchBytes {
+	switch g := f.request.Group; {
+	case len(p.fetches.reading) >= p.node.cfg.MaxWaiters:
+		p.answerFetch(f, ThrottlingQuotaExceeded, nil)
+	case g.room(f) > 0:
+		p.reserve(f, end, g.room(f))
+	case g.reserved > 0:
+		p.fetches.reading = append(p.fetches.reading, f)
+		g.deferred = append(g.deferred, func() {
+			if p.stopsReading(f); f.done != nil && !p.node.stopped {
+				p.fetch(f)
+			}
+		})
+	default:
+		p.answerFetch(f, None, nil) // other partitions have filled the response
+	}
+}
+
+// reserve reads up to the offset `end` as soon as the node has room for the batches.
+func (p *partition) reserve(f *fetch, end int64, maxBytes int) {
+	n, g, bytes := p.node, f.request.Group, p.diskBytes(f.request.Offset, maxBytes)
+	if g == nil && !n.fitsFetchBytes(n.diskReads.single, bytes) {
 		p.answerFetch(f, ThrottlingQuotaExceeded, nil)
 		return
 	}
+	count := func(bytes int64) {
+		if g == nil {
+			n.diskReads.single += bytes
+		} else {
+			g.reserved += int(bytes)
+		}
+	}
+	done := func(batches []byte, err error) {
+		count(-bytes)
+		n.endRead(bytes)
+		p.read(f, end, batches, err)
+		g.resume()
+	}
+	count(bytes)
 	p.fetches.reading = append(p.fetches.reading, f)
-	n.fetched += bytes
+	n.readInTurn(bytes, func() {
+		if f.done == nil { // the replica has ended meanwhile
+			done(nil, nil)
+			return
+		}
+		p.readLog(f, end, maxBytes, done)
+	})
+}
+
+// readLog reads into memory that the node lends to the fetch.
+func (p *partition) readLog(f *fetch, end int64, maxBytes int, done func(batches []byte, err error)) {
 	var lent [][]byte
 	memory := func(size int) []byte {
-		b := n.reads.take(size)
+		b := p.node.reads.take(size)
 		lent = append(lent, b)
 		return b
 	}
 	read := func(batches []byte, err error) {
-		n.fetched -= bytes
-		f.lent = append(f.lent, lent...)
-		p.read(f, end, batches, err)
+		f.lent = lent
+		done(batches, err)
 	}
 	log, ok := p.log.(*wal.Log)
 	if !ok || !f.request.ReadCommitted {
-		p.log.ReadInto(memory, f.request.Offset, end, f.request.MaxBytes, read)
+		p.log.ReadInto(memory, f.request.Offset, end, maxBytes, read)
 		return
 	}
-	log.ReadCommitted(memory, f.request.Offset, end, f.request.MaxBytes, func(batches []byte, aborted []wal.Aborted, err error) {
+	log.ReadCommitted(memory, f.request.Offset, end, maxBytes, func(batches []byte, aborted []wal.Aborted, err error) {
 		f.aborted = aborted
 		read(batches, err)
 	})
@@ -137,9 +182,7 @@ func (p *partition) fetch(f *fetch) {
 // readEnd from the time when the read began. Since then the fetch may have been answered, the log
 // may have grown, or this node may have lost the leadership.
 func (p *partition) read(f *fetch, end int64, batches []byte, err error) {
-	if i := slices.Index(p.fetches.reading, f); i >= 0 {
-		p.fetches.reading = slices.Delete(p.fetches.reading, i, i+1)
-	}
+	p.stopsReading(f)
 	switch {
 	case f.done == nil:
 	case errors.Is(err, wal.ErrReplaced):
@@ -157,6 +200,12 @@ func (p *partition) read(f *fetch, end int64, batches []byte, err error) {
 		p.fetch(f)
 	default:
 		p.await(f, batches)
+	}
+}
+
+func (p *partition) stopsReading(f *fetch) {
+	if i := slices.Index(p.fetches.reading, f); i >= 0 {
+		p.fetches.reading = slices.Delete(p.fetches.reading, i, i+1)
 	}
 }
 
@@ -194,20 +243,29 @@ func (p *partition) checkFetch(r *FetchRequest) Code {
 	return None
 }
 
-// await makes a fetch wait until more records are applied or its deadline passes.
+// await makes a fetch wait until more records are applied or its deadline passes. If too many fetches
+// wait, or they keep too many bytes, it is answered at once.
 func (p *partition) await(f *fetch, have []byte) {
-	g := f.request.Group
-	if p.node.env.Clock.Monotonic() >= f.deadline || len(p.fetches.waiting) >= p.node.cfg.MaxWaiters || g != nil && g.ended {
+	n, g := p.node, f.request.Group
+	crowded := len(p.fetches.waiting) >= n.cfg.MaxWaiters || !n.fitsFetchBytes(n.diskReads.held, int64(len(have)))
+	if n.env.Clock.Monotonic() >= f.deadline || crowded || g != nil && g.ended {
 		p.answerFetch(f, None, have)
 		return
 	}
 	p.fetches.waiting = append(p.fetches.waiting, f)
 	f.have = have
+	n.diskReads.held += int64(len(have))
 	if g != nil && !f.joined {
 		f.joined = true
 		g.waiting = append(g.waiting, func() { p.endWait(f) })
 	}
 	p.node.needTicks(p)
+}
+
+// unhold drops the batches that a fetch has kept while it waited.
+func (p *partition) unhold(f *fetch) {
+	p.node.diskReads.held -= int64(len(f.have))
+	f.have = nil
 }
 
 // endWait answers a fetch that still waits for more records with the batches that were already
@@ -236,11 +294,12 @@ func (p *partition) answerFetch(f *fetch, code Code, batches []byte) {
 		return
 	}
 	f.done = nil
+	p.unhold(f)
 	response := FetchResponse{
 		Err: code, HighWatermark: -1, LastStable: -1, LogStart: p.log.StartOffset(), Batches: batches,
 		Leader: p.leader(), LeaderEpoch: p.leaderEpoch(),
 	}
-	if code == None || code == OffsetOutOfRange {
+	if code == None || code == OffsetOutOfRange || code == ThrottlingQuotaExceeded && f.request.Offset <= p.log.EndOffset() {
 		response.HighWatermark, response.LastStable = p.log.EndOffset(), p.readEnd(true)
 	}
 	if len(batches) > 0 {
@@ -250,7 +309,7 @@ func (p *partition) answerFetch(f *fetch, code Code, batches []byte) {
 		response.Release = func() { p.node.reads.give(lent) }
 	}
 	done(response)
-	f.request.Group.end()
+	f.request.Group.End()
 }
 
 // Applied implements replica.Host. It tries the waiting fetches again.

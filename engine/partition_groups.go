@@ -135,6 +135,8 @@ func groupCode(o replica.Outcome) groups.Code {
 		return groups.OK
 	case NotLeaderOrFollower:
 		return groups.NotCoordinator
+	case ThrottlingQuotaExceeded:
+		return groups.CoordinatorLoadInProgress // clients try again without looking for another coordinator
 	default:
 		return groups.CoordinatorNotAvailable
 	}

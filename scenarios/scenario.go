@@ -38,7 +38,7 @@ func All() []Scenario {
 		leaderElection(), networkPartition(), crashRecovery(), slowFollower(), loadWithFailover(),
 		killRestartAck(), powerLossAll(), partKill(), rotPartKill(), pausedLeader(), suspendedLeader(), suspendedLeaderWithLeases(), wrongClock(),
 		leasesUnderDrift(), leasesBeyondDrift(), delayedTransfer(), idleGroups(), stalledLeader(), retries(), lonelyCandidate(), lateAnswers(), unprovenLeader(), hastyChanges(), absentVoters(), oneReplica(), givenUp(), lastCopy(), oldCopy(),
-		damaged(), beyond(), largeBatches(),
+		damaged(), beyond(), largeBatches(), overload(),
 	}, storage(), crashPointScenarios())
 }
 

@@ -27,6 +27,9 @@ func (l *Log) Read(offset, limit int64, maxBytes int, done func(batches []byte, 
 	l.ReadInto(func(n int) []byte { return make([]byte, n) }, offset, limit, maxBytes, done)
 }
 
+// DiskBytes estimates the size of a read as wal.Log.DiskBytes does.
+func (l *Log) DiskBytes(offset int64, maxBytes int) int64 { return l.wal.DiskBytes(offset, maxBytes) }
+
 // FirstSince searches as wal.Log.FirstSince does, but finds only durable records.
 func (l *Log) FirstSince(t *env.Task, sinceMs, limit int64, deadline time.Duration) (record.Timed, error) {
 	return l.wal.FirstSince(t, sinceMs, min(limit, l.end), deadline)

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,7 +21,8 @@ type repeat struct {
 // repeated lists, for each request, the codes of passing failures after which its clients try again.
 // They take any other code for a final failure. The first code of a list is known to all clients. It
 // replaces each passing failure that is not in the list, or that is too new for the version of the
-// request. Requests that are not in the table have the list `administrative`.
+// request, unless that failure is overload (see `busy`). Requests that are not in the table have the list
+// `administrative`.
 //
 // The sources are the comments of Kafka's message definitions, and what its Java clients do with the
 // codes.
@@ -37,9 +39,11 @@ var repeated = map[kmsg.Key][]repeat{
 	},
 	kmsg.ListOffsets: {
 		{engine.NotLeaderOrFollower, 0}, {engine.KafkaStorageError, 3}, {engine.FencedLeaderEpoch, 4}, {engine.UnknownLeaderEpoch, 4}, {engine.OffsetNotAvailable, 5},
+		{engine.RequestTimedOut, 0},
 	},
 	kmsg.OffsetForLeaderEpoch: {
 		{engine.NotLeaderOrFollower, 0}, {engine.KafkaStorageError, 2}, {engine.FencedLeaderEpoch, 2}, {engine.UnknownLeaderEpoch, 2}, {engine.OffsetNotAvailable, 3},
+		{engine.RequestTimedOut, 0},
 	},
 	kmsg.DeleteRecords: {{engine.NotLeaderOrFollower, 0}, {engine.RequestTimedOut, 0}, {engine.KafkaStorageError, 1}},
 	kmsg.Metadata:      {{engine.LeaderNotAvailable, 0}},
@@ -81,6 +85,18 @@ var (
 	coordinated    = []repeat{{unavailable, 0}, {loading, 0}}
 )
 
+// busy has the code that replaces THROTTLING_QUOTA_EXCEEDED, which clients accept only for changes of topics.
+// The first code in `repeated` would send them in search of another leader or coordinator. A fetch gets no
+// error at all (see `fetched`).
+var busy = map[kmsg.Key]engine.Code{
+	kmsg.Produce:              engine.NotEnoughReplicas, // unlike REQUEST_TIMED_OUT, it says that nothing was written
+	kmsg.ListOffsets:          engine.RequestTimedOut,
+	kmsg.OffsetForLeaderEpoch: engine.RequestTimedOut,
+	kmsg.DeleteRecords:        engine.RequestTimedOut,
+	kmsg.DescribeProducers:    engine.RequestTimedOut,
+	kmsg.WriteTxnMarkers:      engine.RequestTimedOut,
+}
+
 // These codes are for failures of a coordinator. Clients of consumer groups look for another
 // coordinator after the first one, and repeat the request at the same node after the second one.
 const (
@@ -94,6 +110,14 @@ func codeFor(key, version int16, code engine.Code) engine.Code {
 		return code
 	}
 	list := repeated[kmsg.Key(key)]
+	if code == engine.ThrottlingQuotaExceeded {
+		if other, found := busy[kmsg.Key(key)]; found {
+			return other
+		}
+		if slices.Contains(list, repeat{loading, 0}) {
+			return loading
+		}
+	}
 	if list == nil {
 		list = administrative
 	}

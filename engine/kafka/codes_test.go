@@ -164,7 +164,12 @@ func TestClientsTryAgainAfterPassingFailures(t *testing.T) {
 		{produce, 3, engine.KafkaStorageError, engine.NotLeaderOrFollower},
 		{produce, 4, engine.KafkaStorageError, engine.KafkaStorageError},
 		{produce, 11, engine.LeaderNotAvailable, engine.NotLeaderOrFollower},
-		{produce, 11, engine.ThrottlingQuotaExceeded, engine.NotLeaderOrFollower},
+		{produce, 3, engine.ThrottlingQuotaExceeded, engine.NotEnoughReplicas},
+		{produce, 11, engine.ThrottlingQuotaExceeded, engine.NotEnoughReplicas},
+		{offsets, 1, engine.ThrottlingQuotaExceeded, engine.RequestTimedOut},
+		{offsets, 7, engine.RequestTimedOut, engine.RequestTimedOut},
+		{epochs, 4, engine.ThrottlingQuotaExceeded, engine.RequestTimedOut},
+		{remove, 2, engine.ThrottlingQuotaExceeded, engine.RequestTimedOut},
 		{fetch, 10, engine.OffsetNotAvailable, engine.NotLeaderOrFollower},
 		{fetch, 11, engine.OffsetNotAvailable, engine.OffsetNotAvailable},
 		{fetch, 12, engine.RequestTimedOut, engine.NotLeaderOrFollower},
@@ -183,6 +188,32 @@ func TestClientsTryAgainAfterPassingFailures(t *testing.T) {
 		got := allCodes(reflect.ValueOf(handle(t, failingNode{code: c.is}, c.request)))
 		if delete(got, engine.None); len(got) != 1 || !got[c.want] {
 			t.Errorf("%s version %d: %v for the client, which is %v for the engine; want %v", kmsg.NameForKey(c.request.Key()), c.version, got, c.is, c.want)
+		}
+	}
+}
+
+// TestOverloadIsNoChangeOfLeaders checks that a node at a limit sends no client to another node.
+func TestOverloadIsNoChangeOfLeaders(t *testing.T) {
+	produce, fetch, _, _, _ := requestsForAPartition()
+	busyNode := failingNode{code: engine.ThrottlingQuotaExceeded}
+	for fetch.Version = 4; fetch.Version <= 12; fetch.Version++ {
+		if p := handle(t, busyNode, fetch).(*kmsg.FetchResponse).Topics[0].Partitions[0]; p.ErrorCode != 0 || len(p.RecordBatches) > 0 {
+			t.Errorf("fetch version %d: %+v", fetch.Version, p)
+		}
+	}
+	produce.Version = 9
+	if p := handle(t, busyNode, produce).(*kmsg.ProduceResponse).Topics[0].Partitions[0]; !strings.Contains(value(p.ErrorMessage), "overloaded") {
+		t.Errorf("a producer is told %q", value(p.ErrorMessage))
+	}
+	for _, v := range apis {
+		got := codeFor(v.key, v.max, engine.ThrottlingQuotaExceeded)
+		switch kmsg.Key(v.key) {
+		case kmsg.Fetch: // see above
+		case kmsg.SyncGroup, kmsg.Heartbeat: // their clients know no other passing failure
+		default:
+			if got == engine.NotLeaderOrFollower || got == unavailable {
+				t.Errorf("%s: overload is told as error %d", kmsg.NameForKey(v.key), got)
+			}
 		}
 	}
 }

@@ -4,11 +4,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/record"
 )
+
+// largestFetch limits the records in a response, whatever the client asks for. It is the default of Kafka's
+// fetch.max.bytes for brokers.
+const largestFetch = 55 << 20
+
+// LimitRecords lowers the limit for the records in the response, if the request is a fetch. The client
+// still gets a first batch that is larger.
+func (r *Request) LimitRecords(bytes int64) {
+	if fetch, ok := r.Body.(*kmsg.FetchRequest); ok {
+		fetch.MaxBytes = int32(min(int64(fetch.MaxBytes), bytes))
+	}
+}
+
+// EndWait makes a fetch that waits for more records answer with what it has. It does nothing to other
+// requests. It must be called on the event loop.
+func (r *Request) EndWait() { r.fetches.End() }
 
 func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.FetchRequest)
-	request.MaxBytes = s.fetchLimit(r, request.MaxBytes)
+	request.MaxBytes = s.fetchLimit(r, min(request.MaxBytes, largestFetch))
 	out := request.ResponseKind().(*kmsg.FetchResponse)
 	total := 0
 	for i := range request.Topics {
@@ -23,7 +40,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 		done(out)
 	})
 	committed := request.IsolationLevel == readCommitted
-	together := &engine.FetchGroup{}
+	r.fetches.MaxBytes = int(max(1, request.MaxBytes))
 	minBytes, maxWait := int(min(request.MinBytes, request.MaxBytes)), milliseconds(request.MaxWaitMillis)
 	if minBytes <= 0 {
 		maxWait = 0
@@ -36,7 +53,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 			s.node.Fetch(engine.FetchRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Offset: in.FetchOffset, LeaderEpoch: in.CurrentLeaderEpoch,
 				MaxBytes: int(max(1, min(in.PartitionMaxBytes, request.MaxBytes))), MinBytes: minBytes, MaxWait: maxWait,
-				Group: together, ReadCommitted: committed,
+				Group: &r.fetches, ReadCommitted: committed,
 			}, func(a engine.FetchResponse) {
 				if s.transactions == nil {
 					a.LastStable = a.HighWatermark
@@ -55,6 +72,9 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 const readCommitted = 1
 
 func fetched(p *kmsg.FetchResponseTopicPartition, a *engine.FetchResponse, committed bool) {
+	if a.Err == engine.ThrottlingQuotaExceeded {
+		a.Err = engine.None // after any error of a fetch, clients pause and look for another leader
+	}
 	p.ErrorCode, p.HighWatermark, p.LogStartOffset = int16(a.Err), a.HighWatermark, a.LogStart
 	p.LastStableOffset = a.LastStable
 	if committed && a.Err == engine.None {
@@ -64,7 +84,7 @@ func fetched(p *kmsg.FetchResponseTopicPartition, a *engine.FetchResponse, commi
 		}
 	}
 	if len(a.Batches) > 0 {
-		p.RecordBatches = a.Batches
+		p.RecordBatches = record.PlainMarkers(a.Batches)
 	}
 }
 

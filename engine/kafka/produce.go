@@ -80,6 +80,8 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 					if a.AppendTimeMs > 0 {
 						p.LogAppendTime = a.AppendTimeMs
 					}
+				case code == engine.ThrottlingQuotaExceeded:
+					p.ErrorMessage = text("the node is overloaded and has not written the records: send them again")
 				case code == engine.InvalidTxnState:
 					p.ErrorCode = abortableFor(r.Version >= 11 && anyBatch(request, (*record.Header).Transactional), p.ErrorCode)
 				case code == engine.UnknownTopicOrPartition && s.storesGroups(request.Topics[i].Topic):

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
@@ -32,6 +33,8 @@ type Request struct {
 	Body kmsg.Request
 
 	noTransaction bool // the access rules forbid the transactional id of a produce
+
+	fetches engine.FetchGroup // the partitions of a fetch
 
 	release []func()        // passed on to Response.release
 	later   []func()        // passed on to Response.later

@@ -27,6 +27,7 @@ var inProgress = map[string]string{
 	"engine.Node":              "fetched stops transfers",
 	"engine.agreement":         "proposing",
 	"engine.compaction":        "proposing sealing",
+	"engine.diskReads":         "held queue single",
 	"engine.fetches":           "reading waiting",
 	"engine.journalRelease":    "groups running",
 	"engine.leadReport":        "queued",

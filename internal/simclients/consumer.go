@@ -208,6 +208,7 @@ func (p *consumer) refused(request kmsg.Request, code int16) {
 		if p.lose(); p.assignee == nil {
 			p.id = ""
 		}
+	case groups.CoordinatorLoadInProgress: // the member asks the same coordinator again
 	case groups.StaleMemberEpoch: // the next heartbeat tells the member its new epoch
 	case groups.FencedInstanceID, groups.UnreleasedInstanceID:
 		s := p.seat

@@ -57,6 +57,9 @@ func (n *kafkaConn) fetched(f *kafkaFetch, response kmsg.Response) bool {
 			out := engine.FetchResponse{
 				Err: engine.Code(a.ErrorCode), HighWatermark: a.HighWatermark, LogStart: a.LogStartOffset, Batches: a.RecordBatches,
 			}
+			if out.Err == engine.None && out.HighWatermark < 0 { // the node was too busy to confirm that it leads
+				out.Err = engine.ThrottlingQuotaExceeded
+			}
 			out.Leader, out.LeaderEpoch = leaderIn(a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch)
 			f.attempt.receives(out.Err, out.HighWatermark)
 			n.locate(f.target, out.Err, &out.Leader, &out.LeaderEpoch, func() { f.done(out, nil) })

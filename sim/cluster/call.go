@@ -197,6 +197,7 @@ func (n watchedNode) Fetch(r engine.FetchRequest, done func(engine.FetchResponse
 		n.c.toldEnd(n.id, r.Topic, r.Partition, a.Err, a.HighWatermark)
 		n.c.probes.Fetched(&r, &a, n.c.k.Now()-askedNs)
 		n.fromOldSegment(&r, &a)
+		n.judgeTurn(&r, &a)
 		q.judge(a.Err, func() string { return fmt.Sprintf("the answer to a fetch at offset %d", r.Offset) },
 			func(m *logmodel.Partition) string {
 				return cmp.Or(q.wrongLimits(a.LogStart, a.HighWatermark), m.WrongBatches(q.asked, r.Offset, a.Batches))
@@ -259,6 +260,7 @@ type kafkaListener struct {
 	server *kafka.Server
 	opener record.Opener
 	meter  accessmodel.Meter
+	doubts doubts
 }
 
 // requestTakes is the time that a node spends with each Kafka request, as far as quotas are concerned.
@@ -280,7 +282,7 @@ func (p *process) answerKafka(b []byte, done func(answer []byte)) {
 	name, host, _ := strings.Cut(r.Client, "@")
 	r.Principal, r.Host, r.Spent = access.UserPrefix+name, host, requestTakes
 	r.Open(&p.kafka.opener)
-	judge := p.judges(r, b)
+	judge, doubts := p.judges(r, b), p.kafka.doubts.count
 	p.kafka.server.Handle(r, func(a *kafka.Response) {
 		if a == nil {
 			p.c.violate(simclients.OracleKafka, "a node gives no response although the client waits for one")
@@ -288,6 +290,7 @@ func (p *process) answerKafka(b []byte, done func(answer []byte)) {
 		}
 		a.Finish()
 		p.judgePause(r, a)
+		p.judgeResponse(doubts, a.Body)
 		judge(a.Body)
 		b := a.AppendTo(nil)
 		a.Release()

@@ -237,6 +237,7 @@ func (c *Cluster) judgeAnswer(node env.NodeID, a *clientAnswer) {
 	if a.code == engine.UnknownServerError {
 		c.rule(OracleHonestErrors, fmt.Sprintf("node %d answers a %v for %s/%d with %v, after which clients give up", node, a.kind, a.topic, a.partition, a.code))
 	}
+	c.hosts[node-1].process.noteDoubt(a)
 	if a.topic != Topic || int(a.partition) >= len(c.loaded) || c.hosts[node-1].givenUp {
 		return
 	}
