@@ -3,12 +3,17 @@ package kafka
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
 // answer is an element of the queue connection.owed. Answers are sent in the order of the requests. So
@@ -17,21 +22,24 @@ type answer struct {
 	key      int16 // API key of the request
 	ready    bool
 	response *kafka.Response // nil if the request gets no response
-	records  int             // size of the records in the response, which are counted in Listener.answers
-	// omitted is the size of the records that were removed from the response because
+	records  int             // size of the records in the response
+	claim    *memory.Claim   // counts the records in Listener.answers
+	endWait  func()          // makes the node answer a fetch without waiting for records; nil for other requests
+	// omitted is the size of the first batch, if the records were removed from the response because
 	// Listener.answers had no room for them. The rest of the response is held back until there is
-	// room again. If the response were sent at once, the client would repeat its request
+	// room for this batch. If the response were sent at once, the client would repeat its request
 	// immediately, again and again.
 	omitted int
 }
 
-// owe reserves a place for the answer to a request.
-func (c *connection) owe(key int16) *answer {
-	a := &answer{key: key}
+// owe reserves a place for the answer to a request. It returns false if no more answers can be sent.
+func (c *connection) owe(a *answer) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.owed = append(c.owed, a)
-	return a
+	if !c.broken {
+		c.owed = append(c.owed, a)
+	}
+	return !c.broken
 }
 
 // owes reports whether a request has not been answered yet.
@@ -58,10 +66,11 @@ func (c *connection) answered(a *answer, r *kafka.Response) {
 	}
 	a.ready, a.response = true, r
 	if r != nil {
-		if a.records = r.RecordBytes(); a.records > 0 && !c.listener.answers.TryTake(a.records) {
+		a.records = r.RecordBytes()
+		if a.claim = c.listener.answers.Claim(a.records); !a.claim.TryFill() && a.records > smallBytes {
+			a.records, a.omitted = 0, firstBatchBytes(r)
 			r.OmitRecords()
 			r.Release()
-			a.records, a.omitted = 0, a.records
 		}
 	}
 	if !c.writing && c.owed[0].ready {
@@ -71,6 +80,18 @@ func (c *connection) answered(a *answer, r *kafka.Response) {
 	if c.ordered {
 		c.changed.Broadcast()
 	}
+}
+
+// firstBatchBytes returns the least that the client gets if it repeats a fetch.
+func firstBatchBytes(r *kafka.Response) int {
+	for _, topic := range r.Body.(*kmsg.FetchResponse).Topics {
+		for i := range topic.Partitions {
+			if first, _, err := record.Split(topic.Partitions[i].RecordBatches); err == nil {
+				return len(first)
+			}
+		}
+	}
+	return r.RecordBytes()
 }
 
 // pause makes the client wait: its next request is handled only after the duration d. The caller must
@@ -86,7 +107,9 @@ func (c *connection) pause(d time.Duration) {
 // abandon drops all answers that are not sent yet. The caller must hold mu.
 func (c *connection) abandon() {
 	for _, a := range c.owed {
-		c.listener.answers.Give(a.records)
+		if a.claim.Release(); !a.ready && a.endWait != nil {
+			go a.endWait() // the event loop may be waiting for mu
+		}
 	}
 	c.owed, c.broken = nil, true
 	c.changed.Broadcast()
@@ -109,7 +132,7 @@ func (c *connection) write() {
 		}
 		var pieces net.Buffers
 		pieces, sent = c.encode(ready, b)
-		err := c.send(pieces)
+		err := c.send(pieces, ready[0].claim)
 		if last := ready[sent-1].response; err == nil && last != nil && last.Close {
 			err = errRefused
 		}
@@ -154,9 +177,9 @@ func (c *connection) encode(ready []*answer, b *[]byte) (pieces net.Buffers, cou
 	return net.Buffers{*b}, count
 }
 
-// fail closes the connection because its answers cannot be sent.
+// fail closes the connection, because its answers cannot be sent or its memory is needed.
 func (c *connection) fail(err error) {
-	if errors.Is(err, errUnread) || errors.Is(err, errRefused) {
+	if errors.Is(err, errUnread) || errors.Is(err, errRefused) || errors.Is(err, errSlow) {
 		c.report(err)
 	}
 	c.mu.Lock()
@@ -173,7 +196,7 @@ func (c *connection) ready(sent int) []*answer {
 	defer c.mu.Unlock()
 	sent = min(sent, len(c.owed))
 	for i, a := range c.owed[:sent] {
-		c.listener.answers.Give(a.records)
+		a.claim.Release()
 		c.owed[i] = nil // frees the response
 	}
 	c.owed = c.owed[sent:]
@@ -188,20 +211,20 @@ func (c *connection) ready(sent int) []*answer {
 	return c.owed[:n:n]
 }
 
-// writeBytes is the maximum number of bytes that are written at once. Larger answers are written in
-// parts, and Config.StallTime limits the time for each part.
-const writeBytes = 1 << 20
-
-// send writes to the socket. It returns errUnread if the client does not read.
-func (c *connection) send(pieces net.Buffers) error {
+// send writes to the socket, in parts of partBytes. It returns errUnread if the client does not read. The
+// claim is that of the records in the pieces.
+func (c *connection) send(pieces net.Buffers, claim *memory.Claim) error {
 	for len(pieces) > 0 {
+		claim.AwaitClient(func() {
+			c.fail(fmt.Errorf("%w, and other answers wait for the memory (tuning.answerBytes)", errUnread))
+		})
 		c.mu.Lock()
 		if !c.stopping {
 			_ = c.socket.SetWriteDeadline(time.Now().Add(c.listener.cfg.StallTime)) // if this fails, WriteTo fails too
 		}
 		c.mu.Unlock()
 		var part net.Buffers
-		part, pieces = cut(pieces, writeBytes)
+		part, pieces = cut(pieces, partBytes)
 		if err := c.writeAll(part); err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				return errUnread

@@ -14,7 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 )
@@ -22,6 +21,8 @@ import (
 const (
 	// pipelined is how many requests of one connection may be in progress.
 	pipelined = 64
+	// unsentAnswers is how many answers may pile up that can be much larger than their requests.
+	unsentAnswers = 4
 	// lengthBytes is the size of the length field before each request.
 	lengthBytes = 4
 	// closeTime is how long a connection may take to send its last answers once the listener closes.
@@ -44,6 +45,7 @@ type connection struct {
 	owed     []*answer // one element for each request whose answer was not sent yet, oldest first
 	writing  bool      // a goroutine sends answers
 	ordered  bool      // the next request waits until the node has answered an earlier one
+	beyond   bool      // a small request is in progress for which Listener.requests had no room
 	broken   bool      // no more answers can be sent
 	stopping bool      // the listener closes, so the node gives no more answers
 	paused   time.Time // no request is handled before this time, because the client exceeds a quota
@@ -131,23 +133,16 @@ func (c *connection) next() error {
 	if !c.waitForTurn(key) {
 		return errEnded
 	}
-	s, memory := c.listener, kafka.Memory(key, size)
-	if !s.requests.Take(memory, s.closing) {
-		return errEnded
-	}
-	request, fields, err := c.receive(size)
-	release := func() {
-		s.requests.Give(memory)
-		s.fields.Give(fields)
-	}
+	s, held := c.listener, &share{c: c}
+	request, err := c.receive(held, key, size)
 	if err != nil {
-		release()
+		held.release()
 		return err
 	}
 	name, received := kmsg.NameForKey(key), time.Now()
 	s.counters.add(func(s *Stats) { s.Requests[name]++ })
 	if s.cfg.Login != nil && isLogin(key) {
-		release()
+		held.release()
 		return c.logIn(request)
 	}
 	if key == kmsg.Produce.Int16() {
@@ -157,23 +152,30 @@ func (c *connection) next() error {
 		request.Spent += time.Since(began)
 		s.openers <- opener
 	}
-	a := c.owe(key)
-	// JoinGroup and SyncGroup may have to wait until other members of the consumer group have sent the
-	// same request. So these two requests stop counting towards the limit for requests (RequestBytes)
-	// before the node handles them. Otherwise, the other members' requests might exceed this limit, and
-	// all members would wait for ever.
-	waits := key == kmsg.JoinGroup.Int16() || key == kmsg.SyncGroup.Int16()
-	if !s.loop.Submit(func() {
-		if waits {
-			release()
+	return c.submit(request, held, received)
+}
+
+// submit passes a request to the node, and releases its memory when it is answered.
+func (c *connection) submit(request *kafka.Request, held *share, received time.Time) error {
+	s, a := c.listener, &answer{key: request.Key}
+	if request.Key == kmsg.Fetch.Int16() {
+		// With half of what is free, answers get smaller when memory gets short, and seldom have to be dropped.
+		use := s.answers.Use()
+		request.LimitRecords(max((use.Limit-use.Bytes)/2, smallBytes))
+		// The client chooses how long a fetch waits for records, but not at the cost of other requests.
+		a.endWait = func() { s.loop.Submit(request.EndWait) }
+		held.body.AwaitClient(a.endWait)
+		held.fields.AwaitClient(a.endWait)
+	}
+	if !c.owe(a) || !s.loop.Submit(func() {
+		if waitsForMembers(request.Key) {
+			held.release() // otherwise there might be no room for the requests of the other members
 		}
 		s.server.Handle(request, func(response *kafka.Response) {
 			answered := func() {
-				if !waits {
-					release()
-				}
+				held.release()
 				if response != nil {
-					s.counters.measured(name, time.Since(received))
+					s.counters.measured(kmsg.NameForKey(request.Key), time.Since(received))
 				}
 				c.answered(a, response)
 			}
@@ -189,9 +191,16 @@ func (c *connection) next() error {
 			}()
 		})
 	}) {
+		held.release()
 		return errEnded
 	}
 	return nil
+}
+
+// waitsForMembers reports whether a request may have to wait until the other members of a consumer group have
+// sent the same request.
+func waitsForMembers(key int16) bool {
+	return key == kmsg.JoinGroup.Int16() || key == kmsg.SyncGroup.Int16()
 }
 
 // await waits for the beginning of a request. It returns the request's size and API key, and leaves
@@ -228,47 +237,6 @@ func cutOff(err error) error {
 	return fmt.Errorf("the connection ended in the middle of a request: %w", err)
 }
 
-// receive reads the rest of a request and decodes it. The result `fields` is the number of bytes
-// that the request has taken from the budget Listener.fields.
-func (c *connection) receive(size int) (request *kafka.Request, fields int, err error) {
-	b, err := c.read(size)
-	if err != nil {
-		return nil, 0, err
-	}
-	if fields = kafka.FieldsMemory(b); fields > 0 && !c.listener.fields.Take(fields, c.listener.closing) {
-		return nil, 0, errEnded
-	}
-	began := time.Now()
-	request, err = kafka.ReadRequest(b)
-	if err == nil {
-		request.Spent = time.Since(began)
-		request.Host = "/" + login.Host(hostOf(c.socket.RemoteAddr())) // Kafka also writes a slash before the address
-		request.Principal, request.Former = c.session.principal, c.session.former
-	}
-	return request, fields, err
-}
-
-// read reads the bytes of a request.
-func (c *connection) read(size int) ([]byte, error) {
-	if _, err := c.reader.Discard(lengthBytes); err != nil {
-		return nil, err
-	}
-	b := make([]byte, size)
-	for n := 0; n < size; {
-		if n >= c.reader.Buffered() && !c.readWithin(c.listener.cfg.StallTime) {
-			return nil, errEnded
-		}
-		more, err := c.reader.Read(b[n:])
-		if n += more; err != nil && n < size {
-			if errors.Is(err, io.EOF) {
-				err = io.ErrUnexpectedEOF
-			}
-			return nil, cutOff(err)
-		}
-	}
-	return b, nil
-}
-
 // readWithin limits how long the next reads may take. It returns false if the listener closes.
 func (c *connection) readWithin(limit time.Duration) bool {
 	c.mu.Lock()
@@ -296,7 +264,20 @@ func (c *connection) mustWait(key int16) bool {
 		return len(c.owed) > 0
 	}
 	c.ordered = slices.ContainsFunc(c.owed, func(a *answer) bool { return !a.ready && !kafka.Overlaps(a.key, key) })
-	return c.ordered || len(c.owed) >= pipelined
+	return c.ordered || len(c.owed) >= pipelined || key != kmsg.Produce.Int16() && c.pilesUp(key)
+}
+
+// pilesUp reports whether a request has to wait because its answer may be large, no budget counts it, and
+// the client has not taken the earlier ones yet. The caller must hold mu.
+func (c *connection) pilesUp(key int16) bool {
+	same := 0
+	for _, a := range c.owed {
+		if a.key == key {
+			same++
+		}
+	}
+	// Metadata requests overlap, so they would all be under way before the first answer is written.
+	return same >= unsentAnswers && (c.writing || key == kmsg.Metadata.Int16())
 }
 
 // stop makes the connection end. It is called when the node has stopped.

@@ -17,18 +17,20 @@
 // # Limits
 //
 // If a client does not read its answers, or if a limit in Config is reached, requests wait in the
-// sockets of their clients. A request counts towards Config.RequestBytes from the moment when its
-// body begins to arrive until the node has answered it. Before the node reads the body of a
-// request, it waits until Config.RequestBytes has room for the whole request. If the node reserved
-// room only for the bytes that have arrived, several half-read requests could use up all the room,
-// and wait for each other forever.
+// sockets of their clients. A request counts towards Config.RequestBytes until the node has answered it.
+// Its buffer grows as its bytes arrive (requests.go), and package internal/memory keeps half-read
+// requests from waiting for each other. Beyond the budgets, each connection may have one small request
+// and one small answer in progress, so that these never wait for other clients.
 //
-// A produce request with more than 1 KiB of fields other than records may take much more memory once
-// it is decoded. Before it is decoded, it waits for room in a second budget, which also has
-// Config.RequestBytes bytes (Stats.FieldBytes).
+// A request with many fields other than records may take much more memory once it is decoded. When it
+// has arrived, it waits for room in a second budget, which also has Config.RequestBytes bytes
+// (Stats.FieldBytes).
+//
+// While memory is missing, the listener closes connections whose requests or answers hardly move, and
+// answers fetches that have waited for records for some seconds.
 //
 // If a client sends something that is not a valid request, only its own connection ends, and the
-// log says why. The same happens if a client stops in the middle of a request or an answer.
+// log says why. The same happens if a request or an answer takes too long (Config.StallTime).
 //
 // # Logins
 //
@@ -39,8 +41,8 @@
 //
 // # Known gaps
 //
-//   - A client that sends a large request very slowly, but without a pause of Config.StallTime,
-//     takes up a part of Config.RequestBytes for all that time.
+//   - No budget counts answers without records, or JoinGroup and SyncGroup while they wait for other
+//     members. Only their number on each connection is limited.
 //   - Some requests count only with their size, although an unusual one may take up to 128 times as
 //     much memory once it is decoded. These are produce requests with at most 1 KiB of fields other
 //     than records, and other requests with at most 256 KiB.

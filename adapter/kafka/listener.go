@@ -22,9 +22,9 @@ type Config struct {
 	// Connections is the largest number of open connections. Further ones are closed at once. 0
 	// means no limit.
 	Connections int
-	// RequestBytes limits the total size of the requests in progress, over all connections. Produce
-	// requests with many fields other than records need additional memory for the decoded fields.
-	// This additional memory has a separate limit of the same size. Default: 256 MiB.
+	// RequestBytes limits the total size of the requests in progress, over all connections. Requests
+	// with many fields other than records need additional memory for the decoded fields. This
+	// additional memory has a separate limit of the same size. Default: 256 MiB.
 	RequestBytes int64
 	// AnswerBytes limits the total size of the fetched records that are not written to a socket yet.
 	// Default: 256 MiB.
@@ -36,8 +36,8 @@ type Config struct {
 	// IdleTime is how long a connection may stay open without a request. Default: 10 min, as Kafka's
 	// connections.max.idle.ms.
 	IdleTime time.Duration
-	// StallTime is how long a client may take to send the next bytes of a request that it has begun,
-	// or to accept the next bytes of an answer. Default: 30 s.
+	// StallTime is how long a client may take to send each MiB of a request that it has begun, or to
+	// accept each MiB of an answer. A whole request may take four times as long. Default: 30 s.
 	StallTime time.Duration
 	// TLS makes the listener accept clients that use TLS. Default: nil, which means that
 	// connections are not encrypted.
@@ -78,7 +78,7 @@ type Listener struct {
 	refusals *secure.Refusals
 	closing  chan struct{}  // closed when the listener closes
 	requests *memory.Budget // counts the bytes of requests that are not answered yet
-	// fields counts the memory for the decoded fields of produce requests (kafka.FieldsMemory).
+	// fields counts the memory for the decoded fields of requests (kafka.Memory and FieldsMemory).
 	// Such a request takes its share of the budget `requests` before its share of `fields`, never
 	// the other way round. So requests cannot wait for each other.
 	fields  *memory.Budget

@@ -101,7 +101,9 @@ func (c *connection) logIn(r *kafka.Request) error {
 		body, err = c.authenticate(request)
 	}
 	if body != nil {
-		c.answered(c.owe(r.Key), &kafka.Response{Correlation: r.Correlation, Body: body})
+		if a := (&answer{key: r.Key}); c.owe(a) {
+			c.answered(a, &kafka.Response{Correlation: r.Correlation, Body: body})
+		}
 	}
 	return err
 }
@@ -192,7 +194,7 @@ func (c *connection) nextRaw() error {
 		return err
 	}
 	c.waitUntilSent()
-	return c.send(net.Buffers{append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...)})
+	return c.send(net.Buffers{append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...)}, nil)
 }
 
 func (c *connection) waitUntilSent() {

@@ -34,7 +34,7 @@ type Stats struct {
 	Partitions                  map[Answered]uint64
 	ProducedBytes, FetchedBytes uint64 // size of the record batches of successful operations
 	RequestBytes, AnswerBytes   Use
-	FieldBytes                  Use // memory for the decoded fields of produce requests with many fields
+	FieldBytes                  Use // memory for the decoded fields of requests with many fields
 }
 
 // DurationBounds are the upper bounds of the buckets in Durations. There is one more bucket, for longer

@@ -33,6 +33,7 @@ const answerShare = 4
 type Budgets struct {
 	requests, answers *memory.Budget
 	connections       connections
+	arrivalTime       time.Duration
 
 	mu      sync.Mutex
 	peers   map[string]map[*answer]bool         // answers that are being sent, by connection
@@ -42,6 +43,7 @@ type Budgets struct {
 // NewBudgets returns Budgets for these limits, with nothing in use.
 func NewBudgets(l Limits) *Budgets {
 	b := &Budgets{requests: memory.NewBudget(l.RequestBytes), answers: memory.NewBudget(l.AnswerBytes), peers: map[string]map[*answer]bool{}, pending: map[*clientpb.FetchResponse]*answer{}}
+	b.arrivalTime = arrivalTime
 	b.connections.limit, b.connections.open = l.Connections, map[string]*accepted{}
 	return b
 }
@@ -64,14 +66,15 @@ const roomTime = time.Second
 
 // takeSoon takes n bytes for a request. If they are not free, it waits for its turn, because Kafka
 // clients wait too and would otherwise take all memory that becomes free. After roomTime, it returns
-// false.
-func (b *Budgets) takeSoon(ctx context.Context, n int) bool {
-	if b.requests.TryTake(n) {
-		return true
+// false. Otherwise the caller must release the claim.
+func (b *Budgets) takeSoon(ctx context.Context, n int) (*memory.Claim, bool) {
+	claim := b.requests.Claim(n)
+	if claim.TryFill() {
+		return claim, true
 	}
 	ctx, cancel := context.WithTimeout(ctx, roomTime)
 	defer cancel()
-	return b.requests.Take(n, ctx.Done())
+	return claim, claim.Grow(n, ctx.Done())
 }
 
 // halfUsed reports whether more than half of the memory for requests is in use.
@@ -87,12 +90,14 @@ type answer struct {
 	b     *Budgets
 	peer  string
 	bytes int
+	claim *memory.Claim
 }
 
 var _ mem.BufferPool = (*answer)(nil)
 
 // send must be called before a fetch response is sent on a connection. It adds the size of the
-// response to the bytes in use, or returns false if there is no room for it.
+// response to the bytes in use, or returns false if there is no room for it. If the client leaves the
+// response unread while others need the memory, its connection is closed.
 func (b *Budgets) send(peer string, r *clientpb.FetchResponse) bool {
 	n := len(r.GetBatches())
 	if n == 0 {
@@ -104,13 +109,15 @@ func (b *Budgets) send(peer string, r *clientpb.FetchResponse) bool {
 	for a := range b.peers[peer] {
 		held += int64(a.bytes)
 	}
-	if held > 0 && held+int64(n) > b.answers.Use().Limit/answerShare || !b.answers.TryTake(n) {
+	claim := b.answers.Claim(n)
+	if held > 0 && held+int64(n) > b.answers.Use().Limit/answerShare || !claim.TryFill() {
 		return false
 	}
+	claim.AwaitClient(func() { b.connections.close(peer) })
 	if b.peers[peer] == nil {
 		b.peers[peer] = map[*answer]bool{}
 	}
-	a := &answer{b: b, peer: peer, bytes: n}
+	a := &answer{b: b, peer: peer, bytes: n, claim: claim}
 	b.peers[peer][a], b.pending[r] = true, a
 	return true
 }
@@ -121,7 +128,7 @@ func (b *Budgets) release(peer string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for a := range b.peers[peer] {
-		b.answers.Give(a.bytes)
+		a.claim.Release()
 	}
 	delete(b.peers, peer)
 }
@@ -143,7 +150,7 @@ func (a *answer) done() {
 	if !mine[a] {
 		return // the connection was closed, and the method `release` has subtracted the bytes
 	}
-	a.b.answers.Give(a.bytes)
+	a.claim.Release()
 	if delete(mine, a); len(mine) == 0 {
 		delete(a.b.peers, a.peer)
 	}

@@ -6,9 +6,12 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/adapter/rpc"
@@ -88,6 +91,54 @@ func TestAClientThatDoesNotReadCostsALimitedShare(t *testing.T) {
 	conn.Close()
 	requests.Wait()
 	within(t, "its memory is released", func() bool { return budgets.Answers().Bytes == 0 })
+}
+
+// TestClientsThatDoNotReadMakeRoom lets four such clients use all memory for answers. Another client must get
+// records soon, although they stay connected.
+func TestClientsThatDoNotReadMakeRoom(t *testing.T) {
+	const answer = 1 << 20
+	budgets := rpc.NewBudgets(rpc.Limits{AnswerBytes: 4 * answer})
+	s := serveWithin(t, &fakeNode{ready: true, fetch: engine.FetchResponse{Batches: make([]byte, answer)}}, budgets)
+	for range 4 {
+		client, conn := stalledClient(t, s.address)
+		defer conn.Close()
+		go func() { _, _ = client.Fetch(t.Context(), &clientpb.FetchRequest{Topic: "t"}) }()
+	}
+	within(t, "all memory is in use", func() bool { return budgets.Answers().Bytes == 4*answer })
+	began := time.Now()
+	within(t, "another client gets records", func() bool {
+		a := ask(s, func(done func(engine.FetchResponse, error)) { s.conns.Fetch(1, engine.FetchRequest{Topic: "t"}, done) })
+		return len(a.response.Batches) == answer
+	})
+	if took := time.Since(began); took > 10*time.Second { // later, unanswered pings would have ended the connections
+		t.Errorf("it took %v", took)
+	}
+}
+
+// TestARequestMustArriveInTime begins a request and never sends it. A request that has arrived may take longer.
+func TestARequestMustArriveInTime(t *testing.T) {
+	const limit = time.Second
+	budgets := rpc.NewBudgets(rpc.Limits{})
+	budgets.SetArrivalTime(limit)
+	s := serveWithin(t, &fakeNode{ready: true, silent: true}, budgets)
+	conn, err := grpc.NewClient("passthrough:///"+s.address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 3*limit)
+	defer cancel()
+	stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{ClientStreams: true}, clientpb.Client_Produce_FullMethodName)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := clientpb.NewClientClient(conn).Produce(ctx, &clientpb.ProduceRequest{Topic: "t"}); status.Code(err) != codes.DeadlineExceeded {
+		t.Errorf("a request that has arrived ends with %v", err)
+	}
+	defer time.AfterFunc(10*limit, func() { conn.Close() }).Stop()
+	if err := stream.RecvMsg(new(clientpb.ProduceResponse)); status.Convert(err).Message() != context.Canceled.Error() {
+		t.Errorf("a request that never arrives ends with %v", err)
+	}
 }
 
 // TestProducesAreBoundedInBytes checks that batches count towards Limits.RequestBytes until they are

@@ -88,12 +88,13 @@ func call[R any](ctx context.Context, loop *osenv.Loop, ask func(done func(R))) 
 
 // Produce implements clientpb.ClientServer.
 func (s *ClientService) Produce(ctx context.Context, r *clientpb.ProduceRequest) (*clientpb.ProduceResponse, error) {
-	if !s.budgets.takeSoon(ctx, len(r.GetBatch())) {
+	claim, ok := s.budgets.takeSoon(ctx, len(r.GetBatch()))
+	if !ok {
 		refused := engine.ProduceResponse{Err: engine.ThrottlingQuotaExceeded, BaseOffset: -1, LeaderEpoch: -1}
 		s.counts.count("produce", refused.Err, 0, 0)
 		return produceResponseToProto(&refused), nil
 	}
-	defer s.budgets.requests.Give(len(r.GetBatch()))
+	defer claim.Release()
 	request := s.openers.request(r)
 	from := senderOf(ctx)
 	resp, err := call(ctx, s.loop, func(done func(engine.ProduceResponse)) { s.produce(ctx, &from, s.as(ctx), &request, done) })

@@ -89,6 +89,16 @@ func (a *connections) add(c net.Conn, budgets *Budgets) *accepted {
 	return one
 }
 
+// close closes the connection with a remote address, if it is still open.
+func (a *connections) close(address string) {
+	a.mu.Lock()
+	c := a.open[address]
+	a.mu.Unlock()
+	if c != nil {
+		_ = c.Close() // an error means that it was closed meanwhile
+	}
+}
+
 // refuse counts a refusal. The caller must hold mu.
 func (a *connections) refuse() {
 	a.refused++
@@ -193,6 +203,7 @@ func connectionRefused(err error) bool {
 }
 
 func (a *connections) unary(ctx context.Context, r any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+	arrived(ctx)
 	if err := a.admit(ctx, info.FullMethod); err != nil {
 		return nil, err
 	}

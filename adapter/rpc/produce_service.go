@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
 type producing = grpc.BidiStreamingServer[clientpb.ProduceRequest, clientpb.ProduceResponse]
@@ -43,7 +44,7 @@ type produced struct {
 	from    sender
 	node    Node
 	wake    chan struct{} // contains a token if answers wait to be sent
-	owed    chan struct{} // contains a token for each unanswered request; while it is full, no request is read
+	owed    chan struct{} // contains a token for each request whose answer is not sent yet; while it is full, no request is read
 
 	mu      sync.Mutex
 	waiting []*clientpb.ProduceResponse
@@ -64,22 +65,22 @@ func (p *produced) take(ctx context.Context, stream producing) error {
 		case <-s.loop.Done():
 			return errGone
 		}
-		if !s.budgets.takeSoon(ctx, len(r.GetBatch())) {
+		claim, ok := s.budgets.takeSoon(ctx, len(r.GetBatch()))
+		if !ok {
 			p.done(r, engine.ProduceResponse{Err: engine.ThrottlingQuotaExceeded, BaseOffset: -1, LeaderEpoch: -1})
 			continue
 		}
 		request := s.openers.request(r)
-		if !s.loop.Submit(func() { p.ask(r, &request) }) {
+		if !s.loop.Submit(func() { p.ask(r, &request, claim) }) {
 			return errGone
 		}
 	}
 }
 
 // ask passes a request to the node. It must be called on the event loop.
-func (p *produced) ask(r *clientpb.ProduceRequest, request *engine.ProduceRequest) {
-	s := p.service
-	s.produce(p.ctx, &p.from, p.node, request, func(a engine.ProduceResponse) {
-		s.budgets.requests.Give(len(r.GetBatch()))
+func (p *produced) ask(r *clientpb.ProduceRequest, request *engine.ProduceRequest, claim *memory.Claim) {
+	p.service.produce(p.ctx, &p.from, p.node, request, func(a engine.ProduceResponse) {
+		claim.Release()
 		p.done(r, a)
 	})
 }
@@ -92,7 +93,6 @@ func (p *produced) done(r *clientpb.ProduceRequest, a engine.ProduceResponse) {
 	p.mu.Lock()
 	p.waiting = append(p.waiting, answer)
 	p.mu.Unlock()
-	<-p.owed
 	select {
 	case p.wake <- struct{}{}:
 	default:
@@ -115,6 +115,7 @@ func (p *produced) answer(ctx context.Context, stream producing) {
 			if stream.Send(a) != nil {
 				return // the stream has ended, and the method `take` returns the reason
 			}
+			<-p.owed
 		}
 	}
 }

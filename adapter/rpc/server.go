@@ -40,6 +40,7 @@ func NewServerTLS(frameBytes int, b *Budgets, t *TLS) *grpc.Server {
 		grpc.StaticStreamWindowSize(windowBytes),
 		grpc.StaticConnWindowSize(windowBytes),
 		grpc.ConnectionTimeout(handshakeTime),
+		grpc.InTapHandle(b.limitArrival),
 		grpc.ChainUnaryInterceptor(b.connections.unary),
 		grpc.ChainStreamInterceptor(b.connections.stream),
 		grpc.ForceServerCodecV2(newCodec(b)),

@@ -1,27 +1,53 @@
 // Package memory limits how much memory the clients of a node use together, no matter on which port
 // they connect.
+//
+// A Claim says how much a request or an answer needs in the end, and takes the memory step by step. Three
+// rules keep one client from stopping the others:
+//
+//   - A claim takes a step only while all that it still needs is free. So the claim that took the last step
+//     can always finish, and unfinished claims never wait for each other for ever.
+//   - New claims wait behind those that wait already, so small ones cannot starve a large one. But they may
+//     pass with a sixteenth of the limit, so a large one cannot stop them either.
+//   - If memory is missing, it is taken back from clients that have kept it waiting for the time Patience.
 package memory
 
-import "sync"
+import (
+	"container/list"
+	"slices"
+	"sync"
+	"time"
+)
 
 // DefaultLimit is the limit of a budget for which none is configured.
 const DefaultLimit = 256 << 20
 
-// Budget limits how many bytes are in use at the same time. Its methods may be called from any
-// goroutine.
+const (
+	// Patience is how long a client may keep memory waiting while others need it.
+	Patience = 3 * time.Second
+	// reclaimEvery is how often a budget with waiting calls looks for such clients.
+	reclaimEvery = 250 * time.Millisecond
+	// passingShare says which part of the limit is for claims that pass waiting ones.
+	passingShare = 16
+)
+
+// Budget limits how many bytes are in use at the same time. Its methods, and those of its claims, may be
+// called from any goroutine.
 type Budget struct {
 	limit int64
 
 	mu      sync.Mutex
 	used    int64
-	waiting []*share // waiting calls, in the order in which they will continue
+	passing int64     // total of the claims that have passed waiting ones
+	waiting []*waiter // oldest first
+	idle    list.List // the claims that wait for their clients, oldest first
+	timer   bool      // a call of reclaim is planned
 }
 
-// share is a waiting call of Take or Room.
-type share struct {
-	bytes   int64
+// waiter is a waiting call of Claim.Grow or Budget.Room.
+type waiter struct {
+	claim   *Claim
+	bytes   int64 // what the claim is to hold; 0 for Room
 	granted chan struct{}
-	free    bool // the call only waits until the bytes are free, and does not take them
 }
 
 // Use is how much of a limit is in use, in bytes.
@@ -35,90 +61,130 @@ func NewBudget(limit int64) *Budget {
 	return &Budget{limit: limit}
 }
 
-// fits reports whether n bytes are free. If nothing is in use, any number fits, even one above the
-// limit: a batch that is larger than the limit would otherwise never be served. The caller must hold
-// mu.
-func (b *Budget) fits(n int64) bool { return b.used == 0 || b.used+n <= b.limit }
-
-// Take waits until n bytes are free, and takes them. Waiting calls are served in the order in which
-// they were made, so small ones cannot delay a large one forever. If the channel `end` is closed
-// first, Take returns false and takes nothing.
-//
-// A caller that has taken bytes must be able to return them without another call of Take for the
-// same budget. Otherwise, such callers could wait for each other forever.
-func (b *Budget) Take(n int, end <-chan struct{}) bool { return b.wait(n, false, end) }
-
-// Room waits until n bytes are free, but does not take them. It returns false if the channel `end` is
-// closed first.
-func (b *Budget) Room(n int, end <-chan struct{}) bool { return b.wait(n, true, end) }
-
-func (b *Budget) wait(n int, free bool, end <-chan struct{}) bool {
-	b.mu.Lock()
-	if len(b.waiting) == 0 && b.fits(int64(n)) {
-		defer b.mu.Unlock()
-		if !free {
-			b.used += int64(n)
-		}
-		return true
-	}
-	s := &share{int64(n), make(chan struct{}), free}
-	b.waiting = append(b.waiting, s)
-	b.mu.Unlock()
-	select {
-	case <-s.granted:
-		return true
-	case <-end:
-		return b.withdraw(s)
-	}
-}
-
-// withdraw ends a waiting call. It returns true if the call was granted in the meantime.
-func (b *Budget) withdraw(s *share) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for i, other := range b.waiting {
-		if other == s {
-			b.waiting = append(b.waiting[:i:i], b.waiting[i+1:]...)
-			b.grant() // the calls behind it may need less
-			return false
-		}
-	}
-	return true
-}
-
-// TryTake takes n bytes if they are free and no call of Take waits, and reports whether it did.
-func (b *Budget) TryTake(n int) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.waiting) > 0 && !b.waiting[0].free || !b.fits(int64(n)) {
-		return false
-	}
-	b.used += int64(n)
-	return true
-}
-
-// Give returns n bytes to the budget.
-func (b *Budget) Give(n int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.used -= int64(n)
-	b.grant()
-}
-
-// grant lets waiting calls continue, in their order, as long as there is room for them.
-func (b *Budget) grant() {
-	for len(b.waiting) > 0 && b.fits(b.waiting[0].bytes) {
-		if !b.waiting[0].free {
-			b.used += b.waiting[0].bytes
-		}
-		close(b.waiting[0].granted)
-		b.waiting = b.waiting[1:]
-	}
-}
-
 // Use returns the bytes in use and the limit.
 func (b *Budget) Use() Use {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return Use{b.used, b.limit}
+}
+
+// Room waits until n bytes are free, but does not take them. It returns false if the channel `end` is
+// closed first.
+func (b *Budget) Room(n int, end <-chan struct{}) bool { return b.wait(b.Claim(n), 0, end) }
+
+// take lets a claim hold the given bytes if the rules allow it. `behind` says that an earlier claim waits.
+// The caller must hold mu.
+func (b *Budget) take(c *Claim, bytes int64, behind bool) bool {
+	if b.used-c.held+c.total > b.limit {
+		return false
+	}
+	if behind && c.held == 0 && bytes > 0 {
+		if b.passing+c.total > b.limit/passingShare {
+			return false
+		}
+		b.passing, c.passed = b.passing+c.total, true
+	}
+	b.used, c.held = b.used+bytes-c.held, bytes
+	return true
+}
+
+// queued reports whether a claim waits for memory. The caller must hold mu.
+func (b *Budget) queued() bool {
+	return slices.ContainsFunc(b.waiting, func(w *waiter) bool { return w.bytes > 0 })
+}
+
+func (b *Budget) wait(c *Claim, bytes int64, end <-chan struct{}) bool {
+	b.mu.Lock()
+	b.wake(c) // now the client waits for the node
+	if bytes > 0 && bytes <= c.held || b.take(c, bytes, b.queued()) {
+		b.mu.Unlock()
+		return true
+	}
+	w := &waiter{c, bytes, make(chan struct{})}
+	b.waiting = append(b.waiting, w)
+	b.watch()
+	b.mu.Unlock()
+	select {
+	case <-w.granted:
+		return true
+	case <-end:
+		return b.withdraw(w)
+	}
+}
+
+// withdraw ends a waiting call. It returns true if the call was granted in the meantime.
+func (b *Budget) withdraw(w *waiter) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	i := slices.Index(b.waiting, w)
+	if i >= 0 {
+		b.waiting = slices.Delete(b.waiting, i, i+1)
+		b.grant() // the calls behind it may need less
+	}
+	return i < 0
+}
+
+// grant lets all waiting calls continue for which there is room.
+func (b *Budget) grant() {
+	behind, kept := false, b.waiting[:0]
+	for _, w := range b.waiting {
+		if b.take(w.claim, w.bytes, behind) {
+			close(w.granted)
+			continue
+		}
+		behind, kept = behind || w.bytes > 0, append(kept, w)
+	}
+	clear(b.waiting[len(kept):])
+	b.waiting = kept
+}
+
+// watch calls reclaim from time to time, as long as calls wait. The caller must hold mu.
+func (b *Budget) watch() {
+	if b.timer || len(b.waiting) == 0 {
+		return
+	}
+	b.timer = true
+	time.AfterFunc(reclaimEvery, func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.timer = false
+		b.reclaim(0)
+		b.watch()
+	})
+}
+
+// reclaim ends as many overdue claims as are needed to make room for the waiting calls, and for `more`
+// bytes. The caller must hold mu.
+func (b *Budget) reclaim(more int64) {
+	c := b.overdue()
+	if c == nil {
+		return
+	}
+	missing := b.used + more - b.limit
+	for _, w := range b.waiting {
+		missing += w.claim.total - w.claim.held
+	}
+	for ; c != nil && missing > 0; c = b.overdue() {
+		missing -= c.held
+		go c.end()
+		b.wake(c)
+	}
+}
+
+// overdue returns the claim that has waited longest for its client, if that is longer than Patience.
+func (b *Budget) overdue() *Claim {
+	if e := b.idle.Front(); e != nil {
+		if c := e.Value.(*Claim); time.Since(c.since) >= Patience {
+			return c
+		}
+	}
+	return nil
+}
+
+// wake notes that a claim does not wait for its client.
+func (b *Budget) wake(c *Claim) {
+	if c.idle != nil {
+		b.idle.Remove(c.idle)
+		c.idle, c.end = nil, nil
+	}
 }
