@@ -25,6 +25,7 @@ const exampleHeader = `# The configuration of a node, with all settings. It make
 var exampleValues = map[string]string{
 	"cluster": "1", "node": "1", "data": "node-1", "firstNodes": "[1]",
 	"listen": "127.0.0.1:9101", "admin": "127.0.0.1:9201", "kafka": "127.0.0.1:9092", "kafkaAdvertised": "127.0.0.1:9092",
+	"adminNames":  "[localhost]",
 	"certificate": "node-1.crt", "key": "node-1.key", "authority": "ca.crt",
 	"id": "1", "address": "127.0.0.1:9101", "rack": "a",
 	"authentication": "none", "superUsers": "[admin]", "firstPassword": "admin.password", "nodeSecret": "nodes.secret",

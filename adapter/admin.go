@@ -10,8 +10,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-
-	"github.com/lockstep-log/lockstep/adapter/rpc"
 )
 
 // serveAdmin serves the console, /healthz, /readyz, /metrics and /status until the node is stopped.
@@ -21,19 +19,19 @@ func (n *Node) serveAdmin(l net.Listener) {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
 	n.console = newConsole(n)
-	mux.HandleFunc("GET /{$}", n.console.page)
-	mux.HandleFunc("GET /overview", n.console.data)
+	mux.HandleFunc("GET /{$}", n.cfg.guardNames(l.Addr(), n.console.page))
+	mux.HandleFunc("GET /overview", n.cfg.guardNames(l.Addr(), n.console.data))
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET /healthz", n.health)
 	mux.HandleFunc("GET /readyz", n.readiness)
-	mux.HandleFunc("GET /status", n.statusPage)
+	mux.HandleFunc("GET /status", n.cfg.guardNames(l.Addr(), n.statusPage))
 	n.admin = &http.Server{
-		Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
-		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
+		Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
+		ConnState: new(httpConnections).changed,
+		ErrorLog:  slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
-	limited := rpc.NewBudgets(rpc.Limits{Connections: adminConnections})
 	// The error of Serve does not matter, because it only says that the server was closed.
-	n.serves.Go(func() { _ = n.admin.Serve(limited.Listener(l)) })
+	n.serves.Go(func() { _ = n.admin.Serve(l) })
 }
 
 func (n *Node) statusPage(w http.ResponseWriter, r *http.Request) {

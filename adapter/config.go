@@ -34,6 +34,11 @@ type Config struct {
 	// /status and a page with the cluster's state over HTTP. Default: none, they are not served.
 	Admin string `yaml:"admin,omitempty"`
 
+	// AdminNames are further host names under which browsers may open the console and /status, such
+	// as that of a proxy. Other names are refused if `admin` is a loopback address, or if this list is
+	// not empty. IP addresses and the node's own names always work. Default: none.
+	AdminNames []string `yaml:"adminNames,omitempty,flow"`
+
 	// Kafka is the address (host:port) at which the node serves Kafka clients. Default: none, so
 	// the node does not serve Kafka clients.
 	Kafka string `yaml:"kafka,omitempty"`
@@ -210,13 +215,15 @@ type TuningConfig struct {
 	// whose cache was least recently used drops its cache. Default: 256 MiB.
 	LogTailsBytes int64 `yaml:"logTailsBytes,omitempty"`
 	// RequestBytes limits the requests that are in progress, over all clients: the batches of
-	// clients of this package until they are acknowledged, and each request of a Kafka client. Beyond
-	// it, requests wait until there is room. Those that cannot wait are refused with
-	// THROTTLING_QUOTA_EXCEEDED. Produce requests of Kafka clients for many partitions need additional
-	// memory, which has a limit of its own with the same size (KafkaFieldBytes). Default: 256 MiB.
+	// clients of this package until they are acknowledged, and each request of a Kafka client as its
+	// bytes arrive. Beyond it, requests wait until there is room, except for small ones of Kafka clients.
+	// Those that cannot wait are refused with THROTTLING_QUOTA_EXCEEDED. Kafka requests with many fields
+	// need additional memory, which has a limit of its own with the same size (KafkaFieldBytes).
+	// Default: 256 MiB.
 	RequestBytes int64 `yaml:"requestBytes,omitempty"`
 	// AnswerBytes limits the fetched records that clients have not received yet, over all clients.
-	// Beyond it, fetch requests are throttled. Default: 256 MiB.
+	// Near it, Kafka clients get smaller answers. Beyond it, fetch requests are throttled. Default:
+	// 256 MiB.
 	AnswerBytes int64 `yaml:"answerBytes,omitempty"`
 
 	// ZeroBytes is how many zeros are written after the data of an unreplicated partition. Later
@@ -239,7 +246,8 @@ type TuningConfig struct {
 	BacklogBytes int64 `yaml:"backlogBytes,omitempty"`
 
 	// FetchBytes limits the total number of bytes that fetch requests read from the disk at the
-	// same time. Beyond it, the requests are throttled. Default: 64 MiB.
+	// same time. Beyond it, reads wait for their turn. Fetches that wait for more records may keep as
+	// many bytes again; further ones are answered early. Default: 64 MiB.
 	FetchBytes int64 `yaml:"fetchBytes,omitempty"`
 
 	// OutboxBytes limits the size of all messages to one peer in one turn of the event loop.

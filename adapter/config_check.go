@@ -86,6 +86,9 @@ func (c *Config) Validate() error {
 			return err
 		}
 	}
+	if err := c.checkAdminNames(); err != nil {
+		return err
+	}
 	if err := c.checkKafka(); err != nil {
 		return err
 	}

@@ -144,9 +144,9 @@ func TestARequestHasATotalTime(t *testing.T) {
 func TestUnreadAnswersMakeRoom(t *testing.T) {
 	t.Parallel()
 	b := record.NewBuilder(0)
-	b.Add(0, nil, make([]byte, 1<<20))
+	b.Add(0, nil, make([]byte, 7<<19))
 	batch := b.Build()
-	answers := map[int64][]byte{0: bytes.Repeat(batch, 14), 1: bytes.Repeat(batch, 3), 2: make([]byte, 60<<10)}
+	answers := map[int64][]byte{0: bytes.Repeat(batch, 4), 1: batch, 2: make([]byte, 60<<10)}
 	limits := make(chan int, 100)
 	s := serve(t, &node{fetch: func(r engine.FetchRequest, done func(engine.FetchResponse)) {
 		limits <- r.MaxBytes

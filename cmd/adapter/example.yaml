@@ -26,6 +26,12 @@ data: node-1
 # Default: none, they are not served.
 #admin: 127.0.0.1:9201
 
+# Further host names under which browsers may open the console and /status, such as that of a proxy.
+# Other names are refused if admin is a loopback address, or if this list is not empty. IP addresses
+# and the node's own names always work.
+# Default: none.
+#adminNames: [localhost]
+
 # The address (host:port) at which the node serves Kafka clients.
 # Default: none, so the node does not serve Kafka clients.
 #kafka: 127.0.0.1:9092
@@ -246,15 +252,15 @@ tuning:
   #logTailsBytes: 256MiB
 
   # Limits the requests that are in progress, over all clients: the batches of clients of this
-  # package until they are acknowledged, and each request of a Kafka client. Beyond it, requests
-  # wait until there is room. Those that cannot wait are refused with THROTTLING_QUOTA_EXCEEDED.
-  # Produce requests of Kafka clients for many partitions need additional memory, which has a limit
-  # of its own with the same size (KafkaFieldBytes).
+  # package until they are acknowledged, and each request of a Kafka client as its bytes arrive.
+  # Beyond it, requests wait until there is room, except for small ones of Kafka clients. Those that
+  # cannot wait are refused with THROTTLING_QUOTA_EXCEEDED. Kafka requests with many fields need
+  # additional memory, which has a limit of its own with the same size (KafkaFieldBytes).
   # Default: 256 MiB.
   #requestBytes: 256MiB
 
-  # Limits the fetched records that clients have not received yet, over all clients. Beyond it,
-  # fetch requests are throttled.
+  # Limits the fetched records that clients have not received yet, over all clients. Near it, Kafka
+  # clients get smaller answers. Beyond it, fetch requests are throttled.
   # Default: 256 MiB.
   #answerBytes: 256MiB
 
@@ -280,7 +286,8 @@ tuning:
   #backlogBytes: 256MiB
 
   # Limits the total number of bytes that fetch requests read from the disk at the same time. Beyond
-  # it, the requests are throttled.
+  # it, reads wait for their turn. Fetches that wait for more records may keep as many bytes again;
+  # further ones are answered early.
   # Default: 64 MiB.
   #fetchBytes: 64MiB
 

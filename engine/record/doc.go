@@ -37,6 +37,8 @@
 //	value   version, 0 (2 bytes); epoch of the coordinator, 0 (4)
 //	header  only in an abort: "first", with the offset at which the transaction begins (8 bytes)
 //
+// Kafka's clients get markers without the header ([PlainMarkers]).
+//
 // Only a log writes markers. So an [Opener] accepts batches of transactions but no markers, [ValidateStored]
 // accepts both, and [Validate] neither.
 //
