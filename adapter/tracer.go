@@ -223,6 +223,7 @@ func eventNames() []string {
 		env.EventScrubbed:        "scrubbed",
 		env.EventLostReported:    "lost_reported",
 		env.EventRetention:       "retention",
+		env.EventTimeTold:        "time_told",
 		env.EventDurableEnd:      "durable_end",
 		env.EventLeaseRead:       "lease_read",
 		env.EventLeaseRevoked:    "lease_revoked",

@@ -50,6 +50,7 @@ const (
 	EventWoken
 	EventClock
 	EventCompacted
+	EventTimeTold
 )
 
 // An observer of the nodes adds events of these kinds, because a node cannot report them itself.
@@ -84,7 +85,8 @@ var eventKindNames = names{
 	EventDurableEnd: "durableEnd",
 	EventLeaseRead:  "leaseRead", EventLeaseRevoked: "leaseRevoked", EventTransfer: "transfer",
 	EventQuiet: "quiet", EventWoken: "woken", EventClock: "clock", EventCompacted: "compacted",
-	EventCrashed: "crashed", EventLost: "lost",
+	EventTimeTold: "timeTold",
+	EventCrashed:  "crashed", EventLost: "lost",
 	EventDiskLost: "diskLost", EventServed: "served", EventTakenOver: "takenOver",
 }
 

@@ -252,7 +252,7 @@ func (m *Monitor) Observe(e Event) {
 		m.staged(&e)
 	case EventStopped, EventTornTail, EventResynced, EventReadBack, EventISR, EventNone,
 		EventSnapshotSent, EventSnapshotResumed, EventSnapshotFailed, EventUnrepairable,
-		EventFull, EventSpace, EventScrubbed,
+		EventFull, EventSpace, EventScrubbed, EventTimeTold,
 		EventLeaseRead, EventLeaseRevoked, EventTransfer, EventWoken, EventClock, EventCompacted:
 	case EventTakenOver:
 		m.takenOver(&e)

@@ -41,6 +41,7 @@ func (n *Node) onTick() {
 	if n.trims.passed(now, n.cfg.RetentionEvery) {
 		n.retain()
 		n.compactLogs()
+		n.expireProducers()
 		n.expireOffsets()
 		for _, c := range n.TransactionCoordinators() {
 			c.Expire(n.expiryMs())

@@ -74,6 +74,8 @@ type partition struct {
 	created    bool // this process has created the partition on this node
 	recovering bool // the replica and its log are being opened, and must not be closed meanwhile
 	ticking    bool // each tick of the node includes the partition
+
+	tellingTime bool // the time was proposed for the log's producers, and has no result yet
 }
 
 // buildReplica makes a new replica and its state machine. It opens neither of them.

@@ -69,6 +69,7 @@ func (n *Node) produce(p *partition, code Code, r ProduceRequest, done func(Prod
 		return
 	}
 	timeout := orDefault(r.Timeout, n.cfg.ProduceTimeout)
+	p.tellTimeBefore(&header)
 	if !header.Transactional() {
 		p.produce(r.Batch, header, corrected, timeout, answer)
 	} else if code := p.refuseTransaction(&r, &header); code != None {

@@ -42,6 +42,9 @@ const (
 	Requests
 	// Transactions means that the program knows the commands of transactions (metadata.EnableTransactions).
 	Transactions
+	// ProducerTime means that the program knows the command that gives a log the leader's time, by which its
+	// idempotent producers expire.
+	ProducerTime
 
 	featureCount
 )

@@ -58,6 +58,7 @@ type Log struct {
 	commit     commit
 	note       note
 	checkpoint checkpoint
+	first      firstTime
 	salvaged   wal.Salvaged
 }
 
@@ -143,6 +144,7 @@ func (l *Log) Backlog() int64 { return l.wal.Backlog() }
 func (l *Log) Kill() {
 	l.closed = true
 	l.commit.drop()
+	l.first.take(forever)
 	l.wal.Close()
 }
 
@@ -175,6 +177,7 @@ func (l *Log) TakeUpTo(t *env.Task, batchBytes int64) {
 func (l *Log) Retire(t *env.Task) {
 	l.opened = false
 	l.answer(math.MaxInt64, ErrClosed)
+	l.first.refuse(forever, ErrClosed)
 	for l.checkpoint.running || l.note.running || l.commit.running || l.wal.Backlog() > 0 && !l.wal.NoSpace() {
 		t.Sleep(l.env.Clock, time.Millisecond)
 	}
@@ -189,6 +192,7 @@ func (l *Log) Close(t *env.Task) error {
 		return nil
 	}
 	l.opened = false
+	l.first.refuse(forever, ErrClosed)
 	err := t.AwaitError(l.wal.Harden)
 	if err == nil {
 		l.hardened(l.wal.EndOffset())

@@ -81,7 +81,7 @@ func (l *Log) Open(t *env.Task) error {
 		return fmt.Errorf("direct: %s: record the durable end: %w", l.cfg.Log.Dir, err)
 	}
 	l.opened = true
-	e := env.Event{Kind: env.EventRecovered}
+	e := env.Event{Kind: env.EventRecovered, Length: int64(l.ProducerStats().Told)}
 	e.SetOffsets(l.start, l.end)
 	e.SetEndOffset(l.end)
 	l.cfg.Trace(e)

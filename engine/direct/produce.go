@@ -63,6 +63,10 @@ func (l *Log) ProduceValid(batch []byte, h *record.Header, deadline time.Duratio
 		done(-1, false, err)
 		return
 	}
+	if l.first.unsaved && !l.wal.Repeats(h) {
+		l.hold(batch, h, deadline, done)
+		return
+	}
 	before := l.wal.EndOffset()
 	base, err := l.wal.AppendValid(batch, h)
 	if err != nil {
@@ -225,6 +229,7 @@ func (l *Log) answer(end int64, err error) {
 // Expire answers all requests whose deadline has passed. The answer is ErrTimeout. The log has no timer
 // for the deadlines, so the caller must call Expire at regular times.
 func (l *Log) Expire(now time.Duration) {
+	l.first.refuse(now, ErrTimeout)
 	c := &l.commit
 	if len(c.waiting) == 0 || now < c.soonest {
 		return

@@ -144,6 +144,10 @@ const (
 	// EventCompacted: the log has replaced the segments below Offset by compacted ones. Fields:
 	// Index (of the command), Length (bytes saved).
 	EventCompacted
+	// EventTimeTold: an unreplicated log has got the time by which its producers expire. Fields: Data
+	// (the command that a replicated log would get). The Length of the log's EventRecovered says how
+	// many of these events have lasted.
+	EventTimeTold
 	// EventKinds is the number of kinds.
 	EventKinds
 )

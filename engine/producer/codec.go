@@ -15,15 +15,20 @@ const HeaderBytes = 16
 const (
 	version              = 1
 	transactionalVersion = 2 // transactions follow the producers
+	datedVersion         = 3 // the table has been told the time; see codec_dated.go
 
 	windowBytes      = 4 // size of a window without its batches
 	producerBytes    = 20
 	batchBytes       = 16
 	minProducerBytes = producerBytes + batchBytes // size of a producer with one batch
+	minDatedBytes    = 8                          // the same in datedVersion
 )
 
 // EncodedBytes returns the size of the encoded table.
 func (t *Table) EncodedBytes() int {
+	if t.told > 0 {
+		return len(t.AppendTo(nil))
+	}
 	n := HeaderBytes + len(t.transactions.appendTo(nil))
 	for at := t.order.oldest; at != nowhere; at = t.entries[at].newer {
 		n += producerBytes + int(t.entries[at].window.count)*batchBytes
@@ -31,16 +36,19 @@ func (t *Table) EncodedBytes() int {
 	return n
 }
 
-// EncodedBytes returns the size of the producer in an encoded table. The first producer in the
-// table begins at offset HeaderBytes.
+// EncodedBytes returns the size of the producer in an encoded table that has never been told the
+// time. The first producer in the table begins at offset HeaderBytes.
 func (s State) EncodedBytes() int { return producerBytes + s.Batches*batchBytes }
 
 // AppendTo appends the encoded table to dst. The encoding does not contain the settings.
 func (t *Table) AppendTo(dst []byte) []byte {
-	dst = slices.Grow(dst, t.EncodedBytes())
 	dst = binary.LittleEndian.AppendUint32(dst, t.version())
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(t.places)))
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(t.timeMs))
+	if t.told > 0 {
+		return t.appendDated(dst)
+	}
+	dst = slices.Grow(dst, t.EncodedBytes()-HeaderBytes)
 	for _, at := range t.sorted() {
 		e := &t.entries[at]
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(e.id))
@@ -51,10 +59,14 @@ func (t *Table) AppendTo(dst []byte) []byte {
 }
 
 func (t *Table) version() uint32 {
-	if t.transactions.used() {
+	switch {
+	case t.told > 0:
+		return datedVersion
+	case t.transactions.used():
 		return transactionalVersion
+	default:
+		return version
 	}
-	return version
 }
 
 func (w *window) appendTo(dst []byte) []byte {
@@ -100,18 +112,28 @@ func Decode(p []byte, s Settings) (*Table, error) {
 		return nil, fmt.Errorf("%w: %d bytes, a header has %d", ErrMalformed, len(p), HeaderBytes)
 	}
 	v := binary.LittleEndian.Uint32(p)
-	if v != version && v != transactionalVersion {
-		return nil, fmt.Errorf("%w: format %d, this program reads %d and %d", ErrVersion, v, version, transactionalVersion)
+	if v < version || v > datedVersion {
+		return nil, fmt.Errorf("%w: format %d, this program reads %d to %d", ErrVersion, v, version, datedVersion)
 	}
 	count := int64(binary.LittleEndian.Uint32(p[4:]))
 	t.timeMs = int64(binary.LittleEndian.Uint64(p[8:]))
 	rest := p[HeaderBytes:]
-	if t.timeMs < 0 || count > s.MaxProducers || count > int64(len(rest)/minProducerBytes) {
+	least := minProducerBytes
+	if v == datedVersion {
+		least = minDatedBytes
+	}
+	if t.timeMs < 0 || count > s.MaxProducers || count > int64(len(rest)/least) {
 		return nil, fmt.Errorf("%w: %d producers at time %d in %d bytes, at most %d", ErrMalformed, count, t.timeMs, len(p), s.MaxProducers)
 	}
 	t.entries = make([]entry, count)
 	if count > 0 {
 		t.places = make(map[int64]int32, count)
+	}
+	if v == datedVersion {
+		if err := t.decodeDated(rest); err != nil {
+			return nil, err
+		}
+		return t, nil
 	}
 	var err error
 	for at := range t.entries {

@@ -22,7 +22,10 @@ func (t *Table) Fingerprint() uint64 {
 	for _, b := range t.transactions.appendTo(nil) {
 		sum = mix(sum, uint64(b), 0)
 	}
-	return sum
+	for _, o := range t.transactions.open {
+		sum = dated(sum, uint64(o.dateMs))
+	}
+	return dated(sum, t.told)
 }
 
 // digest returns the fingerprint of a producer.
@@ -32,7 +35,16 @@ func (e *entry) digest() uint64 {
 	for _, s := range e.window.batches[:e.window.count] {
 		h = mix(h, uint64(s.first)<<32|uint64(s.last), uint64(s.base))
 	}
-	return h
+	return dated(h, uint64(e.dateMs))
+}
+
+// dated extends the fingerprint h by a value that is 0 until the table has been told the time. A table without
+// such values has the fingerprint that earlier releases compute.
+func dated(h, value uint64) uint64 {
+	if value == 0 {
+		return h
+	}
+	return mix(h, value, 1)
 }
 
 // mix returns the fingerprint h extended by the words a and b. The last addition keeps h in the

@@ -44,21 +44,46 @@ func (t *Table) forget(at int32) {
 	t.order.free = at
 }
 
-// evict removes the producers that have expired. If there are still too many, it removes those that
-// appended least recently.
+// Forget removes a producer, if the table has it.
+func (t *Table) Forget(id int64) {
+	if at, known := t.places[id]; known {
+		t.forget(at)
+	}
+}
+
+// shrink frees the memory of a table that once had many more producers.
+func (t *Table) shrink() {
+	const small = 64
+	if len(t.entries) <= max(small, 4*len(t.places)) {
+		return
+	}
+	was, oldest := t.entries, t.order.oldest
+	t.entries, t.places, t.order = make([]entry, 0, len(t.places)), make(map[int64]int32, len(t.places)), empty
+	for at := oldest; at != nowhere; at = was[at].newer {
+		to := int32(len(t.entries))
+		t.entries, t.places[was[at].id] = append(t.entries, was[at]), to
+		t.order.add(t.entries, to)
+	}
+}
+
+// evict removes the producers that have expired by log time. If there are still too many, it removes
+// those that appended least recently.
 func (t *Table) evict() {
 	for t.order.oldest != nowhere {
 		tooMany := int64(len(t.places)) > t.settings.MaxProducers
 		if !tooMany && !t.expired(t.entries[t.order.oldest].timeMs) {
 			return
 		}
+		if tooMany {
+			t.displaced++
+		}
 		t.forget(t.order.oldest)
 	}
 }
 
-// expired reports whether a producer has expired. The parameter `timeMs` is the largest timestamp
-// that the log had when the producer last appended. t.timeMs is the largest timestamp now. Neither
-// is negative, so the difference does not overflow.
+// expired reports whether a producer has expired by log time, which counts only until the first call
+// of Tell. timeMs is log time when the producer last appended. It is not negative, so the difference
+// does not overflow.
 func (t *Table) expired(timeMs int64) bool {
-	return t.settings.ExpiryMs > 0 && t.timeMs-timeMs >= t.settings.ExpiryMs
+	return t.told == 0 && t.settings.ExpiryMs > 0 && t.timeMs-timeMs >= t.settings.ExpiryMs
 }

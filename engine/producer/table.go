@@ -13,8 +13,7 @@ type Settings struct {
 	// are more, the producer that appended least recently is forgotten.
 	MaxProducers int64
 	// ExpiryMs is how long a producer is remembered after its last batch, in milliseconds. The time
-	// is measured by the timestamps of the batches, not by a clock. The largest value is 2^53. 0
-	// means that producers do not expire.
+	// is the leader's (Table.Tell). The largest value is 2^53. 0 means that producers do not expire.
 	ExpiryMs int64
 }
 
@@ -45,6 +44,9 @@ type Table struct {
 	places   map[int64]int32 // for each producer id, its index in entries
 	entries  []entry         // producers and free entries, in any order
 	order    order
+	told     uint64 // number of calls of Tell
+
+	displaced uint64 // see Displaced; it is not replicated
 
 	transactions transactions
 }
@@ -53,6 +55,7 @@ type Table struct {
 type entry struct {
 	id     int64
 	timeMs int64 // value of Table.timeMs when the producer last appended
+	dateMs int64 // the leader's time in the first call of Tell after that; 0 until then
 	window window
 
 	newer, older int32 // neighbours in the list of producers, as indexes; nowhere (-1) if there is none
@@ -142,7 +145,7 @@ func (t *Table) note(b Batch, base int64) {
 	if open != nil {
 		e.window = open.window
 	}
-	e.timeMs = t.timeMs
+	e.timeMs, e.dateMs = t.timeMs, 0
 	e.window.push(b.Epoch, sequences{first: b.FirstSequence, last: b.LastSequence(), base: base})
 	t.order.add(t.entries, at)
 	switch {
@@ -157,6 +160,7 @@ func (t *Table) note(b Batch, base int64) {
 // first forgets the producer that appended least recently.
 func (t *Table) place(id int64) int32 {
 	if int64(len(t.places)) >= t.settings.MaxProducers {
+		t.displaced++
 		t.forget(t.order.oldest)
 	}
 	if t.places == nil {
@@ -189,6 +193,9 @@ func (t *Table) Settings() Settings { return t.settings }
 
 // Len returns the number of producers.
 func (t *Table) Len() int { return len(t.places) }
+
+// Displaced returns how many producers were forgotten because there were too many, since New or Decode.
+func (t *Table) Displaced() uint64 { return t.displaced }
 
 // TimeMs returns log time, which is the largest timestamp of any batch so far, or 0 if all
 // timestamps were negative.

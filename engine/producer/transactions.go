@@ -18,6 +18,7 @@ type transaction struct {
 	id     int64
 	first  int64  // offset of its first batch
 	permit Permit // the permit of that batch
+	dateMs int64  // the leader's time in the first call of Table.Tell after that batch; 0 until then
 	// window is a copy of the producer's window. It stays if the table forgets the producer, so no batch of
 	// an open transaction is appended twice.
 	window window

@@ -52,8 +52,7 @@ func (l *Log) Configure(s Settings) {
 	if !l.opened || !l.cfg.Alone {
 		panic("wal: Configure before Open, or of a log with a journal")
 	}
-	l.state.settings = s
-	l.producers.SetSettings(s.producers())
+	l.configure(s)
 }
 
 // CheckpointFrom makes a checkpoint that raises the log start offset to the given offset. It never

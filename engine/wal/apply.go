@@ -41,10 +41,11 @@ func (l *Log) execute(e machine.Entry) (offset int64, err error) {
 	case kind == kindSettings:
 		s, err := parseSettingsCommand(e.Data[1:])
 		if err == nil {
-			l.state.settings = s
-			l.producers.SetSettings(s.producers())
+			l.configure(s)
 		}
 		return -1, err
+	case kind == kindTime:
+		return -1, l.executeTime(e.Data[1:])
 	case kind == kindTrim:
 		at, err := parseTrimCommand(e.Data[1:])
 		if err != nil {

@@ -18,6 +18,7 @@ const (
 	kindSwap          = 6
 	kindTransactional = 7
 	kindMarker        = 8
+	kindTime          = 9
 	firstForeignKind  = 128
 )
 

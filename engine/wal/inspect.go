@@ -213,10 +213,18 @@ func inspectProducers(c *checkpoint, at int64, visit func(Item)) int64 {
 		panic("wal: the checkpoint's producer table was good and is not: " + err.Error())
 	}
 	end := at + int64(len(c.producers))
-	visit(Item{Offset: at, Length: producer.HeaderBytes, What: fmt.Sprintf("%d producers at log time %d ms", table.Len(), table.TimeMs())})
-	at += producer.HeaderBytes
+	header := Item{Offset: at, Length: producer.HeaderBytes, What: fmt.Sprintf("%d producers at log time %d ms", table.Len(), table.TimeMs())}
+	packed := table.Told() > 0 // the producers have no places of their own
+	if packed {
+		header.Length, header.What = end-at, fmt.Sprintf("%s, open transactions %+v", header.What, table.Transactions())
+	}
+	visit(header)
+	at += header.Length
 	for _, s := range table.States() {
 		n := int64(s.EncodedBytes())
+		if packed {
+			n = 0
+		}
 		visit(Item{Offset: at, Length: n, What: fmt.Sprintf(
 			"producer %d in epoch %d, %d batches, the last one with sequence %d at offset %d, at log time %d ms",
 			s.ProducerID, s.Epoch, s.Batches, s.LastSequence, s.LastOffset, s.LastTimeMs)})

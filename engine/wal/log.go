@@ -97,7 +97,8 @@ type Log struct {
 
 	state      state
 	producers  *producer.Table // the producer table, which is replicated like the fields of state
-	segments   []*segment      // by offset; the last one is the active segment
+	witnessed  witnessed
+	segments   []*segment // by offset; the last one is the active segment
 	tail       tail
 	ages       ages   // ages of the active segment's batches
 	generation uint32 // generation of new segments, which is a part of their file names

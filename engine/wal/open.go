@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/checkpoints"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -230,6 +231,8 @@ func (l *Log) become(c checkpoint, segments []*segment) {
 	l.state = c.state
 	l.state.terms = slices.Clone(c.state.terms)
 	l.producers = producers
+	now := l.env.Clock.Monotonic()
+	l.witnessed = witnessed{loaded: now, told: now, began: map[int64]time.Duration{}}
 	l.segments = segments
 	l.readable = nil
 	l.ages.begin()

@@ -174,6 +174,7 @@ func (w *salvage) appendAgain() error {
 		if s != nil && s.Base != l.state.end && slices.ContainsFunc(w.begun, func(b begun) bool { return b.base == l.state.end }) {
 			l.roll()
 		}
+		l.readmit(b)
 		if _, err := l.Append(b); err != nil {
 			return fmt.Errorf("%w: offset %d: %w", ErrDamaged, l.state.end, err)
 		}

@@ -30,17 +30,18 @@ type Settings struct {
 	// timestamp. 0 turns retention by time off. The value must not be above 2^53. See TrimPoint.
 	RetentionMs int64
 	// MaxProducers is the largest number of idempotent producers that are remembered. If there are
-	// more, the producer that has not appended for the longest time is forgotten. 0 means
-	// DefaultMaxProducers. The value must not be above 262,144.
+	// more, the producer that has not appended for the longest time is forgotten. The value must
+	// not be above 262,144. 0 becomes this value when the log first gets the leader's time, and means
+	// DefaultMaxProducers until then.
 	MaxProducers int64
 	// ProducerExpiryMs is how long a producer is remembered after its last batch, in milliseconds,
-	// measured by the timestamps in the log. 0 means that there is no limit. The value must not be
+	// measured by the leader's time. 0 means that there is no limit. The value must not be
 	// above 2^53.
 	ProducerExpiryMs int64
 }
 
-// DefaultMaxProducers is how many producers a log remembers if Settings.MaxProducers is 0. It is
-// part of the format and must not change.
+// DefaultMaxProducers is how many producers a log remembers if Settings.MaxProducers is 0, until it gets
+// the leader's time. It is part of the format and must not change.
 const DefaultMaxProducers = 8192
 
 func (s *Settings) producers() producer.Settings {

@@ -35,6 +35,8 @@ func (l *Log) appendTransactional(p []byte, term uint64) (int64, error) {
 	from := producerBatch(&h)
 	from.Transactional, from.Permit = true, permit
 	l.state.transactional = true
+	_, was := l.producers.Transaction(h.ProducerID)
+	defer l.witness(h.ProducerID, was)
 	return l.appendFrom(batch, &h, from, term)
 }
 
@@ -65,6 +67,7 @@ func (l *Log) mark(p []byte, term uint64) error {
 	}
 	l.state.transactional = true
 	l.producers.Marked(m)
+	l.witness(m.ProducerID, true)
 	return nil
 }
 

@@ -229,11 +229,11 @@ func TestUnreplicated(t *testing.T) {
 	if start, end := u.Limits(1); start != 0 || end != 2 {
 		t.Errorf("clients can read the offsets %d to %d, want 0 to 2", start, end)
 	}
-	if wrong := u.Recover(0, 2); wrong != "" || u.Refusal(sent(4)) != OutOfOrderSequence || u.Append(sent(2), 2) != "" {
+	if wrong := u.Recover(0, 2, 0); wrong != "" || u.Refusal(sent(4)) != OutOfOrderSequence || u.Append(sent(2), 2) != "" {
 		t.Errorf("the producer has not forgotten a batch that a restart has lost: %q", wrong)
 	}
 	u.Trim(2)
-	if u.Limits(2); u.Recover(0, 4) == "" || u.Recover(2, 3) == "" {
+	if u.Limits(2); u.Recover(0, 4, 0) == "" || u.Recover(2, 3, 0) == "" {
 		t.Error("a restart may bring deleted records back, or keep a part of a batch")
 	}
 }

@@ -7,8 +7,12 @@ import (
 	"slices"
 )
 
-// defaultProducers is how many producers a log remembers if its settings do not say it.
-const defaultProducers = 8192
+// These say how many producers a log remembers if its settings do not: before and after it has first got
+// the leader's time.
+const (
+	earlyProducers   = 8192
+	defaultProducers = 262_144
+)
 
 // Settings are the settings of a log, in the order in which the command has them.
 type Settings struct {
@@ -27,6 +31,7 @@ const (
 	swapCommand
 	transactionalCommand
 	markerCommand
+	timeCommand
 	otherCommands = 128 // from here on, commands are not for the log
 )
 
@@ -71,6 +76,7 @@ type Partition struct {
 
 	producers []Producer
 	timeMs    int64 // largest timestamp of all batches
+	told      int64 // number of commands with the leader's time
 
 	compaction
 	transactions
@@ -126,6 +132,8 @@ func (p *Partition) Apply(index, term uint64, command []byte) (wrong string) {
 			out, wrong = p.appendInTransaction(body)
 		case kind == markerCommand:
 			wrong = p.mark(body)
+		case kind == timeCommand:
+			wrong = p.tell(body)
 		case kind == settingsCommand:
 			if len(body) != 1+7*8 {
 				wrong = fmt.Sprintf("a settings command of %d bytes", len(body))

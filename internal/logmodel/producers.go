@@ -2,6 +2,7 @@ package logmodel
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 )
 
@@ -26,6 +27,7 @@ type Producer struct {
 	Batches int
 
 	batches []sent
+	dateMs  int64 // the first time that a leader has told after the last batch, or 0
 }
 
 // sent is one remembered batch.
@@ -96,6 +98,7 @@ func (p *Partition) remember(b *Batch, given *permit) {
 		one.batches = append(slices.Clone(one.batches), sent{b.Sequence, last, b.Base, b.Next})
 		one.batches = one.batches[max(0, len(one.batches)-remembered):]
 		one.Epoch, one.Last, one.Offset, one.TimeMs, one.Batches = b.ProducerEpoch, last, b.Next-1, p.timeMs, len(one.batches)
+		one.dateMs = 0
 		p.producers = append(p.producers, one)
 		if t := p.transactionOf(b.Producer); t != nil {
 			t.Producer = one
@@ -106,12 +109,40 @@ func (p *Partition) remember(b *Batch, given *permit) {
 	p.forget()
 }
 
-// forget drops the producers that have not appended for too long, and the oldest ones if there are too
-// many. The list is in the order in which they last appended.
+// tell executes a command with the earliest and the latest time that it may be for the leader. A producer has
+// last appended at the latest time of the next such command, or before.
+func (p *Partition) tell(body []byte) (wrong string) {
+	if len(body) != 16 || number(body) < 0 || number(body) > number(body[8:]) {
+		return fmt.Sprintf("a command with the time %x", body)
+	}
+	earliestMs, latestMs := number(body), number(body[8:])
+	if p.told++; latestMs == 0 {
+		return "" // the leader does not know the time
+	}
+	for i := range p.producers {
+		one := &p.producers[i]
+		one.dateMs = min(cmp.Or(one.dateMs, latestMs), latestMs)
+	}
+	p.producers = slices.DeleteFunc(p.producers, func(one Producer) bool {
+		return p.settings.ProducerExpiryMs > 0 && one.dateMs+p.settings.ProducerExpiryMs <= earliestMs
+	})
+	return ""
+}
+
+// Told reports whether the log has got the leader's time. From then on, the timestamps of records make no
+// producer expire.
+func (p *Partition) Told() bool { return p.told > 0 }
+
+// forget drops the oldest producers if there are too many, or if the timestamps of the records say that they
+// have expired. The list is in the order in which they last appended.
 func (p *Partition) forget() {
+	most := cmp.Or(p.settings.MaxProducers, earlyProducers)
+	if p.Told() {
+		most = cmp.Or(p.settings.MaxProducers, defaultProducers)
+	}
 	for len(p.producers) > 0 {
-		expired := p.settings.ProducerExpiryMs > 0 && p.timeMs-p.producers[0].TimeMs >= p.settings.ProducerExpiryMs
-		if !expired && int64(len(p.producers)) <= cmp.Or(p.settings.MaxProducers, defaultProducers) {
+		expired := !p.Told() && p.settings.ProducerExpiryMs > 0 && p.timeMs-p.producers[0].TimeMs >= p.settings.ProducerExpiryMs
+		if !expired && int64(len(p.producers)) <= most {
 			return
 		}
 		p.producers = p.producers[1:]

@@ -96,7 +96,9 @@ func (m *member) compareUnreplicated(c *Cluster, e *env.Event) {
 	case env.EventWritten:
 		c.ruleLog(OracleLogState, g, m.host.id, fmt.Sprintf("a batch was appended at offset %d", first), g.model.single.Append(e.Data, first))
 	case env.EventRecovered:
-		c.ruleLog(OracleLogState, g, m.host.id, fmt.Sprintf("the offsets %d to %d were recovered", first, end), g.model.single.Recover(first, end))
+		c.ruleLog(OracleLogState, g, m.host.id, fmt.Sprintf("the offsets %d to %d were recovered", first, end), g.model.single.Recover(first, end, e.Length))
+	case env.EventTimeTold:
+		c.ruleLog(OracleLogState, g, m.host.id, "the log has got the time", g.model.single.Tell(e.Data))
 	case env.EventPersisted:
 		g.model.single.Durable(end)
 	case env.EventTrim:
