@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/lease"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -126,6 +127,10 @@ type Config struct {
 	// TransactionalIDExpiry is how long a transactional id is remembered after its last use (Kafka's
 	// transactional.id.expiration.ms). Default 7 d, which 0 also means.
 	TransactionalIDExpiry time.Duration
+	// MaxTransactionalIDs limits the transactional ids in each of the 16 partitions of __consumer_offsets. Beyond it,
+	// ids that have finished longer ago than MaxTransactionTimeout make room. If there are none, a new id is refused.
+	// Default 65,536, which 0 also means, and which is the maximum.
+	MaxTransactionalIDs int
 	// MaxInflight limits the number of append messages in flight to one follower. Default 256.
 	MaxInflight int
 	// MaxInflightByte limits the bytes in flight to one follower. Default 8 MiB.
@@ -294,6 +299,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%w: OffsetRetention %v; need 0 or more", ErrConfig, c.OffsetRetention)
 	case c.MaxTransactionTimeout < 0 || c.TransactionalIDExpiry < 0:
 		return fmt.Errorf("%w: MaxTransactionTimeout %v, TransactionalIDExpiry %v; need 0 or more", ErrConfig, c.MaxTransactionTimeout, c.TransactionalIDExpiry)
+	case c.MaxTransactionalIDs < 0 || c.MaxTransactionalIDs > transactions.MostIDs:
+		return fmt.Errorf("%w: MaxTransactionalIDs %d; need 0 to %d", ErrConfig, c.MaxTransactionalIDs, transactions.MostIDs)
 	case c.FrameBytes < 0:
 		return fmt.Errorf("%w: FrameBytes %d; need 0 or more", ErrConfig, c.FrameBytes)
 	case c.MaxInflightByte < uint64(cmp.Or(c.FrameBytes, defaultFrameBytes)):

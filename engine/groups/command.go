@@ -40,7 +40,7 @@ func (c put) apply(s *State) {
 	if was := s.groups[next.ID]; was != nil {
 		next.Offsets = was.Offsets
 	}
-	s.groups[next.ID] = &next
+	s.set(&next)
 }
 
 func (c put) write(w *writer) {
@@ -68,7 +68,7 @@ func (s *State) store(group string, nowMs int64, offsets ...Offset) {
 	g := s.groups[group]
 	if g == nil {
 		g = &Group{ID: group, EmptySinceMs: nowMs}
-		s.groups[group] = g
+		s.set(g)
 	}
 	for _, o := range offsets {
 		i, found := g.find(o.Topic, o.Partition)
@@ -120,6 +120,9 @@ func (c forget) write(w *writer) {
 type remove struct{ group string }
 
 func (c remove) apply(s *State) {
+	if s.groups[c.group] != nil {
+		s.ids.Remove(c.group)
+	}
 	delete(s.groups, c.group)
 	s.pending.set(c.group, nil)
 }

@@ -63,7 +63,7 @@ func (c *reshape) apply(s *State) {
 	if g.Consumers == nil {
 		g = &Group{ID: c.group, ProtocolType: consumerType, Offsets: g.Offsets, Consumers: &Consumers{}}
 	}
-	s.groups[c.group] = g
+	s.set(g)
 	g.Generation, g.EmptySinceMs = c.epoch, c.emptySinceMs
 	all := g.Consumers
 	all.Change, all.Topics = c.id, c.topics

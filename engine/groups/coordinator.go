@@ -97,6 +97,7 @@ type Coordinator struct {
 	unsure map[string]int32
 
 	consumers map[string]*consumerGroup
+	reviews   reviews
 }
 
 // change is a command that is not applied to the replicated state yet.
@@ -112,8 +113,9 @@ type change struct {
 func New(h Host) *Coordinator {
 	h.Retention = cmp.Or(h.Retention, usualRetention)
 	c := &Coordinator{host: h, groups: map[string]*group{}, flying: map[string]int{}, unsure: map[string]int32{}, consumers: map[string]*consumerGroup{}}
+	c.reviews.topics = map[uint64]bool{}
 	state := h.State()
-	for _, id := range state.IDs() {
+	for _, id := range state.ids.All() {
 		if stored := state.Group(id); len(stored.Members) > 0 {
 			c.groups[id] = c.resume(stored)
 		} else if stored.Consumers != nil && len(stored.Consumers.Members) > 0 {
@@ -187,6 +189,7 @@ func (c *Coordinator) landed(change *change, code Code) {
 	if c.flying[change.group]--; c.flying[change.group] == 0 {
 		delete(c.flying, change.group)
 	}
+	c.reviews.changed(change.group)
 	change.done(code)
 	if g := c.groups[change.group]; g != nil {
 		g.tidy()

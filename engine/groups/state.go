@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"maps"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/engine/internal/ordered"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/varints"
@@ -76,6 +76,7 @@ func (g *Group) find(topic string, partition int32) (int, bool) {
 // to use; see NewState.
 type State struct {
 	groups       map[string]*Group
+	ids          ordered.Set // the keys of groups
 	pending      pending
 	transactions transactions.State
 }
@@ -90,7 +91,15 @@ func NewState() *State { return &State{groups: map[string]*Group{}} }
 func (s *State) Group(id string) *Group { return s.groups[id] }
 
 // IDs returns the ids of all groups in ascending order.
-func (s *State) IDs() []string { return slices.Sorted(maps.Keys(s.groups)) }
+func (s *State) IDs() []string { return slices.Clone(s.ids.All()) }
+
+// set adds or replaces a group.
+func (s *State) set(g *Group) {
+	if s.groups[g.ID] == nil {
+		s.ids.Add(g.ID)
+	}
+	s.groups[g.ID] = g
+}
 
 // ErrCommand means that a command cannot be read.
 var ErrCommand = errors.New("malformed command of a consumer group")
@@ -120,10 +129,11 @@ func (s *State) Save(dst []byte) []byte {
 		w.b[len(dst)], w.expires = expiringStateVersion, true
 	}
 	w.count(len(s.groups))
-	for _, id := range s.IDs() {
-		w.group(s.groups[id])
-		w.offsets(s.groups[id].Offsets)
-		w.consumers(s.groups[id].Consumers)
+	for _, id := range s.ids.All() {
+		g := s.groups[id]
+		w.group(g)
+		w.offsets(g.Offsets)
+		w.consumers(g.Consumers)
 	}
 	if !transactional {
 		return w.b
@@ -152,7 +162,7 @@ func (s *State) Load(b []byte) error {
 		g := r.group()
 		g.Offsets = r.offsets()
 		g.Consumers = r.consumers()
-		s.groups[g.ID] = g
+		s.set(g)
 	}
 	if b[0] == transactionalStateVersion && !r.Bad {
 		if s.pending = r.pending(); !r.Bad {

@@ -62,7 +62,7 @@ var inProgress = map[string]string{
 	"memstate.Machine":         "busy",
 	"quiet.Groups":             "offers",
 	"quiet.outgoing":           "changes",
-	"transactions.Coordinator": "jobs",
+	"transactions.Coordinator": "creating jobs",
 	"replica.Replica":          "flushAsked routes sendings",
 	"replica.changes":          "handOver markDue reports",
 	"replica.checkpoints":      "due retryAt task",

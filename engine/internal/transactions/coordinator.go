@@ -23,6 +23,10 @@ type Host struct {
 	NewProducerID func(done func(id int64))
 	// NowMs returns the time of day in milliseconds since the Unix epoch.
 	NowMs func() int64
+	// EarliestMs returns a lower bound for the time of day, or 0 if none is known.
+	EarliestMs func() int64
+	// MaxIDs limits the transactional ids. 0 means MostIDs, which is also the largest value.
+	MaxIDs int
 	// MaxTimeout is the longest timeout that a producer may ask for. 0 means 15 minutes, as in Kafka.
 	MaxTimeout time.Duration
 	// Expiry is how long a transactional id is remembered after its last use. 0 means 7 days, as in Kafka.
@@ -35,11 +39,14 @@ type Coordinator struct {
 	host   Host
 	jobs   map[string]*job
 	closed bool
+
+	creating int // new ids that have got room, and whose command has no result yet
 }
 
 // New returns a coordinator that continues the transactions in the replicated state.
 func New(h Host) *Coordinator {
 	h.MaxTimeout, h.Expiry = cmp.Or(h.MaxTimeout, 15*time.Minute), cmp.Or(h.Expiry, 7*24*time.Hour)
+	h.MaxIDs = cmp.Or(h.MaxIDs, MostIDs)
 	return &Coordinator{host: h, jobs: map[string]*job{}}
 }
 
@@ -75,45 +82,37 @@ const markerWait = time.Second
 
 // propose replicates a command. If the command may need a new producer id, propose first gets one.
 func (c *Coordinator) propose(command Command, done func(Answer)) {
-	replicate := func(spare int64) {
-		if c.closed {
-			done(Refused(NotCoordinator))
+	switch t := c.State().Find(command.ID); {
+	case t == nil && command.Kind == Init:
+		c.create(command, done)
+	case t != nil && t.Producer.Epoch == lastEpoch && command.mayBump(t):
+		c.replicateWithID(command, done)
+	default:
+		c.replicate(command, -1, done)
+	}
+}
+
+func (c *Coordinator) replicateWithID(command Command, done func(Answer)) {
+	c.host.NewProducerID(func(id int64) {
+		if id < 0 {
+			done(Refused(CoordinatorNotAvailable))
 			return
 		}
-		command.Spare, command.NowMs = spare, c.host.NowMs()
-		c.host.Propose(command.Encode(), done)
-	}
-	t := c.State().Find(command.ID)
-	if t == nil && command.Kind == Init || t != nil && t.Producer.Epoch == lastEpoch && command.mayBump(t) {
-		c.host.NewProducerID(func(id int64) {
-			if id < 0 {
-				done(Refused(CoordinatorNotAvailable))
-				return
-			}
-			replicate(id)
-		})
+		c.replicate(command, id, done)
+	})
+}
+
+func (c *Coordinator) replicate(command Command, spare int64, done func(Answer)) {
+	if c.closed {
+		done(Refused(NotCoordinator))
 		return
 	}
-	replicate(-1)
+	command.Spare, command.NowMs = spare, c.host.NowMs()
+	c.host.Propose(command.Encode(), done)
 }
 
 func (c *Command) mayBump(t *Transaction) bool {
 	return c.Kind == Init || c.NewEpoch || c.Kind == advance && t.Phase == Ongoing
-}
-
-// mostExpired limits the entries that one call of Expire proposes.
-const mostExpired = 1000
-
-// Expire forgets transactional ids that nobody has used for the time Host.Expiry. It must be called from
-// time to time. The parameter nowMs is a lower bound for the time of day, or 0 if none is known.
-func (c *Coordinator) Expire(nowMs int64) {
-	s, left := c.State(), mostExpired
-	for _, id := range s.IDs() {
-		if t := s.Find(id); left > 0 && nowMs != 0 && !t.Phase.active() && nowMs-t.SinceMs > c.host.Expiry.Milliseconds() {
-			left--
-			c.propose(Command{Kind: expire, ID: id, Since: t.Since}, func(Answer) {})
-		}
-	}
 }
 
 // Close ends the coordinator, when the node stops or its term as leader has ended.

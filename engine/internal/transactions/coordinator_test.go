@@ -28,6 +28,15 @@ type world struct {
 	markers map[env.GroupID][]producer.Marker
 	nextID  int64 // the next producer id, or -1 if there is none
 	aheadMs int64 // error of the clock
+	unsure  bool  // the node does not know the time
+	maxIDs  int
+}
+
+func (w *world) earliestMs() int64 {
+	if w.unsure {
+		return 0
+	}
+	return w.k.Now()/1e6 + w.aheadMs
 }
 
 const (
@@ -55,7 +64,7 @@ func (w *world) elect() {
 		w.c.Close()
 	}
 	w.c = New(Host{
-		Clock: w.loop, Group: ownGroup, Expiry: time.Hour,
+		Clock: w.loop, Group: ownGroup, Expiry: time.Hour, MaxIDs: w.maxIDs, EarliestMs: w.earliestMs,
 		State: func() *State { return &w.state },
 		NowMs: func() int64 { return w.k.Now()/1e6 + w.aheadMs },
 		NewProducerID: func(done func(int64)) {

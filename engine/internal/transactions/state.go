@@ -2,21 +2,24 @@ package transactions
 
 import (
 	"encoding/binary"
-	"maps"
 	"math"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/engine/internal/ordered"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 
-// mostIDs limits the transactional ids of one coordinator.
-const mostIDs = 1 << 16
+// MostIDs limits the transactional ids of one coordinator. Every replica refuses further ones.
+const MostIDs = 1 << 16
 
 // State has the transactional ids of one coordinator. The zero value is ready to use.
 type State struct {
 	ids    map[string]*Transaction
 	active []*Transaction // those that are ongoing, or whose markers are missing
+	names  ordered.Set
+	// finished has the other ids, by Transaction.SinceMs. On the leader, it lacks those that it has proposed to forget.
+	finished ordered.Queue
 }
 
 // Len returns the number of transactional ids.
@@ -25,8 +28,20 @@ func (s *State) Len() int { return len(s.ids) }
 // Find returns the state of a transactional id, or nil. The caller must not change it.
 func (s *State) Find(id string) *Transaction { return s.ids[id] }
 
-// IDs returns all transactional ids in ascending order.
-func (s *State) IDs() []string { return slices.Sorted(maps.Keys(s.ids)) }
+// IDs returns all transactional ids in ascending order. The caller must not change them.
+func (s *State) IDs() []string { return s.names.All() }
+
+// staying returns the number of ids without those that the leader has proposed to forget.
+func (s *State) staying() int { return len(s.active) + s.finished.Len() }
+
+// file puts an id that may have changed into s.finished, or takes it out.
+func (s *State) file(t *Transaction) {
+	if t.Phase.active() {
+		s.finished.Remove(t.ID)
+	} else {
+		s.finished.Set(t.ID, t.SinceMs)
+	}
+}
 
 // Apply executes an entry for which IsCommand is true. DecodeAnswer reads the result.
 func (s *State) Apply(e machine.Entry) machine.Result {
@@ -46,7 +61,7 @@ func (s *State) execute(c *Command, index uint64) (code Code) {
 	if t == nil {
 		return s.create(c, index)
 	}
-	was := t.Phase
+	was, since := t.Phase, t.Since
 	switch c.Kind {
 	case Init:
 		code = t.init(c, index)
@@ -59,7 +74,12 @@ func (s *State) execute(c *Command, index uint64) (code Code) {
 	case expire:
 		if c.Since == t.Since && !was.active() {
 			delete(s.ids, c.ID)
+			s.names.Remove(c.ID)
+			s.finished.Remove(c.ID)
 		}
+	}
+	if t.Since != since {
+		s.file(t)
 	}
 	switch now := t.Phase.active(); {
 	case now && !was.active():
@@ -75,7 +95,7 @@ func (s *State) create(c *Command, index uint64) Code {
 	switch {
 	case c.Kind != Init:
 		return InvalidProducerIDMapping
-	case len(s.ids) >= mostIDs:
+	case len(s.ids) >= MostIDs:
 		return PolicyViolation
 	case c.Spare < 0: // the id has expired since the command was proposed
 		return ConcurrentTransactions
@@ -90,6 +110,8 @@ func (s *State) put(t *Transaction) {
 	if s.ids == nil {
 		s.ids = map[string]*Transaction{}
 	}
+	s.names.Add(t.ID)
+	s.file(t)
 	if s.ids[t.ID] = t; t.Phase.active() {
 		s.active = append(s.active, t)
 	}
@@ -111,7 +133,7 @@ func (s *State) Save(b []byte) []byte {
 // Load fills an empty state with what Save has written.
 func (s *State) Load(b []byte) error {
 	r := reader{varints.Reader{B: b}}
-	for range r.Count(mostIDs) {
+	for range r.Count(MostIDs) {
 		t := &Transaction{ID: r.Text(math.MaxInt), Phase: Phase(r.Byte())}
 		t.Producer, t.Last, t.Ran = r.producer(), r.producer(), r.producer()
 		t.TimeoutMs, t.Since, t.SinceMs, t.StartMs = r.Int32(), uint64(r.Varint()), r.Varint(), r.Varint()

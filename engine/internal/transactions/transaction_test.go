@@ -308,7 +308,7 @@ func TestAnExpiredIDIsUnknown(t *testing.T) {
 
 func TestTheNumberOfIDsIsLimited(t *testing.T) {
 	var s State
-	for i := range mostIDs {
+	for i := range MostIDs {
 		s.put(&Transaction{ID: fmt.Sprint(i)})
 	}
 	for id, want := range map[string]Code{"0": OK, "new": PolicyViolation} {
