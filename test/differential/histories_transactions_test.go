@@ -26,10 +26,9 @@ var transactionsOtherwise = map[string]otherwise{
 		reason: "a marker is written only if it ends a batch, so one that is sent twice changes nothing",
 	},
 	"one transaction is committed and one is aborted, with KIP-890": {
-		kafka: `errors [0 0 0 0], markers ["epoch 1 with 0 headers" "epoch 2 with 0 headers"]`,
-		ours:  `errors [0 0 0 0], markers ["epoch 0 with 0 headers" "epoch 1 with 1 headers"]`,
-		reason: "a marker has the epoch in which its transaction ran, and that of an abort says where the transaction began; " +
-			"consumers read only its producer id and its key",
+		kafka:  `errors [0 0 0 0], markers ["epoch 1 with 0 headers" "epoch 2 with 0 headers"]`,
+		ours:   `errors [0 0 0 0], markers ["epoch 0 with 0 headers" "epoch 1 with 0 headers"]`,
+		reason: "a marker has the epoch in which its transaction ran; consumers read only its producer id and its key",
 	},
 	"the end of a transaction is repeated at once": {
 		kafka: "the client has to ask again: true", ours: "the client has to ask again: false",
