@@ -160,8 +160,9 @@ type Config struct {
 	// not enough, it drops raft's append messages, which raft sends again. Default 64 MiB.
 	OutboxBytes int
 	// FetchBytes limits the total number of bytes that fetches read from the disk at the same time.
-	// Each fetch counts as the number of bytes that it asks for. Fetches beyond the limit get
-	// THROTTLING_QUOTA_EXCEEDED. Default 64 MiB.
+	// Reads beyond the limit wait for their turn. But if fetches without a FetchGroup alone would
+	// exceed it, they get THROTTLING_QUOTA_EXCEEDED. Fetches that wait for more records may keep as
+	// many bytes again. Default 64 MiB.
 	FetchBytes int64
 	// BacklogBytes limits how many bytes the logs of the node may have applied but not yet written
 	// to the disk. Beyond the limit the node accepts no records until the disk has written enough
