@@ -2,7 +2,6 @@ package diskmodel
 
 import (
 	"io/fs"
-	"strings"
 	"time"
 )
 
@@ -21,11 +20,11 @@ func SetStamp(d ProgramDisk, s Stamp) {
 	}
 }
 
-// StatFile is like ProgramDisk.Stat, for an open file, which may have lost its name.
+// StatFile is like ProgramDisk.Stat, for an open file. The result has no name, because the file may have lost it.
 func StatFile(f ProgramFile, done func(Info, error)) {
 	n := f.(*file).node
 	f.Size(func(bytes int64, err error) {
-		info := n.info(n.name[strings.LastIndexByte(n.name, '/')+1:])
+		info := n.info("")
 		info.Bytes = bytes
 		done(info, err)
 	})

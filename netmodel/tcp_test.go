@@ -284,3 +284,38 @@ func TestAfterTheEndOfTheData(t *testing.T) {
 		t.Errorf("everything has arrived before the reset, but the client reads %v", err)
 	}
 }
+
+// TestPiecesKeepEveryByte reads at once whatever can be read, while data is split and joined.
+func TestPiecesKeepEveryByte(t *testing.T) {
+	const writes, size = 200, 10
+	for name, c := range map[string]struct {
+		split, join     uint64
+		shorter, longer bool
+	}{"neither": {}, "split": {split: 500_000, shorter: true}, "join": {join: 500_000, longer: true}, "both": {500_000, 500_000, true, true}} {
+		k := sim.New(1)
+		n := New(k, Config{Default: Link{Base: time.Millisecond, SplitPPM: c.split, JoinPPM: c.join}})
+		a, b := connect(t, k, n, 1, 2)
+		var sent, got []byte
+		shorter, longer, ended := false, false, false
+		b.SetNotify(func() {
+			for buf := make([]byte, writes*size); !ended; {
+				n, err := b.Read(buf)
+				if ended = errors.Is(err, io.EOF); n == 0 {
+					return
+				}
+				got, shorter, longer = append(got, buf[:n]...), shorter || n < size, longer || n > size
+			}
+		})
+		for i := range writes {
+			data := bytes.Repeat([]byte{byte(i)}, size)
+			sent = append(sent, data...)
+			_, _ = a.Write(data)
+			k.Run(k.Now() + sim.Time(5*time.Millisecond))
+		}
+		a.Close()
+		k.Run(k.Now() + sim.Time(time.Second))
+		if !bytes.Equal(got, sent) || !ended || shorter != c.shorter || longer != c.longer {
+			t.Errorf("%s: %d of %d bytes, ended %v, shorter reads %v, longer reads %v", name, len(got), len(sent), ended, shorter, longer)
+		}
+	}
+}

@@ -6,7 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"sync"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -16,19 +17,42 @@ import (
 )
 
 // FS returns the disk of the machine. It outlives the processes, but a power loss may destroy what was not synced.
-func (m *Machine) FS() files.FS { return disk{m} }
+func (m *Machine) FS() files.FS { return disk{m: m} }
 
-type disk struct{ m *Machine }
+type disk struct {
+	m    *Machine
+	perm fs.FileMode // of what an operation makes
+}
+
+// These values are usual on Linux.
+const (
+	umask     = 0o022
+	nameBytes = 255 // of each part of a name
+)
+
+// checkName returns an error if no file can have the name.
+func checkName(name string) error {
+	switch {
+	case !fs.ValidPath(name):
+		return fs.ErrInvalid
+	case strings.Contains(name, "\x00"):
+		return syscall.EINVAL
+	case len(name) > nameBytes && slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool { return len(part) > nameBytes }):
+		return syscall.ENAMETOOLONG
+	}
+	return nil
+}
 
 // do starts an operation of the disk, and waits until it calls done.
 func (d disk) do(op, name string, start func(done func(error))) error {
-	if !fs.ValidPath(name) {
-		return &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
+	err := checkName(name)
+	if err != nil {
+		return &fs.PathError{Op: op, Path: name, Err: err}
 	}
 	d.m.w.mu.Lock()
 	defer d.m.w.mu.Unlock()
 	w, over := d.m.newWaiter(), false
-	var err error
+	diskmodel.SetStamp(d.m.disk, diskmodel.Stamp{Time: time.Now().Round(0), Perm: d.perm.Perm() &^ umask})
 	start(func(e error) {
 		over, err = true, e
 		w.wake()
@@ -51,6 +75,7 @@ var errnos = []struct {
 	{diskmodel.ErrIsDirectory, syscall.EISDIR},
 	{diskmodel.ErrNotDirectory, syscall.ENOTDIR},
 	{diskmodel.ErrNotEmpty, syscall.ENOTEMPTY},
+	{diskmodel.ErrIntoItself, syscall.EINVAL},
 	{diskmodel.ErrNoDescriptors, syscall.EMFILE},
 }
 
@@ -66,8 +91,8 @@ func pathError(op, name string, err error) error {
 	return &fs.PathError{Op: op, Path: name, Err: syscall.EIO}
 }
 
-func (d disk) OpenFile(name string, flag int, _ fs.FileMode) (files.File, error) {
-	writes := flag&(os.O_WRONLY|os.O_RDWR) != 0
+func (d disk) OpenFile(name string, flag int, perm fs.FileMode) (files.File, error) {
+	d.perm = perm
 	mode := env.OpenExisting
 	switch {
 	case flag&os.O_CREATE != 0 && flag&os.O_EXCL != 0:
@@ -75,7 +100,7 @@ func (d disk) OpenFile(name string, flag int, _ fs.FileMode) (files.File, error)
 	case flag&os.O_CREATE != 0:
 		mode = env.OpenCreate
 	}
-	f := &file{disk: d, name: name, flag: flag}
+	f := &file{handle: handle{disk: d, name: name}, flag: flag}
 	err := d.do("open", name, func(done func(error)) {
 		d.m.disk.Open(name, mode, func(opened env.File, err error) {
 			if err == nil {
@@ -84,14 +109,14 @@ func (d disk) OpenFile(name string, flag int, _ fs.FileMode) (files.File, error)
 			done(err)
 		})
 	})
-	if errors.Is(err, syscall.EISDIR) && !writes && flag&os.O_CREATE == 0 {
-		return &folder{d, name}, nil
+	if errors.Is(err, syscall.EISDIR) && flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE|os.O_TRUNC) == 0 {
+		return &folder{handle{disk: d, name: name}}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	if flag&os.O_TRUNC != 0 && writes {
-		if err := f.Truncate(0); err != nil {
+	if flag&os.O_TRUNC != 0 {
+		if err := d.do("open", name, func(done func(error)) { f.f.Truncate(0, done) }); err != nil {
 			_ = f.Close()
 			return nil, err
 		}
@@ -100,19 +125,35 @@ func (d disk) OpenFile(name string, flag int, _ fs.FileMode) (files.File, error)
 }
 
 func (d disk) Rename(from, to string) error {
-	if !fs.ValidPath(to) {
-		return &fs.PathError{Op: "rename", Path: to, Err: fs.ErrInvalid}
+	for _, name := range []string{from, to} {
+		if !fs.ValidPath(name) {
+			return &fs.PathError{Op: "rename", Path: name, Err: fs.ErrInvalid}
+		}
 	}
-	return d.do("rename", from, func(done func(error)) { d.m.disk.Rename(from, to, done) })
+	err := checkName(to)
+	if err == nil {
+		err = errors.Unwrap(d.do("rename", from, func(done func(error)) { d.m.disk.Rename(from, to, done) }))
+	}
+	if err != nil {
+		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
+	}
+	return nil
 }
 
 func (d disk) Remove(name string) error {
 	return d.do("remove", name, func(done func(error)) { d.m.disk.Remove(name, done) })
 }
 
-func (d disk) MkdirAll(name string, _ fs.FileMode) error {
+func (d disk) MkdirAll(name string, perm fs.FileMode) error {
+	d.perm = perm
 	err := d.do("mkdir", name, func(done func(error)) { d.m.disk.Mkdir(name, done) })
 	if errors.Is(err, fs.ErrExist) {
+		for path.Dir(name) != "." { // package os names the file that is in the way
+			if _, err := d.Stat(name); !errors.Is(err, syscall.ENOTDIR) {
+				break
+			}
+			name = path.Dir(name)
+		}
 		return pathError("mkdir", name, diskmodel.ErrNotDirectory)
 	}
 	return err
@@ -146,198 +187,18 @@ func (d disk) Stat(name string) (fs.FileInfo, error) {
 	return i, nil
 }
 
-// info implements fs.FileInfo. Times are not simulated.
+// info implements fs.FileInfo.
 type info struct{ diskmodel.Info }
 
 func (i info) Name() string       { return i.Info.Name }
 func (i info) Size() int64        { return i.Bytes }
-func (i info) ModTime() time.Time { return time.Time{} }
+func (i info) ModTime() time.Time { return i.Stamp.Time }
 func (i info) IsDir() bool        { return i.Directory }
 func (i info) Sys() any           { return nil }
 
 func (i info) Mode() fs.FileMode {
 	if i.Directory {
-		return fs.ModeDir | 0o755
+		return fs.ModeDir | i.Stamp.Perm
 	}
-	return 0o644
-}
-
-// file implements files.File.
-type file struct {
-	disk
-	name string
-	flag int
-	f    diskmodel.ProgramFile
-
-	closed bool
-	mu     sync.Mutex // held by operations that use at
-	at     int64
-}
-
-func (f *file) Name() string { return f.name }
-
-// check returns an error if the file was opened only for the opposite of the operation, or if the offset is negative.
-func (f *file) check(op string, off int64) error {
-	access := f.flag & (os.O_RDONLY | os.O_WRONLY | os.O_RDWR)
-	switch {
-	case off < 0:
-		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EINVAL}
-	case op == "read" && access == os.O_WRONLY, op == "write" && access == os.O_RDONLY:
-		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EBADF}
-	case op == "truncate" && access == os.O_RDONLY:
-		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EINVAL}
-	}
-	return nil
-}
-
-func (f *file) ReadAt(b []byte, off int64) (n int, err error) {
-	if err := f.check("read", off); err != nil || len(b) == 0 {
-		return 0, err
-	}
-	err = f.do("read", f.name, func(done func(error)) {
-		f.f.ReadAt(b, off, func(read int, err error) {
-			n = read
-			done(err)
-		})
-	})
-	return n, err
-}
-
-// write writes at off, or at the end of the file if off is negative. It returns where it has written, and how much.
-func (f *file) write(b []byte, off int64) (at int64, n int, err error) {
-	if err := f.check("write", max(off, 0)); err != nil || len(b) == 0 {
-		return off, 0, err
-	}
-	err = f.do("write", f.name, func(done func(error)) {
-		f.f.Write(b, off, func(begin int64, written int, err error) {
-			at, n = begin, written
-			done(err)
-		})
-	})
-	return at, n, err
-}
-
-func (f *file) WriteAt(b []byte, off int64) (int, error) {
-	if off < 0 || f.flag&os.O_APPEND != 0 {
-		return 0, &fs.PathError{Op: "write", Path: f.name, Err: fs.ErrInvalid}
-	}
-	_, n, err := f.write(b, off)
-	return n, err
-}
-
-func (f *file) Read(b []byte) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	n, err := f.ReadAt(b, f.at)
-	f.at += int64(n)
-	if n > 0 && errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return n, err
-}
-
-func (f *file) Write(b []byte) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	off := f.at
-	if f.flag&os.O_APPEND != 0 {
-		off = -1
-	}
-	at, n, err := f.write(b, off)
-	if n > 0 {
-		f.at = at + int64(n)
-	}
-	return n, err
-}
-
-func (f *file) Seek(offset int64, whence int) (int64, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	from := int64(0)
-	switch whence {
-	case io.SeekStart:
-	case io.SeekCurrent:
-		from = f.at
-	case io.SeekEnd:
-		s, err := f.size()
-		if err != nil {
-			return 0, err
-		}
-		from = s
-	}
-	if from+offset < 0 {
-		return 0, &fs.PathError{Op: "seek", Path: f.name, Err: fs.ErrInvalid}
-	}
-	f.at = from + offset
-	return f.at, nil
-}
-
-func (f *file) size() (size int64, err error) {
-	err = f.do("stat", f.name, func(done func(error)) {
-		f.f.Size(func(n int64, err error) {
-			size = n
-			done(err)
-		})
-	})
-	return size, err
-}
-
-func (f *file) Stat() (fs.FileInfo, error) {
-	size, err := f.size()
-	if err != nil {
-		return nil, err
-	}
-	return info{diskmodel.Info{Name: path.Base(f.name), Bytes: size}}, nil
-}
-
-func (f *file) Sync() error {
-	err := f.do("sync", f.name, f.f.Sync)
-	if err == nil {
-		f.m.w.mu.Lock()
-		f.m.w.counts.OK++
-		f.m.w.mu.Unlock()
-	}
-	return err
-}
-
-func (f *file) Truncate(size int64) error {
-	if err := f.check("truncate", size); err != nil {
-		return err
-	}
-	return f.do("truncate", f.name, func(done func(error)) { f.f.Truncate(size, done) })
-}
-
-func (f *file) Close() error {
-	f.m.w.mu.Lock()
-	defer f.m.w.mu.Unlock()
-	if f.closed {
-		return &fs.PathError{Op: "close", Path: f.name, Err: fs.ErrClosed}
-	}
-	f.closed = true
-	f.f.Close()
-	return nil
-}
-
-// folder implements files.File for a folder.
-type folder struct {
-	disk
-	name string
-}
-
-func (f *folder) failed(op string) error {
-	return &fs.PathError{Op: op, Path: f.name, Err: syscall.EISDIR}
-}
-
-func (f *folder) Name() string                       { return f.name }
-func (f *folder) Close() error                       { return nil }
-func (f *folder) Read([]byte) (int, error)           { return 0, f.failed("read") }
-func (f *folder) ReadAt([]byte, int64) (int, error)  { return 0, f.failed("read") }
-func (f *folder) Write([]byte) (int, error)          { return 0, f.failed("write") }
-func (f *folder) WriteAt([]byte, int64) (int, error) { return 0, f.failed("write") }
-func (f *folder) Seek(int64, int) (int64, error)     { return 0, f.failed("seek") }
-func (f *folder) Truncate(int64) error               { return f.failed("truncate") }
-func (f *folder) Stat() (fs.FileInfo, error)         { return f.disk.Stat(f.name) }
-
-func (f *folder) Sync() error {
-	return f.do("sync", f.name, func(done func(error)) { f.m.disk.SyncDir(f.name, done) })
+	return i.Stamp.Perm
 }

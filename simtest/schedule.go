@@ -43,28 +43,81 @@ func (w *World) schedule(seed uint64) cluster.Schedule {
 			AtNs: draw.Between(0, s.DurationNs*9/10), ForNs: min(int64(50*time.Millisecond)<<draw.Below(8), s.DurationNs/4),
 			Kind: kinds[draw.Pick(len(kinds))], Clients: draw.Chance(1, 2),
 		}
-		for i := range w.machines {
-			if draw.Chance(1, 2*uint64(len(w.machines))) {
-				f.Nodes = append(f.Nodes, uint64(i+1))
-			}
-		}
-		if len(f.Nodes) == 0 {
-			f.Nodes = []uint64{1 + draw.Below(uint64(len(w.machines)))}
-		}
-		if k := schedule.KindOf(f.Kind); k.Draw != nil {
-			k.Draw(&f, draw)
-		}
-		s.Faults = append(s.Faults, f)
+		s.Faults = append(s.Faults, w.complete(f, draw))
 	}
+	s.Faults = append(s.Faults, w.aimed(&s, kinds)...)
 	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return int(a.AtNs - b.AtNs) })
 	return s
 }
 
-// hardware draws how fast the network and the disks are while no fault affects them.
+// manyMachines is from how many machines on some faults strike half of them, because single ones hardly matter.
+const manyMachines = 10
+
+// complete draws the targets of a fault, and the fields that depend on its kind.
+func (w *World) complete(f cluster.Fault, draw *sim.Rand) cluster.Fault {
+	machines := uint64(len(w.machines))
+	oneIn := 2 * machines
+	if machines >= manyMachines && draw.Chance(1, 4) {
+		oneIn = 2
+	}
+	for i := range machines {
+		if draw.Chance(1, oneIn) {
+			f.Nodes = append(f.Nodes, i+1)
+		}
+	}
+	if len(f.Nodes) == 0 {
+		f.Nodes = []uint64{1 + draw.Below(machines)}
+	}
+	if k := schedule.KindOf(f.Kind); k.Draw != nil {
+		k.Draw(&f, draw)
+	}
+	return f
+}
+
+// aimed draws faults that wait for an operation of the disk. The time between a write and the end of its sync is so
+// short that faults at random times hardly ever fall into it.
+func (w *World) aimed(s *cluster.Schedule, kinds []string) (faults []cluster.Fault) {
+	draw := sim.NewRand(s.Seed, "aimed", 0)
+	kinds = slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return schedule.KindOf(kind).Together })
+	if len(kinds) == 0 {
+		return nil
+	}
+	for range draw.Below(7) {
+		f := cluster.Fault{
+			AtNs: draw.Between(0, s.DurationNs*3/4), ForNs: min(int64(20*time.Millisecond)<<draw.Below(5), s.DurationNs/8),
+			Kind: kinds[draw.Pick(len(kinds))], Clients: draw.Chance(1, 2),
+			On: []string{cluster.OnWrite, cluster.OnWrite, cluster.OnIO, cluster.OnSync}[draw.Pick(4)], Nth: draw.Pick(4),
+		}
+		if draw.Chance(1, 6) { // some programs write only when they begin
+			f.AtNs = 0
+		}
+		for _, kind := range []string{cluster.Crash, cluster.PowerLoss} { // these end a program between two operations
+			if slices.Contains(kinds, kind) && draw.Chance(2, 3) {
+				f.Kind = kind
+			}
+		}
+		if f.On != cluster.OnSync && draw.Chance(3, 4) {
+			f.DelayNs, f.HoldsSyncs = min(int64(20*time.Millisecond)<<draw.Below(5), s.DurationNs/8), true
+		}
+		if f.Kind == cluster.PowerLoss && draw.Chance(1, 2) {
+			f.Mode = "all"
+		}
+		if f = w.complete(f, draw); draw.Chance(1, 3) { // perhaps only few of the machines use their disks
+			f.Nodes, f.Role = nil, cluster.RoleAll
+		}
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+// hardware draws how the network and the disks work while no fault affects them.
 func (w *World) hardware(s *cluster.Schedule) {
 	draw := sim.NewRand(s.Seed, "hardware", 0)
 	s.Network.BaseNs = int64(50*time.Microsecond) << draw.Below(8)
 	s.Network.JitterNs = draw.Between(0, 2*s.Network.BaseNs)
 	s.Disk.SyncNs = int64(100*time.Microsecond) << draw.Below(8)
 	s.Disk.JitterNs = draw.Between(0, s.Disk.SyncNs)
+	// These values take turns, so that even a few seeds have all of them.
+	s.Network.SplitPPM = []uint64{0, 700_000, 30_000, 300_000}[s.Seed%4]
+	s.Network.JoinPPM = []uint64{20_000, 0, 200_000}[s.Seed%3]
 }

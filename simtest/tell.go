@@ -3,6 +3,7 @@ package simtest
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"runtime"
 	"slices"
 
@@ -24,8 +25,11 @@ func errorText(err error) string {
 }
 
 // dialled tells how the machine has tried to connect another one.
-func (m *Machine) dialled(to netmodel.Endpoint, err error) {
-	name := fmt.Sprintf("%s:%d", m.w.names().Of(to.Addr), to.Port)
+func (m *Machine) dialled(to netip.AddrPort, err error) {
+	name := to.String()
+	if owner, exists := m.owner(to.Addr()); exists && !to.Addr().IsLoopback() {
+		name = fmt.Sprintf("%s:%d", m.w.names().Of(owner), to.Port())
+	}
 	if err != nil {
 		m.tell(cluster.MarkConnection, fmt.Sprintf("cannot connect to %s: %v", name, cause(err)))
 		return
@@ -35,11 +39,10 @@ func (m *Machine) dialled(to netmodel.Endpoint, err error) {
 
 // broken tells that a connection was reset or has timed out. Other errors are the program's own doing.
 func (c *conn) broken(err error) {
-	if !errors.Is(err, netmodel.ErrReset) && !errors.Is(err, netmodel.ErrTimedOut) || c.mourned {
+	if !errors.Is(err, netmodel.ErrReset) && !errors.Is(err, netmodel.ErrTimedOut) {
 		return
 	}
-	c.mourned = true
-	c.p.m.tell(cluster.MarkConnection, fmt.Sprintf("loses a connection with %s: %v", c.p.w.names().Of(c.tcp.Remote().Addr), err))
+	c.p.m.tell(cluster.MarkConnection, fmt.Sprintf("loses a connection with %s: %v", c.p.w.names().Of(c.tcp.Remote().Addr), errno(err)))
 }
 
 // cause returns the innermost error, such as "connection refused".

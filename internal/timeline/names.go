@@ -26,8 +26,11 @@ func (n Names) Of(a netmodel.Addr) string {
 	return names[i]
 }
 
-// List returns the names of several machines, such as "a, b and c".
+// List returns the names of several machines, such as "a, b and c". If these are all of many, it only says so.
 func (n Names) List(ids []uint64) string {
+	if len(ids) == len(n.Machines) && len(ids) > 9 {
+		return fmt.Sprintf("all %d machines", len(ids))
+	}
 	var names []string
 	for _, id := range ids {
 		names = append(names, n.Of(netmodel.Addr(id)))

@@ -53,7 +53,10 @@ func (x *Explanation) program(b *strings.Builder) {
 // violation happened.
 func (x *Explanation) Timeline(b *strings.Builder, lines []Line) {
 	s := x.Story
-	x.columns(b)
+	nodes := s.withColumns(lines)
+	if len(nodes) > 0 {
+		x.columns(b, nodes)
+	}
 	marks := []mark{{s.HealedNs, "all faults are over"}}
 	if x.Pivot != nil && !x.Pivot.Wide {
 		marks = append(marks, mark{x.Pivot.LostNs, "the point of no return"})
@@ -61,7 +64,7 @@ func (x *Explanation) Timeline(b *strings.Builder, lines []Line) {
 	marks = append(marks, mark{x.Violation.AtNs, "the failure"})
 	slices.SortStableFunc(marks, func(a, b mark) int { return cmp.Compare(a.atNs, b.atNs) })
 	width := -1
-	for _, n := range s.Nodes {
+	for _, n := range nodes {
 		width += s.width(n)
 	}
 	until := func(ns int64) {
@@ -74,10 +77,28 @@ func (x *Explanation) Timeline(b *strings.Builder, lines []Line) {
 	}
 	for i := range lines {
 		until(lines[i].AtNs)
-		x.line(b, &lines[i])
+		x.line(b, nodes, &lines[i])
 	}
 	until(s.EndNs + 1)
 	b.WriteString("\n")
+}
+
+// mostColumns is how many machines fit beside each other.
+const mostColumns = 9
+
+// withColumns returns the machines that get a column. If there are too many, these are only the ones that the lines are
+// about, or none. Each line names its machines anyway.
+func (s *Story) withColumns(lines []Line) []uint64 {
+	if len(s.Nodes) <= mostColumns {
+		return s.Nodes
+	}
+	nodes := slices.DeleteFunc(slices.Clone(s.Nodes), func(n uint64) bool {
+		return !slices.ContainsFunc(lines, func(l Line) bool { return slices.Contains(l.Nodes, n) })
+	})
+	if len(nodes) > mostColumns {
+		return nil
+	}
+	return nodes
 }
 
 // actor returns the beginning of a line: the name of the machine.

@@ -190,7 +190,7 @@ func (x *Explanation) events(b *strings.Builder) int {
 	s := x.Story
 	lines, omitted := s.Slice(&x.Violation, x.Lines)
 	fmt.Fprintf(b, "What led there%s\n", map[bool]string{true: fmt.Sprintf(" (--all shows %s)", Count(omitted, "more event"))}[omitted > 0])
-	x.columns(b)
+	x.columns(b, s.Nodes)
 	marks := []mark{{s.HealedNs, "all faults end"}}
 	if x.Pivot != nil && !x.Pivot.Wide {
 		marks = append(marks, mark{x.Pivot.LostNs, "the point of no return"})
@@ -202,26 +202,26 @@ func (x *Explanation) events(b *strings.Builder) int {
 				m.atNs = 0
 			}
 		}
-		x.line(b, &lines[i])
+		x.line(b, s.Nodes, &lines[i])
 	}
 	b.WriteString("  o event  ! fault  X the event to which the check objects\n\n")
 	return s.subject(&x.Violation).to
 }
 
 // columns prints the heads of the columns.
-func (x *Explanation) columns(b *strings.Builder) {
+func (x *Explanation) columns(b *strings.Builder, nodes []uint64) {
 	s := x.Story
 	if s.OfPrograms() {
 		var line strings.Builder
 		fmt.Fprintf(&line, "  %11s  ", "")
-		for _, n := range s.Nodes {
+		for _, n := range nodes {
 			fmt.Fprintf(&line, "%-*s", s.width(n), s.Names.Of(netmodel.Addr(n)))
 		}
 		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 		return
 	}
 	fmt.Fprintf(b, "  %11s  ", "node")
-	for _, n := range s.Nodes {
+	for _, n := range nodes {
 		fmt.Fprintf(b, "%-3d", n)
 	}
 	b.WriteString("\n")
@@ -249,9 +249,9 @@ type mark struct {
 	text string
 }
 
-func (x *Explanation) line(b *strings.Builder, l *Line) {
+func (x *Explanation) line(b *strings.Builder, nodes []uint64, l *Line) {
 	fmt.Fprintf(b, "  %11s  ", moment(l.AtNs))
-	for _, n := range x.Story.Nodes {
+	for _, n := range nodes {
 		sign := "."
 		if slices.Contains(l.Nodes, n) {
 			sign = map[bool]string{true: "!", false: "o"}[l.Fault]
