@@ -16,7 +16,7 @@ type TopicInfo struct {
 	Name       string `json:"name"`
 	ID         uint64 `json:"id"`
 	Partitions int    `json:"partitions"`
-	Replicas   int    `json:"replicas"` // replication factor of new partitions
+	Replicas   int    `json:"replicas"` // replication factor of new partitions; of the present ones for engine.GroupTopic
 	Deleting   bool   `json:"deleting,omitempty"`
 	// Unreplicated is true if each partition has a single copy and no raft group. Such a partition
 	// cannot be moved to another node.
@@ -35,6 +35,12 @@ func DescribeTopic(s *metadata.State, t *metadata.Topic) TopicInfo {
 	info := TopicInfo{
 		Name: t.Name, ID: uint64(t.ID), Partitions: t.Partitions(), Replicas: t.Factor, Deleting: t.Deleting, Unreplicated: t.Unreplicated,
 		Settings: map[string]int64{}, Values: map[string]string{}, Set: []string{},
+	}
+	if t.Groups && !t.Deleting { // it grows with the cluster
+		info.Replicas = metadata.MaxFactor
+		for p := range s.Partitions(t) {
+			info.Replicas = min(info.Replicas, len(p.Wish))
+		}
 	}
 	for _, d := range s.Describe(t) {
 		if !d.Own && !d.HasEffect() {

@@ -1,6 +1,11 @@
 package engine
 
-import "time"
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+)
 
 // planEvery is how often the controller plans moves if the metadata has changed.
 const planEvery = time.Second
@@ -11,7 +16,8 @@ const planEvery = time.Second
 const planAnew = 10 * time.Second
 
 // plan moves partitions away from nodes that drain or were removed, at most Config.MovesAtOnce at a
-// time. If Config.Rebalance is true, it also spreads partitions evenly.
+// time. It gives GroupTopic more replicas after the cluster has grown. If Config.Rebalance is true, it
+// also spreads partitions evenly.
 func (m *managed) plan(now time.Duration) {
 	if !m.nextPlan.passed(now, planEvery) || m.planning || m.n.cfg.MovesAtOnce == 0 || !m.home.replica.Leading() {
 		return
@@ -24,6 +30,9 @@ func (m *managed) plan(now time.Duration) {
 	moves, stuck := s.Evacuate(m.n.cfg.MovesAtOnce, m.silent)
 	delayed := m.n.cfg.Rebalance && anySilent(s, m.silent)
 	m.unsettled = len(stuck) > 0 || s.MovingCount() > 0 || delayed
+	if moves == nil {
+		moves = m.planGrowth(s, now)
+	}
 	if moves == nil && m.n.cfg.Rebalance && !delayed {
 		moves = s.Rebalance(m.n.cfg.MovesAtOnce)
 	}
@@ -39,4 +48,39 @@ func (m *managed) plan(now time.Duration) {
 			m.plannedVersion = 0
 		}
 	})
+}
+
+// shrinkWithin is how long GroupTopic stays as it is after an operator has taken replicas away. That is the
+// first step to a cluster of fewer than three nodes, and the second one is to drain a node.
+const shrinkWithin = 10 * time.Minute
+
+// planGrowth returns the moves that give GroupTopic as many replicas as it gets in a new cluster, or nil.
+func (m *managed) planGrowth(s *metadata.State, now time.Duration) *metadata.Reassign {
+	t := s.Topic(GroupTopic)
+	switch {
+	case t == nil || !t.Groups || len(s.Capacity(nil).Active) < metadata.UsualFactor:
+		return nil
+	case now < m.growFrom:
+		m.unsettled = true
+		return nil
+	}
+	moves, more := s.Grow(t, m.n.cfg.MovesAtOnce, func(node env.NodeID) bool { return m.silent(node) || m.n.silentFor(node, placeSilence) })
+	m.unsettled = m.unsettled || more
+	return moves
+}
+
+// noteShrinking compares a new state with the one before it. Every node does so, because it may be the next
+// controller.
+func (m *managed) noteShrinking(was, is *metadata.State) {
+	if was == nil || is.Topic(GroupTopic) == nil {
+		return
+	}
+	for p := range is.Partitions(is.Topic(GroupTopic)) {
+		if before := was.Partition(p.Group); before != nil && len(p.Wish) < min(len(before.Wish), metadata.UsualFactor) {
+			m.growFrom = m.n.env.Clock.Monotonic() + shrinkWithin
+		}
+	}
+	if m.growFrom != 0 && len(is.Capacity(nil).Active) < metadata.UsualFactor {
+		m.growFrom = 0
+	}
 }

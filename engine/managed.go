@@ -76,6 +76,8 @@ type managed struct {
 	planning       bool   // whether the moves of the last plan are still being committed
 	nextReplan     due    // when to plan again although the state has not changed
 	unsettled      bool   // moves were waiting or under way when the last plan was made
+
+	growFrom time.Duration // GroupTopic gets no further replicas before this time
 }
 
 func newManaged(n *Node) *managed {
@@ -143,6 +145,7 @@ func (m *managed) checkState() {
 	if s == nil || s == m.state {
 		return
 	}
+	m.noteShrinking(m.state, s)
 	m.state, m.changed = s, true
 	m.updateNodes()
 }

@@ -357,7 +357,7 @@ func (c *Cluster) unsettledState() string {
 			return fmt.Sprintf("topic %d, %s, is still being deleted", t.ID, t.Name)
 		}
 		for p := range s.Partitions(t) {
-			if problem := cmp.Or(c.unfulfilled(s, p), unreplaced(s, p), c.outdatedSettings(s, p)); problem != "" {
+			if problem := cmp.Or(c.unfulfilled(s, p), unreplaced(s, p), stunted(s, p), c.outdatedSettings(s, p)); problem != "" {
 				return fmt.Sprintf("group %d: %s", p.Group, problem)
 			}
 		}
@@ -401,6 +401,15 @@ func (c *Cluster) unfulfilled(s *metadata.State, p *metadata.Partition) string {
 		return fmt.Sprintf("its target nodes are %v, but its replicas are on %v", wish, have)
 	case p.Moving():
 		return "its replicas have not reported that they are on their target nodes"
+	}
+	return ""
+}
+
+// stunted returns a problem if a partition of the cluster's own topic has fewer replicas than it would get
+// now in a cluster of three or more nodes.
+func stunted(s *metadata.State, p *metadata.Partition) string {
+	if nodes := len(newPlaces(s).nodes); s.TopicByID(p.Topic).Groups && len(p.Wish) < 3 && nodes >= 3 {
+		return fmt.Sprintf("it stores consumer groups only on nodes %v, although the cluster has %d nodes", p.Wish, nodes)
 	}
 	return ""
 }
