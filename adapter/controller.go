@@ -122,6 +122,9 @@ func (a *Admin) try(ctx context.Context, ask func(ctx context.Context, address s
 		}
 		if err == nil {
 			err = fmt.Errorf("node %d: %v", node.ID, r.Err)
+			if r.Err == engine.KafkaStorageError && r.Text != "" {
+				err = fmt.Errorf("%s (%v)", r.Text, r.Err)
+			}
 		}
 		if err := a.pause(ctx, err, doubt); err != nil {
 			return nil, doubt, err

@@ -65,7 +65,7 @@ func (n *Node) administer(c metadata.Command, timeout time.Duration, done func(A
 		return
 	}
 	propose := m.home.replica.ProposeSmall
-	if grows(c) {
+	if m.grows(c) {
 		propose = m.home.replica.Propose
 	}
 	propose(data, orDefault(timeout, n.cfg.ProduceTimeout), func(o replica.Outcome) { done(m.answer(o)) })
@@ -82,11 +82,14 @@ func (n *Node) notAdministered() AdminResponse {
 
 // grows reports whether a command makes the nodes use more space. A node with a full disk accepts
 // all other commands, because they may free space: the deletion of a topic, a shorter retention, or
-// a move.
-func grows(c metadata.Command) bool {
+// a move. Producer ids come from the reserve, because a producer needs one to end the transaction of its
+// predecessor, or to learn that the disks are full.
+func (m *managed) grows(c metadata.Command) bool {
 	switch c.(type) {
-	case metadata.CreateTopic, metadata.AddPartitions, metadata.AllocateProducers:
+	case metadata.CreateTopic, metadata.AddPartitions:
 		return true
+	case metadata.AllocateProducers:
+		return m.n.journal.Reserve() == 0
 	default:
 		return false
 	}
@@ -223,6 +226,9 @@ func othersActive(s *metadata.State, node env.NodeID) bool {
 
 func (m *managed) answer(o replica.Outcome) AdminResponse {
 	r := AdminResponse{Err: controllerCode(codeOf(o.Err)), Unknown: o.Unknown, Leader: m.home.replica.Leader(), index: o.Index}
+	if r.Err == KafkaStorageError {
+		r.Text = m.n.FullDisks()
+	}
 	if o.Err != nil {
 		return r
 	}

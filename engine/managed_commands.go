@@ -59,6 +59,9 @@ func (m *managed) passOn(c metadata.Command, timeout time.Duration, done func(Ad
 		switch {
 		case o == nil:
 			r.Err, r.Text, r.Unknown = RequestTimedOut, "the controller did not answer in time; the change may or may not take effect", true
+			if full := m.n.FullDisks(); full != "" {
+				r.Text += "; " + full
+			}
 		case o.Code != wire.OK:
 			r.Err, r.Text = Code(o.ErrorCode()), string(o.Data)
 		default:

@@ -16,8 +16,8 @@ import (
 // While the disk is full, the node refuses produce requests before anything is written. It accepts
 // appends of other leaders only while they fit into the current journal file. After that, it accepts
 // only very small appends without records (see accepts). It hands over its leadership to nodes with
-// room. Reads go on. Once there is room, everything continues without a restart, because nothing has
-// failed.
+// room. Reads go on, and so do consumer groups (node_full_disk_reserve.go). Once there is room, everything
+// continues without a restart, because nothing has failed.
 type space struct {
 	out     bool  // the disk was full at the last tick
 	backlog int64 // bytes that the logs had applied, but not written, at the last tick
@@ -39,10 +39,10 @@ const (
 // node and a majority must have room on their disks, the journal must be below its limit, and the
 // disk must write fast enough. An entry that the other nodes refuse would block everything after
 // it, including commands that free space. Small entries that free space are proposed without this
-// check.
+// check, and consumer groups have a reserve.
 func (p *partition) hasSpace(bytes int64) bool {
 	n := p.node
-	return !n.space.out && !n.journal.NoSpace() && n.takes(bytes) && (len(n.space.full) == 0 || !p.mostFull())
+	return !n.space.out && !n.journal.NoSpace() && n.takes(bytes) && (len(n.space.full) == 0 || !p.mostFull()) || p.mayUseReserve(bytes)
 }
 
 func (n *Node) takes(bytes int64) bool {

@@ -10,6 +10,8 @@ import (
 // StorageStatus is the state of a node's disk and of the files on it.
 type StorageStatus struct {
 	Full bool // the disk has no room, and the node accepts no records
+	// ReserveBytes is how much consumer groups and transactions can still write if the disk is full.
+	ReserveBytes int64
 	// BacklogBytes is how much the logs had applied but not yet written to the disk at the last
 	// tick.
 	BacklogBytes int64
@@ -36,7 +38,7 @@ func (n *Node) Storage() StorageStatus {
 		return StorageStatus{}
 	}
 	s := StorageStatus{
-		Full: n.space.out, BacklogBytes: n.space.backlog, OpenFiles: n.pool.Open(),
+		Full: n.space.out, ReserveBytes: n.journal.Reserve(), BacklogBytes: n.space.backlog, OpenFiles: n.pool.Open(),
 		Journal: n.journal.Stats(), Blocking: n.journal.Blocking(), Ship: n.ship.Stats(),
 		Bounds: n.Bounds(), Checkpoints: n.checkpoints,
 		ScrubbedBytes: n.scrub.bytes, ScrubPasses: n.scrub.passes, LastScrub: n.scrub.lastPass,

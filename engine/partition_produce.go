@@ -150,7 +150,7 @@ func (n *Node) Propose(g env.GroupID, data []byte, timeout time.Duration, done f
 		return
 	}
 	command := replica.AppendCommand(n.commands.take(len(data)+1), data)
-	p.replica.Propose(command, orDefault(timeout, n.cfg.ProduceTimeout), func(o replica.Outcome) {
+	p.proposeCommand(command, orDefault(timeout, n.cfg.ProduceTimeout), func(o replica.Outcome) {
 		done(ProposeResponse{
 			Err: codeOf(o.Err), Unknown: o.Unknown, Index: o.Index, Result: o.Result, Leader: p.replica.Leader(),
 		})

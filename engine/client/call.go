@@ -14,7 +14,8 @@ type Outcome struct {
 	// Err is None after a success. Otherwise it is the error of the last attempt, or
 	// REQUEST_TIMED_OUT if there was no answer. But if the last attempt was cut short by the
 	// operation's deadline, by Close or by a cancellation, Err is the error of the attempt before
-	// it, because that error says more than a timeout.
+	// it, because that error says more than a timeout. For the same reason, KAFKA_STORAGE_ERROR of the
+	// leader stays while the other nodes only answer that they do not lead.
 	Err engine.Code
 	// Unknown is set only together with an error. It means that the data of a produce or a deletion
 	// may have been written, or may still be written. After an error without Unknown, nothing was
@@ -46,6 +47,7 @@ type call struct {
 	serial   int           // number of the current attempt; answers to other attempts are ignored
 	asked    bool          // whether an attempt is in flight; if not, the operation waits for one
 	short    bool          // whether the current attempt has less time than usual, because of the deadline
+	refuser  env.NodeID    // the leader that has last answered with KAFKA_STORAGE_ERROR, or 0
 	timer    env.Timer
 	out      Outcome
 
@@ -200,9 +202,7 @@ func (op *call) recordLeader(r reply) {
 // true if the node that was asked is perhaps not the leader.
 func (op *call) failed(r reply, doubt bool) {
 	c := op.client
-	if !op.short || r.code != engine.RequestTimedOut || op.out.Err == engine.None {
-		op.out.Err = r.code
-	}
+	op.noteError(r)
 	unknown := op.writes && r.unknown
 	if unknown {
 		op.out.UnknownAttempts++
@@ -232,6 +232,19 @@ func (op *call) failed(r reply, doubt bool) {
 		op.attempt()
 	default:
 		op.retryLater()
+	}
+}
+
+// noteError makes the error of an attempt that of the operation, unless the earlier one says more.
+func (op *call) noteError(r reply) {
+	cutShort := op.short && r.code == engine.RequestTimedOut && op.out.Err != engine.None
+	follows := r.code == engine.NotLeaderOrFollower && op.out.Node != op.refuser && (r.leader == op.refuser || r.leader == 0)
+	if cutShort || op.refuser != 0 && follows {
+		return
+	}
+	op.out.Err, op.refuser = r.code, 0
+	if r.code == engine.KafkaStorageError && r.leader == op.out.Node {
+		op.refuser = r.leader
 	}
 }
 

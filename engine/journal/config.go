@@ -45,7 +45,8 @@ type Config struct {
 	// already have their full length. Default: 2.
 	Spares int
 	// ReserveSpares is the number of spares that should always be ready. If the disk is full and
-	// fewer are ready, Journal.NoSpace reports true. The maximum is Spares. Default: 1.
+	// fewer are ready, Journal.NoSpace reports true. A value above Spares counts as Spares. With 2, a
+	// full disk has a file for consumer groups, and another one for the next start. Default: 2.
 	ReserveSpares int
 	// SealAfter is how long the journal must be idle before it writes a seal. A seal is a batch
 	// without entries, which shows that everything before it was durable. Some producers wait for
@@ -64,7 +65,7 @@ func DefaultConfig() Config {
 		WindowBytes:   256 << 20,
 		ReadBackBytes: 1 << 20,
 		Spares:        2,
-		ReserveSpares: 1,
+		ReserveSpares: 2,
 		RetainBytes:   512 << 20,
 		MaxBytes:      1 << 30,
 		SealAfter:     2 * time.Millisecond,
@@ -88,8 +89,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%w: ReadBackBytes %d; need more than 0", ErrConfig, c.ReadBackBytes)
 	case c.Spares < 1:
 		return fmt.Errorf("%w: Spares %d; need at least 1", ErrConfig, c.Spares)
-	case c.ReserveSpares < 0 || c.ReserveSpares > c.Spares:
-		return fmt.Errorf("%w: ReserveSpares %d; need 0 to Spares (%d)", ErrConfig, c.ReserveSpares, c.Spares)
+	case c.ReserveSpares < 0:
+		return fmt.Errorf("%w: ReserveSpares %d; need 0 or more", ErrConfig, c.ReserveSpares)
 	case c.MaxBytes < 8*c.FileBytes:
 		return fmt.Errorf("%w: MaxBytes %d; need at least 8 files of FileBytes (%d)", ErrConfig, c.MaxBytes, c.FileBytes)
 	case c.RetainBytes < 0 || c.RetainBytes > c.MaxBytes-2*c.FileBytes:

@@ -39,7 +39,18 @@ const spaceRetry = 250 * time.Millisecond
 // such as those that free space. Once the last file is full, the journal acknowledges nothing until
 // there is room again.
 func (j *Journal) NoSpace() bool {
-	return j.spares.noSpace && len(j.spares.ready) < j.cfg.ReserveSpares
+	return j.spares.noSpace && len(j.spares.ready) < min(j.cfg.ReserveSpares, j.cfg.Spares)
+}
+
+// Reserve returns how many bytes the journal can take without more disk space, for entries that are no
+// records but do not free space either. It leaves the last spare, which the next Open needs, and the end of the
+// current file, which is for entries that free space. That part is larger if no spare follows.
+func (j *Journal) Reserve() int64 {
+	rest := j.capacity() - j.writer.offset - j.queue.bytes - j.space.expected
+	if len(j.spares.ready) == 0 {
+		return max(0, rest-j.cfg.FileBytes/4)
+	}
+	return max(0, rest+int64(len(j.spares.ready)-1)*j.cfg.FileBytes-j.cfg.FileBytes/16)
 }
 
 // Squeezes reports whether the journal can still take an append of this many bytes while the disk

@@ -66,7 +66,7 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 // so its clients get a final error instead.
 func (s *Server) noCoordinator(then func(code int16, message *string)) {
 	if s.node.Cluster() != nil {
-		then(int16(groups.CoordinatorNotAvailable), nil)
+		then(int16(groups.CoordinatorNotAvailable), s.fullDisks())
 		return
 	}
 	s.newest(metadataWait, func(_ *metadata.State, bad *metadata.Error) {

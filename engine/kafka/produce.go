@@ -82,6 +82,8 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 					}
 				case code == engine.ThrottlingQuotaExceeded:
 					p.ErrorMessage = text("the node is overloaded and has not written the records: send them again")
+				case code == engine.KafkaStorageError:
+					p.ErrorMessage = s.fullDisks()
 				case code == engine.InvalidTxnState:
 					p.ErrorCode = abortableFor(r.Version >= 11 && anyBatch(request, (*record.Header).Transactional), p.ErrorCode)
 				case code == engine.UnknownTopicOrPartition && s.storesGroups(request.Topics[i].Topic):

@@ -21,7 +21,7 @@ var constants = map[string]string{
 	"Idle.PeerTimeout":      "the oracles for idle groups derive their deadlines from it; BeatEvery varies",
 	"Idle.SettleTimeout":    "as Idle.PeerTimeout",
 	"Lease.IdleAfter":       "decides only when leases are not renewed",
-	"Journal.ReserveSpares": "must not exceed Journal.Spares, which varies",
+	"Journal.ReserveSpares": "is lowered with Journal.Spares, which varies",
 	"Ship.ChunkTimeout":     "the network varies instead",
 	"MaxTransactionTimeout": "is the longest timeout that the load chooses, which varies",
 	"StateVersion":          "for the programs of users",

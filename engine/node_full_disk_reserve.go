@@ -1,0 +1,64 @@
+package engine
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/replica"
+)
+
+// The files of the journal have their full length before they are used, so the journal still has room when
+// the disk is full. Consumer groups and transactional ids use this reserve (journal.Journal.Reserve), so that
+// consumers go on reading and transactions end. The rest of the room is for small entries: the markers of
+// transactions, and commands that free space.
+
+// mayUseReserve reports whether the leader may propose entries with the given number of bytes on a full disk.
+func (p *partition) mayUseReserve(bytes int64) bool {
+	// After a proposal has timed out, the followers may have used up their reserves. Further entries would
+	// only fill the memory that all groups share for uncommitted entries.
+	return p.spec.Groups && p.node.reserveTakes(bytes) && !p.replica.InDoubt()
+}
+
+// roomFor is like Node.accepts, but lets consumer groups use the reserve.
+func (p *partition) roomFor(bytes int64) (room int64, records bool) {
+	if p.spec.Groups && p.node.reserveTakes(bytes) {
+		return bytes, true
+	}
+	return p.node.accepts(bytes)
+}
+
+func (n *Node) reserveTakes(bytes int64) bool {
+	return bytes <= n.journal.Reserve() && n.journal.Takes(bytes)
+}
+
+// proposeCommand proposes a command that has come through Node.Propose. In a log, that is the marker of a
+// transaction. It needs no room in the reserve, because the decision to end the transaction has needed some.
+func (p *partition) proposeCommand(command []byte, timeout time.Duration, done func(replica.Outcome)) {
+	if p.log != nil && len(command) > 1 && !p.fills(command[1:]) {
+		p.replica.ProposeSmall(command, timeout, done)
+		return
+	}
+	p.replica.Propose(command, timeout, done)
+}
+
+// FullDisks returns a message for clients that names the nodes whose disks are full, or "" if this node knows
+// of none.
+func (n *Node) FullDisks() string {
+	var full []string
+	for _, one := range n.nodes() {
+		if n.isFull(one.ID) || one.ID == n.cfg.Node && n.Ready() && (n.space.out || n.journal.NoSpace()) {
+			full = append(full, strconv.FormatUint(uint64(one.ID), 10))
+		}
+	}
+	const remedy = "delete records or topics, or add disk space"
+	switch len(full) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("the disk of node %s is full: %s", full[0], remedy)
+	default:
+		return fmt.Sprintf("the disks of nodes %s are full: %s", metadata.Enumerate(full), remedy)
+	}
+}
