@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -22,24 +21,15 @@ func (n *Node) readiness(w http.ResponseWriter, r *http.Request) {
 }
 
 // whyNotReady returns the reason why clients should use other nodes, or "" if there is none.
-//
-// A node does not notice at once that the metadata group has lost its quorum: the group may be
-// quiescent, and a replica without a vote continues to name its last leader. Therefore, each call
-// asks the controller, which answers only if a majority still follows it.
 func (n *Node) whyNotReady(ctx context.Context) string {
-	const noQuorum = "the metadata group has no quorum, or this node cannot reach it"
 	why, answer := "the node has stopped", make(chan string, 1)
 	n.loop.Call(func() {
 		if why = n.ownObstacle(); why == "" {
-			n.engine.ClusterBarrier(quorumTime, func(c engine.Code) {
-				switch {
-				case c != engine.None:
-					answer <- noQuorum
-				case n.cfg.Kafka != "" && (n.kafka == nil || n.kafka.port == nil):
-					answer <- "the port for Kafka clients is closed until the node knows the other nodes and the leaders"
-				default:
-					answer <- ""
+			n.engine.Readiness(quorumTime, func(why string) {
+				if why == "" && n.cfg.Kafka != "" && (n.kafka == nil || n.kafka.port == nil) {
+					why = "the port for Kafka clients is closed until the node knows the other nodes and the leaders"
 				}
+				answer <- why
 			})
 		}
 	})
@@ -52,8 +42,8 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 	case <-n.loop.Done():
 		return "the node has stopped"
 	case <-ctx.Done():
+		return "the request was cancelled"
 	}
-	return noQuorum
 }
 
 // ownObstacle returns the reason why clients should not use this node, or "" if there is none. It
@@ -69,8 +59,6 @@ func (n *Node) ownObstacle() string {
 		return "the node is still recovering from its directory"
 	case n.wasRemoved():
 		return "the node was removed from the cluster; stop its process"
-	case n.engine.Full():
-		return "the disk is full"
 	}
 	if s := n.engine.Cluster(); s != nil {
 		if me, known := s.Node(env.NodeID(n.cfg.Node)); known && me.State == metadata.Draining {

@@ -36,7 +36,8 @@
 //	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go, node_marks.go
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
-//	What happens when a disk is full?                            node_full_disk.go
+//	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go
+//	When should clients use a node that has started?             node_readiness.go, node_catch_up.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
 //	How does one node go on after a majority is lost?            node_takeover.go
@@ -66,6 +67,7 @@
 //	How does any node pass a command on to the controller?       managed_commands.go
 //	How does a client make the preferred leader lead?            managed_elections.go
 //	Who moves partitions away from a node that drains?           controller_moves.go
+//	When does the topic of consumer groups get more replicas?    controller_moves.go, metadata/plan_grow.go
 //	When does a node count as silent, and what happens then?     controller_silence.go
 //	When are transactions enabled? How do markers travel?        managed_transactions.go
 //	When can Kafka clients reach a node?                         node_knows.go
@@ -255,6 +257,8 @@
 //     refused as a whole, so nothing is half-written.
 //   - Some room in the journal is reserved for entries that keep a group alive and let it make
 //     checkpoints. Records do not use this room.
+//   - Consumer groups go on and transactions end, until they have used up a reserve in the journal
+//     (StorageStatus.ReserveBytes). Oracle: reserve.
 //
 // A node whose journal is close to Journal.MaxBytes refuses entries in the same way. But it keeps
 // its leadership, because checkpoints will soon make room in the journal. The uncommitted entries
@@ -281,6 +285,7 @@
 // Known gaps, which last until something else frees space:
 //   - Each start of a node uses up a spare file of its journal. A node that is restarted again and
 //     again on a full disk runs out of spare files. Its next start then waits for room.
+//   - GroupTopic cannot be created. Package adapter creates it before the disk is full.
 //   - If the power failed during a checkpoint, the checkpoint may have to be made durable again
 //     before its log opens. A full disk may have no room for that. The other logs of the node open
 //     as usual.

@@ -13,10 +13,13 @@ import (
 // down in a static cluster.
 const settleTime = 5 * time.Second
 
-// knowledge is what this node knows about the cluster, as far as Kafka clients depend on it.
+// knowledge is what this node knows about the cluster, as far as clients depend on it.
 type knowledge struct {
 	enough  bool
 	current time.Duration // when this node first had the newest metadata; 0 before
+
+	catchUp    catchUp
+	controlled time.Duration // when this node last knew a controller whose node it hears
 }
 
 // KnowsCluster reports whether the node can describe the cluster to Kafka clients. Clients believe
@@ -27,8 +30,11 @@ type knowledge struct {
 // A node that loses its connection to the controller later goes on with what it knows, as in Kafka.
 func (n *Node) KnowsCluster() bool { return n.knows.enough }
 
-// reviewKnowledge updates the result of KnowsCluster.
+// reviewKnowledge updates the results of KnowsCluster and Readiness.
 func (n *Node) reviewKnowledge() {
+	if n.Ready() {
+		n.reviewReadiness()
+	}
 	enough := n.Ready() && !n.wasRemoved() && (n.knows.enough || n.learnedEnough())
 	if enough == n.knows.enough {
 		return

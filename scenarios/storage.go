@@ -17,7 +17,7 @@ func storage() []Scenario {
 	return []Scenario{
 		journalReclaim(), snapshotCatchUp(), rotInJournal(), rotInSegments(), rotInCheckpoint(),
 		misdirected(), recycledTorn(), fullDisk(), lostDisk(), retention(), compaction(), steadyWrites(), journalFull(), unreplicated(),
-		divergentSnapshot(), recycledVote(), slowReplacement(), unreadableTail(), filledDisk(), shortage(), replacedUnderLoad(), offersInTurn(),
+		divergentSnapshot(), recycledVote(), slowReplacement(), unreadableTail(), filledDisk(), shortage(), replacedUnderLoad(), offersInTurn(), allFull(),
 	}
 }
 

@@ -12,7 +12,8 @@ spec:
     matchLabels: {app.kubernetes.io/name: lockstep}
   # No node is ready before a majority has started.
   podManagementPolicy: Parallel
-  # An update replaces one pod at a time. The pause gives the new one time to get the records that it has missed.
+  # An update replaces one pod at a time. The new one is ready when its replicas have caught up, and the pause
+  # gives it time to take its leadership back.
   updateStrategy: {type: RollingUpdate}
   minReadySeconds: 30
   template:

@@ -55,6 +55,8 @@ type process struct {
 	kafka      *kafkaListener // nil until a Kafka client sends a request
 
 	settingsReport settingsReport // the node's last report about differing settings
+	readiness      readiness
+	onlyFullNs     sim.Time // since when nothing is wrong but that all disks are full; see judgeReserve
 
 	members  []*member // the index is the group id - 1; nil if the host has no replica
 	reported oracles.Reported

@@ -118,6 +118,9 @@ func (c *Cluster) unsettled() string {
 			return fmt.Sprintf("group %d: %s", g.id, problem)
 		}
 	}
+	if problem := c.unready(); problem != "" {
+		return problem
+	}
 	if n := c.load.Pending(); n > 0 {
 		return fmt.Sprintf("%d operations have no answer, the first is %s", n, c.load.Stuck())
 	}

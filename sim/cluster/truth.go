@@ -55,6 +55,10 @@ func (c *Cluster) sampleTruth() {
 		c.judgeQuiescence(g)
 		c.judgeDropped(g)
 	}
+	for _, h := range c.hosts {
+		c.judgeReadiness(h)
+	}
+	c.judgeReserve()
 	c.judgeDeadlines()
 	c.k.After(truthEvery, c.sampleTruth)
 }

@@ -1,0 +1,141 @@
+package engine_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+)
+
+func (h *host) readiness() string {
+	return ask(h.w.t, h, func(done func(string)) { h.node.Readiness(800*time.Millisecond, done) })
+}
+
+// caughtUp waits until the node waits for no replica, and returns what it has said meanwhile.
+func (h *host) caughtUp() (said string) {
+	h.w.t.Helper()
+	h.w.until(func() bool {
+		if h.node == nil || !h.node.Ready() {
+			return false
+		}
+		why := h.node.CatchingUp()
+		if !strings.Contains(said, why) {
+			said += why + "\n"
+		}
+		return why == ""
+	}, "node that has caught up")
+	return said
+}
+
+// slowToCatchUp returns a cluster whose topic "t" takes many seconds to copy.
+func slowToCatchUp(t *testing.T) *world {
+	w := newManaged(t, 3, func(c *engine.Config) {
+		smallFiles(c)
+		c.Journal.FileBytes, c.Journal.MaxBatchBytes, c.Journal.RetainBytes = 256<<10, 128<<10, 0
+		c.Ship.SendBytes = 20 << 10
+	})
+	w.formatAndStart()
+	for _, h := range w.nodes {
+		h.caughtUp()
+	}
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3, Configs: []metadata.Setting{{Key: metadata.LagMs, Value: 2000}}})
+	return w
+}
+
+// TestAReadyNodeCanStandInForAnother replaces the disk of a node, or lets it miss records. As soon as
+// the node is ready, another one may stop.
+func TestAReadyNodeCanStandInForAnother(t *testing.T) {
+	for _, replaced := range []bool{false, true} {
+		w := slowToCatchUp(t)
+		h := w.nodes[2]
+		w.produce("t", 0, "first")
+		h.crash()
+		for range 600 {
+			w.produce("t", 0, strings.Repeat("x", 1000))
+		}
+		if replaced {
+			h.disk = diskmodel.New(w.k, 33, diskmodel.DefaultConfig())
+			if err := h.formatAs(engine.FormatReplace); err != nil {
+				t.Fatal(err)
+			}
+		}
+		began := w.k.Now()
+		h.start()
+		w.sleep(time.Millisecond)
+		if said := h.caughtUp(); !strings.Contains(said, "the node waits until its replicas have caught up: t/0 (at entry ") {
+			t.Errorf("the node has said:\n%s", said)
+		}
+		if took := time.Duration(w.k.Now() - began); took < 6*time.Second {
+			t.Errorf("the copy took only %v, so the test does not show that the node keeps waiting", took)
+		}
+		if s := h.statusOf("t", 0); s.HighWatermark != 601 || s.Learner || !slices.Contains(s.ISR, h.id) {
+			t.Errorf("replaced: %t; the node is ready with %+v", replaced, s)
+		}
+		w.nodes[0].crash()
+		began = w.k.Now()
+		w.produce("t", 0, "next")
+		if took := time.Duration(w.k.Now() - began); took > 2*time.Second {
+			t.Errorf("replaced: %t; writes stood still for %v", replaced, took)
+		}
+	}
+}
+
+// TestANodeDoesNotWaitForGroupsWithoutALeader starts a node whose partition lacks a majority.
+func TestANodeDoesNotWaitForGroupsWithoutALeader(t *testing.T) {
+	w := slowToCatchUp(t)
+	w.administer(metadata.CreateTopic{Name: "pair", Placement: [][]env.NodeID{{2, 3}}})
+	w.produce("pair", 0, "x")
+	w.nodes[1].crash()
+	h := w.nodes[2]
+	h.crash()
+	h.start()
+	w.sleep(3 * time.Second)
+	if why := h.readiness(); why != "the node waits until its replicas have caught up: pair/0 (no answer from a leader yet)" {
+		t.Errorf("at first: %q", why)
+	}
+	w.sleep(5 * time.Second)
+	if why := h.readiness(); why != "" {
+		t.Errorf("later: %q", why)
+	}
+}
+
+// TestAWholeClusterBecomesReady starts all nodes at once, for the first time and again.
+func TestAWholeClusterBecomesReady(t *testing.T) {
+	static := newWorld(t, 3, func(c *engine.Config) { partitions(c, 300) })
+	for _, w := range []*world{static, newManaged(t, 1, nil), newManaged(t, 2, nil), newManaged(t, 6, nil)} {
+		for _, start := range []func(){w.formatAndStart, w.restartAll} {
+			start()
+			w.sleep(4 * time.Second)
+			for _, h := range w.nodes {
+				if why := h.readiness(); why != "" {
+					t.Errorf("node %d of %d: %s", h.id, len(w.nodes), why)
+				}
+			}
+		}
+	}
+}
+
+// TestTheLossOfANodeLeavesTheOthersReady lets the controller fall silent, and then takes the majority away.
+func TestTheLossOfANodeLeavesTheOthersReady(t *testing.T) {
+	w := slowToCatchUp(t)
+	lost := w.leader()
+	rest := slices.DeleteFunc(slices.Clone(w.nodes), func(h *host) bool { return h == lost })
+	lost.loop.Pause()
+	for range 200 {
+		for _, h := range rest {
+			if why := ask(t, h, func(done func(string)) { h.node.Readiness(100*time.Millisecond, done) }); why != "" {
+				t.Fatalf("node %d: %s", h.id, why)
+			}
+		}
+		w.sleep(100 * time.Millisecond)
+	}
+	rest[0].crash()
+	if why := rest[1].readiness(); !strings.Contains(why, "no quorum") {
+		t.Errorf("without a majority: %q", why)
+	}
+}

@@ -1,0 +1,34 @@
+package scenarios
+
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/sim/cluster"
+)
+
+// allFull fills all disks at once while transactions are open and consumer groups read. In half of the runs,
+// a node restarts meanwhile. The oracle reserve judges the result.
+func allFull() Scenario {
+	const name = "all-disks-full"
+	return Scenario{
+		Name:  name,
+		About: "all disks are full at once: consumer groups go on, transactions end, and nodes can restart",
+		Schedule: func(seed uint64) cluster.Schedule {
+			s, draw := storageSchedule(name, seed)
+			s.Managed, s.Partitions, s.DurationNs = true, pick(draw, 1, 2), int64(28*time.Second)
+			s.Engine.JournalFileBytes, s.Engine.JournalRetainBytes = 1<<20, 2<<20
+			w := &s.Workload
+			w.Clients, w.ProducesPerMinute, w.FetchesPerMinute, w.ListsPerMinute = 4, 300, 120, 0
+			w.DeadlineNs = int64(time.Second)
+			w.TransactionalIDs, w.TransactionTimeoutNs = pick(draw, 3, 5), drawNs(draw, 2*time.Second, 4*time.Second)
+			drawConsumerGroups(w, draw)
+			at := drawNs(draw, 6*time.Second, 8*time.Second)
+			s.Faults = []cluster.Fault{{AtNs: at, ForNs: s.DurationNs - at, Kind: cluster.FullDisk, Role: cluster.RoleAll}}
+			if draw.Chance(1, 2) {
+				s.Faults = append(s.Faults, killDuringWrite(draw, at+drawNs(draw, time.Second, 3*time.Second), anyNode(&s, draw)))
+			}
+			return s
+		},
+		Check: checkReached(name, "damage/no-space"),
+	}
+}
