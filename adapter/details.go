@@ -54,6 +54,7 @@ func (n *Node) details() *clientpb.Details {
 	for _, s := range sizes {
 		d.Logs = append(d.Logs, &clientpb.LogSize{Topic: s.Topic, Partition: s.Partition, Bytes: s.Bytes})
 	}
+	d.Hanging = n.hangingTransactions()
 	for name, g := range n.eachGroup {
 		one := &clientpb.ConsumerGroup{Id: name, State: g.Phase}
 		for i := range g.Members {
@@ -88,7 +89,7 @@ type partitionKey struct {
 	partition int32
 }
 
-// addDetails adds the sizes of the partitions and the consumer groups to the status.
+// addDetails adds the sizes of the partitions, their hanging transactions and the consumer groups to the status.
 func (s *Status) addDetails(answers map[env.NodeID]rpc.NodeStatus) {
 	at := map[partitionKey]*PartitionStatus{}
 	for i := range s.Partitions {
@@ -100,6 +101,12 @@ func (s *Status) addDetails(answers map[env.NodeID]rpc.NodeStatus) {
 		for _, l := range d.GetLogs() {
 			if p := at[partitionKey{l.GetTopic(), l.GetPartition()}]; p != nil {
 				p.Bytes = max(p.Bytes, l.GetBytes())
+			}
+		}
+		for _, t := range d.GetHanging() {
+			// A leader that is cut off from the others may not know that the transaction has ended.
+			if p := at[partitionKey{t.GetTopic(), t.GetPartition()}]; p != nil && p.Leader == s.Nodes[i].ID {
+				p.Hanging = &HangingTransaction{ProducerID: t.GetProducerId(), FirstOffset: t.GetFirstOffset(), OpenMs: t.GetOpenMs()}
 			}
 		}
 		for _, g := range d.GetGroups() {

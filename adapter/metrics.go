@@ -34,8 +34,9 @@ type metrics struct {
 	ready, leader, epoch, isr, minISR, replicas *prometheus.Desc
 	highWatermark, logStart, applied, serves    *prometheus.Desc
 
-	storage storageMetrics
-	groups  groupMetrics
+	storage   storageMetrics
+	groups    groupMetrics
+	producers producerMetrics
 }
 
 func newMetrics(n *Node) *metrics {
@@ -87,6 +88,7 @@ func newMetrics(n *Node) *metrics {
 	m.applied = desc("partition_applied_index", "Raft index up to which this node has applied entries.", partition...)
 	m.storage.describe(desc)
 	m.groups.describe(desc)
+	m.producers.describe(desc)
 	m.serves = desc("partition_replica_serves", "1 if the replica on this node serves, 0 if it is fenced.", partition...)
 	return m
 }
@@ -114,6 +116,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	m.storage.collect(out, m.node)
 	m.groups.collect(out, m.node)
+	m.producers.collect(out, m.node)
 	if s, ok := m.node.status(); ok {
 		gauge(out, m.ready, flag(s.Ready))
 		if s.Clock.Known {

@@ -120,6 +120,8 @@ type PartitionStatus struct {
 	// Takeovers is how often "adapter recover" has continued the partition from a single remaining
 	// copy. If it is not 0, records may be missing.
 	Takeovers int `json:"takeovers,omitempty"`
+	// Hanging is nil unless a transaction hangs in the partition.
+	Hanging *HangingTransaction `json:"hanging,omitempty"`
 
 	// Held lists the partition's replicas on the nodes that answered.
 	Held []ReplicaStatus `json:"held"`

@@ -97,9 +97,8 @@ type Config struct {
 	MaxBatchBytes int // size of the largest record batch; default 1 MiB
 	// MaxAhead is how far the timestamps of a batch may be in the future (Kafka's
 	// message.timestamp.after.max.ms). The wall clocks of a majority of the nodes decide what the
-	// present time is. The limit is needed because a timestamp that is too high makes the log drop
-	// the state of idempotent producers too early, and keep old records too long. Default 1 h; 0
-	// means no limit.
+	// present time is. The limit is needed because a timestamp that is too high makes the log keep
+	// old records too long. Default 1 h; 0 means no limit.
 	MaxAhead time.Duration
 	// MaxFetchBytes limits the size of the response to a fetch. If the first batch is larger than
 	// this limit, the response contains only that batch. Default 4 MiB.

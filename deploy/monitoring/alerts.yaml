@@ -102,6 +102,32 @@ groups:
           summary: "Group {{ $labels.group }} does not consume {{ $labels.topic }}"
           description: "{{ $value }} records wait, and the group has committed nothing for half an hour."
 
+      - alert: LockstepTransactionHangs
+        expr: |
+          (lockstep_partition_oldest_transaction_seconds and lockstep_partition_leader == 1)
+          > on (job, instance) group_left () lockstep_transaction_max_timeout_seconds
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A transaction in {{ $labels.topic }}/{{ $labels.partition }} has been open for {{ $value | humanizeDuration }}"
+          description: "That is longer than any timeout allows. Consumers with read_committed wait for it."
+
+      - alert: LockstepTransactionalIdsAlmostUsedUp
+        expr: lockstep_transactional_ids_needed / lockstep_transactional_ids_limit > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A coordinator on {{ $labels.instance }} needs {{ $value | humanizePercentage }} of its transactional ids"
+          description: "When it needs all of them, producers with a new transactional id are refused."
+
+      - alert: LockstepTooManyProducers
+        expr: max by (job, topic, partition) (lockstep_partition_producers / lockstep_partition_producers_limit) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.topic }}/{{ $labels.partition }} remembers {{ $value | humanizePercentage }} of the producers that it can"
+          description: "Beyond that it forgets producers early, and a late retry of theirs may be stored twice."
+
       - alert: LockstepWrongClock
         expr: abs(lockstep_clock_ahead_seconds) > 10
         for: 5m

@@ -14,6 +14,7 @@
 //	               is durable (the durable end)
 //	open.go        recovers the log
 //	checkpoint.go  decides when to make a checkpoint
+//	time.go        gives the log the time by which its producers expire
 //	read.go        limits reads to durable records
 //	trace.go       reports events
 //	inspect.go     reads files without a log
@@ -37,6 +38,9 @@
 //     recovery adds the later batches to the table. If a crash loses a batch, the batch is missing
 //     from the log and from the table. A repeated batch is acknowledged when its first copy is
 //     durable.
+//   - Once the log has been told the time, no recovery makes producers expire by the timestamps of
+//     records: the next batch waits for a checkpoint that says so. A crash may undo later calls of Tell.
+//     Producers are then remembered for longer.
 //   - On a full disk, new batches are refused before anything is written. A batch that was accepted
 //     earlier and is not durable yet is answered with ErrNoSpace and an unknown outcome. It waits
 //     in memory, and is written when there is space. A repeated batch is acknowledged even on a full

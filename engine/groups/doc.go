@@ -83,6 +83,8 @@
 //
 // # Known gaps
 //
+//   - One call of Expire looks at a limited number of groups and offsets. If more are due, or after a topic
+//     of a large state was deleted, the others are removed by later calls.
 //   - A group changes its protocol only while it has no members. Kafka can convert a group with
 //     members.
 //   - The members of a classic group, with their subscriptions and assignments, must fit into one

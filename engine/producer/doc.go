@@ -9,10 +9,11 @@
 //	window.go        remembers the last batches of one producer
 //	table.go         holds the windows and decides what to do with a batch
 //	order.go         sorts the producers by their last append, and removes the oldest first
+//	time.go          dates producers and transactions by the leader's time, and makes producers expire
 //	permit.go        what coordinators send: permits and markers; the fence against late permits
 //	transactions.go  the open transactions
 //	errors.go        the reasons for refusing a batch
-//	codec.go         encodes the table
+//	codec.go         encodes the table; codec_dated.go has version 3
 //	fingerprint.go   computes the fingerprint of the table
 //
 // # How a log uses it
@@ -77,22 +78,27 @@
 //
 // # When a producer is forgotten
 //
-// Log time is the largest timestamp of any batch appended so far. It never decreases and depends on
-// no clock, so all replicas agree on it. A producer is forgotten when log time is at least ExpiryMs
-// later than at its last batch. If there are more than MaxProducers, the producer that appended
-// least recently is forgotten first. Both limits are settings of the log, which only commands
-// change.
+// From time to time the leader writes its time of day into the log, and the log calls [Table.Tell]. A
+// producer's date is the first such time after its last batch, so it is never too early, however rarely
+// the time is told. The producer is forgotten by the first time that is at least ExpiryMs after its date.
+// If there are more than MaxProducers, the producer that appended least recently is forgotten first.
+// Both limits are settings of the log, which only commands change.
+//
+// Until the first call of Tell, a table has the rule of earlier releases: a producer is forgotten when
+// log time is at least ExpiryMs later than at its last batch. Log time is the largest timestamp of any
+// batch appended so far.
 //
 // If a forgotten producer sends a late retry, the batch is appended again. But an open
 // transaction is never forgotten, and has its own copy of the producer's last batches.
 //
 // # Encoding
 //
-// All integers are little-endian. Equal tables have equal encodings: producers are sorted by id,
-// and each has only one encoding.
+// All integers are little-endian. Equal tables have equal encodings: producers are sorted by id
+// or by their last batch, and each has only one encoding.
 //
 //	offset  bytes  field
-//	     0      4  format version: 1, or 2 if the partition has had a transaction
+//	     0      4  format version: 1, or 2 if the partition has had a transaction, or 3 once it has
+//	               been told the time
 //	     4      4  number of producers
 //	     8      8  log time in ms
 //	    16      -  each producer:
@@ -112,6 +118,15 @@
 //	    -  each transaction, the oldest first: producer id (8), first offset (8), permit (17), then the
 //	       epoch and the batches as in a producer
 //
+// Version 3 has the same first 16 bytes. Its other numbers are varints, and those with a star are the
+// difference to the previous number of the same kind:
+//
+//	the number of calls of Tell
+//	each producer, in the order of their last batches: id*, log time*, date* (0 if it has none), epoch,
+//	    number of batches, first sequence, and for each batch its base offset* and number of records
+//	0, or 1 and what follows the producers in version 2
+//	the date of each open transaction
+//
 // A permit is: coordinator (8), index (8), fresh (1). A marker is: coordinator (8), index (8), producer
 // id (8), time in ms (8), epoch (2), commit (1).
 //
@@ -128,7 +143,7 @@
 //   - Check changes nothing. Check and Appended do not allocate once the table has reached its
 //     largest number of producers. Only the error for a refused batch, and a transaction that
 //     begins, are allocated.
-//   - A table depends only on its settings and the calls of Appended, Marked and SetSettings. Equal
+//   - A table depends only on its settings and the calls that change it. Equal
 //     calls give equal encodings and fingerprints, even if a replica started from a decoded table.
 //     [log-state]
 //   - Once the marker of a transaction has arrived, no batch opens that transaction again, and no copy
@@ -141,17 +156,16 @@
 //
 // # Limits
 //
-// A producer takes 112 bytes of memory plus its place in a map, and 36 to 100 bytes when encoded. A
+// A producer takes 120 bytes of memory plus its place in a map, and about 10 to 25 bytes when encoded. A
 // table without producers allocates no memory. MaxProducers does not limit the open transactions. Each
 // transactional id has at most one, and coordinators limit these ids.
 //
 // # Known gaps
 //
-//   - Log time depends on the clients' timestamps, as retention does. If one client's clock is far
-//     ahead, the other producers expire, and their late retries are appended twice. Leaders
-//     therefore refuse batches with timestamps far in the future, as Kafka does
-//     (message.timestamp.after.max.ms). Leaders check this before they append the batch, because
-//     the log itself must not use a clock.
+//   - Until the first call of Tell, one batch with a much later timestamp makes the other producers
+//     expire, and their retries are appended twice.
+//   - If the clocks of a majority jump ahead by ExpiryMs and the leader takes that for true, producers
+//     expire early. Package wal says how long they stay at least.
 //   - If there are more than MaxProducers, producers that are still active may be forgotten. Kafka
 //     has no such limit.
 //   - If the first batch of a producer is lost and the second arrives, the producer starts at the

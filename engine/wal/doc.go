@@ -7,7 +7,8 @@
 //
 // command.go defines what an entry can contain; apply.go and trim.go execute it. retention.go
 // computes from the retention settings where the log should begin. Package producer has the table
-// of idempotent producers, in which apply.go looks for repeated batches. transactions.go executes the
+// of idempotent producers, in which apply.go looks for repeated batches. producers.go gives that table
+// the leader's time, and says when it needs it again. transactions.go executes the
 // batches and markers of transactions, and aborted.go tells readers which batches they must skip.
 //
 // New bytes go to the tail, the end of the log in memory (tail.go). The tail consists of chunks,
@@ -236,7 +237,7 @@
 //
 //	offset  bytes  field
 //	     0      1  kind: 1 batch, 2 settings, 3 trim, 4 seal, 5 plan, 6 swap, 7 batch of a
-//	               transaction, 8 marker; the log ignores 128 and above
+//	               transaction, 8 marker, 9 time; the log ignores 128 and above
 //	     1      -  kind 1: one record batch, format 2
 //	     1      1  kind 2: encoding version, 3
 //	     2     56  kind 2: the settings as in a checkpoint record
@@ -259,8 +260,10 @@
 //	     1     17  kind 7: a permit, see package producer; zeros if the transaction is open
 //	    18      -  kind 7: one record batch
 //	     1     35  kind 8: a marker, see package producer
+//	     1     16  kind 9: the earliest and the latest time that it may be for the leader, in ms
+//	               since the Unix epoch (8 each); zeros if it does not know
 //
-// Kinds 4 to 8, and version 2 of kind 5, are proposed only when all nodes of the cluster know them.
+// Kinds 4 to 9, and version 2 of kind 5, are proposed only when all nodes of the cluster know them.
 //
 // # Limits and known gaps
 //
@@ -319,8 +322,12 @@
 //     batches, even if these batches are gone.
 //   - If only the older records of the newest segment expire, the log start offset rises, but the
 //     file stays until the whole segment has expired.
-//   - With the default limit of 8192 producers, a full producer table takes a megabyte of memory.
-//     Each checkpoint record has a copy of the table, and the newest record is in memory too.
+//   - A full table of 262,144 producers takes 45 MB of memory. Each checkpoint record has a copy of
+//     3 to 7 MB, and the newest record is in memory too.
+//   - The time is due at most 24 times within Settings.ProducerExpiryMs, by the monotonic clock of
+//     the leader, and not right after a start. So producers stay for up to a twelfth longer than
+//     they must, and for at least an hour of a day if wall clocks jump. If every leader restarts more
+//     often than hourly, only their number limits them.
 //   - All replicas must accept the same batches, so the validation rules of package record are part
 //     of the replicated state. If a release changes these rules, the settings must say which
 //     version of them applies, so that all replicas change over at the same entry.

@@ -136,8 +136,12 @@ var faults = map[string]change{
 	"LockstepSlowDisk":                slow("lockstep_disk_sync_seconds_bucket", "directory", "journal"),
 	"LockstepSlowProduce":             slow("lockstep_kafka_request_seconds_bucket", "request", "Produce"),
 	"LockstepConsumerStuck":           set("lockstep_partition_high_watermark", 1000),
+	"LockstepTransactionHangs":        set("lockstep_partition_oldest_transaction_seconds", 901),
+	"LockstepTooManyProducers":        set("lockstep_partition_producers", 220_000),
 	"LockstepWrongClock":              set("lockstep_clock_ahead_seconds", -60),
 	"LockstepConnectionsAlmostUsedUp": set("lockstep_bound_used_connections", 1e9),
+
+	"LockstepTransactionalIdsAlmostUsedUp": set("lockstep_transactional_ids_needed", 55_000),
 }
 
 // TestMonitoringFitsTheMetrics starts a cluster and gives its metrics to Prometheus' engine. Every

@@ -27,11 +27,14 @@ type Host struct {
 	EarliestMs func() int64
 	// MaxIDs limits the transactional ids. 0 means MostIDs, which is also the largest value.
 	MaxIDs int
-	// MaxTimeout is the longest timeout that a producer may ask for. 0 means 15 minutes, as in Kafka.
+	// MaxTimeout is the longest timeout that a producer may ask for. 0 means UsualMaxTimeout.
 	MaxTimeout time.Duration
 	// Expiry is how long a transactional id is remembered after its last use. 0 means 7 days, as in Kafka.
 	Expiry time.Duration
 }
+
+// UsualMaxTimeout is the default of Kafka's setting transaction.max.timeout.ms.
+const UsualMaxTimeout = 15 * time.Minute
 
 // Coordinator serves the transactional ids that one partition of __consumer_offsets stores, while its node
 // leads that partition. All methods must be called on the event loop.
@@ -45,7 +48,7 @@ type Coordinator struct {
 
 // New returns a coordinator that continues the transactions in the replicated state.
 func New(h Host) *Coordinator {
-	h.MaxTimeout, h.Expiry = cmp.Or(h.MaxTimeout, 15*time.Minute), cmp.Or(h.Expiry, 7*24*time.Hour)
+	h.MaxTimeout, h.Expiry = cmp.Or(h.MaxTimeout, UsualMaxTimeout), cmp.Or(h.Expiry, 7*24*time.Hour)
 	h.MaxIDs = cmp.Or(h.MaxIDs, MostIDs)
 	return &Coordinator{host: h, jobs: map[string]*job{}}
 }

@@ -7,7 +7,8 @@
 // transaction.go has the rules for one transactional id. state.go applies them to the replicated [State],
 // and command.go encodes commands and answers. coordinator.go has the [Coordinator], which exists only on the
 // leader of the raft group. It proposes the requests of clients, and markers.go does what follows from the
-// state: it sends markers, and aborts transactions that take too long.
+// state: it sends markers, and aborts transactions that take too long. room.go forgets ids that have expired, or
+// whose room a new one needs.
 //
 // Every decision is made when an entry is applied, and every request is an entry, also one that is
 // refused. So a leader has nothing to lose, and a deposed one cannot give a wrong answer.
@@ -48,6 +49,8 @@
 //     [fencing]
 //   - A transaction is aborted when its timeout is over, and its markers are sent until they have arrived.
 //     [transactions-end]
+//   - An id stays for the longest timeout after its last transaction, unless it expires earlier. After that
+//     time it makes room for a new one, the oldest first. [room-for-ids]
 //
 // # Formats
 //
@@ -59,8 +62,10 @@
 //
 // # Limits and known gaps
 //
-//   - A partition of __consumer_offsets has at most 65,536 transactional ids. Further ones are refused
-//     until others have expired.
+//   - A partition of __consumer_offsets has at most 65,536 transactional ids. If all of them are in use or
+//     have finished within the longest timeout, further ones are refused.
+//   - An id also makes room if its producer still runs, and only rests. The producer then gets the same
+//     errors as after an expiry.
 //   - A partition whose disk is full, or that has too few replicas in sync, accepts no marker. Until it
 //     does, the producer cannot begin another transaction.
 //   - If a group continues alone after the loss of its majority (engine.TakeOver), it may have lost a marker

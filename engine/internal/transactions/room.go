@@ -78,13 +78,13 @@ func (c *Coordinator) create(command Command, done func(Answer)) {
 	})
 }
 
-// Usage returns how many ids cannot make room for new ones, because they are in use or have finished recently.
-// New ids are refused when this number has reached the limit.
-func (c *Coordinator) Usage() (needed, limit int) {
+// Needed returns how many ids cannot make room for new ones, because they are in use or have finished recently.
+// New ids are refused when this number has reached Host.MaxIDs.
+func (c *Coordinator) Needed() int {
 	s := c.State()
-	needed = s.staying()
+	needed := s.staying()
 	if ms, known := c.neededFromMs(); known {
 		needed -= s.finished.CountBefore(ms)
 	}
-	return needed, c.host.MaxIDs
+	return needed
 }
