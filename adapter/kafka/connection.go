@@ -39,6 +39,7 @@ type connection struct {
 	reader   *bufio.Reader // only used by the goroutine that reads
 	client   secure.Identity
 	session  session
+	largest  int // size of the largest request that has arrived; only used by the goroutine that reads
 
 	mu       sync.Mutex
 	changed  sync.Cond // signalled when one of the fields below has changed

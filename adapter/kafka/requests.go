@@ -19,6 +19,8 @@ const (
 	// growth is the factor by which the buffer of a request grows when it is full. A smaller factor would
 	// copy more.
 	growth = 4
+	// usualBytes is the size of the largest request whose buffer may be allocated before its bytes arrive.
+	usualBytes = 2 << 20
 	// partBytes is how much of a request or an answer must get through in Config.StallTime.
 	partBytes = 1 << 20
 	// requestStalls is the time for a whole request, as a multiple of Config.StallTime.
@@ -101,12 +103,17 @@ func bufferBytes(size, arrived int) int {
 }
 
 // read reads the bytes of a request. Its memory grows as they arrive. The first buffer is small, and is not
-// counted.
+// counted. But a producer that sends one full batch after the other gets the whole buffer at once if there is
+// room, because growing it would cost a copy each time.
 func (c *connection) read(claim *memory.Claim, size int) ([]byte, error) {
 	if _, err := c.reader.Discard(lengthBytes); err != nil {
 		return nil, err
 	}
-	b := make([]byte, bufferBytes(size, 0))
+	first := bufferBytes(size, 0)
+	if size > smallBytes && size <= min(2*c.largest, usualBytes) && claim.TryFill() {
+		first = size
+	}
+	b := make([]byte, first)
 	n, limit := 0, newDeadlines(c.listener.cfg.StallTime)
 	for {
 		var err error
@@ -121,6 +128,7 @@ func (c *connection) read(claim *memory.Claim, size int) ([]byte, error) {
 			return nil, errEnded
 		}
 		if n == size {
+			c.largest = max(c.largest, size)
 			return b, nil
 		}
 		limit.extend(time.Since(began))
@@ -133,7 +141,7 @@ func (c *connection) read(claim *memory.Claim, size int) ([]byte, error) {
 // fill reads into b from the position n on, and returns the new position.
 func (c *connection) fill(b []byte, n int, claim *memory.Claim, limit *deadlines) (int, error) {
 	for renew := n; n < len(b); {
-		if n > 0 && n >= renew { // the client makes progress
+		if len(b) > smallBytes && n >= renew { // the client makes progress
 			claim.AwaitClient(func() { c.fail(errSlow) })
 			renew = n + smallBytes
 		}

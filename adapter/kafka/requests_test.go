@@ -96,13 +96,26 @@ func TestSmallRequestsAlwaysGetThrough(t *testing.T) {
 	}
 }
 
-// TestSlowRequestsMakeRoom lets clients stop just before the end of their requests, which fill the budget.
+// TestSlowRequestsMakeRoom lets clients stop in the middle of their requests, which fill the budget.
 func TestSlowRequestsMakeRoom(t *testing.T) {
+	t.Parallel()
+	t.Run("new clients", func(t *testing.T) { slowRequestsMakeRoom(t, false) })
+	t.Run("known clients", func(t *testing.T) { slowRequestsMakeRoom(t, true) })
+}
+
+func slowRequestsMakeRoom(t *testing.T, known bool) {
 	t.Parallel()
 	s := serve(t, accepting(), kafka.Config{RequestBytes: 4 << 20, StallTime: time.Hour})
 	request := frame(produceRequest(-1, make([]byte, 1000<<10)), 1)
 	for range 4 {
-		s.dial().write(request[:len(request)-1])
+		c := s.dial()
+		if !known {
+			c.write(request[:len(request)-1])
+			continue
+		}
+		c.write(request)
+		c.expect(1)
+		c.write(request[:100]) // after a whole request, the next one gets its buffer at once
 	}
 	s.await("the budget is full", func(s kafka.Stats) bool { return s.RequestBytes.Bytes > 4000<<10 })
 	c := s.dial()
