@@ -1,5 +1,7 @@
 package engine
 
+import "slices"
+
 // Config.FetchBytes limits how much the fetches of all partitions read from the disk at the same time. A read
 // that does not fit waits for its turn, so every partition is served, however many a client asks for.
 
@@ -34,13 +36,18 @@ func (n *Node) fitsFetchBytes(used, more int64) bool {
 }
 
 // readInTurn calls start as soon as the earlier reads have begun and there is room. The caller must call
-// endRead when the read has ended. A read from memory has 0 bytes and never waits.
-func (n *Node) readInTurn(bytes int64, start func()) {
+// endRead when the read has ended. A read from memory has 0 bytes and never waits. A read that `completes` a
+// response goes first, because no limit counts the rest of that response while it waits.
+func (n *Node) readInTurn(bytes int64, completes bool, start func()) {
 	if bytes == 0 {
 		start()
 		return
 	}
-	n.diskReads.queue = append(n.diskReads.queue, diskRead{bytes, start})
+	at := len(n.diskReads.queue)
+	if completes {
+		at = 0
+	}
+	n.diskReads.queue = slices.Insert(n.diskReads.queue, at, diskRead{bytes, start})
 	n.startReads()
 }
 

@@ -73,6 +73,22 @@ func TestAGroupReadsNoMoreThanItsResponseHolds(t *testing.T) {
 	}
 }
 
+// TestAResponseIsCompletedBeforeOthersBegin has a fetch that learns late that there is room for it in the response.
+func TestAResponseIsCompletedBeforeOthersBegin(t *testing.T) {
+	w, l := coldWorld(t, 1, func(c *engine.Config) { c.FetchBytes = 9000 })
+	g := &engine.FetchGroup{MaxBytes: 18_000}
+	var polls []*polled
+	for i := range 10 {
+		if i >= 3 {
+			g = new(engine.FetchGroup)
+		}
+		polls = append(polls, l.poll(engine.FetchRequest{MaxBytes: 9000, Group: g}))
+	}
+	if w.sleep(time.Second); len(polls[2].response.Batches) == 0 || polls[2].took > polls[4].took {
+		t.Errorf("the last part has %d bytes after %v; a later request took %v", len(polls[2].response.Batches), polls[2].took, polls[4].took)
+	}
+}
+
 // TestWaitingFetchesKeepLittle lets fetches wait for more than the log has. Those for which there is no room must
 // get what they have read, and the others when their group ends.
 func TestWaitingFetchesKeepLittle(t *testing.T) {

@@ -146,7 +146,7 @@ func (p *partition) reserve(f *fetch, end int64, maxBytes int) {
 	}
 	count(bytes)
 	p.fetches.reading = append(p.fetches.reading, f)
-	n.readInTurn(bytes, func() {
+	n.readInTurn(bytes, g != nil && g.resuming, func() {
 		if f.done == nil { // the replica has ended meanwhile
 			done(nil, nil)
 			return
