@@ -153,6 +153,12 @@ func (t *tracer) logStorage(e env.Event) {
 		t.logReplica(slog.LevelDebug, "log start offset has advanced", e, "offset", e.Offset)
 	case env.EventCompacted:
 		t.logReplica(slog.LevelDebug, "log was compacted", e, "offset", e.Offset, "saved", e.Length)
+	case env.EventDiffers:
+		if e.Text == "" {
+			t.logReplica(slog.LevelInfo, "the replicas are equal again", e)
+			return
+		}
+		t.logReplica(slog.LevelError, `the replicas differ: "adapter status" says what to do`, e, "index", e.Index, "difference", e.Text)
 	case env.EventFull:
 		t.log.Warn("the disk is full: records are refused until it has room")
 	case env.EventSpace:
@@ -232,5 +238,6 @@ func eventNames() []string {
 		env.EventWoken:           "woken",
 		env.EventClock:           "clock",
 		env.EventCompacted:       "compacted",
+		env.EventDiffers:         "differs",
 	}
 }

@@ -51,6 +51,7 @@ const (
 	EventClock
 	EventCompacted
 	EventTimeTold
+	EventDiffers
 )
 
 // An observer of the nodes adds events of these kinds, because a node cannot report them itself.
@@ -85,8 +86,8 @@ var eventKindNames = names{
 	EventDurableEnd: "durableEnd",
 	EventLeaseRead:  "leaseRead", EventLeaseRevoked: "leaseRevoked", EventTransfer: "transfer",
 	EventQuiet: "quiet", EventWoken: "woken", EventClock: "clock", EventCompacted: "compacted",
-	EventTimeTold: "timeTold",
-	EventCrashed:  "crashed", EventLost: "lost",
+	EventTimeTold: "timeTold", EventDiffers: "differs",
+	EventCrashed: "crashed", EventLost: "lost",
 	EventDiskLost: "diskLost", EventServed: "served", EventTakenOver: "takenOver",
 }
 

@@ -74,7 +74,7 @@ func (m *managed) reportLeaders(now time.Duration) {
 		if p.placed == nil || len(p.placed.Wish) >= len(m.nodes) || !p.leads() {
 			continue
 		}
-		isr = p.replica.InSync(isr[:0])
+		isr = p.replica.Agreeing(isr[:0])
 		if !all && p.leadReport.sent.epoch == p.replica.Term() && slices.Equal(p.leadReport.sent.isr, isr) {
 			continue
 		}

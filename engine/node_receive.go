@@ -116,8 +116,14 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 	now := n.env.Clock.Monotonic()
 	n.space.heard(from, o.Code == wire.Full, now)
+	first := n.announced.of(from) == nil
 	if n.isMember(from) && n.announced.receive(from, o.Data, now) {
 		n.compareSettings()
+	}
+	if first && n.announced.of(from) != nil {
+		for _, p := range n.replicated {
+			p.replica.PeerAnnounced(from)
+		}
 	}
 	n.compareAddresses()
 	n.learnOffline(from)
@@ -180,6 +186,8 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		}
 	case wire.ControlGrant:
 		p.granted(o)
+	case wire.ControlCompare:
+		p.replica.Compare(f.From, o)
 	case wire.ControlStart:
 		p.trimAhead(o.Offset)
 	default:

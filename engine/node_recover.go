@@ -145,6 +145,9 @@ func (p *partition) open(t *env.Task, rec journal.Recovered) error {
 // recover opens the replica that buildReplica has made. If the replica is damaged, recover starts
 // its repair or its replacement and returns nil. If recover returns an error, the node must stop.
 func (p *partition) recover(t *env.Task, rec journal.Recovered) error {
+	if wasChosen(rec) {
+		return p.takeOverAsChosen(t, rec)
+	}
 	p.recovering = true
 	if log, ok := p.machine.(*wal.Log); ok {
 		log.SetReplayEnd(rec.Last)
@@ -162,6 +165,7 @@ func (p *partition) recover(t *env.Task, rec journal.Recovered) error {
 	case errors.Is(err, wal.ErrForeign):
 		// The replica is not damaged, so it must not be replaced. The right program can open it.
 		return fmt.Errorf("engine: recover group %d: %w", p.spec.Group, err)
+	case p.phase == phaseDiffers:
 	case err == nil:
 		p.enter(phaseServing, nil)
 		p.staging.clean, p.replacement.reopened = false, false

@@ -73,6 +73,7 @@ type partition struct {
 	scrubs     int  // number of scrubs that read the log's files now; not counted in tasks
 	created    bool // this process has created the partition on this node
 	recovering bool // the replica and its log are being opened, and must not be closed meanwhile
+	choosing   bool // an operator has chosen the replica, and the choice is not durable yet
 	ticking    bool // each tick of the node includes the partition
 
 	tellingTime bool // the time was proposed for the log's producers, and has no result yet
@@ -93,6 +94,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		CheckpointBytes: n.cfg.CheckpointBytes, Lease: n.cfg.Lease, Idle: n.idle, StallAfter: n.cfg.StallAfter,
 		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, Accepts: n.accepts, Fills: p.fills,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,
+		Compares: n.compares, Stopped: p.differs,
 	}
 	if n.managed != nil {
 		config.Wish = p.wish

@@ -9,8 +9,8 @@ import (
 // State is the state of a replica, as Metadata shows it.
 type State string
 
-// These are the states of a replica. A replica can stay in StateServing or StateFenced for ever. It
-// leaves every other state by itself, once other nodes answer and the disk has room.
+// These are the states of a replica. A replica can stay in StateServing, StateFenced or StateDiffers
+// for ever. It leaves every other state by itself, once other nodes answer and the disk has room.
 const (
 	StateOpening   State = "opening"
 	StateServing   State = "serving"
@@ -18,6 +18,7 @@ const (
 	StateAsking    State = "asking"    // the replica asks its group for a new replica id
 	StateAdopting  State = "adopting"  // the replica starts again under its new replica id
 	StateFenced    State = "fenced"    // the replica is out of service
+	StateDiffers   State = "differs"   // the replicas differ, and wait for Node.ChooseReplica
 )
 
 // phase is the state of a partition on this node, in more detail than State. The section "Damage"
@@ -33,19 +34,21 @@ const (
 	phaseAsking                 // the replica asks its group for a fresh id
 	phaseAdopting               // the replica has a fresh id, which is being written to the journal
 	phaseAbandoned              // out of service until the process ends
+	phaseDiffers                // out of service until an operator has chosen one of the replicas
 )
 
 // nextPhases lists for each phase the phases that may follow it. phaseOpening may follow itself,
 // because a partition may get another reason why it cannot be served yet.
 var nextPhases = [...][]phase{
 	phaseNew:       {phaseOpening},
-	phaseOpening:   {phaseOpening, phaseServing, phaseRepairing, phaseFenced},
-	phaseServing:   {phaseOpening, phaseFenced},
+	phaseOpening:   {phaseOpening, phaseServing, phaseRepairing, phaseFenced, phaseDiffers},
+	phaseServing:   {phaseOpening, phaseFenced, phaseDiffers},
 	phaseRepairing: {phaseOpening, phaseFenced},
 	phaseFenced:    {phaseOpening, phaseAsking, phaseAbandoned},
 	phaseAsking:    {phaseAdopting},
 	phaseAdopting:  {phaseOpening},
 	phaseAbandoned: {},
+	phaseDiffers:   {phaseOpening, phaseFenced},
 }
 
 // state returns the State that Node.Metadata reports for a replica in this phase.
@@ -63,7 +66,7 @@ func (f phase) state() State {
 func (f phase) String() string {
 	return [...]string{
 		"new", string(StateOpening), string(StateServing), string(StateRepairing), string(StateFenced),
-		string(StateAsking), string(StateAdopting), "abandoned",
+		string(StateAsking), string(StateAdopting), "abandoned", string(StateDiffers),
 	}[f]
 }
 

@@ -29,13 +29,17 @@ func (r replicated) start(t *env.Task) error {
 	return nil
 }
 
-func (r replicated) retire()            { r.p.replica.Retire() }
-func (r replicated) tick(time.Duration) { r.p.replica.Tick() }
+func (r replicated) retire() { r.p.replica.Retire() }
+
+func (r replicated) tick(time.Duration) {
+	r.p.replica.Tick()
+	r.p.tickDifference()
+}
 
 func (r replicated) shutDown(t *env.Task) error {
 	p := r.p
 	defer p.machine.Close()
-	if !p.serves() {
+	if !p.serves() && p.phase != phaseDiffers {
 		return nil
 	}
 	if err := p.node.checkpoint(t, p); err != nil {
@@ -82,7 +86,7 @@ func (r replicated) serves() bool {
 func (r replicated) status(s PartitionStatus) PartitionStatus {
 	p := r.p
 	s.LeaderEpoch, s.Leader, s.Applied = p.leaderEpoch(), p.leader(), p.replica.AppliedIndex()
-	s.ISR = p.replica.InSync(nil)
+	s.ISR = p.replica.Agreeing(nil)
 	if p.log != nil {
 		s.HighWatermark, s.LogStart = p.log.EndOffset(), p.log.StartOffset()
 	}
@@ -92,6 +96,8 @@ func (r replicated) status(s PartitionStatus) PartitionStatus {
 	}
 	s.Damaged = p.damagedRanges()
 	switch {
+	case p.phase == phaseDiffers:
+		s.Fenced = p.why.Error()
 	case p.why != nil:
 		s.Err, s.Fenced, s.Stack = KafkaStorageError, p.why.Error(), stack.Of(p.why)
 	case s.Leader != 0:

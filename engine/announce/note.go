@@ -45,6 +45,9 @@ const (
 	// ProducerTime means that the program knows the command that gives a log the leader's time, by which its
 	// idempotent producers expire.
 	ProducerTime
+	// Comparison means that the program compares replicas (wire.ControlCompare), and stops a log whose
+	// replicas differ.
+	Comparison
 
 	featureCount
 )

@@ -148,6 +148,10 @@ const (
 	// (the command that a replicated log would get). The Length of the log's EventRecovered says how
 	// many of these events have lasted.
 	EventTimeTold
+	// EventDiffers: the replica has stopped because the replicas of its group differ, or a leader has
+	// found that other replicas differ from its own. Fields: Term, Index (applied), Text (how they
+	// differ; empty if they are equal again).
+	EventDiffers
 	// EventKinds is the number of kinds.
 	EventKinds
 )

@@ -73,6 +73,7 @@ func (r *Replica) applyEntry(e *raftpb.Entry) error {
 	end := r.logEndOffset()
 	r.traceApply(e, end)
 	r.waiters.apply(e.GetTerm(), e.GetIndex(), result, end)
+	r.digestIfDue()
 	return nil
 }
 

@@ -62,7 +62,7 @@ func (r *Replica) Checkpoint(done func(error)) {
 	r.checkpoints.appliedBytes = 0
 	ended, began := false, r.now()
 	err := catchPanic(func() error {
-		r.machine.Checkpoint(meta{r.insync.state, r.members}.encode(), func(c machine.Checkpoint, err error) {
+		r.machine.Checkpoint(r.withStop(meta{r.insync.state, r.members}.encode()), func(c machine.Checkpoint, err error) {
 			ended = true
 			if err == nil && r.cfg.Checkpointed != nil {
 				r.cfg.Checkpointed(r.now() - began)

@@ -56,6 +56,7 @@ func (m meta) encode() []byte {
 }
 
 func decodeMeta(b []byte) (m meta, err error) {
+	_, _, b = cutStop(b)
 	if len(b) == 0 || b[0] != metaVersion {
 		return meta{}, fmt.Errorf("%w: version missing or unknown", ErrMeta)
 	}

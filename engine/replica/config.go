@@ -152,4 +152,10 @@ type Config struct {
 	// refers to the buffer any more. Some buffers are left to the garbage collector instead, for
 	// example those of commands that did not reach raft. Recycle may be nil.
 	Recycle func(data []byte)
+	// Compares reports whether another node has announced its features, and whether it knows
+	// wire.ControlCompare. If Compares is nil, the replica is not compared.
+	Compares func(env.NodeID) (knows, announced bool)
+	// Stopped is called when the replica has stopped because of a difference, also within Recover.
+	// It may be nil.
+	Stopped func()
 }

@@ -22,6 +22,7 @@
 //	checkpoint.go                  when checkpoints are made
 //	snapshot_send.go, snapshot_install.go
 //	                               snapshots for members that lag far behind
+//	compare.go, difference.go      how replicas are compared, and what follows if they differ
 //	takeover.go                    how one replica continues alone
 //
 // # A turn of the event loop

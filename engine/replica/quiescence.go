@@ -126,7 +126,7 @@ func (r *Replica) hasWork() bool {
 		len(r.reads.waiting)+len(r.reads.inflight)+len(r.reads.confirmed) > 0 || r.leases.timerArmed ||
 		len(r.sendings) > 0 || r.install.phase != noSnapshot ||
 		s.pending != 0 || c.pending > r.applied || c.markDue || len(c.reports) > 0 || c.exchange.voters != nil ||
-		!r.membersSettled()
+		!r.membersSettled() || r.comparisonDue()
 }
 
 // flushHasWork reports whether the next Flush has something to do. Each tick requests a Flush, so a

@@ -56,6 +56,9 @@ func (r *Replica) flush() {
 		r.flushLeader()
 		r.drain() // flushLeader may have proposed a change of the in-sync set or of the membership
 	}
+	if r.rn != nil {
+		r.compareDigests()
+	}
 	if r.checkpoints.due && !r.Busy() {
 		r.checkpoints.due = false
 		r.Checkpoint(func(error) {})

@@ -50,7 +50,7 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 			r.cfg.Journal.Retain(r.cfg.Group, w.RetainFrom)
 		}
 		switch {
-		case !r.mayReachRaft(from, disk, w), r.lacksAcknowledged(m), r.contradictsCommitted(m):
+		case !r.mayReachRaft(from, disk, w), r.lacksAcknowledged(m), r.contradictsCommitted(m), r.isAhead(m):
 			return
 		case m.GetType() == raftpb.MsgSnap:
 			r.handleSnapshot(from, m)
@@ -255,7 +255,7 @@ func (r *Replica) lacksAcknowledged(m *raftpb.Message) bool {
 }
 
 // contradictsCommitted reports whether an append shows that this replica and the leader have committed
-// different entries at the same index. If so, contradictsCommitted also fences the replica.
+// different entries at the same index. If so, contradictsCommitted also takes the replica out of service.
 //
 // The log of every leader contains all committed entries, so this only happens after a bug, or after
 // disks have lost data. Raft would refuse the append, and the leader would send it again at once,
@@ -271,6 +271,6 @@ func (r *Replica) contradictsCommitted(m *raftpb.Message) bool {
 	if err != nil || own == m.GetLogTerm() {
 		return false
 	}
-	r.Fence(fmt.Errorf("%w: entry %d is of term %d, but of term %d in the leader's log", ErrContradiction, r.commit, own, m.GetLogTerm()))
+	r.contradicted(fmt.Sprintf("entry %d is of term %d, but of term %d in the leader's log", r.commit, own, m.GetLogTerm()))
 	return true
 }

@@ -24,8 +24,8 @@ var ErrContradiction = errors.New("replica: it contradicts the committed entries
 
 // Recover opens the state machine, applies the journal's committed entries that follow the
 // checkpoint, and starts raft. If it returns an error, the node must fence this replica, and may
-// continue with the others. If the replica is fenced or retired during the recovery, Recover
-// returns nil without starting raft.
+// continue with the others. If the replica is fenced or retired during the recovery, or had
+// stopped because of a difference, Recover returns nil without starting raft.
 func (r *Replica) Recover(t *env.Task, rec journal.Recovered) error {
 	if rec.Fenced != nil {
 		return whyFenced(rec.Fenced)
@@ -43,6 +43,7 @@ func (r *Replica) Recover(t *env.Task, rec journal.Recovered) error {
 		return fmt.Errorf("group %d: %w", r.cfg.Group, err)
 	}
 	r.insync.state, r.members = m.insync, m.members
+	rec = r.completeTakeOver(t, rec, checkpoint)
 	r.term, r.commit, r.lastIndex = rec.HardState.Term, max(rec.HardState.Commit, checkpoint.Index), rec.Last
 	r.applied, r.reported.commit = checkpoint.Index, r.commit
 	e := env.Event{
@@ -59,6 +60,11 @@ func (r *Replica) Recover(t *env.Task, rec journal.Recovered) error {
 	}
 	if r.life.stage != created {
 		return nil // the replica was taken out of service during the recovery
+	}
+	if id, why, _ := cutStop(checkpoint.Meta); id == r.cfg.Self && why != "" {
+		r.view.SetApplied(r.applied)
+		r.stopForDifference(why)
+		return nil
 	}
 	if err := catchPanic(r.startRaft); err != nil {
 		return err

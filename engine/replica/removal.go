@@ -149,7 +149,7 @@ func (r *Replica) proposeMark() {
 // that the replica may stop. Ids are never reused, so the replica is fenced for good.
 func (r *Replica) Removed(o *wire.Control) {
 	newer := o.Index > r.members.Index || r.life.stage == leaving && o.Index == r.members.Index
-	if r.rn == nil || o.To != r.cfg.Self || !newer {
+	if r.rn == nil && !r.notChosen(o) || o.To != r.cfg.Self || !newer {
 		return
 	}
 	r.fenceDurably(fmt.Errorf("%w: group %d replica %d, in configuration %d, according to replica %d", ErrRemoved, r.cfg.Group, r.cfg.Self, o.Index, o.From))

@@ -54,6 +54,8 @@ type Replica struct {
 	elections  electionPace
 	yieldAt    time.Duration // time from which yieldIfDiskStalls may act again
 	quiescence quiescence
+	comparison comparison
+	stop       stop
 }
 
 // logMachine has the additional methods of a state machine that is a log.
@@ -70,6 +72,7 @@ func New(cfg Config) *Replica {
 		members: membership.Genesis(cfg.Genesis),
 	}
 	r.log, _ = cfg.Machine.(logMachine)
+	r.comparison.machine, _ = cfg.Machine.(machine.Comparer)
 	_, r.borrows = cfg.Machine.(machine.Borrower)
 	// The context of a ReadIndex round is its number. It must be unique, even if the node restarts
 	// or opens the replica again. So the numbers start at a value that is made from two counters:

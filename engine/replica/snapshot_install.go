@@ -110,14 +110,14 @@ func (r *Replica) stage(from env.NodeID, m *raftpb.Message, ref ship.Ref) {
 	in.ref, in.message, in.from, in.files = ref, m, from, nil
 	in.leader, in.reportedAt = env.ReplicaID(m.GetFrom()), r.now()
 	round := in.round
-	r.cfg.Host.Stage(r, ref, from, func(files *Staged, err error) {
+	r.cfg.Host.Stage(r, ref, from, r.afterComparing(func(files *Staged, err error) {
 		r.guard(func() {
 			if round == in.round {
 				r.filesStaged(files, err)
 				r.requestFlush()
 			}
 		})
-	})
+	}))
 }
 
 func (r *Replica) filesStaged(files *Staged, err error) {

@@ -201,10 +201,24 @@ func (r *Replica) restartAs(t *env.Task, id env.ReplicaID, c machine.Checkpoint,
 	if err != nil {
 		return err
 	}
-	t.Await(func(done func()) {
-		j.Append(g, journal.HardState{Term: c.Term, Vote: id, Commit: c.Index}, nil, done)
-	})
+	r.storeFirstVote(t, id, c)
 	return nil
+}
+
+func (r *Replica) storeFirstVote(t *env.Task, id env.ReplicaID, c machine.Checkpoint) {
+	t.Await(func(done func()) {
+		r.cfg.Journal.Append(r.cfg.Group, journal.HardState{Term: c.Term, Vote: id, Commit: c.Index}, nil, done)
+	})
+}
+
+// completeTakeOver stores the term of a takeover if a crash has come between the last two steps of
+// restartAs. Otherwise the replica would elect itself in a term below that of its checkpoint.
+func (r *Replica) completeTakeOver(t *env.Task, rec journal.Recovered, c machine.Checkpoint) journal.Recovered {
+	if rec.HardState.Term != 0 || Takeovers(c.Index) == 0 || r.members.Index != c.Index || !r.insync.state.Contains(r.cfg.Self) {
+		return rec
+	}
+	r.storeFirstVote(t, r.cfg.Self, c)
+	return r.cfg.Journal.Group(r.cfg.Group)
 }
 
 // ErrTakenOver is the reason why TakeOver fences the old replica. The journal stores this reason,

@@ -28,6 +28,7 @@ const (
 	ControlSupport                           // the answer to ControlRound: the member supports the lease
 	ControlBeat                              // a heartbeat between two nodes, for all groups that are quiescent
 	ControlStart                             // a node reports the log start offset of a group
+	ControlCompare                           // replicas compare their content; see package replica
 	controlKinds                             // one more than the last kind
 )
 
@@ -36,7 +37,7 @@ func (k ControlKind) String() string {
 	if k == 0 || k >= controlKinds {
 		return "control?"
 	}
-	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start"}[k-1]
+	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start", "compare"}[k-1]
 }
 
 // Code is the outcome that a control message reports.

@@ -103,6 +103,11 @@
 //	  13  support      urgent  from; to: the leader; term, id: those of the round
 //	  14  beat         urgent  data: a beat of package quiet; the group is 0
 //	  15  start        urgent  offset: the log start offset of the group, after a committed trim
+//	  16  compare      urgent  from, term; count says what it is:
+//	                             1, the leader asks for a digest: to, index; data: the nodes that differ (uvarints)
+//	                             2, the answer: to, index; data: version and sum (uvarints); code gone: the
+//	                               replica had passed the index
+//	                             3, the sender has stopped because the replicas differ: data: the reason
 //
 // Some kinds store a value in a field whose name does not fit. The functions in control_values.go set
 // and return these values. Packages ship, replica, lease and quiet document how a node handles each

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -262,6 +263,8 @@ func otherText(e *checker.Event) string {
 		return fmt.Sprintf("deletes the records below offset %d", e.Offset)
 	case checker.EventCompacted:
 		return fmt.Sprintf("compacts the records below offset %d and saves %d bytes", e.Offset, e.Length)
+	case checker.EventDiffers:
+		return "reports a difference of the replicas: " + cmp.Or(e.Text, "it has ended")
 	case checker.EventRetention:
 		return fmt.Sprintf("decides to delete the records below offset %d because of their %s", e.Offset, strings.Replace(e.Text, "time", "age", 1))
 	case checker.EventFull:

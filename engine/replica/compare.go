@@ -1,0 +1,308 @@
+package replica
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/engine/membership"
+	"github.com/lockstep-log/lockstep/engine/varints"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// The leader compares its state machine with that of each other member, about once in an election
+// timeout. It asks for the digest at its last index, which no member can have passed yet. Each
+// replica takes its digest when it has applied exactly that index. A question stays open, and is
+// repeated, until the member answers, so a member that lags is compared too. A member that was
+// compared at the last index is not asked again, and a group does not quiesce before that.
+//
+// Nothing is written to the log, so the comparison does not rely on what it checks. difference.go
+// says what follows from a difference.
+
+// The messages of the kind wire.ControlCompare have one of these values in their field Count.
+const (
+	compareQuestion = iota + 1
+	compareAnswer
+	compareStopped
+)
+
+// digestRest is how many times as long as a digest took the leader waits before the next one.
+const digestRest = 100
+
+// comparison is the state of the comparisons on one replica.
+type comparison struct {
+	machine machine.Comparer // nil if the state machine offers no digests
+	taking  uint64           // index of the digest that the state machine is computing; 0 if none
+	own     sample           // the newest digest of this replica
+	restEnd time.Duration    // a leader takes no digest before this time
+	termComparison
+}
+
+// termComparison is the part of a comparison that ends with the term.
+type termComparison struct {
+	term      uint64
+	asker     env.ReplicaID // the leader, once it has asked this replica
+	at        uint64        // index at which the next digest is taken; 0 if none is wanted
+	nextAt    time.Duration // when a leader asks next
+	questions []question    // on a leader, one for each other member
+	answered  bool          // some question has got both digests since the last Flush
+	differing []env.NodeID  // the nodes whose replicas differ from the leader's, sorted
+}
+
+type sample struct {
+	index  uint64
+	digest machine.Digest
+}
+
+// question is a leader's comparison with one member.
+type question struct {
+	member   env.ReplicaID
+	index    uint64 // index of the open question; 0 if there is none
+	own, its sample // the digests, which count only if they have that index
+	compared uint64 // index of the last comparison
+	differs  bool
+}
+
+// comparing returns the state of the comparisons in the present term.
+func (r *Replica) comparing() *comparison {
+	c := &r.comparison
+	if c.term != r.term {
+		c.termComparison = termComparison{term: r.term}
+	}
+	return c
+}
+
+// compares reports whether the replicas of this group are compared. They are not while a member is
+// on a node of an earlier release, which would neither answer nor stop.
+func (r *Replica) compares() bool {
+	if r.comparison.machine == nil || r.cfg.Compares == nil {
+		return false
+	}
+	return !slices.ContainsFunc(r.members.Members, func(m membership.Member) bool {
+		knows, announced := r.cfg.Compares(m.Node)
+		return announced && !knows
+	})
+}
+
+// mayAsk reports whether a member is another replica whose node understands comparisons.
+func (r *Replica) mayAsk(m membership.Member) bool {
+	knows, _ := r.cfg.Compares(m.Node)
+	return knows && m.ID != r.cfg.Self
+}
+
+// questionTo returns the comparison with a member, or nil if there has been none in this term.
+func (c *comparison) questionTo(id env.ReplicaID) *question {
+	if i := slices.IndexFunc(c.questions, func(q question) bool { return q.member == id }); i >= 0 {
+		return &c.questions[i]
+	}
+	return nil
+}
+
+func (c *comparison) ensureQuestion(id env.ReplicaID) *question {
+	if c.questionTo(id) == nil {
+		c.questions = append(c.questions, question{member: id})
+	}
+	return c.questionTo(id)
+}
+
+// comparisonDue reports whether a leader still has to compare its last index with a member whose
+// node is up.
+func (r *Replica) comparisonDue() bool {
+	return r.compares() && slices.ContainsFunc(r.members.Members, func(m membership.Member) bool {
+		q := r.comparing().questionTo(m.ID)
+		return r.mayAsk(m) && r.nodeUp(m) && (q == nil || q.compared != r.lastIndex)
+	})
+}
+
+// PeerAnnounced is called when a new process of another node has announced its features. The
+// process may run on other data than the last one, so a leader compares its replica again.
+func (r *Replica) PeerAnnounced(node env.NodeID) {
+	m, member := r.members.OnNode(node)
+	if !member || r.role != env.Leader || !r.compares() {
+		return
+	}
+	c := r.comparing()
+	c.ensureQuestion(m.ID).compared, c.nextAt = 0, 0
+	r.noteActivity()
+}
+
+// askForDigests is called at each tick of a leader. It repeats the open questions, and asks the
+// members without one for the digest at the last index.
+func (r *Replica) askForDigests(now time.Duration) {
+	c := r.comparing()
+	if now < c.nextAt || !r.Leading() || !r.compares() {
+		return
+	}
+	c.nextAt = now + r.electionTimeout()
+	r.reviewDiffering()
+	free := c.at == 0 && c.taking == 0 && now >= c.restEnd
+	for _, m := range r.members.Members {
+		if !r.mayAsk(m) {
+			continue
+		}
+		q := c.ensureQuestion(m.ID)
+		if q.index == 0 && q.compared != r.lastIndex && free {
+			q.index, q.own, q.its, c.at = r.lastIndex, sample{}, sample{}, r.lastIndex
+		}
+		if q.index != 0 {
+			o := &wire.Control{Count: compareQuestion, To: m.ID, Index: q.index}
+			for _, node := range c.differing {
+				o.Data = binary.AppendUvarint(o.Data, uint64(node))
+			}
+			r.sendCompare(m.Node, o)
+		}
+	}
+	r.digestIfDue()
+}
+
+func (r *Replica) sendCompare(to env.NodeID, o *wire.Control) {
+	o.Kind, o.From, o.Term = wire.ControlCompare, r.cfg.Self, r.term
+	r.cfg.Host.Send(to, wire.Message{Group: r.cfg.Group, Own: o})
+}
+
+// digestIfDue takes a digest if the applied index is the one that the leader has named.
+func (r *Replica) digestIfDue() {
+	c, index := &r.comparison, r.applied
+	if c.at != index || r.rn == nil || r.install.phase == installing {
+		return
+	}
+	c.at = 0
+	switch {
+	case c.own.index == index:
+		r.digested()
+	case c.taking == 0:
+		c.taking = index
+		began := r.now()
+		c.machine.Digest(func(d machine.Digest) {
+			now := r.now()
+			c.taking, c.own, c.restEnd = 0, sample{index, d}, now+digestRest*(now-began)
+			r.guard(r.digested)
+		})
+	}
+}
+
+// digested passes on the newest digest: a leader to its open questions, another replica to the leader.
+func (r *Replica) digested() {
+	c := r.comparing()
+	if r.role != env.Leader {
+		r.answerDigest(c.own, wire.OK)
+		return
+	}
+	for i := range c.questions {
+		if q := &c.questions[i]; q.index == c.own.index {
+			q.own, c.answered = c.own, true
+		}
+	}
+	r.requestFlush()
+}
+
+func (r *Replica) answerDigest(s sample, code wire.Code) {
+	if node := r.nodeOf(r.leader); node != 0 && r.comparison.asker == r.leader {
+		data := binary.AppendUvarint(binary.AppendUvarint(nil, s.digest.Version), s.digest.Sum)
+		r.sendCompare(node, &wire.Control{Count: compareAnswer, To: r.leader, Index: s.index, Code: code, Data: data})
+	}
+}
+
+// Compare handles a message of the kind wire.ControlCompare. It does not wake a quiescent group.
+func (r *Replica) Compare(from env.NodeID, o *wire.Control) {
+	if o.Count == compareStopped {
+		r.heardOfStop(from, o)
+		return
+	}
+	if o.To != r.cfg.Self || o.Term != r.term || o.Index == 0 || r.nodeOf(o.From) != from {
+		return
+	}
+	r.guard(func() {
+		switch {
+		case o.Count == compareQuestion && o.From == r.leader:
+			r.asked(o)
+		case o.Count == compareAnswer && r.role == env.Leader:
+			r.answered(o)
+		}
+	})
+}
+
+// asked handles the leader's question for a digest.
+func (r *Replica) asked(o *wire.Control) {
+	c := r.comparing()
+	c.asker, c.differing = o.From, nil
+	for in := (varints.Reader{B: o.Data}); len(in.B) > 0 && !in.Bad; {
+		c.differing = append(c.differing, env.NodeID(in.Uvarint()))
+	}
+	switch {
+	case c.machine == nil:
+		r.answerDigest(sample{index: o.Index}, wire.OK)
+	case c.own.index == o.Index:
+		r.answerDigest(c.own, wire.OK)
+	case c.taking == o.Index:
+	case r.applied > o.Index:
+		r.answerDigest(sample{index: o.Index}, wire.Gone)
+	default:
+		c.at = o.Index
+		r.digestIfDue()
+	}
+}
+
+// answered handles a member's answer.
+func (r *Replica) answered(o *wire.Control) {
+	c, in := r.comparing(), varints.Reader{B: o.Data}
+	q, digest := c.questionTo(o.From), machine.Digest{Version: in.Uvarint(), Sum: in.Uvarint()}
+	switch {
+	case q == nil || q.index != o.Index || in.Bad:
+	case o.Code != wire.OK: // the member had passed the index, so it gets a new question
+		q.index = 0
+	default:
+		q.its, c.answered = sample{o.Index, digest}, true
+		r.requestFlush()
+	}
+}
+
+// compareDigests closes the questions that have both digests. It runs at the end of a Flush, because
+// a replica cannot stop while it applies entries.
+func (r *Replica) compareDigests() {
+	c := r.comparing()
+	if !c.answered {
+		return
+	}
+	c.answered = false
+	for i := range c.questions {
+		q := &c.questions[i]
+		if q.index == 0 || q.own.index != q.index || q.its.index != q.index {
+			continue
+		}
+		q.compared, q.index = q.index, 0
+		if own, its := q.own.digest, q.its.digest; own.Version != 0 && own.Version == its.Version {
+			q.differs = own.Sum != its.Sum
+		}
+		if q.differs && r.stopsOnDifference() {
+			r.stopForDifference(fmt.Sprintf("after entry %d, node %d has other content than node %d", q.compared, r.nodeOf(q.member), r.Leader()))
+			return
+		}
+	}
+	r.reviewDiffering()
+}
+
+// reviewDiffering updates a leader's list of the nodes whose replicas differ from its own. The other
+// members learn of a change with their next question.
+func (r *Replica) reviewDiffering() {
+	c := r.comparing()
+	c.questions = slices.DeleteFunc(c.questions, func(q question) bool { return r.members.Node(q.member) == 0 })
+	var nodes []env.NodeID
+	for _, q := range c.questions {
+		if q.differs {
+			nodes = append(nodes, r.members.Node(q.member))
+		}
+	}
+	slices.Sort(nodes)
+	if slices.Equal(nodes, c.differing) {
+		return
+	}
+	c.differing, r.reported.changed = nodes, true
+	for i := range c.questions {
+		c.questions[i].compared, c.questions[i].index = 0, 0
+	}
+	r.trace(env.Event{Kind: env.EventDiffers, Term: r.term, Index: r.applied, Text: r.Difference()})
+}
