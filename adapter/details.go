@@ -43,7 +43,7 @@ type OffsetStatus struct {
 
 // details returns what people watch of this node. It must not be called on the event loop.
 func (n *Node) details() *clientpb.Details {
-	d := &clientpb.Details{}
+	d := &clientpb.Details{Differences: n.differingReplicas()}
 	d.DiskFreeBytes, d.DiskSizeBytes, _ = osenv.Room(n.cfg.Data)
 	_, memory := processes.Of(os.Getpid())
 	d.MemoryBytes = uint64(memory)

@@ -33,6 +33,7 @@ type metrics struct {
 	clockAhead                                  *prometheus.Desc
 	ready, leader, epoch, isr, minISR, replicas *prometheus.Desc
 	highWatermark, logStart, applied, serves    *prometheus.Desc
+	differ                                      *prometheus.Desc
 
 	storage   storageMetrics
 	groups    groupMetrics
@@ -86,6 +87,7 @@ func newMetrics(n *Node) *metrics {
 	m.highWatermark = desc("partition_high_watermark", "Offset after the last record that is committed and applied on this node.", partition...)
 	m.logStart = desc("partition_log_start_offset", "Offset of the first record that this node keeps.", partition...)
 	m.applied = desc("partition_applied_index", "Raft index up to which this node has applied entries.", partition...)
+	m.differ = desc("partition_replicas_differ", "1 if this node knows that the replicas of the partition have different content.", partition...)
 	m.storage.describe(desc)
 	m.groups.describe(desc)
 	m.producers.describe(desc)
@@ -122,6 +124,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 		if s.Clock.Known {
 			gauge(out, m.clockAhead, s.Clock.Ahead.Seconds())
 		}
+		m.collectDifferences(out, s.Metadata.Partitions)
 		node := uint64(s.Metadata.Node)
 		for i := range s.Metadata.Partitions {
 			p := partitionStatus(&s.Metadata.Partitions[i])

@@ -34,6 +34,7 @@ func (s *Status) Sections() []Section {
 		all = append(all, t)
 	}
 	all = append(all, messages(s.hangingProblems())...)
+	all = append(all, messages(s.differenceProblems())...)
 	all = append(all, messages(s.panics())...)
 	if t := s.settingTable(); len(t.Rows) > 0 {
 		all = append(all, t)

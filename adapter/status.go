@@ -26,6 +26,8 @@ type Status struct {
 	Groups []GroupStatus `json:"groups,omitempty"`
 	// Differences are the settings that should be equal on all nodes but are not.
 	Differences []SettingStatus `json:"differences,omitempty"`
+	// DifferingReplicas are the partitions whose replicas have different content, ordered by name.
+	DifferingReplicas []DifferenceStatus `json:"differingReplicas,omitempty"`
 }
 
 // SettingStatus is a setting whose values differ between the nodes.
@@ -93,6 +95,8 @@ type ReplicaStatus struct {
 	// innermost first.
 	Stack   string          `json:"stack,omitempty"`
 	Damaged []DamagedStatus `json:"damaged,omitempty"`
+
+	takeovers int
 }
 
 // DamagedStatus is a range of offsets whose records are damaged.
@@ -117,8 +121,8 @@ type PartitionStatus struct {
 	LogStart      int64    `json:"logStart"`
 	Bytes         int64    `json:"bytes,omitempty"` // size of the largest replica
 	Fenced        string   `json:"fenced,omitempty"`
-	// Takeovers is how often "adapter recover" has continued the partition from a single remaining
-	// copy. If it is not 0, records may be missing.
+	// Takeovers is how often "adapter recover" or "adapter partition choose" has continued the partition
+	// from a single copy. If it is not 0, records may be missing.
 	Takeovers int `json:"takeovers,omitempty"`
 	// Hanging is nil unless a transaction hangs in the partition.
 	Hanging *HangingTransaction `json:"hanging,omitempty"`
@@ -256,6 +260,7 @@ func combine(cluster uint64, nodes []engine.NodeInfo, answers map[env.NodeID]rpc
 		s.Partitions = append(s.Partitions, p)
 	}
 	s.addDetails(answers)
+	s.addDifferingReplicas(answers)
 	s.Differences = differences(nodes, answers)
 	return s
 }
@@ -288,6 +293,7 @@ func differences(nodes []engine.NodeInfo, answers map[env.NodeID]rpc.NodeStatus)
 
 func replicaStatus(node uint64, p *engine.PartitionStatus) ReplicaStatus {
 	r := ReplicaStatus{Node: node, Replica: uint64(p.Replica), State: string(p.State), Learner: p.Learner, Why: p.Fenced, Stack: p.Stack, HighWatermark: p.HighWatermark}
+	r.takeovers = replica.Takeovers(p.Applied)
 	for _, d := range p.Damaged {
 		r.Damaged = append(r.Damaged, DamagedStatus(d))
 	}

@@ -69,7 +69,10 @@ func NewClientService(loop *osenv.Loop, node Node, b *Budgets, firstNodes []uint
 }
 
 // Register registers the service on a server. It must be called before the server serves.
-func (s *ClientService) Register(r grpc.ServiceRegistrar) { clientpb.RegisterClientServer(r, s) }
+func (s *ClientService) Register(r grpc.ServiceRegistrar) {
+	clientpb.RegisterClientServer(r, s)
+	clientpb.RegisterReplicasServer(r, replicasService{clients: s})
+}
 
 // errGone is the error for a request if the node stops before it has answered.
 var errGone = status.Error(codes.Unavailable, "the node stopped before it answered")

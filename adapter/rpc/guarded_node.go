@@ -116,6 +116,7 @@ func hideDetails(c *access.Caller, d *clientpb.Details) {
 		d.DiskFreeBytes, d.DiskSizeBytes, d.MemoryBytes, d.ProducedBytes, d.FetchedBytes = 0, 0, 0, 0, 0
 	}
 	d.Logs = slices.DeleteFunc(d.Logs, func(l *clientpb.LogSize) bool { return !mayDescribe(access.Topic, l.GetTopic()) })
+	d.Differences = slices.DeleteFunc(d.Differences, func(o *clientpb.Difference) bool { return !all && !mayDescribe(access.Topic, o.GetTopic()) })
 	d.Groups = slices.DeleteFunc(d.Groups, func(g *clientpb.ConsumerGroup) bool { return !all && !mayDescribe(access.Group, g.GetId()) })
 	for _, g := range d.Groups {
 		g.Offsets = slices.DeleteFunc(g.Offsets, func(o *clientpb.CommittedOffset) bool { return !mayDescribe(access.Topic, o.GetTopic()) })

@@ -19,7 +19,7 @@ import (
 
 func partitionCommand() *cobra.Command {
 	return group("partition", "Show and change the placement of replicas and leaders",
-		partitionListCommand(), partitionReassignCommand(), partitionTransferCommand())
+		partitionListCommand(), partitionReassignCommand(), partitionTransferCommand(), partitionCompareCommand(), partitionChooseCommand())
 }
 
 func partitionListCommand() *cobra.Command {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -20,6 +21,7 @@ func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show nodes, partitions, leaders, in-sync replicas and high watermarks",
+		Long:  "Show nodes, partitions, leaders, in-sync replicas and high watermarks.\n\nThe exit code is 1 if the replicas of a partition differ.",
 		Args:  withUsage(cobra.NoArgs),
 		RunE: asking(func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel, err := limit(cmd.Context(), timeout)
@@ -31,7 +33,7 @@ func statusCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printTo(cmd.OutOrStdout(), asJSON, s, func(w io.Writer) { printStatus(w, &s) })
+			return cmp.Or(printTo(cmd.OutOrStdout(), asJSON, s, func(w io.Writer) { printStatus(w, &s) }), differenceError(&s))
 		}),
 	}
 	serverFlag(cmd, &servers)

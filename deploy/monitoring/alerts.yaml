@@ -19,8 +19,15 @@ groups:
           summary: "{{ $labels.topic }}/{{ $labels.partition }} has no leader"
           description: "Clients can neither write nor read this partition."
 
+      - alert: LockstepReplicasDiffer
+        expr: max by (job, topic, partition) (lockstep_partition_replicas_differ) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The replicas of {{ $labels.topic }}/{{ $labels.partition }} have different content"
+          description: "A log does not serve until you choose one of its replicas. adapter status says what to do."
+
       - alert: LockstepWritesRefused
-        expr: (lockstep_partition_in_sync_replicas < lockstep_partition_min_in_sync_replicas) and lockstep_partition_leader == 1
+        expr: (lockstep_partition_in_sync_replicas < lockstep_partition_min_in_sync_replicas) and lockstep_partition_leader == 1 unless lockstep_partition_replicas_differ == 1
         for: 1m
         labels: {severity: critical}
         annotations:

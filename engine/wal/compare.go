@@ -111,3 +111,19 @@ func compareBeginning(t *env.Task, own, grown extent, from machine.Source) (diff
 	}
 	return otherRecords(own), nil
 }
+
+// SegmentSum is the checksum of the segment with the offsets from Base to End-1.
+type SegmentSum struct {
+	Base, End int64
+	Sum       uint32
+}
+
+// SegmentSums returns the checksums of all segments, by offset. Who looks for the place at which two
+// logs part need not read the segments that have equal checksums.
+func (l *Log) SegmentSums() []SegmentSum {
+	sums := make([]SegmentSum, len(l.segments))
+	for i, s := range l.segments {
+		sums[i] = SegmentSum{s.Base, s.End, s.Sum}
+	}
+	return sums
+}

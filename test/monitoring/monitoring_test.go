@@ -127,6 +127,7 @@ func slow(metric, label, value string) change {
 var faults = map[string]change{
 	"LockstepNodeDown":                set("up", 0),
 	"LockstepPartitionWithoutLeader":  set("lockstep_partition_leader", 0),
+	"LockstepReplicasDiffer":          set("lockstep_partition_replicas_differ", 1),
 	"LockstepWritesRefused":           set("lockstep_partition_in_sync_replicas", 1),
 	"LockstepReplicasOutOfSync":       set("lockstep_partition_in_sync_replicas", 2),
 	"LockstepReplicaFenced":           set("lockstep_partition_replica_serves", 0),

@@ -1385,7 +1385,9 @@ type Details struct {
 	// The consumer groups that the node coordinates.
 	Groups []*ConsumerGroup `protobuf:"bytes,7,rep,name=groups,proto3" json:"groups,omitempty"`
 	// In the partitions that the node leads.
-	Hanging       []*HangingTransaction `protobuf:"bytes,8,rep,name=hanging,proto3" json:"hanging,omitempty"`
+	Hanging []*HangingTransaction `protobuf:"bytes,8,rep,name=hanging,proto3" json:"hanging,omitempty"`
+	// The partitions of the node whose replicas differ.
+	Differences   []*Difference `protobuf:"bytes,9,rep,name=differences,proto3" json:"differences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1476,6 +1478,13 @@ func (x *Details) GetHanging() []*HangingTransaction {
 	return nil
 }
 
+func (x *Details) GetDifferences() []*Difference {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
 // The oldest open transaction of a partition, if it is older than any timeout allows.
 type HangingTransaction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1553,6 +1562,75 @@ func (x *HangingTransaction) GetOpenMs() int64 {
 	return 0
 }
 
+type Difference struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Topic     string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partition int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Text      string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// The replica here does not serve until an operator has chosen a replica.
+	Stopped       bool `protobuf:"varint,4,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Difference) Reset() {
+	*x = Difference{}
+	mi := &file_proto_client_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Difference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Difference) ProtoMessage() {}
+
+func (x *Difference) ProtoReflect() protoreflect.Message {
+	mi := &file_proto_client_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Difference.ProtoReflect.Descriptor instead.
+func (*Difference) Descriptor() ([]byte, []int) {
+	return file_proto_client_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Difference) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *Difference) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *Difference) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Difference) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
+}
+
 type LogSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1564,7 +1642,7 @@ type LogSize struct {
 
 func (x *LogSize) Reset() {
 	*x = LogSize{}
-	mi := &file_proto_client_proto_msgTypes[18]
+	mi := &file_proto_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1576,7 +1654,7 @@ func (x *LogSize) String() string {
 func (*LogSize) ProtoMessage() {}
 
 func (x *LogSize) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[18]
+	mi := &file_proto_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1667,7 @@ func (x *LogSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSize.ProtoReflect.Descriptor instead.
 func (*LogSize) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{18}
+	return file_proto_client_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LogSize) GetTopic() string {
@@ -1626,7 +1704,7 @@ type ConsumerGroup struct {
 
 func (x *ConsumerGroup) Reset() {
 	*x = ConsumerGroup{}
-	mi := &file_proto_client_proto_msgTypes[19]
+	mi := &file_proto_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1716,7 @@ func (x *ConsumerGroup) String() string {
 func (*ConsumerGroup) ProtoMessage() {}
 
 func (x *ConsumerGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[19]
+	mi := &file_proto_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1729,7 @@ func (x *ConsumerGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroup.ProtoReflect.Descriptor instead.
 func (*ConsumerGroup) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{19}
+	return file_proto_client_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ConsumerGroup) GetId() string {
@@ -1692,7 +1770,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_proto_client_proto_msgTypes[20]
+	mi := &file_proto_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1782,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[20]
+	mi := &file_proto_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1795,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{20}
+	return file_proto_client_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GroupMember) GetClientId() string {
@@ -1747,7 +1825,7 @@ type CommittedOffset struct {
 
 func (x *CommittedOffset) Reset() {
 	*x = CommittedOffset{}
-	mi := &file_proto_client_proto_msgTypes[21]
+	mi := &file_proto_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1837,7 @@ func (x *CommittedOffset) String() string {
 func (*CommittedOffset) ProtoMessage() {}
 
 func (x *CommittedOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[21]
+	mi := &file_proto_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1850,7 @@ func (x *CommittedOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommittedOffset.ProtoReflect.Descriptor instead.
 func (*CommittedOffset) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{21}
+	return file_proto_client_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CommittedOffset) GetTopic() string {
@@ -1811,7 +1889,7 @@ type NodesRequest struct {
 
 func (x *NodesRequest) Reset() {
 	*x = NodesRequest{}
-	mi := &file_proto_client_proto_msgTypes[22]
+	mi := &file_proto_client_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +1901,7 @@ func (x *NodesRequest) String() string {
 func (*NodesRequest) ProtoMessage() {}
 
 func (x *NodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[22]
+	mi := &file_proto_client_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +1914,7 @@ func (x *NodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesRequest.ProtoReflect.Descriptor instead.
 func (*NodesRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{22}
+	return file_proto_client_proto_rawDescGZIP(), []int{23}
 }
 
 type NodesResponse struct {
@@ -1848,7 +1926,7 @@ type NodesResponse struct {
 
 func (x *NodesResponse) Reset() {
 	*x = NodesResponse{}
-	mi := &file_proto_client_proto_msgTypes[23]
+	mi := &file_proto_client_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1938,7 @@ func (x *NodesResponse) String() string {
 func (*NodesResponse) ProtoMessage() {}
 
 func (x *NodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[23]
+	mi := &file_proto_client_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1951,7 @@ func (x *NodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesResponse.ProtoReflect.Descriptor instead.
 func (*NodesResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{23}
+	return file_proto_client_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *NodesResponse) GetNodes() []*Node {
@@ -1898,7 +1976,7 @@ type AdministerRequest struct {
 
 func (x *AdministerRequest) Reset() {
 	*x = AdministerRequest{}
-	mi := &file_proto_client_proto_msgTypes[24]
+	mi := &file_proto_client_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +1988,7 @@ func (x *AdministerRequest) String() string {
 func (*AdministerRequest) ProtoMessage() {}
 
 func (x *AdministerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[24]
+	mi := &file_proto_client_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +2001,7 @@ func (x *AdministerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdministerRequest.ProtoReflect.Descriptor instead.
 func (*AdministerRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{24}
+	return file_proto_client_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AdministerRequest) GetCommand() []byte {
@@ -1963,7 +2041,7 @@ type AdministerResponse struct {
 
 func (x *AdministerResponse) Reset() {
 	*x = AdministerResponse{}
-	mi := &file_proto_client_proto_msgTypes[25]
+	mi := &file_proto_client_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2053,7 @@ func (x *AdministerResponse) String() string {
 func (*AdministerResponse) ProtoMessage() {}
 
 func (x *AdministerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[25]
+	mi := &file_proto_client_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2066,7 @@ func (x *AdministerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdministerResponse.ProtoReflect.Descriptor instead.
 func (*AdministerResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{25}
+	return file_proto_client_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AdministerResponse) GetErr() int32 {
@@ -2044,7 +2122,7 @@ type ClusterRequest struct {
 
 func (x *ClusterRequest) Reset() {
 	*x = ClusterRequest{}
-	mi := &file_proto_client_proto_msgTypes[26]
+	mi := &file_proto_client_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2134,7 @@ func (x *ClusterRequest) String() string {
 func (*ClusterRequest) ProtoMessage() {}
 
 func (x *ClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[26]
+	mi := &file_proto_client_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2147,7 @@ func (x *ClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRequest.ProtoReflect.Descriptor instead.
 func (*ClusterRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{26}
+	return file_proto_client_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClusterRequest) GetLinearizable() bool {
@@ -2113,7 +2191,7 @@ type ClusterResponse struct {
 
 func (x *ClusterResponse) Reset() {
 	*x = ClusterResponse{}
-	mi := &file_proto_client_proto_msgTypes[27]
+	mi := &file_proto_client_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2203,7 @@ func (x *ClusterResponse) String() string {
 func (*ClusterResponse) ProtoMessage() {}
 
 func (x *ClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[27]
+	mi := &file_proto_client_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2216,7 @@ func (x *ClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterResponse.ProtoReflect.Descriptor instead.
 func (*ClusterResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{27}
+	return file_proto_client_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ClusterResponse) GetErr() int32 {
@@ -2173,7 +2251,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_proto_client_proto_msgTypes[28]
+	mi := &file_proto_client_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2263,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[28]
+	mi := &file_proto_client_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2276,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{28}
+	return file_proto_client_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TransferLeaderRequest) GetTopic() string {
@@ -2233,7 +2311,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_proto_client_proto_msgTypes[29]
+	mi := &file_proto_client_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +2323,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[29]
+	mi := &file_proto_client_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2336,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{29}
+	return file_proto_client_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TransferLeaderResponse) GetErr() int32 {
@@ -2284,7 +2362,7 @@ type NewProducerIDRequest struct {
 
 func (x *NewProducerIDRequest) Reset() {
 	*x = NewProducerIDRequest{}
-	mi := &file_proto_client_proto_msgTypes[30]
+	mi := &file_proto_client_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2374,7 @@ func (x *NewProducerIDRequest) String() string {
 func (*NewProducerIDRequest) ProtoMessage() {}
 
 func (x *NewProducerIDRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[30]
+	mi := &file_proto_client_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2387,7 @@ func (x *NewProducerIDRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewProducerIDRequest.ProtoReflect.Descriptor instead.
 func (*NewProducerIDRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{30}
+	return file_proto_client_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NewProducerIDRequest) GetTimeoutMs() int64 {
@@ -2329,7 +2407,7 @@ type NewProducerIDResponse struct {
 
 func (x *NewProducerIDResponse) Reset() {
 	*x = NewProducerIDResponse{}
-	mi := &file_proto_client_proto_msgTypes[31]
+	mi := &file_proto_client_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2419,7 @@ func (x *NewProducerIDResponse) String() string {
 func (*NewProducerIDResponse) ProtoMessage() {}
 
 func (x *NewProducerIDResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[31]
+	mi := &file_proto_client_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2432,7 @@ func (x *NewProducerIDResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewProducerIDResponse.ProtoReflect.Descriptor instead.
 func (*NewProducerIDResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{31}
+	return file_proto_client_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NewProducerIDResponse) GetErr() int32 {
@@ -2495,7 +2573,7 @@ const file_proto_client_proto_rawDesc = "" +
 	" \x01(\rR\n" +
 	"firstStart\x125\n" +
 	"\adetails\x18\v \x01(\v2\x1b.lockstep.client.v1.DetailsR\adetailsB\x11\n" +
-	"\x0f_clock_ahead_ms\"\xf6\x02\n" +
+	"\x0f_clock_ahead_ms\"\xb8\x03\n" +
 	"\aDetails\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x01 \x01(\x04R\rdiskFreeBytes\x12&\n" +
 	"\x0fdisk_size_bytes\x18\x02 \x01(\x04R\rdiskSizeBytes\x12!\n" +
@@ -2504,14 +2582,21 @@ const file_proto_client_proto_rawDesc = "" +
 	"\rfetched_bytes\x18\x05 \x01(\x04R\ffetchedBytes\x12/\n" +
 	"\x04logs\x18\x06 \x03(\v2\x1b.lockstep.client.v1.LogSizeR\x04logs\x129\n" +
 	"\x06groups\x18\a \x03(\v2!.lockstep.client.v1.ConsumerGroupR\x06groups\x12@\n" +
-	"\ahanging\x18\b \x03(\v2&.lockstep.client.v1.HangingTransactionR\ahanging\"\xa5\x01\n" +
+	"\ahanging\x18\b \x03(\v2&.lockstep.client.v1.HangingTransactionR\ahanging\x12@\n" +
+	"\vdifferences\x18\t \x03(\v2\x1e.lockstep.client.v1.DifferenceR\vdifferences\"\xa5\x01\n" +
 	"\x12HangingTransaction\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1f\n" +
 	"\vproducer_id\x18\x03 \x01(\x03R\n" +
 	"producerId\x12!\n" +
 	"\ffirst_offset\x18\x04 \x01(\x03R\vfirstOffset\x12\x17\n" +
-	"\aopen_ms\x18\x05 \x01(\x03R\x06openMs\"S\n" +
+	"\aopen_ms\x18\x05 \x01(\x03R\x06openMs\"n\n" +
+	"\n" +
+	"Difference\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
+	"\astopped\x18\x04 \x01(\bR\astopped\"S\n" +
 	"\aLogSize\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
@@ -2594,7 +2679,7 @@ func file_proto_client_proto_rawDescGZIP() []byte {
 	return file_proto_client_proto_rawDescData
 }
 
-var file_proto_client_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_proto_client_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_proto_client_proto_goTypes = []any{
 	(*ProduceRequest)(nil),         // 0: lockstep.client.v1.ProduceRequest
 	(*ProduceResponse)(nil),        // 1: lockstep.client.v1.ProduceResponse
@@ -2614,20 +2699,21 @@ var file_proto_client_proto_goTypes = []any{
 	(*StatusResponse)(nil),         // 15: lockstep.client.v1.StatusResponse
 	(*Details)(nil),                // 16: lockstep.client.v1.Details
 	(*HangingTransaction)(nil),     // 17: lockstep.client.v1.HangingTransaction
-	(*LogSize)(nil),                // 18: lockstep.client.v1.LogSize
-	(*ConsumerGroup)(nil),          // 19: lockstep.client.v1.ConsumerGroup
-	(*GroupMember)(nil),            // 20: lockstep.client.v1.GroupMember
-	(*CommittedOffset)(nil),        // 21: lockstep.client.v1.CommittedOffset
-	(*NodesRequest)(nil),           // 22: lockstep.client.v1.NodesRequest
-	(*NodesResponse)(nil),          // 23: lockstep.client.v1.NodesResponse
-	(*AdministerRequest)(nil),      // 24: lockstep.client.v1.AdministerRequest
-	(*AdministerResponse)(nil),     // 25: lockstep.client.v1.AdministerResponse
-	(*ClusterRequest)(nil),         // 26: lockstep.client.v1.ClusterRequest
-	(*ClusterResponse)(nil),        // 27: lockstep.client.v1.ClusterResponse
-	(*TransferLeaderRequest)(nil),  // 28: lockstep.client.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 29: lockstep.client.v1.TransferLeaderResponse
-	(*NewProducerIDRequest)(nil),   // 30: lockstep.client.v1.NewProducerIDRequest
-	(*NewProducerIDResponse)(nil),  // 31: lockstep.client.v1.NewProducerIDResponse
+	(*Difference)(nil),             // 18: lockstep.client.v1.Difference
+	(*LogSize)(nil),                // 19: lockstep.client.v1.LogSize
+	(*ConsumerGroup)(nil),          // 20: lockstep.client.v1.ConsumerGroup
+	(*GroupMember)(nil),            // 21: lockstep.client.v1.GroupMember
+	(*CommittedOffset)(nil),        // 22: lockstep.client.v1.CommittedOffset
+	(*NodesRequest)(nil),           // 23: lockstep.client.v1.NodesRequest
+	(*NodesResponse)(nil),          // 24: lockstep.client.v1.NodesResponse
+	(*AdministerRequest)(nil),      // 25: lockstep.client.v1.AdministerRequest
+	(*AdministerResponse)(nil),     // 26: lockstep.client.v1.AdministerResponse
+	(*ClusterRequest)(nil),         // 27: lockstep.client.v1.ClusterRequest
+	(*ClusterResponse)(nil),        // 28: lockstep.client.v1.ClusterResponse
+	(*TransferLeaderRequest)(nil),  // 29: lockstep.client.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 30: lockstep.client.v1.TransferLeaderResponse
+	(*NewProducerIDRequest)(nil),   // 31: lockstep.client.v1.NewProducerIDRequest
+	(*NewProducerIDResponse)(nil),  // 32: lockstep.client.v1.NewProducerIDResponse
 }
 var file_proto_client_proto_depIdxs = []int32{
 	11, // 0: lockstep.client.v1.Partition.damaged:type_name -> lockstep.client.v1.DamagedRange
@@ -2636,41 +2722,42 @@ var file_proto_client_proto_depIdxs = []int32{
 	12, // 3: lockstep.client.v1.StatusResponse.metadata:type_name -> lockstep.client.v1.MetadataResponse
 	14, // 4: lockstep.client.v1.StatusResponse.settings:type_name -> lockstep.client.v1.Setting
 	16, // 5: lockstep.client.v1.StatusResponse.details:type_name -> lockstep.client.v1.Details
-	18, // 6: lockstep.client.v1.Details.logs:type_name -> lockstep.client.v1.LogSize
-	19, // 7: lockstep.client.v1.Details.groups:type_name -> lockstep.client.v1.ConsumerGroup
+	19, // 6: lockstep.client.v1.Details.logs:type_name -> lockstep.client.v1.LogSize
+	20, // 7: lockstep.client.v1.Details.groups:type_name -> lockstep.client.v1.ConsumerGroup
 	17, // 8: lockstep.client.v1.Details.hanging:type_name -> lockstep.client.v1.HangingTransaction
-	20, // 9: lockstep.client.v1.ConsumerGroup.members:type_name -> lockstep.client.v1.GroupMember
-	21, // 10: lockstep.client.v1.ConsumerGroup.offsets:type_name -> lockstep.client.v1.CommittedOffset
-	9,  // 11: lockstep.client.v1.NodesResponse.nodes:type_name -> lockstep.client.v1.Node
-	0,  // 12: lockstep.client.v1.Client.Produce:input_type -> lockstep.client.v1.ProduceRequest
-	0,  // 13: lockstep.client.v1.Client.ProduceMany:input_type -> lockstep.client.v1.ProduceRequest
-	2,  // 14: lockstep.client.v1.Client.Fetch:input_type -> lockstep.client.v1.FetchRequest
-	4,  // 15: lockstep.client.v1.Client.ListOffsets:input_type -> lockstep.client.v1.ListOffsetsRequest
-	6,  // 16: lockstep.client.v1.Client.DeleteRecords:input_type -> lockstep.client.v1.DeleteRecordsRequest
-	8,  // 17: lockstep.client.v1.Client.Metadata:input_type -> lockstep.client.v1.MetadataRequest
-	13, // 18: lockstep.client.v1.Client.Status:input_type -> lockstep.client.v1.StatusRequest
-	22, // 19: lockstep.client.v1.Client.Nodes:input_type -> lockstep.client.v1.NodesRequest
-	24, // 20: lockstep.client.v1.Client.Administer:input_type -> lockstep.client.v1.AdministerRequest
-	26, // 21: lockstep.client.v1.Client.Cluster:input_type -> lockstep.client.v1.ClusterRequest
-	28, // 22: lockstep.client.v1.Client.TransferLeader:input_type -> lockstep.client.v1.TransferLeaderRequest
-	30, // 23: lockstep.client.v1.Client.NewProducerID:input_type -> lockstep.client.v1.NewProducerIDRequest
-	1,  // 24: lockstep.client.v1.Client.Produce:output_type -> lockstep.client.v1.ProduceResponse
-	1,  // 25: lockstep.client.v1.Client.ProduceMany:output_type -> lockstep.client.v1.ProduceResponse
-	3,  // 26: lockstep.client.v1.Client.Fetch:output_type -> lockstep.client.v1.FetchResponse
-	5,  // 27: lockstep.client.v1.Client.ListOffsets:output_type -> lockstep.client.v1.ListOffsetsResponse
-	7,  // 28: lockstep.client.v1.Client.DeleteRecords:output_type -> lockstep.client.v1.DeleteRecordsResponse
-	12, // 29: lockstep.client.v1.Client.Metadata:output_type -> lockstep.client.v1.MetadataResponse
-	15, // 30: lockstep.client.v1.Client.Status:output_type -> lockstep.client.v1.StatusResponse
-	23, // 31: lockstep.client.v1.Client.Nodes:output_type -> lockstep.client.v1.NodesResponse
-	25, // 32: lockstep.client.v1.Client.Administer:output_type -> lockstep.client.v1.AdministerResponse
-	27, // 33: lockstep.client.v1.Client.Cluster:output_type -> lockstep.client.v1.ClusterResponse
-	29, // 34: lockstep.client.v1.Client.TransferLeader:output_type -> lockstep.client.v1.TransferLeaderResponse
-	31, // 35: lockstep.client.v1.Client.NewProducerID:output_type -> lockstep.client.v1.NewProducerIDResponse
-	24, // [24:36] is the sub-list for method output_type
-	12, // [12:24] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	18, // 9: lockstep.client.v1.Details.differences:type_name -> lockstep.client.v1.Difference
+	21, // 10: lockstep.client.v1.ConsumerGroup.members:type_name -> lockstep.client.v1.GroupMember
+	22, // 11: lockstep.client.v1.ConsumerGroup.offsets:type_name -> lockstep.client.v1.CommittedOffset
+	9,  // 12: lockstep.client.v1.NodesResponse.nodes:type_name -> lockstep.client.v1.Node
+	0,  // 13: lockstep.client.v1.Client.Produce:input_type -> lockstep.client.v1.ProduceRequest
+	0,  // 14: lockstep.client.v1.Client.ProduceMany:input_type -> lockstep.client.v1.ProduceRequest
+	2,  // 15: lockstep.client.v1.Client.Fetch:input_type -> lockstep.client.v1.FetchRequest
+	4,  // 16: lockstep.client.v1.Client.ListOffsets:input_type -> lockstep.client.v1.ListOffsetsRequest
+	6,  // 17: lockstep.client.v1.Client.DeleteRecords:input_type -> lockstep.client.v1.DeleteRecordsRequest
+	8,  // 18: lockstep.client.v1.Client.Metadata:input_type -> lockstep.client.v1.MetadataRequest
+	13, // 19: lockstep.client.v1.Client.Status:input_type -> lockstep.client.v1.StatusRequest
+	23, // 20: lockstep.client.v1.Client.Nodes:input_type -> lockstep.client.v1.NodesRequest
+	25, // 21: lockstep.client.v1.Client.Administer:input_type -> lockstep.client.v1.AdministerRequest
+	27, // 22: lockstep.client.v1.Client.Cluster:input_type -> lockstep.client.v1.ClusterRequest
+	29, // 23: lockstep.client.v1.Client.TransferLeader:input_type -> lockstep.client.v1.TransferLeaderRequest
+	31, // 24: lockstep.client.v1.Client.NewProducerID:input_type -> lockstep.client.v1.NewProducerIDRequest
+	1,  // 25: lockstep.client.v1.Client.Produce:output_type -> lockstep.client.v1.ProduceResponse
+	1,  // 26: lockstep.client.v1.Client.ProduceMany:output_type -> lockstep.client.v1.ProduceResponse
+	3,  // 27: lockstep.client.v1.Client.Fetch:output_type -> lockstep.client.v1.FetchResponse
+	5,  // 28: lockstep.client.v1.Client.ListOffsets:output_type -> lockstep.client.v1.ListOffsetsResponse
+	7,  // 29: lockstep.client.v1.Client.DeleteRecords:output_type -> lockstep.client.v1.DeleteRecordsResponse
+	12, // 30: lockstep.client.v1.Client.Metadata:output_type -> lockstep.client.v1.MetadataResponse
+	15, // 31: lockstep.client.v1.Client.Status:output_type -> lockstep.client.v1.StatusResponse
+	24, // 32: lockstep.client.v1.Client.Nodes:output_type -> lockstep.client.v1.NodesResponse
+	26, // 33: lockstep.client.v1.Client.Administer:output_type -> lockstep.client.v1.AdministerResponse
+	28, // 34: lockstep.client.v1.Client.Cluster:output_type -> lockstep.client.v1.ClusterResponse
+	30, // 35: lockstep.client.v1.Client.TransferLeader:output_type -> lockstep.client.v1.TransferLeaderResponse
+	32, // 36: lockstep.client.v1.Client.NewProducerID:output_type -> lockstep.client.v1.NewProducerIDResponse
+	25, // [25:37] is the sub-list for method output_type
+	13, // [13:25] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_proto_client_proto_init() }
@@ -2685,7 +2772,7 @@ func file_proto_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_proto_client_proto_rawDesc), len(file_proto_client_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
