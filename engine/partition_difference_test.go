@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/announce"
@@ -175,6 +177,19 @@ func withoutComparisons(t *testing.T) func(env.NodeID, []byte) []byte {
 	}
 }
 
+// unrecognized drops the frames of a node on a snapshot to the node that would recognize it, and those with which it
+// would become the leader.
+func unrecognized(snapshot, witness env.NodeID) func(env.NodeID, []byte) []byte {
+	return func(from env.NodeID, b []byte) []byte {
+		frame, _ := wire.Decode(b)
+		campaigns := slices.ContainsFunc(frame.Messages, func(m wire.Message) bool { return m.Raft.GetType() == raftpb.MsgPreVote })
+		if from == snapshot && (frame.To == witness || campaigns) {
+			return b[:1]
+		}
+		return b
+	}
+}
+
 // TestATermWithTwoLeadersIsNoticed sets a node back to a snapshot of its disk. It forms a majority with a node
 // that was down, and they forget records that only the third node still has. Nothing is produced after that node
 // has returned.
@@ -182,13 +197,16 @@ func TestATermWithTwoLeadersIsNoticed(t *testing.T) {
 	big := strings.Repeat("x", 30<<10)
 	for name, c := range map[string]struct {
 		lost, others int
+		newTerm      bool
 		value, why   string
 	}{
-		"as many entries":            {3, 3, "", "has other content"},
-		"fewer entries were lost":    {1, 5, "", "has other content"},
-		"the leader lacks entries":   {9, 1, "", "has committed entry"},
-		"nothing else was produced":  {3, 0, "", "has committed entry"},
-		"a snapshot would overwrite": {2, 300, big, "the snapshot has other records"},
+		"as many entries":            {lost: 3, others: 3, why: "has other content"},
+		"fewer entries were lost":    {lost: 1, others: 5, why: "has other content"},
+		"the leader lacks entries":   {lost: 9, others: 1, why: "node 1 has committed entry"},
+		"nothing else was produced":  {lost: 3, why: "node 1 has committed entry"},
+		"entries of other terms":     {lost: 3, others: 5, newTerm: true, why: "but of term 3 in the leader's log"},
+		"a snapshot would overwrite": {lost: 2, others: 300, value: big, why: "the snapshot has other records between"},
+		"a snapshot of another term": {lost: 2, others: 300, newTerm: true, value: big, why: "but of term 3 in the snapshot"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, g := topicT(t, false, func(c *engine.Config) {
@@ -215,22 +233,18 @@ func TestATermWithTwoLeadersIsNoticed(t *testing.T) {
 			one.crash()
 			two.crash()
 			two.disk.Restore(backup)
+			w.rewrite = unrecognized(two.id, one.id)
 			two.start()
 			three.start()
-			if w.leader() == two {
-				two.do(func() { two.node.TransferLeader("t", 0, three.id, func(engine.Code) {}) })
-				w.sleep(time.Second)
+			w.leader()
+			if c.newTerm {
+				three.crash()
+				three.start()
 			}
 			for range c.others {
 				w.produce("t", 0, "other"+c.value)
 			}
 			w.sleep(5 * time.Second)
-			w.rewrite = func(from env.NodeID, b []byte) []byte { // otherwise node 1 would recognize the snapshot
-				if frame, _ := wire.Decode(b); from == two.id && frame.To == one.id {
-					return b[:1]
-				}
-				return b
-			}
 			one.start()
 			w.awaitDiffers(w.nodes...)
 			w.rewrite = nil
@@ -286,13 +300,10 @@ func TestAChoiceSurvivesAKill(t *testing.T) {
 func TestAStoppedLogKeepsItsOldRecords(t *testing.T) {
 	w, g := topicT(t, false, func(c *engine.Config) {
 		smallFiles(c)
-		c.Log.RetentionMs = 10_000
+		c.Topology.Partitions[0].RetentionMs = 30_000
 	})
 	w.forge(g)
 	w.awaitDiffers(w.nodes...)
-	for _, h := range w.nodes {
-		h.wallAhead = 100 * 365 * 24 * time.Hour
-	}
 	w.sleep(time.Minute)
 	for _, h := range w.nodes {
 		if got := h.stoppedRecords(g); len(got) != 1 {
