@@ -67,6 +67,7 @@ type process struct {
 func (h *host) newProcess() *process {
 	p := &process{c: h.c, host: h, incarnation: h.boots, origin: h.clock.local(h.c.k.Now())}
 	p.key = sim.Mix(h.c.k.Seed(), uint64(h.id), h.boots)
+	p.readiness.owed = h.c.committed(h)
 	p.loop = eventloop.New(h.c.k)
 	p.loop.Gather = time.Duration(h.c.schedule.Engine.TurnNs)
 	p.loop.Before, p.loop.After = p.beginTurn, h.c.entropy.clearKey

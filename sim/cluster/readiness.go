@@ -3,9 +3,11 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -24,7 +26,7 @@ type readiness struct {
 	owed  []owed
 }
 
-// owed is an entry that was committed when a process began to serve, in a group that has worked since then.
+// owed is an entry that was committed when a process began, in a group that has worked since the process serves.
 type owed struct {
 	group *group
 	index uint64
@@ -32,6 +34,24 @@ type owed struct {
 
 // votesWithin is how soon a node must not give up waiting for the vote of a replica that has caught up.
 const votesWithin = sim.Time(20 * time.Second)
+
+// committed returns what a process must have before it is ready, if it begins now.
+func (c *Cluster) committed(h *host) (all []owed) {
+	for _, g := range c.groups {
+		if placedOn(g, h) && c.working(g) {
+			all = append(all, owed{g, g.leader.current().commit})
+		}
+	}
+	return all
+}
+
+// placedOn reports whether a host should have a replica of a replicated partition.
+func placedOn(g *group, h *host) bool {
+	if g.deleted || g.isMetadata || g.unreplicated != nil {
+		return false
+	}
+	return slices.Contains(g.targets, h) || !h.c.schedule.Managed && slices.ContainsFunc(g.members, func(r *replica) bool { return r.host == h })
+}
 
 // judgeReadiness is called regularly for each host.
 func (c *Cluster) judgeReadiness(h *host) {
@@ -48,16 +68,16 @@ func (c *Cluster) judgeReadiness(h *host) {
 	}
 	if r.since == 0 {
 		r.since = c.k.Now()
-		for _, g := range c.groups {
-			if why != "" && c.canCatchUp(h, g) {
-				r.owed = append(r.owed, owed{g, g.leader.current().commit})
-			}
-		}
 	}
 	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return !c.canCatchUp(h, o.group) })
+	if why != "" { // a replica that has caught up may be damaged or replaced afterwards
+		r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return c.lags(h, o) == "" })
+	}
 	if r.ready = why == ""; r.ready {
 		for _, o := range r.owed {
-			c.rule(oracleReadiness, c.lags(h, o))
+			if lost := h.status(o.group.id).Fenced; lost == "" || strings.Contains(lost, journal.ErrBlank.Error()) {
+				c.rule(oracleReadiness, c.lags(h, o))
+			}
 		}
 		r.owed = nil
 	}
@@ -65,18 +85,13 @@ func (c *Cluster) judgeReadiness(h *host) {
 
 // canCatchUp reports whether a host should have a replica of a partition, and nothing keeps it from catching up.
 func (c *Cluster) canCatchUp(h *host, g *group) bool {
-	if g.deleted || g.isMetadata || g.unreplicated != nil || !c.working(g) || c.degraded(g) || !h.fit() || h.degraded() {
-		return false
-	}
-	placed := slices.Contains(g.targets, h) || !c.schedule.Managed && slices.ContainsFunc(g.members, func(r *replica) bool { return r.host == h })
-	return placed && c.connected(h, g.leader.host) && !h.damage.any()
+	return placedOn(g, h) && c.working(g) && !c.degraded(g) && h.fit() && !h.degraded() && c.connected(h, g.leader.host)
 }
 
 // lags returns what the replica on a ready node lacks, or "".
 func (c *Cluster) lags(h *host, o owed) string {
 	s, soon := h.status(o.group.id), c.k.Now()-h.process.readiness.since < votesWithin
-	// The node may have asked for its index up to one sample before the commit index was noted.
-	if s.Applied < o.index && !slices.Contains(o.group.leader.host.status(o.group.id).ISR, h.id) {
+	if s.Applied < o.index {
 		return fmt.Sprintf("node %d is ready, but its replica of group %d has applied entry %d, and entry %d was committed at its start", h.id, o.group.id, s.Applied, o.index)
 	}
 	if s.Learner && soon {
