@@ -92,7 +92,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		MaxInflight: n.cfg.MaxInflight, MaxInflightByte: n.cfg.MaxInflightByte,
 		MaxUncommitted: n.cfg.MaxUncommitted, MaxWaiters: n.cfg.MaxWaiters,
 		CheckpointBytes: n.cfg.CheckpointBytes, Lease: n.cfg.Lease, Idle: n.idle, StallAfter: n.cfg.StallAfter,
-		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, Accepts: n.accepts, Fills: p.fills,
+		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, Accepts: p.roomFor, Fills: p.fills,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,
 		Compares: n.compares, Stopped: p.differs,
 	}
