@@ -162,7 +162,7 @@ func TestRatesOnlyCountWhatIsKnown(t *testing.T) {
 // TestLinksIntoTheDocumentation checks that each section exists to which a problem or the page links.
 func TestLinksIntoTheDocumentation(t *testing.T) {
 	var links []string
-	for _, file := range []string{"problems.go", "console.go", "console.html"} {
+	for _, file := range []string{"problems.go", "hanging.go", "console.go", "console.html"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

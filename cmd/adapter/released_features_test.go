@@ -4,5 +4,5 @@ package main
 // runs that release, the cluster has to behave as it does. After the last step, the features must work.
 func (k *kafkaUse) newFeatures(step int, upgraded bool) {
 	k.t.Helper()
-	k.t.Logf("new features in step %d; all nodes are upgraded: %t", step, upgraded)
+	k.producersExpireByTheLeadersTime(step, upgraded)
 }

@@ -119,7 +119,8 @@ func (s *State) put(t *Transaction) {
 
 // Save appends the encoded state.
 func (s *State) Save(b []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(len(s.ids)))
+	const usualBytes = 80 // of an id with its state
+	b = binary.AppendUvarint(slices.Grow(b, usualBytes*len(s.ids)), uint64(len(s.ids)))
 	for _, id := range s.IDs() {
 		t := s.ids[id]
 		b = append(appendText(b, id), byte(t.Phase))
