@@ -44,6 +44,7 @@ type model struct {
 	single   *logmodel.Unreplicated // the same model, if the partition has a single copy
 	ended    bool
 	compared uint64 // index of the last compaction whose files were compared with the model
+	oldest   map[env.NodeID]shownOldest
 }
 
 func (m *model) end() { m.Partition, m.single, m.ended = nil, nil, true }
@@ -76,6 +77,7 @@ func (p *process) compareLog(e *env.Event) {
 	}
 	if want, known := m.At(e.Index); known {
 		p.c.ruleLog(OracleLogState, g, p.host.id, fmt.Sprintf("after entry %d", e.Index), differs(&want, m.Start(), log, e.Offset))
+		p.judgeOldest(g, log, &want)
 	}
 }
 
