@@ -21,6 +21,9 @@ func oldCopy() Scenario {
 			s.DurationNs, s.HealNs = int64(18*time.Second), int64(30*time.Second)
 			s.Managed, s.Partitions = true, 1+draw.Pick(3) // all nodes of a static cluster might forget what they knew
 			s.Faults = drawOldCopy(&s, draw, drawNs(draw, 2*time.Second, 4*time.Second))
+			if draw.Chance(1, 3) {
+				s.Faults = drawHearsay(&s, draw)
+			}
 			slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
 			return s
 		},
@@ -56,6 +59,20 @@ func drawOldCopy(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault 
 		maybe(cluster.Fault{AtNs: during(), ForNs: int64(time.Hour), Kind: cluster.CreateTopic, Count: 1})
 	}
 	return faults
+}
+
+// drawHearsay leaves an old copy alone with a node that has not heard from the original since the copy was made. That
+// node knows of the later start only from the metadata.
+func drawHearsay(s *cluster.Schedule, draw *sim.Rand) []cluster.Fault {
+	target, stale, others := drawRoles(s, draw)
+	at, age := drawNs(draw, 2*time.Second, 4*time.Second), drawNs(draw, 4*time.Second, 6*time.Second)
+	return []cluster.Fault{
+		{AtNs: at - 1, ForNs: age, Kind: cluster.Bridge, Nodes: others},
+		{AtNs: at, ForNs: age, Kind: cluster.OldCopy, Nodes: target},
+		{AtNs: at + age*3/4, ForNs: age / 4, Kind: cluster.Crash, Nodes: stale},
+		{AtNs: at + age, ForNs: int64(5 * time.Second), Kind: cluster.Crash, Nodes: others},
+		{AtNs: at + age, ForNs: drawNs(draw, time.Second, 3*time.Second), Kind: cluster.OneWay, Direction: cluster.DirectionIn, Nodes: target},
+	}
 }
 
 // drawRoles chooses the node whose disk is copied, and a node that will miss entries.
