@@ -180,6 +180,7 @@ func TestSilentNodesAreOffline(t *testing.T) {
 			}
 			old := w.leader()
 			old.crash()
+			w.sleep(2 * time.Second) // another node must become the controller: a restarted one has forgotten the list
 			old.start()
 			for range 100 {
 				w.sleep(200 * time.Millisecond)
