@@ -12,14 +12,14 @@ import (
 
 // testCluster is a cluster on this machine.
 type testCluster[S lockstep.State[C, R], C, R any] struct {
-	t        *testing.T
+	t        testing.TB
 	newState func() S
 	configs  []lockstep.Config // of the nodes 1, 2, ...
 	nodes    []*lockstep.Node[S, C, R]
 }
 
 // newCluster starts a cluster of three nodes. There is room for more. The function change may be nil.
-func newCluster[S lockstep.State[C, R], C, R any](t *testing.T, newState func() S, change func(*lockstep.Config)) *testCluster[S, C, R] {
+func newCluster[S lockstep.State[C, R], C, R any](t testing.TB, newState func() S, change func(*lockstep.Config)) *testCluster[S, C, R] {
 	t.Helper()
 	const room = 5
 	port := livetest.Port(t, room)
@@ -64,7 +64,7 @@ func (c *testCluster[S, C, R]) stop(number int) {
 }
 
 // limited returns a context that ends when a test has certainly failed.
-func limited(t *testing.T) context.Context {
+func limited(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	return ctx

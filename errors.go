@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
 var (
@@ -28,6 +29,13 @@ func endedWhile(ctx context.Context, why string) error {
 		return context.Cause(ctx)
 	}
 	return fmt.Errorf("lockstep: %w: %s", context.Cause(ctx), why)
+}
+
+func explainAnswer(a replicated.Answer) string {
+	if a.Differs {
+		return `the copies of the state differ, and it has stopped (Config.StopOnDifference); "adapter status" says what to do`
+	}
+	return explain(a.Code)
 }
 
 // explain says why a node could not carry out a request yet.

@@ -30,8 +30,8 @@ import (
 //     Without this method, it does nothing else meanwhile, at about 100 MB a second, so a state should not be
 //     larger than some ten MB. With it, only Snapshot has to be quick. Encoding takes place in the background.
 //   - Upgrade(version int) is called when new rules begin to apply: see Config.Version.
-//   - Fingerprint() uint64 returns a checksum of the state, by which simulated nodes are compared. The default
-//     is one of the encoded state.
+//   - Fingerprint() uint64 returns a checksum of the state, by which its copies are compared, live and in the
+//     simulator. The default is one of the encoded state. If the method changes, increase Config.Version.
 type State[C, R any] interface {
 	// Apply carries out a command. If it returns an error, it should leave the state unchanged.
 	Apply(command C) (R, error)
@@ -174,7 +174,7 @@ func (n *Node[S, C, R]) ask(ctx context.Context, key string, r request) (a repli
 			Text:  r.text, Result: r.result,
 		})
 		if a.Code != engine.None {
-			why = explain(a.Code)
+			why = explainAnswer(a)
 		}
 		switch {
 		case err == nil && a.Code == engine.None:

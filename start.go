@@ -33,6 +33,7 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 	if err != nil {
 		return nil, fmt.Errorf("lockstep: %w", err)
 	}
+	kind.StopOnDifference = cfg.StopOnDifference
 	kind.Live = &replicated.Live{NewLock: func() replicated.Lock { return new(sync.RWMutex) }, Background: inBackground}
 	c, err := cfg.adapter()
 	if err != nil {

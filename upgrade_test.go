@@ -51,7 +51,7 @@ func (m *messages) String() string {
 }
 
 // status returns what "adapter status" shows.
-func status[S lockstep.State[C, R], C, R any](t *testing.T, c *testCluster[S, C, R]) string {
+func status[S lockstep.State[C, R], C, R any](t testing.TB, c *testCluster[S, C, R]) string {
 	t.Helper()
 	admin, err := adapter.NewAdmin(t.Context(), []string{c.configs[0].Address})
 	if err != nil {

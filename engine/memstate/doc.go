@@ -13,6 +13,7 @@
 //	scrub.go            looks for damage
 //	keeper.go           other methods with which a node checks and repairs files (see engine.Keeper)
 //	export.go           sends the state to nodes without a replica
+//	digest.go           sums up the state, so that replicas can be compared
 //	inspect.go          verifies a single file without a Machine
 //
 // The package's example is a complete state machine.

@@ -26,6 +26,12 @@ type Config[S State] struct {
 	// `work` on another goroutine. Default: the event loop calls both a little later. It is only used if
 	// the state is a Snapshotter.
 	Background func(work, done func())
+	// Version must grow when State.Fingerprint or State.Save gives other results for the same state. Replicas
+	// are only compared if they have the same Version, and if their types have the same fields.
+	Version uint64
+	// StopOnDifference stops all replicas of a state when two of them differ, until an operator has chosen
+	// one. By default, the difference is reported, and the replicas go on.
+	StopOnDifference bool
 }
 
 // Machine keeps one State durable and equal on all replicas. All methods must be called on the
@@ -41,6 +47,9 @@ type Machine[S State] struct {
 	index, term uint64 // index and term of the last applied entry
 	shipped     shipped
 	background  func(work, done func())
+
+	version, digestVersion uint64 // Config.Version, and the version of digests once it is known
+	stops                  bool
 }
 
 // New returns a Machine that keeps its files in cfg.Dir. The next call must be Open, Format or
@@ -49,7 +58,7 @@ type Machine[S State] struct {
 // the Machine completes after that. An engine.MachineSpec has the right values for `e`, `tasks`,
 // `fail` and cfg.Dir.
 func New[S State](e env.Env, tasks *env.Tasks, cfg Config[S], fail func(error)) *Machine[S] {
-	m := &Machine[S]{store: store{fail: fail, onRepaired: cfg.OnRepaired}, fresh: cfg.New}
+	m := &Machine[S]{store: store{fail: fail, onRepaired: cfg.OnRepaired}, fresh: cfg.New, version: cfg.Version, stops: cfg.StopOnDifference}
 	if m.background = cfg.Background; m.background == nil {
 		m.background = m.inBackground
 	}
@@ -66,6 +75,7 @@ var (
 	_ machine.Formatter    = (*Machine[State])(nil)
 	_ machine.Source       = (*Machine[State])(nil)
 	_ machine.Exporter     = (*Machine[State])(nil)
+	_ machine.Comparer     = (*Machine[State])(nil)
 )
 
 // State returns the state after the last applied entry, for reading. Callers must not keep it,

@@ -28,7 +28,8 @@ type State interface {
 	// keeps its present state.
 	Load(b []byte) error
 
-	// Fingerprint returns a digest of the state. Equal states have equal fingerprints.
+	// Fingerprint returns a digest of the state. Equal states have equal fingerprints, also after
+	// Save and Load. The simulator and live nodes compare replicas by it.
 	Fingerprint() uint64
 }
 

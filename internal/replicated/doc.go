@@ -7,7 +7,7 @@
 // kind.go has what belongs to a user's type: how its values are encoded, and its state machine. state.go
 // applies the entries of the log, and once.go remembers the results of commands with an id. machine.go
 // lets reads wait until a replica is up to date. requests.go serves requests, and refusal.go carries errors
-// of the user's code from one node to another.
+// of the user's code from one node to another. digest.go sums up a state, so that its copies can be compared.
 //
 // # Entries of the log
 //

@@ -36,14 +36,19 @@ type Kind[S State[C, R], C, R any] struct {
 	fresh    func() S
 	version  int // newest version of the rules that the program knows
 	states   *stable.Codec[S]
+	compared *stable.Codec[S] // for digests
 	commands *stable.Codec[C]
 	results  *stable.Codec[R]
-	own      bool // the state encodes itself
+	shape    uint64 // copies are compared only if this number is equal
+	own      bool   // the state encodes itself
 
 	// Before and After are called around each call of Apply, if they are not nil. The simulator sets them to
 	// check the state. A command that the state refuses has an error.
 	Before func(state S, command C)
 	After  func(state S, command C, result R, err error)
+
+	// StopOnDifference is lockstep.Config.StopOnDifference.
+	StopOnDifference bool
 
 	// Live has what needs more than an event loop. It is nil in the simulator.
 	Live *Live
@@ -81,6 +86,8 @@ func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, 
 	if k.states, err = stable.New[S](); err != nil {
 		return nil, fmt.Errorf("the state cannot be replicated: %w", err)
 	}
+	k.compared, _ = stable.NewComparing[S]() // it refuses the same types
+	k.shape = stable.Shape[S](digestFormat, uint64(version))
 	_, own := any(*new(S)).(ownEncoding)
 	k.own = own && stable.EncodesItself[S]()
 	if k.commands, err = stable.New[C](); err != nil {
@@ -95,10 +102,12 @@ func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, 
 // NewMachine makes the state machine of a replica. It has the type of engine.Config.NewMachine.
 func (k *Kind[S, C, R]) NewMachine(s engine.MachineSpec) machine.StateMachine {
 	m := &Machine[S, C, R]{clock: s.Env.Clock, lock: noLock{}}
-	c := memstate.Config[*state[S, C, R]]{Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.lock) }}
+	m.background = func(work, done func()) { s.Env.Clock.Post(func() { work(); done() }) }
+	c := memstate.Config[*state[S, C, R]]{Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.lock) }, StopOnDifference: k.StopOnDifference}
 	if k.Live != nil {
 		m.lock = k.Live.NewLock()
 		c.Background = func(work, done func()) { k.Live.Background(s.Env.Clock, work, done) }
+		m.background = c.Background
 	}
 	m.Machine = memstate.New(s.Env, s.Tasks, c, s.Fail)
 	return m

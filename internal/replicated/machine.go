@@ -15,6 +15,9 @@ type Machine[S State[C, R], C, R any] struct {
 	clock env.Clock
 	lock  Lock // held while an entry changes the state
 
+	background func(work, done func())
+	digester   digester
+
 	reads   []read
 	expires env.Timer // for the oldest of the reads; nil if there are none
 }

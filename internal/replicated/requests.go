@@ -14,6 +14,7 @@ import (
 type Answer struct {
 	Code    engine.Code
 	Unknown bool // the command may have been executed, or may still be
+	Differs bool // this node's replica has stopped, because the replicas differ
 	Result  []byte
 	Group   env.GroupID
 	Index   uint64 // of the entry in the log, or up to which a read has seen the log
@@ -58,7 +59,7 @@ func (k *Kind[S, C, R]) ResultText(b []byte) (text string, accepted bool) {
 // Propose replicates an entry. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Propose(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {
 	n.Execute(g, entry, timeout, func(r engine.ProposeResponse) {
-		done(Answer{Code: r.Err, Unknown: r.Unknown, Result: r.Result.Data, Group: g, Index: r.Index})
+		done(Answer{Code: r.Err, Unknown: r.Unknown, Differs: differs(n, g), Result: r.Result.Data, Group: g, Index: r.Index})
 	})
 }
 
@@ -66,7 +67,7 @@ func (k *Kind[S, C, R]) Propose(n *engine.Node, g env.GroupID, entry []byte, tim
 // call. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Read(n *engine.Node, g env.GroupID, timeout time.Duration, done func(Answer)) {
 	n.ReadIndex(g, timeout, func(r engine.ProposeResponse) {
-		a := Answer{Code: r.Err, Group: g, Index: r.Index}
+		a := Answer{Code: r.Err, Differs: differs(n, g), Group: g, Index: r.Index}
 		m, ok := n.Machine(g).(*Machine[S, C, R])
 		if r.Err != engine.None || !ok || n.Replica(g).Fenced() != nil {
 			done(a)
@@ -79,6 +80,11 @@ func (k *Kind[S, C, R]) Read(n *engine.Node, g env.GroupID, timeout time.Duratio
 			done(a)
 		})
 	})
+}
+
+func differs(n *engine.Node, g env.GroupID) bool {
+	r := n.Replica(g)
+	return r != nil && r.Stopped()
 }
 
 // Fetch gets the whole state from the leader, for Load. It must be called on the node's event loop.

@@ -93,15 +93,18 @@ func (s *state[S, C, R]) Save(dst []byte) []byte { return s.kind.appendUser(s.sa
 
 // Snapshot implements memstate.Snapshotter.
 func (s *state[S, C, R]) Snapshot() func(dst []byte) []byte {
-	u, ok := any(s.user).(snapshotter[S])
-	if !ok {
+	if _, ok := any(s.user).(snapshotter[S]); !ok {
 		return nil
 	}
-	rest := s.saveRest(nil)
+	rest, user := s.saveRest(nil), s.snapshotUser()
+	return func(dst []byte) []byte { return s.kind.appendUser(append(dst, rest...), user) }
+}
+
+// snapshotUser calls the method Snapshot of the user's state, which must have one.
+func (s *state[S, C, R]) snapshotUser() S {
 	s.lock.Lock() // Snapshot may change the state, for example to mark what is shared from now on
 	defer s.lock.Unlock()
-	user := u.Snapshot()
-	return func(dst []byte) []byte { return s.kind.appendUser(append(dst, rest...), user) }
+	return any(s.user).(snapshotter[S]).Snapshot()
 }
 
 // saveRest appends everything except the user's state.

@@ -12,18 +12,25 @@ import (
 type Codec[T any] struct {
 	plan   *plan
 	fields int // number of struct fields in T and in the types that it refers to
+	own    bool
 }
 
 // New returns a Codec, or an error that names the part of T that cannot be kept.
-func New[T any]() (*Codec[T], error) {
-	c := compiler{plans: map[reflect.Type]*plan{}}
+func New[T any]() (*Codec[T], error) { return newCodec[T](false) }
+
+func newCodec[T any](comparing bool) (*Codec[T], error) {
+	c := compiler{plans: map[reflect.Type]*plan{}, comparing: comparing}
 	t := reflect.TypeFor[T]()
+	c.root = t
 	p, err := c.compile(t, nameOf(t))
 	if err != nil {
 		return nil, err
 	}
-	return &Codec[T]{p, c.fields}, nil
+	return &Codec[T]{p, c.fields, c.own}, nil
 }
+
+// CallsUser reports whether a part of T encodes itself.
+func (c *Codec[T]) CallsUser() bool { return c.own }
 
 // nameOf returns the name of a type without its package.
 func nameOf(t reflect.Type) string {
@@ -38,13 +45,19 @@ func nameOf(t reflect.Type) string {
 
 // Append appends the encoding of v to dst. It returns an error only if a type that encodes itself does.
 func (c *Codec[T]) Append(dst []byte, v *T) ([]byte, error) {
+	b, _, err := c.AppendCounting(dst, v)
+	return b, err
+}
+
+// AppendCounting is like Append. It also returns how many bytes it has replaced by checksums (see NewComparing).
+func (c *Codec[T]) AppendCounting(dst []byte, v *T) (b []byte, summedBytes int, err error) {
 	e := encoder{b: dst, fields: c.fields}
 	c.plan.encode(&e, unsafe.Pointer(v))
 	// What pointers refer to follows here, so that a long linked list needs no deep stack.
 	for i := 0; i < len(e.later); i++ {
 		e.later[i].plan.encode(&e, e.later[i].at)
 	}
-	return e.b, e.err
+	return e.b, e.summedBytes, e.err
 }
 
 // ErrMalformed means that bytes are not the encoding of a value.
@@ -74,6 +87,9 @@ type encoder struct {
 	named   uint32
 	objects map[object]uint64
 	later   []object // variables that are not encoded yet, and earlier ones
+
+	sums        map[object]uint64 // checksums of large variables; see NewComparing
+	summedBytes int
 }
 
 // object identifies a variable that a pointer refers to. A struct and its first field have the same

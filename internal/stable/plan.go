@@ -22,8 +22,11 @@ type plan struct {
 
 // compiler makes the plans for all types that belong to a Codec.
 type compiler struct {
-	plans  map[reflect.Type]*plan
-	fields int
+	plans     map[reflect.Type]*plan
+	fields    int
+	own       bool // a type encodes itself
+	comparing bool // see NewComparing
+	root      reflect.Type
 }
 
 // compile returns the plan for a type. The parameter `path` names the field that has the type.
@@ -36,6 +39,7 @@ func (c *compiler) compile(t reflect.Type, path string) (*plan, error) {
 	p.zero = func(at unsafe.Pointer) bool { return p.value(at).IsZero() }
 	if own := ownEncoding(t); own != nil {
 		p.encodesItself(own)
+		c.own = true
 		return p, nil
 	}
 	refuse := func(what string) (*plan, error) { return nil, fmt.Errorf("%s is %s", path, what) }
@@ -95,6 +99,9 @@ func (c *compiler) compileContainer(p *plan, path string) error {
 		p.mapping(key, elem)
 	default:
 		p.slice(elem)
+	}
+	if c.comparing {
+		p.forComparing(elem, t == c.root)
 	}
 	return nil
 }

@@ -43,10 +43,15 @@ func (c *compiler) compileStruct(p *plan, path string) error {
 		}
 		return true
 	}
+	comparing := c.comparing
 	p.encode = func(e *encoder, at unsafe.Pointer) {
 		for i := range all {
 			if f, value := &all[i], unsafe.Add(at, all[i].offset); !f.plan.zero(value) {
-				e.name(f)
+				if comparing { // the bytes of a value must not depend on those before it
+					e.uvarint(uint64(i) + firstName)
+				} else {
+					e.name(f)
+				}
 				f.plan.encode(e, value)
 			}
 		}

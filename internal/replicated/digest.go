@@ -1,0 +1,128 @@
+package replicated
+
+import (
+	"encoding/binary"
+
+	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/internal/stable"
+)
+
+// A digest covers the version of the rules and the user's state. It leaves out the remembered results of
+// commands: they contain the texts of errors, which another version of the program may have worded differently.
+
+// digestFormat changes when digests are computed in another way.
+const digestFormat = 1
+
+// method is a way to sum up an encoded state. Digests of different methods have different versions.
+type method uint64
+
+// A state that encodes itself must give equal bytes each time. Some do not, such as those that hand a map to
+// encoding/gob. When a replica notices that, it goes on with the next method instead of raising a false alarm.
+const (
+	byBytes      method = iota
+	byByteCounts        // ignores the order of the bytes
+	byNothing
+)
+
+// To notice that, a replica encodes a small state several times. It encodes a large one twice, whenever it
+// has doubled in size.
+const (
+	maxEncodings = 32
+	smallBytes   = 256 << 10
+)
+
+// digester sums up the states of one replica. It makes one digest at a time, perhaps in the background.
+type digester struct {
+	method       method
+	checkedBytes int // size of the largest state that was encoded twice
+	lastBytes    int // size of the last state
+}
+
+// Digest implements machine.Comparer.
+func (m *Machine[S, C, R]) Digest(done func(machine.Digest)) {
+	s := m.State()
+	k, user, rules := s.kind, s.user, s.rules
+	var d machine.Digest
+	sum := func() { d = k.digest(&m.digester, user, rules) }
+	finish := func() { done(d) }
+	_, snapshots := any(user).(snapshotter[S])
+	_, fingerprints := any(user).(fingerprinter)
+	switch {
+	case snapshots:
+		user = s.snapshotUser()
+		m.background(sum, finish)
+	case fingerprints:
+		m.lock.Lock() // Fingerprint may change the state, for example to keep its result
+		sum()
+		m.lock.Unlock()
+		finish()
+	case k.Live == nil || k.compared.CallsUser():
+		sum()
+		finish()
+	default: // like a read, this delays only the next command, and not the node's heartbeats
+		m.lock.RLock()
+		m.background(func() { sum(); m.lock.RUnlock() }, finish)
+	}
+}
+
+// digest sums up a state. If the user's code panics, there is no digest, because a comparison must not end a
+// replica that works.
+func (k *Kind[S, C, R]) digest(d *digester, user S, rules int) machine.Digest {
+	defer func() { _ = recover() }()
+	if f, ok := any(user).(fingerprinter); ok {
+		return machine.Digest{Version: k.shape, Sum: f.Fingerprint() + uint64(rules)}
+	}
+	sum := d.sum(k.compared.CallsUser(), func(dst []byte) ([]byte, int) {
+		dst = binary.AppendUvarint(dst, uint64(rules))
+		if k.own {
+			return k.appendUser(dst, user), 0
+		}
+		b, summedBytes, err := k.compared.AppendCounting(dst, &user)
+		if err != nil {
+			panic(err)
+		}
+		return b, summedBytes
+	})
+	return machine.Digest{Version: k.shape + uint64(d.method), Sum: sum}
+}
+
+// sum sums up what `encode` appends. If `doubt` is set, it checks that the sum does not change by itself.
+func (d *digester) sum(doubt bool, encode func(dst []byte) (b []byte, summedBytes int)) uint64 {
+	if d.method == byNothing {
+		return 0
+	}
+	first, size := encode(make([]byte, 0, d.lastBytes+d.lastBytes/8))
+	d.lastBytes = len(first)
+	size += len(first)
+	encodings := min(smallBytes/size, maxEncodings)
+	if size > 2*d.checkedBytes {
+		d.checkedBytes, encodings = size, max(encodings, 2)
+	}
+	var again []byte
+	for i := 1; i < encodings && doubt; i++ {
+		again, _ = encode(again[:0])
+		for d.method.sum(again) != d.method.sum(first) {
+			d.method++
+		}
+	}
+	return d.method.sum(first)
+}
+
+func (m method) sum(b []byte) uint64 {
+	switch m {
+	case byBytes:
+		return stable.Sum(b)
+	case byByteCounts:
+		var counts [256]uint64
+		for _, c := range b {
+			counts[c]++
+		}
+		var all []byte
+		for _, n := range counts {
+			all = binary.AppendUvarint(all, n)
+		}
+		return stable.Sum(all)
+	default:
+		return 0
+	}
+}
