@@ -118,6 +118,6 @@ func (w *World) hardware(s *cluster.Schedule) {
 	s.Disk.SyncNs = int64(100*time.Microsecond) << draw.Below(8)
 	s.Disk.JitterNs = draw.Between(0, s.Disk.SyncNs)
 	// These values take turns, so that even a few seeds have all of them.
-	s.Network.SplitPPM = []uint64{0, 700_000, 30_000, 300_000}[s.Seed%4]
+	s.Network.SplitPPM = []uint64{0, 1_000_000, 30_000, 300_000}[s.Seed%4]
 	s.Network.JoinPPM = []uint64{20_000, 0, 200_000}[s.Seed%3]
 }
