@@ -35,6 +35,12 @@ func (n *Node) fitsFetchBytes(used, more int64) bool {
 	return used == 0 || more == 0 || used+more <= n.cfg.FetchBytes
 }
 
+// tooManySingleReads reports whether a further read without a FetchGroup is refused. It waits instead if the disk
+// is not busy, and only the size of one read is in the way.
+func (n *Node) tooManySingleReads(more int64) bool {
+	return !n.fitsFetchBytes(n.diskReads.single, more) && n.fetched >= n.cfg.FetchBytes/2
+}
+
 // readInTurn calls start as soon as the earlier reads have begun and there is room. The caller must call
 // endRead when the read has ended. A read from memory has 0 bytes and never waits. A read that `completes` a
 // response goes first, because no limit counts the rest of that response while it waits.

@@ -127,7 +127,7 @@ func (p *partition) fetch(f *fetch) {
 // reserve reads up to the offset `end` as soon as the node has room for the batches.
 func (p *partition) reserve(f *fetch, end int64, maxBytes int) {
 	n, g, bytes := p.node, f.request.Group, p.diskBytes(f.request.Offset, maxBytes)
-	if g == nil && !n.fitsFetchBytes(n.diskReads.single, bytes) {
+	if g == nil && n.tooManySingleReads(bytes) {
 		p.answerFetch(f, ThrottlingQuotaExceeded, nil)
 		return
 	}

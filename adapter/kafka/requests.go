@@ -52,11 +52,11 @@ func (s *share) release() {
 
 // takeSmall counts a small request that has arrived. If there is no room, the request only waits for earlier
 // ones of its own connection. takeSmall returns false if the connection has ended.
-func (s *share) takeSmall() bool {
-	if s.body.TryFill() {
+func (s *share) takeSmall(size int) bool {
+	c := s.c
+	if s.body = c.listener.requests.Claim(size); s.body.TryFill() {
 		return true
 	}
-	c := s.c
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.beyond && !c.broken && !c.stopping {
@@ -71,12 +71,14 @@ func (s *share) takeSmall() bool {
 
 // receive reads the rest of a request and decodes it. The caller must release the share, also after an error.
 func (c *connection) receive(s *share, key int16, size int) (*kafka.Request, error) {
-	s.body = c.listener.requests.Claim(size)
+	if size > smallBytes {
+		s.body = c.listener.requests.Claim(size)
+	}
 	b, err := c.read(s.body, size)
 	if err != nil {
 		return nil, err
 	}
-	if size <= smallBytes && !s.takeSmall() {
+	if size <= smallBytes && !s.takeSmall(size) {
 		return nil, errEnded
 	}
 	decoded := kafka.Memory(key, size) - size + kafka.FieldsMemory(b)
@@ -102,28 +104,19 @@ func bufferBytes(size, arrived int) int {
 	return size
 }
 
-// read reads the bytes of a request. Its memory grows as they arrive. The first buffer is small, and is not
-// counted. But a producer that sends one full batch after the other gets the whole buffer at once if there is
-// room, because growing it would cost a copy each time.
-func (c *connection) read(claim *memory.Claim, size int) ([]byte, error) {
+// read reads the bytes of a request. The claim is nil for a small one. The buffer of a larger one grows as its bytes
+// arrive. But a producer that sends one full batch after the other gets the whole buffer at once if there is room,
+// because growing it would cost a copy each time.
+func (c *connection) read(claim *memory.Claim, size int) (b []byte, err error) {
 	if _, err := c.reader.Discard(lengthBytes); err != nil {
 		return nil, err
 	}
-	first := bufferBytes(size, 0)
-	if size > smallBytes && size <= min(2*c.largest, usualBytes) && claim.TryFill() {
-		first = size
+	next, limit := bufferBytes(size, 0), newDeadlines(c.listener.cfg.StallTime)
+	if size <= min(2*c.largest, usualBytes) && claim.TryFill() {
+		next = size
 	}
-	b := make([]byte, first)
-	n, limit := 0, newDeadlines(c.listener.cfg.StallTime)
-	for {
-		var err error
-		if n, err = c.fill(b, n, claim, &limit); err != nil {
-			return nil, limit.explain(err, n, size)
-		}
-		if size <= smallBytes {
-			return b, nil
-		}
-		next, began := bufferBytes(size, n), time.Now()
+	for n := 0; ; next = bufferBytes(size, n) {
+		began := time.Now()
 		if !claim.Grow(next, c.listener.closing) { // after the last bytes, this only ends AwaitClient
 			return nil, errEnded
 		}
@@ -135,13 +128,16 @@ func (c *connection) read(claim *memory.Claim, size int) ([]byte, error) {
 		larger := make([]byte, next)
 		copy(larger, b)
 		b = larger
+		if n, err = c.fill(b, n, claim, &limit); err != nil {
+			return nil, limit.explain(err, n, size)
+		}
 	}
 }
 
 // fill reads into b from the position n on, and returns the new position.
 func (c *connection) fill(b []byte, n int, claim *memory.Claim, limit *deadlines) (int, error) {
 	for renew := n; n < len(b); {
-		if len(b) > smallBytes && n >= renew { // the client makes progress
+		if claim != nil && n >= renew { // the client makes progress
 			claim.AwaitClient(func() { c.fail(errSlow) })
 			renew = n + smallBytes
 		}

@@ -183,7 +183,8 @@ func TestUnreadAnswersMakeRoom(t *testing.T) {
 	for try := 0; ; try++ {
 		if c.send(at(1), 2); len(c.expect(2)) > len(answers[1]) {
 			break
-		} else if try > 1 {
+		}
+		if try > 1 {
 			t.Fatal("a large answer gets no room")
 		}
 	}
