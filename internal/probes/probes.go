@@ -160,6 +160,8 @@ const (
 	OldCopyRestored
 	OldCopyRefused
 	OldCopyBelieved
+	ReplicasDiffer
+	ReplicaChosen
 	SpaceRefused
 	ReplicaFenced
 	DamageWithheld
@@ -405,6 +407,8 @@ var probes = [probeCount]Probe{
 	OldCopyRestored:  {Name: "damage/old-copy", About: "a disk was restored from an old copy"},
 	OldCopyRefused:   {Name: "damage/old-copy-refused", About: "a node learnt that it runs on an old copy, and stopped itself"},
 	OldCopyBelieved:  {Name: "damage/old-copy-believed", About: "a node that could not recognize an old copy got its messages of raft"},
+	ReplicasDiffer:   {Name: "damage/replicas-differ", About: "a replica stopped because the replicas of its group differ"},
+	ReplicaChosen:    {Name: "damage/replica-chosen", About: "a group whose replicas differ continued with the one that an operator chose"},
 	SpaceRefused:     {Name: "damage/no-space", About: "a process found its disk full"},
 	ReplicaFenced:    {Name: "damage/replica-fenced", About: "a replica was fenced"},
 	DamageWithheld:   {Name: "damage/withheld", About: "damage was not injected because too few replicas would have remained undamaged"},

@@ -350,7 +350,7 @@ func acks(indexes ...uint64) (steps []step) {
 // elsewhere lists the situations that no script can test, because the prober does not count them:
 // the counts come from the models of network and disk, or from the code that runs the cluster.
 var elsewhere = []ID{
-	ConnectionRefused, ConnectionReset, NameTaken, DiskLost, OldCopyRestored, OldCopyRefused, OldCopyBelieved, DamageWithheld, CoreSettled, JournalFullRefused,
+	ConnectionRefused, ConnectionReset, NameTaken, DiskLost, OldCopyRestored, OldCopyRefused, OldCopyBelieved, ReplicasDiffer, ReplicaChosen, DamageWithheld, CoreSettled, JournalFullRefused,
 	TopicCreated, TopicGrown, TopicLeaderless, TopicDeletedWhileDown, Reassigned, ReassignmentCancelled, NodeDrained, NodeRemoved, NodeGivenUp, LostNodeRemoved, TakenOver, TakeOverInterrupted, LostNodeRefused, LearnerPromoted, SmallerLimitKnown, FrameRefused,
 	CompactedUnderLoad, CompactedLate, CompactedAcrossRestart, CompactedAcrossLeaders, StandInRead, ProducerForgotten, JournalStrayed, PromiseOutlived,
 }

@@ -212,6 +212,7 @@ func newCluster(s Schedule, o Options) *Cluster {
 func (c *Cluster) addGroup(i int) {
 	id := env.GroupID(i + 1)
 	g := &group{id: id, lagNs: c.schedule.Engine.ISRLagNs, outage: outage{election: stopwatch{on: true, since: -1}}}
+	g.differences = c.newDifferences()
 	p := engine.Partition{Group: id, Topic: Topic, Partition: int32(i), MinISR: c.schedule.MinISR}
 	p.RetentionBytes, p.RetentionMs = c.schedule.Engine.RetentionBytes, c.schedule.Engine.RetentionNs/million
 	for k := range c.schedule.Replication {

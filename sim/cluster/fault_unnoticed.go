@@ -26,7 +26,7 @@ var (
 		"election-safety", "leader-completeness", "log-matching", "state-machine-safety", "replicas-equal",
 		"group-state", "log-state", "log-answers", "recency",
 	}
-	voidForClients = []string{"lost-write", "aborted-read", "inconsistent-offsets", "linearizability", "retention"}
+	voidForClients = []string{"lost-write", "aborted-read", "inconsistent-offsets", "linearizability", "retention", "monotone-high-watermark"}
 )
 
 // believe is called for each frame of an old copy that reaches a node that cannot recognize it.

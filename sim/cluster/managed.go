@@ -31,6 +31,7 @@ const metadataTopic = "(metadata)"
 // with.
 func (c *Cluster) addMetadataGroup() {
 	g := &group{id: metadataGroup, isMetadata: true, part: engine.Partition{Group: metadataGroup, Topic: metadataTopic, MinISR: 1}}
+	g.differences = c.newDifferences()
 	g.outage.election = stopwatch{on: true, since: -1}
 	for i, h := range c.hosts[:c.schedule.Nodes] {
 		r := engine.ReplicaInfo{Node: h.id, ID: env.ReplicaID(i + 1)}
@@ -49,6 +50,7 @@ func (c *Cluster) learn(s *metadata.State) {
 	first := env.GroupID(len(c.groups) + 1)
 	for id := first; s != nil && id < s.NextGroup(); id++ {
 		g := &group{id: id, outage: outage{election: stopwatch{on: true, since: -1}}}
+		g.differences = c.newDifferences()
 		c.groups = append(c.groups, g)
 		if p := s.Partition(id); p != nil {
 			c.describe(g, s, p)

@@ -173,7 +173,7 @@ func (c *Cluster) unsettledGroup(g *group) string {
 			return fmt.Sprintf("node %d has applied index %d, the leader %d", r.host.id, s.Applied, at.Applied)
 		}
 	}
-	return ""
+	return g.unnoticedDifference()
 }
 
 // unrepaired returns why a replica is not fully repaired yet, or "". If Schedule.Beyond is

@@ -20,6 +20,10 @@ type tracer process
 
 func (t *tracer) Trace(e env.Event) {
 	p := (*process)(t)
+	if !p.followDifferences(&e) {
+		(*offline)(p).Trace(e)
+		return
+	}
 	p.digest(&e)
 	if int(e.Group) > len(p.c.groups) {
 		p.ensureMember(e.Group) // the oracles must know a group before its first event
@@ -187,7 +191,7 @@ func (p *process) fencedWithCause(e *env.Event) bool {
 	switch g := p.c.groups[e.Group-1]; {
 	case g.unreplicated != nil:
 		return g.members[0].damaged()
-	case p.host.givenUp:
+	case p.host.givenUp, g.notChosen(e):
 		return true
 	case p.c.schedule.Managed && (g.deleted || !slices.Contains(g.members, g.replicaOn(p.host))):
 		return true // the group has no replica on this host now

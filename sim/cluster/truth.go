@@ -54,6 +54,7 @@ func (c *Cluster) sampleTruth() {
 		c.judgeLeadership(g)
 		c.judgeQuiescence(g)
 		c.judgeDropped(g)
+		c.judgeDifferences(g)
 	}
 	for _, h := range c.hosts {
 		c.judgeReadiness(h)
