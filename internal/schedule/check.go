@@ -101,6 +101,8 @@ func (s *Schedule) Validate() error {
 	s.Disk.check(&c)
 	c.between("clock.wallSpreadNs", s.Clock.WallSpreadNs, 0, maxTime)
 	c.between("clock.driftPPM", s.Clock.DriftPPM, 0, 100_000)
+	c.ppm("locks.slowPPM", s.Locks.SlowPPM)
+	c.between("locks.delayNs", s.Locks.DelayNs, 0, maxTime)
 	s.Engine.check(&c)
 	if c.err == nil && s.Managed && s.Engine.SmallNodes > 0 {
 		c.err = &fieldError{"engine.smallNodes", "in a managed cluster all nodes begin with the same limit"}

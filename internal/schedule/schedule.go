@@ -83,6 +83,7 @@ type Schedule struct {
 	Network  Network      `json:"network"`
 	Disk     Disk         `json:"disk"`
 	Clock    Clock        `json:"clock"`
+	Locks    Locks        `json:"locks,omitzero"`
 	Engine   Engine       `json:"engine"`
 	Workload WorkloadSpec `json:"workload"`
 	Faults   []Fault      `json:"faults"`
@@ -163,6 +164,15 @@ type Clock struct {
 	// DriftPPM is the largest drift of a monotonic clock, in parts per million. Sensible values are
 	// up to 100,000.
 	DriftPPM int64 `json:"driftPPM,omitempty"`
+}
+
+// Locks lets the goroutines of simulated programs be overtaken before they lock a mutex. It has no effect on the
+// engine, which has no locks.
+type Locks struct {
+	// SlowPPM is the share of slow places among those at which a program locks a mutex. The seed chooses them.
+	SlowPPM uint64 `json:"slowPPM,omitempty"`
+	// DelayNs is the longest delay at a slow place. Sensible values are up to 50 ms.
+	DelayNs int64 `json:"delayNs,omitempty"`
 }
 
 // Engine has settings of the engine. 0 means the engine's own default, unless the comment of a

@@ -18,6 +18,8 @@ type (
 	Disk = schedule.Disk
 	// Clock limits how wrong the clocks of a node can be while no fault affects them.
 	Clock = schedule.Clock
+	// Locks lets the goroutines of simulated programs be overtaken before they lock a mutex.
+	Locks = schedule.Locks
 	// Engine has settings of the engine.
 	Engine = schedule.Engine
 	// WorkloadSpec describes the load.

@@ -75,6 +75,9 @@ func (w World) Kernel() *sim.Kernel { return w.c.k }
 // Spec returns the workload settings of the schedule.
 func (w World) Spec() WorkloadSpec { return w.c.schedule.Workload }
 
+// Locks returns how the schedule delays programs at their mutexes.
+func (w World) Locks() Locks { return w.c.schedule.Locks }
+
 // Acknowledgeable reports whether the cluster must acknowledge writes to a partition. It returns
 // false until the faults have ended. After that, it returns true if at least min.insync.replicas
 // replicas are on healed nodes. There is one exception: it returns false for an unreplicated

@@ -25,7 +25,8 @@ func faultEdits(n int) []edit {
 // make it wait for fewer occurrences of the event, or remove the delay after the event.
 func triggerEdits() []func(f *cluster.Fault) {
 	return []func(f *cluster.Fault){
-		func(f *cluster.Fault) { f.On, f.Nth, f.DelayNs = "", 0, 0 },
+		func(f *cluster.Fault) { f.On, f.Nth, f.DelayNs, f.HoldsSyncs = "", 0, 0, false },
+		func(f *cluster.Fault) { f.HoldsSyncs = false },
 		func(f *cluster.Fault) { f.Nth, f.DelayNs = 0, 0 },
 		func(f *cluster.Fault) { f.Nth = 0 },
 		func(f *cluster.Fault) { f.Nth /= 2 },
@@ -61,7 +62,7 @@ func kindEdits() []func(f *cluster.Fault) {
 func plain(kind string, f *cluster.Fault) cluster.Fault {
 	p := cluster.Fault{
 		AtNs: f.AtNs, ForNs: f.ForNs, Kind: kind, Nodes: f.Nodes, Role: f.Role, Group: f.Group, Count: f.Count,
-		On: f.On, Nth: f.Nth, DelayNs: f.DelayNs, Clients: f.Clients,
+		On: f.On, Nth: f.Nth, DelayNs: f.DelayNs, HoldsSyncs: f.HoldsSyncs, Clients: f.Clients,
 	}
 	if schedule.KindOf(kind).Damages {
 		p.Area = f.Area
@@ -111,6 +112,8 @@ func extentEdits() []func(f *cluster.Fault) {
 	list := []func(f *cluster.Fault){
 		func(f *cluster.Fault) { f.Count = 0 },
 		func(f *cluster.Fault) { f.Nodes = f.Nodes[:min(1, len(f.Nodes))] },
+		func(f *cluster.Fault) { f.Nodes = f.Nodes[:(len(f.Nodes)+1)/2] },
+		func(f *cluster.Fault) { f.Nodes = f.Nodes[len(f.Nodes)/2:] },
 	}
 	for _, d := range []time.Duration{10 * time.Millisecond, 100 * time.Millisecond, 500 * time.Millisecond, time.Second} {
 		list = append(list, func(f *cluster.Fault) { lower(&f.ForNs, int64(d)) })

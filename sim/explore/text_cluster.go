@@ -43,9 +43,12 @@ func (p *page) hardware(s *cluster.Schedule, row func(...string)) {
 	n, d := &s.Network, &s.Disk
 	optional(row, "network", reach(n.BaseNs, n.JitterNs), late(n.TailPPM, n.TailNs), chance(n.LossPPM, "lost"),
 		chance(n.DuplicatePPM, "duplicated"), chance(n.ReorderPPM, "reordered"), chance(n.CorruptPPM, "corrupted"),
-		bandwidth(n.BytesPerSecond), size("queues of ", n.QueueBytes))
+		chance(n.SplitPPM, "split"), chance(n.JoinPPM, "joined"), bandwidth(n.BytesPerSecond), size("queues of ", n.QueueBytes))
 	optional(row, "disk", timed("write ", d.WriteNs), timed("sync ", d.SyncNs), timed("each plus up to ", d.JitterNs), late(d.TailPPM, d.TailNs))
 	optional(row, "clocks", timed("wall clocks wrong by up to ", s.Clock.WallSpreadNs), counted("drift up to ", s.Clock.DriftPPM, " ppm"))
+	if s.Locks.SlowPPM > 0 {
+		optional(row, "locks", chance(s.Locks.SlowPPM, "of the places slow"), timed("delays up to ", s.Locks.DelayNs))
+	}
 }
 
 // optional prints a row unless all words are empty.
