@@ -128,13 +128,12 @@ func watchTwice(r *explore.Registry, s cluster.Schedule) (told *story.Story, out
 // unsteady explains a run that differs when it is repeated. An explanation of its violations would not hold
 // for the next run, but their messages may name the cause.
 func (f *explainFlags) unsteady(c *cobra.Command, told *story.Story, out *explore.Outcome, differs string) error {
-	causes := "a clock (time.Now), random numbers,\nthe order in which a map is read, goroutines, and variables that outlive a run"
-	if out.Programs { // their time, random numbers, goroutines and maps are simulated
-		causes = "real files, connections and processes,\nand variables that outlive a run"
-	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "The run is not deterministic: it differs when it is repeated. (%s)\n  %s\n\n"+
-		"Something outside of the simulation has an effect on it. The usual causes are %s.\n", explore.Nondeterminism, differs, causes)
+	fmt.Fprintf(&b, "The run is not deterministic: it differs when it is repeated. (%s)\n  %s\n", explore.Nondeterminism, strings.ReplaceAll(differs, "\n", "\n  "))
+	if !out.Programs { // for these, the difference names its cause
+		b.WriteString("\nSomething outside of the simulation has an effect on it. The usual causes are a clock (time.Now), random numbers,\n" +
+			"the order in which a map is read, goroutines, and variables that outlive a run.\n")
+	}
 	for _, v := range told.Violations {
 		fmt.Fprintf(&b, "\nThe first time, it had this violation of %s:\n  %s\n", v.Oracle, v.Message)
 	}

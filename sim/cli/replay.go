@@ -55,6 +55,9 @@ func newReplay(r *explore.Registry) *cobra.Command {
 			if asJSON {
 				err = printJSON(c.OutOrStdout(), answer)
 			} else {
+				if diverged != nil && r.Difference != nil {
+					fmt.Fprintf(c.OutOrStdout(), "%s\n\n", r.Difference(diverged))
+				}
 				err = printReplay(c.OutOrStdout(), trace, answer)
 			}
 			if err != nil {

@@ -217,6 +217,10 @@ func (f *runFlags) judge(r *explore.Registry, s cluster.Schedule, out *explore.O
 			addViolation(out, explore.Nondeterminism, fmt.Sprintf("the hash was %v in run 1 and %v in run %d", out.Hash, again.Hash, i+1))
 			return Nondeterministic, nil
 		}
+		if how := out.Unlike(again); how != "" {
+			addViolation(out, explore.Nondeterminism, how)
+			return Nondeterministic, nil
+		}
 	}
 	switch {
 	case !out.Passed && f.oracle != "" && !out.Found(f.oracle):

@@ -30,13 +30,13 @@ func (s *Sweep) audit(ctx context.Context, p *process, f *finished) (alive bool)
 	dir := s.folder(f.job)
 	switch {
 	case !alive:
-		failAsNondeterministic(f, "the repeated run failed: "+again.Violations[0].Message)
+		failAsNondeterministic(f, fmt.Sprintf("hash %v, and the repeated run failed: %s", f.out.Hash, again.Violations[0].Message))
 		f.extra = s.keepSchedule(dir, f)
 		return false
-	case again.Hash == f.out.Hash:
+	case f.out.Unlike(again) == "":
 		return true
 	}
-	failAsNondeterministic(f, fmt.Sprintf("%v in the repeated run", again.Hash))
+	failAsNondeterministic(f, f.out.Unlike(again))
 	if s.kept.Add(1) > int64(s.Keep) {
 		f.extra = s.keepSchedule(dir, f)
 		return true
@@ -51,10 +51,11 @@ func (s *Sweep) audit(ctx context.Context, p *process, f *finished) (alive bool)
 // failAsNondeterministic marks a run as failed, because a repetition of it was different. It adds a
 // violation that says so, at the beginning of the run's list of violations.
 func failAsNondeterministic(f *finished, how string) {
+	if len(f.out.Violations) > 0 {
+		how += fmt.Sprintf("; the first run failed with %q", f.out.Violations[0].Message)
+	}
 	f.out.Passed = false
-	f.out.Violations = append([]Violation{{
-		Oracle: Nondeterminism, Message: fmt.Sprintf("hash %v, and %s", f.out.Hash, how),
-	}}, f.out.Violations...)
+	f.out.Violations = append([]Violation{{Oracle: Nondeterminism, Message: how}}, f.out.Violations...)
 }
 
 // Nondeterministic returns the number of runs that were different when they were repeated.
@@ -72,9 +73,17 @@ func (r *Report) Nondeterministic() (n int) {
 // ends the worker, because no other simulation may run in a process after a difference (see
 // Registry.Replay).
 func (s *Sweep) addDivergence(ctx context.Context, p *process, f *finished) (alive bool) {
-	out, alive, err := p.ask(ctx, request{Job: f.job, Replay: filepath.Join(s.folder(f.job), traceName)})
-	if err == nil && alive && out.Oracle() == Nondeterminism {
-		f.out.Violations[0].Message += "; " + out.Violations[0].Message
+	const tries = 8 // a run that does not always repeat may do so by chance
+	for range tries {
+		var out *Outcome
+		var err error
+		if out, alive, err = p.ask(ctx, request{Job: f.job, Replay: filepath.Join(s.folder(f.job), traceName)}); err != nil || !alive {
+			break
+		}
+		if out.Oracle() == Nondeterminism {
+			f.out.Violations[0].Message += "; " + out.Violations[0].Message
+			break
+		}
 	}
 	if alive {
 		p.retire()
@@ -93,10 +102,33 @@ func (r *Registry) Repeat(s cluster.Schedule, trace string, first *Outcome) (dif
 	} else {
 		out, err = r.replayed(job, trace)
 	}
-	if err != nil || out.Hash == first.Hash {
+	switch {
+	case err != nil:
 		return "", err
+	case out.Hash != first.Hash && len(out.Violations) > 0:
+		return out.Violations[0].Message, nil
+	default:
+		return first.Unlike(out), nil
 	}
-	return out.Violations[0].Message, nil
+}
+
+// Unlike says how a repetition of the run differs from it, or returns "". Equal hashes are not enough, because a check
+// may depend on something that the trace does not have.
+func (o *Outcome) Unlike(again *Outcome) string {
+	verdict := func(o *Outcome) string {
+		if o.Passed {
+			return "passed"
+		}
+		return "failed with " + o.Oracle()
+	}
+	switch {
+	case again.Hash != o.Hash:
+		return fmt.Sprintf("hash %v, and %v in the repeated run", o.Hash, again.Hash)
+	case verdict(again) != verdict(o):
+		return fmt.Sprintf("the run %s, and the repeated run %s, although their events are equal", verdict(o), verdict(again))
+	default:
+		return ""
+	}
 }
 
 // replayed repeats the run that a trace file has recorded. If an event differs, the outcome is a
@@ -110,8 +142,7 @@ func (r *Registry) replayed(job Job, path string) (*Outcome, error) {
 	if d == nil || err != nil {
 		return out, err
 	}
-	message := fmt.Sprintf("the first event that differs is %d, recorded: %s, replayed: %s", d.Seq, eventText(d.Recorded), eventText(d.Replayed))
-	return died(job, Nondeterminism, message), nil
+	return died(job, Nondeterminism, r.differs(d)), nil
 }
 
 func eventText(e *sim.Event) string {

@@ -24,6 +24,9 @@ type Registry struct {
 	Standstill time.Duration
 	// Alone is set if a process can make only one run. Further runs have a process of their own.
 	Alone bool
+	// Difference, if it is set, describes the first event that differs when a run is repeated. It is called in
+	// the process of the repeated run, which has stopped at this event.
+	Difference func(*Divergence) string
 }
 
 // Standard returns the registry of cmd/sim.

@@ -100,6 +100,14 @@ type Divergence struct {
 	Replayed *sim.Event  // nil if the replay had ended
 }
 
+// differs describes a divergence that Replay has just returned.
+func (r *Registry) differs(d *Divergence) string {
+	if r.Difference != nil {
+		return r.Difference(d)
+	}
+	return fmt.Sprintf("the first event that differs is %d, recorded: %s, replayed: %s", d.Seq, eventText(d.Recorded), eventText(d.Replayed))
+}
+
 // Replay repeats the run of a trace and compares every event. It returns the outcome of the run, or the
 // first divergence.
 //

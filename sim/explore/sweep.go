@@ -157,7 +157,7 @@ func (s *Sweep) folder(job Job) string {
 }
 
 // keep is called after each run. If a run passed, it is repeated only if it has to be audited. If a
-// run failed, it is repeated to check that the hash is the same, and its schedule is saved. For the
+// run failed, it is repeated to check that the hash and the verdict are the same, and its schedule is saved. For the
 // first s.Keep failures, the trace and the history of the repeated run are saved, too. If a run
 // ended its worker process, the run is not repeated, and only the schedule and the worker's output
 // are saved.
@@ -180,8 +180,8 @@ func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) 
 	switch {
 	case !f.audited && again.Dir != "":
 		f.extra = s.keepSchedule(dir, f)
-	case f.audited && out.Hash != f.out.Hash:
-		failAsNondeterministic(f, fmt.Sprintf("%v in the repeated run", out.Hash))
+	case f.audited && f.out.Unlike(out) != "":
+		failAsNondeterministic(f, f.out.Unlike(out))
 		if again.Dir != "" {
 			return s.addDivergence(ctx, p, f)
 		}
