@@ -20,6 +20,8 @@ func InEvent(dump, root string) string {
 			simulation = g
 		case !g.switched && strings.HasPrefix(g.creator, "iter.Pull"):
 			coroutine = g
+		case strings.HasPrefix(g.creator, module+"simtest.apart"): // the event waits for a check of a test
+			return text(relevant(g.calls))
 		}
 	}
 	if !slices.ContainsFunc(simulation.calls, func(f frame) bool { return strings.HasPrefix(f.function, module+"sim.(*Kernel)") }) {

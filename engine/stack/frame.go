@@ -5,6 +5,7 @@ import (
 	"path"
 	"reflect"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 )
@@ -47,6 +48,9 @@ func (f frame) standard() bool {
 	}
 	// With -trimpath, the names of files do not show which of them belong to the standard library.
 	// But the path of a package outside the standard library usually begins with a domain.
+	if strings.HasSuffix(f.file, "_test.go") || mainModule != "" && strings.HasPrefix(f.file, mainModule+"/") {
+		return false
+	}
 	first, _, nested := strings.Cut(f.function, "/")
 	return !strings.HasPrefix(f.function, "main.") && (!nested || !strings.Contains(first, "."))
 }
@@ -57,6 +61,14 @@ var standardRoot = func() string {
 	pc := reflect.ValueOf(strings.Repeat).Pointer()
 	file, _ := runtime.FuncForPC(pc).FileLine(pc)
 	return strings.TrimSuffix(file, "strings/strings.go")
+}()
+
+// mainModule is the path of the program's own module, which need not have a domain.
+var mainModule = func() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		return info.Main.Path
+	}
+	return ""
 }()
 
 func (f frame) users() bool { return !f.owned() && !f.standard() }

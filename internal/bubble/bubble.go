@@ -77,3 +77,9 @@ func (b *Bubble) serve() {
 		}
 	}
 }
+
+// Seed sets the random numbers that are drawn outside of bubbles, until the next bubble runs.
+func Seed(seed uint64) { set(seed, 0) }
+
+// Inside reports whether the calling goroutine belongs to a bubble.
+func Inside() bool { return id() != 0 }

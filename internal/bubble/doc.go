@@ -4,14 +4,14 @@
 // even deferred calls.
 //
 // A plain bubble does not repeat: select, math/rand, the order of maps and the scheduler are chance, and virtual time
-// stands still while a goroutine waits for a mutex. So this package changes a few lines of Go's runtime and of package
-// sync, for one build: Overlay writes a file for the option -overlay of the go command. The installed Go stays as it
+// stands still while a goroutine waits for a mutex. So this package changes a few lines of Go's runtime and standard
+// library, for one build: Overlay writes a file for the option -overlay of the go command. The installed Go stays as it
 // is. The tag lockstep_bubble must be set as well. The program must then run with Environment, and alone in its
 // process, because channels and timers in package-level variables belong to the bubble that made them.
 //
 // # What is changed
 //
-// patch.go has the lines. In a bubble:
+// The files patch*.go have the lines. In a bubble:
 //
 //   - Random numbers of the runtime come from a stream that the owner seeds: the choice of select, the order of maps,
 //     math/rand and timers for the same moment. Only what a program can notice uses this stream.
@@ -19,4 +19,9 @@
 //   - A sync.Pool has its own items for each bubble, because they may contain channels and timers.
 //   - Real time does not decide which goroutine runs next. After ten seconds without a pause, a goroutine is
 //     interrupted all the same, so that an endless loop can be reported.
+//   - The owner is asked before a goroutine locks a mutex (OnLock), and before it uses the real network, real files,
+//     signals or os.Exit (OnCall).
+//
+// Outside of bubbles, too, each process draws the same random numbers, and the order of a map does not depend on the
+// addresses in its keys.
 package bubble

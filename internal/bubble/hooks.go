@@ -7,7 +7,7 @@ import _ "unsafe" // for go:linkname
 // Built reports whether this program was built with the overlay.
 const Built = true
 
-// These functions are in the overlay: see patch.go.
+// These functions are in the overlay: see patch*.go.
 
 //go:linkname run runtime.lockstepRun
 func run(f func())
@@ -32,3 +32,15 @@ func set(seed uint64, clock int64)
 //
 //go:linkname OnPanic runtime.lockstepOnPanic
 func OnPanic(f func(value any))
+
+// OnCall sets the function that is called when a goroutine of a bubble reaches beyond it. If the function takes the
+// call, the call is not carried out, and returns the error.
+//
+//go:linkname OnCall runtime.lockstepOnCall
+func OnCall(f func(call Call, name string, args []any) (taken bool, err error))
+
+// OnLock sets the function that a goroutine of a bubble calls before it locks a mutex. The function gets the place of
+// the lock in the code, and whether the goroutine holds another mutex.
+//
+//go:linkname OnLock runtime.lockstepOnLock
+func OnLock(f func(pc uintptr, holding bool))

@@ -16,3 +16,9 @@ func set(uint64, int64) { panic(missing) }
 
 // OnPanic needs the overlay.
 func OnPanic(func(any)) { panic(missing) }
+
+// OnCall needs the overlay.
+func OnCall(func(call Call, name string, args []any) (taken bool, err error)) { panic(missing) }
+
+// OnLock needs the overlay.
+func OnLock(func(pc uintptr, holding bool)) { panic(missing) }

@@ -1,18 +1,7 @@
 package bubble
 
-import (
-	"encoding/json"
-	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
-)
-
-// edit replaces one piece of a file of the installed Go. An empty `old` appends.
-type edit struct{ file, old, new string }
-
-// edits are the changes. Each old piece must be in its file exactly once. They fit Go 1.26 and 1.27.
-var edits = []edit{
+// schedulerEdits make the order of goroutines, their timers and their random numbers depend on the seed alone.
+var schedulerEdits = []edit{
 	{"runtime/synctest.go", "", `
 //go:linkname lockstepRun
 func lockstepRun(f func()) { synctestRun(f) }
@@ -36,17 +25,40 @@ func lockstepChange(to uintptr) {
 func lockstepNextTimer() int64 { return getg().bubble.timers.wakeTime() }
 
 var (
-	lockstepState uint64 // of the random numbers
-	lockstepClock int64  // the clock of the bubble that runs shows at least this time
+	lockstepState    uint64 // of the random numbers in bubbles
+	lockstepOutside  uint64 // of those outside
+	lockstepPointers uint64 // of the numbers that stand for pointers in maps
+	lockstepClock    int64  // the clock of the bubble that runs shows at least this time
 )
 
 //go:linkname lockstepSet
-func lockstepSet(seed uint64, clock int64) { lockstepState, lockstepClock = seed, clock }
+func lockstepSet(seed uint64, clock int64) {
+	lockstepState, lockstepClock = seed, clock
+	lockstepOutside, lockstepPointers = ^seed, seed^0x5555555555555555
+}
+
+func LockstepSeed(name string) {
+	seed := uint64(0)
+	for _, c := range name {
+		seed ^= uint64(c)
+		seed = lockstepNext(&seed)
+	}
+	lockstepSet(seed, lockstepClock)
+}
+
+func LockstepRead(b []byte) {
+	for i := range b {
+		b[i] = byte(rand())
+	}
+}
 
 //go:nosplit
-func lockstepRand() uint64 {
-	lockstepState += 0x9e3779b97f4a7c15
-	z := lockstepState
+func lockstepRand() uint64 { return lockstepNext(&lockstepState) }
+
+//go:nosplit
+func lockstepNext(state *uint64) uint64 {
+	*state += 0x9e3779b97f4a7c15
+	z := *state
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9
 	z = (z ^ (z >> 27)) * 0x94d049bb133111eb
 	return z ^ (z >> 31)
@@ -83,7 +95,13 @@ func lockstepOnPanic(f func(any)) { lockstepPanicked = f }
 	// The hash function of maps, and so their order, is the same in each process.
 	{"runtime/rand.go", "	globalRand.state.Init(*seed)", "	for i := range seed {\n		seed[i] = byte(i) + 1\n	}\n	globalRand.state.Init(*seed)"},
 	// math/rand, and where the iteration over a map begins.
-	{"runtime/rand.go", "	mp := getg().m\n	c := &mp.chacha8", "	mp := getg().m\n	if g := mp.curg; g != nil && g == getg() && g.bubble != nil {\n		return lockstepRand()\n	}\n	c := &mp.chacha8"},
+	{"runtime/rand.go", "	mp := getg().m\n	c := &mp.chacha8", "	mp := getg().m\n	if g := mp.curg; g != nil && g == getg() {\n		if g.bubble != nil {\n			return lockstepRand()\n		}\n		return lockstepNext(&lockstepOutside)\n	}\n	c := &mp.chacha8"},
+	// Outside of bubbles, each process draws the same numbers, also from crypto/rand. They begin anew for each test,
+	// because the flags of a process decide how many were drawn before. Temporary files still need names of their own.
+	{"crypto/internal/sysrand/rand.go", "func Read(b []byte) {\n", "func Read(b []byte) {\n	lockstepRuntime.LockstepRead(b)\n	return\n"},
+	{"testing/testing.go", "	t.resetRaces()\n	fn(t)\n", "	t.resetRaces()\n	if !t.isSynctest {\n		lockstepRuntime.LockstepSeed(t.name)\n	}\n	fn(t)\n"},
+	{"os/tempfile.go", "uint32(runtime_rand())", "uint32(runtime_rand()) + uint32(lockstepPID)*2654435761"},
+	{"os/proc.go", "", "\nvar lockstepPID = syscall.Getpid()\n"},
 	// Which of several ready cases a select takes, and which of several timers for the same moment fires first.
 	{"runtime/select.go", "j := cheaprandn(uint32(norder + 1))", "j := lockstepRandn(uint32(norder + 1))"},
 	{"runtime/time.go", "t.rand = cheaprand()", "t.rand = lockstepRandn(1 << 31)"},
@@ -170,42 +188,4 @@ func (p *Pool) lockstepGet(id uint64) any {
 	return x
 }
 `},
-}
-
-// Overlay writes changed copies of some files of the Go installation goroot to the folder dir, and returns the file
-// for the option -overlay of the go command.
-func Overlay(goroot, dir string) (string, error) {
-	texts, replace := map[string]string{}, map[string]string{}
-	for _, e := range edits {
-		path := filepath.Join(goroot, "src", filepath.FromSlash(e.file))
-		text, known := texts[path]
-		if !known {
-			b, err := os.ReadFile(path)
-			if err != nil {
-				return "", err
-			}
-			text = string(b)
-		}
-		if e.old == "" {
-			text += e.new
-		} else if n := strings.Count(text, e.old); n != 1 {
-			return "", fmt.Errorf("this release of Go is not supported yet: %s has the line %q %d times", e.file, strings.TrimSpace(e.old), n)
-		} else {
-			text = strings.Replace(text, e.old, e.new, 1)
-		}
-		texts[path] = text
-	}
-	for path, text := range texts {
-		copied := filepath.Join(dir, strings.ReplaceAll(strings.TrimPrefix(path, filepath.Join(goroot, "src")), string(filepath.Separator), "_"))
-		if err := os.WriteFile(copied, []byte(text), 0o644); err != nil {
-			return "", err
-		}
-		replace[path] = copied
-	}
-	b, err := json.MarshalIndent(map[string]any{"Replace": replace}, "", "\t")
-	if err != nil {
-		return "", err
-	}
-	file := filepath.Join(dir, "overlay.json")
-	return file, os.WriteFile(file, b, 0o644)
 }
