@@ -5,40 +5,18 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/bubble"
 )
-
-// again builds the test once more, so that programs repeat exactly, and runs it.
-func again(t *testing.T) {
-	t.Helper()
-	binary, err := built(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	go keep(t.Context(), binary, keptFor/4)
-	args := []string{"-test.run=" + onlyThis(t), "-test.timeout=0", "-test.v=" + fmt.Sprint(testing.Verbose()), "-test.short=" + fmt.Sprint(testing.Short())}
-	c := exec.CommandContext(t.Context(), binary, append(args, flag.Args()...)...)
-	c.Env = append(os.Environ(), bubble.Environment...)
-	// Each seed has a process of its own, and with the race detector, each would wait for a second when it ends.
-	c.Env = append(c.Env, "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
-	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
-	if err := c.Run(); err != nil {
-		t.Fatalf("the simulation has failed: %v", err)
-	}
-}
 
 // built returns the test of this process, built with the overlay of package bubble. It is kept for the next time.
 func built(ctx context.Context) (string, error) {
@@ -66,6 +44,15 @@ func built(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer end()
+	if os.Chtimes(binary, now, now) == nil { // another test of this binary has built it meanwhile
+		return binary, nil
+	}
+	leftovers, _ := filepath.Glob(filepath.Join(cache, "build-*")) // of tests that were killed
+	for _, old := range leftovers {
+		if info, err := os.Stat(old); err == nil && time.Since(info.ModTime()) > time.Hour {
+			_ = os.RemoveAll(old)
+		}
+	}
 	dir, err := os.MkdirTemp(cache, "build-")
 	if err != nil {
 		return "", err
@@ -173,9 +160,11 @@ func tellAfter(d time.Duration, doing string) *time.Timer {
 	return time.AfterFunc(d, func() { fmt.Fprintln(os.Stderr, "simtest:", doing) })
 }
 
-// build builds the test in the present folder with the overlay of package bubble.
+// build builds the test with the overlay of package bubble.
 func build(ctx context.Context, dir, binary string) error {
-	env, err := exec.CommandContext(ctx, "go", "env", "GOROOT", "GOMODCACHE", "GOVERSION").Output()
+	ask := exec.CommandContext(ctx, "go", "env", "GOROOT", "GOMODCACHE", "GOVERSION")
+	ask.Dir = startDir
+	env, err := ask.Output()
 	if err != nil {
 		return fmt.Errorf("a simulation builds the test again, so it needs the go command: %w", err)
 	}
@@ -188,23 +177,14 @@ func build(ctx context.Context, dir, binary string) error {
 	if err != nil {
 		return err
 	}
-	tags, args := bubble.Tag, []string{"test", "-c", "-vet=off", "-overlay", overlay, "-o", binary}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			switch {
-			case s.Key == "-tags":
-				tags += "," + s.Value
-			case s.Key == "-race" && s.Value == "true":
-				args = append(args, "-race")
-			}
-		}
-	}
-	defer tellAfter(slowBuild, "compiling Go's standard library for simulations; this takes some minutes the first time").Stop()
-	c := exec.CommandContext(ctx, command, append(args, "-tags", tags, ".")...)
-	c.Env = append(os.Environ(), "GOROOT="+goroot, "GOTOOLCHAIN=local")
-	out, err := c.CombinedOutput()
-	if err != nil {
-		return errors.Join(fmt.Errorf("the test cannot be built for the simulation: %w", err), errors.New(string(bytes.TrimSpace(out))))
+	defer tellAfter(slowBuild, "compiling the test for the simulation, together with Go's standard library; this takes some minutes the first time").Stop()
+	flags, settings := buildSettings()
+	c := exec.CommandContext(ctx, command, slices.Concat([]string{"test", "-c", "-vet=off", "-overlay", overlay, "-o", binary}, flags, []string{"."})...)
+	c.Env = slices.Concat(os.Environ(), settings, []string{"GOROOT=" + goroot, "GOTOOLCHAIN=local", "GOTMPDIR=" + dir})
+	var out bytes.Buffer
+	c.Dir, c.Stdout, c.Stderr = startDir, &out, &out
+	if err := runGroup(c); err != nil {
+		return fmt.Errorf("the test cannot be built for the simulation: %w\n%s", err, bytes.TrimSpace(out.Bytes()))
 	}
 	return nil
 }

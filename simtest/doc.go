@@ -42,4 +42,6 @@
 // Every run also checks without your help that all copies of the state are equal, that no acknowledged command
 // is lost, that a read sees each command that was acknowledged before it, and that Apply gives the same result
 // when it is repeated. The last check names a clock, random numbers and the order of maps as the likely cause.
+//
+// Programs and checks may use the methods of testing.T, and libraries that call them. Such a failure fails its seed.
 package simtest

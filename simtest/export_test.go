@@ -11,7 +11,7 @@ import (
 func Simulated(t *testing.T) bool {
 	t.Helper()
 	if !bubble.Built {
-		again(t)
+		call{t: t}.runBuilt()
 	}
 	return bubble.Built
 }

@@ -23,7 +23,7 @@ import (
 // The names under which failures are reported.
 const (
 	Invariant     = "invariant"     // a check of Run.Always or Run.Finally
-	Program       = "program"       // Run.Errorf
+	Program       = "program"       // Run.Errorf, or a method of testing.T in a program
 	Deterministic = "deterministic" // Apply gives different results for the same command
 	Fresh         = "fresh"         // a request did not see a command that was acknowledged before
 )
@@ -31,15 +31,19 @@ const (
 // endTime is how long a program may run after the end of its context.
 const endTime = 10 * time.Second
 
+// mostFailures limits the failures that are reported for one run.
+const mostFailures = 20
+
 // tick is how precise the timers of programs are. Requests and answers do not wait for a tick.
 const tick = 5 * time.Millisecond
 
 // load runs the programs on the machines of the nodes. It implements cluster.Workload.
 type load[S lockstep.State[C, R], C, R any] struct {
-	t    *testing.T
-	w    cluster.World
-	kind *replicated.Kind[S, C, R]
-	run  *Run[S, C, R]
+	t        *testing.T
+	asserted *assertions
+	w        cluster.World
+	kind     *replicated.Kind[S, C, R]
+	run      *Run[S, C, R]
 
 	programs []*program // those that run now
 	crashed  []*program
@@ -57,16 +61,30 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	copiedFor    C
 }
 
-func newLoad[S lockstep.State[C, R], C, R any](t *testing.T, w cluster.World, kind *replicated.Kind[S, C, R], run *Run[S, C, R]) *load[S, C, R] {
-	return &load[S, C, R]{t: t, w: w, kind: kind, run: run, reported: map[string]bool{}, acknowledged: map[env.GroupID]uint64{}}
+func newLoad[S lockstep.State[C, R], C, R any](t *testing.T, asserted *assertions, w cluster.World, kind *replicated.Kind[S, C, R], run *Run[S, C, R]) *load[S, C, R] {
+	return &load[S, C, R]{t: t, asserted: asserted, w: w, kind: kind, run: run, reported: map[string]bool{}, acknowledged: map[env.GroupID]uint64{}}
 }
 
 // fail reports a failure. The same one is reported only once, because an invariant that does not hold usually
 // fails again after each command.
 func (l *load[S, C, R]) fail(oracle, message string) {
-	if key := oracle + message; !l.over && !l.reported[key] && len(l.reported) < 20 {
+	if key := oracle + message; !l.over && !l.reported[key] && len(l.reported) < mostFailures {
 		l.reported[key] = true
 		l.w.Violate(oracle, message, l.wrongClocks())
+	}
+}
+
+// judge calls a check of the test, and reports its failure.
+func (l *load[S, C, R]) judge(oracle string, check func() error) {
+	if err := l.asserted.check(check); err != nil {
+		l.fail(oracle, err.Error())
+	}
+}
+
+// collect reports the failure that `who` has reported to the testing.T, if any.
+func (l *load[S, C, R]) collect(who func() string) {
+	if text, failed := l.asserted.take(); failed {
+		l.fail(Program, who()+": "+text)
 	}
 }
 
@@ -123,6 +141,7 @@ func (l *load[S, C, R]) tick() {
 		}
 		for _, f := range l.run.programs {
 			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: l.w.Kernel().Now(), seen: l.w.Kernel().Now()}
+			p.ran = func() { l.collect(func() string { return fmt.Sprint("a program on node ", node) }) }
 			l.started++
 			l.programs = append(l.programs, p)
 			p.start(l.t, func(ctx context.Context) { f(ctx, lockstep.Attach(l.kind, host[S, C, R]{p, l})) })
@@ -206,14 +225,13 @@ func (l *load[S, C, R]) Counts() cluster.OpCounts { return l.counts }
 
 // Judge implements cluster.Judge. It makes the final checks on each copy of the state.
 func (l *load[S, C, R]) Judge() []checker.Violation {
+	l.collect(func() string { return "the state" })
 	for _, part := range l.w.Topology().Partitions {
 		for _, m := range l.w.Machines(part.Group) {
 			s := m.(*replicated.Machine[S, C, R]).User()
 			l.check(s)
 			for _, f := range l.run.finally {
-				if err := f(s); err != nil {
-					l.fail(Invariant, err.Error())
-				}
+				l.judge(Invariant, func() error { return f(s) })
 			}
 		}
 	}
@@ -230,9 +248,7 @@ func (l *load[S, C, R]) End() {
 
 func (l *load[S, C, R]) check(s S) {
 	for _, f := range l.run.always {
-		if err := f(s); err != nil {
-			l.fail(Invariant, err.Error())
-		}
+		l.judge(Invariant, func() error { return f(s) })
 	}
 }
 
@@ -292,6 +308,7 @@ func (l *load[S, C, R]) after(s S, command C, r R, err error) {
 			l.fail(Deterministic, fmt.Sprintf("Apply was called twice for the command %+v, on equal states, and %s. The usual causes are a clock (time.Now), random numbers, the order in which a map is read, a variable outside of the state, or a pointer to a field or to an element of a slice (see lockstep.State)", command, what))
 		}
 	}
+	l.collect(func() string { return "Apply" })
 	l.check(s)
 }
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestFirstTestOfTheManual runs the first test of docs/simulating.md in a module of its own, as a new user does. It
-// must fail as the page says.
-func TestFirstTestOfTheManual(t *testing.T) {
+// newModule returns the folder of a user's module, which has one file with tests.
+func newModule(t *testing.T, test string) string {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("builds a module")
 	}
@@ -18,27 +18,37 @@ func TestFirstTestOfTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read := func(name string) string {
-		b, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(b)
-	}
-	_, page, _ := strings.Cut(read("docs/simulating.md"), "```go\n")
-	code, _, _ := strings.Cut(page, "```")
-	_, requirements, _ := strings.Cut(read("go.mod"), "\n") // without the name of the module
+	_, requirements, _ := strings.Cut(readOwn(t, "go.mod"), "\n") // without the name of the module
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod": "module example.com/counter\n" + requirements +
 			"\nrequire github.com/lockstep-log/lockstep v0.0.0\nreplace github.com/lockstep-log/lockstep => " + root + "\n",
-		"go.sum":          read("go.sum"),
-		"counter_test.go": code,
+		"go.sum":          readOwn(t, "go.sum"),
+		"counter_test.go": test + "\n// " + dir + "\n", // no cache may know the test
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return dir
+}
+
+// readOwn returns a file of this repository.
+func readOwn(t *testing.T, name string) string {
+	t.Helper()
+	b, err := os.ReadFile(filepath.Join("..", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+// TestFirstTestOfTheManual runs the first test of docs/simulating.md in a module of its own, as a new user does. It
+// must fail as the page says.
+func TestFirstTestOfTheManual(t *testing.T) {
+	_, page, _ := strings.Cut(readOwn(t, "docs/simulating.md"), "```go\n")
+	code, _, _ := strings.Cut(page, "```")
+	dir := newModule(t, code)
 	c := exec.CommandContext(t.Context(), "go", "test", "-mod=mod", ".")
 	c.Dir = dir
 	out, err := c.CombinedOutput()

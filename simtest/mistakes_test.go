@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
 	"sync"
 	"testing"
@@ -70,6 +71,14 @@ func TestFlawed(t *testing.T) {
 				go mu.Lock()
 				time.Sleep(time.Second) // the clock never reaches the end, because a goroutine waits for the mutex
 			}
+			_, stop := signal.NotifyContext(ctx, os.Interrupt) // it must do no harm
+			defer stop()
+			switch time.Sleep(time.Second); os.Getenv(flaw) {
+			case "errorf":
+				t.Errorf("my assertion")
+			case "fatal":
+				t.Fatal("my assertion")
+			}
 			for ctx.Err() == nil {
 				_, _ = node.Propose(ctx, "", 1)
 				time.Sleep(50 * time.Millisecond)
@@ -78,6 +87,15 @@ func TestFlawed(t *testing.T) {
 		run.Always(func(c *counter) error {
 			if os.Getenv(flaw) == "invariant" && c.sum > 10 {
 				return errors.New("the sum is more than ten")
+			}
+			if os.Getenv(flaw) == "require" && c.sum > 10 {
+				t.Fatalf("my assertion")
+			}
+			return nil
+		})
+		run.Finally(func(*counter) error {
+			if os.Getenv(flaw) == "final" {
+				t.Error("my assertion")
 			}
 			return nil
 		})
@@ -96,6 +114,10 @@ func TestMistakesGetTheirName(t *testing.T) {
 		"mutex":     "hold a mutex",
 		"parallel":  "remove t.Parallel",
 		"invariant": "the sum is more than ten",
+		"errorf":    "a program on node 1: mistakes_test.go:",
+		"fatal":     "my assertion",
+		"require":   "my assertion",
+		"final":     "my assertion",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -107,5 +129,14 @@ func TestMistakesGetTheirName(t *testing.T) {
 			}
 			t.Logf("%s", out)
 		})
+	}
+}
+
+// TestAssertionsFailASweep checks that a worker process does not keep a failure to itself.
+func TestAssertionsFailASweep(t *testing.T) {
+	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFlawed$", "sweep", "--seeds", "1..1", "--artefacts", t.TempDir())
+	c.Env = append(os.Environ(), flaw+"=errorf")
+	if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), "FAIL seed=1") || !strings.Contains(string(out), "my assertion") {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

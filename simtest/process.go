@@ -28,6 +28,9 @@ type process struct {
 	timer   env.Timer
 	next    time.Duration // when the timer fires, by the clock of the bubble; negative if it does not
 	dead    bool
+
+	signals subscriptions
+	saidIn  uint64 // the last turn in which the program has logged something
 }
 
 func (w *World) newProcess(m *Machine, boot uint64, clock env.Clock, do func(func())) *process {
@@ -67,7 +70,7 @@ func (p *process) turn() {
 	})
 	p.w.running = nil
 	p.plan(next)
-	p.w.ran()
+	p.w.ran(p)
 }
 
 // plan sets the timer for the next turn.

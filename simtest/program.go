@@ -33,6 +33,8 @@ type program struct {
 	node   env.NodeID
 	boot   uint64 // the process of the node to which the program belongs
 
+	ran func() // is called whenever the program has run
+
 	commands chan command
 	idle     chan struct{} // the goroutines of the program wait again
 	ended    atomic.Bool   // the user's function has returned
@@ -145,6 +147,7 @@ func (p *program) run(do func()) {
 			panic(standstill())
 		}
 	})
+	p.ran()
 }
 
 // take passes the requests of the program to the simulation.

@@ -15,11 +15,16 @@ import (
 // clients and checks to the world.
 func Programs(t *testing.T, prepare func(*World)) {
 	t.Helper()
-	if !bubble.Built {
-		again(t)
+	c, chosen := newCall(t)
+	if !chosen {
 		return
 	}
-	world := new(World) // only the first run in a process uses it
+	if !bubble.Built {
+		c.again()
+		return
+	}
+	world := &World{t: t} // only the first run in a process uses it
+	bubble.Seed(uint64(c.number))
 	prepare(world)
 	if len(world.machines)+len(world.clients) == 0 {
 		world.mistake("there are no programs: add them with World.Machine and World.Client")
@@ -33,12 +38,21 @@ func Programs(t *testing.T, prepare func(*World)) {
 			return nil
 		})
 	}
-	simulate(t, &explore.Registry{
-		Scenarios: []scenarios.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: world.schedule}},
+	var stop func()
+	world.asserted, stop = watch(t)
+	defer stop()
+	schedule := func(seed uint64) cluster.Schedule {
+		s := world.schedule(seed)
+		s.Locks = drawLocks(seed)
+		return s
+	}
+	c.simulate(&explore.Registry{
+		Scenarios: []scenarios.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: schedule}},
 		Options: cluster.Options{NewGuests: func(s cluster.World) cluster.Guests {
 			cryptotest.SetGlobalRandom(t, s.Kernel().Seed())
 			return world.newGuests(s)
 		}},
-		Alone: true,
+		Alone:      true,
+		Difference: world.difference,
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"os/signal"
 	"testing"
 	"time"
 
@@ -45,8 +47,8 @@ func (r *Run[S, C, R]) Now() time.Time { return began.Add(time.Duration(r.load.w
 // began is the time at which the clock of each bubble of testing/synctest begins.
 var began = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Errorf reports a failure, and the run goes on. Programs and checks call it in place of the methods of
-// testing.T.
+// Errorf reports a failure, and the run goes on. In programs and checks, the methods of testing.T do the
+// same.
 func (r *Run[S, C, R]) Errorf(format string, args ...any) {
 	r.load.fail(Program, fmt.Sprintf(format, args...))
 }
@@ -55,6 +57,10 @@ func (r *Run[S, C, R]) Errorf(format string, args ...any) {
 // adds programs and checks to the run.
 func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() S, prepare func(*Run[S, C, R])) {
 	t.Helper()
+	c, chosen := newCall(t)
+	if !chosen {
+		return
+	}
 	kind, err := replicated.NewKind(newState, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -62,14 +68,29 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 	var current *load[S, C, R]
 	kind.Before = func(s S, c C) { current.before(s, c) }
 	kind.After = func(s S, c C, r R, err error) { current.after(s, c, r, err) }
-	simulate(t, &explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
+	startSignals()
+	asserted, stop := watch(t)
+	defer stop()
+	c.simulate(&explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
 		NewMachine: kind.NewMachine,
 		NewWorkload: func(w cluster.World) cluster.Workload {
 			run := &Run[S, C, R]{Rand: rand.New(w.Kernel().Rand("simtest", 0))}
-			current = newLoad(t, w, kind, run)
+			asserted.begin()
+			current = newLoad(t, asserted, w, kind, run)
 			run.load = current
-			prepare(run)
+			current.judge(Program, func() error {
+				prepare(run)
+				return nil
+			})
 			return current
 		},
 	}})
+}
+
+// startSignals starts the goroutines of package signal. If a program started them, they would belong to its bubble, and
+// the first use from elsewhere would end the whole process.
+func startSignals() {
+	c := make(chan os.Signal, 1)
+	signal.Notify(c, os.Interrupt)
+	signal.Stop(c)
 }

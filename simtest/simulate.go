@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -27,19 +26,18 @@ const (
 	shortSeeds = 3
 )
 
-// onlyThis returns a value for the option -test.run that chooses this test.
-func onlyThis(t *testing.T) string {
-	return "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
-}
-
 // simulate runs the seeds, or the command of the simulator that follows -args.
-func simulate(t *testing.T, r *explore.Registry) {
+func (c call) simulate(r *explore.Registry) {
+	t := c.t
 	t.Helper()
 	beAlone(t)
+	c.reach()
+	inputs, done := collectInputs(t)
+	defer done()
+	defer setenv(inputsVariable, inputs)() // for the workers
+	defer setenv(callVariable, c.String())()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // with more than one processor, the order of goroutines would be chance
-	only := onlyThis(t)
-	explore.SelfArgs = []string{"-test.run=" + only, "-test.timeout=0"}
-	cli.Program = "go test -v -run '" + only + "' . -args"
+	explore.SelfArgs, cli.Program = c.args(), c.command()
 	args := flag.Args()
 	switch {
 	case len(args) == 0 && os.Getenv("SIM_SEEDS") != "":
@@ -55,12 +53,20 @@ func simulate(t *testing.T, r *explore.Registry) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1) //nolint:forbidigo // the process is a worker, whose output must not end with that of a test
 		}
+		flushInputs()
 		os.Exit(0) //nolint:forbidigo // see above
 	default:
 		if code := cli.Run(t.Context(), *r, args, os.Stdin, os.Stdout, os.Stderr); code != cli.Passed {
 			t.Fatalf("%s ended with exit code %d", strings.Join(args, " "), code)
 		}
 	}
+}
+
+// setenv sets an environment variable until `restore` is called. With t.Setenv, it would stay for the next call of the test.
+func setenv(name, value string) (restore func()) {
+	old := os.Getenv(name)
+	_ = os.Setenv(name, value) // the name is valid
+	return func() { _ = os.Setenv(name, old) }
 }
 
 // beAlone ends the test if it may run together with others. They would draw random numbers from the simulation,
@@ -150,6 +156,8 @@ func explain(t *testing.T, r *explore.Registry, s cluster.Schedule, out *explore
 		}
 		return text.String()
 	}
-	cli.Run(context.WithoutCancel(t.Context()), *r, []string{"explain", "--seed", fmt.Sprint(s.Seed)}, strings.NewReader(""), &text, &errs)
+	if cli.Run(context.WithoutCancel(t.Context()), *r, []string{"explain", "--seed", fmt.Sprint(s.Seed)}, strings.NewReader(""), &text, &errs) != cli.Violated {
+		return fmt.Sprintf("%s\nIt does not always fail in the same way.\n%s%s", out.Violations[0].Message, text.String(), errs.String())
+	}
 	return text.String() + errs.String()
 }

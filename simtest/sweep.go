@@ -48,7 +48,7 @@ func runApart(t *testing.T, r *explore.Registry) {
 	t.Helper()
 	dir, _ := outputs(t)
 	s := explore.Sweep{
-		Registry: r, Scenarios: r.Names()[:1], From: 1, To: usualSeeds, Artefacts: dir, MaxFailures: 1, Keep: 1, Audit: explore.AuditAll / 5,
+		Registry: r, Scenarios: r.Names()[:1], From: 1, To: usualSeeds, Artefacts: dir, MaxFailures: 1, Keep: usualSeeds, Audit: explore.AuditAll / 5,
 		Pool: explore.Pool{Command: explore.SelfCommand, Workers: runtime.NumCPU(), Budget: explore.DefaultBudget()},
 	}
 	if testing.Short() {
@@ -72,7 +72,11 @@ func runApart(t *testing.T, r *explore.Registry) {
 func smallest(t *testing.T, r *explore.Registry, dir string, f *explore.Failure) string {
 	t.Helper()
 	if f.Oracle == explore.Nondeterminism {
-		return fmt.Sprintf("seed %d differs when it is repeated (nondeterminism): %s\nThe usual causes are real files, connections and processes, and variables that outlive a run. In simulated programs, time, random numbers and the order of goroutines and maps are no causes.", f.Seed, f.Message)
+		text := fmt.Sprintf("seed %d differs when it is repeated (nondeterminism): %s", f.Seed, f.Message)
+		if r.Difference == nil {
+			text += "\nThe usual causes are a clock (time.Now) in Apply, random numbers, the order of a map, a select with several ready cases, and variables that outlive a run."
+		}
+		return text
 	}
 	if slices.Contains([]string{explore.Crash, explore.Hang, explore.Memory}, f.Oracle) {
 		// Each run of a search would end its process or take long. The report has the stack.
@@ -90,6 +94,8 @@ func smallest(t *testing.T, r *explore.Registry, dir string, f *explore.Failure)
 	}
 	text.Reset()
 	errs.Reset()
-	cli.Run(t.Context(), *r, args, strings.NewReader(""), &text, &errs)
+	if cli.Run(t.Context(), *r, args, strings.NewReader(""), &text, &errs) != cli.Violated {
+		return fmt.Sprintf("seed %d fails, but not always in the same way: %s\n%s%s", f.Seed, f.Message, text.String(), errs.String())
+	}
 	return fmt.Sprintf("seed %d fails:\n%s%s", f.Seed, text.String(), errs.String())
 }

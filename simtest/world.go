@@ -1,21 +1,17 @@
 package simtest
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"log"
+	"os"
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/bubble"
+	"github.com/lockstep-log/lockstep/internal/schedule"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -29,7 +25,12 @@ type World struct {
 	faults   []string
 	lasts    time.Duration
 	mistakes []error // in how the world was prepared
+	real     reality
 
+	t        *testing.T
+	asserted *assertions
+	slow     *slowPlaces
+	said     map[netmodel.Addr]string // the last line in the log of each machine
 	sim      cluster.World
 	running  *process // the one that runs now
 	reported map[string]bool
@@ -51,6 +52,9 @@ type final struct {
 // Machine adds a machine that may fail, and its program. The program begins again after each failure, and one second
 // after it has returned.
 func (w *World) Machine(name string, program func(*Machine) error) {
+	if len(w.machines) == schedule.MaxMachines {
+		w.mistake("there can be at most %d machines that may fail; clients do not count", schedule.MaxMachines)
+	}
 	w.machines = append(w.machines, w.newMachine(name, netmodel.Addr(len(w.machines)+1), program))
 }
 
@@ -134,22 +138,32 @@ func (w *World) fail(oracle, message string) {
 }
 
 func (w *World) failWith(oracle, message, details string) {
-	if key := oracle + message; !w.reported[key] && len(w.reported) < 20 {
+	if key := oracle + message; !w.reported[key] && len(w.reported) < mostFailures {
+		if len(w.reported) == 0 { // a run that only sometimes fails must differ in its trace
+			w.sim.Record(0, failed, nil)
+			message = strings.TrimSpace(message + "\n" + w.slow.String())
+		}
 		w.reported[key] = true
 		w.sim.Violate(oracle, message, details)
 	}
 }
 
 // ran is called whenever a program has run, and all programs wait.
-func (w *World) ran() {
+func (w *World) ran(p *process) {
 	w.garbage.Collect()
+	w.t.Failed() // lets package testing report a data race
+	if text, failed := w.asserted.take(); failed {
+		w.fail(Program, p.m.name+": "+text)
+	} else {
+		p.says(text)
+	}
 	if len(w.always) == 0 {
 		return
 	}
 	w.mu.Unlock()
 	defer w.mu.Lock()
 	for _, c := range w.always {
-		if err := c.f(); err != nil {
+		if err := w.asserted.check(c.f); err != nil {
 			w.mu.Lock()
 			w.fail(Invariant, c.name+": "+err.Error())
 			w.mu.Unlock()
@@ -161,208 +175,14 @@ func (w *World) ran() {
 type output struct{ w *World }
 
 func (o output) Write(b []byte) (int, error) {
+	if !bubble.Inside() { // a check, or the test itself
+		return os.Stderr.Write(b)
+	}
 	w := o.w
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p := w.running; p != nil {
-		w.sim.Record(p.m.addr, logged, b)
-		p.m.tell(cluster.MarkLogged, string(b))
-	}
+	p := w.running
+	p.says(string(b))
+	w.sim.Record(p.m.addr, logged, b)
 	return len(b), nil
-}
-
-// logged is the number of the trace event for a line in a program's log, the only event that this
-// package adds.
-const logged = 1
-
-// guests implements cluster.Guests.
-type guests struct{ *World }
-
-func (w *World) newGuests(s cluster.World) cluster.Guests {
-	w.sim, w.reported, w.garbage = s, map[string]bool{}, bubble.NewGarbage()
-	bubble.OnPanic(w.panicked)
-	w.mu.Lock()
-	log.SetOutput(output{w})
-	return guests{w}
-}
-
-// on calls f for a machine. A schedule may have more machines than the world, because it has at least one.
-func (g guests) on(node env.NodeID, f func(*Machine)) {
-	if int(node) <= len(g.machines) {
-		f(g.machines[node-1])
-	}
-}
-
-func (g guests) Boot(node env.NodeID, e env.Env) { g.on(node, func(m *Machine) { g.boot(m, node, e) }) }
-
-func (g guests) boot(m *Machine, node env.NodeID, e env.Env) {
-	m.boots++
-	m.start(e, func(f func()) { g.sim.Do(node, f) }, func(err error) { g.sim.Exit(node, err) })
-}
-
-func (g guests) Kill(node env.NodeID) { g.on(node, func(m *Machine) { m.ahead = m.process.kill() }) }
-func (g guests) Stop(node env.NodeID) { g.on(node, (*Machine).stop) }
-func (g guests) Tick(node env.NodeID) { g.on(node, func(m *Machine) { m.process.tick() }) }
-
-func (g guests) Names() cluster.Names { return g.names() }
-func (g guests) Goroutines() string   { return g.goroutines() }
-func (g guests) Lasts() time.Duration { return g.lasts }
-
-// Start begins the clients.
-func (g guests) Start() {
-	for _, m := range g.clients {
-		g.startClient(m, func(err error) {
-			if err != nil && !errors.Is(err, errPanic) { // a panic is a failure already
-				g.fail(Program, fmt.Sprintf("%s has failed: %v", m.name, err))
-			}
-		})
-	}
-}
-
-func (g guests) startClient(m *Machine, ended func(error)) {
-	m.running = true
-	m.tell(cluster.MarkServes, "")
-	do := func(f func()) { f() }
-	disk := diskmodel.New(g.sim.Kernel(), uint64(m.addr), diskmodel.DefaultConfig()).MountProgram(do)
-	m.start(env.Env{Clock: trueClock{g.sim.Kernel()}, Disk: disk}, do, func(err error) {
-		m.running = false
-		m.process.kill() // with the goroutines that it has left behind
-		g.sim.Net().Close(env.NodeID(m.addr))
-		m.tell(cluster.MarkStopped, errorText(err))
-		ended(err)
-		if g.closing {
-			g.finals()
-		}
-	})
-}
-
-// Close ends the contexts of the clients.
-func (g guests) Close() {
-	if g.closing {
-		return
-	}
-	g.closing = true
-	for _, m := range g.clients {
-		if m.running {
-			m.stop()
-		}
-	}
-	g.finals()
-}
-
-// finals begins the next final check when all clients have ended.
-func (g guests) finals() {
-	if len(g.finally) == 0 || slices.ContainsFunc(g.clients, func(m *Machine) bool { return m.running }) {
-		return
-	}
-	f := g.finally[0]
-	g.World.finally = g.finally[1:]
-	m := &Machine{w: g.World, name: "final check", addr: netmodel.ClientBase + netmodel.Addr(len(g.clients))}
-	m.program = func(m *Machine) error {
-		for until := time.Now().Add(finalTime); ; time.Sleep(finalPause) { //nolint:forbidigo // simulated time
-			if err := f.f(m); err == nil || time.Now().After(until) {
-				return err
-			}
-		}
-	}
-	g.World.clients = append(g.clients, m)
-	g.startClient(m, func(err error) {
-		if err != nil {
-			g.failWith(Invariant, fmt.Sprintf("%s, %v after the faults: %v", f.name, finalTime, err), g.goroutines())
-		}
-	})
-}
-
-const (
-	finalTime  = 30 * time.Second
-	finalPause = 100 * time.Millisecond
-)
-
-func (g guests) Pending() int {
-	n := len(g.finally)
-	for _, m := range g.clients {
-		if m.running {
-			n++
-		}
-	}
-	return n
-}
-
-func (g guests) Stuck() string {
-	for _, m := range g.clients {
-		if m.running {
-			return m.name + " has not ended, although its context has"
-		}
-	}
-	return "a final check has not begun"
-}
-
-func (g guests) Operations() []checker.Op { return nil }
-func (g guests) Counts() cluster.OpCounts { return g.counts }
-
-// trueClock is the clock of a machine that never fails.
-type trueClock struct{ k *sim.Kernel }
-
-func (c trueClock) Monotonic() time.Duration { return time.Duration(c.k.Now()) }
-func (c trueClock) Wall() int64              { return cluster.Epoch.UnixNano() + c.k.Now() }
-func (c trueClock) Post(f func())            { c.k.After(0, f) }
-
-func (c trueClock) AfterFunc(d time.Duration, f func()) env.Timer { return c.k.After(d, f) }
-
-// Machine is a machine, as its program sees it.
-type Machine struct {
-	w       *World
-	name    string
-	addr    netmodel.Addr
-	program func(*Machine) error
-	boots   uint64
-	ahead   time.Duration // the drift of its clock until the present process began
-
-	// These fields belong to the present process.
-	process *process
-	ctx     context.Context
-	cancel  context.CancelFunc
-	disk    diskmodel.ProgramDisk
-	running bool // only for a client
-}
-
-// Name returns the name of the machine.
-func (m *Machine) Name() string { return m.name }
-
-// Context ends when the program is asked to end.
-func (m *Machine) Context() context.Context { return m.ctx }
-
-// stop ends the context of the present process.
-func (m *Machine) stop() {
-	p := m.process
-	p.wake(func() { p.m.cancel() })
-}
-
-var (
-	errGoexit = errors.New("the program has ended its goroutine, for example with t.FailNow")
-	errPanic  = errors.New("it panicked")
-)
-
-// start begins a process. The function ended is called when its program has returned or panicked.
-func (m *Machine) start(e env.Env, do func(func()), ended func(error)) {
-	this := &Machine{w: m.w, name: m.name, addr: m.addr, ahead: m.ahead, disk: e.Disk.(diskmodel.ProgramDisk)} // a goroutine of an earlier process keeps its own
-	p := m.w.newProcess(this, m.boots, e.Clock, do)
-	p.ended = ended
-	this.process, m.process = p, p
-	p.wake(func() {
-		this.ctx, this.cancel = context.WithCancel(context.Background())
-		go func() {
-			err := errGoexit
-			defer func() {
-				if v := recover(); v != nil {
-					p.panicked(v)
-					return
-				}
-				m.w.mu.Lock()
-				defer m.w.mu.Unlock()
-				p.end(err)
-			}()
-			err = m.program(this)
-		}()
-	})
 }

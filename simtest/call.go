@@ -1,0 +1,112 @@
+package simtest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shell"
+)
+
+// callVariable is an environment variable that chooses one simulation of a test, such as TestX:2. The other processes
+// of a simulation run the test from its beginning, and must pass over the simulations that come before theirs.
+const callVariable = "SIM_CALL"
+
+// call is one call of Programs or Replicated.
+type call struct {
+	t      *testing.T
+	number int  // among the calls of this test, from 1
+	later  bool // the test or a parent of it has simulated before
+}
+
+// calls counts the calls of each test that runs, by its name.
+var calls = struct {
+	sync.Mutex
+	of map[string]int
+}{of: map[string]int{}}
+
+// newCall counts a call. The result `chosen` is false if the call must do nothing.
+func newCall(t *testing.T) (c call, chosen bool) {
+	t.Helper()
+	calls.Lock()
+	defer calls.Unlock()
+	c = call{t: t, number: calls.of[t.Name()] + 1}
+	for name := range calls.of {
+		c.later = c.later || strings.HasPrefix(t.Name()+"/", name+"/")
+	}
+	wanted := os.Getenv(callVariable)
+	if calls.of[t.Name()]++; c.number == 1 {
+		t.Cleanup(func() { forgetCalls(t, wanted) })
+	}
+	top, _, _ := strings.Cut(t.Name(), "/")
+	return c, wanted == c.String() || !strings.HasPrefix(wanted, top+":") && !strings.HasPrefix(wanted, top+"/")
+}
+
+// forgetCalls is called when a test has ended. The test fails if it has not made the call that was wanted.
+func forgetCalls(t *testing.T, wanted string) {
+	calls.Lock()
+	defer calls.Unlock()
+	made := calls.of[t.Name()]
+	delete(calls.of, t.Name())
+	for ; made > 0; made-- {
+		if wanted == (call{t: t, number: made}).String() {
+			return
+		}
+	}
+	if strings.HasPrefix(wanted, t.Name()+":") && !t.Failed() {
+		t.Errorf("%s=%s: the test has no such simulation", callVariable, wanted)
+	}
+}
+
+func (c call) String() string { return fmt.Sprintf("%s:%d", c.t.Name(), c.number) }
+
+// pattern returns a value for the option -test.run that chooses this test.
+func (c call) pattern() string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(c.t.Name()), "/", "$/^") + "$"
+}
+
+// args returns the flags with which another process runs the test as this one does.
+func (c call) args() []string {
+	return append([]string{"-test.run=" + c.pattern(), "-test.timeout=0", "-test.short=" + fmt.Sprint(testing.Short())}, ownFlags()...)
+}
+
+// command returns the beginning of the shell command with which a user repeats this call.
+func (c call) command() string {
+	var words []string
+	if c.later {
+		words = append(words, callVariable+"="+shell.Quote(c.String()))
+	}
+	words = append(words, "go test -v")
+	if testing.Short() {
+		words = append(words, "-short")
+	}
+	words = append(words, "-run '"+strings.ReplaceAll(c.pattern(), "'", `'\''`)+"' . -args")
+	for _, f := range ownFlags() {
+		words = append(words, shell.Quote(f))
+	}
+	return strings.Join(words, " ")
+}
+
+// ownFlags returns the flags of this process that do not belong to package testing, as they were written.
+func ownFlags() (own []string) {
+	args := os.Args[1:max(1, len(os.Args)-flag.NArg())]
+	for len(args) > 0 {
+		name, _, joined := strings.Cut(strings.TrimLeft(args[0], "-"), "=")
+		words := 1
+		if f := flag.Lookup(name); f != nil && !joined && len(args) > 1 {
+			if b, ok := f.Value.(interface{ IsBoolFlag() bool }); !ok || !b.IsBoolFlag() {
+				words = 2
+			}
+		}
+		if name != "" && !strings.HasPrefix(name, "test.") {
+			own = slices.Concat(own, args[:words])
+		}
+		args = args[words:]
+	}
+	return own
+}
