@@ -8,7 +8,7 @@ import (
 
 // pieces decides in which pieces the program gets the data that has arrived: see Link.SplitPPM and Link.JoinPPM.
 //
-// Invariant: if withheld > 0, then next is pending.
+// Invariant: if withheld > 0, then next is pending, or the program can read something.
 type pieces struct {
 	withheld int       // so many of the last bytes in receiving.in cannot be read yet
 	next     sim.Timer // for the next piece
@@ -16,7 +16,7 @@ type pieces struct {
 
 const (
 	packetBytes = 1460                   // of data in a packet of Ethernet
-	splitGap    = 100 * time.Microsecond // the longest time between the pieces of what arrived together
+	splitGap    = 100 * time.Microsecond // the longest time between the reading of a piece and the next piece
 	joinLeast   = 100 * time.Microsecond // data waits for more data for 1, 2, 4, ... times this
 	joinSteps   = 9
 )
@@ -33,8 +33,8 @@ func (c *Conn) chances() (*Link, *sim.Rand) {
 
 // hand passes bytes that have just arrived to the program, at once or later.
 func (c *Conn) hand(bytes int) {
-	c.withheld += bytes
-	if c.next.Pending() {
+	waiting := c.withheld > 0
+	if c.withheld += bytes; waiting {
 		return
 	}
 	if link, draw := c.chances(); bytes > 0 && draw.PPM(link.JoinPPM) {
@@ -51,9 +51,17 @@ func (c *Conn) handPiece() {
 	packets := uint64(n+packetBytes-1) / packetBytes
 	if c.withheld = 0; n > 1 && draw.PPM(min(packets*link.SplitPPM, 1_000_000)) {
 		c.withheld = n - cut(n, draw)
-		c.next = c.net.kernel.After(draw.Duration(time.Microsecond, splitGap), c.handPiece)
 	}
 	c.notify()
+}
+
+// planPiece is called when the program has read something. The next piece comes only after it has read the last one,
+// because a slow program would otherwise never see pieces.
+func (c *Conn) planPiece() {
+	if c.withheld > 0 && c.withheld == len(c.in) && !c.next.Pending() {
+		_, draw := c.chances()
+		c.next = c.net.kernel.After(draw.Duration(time.Microsecond, splitGap), c.handPiece)
+	}
 }
 
 // cut returns the length of the first piece of n bytes. It prefers the places where programs have their lengths and

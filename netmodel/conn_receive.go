@@ -90,6 +90,7 @@ func (c *Conn) take(p piece) {
 // consume removes data that the program has read.
 func (c *Conn) consume(n int) {
 	c.in = c.in[n:]
+	c.planPiece()
 	if c.offered-c.got < bufferBytes/4 && len(c.in) < bufferBytes/2 && !c.gone {
 		c.acknowledge(false) // the other end may wait for room
 	}

@@ -43,7 +43,7 @@ type Link struct {
 	QueueBytes int64 `json:"queueBytes"`
 
 	// SplitPPM is the probability, for each 1,460 bytes or part of them, that data of a TCP connection becomes readable
-	// in two pieces, up to 100 us apart. The second piece may be split again.
+	// in two pieces. The second one comes up to 100 us after the first was read, and may be split again.
 	SplitPPM uint64 `json:"splitPPM,omitempty"`
 	// JoinPPM is the probability that such data waits for up to 25.6 ms, and becomes readable with what has followed.
 	JoinPPM uint64 `json:"joinPPM,omitempty"`

@@ -40,6 +40,7 @@ func TestConnectionsCarryEveryByteInOrder(t *testing.T) {
 		draw := k.Rand("test", 0)
 		link.LossPPM = draw.Below(3) * 100_000
 		link.BytesPerSecond = int64(draw.Below(2)) * 20_000_000
+		link.SplitPPM, link.JoinPPM = seed%2*300_000, seed%3*100_000
 		n := New(k, Config{Default: link})
 		a, b := connect(t, k, n, 1, ClientBase)
 		for range 3 {

@@ -87,6 +87,7 @@ func oneRead(size int) func(*simtest.World, bool) {
 			_, err := c.Write(make([]byte, size))
 			return err
 		}, func(c net.Conn) error {
+			time.Sleep(time.Second) // waiting does not help
 			least := map[bool]int{true: 1, false: size}[bug]
 			if n := must(io.ReadAtLeast(c, make([]byte, size), least)); n != size {
 				return fmt.Errorf("read %d of %d bytes", n, size)
