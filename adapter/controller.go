@@ -100,6 +100,7 @@ func (a *Admin) command(ctx context.Context, c metadata.Command) (answer metadat
 // or ctx has ended. `doubt` reports whether an attempt without a definite answer may have executed
 // the request.
 func (a *Admin) try(ctx context.Context, ask func(ctx context.Context, address string) (engine.AdminResponse, error)) (answer metadata.Answer, doubt bool, err error) {
+	full := "" // what the controller has said about full disks in the last attempt that had its time
 	for redirected := false; ; {
 		node := a.nextNode()
 		limited, cancel := context.WithTimeout(ctx, adminAttempt)
@@ -112,6 +113,10 @@ func (a *Admin) try(ctx context.Context, ask func(ctx context.Context, address s
 			return r.Answer, doubt, nil
 		case err == nil && r.Err != engine.NotController && !r.Err.Transient():
 			return nil, doubt, refused(r)
+		case r.Err == engine.KafkaStorageError:
+			full = r.Text
+		case ctx.Err() == nil:
+			full = ""
 		}
 		doubt = doubt || r.Unknown || err != nil && !errors.Is(err, client.ErrNotSent)
 		if a.follow(r.Leader, node.ID) && !redirected {
@@ -122,11 +127,17 @@ func (a *Admin) try(ctx context.Context, ask func(ctx context.Context, address s
 		}
 		if err == nil {
 			err = fmt.Errorf("node %d: %v", node.ID, r.Err)
-			if r.Err == engine.KafkaStorageError && r.Text != "" {
-				err = fmt.Errorf("%s (%v)", r.Text, r.Err)
-			}
+		}
+		if full != "" {
+			a.controller = node.ID
 		}
 		if err := a.pause(ctx, err, doubt); err != nil {
+			if full != "" && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				if doubt {
+					full += "; the change may or may not take effect"
+				}
+				err = fmt.Errorf("%s (%v)", full, engine.KafkaStorageError)
+			}
 			return nil, doubt, err
 		}
 	}

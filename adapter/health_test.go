@@ -136,6 +136,7 @@ func TestAReadyNodeAcceptsKafkaClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(n.Kill)
+	awaitReadiness(t, &all[0], 503, "the node waits until its replicas have caught up: ")
 	awaitReadiness(t, &all[0], 200, "ok")
 	c, err := net.Dial("tcp", all[0].Kafka)
 	if err != nil {

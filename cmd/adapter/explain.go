@@ -23,7 +23,7 @@ func explainCode(code engine.Code) string {
 	case engine.RequestTimedOut:
 		text = `no answer in time: nodes are down or cannot reach each other; "adapter status" shows which nodes are missing`
 	case engine.KafkaStorageError:
-		text = `disks are full, or the replica has stopped serving; "adapter status" shows which, and ` +
+		text = `disks are full or too slow, or the replica has stopped serving; "adapter status" shows why, and ` +
 			`"adapter delete-records" or "adapter topic delete" frees space`
 	case engine.MessageTooLarge:
 		text = "the batch is larger than the topic's max.message.bytes, or than one of the nodes accepts; use a smaller --batch-bytes, or raise " +

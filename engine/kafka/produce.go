@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -83,7 +84,7 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 				case code == engine.ThrottlingQuotaExceeded:
 					p.ErrorMessage = text("the node is overloaded and has not written the records: send them again")
 				case code == engine.KafkaStorageError:
-					p.ErrorMessage = s.fullDisks()
+					p.ErrorMessage = cmp.Or(s.fullDisks(), text(`the disk of the node does not keep up, or its replica is out of service; "adapter status" shows why`))
 				case code == engine.InvalidTxnState:
 					p.ErrorCode = abortableFor(r.Version >= 11 && anyBatch(request, (*record.Header).Transactional), p.ErrorCode)
 				case code == engine.UnknownTopicOrPartition && s.storesGroups(request.Topics[i].Topic):
