@@ -12,7 +12,7 @@ import (
 
 // storageMetrics describe the state of the disk, and the work that keeps the data on it intact.
 type storageMetrics struct {
-	free, size                                  *prometheus.Desc
+	free, size, reserve                         *prometheus.Desc
 	full, waits, backlog, openFiles, damaged    *prometheus.Desc
 	files, window, blockingFiles, blockingBytes *prometheus.Desc
 	shipped, switched, busy                     *prometheus.Desc
@@ -27,12 +27,13 @@ type storageMetrics struct {
 }
 
 // boundUnits are the possible units of an engine.Bound.
-var boundUnits = []string{"connections", "bytes", "files", "checkpoints", "transfers", "requests"}
+var boundUnits = []string{"connections", "bytes", "files", "checkpoints", "transfers", "requests", "items"}
 
 func (m *storageMetrics) describe(desc func(name, help string, labels ...string) *prometheus.Desc) {
 	m.full = desc("disk_full", "1 if the disk is full; the node accepts no records until there is room.")
 	m.free = desc("disk_free_bytes", "Free space of the file system with the data directory.")
 	m.size = desc("disk_size_bytes", "Size of the file system with the data directory.")
+	m.reserve = desc("disk_reserve_bytes", "What consumer groups and transactions can still write if the disk is full.")
 	m.waits = desc("disk_waits_total", "File operations that were repeated because the system lacked file descriptors, memory or disk space.")
 	m.backlog = desc("log_backlog_bytes", "Bytes that were applied but not yet written to the disk.")
 	m.openFiles = desc("log_open_files", "Open log files.")
@@ -80,6 +81,7 @@ func (m *storageMetrics) collect(out chan<- prometheus.Metric, n *Node) {
 		return
 	}
 	gauge(out, m.full, flag(s.Full))
+	gauge(out, m.reserve, float64(s.ReserveBytes))
 	gauge(out, m.backlog, float64(s.BacklogBytes))
 	gauge(out, m.openFiles, float64(s.OpenFiles))
 	gauge(out, m.damaged, float64(s.DamagedFiles))

@@ -207,7 +207,7 @@ func (n *Node) run(p *ports) {
 		})
 	}
 	n.serves.Go(n.awaitReady)
-	n.serves.Go(n.watchRoom)
+	n.serves.Go(n.watchLimits)
 	// The error of Serve does not matter, because it only says that the server was stopped.
 	n.serves.Go(func() { _ = n.server.Serve(n.budgets.Listener(p.node)) })
 	if p.admin != nil {

@@ -1,6 +1,10 @@
 package engine
 
-import "time"
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/metadata"
+)
 
 // CheckpointBounds are the upper bounds of the buckets in CheckpointStats. One more bucket counts
 // the checkpoints that took longer than the last bound.
@@ -31,8 +35,8 @@ func (s *CheckpointStats) took(d time.Duration) {
 // Bound is one of the node's limits, and how much of it is used. docs/bounds.md says what happens
 // when the limit is reached.
 type Bound struct {
-	Name        string // name of the limit's field in Config
-	Unit        string // bytes, files, requests, transfers or checkpoints
+	Name        string // name of the limit's field in Config, if it has one
+	Unit        string // bytes, files, requests, transfers, checkpoints or items
 	Used, Limit int64
 }
 
@@ -45,7 +49,7 @@ func (n *Node) Bounds() []Bound {
 		return nil
 	}
 	j, s := n.journal.Stats(), n.ship.Stats()
-	return []Bound{
+	return append([]Bound{
 		{"Journal.WindowBytes", "bytes", j.WindowBytes + j.ColdBytes, n.cfg.Journal.WindowBytes},
 		{"Journal.PendingBytes", "bytes", j.PendingBytes, j.PendingLimit},
 		{"Journal.MaxBytes", "bytes", n.journal.Needed(), n.cfg.Journal.MaxBytes},
@@ -58,6 +62,30 @@ func (n *Node) Bounds() []Bound {
 		{"Ship.StagesAtOnce", "transfers", s.Stages, s.StagesLimit},
 		{"Ship.RepairsAtOnce", "transfers", s.Repairs, s.RepairsLimit},
 		{"Ship.ServeQueue", "requests", s.Queued, s.QueueLimit},
+	}, n.clusterBounds()...)
+}
+
+// clusterBounds returns the limits of a managed cluster's metadata, and that of the consumer groups that
+// this node coordinates.
+func (n *Node) clusterBounds() []Bound {
+	s := n.Cluster()
+	if s == nil {
+		return nil
+	}
+	largest := 0
+	if t := s.Topic(GroupTopic); t != nil {
+		for placed := range s.Partitions(t) {
+			if p := n.byGroup[placed.Group]; p != nil && p.coordinator != nil {
+				largest = max(largest, p.coordinator.LargestBytes())
+			}
+		}
+	}
+	return []Bound{
+		{"GroupBytes", "bytes", int64(largest), int64(n.settings.leastBatch)},
+		{"Partitions", "items", int64(s.PartitionCount()), metadata.MaxPartitions},
+		{"Users", "items", int64(len(s.Users().All())), metadata.MaxUsers},
+		{"AccessRules", "items", int64(len(s.Rules().All())), metadata.MaxRules},
+		{"Quotas", "items", int64(len(s.Quotas().All())), metadata.MaxQuotas},
 	}
 }
 

@@ -150,3 +150,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.bound }}"
           description: "Further clients will be refused. Raise the limit of open files of the process, or find clients that do not close their connections."
+
+      - alert: LockstepLimitAlmostReached
+        expr: |
+          lockstep_bound_used_bytes{bound=~"Journal.MaxBytes|Journal.PendingBytes|BacklogBytes|RequestBytes|AnswerBytes|GroupBytes"} / lockstep_bound_limit_bytes > 0.8
+          or lockstep_bound_used_items{bound=~"Partitions|Users|AccessRules|Quotas"} / lockstep_bound_limit_items > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit {{ $labels.bound }}"
+          description: "At the limit, clients are refused or wait. The log of the node says what to do."

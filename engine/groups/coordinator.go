@@ -95,6 +95,7 @@ type Coordinator struct {
 	// unsure has the generations in which groups lost their last member, if the replication of this has failed. It may
 	// still succeed, so the next generation must be higher.
 	unsure map[string]int32
+	large  map[string]int // sizes of the groups that come near Host.MaxBytes
 
 	consumers map[string]*consumerGroup
 	reviews   reviews
@@ -153,6 +154,7 @@ func (c *Coordinator) running() []string {
 
 // replicate adds a change to those that are proposed at the end of this turn of the event loop.
 func (c *Coordinator) replicate(group string, command command, done func(Code)) {
+	c.noteSize(group, command)
 	c.flying[group]++
 	c.batch = append(c.batch, change{group, command, done})
 	if len(c.batch) == 1 {

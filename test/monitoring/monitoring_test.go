@@ -133,6 +133,7 @@ var faults = map[string]change{
 	"LockstepReplicaFenced":           set("lockstep_partition_replica_serves", 0),
 	"LockstepDamagedFiles":            set("lockstep_damaged_files", 1),
 	"LockstepDiskAlmostFull":          set("lockstep_disk_free_bytes", 1),
+	"LockstepLimitAlmostReached":      set("lockstep_bound_used_items", 90_000),
 	"LockstepDiskFull":                set("lockstep_disk_full", 1),
 	"LockstepSlowDisk":                slow("lockstep_disk_sync_seconds_bucket", "directory", "journal"),
 	"LockstepSlowProduce":             slow("lockstep_kafka_request_seconds_bucket", "request", "Produce"),
