@@ -9,7 +9,8 @@ import (
 
 // transactions runs transactional producers that die, pause and are replaced at every step, while coordinators
 // and leaders fail and their consumer group rebalances. Segments are small, so that transactions span several
-// of them, and in some seeds they are compacted or deleted.
+// of them, and in some seeds they are compacted or deleted. In some, a job with a new id for each transaction
+// fills a coordinator.
 func transactions() Scenario {
 	const name = "transactions"
 	return Scenario{
@@ -25,6 +26,9 @@ func transactions() Scenario {
 			w := &s.Workload
 			w.Clients, w.ProducesPerMinute, w.FetchesPerMinute, w.ListsPerMinute, w.ValueBytes = 1, 60, 30, 0, 40
 			w.TransactionalIDs, w.TransactionTimeoutNs = pick(draw, 2, 3, 5), drawNs(draw, time.Second, 6*time.Second)
+			if fresh := sim.NewRand(seed, name+".fresh", 0); fresh.Chance(1, 3) {
+				w.FreshIDs, s.Engine.MaxTransactionalIDs = true, pick(fresh, 5, 8, 20)
+			}
 			switch draw.Pick(4) {
 			case 0, 1:
 				drawCompaction(&s, draw)

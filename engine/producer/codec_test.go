@@ -90,9 +90,9 @@ func TestDecodeRefusesOtherBytes(t *testing.T) {
 
 func TestEncodingOfAnotherVersion(t *testing.T) {
 	p := sample(t).AppendTo(nil)
-	p[0] = 3
+	p[0] = 4
 	_, err := producer.Decode(p, small)
-	if !errors.Is(err, producer.ErrVersion) || err.Error() != "producer table was written by another version: format 3, this program reads 1 and 2" {
+	if !errors.Is(err, producer.ErrVersion) || err.Error() != "producer table was written by another version: format 4, this program reads 1 to 3" {
 		t.Error(err)
 	}
 }

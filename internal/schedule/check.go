@@ -119,6 +119,9 @@ func (s *Schedule) Validate() error {
 	if c.err == nil && !s.Managed && s.Workload.ConsumerGroups > 0 {
 		c.err = &fieldError{"managed", "only a managed cluster has consumer groups"}
 	}
+	if most := s.Engine.MaxTransactionalIDs; most > 0 { // no producer may be refused, and fresh ids need a coordinator of their own
+		c.between("workload.transactionalIds", int64(s.Workload.TransactionalIDs), 0, int64(min(most, 15)))
+	}
 	if c.err == nil && !s.Managed && s.Workload.TransactionalIDs > 0 {
 		c.err = &fieldError{"managed", "only a managed cluster has transactions"}
 	}
@@ -210,6 +213,7 @@ func (e *Engine) check(c *fieldCheck) {
 	}
 	c.between("engine.offsetRetentionNs", e.OffsetRetentionNs, 0, maxTime)
 	c.between("engine.transactionalIdExpiryNs", e.TransactionalIDExpiryNs, 0, maxTime)
+	c.between("engine.maxTransactionalIds", int64(e.MaxTransactionalIDs), 0, 1<<16)
 	c.between("engine.restartNs", e.RestartNs, 0, maxTime)
 }
 

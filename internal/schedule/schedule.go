@@ -265,6 +265,8 @@ type Engine struct {
 	OffsetRetentionNs int64 `json:"offsetRetentionNs,omitempty"`
 	// TransactionalIDExpiryNs is how long a transactional id is remembered after its last use. 0 means a week.
 	TransactionalIDExpiryNs int64 `json:"transactionalIdExpiryNs,omitempty"`
+	// MaxTransactionalIDs limits the transactional ids of each coordinator. Sensible values are 5 to 20.
+	MaxTransactionalIDs int `json:"maxTransactionalIds,omitempty"`
 	// Rebalance makes the controller of a managed cluster move partitions until they are spread evenly.
 	Rebalance bool `json:"rebalance,omitempty"`
 	// RestartNs is the time after which a supervisor restarts a node that has stopped itself.
@@ -337,6 +339,8 @@ type WorkloadSpec struct {
 	// replaced. TransactionTimeoutNs is the longest timeout of their transactions; 0 means 3 s.
 	TransactionalIDs     int   `json:"transactionalIds,omitempty"`
 	TransactionTimeoutNs int64 `json:"transactionTimeoutNs,omitempty"`
+	// FreshIDs adds a job to the transactional producers that takes a new id for each transaction, and repeats commits.
+	FreshIDs bool `json:"freshIds,omitempty"`
 	// AdminRequestsPerMinute is how often an administrator sends a request in Kafka's protocol. The
 	// requests create, change, describe and delete topics, settings, users, access rules and quotas of its
 	// own, move partitions and elect leaders. Users with few rights send as many other requests. All of them need
@@ -369,8 +373,8 @@ func (e *Engine) largestBatch() int64 {
 // ForgetsProducers reports whether a partition may forget an idempotent producer that is still in use.
 func (e *Engine) ForgetsProducers() bool { return e.MaxProducers > 0 || e.ProducerExpiryNs > 0 }
 
-// ForgetsProducers reports whether a partition may forget an idempotent producer that is still in use. Without
-// other settings, that happens a day after the producer's last batch, by the timestamps of the records.
+// ForgetsProducers reports whether a partition may forget an idempotent producer that is still in use. Until
+// a log has got the leader's time, that also happens a day after its last batch by the timestamps of the records.
 func (s *Schedule) ForgetsProducers() bool {
 	return s.Engine.ForgetsProducers() || s.Workload.AgeNs >= int64(24*time.Hour)
 }

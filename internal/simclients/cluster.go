@@ -54,6 +54,8 @@ type Cluster interface {
 
 	// AllHealed reports whether the faults have ended for all nodes.
 	AllHealed() bool
+	// KeepsProducers reports whether a group remembers an idempotent producer that writes now until the run ends.
+	KeepsProducers(group env.GroupID) bool
 	// MustAcknowledge reports whether the cluster must now acknowledge the batches for a group.
 	MustAcknowledge(group env.GroupID) bool
 }

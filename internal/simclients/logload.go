@@ -276,7 +276,7 @@ func (c *logClient) produceOne(part int, then func(ok bool)) {
 		c.api.Produce(p.Topic, p.Partition, batch, timeout, done)
 		return
 	}
-	if !c.load.cluster.Schedule().ForgetsProducers() {
+	if c.load.cluster.KeepsProducers(p.Group) {
 		c.load.ops[at].Idempotent, c.load.ops[at].ProducerID = true, c.producer
 	}
 	c.senders[part].Produce(batch, timeout, done)

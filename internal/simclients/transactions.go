@@ -25,6 +25,7 @@ type Transactions struct {
 	tasks  env.Tasks
 	ids    []*transactionalID
 	reader *committedReader
+	fresh  *freshJob      // nil unless the schedule asks for it
 	all    []*transaction // in the order in which they began
 	stamp  uint64         // logical time; it grows with each event of the history
 	closed bool           // no producer begins or continues anything
@@ -76,9 +77,12 @@ func (x *transaction) String() string {
 	return fmt.Sprintf("the transaction of %s (producer %d, epoch %d, first sequence %d)", x.id.name, x.producer, x.epoch, x.batches[0].sequence)
 }
 
-// CountTransactors returns the number of clients that transactions need: one for each transactional id, and
-// a reader.
+// CountTransactors returns the number of clients that transactions need: one for each transactional id, a
+// reader, and perhaps one for fresh ids.
 func CountTransactors(w *schedule.WorkloadSpec) int {
+	if w.FreshIDs && w.TransactionalIDs > 0 {
+		return w.TransactionalIDs + 2
+	}
 	return w.TransactionalIDs + min(w.TransactionalIDs, 1)
 }
 
@@ -101,6 +105,9 @@ func NewTransactions(c Cluster, consumers *Consumers, first int) *Transactions {
 		})
 	}
 	q.reader = newCommittedReader(q, first+count)
+	if c.Schedule().Workload.FreshIDs {
+		q.fresh = newFreshJob(q, first+count+1)
+	}
 	return q
 }
 
@@ -110,6 +117,9 @@ func (q *Transactions) Start() {
 		id.startAfter(id.draw.Duration(0, time.Second))
 	}
 	q.tasks.Go("reader", q.reader.run)
+	if q.fresh != nil {
+		q.tasks.Go("fresh ids", q.fresh.run)
+	}
 }
 
 // startAfter starts another process, which will fence the earlier ones.

@@ -138,7 +138,7 @@ func (p *transactor) init(t *env.Task) {
 	if p.self == noIdentity {
 		p.born = p.q.next()
 		p.id.births = append(p.id.births, birth{asked, p.born})
-	} else if p.q.c.Schedule().Engine.TransactionalIDExpiryNs > 0 && got.ProducerID != p.self.ID {
+	} else if e := &p.q.c.Schedule().Engine; (e.TransactionalIDExpiryNs > 0 || e.MaxTransactionalIDs > 0) && got.ProducerID != p.self.ID {
 		p.born = p.q.next() // the id had expired, so the process is as good as a new one
 	}
 	p.become(got.ProducerID, got.ProducerEpoch)

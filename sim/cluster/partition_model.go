@@ -109,6 +109,14 @@ func (m *member) compareUnreplicated(c *Cluster, e *env.Event) {
 	}
 }
 
+// KeepsProducers implements simclients.Cluster. Old timestamps do no harm once a log has the leader's time. An
+// unreplicated log may lose that time again, before it has appended a batch.
+func (s clientView) KeepsProducers(id env.GroupID) bool {
+	g := s.c.groups[id-1]
+	told := g.unreplicated == nil && g.model.Partition != nil && g.model.Told()
+	return !s.c.schedule.ForgetsProducers() || told && !s.c.schedule.Engine.ForgetsProducers()
+}
+
 // ruleLog counts a check of a group's log, and reports a violation unless `wrong` is empty.
 func (c *Cluster) ruleLog(oracle string, g *group, node env.NodeID, what, wrong string) {
 	c.judged[oracle]++

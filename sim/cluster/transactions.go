@@ -67,6 +67,12 @@ func (c *Cluster) settleTransactions() {
 		logs = append(logs, g.model.Partition)
 	}
 	c.transactions.Judge(logs)
+	c.lookAtClocks()
+	var aheadNs, behindNs int64
+	for _, h := range c.hosts {
+		aheadNs, behindNs = max(aheadNs, h.aheadNs), max(behindNs, h.behindNs)
+	}
+	c.transactions.JudgeFreshIDs(time.Duration(aheadNs + behindNs + c.slackNs()))
 }
 
 // openTransaction describes a transaction that is open in some partition, or returns "".
