@@ -34,6 +34,7 @@ func unreplicated() Scenario {
 			if more := sim.NewRand(seed, name+".services", 0); more.Chance(1, 2) {
 				drawProducers(&s.Workload, more)
 				drawServices(&s, more)
+				s.Engine.ProducerExpiryNs = int64(pick(more, 0, 0, 300*time.Millisecond, 2*time.Second))
 			}
 			node := uint64(1 + draw.Pick(s.Unreplicated))
 			at := drawNs(draw, 2*time.Second, 3*time.Second)
