@@ -56,6 +56,7 @@
 //	How is a damaged file repaired?                              partition_repair.go, node_scrub.go
 //	What if a replica lost a vote or an acknowledged entry?      partition_replace.go
 //	When does a follower leave the in-sync set?                  replica/in_sync_set.go, package isr
+//	What if replicas differ?                                     replica/compare.go, partition_difference.go
 //	How does a follower get a snapshot?                          replica/snapshot_install.go, node_ship.go
 //
 //	How does a node follow the cluster's metadata?               managed.go
@@ -172,6 +173,7 @@
 //	repairing  The log cannot be opened, because files are damaged. Other replicas still have these
 //	           files. The replica serves once they are fetched.
 //	fenced     It is out of service, usually because it may have lost votes or acknowledged entries.
+//	differs    The replicas have different content. It keeps its files, and waits for ChooseReplica.
 //	asking     It asks the leader of its group for a new replica id.
 //	adopting   It starts again under the new id, as a learner. Then it serves.
 //

@@ -17,7 +17,7 @@ import (
 )
 
 // newManaged returns a managed cluster that is not formatted yet.
-func newManaged(t *testing.T, nodes int, tune func(*engine.Config)) *world {
+func newManaged(t testing.TB, nodes int, tune func(*engine.Config)) *world {
 	t.Helper()
 	return newWorld(t, nodes, func(c *engine.Config) {
 		c.Topology.Partitions = nil

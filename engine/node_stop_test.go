@@ -24,7 +24,7 @@ func (h *host) stop() *stopping {
 
 // end waits until the stop is answered, and then a while longer to check that it is not answered
 // twice.
-func (s *stopping) end(t *testing.T, w *world) error {
+func (s *stopping) end(t testing.TB, w *world) error {
 	t.Helper()
 	w.until(func() bool { return len(s.errs) > 0 }, "end of the stop")
 	w.sleep(100 * time.Millisecond)

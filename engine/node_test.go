@@ -32,7 +32,7 @@ func (h *host) produce(t *testing.T, b []byte) engine.ProduceResponse {
 }
 
 // ask runs one request, and checks that it is answered exactly once.
-func ask[R any](t *testing.T, h *host, request func(done func(R))) R {
+func ask[R any](t testing.TB, h *host, request func(done func(R))) R {
 	t.Helper()
 	var got R
 	answers := 0
@@ -57,14 +57,14 @@ func (h *host) deleteRecords(t *testing.T, partition int32, offset int64) engine
 	})
 }
 
-func (h *host) end(t *testing.T) engine.ListOffsetsResponse {
+func (h *host) end(t testing.TB) engine.ListOffsetsResponse {
 	t.Helper()
 	return ask(t, h, func(done func(engine.ListOffsetsResponse)) {
 		h.node.ListOffsets(engine.ListOffsetsRequest{Topic: "t", Timestamp: engine.Latest, LeaderEpoch: -1, Timeout: time.Second}, done)
 	})
 }
 
-func values(t *testing.T, batches []byte) []string {
+func values(t testing.TB, batches []byte) []string {
 	t.Helper()
 	var got []string
 	for b, err := range record.Batches(batches) {

@@ -120,7 +120,7 @@ func TestALogWhoseReplicasDifferStopsUntilOneIsChosen(t *testing.T) {
 		}
 		odd, began := w.forge(g), w.k.Now()
 		w.awaitDiffers(w.nodes...)
-		if took := time.Duration(w.k.Now() - began); took > time.Second {
+		if took := time.Duration(w.k.Now() - began); took > 1100*time.Millisecond {
 			t.Errorf("the difference was noticed after %v", took)
 		}
 		for range 2 {
@@ -399,4 +399,22 @@ func TestAStateMachineMayGoOnWhileItsReplicasDiffer(t *testing.T) {
 	expect(fmt.Sprintf("the state on node %d and node %d is not that of the leader, node %d", others[0], others[1], leader.id), 1)
 	salts[leader.id].Sum = 0
 	expect("", 3)
+}
+
+func TestAStoppedLogHindersNoOther(t *testing.T) {
+	w, g := topicT(t, false, func(c *engine.Config) {
+		partitions(c, 2)
+		c.Journal.RetainBytes = 1 << 20
+	})
+	w.forge(g)
+	w.awaitDiffers(w.nodes...)
+	for range 400 {
+		w.produce("t", 1, strings.Repeat("x", 50<<10))
+	}
+	w.sleep(5 * time.Second)
+	for _, h := range w.nodes {
+		if files := h.journalFiles(); files > 8 || len(h.stoppedRecords(g)) != 1 {
+			t.Errorf("node %d has %d journal files, and the records %q", h.id, files, h.stoppedRecords(g))
+		}
+	}
 }

@@ -21,7 +21,7 @@ import (
 // world is a small cluster that runs on the simulator's models of disks and networks, without
 // random faults.
 type world struct {
-	t     *testing.T
+	t     testing.TB
 	k     *sim.Kernel
 	net   *netmodel.Net
 	nodes []*host
@@ -53,12 +53,12 @@ type host struct {
 	wallAhead time.Duration // how far the host's wall clock is ahead of the world's time
 }
 
-func newWorld(t *testing.T, nodes int, tune func(*engine.Config)) *world {
+func newWorld(t testing.TB, nodes int, tune func(*engine.Config)) *world {
 	t.Helper()
 	return newWorldOn(t, nodes, diskmodel.DefaultConfig(), tune)
 }
 
-func newWorldOn(t *testing.T, nodes int, disks diskmodel.Config, tune func(*engine.Config)) *world {
+func newWorldOn(t testing.TB, nodes int, disks diskmodel.Config, tune func(*engine.Config)) *world {
 	t.Helper()
 	k := sim.New(1)
 	before := rand.Reader

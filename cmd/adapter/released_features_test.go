@@ -4,5 +4,6 @@ package main
 // runs that release, the cluster has to behave as it does. After the last step, the features must work.
 func (k *kafkaUse) newFeatures(step int, upgraded bool) {
 	k.t.Helper()
+	k.noReplicasDiffer(step)
 	k.producersExpireByTheLeadersTime(step, upgraded)
 }

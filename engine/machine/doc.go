@@ -41,6 +41,10 @@
 // snapshot, a crash has interrupted the installation. The node then completes the installation in
 // the journal.
 //
+// # Comparison
+//
+// If a state machine implements Comparer, the engine checks continually that its replicas are equal.
+//
 // # Limits
 //
 // The data of an entry is at most as long as the engine's message limit. Results stay in memory

@@ -13,11 +13,12 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
-// The leader compares its state machine with that of each other member, about once in an election
-// timeout. It asks for the digest at its last index, which no member can have passed yet. Each
-// replica takes its digest when it has applied exactly that index. A question stays open, and is
-// repeated, until the member answers, so a member that lags is compared too. A member that was
-// compared at the last index is not asked again, and a group does not quiesce before that.
+// The leader compares its state machine with that of each other member: at the start of its term, when a
+// node has restarted, when the log has stopped growing, and in between at every fourth of its rounds,
+// which are an election timeout apart. It asks for the digest at its last index, which no member can
+// have passed yet. Each replica takes its digest when it has applied exactly that index. A question
+// stays open, and is repeated, until the member answers, so a member that lags is compared too. A member
+// that was compared at the last index is not asked again, and a group does not quiesce before that.
 //
 // Nothing is written to the log, so the comparison does not rely on what it checks. difference.go
 // says what follows from a difference.
@@ -29,8 +30,13 @@ const (
 	compareStopped
 )
 
-// digestRest is how many times as long as a digest took the leader waits before the next one.
-const digestRest = 100
+const (
+	// digestRest is how many times as long as a digest took the leader waits before the next one.
+	digestRest = 100
+	// busyRounds is how many rounds lie between two comparisons while the log grows. With fewer, the
+	// messages would weigh too much on a node with many partitions that each get few records.
+	busyRounds = 4
+)
 
 // comparison is the state of the comparisons on one replica.
 type comparison struct {
@@ -47,6 +53,8 @@ type termComparison struct {
 	asker     env.ReplicaID // the leader, once it has asked this replica
 	at        uint64        // index at which the next digest is taken; 0 if none is wanted
 	nextAt    time.Duration // when a leader asks next
+	rounds    int           // since a leader's last comparison with all members
+	lastIndex uint64        // that of the leader at its last round
 	questions []question    // on a leader, one for each other member
 	answered  bool          // some question has got both digests since the last Flush
 	differing []env.NodeID  // the nodes whose replicas differ from the leader's, sorted
@@ -139,12 +147,17 @@ func (r *Replica) askForDigests(now time.Duration) {
 	c.nextAt = now + r.electionTimeout()
 	r.reviewDiffering()
 	free := c.at == 0 && c.taking == 0 && now >= c.restEnd
+	c.rounds++
+	due := c.rounds >= busyRounds || c.lastIndex == r.lastIndex
+	if c.lastIndex = r.lastIndex; due && free {
+		c.rounds = 0
+	}
 	for _, m := range r.members.Members {
 		if !r.mayAsk(m) {
 			continue
 		}
 		q := c.ensureQuestion(m.ID)
-		if q.index == 0 && q.compared != r.lastIndex && free {
+		if q.index == 0 && q.compared != r.lastIndex && free && (due || q.compared == 0) {
 			q.index, q.own, q.its, c.at = r.lastIndex, sample{}, sample{}, r.lastIndex
 		}
 		if q.index != 0 {

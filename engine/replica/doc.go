@@ -168,8 +168,19 @@
 // SnapshotTimeout, if the member reports a failure, or if the node of the member disconnects or
 // restarts. Raft then probes the member again.
 //
+// # Comparison
+//
+// If the state machine is a machine.Comparer, the leader compares its digest with that of each
+// member at equal applied indexes (compare.go). A member also differs if it has committed entries
+// that the leader lacks, or if the leader's snapshot does not continue its log. If the state machine
+// asks for it, all replicas then stop until an operator has chosen one (difference.go).
+//
 // # Promises
 //
+//   - No difference is reported while the replicas have the same committed entries. Oracle:
+//     honest-difference.
+//   - Logs with different records stop, even if they are idle, and stay stopped across restarts.
+//     Oracle: difference-noticed.
 //   - A leader accepts proposals and reads only after an entry of its own term is committed and
 //     applied. Oracle: aborted-read.
 //   - A removed replica votes until no member can need its vote any more. Oracle: membership.

@@ -20,6 +20,8 @@
 // without these records, and swap.go puts the new segments in place of the old ones. unfinished.go
 // is for checkpoints that are made before the new segments are on the disk.
 //
+// compare.go has the digest by which replicas are compared, and checks that a snapshot continues the log.
+//
 // checkpoint.go makes the state durable and open.go restores it. Package checkpoints defines in
 // which order the files of a checkpoint are written, read and removed. snapshot.go, reuse.go and
 // restore.go transfer a whole log to another replica. damage.go lists and repairs damaged files,

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/record"
 	raftreplica "github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/probes"
@@ -58,10 +60,17 @@ type branch struct {
 	replica env.ReplicaID
 	// content has the log after each applied index. It is nil after a snapshot, whose history is not known.
 	content   map[uint64]logContent
-	conflicts []*branch // those that had other records at the same index
-	besideNs  sim.Time  // since when it works beside a leader among these; 0 if it does not
-	stoppedNs sim.Time  // since when the present process has stopped it on a sound machine; 0 if it has not
-	saved     bool      // the stop must be durable
+	conflicts []*branch     // those that had other records at the same index
+	besideNs  sim.Time      // since when it works beside a leader among these; 0 if it does not
+	stoppedNs sim.Time      // since when the present process has stopped it on a sound machine; 0 if it has not
+	saved     bool          // the stop must be durable
+	batches   []storedBatch // those that it has appended since its last snapshot
+	end       int64         // its log end offset
+}
+
+type storedBatch struct {
+	end int64
+	sum uint32
 }
 
 type logContent struct {
@@ -136,8 +145,9 @@ func (p *process) judgeDifference(g *group, e *env.Event) {
 func (p *process) followBranch(g *group, e *env.Event) {
 	c, d := p.c, g.differences
 	b := d.branchOf(p.host)
+	log, isLog := p.node.Machine(g.id).(*wal.Log)
 	if b.replica != e.Replica {
-		b.replica, b.saved = e.Replica, false
+		b.replica, b.saved, b.batches = e.Replica, false, nil
 	}
 	switch e.Kind {
 	case env.EventRecovered:
@@ -151,7 +161,9 @@ func (p *process) followBranch(g *group, e *env.Event) {
 	case env.EventApply:
 		d.applied(b, e)
 	case env.EventSnapshot:
-		c.rule(oracleDifferenceNoticed, p.overwritten(g, b))
+		if isLog {
+			c.rule(oracleDifferenceNoticed, p.overwritten(g, b, log))
+		}
 		d.forget(b)
 	case env.EventReplica:
 		if e.Index == 0 {
@@ -159,6 +171,10 @@ func (p *process) followBranch(g *group, e *env.Event) {
 			b.content = map[uint64]logContent{0: {}}
 		}
 	default: // other events change nothing here
+		return
+	}
+	if isLog {
+		b.followBatches(e, log)
 	}
 }
 
@@ -185,14 +201,41 @@ func (d *differences) applied(b *branch, e *env.Event) {
 	}
 }
 
-// overwritten is called when a replica has installed a snapshot. It objects if the replica had other records than
-// the leader, unless the snapshot lacks some of those that the leader had.
-func (p *process) overwritten(g *group, b *branch) string {
-	log, isLog := p.node.Machine(g.id).(*wal.Log)
-	if !isLog || !b.conflictsWith(g.leaderHost()) || log.StartOffset() > 0 || len(g.compactionEnds) > 0 {
+// followBatches keeps the list of the batches that a replica has stored.
+func (b *branch) followBatches(e *env.Event, log *wal.Log) {
+	switch {
+	case e.Kind == env.EventRecovered: // it applies the entries after its checkpoint again
+		b.batches = slices.DeleteFunc(b.batches, func(s storedBatch) bool { return s.end > log.EndOffset() })
+	case e.Kind == env.EventApply && e.Offset > b.end && len(e.Data) > 0 && wal.IsBatchCommand(e.Data[1:]):
+		b.batches = append(b.batches, storedBatch{e.Offset, recordsSum(wal.BatchOf(e.Data[1:]))})
+	}
+	b.end = log.EndOffset()
+}
+
+func recordsSum(batch []byte) uint32 { return crc32.ChecksumIEEE(batch[record.HeaderBytes:]) }
+
+// overwritten is called when a replica has installed a snapshot. It objects if the files lack the last batch that
+// the replica had, unless retention or compaction explains that.
+func (p *process) overwritten(g *group, b *branch, log *wal.Log) string {
+	if len(b.batches) == 0 || len(g.compactionEnds) > 0 || p.host.damage.any() {
 		return ""
 	}
-	return fmt.Sprintf("a snapshot has replaced the records of group %d on node %d by others", g.id, p.host.id)
+	last, segments := b.batches[len(b.batches)-1], log.Segments()
+	if last.end <= log.StartOffset() {
+		return ""
+	}
+	for _, s := range segments {
+		if last.end <= s.Base || last.end > s.End {
+			continue
+		}
+		file, _ := p.host.disk.ReadRaw(s.Name)
+		for batch, err := range record.Batches(file) {
+			if err == nil && record.End(batch) == last.end && recordsSum(batch) == last.sum {
+				return ""
+			}
+		}
+	}
+	return fmt.Sprintf("a snapshot has replaced the record at offset %d of group %d on node %d by another one", last.end-1, g.id, p.host.id)
 }
 
 func (b *branch) conflictsWith(h *host) bool {
