@@ -20,10 +20,10 @@ const module = "github.com/lockstep-log/lockstep"
 // stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
 // Test files may import any package.
 const floors = `
-	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/producer engine/stack engine/varints files input input/decimal internal/browser internal/bubble internal/durable internal/freeport internal/logmodel internal/memory internal/processes internal/shell internal/stable sim
-	1: adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/internal/transactions netmodel diskmodel checker input/flags input/waiting adapter/secure
-	2: internal/accessmodel internal/schedule internal/timeline engine/wal engine/metadata engine/groups
-	3: buildinfo engine/ship engine/memstate engine/direct engine/control
+	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/stack engine/varints files input input/decimal internal/browser internal/bubble internal/durable internal/freeport internal/logmodel internal/memory internal/processes internal/shell internal/stable sim
+	1: adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer netmodel diskmodel checker input/flags input/waiting adapter/secure
+	2: internal/accessmodel internal/schedule internal/timeline engine/wal engine/metadata engine/internal/transactions
+	3: buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups
 	4: engine/replica
 	5: engine
 	6: engine/client engine/kafka internal/groupmodel internal/oracles internal/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store

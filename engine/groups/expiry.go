@@ -55,9 +55,14 @@ func (c *Coordinator) Expire(nowMs int64) {
 
 // planSweep begins a sweep if one is needed, and none is under way.
 func (c *Coordinator) planSweep(nowMs int64) {
-	r, topics := &c.reviews, len(c.reviews.topics)
-	maps.DeleteFunc(r.topics, func(topic uint64, _ bool) bool { return c.host.Deleted(topic) })
-	r.swept = r.swept && len(r.topics) == topics && nowMs >= r.lastMs
+	r := &c.reviews
+	r.swept = r.swept && nowMs >= r.lastMs
+	for topic := range r.topics { //lockstep:unordered the topics do not depend on each other
+		if c.host.Deleted(topic) {
+			delete(r.topics, topic)
+			r.swept = false
+		}
+	}
 	if len(r.unswept) > 0 {
 		return
 	}
