@@ -1,8 +1,13 @@
+//go:build unix
+
 package engine_test
 
 import (
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -16,28 +21,31 @@ type uncompared struct {
 	Digest struct{}
 }
 
-// BenchmarkComparison measures what the comparison of replicas adds to the time that three nodes need for produce
-// requests. Disks and networks are simulated, so all of it is processor time. Two clusters take turns, one of them
-// without comparisons, and the fastest tenth of the turns counts, which other programs have not disturbed.
-// A comparison costs the same for any number of records, so it weighs most in a partition that gets few.
+// BenchmarkComparison measures what the comparison of replicas adds to the processor time that three nodes need for
+// produce requests, on simulated disks and networks. Two clusters take turns, one of them without comparisons, and
+// the result is the median of their ratios. A comparison costs the same for any number of records, so it weighs most
+// in a partition that gets few.
 func BenchmarkComparison(b *testing.B) {
 	for name, perSecond := range map[string]int{"busy": 50, "slow": 2} {
 		b.Run(name, func(b *testing.B) {
 			with, without := producing(b, true, perSecond), producing(b, false, perSecond)
-			var compared, plain []time.Duration
+			defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would fall into the turn of one cluster
+			var ratios []float64
 			for b.Loop() {
-				compared, plain = append(compared, with()), append(plain, without(), without())
-				compared = append(compared, with()) // so that the order favors neither
+				if len(ratios)%16 == 0 {
+					runtime.GC()
+				}
+				first, second, third, last := with(), without(), without(), with() // the order favors neither
+				ratios = append(ratios, float64(first+last)/float64(second+third))
 			}
-			slices.Sort(compared)
-			slices.Sort(plain)
-			b.ReportMetric(100*(float64(compared[len(compared)/10])/float64(plain[len(plain)/10])-1), "%-added")
+			slices.Sort(ratios)
+			b.ReportMetric(100*(ratios[len(ratios)/2]-1), "%-added")
 		})
 	}
 }
 
 // producing starts a cluster. The result produces batches of 1 KiB for two seconds of virtual time, which is the
-// time between two comparisons, and returns how long that really took.
+// time between two comparisons, and returns the processor time.
 func producing(b *testing.B, compared bool, perSecond int) func() time.Duration {
 	w := newWorld(b, 3, func(c *engine.Config) {
 		settings := c.Log
@@ -61,11 +69,19 @@ func producing(b *testing.B, compared bool, perSecond int) func() time.Duration 
 		for _, h := range w.nodes {
 			h.events = h.events[:0]
 		}
-		began := time.Now()
+		began := processorTime(b)
 		for range 2 * perSecond {
 			leader.do(func() { leader.node.Produce(request, answered) })
 			w.sleep(time.Second / time.Duration(perSecond))
 		}
-		return time.Since(began)
+		return processorTime(b) - began
 	}
+}
+
+func processorTime(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
