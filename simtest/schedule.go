@@ -75,14 +75,15 @@ func (w *World) complete(f cluster.Fault, draw *sim.Rand) cluster.Fault {
 }
 
 // aimed draws faults that wait for an operation of the disk. The time between a write and the end of its sync is so
-// short that faults at random times hardly ever fall into it.
+// short that faults at random times hardly ever fall into it. Two of five seeds get none, because other bugs need a
+// program that runs undisturbed for a while.
 func (w *World) aimed(s *cluster.Schedule, kinds []string) (faults []cluster.Fault) {
 	draw := sim.NewRand(s.Seed, "aimed", 0)
 	kinds = slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return schedule.KindOf(kind).Together })
-	if len(kinds) == 0 {
+	if len(kinds) == 0 || s.Seed%5 == 0 || s.Seed%5 == 4 {
 		return nil
 	}
-	for range draw.Below(7) {
+	for range draw.Between(2, 6) {
 		f := cluster.Fault{
 			AtNs: draw.Between(0, s.DurationNs*3/4), ForNs: min(int64(20*time.Millisecond)<<draw.Below(5), s.DurationNs/8),
 			Kind: kinds[draw.Pick(len(kinds))], Clients: draw.Chance(1, 2),

@@ -62,7 +62,7 @@ func TestReplication(t *testing.T) {
 
 // TestPipelining checks that the simulator finds the deadlock that the package's documentation describes.
 func TestPipelining(t *testing.T) {
-	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestReplication$", "sweep", "--seeds=1..500", "--max-failures=1", "--artefacts="+t.TempDir())
+	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestReplication$", "sweep", "--seeds=1..2000", "--max-failures=1", "--artefacts="+t.TempDir())
 	c.Env = append(os.Environ(), pipelining+"=yes")
 	out, err := c.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "all servers have the same entries") {
