@@ -7,10 +7,10 @@
 //
 //	PIPELINING=yes SIM_SEEDS=1..200 go test -run TestReplication
 //
-// Three of these 200 seeds fail. Shrinking seed 157 leaves two faults: a server loses power for a moment, and soon the
-// disk of another one is full for 10 ms. The explanation of the run shows two goroutines of the leader that wait for
-// each other, one in netPipeline.AppendEntries and one in decodeResponses. The follower's disk has room again, but gets
-// no entry before the leader changes.
+// Few seeds fail; the first one is 99. Shrinking it leaves two faults: a server crashes, and a second later its disk is
+// full for 10 ms. The explanation of the run shows two goroutines of the leader that wait for each other, one in
+// netPipeline.AppendEntries and one in decodeResponses. The follower's disk has room again, but gets no entry before
+// the leader changes.
 //
 // The fault is known. It was reported in August 2024, after the log store of a follower had returned an error
 // (https://github.com/hashicorp/raft/issues/612, still open in August 2026). The maintainers of Grafana Pyroscope have met
