@@ -128,12 +128,14 @@ type snapshotComparer interface {
 
 // afterComparing returns a callback for Host.Stage that calls next, unless the snapshot would
 // overwrite committed state with something else. The snapshot after a takeover is meant to do that.
+// Another leader may have sent entries beyond the snapshot while it was fetched. It is then dropped
+// without a comparison (see installStaged).
 func (r *Replica) afterComparing(next func(*Staged, error)) func(*Staged, error) {
 	round := r.install.round
 	current := func() bool { return r.rn != nil && round == r.install.round }
 	return func(files *Staged, err error) {
 		c, ok := r.machine.(snapshotComparer)
-		if err != nil || !ok || !current() || Takeovers(files.Manifest.Checkpoint.Index) != Takeovers(r.applied) {
+		if err != nil || !ok || !current() || !mustContinue(r.applied, files.Manifest.Checkpoint.Index) {
 			next(files, err)
 			return
 		}
@@ -152,6 +154,11 @@ func (r *Replica) afterComparing(next func(*Staged, error)) func(*Staged, error)
 			}
 		})
 	}
+}
+
+// mustContinue reports whether the state at the index `later` must have followed from that at `index`.
+func mustContinue(index, later uint64) bool {
+	return index <= later && Takeovers(index) == Takeovers(later)
 }
 
 // TickStopped must be called at each tick while the replica is stopped. It makes the stop durable,
