@@ -145,7 +145,7 @@ func (n *Node) listLaggards(now time.Duration) bool {
 // needsReplica reports whether the node has or will have a replica of the group that can serve.
 func (n *Node) needsReplica(g env.GroupID) bool {
 	p := n.byGroup[g]
-	if p != nil && (p.phase == phaseAbandoned || p.phase == phaseFenced && !replaceable(p.why)) {
+	if p != nil && (p.phase == phaseAbandoned || p.phase == phaseDiffers || p.phase == phaseFenced && !replaceable(p.why)) {
 		return false
 	}
 	if n.managed == nil || g == metadataGroup {

@@ -139,3 +139,19 @@ func TestTheLossOfANodeLeavesTheOthersReady(t *testing.T) {
 		t.Errorf("without a majority: %q", why)
 	}
 }
+
+// TestANodeDoesNotWaitForALogThatHasStopped restarts the nodes while the replicas of a log differ. Only an
+// operator can end that.
+func TestANodeDoesNotWaitForALogThatHasStopped(t *testing.T) {
+	w, g := topicT(t, true, func(*engine.Config) {})
+	w.forge(g)
+	w.awaitDiffers(w.nodes...)
+	w.sleep(3 * time.Second)
+	w.restartAll()
+	w.sleep(3 * time.Second)
+	for _, h := range w.nodes {
+		if why := h.readiness(); why != "" {
+			t.Errorf("node %d: %s", h.id, why)
+		}
+	}
+}

@@ -71,7 +71,10 @@ func (c *Cluster) judgeReadiness(h *host) {
 	}
 	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return !c.canCatchUp(h, o.group) })
 	if why != "" { // a replica that has caught up may be damaged or replaced afterwards
-		r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return c.lags(h, o) == "" })
+		before := len(r.owed)
+		if r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return c.lags(h, o) == "" }); len(r.owed) < before {
+			c.rule(oracleReadiness, "")
+		}
 	}
 	if r.ready = why == ""; r.ready {
 		for _, o := range r.owed {
