@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -45,6 +46,16 @@ func (n *Node) Differences() (all []Difference) {
 func (n *Node) compares(node env.NodeID) (knows, announced bool) {
 	one := n.announced.of(node)
 	return one != nil && one.note.Features.Has(announce.Comparison), one != nil
+}
+
+// digestTime returns how long the last digests of all replicas on this node took together.
+func (n *Node) digestTime() (sum time.Duration) {
+	for _, p := range n.replicated {
+		if p.replica != nil {
+			sum += p.replica.DigestTime()
+		}
+	}
+	return sum
 }
 
 // differs is called when the replica has stopped because of a difference. Retention, compaction,

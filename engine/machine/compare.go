@@ -14,7 +14,7 @@ type Comparer interface {
 	// Digest passes the digest of the state after the last applied entry to done, at once or later.
 	// It must cover only what is equal on all replicas. Apply may be called before done, but Digest
 	// is not called again until then. After a slow digest, the next comparison waits a hundred times
-	// as long as the digest took.
+	// as long as the digests of all state machines on the node took.
 	Digest(done func(Digest))
 	// StopsOnDifference reports whether all replicas stop when two of them differ, until an operator
 	// has chosen one. Otherwise the difference is only reported.

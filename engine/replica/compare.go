@@ -31,7 +31,7 @@ const (
 )
 
 const (
-	// digestRest is how many times as long as a digest took the leader waits before the next one.
+	// digestRest is how many times as long as the digests took the leader waits before the next one.
 	digestRest = 100
 	// busyRounds is how many rounds lie between two comparisons while the log grows. With fewer, the
 	// messages would weigh too much on a node with many partitions that each get few records.
@@ -43,6 +43,7 @@ type comparison struct {
 	machine machine.Comparer // nil if the state machine offers no digests
 	taking  uint64           // index of the digest that the state machine is computing; 0 if none
 	own     sample           // the newest digest of this replica
+	took    time.Duration    // how long that digest took
 	restEnd time.Duration    // a leader takes no digest before this time
 	termComparison
 }
@@ -191,10 +192,28 @@ func (r *Replica) digestIfDue() {
 		began := r.now()
 		c.machine.Digest(func(d machine.Digest) {
 			now := r.now()
-			c.taking, c.own, c.restEnd = 0, sample{index, d}, now+digestRest*(now-began)
+			c.taking, c.own, c.took = 0, sample{index, d}, now-began
+			c.restEnd = now + r.restAfterDigest()
 			r.guard(r.digested)
 		})
 	}
+}
+
+// DigestTime returns how long the replica's last digest took. It is 0 for a log, whose digest is always ready.
+func (r *Replica) DigestTime() time.Duration {
+	if r.log != nil {
+		return 0
+	}
+	return r.comparison.took
+}
+
+// restAfterDigest returns how long a leader takes no further digest. The states of a node share the time for
+// digests, so many of them cost no more than one. A log does not wait for them.
+func (r *Replica) restAfterDigest() time.Duration {
+	if r.log != nil || r.cfg.DigestTime == nil {
+		return digestRest * r.comparison.took
+	}
+	return digestRest * r.cfg.DigestTime()
 }
 
 // digested passes on the newest digest: a leader to its open questions, another replica to the leader.

@@ -155,6 +155,8 @@ type Config struct {
 	// Compares reports whether another node has announced its features, and whether it knows
 	// wire.ControlCompare. If Compares is nil, the replica is not compared.
 	Compares func(env.NodeID) (knows, announced bool)
+	// DigestTime returns the sum of Replica.DigestTime over the replicas of this node. It may be nil.
+	DigestTime func() time.Duration
 	// Stopped is called when the replica has stopped because of a difference, also within Recover.
 	// It may be nil.
 	Stopped func()
