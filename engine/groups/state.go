@@ -121,8 +121,17 @@ func (s *State) Apply(e machine.Entry) machine.Result {
 
 // Save implements memstate.State.
 func (s *State) Save(dst []byte) []byte {
+	b, transactional := s.saveGroups(dst)
+	if transactional {
+		return s.transactions.Save(b)
+	}
+	return b
+}
+
+// saveGroups appends all but the transactional ids, and reports whether these have to follow.
+func (s *State) saveGroups(dst []byte) (_ []byte, transactional bool) {
 	w := writer{b: append(dst, stateVersion)}
-	transactional := s.pending.used() || s.transactions.Len() > 0
+	transactional = s.pending.used() || s.transactions.Len() > 0
 	if transactional {
 		w.b[len(dst)], w.expires = transactionalStateVersion, true
 	} else if s.expires() {
@@ -135,11 +144,10 @@ func (s *State) Save(dst []byte) []byte {
 		w.offsets(g.Offsets)
 		w.consumers(g.Consumers)
 	}
-	if !transactional {
-		return w.b
+	if transactional {
+		w.pending(&s.pending)
 	}
-	w.pending(&s.pending)
-	return s.transactions.Save(w.b)
+	return w.b, transactional
 }
 
 // expires reports whether a client has said how long an offset is kept.
@@ -172,9 +180,10 @@ func (s *State) Load(b []byte) error {
 	return r.end()
 }
 
-// Fingerprint implements memstate.State.
+// Fingerprint implements memstate.State. Its cost does not depend on the number of transactional ids.
 func (s *State) Fingerprint() uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write(s.Save(nil)) // writing to a hash never fails
-	return h.Sum64()
+	b, _ := s.saveGroups(nil)
+	_, _ = h.Write(b) // writing to a hash never fails
+	return h.Sum64() + s.transactions.Fingerprint()
 }

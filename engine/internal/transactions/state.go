@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -20,6 +21,7 @@ type State struct {
 	names  ordered.Set
 	// finished has the other ids, by Transaction.SinceMs. On the leader, it lacks those that it has proposed to forget.
 	finished ordered.Queue
+	sum      uint64 // of the checksums of all ids
 }
 
 // Len returns the number of transactional ids.
@@ -49,7 +51,9 @@ func (s *State) Apply(e machine.Entry) machine.Result {
 	if err != nil {
 		return machine.Result{Err: err}
 	}
+	s.sum -= s.ids[c.ID].checksum()
 	answer := Refused(s.execute(&c, e.Index))
+	s.sum += s.ids[c.ID].checksum()
 	if t := s.ids[c.ID]; answer.Code == OK && t != nil {
 		answer.Producer, answer.Fresh = t.Producer, !t.Used
 	}
@@ -122,13 +126,30 @@ func (s *State) Save(b []byte) []byte {
 	const usualBytes = 80 // of an id with its state
 	b = binary.AppendUvarint(slices.Grow(b, usualBytes*len(s.ids)), uint64(len(s.ids)))
 	for _, id := range s.IDs() {
-		t := s.ids[id]
-		b = append(appendText(b, id), byte(t.Phase))
-		b = appendProducer(appendProducer(appendProducer(b, t.Producer), t.Last), t.Ran)
-		b = appendNumbers(b, int64(t.TimeoutMs), int64(t.Since), t.SinceMs, t.StartMs)
-		b = appendPartitions(appendFlag(b, t.Used), t.Partitions)
+		b = s.ids[id].appendTo(b)
 	}
 	return b
+}
+
+func (t *Transaction) appendTo(b []byte) []byte {
+	b = append(appendText(b, t.ID), byte(t.Phase))
+	b = appendProducer(appendProducer(appendProducer(b, t.Producer), t.Last), t.Ran)
+	b = appendNumbers(b, int64(t.TimeoutMs), int64(t.Since), t.SinceMs, t.StartMs)
+	return appendPartitions(appendFlag(b, t.Used), t.Partitions)
+}
+
+// Fingerprint returns a checksum of what Save writes. It takes constant time, because live replicas compare it
+// every few seconds, on the event loop.
+func (s *State) Fingerprint() uint64 { return s.sum }
+
+// checksum returns 0 if t is nil.
+func (t *Transaction) checksum() uint64 {
+	if t == nil {
+		return 0
+	}
+	var usual [128]byte
+	sum := sha256.Sum256(t.appendTo(usual[:0])) // with a linear checksum, the changes of two ids could cancel out
+	return binary.LittleEndian.Uint64(sum[:])
 }
 
 // Load fills an empty state with what Save has written.
@@ -143,6 +164,7 @@ func (s *State) Load(b []byte) error {
 			return ErrMalformed
 		}
 		s.put(t)
+		s.sum += t.checksum()
 	}
 	if r.Bad || len(r.B) > 0 {
 		return ErrMalformed

@@ -40,7 +40,7 @@ func (r *replica) do(c Command) Answer {
 	if err := errors.Join(result.Err, loaded.Load(r.state.Save(nil))); err != nil {
 		r.t.Fatal(err)
 	}
-	if !reflect.DeepEqual(loaded.Find("x"), r.x()) || len(loaded.active) != len(r.state.active) {
+	if !reflect.DeepEqual(loaded.Find("x"), r.x()) || len(loaded.active) != len(r.state.active) || loaded.Fingerprint() != r.state.Fingerprint() {
 		r.t.Fatalf("%+v was loaded as %+v", r.x(), loaded.Find("x"))
 	}
 	r.state = loaded
@@ -274,6 +274,7 @@ func TestTheProducerGetsANewIDAfterTheLastEpoch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newReplica(t)
 			r.x().Producer.Epoch = 32765
+			r.state.sum = r.x().checksum()
 			r.follows(step{initBy(Nobody), OK, Empty, last}, step{add(last, 1), OK, Ongoing, last}, one.without)
 			r.spare = 8
 			r.follows(one.with)
