@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // The files of the journal have their full length before they are used, so the journal still has room when
@@ -34,9 +35,11 @@ func (n *Node) reserveTakes(bytes int64) bool {
 }
 
 // proposeCommand proposes a command that has come through Node.Propose. In a log, that is the marker of a
-// transaction. It needs no room in the reserve, because the decision to end the transaction has needed some.
+// transaction. Once the reserve is used up, only a log with an open transaction takes markers. A coordinator whose
+// own disk has room could otherwise fill the journal with the markers of transactions that have written nothing.
 func (p *partition) proposeCommand(command []byte, timeout time.Duration, done func(replica.Outcome)) {
-	if p.log != nil && len(command) > 1 && !p.fills(command[1:]) {
+	log, ok := p.machine.(*wal.Log)
+	if ok && len(command) > 1 && !p.fills(command[1:]) && (p.node.journal.Reserve() > 0 || len(log.Transactions()) > 0) {
 		p.replica.ProposeSmall(command, timeout, done)
 		return
 	}

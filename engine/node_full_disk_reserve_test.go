@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
@@ -87,6 +88,36 @@ func TestTheReserveLeavesRoomToDeleteAndToStart(t *testing.T) {
 	if reserve := on.node.Storage().ReserveBytes; changes < 200 || changes == 10_000 || reserve > 1<<10 {
 		t.Errorf("after %d changes, the reserve has %d bytes", changes, reserve)
 	}
+	w.restartAll()
+	gone := w.leader().node.Cluster().Topic("u").Group(0)
+	w.administer(metadata.DeleteTopic{Name: "u"})
+	for _, h := range w.nodes {
+		w.until(func() bool { return !h.hasDirectory(gone) }, "end of the topic's files")
+	}
+}
+
+// TestMarkersLeaveRoomToDeleteAndToStart plays a coordinator on another node, whose disk has room. Its producer
+// aborts one transaction after the other, because the partition takes no records.
+func TestMarkersLeaveRoomToDeleteAndToStart(t *testing.T) {
+	w, x := fullInTransaction(t)
+	on := w.leaderOfTopic("u")
+	mark := func(h *host, topic string, m producer.Marker) engine.Code {
+		return ask(t, h, func(done func(engine.ProposeResponse)) {
+			h.node.Propose(h.node.Cluster().Topic(topic).Group(0), wal.AppendMarkerCommand(nil, m), time.Second, done)
+		}).Err
+	}
+	code, index := engine.None, uint64(0)
+	for code == engine.None && index < 10_000 {
+		index++
+		code = mark(on, "u", producer.Marker{Coordinator: 999, Index: index, ProducerID: 77})
+	}
+	if code != engine.KafkaStorageError || index < 100 {
+		t.Fatalf("marker %d gets %v, with a reserve of %d bytes", index, code, on.node.Storage().ReserveBytes)
+	}
+	if code := mark(w.leaderOfTopic("t"), "t", producer.Marker{ProducerID: x.id.ID, Epoch: x.id.Epoch}); code != engine.None {
+		t.Errorf("the marker of an open transaction gets %v", code)
+	}
+	w.stable("t", 2, 2, wal.Aborted{ProducerID: x.id.ID, Marker: 1})
 	w.restartAll()
 	gone := w.leader().node.Cluster().Topic("u").Group(0)
 	w.administer(metadata.DeleteTopic{Name: "u"})

@@ -66,8 +66,8 @@
 //     have finished within the longest timeout, further ones are refused.
 //   - An id also makes room if its producer still runs, and only rests. The producer then gets the same
 //     errors as after an expiry.
-//   - A partition whose disk is full, or that has too few replicas in sync, accepts no marker. Until it
-//     does, the producer cannot begin another transaction.
+//   - A partition accepts no marker if it has too few replicas in sync, or if it has no open transaction and
+//     the reserve of its full disk is used up. Until it does, the producer cannot begin another transaction.
 //   - If a group continues alone after the loss of its majority (engine.TakeOver), it may have lost a marker
 //     or a decision. An operator then has to abort the transaction (docs/kafka.md).
 //   - There is no two-phase commit for external coordinators (KIP-939).
