@@ -19,7 +19,8 @@ type witnessed struct {
 const (
 	// tellShare limits how often a log gets the time for its producers: this often within
 	// Settings.ProducerExpiryMs. A producer is dated by one command and forgotten by a later one, so it stays
-	// for at least this share of the time, whatever the wall clocks do.
+	// for at least this share of the time, whatever the wall clocks do, unless a long transaction needs a date
+	// in between.
 	tellShare = 24
 	// dateAfter is how long a transaction is open before it needs a date. With that, its age survives restarts.
 	dateAfter = 10 * time.Second
