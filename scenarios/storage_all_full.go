@@ -18,7 +18,7 @@ func allFull() Scenario {
 			s.Managed, s.Partitions, s.DurationNs = true, pick(draw, 1, 2), int64(28*time.Second)
 			s.Engine.JournalFileBytes, s.Engine.JournalRetainBytes = 1<<20, 2<<20
 			w := &s.Workload
-			w.Clients, w.ProducesPerMinute, w.FetchesPerMinute, w.ListsPerMinute = 4, 300, 120, 0
+			w.Clients, w.ProducesPerMinute, w.FetchesPerMinute, w.ListsPerMinute = 4, 200, 400, 0
 			w.DeadlineNs = int64(time.Second)
 			w.TransactionalIDs, w.TransactionTimeoutNs = pick(draw, 3, 5), drawNs(draw, 2*time.Second, 4*time.Second)
 			drawConsumerGroups(w, draw)
