@@ -26,7 +26,10 @@ type DifferenceStatus struct {
 // metadataTopic stands for the metadata group where a topic is expected. Kafka has the same name for it.
 const metadataTopic = "__cluster_metadata"
 
-const aboutDifferences = "recovery.md#replicas-differ"
+const (
+	aboutDifferences = "recovery.md#replicas-differ"
+	aboutOwnState    = "recovery.md#the-clusters-own-state-differs"
+)
 
 // differingReplicas returns the groups of this node whose replicas differ. It must not be called on the event loop.
 func (n *Node) differingReplicas() (all []*clientpb.Difference) {
@@ -64,10 +67,16 @@ func (s *Status) differenceProblems() (all []problem) {
 	for _, d := range s.DifferingReplicas {
 		p := problem{
 			Severe: true, What: fmt.Sprintf("the replicas of %s/%d differ: %s", d.Topic, d.Partition, d.Text), Link: aboutDifferences,
-			Effect: "They go on serving, so answers depend on the node.",
+			Effect: "They go on serving as long as a majority of them can, so answers depend on the node.",
 			Do:     "find the cause, and then replace the replicas that are wrong",
 		}
-		if d.Stopped {
+		switch {
+		case d.Topic == metadataTopic:
+			p.Effect = "The nodes may know different topics. If the metadata has lost its majority, no replica is replaced, even after a choice."
+			p.Do, p.Link = `settle this before you choose any replica: if topics cannot be created any more, save the records that you need, and continue with one node by "adapter recover"`, aboutOwnState
+		case isInternal(d.Topic) && !d.Stopped:
+			p.Link = aboutOwnState
+		case d.Stopped:
 			p.Effect = "Clients can neither write nor read this partition. Nothing is deleted until you choose a replica."
 			p.Do = fmt.Sprintf(`see where they part with "adapter partition compare %[1]s %[2]d", and then continue with one of them: "adapter partition choose %[1]s %[2]d NODE"`, d.Topic, d.Partition)
 		}

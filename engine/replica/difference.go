@@ -52,6 +52,9 @@ func (r *Replica) Difference() string {
 	if r.Stopped() {
 		return r.stop.why
 	}
+	if err := r.Fenced(); errors.Is(err, ErrContradiction) {
+		return fmt.Sprintf("the state on node %d is out of service (%v)", r.members.Node(r.cfg.Self), err)
+	}
 	var nodes []string
 	for _, node := range r.differing() {
 		nodes = append(nodes, "node "+strconv.FormatUint(uint64(node), 10))
