@@ -132,11 +132,14 @@ func (p *process) judgeDifference(g *group, e *env.Event) {
 		return
 	}
 	if d := g.differences; d == nil || c.believed.heardNs == 0 || !d.forked && e.Replica >= d.since {
-		problem = fmt.Sprintf("node %d reports a difference in group %d, although no replica has lost a committed entry: %s", p.host.id, g.id, e.Text)
+		problem = fmt.Sprintf("node %d reports a difference in group %d, although no fault can have caused one: %s", p.host.id, g.id, e.Text)
 	}
 	c.rule(oracleHonestDifference, problem)
 	if m := p.member(g.id); m != nil && p.node.Replica(g.id).Stopped() {
 		c.probes.Reach(probes.ReplicasDiffer)
+		if g.differences == nil { // the run has failed, but it must recover, so that the other oracles can say what clients lost
+			g.differences = &differences{committed: map[uint64]uint64{}}
+		}
 		m.fenced, m.role = true, env.Follower
 		c.reassessGroup(g)
 	}

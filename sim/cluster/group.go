@@ -28,7 +28,7 @@ type group struct {
 	elected      uint64           // the highest term in which a leader was elected
 	outage       outage
 	tenure       oracles.Tenure
-	differences  *differences // nil unless the schedule can make replicas differ
+	differences  *differences // nil unless the schedule can make replicas differ, or they have stopped
 
 	// Of the following fields, only lagNs is set in every cluster. The others are set if the cluster
 	// keeps its topics in replicated metadata (Schedule.Managed).
