@@ -196,13 +196,13 @@ func saved(t *testing.T, machines int, edit func(*cluster.Schedule)) string {
 	return file
 }
 
-func TestTriggersFireOrAreRefused(t *testing.T) {
+func TestTriggersFireOrAreWarnedOf(t *testing.T) {
 	if !simtest.Simulated(t) {
 		return
 	}
 	for on, want := range map[string]string{
 		"write": "crash of store, 1ms after a write", "sync": "crash of store, 1ms after a sync", "start": "crash of store, 1ms after its start",
-		"io": "crash of store, 1ms after an operation of the disk", "time": "crash of store, for", "rare": `faults[0].on: "rare" occurs only in`,
+		"io": "crash of store, 1ms after an operation of the disk", "time": "crash of store, for", "rare": `never struck: "rare" occurs only in`,
 	} {
 		file := saved(t, 1, func(s *cluster.Schedule) {
 			s.Faults = []cluster.Fault{
@@ -210,7 +210,7 @@ func TestTriggersFireOrAreRefused(t *testing.T) {
 				{AtNs: 1e9, ForNs: 1e8, Kind: cluster.PowerLoss, Nodes: []uint64{1}},
 			}
 		})
-		if out, passed := runPlanted(t, "shown-early", "run", "--schedule", file); passed != (on != "rare") || !strings.Contains(out, want) {
+		if out, passed := runPlanted(t, "shown-early", "run", "--schedule", file); !passed || !strings.Contains(out, want) {
 			t.Errorf("%s: passed %v, and the output should have %q", on, passed, want)
 		}
 	}

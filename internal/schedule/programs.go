@@ -8,8 +8,8 @@ import (
 // MaxMachines is how many machines that may fail a run of programs can have.
 const MaxMachines = 64
 
-// triggersOfPrograms has the values of Fault.On whose events occur in any program.
-var triggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
+// TriggersOfPrograms has the values of Fault.On whose events occur in any program.
+var TriggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
 
 // prepareForPrograms returns an error for a fault that cannot strike programs. It removes what only a cluster of the
 // engine has.
@@ -26,8 +26,6 @@ func (s *Schedule) prepareForPrograms() error {
 			return fmt.Errorf("schedule: faults[%d].nodes: programs have no roles, so name the machines", i)
 		case len(f.Nodes) > 0 && slices.Max(f.Nodes) > uint64(s.Nodes):
 			return fmt.Errorf("schedule: faults[%d].nodes: there is no machine %d, because programs have no joiners", i, slices.Max(f.Nodes))
-		case f.On != "" && !slices.Contains(triggersOfPrograms, f.On):
-			return fmt.Errorf("schedule: faults[%d].on: %q occurs only in the nodes of a Lockstep cluster; programs have %q", i, f.On, triggersOfPrograms)
 		}
 	}
 	return nil

@@ -13,10 +13,7 @@ func TestWhatCannotHappenInARunIsRefused(t *testing.T) {
 	}{
 		"write":       {edit: on(OnWrite)},
 		"start":       {edit: on(OnStart)},
-		"rare":        {edit: on(OnRare), programs: `faults[0].on: "rare" occurs only in the nodes of a Lockstep cluster; programs have ["time" "write" "start" "sync" "io"]`},
-		"recovery-io": {edit: on(OnRecoveryIO), programs: `faults[0].on: "recovery-io" occurs only`},
-		"stage-io":    {edit: on(OnStageIO), programs: `faults[0].on: "stage-io" occurs only`},
-		"install-io":  {edit: on(OnInstallIO), programs: `faults[0].on: "install-io" occurs only`},
+		"rare":        {edit: on(OnRare)}, // it never fires for programs, but released schedules may have it
 		"held syncs":  {edit: func(s *Schedule) { s.Faults[0].HoldsSyncs = true }, nodes: "faults[0].holdsSyncs: this is only for programs"},
 		"64 machines": {edit: func(s *Schedule) { s.Nodes, s.Faults[0].Nodes[0] = 64, 64 }, nodes: "nodes: 64 is not within 1 to 9"},
 		"machine 41 of 40": {

@@ -121,6 +121,8 @@ func (c *Cluster) missed() (all []string) {
 			continue
 		case f.AtNs >= c.schedule.DurationNs || c.loadedNs+f.AtNs >= c.healedNs || f.On == OnTime && c.loadedNs+f.AtNs+f.DelayNs >= c.healedNs:
 			why = fmt.Sprintf("the phase with faults ends %v after the start", Rounded(c.healedNs))
+		case c.guests != nil && f.On != "" && !slices.Contains(schedule.TriggersOfPrograms, f.On):
+			why = fmt.Sprintf("%q occurs only in the nodes of a Lockstep cluster; programs have %q", f.On, schedule.TriggersOfPrograms)
 		case kinds[f.Kind].may != nil:
 			why = "the nodes that would have remained had damaged disks or were too few, or no node matched its targets at that time"
 		case f.On != "" && f.On != OnTime:
