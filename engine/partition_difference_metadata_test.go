@@ -65,3 +65,20 @@ func TestMetadataThatContradictsItsLeaderIsADifference(t *testing.T) {
 	}
 	w.produce("later", 0, "the topic is still there")
 }
+
+func TestATopicWithAStoppedLogCanBeDeletedAndCreatedAgain(t *testing.T) {
+	w, g := topicT(t, true, quiescing)
+	odd := w.forge(g)
+	w.awaitDiffers(w.nodes...)
+	w.sleep(2 * time.Second)
+	w.rewrite = nil
+	odd.crash() // it returns with its stopped replica of the old topic
+	w.administer(metadata.DeleteTopic{Name: "t"})
+	w.sleep(5 * time.Second)
+	odd.start()
+	w.sleep(5 * time.Second)
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3})
+	w.sleep(time.Second)
+	w.produce("t", 0, "new")
+	w.allHave(odd.statusOf("t", 0).Group, "new")
+}
