@@ -29,15 +29,17 @@ func (c call) again() {
 	defer done()
 	reached := filepath.Join(t.TempDir(), "reached")
 	c.runBuilt(callVariable+"="+c.String(), inputsVariable+"="+inputs, reachedVariable+"="+reached)
-	if _, err := os.Stat(reached); err != nil {
+	if b, err := os.ReadFile(reached); err != nil {
 		t.Fatal("nothing was simulated: the test runs once more in another process, and did not come to this call there")
+	} else if string(b) == "true" {
+		t.Skip("the test was skipped while the world was prepared")
 	}
 }
 
-// reach tells the process that has called again that the call was made.
+// reach tells the process that has called again that the call was made, and whether it has skipped the test.
 func (c call) reach() {
 	if file := os.Getenv(reachedVariable); file != "" {
-		_ = os.WriteFile(file, nil, 0o600) // otherwise that process fails
+		_ = os.WriteFile(file, fmt.Append(nil, c.t.Skipped()), 0o600) // otherwise that process fails
 	}
 }
 

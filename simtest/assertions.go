@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"reflect"
 	"strings"
@@ -15,6 +16,7 @@ import (
 // process would lose them, and nobody could shrink or explain them. Programs use the T of the test itself, and package
 // testing has no way to watch one, so this reads its private fields.
 type assertions struct {
+	name  string
 	tests []*watched // the test and its parents
 }
 
@@ -28,11 +30,13 @@ type watched struct {
 	before bool // the test has failed outside of a run
 }
 
-// watch begins to watch a test. Until stop is called, its output is kept back even with -v.
+// watch begins to watch a test. Until stop is called, its output is kept back even with -v, and its context has no
+// channel, which would belong to the first program that uses it.
 func watch(t *testing.T) (a *assertions, stop func()) {
 	t.Helper()
-	a = new(assertions)
-	var undo []func()
+	a = &assertions{name: t.Name()}
+	ctx, original := typed[context.Context](t, reflect.ValueOf(t).Elem(), "ctx"), t.Context()
+	undo := []func(){func() { *ctx = original }}
 	for common := reflect.ValueOf(t).Elem(); common.IsValid(); common = field(t, common, "parent").Elem().Elem() {
 		w := &watched{
 			mu: typed[sync.RWMutex](t, common, "mu"), output: typed[[]byte](t, common, "output"),
@@ -49,6 +53,7 @@ func watch(t *testing.T) (a *assertions, stop func()) {
 		})
 		defer printer.SetZero() // when all fields have been found
 	}
+	*ctx = context.WithoutCancel(original)
 	return a, func() {
 		for _, f := range undo {
 			f()
@@ -75,6 +80,20 @@ func typed[T any](t *testing.T, of reflect.Value, name string) *T {
 		t.Fatalf(unknownTesting, name)
 	}
 	return p
+}
+
+// topOf returns the test that a subtest belongs to, or the test itself.
+func topOf(t *testing.T) testing.TB {
+	t.Helper()
+	var top testing.TB = t
+	for strings.Contains(top.Name(), "/") {
+		parent, ok := reflect.TypeAssert[testing.TB](field(t, reflect.ValueOf(top).Elem(), "parent").Elem())
+		if !ok {
+			t.Fatalf(unknownTesting, "parent")
+		}
+		top = parent
+	}
+	return top
 }
 
 // begin must be called when a run begins. Earlier failures still fail the test, but not the run.
@@ -104,8 +123,8 @@ func (a *assertions) take() (text string, failed bool) {
 	switch {
 	case skipped:
 		return strings.TrimSpace("a run cannot skip the test; call t.Skip before the simulation. " + text), true
-	case failed:
-		return cmp.Or(text, "t.Fail or t.FailNow was called"), true
+	case failed || strings.Contains(text, "--- FAIL: "+a.name+"/"): // a subtest passes its text on when it ends
+		return cmp.Or(text, "t.Fail or t.FailNow was called, or a subtest has failed that has not ended yet"), true
 	default:
 		return text, false
 	}

@@ -24,42 +24,48 @@ type call struct {
 	later  bool // the test or a parent of it has simulated before
 }
 
-// calls counts the calls of each test that runs, by its name.
+// calls counts the calls of the tests that run: by the name of the test, and then by that of the test or its subtest.
 var calls = struct {
 	sync.Mutex
-	of map[string]int
-}{of: map[string]int{}}
+	of map[string]map[string]int
+}{of: map[string]map[string]int{}}
 
 // newCall counts a call. The result `chosen` is false if the call must do nothing.
 func newCall(t *testing.T) (c call, chosen bool) {
 	t.Helper()
+	top, wanted := topOf(t), os.Getenv(callVariable)
+	if !strings.HasPrefix(wanted, top.Name()+":") && !strings.HasPrefix(wanted, top.Name()+"/") {
+		wanted = ""
+	}
 	calls.Lock()
 	defer calls.Unlock()
-	c = call{t: t, number: calls.of[t.Name()] + 1}
-	for name := range calls.of {
+	made := calls.of[top.Name()]
+	if made == nil {
+		made = map[string]int{}
+		calls.of[top.Name()] = made
+		top.Cleanup(func() { forgetCalls(top, wanted) })
+	}
+	c = call{t: t, number: made[t.Name()] + 1}
+	for name := range made {
 		c.later = c.later || strings.HasPrefix(t.Name()+"/", name+"/")
 	}
-	wanted := os.Getenv(callVariable)
-	if calls.of[t.Name()]++; c.number == 1 {
-		t.Cleanup(func() { forgetCalls(t, wanted) })
-	}
-	top, _, _ := strings.Cut(t.Name(), "/")
-	return c, wanted == c.String() || !strings.HasPrefix(wanted, top+":") && !strings.HasPrefix(wanted, top+"/")
+	made[t.Name()]++
+	return c, wanted == "" || wanted == c.String()
 }
 
-// forgetCalls is called when a test has ended. The test fails if it has not made the call that was wanted.
-func forgetCalls(t *testing.T, wanted string) {
+// forgetCalls is called when a test has ended. It fails if neither it nor a subtest has made the call that was wanted.
+func forgetCalls(top testing.TB, wanted string) {
 	calls.Lock()
 	defer calls.Unlock()
-	made := calls.of[t.Name()]
-	delete(calls.of, t.Name())
-	for ; made > 0; made-- {
-		if wanted == (call{t: t, number: made}).String() {
-			return
+	var all []string
+	for name, made := range calls.of[top.Name()] {
+		for i := range made {
+			all = append(all, fmt.Sprintf("%s:%d", name, i+1))
 		}
 	}
-	if strings.HasPrefix(wanted, t.Name()+":") && !t.Failed() {
-		t.Errorf("%s=%s: the test has no such simulation", callVariable, wanted)
+	delete(calls.of, top.Name())
+	if slices.Sort(all); wanted != "" && !slices.Contains(all, wanted) && !top.Failed() {
+		top.Errorf("%s=%s: the test has no such simulation, only %s", callVariable, wanted, strings.Join(all, ", "))
 	}
 }
 

@@ -21,7 +21,7 @@ type guests struct{ *World }
 
 func (w *World) newGuests(s cluster.World) cluster.Guests {
 	w.sim, w.reported, w.garbage = s, map[string]bool{}, bubble.NewGarbage()
-	w.said, w.real.seen = map[netmodel.Addr]string{}, map[string]bool{}
+	w.said, w.real.seen, w.real.logs = map[netmodel.Addr]string{}, map[string]bool{}, map[string]string{}
 	w.slow = &slowPlaces{Locks: s.Locks(), seed: s.Kernel().Seed()}
 	w.asserted.begin()
 	bubble.OnPanic(w.panicked)

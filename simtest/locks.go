@@ -75,14 +75,32 @@ func (w *World) locks(pc uintptr, holding bool) {
 	switch draw := rand.N(4); {
 	case draw == 0 && !holding && s.DelayNs > 0:
 		// Short delays are more frequent than long ones.
-		lasts := 1 + rand.N(time.Duration(s.DelayNs))>>rand.N(6)
-		w.mu.Lock()
-		s.recent = append(s.recent[max(0, len(s.recent)+1-shownDelays):], delay{w.running.m.name, place, time.Duration(w.sim.Kernel().Now()), lasts})
-		w.mu.Unlock()
-		time.Sleep(lasts) //nolint:forbidigo // simulated time
+		if lasts := 1 + rand.N(time.Duration(s.DelayNs))>>rand.N(6); w.delays(place, lasts) {
+			time.Sleep(lasts) //nolint:forbidigo // simulated time
+		}
 	case draw <= 1:
 		runtime.Gosched()
 	}
+}
+
+// A place may delay a process for one part in delayShare of the time, and use its share delayAhead in advance. Without
+// a limit, a loop that locks some thousand times would take the whole run, and nothing else would be tested.
+const (
+	delayShare = 16
+	delayAhead = time.Second
+)
+
+// delays notes a delay of the present process, unless the place has used up its share.
+func (w *World) delays(place string, lasts time.Duration) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s, p, now := w.slow, w.running, time.Duration(w.sim.Kernel().Now())
+	if p.delayed[place] > now+delayAhead {
+		return false
+	}
+	p.delayed[place] = max(p.delayed[place], now) + delayShare*lasts
+	s.recent = append(s.recent[max(0, len(s.recent)+1-shownDelays):], delay{p.m.name, place, now, lasts})
+	return true
 }
 
 // String names the last delays.

@@ -30,11 +30,13 @@ type process struct {
 	dead    bool
 
 	signals subscriptions
-	saidIn  uint64 // the last turn in which the program has logged something
+	delayed map[string]time.Duration // until when each slow place has used its share of the time
+	saidIn  uint64                   // the last turn in which the program has logged something
 }
 
 func (w *World) newProcess(m *Machine, boot uint64, clock env.Clock, do func(func())) *process {
 	p := &process{w: w, m: m, key: sim.Mix(w.Seed(), uint64(m.addr), boot), bubble: bubble.New(&w.mu), clock: clock, do: do, next: -1}
+	p.delayed = map[string]time.Duration{}
 	p.began = time.Unix(0, clock.Wall()).Sub(bubble.Began) + m.ahead - clock.Monotonic()
 	return p
 }

@@ -23,6 +23,7 @@ func Programs(t *testing.T, prepare func(*World)) {
 		c.again()
 		return
 	}
+	defer c.reach()
 	world := &World{t: t} // only the first run in a process uses it
 	bubble.Seed(uint64(c.number))
 	prepare(world)

@@ -27,9 +27,10 @@ func (w *World) AllowReal(what ...string) {
 type reality struct {
 	all       bool
 	allowed   []string
-	connected bool            // a dial or a listen was allowed
-	seen      map[string]bool // what was used or refused
-	used      []string        // the first things that were used, in words; they may keep the run from repeating
+	connected bool              // a dial or a listen was allowed
+	seen      map[string]bool   // what was used or refused
+	logs      map[string]string // the calls that have opened files which may be logs, by their paths
+	used      []string          // the first things that were used, in words; they may keep the run from repeating
 }
 
 func (r *reality) allowsAddress(address string) bool {
@@ -49,7 +50,7 @@ func (r *reality) allowsPath(path string) bool {
 // loggers are the beginnings of the names of functions that may write to any file. The trace of a run is written by its
 // kernel.
 var loggers = []string{
-	"log.", "log/slog.", "testing.", "testing/", "github.com/lockstep-log/lockstep/sim.(*Kernel)",
+	"log.", "log/slog.", "testing.(*common)", "testing/internal/", "github.com/lockstep-log/lockstep/sim.(*Kernel)",
 	"go.uber.org/zap", "github.com/sirupsen/logrus", "github.com/rs/zerolog", "github.com/hashicorp/go-hclog",
 	"k8s.io/klog", "github.com/golang/glog", "github.com/go-kit/log", "gopkg.in/natefinch/lumberjack",
 }
@@ -83,7 +84,7 @@ func (w *World) called(call bubble.Call, name string, args []any) (taken bool, e
 		if args[0].(int)&writing == 0 {
 			w.uses("reads the real file "+name, true, "")
 		} else if info, _ := os.Stat(name); info == nil || info.Mode().IsRegular() && !isOutput(info) {
-			err = w.changesFile(name)
+			err = w.opens(name, args[0].(int))
 		}
 	case bubble.Change:
 		err = w.changesFile(name)
@@ -121,11 +122,30 @@ func (w *World) usesNetwork(call bubble.Call, address string, follows bool) erro
 	}
 }
 
+// opens judges the opening of a file for writing. If it may be a log, only the writes tell.
+func (w *World) opens(path string, flags int) error {
+	mayBeLog := flags&os.O_APPEND != 0 || filepath.Ext(path) == ".log"
+	if !mayBeLog || flags&os.O_EXCL != 0 || calledBy("os.WriteFile") {
+		return w.changesFile(path)
+	}
+	call, _ := stack.Caller(dump(false))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.real.logs[path] = call
+	return nil
+}
+
 func (w *World) changesFile(path string) error {
 	if calledBy(loggers...) {
 		return nil
 	}
-	return w.uses("writes to the real file "+path, w.real.allowsPath(path), "Use Machine.FS")
+	what := "writes to the real file " + path
+	w.mu.Lock()
+	if call := w.real.logs[path]; call != "" {
+		what += " (opened with " + call + ")"
+	}
+	w.mu.Unlock()
+	return w.uses(what, w.real.allowsPath(path), "Use Machine.FS")
 }
 
 // writes judges a write to a file that is open, perhaps since before the run. What a program prints becomes part of the

@@ -68,6 +68,15 @@ var silent = map[string]struct {
 	"Fatal in an invariant": {func(t *testing.T, w *simtest.World, _, _ string) {
 		w.Always("all is well", func() error { t.Fatal("my assertion"); return nil })
 	}, `all is well: silent_test.go:\d+: my assertion`},
+	"Errorf in a subtest that goes on": {func(t *testing.T, w *simtest.World, _, _ string) {
+		w.Finally("check", func(*simtest.Machine) error {
+			t.Run("row", func(t *testing.T) {
+				t.Errorf("my assertion")
+				time.Sleep(time.Second)
+			})
+			return nil
+		})
+	}, `(?s)silent_test.go:\d+: my assertion.*final check: .*a subtest has failed.*and 1 further failure`},
 	"Skip in a machine": {func(t *testing.T, w *simtest.World, _, _ string) {
 		later(w, func() { t.Skip("no database") })
 	}, `other: a run cannot skip the test.*no database`},
@@ -85,6 +94,17 @@ var silent = map[string]struct {
 		w.AllowReal(filepath.Join(dir, "sto"))
 		later(w, func() { _ = os.WriteFile(filepath.Join(dir, "store"), nil, 0o600) })
 	}, `other writes to the real file \S+store, with os.WriteFile at silent_test.go:\d+`},
+	"WriteFile in a subtest": {func(t *testing.T, w *simtest.World, dir, _ string) {
+		later(w, func() {
+			t.Run("row", func(*testing.T) { _ = os.WriteFile(filepath.Join(dir, "store"), []byte("record"), 0o600) })
+		})
+	}, `other writes to the real file \S+store, with os.WriteFile at silent_test.go:\d+`},
+	"a file that could be a log": {func(_ *testing.T, w *simtest.World, dir, _ string) {
+		later(w, func() {
+			f, _ := os.OpenFile(filepath.Join(dir, "store"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+			_, _ = f.WriteString("record")
+		})
+	}, `other writes to the real file \S+store \(opened with os.OpenFile at silent_test.go:\d+\), with os.\(\*File\).WriteString at`},
 	"a file that is open": {func(t *testing.T, w *simtest.World, dir, _ string) {
 		f, err := os.Create(filepath.Join(dir, "store"))
 		if err != nil {

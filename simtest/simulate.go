@@ -31,7 +31,6 @@ func (c call) simulate(r *explore.Registry) {
 	t := c.t
 	t.Helper()
 	beAlone(t)
-	c.reach()
 	inputs, done := collectInputs(t)
 	defer done()
 	defer setenv(inputsVariable, inputs)() // for the workers
@@ -47,14 +46,7 @@ func (c call) simulate(r *explore.Registry) {
 	case len(args) == 0:
 		runUsual(t, r)
 	case args[0] == explore.WorkerCommand:
-		protocol := os.Stdout
-		os.Stdout = os.Stderr // for what programs print
-		if err := r.Worker(os.Stdin, protocol); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1) //nolint:forbidigo // the process is a worker, whose output must not end with that of a test
-		}
-		flushInputs()
-		os.Exit(0) //nolint:forbidigo // see above
+		work(r)
 	default:
 		if code := cli.Run(t.Context(), *r, args, os.Stdin, os.Stdout, os.Stderr); code != cli.Passed {
 			t.Fatalf("%s ended with exit code %d", strings.Join(args, " "), code)

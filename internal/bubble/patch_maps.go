@@ -30,6 +30,12 @@ func lockstepNumber(p uintptr) uint64 {
 		}
 		return uint64(p - firstmoduledata.text) // the system may load the program anywhere
 	}
+	// The records of a span are a list, so all elements of an array share one. Tiny objects share their block by chance.
+	within := uintptr(0)
+	if span.elemsize > maxTinySize {
+		within = p - span.base() - span.objIndex(p)*span.elemsize
+		p -= within
+	}
 	mp := acquirem()
 	span.ensureSwept()
 	lock(&span.speciallock)
@@ -46,7 +52,7 @@ func lockstepNumber(p uintptr) uint64 {
 	number := (*specialBubble)(unsafe.Pointer(*at)).bubbleid
 	unlock(&span.speciallock)
 	releasem(mp)
-	return number
+	return number + uint64(within)
 }
 
 //go:linkname lockstepHashKey internal/runtime/maps.lockstepHashKey

@@ -21,13 +21,20 @@ type Pool struct {
 // them to run only the test that simulates (see package simtest).
 var SelfArgs []string
 
+// startDir is the folder in which this process has begun.
+var startDir, _ = os.Getwd()
+
 // SelfCommand returns the command that starts this binary as a worker.
 func SelfCommand() (*exec.Cmd, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	return exec.Command(self, append(slices.Clone(SelfArgs), WorkerCommand)...), nil
+	cmd := exec.Command(self, append(slices.Clone(SelfArgs), WorkerCommand)...)
+	if len(SelfArgs) > 0 { // the worker runs the test from its beginning, and so changes the folder as this process has
+		cmd.Dir = startDir
+	}
+	return cmd, nil
 }
 
 // WorkerCommand is the command line argument that makes a binary a worker.
