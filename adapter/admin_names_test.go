@@ -37,6 +37,7 @@ func TestTheConsoleRefusesForeignNames(t *testing.T) {
 	all[0].AdminNames = []string{"Console.example.com"}
 	formatAll(t, all)
 	start(t, all)
+	awaitReadiness(t, &all[0], 200, "ok\n")
 	own, _ := os.Hostname()
 	for host, allowed := range map[string]bool{
 		"localhost": true, "LOCALHOST.:80": true, "app.localhost:1": true, "127.0.0.1:9": true, "[::1]:9": true, "[::1]": true, "10.1.2.3": true,

@@ -200,9 +200,7 @@ func TestAdministration(t *testing.T) {
 	if code, body := get(t, base+"/healthz"); code != 200 || body != "ok\n" {
 		t.Errorf("healthz: %d %q", code, body)
 	}
-	if code, body := get(t, base+"/readyz"); code != 200 || body != "ok\n" {
-		t.Errorf("readyz: %d %q", code, body)
-	}
+	awaitReadiness(t, &all[0], 200, "ok\n")
 	code, body := get(t, base+"/metrics")
 	for _, want := range []string{
 		`lockstep_events_total{kind="produce_acked"} 1`, "lockstep_ready 1",
