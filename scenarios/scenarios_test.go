@@ -125,6 +125,8 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 	constants := map[string]string{
 		"Version": "of the format", "HealNs": "how long a cluster may take to recover",
 		"Engine.JournalWindowBytes": "limits the memory of large journals",
+		"Network.SplitPPM":          "only for programs", "Network.JoinPPM": "only for programs",
+		"Locks.SlowPPM": "only for programs", "Locks.DelayNs": "only for programs",
 	}
 	keys := map[string][]string{}
 	for _, l := range schedule.Limits() {
