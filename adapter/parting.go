@@ -143,7 +143,8 @@ func (l *stoppedLog) conflict(other *stoppedLog) (int64, error) {
 	defer stop()
 	its := &StoredRecord{Offset: -1}
 	for own, err := range l.records(from) {
-		for more := true; err == nil && its.Offset < own.Offset; {
+		for err == nil && its.Offset < own.Offset {
+			var more bool
 			if its, err, more = next(); !more {
 				return -1, nil
 			}

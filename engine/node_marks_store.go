@@ -11,8 +11,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/journal"
 )
 
-// The marks of other nodes (node_marks.go) are stored in the background, and no request waits for that. An
-// outdated or lost mark only makes the node recognize fewer snapshots.
+// markFiles have the marks of other nodes (node_marks.go). They are written in the background, and no request
+// waits for that. An outdated or lost mark only makes the node recognize fewer snapshots.
 //
 // There are two files. Changes go into one of them until it is synced, and then into the other, so a power
 // loss spares one. The valid file with the higher counter applies. Numbers are little-endian.

@@ -14,13 +14,13 @@ import (
 // buildSettings returns the flags and the environment variables with which this test was built, as far as they matter
 // for the second build.
 func buildSettings() (flags, env []string) {
-	tags := bubble.Tag
+	tags := []string{bubble.Tag}
 	flags = flagsOfGo(parentArgs())
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			switch {
 			case s.Key == "-tags":
-				tags += "," + s.Value
+				tags = append(tags, s.Value)
 			case slices.Contains([]string{"-race", "-asan", "-msan", "-trimpath", "-ldflags", "-gcflags", "-asmflags"}, s.Key):
 				flags = append(flags, s.Key+"="+s.Value)
 			case strings.HasPrefix(s.Key, "CGO_") && s.Value != "", s.Key == "GOEXPERIMENT":
@@ -28,7 +28,7 @@ func buildSettings() (flags, env []string) {
 			}
 		}
 	}
-	return append(flags, "-tags="+tags), env
+	return append(flags, "-tags="+strings.Join(tags, ",")), env
 }
 
 // parentArgs returns the command line of the process that has started this one. It is empty without /proc.

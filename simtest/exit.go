@@ -13,7 +13,7 @@ import (
 )
 
 // signalled carries out a call of os.Exit or of package signal, within this process alone.
-func (p *process) signalled(call bubble.Call, args []any) error {
+func (p *process) signalled(call bubble.Call, args []any) {
 	if call == bubble.Exit {
 		p.exit(args[0].(int))
 	}
@@ -37,7 +37,6 @@ func (p *process) signalled(call bubble.Call, args []any) error {
 	if !survives {
 		p.quit(&exitError{fmt.Sprintf("the signal %q, which it has sent to itself", args[0])})
 	}
-	return nil
 }
 
 // deadly are the signals that end a Go program unless it handles them.

@@ -23,6 +23,19 @@ func Programs(t *testing.T, prepare func(*World)) {
 		c.again()
 		return
 	}
+	c.programs(prepare)
+}
+
+// idle is the program of a machine that only exists because the simulator needs one.
+func idle(m *Machine) error {
+	<-m.Context().Done()
+	return nil
+}
+
+// programs makes the call in the second build.
+func (c call) programs(prepare func(*World)) {
+	t := c.t
+	t.Helper()
 	defer c.reach()
 	world := &World{t: t} // only the first run in a process uses it
 	bubble.Seed(uint64(c.number))
@@ -33,11 +46,8 @@ func Programs(t *testing.T, prepare func(*World)) {
 	if err := errors.Join(world.mistakes...); err != nil {
 		t.Fatal(err)
 	}
-	if len(world.machines) == 0 { // the simulator needs one
-		world.Machine("idle", func(m *Machine) error {
-			<-m.Context().Done()
-			return nil
-		})
+	if len(world.machines) == 0 {
+		world.Machine("idle", idle)
 	}
 	var stop func()
 	world.asserted, stop = watch(t)

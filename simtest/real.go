@@ -82,7 +82,7 @@ func (w *World) called(call bubble.Call, name string, args []any) (taken bool, e
 		}
 	case bubble.Open:
 		if args[0].(int)&writing == 0 {
-			w.uses("reads the real file "+name, true, "")
+			err = w.uses("reads the real file "+name, true, "")
 		} else if info, _ := os.Stat(name); info == nil || info.Mode().IsRegular() && !isOutput(info) {
 			err = w.opens(name, args[0].(int))
 		}
@@ -92,9 +92,10 @@ func (w *World) called(call bubble.Call, name string, args []any) (taken bool, e
 		b, _ := args[1].([]byte)
 		err = w.writes(args[0].(*os.File), b)
 	case bubble.Inquire:
-		w.uses("uses "+name, true, "")
+		err = w.uses("uses "+name, true, "")
 	default:
-		return true, w.current().signalled(call, args)
+		w.current().signalled(call, args)
+		return true, nil
 	}
 	return err != nil, err
 }

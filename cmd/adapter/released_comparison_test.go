@@ -6,7 +6,7 @@ import "time"
 // release has stored, at checkpoints that differ from node to node.
 func (k *kafkaUse) noReplicasDiffer(step int) {
 	k.t.Helper()
-	time.Sleep(2 * time.Second) // a comparison that finds nothing leaves no trace to wait for
+	time.Sleep(2 * time.Second) //nolint:forbidigo // a comparison that finds nothing leaves no trace to wait for
 	o := &operator{t: k.t, nodes: k.nodes}
 	if err := o.command("status"); err != nil {
 		k.t.Fatalf("step %d: %v", step, err)

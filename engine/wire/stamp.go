@@ -13,8 +13,8 @@ type Stamp struct {
 	History            []byte // left out once the receiver has accepted the sender; shares memory with the frame
 }
 
-// A stamp is encoded as the first message of its frame: a report of a lost replica of the group 0. There
-// is no such group, so programs that know no stamps skip the message.
+// stampPrefix begins a stamp, which is the first message of its frame: a report of a lost replica of the group 0.
+// There is no such group, so programs that know no stamps skip the message.
 var stampPrefix = []byte{0, 0, controlBit | byte(ControlLost)}
 
 // stampCount is the field Count of that message.

@@ -99,10 +99,8 @@ func (s *Schedule) Validate() error {
 	c.oneOf("restart", s.Restart, "", Stop, Crash, PowerLoss)
 	s.Network.check(&c)
 	s.Disk.check(&c)
-	c.between("clock.wallSpreadNs", s.Clock.WallSpreadNs, 0, maxTime)
-	c.between("clock.driftPPM", s.Clock.DriftPPM, 0, 100_000)
-	c.ppm("locks.slowPPM", s.Locks.SlowPPM)
-	c.between("locks.delayNs", s.Locks.DelayNs, 0, maxTime)
+	s.Clock.check(&c)
+	s.Locks.check(&c)
 	s.Engine.check(&c)
 	if c.err == nil && s.Managed && s.Engine.SmallNodes > 0 {
 		c.err = &fieldError{"engine.smallNodes", "in a managed cluster all nodes begin with the same limit"}
@@ -162,6 +160,16 @@ func (n *Network) check(c *fieldCheck) {
 	c.between("network.queueBytes", n.QueueBytes, 0, maxBytes)
 	c.ppm("network.splitPPM", n.SplitPPM)
 	c.ppm("network.joinPPM", n.JoinPPM)
+}
+
+func (k *Clock) check(c *fieldCheck) {
+	c.between("clock.wallSpreadNs", k.WallSpreadNs, 0, maxTime)
+	c.between("clock.driftPPM", k.DriftPPM, 0, 100_000)
+}
+
+func (l *Locks) check(c *fieldCheck) {
+	c.ppm("locks.slowPPM", l.SlowPPM)
+	c.between("locks.delayNs", l.DelayNs, 0, maxTime)
 }
 
 func (d *Disk) check(c *fieldCheck) {

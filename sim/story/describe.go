@@ -241,24 +241,16 @@ func (t *teller) membersText(e *checker.Event, r *Replica) string {
 // otherText describes events whose text does not depend on the state of a replica.
 func otherText(e *checker.Event) string {
 	switch e.Kind {
-	case checker.EventCrashed:
-		return "ends its process"
 	case checker.EventLost:
 		return fmt.Sprintf("loses %d unsynced bytes of %s", e.Length, e.File)
-	case checker.EventDiskLost:
-		return "loses its disk"
 	case checker.EventFenced:
 		return "stops serving its replica: " + firstLine(e.Text)
 	case checker.EventStopped:
 		return "stops itself: " + firstLine(e.Text)
-	case checker.EventReplica:
-		return "continues with a new replica id"
 	case checker.EventDamaged:
 		return fmt.Sprintf("finds damage in %s: %s", e.File, firstLine(e.Text))
 	case checker.EventRepaired:
 		return "has repaired " + e.File
-	case checker.EventUnrepairable:
-		return "finds no intact copy of some records"
 	case checker.EventTrim:
 		return fmt.Sprintf("deletes the records below offset %d", e.Offset)
 	case checker.EventCompacted:
@@ -267,16 +259,10 @@ func otherText(e *checker.Event) string {
 		return "reports a difference of the replicas: " + cmp.Or(e.Text, "it has ended")
 	case checker.EventRetention:
 		return fmt.Sprintf("decides to delete the records below offset %d because of their %s", e.Offset, strings.Replace(e.Text, "time", "age", 1))
-	case checker.EventFull:
-		return "has a full disk"
-	case checker.EventSpace:
-		return "has room on its disk again"
 	case checker.EventTornTail:
 		return "removes an incomplete write from the end of " + e.File
 	case checker.EventLeaseRevoked:
 		return "gives up its leases: " + e.Text
-	case checker.EventQuiet:
-		return "becomes quiescent"
 	case checker.EventWoken:
 		return "ticks again: " + e.Text
 	case checker.EventClock:
@@ -287,11 +273,21 @@ func otherText(e *checker.Event) string {
 		return fmt.Sprintf("serves records up to offset %d", e.Offset)
 	case checker.EventDurableEnd:
 		return fmt.Sprintf("notes on its disk that the records below offset %d are durable", e.Offset)
-	case checker.EventTakenOver:
-		return "continues the partition alone"
 	default:
-		return strings.TrimSpace(fmt.Sprintf("%v %s", e.Kind, e.File))
+		return cmp.Or(fixedTexts[e.Kind], strings.TrimSpace(fmt.Sprintf("%v %s", e.Kind, e.File)))
 	}
+}
+
+// fixedTexts describes the events that have no details.
+var fixedTexts = map[checker.EventKind]string{
+	checker.EventCrashed:      "ends its process",
+	checker.EventDiskLost:     "loses its disk",
+	checker.EventReplica:      "continues with a new replica id",
+	checker.EventUnrepairable: "finds no intact copy of some records",
+	checker.EventFull:         "has a full disk",
+	checker.EventSpace:        "has room on its disk again",
+	checker.EventQuiet:        "becomes quiescent",
+	checker.EventTakenOver:    "continues the partition alone",
 }
 
 // shownValue is the length to which the value of a record is shortened.
