@@ -78,8 +78,13 @@ func (b *Bubble) serve() {
 	}
 }
 
-// Seed sets the random numbers that are drawn outside of bubbles, until the next bubble runs.
-func Seed(seed uint64) { set(seed, 0) }
+// Seed sets the random numbers that are drawn outside of bubbles, until the next bubble runs. Without the overlay, it
+// does nothing.
+func Seed(seed uint64) {
+	if Built {
+		set(seed, 0)
+	}
+}
 
 // Inside reports whether the calling goroutine belongs to a bubble.
 func Inside() bool { return id() != 0 }
