@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/freeport"
 	"github.com/lockstep-log/lockstep/internal/live"
@@ -104,7 +106,28 @@ func startKafka(ctx context.Context, dir, jars string) (s servers, err error) {
 		err = s.start(dir, kafkaName(i), "java", "-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classes,
 			"kafka.Kafka", filepath.Join(dir, kafkaName(i)+".properties"))
 	}
+	// A topic can be created while the slowest node is still starting, and clients give up on a closed port.
+	for i := 0; i < nodes && err == nil; i++ {
+		err = awaitPort(ctx, s.addresses[i])
+	}
 	return s, err
+}
+
+// awaitPort waits until an address accepts connections.
+func awaitPort(ctx context.Context, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for again := time.Tick(100 * time.Millisecond); ; {
+		c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err == nil {
+			return c.Close()
+		}
+		select {
+		case <-again:
+		case <-ctx.Done():
+			return fmt.Errorf("a node has not started: %w", err)
+		}
+	}
 }
 
 func kafkaName(i int) string { return fmt.Sprintf("kafka-%d", i+1) }
