@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"sync"
 	"testing"
 	"time"
 
@@ -27,6 +28,19 @@ type Run[S lockstep.State[C, R], C, R any] struct {
 	always   []func(S) error
 	finally  []func(S) error
 	load     *load[S, C, R]
+}
+
+// sharedSource is a source of random numbers that the programs of all nodes use. They never run at the same time, but
+// the race detector does not know that.
+type sharedSource struct {
+	mu   sync.Mutex
+	from rand.Source
+}
+
+func (s *sharedSource) Uint64() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.from.Uint64()
 }
 
 // Program adds a program that runs on the machine of each node. It should end when its context ends. If it
@@ -74,7 +88,7 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 	c.simulate(&explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
 		NewMachine: kind.NewMachine,
 		NewWorkload: func(w cluster.World) cluster.Workload {
-			run := &Run[S, C, R]{Rand: rand.New(w.Kernel().Rand("simtest", 0))}
+			run := &Run[S, C, R]{Rand: rand.New(&sharedSource{from: w.Kernel().Rand("simtest", 0)})}
 			asserted.begin()
 			current = newLoad(t, asserted, w, kind, run)
 			run.load = current
