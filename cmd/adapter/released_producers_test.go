@@ -46,7 +46,7 @@ func (k *kafkaUse) producersExpireByTheLeadersTime(step int, upgraded bool) {
 		}
 		return offset
 	}
-	id, at := int64(1<<40+1000*step), time.Now().AddDate(step-20, 0, 0)
+	id, at := 1<<40+1000*int64(step), time.Now().AddDate(step-20, 0, 0)
 	storedOnce := func() bool {
 		id, at = id+2, at.Add(2*day)
 		first := send(id, at)
