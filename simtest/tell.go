@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"runtime"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/stack"
@@ -75,10 +74,5 @@ func (w *World) goroutines() string {
 			programs[p.bubble.ID()] = m.name
 		}
 	}
-	b := make([]byte, 1<<20)
-	n := runtime.Stack(b, true)
-	for ; n == len(b); n = runtime.Stack(b, true) {
-		b = make([]byte, 2*len(b))
-	}
-	return stack.Waiting(string(b[:n]), programs)
+	return stack.Waiting(dump(true), programs)
 }
