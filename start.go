@@ -15,8 +15,8 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/stack"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Start starts a node, and returns once its port is open. If there is nothing in the directory Config.Dir, the

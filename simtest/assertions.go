@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/engine/stack"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // assertions turns what programs and checks report to the testing.T into failures of their run. Otherwise a worker

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/stack"
 	"github.com/lockstep-log/lockstep/internal/bubble"
+	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
 )
 

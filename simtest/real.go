@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/engine/stack"
 	"github.com/lockstep-log/lockstep/internal/bubble"
+	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 

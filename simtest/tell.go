@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/engine/stack"
+	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )

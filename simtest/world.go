@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/bubble"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )

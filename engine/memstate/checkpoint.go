@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/engine/stack"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Checkpoint implements machine.StateMachine. Entries that are applied after the call are not part of

@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/engine/stack"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Export implements machine.Exporter. The result has the bytes that State.Save has written.

@@ -7,8 +7,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/checkpoints"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/engine/stack"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Config says where the files of a Machine are and how to make its state.

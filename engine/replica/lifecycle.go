@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/stack"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // lifecycle is the state of a replica from New to its end.

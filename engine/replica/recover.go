@@ -11,7 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/engine/stack"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // ErrDamaged marks the error of a replica that may have lost entries which it had acknowledged.

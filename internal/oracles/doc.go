@@ -15,5 +15,4 @@
 //	unused.go      files that nobody needs any more
 //	leftovers.go   work that idle nodes still have in progress
 //	lost.go        proofs that a group cannot recover
-//	phases.go      the protocol phases of a group, such as an election
 package oracles

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/oracles"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -54,11 +54,11 @@ func (c *Cluster) judgeLeftovers() {
 			break
 		}
 	}
-	c.judged[oracles.Leftovers]++
+	c.found.Count(oracles.Leftovers, 1)
 	for _, b := range all {
 		now := finder.Find(b.p.node) // the node may not use some of the structs any more
 		if i := slices.IndexFunc(b.work, func(w oracles.Work) bool { return slices.ContainsFunc(now, w.Same) }); i >= 0 {
-			c.violate(oracles.Leftovers, fmt.Sprintf("node %d has had nothing to do for %v, but its field %s still shows work in progress", b.p.host.id, time.Duration(lastsAtMost), b.work[i].Name))
+			c.found.Violate(oracles.Leftovers, fmt.Sprintf("node %d has had nothing to do for %v, but its field %s still shows work in progress", b.p.host.id, time.Duration(lastsAtMost), b.work[i].Name))
 		}
 	}
 }
@@ -82,11 +82,11 @@ func (c *Cluster) awaitPreferred() {
 		}
 		waiting = slices.DeleteFunc(waiting, func(g *group) bool { return c.awaitedLeader(g, s.Partition(g.id)) == nil })
 		if len(waiting) == 0 {
-			c.rule(OracleDeadlines, "")
+			c.found.Rule(OracleDeadlines, "")
 			return
 		}
 		if g := waiting[0]; c.k.Now() >= until {
-			c.rule(OracleDeadlines, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
+			c.found.Rule(OracleDeadlines, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
 				g.id, c.awaitedLeader(g, s.Partition(g.id)).id, time.Duration(returnsWithin)))
 			return
 		}

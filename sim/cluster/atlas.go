@@ -5,8 +5,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // The fault atlas is a set of rules for damage to disks. They allow no more damage than the

@@ -108,11 +108,11 @@ func (c *Cluster) judgeJobs(g *group) {
 		compactionJob: {compacts && c.dirty(g, segments), compacted, rewrite},
 		tombstoneJob:  {compacts && c.outlived(g), 0, 2 * rewrite},
 	} {
-		c.judged[OracleBackground]++
+		c.found.Count(OracleBackground, 1)
 		j := &g.jobs[i]
 		if took := j.look(one.due, one.progress, now); took > one.limit && one.due && !j.told {
 			j.told = true
-			c.violate(OracleBackground, fmt.Sprintf("group %d: %s has been due on node %d for %v", g.id, jobNames[i], h.id, one.limit.Round(time.Second)))
+			c.found.Violate(OracleBackground, fmt.Sprintf("group %d: %s has been due on node %d for %v", g.id, jobNames[i], h.id, one.limit.Round(time.Second)))
 		}
 	}
 }
@@ -161,7 +161,7 @@ func (c *Cluster) judgeActive(g *group, segments []wal.SegmentInfo, limit time.D
 	}
 	newest, a, now := segments[len(segments)-1], &g.active, g.leader.host.clock.local(c.k.Now())
 	behind, _ := c.behindNs(g.leader.host)
-	c.judged[OracleBackground]++
+	c.found.Count(OracleBackground, 1)
 	switch {
 	case a.sinceNs == 0 || a.base != newest.Base:
 		*a = active{base: newest.Base, sinceNs: max(now, 1)}
@@ -169,7 +169,7 @@ func (c *Cluster) judgeActive(g *group, segments []wal.SegmentInfo, limit time.D
 	case a.lateEnd == 0:
 		a.lateEnd = newest.End
 	case newest.End > a.lateEnd:
-		c.violate(OracleBackground, fmt.Sprintf("group %d: the segment at offset %d still grows on node %d, although it is %v old",
+		c.found.Violate(OracleBackground, fmt.Sprintf("group %d: the segment at offset %d still grows on node %d, although it is %v old",
 			g.id, a.base, g.leader.host.id, time.Duration(now-a.sinceNs).Round(time.Second)))
 		a.lateEnd = math.MaxInt64
 	}
@@ -298,10 +298,10 @@ func (c *Cluster) judgeCheckpoints(g *group, r *replica) {
 	}
 	bytes, limit := g.model.Bytes(m.saved, m.applied), h.process.checkpointBytes()
 	late := c.jobPatience() + c.electionTime(g)
-	c.judged[OracleBackground]++
+	c.found.Count(OracleBackground, 1)
 	if took := m.saves.look(bytes > 2*limit, m.saved, h.clock.local(c.k.Now())); took > late && m.saves.sinceNs > 0 && !m.saves.told {
 		m.saves.told = true
-		c.violate(OracleBackground, fmt.Sprintf("group %d: a checkpoint has been due on node %d for %v: %d bytes were applied since the last one", g.id, h.id, late.Round(time.Second), bytes))
+		c.found.Violate(OracleBackground, fmt.Sprintf("group %d: a checkpoint has been due on node %d for %v: %d bytes were applied since the last one", g.id, h.id, late.Round(time.Second), bytes))
 	}
 }
 

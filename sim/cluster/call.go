@@ -18,10 +18,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/quota"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/internal/accessmodel"
-	"github.com/lockstep-log/lockstep/internal/logmodel"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/accessmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -272,11 +272,11 @@ func (p *process) answerKafka(b []byte, done func(answer []byte)) {
 	if p.kafka == nil {
 		p.kafka = &kafkaListener{server: kafka.NewServer(watchedNode{p.node, p.c, p.host.id})}
 		p.kafka.server.Clock = (*clock)(p)
-		p.kafka.server.Protected, p.kafka.server.SuperUsers = true, []string{access.UserPrefix + simclients.SuperUser}
+		p.kafka.server.Protected, p.kafka.server.SuperUsers = true, []string{access.UserPrefix + clients.SuperUser}
 	}
 	r, err := kafka.ReadRequest(b)
 	if err != nil {
-		p.c.violate(simclients.OracleKafka, "a node cannot read a client's request: "+err.Error())
+		p.c.found.Violate(clients.OracleKafka, "a node cannot read a client's request: "+err.Error())
 		return
 	}
 	name, host, _ := strings.Cut(r.Client, "@")
@@ -285,7 +285,7 @@ func (p *process) answerKafka(b []byte, done func(answer []byte)) {
 	judge, doubts := p.judges(r, b), p.kafka.doubts.count
 	p.kafka.server.Handle(r, func(a *kafka.Response) {
 		if a == nil {
-			p.c.violate(simclients.OracleKafka, "a node gives no response although the client waits for one")
+			p.c.found.Violate(clients.OracleKafka, "a node gives no response although the client waits for one")
 			return
 		}
 		a.Finish()
@@ -300,7 +300,7 @@ func (p *process) answerKafka(b []byte, done func(answer []byte)) {
 
 // judges returns a function that tells the oracles about the answer to a request, which has the bytes b.
 func (p *process) judges(r *kafka.Request, b []byte) func(kmsg.Response) {
-	judge, ordinary := func(kmsg.Response) {}, r.Principal != access.UserPrefix+simclients.SuperUser
+	judge, ordinary := func(kmsg.Response) {}, r.Principal != access.UserPrefix+clients.SuperUser
 	if r.Body == nil {
 		return judge
 	}
@@ -324,14 +324,14 @@ func (p *process) judges(r *kafka.Request, b []byte) func(kmsg.Response) {
 		}
 		seen, u := body.ResponseKind(), accessmodel.User{Principal: r.Principal, Host: r.Host, Rules: now}
 		if err := seen.ReadFrom(a.AppendTo(nil)); err != nil {
-			p.c.rule(accessmodel.Oracle, err.Error())
+			p.c.found.Rule(accessmodel.Oracle, err.Error())
 			return
 		}
 		problem := u.Judge(body, seen)
 		if problem != "" {
 			problem = fmt.Sprintf("%s from %q, %s version %d: %s", r.Principal, r.Host, kmsg.NameForKey(r.Key), r.Version, problem)
 		}
-		p.c.rule(accessmodel.Oracle, problem)
+		p.c.found.Rule(accessmodel.Oracle, problem)
 	}
 }
 
@@ -355,7 +355,7 @@ func (p *process) judgePause(r *kafka.Request, a *kafka.Response) {
 			problem = fmt.Sprintf("a client that has to pause for %v is told %d ms", a.Pause, ms)
 		}
 	}
-	p.c.rule(accessmodel.OracleQuotas, problem)
+	p.c.found.Rule(accessmodel.OracleQuotas, problem)
 }
 
 // accessRules returns the access rules that the node knows. It is the same list until the rules change.

@@ -17,16 +17,17 @@ import (
 	"github.com/lockstep-log/lockstep/engine/lease"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/quiet"
-	"github.com/lockstep-log/lockstep/internal/groupmodel"
 	"github.com/lockstep-log/lockstep/internal/oracles"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/groupmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // Topic is the topic that the load of a simulated cluster uses.
-const Topic = simclients.Topic
+const Topic = clients.Topic
 
 // Options are the parameters of a run that are not part of its schedule. Only LiftNs and the
 // functions whose names begin with New change what happens in the run.
@@ -96,10 +97,10 @@ type Cluster struct {
 	// steadySince is since when no fault is in force and no node joins or leaves; 0 if one does.
 	steadySince sim.Time
 	// consumers has the consumer groups of the load. It is nil until the load begins.
-	consumers  *simclients.Consumers
-	admin      *simclients.Administrator // nil unless the load has administrative requests
-	followed   uint64                    // version of the metadata that was last copied to the groups
-	groupModel *groupmodel.Model         // judges the coordinators of consumer groups; nil if the load has no groups
+	consumers  *clients.Consumers
+	admin      *clients.Administrator // nil unless the load has administrative requests
+	followed   uint64                 // version of the metadata that was last copied to the groups
+	groupModel *groupmodel.Model      // judges the coordinators of consumer groups; nil if the load has no groups
 
 	active   []*activeFault
 	flapping []*flapping
@@ -120,10 +121,9 @@ type Cluster struct {
 	seq        uint64
 	event      checker.Event // reused for every event that the oracles get
 	set        []uint64      // reused for event.Set
-	found      []checker.Violation
-	judged     map[string]uint64 // number of checks by each oracle that is not in package checker
-	sample     checker.Sample    // reused for every sample that the oracles get
-	sight      oracles.Sight     // reused for every look at a group
+	found      *runs.Findings
+	sample     checker.Sample // reused for every sample that the oracles get
+	sight      oracles.Sight  // reused for every look at a group
 	logs       []checker.Log
 	readable   bool // all logs could be read at the end of the run
 	faults     map[string]int
@@ -141,7 +141,7 @@ type Cluster struct {
 	healedNs sim.Time
 	// wholeNs is when all nodes were healed. If only a quorum is healed first, this is later than healedNs.
 	wholeNs      sim.Time
-	transactions *simclients.Transactions // nil if the load has none
+	transactions *clients.Transactions // nil if the load has none
 
 	takenNs  sim.Time // when an operator let the last node continue alone; 0 if this did not happen
 	believed believed
@@ -165,9 +165,10 @@ const replicaStride = 100
 func newCluster(s Schedule, o Options) *Cluster {
 	c := &Cluster{
 		schedule: s, options: o, k: sim.New(s.Seed), entropy: new(entropy),
-		links: map[[2]netmodel.Addr]*link{}, faults: map[string]int{}, judged: map[string]uint64{}, producerIDs: map[int64]env.NodeID{},
+		links: map[[2]netmodel.Addr]*link{}, faults: map[string]int{}, producerIDs: map[int64]env.NodeID{},
 		askedNs: map[clientAnd[env.NodeID]]sim.Time{}, searches: map[clientAnd[env.GroupID]]search{},
 	}
+	c.found = runs.NewFindings(c.k.Now)
 	c.k.SetSink(o.Sink)
 	c.k.SetInspector(c.inspect)
 	c.net = netmodel.New(c.k, netmodel.Config{Default: c.linkConfig()})
@@ -200,7 +201,7 @@ func newCluster(s Schedule, o Options) *Cluster {
 	if !s.Managed {
 		c.loaded = c.groups
 	}
-	if simclients.CountConsumers(&s.Workload) > 0 {
+	if clients.CountConsumers(&s.Workload) > 0 {
 		c.groupModel = c.newGroupModel()
 	}
 	c.monitor = c.newMonitor()
@@ -340,11 +341,11 @@ func (c *Cluster) engineConfig(node env.NodeID) engine.Config {
 	cfg.ConsumerSession = consumerSession(e)
 	cfg.Rebalance = e.Rebalance
 	set(&cfg.OffsetRetention, time.Duration(e.OffsetRetentionNs))
-	cfg.TransactionalIDExpiry, cfg.MaxTransactionTimeout = time.Duration(e.TransactionalIDExpiryNs), simclients.TransactionTimeout(&c.schedule.Workload)
+	cfg.TransactionalIDExpiry, cfg.MaxTransactionTimeout = time.Duration(e.TransactionalIDExpiryNs), clients.TransactionTimeout(&c.schedule.Workload)
 	cfg.Lease = leaseConfig(e)
 	cfg.Idle = idleConfig(e)
 	cfg.StallAfter = time.Duration(e.StallNs)
-	if c.schedule.Workload.KafkaClients > 0 || simclients.CountConsumers(&c.schedule.Workload) > 0 || c.schedule.Workload.AdminRequestsPerMinute > 0 {
+	if c.schedule.Workload.KafkaClients > 0 || clients.CountConsumers(&c.schedule.Workload) > 0 || c.schedule.Workload.AdminRequestsPerMinute > 0 {
 		cfg.KafkaAddress = fmt.Sprintf("node%d:9092", node)
 	}
 	if limit != 0 {

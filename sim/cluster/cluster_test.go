@@ -11,8 +11,8 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/test/simulated"
 )
@@ -32,7 +32,7 @@ func afterLoad(t *testing.T, s Schedule) *Cluster {
 	c := newCluster(s, Options{})
 	t.Cleanup(c.entropy.install())
 	if !c.boot() {
-		t.Fatal(c.found)
+		t.Fatal(c.found.Violations())
 	}
 	c.runFaults()
 	t.Cleanup(c.shutdown)
@@ -256,7 +256,7 @@ func TestKafkaClients(t *testing.T) {
 		waited += r.Probes["client/long-poll"]
 		checked := uint64(0)
 		for _, v := range r.Oracles {
-			if v.Oracle == simclients.OracleKafka {
+			if v.Oracle == clients.OracleKafka {
 				checked = v.Checked
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/groupmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/groupmodel"
 )
 
 // newGroupModel returns the model that judges the coordinators of consumer groups.
@@ -30,7 +30,7 @@ func (c *Cluster) newGroupModel() *groupmodel.Model {
 			c.lookAtClocks()
 			return time.Duration(c.clocks.aheadNs + c.clocks.behindNs + c.slackNs()), time.Duration(c.lateNs() + c.slackNs())
 		},
-		Rule: c.rule, Session: cfg.ConsumerSession, Retention: cmp.Or(cfg.OffsetRetention, 7*24*time.Hour),
+		Rule: c.found.Rule, Session: cfg.ConsumerSession, Retention: cmp.Or(cfg.OffsetRetention, 7*24*time.Hour),
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 )
 
 // servesBefore reports whether a node began to serve after the time fromNs, but before all faults

@@ -13,7 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/ship"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -59,7 +59,7 @@ func (c *Cluster) judgeDeadlines() {
 			problem = fmt.Sprintf("%s has made no progress for %v, although nothing was wrong", j.what, limit)
 			j.since = now
 		}
-		c.rule(OracleDeadlines, problem)
+		c.found.Rule(OracleDeadlines, problem)
 		c.duties = append(c.duties, j)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/record"
 	raftreplica "github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -134,7 +134,7 @@ func (p *process) judgeDifference(g *group, e *env.Event) {
 	if d := g.differences; d == nil || c.believed.heardNs == 0 || !d.forked && e.Replica >= d.since {
 		problem = fmt.Sprintf("node %d reports a difference in group %d, although no fault can have caused one: %s", p.host.id, g.id, e.Text)
 	}
-	c.rule(oracleHonestDifference, problem)
+	c.found.Rule(oracleHonestDifference, problem)
 	if m := p.member(g.id); m != nil && p.node.Replica(g.id).Stopped() {
 		c.probes.Reach(probes.ReplicasDiffer)
 		if g.differences == nil { // the run has failed, but it must recover, so that the other oracles can say what clients lost
@@ -158,14 +158,14 @@ func (p *process) followBranch(g *group, e *env.Event) {
 	case env.EventRole:
 		d.forked = d.forked || e.Role == env.Leader && e.Index < d.highest
 		if b.saved {
-			c.rule(oracleDifferenceNoticed, fmt.Sprintf("node %d takes part in group %d again, although it had stopped and nobody has chosen a replica", p.host.id, g.id))
+			c.found.Rule(oracleDifferenceNoticed, fmt.Sprintf("node %d takes part in group %d again, although it had stopped and nobody has chosen a replica", p.host.id, g.id))
 			b.saved = false
 		}
 	case env.EventApply:
 		d.applied(b, e)
 	case env.EventSnapshot:
 		if isLog {
-			c.rule(oracleDifferenceNoticed, p.overwritten(g, b, log))
+			c.found.Rule(oracleDifferenceNoticed, p.overwritten(g, b, log))
 		}
 		d.forget(b)
 	case env.EventReplica:
@@ -272,7 +272,7 @@ func (c *Cluster) judgeDifferences(g *group) {
 			problem = fmt.Sprintf("group %d has served for %v, although node %d has other records than its leader, node %d", g.id, time.Duration(noticedWithin), h.id, leader.id)
 			d.forget(b)
 		}
-		c.rule(oracleDifferenceNoticed, problem)
+		c.found.Rule(oracleDifferenceNoticed, problem)
 	}
 	c.chooseReplica(g)
 }
@@ -331,7 +331,7 @@ func (c *Cluster) askToTakeOver(g *group) {
 				return
 			}
 			if d.asked = nil; !errors.Is(err, engine.ErrNotStopped) && p.host.sound() {
-				c.violate(oracleCrash, fmt.Sprintf("the replica of group %d on node %d cannot be chosen: %v", g.id, p.host.id, err))
+				c.found.Violate(oracleCrash, fmt.Sprintf("the replica of group %d on node %d cannot be chosen: %v", g.id, p.host.id, err))
 			}
 		})
 	})

@@ -11,7 +11,7 @@
 //	settle.go               whether the cluster has recovered from the faults
 //	aftermath.go            the last phase, which looks for harm that has not shown yet
 //
-//	schedule.go             names the schedule and its faults, which package internal/schedule has
+//	schedule.go             names the schedule and its faults, which package internal/sim/schedule has
 //	fault.go                what faults of each kind do; fault_*.go has how they begin and end
 //	fault_fire.go           when they strike, and whom; fault_rare.go finds rare events for them
 //	atlas.go                how much damage is allowed
@@ -24,7 +24,7 @@
 //	unreplicated.go         partitions without raft
 //
 //	workload.go             the interface of a workload, and the cluster as the clients of package
-//	                        internal/simclients see it; guest.go is for other programs
+//	                        internal/sim/clients see it; guest.go is for other programs
 //	call.go                 requests of clients over simulated links, and the answers of nodes
 //
 //	oracles.go              calls the oracles of the packages checker and internal/oracles
@@ -34,12 +34,12 @@
 //	truth.go                which replicas are really in sync, whatever their leader reports
 //	honest.go               the oracles for the answers of nodes, and for timestamps
 //	wrong_clocks.go         what time nodes may believe if wall clocks are wrong
-//	partition_model.go      compares logs with their model, which package internal/logmodel has
+//	partition_model.go      compares logs with their model, which package internal/sim/judge/logmodel has
 //	segments.go             checks where segments end
 //	finds_leader.go         the oracle for the client library
 //	fetch_state.go          fetches whole states, as programs that replicate their own do
 //	passed_on.go            sends their commands and reads to any node, and judges the answers
-//	consumer_groups.go      tells the model of consumer groups (package internal/groupmodel) what happens
+//	consumer_groups.go      tells the model of consumer groups (package internal/sim/judge/groupmodel) what happens
 //	background.go           the oracle for retention, compaction and checkpoints
 //	readback.go             reads the logs at the end of a run
 //	result.go               the result at the end of a run

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -27,7 +27,7 @@ func booted(t *testing.T, s Schedule) *Cluster {
 	c := newCluster(s, Options{})
 	t.Cleanup(c.entropy.install())
 	if !c.boot() {
-		t.Fatal(c.found)
+		t.Fatal(c.found.Violations())
 	}
 	t.Cleanup(c.shutdown)
 	return c
@@ -94,7 +94,7 @@ func TestAFlappingPartitionComesAndGoes(t *testing.T) {
 	c := newCluster(s, Options{})
 	defer c.entropy.install()()
 	if !c.boot() {
-		t.Fatal(c.found)
+		t.Fatal(c.found.Violations())
 	}
 	c.plan()
 	changes, open := 0, true
@@ -279,8 +279,8 @@ func TestNeglectedReplicasAreReported(t *testing.T) {
 				c.judgeQuiescence(g)
 				c.k.Run(c.k.Now() + int64(truthEvery))
 			}
-			if len(c.found) == 0 || c.found[0].Oracle != OracleQuiescence {
-				t.Errorf("found %v", c.found)
+			if !c.found.Failed() || c.found.Violations()[0].Oracle != OracleQuiescence {
+				t.Errorf("found %v", c.found.Violations())
 			}
 		})
 	}

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // kind says what faults of one kind do. Everything else about the kind is in its schedule.Kind.

@@ -9,9 +9,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // Kinds of faults. docs/schedule.md describes them.
@@ -71,7 +71,7 @@ func (c *Cluster) beginCreateTopic(f *Fault, _ []*host) {
 		made.id, made.count = answer.ID, answer.Partitions
 		for _, o := range c.operator.created {
 			if o.id == made.id {
-				c.violate(checker.TopicExists, fmt.Sprintf("topics %s and %s have the same id %d", o.name, made.name, made.id))
+				c.found.Violate(checker.TopicExists, fmt.Sprintf("topics %s and %s have the same id %d", o.name, made.name, made.id))
 			}
 		}
 		c.operator.created = append(c.operator.created, made)
@@ -88,7 +88,7 @@ func (c *Cluster) beginCreateTopic(f *Fault, _ []*host) {
 // use makes the simulated clients write to a topic. If no serving node knows all partitions of the
 // topic yet, it tries again later.
 func (c *Cluster) use(made *creation) {
-	load, ok := c.load.(*simclients.LogLoad)
+	load, ok := c.load.(*clients.LogLoad)
 	if !ok || made.leaving {
 		return
 	}
@@ -128,14 +128,14 @@ func (c *Cluster) discard(made *creation) {
 }
 
 func (c *Cluster) deleteTopic(made *creation) {
-	if load, ok := c.load.(*simclients.LogLoad); ok {
+	if load, ok := c.load.(*clients.LogLoad); ok {
 		load.Abandon(made.name)
 	}
 	c.probes.ReachIf(slices.ContainsFunc(c.present(), func(h *host) bool { return h.process == nil }), probes.TopicDeletedWhileDown)
 	c.operator.run(metadata.DeleteTopic{Name: made.name, ID: made.id}, func(r engine.AdminResponse) {
 		made.gone = r.Err == engine.None
 		if !made.gone {
-			c.violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d cannot be deleted: %v %s", made.name, made.id, r.Err, r.Text))
+			c.found.Violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d cannot be deleted: %v %s", made.name, made.id, r.Err, r.Text))
 		}
 	})
 }
@@ -233,7 +233,7 @@ func (c *Cluster) beginJoinNode(_ *Fault, targets []*host) {
 		h.joining = true
 		c.operator.run(metadata.RegisterNode{Node: h.id, Address: h.address(), Rack: h.rack()}, func(r engine.AdminResponse) {
 			if r.Err != engine.None {
-				c.violate(checker.Convergence, fmt.Sprintf("node %d cannot be announced: %v %s", h.id, r.Err, r.Text))
+				c.found.Violate(checker.Convergence, fmt.Sprintf("node %d cannot be announced: %v %s", h.id, r.Err, r.Text))
 				return
 			}
 			h.absent = false
@@ -414,7 +414,7 @@ func (c *Cluster) beginGiveUp(f *Fault, targets []*host) {
 			if steady != 0 && steady == c.steadySince {
 				problem = fmt.Sprintf("node %d was removed as a lost node, although it works", h.id)
 			}
-			c.rule(checker.Membership, problem)
+			c.found.Rule(checker.Membership, problem)
 			removed(r)
 		})
 	}
@@ -448,11 +448,11 @@ func (c *Cluster) judgeTopics() {
 		lives := t != nil && !t.Deleting
 		switch {
 		case made.gone && lives:
-			c.violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d still exists although its deletion was acknowledged", made.name, made.id))
+			c.found.Violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d still exists although its deletion was acknowledged", made.name, made.id))
 		case !made.leaving && !lives:
-			c.violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d does not exist although its creation was acknowledged", made.name, made.id))
+			c.found.Violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d does not exist although its creation was acknowledged", made.name, made.id))
 		case lives && t.Partitions() < made.count:
-			c.violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d has %d partitions, but %d were acknowledged", made.name, made.id, t.Partitions(), made.count))
+			c.found.Violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d has %d partitions, but %d were acknowledged", made.name, made.id, t.Partitions(), made.count))
 		}
 	}
 }

@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/lockstep-log/lockstep/internal/schedule"
+import "github.com/lockstep-log/lockstep/internal/sim/schedule"
 
 // Kinds of faults. docs/schedule.md describes them.
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -64,7 +64,7 @@ type settingsReport struct {
 // exceeds the batch size limit of a member, if the leader knew this limit before the client began to
 // send the batch (at the time `sent`).
 func (c *Cluster) judgeBatch(g *group, leader env.NodeID, bytes int, sent sim.Time) {
-	c.judged[oracleBatchLimit]++
+	c.found.Count(oracleBatchLimit, 1)
 	p := c.hosts[leader-1].process
 	if p == nil || p.settingsReport.at >= sent || g.membersChangedNs >= sent {
 		return
@@ -76,7 +76,7 @@ func (c *Cluster) judgeBatch(g *group, leader env.NodeID, bytes int, sent sim.Ti
 		}
 		c.probes.ReachIf(d.Its < d.Own, probes.SmallerLimitKnown)
 		if uint64(bytes) > d.Its {
-			c.violate(oracleBatchLimit, fmt.Sprintf("node %d acknowledged a batch of %d bytes in group %d although it knew that member node %d accepts only %d", leader, bytes, g.id, d.Node, d.Its))
+			c.found.Violate(oracleBatchLimit, fmt.Sprintf("node %d acknowledged a batch of %d bytes in group %d although it knew that member node %d accepts only %d", leader, bytes, g.id, d.Node, d.Its))
 		}
 	}
 }
@@ -128,14 +128,14 @@ func (c *Cluster) judgeRefused(h *host, frame []byte) {
 	if err != nil {
 		panic("cluster: an engine sent what is no frame: " + err.Error())
 	}
-	c.judged[oracleSharedLink]++
+	c.found.Count(oracleSharedLink, 1)
 	c.probes.Reach(probes.FrameRefused)
 	if o := f.Messages[0].Own; o != nil && o.IsIncarnationReminder() {
 		f.Messages = f.Messages[1:] // it only accompanies the others
 	}
 	for i := range f.Messages {
 		if g := f.Messages[i].Group; g != f.Messages[0].Group {
-			c.violate(oracleSharedLink, fmt.Sprintf("node %d sent a frame of %d bytes, which is too large for node %d, with messages of groups %d and %d", f.From, len(frame), h.id, f.Messages[0].Group, g))
+			c.found.Violate(oracleSharedLink, fmt.Sprintf("node %d sent a frame of %d bytes, which is too large for node %d, with messages of groups %d and %d", f.From, len(frame), h.id, f.Messages[0].Group, g))
 			return
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/schedule"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -128,7 +128,7 @@ func (c *Cluster) cutClients(targets []*host, by int) {
 // the administrator, and the clients of consumer groups and transactions.
 func (c *Cluster) clients() int {
 	if c.schedule.Managed {
-		return c.administratorClient() + 1 + simclients.CountTransactors(&c.schedule.Workload)
+		return c.administratorClient() + 1 + clients.CountTransactors(&c.schedule.Workload)
 	}
 	return c.schedule.Workload.Clients + 1
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // Kinds of faults. docs/schedule.md describes them.
@@ -91,7 +91,7 @@ func (h *host) stop() {
 	p.loop.Do(func() {
 		p.node.Stop(func(err error) {
 			if err != nil && h.sound() {
-				c.violate(oracleCrash, fmt.Sprintf("node %d cannot stop cleanly although nothing is wrong with its machine: %v", h.id, err))
+				c.found.Violate(oracleCrash, fmt.Sprintf("node %d cannot stop cleanly although nothing is wrong with its machine: %v", h.id, err))
 			}
 			c.k.After(0, gone)
 		})
@@ -109,7 +109,7 @@ func (h *host) awaitStop(p *process, waited time.Duration, kill func()) {
 		case waited < soundStopLimit:
 			h.awaitStop(p, waited, kill)
 		default:
-			h.c.rule(OracleDeadlines, fmt.Sprintf("node %d has not stopped within %v, although nothing is wrong with its machine", h.id, waited))
+			h.c.found.Rule(OracleDeadlines, fmt.Sprintf("node %d has not stopped within %v, although nothing is wrong with its machine", h.id, waited))
 			kill()
 		}
 	})

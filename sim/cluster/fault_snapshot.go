@@ -63,7 +63,7 @@ func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
 			if slices.Contains(h.old.incarnations, f.Stamp.Seen) {
 				problem = fmt.Sprintf("node %d accepts node %d, which runs on a snapshot, although it has seen that node further ahead", w.p.host.id, to)
 			}
-			w.p.c.rule(oracleOldCopy, problem)
+			w.p.c.found.Rule(oracleOldCopy, problem)
 		}
 	}
 	w.Network.Send(to, lane, frame)

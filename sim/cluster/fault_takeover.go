@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -77,7 +77,7 @@ func (h *host) tookOver(p *process, r *engine.Remains, err error) {
 		c.feed(checker.Event{Kind: checker.EventTakenOver, Node: uint64(h.id), Group: uint64(one.Group), Replica: uint64(one.Replica), Offset: one.Start})
 	}
 	if err != nil {
-		c.violate(oracleCrash, fmt.Sprintf("the takeover on node %d failed: %v", h.id, err))
+		c.found.Violate(oracleCrash, fmt.Sprintf("the takeover on node %d failed: %v", h.id, err))
 	}
 	c.probes.ReachIf(err == nil, probes.TakenOver)
 	h.down = max(h.down-1, 0)

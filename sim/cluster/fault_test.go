@@ -9,8 +9,8 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -186,7 +186,7 @@ func TestFaultsOfOneKindDoNotUndoEachOther(t *testing.T) {
 	c := newCluster(s, Options{})
 	defer c.entropy.install()()
 	if !c.boot() {
-		t.Fatal(c.found)
+		t.Fatal(c.found.Violations())
 	}
 	c.plan()
 	c.k.Run(int64(4 * time.Second))

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -31,10 +31,10 @@ func (c *Cluster) fetchStates(draw *sim.Rand) {
 	if g.isMetadata {
 		node = g.leader.host.id // other nodes do not pass on requests for this group
 	}
-	c.call(c.operatorClient(), node, simclients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
+	c.call(c.operatorClient(), node, clients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
 		n.FetchState(g.id, operatorPatience, func(r engine.ProposeResponse) {
 			c.judgeFetched(g, applied, &r)
-			reply(simclients.OverheadBytes+len(r.Result.Data), func() {})
+			reply(clients.OverheadBytes+len(r.Result.Data), func() {})
 		})
 	}, func(error) {})
 }
@@ -57,5 +57,5 @@ func (c *Cluster) judgeFetched(g *group, applied uint64, r *engine.ProposeRespon
 	case r.Index < applied:
 		problem = fmt.Sprintf("group %d: a fetched state ends at index %d, although the leader had applied index %d before", g.id, r.Index, applied)
 	}
-	c.rule(checker.SnapshotSafety, problem)
+	c.found.Rule(checker.SnapshotSafety, problem)
 }

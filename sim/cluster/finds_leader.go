@@ -69,5 +69,5 @@ func (c *Cluster) judgeSearch(op *checker.Op, g *group) {
 		s = search{}
 	}
 	c.searches[key] = s
-	c.rule(oracleFindsLeader, problem)
+	c.found.Rule(oracleFindsLeader, problem)
 }

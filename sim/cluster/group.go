@@ -11,7 +11,7 @@ import (
 	raftgroup "github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/oracles"
-	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 

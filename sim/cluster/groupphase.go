@@ -6,20 +6,20 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/oracles"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // GroupPhase is a protocol phase of a group, such as an election.
-type GroupPhase = oracles.GroupPhase
+type GroupPhase = runs.GroupPhase
 
 // PhaseSet is a set of protocol phases.
-type PhaseSet = oracles.PhaseSet
+type PhaseSet = runs.PhaseSet
 
 // GroupPhases returns all protocol phases, from the usual to the unusual ones. A group can be in
 // several of them at once. Only "steady" excludes all others.
-func GroupPhases() []GroupPhase { return oracles.GroupPhases() }
+func GroupPhases() []GroupPhase { return runs.GroupPhases() }
 
 // leading has what a leader has reported about its group in its present term.
 type leading struct {
@@ -77,8 +77,8 @@ func (c *Cluster) phasesStruck(f *Fault, targets []*host) (all PhaseSet) {
 }
 
 // conditionOf returns the present state of a group, as far as the protocol phases depend on it.
-func (c *Cluster) conditionOf(g *group) *oracles.Condition {
-	s := &oracles.Condition{Replicas: len(g.members)}
+func (c *Cluster) conditionOf(g *group) *runs.Condition {
+	s := &runs.Condition{Replicas: len(g.members)}
 	s.Led, s.Confirmed = g.unreplicated != nil, g.unreplicated != nil
 	var leader *member
 	campaign := uint64(0) // the newest term in which a replica campaigns
@@ -110,7 +110,7 @@ func (c *Cluster) conditionOf(g *group) *oracles.Condition {
 }
 
 // describe sets the fields HandsOver, Sending and Lagging of the condition s.
-func (l *leading) describe(s *oracles.Condition, g *group, now sim.Time) {
+func (l *leading) describe(s *runs.Condition, g *group, now sim.Time) {
 	s.Sending = len(l.snapshots) > 0
 	if l.handsOver {
 		cfg := engine.DefaultConfig()

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -166,7 +166,9 @@ func (w World) Invoke(node env.NodeID, f func(n *engine.Node)) bool {
 }
 
 // Violate reports a violation that a workload has found.
-func (w World) Violate(oracle, message, details string) { w.c.violateWith(oracle, message, details) }
+func (w World) Violate(oracle, message, details string) {
+	w.c.found.ViolateWith(oracle, message, details)
+}
 
 // Observe reports a request of a program to the observer of the run. It returns the Attempt, to which the
 // caller must add the answer, or nil if there is no observer. The parameter `client` is a number of the

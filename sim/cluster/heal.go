@@ -167,7 +167,7 @@ func (h *host) replaceDisk() {
 		if err == nil {
 			h.blank, h.reformatted, h.newcomer = false, !h.newcomer, false
 		} else if short := errors.Is(err, env.ErrNoSpace) && h.disk.Stats().NoSpace > h.roomRefusals; !short && !h.refused() {
-			h.c.violate(oracleCrash, fmt.Sprintf("node %d cannot be formatted again: %v", h.id, err))
+			h.c.found.Violate(oracleCrash, fmt.Sprintf("node %d cannot be formatted again: %v", h.id, err))
 		}
 		h.c.k.After(0, func() { h.formatted(p, err) })
 	})

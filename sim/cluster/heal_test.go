@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -114,7 +114,7 @@ func TestAStuckCoreIsAnError(t *testing.T) {
 		c.options.network = func(_ env.NodeID, n env.Network) env.Network { return mute{n, c} }
 		restore := c.entropy.install()
 		if !c.boot() {
-			t.Fatal(c.found)
+			t.Fatal(c.found.Violations())
 		}
 		c.runFaults()
 		if c.converge() {
@@ -122,8 +122,8 @@ func TestAStuckCoreIsAnError(t *testing.T) {
 		}
 		c.shutdown()
 		restore()
-		if len(c.found) != 1 || c.found[0].Oracle != checker.Convergence || c.proof != "" {
-			t.Errorf("beyond %v: violations %v, proof %q", beyond, c.found, c.proof)
+		if len(c.found.Violations()) != 1 || c.found.Violations()[0].Oracle != checker.Convergence || c.proof != "" {
+			t.Errorf("beyond %v: violations %v, proof %q", beyond, c.found.Violations(), c.proof)
 		}
 	}
 }
@@ -336,7 +336,7 @@ func TestAFullDiskExcusesNothingLater(t *testing.T) {
 	}
 	defer c.entropy.install()()
 	if !c.boot() {
-		t.Fatal(c.found)
+		t.Fatal(c.found.Violations())
 	}
 	c.runFaults()
 	if c.converge() {

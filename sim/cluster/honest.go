@@ -50,9 +50,9 @@ func (c *Cluster) judgeError(h *host, g *group, a *clientAnswer) {
 	if a.code == engine.None || p == nil || p.node == nil {
 		return
 	}
-	c.judged[OracleHonestErrors]++
+	c.found.Count(OracleHonestErrors, 1)
 	if truth := c.contradicts(p, g, a); truth != "" {
-		c.violate(OracleHonestErrors, fmt.Sprintf("group %d: node %d answers a %v with %v, but %s", g.id, h.id, a.kind, a.code, truth))
+		c.found.Violate(OracleHonestErrors, fmt.Sprintf("group %d: node %d answers a %v with %v, but %s", g.id, h.id, a.kind, a.code, truth))
 	}
 }
 
@@ -140,7 +140,7 @@ func (n watchedNode) mustNotWait(r *engine.FetchRequest) bool {
 // judgeWait checks the answer to a fetch for which mustNotWait was true.
 func (n watchedNode) judgeWait(a *engine.FetchResponse, askedNs int64) {
 	if took := n.clock() - askedNs; a.Err == engine.None && took > 0 {
-		n.c.violate(OracleHonestErrors, fmt.Sprintf("node %d takes %d us to answer a fetch that must not wait, although there is nothing to read", n.id, took/1000))
+		n.c.found.Violate(OracleHonestErrors, fmt.Sprintf("node %d takes %d us to answer a fetch that must not wait, although there is nothing to read", n.id, took/1000))
 	}
 }
 
@@ -235,7 +235,7 @@ type clientAnswer struct {
 // (host.givenUp), because the cluster continues without this node.
 func (c *Cluster) judgeAnswer(node env.NodeID, a *clientAnswer) {
 	if a.code == engine.UnknownServerError {
-		c.rule(OracleHonestErrors, fmt.Sprintf("node %d answers a %v for %s/%d with %v, after which clients give up", node, a.kind, a.topic, a.partition, a.code))
+		c.found.Rule(OracleHonestErrors, fmt.Sprintf("node %d answers a %v for %s/%d with %v, after which clients give up", node, a.kind, a.topic, a.partition, a.code))
 	}
 	c.hosts[node-1].process.noteDoubt(a)
 	if a.topic != Topic || int(a.partition) >= len(c.loaded) || c.hosts[node-1].givenUp {
@@ -333,7 +333,7 @@ func (c *Cluster) judgeAppendTime(a *engine.ProduceResponse) {
 		problem = fmt.Sprintf("records got a timestamp of %v at %v, but the clocks of a majority were at most %v ahead and %v behind",
 			time.Duration(at), time.Duration(now), time.Duration(ahead), time.Duration(behind))
 	}
-	c.rule(HonestTimestamps, problem)
+	c.found.Rule(HonestTimestamps, problem)
 }
 
 // keepsEnough checks that a log keeps enough bytes when its oldest segments are deleted because of its size.
@@ -358,10 +358,10 @@ func (c *Cluster) keepsEnough(p *process, g *group, start, least int64) {
 // timestamps of records. So nodes must not refuse these timestamps, unless the clocks of a majority
 // are far behind.
 func (c *Cluster) judgeTimestamp(op *checker.Op) {
-	c.judged[HonestTimestamps]++
+	c.found.Count(HonestTimestamps, 1)
 	limit := int64(engine.DefaultConfig().MaxAhead)
 	if engine.Code(op.Code) == engine.InvalidTimestamp && c.clocks.behindNs+c.slackNs() < limit {
-		c.violate(HonestTimestamps, fmt.Sprintf("produce %d of client %d was refused because of its timestamps, which were correct; the clocks of a majority were at most %v behind",
+		c.found.Violate(HonestTimestamps, fmt.Sprintf("produce %d of client %d was refused because of its timestamps, which were correct; the clocks of a majority were at most %v behind",
 			op.Seq, op.Client, time.Duration(c.clocks.behindNs)))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -192,7 +192,7 @@ func (h *host) failed(p *process, err error) {
 		return
 	}
 	if !h.refused() && !h.damage.node && !h.foreign {
-		h.c.violate(oracleCrash, fmt.Sprintf("node %d stopped itself although no fault explains it: %v", h.id, err))
+		h.c.found.Violate(oracleCrash, fmt.Sprintf("node %d stopped itself although no fault explains it: %v", h.id, err))
 	}
 	h.c.mark(Mark{Kind: MarkStopped, Node: uint64(h.id), Text: err.Error()})
 	h.c.k.After(0, func() { h.restartLater(p) })

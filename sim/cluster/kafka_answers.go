@@ -7,8 +7,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/logmodel"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
 )
 
 // Package engine/kafka translates the answers of the engine, so what Kafka's clients get is judged once more.
@@ -55,7 +55,7 @@ func (p *process) judgeResponse(before uint64, response kmsg.Response) {
 			wrong = fmt.Sprintf("node %d answers a Kafka request (%s) for %s/%d with %v, although it is only busy",
 				p.host.id, kmsg.NameForKey(response.Key()), topic, partition, engine.Code(code))
 		}
-		p.c.rule(oracleOverload, wrong)
+		p.c.found.Rule(oracleOverload, wrong)
 	}
 	switch r := response.(type) {
 	case *kmsg.ProduceResponse:
@@ -69,7 +69,7 @@ func (p *process) judgeResponse(before uint64, response kmsg.Response) {
 			for _, a := range t.Partitions {
 				told(t.Topic, a.Partition, a.ErrorCode)
 				if wrong := logmodel.WrongMarkers(a.RecordBatches); wrong != "" {
-					p.c.violate(simclients.OracleKafka, fmt.Sprintf("node %d answers a fetch of %s/%d: %s", p.host.id, t.Topic, a.Partition, wrong))
+					p.c.found.Violate(clients.OracleKafka, fmt.Sprintf("node %d answers a fetch of %s/%d: %s", p.host.id, t.Topic, a.Partition, wrong))
 				}
 			}
 		}
@@ -97,5 +97,5 @@ func (n watchedNode) judgeTurn(r *engine.FetchRequest, a *engine.FetchResponse) 
 	if a.Err == engine.ThrottlingQuotaExceeded && !n.c.limitsPartitions(checker.Fetch) {
 		wrong = fmt.Sprintf("node %d refuses to read %s/%d for a Kafka client, although few requests wait for this partition", n.id, r.Topic, r.Partition)
 	}
-	n.c.rule(oracleOverload, wrong)
+	n.c.found.Rule(oracleOverload, wrong)
 }

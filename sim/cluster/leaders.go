@@ -32,7 +32,7 @@ func (c *Cluster) judgeLeadership(g *group) {
 	if g.unreplicated != nil || g.deleted {
 		return
 	}
-	c.judged[OracleLeadership]++
+	c.found.Count(OracleLeadership, 1)
 	o := &g.outage
 	since := o.election.since
 	if o.leading || !o.election.on || since < 0 {
@@ -50,7 +50,7 @@ func (c *Cluster) judgeLeadership(g *group) {
 		return
 	}
 	o.reported = since
-	c.violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
+	c.found.Violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
 		g.id, o.budget.Round(time.Millisecond)))
 }
 
@@ -181,14 +181,14 @@ func (c *Cluster) judgeLeases(g *group, winner *member) {
 	if c.schedule.Engine.LeaseNs == 0 || !c.clocksFitLeases(g) {
 		return
 	}
-	c.judged[OracleLeases]++
+	c.found.Count(OracleLeases, 1)
 	for _, h := range c.hosts {
 		p := h.process
 		if h == winner.host || h.givenUp || !h.serves() {
 			continue
 		}
 		if r := p.node.Replica(g.id); r != nil && r.Term() < winner.term && r.Leased() {
-			c.violate(OracleLeases, fmt.Sprintf("group %d: node %d wins the election of term %d while node %d still holds a lease of term %d",
+			c.found.Violate(OracleLeases, fmt.Sprintf("group %d: node %d wins the election of term %d while node %d still holds a lease of term %d",
 				g.id, winner.host.id, winner.term, h.id, r.Term()))
 		}
 	}
@@ -200,9 +200,9 @@ func (c *Cluster) judgeLeaseRead(m *member, e *env.Event) {
 	if m.host.givenUp || !c.clocksFitLeases(g) {
 		return
 	}
-	c.judged[OracleLeases]++
+	c.found.Count(OracleLeases, 1)
 	if e.Term < g.elected {
-		c.violate(OracleLeases, fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although a leader of term %d was elected",
+		c.found.Violate(OracleLeases, fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although a leader of term %d was elected",
 			g.id, m.host.id, e.Term, g.elected))
 	}
 }
@@ -271,11 +271,11 @@ func (c *Cluster) judgeNeglect(g *group, m *member) {
 	if m.neglectedAt == 0 {
 		m.neglectedAt = now
 	}
-	c.judged[OracleQuiescence]++
+	c.found.Count(OracleQuiescence, 1)
 	// The clocks of nodes may run at half speed.
 	if limit := 2 * c.unheardNs(); now-m.neglectedAt > limit {
 		m.neglectedAt = now
-		c.violate(OracleQuiescence, fmt.Sprintf("group %d on node %d "+problem, g.id, m.host.id, time.Duration(limit)))
+		c.found.Violate(OracleQuiescence, fmt.Sprintf("group %d on node %d "+problem, g.id, m.host.id, time.Duration(limit)))
 	}
 }
 

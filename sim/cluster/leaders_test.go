@@ -50,14 +50,14 @@ func TestMissingLeaderIsFound(t *testing.T) {
 			restore := c.entropy.install()
 			defer restore()
 			if !c.boot() {
-				t.Fatal(c.found)
+				t.Fatal(c.found.Violations())
 			}
 			c.runFaults()
 			c.shutdown()
-			if len(c.found) != test.reports || test.reports > 0 && c.found[0].Oracle != OracleLeadership {
-				t.Errorf("violations %v, want %d", c.found, test.reports)
+			if len(c.found.Violations()) != test.reports || test.reports > 0 && c.found.Violations()[0].Oracle != OracleLeadership {
+				t.Errorf("violations %v, want %d", c.found.Violations(), test.reports)
 			}
-			if c.judged[OracleLeadership] == 0 {
+			if c.found.Checked(OracleLeadership) == 0 {
 				t.Error("the oracle judged nothing")
 			}
 		})
@@ -152,15 +152,15 @@ func TestLeaseBeyondElectionIsFound(t *testing.T) {
 			restore := c.entropy.install()
 			defer restore()
 			if !c.boot() {
-				t.Fatal(c.found)
+				t.Fatal(c.found.Violations())
 			}
 			c.runFaults()
 			c.shutdown()
-			if c.judged[OracleLeases] == 0 {
+			if c.found.Checked(OracleLeases) == 0 {
 				t.Error("the oracle judged nothing")
 			}
-			if found := len(c.found) > 0 && c.found[0].Oracle == OracleLeases; found != test.want || !test.want && len(c.found) > 0 {
-				t.Errorf("violations %v", c.found)
+			if found := c.found.Failed() && c.found.Violations()[0].Oracle == OracleLeases; found != test.want || !test.want && len(c.found.Violations()) > 0 {
+				t.Errorf("violations %v", c.found.Violations())
 			}
 		})
 	}

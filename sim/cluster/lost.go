@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/journal"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // maxBytes is more than any file or log of a run has.

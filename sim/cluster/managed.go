@@ -14,9 +14,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/oracles"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // metadataGroup is the raft group with the metadata of a cluster: its topics, nodes and the placement
@@ -55,7 +55,7 @@ func (c *Cluster) learn(s *metadata.State) {
 		if p := s.Partition(id); p != nil {
 			c.describe(g, s, p)
 			// The administrator may have chosen the nodes of its topics, perhaps in one of several requests.
-			if t := s.TopicByID(p.Topic); !c.admin.Placed(&g.part) && !strings.HasPrefix(t.Name, simclients.AdminTopics) && int(p.Number) == t.Partitions()-1 && t.Group(0) >= first { // all partitions are new
+			if t := s.TopicByID(p.Topic); !c.admin.Placed(&g.part) && !strings.HasPrefix(t.Name, clients.AdminTopics) && int(p.Number) == t.Partitions()-1 && t.Group(0) >= first { // all partitions are new
 				c.judgePlacement(s, t)
 			}
 		} else {
@@ -281,15 +281,15 @@ func (c *Cluster) createLoad() bool {
 		Name: Topic, Partitions: int32(c.schedule.Partitions), Factor: c.factor(), Configs: c.loadSettings(), Given: c.loadTexts(), Token: 1,
 	}, func(r engine.AdminResponse) {
 		if created = r.Err == engine.None; !created {
-			c.violate(checker.Convergence, fmt.Sprintf("the load's topic cannot be created: %v %s", r.Err, r.Text))
+			c.found.Violate(checker.Convergence, fmt.Sprintf("the load's topic cannot be created: %v %s", r.Err, r.Text))
 		}
 	})
 	if !c.until(bootBudget, func() bool { return c.allServe() && c.allActive() }) {
-		c.violate(checker.Convergence, fmt.Sprintf("not all nodes have registered themselves within %v", bootBudget))
+		c.found.Violate(checker.Convergence, fmt.Sprintf("not all nodes have registered themselves within %v", bootBudget))
 		return false
 	}
 	if !c.until(bootBudget, func() bool { return created && c.loadWorks() }) {
-		c.violate(checker.Convergence, fmt.Sprintf("the load's topic did not work within %v of its creation", bootBudget))
+		c.found.Violate(checker.Convergence, fmt.Sprintf("the load's topic did not work within %v of its creation", bootBudget))
 		return false
 	}
 	if c.factor() == 0 {

@@ -55,7 +55,7 @@ func (c *Cluster) judgeVoters(m *member, e *env.Event) {
 		problem = fmt.Sprintf("group %d: node %d makes replicas %v the voters, although it has not reached nodes %v for %v",
 			m.group.id, m.host.id, e.Voters, silent, time.Duration(limit))
 	}
-	c.rule(checker.Membership, problem)
+	c.found.Rule(checker.Membership, problem)
 }
 
 // judgeDropped objects if a node has dropped a replica that its group still counts as a voter. Nobody else
@@ -73,6 +73,6 @@ func (c *Cluster) judgeDropped(g *group) {
 		if m.dropped = r.host.process.node.Replica(g.id) == nil; m.dropped {
 			problem = fmt.Sprintf("group %d: node %d has dropped replica %d, which is still a voter", g.id, r.host.id, r.id)
 		}
-		c.rule(checker.Membership, problem)
+		c.found.Rule(checker.Membership, problem)
 	}
 }

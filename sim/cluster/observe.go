@@ -1,35 +1,16 @@
 package cluster
 
 import (
-	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
-// Observer receives details of a run that can be shown to people. These details are neither in the run's
-// trace nor in its result. A function that is nil is not called. An observer must not change the
-// run. The hash of the run does not depend on it.
-type Observer struct {
-	// Frame is called just before a node passes a frame to the network. It must not change the
-	// frame. What the network does with the frame is in the trace: in the events of kind
-	// sim.KindMessage whose Sum is sim.Sum(frame).
-	Frame func(from, to env.NodeID, lane env.Lane, frame []byte)
-
-	// Disk is called after each operation of a node's disk, with the time in nanoseconds.
-	Disk func(atNs int64, node uint64, s diskmodel.Step)
-
-	// Attempt is called when a client sends a request to a node. When the answer reaches the
-	// client, the run adds it to the Attempt.
-	Attempt func(*Attempt)
-
-	// Clock is called when the clocks of a node have changed. The parameters monotonicNs and wallNs
-	// say how far the two clocks are ahead of the true time. A negative value means that the clock
-	// is behind, for example because it was frozen.
-	Clock func(atNs int64, node uint64, monotonicNs, wallNs int64)
-}
+// Observer receives details of a run that can be shown to people. `go doc` shows its fields with the package
+// internal/sim/runs.
+type Observer = runs.Observer
 
 // Attempt is one request of a client to a node, and its answer.
-type Attempt = simclients.Attempt
+type Attempt = runs.Attempt
 
 // observed wraps the network of a process, so that the observer also gets each frame that the
 // process sends.
@@ -82,18 +63,6 @@ func (c *Cluster) observeClocks() {
 }
 
 func differ(a, b int64) bool { return max(a-b, b-a) >= million }
-
-// Strike is one occurrence of a fault in a run.
-type Strike struct {
-	Kind  string
-	Text  string // what the fault does, with its targets
-	Nodes []uint64
-	// Phases are the protocol phases of the affected groups just before the fault began. The set is
-	// empty if the targets have no replica.
-	Phases PhaseSet
-	AtNs   int64
-	EndNs  int64 // when the fault ended; 0 if there was nothing to undo
-}
 
 // liftFaults ends all faults that are in force, and prevents later faults. Nodes that were down
 // because of a fault start again.

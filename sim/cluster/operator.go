@@ -9,8 +9,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -76,9 +76,9 @@ func (e *operatorCommand) ask() {
 		patience *= 4 // the controller waits for messages of the node first
 	}
 	c.k.After(patience, once(func() { e.again(0, true) }))
-	c.call(c.operatorClient(), node, simclients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
+	c.call(c.operatorClient(), node, clients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
 		done := func(r engine.AdminResponse) {
-			reply(simclients.OverheadBytes, once(func() { e.answered(r) }))
+			reply(clients.OverheadBytes, once(func() { e.answered(r) }))
 		}
 		if remove, ok := e.command.(metadata.RemoveNode); ok && e.lost {
 			n.RemoveLost(remove.Node, patience/2, done)
@@ -150,9 +150,9 @@ func (o *operator) abandoned(topic string) bool {
 // the clients of the consumer groups have higher ones.
 func (c *Cluster) operatorClient() int { return c.schedule.Workload.Clients + 1 }
 
-// administratorClient returns the client number of the administrator (package simclients).
+// administratorClient returns the client number of the administrator (package clients).
 func (c *Cluster) administratorClient() int {
-	return c.operatorClient() + 1 + simclients.CountConsumers(&c.schedule.Workload)
+	return c.operatorClient() + 1 + clients.CountConsumers(&c.schedule.Workload)
 }
 
 // oracleFactor is the oracle that checks how many replicas a topic gets if its creator does not
@@ -196,9 +196,9 @@ func (c *Cluster) judgeFactor(t *metadata.Topic, asked int) {
 	if asked == 0 || now == 0 {
 		return
 	}
-	c.judged[oracleFactor]++
+	c.found.Count(oracleFactor, 1)
 	if t.Factor != asked && t.Factor != now {
-		c.violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.Factor, now))
+		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.Factor, now))
 	}
 }
 

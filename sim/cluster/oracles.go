@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -33,22 +32,6 @@ const (
 	OracleHang           = oracles.Hang
 	OracleHonestDamage   = oracles.HonestDamage
 )
-
-// violate adds a violation that the run itself has found.
-func (c *Cluster) violate(oracle, message string) { c.violateWith(oracle, message, "") }
-
-// violateWith is like violate, for a violation that has the stack of a panic.
-func (c *Cluster) violateWith(oracle, message, stack string) {
-	c.found = append(c.found, checker.Violation{Oracle: oracle, Message: message, Details: stack, AtNs: c.k.Now()})
-}
-
-// rule counts a check of an oracle. If the oracle has found a problem, rule adds a violation.
-func (c *Cluster) rule(oracle, problem string) {
-	c.judged[oracle]++
-	if problem != "" {
-		c.violate(oracle, problem)
-	}
-}
 
 // newMonitor returns the oracles that check the events during the run.
 func (c *Cluster) newMonitor() *checker.Monitor {
@@ -110,11 +93,11 @@ func (c *Cluster) judge(h *checker.History) checker.Report {
 	}
 	if c.readable {
 		if err := h.Validate(); err != nil {
-			c.violate(checker.InconsistentOffsets, "clients received impossible answers: "+err.Error())
+			c.found.Violate(checker.InconsistentOffsets, "clients received impossible answers: "+err.Error())
 		} else {
 			// Porcupine is only a second check of linearizability. It is skipped if there is a
 			// violation already, because its search could then take extremely long.
-			sound := len(report.Violations) == 0 && len(c.found) == 0
+			sound := len(report.Violations) == 0 && !c.found.Failed()
 			after := checker.Check(h, checker.Options{Porcupine: sound && !c.options.WithoutPorcupine})
 			c.historyChecked = map[string]uint64{}
 			for _, v := range after.Verdicts {
@@ -123,40 +106,9 @@ func (c *Cluster) judge(h *checker.History) checker.Report {
 			report = checker.Merge(report, after)
 		}
 	}
-	return c.withFound(report)
-}
-
-// withFound adds the violations that the run itself has found to a report. It counts all of them,
-// but lists at most checker.KeptViolations of each oracle, including those that the report has.
-func (c *Cluster) withFound(report checker.Report) checker.Report {
-	report = checker.Merge(report, checker.Report{Violations: c.found})
-	own := map[string]int{}
-	for _, v := range c.found {
-		own[v.Oracle]++
-	}
-	for i := range report.Verdicts {
-		v := &report.Verdicts[i]
-		v.Violations += own[v.Oracle]
-		if v.Oracle == checker.Convergence {
-			v.Checked++
-		}
-		v.Checked += c.judged[v.Oracle]
-		delete(c.judged, v.Oracle)
-		delete(own, v.Oracle)
-	}
-	crash := checker.Verdict{Oracle: oracleCrash, Checked: c.count.restarts + uint64(len(c.hosts)), Violations: own[oracleCrash]}
-	delete(own, oracleCrash)
-	// The remaining oracles belong to this package or to the workload. Package checker does not know
-	// them, so the report has no verdicts for them yet. A workload need not call World.Judged, but each
-	// violation needed a check.
-	for name, n := range own { //lockstep:unordered each name has its own element
-		c.judged[name] = max(c.judged[name], uint64(n))
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.judged)) {
-		report.Verdicts = append(report.Verdicts, checker.Verdict{Oracle: name, Checked: c.judged[name], Violations: own[name]})
-	}
-	report.Verdicts = append(report.Verdicts, crash)
-	return report
+	c.found.Count(checker.Convergence, 1)
+	c.found.Count(oracleCrash, c.count.restarts+uint64(len(c.hosts)))
+	return c.found.AddTo(report)
 }
 
 // judgeEvent passes an event to the oracle complete-events.
@@ -165,7 +117,7 @@ func (p *process) judgeEvent(e *env.Event) {
 		return // a custom state machine repairs its files itself, and need not report the damage first
 	}
 	if problem, judged := p.reported.Judge(p.host.id, e); judged {
-		p.c.rule(OracleCompleteEvents, problem)
+		p.c.found.Rule(OracleCompleteEvents, problem)
 	}
 }
 
@@ -188,7 +140,7 @@ func (c *Cluster) inspect() {
 		replicas += int64(len(g.members))
 	}
 	if problem := c.livelock.Inspect(c.k.Now(), replicas); problem != "" {
-		c.rule(OracleHang, problem)
+		c.found.Rule(OracleHang, problem)
 		c.hangs = true
 		panic(OracleHang)
 	}
@@ -238,7 +190,7 @@ func (c *Cluster) tombstoneLimits(g *group) *checker.TombstoneLimits {
 // judgeDamageReport is called when a node reports that a file is damaged.
 func (c *Cluster) judgeDamageReport(h *host, e *env.Event) {
 	damaged := h.damage.affects(e.Group) || h.foreign
-	c.rule(OracleHonestDamage, oracles.FalseAlarm(h.id, e, h.disk.Stats(), damaged, h.refused()))
+	c.found.Rule(OracleHonestDamage, oracles.FalseAlarm(h.id, e, h.disk.Stats(), damaged, h.refused()))
 }
 
 // unusedFile looks for files that replicas on the healed nodes do not need any more. It returns a description
@@ -306,9 +258,9 @@ func (p *process) judgeStaged(id env.GroupID) {
 		if path.Base(path.Dir(name)) != folder || !strings.HasPrefix(path.Base(name), ship.FilePrefix) {
 			continue
 		}
-		p.c.judged[checker.SnapshotSafety]++
+		p.c.found.Count(checker.SnapshotSafety, 1)
 		if !disk.Durable(name, 0, disk.Size(name)) {
-			p.c.violate(checker.SnapshotSafety, fmt.Sprintf("node %d reports that a snapshot of group %d is synced, but %s is not durable", p.host.id, id, name))
+			p.c.found.Violate(checker.SnapshotSafety, fmt.Sprintf("node %d reports that a snapshot of group %d is synced, but %s is not durable", p.host.id, id, name))
 		}
 	}
 }

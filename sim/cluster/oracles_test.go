@@ -47,11 +47,11 @@ func TestFilesThatNobodyNeedsAreFound(t *testing.T) {
 		c := newCluster(s, Options{})
 		restore := c.entropy.install()
 		if !c.boot() {
-			t.Fatal(c.found)
+			t.Fatal(c.found.Violations())
 		}
 		c.runFaults()
 		if !c.converge() {
-			t.Fatal(c.found)
+			t.Fatal(c.found.Violations())
 		}
 		if found := c.unusedFile(); found != "" {
 			t.Error(found)
@@ -87,8 +87,8 @@ func TestFalseAlarmIsFound(t *testing.T) {
 		h := c.hosts[0]
 		h.damage = test.damage
 		c.judgeDamageReport(h, &env.Event{Kind: env.EventDamaged, Group: 1, File: "groups/1/x"})
-		if wrong := len(c.found) > 0; wrong != test.wrong {
-			t.Errorf("%s: %v", name, c.found)
+		if wrong := c.found.Failed(); wrong != test.wrong {
+			t.Errorf("%s: %v", name, c.found.Violations())
 		}
 	}
 }
@@ -227,7 +227,7 @@ func TestWrongErrorIsFound(t *testing.T) {
 		"success":                                    {leader, engine.None, nothing, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			minISR, members, found := g.part.MinISR, slices.Clone(g.members), len(c.found)
+			minISR, members, found := g.part.MinISR, slices.Clone(g.members), len(c.found.Violations())
 			test.cause()
 			c.judgeAnswer(test.on.id, &clientAnswer{
 				kind: checker.Fetch, topic: Topic, code: test.code, epoch: int32(g.term), end: -1, requested: -1,
@@ -237,8 +237,8 @@ func TestWrongErrorIsFound(t *testing.T) {
 			for _, r := range members {
 				r.host.fullAt = nil
 			}
-			if wrong := len(c.found) > found; wrong != test.wrong {
-				t.Errorf("wrong %v, violations %v", wrong, c.found[found:])
+			if wrong := len(c.found.Violations()) > found; wrong != test.wrong {
+				t.Errorf("wrong %v, violations %v", wrong, c.found.Violations()[found:])
 			}
 		})
 	}
@@ -329,7 +329,7 @@ func TestQueuedBatchesUseALimit(t *testing.T) {
 	if refused == 0 || refused == 10 {
 		t.Errorf("%d of 10 batches are refused", refused)
 	}
-	if len(c.found) > 0 {
-		t.Error(c.found)
+	if c.found.Failed() {
+		t.Error(c.found.Violations())
 	}
 }

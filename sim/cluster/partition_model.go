@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/logmodel"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
 )
 
 // OracleLogState is the oracle for the state of logs. Package logmodel computes from the committed commands
@@ -71,7 +71,7 @@ func (p *process) compareLog(e *env.Event) {
 		}
 		p.c.ruleLog(OracleLogState, g, p.host.id, fmt.Sprintf("entry %d", e.Index), m.Apply(e.Index, e.Term, command))
 		p.executed(g, e.Index, command)
-		if !strings.HasPrefix(g.part.Topic, simclients.AdminTopics) { // an administrator may change the settings of its topics
+		if !strings.HasPrefix(g.part.Topic, clients.AdminTopics) { // an administrator may change the settings of its topics
 			p.c.ruleLog(checker.Compaction, g, p.host.id, fmt.Sprintf("entry %d", e.Index), m.WrongPlan(e.Index, p.c.tombstonesStay(), p.c.compactionLag()))
 		}
 	}
@@ -109,7 +109,7 @@ func (m *member) compareUnreplicated(c *Cluster, e *env.Event) {
 	}
 }
 
-// KeepsProducers implements simclients.Cluster. Old timestamps do no harm once a log has the leader's time. An
+// KeepsProducers implements clients.Cluster. Old timestamps do no harm once a log has the leader's time. An
 // unreplicated log may lose that time again, before it has appended a batch.
 func (s clientView) KeepsProducers(id env.GroupID) bool {
 	g := s.c.groups[id-1]
@@ -119,9 +119,9 @@ func (s clientView) KeepsProducers(id env.GroupID) bool {
 
 // ruleLog counts a check of a group's log, and reports a violation unless `wrong` is empty.
 func (c *Cluster) ruleLog(oracle string, g *group, node env.NodeID, what, wrong string) {
-	c.judged[oracle]++
+	c.found.Count(oracle, 1)
 	if wrong != "" {
-		c.violate(oracle, fmt.Sprintf("group %d on node %d: %s: %s", g.id, node, what, wrong))
+		c.found.Violate(oracle, fmt.Sprintf("group %d on node %d: %s: %s", g.id, node, what, wrong))
 	}
 }
 
@@ -204,7 +204,7 @@ func (q *question) judge(code engine.Code, answer func() string, wrong func(*log
 		q.n.c.ruleLog(OracleLogAnswers, q.g, q.n.id, answer(), problem)
 		return
 	}
-	q.n.c.judged[OracleLogAnswers]++
+	q.n.c.found.Count(OracleLogAnswers, 1)
 }
 
 // wrongLimits compares the offsets at which a log begins and ends, according to an answer, with what the node
@@ -269,7 +269,7 @@ func (n watchedNode) NewProducerID(timeout time.Duration, done func(id int64, co
 			if other, known := n.c.producerIDs[id]; known {
 				wrong = fmt.Sprintf("nodes %d and %d have both given out the producer id %d", other, n.id, id)
 			}
-			n.c.rule(OracleProducerIDs, wrong)
+			n.c.found.Rule(OracleProducerIDs, wrong)
 			n.c.producerIDs[id] = n.id
 		}
 		done(id, code)

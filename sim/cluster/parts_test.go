@@ -14,7 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	raftreplica "github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/eventloop"
 )
@@ -149,14 +149,14 @@ func TestResultsListFewViolationsOfAnOracle(t *testing.T) {
 	const each = checker.KeptViolations + 5
 	c := newCluster(Defaults(1), Options{})
 	oracles := []string{checker.ElectionSafety, checker.Convergence, oracleCrash, OracleHonestErrors, "a workload's own"}
-	c.judged[OracleHonestErrors] = 100
+	c.found.Count(OracleHonestErrors, 100)
 	for i := range uint64(each) { // the monitor finds these violations, the run itself those below
 		c.monitor.Observe(checker.Event{Kind: checker.EventRole, Group: 1, Replica: 101, Role: checker.Leader, Term: 3})
 		c.monitor.Observe(checker.Event{Kind: checker.EventRole, Group: 1, Replica: 201 + i, Role: checker.Leader, Term: 3})
 	}
 	for range each {
 		for _, oracle := range oracles {
-			c.violate(oracle, "planted")
+			c.found.Violate(oracle, "planted")
 		}
 	}
 	r := c.result()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -51,12 +51,12 @@ func (c *Cluster) passRequests(draw *sim.Rand) {
 		command = append(command, make([]byte, draw.Pick(c.schedule.Workload.ValueBytes))...)
 		c.passed = append(c.passed, passedCommand{})
 	}
-	c.call(c.operatorClient(), node, simclients.OverheadBytes+len(command), func(n *engine.Node, reply func(int, func())) {
+	c.call(c.operatorClient(), node, clients.OverheadBytes+len(command), func(n *engine.Node, reply func(int, func())) {
 		done := func(r engine.ProposeResponse) {
 			if c.takenNs == 0 {
 				c.ruleLog(oraclePassedOn, g, node, "a request that was passed on", c.wrongAnswer(command, committed, &r))
 			}
-			reply(simclients.OverheadBytes, func() {})
+			reply(clients.OverheadBytes, func() {})
 		}
 		if command == nil {
 			n.ReadIndex(g.id, timeout, done)

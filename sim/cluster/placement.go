@@ -42,7 +42,7 @@ func (c *Cluster) createLast() bool {
 	}
 	c.operator.run(create, func(r engine.AdminResponse) {
 		if r.Err != engine.None {
-			c.violate(checker.TopicExists, fmt.Sprintf("topic %s cannot be created: %v %s", create.Name, r.Err, r.Text))
+			c.found.Violate(checker.TopicExists, fmt.Sprintf("topic %s cannot be created: %v %s", create.Name, r.Err, r.Text))
 		}
 	})
 	if !c.settle("the cluster") {
@@ -69,11 +69,11 @@ func (c *Cluster) awaitBalance() bool {
 	for {
 		problem, deadline := unbalanced(c.newest()), c.recoveredBy(begun)
 		if problem == "" && c.k.Now()-c.movedNs >= calmFor {
-			c.rule(oraclePlacement, "")
+			c.found.Rule(oraclePlacement, "")
 			return c.settle("the cluster")
 		}
 		if c.k.Now() >= deadline {
-			c.rule(oraclePlacement, fmt.Sprintf("the controller has not rebalanced the cluster within %v: %s",
+			c.found.Rule(oraclePlacement, fmt.Sprintf("the controller has not rebalanced the cluster within %v: %s",
 				time.Duration(deadline-begun), cmp.Or(problem, "it still moves partitions, although they are spread evenly")))
 			return false
 		}
@@ -113,7 +113,7 @@ func (c *Cluster) judgeSpread(s *metadata.State, t *metadata.Topic) {
 	if problem != "" {
 		problem = fmt.Sprintf("topic %s with %d partitions: %s", t.Name, t.Partitions(), problem)
 	}
-	c.rule(oraclePlacement, problem)
+	c.found.Rule(oraclePlacement, problem)
 }
 
 // places says on which nodes some partitions are.

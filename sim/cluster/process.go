@@ -9,8 +9,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/stack"
 	"github.com/lockstep-log/lockstep/internal/oracles"
+	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/eventloop"
 )
@@ -86,7 +86,7 @@ func (p *process) beginTurn() {
 // panicked ends the process after a panic of the engine. The run continues and reports the panic as
 // a violation.
 func (p *process) panicked(value any) {
-	p.c.violateWith(oracleCrash, fmt.Sprintf("node %d panicked: %v", p.host.id, value), stack.Of(stack.Recovered(value)))
+	p.c.found.ViolateWith(oracleCrash, fmt.Sprintf("node %d panicked: %v", p.host.id, value), stack.Of(stack.Recovered(value)))
 	p.c.mark(Mark{Kind: MarkPanic, Node: uint64(p.host.id), Text: fmt.Sprint(value)})
 	p.failed = errPanicked
 	p.c.k.After(0, func() { p.host.restartLater(p) })
@@ -111,7 +111,7 @@ func (p *process) kill() {
 	}
 	defer func() {
 		if r := recover(); r != nil {
-			p.c.violateWith(oracleCrash, fmt.Sprintf("node %d panicked when killed: %v", p.host.id, r), stack.Of(stack.Recovered(r)))
+			p.c.found.ViolateWith(oracleCrash, fmt.Sprintf("node %d panicked when killed: %v", p.host.id, r), stack.Of(stack.Recovered(r)))
 		}
 	}()
 	p.c.entropy.setKey(p.key, p.turn+1)

@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/schedule"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -30,7 +30,7 @@ func (c *Cluster) readBack() {
 		switch {
 		case g.deleted:
 			continue
-		case g.isMetadata, g.coordinates, g.part.Topic == simclients.TransactionTopic:
+		case g.isMetadata, g.coordinates, g.part.Topic == clients.TransactionTopic:
 			log.Replicas = c.digest(g)
 			c.logs = append(c.logs, log)
 			continue
@@ -44,7 +44,7 @@ func (c *Cluster) readBack() {
 				c.proof = proof
 				continue
 			}
-			c.violate(checker.Convergence, fmt.Sprintf("the agreed log of group %d cannot be read back: %v", g.id, err))
+			c.found.Violate(checker.Convergence, fmt.Sprintf("the agreed log of group %d cannot be read back: %v", g.id, err))
 			continue
 		}
 		log.Replicas = c.digest(g)
@@ -55,7 +55,7 @@ func (c *Cluster) readBack() {
 		c.logs = append(c.logs, log)
 	}
 	if j, ok := c.load.(Judge); ok {
-		c.found = append(c.found, j.Judge()...)
+		c.found.Include(j.Judge()...)
 	}
 }
 
@@ -140,13 +140,13 @@ func appendRecords(log *checker.Log, batches []byte, next int64, texts func(reco
 		}
 		log.Records = append(log.Records, checker.LogRecord{Offset: rec.Offset, Value: texts(rec)})
 	}
-	return simclients.AfterBatches(batches, next)
+	return clients.AfterBatches(batches, next)
 }
 
 // texts returns the function that gets the unique text of a record. With the default workload, that
 // function does not allocate memory.
 func (c *Cluster) texts() func(record.Record) string {
-	if l, ok := c.load.(*simclients.LogLoad); ok {
+	if l, ok := c.load.(*clients.LogLoad); ok {
 		return l.Text
 	}
 	return func(r record.Record) string { return string(r.Value) }
@@ -203,7 +203,7 @@ func (c *Cluster) digest(g *group) []checker.ReplicaDigest {
 				}
 			}
 			if err != nil && try == digestAgain {
-				c.violate(checker.ReplicasEqual, fmt.Sprintf("group %d on node %d cannot be read back: %v", g.id, r.host.id, err))
+				c.found.Violate(checker.ReplicasEqual, fmt.Sprintf("group %d on node %d cannot be read back: %v", g.id, r.host.id, err))
 				return all
 			}
 			if err != nil { // the read has found damage, which is now being repaired
@@ -335,7 +335,7 @@ func (c *Cluster) read(h *host, log *wal.Log, next, end int64) (got []byte, afte
 	if err != nil {
 		return nil, 0, fmt.Errorf("node %d: %w", h.id, err)
 	}
-	if after, err = simclients.AfterBatches(got, next); err != nil {
+	if after, err = clients.AfterBatches(got, next); err != nil {
 		return nil, 0, err
 	}
 	if after <= next {

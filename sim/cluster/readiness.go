@@ -61,7 +61,7 @@ func (c *Cluster) judgeReadiness(h *host) {
 	r, why := &h.process.readiness, h.process.node.CatchingUp()
 	if r.ready {
 		if why != "" {
-			c.rule(oracleReadiness, fmt.Sprintf("node %d was ready, and now says: %s", h.id, why))
+			c.found.Rule(oracleReadiness, fmt.Sprintf("node %d was ready, and now says: %s", h.id, why))
 			r.ready = false
 		}
 		return
@@ -73,13 +73,13 @@ func (c *Cluster) judgeReadiness(h *host) {
 	if why != "" { // a replica that has caught up may be damaged or replaced afterwards
 		before := len(r.owed)
 		if r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return c.lags(h, o) == "" }); len(r.owed) < before {
-			c.rule(oracleReadiness, "")
+			c.found.Rule(oracleReadiness, "")
 		}
 	}
 	if r.ready = why == ""; r.ready {
 		for _, o := range r.owed {
 			if lost := h.status(o.group.id).Fenced; lost == "" || strings.Contains(lost, journal.ErrBlank.Error()) {
-				c.rule(oracleReadiness, c.lags(h, o))
+				c.found.Rule(oracleReadiness, c.lags(h, o))
 			}
 		}
 		r.owed = nil

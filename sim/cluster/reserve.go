@@ -36,7 +36,7 @@ func (c *Cluster) judgeReserve() {
 			p.onlyFullNs = now
 		case now-p.onlyFullNs >= limit:
 			p.onlyFullNs = now
-			c.rule(oracleReserve, c.unendedTransaction(h, limit))
+			c.found.Rule(oracleReserve, c.unendedTransaction(h, limit))
 		}
 	}
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/schedule"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -64,14 +64,14 @@ func (c *Cluster) boot() bool {
 	for _, h := range first {
 		h.format(func(err error) {
 			if err != nil {
-				c.violate(checker.Convergence, fmt.Sprintf("node %d cannot be formatted: %v", h.id, err))
+				c.found.Violate(checker.Convergence, fmt.Sprintf("node %d cannot be formatted: %v", h.id, err))
 				return
 			}
 			formatted++
 		})
 	}
 	if !c.until(bootBudget, func() bool { return formatted == len(first) }) {
-		c.violate(checker.Convergence, fmt.Sprintf("only %d of %d nodes were formatted within %v", formatted, len(first), bootBudget))
+		c.found.Violate(checker.Convergence, fmt.Sprintf("only %d of %d nodes were formatted within %v", formatted, len(first), bootBudget))
 		return false
 	}
 	unplugged := sim.NewRand(c.schedule.Seed, "unplugged", 0).Chance(1, 2) // what Format has written must be durable
@@ -87,7 +87,7 @@ func (c *Cluster) boot() bool {
 		return c.createLoad()
 	}
 	if !c.until(bootBudget, c.allServe) {
-		c.violate(checker.Convergence, fmt.Sprintf("not all nodes serve within %v of their first start", bootBudget))
+		c.found.Violate(checker.Convergence, fmt.Sprintf("not all nodes serve within %v of their first start", bootBudget))
 		return false
 	}
 	return true
@@ -129,13 +129,13 @@ func (c *Cluster) runFaults() {
 	}
 	c.plan()
 	c.load.Start()
-	c.consumers = simclients.NewConsumers(clientView{World{c}}, c.operatorClient()+1)
+	c.consumers = clients.NewConsumers(clientView{World{c}}, c.operatorClient()+1)
 	c.consumers.Start()
-	if c.transactions = simclients.NewTransactions(clientView{World{c}}, c.consumers, c.administratorClient()+1); c.transactions != nil {
+	if c.transactions = clients.NewTransactions(clientView{World{c}}, c.consumers, c.administratorClient()+1); c.transactions != nil {
 		c.transactions.Start()
 	}
 	if rate := c.schedule.Workload.AdminRequestsPerMinute; rate > 0 {
-		c.admin = simclients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
+		c.admin = clients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
 		c.admin.Start()
 	}
 	if c.admin != nil || c.groupModel != nil {

@@ -3,11 +3,11 @@ package cluster
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // A schedule and its parts. docs/schedule.md describes their fields, and `go doc` shows them with the
-// package internal/schedule.
+// package internal/sim/schedule.
 type (
 	// Schedule determines a run completely: the same schedule gives the same run in the same version of
 	// the program.

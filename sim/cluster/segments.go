@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
 )
 
 // judgeSegments is called at each checkpoint. It checks where the segments of a log end, which the model of the log does
@@ -14,7 +14,7 @@ import (
 // reasons, and the administrator gives its topics any size of segments, so these are not judged.
 func (p *process) judgeSegments(g *group) {
 	c := p.c
-	if c.schedule.Workload.Compacted() || p.node == nil || p.host.damage.affects(g.id) || strings.HasPrefix(g.part.Topic, simclients.AdminTopics) {
+	if c.schedule.Workload.Compacted() || p.node == nil || p.host.damage.affects(g.id) || strings.HasPrefix(g.part.Topic, clients.AdminTopics) {
 		return
 	}
 	if log, ok := p.node.Machine(g.id).(*wal.Log); ok {

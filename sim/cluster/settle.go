@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/oracles"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -66,7 +66,7 @@ func (c *Cluster) recoveredBy(begun sim.Time) sim.Time {
 // these nodes can always recover.
 func (c *Cluster) notSettled(who, problem string) {
 	if c.guests != nil {
-		c.violateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(c.schedule.HealNs)), c.guests.Goroutines())
+		c.found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(c.schedule.HealNs)), c.guests.Goroutines())
 		return
 	}
 	proof := ""
@@ -79,13 +79,13 @@ func (c *Cluster) notSettled(who, problem string) {
 		return
 	}
 	if c.schedule.Engine.Rebalance && c.wholeCore() && c.operator.pending == 0 && c.k.Now()-c.movedNs < c.schedule.HealNs {
-		c.rule(oraclePlacement, fmt.Sprintf("the controller still begins to move partitions, %v after the faults: %s", time.Duration(c.k.Now()-c.healedNs), problem))
+		c.found.Rule(oraclePlacement, fmt.Sprintf("the controller still begins to move partitions, %v after the faults: %s", time.Duration(c.k.Now()-c.healedNs), problem))
 		return
 	}
 	if proof != "" {
 		problem += "; the atlas allowed too much damage: " + proof
 	}
-	c.violate(checker.Convergence, fmt.Sprintf("%s did not settle within %v after the faults ended: %s", who, time.Duration(c.schedule.HealNs), problem))
+	c.found.Violate(checker.Convergence, fmt.Sprintf("%s did not settle within %v after the faults ended: %s", who, time.Duration(c.schedule.HealNs), problem))
 }
 
 // unsettled returns the first reason why the healed nodes have not recovered from the faults, such

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
 // Mark is one event in the timeline of a run, for the checks of scenarios.
@@ -80,7 +80,7 @@ const mostMarks = 100_000
 func (w World) Mark(m Mark) {
 	c := w.c
 	if len(c.marks) >= mostMarks {
-		if len(c.found) > 0 {
+		if c.found.Failed() {
 			return // what led to the failure matters more
 		}
 		older := len(c.marks) / 2

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	raftreplica "github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/internal/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -143,7 +143,7 @@ func (p *process) follow(e *env.Event) {
 			c.count.fenced++
 			break
 		}
-		c.violateWith(oracleCrash, fmt.Sprintf("node %d fenced its replica of group %d although its disk was never damaged: %s", p.host.id, e.Group, e.Text), e.Stack)
+		c.found.ViolateWith(oracleCrash, fmt.Sprintf("node %d fenced its replica of group %d although its disk was never damaged: %s", p.host.id, e.Group, e.Text), e.Stack)
 	case env.EventSnapshotStaged:
 		p.judgeStaged(e.Group)
 	case env.EventSnapshotFailed:
@@ -152,7 +152,7 @@ func (p *process) follow(e *env.Event) {
 		}
 		why, refused := strings.CutPrefix(e.Text, raftreplica.NotInstalled)
 		if refused && !p.host.refused() && !p.host.damage.groups[e.Group] && !strings.Contains(why, env.ErrNoSpace.Error()) {
-			c.violate(oracleCrash, fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d although its disk is neither damaged nor full: %s", p.host.id, e.Group, e.Index, why))
+			c.found.Violate(oracleCrash, fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d although its disk is neither damaged nor full: %s", p.host.id, e.Group, e.Index, why))
 		}
 	case env.EventProduceAcked:
 		c.judgeAcked(c.groups[e.Group-1], e)

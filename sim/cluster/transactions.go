@@ -10,8 +10,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/logmodel"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
 )
 
 // createTransacted creates the topic to which transactions write, if the load has some, and waits until its
@@ -21,7 +21,7 @@ func (c *Cluster) createTransacted() bool {
 		return true
 	}
 	c.operator.run(metadata.CreateTopic{
-		Name: simclients.TransactionTopic, Partitions: int32(c.schedule.Partitions), Factor: c.factor(),
+		Name: clients.TransactionTopic, Partitions: int32(c.schedule.Partitions), Factor: c.factor(),
 		Configs: c.loadSettings(), Given: c.loadTexts(), Token: 2,
 	}, func(engine.AdminResponse) {})
 	works := c.until(bootBudget, func() bool {
@@ -30,7 +30,7 @@ func (c *Cluster) createTransacted() bool {
 		return len(all) > 0 && !slices.ContainsFunc(all, func(g *group) bool { return !c.working(g) })
 	})
 	if !works {
-		c.violate(checker.Convergence, fmt.Sprintf("the topic for transactions did not work within %v of its creation", bootBudget))
+		c.found.Violate(checker.Convergence, fmt.Sprintf("the topic for transactions did not work within %v of its creation", bootBudget))
 	}
 	return works
 }
@@ -38,7 +38,7 @@ func (c *Cluster) createTransacted() bool {
 // transacted returns the groups of the topic to which transactions write, in the order of their partitions.
 func (c *Cluster) transacted() (all []*group) {
 	for _, g := range c.groups {
-		if g.part.Topic == simclients.TransactionTopic {
+		if g.part.Topic == clients.TransactionTopic {
 			all = append(all, g)
 		}
 	}
@@ -48,7 +48,7 @@ func (c *Cluster) transacted() (all []*group) {
 // transactionsKept reports whether the cluster still has everything that it knew about transactions.
 func (c *Cluster) transactionsKept() bool {
 	return c.takenNs == 0 && !slices.ContainsFunc(c.groups, func(g *group) bool {
-		return g.coordinates && g.deleted || g.part.Topic == simclients.TransactionTopic && (g.deleted || g.model.Partition == nil)
+		return g.coordinates && g.deleted || g.part.Topic == clients.TransactionTopic && (g.deleted || g.model.Partition == nil)
 	})
 }
 
@@ -56,7 +56,7 @@ func (c *Cluster) transactionsKept() bool {
 // unless some partition has too few replicas left to accept a marker.
 func (c *Cluster) settleTransactions() {
 	short := func(g *group) bool {
-		return (g.coordinates || g.part.Topic == simclients.TransactionTopic) && !c.acknowledgeable(g)
+		return (g.coordinates || g.part.Topic == clients.TransactionTopic) && !c.acknowledgeable(g)
 	}
 	if !c.transactionsKept() || slices.ContainsFunc(c.groups, short) {
 		return
@@ -92,13 +92,13 @@ func (c *Cluster) openTransaction() string {
 	return ""
 }
 
-// Straggle implements simclients.Cluster.
+// Straggle implements clients.Cluster.
 func (s clientView) Straggle(client int, partition int32, r engine.PermitRequest, batch []byte, delay time.Duration) {
 	c := s.c
 	g := c.transacted()[partition]
 	onLeader := func(f func(*engine.Node)) {
 		if leader := g.leaderHost(); leader != nil && !c.healed {
-			c.call(client, leader.id, simclients.OverheadBytes, func(n *engine.Node, _ func(int, func())) { f(n) }, func(error) {})
+			c.call(client, leader.id, clients.OverheadBytes, func(n *engine.Node, _ func(int, func())) { f(n) }, func(error) {})
 		}
 	}
 	r.Partition.Topic, r.Partition.Group = uint64(g.topic), g.id

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/logmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
 )
 
 var oracleTransactionAge = checker.Declare(checker.Oracle{

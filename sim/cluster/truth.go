@@ -165,7 +165,7 @@ func (h *host) checkPartitions() {
 	if p := h.process; h.serves() && p.node != nil && !p.invalid {
 		if err := p.node.Check(); err != nil {
 			p.invalid = true
-			h.c.violate(oracleCrash, fmt.Sprintf("node %d: %v", h.id, err))
+			h.c.found.Violate(oracleCrash, fmt.Sprintf("node %d: %v", h.id, err))
 		}
 	}
 }

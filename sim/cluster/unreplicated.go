@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -250,7 +250,7 @@ func (c *Cluster) readBackUnreplicated(g *group, log checker.Log) {
 		log.Unread = []checker.OffsetRange{{Base: 0, End: maxBytes}}
 	} else if err := c.readUnreplicated(g, &log); err != nil {
 		c.readable = false
-		c.violate(checker.Convergence, fmt.Sprintf("the unreplicated log of group %d cannot be read back: %v", g.id, err))
+		c.found.Violate(checker.Convergence, fmt.Sprintf("the unreplicated log of group %d cannot be read back: %v", g.id, err))
 		return
 	}
 	trimmed := c.monitor.TrimmedTo(uint64(g.id))

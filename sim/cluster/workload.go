@@ -7,8 +7,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/internal/probes"
-	"github.com/lockstep-log/lockstep/internal/simclients"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -143,7 +143,7 @@ func (w World) Acknowledged(partition int32, node env.NodeID) {
 // Judged adds to the number of checks that the report shows for an oracle. This number shows
 // whether the oracle had anything to check. The parameter `oracle` is the name of the oracle, as in
 // its violations.
-func (w World) Judged(oracle string, checked uint64) { w.c.judged[oracle] += checked }
+func (w World) Judged(oracle string, checked uint64) { w.c.found.Count(oracle, checked) }
 
 // Applied returns the log indexes of all applied entries with the given command,
 // which was passed to engine.Propose. It only works for groups with a custom
@@ -166,21 +166,21 @@ func (w World) Machines(id env.GroupID) []machine.StateMachine {
 }
 
 // NewLogLoad returns the default workload.
-func NewLogLoad(w World) Workload { return simclients.NewLogLoad(clientView{w}) }
+func NewLogLoad(w World) Workload { return clients.NewLogLoad(clientView{w}) }
 
 // Pace makes each simulated client of a Workload begin one operation after another.
-type Pace = simclients.Pace
+type Pace = clients.Pace
 
 // Pace returns the pace at which all clients together begin the given number of operations per
 // minute.
 func (w World) Pace(perMinute int64) *Pace {
-	return simclients.NewPace(w.c.k, w.Spec().Clients, perMinute)
+	return clients.NewPace(w.c.k, w.Spec().Clients, perMinute)
 }
 
-// clientView is the cluster as the clients of package simclients see it.
+// clientView is the cluster as the clients of package clients see it.
 type clientView struct{ World }
 
-var _ simclients.Cluster = clientView{}
+var _ clients.Cluster = clientView{}
 
 func (s clientView) Clock() env.Clock { return clientClock{s.c.k} }
 
@@ -190,7 +190,7 @@ func (s clientView) Until(budget time.Duration, cond func() bool) bool {
 
 func (s clientView) Schedule() *Schedule { return &s.c.schedule }
 
-func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to simclients.Node, reply func(int, func())), failed func(error)) *Attempt {
+func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
 	s.c.askedNs[clientAnd[env.NodeID]{client, node}] = s.c.k.Now()
 	return s.c.call(client, node, bytes, func(n *engine.Node, reply func(int, func())) {
 		invoke(watchedNode{n, s.c, node}, reply)

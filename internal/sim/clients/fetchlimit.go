@@ -1,0 +1,29 @@
+package clients
+
+import (
+	"fmt"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/record"
+)
+
+// oracleFetchLimit is the oracle for the size of fetched records. They may exceed the limit of the
+// request only if they are a single batch, because nodes do not divide batches.
+var oracleFetchLimit = checker.Declare(checker.Oracle{
+	Name: "fetch-limit", About: "a fetch returns no more bytes than the client asked for, unless they are a single batch",
+	Meaning: "A node answered a fetch with more data than the client had asked for.",
+})
+
+// judgeFetch reports a violation if the records that a client has received exceed the limit of its
+// request and are more than one batch.
+func judgeFetch(c Cluster, r *engine.FetchRequest, batches []byte) {
+	c.Judged(oracleFetchLimit, 1)
+	if len(batches) <= r.MaxBytes {
+		return
+	}
+	if h, err := record.ParseHeader(batches); err == nil && h.Bytes < len(batches) {
+		c.Violate(oracleFetchLimit, fmt.Sprintf("a fetch of %s/%d at offset %d got %d bytes in several batches, although it asked for at most %d",
+			r.Topic, r.Partition, r.Offset, len(batches), r.MaxBytes), "")
+	}
+}
