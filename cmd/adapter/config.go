@@ -9,7 +9,7 @@ import (
 )
 
 // exampleConfig is a configuration with all settings. It is generated from the comments at the
-// fields of adapter.Config; to update it, run in the root of the module: go test . -run Bounds -update
+// fields of adapter.Config; to update it, run in the root of the module: go test ./test/repo -run Bounds -update
 //
 //go:embed example.yaml
 var exampleConfig string

@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 // impureSamples contains the source code of packages that break the rules for deterministic packages,
 // by package name. A comment with "want:" names the violations that must be found in its line.

@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"fmt"
@@ -44,6 +44,7 @@ const floors = `
 `
 
 func TestFloors(t *testing.T) {
+	t.Chdir(repository)
 	for _, fault := range checkFloors(os.DirFS("."), parsePolicy(t, floors)) {
 		t.Error(fault)
 	}

@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"io/fs"
@@ -19,6 +19,7 @@ var (
 // TestLinks checks that each link between the Markdown files of this repository leads to a file, and to a heading if
 // it names one.
 func TestLinks(t *testing.T) {
+	t.Chdir(repository)
 	pages := map[string]string{}
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		switch {

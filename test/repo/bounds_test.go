@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"cmp"
@@ -33,8 +33,9 @@ var keyPrefixes = map[string][]string{
 }
 
 // TestBoundsPageHasTheCommentsOfTheFields fails if a comment at a field of a configuration has
-// changed since docs/bounds.md was written. To update the page, run: go test . -run Bounds -update
+// changed since docs/bounds.md was written. To update the page, run: go test ./test/repo -run Bounds -update
 func TestBoundsPageHasTheCommentsOfTheFields(t *testing.T) {
+	t.Chdir(repository)
 	const file = "docs/bounds.md"
 	page, err := os.ReadFile(file)
 	if err != nil {
@@ -68,7 +69,7 @@ func TestBoundsPageHasTheCommentsOfTheFields(t *testing.T) {
 		err = os.WriteFile(file, []byte(want), 0o644)
 	}
 	if err != nil || !*updateBounds && string(page) != want || tables == 0 {
-		t.Errorf("%s is out of date (%v, %d tables): run go test . -run Bounds -update", file, err, tables)
+		t.Errorf("%s is out of date (%v, %d tables): run go test ./test/repo -run Bounds -update", file, err, tables)
 	}
 }
 

@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"fmt"
@@ -43,8 +43,9 @@ var exampleSections = map[string]struct {
 var exampleIsSet = regexp.MustCompile(`^(cluster|node|data|nodes|id|address|firstNodes|topics|tuning|tls|security)$`)
 
 // TestBoundsExampleHasTheCommentsOfTheFields fails if a comment at a field of the configuration has
-// changed since the example was written. To update it, run: go test . -run Bounds -update
+// changed since the example was written. To update it, run: go test ./test/repo -run Bounds -update
 func TestBoundsExampleHasTheCommentsOfTheFields(t *testing.T) {
+	t.Chdir(repository)
 	var b strings.Builder
 	b.WriteString(exampleHeader)
 	writeExample(t, &b, "Config", "")
@@ -54,7 +55,7 @@ func TestBoundsExampleHasTheCommentsOfTheFields(t *testing.T) {
 		}
 	}
 	if is, err := os.ReadFile(exampleFile); err != nil || string(is) != b.String() {
-		t.Errorf("%s is out of date (%v): run go test . -run Bounds -update", exampleFile, err)
+		t.Errorf("%s is out of date (%v): run go test ./test/repo -run Bounds -update", exampleFile, err)
 	}
 }
 

@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"cmp"

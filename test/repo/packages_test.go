@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"go/ast"
@@ -15,6 +15,7 @@ import (
 // TestPackagesHaveExamples checks that each package in docs/packages.md has an example for the whole package,
 // which runs and compares its output.
 func TestPackagesHaveExamples(t *testing.T) {
+	t.Chdir(repository)
 	page, err := os.ReadFile("docs/packages.md")
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package lockstep_test
+package repo_test
 
 import (
 	"fmt"
@@ -43,6 +43,7 @@ func load(t *testing.T, overlay map[string][]byte, patterns ...string) (root str
 }
 
 func TestPurity(t *testing.T) {
+	t.Chdir(repository)
 	root, loaded := load(t, nil, purePackages...)
 	// A pattern without packages is an error, because the packages were probably moved.
 	for _, pattern := range purePackages {
@@ -65,6 +66,7 @@ func TestPurity(t *testing.T) {
 // TestPurityFindsFaults checks a sample of each violation: exactly the lines with a comment "want"
 // must be reported.
 func TestPurityFindsFaults(t *testing.T) {
+	t.Chdir(repository)
 	root, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
