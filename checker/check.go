@@ -47,7 +47,7 @@ func Check(h *History, o Options) Report {
 		j.retained(p, trimmedTo(p, monitor, h), h.Meta.Complete)
 		j.linearizable(p, o)
 	}
-	return Merge(monitor.Finish(), Report{Violations: j.violations, Verdicts: j.verdicts()})
+	return Merge(monitor.Finish(), Report{Violations: j.violations, Verdicts: j.verdicts(), Excused: j.excuses.Costs()})
 }
 
 // judge collects the verdicts of the oracles that judge a whole history.

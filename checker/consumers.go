@@ -78,5 +78,5 @@ func CheckConsumers(c *Consumers) Report {
 			j.fail(oGroupProgress, Violation{AtNs: w.AtNs}, "group %s: %s/%d has no owner, %v after the last change of the group", w.Group, w.Place.Topic, w.Place.Partition, time.Duration(w.AtNs-w.SinceNs))
 		}
 	}
-	return Report{Violations: j.violations, Verdicts: j.verdicts()}
+	return Report{Violations: j.violations, Verdicts: j.verdicts(), Excused: j.excuses.Costs()}
 }

@@ -352,7 +352,7 @@ func (m *Monitor) Finish() Report {
 			}
 		}
 	}
-	return Report{Violations: slices.Clone(m.violations), Verdicts: m.verdicts(), ISR: m.isr}
+	return Report{Violations: slices.Clone(m.violations), Verdicts: m.verdicts(), ISR: m.isr, Excused: m.excuses.Costs()}
 }
 
 // Violations returns how many violations were found so far. With this number, a caller can end a

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 )
 
 // The names of the oracles.
@@ -58,8 +60,8 @@ type Oracle struct {
 	About string // what the oracle promises, in one line
 	// Meaning explains a violation to people who know logs and clusters but not this code.
 	Meaning string
-	// Unless says which damage to disks, or which other fault, excuses a broken promise. It is empty if
-	// none does.
+	// Unless says when the oracle does not judge, or what it tolerates. It is empty if it always judges.
+	// For Lockstep's own oracles, Oracles and AllOracles make it from the excuses in docs/oracles.md.
 	Unless string
 }
 
@@ -84,7 +86,15 @@ func Declare(o Oracle) (name string) {
 // AllOracles returns the oracles of this package, and then those that other packages have declared, by name.
 func AllOracles() []Oracle {
 	others := slices.SortedFunc(slices.Values(declared), func(a, b Oracle) int { return strings.Compare(a.Name, b.Name) })
-	return append(Oracles(), others...)
+	return append(Oracles(), withExcuses(others)...)
+}
+
+// withExcuses adds the declared excuses of each oracle to its field Unless.
+func withExcuses(all []Oracle) []Oracle {
+	for i := range all {
+		all[i].Unless += excuse.Unless(all[i].Name)
+	}
+	return all
 }
 
 // oracle identifies an oracle. It is an index of the array `oracleTable`.
@@ -290,7 +300,7 @@ var oracleTable = [oracleCount]Oracle{
 
 // Oracles returns the oracles of this package, in the order in which a report lists them.
 func Oracles() []Oracle {
-	return append([]Oracle(nil), oracleTable[:]...)
+	return withExcuses(slices.Clone(oracleTable[:]))
 }
 
 // Violation is one violation that an oracle has found.
@@ -339,7 +349,8 @@ func (v Violation) String() string { return v.Oracle + ": " + v.Message }
 // Verdict is the result of one oracle.
 type Verdict struct {
 	Oracle string `json:"oracle"`
-	// Checked counts the checks that the oracle made. If it is 0, the oracle has proven nothing.
+	// Checked counts the checks that the oracle made and that could have failed. If it is 0, the oracle has
+	// proven nothing.
 	Checked    uint64 `json:"checked"`
 	Violations int    `json:"violations"`
 }
@@ -351,6 +362,9 @@ type Report struct {
 	Verdicts []Verdict `json:"verdicts"`
 	// ISR says how often leaders reported correctly whether a replica was in sync.
 	ISR ISRMetric `json:"isr"`
+	// Excused says how many checks each oracle has skipped, for each of the excuses in docs/oracles.md. An
+	// element has the fields Oracle, Excuse and Checks.
+	Excused []excuse.Cost `json:"excused,omitempty"`
 }
 
 // Passed reports whether no oracle has found a violation.
@@ -389,6 +403,7 @@ func Merge(reports ...Report) Report {
 				out.Violations = append(out.Violations, v)
 			}
 		}
+		out.Excused = excuse.Sum(out.Excused, r.Excused)
 		out.ISR.Decided += r.ISR.Decided
 		out.ISR.Right += r.ISR.Right
 	}
@@ -401,6 +416,7 @@ type tally struct {
 	checked    [oracleCount]uint64
 	found      [oracleCount]int
 	violations []Violation
+	excuses    excuse.Tally
 }
 
 // fail adds a violation to the results. The caller sets the time and the place in v, and the method

@@ -1,8 +1,6 @@
 package explore
 
 import (
-	"bytes"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,22 +26,14 @@ func TestOraclesAreRecorded(t *testing.T) {
 		seen[o.Name] = true
 	}
 	var source strings.Builder
-	own, _ := filepath.Glob("../../internal/*/*.go") // the patterns are valid
-	machines, _ := filepath.Glob("../cluster/*.go")
-	for _, name := range append(own, machines...) {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !strings.HasSuffix(name, "_test.go") {
-			source.Write(text)
-		}
+	for _, code := range simulatorSource(t) {
+		source.WriteString(code)
 	}
 	named := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(\w+) += (?:checker\.Declare\(|oracles\.\w+\n)|\bName: (\w+), About:`).FindAllStringSubmatch(source.String(), -1) {
+	for _, m := range regexp.MustCompile(`(\w+) += (?:(?:checker|runs)\.Declare\(|\w+\.\w+\n)|\bName: (\w+), About:`).FindAllStringSubmatch(source.String(), -1) {
 		named[m[1]+m[2]] = true
 	}
-	reported := regexp.MustCompile(`\.(?:[vV]iolate|violateWith|rule)\((?:(\w+)\.)?("[^"]*"|\w+),`).FindAllStringSubmatch(source.String(), -1)
+	reported := regexp.MustCompile(`\.(?:[vV]iolate|ViolateWith|Rule)\((?:(\w+)\.)?("[^"]*"|\w+),`).FindAllStringSubmatch(source.String(), -1)
 	for _, m := range reported {
 		if from, oracle := m[1], m[2]; !named[oracle] && from != "checker" && oracle != "oracle" {
 			t.Errorf("the oracle %s has no record; declare one with checker.Declare, beside its check", oracle)
@@ -75,32 +65,5 @@ func TestPromisesNameOracles(t *testing.T) {
 	}
 	if named < 15 {
 		t.Errorf("only %d promises name an oracle", named)
-	}
-}
-
-// TestTheOraclesPageListsAllOracles checks that docs/oracles.md is made from the records. To write it:
-// go test ./sim/explore -run OraclesPage -update
-func TestTheOraclesPageListsAllOracles(t *testing.T) {
-	const file = "../../docs/oracles.md"
-	var want bytes.Buffer
-	want.WriteString(`# Oracles
-
-Each run of the [simulator](simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
-Scenarios can have a check of their own, which has the scenario's name.
-
-| oracle | what it promises | what a violation means |
-|---|---|---|
-`)
-	for _, o := range checker.AllOracles() {
-		fmt.Fprintf(&want, "| `%s` | %s | %s |\n", o.Name, o.Promise(), o.Meaning)
-	}
-	page, err := os.ReadFile(file)
-	if *update {
-		err = os.WriteFile(file, want.Bytes(), 0o644)
-	} else if !bytes.Equal(page, want.Bytes()) {
-		t.Error("docs/oracles.md is out of date: run go test ./sim/explore -run OraclesPage -update")
-	}
-	if err != nil {
-		t.Error(err)
 	}
 }

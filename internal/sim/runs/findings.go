@@ -5,10 +5,14 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 )
 
-// Findings collects the checks and the violations of the oracles that work during a run.
+// Findings collects the checks and the violations of the oracles that work during a run. Count only checks that
+// could have failed, and skip a check only with Excuses, Allows or Late.
 type Findings struct {
+	excuse.Tally
+
 	now     func() int64
 	found   []checker.Violation
 	checked map[string]uint64
@@ -29,6 +33,16 @@ func (f *Findings) Rule(oracle, problem string) {
 
 // Count counts n checks of an oracle, whose violations the caller adds itself.
 func (f *Findings) Count(oracle string, n uint64) { f.checked[oracle] += n }
+
+// Late looks at a task that has a time limit, and counts the checks: see excuse.Deadline. It reports, once, that
+// the task has been due for longer than the limit. The caller then adds the violation.
+func (f *Findings) Late(oracle string, limit *excuse.Excuse, d *excuse.Deadline, task excuse.Task) bool {
+	checked, late := d.Look(&f.Tally, oracle, limit, task)
+	if checked {
+		f.checked[oracle]++
+	}
+	return late
+}
 
 // Violate adds a violation at the present time.
 func (f *Findings) Violate(oracle, message string) { f.ViolateWith(oracle, message, "") }
@@ -53,7 +67,7 @@ func (f *Findings) Failed() bool { return len(f.found) > 0 }
 // AddTo adds the findings to the report of package checker. It counts all violations, but lists at most
 // checker.KeptViolations of each oracle, including those that the report has.
 func (f *Findings) AddTo(report checker.Report) checker.Report {
-	report = checker.Merge(report, checker.Report{Violations: f.found})
+	report = checker.Merge(report, checker.Report{Violations: f.found, Excused: f.Costs()})
 	checked, found := maps.Clone(f.checked), map[string]int{}
 	for _, v := range f.found {
 		found[v.Oracle]++

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -71,6 +72,11 @@ type Result struct {
 	// Probes says how often each rare situation (see Probe) occurred. It omits situations that
 	// never occurred.
 	Probes map[string]uint64 `json:"probes"`
+
+	// Concerned names the oracles whose subject the run has. Such an oracle could have failed if it has made a check.
+	Concerned []string `json:"concerned,omitempty"`
+	// Excused says how many checks each excuse has cost each oracle.
+	Excused []excuse.Cost `json:"excused,omitempty"`
 
 	// HistoryChecked is how many checks each oracle made on the clients' operations after the run.
 	// The numbers in the field Oracles include these checks.

@@ -1,0 +1,119 @@
+package explore
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+)
+
+// simulatorSource returns the code of each package that may have oracles, without tests and comments.
+func simulatorSource(t *testing.T) map[string]string {
+	t.Helper()
+	code, comment := map[string]string{}, regexp.MustCompile(`(?m)^\s*//.*$`)
+	for _, root := range []string{"../../checker", "../../internal", "../../sim"} {
+		err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+				return err
+			}
+			text, err := os.ReadFile(name)
+			code[filepath.Dir(name)] += comment.ReplaceAllString(string(text), "")
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return code
+}
+
+// handWritten lists the oracles whose field Unless is not yet made from declared excuses.
+var handWritten = []string{
+	"atomic-transactions", "convergence", "damage-repaired", "exactly-once", "fencing", "gapless-offsets", "isr-accuracy",
+	"lost-write", "read-committed", "room-for-ids", "transactions-end",
+
+	"background-jobs", "crash", "deadlines", "honest-difference", "honest-timestamps", "leases", "log-answers", "log-state",
+	"old-copy-refused", "passed-on", "readiness", "reserve", "transaction-age",
+}
+
+// TestOraclesHaveOnlyDeclaredExcuses checks that no oracle claims an excuse in words only, and that each excuse
+// belongs to oracles that exist and is used by some code.
+func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
+	known := map[string]bool{}
+	for _, o := range checker.AllOracles() {
+		if known[o.Name] = true; o.Unless != excuse.Unless(o.Name) && !slices.Contains(handWritten, o.Name) {
+			t.Errorf("the oracle %s sets Unless by hand; declare its excuses with excuse.Declare", o.Name)
+		}
+	}
+	for _, e := range excuse.All() {
+		for _, oracle := range e.Oracles {
+			if !known[oracle] {
+				t.Errorf("the excuse %s names the oracle %s, which does not exist", e.Name, oracle)
+			}
+		}
+	}
+	source, all, declarations := simulatorSource(t), "", 0
+	for _, code := range source {
+		all += code
+	}
+	for dir, code := range source {
+		for _, m := range regexp.MustCompile(`(\w+) += excuse\.Declare\(`).FindAllStringSubmatch(code, -1) {
+			declarations++
+			// The calls that apply an excuse take it as an argument after the oracle.
+			if !regexp.MustCompile(`, (\w+\.)?` + m[1] + `[,)]`).MatchString(all) {
+				t.Errorf("%s: the excuse %s is never applied", dir, m[1])
+			}
+		}
+	}
+	if n := len(excuse.All()); declarations != n {
+		t.Errorf("there are %d excuses, but %d variables that are set with excuse.Declare", n, declarations)
+	}
+}
+
+const oraclesPageIntroduction = `# Oracles
+
+Each run of the [simulator](simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
+Scenarios can have a check of their own, which has the scenario's name.
+
+The **subject** of an oracle is what a run must do to concern it. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
+Each [excuse](#excuses) has a name and an end. This page is written from their declarations in the code.
+
+| oracle | what it promises | what a violation means | subject | excuses |
+|---|---|---|---|---|
+`
+
+// TestTheOraclesPageListsAllOracles checks that docs/oracles.md is made from the declarations. To write it:
+// go test ./sim/explore -run OraclesPage -update
+func TestTheOraclesPageListsAllOracles(t *testing.T) {
+	const file = "../../docs/oracles.md"
+	want := bytes.NewBufferString(oraclesPageIntroduction)
+	for _, o := range checker.AllOracles() {
+		var excuses []string
+		for _, e := range excuse.Of(o.Name) {
+			excuses = append(excuses, fmt.Sprintf("[%s](#%[1]s)", e.Name))
+		}
+		fmt.Fprintf(want, "| `%s` | %s | %s | %s | %s |\n", o.Name, o.About, o.Meaning, runs.SubjectOf(o.Name).Runs, strings.Join(excuses, ", "))
+	}
+	want.WriteString("\n## Excuses\n")
+	for _, e := range excuse.All() {
+		fmt.Fprintf(want, "\n### %s\n\nApplies to `%s` if %s. It holds %s.\n", e.Name, strings.Join(e.Oracles, "`, `"), e.When, e.End())
+	}
+	page, err := os.ReadFile(file)
+	if *update {
+		err = os.WriteFile(file, want.Bytes(), 0o644)
+	} else if !bytes.Equal(page, want.Bytes()) {
+		t.Error("docs/oracles.md is out of date: run go test ./sim/explore -run OraclesPage -update")
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
