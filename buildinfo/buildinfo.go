@@ -3,79 +3,23 @@
 package buildinfo
 
 import (
-	"cmp"
 	"fmt"
-	"runtime"
-	"runtime/debug"
-	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/version"
 )
-
-// module is the path of this module. In a program that embeds a node, it is a dependency.
-const module = "github.com/lockstep-log/lockstep"
 
 // Text returns what a command prints for --version. It has three lines: the version of the source,
 // the Go release with the platform, and the versions of log files that it can read.
 func Text() string {
-	return fmt.Sprintf("version: %s\nGo: %s %s/%s\nlog files: version %d, %d for compacted topics, and %d with transactions\n",
-		Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH, wal.FileVersion, wal.CompactedFileVersion, wal.TransactionalFileVersion)
+	return version.Text() + fmt.Sprintf("log files: version %d, %d for compacted topics, and %d with transactions\n",
+		wal.FileVersion, wal.CompactedFileVersion, wal.TransactionalFileVersion)
 }
 
 // Version returns the version of this module in the running program, and the commit if it is known.
-func Version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		info = &debug.BuildInfo{}
-	}
-	return version(info)
-}
-
-func version(info *debug.BuildInfo) string {
-	for _, d := range info.Deps {
-		if d.Path == module {
-			return cmp.Or(d.Version, "(devel)")
-		}
-	}
-	commit, modified := commitOf(info)
-	named := info.Main.Version
-	switch {
-	case commit == "" && (named == "" || named == "(devel)"):
-		return "unknown, because the program was built without -buildvcs=true"
-	case commit == "":
-		return named
-	}
-	text := "commit " + commit
-	if modified {
-		text += ", with changes"
-	}
-	// For a commit without a tag, the go command uses a version that consists of the commit's time
-	// and hash. This version is omitted, because `text` already names the commit.
-	if named == "" || named == "(devel)" || strings.Contains(named, commit[:min(12, len(commit))]) {
-		return text
-	}
-	return strings.TrimSuffix(named, "+dirty") + ", " + text
-}
+func Version() string { return version.Version() }
 
 // Commit returns the git commit of the main module, which go build -buildvcs=true saves in the
 // program, or "" if it is unknown. The result `modified` is true if the source differed from that
 // commit.
-func Commit() (commit string, modified bool) {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "", false
-	}
-	return commitOf(info)
-}
-
-func commitOf(info *debug.BuildInfo) (commit string, modified bool) {
-	for _, s := range info.Settings {
-		switch s.Key {
-		case "vcs.revision":
-			commit = s.Value
-		case "vcs.modified":
-			modified = s.Value == "true"
-		}
-	}
-	return commit, modified
-}
+func Commit() (commit string, modified bool) { return version.Commit() }

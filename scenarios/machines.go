@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -52,17 +51,3 @@ func withoutLogs(s cluster.Schedule) cluster.Schedule {
 	return s
 }
 
-// Only is a filter for the faults of a scenario. It returns a copy of the scenario that has only
-// faults of the given kinds, such as cluster.Crash and cluster.Partition. The copy has another name
-// and no Check.
-func (s Scenario) Only(name string, kinds ...string) Scenario {
-	schedule := s.Schedule
-	s.Name, s.About, s.Check = name, "like "+s.Name+", but only with the faults "+strings.Join(kinds, ", "), nil
-	s.Schedule = func(seed uint64) cluster.Schedule {
-		out := schedule(seed)
-		out.Scenario = name
-		out.Faults = slices.DeleteFunc(out.Faults, func(f cluster.Fault) bool { return !slices.Contains(kinds, f.Kind) })
-		return out
-	}
-	return s
-}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/input/flags"
+	core "github.com/lockstep-log/lockstep/internal/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -50,20 +51,20 @@ func (f *benchFlags) run(c *cobra.Command, r *explore.Registry, args []string) e
 		return err
 	}
 	if c.Flags().Changed("seeds") && f.seeds < 1 || f.seeds > 1_000_000 {
-		return badInput("--seeds %d: it must be from 1 to 1000000", f.seeds)
+		return core.BadInputf("--seeds %d: it must be from 1 to 1000000", f.seeds)
 	}
-	defer interruptible(c)()
+	defer core.Interruptible(c)()
 	runtime.GOMAXPROCS(1)
 	explore.CollectRarely() // as in the workers of a sweep
 	stop, err := flags.StartCPUProfile(f.profile)
 	if err != nil {
-		return badInput("--cpuprofile: %w", err)
+		return core.BadInputf("--cpuprofile: %w", err)
 	}
 	var all []*explore.Measurement
 	for _, ref := range references {
 		m, err := r.Measure(c.Context(), ref, cmp.Or(f.seeds, ref.Seeds))
 		if err != nil {
-			return badInput("bench: %w", err)
+			return core.BadInputf("bench: %w", err)
 		}
 		all = append(all, m)
 		if c.Context().Err() != nil {
@@ -71,16 +72,16 @@ func (f *benchFlags) run(c *cobra.Command, r *explore.Registry, args []string) e
 		}
 	}
 	if err := stop(); err != nil {
-		return badInput("--cpuprofile: %w", err)
+		return core.BadInputf("--cpuprofile: %w", err)
 	}
 	if f.json {
-		if err := printJSON(c.OutOrStdout(), map[string]any{"measurements": all}); err != nil {
+		if err := core.PrintJSON(c.OutOrStdout(), map[string]any{"measurements": all}); err != nil {
 			return err
 		}
 	} else {
 		printBench(c.OutOrStdout(), all)
 	}
-	return exitWith(benchCode(c, all))
+	return core.ExitWith(benchCode(c, all))
 }
 
 func benchCode(c *cobra.Command, all []*explore.Measurement) int {
@@ -111,21 +112,21 @@ next:
 				continue next
 			}
 		}
-		return nil, badInput("bench: unknown reference workload %q; known: %s", name, strings.Join(referenceNames(), ", "))
+		return nil, core.BadInputf("bench: unknown reference workload %q; known: %s", name, strings.Join(referenceNames(), ", "))
 	}
 	return out, nil
 }
 
 func printBench(w io.Writer, all []*explore.Measurement) {
-	t := newTable(w, "")
-	t.row("workload", "seeds", "failed", "p50 ms", "p99 ms", "mean ms", "cpu ms", "ratio", "events/s", "virtual/real", "ops ok", "peak MiB", "hashes")
+	t := core.NewTable(w, "")
+	t.Row("workload", "seeds", "failed", "p50 ms", "p99 ms", "mean ms", "cpu ms", "ratio", "events/s", "virtual/real", "ops ok", "peak MiB", "hashes")
 	for _, m := range all {
-		t.row(m.Reference, fmt.Sprint(m.Seeds), fmt.Sprint(m.Failed), fmt.Sprintf("%.1f", m.P50Ms), fmt.Sprintf("%.1f", m.P99Ms),
+		t.Row(m.Reference, fmt.Sprint(m.Seeds), fmt.Sprint(m.Failed), fmt.Sprintf("%.1f", m.P50Ms), fmt.Sprintf("%.1f", m.P99Ms),
 			fmt.Sprintf("%.1f", m.MeanMs), fmt.Sprintf("%.1f", m.ProcessorMs), fmt.Sprintf("%.1f", m.ProcessorMs/m.RaftMs),
 			fmt.Sprintf("%.0f", m.EventsPerSec), fmt.Sprintf("%.0f", m.VirtualPerReal),
 			fmt.Sprintf("%.2f%%", m.OKPct), fmt.Sprint(m.PeakBytes>>20), m.Hashes.String())
-		t.row("  only Raft", "", "", "", "", "", fmt.Sprintf("%.1f", m.RaftMs), "1")
+		t.Row("  only Raft", "", "", "", "", "", fmt.Sprintf("%.1f", m.RaftMs), "1")
 	}
-	t.end()
+	t.End()
 	fmt.Fprintln(w, "\"only Raft\" is the Raft library alone, with the same groups, ticks and operations.")
 }

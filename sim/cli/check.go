@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/checker"
+	core "github.com/lockstep-log/lockstep/internal/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 	"github.com/lockstep-log/lockstep/sim/page"
 	"github.com/lockstep-log/lockstep/sim/story"
@@ -35,14 +36,14 @@ func newCheck() *cobra.Command {
 			"history.",
 		Example: "  sim run --seed 42 --history h.jsonl && sim check h.jsonl\n" +
 			"  sim check live.jsonl --html live.html",
-		Args: oneArg("the history file"),
+		Args: core.OneArg("the history file"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := distinct("the history", args[0], "--html", html); err != nil {
+			if err := core.Distinct("the history", args[0], "--html", html); err != nil {
 				return err
 			}
 			h, err := readHistory(args[0])
 			if err != nil {
-				return unreadable("check", args[0], "sim run --seed N --history FILE", err)
+				return core.Unreadable("check", args[0], "sim run --seed N --history FILE", err)
 			}
 			a := &checked{History: args[0], Source: h.Meta.Source, Ops: len(h.Ops), Report: checker.Check(h, checker.Options{Porcupine: true})}
 			a.Passed = a.Report.Passed()
@@ -51,19 +52,19 @@ func newCheck() *cobra.Command {
 				a.Report.Violations = []checker.Violation{}
 			}
 			if html != "" {
-				if err := writePage(html, historyPage(h, a)); err != nil {
+				if err := core.WritePage(html, historyPage(h, a)); err != nil {
 					return err
 				}
 			}
 			if asJSON {
-				err = printJSON(c.OutOrStdout(), a)
+				err = core.PrintJSON(c.OutOrStdout(), a)
 			} else {
 				printCheck(c.OutOrStdout(), h, a)
 			}
 			if err != nil {
 				return err
 			}
-			return exitWith(checkCode(h, a))
+			return core.ExitWith(checkCode(h, a))
 		},
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
@@ -114,24 +115,24 @@ func printCheck(w io.Writer, h *checker.History, a *checked) {
 	for _, l := range h.Logs {
 		records += len(l.Records)
 	}
-	t := newTable(w, "History")
-	t.row("source", a.Source)
-	t.row("operations", fmt.Sprint(a.Ops))
-	t.row("records", fmt.Sprintf("%d; partitions %d", records, len(h.Logs)))
-	t.end()
+	t := core.NewTable(w, "History")
+	t.Row("source", a.Source)
+	t.Row("operations", fmt.Sprint(a.Ops))
+	t.Row("records", fmt.Sprintf("%d; partitions %d", records, len(h.Logs)))
+	t.End()
 	if len(a.Report.Violations) > 0 {
-		t = newTable(w, "Violations")
+		t = core.NewTable(w, "Violations")
 		for _, v := range a.Report.Violations {
-			t.row(explore.Brief(v.String()))
+			t.Row(explore.Brief(v.String()))
 		}
-		t.end()
+		t.End()
 	}
-	t = newTable(w, "Oracles")
+	t = core.NewTable(w, "Oracles")
 	for _, v := range a.Report.Verdicts {
 		said := explore.Verdict{Checked: v.Checked, InHistory: v.Checked, Violations: v.Violations}
-		t.row(v.Oracle, said.Text(), said.CheckedText())
+		t.Row(v.Oracle, said.Text(), said.CheckedText())
 	}
-	t.end()
+	t.End()
 	if a.Passed {
 		fmt.Fprintf(w, "PASS history=%s\n", a.History)
 		return

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	core "github.com/lockstep-log/lockstep/internal/sim/cli"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
@@ -58,7 +59,7 @@ func newCrashPoints(r *explore.Registry) *cobra.Command {
 			"Each crash point is a seed of the scenario crashpoints-WORKLOAD, which sim run, sweep\n" +
 			"and shrink accept like any other scenario.",
 		Example: "  sim crashpoints\n  sim crashpoints --only roll,recycle --every 7",
-		Args:    noArgs,
+		Args:    core.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c, r) },
 	}
 	flags := c.Flags()
@@ -72,13 +73,13 @@ func newCrashPoints(r *explore.Registry) *cobra.Command {
 
 func (f *crashFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if f.every < 1 || f.workers < 1 || f.workers > 1024 {
-		return badInput("--every %d, --workers %d: they must be at least 1, and --workers at most 1024", f.every, f.workers)
+		return core.BadInputf("--every %d, --workers %d: they must be at least 1, and --workers at most 1024", f.every, f.workers)
 	}
 	workloads, err := f.workloads(r)
 	if err != nil {
 		return err
 	}
-	defer interruptible(c)()
+	defer core.Interruptible(c)()
 	out := c.OutOrStdout()
 	if f.json {
 		out = io.Discard
@@ -94,7 +95,7 @@ func (f *crashFlags) run(c *cobra.Command, r *explore.Registry) error {
 		fmt.Fprintf(out, "%-12s %10d %8d %8d %6d %8s   %s\n", result.Workload, result.Operations, result.Points, result.Failed,
 			result.Lost, time.Duration(result.WallNs).Round(time.Second), result.About)
 		if c.Context().Err() != nil {
-			return exitWith(Interrupted)
+			return core.ExitWith(Interrupted)
 		}
 	}
 	return f.end(c, all)
@@ -107,7 +108,7 @@ func (f *crashFlags) end(c *cobra.Command, all []crashResult) error {
 		points, failed = points+w.Points, failed+w.Failed
 	}
 	if f.json {
-		if err := printJSON(c.OutOrStdout(), map[string]any{"workloads": all, "points": points, "failed": failed}); err != nil {
+		if err := core.PrintJSON(c.OutOrStdout(), map[string]any{"workloads": all, "points": points, "failed": failed}); err != nil {
 			return err
 		}
 	} else {
@@ -115,9 +116,9 @@ func (f *crashFlags) end(c *cobra.Command, all []crashResult) error {
 	}
 	switch {
 	case failed > 0:
-		return exitWith(Violated)
+		return core.ExitWith(Violated)
 	case points == 0:
-		return exitWith(NothingProven)
+		return core.ExitWith(NothingProven)
 	}
 	return nil
 }
@@ -126,7 +127,7 @@ func (f *crashFlags) print(w io.Writer, all []crashResult, points, failed uint64
 	fmt.Fprintln(w)
 	for _, result := range all {
 		for i := range result.Failures {
-			fmt.Fprintf(w, "%s    # %s\n", repeatFailure(&result.Failures[i]), result.Failures[i].Oracle)
+			fmt.Fprintf(w, "%s    # %s\n", core.RepeatFailure(&result.Failures[i]), result.Failures[i].Oracle)
 		}
 	}
 	fmt.Fprintf(w, "%s points=%d failed=%d\n", map[bool]string{true: "PASS", false: "FAIL"}[failed == 0], points, failed)
@@ -149,7 +150,7 @@ func (f *crashFlags) workloads(r *explore.Registry) ([]scenarios.CrashWorkload, 
 		return err != nil
 	})
 	if len(all) == 0 {
-		return nil, badInput("crashpoints: the registry has no scenario crashpoints-...; scenarios.All contains all of them, and scenarios.Machines some")
+		return nil, core.BadInputf("crashpoints: the registry has no scenario crashpoints-...; scenarios.All contains all of them, and scenarios.Machines some")
 	}
 	var names []string
 	for _, w := range all {
@@ -157,7 +158,7 @@ func (f *crashFlags) workloads(r *explore.Registry) ([]scenarios.CrashWorkload, 
 	}
 	for _, name := range f.only {
 		if !slices.Contains(names, name) {
-			return nil, badInput("--only: no workload %q; there are %s", name, strings.Join(names, ", "))
+			return nil, core.BadInputf("--only: no workload %q; there are %s", name, strings.Join(names, ", "))
 		}
 	}
 	return slices.DeleteFunc(all, func(w scenarios.CrashWorkload) bool {
@@ -172,7 +173,7 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 	result := crashResult{Workload: w.Name, About: w.About}
 	var err error
 	if result.Operations, err = w.Operations(r.Options); err != nil {
-		return result, badInput("crashpoints: %s: %w", w.Name, err)
+		return result, core.BadInputf("crashpoints: %s: %w", w.Name, err)
 	}
 	sweep := &explore.Sweep{
 		Registry: r, Scenarios: []string{w.Scenario().Name}, From: 1, To: w.Points(result.Operations),
@@ -180,12 +181,12 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 		Pool:      explore.Pool{Command: explore.SelfCommand, Workers: f.workers, Budget: explore.DefaultBudget()},
 		Artefacts: f.artefacts, Keep: 20,
 	}
-	progress := newProgress(c.ErrOrStderr(), nil, 0)
-	sweep.Progress = progress.sweep
+	progress := core.NewProgress(c.ErrOrStderr(), nil, 0)
+	sweep.Progress = progress.Sweep
 	report, err := sweep.Run(c.Context())
-	progress.end()
+	progress.End()
 	if err != nil {
-		return result, badInput("crashpoints: %w", err)
+		return result, core.BadInputf("crashpoints: %w", err)
 	}
 	result.Points, result.Failed, result.Failures = report.Seeds, report.Failed, report.Failures
 	result.Lost, result.WallNs = uint64(report.Metrics.DataLoss), report.ElapsedNs

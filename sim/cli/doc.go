@@ -4,6 +4,9 @@
 //
 //	func main() { os.Exit(cli.Main(explore.Registry{Scenarios: mine, Options: options})) }
 //
+// The commands that work for any guest of the simulator are in internal/sim/cli. This package adds those that only the
+// engine has: check, mutants, mutate, crashpoints and bench.
+//
 // # Exit codes
 //
 //	0    passed

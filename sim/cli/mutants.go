@@ -16,6 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/input/waiting"
+	"github.com/lockstep-log/lockstep/internal/shell"
+	core "github.com/lockstep-log/lockstep/internal/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -48,7 +50,7 @@ func newMutants(r *explore.Registry) *cobra.Command {
 			"once, by one worker. A bug counts as found only if a seed also fails with it alone.",
 		Example: "  sim mutants --only B01,B34 --budget 500\n" +
 			"  sim mutants --only B34 --keep out && out/B34 shrink --seed N     # N is the printed seed",
-		Args: noArgs,
+		Args: core.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c, r) },
 	}
 	flags := c.Flags()
@@ -66,26 +68,26 @@ func newMutants(r *explore.Registry) *cobra.Command {
 }
 
 func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
-	if f.budget < 1 || f.budget > maxSeeds || f.workers < 1 || f.workers > 1024 {
-		return badInput("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(maxSeeds))
+	if f.budget < 1 || f.budget > core.MaxSeeds || f.workers < 1 || f.workers > 1024 {
+		return core.BadInputf("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(core.MaxSeeds))
 	}
 	if f.together && f.keep != "" {
-		return badInput("--together and --keep cannot be combined: a saved sim has only one bug")
+		return core.BadInputf("--together and --keep cannot be combined: a saved sim has only one bug")
 	}
 	if f.time < 0 {
-		return badInput("--time %v: it must not be negative", f.time)
+		return core.BadInputf("--time %v: it must not be negative", f.time)
 	}
 	if f.time > 0 && !c.Flags().Changed("budget") {
-		f.budget = maxSeeds
+		f.budget = core.MaxSeeds
 	}
 	known, err := f.knownSeeds()
 	if err != nil {
 		return err
 	}
-	defer interruptible(c)()
+	defer core.Interruptible(c)()
 	module, err := explore.FindModule(c.Context())
 	if err != nil {
-		return badInput("%w", err)
+		return core.BadInputf("%w", err)
 	}
 	defer waiting.Show(c, module.Doing)()
 	all, mutants, err := f.load(r, module)
@@ -94,7 +96,7 @@ func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 	}
 	dir, err := os.MkdirTemp("", "sim-mutants-")
 	if err != nil {
-		return badInput("%w", err)
+		return core.BadInputf("%w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	hunt := &explore.Hunt{
@@ -110,12 +112,12 @@ func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 		err = writeMutantsPage(f.page, all, catches)
 	}
 	if f.json && err == nil {
-		err = printJSON(c.OutOrStdout(), map[string]any{"mutants": catches})
+		err = core.PrintJSON(c.OutOrStdout(), map[string]any{"mutants": catches})
 	}
 	if err != nil {
 		return err
 	}
-	return exitWith(mutantsCode(catches))
+	return core.ExitWith(mutantsCode(catches))
 }
 
 // knownSeeds reads the file of --known.
@@ -124,15 +126,15 @@ func (f *mutantFlags) knownSeeds() (map[string]uint64, error) {
 		return nil, nil
 	}
 	if f.page != "" {
-		return nil, badInput("--known and --markdown cannot be combined: the page lists the lowest seeds, which --known does not look for")
+		return nil, core.BadInputf("--known and --markdown cannot be combined: the page lists the lowest seeds, which --known does not look for")
 	}
 	page, err := os.ReadFile(f.known)
 	if err != nil {
-		return nil, badInput("--known: %w", err)
+		return nil, core.BadInputf("--known: %w", err)
 	}
 	known := explore.KnownSeeds(page)
 	if len(known) == 0 {
-		return nil, badInput("--known: %s has no table of planted bugs; sim mutants --markdown writes one", f.known)
+		return nil, core.BadInputf("--known: %s has no table of planted bugs; sim mutants --markdown writes one", f.known)
 	}
 	return known, nil
 }
@@ -148,7 +150,7 @@ func writeMutantsPage(file string, all []explore.Mutant, catches []*explore.Catc
 		})
 	}
 	if err != nil {
-		return badInput("--markdown: %w", err)
+		return core.BadInputf("--markdown: %w", err)
 	}
 	return nil
 }
@@ -162,18 +164,18 @@ func (f *mutantFlags) load(r *explore.Registry, module *explore.Module) (all, wa
 	}
 	mutants, err := explore.LoadMutants(dir)
 	if err != nil {
-		return nil, nil, badInput("%w", err)
+		return nil, nil, core.BadInputf("%w", err)
 	}
 	known := make([]string, len(mutants))
 	for i, m := range mutants {
 		known[i] = m.ID
 		if _, err := r.Lookup(m.Scenario); err != nil {
-			return nil, nil, badInput("%s: %w", m.File, err)
+			return nil, nil, core.BadInputf("%s: %w", m.File, err)
 		}
 	}
 	for _, id := range f.only {
 		if !slices.Contains(known, id) {
-			return nil, nil, badInput("--only: there is no planted bug %q; known: %s", id, strings.Join(known, ", "))
+			return nil, nil, core.BadInputf("--only: there is no planted bug %q; known: %s", id, strings.Join(known, ", "))
 		}
 	}
 	return mutants, slices.DeleteFunc(slices.Clone(mutants), func(m explore.Mutant) bool {
@@ -193,12 +195,12 @@ func huntAll(ctx context.Context, w io.Writer, hunt *explore.Hunt, mutants []exp
 	for c, err := range hunt.Each(ctx, mutants, dir) {
 		switch m := &mutants[len(catches)]; {
 		case ctx.Err() != nil:
-			return catches, exitWith(Interrupted)
+			return catches, core.ExitWith(Interrupted)
 		case errors.Is(err, explore.ErrMutant):
 			// This patch cannot be used, so continue with the next one.
 			c = &explore.Catch{ID: m.ID, About: m.About, Oracle: m.Oracle, Unusable: err.Error()}
 		case err != nil:
-			return catches, badInput("%w", err)
+			return catches, core.BadInputf("%w", err)
 		}
 		catches = append(catches, c)
 		by, seeds := "NOT FOUND", c.Seeds
@@ -236,7 +238,7 @@ func printKept(w io.Writer, dir string, catches []*explore.Catch) {
 		if !filepath.IsAbs(program) {
 			program = "." + string(filepath.Separator) + program
 		}
-		fmt.Fprintf(w, "%s shrink --seed %d --scenario %s --oracle %s\n", quote(program), c.Seed, c.Scenario, c.Oracle)
+		fmt.Fprintf(w, "%s shrink --seed %d --scenario %s --oracle %s\n", shell.Quote(program), c.Seed, c.Scenario, c.Oracle)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/input/waiting"
+	core "github.com/lockstep-log/lockstep/internal/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -54,7 +55,7 @@ func newMutate(r *explore.Registry) *cobra.Command {
 		Example: "  sim mutate --count 50 --budget 100 --report out/few.jsonl\n" +
 			"  sim mutate --resume --time 1h --markdown scenarios/mutations.md\n" +
 			"  sim mutate --only 3f0c22a1 --budget 2000 --report out/one.jsonl",
-		Args: noArgs,
+		Args: core.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c, r) },
 	}
 	flags := c.Flags()
@@ -76,21 +77,21 @@ func newMutate(r *explore.Registry) *cobra.Command {
 
 func (f *mutateFlags) check(r *explore.Registry) error {
 	switch {
-	case f.budget < 1 || f.budget > maxSeeds || f.workers < 1 || f.workers > 1024:
-		return badInput("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(maxSeeds))
+	case f.budget < 1 || f.budget > core.MaxSeeds || f.workers < 1 || f.workers > 1024:
+		return core.BadInputf("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(core.MaxSeeds))
 	case f.count < 1 || f.count > maxMutations:
-		return badInput("--count %d: it must be from 1 to %d", f.count, maxMutations)
+		return core.BadInputf("--count %d: it must be from 1 to %d", f.count, maxMutations)
 	case f.time < 0 || f.timeout <= 0:
-		return badInput("--time %v, --seed-timeout %v: they must not be negative, and the timeout must be more than 0", f.time, f.timeout)
+		return core.BadInputf("--time %v, --seed-timeout %v: they must not be negative, and the timeout must be more than 0", f.time, f.timeout)
 	case f.report == "":
-		return badInput("--report needs the name of a file")
+		return core.BadInputf("--report needs the name of a file")
 	}
 	if len(f.scenarios) == 0 {
-		return badInput("--scenario needs at least one name")
+		return core.BadInputf("--scenario needs at least one name")
 	}
 	for _, name := range f.scenarios {
 		if _, err := r.Lookup(name); err != nil {
-			return badInput("%w", err)
+			return core.BadInputf("%w", err)
 		}
 	}
 	return nil
@@ -103,15 +104,15 @@ func (f *mutateFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if err := f.check(r); err != nil {
 		return err
 	}
-	defer interruptible(c)()
+	defer core.Interruptible(c)()
 	module, err := explore.FindModule(c.Context())
 	if err != nil {
-		return badInput("%w", err)
+		return core.BadInputf("%w", err)
 	}
 	defer waiting.Show(c, module.Doing)()
 	dir, err := os.MkdirTemp("", "sim-mutate-")
 	if err != nil {
-		return badInput("%w", err)
+		return core.BadInputf("%w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	out := c.OutOrStdout()
@@ -129,21 +130,21 @@ func (f *mutateFlags) run(c *cobra.Command, r *explore.Registry) error {
 	}
 	fates, err := hunt.Run(c.Context(), dir)
 	if err != nil {
-		return badInput("%w", err)
+		return core.BadInputf("%w", err)
 	}
 	printSurvivors(out, fates)
 	if f.page != "" && c.Context().Err() == nil { // an incomplete result would remove verdicts from the page
 		if err := f.writePage(fates); err != nil {
-			return badInput("--markdown: %w", err)
+			return core.BadInputf("--markdown: %w", err)
 		}
 	}
 	if f.json {
-		if err := printJSON(c.OutOrStdout(), map[string]any{"mutations": fates}); err != nil {
+		if err := core.PrintJSON(c.OutOrStdout(), map[string]any{"mutations": fates}); err != nil {
 			return err
 		}
 	}
 	if c.Context().Err() != nil {
-		return exitWith(Interrupted)
+		return core.ExitWith(Interrupted)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/processes"
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 )
 
@@ -54,25 +55,26 @@ type Measurement struct {
 // counted. If ctx ends, it stops after the current run. The caller must set GOMAXPROCS
 // to 1, since the results are those of one core.
 func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurement, error) {
-	if _, err := r.Run(ref.Scenario.Schedule(0), Recording{}); err != nil {
+	registry := r.core()
+	if _, err := registry.Run(ref.Scenario.Schedule(0), Recording{}); err != nil {
 		return nil, err
 	}
 	m := &Measurement{Reference: ref.Name}
 	walls := make([]int64, 0, n)
 	var events uint64
 	var virtual, wall int64
-	var ops Ops
+	var succeeded, sent int
 	var simulated, alone time.Duration
 	for seed := uint64(0); seed < uint64(n) && (seed == 0 || ctx.Err() == nil); seed++ {
 		schedule := ref.Scenario.Schedule(seed + 1)
-		collectBetweenRuns()
+		core.CollectBetweenRuns()
 		start := processes.ProcessorTime()
-		out, err := r.Run(schedule, Recording{})
+		out, err := registry.Run(schedule, Recording{})
 		if err != nil {
 			return nil, fmt.Errorf("%s, seed %d: %w", ref.Name, seed+1, err)
 		}
 		simulated += processes.ProcessorTime() - start
-		collectBetweenRuns()
+		core.CollectBetweenRuns()
 		start = processes.ProcessorTime()
 		if _, err := runBareRaft(&schedule); err != nil {
 			return nil, fmt.Errorf("%s: the Raft library alone: %w", ref.Name, err)
@@ -85,8 +87,8 @@ func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurem
 		events += out.Events
 		virtual += out.VirtualNs
 		wall += out.WallNs
-		ops.add(out.Ops)
-		m.Hashes += Hash(mixJob(Job{ref.Name, seed + 1}, out.Hash))
+		succeeded, sent = succeeded+out.Ops.OK, sent+out.Ops.Total()
+		m.Hashes += Hash(core.MixJob(Job{Scenario: ref.Name, Seed: seed + 1}, out.Hash))
 	}
 	slices.Sort(walls)
 	m.Seeds = len(walls)
@@ -97,7 +99,7 @@ func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurem
 	m.RaftMs = alone.Seconds() * 1e3 / float64(m.Seeds)
 	m.EventsPerSec = float64(events) / (float64(wall) / 1e9)
 	m.VirtualPerReal = float64(virtual) / float64(wall)
-	m.OKPct = 100 * float64(ops.OK) / float64(max(ops.Total(), 1))
+	m.OKPct = 100 * float64(succeeded) / float64(max(sent, 1))
 	m.PeakBytes = processes.PeakMemory()
 	return m, nil
 }

@@ -4,20 +4,14 @@
 //
 // # Reading order
 //
-//   - One run: registry.go (what can be run), run.go, standstill.go (runs that panic or hang),
-//     outcome.go (its result).
-//   - Runs in other processes: worker.go, process.go, pool.go.
-//   - Sweeps: sweep.go, report.go, audit.go (repeated runs), kinds.go (failures grouped by
-//     signature), excuse.go (runs in which recovery was impossible), explored.go (what the runs
-//     have shown, and what is probably missing).
-//   - Sweeps on several machines: shard.go, merge.go.
-//   - Pages for docs/ledger: origin.go, markdown.go.
-//   - Shrinking: shrink.go, signature.go (which failure to keep), crew.go (the workers), reduce.go
-//     and reduce_*.go (the changes to try), regression.go (the Go test).
+// Runs, sweeps, reports and shrinking work for any guest of the simulator, and their code is in internal/sim/explore.
+// This package offers them for the engine, and has the tools that only the engine needs.
+//
+//   - What it offers of internal/sim/explore: registry.go, sweep.go, types.go, functions.go.
 //   - Planted bugs: patch.go, mutant.go and hunt.go.
 //   - Random changes of the source: mutate_find.go (which changes), mutate_program.go (one program
 //     with all of them), mutate.go (the runs), mutate_file.go and mutate_page.go (their results).
-//   - Others: replay.go, bench.go.
+//   - Others: regression.go (a Go test for a schedule), bench.go.
 //
 // # Promises
 //

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
 )
 
 // Hunt runs seeds with a planted bug until the expected oracle finds it.
@@ -197,15 +199,15 @@ func (h *Hunt) search(ctx context.Context, mutant *Mutant, binary string, first,
 	var ended []uint64
 	jobs := func(yield func(Job) bool) {
 		for seed := first; seed <= last && !found.Load() && (h.Time == 0 || time.Since(began) < h.Time); seed++ {
-			if !yield(Job{mutant.Scenario, seed}) {
+			if !yield(Job{Scenario: mutant.Scenario, Seed: seed}) {
 				return
 			}
 		}
 	}
-	err := pool.each(ctx, jobs, nil, func(f finished) bool {
-		c.add(f)
+	err := core.Each(ctx, &pool, jobs, func(job Job, out *Outcome) bool {
+		c.add(job, out)
 		found.Store(c.Found)
-		ended = append(ended, f.job.Seed)
+		ended = append(ended, job.Seed)
 		below := 0
 		for _, seed := range ended {
 			if seed < c.Seed {
@@ -238,16 +240,16 @@ func keepBinary(from, to string) error {
 	return os.Chmod(to, 0o755)
 }
 
-func (c *Catch) add(f finished) {
+func (c *Catch) add(job Job, out *Outcome) {
 	c.Seeds++
 	seen := map[string]bool{}
-	for _, v := range f.out.Violations {
+	for _, v := range out.Violations {
 		if !seen[v.Oracle] {
 			seen[v.Oracle] = true
 			c.Fired[v.Oracle]++
 		}
-		if (v.Oracle == c.Oracle || c.Oracle == AnyOracle) && (!c.Found || f.job.Seed < c.Seed) {
-			c.Found, c.By, c.Seed, c.Message = true, v.Oracle, f.job.Seed, v.Message
+		if (v.Oracle == c.Oracle || c.Oracle == AnyOracle) && (!c.Found || job.Seed < c.Seed) {
+			c.Found, c.By, c.Seed, c.Message = true, v.Oracle, job.Seed, v.Message
 		}
 	}
 }

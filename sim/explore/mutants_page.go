@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
 )
 
 // mutantsHead is the head of the table that MutantsPage writes.
@@ -29,14 +31,14 @@ func MutantsPage(page []byte, mutants []Mutant, catches []*Catch) []byte {
 			seeds[c.ID] = fmt.Sprintf("not found in %d", c.Seeds)
 		}
 	}
-	var p markdown
-	p.text.WriteString(before + mutantsHead)
+	var p core.Markdown
+	p.Text.WriteString(before + mutantsHead)
 	for i := range mutants {
 		m := &mutants[i]
-		p.row(m.ID, m.About, m.Oracle, m.Scenario, seeds[m.ID])
+		p.Row(m.ID, m.About, m.Oracle, m.Scenario, seeds[m.ID])
 	}
-	p.text.WriteString(after)
-	return []byte(p.text.String())
+	p.Text.WriteString(after)
+	return []byte(p.Text.String())
 }
 
 // cutTable returns the text before the head of the table, and the text after the head, which begins

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
 )
 
 // MutationHunt makes many small changes to the source, one at a time, and runs seeds until a run
@@ -190,7 +193,7 @@ func (h *MutationHunt) runPlain(ctx context.Context, last uint64) error {
 	var jobs []Job
 	for seed := uint64(1); seed <= last; seed++ {
 		for _, scenario := range h.Scenarios {
-			job := Job{scenario, seed}
+			job := Job{Scenario: scenario, Seed: seed}
 			if p := h.results.plain[job]; p != nil {
 				h.plain[job] = p
 			}
@@ -209,18 +212,15 @@ func (h *MutationHunt) runPlain(ctx context.Context, last uint64) error {
 // run has a process of its own, because a process reports each mutation only once.
 func (h *MutationHunt) onePlain(ctx context.Context, job Job) (*plainRun, error) {
 	reached := filepath.Join(h.dir, fmt.Sprintf("reached-%s-%d", job.Scenario, job.Seed))
-	p, err := startProcess(h.command(-1, reached), h.Budget)
-	if err != nil {
+	r := &plainRun{Job: job}
+	pool := Pool{Command: func() (*exec.Cmd, error) { return h.command(-1, reached), nil }, Workers: 1, Budget: h.Budget}
+	err := core.Each(ctx, &pool, slices.Values([]Job{job}), func(_ Job, out *Outcome) bool {
+		r.Hash, r.Passed = out.Hash, passedSomething(out)
+		return true
+	})
+	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
-	out, alive, err := p.ask(ctx, request{Job: job})
-	if alive {
-		p.retire()
-	}
-	if err != nil {
-		return nil, err
-	}
-	r := &plainRun{Job: job, Hash: out.Hash, Passed: passedSomething(out)}
 	text, err := os.ReadFile(reached)
 	if err != nil && !os.IsNotExist(err) {
 		return nil, err
@@ -280,14 +280,14 @@ func (h *MutationHunt) try(ctx context.Context, f *Fate, last uint64) error {
 	var jobs []Job
 	for seed := f.Tried + 1; seed <= last; seed++ {
 		for _, scenario := range h.Scenarios {
-			if plain := h.plain[Job{scenario, seed}]; plain.Passed && plain.reaches(f.Number) {
+			if plain := h.plain[Job{Scenario: scenario, Seed: seed}]; plain.Passed && plain.reaches(f.Number) {
 				jobs = append(jobs, plain.Job)
 			}
 		}
 	}
 	pool := Pool{Command: func() (*exec.Cmd, error) { return h.command(f.Number, ""), nil }, Workers: 1, Budget: h.Budget}
-	err := pool.each(ctx, slices.Values(jobs), nil, func(r finished) bool {
-		f.add(h.plain[r.job], r.out)
+	err := core.Each(ctx, &pool, slices.Values(jobs), func(job Job, out *Outcome) bool {
+		f.add(h.plain[job], out)
 		return !f.Found()
 	})
 	if f.Tried = last; f.Found() {

@@ -6,6 +6,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
 )
 
 // SurvivorGroup is a group of mutations that no run has noticed.
@@ -88,7 +90,7 @@ func MutationsPage(page []byte, fates []*Fate, command string) []byte {
 		before = strings.TrimRight(before, "\n") + "\n\n"
 	}
 	verdicts := mutationVerdicts(section)
-	var survivors markdown
+	var survivors core.Markdown
 	n := struct{ found, equivalent, survived, open int }{}
 	for _, f := range sortedFates(fates) {
 		switch {
@@ -104,22 +106,22 @@ func MutationsPage(page []byte, fates []*Fate, command string) []byte {
 		default:
 			n.survived++
 		}
-		survivors.row(f.ID, path.Dir(f.File)+" "+f.Func, f.Change, fmt.Sprint(f.Tried), fmt.Sprintf("%d of %d", f.Changed, f.Runs), verdicts[f.ID])
+		survivors.Row(f.ID, path.Dir(f.File)+" "+f.Func, f.Change, fmt.Sprint(f.Tried), fmt.Sprintf("%d of %d", f.Changed, f.Runs), verdicts[f.ID])
 	}
-	var p markdown
-	p.text.WriteString(before + mutationsHead)
-	p.line("\nWritten by `%s`. The column *seeds* says how many seeds a mutation has survived.\n", command)
-	p.row("mutations", "number")
-	p.line("|---|---|")
-	p.row("found", fmt.Sprint(n.found))
-	p.row("equivalent: the program does the same, or nothing that anybody has to notice", fmt.Sprint(n.equivalent))
-	p.row("survived", fmt.Sprint(n.survived))
-	p.row("not run", fmt.Sprint(n.open))
-	if survivors.text.Len() > 0 {
-		p.text.WriteString("\n" + survivorsHead + survivors.text.String())
+	var p core.Markdown
+	p.Text.WriteString(before + mutationsHead)
+	p.Line("\nWritten by `%s`. The column *seeds* says how many seeds a mutation has survived.\n", command)
+	p.Row("mutations", "number")
+	p.Line("|---|---|")
+	p.Row("found", fmt.Sprint(n.found))
+	p.Row("equivalent: the program does the same, or nothing that anybody has to notice", fmt.Sprint(n.equivalent))
+	p.Row("survived", fmt.Sprint(n.survived))
+	p.Row("not run", fmt.Sprint(n.open))
+	if survivors.Text.Len() > 0 {
+		p.Text.WriteString("\n" + survivorsHead + survivors.Text.String())
 	}
-	p.text.WriteString(after)
-	return []byte(p.text.String())
+	p.Text.WriteString(after)
+	return []byte(p.Text.String())
 }
 
 // mutationVerdicts reads the verdicts from the table of surviving mutations. The keys of the result

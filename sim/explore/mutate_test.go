@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // mutateSource is a program that prints one line. Each of its mutations changes the line.
@@ -171,7 +170,7 @@ func TestMutationResultsAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []mutationLine{
-		{Plain: &plainRun{Job: Job{"mixed", 1}, Hash: 7, Passed: true, Reached: []int{2}}},
+		{Plain: &plainRun{Job: Job{Scenario: "mixed", Seed: 1}, Hash: 7, Passed: true, Reached: []int{2}}},
 		{Fate: &Fate{Mutation: Mutation{ID: "x"}, Tried: 20}},
 		{Fate: &Fate{Mutation: Mutation{ID: "x"}, Tried: 100, Seed: 33, Oracle: Crash}},
 	} {
@@ -188,7 +187,7 @@ func TestMutationResultsAreKept(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if x := f.fates["x"]; x == nil || x.Seed != 33 || len(f.plain) != 1 || !f.plain[Job{"mixed", 1}].reaches(2) {
+		if x := f.fates["x"]; x == nil || x.Seed != 33 || len(f.plain) != 1 || !f.plain[Job{Scenario: "mixed", Seed: 1}].reaches(2) {
 			t.Errorf("read %+v, %+v", f.fates["x"], f.plain)
 		}
 		if err := f.add(mutationLine{Fate: &Fate{Mutation: Mutation{ID: "y"}}}); err != nil {
@@ -266,23 +265,5 @@ func TestSurvivorsAreGrouped(t *testing.T) {
 		"They changed runs in b, where no oracle found any mutation: 6 1\n"
 	if got.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", got.String(), want)
-	}
-}
-
-// TestProcessorTimeIsLimited checks that a run that never ends is stopped when it has used up its
-// processor time, long before the limit of its wall-clock time.
-func TestProcessorTimeIsLimited(t *testing.T) {
-	t.Parallel()
-	cmd, err := scriptedCommand("yes")()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := startProcess(cmd, Budget{Wall: time.Hour, MemoryBytes: 1 << 30, Processor: 100 * time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, alive, err := p.ask(t.Context(), request{Job: Job{"endless", 1}})
-	if err != nil || alive || out.Oracle() != Hang || !strings.Contains(out.Violations[0].Message, "processor time") {
-		t.Errorf("alive %v, %v, %+v", alive, err, out)
 	}
 }

@@ -10,12 +10,10 @@ import (
 	"text/template"
 	"unicode"
 
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
-
-// RegressionPackage is the default package of a generated test.
-const RegressionPackage = "regressions_test"
 
 // Regression returns a Go test file that contains a schedule, runs it and fails if there is
 // a violation. The test uses the workload and the state machine of cmd/sim, not those of
@@ -34,7 +32,7 @@ func (r *Registry) Regression(pkg string, found *Shrunk) ([]byte, error) {
 		"Package": pkg, "Name": testName(found), "Found": found, "Schedule": schedule,
 		"Known":     err == nil && found.Schedule.Scenario != "",
 		"Cluster":   reflect.TypeFor[cluster.Options]().PkgPath(),
-		"Scenarios": reflect.TypeFor[scenarios.Scenario]().PkgPath(),
+		"Scenarios": reflect.TypeFor[scenarios.CrashWorkload]().PkgPath(),
 	})
 	if err != nil {
 		return nil, err
@@ -87,3 +85,6 @@ func {{.Name}}(t *testing.T) {
 	}
 }
 `))
+
+// RegressionPackage is the default package of a generated test.
+const RegressionPackage = core.RegressionPackage

@@ -26,7 +26,7 @@ func TestRegressionCompiles(t *testing.T) {
 	for seed, scenario := range []string{"mixed", "by hand"} {
 		s := cluster.Defaults(uint64(seed))
 		s.Scenario = scenario
-		found := &Shrunk{Schedule: s, Signature: Signature{"isr-accuracy", "node # reports # in sync"}}
+		found := &Shrunk{Schedule: s, Signature: Signature{Oracle: "isr-accuracy", Message: "node # reports # in sync"}}
 		b, err := registry.Regression(RegressionPackage, found)
 		if err != nil {
 			t.Fatal(err)

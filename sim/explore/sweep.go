@@ -1,19 +1,13 @@
 package explore
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
-	"io"
-	"iter"
-	"os"
-	"path/filepath"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/internal/sim/enginetools"
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
 // Sweep runs one or several scenarios, each with a range of seeds.
@@ -52,199 +46,39 @@ type Sweep struct {
 
 	// Progress is called after each run, on the goroutine that called Run.
 	Progress func(*Report)
-
-	// kept is the number of failures that count towards Keep: all failures in the resumed report,
-	// and each new failure that did not end its worker process. It may exceed Keep.
-	kept atomic.Int64
 }
 
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
 // can be resumed.
 func (s *Sweep) Run(ctx context.Context) (*Report, error) {
-	report, err := s.begin()
-	if err != nil {
-		return nil, err
+	sweep := core.Sweep{
+		Registry: cmp.Or(s.Registry, &Registry{}).core(), Scenarios: s.Scenarios, From: s.From, To: s.To, Shard: s.Shard,
+		Pool: s.Pool, Time: s.Time, ReportPath: s.ReportPath, SaveEvery: s.SaveEvery, Resume: s.Resume,
+		Artefacts: s.Artefacts, Keep: s.Keep, Audit: s.Audit, MaxFailures: s.MaxFailures, Command: s.Command, Progress: s.Progress,
 	}
-	s.kept.Store(int64(len(report.Failures)))
-	before, began, saved := report.ElapsedNs, time.Now(), time.Now()
-	done := func(f finished) bool {
-		report.To = max(report.To, f.job.Seed)
-		report.add(f.job, f.out, failureOf(f, s.folder(f.job)))
-		if f.audited {
-			report.Audited++
-		}
-		report.PeakWorkerBytes = max(report.PeakWorkerBytes, f.peak)
-		report.elapsed(before + time.Since(began).Nanoseconds())
-		if s.Progress != nil {
-			s.Progress(report)
-		}
-		if time.Since(saved) >= s.SaveEvery {
-			saved = time.Now()
-			if err = s.save(report); err != nil {
-				return false
-			}
-		}
-		return s.MaxFailures == 0 || report.Failed < uint64(s.MaxFailures)
-	}
-	if broken := s.Pool.each(ctx, s.jobs(*report), s.keep, done); broken != nil {
-		err = broken
-	}
-	report.elapsed(before + time.Since(began).Nanoseconds())
-	report.Complete = report.Seeds == report.total()
-	if failed := s.save(report); err == nil {
-		err = failed
-	}
-	return report, err
+	return sweep.Run(ctx)
 }
 
-func (s *Sweep) begin() (*Report, error) {
-	build, err := Build()
-	if err != nil {
-		return nil, err
-	}
-	if s.Resume != nil {
-		err = s.Resume.extend(build, s.From, s.To, s.Shard, s.Scenarios)
-		if err == nil && s.Time > 0 {
-			s.Resume.cut()
-		}
-		s.Resume.Origin = s.Resume.Origin.and(originOf(s.Command))
-		return s.Resume, err
-	}
-	report := newReport(build, s.From, s.To, s.Shard, s.Scenarios)
-	report.Origin = originOf(s.Command)
-	if s.Time > 0 {
-		report.cut()
-	}
-	// Save the report now. If its path is wrong, the sweep fails before the first run.
-	return report, s.save(report)
+// Shrink searches for the smallest schedule that fails with the same signature as the original
+// schedule.
+type Shrink struct {
+	// Pool runs the schedules. If the first run is fast, the later runs get a lower time limit than
+	// the one in Pool.Budget.
+	Pool Pool
+	// Oracle is the oracle whose failure is preserved. If it is empty, the first failure is
+	// preserved. A run passes even without recovery if recovery is proven to be impossible. To
+	// shrink a run of this kind, set Oracle to Unrecoverable. The search then preserves the proof
+	// instead of a failure.
+	Oracle string
+	Time   time.Duration // real time after which the search ends; 0 means no limit
+	Runs   int           // number of runs after which the search ends; 0 means no limit
+	// Progress is called after each round of runs.
+	Progress func(ShrinkProgress)
 }
 
-func (s *Sweep) save(r *Report) error {
-	r.Explored = r.explore()
-	if s.ReportPath == "" {
-		return nil
-	}
-	return WriteFile(s.ReportPath, r.Write)
+// Run searches for the smallest schedule that fails in the same way as the given one. If ctx ends, the
+// result is the smallest one that was found by then.
+func (s *Shrink) Run(ctx context.Context, schedule cluster.Schedule) (*Shrunk, error) {
+	shrink := core.Shrink{Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: enginetools.Edits()}
+	return shrink.Run(ctx, schedule)
 }
-
-// jobs returns the jobs that are not done yet. Another goroutine reads them while the report
-// changes, so r is a copy of the report from the start of the sweep.
-func (s *Sweep) jobs(r Report) iter.Seq[Job] {
-	r.To = s.To
-	done := append(spans(nil), r.Done...)
-	// The time is checked only after the last scenario of a seed, so that all scenarios run with
-	// the same seeds.
-	each, began := uint64(len(r.Scenarios)), time.Now()
-	return func(yield func(Job) bool) {
-		handed := false
-		for n := range r.total() {
-			if s.Time > 0 && handed && n%each == 0 && time.Since(began) >= s.Time {
-				return
-			}
-			if done.has(n) {
-				continue
-			}
-			if handed = true; !yield(r.job(n)) {
-				return
-			}
-		}
-	}
-}
-
-// folder returns the folder for the files of a failing job.
-func (s *Sweep) folder(job Job) string {
-	return filepath.Join(s.Artefacts, fmt.Sprintf("%s-%d", job.Scenario, job.Seed))
-}
-
-// keep is called after each run. If a run passed, it is repeated only if it has to be audited. If a
-// run failed, it is repeated to check that the hash and the verdict are the same, and its schedule is saved. For the
-// first s.Keep failures, the trace and the history of the repeated run are saved, too. If a run
-// ended its worker process, the run is not repeated, and only the schedule and the worker's output
-// are saved.
-func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) {
-	switch {
-	case f.out.Passed && s.audited(f.job):
-		return s.audit(ctx, p, f)
-	case f.out.Passed:
-		return true
-	}
-	dir := s.folder(f.job)
-	again := request{Job: f.job}
-	if p != nil && s.kept.Add(1) <= int64(s.Keep) {
-		again.Dir = dir
-	} else if f.extra = s.keepSchedule(dir, f); p == nil {
-		return false
-	}
-	out, alive, err := p.ask(ctx, again)
-	f.audited = err == nil && alive
-	switch {
-	case !f.audited && again.Dir != "":
-		f.extra = s.keepSchedule(dir, f)
-	case f.audited && f.out.Unlike(out) != "":
-		failAsNondeterministic(f, f.out.Unlike(out))
-		if again.Dir != "" {
-			return s.addDivergence(ctx, p, f)
-		}
-	}
-	return alive
-}
-
-// keepSchedule saves the schedule and a report of a failed run. If the worker died, the report
-// contains the worker's output. The result is the text of the error, or "" if both files were
-// saved.
-func (s *Sweep) keepSchedule(dir string, f *finished) string {
-	f.out.Programs = s.Registry.Options.NewGuests != nil // a worker that has died could not say so
-	schedule, err := s.Registry.Schedule(f.job)
-	if err == nil {
-		err = os.MkdirAll(dir, 0o755)
-	}
-	if err == nil {
-		err = WriteBytes(filepath.Join(dir, ScheduleName), schedule.JSON())
-	}
-	if err == nil {
-		err = WriteFile(filepath.Join(dir, "report.txt"), func(w io.Writer) error {
-			return Text(w, schedule, f.out, true)
-		})
-	}
-	if err != nil {
-		return err.Error()
-	}
-	return ""
-}
-
-func failureOf(f finished, dir string) Failure {
-	if f.out.Passed {
-		return Failure{}
-	}
-	failure := Failure{Job: f.job, Oracle: f.out.Oracle(), Hash: f.out.Hash}
-	if len(f.out.Violations) > 0 {
-		failure.Message = f.out.Violations[0].Message
-	}
-	if f.extra != "" {
-		failure.Message += artefactsMark + f.extra + ")"
-		return failure
-	}
-	failure.Schedule, failure.Artefacts = filepath.Join(dir, ScheduleName), dir
-	return failure
-}
-
-// mixJob returns the number that a run adds to the digest of its sweep.
-func mixJob(job Job, h Hash) uint64 {
-	return sim.Mix(job.Seed, sim.Sum([]byte(job.Scenario)), uint64(h))
-}
-
-// Build identifies the running binary by a digest of its file.
-func Build() (string, error) { return build() }
-
-var build = sync.OnceValues(func() (string, error) {
-	path, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:8]), nil
-})

@@ -5,17 +5,8 @@
 //	result, err := cluster.Run(schedule, r.Observe(cluster.Options{}))
 //	s := r.Story(result)
 //
-// # Reading order
-//
-//   - story.go: the parts of a Story. recorder.go collects them during a run. frame.go describes the
-//     messages in a frame between nodes.
-//   - history.go: the story of a recorded history, for example of a live cluster.
-//   - state.go: the state of each replica after any event.
-//   - cause.go: which events led to an event.
-//   - subject.go, slice.go: what a violation is about, and the few events that explain it.
-//     describe.go describes events in words.
-//   - text.go: the text of sim explain.
-//   - program.go: the same for ordinary programs that ran in place of the engine's nodes.
+// The code is in internal/sim/story, which works for any guest, and in internal/sim/enginestory, which has the words for
+// the engine's nodes.
 //
 // # Promises
 //

@@ -2,125 +2,77 @@ package story
 
 import (
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/options"
+	core "github.com/lockstep-log/lockstep/internal/sim/story"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-// Story is everything that happened in a run.
-type Story struct {
-	Seed     uint64
-	Scenario string
-	Names    cluster.Names // empty unless programs ran in place of nodes
-	Nodes    []uint64      // in ascending order
-	Clients  int           // number of clients; the first client has the number 0
-	Groups   []checker.Group
-	LoadedNs int64 // when the load began; 0 if it never did
-	HealedNs int64 // when the phase with faults ended; 0 if it never did
-	EndNs    int64
+// Line is an event in words.
+type Line = core.Line
 
-	// Events are in the order in which they happened.
-	Events []Event
-	// Messages are in the order in which they were sent.
-	Messages []Message
-	DiskOps  []DiskOp
-	Clocks   []Clock
-	Ops      []checker.Op
-	// Logs are the final logs of the partitions.
-	Logs []checker.Log
-	// Violations are ordered by time. Those without a time come last.
-	Violations []checker.Violation
-	// Expected are the violations that the scenario requires, because it breaks an assumption of
-	// the engine on purpose. They do not make the run fail.
-	Expected []checker.Violation
-	// Timeline is the summary that sim run prints.
-	Timeline []cluster.Note
-}
+// Replica is the state of one replica after an event, according to the events of its node.
+type Replica = core.Replica
+
+// States has the state of all replicas after one event.
+type States = core.States
+
+// Story is everything that happened in a run.
+type Story = core.Story
 
 // EventKind is the kind of an Event.
-type EventKind uint8
+type EventKind = core.EventKind
+
+// Event is something that happened on a node, at a client or to the machines.
+type Event = core.Event
+
+// Message is a frame between nodes, or a request or an answer between a client and a node.
+type Message = core.Message
+
+// DiskOp is a write, a sync, or another operation that changes a disk.
+type DiskOp = core.DiskOp
+
+// Clock says how far the clocks of a node are ahead of the true time, from AtNs on.
+type Clock = core.Clock
 
 // The kinds of events.
 const (
-	OfNode     EventKind = iota // something happened in a process; Event.Engine has the details
-	Requested                   // a client sent a request; see Event.Attempt
-	Answered                    // a client got an answer or an error; see Event.Attempt
-	FaultBegan                  // a fault began; see Event.Fault
-	FaultEnded                  // a fault was undone; see Event.Fault
-	OfProgram                   // something happened to a program or on its machine; see Event.Mark
+	OfNode     = core.OfNode     // something happened in a process; Event.Engine has the details
+	Requested  = core.Requested  // a client sent a request; see Event.Attempt
+	Answered   = core.Answered   // a client got an answer or an error; see Event.Attempt
+	FaultBegan = core.FaultBegan // a fault began; see Event.Fault
+	FaultEnded = core.FaultEnded // a fault was undone; see Event.Fault
+	OfProgram  = core.OfProgram  // something happened to a program or on its machine; see Event.Mark
 )
 
-// Event is something that happened on a node, at a client or to the machines.
-type Event struct {
-	AtNs    int64
-	Kind    EventKind
-	Engine  checker.Event
-	Attempt *cluster.Attempt
-	Fault   *cluster.Strike
-	Mark    *cluster.Mark
-	// Causes are the indexes of the direct causes of this event. They are smaller than the event's
-	// own index.
-	Causes []int32
+// Pivot is the point of no return.
+type Pivot = core.Pivot
+
+// Explanation is everything that is printed about a failure.
+type Explanation = core.Explanation
+
+// Recorder records what happens in one run, and makes a Story of it.
+type Recorder struct{ core core.Recorder }
+
+// Observe adds the recorder to the options of a run. The recorder does not change what happens in
+// the run.
+func (r *Recorder) Observe(o cluster.Options) cluster.Options {
+	r.core.Frame = enginestory.DescribeFrame
+	return options.With(o, r.core.Observe(options.OfTools(o)))
 }
 
-// Node returns the node of an event, or 0 if the event concerns no node or more than one.
-func (e *Event) Node() uint64 {
-	switch e.Kind {
-	case OfNode:
-		return e.Engine.Node
-	case Requested, Answered:
-		return e.Attempt.Node
-	case OfProgram:
-		if e.Mark.Node < uint64(netmodel.ClientBase) {
-			return e.Mark.Node
-		}
-		return 0
-	default:
-		if len(e.Fault.Nodes) == 1 {
-			return e.Fault.Nodes[0]
-		}
-		return 0
-	}
+// Story returns the story of the run that has ended with this result.
+func (r *Recorder) Story(result *cluster.Result) *Story { return r.core.Story(result) }
+
+// FromHistory makes a Story from a recorded history of operations, for example of a live cluster. The parameter `found`
+// has the violations that [checker.Check] found in it. Each operation appears as one attempt, which was sent to the
+// node that answered last.
+func FromHistory(h *checker.History, found []checker.Violation) *Story {
+	return enginestory.FromHistory(h, found)
 }
 
-// Message is a frame between nodes, or a request or an answer between a client and a node.
-type Message struct {
-	SentNs   int64
-	ArriveNs int64 // time of the arrival; 0 if the message never arrived
-	From, To netmodel.Addr
-	Fate     netmodel.Fate
-	Bytes    int
-	Text     string // description of the content; empty if a client sent or receives the message
-}
+// Brief shortens the long quoted values in a message.
+func Brief(message string) string { return core.Brief(message) }
 
-// DiskOp is a write, a sync, or another operation that changes a disk. The process requested it at
-// RequestedNs. The disk began it at BegunNs and finished it at AtNs.
-type DiskOp struct {
-	RequestedNs int64
-	BegunNs     int64
-
-	AtNs  int64
-	Node  uint64
-	Kind  diskmodel.StepKind
-	File  string
-	Off   int64
-	Bytes int
-	Error string // empty if the operation succeeded
-}
-
-// Clock says how far the clocks of a node are ahead of the true time, from AtNs on.
-type Clock struct {
-	AtNs        int64
-	Node        uint64
-	MonotonicNs int64
-	WallNs      int64
-}
-
-// ToExplain returns the violations that made the run fail. If there are none, it returns the
-// violations that the scenario expected.
-func (s *Story) ToExplain() []checker.Violation {
-	if len(s.Violations) == 0 {
-		return s.Expected
-	}
-	return s.Violations
-}
+// Count returns a number with a noun, such as "1 event" or "2 events".
+func Count(n int, noun string) string { return core.Count(n, noun) }

@@ -20,21 +20,22 @@ const module = "github.com/lockstep-log/lockstep"
 // stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
 // Test files may import any package.
 const floors = `
-	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/browser internal/bubble internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack sim
+	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/browser internal/bubble internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim
 	1: adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
 	2: internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	3: buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
-	4: internal/sim/judge/accessmodel engine/replica internal/sim/world
-	5: engine
-	6: engine/client engine/kafka internal/sim/judge/groupmodel internal/oracles internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
-	7: adapter/rpc adapter/kafka internal/sim/clients
+	4: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
+	5: engine internal/sim/page internal/sim/perfetto
+	6: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/oracles internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
+	7: internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
 	8: adapter sim/cluster
-	9: . scenarios sim/requests sim/story
-	10: sim/page sim/perfetto internal/live
-	11: sim/explore adapter/bench
-	12: sim/cli
-	13: simtest
-	14: cmd/... examples/... files/... scripts test/...
+	9: . internal/sim/options sim/requests
+	10: internal/live scenarios sim/story
+	11: adapter/bench internal/sim/enginetools sim/page sim/perfetto
+	12: sim/explore
+	13: sim/cli
+	14: simtest
+	15: cmd/... examples/... files/... scripts test/...
 
 	# The engine never learns that a simulator exists, nor does the real world.
 	engine/...  !> sim/... netmodel diskmodel checker scenarios

@@ -1,0 +1,73 @@
+package enginestory
+
+import (
+	"fmt"
+	"strings"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// shownMessages is the maximum number of messages that are described for one frame.
+const shownMessages = 4
+
+// DescribeFrame describes the messages in a frame. It mentions heartbeats only if the frame
+// contains nothing else.
+func DescribeFrame(b []byte) string {
+	f, err := wire.Decode(b)
+	if err != nil {
+		return ""
+	}
+	var parts []string
+	beats := 0
+	for i := range f.Messages {
+		m := &f.Messages[i]
+		if k := m.Raft.GetType(); m.Raft != nil && (k == raftpb.MsgHeartbeat || k == raftpb.MsgHeartbeatResp) {
+			beats++
+			continue
+		}
+		parts = append(parts, fmt.Sprintf("group %d: %s", m.Group, describeMessage(m)))
+	}
+	if len(parts) == 0 && beats > 0 {
+		return "heartbeat"
+	}
+	if more := len(parts) - shownMessages; more > 0 {
+		parts = append(parts[:shownMessages], fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(parts, "; ")
+}
+
+func describeMessage(m *wire.Message) string {
+	if m.Own != nil {
+		return strings.TrimSpace(fmt.Sprintf("%v %s", m.Own.Kind, m.Own.File))
+	}
+	r := m.Raft
+	refused := map[bool]string{true: "refuses ", false: "grants "}[r.GetReject()]
+	switch r.GetType() {
+	case raftpb.MsgApp:
+		if entries := r.GetEntries(); len(entries) > 0 {
+			return fmt.Sprintf("entries %d to %d in term %d, committed %d", r.GetIndex()+1, r.GetIndex()+uint64(len(entries)), r.GetTerm(), r.GetCommit())
+		}
+		return fmt.Sprintf("no entries after %d in term %d, committed %d", r.GetIndex(), r.GetTerm(), r.GetCommit())
+	case raftpb.MsgAppResp:
+		if r.GetReject() {
+			return fmt.Sprintf("refuses entries after %d in term %d, has up to %d", r.GetIndex(), r.GetTerm(), r.GetRejectHint())
+		}
+		return fmt.Sprintf("has entries up to %d in term %d", r.GetIndex(), r.GetTerm())
+	case raftpb.MsgVote:
+		return fmt.Sprintf("asks for a vote in term %d, log ends at %d (term %d)", r.GetTerm(), r.GetIndex(), r.GetLogTerm())
+	case raftpb.MsgPreVote:
+		return fmt.Sprintf("asks whether it would get a vote in term %d, log ends at %d (term %d)", r.GetTerm(), r.GetIndex(), r.GetLogTerm())
+	case raftpb.MsgVoteResp:
+		return fmt.Sprintf("%sa vote in term %d", refused, r.GetTerm())
+	case raftpb.MsgPreVoteResp:
+		return fmt.Sprintf("%sa preliminary vote in term %d", refused, r.GetTerm())
+	case raftpb.MsgSnap:
+		return fmt.Sprintf("offers a snapshot up to %d in term %d", r.GetSnapshot().GetMetadata().GetIndex(), r.GetTerm())
+	case raftpb.MsgTimeoutNow:
+		return fmt.Sprintf("asks for an election at once, in term %d", r.GetTerm())
+	default:
+		return strings.ToLower(strings.TrimPrefix(r.GetType().String(), "Msg"))
+	}
+}

@@ -1,0 +1,72 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// crew is a group of worker processes that run schedules in parallel. The workers are reused for
+// later schedules. A worker that dies in a run is replaced.
+type crew struct {
+	pool  Pool
+	procs []*process
+}
+
+func newCrew(p Pool) *crew { return &crew{p, make([]*process, p.Workers)} }
+
+// limitWall lowers the time limit of the following runs.
+func (c *crew) limitWall(wall time.Duration) {
+	c.pool.Budget.Wall = min(c.pool.Budget.Wall, wall)
+	for _, p := range c.procs {
+		if p != nil {
+			p.budget = c.pool.Budget
+		}
+	}
+}
+
+// run runs the schedules in parallel, each in a worker of its own, and returns their outcomes in
+// order. There must not be more schedules than workers. The method returns an error if a worker
+// could not be started or could not run its schedule, or if ctx ended.
+func (c *crew) run(ctx context.Context, schedules []schedule.Schedule) ([]*Outcome, error) {
+	outs, errs := make([]*Outcome, len(schedules)), make([]error, len(schedules))
+	var all sync.WaitGroup
+	for i := range schedules {
+		all.Go(func() { outs[i], errs[i] = c.one(ctx, i, &schedules[i]) })
+	}
+	all.Wait()
+	return outs, errors.Join(errs...)
+}
+
+func (c *crew) one(ctx context.Context, worker int, s *schedule.Schedule) (*Outcome, error) {
+	if c.procs[worker] == nil {
+		p, err := c.pool.start()
+		if err != nil {
+			return nil, err
+		}
+		c.procs[worker] = p
+	}
+	p := c.procs[worker]
+	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s})
+	switch {
+	case !alive:
+		c.procs[worker] = nil
+	case p.peak > c.pool.Budget.recycleBytes():
+		p.retire()
+		c.procs[worker] = nil
+	}
+	return out, err
+}
+
+// retire ends all workers. The method `run` starts new ones.
+func (c *crew) retire() {
+	for i, p := range c.procs {
+		if p != nil {
+			p.retire()
+			c.procs[i] = nil
+		}
+	}
+}

@@ -1,0 +1,18 @@
+// Package explore runs many simulations of any guest and evaluates them: sweeps, replays, shrinking and their reports.
+// A Registry says which guest that is. Package sim/explore offers these tools for the engine, and documents their
+// promises, estimates and limits.
+//
+// # Reading order
+//
+//   - One run: registry.go (what can be run), run.go, standstill.go (runs that panic or hang),
+//     outcome.go (its result).
+//   - Runs in other processes: worker.go, process.go, pool.go.
+//   - Sweeps: sweep.go, report.go, audit.go (repeated runs), kinds.go (failures grouped by
+//     signature), excuse.go (runs in which recovery was impossible), explored.go (what the runs
+//     have shown, and what is probably missing).
+//   - Sweeps on several machines: shard.go, merge.go.
+//   - Pages for docs/ledger: origin.go, markdown.go.
+//   - Shrinking: shrink.go, signature.go (which failure to keep), crew.go (the workers), reduce.go
+//     and reduce_*.go (the changes to try).
+//   - Replays: replay.go.
+package explore

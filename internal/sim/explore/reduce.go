@@ -1,0 +1,193 @@
+package explore
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// reducer looks for the smallest schedule that still fails. It makes smaller schedules, which are
+// called candidates, and passes them to the function `try`.
+type reducer struct {
+	best  schedule.Schedule // smallest schedule found that still fails
+	width int               // number of candidates that are tried at once
+	own   Edits
+	// try reports for each candidate whether it still fails in the same way. If `ok` is false,
+	// the search must end.
+	try  func(candidates []schedule.Schedule) (fails []bool, ok bool)
+	over bool                       // whether the search must end
+	seen map[[sha256.Size]byte]bool // digests of the schedules that were tried
+}
+
+// Edit simplifies a schedule, or leaves it as it is.
+type Edit func(s *schedule.Schedule)
+
+// Edits are the simplifications that only a guest knows to be possible. Without them, shrinking changes the faults, the
+// times, and the behaviour of networks, disks and clocks.
+type Edits struct {
+	Machines []Edit // make the cluster smaller
+	Load     []Edit // make the clients' operations fewer and simpler
+	Settings []Edit // replace settings by their defaults
+}
+
+// pass is a kind of simplification.
+type pass struct {
+	name string
+	run  func(r *reducer) bool // returns whether it has made the schedule smaller
+}
+
+// passes lists the kinds of simplification. Those that make runs short come first, because that
+// saves the most time.
+var passes = []pass{
+	{"shorten the run", (*reducer).shorten},
+	{"remove faults", (*reducer).removeFaults},
+	{"reduce the cluster", func(r *reducer) bool { return r.edits(r.own.Machines) }},
+	{"reduce the load", func(r *reducer) bool { return r.edits(r.own.Load) }},
+	{"use default settings", func(r *reducer) bool { return r.edits(append(defaultEdits(), r.own.Settings...)) }},
+	{"weaken faults", func(r *reducer) bool { return r.edits(faultEdits(len(r.best.Faults))) }},
+	{"shorten gaps", func(r *reducer) bool { return r.edits(gapEdits(len(r.best.Faults))) }},
+	{"round times", func(r *reducer) bool { return r.edits(roundEdits(len(r.best.Faults))) }},
+	{"replace roles by nodes", func(r *reducer) bool { return r.edits(targetEdits(len(r.best.Faults), r.best.Nodes)) }},
+}
+
+// Reduce repeats the passes until none of them makes the schedule smaller, and returns the smallest one. It calls
+// `begin` before each pass. For `width` and `try`, see the fields of reducer.
+func Reduce(s schedule.Schedule, own Edits, width int, begin func(pass string), try func([]schedule.Schedule) (fails []bool, ok bool)) schedule.Schedule {
+	r := &reducer{best: s, width: width, own: own, try: try, seen: map[[sha256.Size]byte]bool{}}
+	r.fresh(&r.best)
+	for changed := true; changed && !r.over; {
+		changed = false
+		for _, p := range passes {
+			if r.over {
+				break
+			}
+			begin(p.name)
+			changed = p.run(r) || changed
+		}
+	}
+	return r.best
+}
+
+// take tries n candidates in order. The first one that still fails in the same way becomes the best
+// schedule. The result is its number, or -1 if there is none.
+func (r *reducer) take(n int, candidate func(i int) schedule.Schedule) int {
+	var batch []schedule.Schedule
+	var numbers []int
+	for i := 0; i < n && !r.over; i++ {
+		if c := candidate(i); r.fresh(&c) && c.Validate() == nil {
+			batch, numbers = append(batch, c), append(numbers, i)
+		}
+		if len(batch) == 0 || len(batch) < r.width && i < n-1 {
+			continue
+		}
+		fails, ok := r.try(batch)
+		r.over = !ok
+		if at := slices.Index(fails, true); at >= 0 {
+			r.best = batch[at]
+			for j := at + 1; j < len(batch); j++ {
+				r.forget(&batch[j])
+			}
+			return numbers[at]
+		}
+		batch, numbers = batch[:0:0], numbers[:0]
+	}
+	return -1
+}
+
+// fresh reports whether a schedule has not been tried yet, and remembers it.
+func (r *reducer) fresh(s *schedule.Schedule) bool {
+	key := sha256.Sum256(s.JSON())
+	known := r.seen[key]
+	r.seen[key] = true
+	return !known
+}
+
+// forget allows a schedule to be tried again. The method `take` runs several candidates at once,
+// and accepts the first one in the list that still fails. It ignores the results of the candidates
+// after that one, and calls `forget` for each of them.
+func (r *reducer) forget(s *schedule.Schedule) { delete(r.seen, sha256.Sum256(s.JSON())) }
+
+// edits tries one edit after the other, each on the best schedule so far. It reports whether any
+// edit was accepted.
+func (r *reducer) edits(list []Edit) bool {
+	changed := false
+	for len(list) > 0 {
+		at := r.take(len(list), func(i int) schedule.Schedule { return Edited(r.best, list[i]) })
+		if at < 0 {
+			break
+		}
+		changed, list = true, list[at+1:]
+	}
+	return changed
+}
+
+// Edited returns a copy of the schedule to which an edit was applied. The faults of the copy are
+// sorted by time.
+func Edited(s schedule.Schedule, e Edit) schedule.Schedule {
+	s.Faults = slices.Clone(s.Faults)
+	for i := range s.Faults {
+		s.Faults[i].Nodes = slices.Clone(s.Faults[i].Nodes)
+	}
+	e(&s)
+	slices.SortStableFunc(s.Faults, func(a, b schedule.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
+	return s
+}
+
+// removeFaults removes faults. It first tries to remove all of them at once, then halves of the
+// list, then smaller parts, and finally single faults. After that, no single fault can be removed
+// without losing the failure.
+func (r *reducer) removeFaults() bool {
+	changed := false
+	for size := len(r.best.Faults); size >= 1; size = min(size/2, len(r.best.Faults)) {
+		for r.removeGroups(size) {
+			changed = true
+			if size > 1 {
+				break
+			}
+		}
+	}
+	return changed
+}
+
+// removeGroups goes through the list of faults once, in groups of the given size, and tries
+// to remove each group.
+func (r *reducer) removeGroups(size int) bool {
+	changed := false
+	for from := 0; from < len(r.best.Faults); {
+		n := (len(r.best.Faults) - from + size - 1) / size
+		at := r.take(n, func(i int) schedule.Schedule {
+			return Edited(r.best, func(s *schedule.Schedule) {
+				first := from + i*size
+				s.Faults = slices.Delete(s.Faults, first, min(first+size, len(s.Faults)))
+			})
+		})
+		if at < 0 {
+			break
+		}
+		changed, from = true, from+at*size
+	}
+	return changed
+}
+
+// shorten reduces Schedule.DurationNs, and removes the faults that would begin after that time.
+func (r *reducer) shorten() bool {
+	changed := false
+	for {
+		at := r.take(len(shares), func(i int) schedule.Schedule {
+			return Edited(r.best, func(s *schedule.Schedule) {
+				s.DurationNs = max(s.DurationNs*shares[i]/32, 1)
+				s.Faults = slices.DeleteFunc(s.Faults, func(f schedule.Fault) bool { return f.AtNs >= s.DurationNs })
+			})
+		})
+		if at < 0 {
+			return changed
+		}
+		changed = true
+	}
+}
+
+// shares are the fractions, in 32nds, to which the method `shorten` tries to reduce the schedule's
+// DurationNs.
+var shares = []int64{4, 8, 16, 20, 24, 28, 30}

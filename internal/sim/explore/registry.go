@@ -1,0 +1,130 @@
+package explore
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// Registry describes what a simulator binary can run. It needs Scenarios and Guest. With the other fields, a guest adds
+// its own words and checks.
+type Registry struct {
+	// Scenarios must not be empty. The first one is the default.
+	Scenarios []runs.Scenario
+	// Unlisted has further scenarios, which only Lookup finds.
+	Unlisted []runs.Scenario
+
+	// Guest makes the runs.
+	Guest runs.Func
+	Kind  Kind
+	// Options apply to every run, except that Replay does not call Options.Sink.
+	Options runs.Options
+
+	// Standstill is a limit in real time: if a run has no event for this long, the run counts as
+	// hanging. 0 means 10 seconds.
+	Standstill time.Duration
+	// Alone is set if a process can make only one run. Further runs have a process of their own.
+	Alone bool
+	// Difference, if it is set, describes the first event that differs when a run is repeated. It is called in
+	// the process of the repeated run, which has stopped at this event.
+	Difference func(*Divergence) string
+
+	// Frame describes a frame that one machine sends to another.
+	Frame func([]byte) string
+	// Checks has the oracles of the guest, for those who look for their names and meanings.
+	Checks []checker.Oracle
+	// Probes has the rare situations that the runs count: a result of DeclareProbes.
+	Probes []runs.Probe
+	// ProbesOptional is set if some of the required probes may be impossible, so that a sweep need not reach them.
+	ProbesOptional bool
+	// Edits has the guest's own ways to make a schedule smaller.
+	Edits Edits
+}
+
+// Kind says what runs on the machines, and thereby what the tools say about a run.
+type Kind uint8
+
+// The kinds of guests.
+const (
+	OwnGuest Kind = iota // any guest of which the tools know nothing
+	Programs             // the goroutines of a test, see package simtest
+	Engine               // the engine's nodes, whose runs have partitions, elections and failovers
+)
+
+// describe notes in an outcome what kind of guest has run.
+func (k Kind) describe(o *Outcome) { o.Programs, o.OwnGuest = k != Engine, k == OwnGuest }
+
+// ErrScenario means that there is no scenario with the given name. The error of Lookup wraps it.
+var ErrScenario = errors.New("unknown scenario")
+
+// Lookup returns the scenario with the given name, or the default scenario if the name is "".
+func (r *Registry) Lookup(name string) (runs.Scenario, error) {
+	if name == "" {
+		return r.Scenarios[0], nil
+	}
+	for _, s := range slices.Concat(r.Scenarios, r.Unlisted) {
+		if s.Name == name {
+			return s, nil
+		}
+	}
+	return runs.Scenario{}, fmt.Errorf("%w %q; known: %s", ErrScenario, name, strings.Join(r.Names(), ", "))
+}
+
+// Names returns the names of all scenarios in order.
+func (r *Registry) Names() []string {
+	names := make([]string, len(r.Scenarios))
+	for i, s := range r.Scenarios {
+		names[i] = s.Name
+	}
+	return names
+}
+
+// Usual returns the names of the scenarios that a sweep over all scenarios runs. It omits scenarios
+// that are marked as Extra.
+func (r *Registry) Usual() []string {
+	var names []string
+	for _, s := range r.Scenarios {
+		if !s.Extra {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// Oracles returns everything that can fail a run: Checks, the failures that the tools find, and the scenarios' own checks.
+func (r *Registry) Oracles() []checker.Oracle {
+	all := slices.Clone(r.Checks)
+	for _, o := range checker.AllOracles() {
+		if slices.Contains([]string{Crash, Hang, Memory, NothingProven, Nondeterminism}, o.Name) &&
+			!slices.ContainsFunc(r.Checks, func(own checker.Oracle) bool { return own.Name == o.Name }) {
+			all = append(all, o)
+		}
+	}
+	for _, s := range r.Scenarios {
+		if s.Check != nil {
+			all = append(all, checker.Oracle{Name: s.Name, About: "the scenario's own check: " + s.About})
+		}
+	}
+	return all
+}
+
+// Job identifies a run of a sweep.
+type Job struct {
+	Scenario string `json:"scenario"`
+	Seed     uint64 `json:"seed"`
+}
+
+// Schedule returns the schedule of a job.
+func (r *Registry) Schedule(job Job) (schedule.Schedule, error) {
+	s, err := r.Lookup(job.Scenario)
+	if err != nil {
+		return schedule.Schedule{}, err
+	}
+	return s.Schedule(job.Seed), nil
+}

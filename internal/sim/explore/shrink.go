@@ -1,0 +1,236 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// Errors of Shrink.Run.
+var (
+	// ErrPasses means that the schedule does not fail, so there is nothing to shrink.
+	ErrPasses = errors.New("the schedule passes")
+	// ErrVaries means that a schedule gave another hash or another failure when it was
+	// repeated. The results of smaller schedules would then mean nothing.
+	ErrVaries = errors.New("the same schedule gives different runs")
+)
+
+// Shrink searches for the smallest schedule that fails with the same signature as the original
+// schedule.
+type Shrink struct {
+	// Pool runs the schedules. If the first run is fast, the later runs get a lower time limit than
+	// the one in Pool.Budget.
+	Pool Pool
+	// Oracle is the oracle whose failure is preserved. If it is empty, the first failure is
+	// preserved. A run passes even without recovery if recovery is proven to be impossible. To
+	// shrink a run of this kind, set Oracle to Unrecoverable. The search then preserves the proof
+	// instead of a failure.
+	Oracle string
+	Time   time.Duration // real time after which the search ends; 0 means no limit
+	Runs   int           // number of runs after which the search ends; 0 means no limit
+	// Edits has the guest's own ways to make a schedule smaller.
+	Edits Edits
+
+	// Progress is called after each round of runs.
+	Progress func(ShrinkProgress)
+}
+
+// ShrinkProgress describes the state of a search.
+type ShrinkProgress struct {
+	Pass     string // kind of simplification that is being tried
+	Runs     int
+	Accepted int // number of candidates that became the best schedule
+	Before   Size
+	Now      Size
+}
+
+// Size describes how large a schedule and its run are.
+type Size struct {
+	Faults     int    `json:"faults"`
+	Nodes      int    `json:"nodes"`
+	Partitions int    `json:"partitions"`
+	Clients    int    `json:"clients"`
+	DurationNs int64  `json:"durationNs"` // length of the time with load and faults
+	Events     uint64 `json:"events"`
+	Operations int    `json:"operations"`
+}
+
+func sizeOf(s *schedule.Schedule, o *Outcome) Size {
+	return Size{
+		Faults: len(s.Faults), Nodes: s.Nodes, Partitions: s.Partitions, Clients: s.Workload.Clients,
+		DurationNs: s.DurationNs, Events: o.Events, Operations: o.Ops.OK + o.Ops.Failed + o.Ops.Unknown,
+	}
+}
+
+// Shrunk is the result of a search.
+type Shrunk struct {
+	Schedule  schedule.Schedule `json:"schedule"`
+	Signature Signature         `json:"signature"`
+	Message   string            `json:"message"` // message of the small schedule's failure
+	Hash      Hash              `json:"hash"`
+	Before    Size              `json:"before"`
+	After     Size              `json:"after"`
+	Runs      int               `json:"runs"`
+	WallNs    int64             `json:"wallNs"`
+	Ended     string            `json:"ended"` // reason why the search ended
+}
+
+// The reasons why a search ended.
+const (
+	EndedSmallest    = "nothing smaller that was tried fails the same way"
+	EndedTime        = "the time is used up"
+	EndedRuns        = "the runs are used up"
+	EndedInterrupted = "interrupted"
+)
+
+// Run searches for the smallest schedule that fails in the same way as the given one. If ctx ends, the
+// result is the smallest one that was found by then.
+func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, error) {
+	search := &search{Shrink: s, crew: newCrew(s.Pool), began: time.Now()}
+	defer search.crew.retire()
+	if err := search.first(ctx, original); err != nil {
+		return nil, err
+	}
+	bounded := ctx
+	if s.Time > 0 {
+		var cancel context.CancelFunc
+		bounded, cancel = context.WithDeadline(ctx, search.began.Add(s.Time))
+		defer cancel()
+	}
+	search.found.Ended = EndedSmallest
+	own := s.Edits
+	if search.fixed {
+		own.Machines, own.Load = nil, nil
+	}
+	begin := func(pass string) { search.progress.Pass = pass }
+	best := Reduce(original, own, s.Pool.Workers, begin, func(candidates []schedule.Schedule) ([]bool, bool) {
+		return search.try(bounded, candidates)
+	})
+	if search.err != nil {
+		return nil, search.err
+	}
+	if ctx.Err() != nil {
+		search.found.Ended = EndedInterrupted
+	}
+	// Verify the result even if ctx has ended.
+	return search.verify(context.WithoutCancel(ctx), best)
+}
+
+// search is the state of Shrink.Run.
+type search struct {
+	*Shrink
+	crew     *crew
+	began    time.Time
+	found    Shrunk
+	fixed    bool // a test has decided which machines and clients there are
+	progress ShrinkProgress
+	err      error // error that ended the search; nil if it ended without an error
+}
+
+// These limits apply to candidates. A candidate is smaller than the original schedule, so its run
+// is treated as hanging if it takes much longer. Some bugs make many candidates hang, so the time
+// limit is short.
+const (
+	candidateFactor     = 20 // the time limit is this many times the duration of the original run
+	leastCandidateLimit = 2 * time.Second
+)
+
+// first runs the original schedule and chooses the failure to preserve.
+func (s *search) first(ctx context.Context, original schedule.Schedule) error {
+	began := time.Now()
+	outs, err := s.crew.run(ctx, []schedule.Schedule{original})
+	if err != nil {
+		return err
+	}
+	o := outs[0]
+	if o.Passed && (s.Oracle != Unrecoverable || o.Unrecoverable == "") {
+		return ErrPasses
+	}
+	for _, v := range o.findings() {
+		if s.Oracle == "" || v.Oracle == s.Oracle {
+			s.found.Signature = SignatureOf(v)
+			break
+		}
+	}
+	if s.found.Signature.Oracle == "" {
+		return fmt.Errorf("%w the oracle %s, but fails %s", ErrPasses, s.Oracle, o.Oracle())
+	}
+	if s.found.Signature.Oracle != Hang {
+		s.crew.limitWall(max(candidateFactor*time.Since(began), leastCandidateLimit))
+	}
+	s.fixed = o.Programs && !o.OwnGuest
+	s.found.Before = sizeOf(&original, o)
+	s.progress.Before, s.progress.Now = s.found.Before, s.found.Before
+	return nil
+}
+
+// try runs schedules for the reducer, and reports which of them still fail: see reducer.try.
+func (s *search) try(ctx context.Context, candidates []schedule.Schedule) ([]bool, bool) {
+	if s.Runs > 0 && s.progress.Runs >= s.Runs {
+		s.found.Ended = EndedRuns
+		return nil, false
+	}
+	outs, err := s.crew.run(ctx, candidates)
+	if ctx.Err() != nil {
+		s.found.Ended = EndedTime
+		return nil, false
+	}
+	if err != nil {
+		s.err = err
+		return nil, false
+	}
+	fails := make([]bool, len(outs))
+	adopted := -1
+	for i, o := range outs {
+		fails[i] = s.found.Signature.fails(o)
+		if fails[i] && adopted < 0 {
+			adopted = i
+		}
+	}
+	s.progress.Runs += len(outs)
+	if adopted >= 0 {
+		s.progress.Accepted++
+		s.progress.Now = sizeOf(&candidates[adopted], outs[adopted])
+	}
+	if s.Progress != nil {
+		s.Progress(s.progress)
+	}
+	return fails, true
+}
+
+// verify runs the smallest schedule two more times, each time in a new process. It returns an error
+// unless both runs fail with the expected signature and have the same hash.
+func (s *search) verify(ctx context.Context, best schedule.Schedule) (*Shrunk, error) {
+	var hash Hash
+	for i := range 2 {
+		s.crew.retire()
+		outs, err := s.crew.run(ctx, []schedule.Schedule{best})
+		if err != nil {
+			return nil, err
+		}
+		o := outs[0]
+		switch {
+		case !s.found.Signature.fails(o):
+			return nil, fmt.Errorf("%w: the smallest schedule did not fail again with %q", ErrVaries, s.found.Signature)
+		case i > 0 && o.Hash != hash:
+			return nil, fmt.Errorf("%w: hashes %v and %v", ErrVaries, hash, o.Hash)
+		}
+		hash = o.Hash
+		s.found.After = sizeOf(&best, o)
+		for _, v := range o.findings() {
+			if SignatureOf(v) == s.found.Signature {
+				s.found.Message = v.Message
+				break
+			}
+		}
+	}
+	s.found.Schedule, s.found.Hash, s.found.Runs = best, hash, s.progress.Runs
+	s.found.WallNs = time.Since(s.began).Nanoseconds()
+	return &s.found, nil
+}
+
+// RegressionPackage is the default package of a generated test.
+const RegressionPackage = "regressions_test"

@@ -1,0 +1,92 @@
+package explore
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/story"
+)
+
+// programs describes a run of programs.
+func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
+	x := story.Explanation{}
+	if o.ran != nil {
+		var none story.Recorder
+		x.Story = none.Story(o.ran)
+	}
+	p.section("Machines", func(row func(...string)) {
+		if x.Story != nil {
+			row("may fail", orNone(x.Story.Names.Machines))
+			row("never fail", orNone(x.Story.Names.Clients))
+		}
+		p.hardware(s, row)
+		row("time", fmt.Sprintf("%v with faults, then up to %v until all clients and final checks have ended", schedule.Rounded(s.DurationNs), schedule.Rounded(s.HealNs)))
+	})
+	p.failures(o, all)
+	if x.Story == nil {
+		for _, n := range o.Timeline { // what a worker process has written before it died
+			p.line("%s\n", strings.TrimSpace(n.Text))
+		}
+	} else {
+		if len(x.Story.Violations) > 0 {
+			x.Violation = x.Story.Violations[0]
+		}
+		p.programTimeline(&x, all)
+		p.section("What happened", func(row func(...string)) {
+			row("faults", Counts(o.Faults))
+			row("time", fmt.Sprintf("%v virtual, %v real, %d events recorded", schedule.Rounded(o.VirtualNs), schedule.Rounded(o.WallNs), o.Events))
+		})
+	}
+	p.line("%s", VerdictLine(o))
+}
+
+func orNone(names []string) string {
+	if len(names) == 0 {
+		return "none"
+	}
+	return strings.Join(names, ", ")
+}
+
+// shownOfPrograms is how many lines of the timeline are printed without --verbose.
+const shownOfPrograms = 25
+
+func (p *page) programTimeline(x *story.Explanation, all bool) {
+	if all {
+		p.line("Timeline")
+		x.Timeline(&p.text, x.Story.Tell())
+		return
+	}
+	lines, omitted := x.Story.Slice(&checker.Violation{AtNs: x.Violation.AtNs}, shownOfPrograms)
+	if omitted > 0 {
+		p.line("Timeline (--verbose shows all events, and every line of the logs)")
+	} else {
+		p.line("Timeline")
+	}
+	x.Timeline(&p.text, lines)
+}
+
+// failures prints what has failed, in the words of the test.
+func (p *page) failures(o *Outcome, all bool) {
+	if len(o.Violations) == 0 {
+		return
+	}
+	p.section("Failures", func(row func(...string)) {
+		for i, v := range o.Violations {
+			if i == shownViolations && !all {
+				row(fmt.Sprintf("and %d more", len(o.Violations)-i))
+				return
+			}
+			at := ""
+			if v.AtNs != 0 {
+				at = "at " + instant(v.AtNs) + ": "
+			}
+			text := v.Message
+			if v.Details != "" {
+				text += "\n" + v.Details
+			}
+			row(at + indented(text))
+		}
+	})
+}

@@ -1,0 +1,14 @@
+// Package story describes one run of any guest for people: what happened, and what led to a violation. Texts, pages and
+// files for other tools are made from a Story. Package sim/story offers it to users, and documents its promises and limits.
+//
+// A guest needs no words of its own. Its story has the faults, the marks of its machines, the requests of its clients,
+// its frames and the operations of its disks. Recorder.Frame adds words for the frames.
+//
+// # Reading order
+//
+//   - story.go: the parts of a Story. recorder.go collects them during a run.
+//   - narrator.go: who knows what the events mean. program.go is the narrator for any guest; package enginestory has
+//     the one for the engine's nodes.
+//   - line.go: events in words. text.go: the parts of sim explain that all narrators share.
+//   - state.go: the state of each replica after any event, if the run has replicas.
+package story

@@ -1,0 +1,31 @@
+package story
+
+import (
+	"strings"
+
+	"github.com/lockstep-log/lockstep/checker"
+)
+
+// Narrator knows what the events of a kind of run mean.
+type Narrator interface {
+	// Link sets the causes of all events.
+	Link(s *Story)
+	// Teller returns a function that describes events, and must get all of them in order. The states are those after the
+	// event that it got last.
+	Teller(s *Story) (tell func(*Event) string, after *States)
+	// Slice does the work of Story.Slice.
+	Slice(s *Story, v *checker.Violation, most int) (lines []Line, omitted int)
+	// Explain prints an explanation, except for its commands.
+	Explain(b *strings.Builder, x *Explanation)
+}
+
+// Engine is the Narrator for stories of the engine's nodes. Package enginestory sets it when a program starts. It is no
+// field of Story, because users may put a Story together themselves.
+var Engine Narrator = programs{}
+
+func (s *Story) narrator() Narrator {
+	if s.OfPrograms() {
+		return programs{}
+	}
+	return Engine
+}

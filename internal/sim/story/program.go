@@ -1,0 +1,270 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/netmodel"
+)
+
+// OfPrograms reports whether programs or another guest ran on the machines, in place of the engine's nodes.
+func (s *Story) OfPrograms() bool { return len(s.Names.Machines)+len(s.Names.Clients) > 0 }
+
+// programs is the Narrator for every guest other than the engine's nodes. It needs only what the machines show of a guest.
+type programs struct{}
+
+// Link makes each request the cause of its answer. Only the author of a guest knows other causes.
+func (programs) Link(s *Story) {
+	sent := map[*runs.Attempt]int32{}
+	for i := range s.Events {
+		if e := &s.Events[i]; e.Kind == Requested {
+			sent[e.Attempt] = int32(i)
+		} else if request, known := sent[e.Attempt]; known {
+			e.Causes = []int32{request}
+		}
+	}
+}
+
+func (programs) Teller(s *Story) (func(*Event) string, *States) {
+	return func(e *Event) string { return Describe(s, e) }, &States{}
+}
+
+// addMarks makes events of what the programs have done. The faults are events already.
+func (s *Story) addMarks(marks []timeline.Mark) {
+	for i := range marks {
+		if m := &marks[i]; m.Node != 0 {
+			s.Events = append(s.Events, Event{AtNs: m.AtNs, Kind: OfProgram, Mark: m})
+		}
+	}
+}
+
+// nameClients adds names such as "client 0" for the clients that the guest has not named. Pictures show a client
+// with a name as a machine, and one without by its requests.
+func (s *Story) nameClients() {
+	seen := func(a netmodel.Addr) { s.Clients = max(s.Clients, int(a)-int(netmodel.ClientBase)+1) }
+	for i := range s.Messages {
+		seen(max(s.Messages[i].From, s.Messages[i].To))
+	}
+	for i := range s.Events {
+		if m := s.Events[i].Mark; m != nil {
+			seen(netmodel.Addr(m.Node))
+		}
+	}
+	for i := len(s.Names.Clients); i < s.Clients; i++ {
+		s.Names.Clients = append(slices.Clip(s.Names.Clients), (netmodel.ClientBase + netmodel.Addr(i)).String())
+	}
+}
+
+// Explain prints the explanation of a run of programs.
+func (programs) Explain(b *strings.Builder, x *Explanation) {
+	s, v := x.Story, &x.Violation
+	fmt.Fprintf(b, "%s\n", strings.TrimRight(v.Message, "\n"))
+	if v.AtNs != 0 {
+		fmt.Fprintf(b, "  at %s, in seed %d\n", Moment(v.AtNs), s.Seed)
+	} else {
+		fmt.Fprintf(b, "  in seed %d\n", s.Seed)
+	}
+	if x.Others > 0 {
+		fmt.Fprintf(b, "  and %s, which the command run lists\n", Count(x.Others, "further failure"))
+	}
+	b.WriteString("\n")
+	WritePivot(b, x)
+	lines, omitted := s.Slice(v, x.Lines)
+	fmt.Fprintf(b, "What led there%s\n", map[bool]string{true: fmt.Sprintf(" (--all shows %s)", Count(omitted, "more event"))}[omitted > 0])
+	x.Timeline(b, lines)
+	if v.Details != "" {
+		title := "Where the goroutines wait"
+		if v.Oracle == "crash" || v.Oracle == "program" { // the stack of a panic
+			title = "Where it happened"
+		}
+		fmt.Fprintf(b, "%s\n  %s\n\n", title, strings.ReplaceAll(strings.TrimRight(v.Details, "\n"), "\n", "\n  "))
+	}
+}
+
+// Timeline prints lines with a column for each machine that may fail, and says when the faults ended and when the
+// violation happened.
+func (x *Explanation) Timeline(b *strings.Builder, lines []Line) {
+	s := x.Story
+	nodes := s.withColumns(lines)
+	if len(nodes) > 0 {
+		WriteColumns(b, s, nodes)
+	}
+	marks := []mark{{s.HealedNs, "all faults are over"}}
+	if x.Pivot != nil && !x.Pivot.Wide {
+		marks = append(marks, mark{x.Pivot.LostNs, "the point of no return"})
+	}
+	marks = append(marks, mark{x.Violation.AtNs, "the failure"})
+	slices.SortStableFunc(marks, func(a, b mark) int { return cmp.Compare(a.atNs, b.atNs) })
+	width := -1
+	for _, n := range nodes {
+		width += s.width(n)
+	}
+	until := func(ns int64) {
+		for len(marks) > 0 && marks[0].atNs < ns {
+			if m := marks[0]; m.atNs != 0 && (m.atNs <= x.Violation.AtNs || x.Violation.AtNs == 0) {
+				fmt.Fprintf(b, "  %11s  %s %s\n", Moment(m.atNs), strings.Repeat("-", max(width, 3)), m.text)
+			}
+			marks = marks[1:]
+		}
+	}
+	for i := range lines {
+		until(lines[i].AtNs)
+		WriteLine(b, s, nodes, &lines[i])
+	}
+	until(s.EndNs + 1)
+	b.WriteString("\n")
+}
+
+// mostColumns is how many machines fit beside each other.
+const mostColumns = 9
+
+// withColumns returns the machines that get a column. If there are too many, these are only the ones that the lines are
+// about, or none. Each line names its machines anyway.
+func (s *Story) withColumns(lines []Line) []uint64 {
+	if len(s.Nodes) <= mostColumns {
+		return s.Nodes
+	}
+	nodes := slices.DeleteFunc(slices.Clone(s.Nodes), func(n uint64) bool {
+		return !slices.ContainsFunc(lines, func(l Line) bool { return slices.Contains(l.Nodes, n) })
+	})
+	if len(nodes) > mostColumns {
+		return nil
+	}
+	return nodes
+}
+
+// actor returns the beginning of a line: the name of the machine.
+func (s *Story) actor(l *Line) string {
+	m, a := s.Events[l.Event].Mark, s.Events[l.Event].Attempt
+	switch {
+	case a != nil:
+		return s.Names.Of(netmodel.ClientBase+netmodel.Addr(a.Client)) + " "
+	case m == nil: // a fault, which names its machines
+		return ""
+	case m.Kind == timeline.MarkLogged:
+		return s.Names.Of(netmodel.Addr(m.Node)) + ": "
+	default:
+		return s.Names.Of(netmodel.Addr(m.Node)) + " "
+	}
+}
+
+// nearFault is how long after the beginning or the end of a fault a line of a log counts as near.
+const nearFault = 100e6
+
+// Slice returns what happened up to the violation, or up to the end if it has no time. If there are more than `most`
+// lines, it omits those that probably matter least.
+func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, omitted int) {
+	to := len(s.Events)
+	if v.AtNs != 0 {
+		to = s.IndexAt(v.AtNs) + 1
+	}
+	type saying struct {
+		machine uint64
+		text    string
+	}
+	said := map[saying]int{} // since the last fault or failure of a machine
+	var weights []int
+	fault := int64(-nearFault)
+	for i := range s.Events[:to] {
+		e := &s.Events[i]
+		weight := weightOfProgram(e, e.AtNs-fault < nearFault)
+		l := LineOf(s, i, Describe(s, e))
+		if first, _, several := strings.Cut(l.Text, "\n"); several && most != 0 {
+			l.Text = first + " ..."
+		}
+		if e.Fault != nil {
+			fault = e.AtNs
+		}
+		if e.Mark == nil || e.Mark.Kind != timeline.MarkLogged && e.Mark.Kind != timeline.MarkConnection {
+			clear(said)
+		} else {
+			id := saying{e.Mark.Node, l.Text}
+			to, connects := strings.CutPrefix(l.Text, timeline.ConnectsTo)
+			if connects {
+				id.text = timeline.ConnectsTo
+			}
+			if at, again := said[id]; again {
+				if connects && !strings.Contains(lines[at].Text+",", " "+to+",") {
+					lines[at].Text += ", " + to
+				}
+				lines[at].Times++
+				lines[at].UntilNs = l.AtNs
+				continue
+			}
+			said[id] = len(lines)
+		}
+		lines, weights = append(lines, l), append(weights, weight)
+	}
+	if most == 0 {
+		return lines, 0
+	}
+	late := lastLogged // the last requests and lines of the logs matter most
+	for i := len(lines) - 1; i >= 0 && late > 0; i-- {
+		if e := &s.Events[lines[i].Event]; e.Attempt != nil || e.Mark != nil && e.Mark.Kind == timeline.MarkLogged {
+			weights[i] = max(weights[i], lastLoggedWeight+late)
+			late--
+		}
+	}
+	order := make([]int, len(lines))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(b, a)) })
+	kept := slices.DeleteFunc(order[:min(most, len(order))], func(i int) bool { return weights[i] == 0 })
+	slices.Sort(kept)
+	chosen := make([]Line, 0, most)
+	for _, i := range kept {
+		chosen = append(chosen, lines[i])
+	}
+	return chosen, len(lines) - len(chosen)
+}
+
+const (
+	lastLogged       = 8 // lines of logs before the failure that matter more than most faults
+	lastLoggedWeight = 150
+)
+
+// weightOfProgram returns how much an event matters, or 0 if it is normal.
+func weightOfProgram(e *Event, near bool) int {
+	switch {
+	case e.Kind == FaultBegan:
+		return 160
+	case e.Kind == FaultEnded:
+		return 100
+	case e.Attempt != nil && (e.Attempt.AnsweredNs == 0 || e.Attempt.Error != ""):
+		return 80
+	case e.Attempt != nil:
+		return 30
+	case e.Kind != OfProgram:
+		return 0
+	}
+	switch e.Mark.Kind {
+	case timeline.MarkServes:
+		if e.Mark.Term > 0 {
+			return 140
+		}
+		return 0
+	case timeline.MarkStopped:
+		if e.Mark.Text != "" {
+			return 200
+		}
+		return 60
+	case timeline.MarkLogged:
+		if near {
+			return 90
+		}
+		return 40
+	case timeline.MarkConnection:
+		if strings.HasPrefix(e.Mark.Text, timeline.ConnectsTo) {
+			return 20
+		}
+		return 110
+	default:
+		return 0
+	}
+}
