@@ -32,7 +32,7 @@ func Check(h *History, o Options) Report {
 	j.exists(h)
 	j.impossible(h)
 	for _, p := range partitions(h) {
-		if len(p.log.Unread) > 0 {
+		if j.incomplete(p) {
 			j.unread(p)
 			continue
 		}

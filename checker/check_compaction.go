@@ -53,15 +53,17 @@ func (j *judge) compaction(p *partition) {
 		newest[key] = next
 	}
 	for _, key := range keys {
-		j.checked[oCompaction]++
 		r := newest[key]
 		limits := p.log.Tombstones
-		if limits == nil || r.by.op.Outcome != OK {
+		if limits == nil || j.excused(oCompaction, tombstoneUnacknowledged, r.tombstone && r.by.op.Outcome != OK) {
 			limits = &TombstoneLimits{KeptFromNs: math.MaxInt64}
+		}
+		if r.Offset < p.log.CompactedTo { // compaction has not touched later records
+			j.checked[oCompaction]++
 		}
 		switch {
 		case !p.compactedAway(r.Offset, r.Offset+1):
-			if r.tombstone && r.older < 0 && len(r.by.op.Values) == 1 && r.Offset < limits.GoneBelow {
+			if r.tombstone && r.older < 0 && r.Offset < limits.GoneBelow && !j.excused(oCompaction, tombstoneInBatch, len(r.by.op.Values) > 1) {
 				j.object(oCompaction, r.by.op, "%v: produce %d of client %d: its record %q at offset %d deleted the key %q, and is still there although delete.retention.ms has passed and the log was compacted again",
 					p.key, r.by.op.Seq, r.by.op.Client, r.Value, r.Offset, key)
 			}
@@ -71,7 +73,7 @@ func (j *judge) compaction(p *partition) {
 		case r.tombstone && r.by.op.CallNs > limits.KeptFromNs:
 			j.object(oCompaction, r.by.op, "%v: produce %d of client %d: its record %q at offset %d deleted the key %q, and is gone although delete.retention.ms has not passed",
 				p.key, r.by.op.Seq, r.by.op.Client, r.Value, r.Offset, key)
-		case !r.tombstone && !p.perhapsDeleted(key, r.Offset):
+		case !r.tombstone && !j.excused(oCompaction, tombstoneUnacknowledged, p.perhapsDeleted(key, r.Offset)):
 			j.object(oCompaction, r.by.op, "%v: produce %d of client %d: its record %q at offset %d is the newest one with the key %q, and is gone from the agreed log",
 				p.key, r.by.op.Seq, r.by.op.Client, r.Value, r.Offset, key)
 		}
@@ -87,6 +89,7 @@ func (j *judge) replacedRecords(p *partition) {
 		if !ok || r.Offset >= p.log.CleanTo {
 			continue
 		}
+		j.checked[oCompaction]++
 		if older, known := last[key]; known {
 			j.object(oCompaction, by.op, "%v: produce %d of client %d: its record %q at offset %d has the key %q, and the older record at offset %d is still there although the log was compacted",
 				p.key, by.op.Seq, by.op.Client, r.Value, r.Offset, key, older)

@@ -19,7 +19,7 @@ func (j *judge) expired(p *partition) {
 	}
 	for _, o := range p.produces {
 		last := p.lasting(o)
-		if o.Outcome != OK || last < p.asked || last >= p.log.StartOffset {
+		if o.Outcome != OK || j.excused(oRetention, recordsCompacted, last < 0 && o.Offset < p.log.StartOffset) || last < p.asked || last >= p.log.StartOffset {
 			continue
 		}
 		for _, e := range p.log.Expired {

@@ -8,11 +8,12 @@ func (j *judge) fetched(p *partition) {
 		j.contiguous(p, o)
 		j.watermark(p, o)
 		for _, r := range o.Fetched {
-			if r.Offset < p.log.StartOffset {
-				continue // the record was deleted after the fetch
+			agreed, ok := p.at(r.Offset)
+			same := ok && agreed == r.Value
+			if (same || r.Offset < p.log.StartOffset) && j.removed(oAbortedRead, p, r.Offset, r.Offset+1) {
+				continue
 			}
-			j.checked[oAbortedRead]++
-			if agreed, ok := p.at(r.Offset); ok && agreed == r.Value {
+			if j.checked[oAbortedRead]++; same {
 				continue
 			}
 			if _, ok := p.find(r.Value); !ok {
@@ -73,7 +74,6 @@ type sighting struct {
 func (j *judge) seen(p *partition) {
 	first := map[int64]sighting{} // for offsets that the agreed log does not have
 	see := func(o *Op, offset int64, value string) {
-		j.checked[oInconsistentOffsets]++
 		known := sighting{}
 		if agreed, ok := p.at(offset); ok {
 			known.value = agreed
@@ -81,7 +81,7 @@ func (j *judge) seen(p *partition) {
 			first[offset] = sighting{value, o}
 			return
 		}
-		if known.value != value {
+		if j.checked[oInconsistentOffsets]++; known.value != value {
 			j.inconsistent(p, o, offset, value, known)
 		}
 	}

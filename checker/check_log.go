@@ -82,8 +82,11 @@ func (j *judge) acknowledged(p *partition) {
 		if o.Outcome != OK {
 			continue
 		}
-		j.checked[oLostWrite]++
-		if !p.holds(o, o.Offset) {
+		holds, end := p.holds(o, o.Offset), o.Offset+int64(len(o.Values))
+		if holds && (j.removed(oLostWrite, p, o.Offset, end) || j.excused(oLostWrite, recordsReportedLost, p.log.lost(o.Offset))) {
+			continue
+		}
+		if j.checked[oLostWrite]++; !holds {
 			j.lost(p, o)
 		}
 	}

@@ -18,8 +18,10 @@ func (j *judge) ordered(p *partition) {
 		return cmp.Or(cmp.Compare(a.op.ProducerID, b.op.ProducerID), cmp.Compare(a.op.Call, b.op.Call), cmp.Compare(a.base, b.base))
 	})
 	for i, c := range sent {
-		j.checked[oProducerOrder]++
-		if i == 0 || sent[i-1].op.ProducerID != c.op.ProducerID || sent[i-1].base <= c.base {
+		if i == 0 || sent[i-1].op.ProducerID != c.op.ProducerID {
+			continue
+		}
+		if j.checked[oProducerOrder]++; sent[i-1].base <= c.base {
 			continue
 		}
 		j.objectBoth(oProducerOrder, c.op, sent[i-1].op, "%v: produce %d of producer %d is at offset %d, before produce %d, which was sent earlier and is at offset %d",

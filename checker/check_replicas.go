@@ -4,7 +4,7 @@ package checker
 // have equal content.
 func (j *judge) replicas(p *partition) {
 	all := p.log.Replicas
-	for i := range all {
+	for i := 1; i < len(all); i++ {
 		j.checked[oConvergence]++
 		if first := &all[0]; all[i].AppliedIndex != first.AppliedIndex {
 			j.fail(oConvergence, Violation{}, "%v: replica %d applied up to %d, replica %d up to %d", p.key, all[i].Replica, all[i].AppliedIndex, first.Replica, first.AppliedIndex)
@@ -32,7 +32,7 @@ func (j *judge) pair(p *partition, a, b *ReplicaDigest) {
 			j.fail(oReplicasEqual, Violation{}, "%v: replicas %d and %d applied up to %d and have fingerprints %016x and %016x", p.key, a.Replica, b.Replica, a.AppliedIndex, a.Fingerprint, b.Fingerprint)
 		}
 	}
-	if !even && p.log.CompactedTo > 0 {
+	if j.excused(oReplicasEqual, recordsCompacted, !even && p.log.CompactedTo > 0) {
 		return // the segments may differ, because one replica may have compacted its log less often
 	}
 	i, k := 0, 0
@@ -76,7 +76,7 @@ func (j *judge) segments(p *partition, a, b *ReplicaDigest, x, y *SegmentDigest,
 // has segments before and after this one, so the missing segment is a violation. If `inside` is
 // false, the other replica may have deleted the segment by retention.
 func (j *judge) lonely(p *partition, without, with *ReplicaDigest, s *SegmentDigest, inside bool) {
-	if inside {
+	if !j.excused(oReplicasEqual, recordsDeleted, !inside) {
 		j.checked[oReplicasEqual]++
 		j.fail(oReplicasEqual, Violation{}, "%v: replica %d has a segment at offset %d, replica %d has not", p.key, with.Replica, s.Base, without.Replica)
 	}

@@ -69,9 +69,12 @@ func (j *judge) retained(p *partition, trimmed int64, complete bool) {
 // can only have grown since the deletion, so it must still have at least this number of bytes. The
 // size is not checked if the log was compacted, because compaction makes a log smaller.
 func (j *judge) excess(p *partition, r *LogRetention) {
+	if r.Ms > 0 || j.excused(oRetention, recordsCompacted, r.Bytes > 0 && p.log.CompactedTo > 0) {
+		return
+	}
 	j.checked[oRetention]++
 	switch {
-	case p.log.StartOffset <= p.asked, r.Ms > 0, r.Bytes > 0 && p.log.CompactedTo > 0:
+	case p.log.StartOffset <= p.asked:
 		return
 	case r.Bytes == 0:
 		j.fail(oRetention, Violation{}, "%v: the agreed log starts at offset %d, but only the records below %d were to be deleted", p.key, p.log.StartOffset, p.asked)

@@ -1,5 +1,13 @@
 package checker
 
+// incomplete reports whether a partition has lost a part of its log, which excuses most oracles.
+func (j *judge) incomplete(p *partition) (lost bool) {
+	for _, oracle := range logIncomplete.Oracles {
+		lost = j.excuses.Excuses(oracle, logIncomplete, len(p.log.Unread) > 0)
+	}
+	return lost
+}
+
 // unread judges a partition that has lost a part of its log for good. The remaining records must be
 // in order. Every acknowledged record must be there or be reported as lost. All clients must have
 // seen the same value at an offset. Linearizability cannot be judged without the lost part.
@@ -19,7 +27,7 @@ func (j *judge) unreadGaps(p *partition) {
 	for i := range p.log.Records {
 		j.checked[oGaplessOffsets]++
 		r := &p.log.Records[i]
-		for next < r.Offset && p.log.lost(next) {
+		for next < r.Offset && j.excused(oGaplessOffsets, recordsReportedLost, p.log.lost(next)) {
 			next++
 		}
 		if r.Offset != next {

@@ -299,8 +299,8 @@ func TestIdempotentProducers(t *testing.T) {
 	b.at(12).UnknownAttempts = 3
 	report := check(t, b.h, checker.Options{Porcupine: true})
 	wantClean(t, report)
-	if v, _ := report.Verdict(checker.ProducerOrder); v.Checked != 5 {
-		t.Errorf("looked at %d batches", v.Checked)
+	if v, _ := report.Verdict(checker.ProducerOrder); v.Checked != 3 {
+		t.Errorf("compared %d pairs of batches", v.Checked)
 	}
 	b.relog("a", "b1", "b2", "c", "d", "e", "e")
 	if n := violations(t, check(t, b.h, checker.Options{}), checker.Duplicate); n != 1 {

@@ -15,7 +15,7 @@ func TestJournalBounded(t *testing.T) {
 	m.ObserveJournal(checker.JournalSize{AtNs: 8, Node: 2, Bytes: 101, Bound: 100})
 	report := m.Finish()
 	v, _ := report.Verdict(checker.JournalBounded)
-	if v.Checked != 4 || v.Violations != 1 {
+	if v.Checked != 3 || v.Violations != 1 {
 		t.Errorf("%+v", v)
 	}
 	if got := report.Violations[0]; got.AtNs != 8 || got.Message != "node 2: its journal has 101 bytes, but the limit is 100" {

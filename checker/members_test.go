@@ -142,8 +142,8 @@ func TestReplacement(t *testing.T) {
 			run(c)
 			report := c.m.Finish()
 			wantClean(t, report)
-			if v, _ := report.Verdict(checker.FencedSpeaks); v.Checked == 0 {
-				t.Error("nobody spoke")
+			if v, _ := report.Verdict(checker.FencedSpeaks); (v.Checked == 0) != (name == "a damage that is repaired" || name == "trims, replayed") {
+				t.Errorf("%d replicas had to stay silent", v.Checked)
 			}
 		})
 	}

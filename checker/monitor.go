@@ -27,6 +27,7 @@ type Monitor struct {
 	nodes   map[uint64]*node
 	recent  *replica // replica of the last event; the next event is often from the same replica
 	damages []Damage // damage that was found and not repaired, oldest first
+	repairs uint64   // how often damage that was found has been repaired
 	isr     ISRMetric
 }
 

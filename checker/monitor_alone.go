@@ -73,6 +73,7 @@ func (m *Monitor) observeAlone(g *group, e *Event) {
 		m.aloneTrim(l, e)
 	case EventFenced:
 		l.state = aloneFenced
+		m.checked[oFencedSpeaks]++
 	default: // no oracle judges other kinds of events
 	}
 }
@@ -80,8 +81,7 @@ func (m *Monitor) observeAlone(g *group, e *Event) {
 // speaksAlone checks that an unreplicated log is serving at the time of the event e. After a fence
 // or a crash, the log must not acknowledge, write or return records until it has recovered.
 func (m *Monitor) speaksAlone(l *aloneLog, e *Event) {
-	m.checked[oFencedSpeaks]++
-	if l.state != aloneServing && l.whole {
+	if l.state != aloneServing && m.sawStart(oFencedSpeaks, l.whole) {
 		m.object(oFencedSpeaks, e, "group %d: the unreplicated log reports %q although it does not serve", l.group.ID, e.Kind)
 	}
 }
@@ -91,7 +91,7 @@ func (m *Monitor) aloneWritten(l *aloneLog, e *Event) {
 	m.speaksAlone(l, e)
 	m.checked[oGaplessOffsets]++
 	start, end := e.Offsets()
-	if l.whole && start != l.written {
+	if start != l.written && m.sawStart(oGaplessOffsets, l.whole) {
 		m.object(oGaplessOffsets, e, "group %d: the unreplicated log appends at offset %d although it ends at %d", l.group.ID, start, l.written)
 	}
 	l.written = end
@@ -101,7 +101,7 @@ func (m *Monitor) aloneWritten(l *aloneLog, e *Event) {
 // aloneDurable checks that all records below the offset `end` are durable. The parameter `does` is
 // a part of the message, such as "serves records".
 func (m *Monitor) aloneDurable(l *aloneLog, e *Event, end int64, does string) {
-	if end > l.written && l.whole {
+	if end > l.written && m.sawStart(oDurability, l.whole) {
 		m.checked[oDurability]++
 		m.object(oDurability, e, "group %d: the unreplicated log %s up to offset %d, but has written only up to %d", l.group.ID, does, end, l.written)
 	}
@@ -127,7 +127,7 @@ func (m *Monitor) aloneAcked(l *aloneLog, e *Event) {
 	m.speaksAlone(l, e)
 	m.checked[oLostWrite]++
 	end, records := e.EndOffset(), e.Records()
-	if repeated := records == 0 && e.Offset < end; !repeated && e.Offset+records != end || end > l.written && l.whole {
+	if repeated := records == 0 && e.Offset < end; !repeated && e.Offset+records != end || end > l.written && m.sawStart(oLostWrite, l.whole) {
 		m.object(oLostWrite, e, "group %d: the unreplicated log acknowledges offsets %d to %d as record %d, but has written only up to %d", l.group.ID, e.Offset, e.Offset+records-1, end, l.written)
 	}
 	l.promised = max(l.promised, end)
@@ -137,7 +137,7 @@ func (m *Monitor) aloneAcked(l *aloneLog, e *Event) {
 // aloneTrim handles a new log start offset. The records below it need not be durable any more.
 func (m *Monitor) aloneTrim(l *aloneLog, e *Event) {
 	m.checked[oRetention]++
-	if e.Offset > l.persisted && l.whole {
+	if e.Offset > l.persisted && m.sawStart(oRetention, l.whole) {
 		m.object(oRetention, e, "group %d: the unreplicated log starts at offset %d, but its durable end is %d", l.group.ID, e.Offset, l.persisted)
 	}
 	l.trimmed = max(l.trimmed, e.Offset)

@@ -41,15 +41,15 @@ func (m *Monitor) ObserveAnswer(a Answer) {
 	if g == nil || g.alone != nil {
 		return
 	}
+	if a.End < 0 && !a.OutOfRange {
+		return
+	}
 	m.checked[oRecency]++
 	e := &Event{AtNs: a.AtNs, Group: a.Group, Node: a.Node}
 	if a.OutOfRange {
 		if a.Requested <= g.toldEnd && a.Requested >= m.TrimmedTo(a.Group) {
 			m.object(oRecency, e, "group %d: node %d calls offset %d out of range in epoch %d, but clients were told that the log ends at %d", g.ID, a.Node, a.Requested, a.Epoch, g.toldEnd)
 		}
-		return
-	}
-	if a.End < 0 {
 		return
 	}
 	own := g.toldIn(a.Epoch)

@@ -98,7 +98,7 @@ func (m *Monitor) apply(r *replica, e *Event) {
 	m.applyOrder(r, e)
 	r.applied, r.everApplied, r.fresh, r.position = e.Index, max(r.everApplied, e.Index), false, e.Index
 	m.inConfig(r, e)
-	if e.Index > r.everCommit && r.whole {
+	if e.Index > r.everCommit && m.sawStart(oStateMachineSafety, r.whole) {
 		m.object(oStateMachineSafety, e, "group %d: replica %d applies entry %d, but has committed only up to %d", g.ID, r.id, e.Index, r.everCommit)
 	}
 	if s := r.log.at(e.Index); s != nil && s.term != 0 && (s.term != e.Term || s.sum != e.Sum) {
@@ -125,7 +125,7 @@ func (m *Monitor) applyOrder(r *replica, e *Event) {
 		}
 	case from == r.applied, from == r.checkpoint && r.checkpoint > r.applied:
 	case r.fresh && from >= r.checkpoint && from <= max(r.everApplied, r.checkpoint):
-	case !r.whole && r.everApplied == 0: // the history began after the start of the replica, so any entry may come first
+	case r.everApplied == 0 && !m.sawStart(oStateMachineSafety, r.whole): // any entry may come first
 	case e.Index <= r.applied:
 		m.object(oMonotoneTerm, e, "group %d: replica %d applies entry %d after entry %d", r.group.ID, r.id, e.Index, r.applied)
 	default:
@@ -172,7 +172,7 @@ func (m *Monitor) produceAcked(r *replica, e *Event) {
 	at := g.applied.get(e.Index)
 	repeated := e.Records() == 0 // a retry of an idempotent producer
 	switch {
-	case !r.whole && (at.term == 0 || e.Index > r.everApplied): // the entry was applied before the history began
+	case (at.term == 0 || e.Index > r.everApplied) && !m.sawStart(oLostWrite, r.whole): // the entry was applied before the history began
 	case at.term == 0 || e.Index > r.everApplied:
 		m.object(oLostWrite, e, "group %d: replica %d acknowledges entry %d, but has applied only up to %d", g.ID, r.id, e.Index, r.everApplied)
 	case at.term != e.Term:

@@ -14,7 +14,6 @@ type Damage struct {
 
 // damaged adds a file to the list of damage, unless it is there already.
 func (m *Monitor) damaged(e *Event) {
-	m.checked[oDamageRepaired]++
 	for i := range m.damages {
 		if d := &m.damages[i]; d.Node == e.Node && d.File == e.File {
 			return
@@ -26,7 +25,11 @@ func (m *Monitor) damaged(e *Event) {
 	})
 }
 
-func (m *Monitor) repaired(e *Event) { m.forgetDamage(e.Node, e.File) }
+func (m *Monitor) repaired(e *Event) {
+	before := len(m.damages)
+	m.forgetDamage(e.Node, e.File)
+	m.repairs += uint64(before - len(m.damages))
+}
 
 // forgetDamage removes a file from the list m.damages, or all files of the node if `file` is "".
 func (m *Monitor) forgetDamage(node uint64, file string) {
@@ -47,11 +50,13 @@ func (m *Monitor) Damages() []Damage { return slices.Clone(m.damages) }
 // caller can decide this, because it sees all disks. An EventUnrepairable is not a sufficient
 // reason, because the node that reports it may be wrong. If `excused` is nil, no damage is excused.
 func (m *Monitor) JudgeDamage(excused func(Damage) bool) {
+	m.checked[oDamageRepaired] += m.repairs
+	m.repairs = 0
 	for _, d := range m.damages {
-		m.checked[oDamageRepaired]++
-		if excused != nil && excused(d) {
+		if m.excused(oDamageRepaired, damageUnrepairable, excused != nil && excused(d)) {
 			continue
 		}
+		m.checked[oDamageRepaired]++
 		m.fail(oDamageRepaired, Violation{AtNs: d.AtNs, Seq: d.Seq, Group: d.Group, Node: d.Node}, "node %d, group %d: %s was found damaged at %d (%s) and is not repaired", d.Node, d.Group, d.File, d.Offset, d.Text)
 	}
 }

@@ -138,7 +138,7 @@ func (m *Monitor) persisted(r *replica, e *Event) {
 		return
 	}
 	n := r.covered(e)
-	if n == 0 && !r.whole {
+	if n == 0 && !m.sawStart(oDurability, r.whole) {
 		return // the record was written before the history began
 	}
 	if n == 0 {
@@ -238,7 +238,7 @@ func (m *Monitor) ackSent(r *replica, e *Event) {
 	if !m.termDurable(r, e.Term) {
 		m.object(oDurability, e, "group %d: replica %d acknowledges in term %d although that term is not durable", r.group.ID, r.id, e.Term)
 	}
-	if stale {
+	if m.excused(oDurability, acknowledgementOvertaken, stale) {
 		return
 	}
 	if l.placed && e.Index > l.last() && e.Index > r.checkpoint {

@@ -125,9 +125,9 @@ func (m *Monitor) members(r *replica, e *Event) {
 	case !c.is(e):
 		m.object(oConfiguration, e, "group %d: replica %d has for entry %d the configuration %s, elsewhere it is %s", g.ID, r.id, e.Index, m.describe(g, e), c)
 	}
-	if r.whole && e.Index > r.position+1 {
+	if whole := m.sawStart(oConfiguration, r.whole); whole && e.Index > r.position+1 {
 		m.object(oConfiguration, e, "group %d: replica %d uses the configuration of entry %d, but has applied only up to %d", g.ID, r.id, e.Index, r.position)
-	} else if r.whole && r.takes && e.Index > r.position {
+	} else if whole && r.takes && e.Index > r.position {
 		m.object(oConfiguration, e, "group %d: replica %d installed the snapshot at %d with the configuration of entry %d", g.ID, r.id, r.installed, e.Index)
 	}
 	r.left, r.leftAt, r.takes = r.config, e.AtNs, false
@@ -162,7 +162,7 @@ func (m *Monitor) inConfig(r *replica, e *Event) {
 	}
 	m.checked[oConfiguration]++
 	want := g.upTo(e.Index)
-	if want == r.config || !r.whole {
+	if want == r.config || !m.sawStart(oConfiguration, r.whole) {
 		return
 	}
 	m.object(oConfiguration, e, "group %d: replica %d applies entry %d in the configuration of entry %d, but the log requires that of entry %d", g.ID, r.id, e.Index, r.config.index, want.index)

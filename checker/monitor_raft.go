@@ -22,7 +22,7 @@ func (m *Monitor) elected(r *replica, e *Event) {
 	} else if other != r.id {
 		m.object(oElectionSafety, e, "group %d: replicas %d and %d both lead in term %d", g.ID, other, r.id, e.Term)
 	}
-	if g.isWhole() && r.whole && !r.config.elects(r.id, e.Term) && (r.left == nil || r.leftAt != e.AtNs || !r.left.elects(r.id, e.Term)) {
+	if m.sawStart(oElectionSafety, g.isWhole() && r.whole) && !m.elects(r.config, r.id, e.Term) && (r.left == nil || r.leftAt != e.AtNs || !m.elects(r.left, r.id, e.Term)) {
 		m.object(oElectionSafety, e, "group %d: replica %d leads in term %d with the votes of %s", g.ID, r.id, e.Term,
 			r.config.share(func(v *replica) bool { return v.mayHaveVoted(r.id, e.Term) }))
 	}
@@ -34,8 +34,9 @@ func (m *Monitor) elected(r *replica, e *Event) {
 }
 
 // elects reports whether a quorum may have voted for a replica in a term.
-func (c *config) elects(id, term uint64) bool {
-	return c.quorum(func(v *replica) bool { return v.mayHaveVoted(id, term) })
+func (m *Monitor) elects(c *config, id, term uint64) bool {
+	return c.quorum(func(v *replica) bool { return v.voteTerm == term && v.votePeer == id }) ||
+		m.excused(oElectionSafety, votedSince, c.quorum(func(v *replica) bool { return v.mayHaveVoted(id, term) }))
 }
 
 // mayHaveVoted reports whether the replica may have voted for id in a term. Only its newest vote is
@@ -79,7 +80,7 @@ func (m *Monitor) voteSent(r *replica, e *Event) {
 	if e.Term == r.voteTerm && e.Peer != r.votePeer {
 		m.object(oElectionSafety, e, "group %d: replica %d votes for replica %d and for replica %d in term %d", r.group.ID, r.id, r.votePeer, e.Peer, e.Term)
 	}
-	if c := m.named(r.group, e.Peer); c != r && c.whole && r.group.isWhole() && !c.asks(r) {
+	if c := m.named(r.group, e.Peer); c != r && m.sawStart(oElectionSafety, c.whole && r.group.isWhole()) && !c.asks(r) {
 		m.object(oElectionSafety, e, "group %d: replica %d votes for replica %d in term %d, but no configuration has both as voters", r.group.ID, r.id, e.Peer, e.Term)
 	}
 	if e.Term >= r.voteTerm {
@@ -103,7 +104,9 @@ func (r *replica) asks(voter *replica) bool {
 // entry judges an entry that is appended to a log.
 func (m *Monitor) entry(r *replica, e *Event) {
 	g, l := r.group, &r.log
-	m.checked[oLeaderAppendOnly]++
+	if r.role == Leader {
+		m.checked[oLeaderAppendOnly]++
+	}
 	m.checked[oLogMatching]++
 	if l.placed && e.Index <= l.last() {
 		m.cutting(r, e)

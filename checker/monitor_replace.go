@@ -18,10 +18,17 @@ func (s silence) because() string {
 	return [...]string{"", "after it was fenced", "after it stopped as a removed replica", "after it asked to be replaced", "after another id took its place", "after its disk was lost"}[s]
 }
 
+// mute forbids a replica to make promises. That is one check of the oracle, which fails if the replica speaks again.
+func (m *Monitor) mute(r *replica, why silence) {
+	if r.silence == speaking {
+		m.checked[oFencedSpeaks]++
+	}
+	r.silence = max(r.silence, why)
+}
+
 // speaks checks that a replica may still act in its group, and that the event comes from the
 // replica's own node. For example, a replica must not vote after it was fenced.
 func (m *Monitor) speaks(r *replica, e *Event) {
-	m.checked[oFencedSpeaks]++
 	if r.silence == speaking && (e.Node == r.node) {
 		return
 	}
@@ -37,7 +44,7 @@ func (m *Monitor) speaks(r *replica, e *Event) {
 // again, because the reason for the fence may be gone. For example, a file may be readable again.
 func (m *Monitor) fenced(r *replica) {
 	r.role = Follower
-	r.silence = max(r.silence, fencedNow)
+	m.mute(r, fencedNow)
 }
 
 // reported is called when a replica has asked to be replaced. A replica is durably fenced before it
@@ -45,7 +52,8 @@ func (m *Monitor) fenced(r *replica) {
 func (m *Monitor) reported(e *Event) {
 	if e.Replica != 0 {
 		r := m.replica(e)
-		r.silence, r.role = max(r.silence, askedFor), Follower
+		r.role = Follower
+		m.mute(r, askedFor)
 	}
 }
 
@@ -55,7 +63,8 @@ func (m *Monitor) diskLost(e *Event) {
 	n := m.node(e.Node)
 	n.incarnation = 0
 	for _, r := range n.replicas {
-		r.silence, r.role = diskGone, Follower
+		r.role = Follower
+		m.mute(r, diskGone)
 	}
 	for _, l := range n.alone {
 		l.diskGone()
@@ -90,7 +99,8 @@ func (m *Monitor) takesOver(r *replica, e *Event) {
 		if o.id > r.id {
 			m.object(oFencedSpeaks, e, "group %d: node %d goes back from replica %d to replica %d", r.group.ID, e.Node, o.id, r.id)
 		}
-		o.silence, o.role = max(o.silence, gaveWay), Follower
+		o.role = Follower
+		m.mute(o, gaveWay)
 	}
 }
 

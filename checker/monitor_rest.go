@@ -8,11 +8,6 @@ type rest struct {
 	atNs        int64
 }
 
-// lateGrantNs is how long the permission to become quiescent may still arrive after the leader has taken it back.
-// The nodes must have been in contact within this time, which is twice the PeerTimeout of package quiet. There is
-// a second more for clocks that are wrong.
-const lateGrantNs = 3e9
-
 // rests judges a replica that becomes quiescent. Nothing wakes it later only because it has work left, so
 // there must be none: the log ends with the entry at e.Index, which is committed and applied. If the leader
 // is quiescent, too, this is also the end of the leader's log. Only a node that stood still, or whose messages
@@ -21,10 +16,10 @@ func (m *Monitor) rests(r *replica, e *Event) {
 	m.checked[oRest]++
 	g := r.group
 	last := max(r.log.last(), r.checkpoint)
-	if r.whole && r.log.placed && (last != e.Index || r.position != e.Index || r.commit != e.Index) {
+	if m.sawStart(oRest, r.whole && r.log.placed) && (last != e.Index || r.position != e.Index || r.commit != e.Index) {
 		m.object(oRest, e, "group %d: replica %d becomes quiescent at entry %d, but its log ends at %d, and it has committed %d and applied %d", g.ID, r.id, e.Index, last, r.commit, r.position)
 	}
-	for len(r.rests) > 1 && e.AtNs-r.rests[1].atNs > lateGrantNs {
+	for len(r.rests) > 1 && e.AtNs-r.rests[1].atNs > lateGrant.Limit(0) {
 		r.rests = r.rests[1:]
 	}
 	r.rests = append(r.rests, rest{e.Term, e.Index, e.AtNs})
@@ -36,19 +31,16 @@ func (m *Monitor) rests(r *replica, e *Event) {
 		return
 	}
 	newest := l.rests[len(l.rests)-1]
-	if newest.term == e.Term && l.log.last() == newest.index && !l.rested(e) {
+	if newest.term == e.Term && l.log.last() == newest.index && !m.permitted(l, e) {
 		m.object(oRest, e, "group %d: replica %d becomes quiescent at entry %d, but the log of its leader ends at %d", g.ID, r.id, e.Index, newest.index)
 	}
 }
 
-// rested reports whether a leader may have permitted a follower to become quiescent at e.Index.
-func (r *replica) rested(e *Event) bool {
+// permitted reports whether the leader r may have permitted a follower to become quiescent at e.Index.
+func (m *Monitor) permitted(r *replica, e *Event) bool {
 	for i, s := range slices.Backward(r.rests) {
-		if i+1 < len(r.rests) && e.AtNs-r.rests[i+1].atNs > lateGrantNs {
-			return false
-		}
 		if s.term == e.Term && s.index == e.Index {
-			return true
+			return i+1 == len(r.rests) || m.excuses.Allows(Rest, lateGrant, e.AtNs-r.rests[i+1].atNs, 0)
 		}
 	}
 	return false

@@ -8,8 +8,10 @@ import (
 // booted checks that the incarnation number of a node grows with every start.
 func (m *Monitor) booted(e *Event) {
 	n := m.node(e.Node)
-	m.checked[oRecoveredState]++
 	incarnation := e.Incarnation()
+	if n.incarnation > 0 {
+		m.checked[oRecoveredState]++
+	}
 	if incarnation != 0 && incarnation <= n.incarnation {
 		m.object(oRecoveredState, e, "node %d starts as incarnation %d, but was %d before", e.Node, incarnation, n.incarnation)
 	}
@@ -22,7 +24,7 @@ func (m *Monitor) crashed(e *Event) {
 		l.state = aloneDown
 	}
 	for _, r := range m.node(e.Node).replicas {
-		r.stop()
+		m.stop(r)
 		r.down = true
 		if r.silence == fencedNow {
 			r.silence = speaking // the replica may work again after the restart
@@ -31,11 +33,13 @@ func (m *Monitor) crashed(e *Event) {
 }
 
 // stop resets the state that does not survive a restart of the replica.
-func (r *replica) stop() {
+func (m *Monitor) stop(r *replica) {
 	r.fresh, r.role = true, Follower
 	// The process may have ended before it reported all entries. So a Commit event that still waits
 	// for them is not judged.
-	r.owed.Kind = EventNone
+	if m.excused(oStateMachineSafety, commitAtStop, r.owed.Kind != EventNone) {
+		r.owed.Kind = EventNone
+	}
 	r.forgetMoves()
 	for i := range r.queue {
 		r.queue[i].old = true
@@ -97,13 +101,13 @@ func (m *Monitor) lost(e *Event) {
 // recovered judges the state that a replica found on its disk. The log must be one that the replica
 // had at some earlier time, and everything that was persisted must still be there.
 func (m *Monitor) recovered(r *replica, e *Event) {
-	m.checked[oRecoveredState]++
-	m.checked[oMonotoneTerm]++
 	m.comesToLife(r, e)
 	if !r.down {
-		r.stop() // the replica starts again within the same process
+		m.stop(r) // the replica starts again within the same process
 	}
 	if r.seen && r.lives {
+		m.checked[oRecoveredState]++
+		m.checked[oMonotoneTerm]++
 		m.recoveredCheckpoint(r, e)
 		m.recoveredHardState(r, e)
 		m.recoveredLog(r, e)
@@ -158,7 +162,7 @@ func (m *Monitor) recoveredHardState(r *replica, e *Event) {
 		m.object(oRecoveredState, e, "group %d: replica %d recovers %s in term %d although it had voted for replica %d", g.ID, r.id, voteName(e.Vote), e.Term, r.votePeer)
 	case e.Term == r.persistedTerm && r.persistedFor != 0 && e.Vote != r.persistedFor:
 		m.object(oRecoveredState, e, "group %d: replica %d recovers %s in term %d although it had persisted one for replica %d", g.ID, r.id, voteName(e.Vote), e.Term, r.persistedFor)
-	case e.Term > r.everWritten && r.whole:
+	case e.Term > r.everWritten && m.sawStart(oRecoveredState, r.whole):
 		m.object(oRecoveredState, e, "group %d: replica %d recovers term %d although it never wrote more than %d", g.ID, r.id, e.Term, r.everWritten)
 	case r.lostHardState(e.Term, e.Vote):
 		m.object(oRecoveredState, e, "group %d: replica %d recovers term %d and %s, whose bytes were lost", g.ID, r.id, e.Term, voteName(e.Vote))
@@ -199,7 +203,7 @@ func (m *Monitor) recoveredLog(r *replica, e *Event) {
 	if e.Last < e.First {
 		end = e.First - 1
 	}
-	if !l.placed || l.vague || end+1 < l.first {
+	if !l.placed || m.excused(oRecoveredState, entriesUnknown, l.vague) || end+1 < l.first {
 		if end < r.installed {
 			m.object(oRecoveredState, e, "group %d: replica %d recovers a log that ends at %d although it had installed a snapshot at %d", g.ID, r.id, end, r.installed)
 		} else if l.placed && !l.vague && l.durableEnd(&state{head: l.slots}) >= l.first {

@@ -19,7 +19,7 @@ func (m *Monitor) staged(e *Event) {
 func (m *Monitor) snapshot(r *replica, e *Event) {
 	m.checked[oSnapshotSafety]++
 	g := r.group
-	if r.whole && !r.down && e.Index <= r.position {
+	if m.sawStart(oSnapshotSafety, r.whole) && !r.down && e.Index <= r.position {
 		m.object(oSnapshotSafety, e, "group %d: replica %d installs a snapshot at %d although it has applied up to %d", g.ID, r.id, e.Index, r.position)
 	}
 	m.isCommitted(r, e, "installs a snapshot")
@@ -38,7 +38,7 @@ func (m *Monitor) snapshot(r *replica, e *Event) {
 // isCommitted checks that the index and the term of the event are those of a committed entry.
 func (m *Monitor) isCommitted(r *replica, e *Event, does string) {
 	g := r.group
-	if g.isWhole() && e.Index > g.everCommitted() {
+	if m.sawStart(oSnapshotSafety, g.isWhole()) && e.Index > g.everCommitted() {
 		m.object(oSnapshotSafety, e, "group %d: replica %d %s at %d, but no replica is known to have committed more than %d", g.ID, r.id, does, e.Index, g.everCommitted())
 	}
 	term := g.commits.get(e.Index).term
@@ -90,10 +90,11 @@ func (m *Monitor) recoveredCheckpoint(r *replica, e *Event) {
 	if c == 0 {
 		return
 	}
-	if r.whole && c < r.checkpoint {
+	whole := m.sawStart(oRecoveredState, r.whole)
+	if whole && c < r.checkpoint {
 		m.object(oRecoveredState, e, "group %d: replica %d recovers from its checkpoint at %d although it had a durable one at %d", r.group.ID, r.id, c, r.checkpoint)
 	}
-	if r.whole && c > max(r.everApplied, r.checkpoint) && !slices.Contains(r.staged, c) {
+	if whole && c > max(r.everApplied, r.checkpoint) && !slices.Contains(r.staged, c) {
 		m.object(oRecoveredState, e, "group %d: replica %d recovers from a checkpoint at %d although it had applied no more than %d", r.group.ID, r.id, c, r.everApplied)
 	}
 	if c > r.checkpoint {

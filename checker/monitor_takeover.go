@@ -13,7 +13,8 @@ func (m *Monitor) takenOver(e *Event) {
 	old.over = true
 	for _, r := range old.replicas {
 		if r.node == e.Node {
-			r.silence, r.role = max(r.silence, gaveWay), Follower
+			r.role = Follower
+			m.mute(r, gaveWay)
 		}
 	}
 	now := old.Group

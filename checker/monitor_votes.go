@@ -13,7 +13,7 @@ import (
 // is 0.
 func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
 	l := &r.log
-	if !l.placed || l.vague || !r.whole {
+	if !m.sawStart(oStoredCommit, l.placed && r.whole) || m.excused(oStoredCommit, entriesUnknown, l.vague) {
 		return
 	}
 	reached := l.first - 1 // the last entry of the log that is the same on the disk
@@ -29,8 +29,8 @@ func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
 	switch {
 	case e.Index > reached:
 		m.object(oStoredCommit, e, "group %d: replica %d stores commit index %d, but its disk has the log only up to %d", r.group.ID, r.id, e.Index, reached)
-	case len(r.staged) > 0 && slices.Max(r.staged) >= known:
-		// The replica may have installed this snapshot, which it reports only when the journal has a record of it, too.
+	case m.excused(oStoredCommit, snapshotStaged, len(r.staged) > 0 && slices.Max(r.staged) >= known):
+		// The replica reports an installed snapshot only when the journal has a record of it, too.
 	case isNew && e.Index != 0 && max(e.Index, r.checkpoint) < min(known, reached):
 		m.object(oStoredCommit, e, "group %d: replica %d stores entries up to %d with commit index %d, but knows %d", r.group.ID, r.id, e.Last, e.Index, known)
 	}
@@ -47,11 +47,11 @@ type Release struct {
 // committed. Any majority of the newest members must be able to elect a leader after such a restart.
 func (m *Monitor) ObserveRelease(e Release) {
 	g := m.groups[e.Group]
-	if g == nil || g.alone != nil || g.before != nil || g.over || !g.isWhole() {
+	if g == nil || g.alone != nil || m.excused(oMembership, groupTakenOver, g.before != nil || g.over) || !m.sawStart(oMembership, g.isWhole()) {
 		return
 	}
 	r := m.named(g, e.Replica)
-	r.silence = max(r.silence, released)
+	m.mute(r, released)
 	newest := g.configs[len(g.configs)-1]
 	m.checked[oMembership]++
 	if newest.counts(r) {

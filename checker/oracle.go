@@ -178,7 +178,6 @@ var oracleTable = [oracleCount]Oracle{
 	oLostWrite: {
 		Name: LostWrite, About: "an acknowledged value is in the agreed log, at the acknowledged offset",
 		Meaning: "A record was acknowledged, but it is missing from the log.",
-		Unless:  "a partition with a single copy reports it as lost",
 	},
 	oDuplicate: {
 		Name: Duplicate, About: "a value is in the agreed log no more often than its attempts can explain",
@@ -203,7 +202,6 @@ var oracleTable = [oracleCount]Oracle{
 	oGaplessOffsets: {
 		Name: GaplessOffsets, About: "the offsets of the agreed log never go back, and have no gap except where records were compacted away",
 		Meaning: "The offsets of the log have a gap.",
-		Unless:  "a partition with a single copy reports the missing records as lost",
 	},
 	oMonotoneHighWatermark: {
 		Name: MonotoneHighWatermark, About: "a fetch's records end at or before its high watermark, and that at or before the agreed log's end",
@@ -246,7 +244,6 @@ var oracleTable = [oracleCount]Oracle{
 	oDamageRepaired: {
 		Name: DamageRepaired, About: "at the end all damage that was found is repaired",
 		Meaning: "Damage on a disk was found and never repaired.",
-		Unless:  "no replica has the bytes undamaged, or nodes do not verify their files",
 	},
 	oJournalBounded: {
 		Name: JournalBounded, About: "a node's journal never exceeds its size limit",
@@ -430,10 +427,11 @@ func (t *tally) fail(o oracle, v Violation, format string, args ...any) {
 	t.violations = append(t.violations, v)
 }
 
+// verdicts returns the results of all oracles. Each violation needed a check, even if none was counted.
 func (t *tally) verdicts() []Verdict {
 	out := make([]Verdict, oracleCount)
 	for i := range out {
-		out[i] = Verdict{Oracle: oracleTable[i].Name, Checked: t.checked[i], Violations: t.found[i]}
+		out[i] = Verdict{Oracle: oracleTable[i].Name, Checked: max(t.checked[i], uint64(t.found[i])), Violations: t.found[i]}
 	}
 	return out
 }

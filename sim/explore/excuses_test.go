@@ -38,8 +38,8 @@ func simulatorSource(t *testing.T) map[string]string {
 
 // handWritten lists the oracles whose field Unless is not yet made from declared excuses.
 var handWritten = []string{
-	"atomic-transactions", "convergence", "damage-repaired", "exactly-once", "fencing", "gapless-offsets", "isr-accuracy",
-	"lost-write", "read-committed", "room-for-ids", "transactions-end",
+	"atomic-transactions", "convergence", "exactly-once", "fencing", "isr-accuracy",
+	"read-committed", "room-for-ids", "transactions-end",
 
 	"background-jobs", "crash", "deadlines", "honest-difference", "honest-timestamps", "leases", "log-answers", "log-state",
 	"old-copy-refused", "passed-on", "readiness", "reserve", "transaction-age",
@@ -68,8 +68,8 @@ func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 	for dir, code := range source {
 		for _, m := range regexp.MustCompile(`(\w+) += excuse\.Declare\(`).FindAllStringSubmatch(code, -1) {
 			declarations++
-			// The calls that apply an excuse take it as an argument after the oracle.
-			if !regexp.MustCompile(`, (\w+\.)?` + m[1] + `[,)]`).MatchString(all) {
+			// The calls that apply an excuse take it as an argument after the oracle. A run may also wait for its limit.
+			if !regexp.MustCompile(`, (\w+\.)?` + m[1] + `[,)]|\b` + m[1] + `\.Limit\(`).MatchString(all) {
 				t.Errorf("%s: the excuse %s is never applied", dir, m[1])
 			}
 		}

@@ -38,6 +38,13 @@ func HasFault(s *schedule.Schedule, kinds ...string) bool {
 	return slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
+var (
+	replicated     = Subject{"runs with replicated partitions", func(s *schedule.Schedule) bool { return s.Replication > 1 }}
+	losingReplicas = Subject{"runs that move replicas or lose their disks", func(s *schedule.Schedule) bool {
+		return HasFault(s, schedule.LostDisk, schedule.LoseNode, schedule.Reassign, schedule.DrainNode, schedule.Decommission)
+	}}
+)
+
 // subjects has the subject of each oracle that has one. Those of package checker stand here, because that package knows
 // no schedules.
 var subjects = map[string]Subject{
@@ -47,6 +54,20 @@ var subjects = map[string]Subject{
 	checker.GroupProgress:    ConsumerGroups,
 	checker.Rest:             Quiescing,
 	checker.DamageRepaired:   DamagedDisks,
+	checker.ReplicasEqual:    replicated,
+	checker.GroupState:       replicated,
+	checker.ISRAccuracy:      replicated,
+	checker.FencedSpeaks:     losingReplicas,
+	checker.SnapshotSafety:   losingReplicas,
+	checker.Membership:       losingReplicas,
+	checker.RecoveredState: {"runs that restart nodes", func(s *schedule.Schedule) bool {
+		return s.Restart != "" || HasFault(s, schedule.Crash, schedule.PowerLoss, schedule.Stop)
+	}},
+	checker.ProducerOrder:  {"runs with idempotent producers", func(s *schedule.Schedule) bool { return s.Workload.Producers > 0 }},
+	checker.JournalBounded: {"runs with a small limit for journals", func(s *schedule.Schedule) bool { return s.Engine.JournalMaxBytes > 0 }},
+	checker.Retention: {"runs that delete records", func(s *schedule.Schedule) bool {
+		return s.Engine.RetentionBytes > 0 || s.Engine.RetentionNs > 0 || s.Workload.DeletesPerMinute > 0
+	}},
 }
 
 // Declare is checker.Declare for an oracle that has a subject.
