@@ -67,6 +67,6 @@ bench *ARGS='./...':
     go test -run '^$' -bench . -benchmem {{ARGS}}
     go run ./cmd/sim bench
 
-# Everything, as CI does: just ci, or just ci lint race
+# What CI runs for a change: just ci. Some steps: just ci lint race. Everything: just ci --long
 ci *STEPS:
     .ci/run {{STEPS}}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var repository = os.DirFS("../..")
+
+func TestStepsOfAChange(t *testing.T) {
+	for file, want := range map[string]string{
+		"README.md":                     "",
+		"sim/cluster/cluster.go":        "",
+		"deploy/package/postinst":       "deploy",
+		"deploy/monitoring/alerts.yaml": "monitoring",
+		"deploy/packaged":               "",
+		"test/rivals/page_test.go":      "performance",
+		"engine/kafka/fetch.go":         "clients upgrades",
+		"engine/kafka/fetch_test.go":    "",
+		"internal/bubble/patch.go":      "examples newest-go",
+	} {
+		var got []string
+		for _, s := range steps {
+			if needed, _ := s.neededBy(change{files: []string{"LICENSE", file}}); needed {
+				got = append(got, s.name)
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s needs the steps %q, want %q", file, got, want)
+		}
+	}
+	for _, s := range steps {
+		if needed, _ := s.neededBy(change{unknown: true}); !needed {
+			t.Errorf("%s is left out although the change is not known", s.name)
+		}
+	}
+}
+
+// TestPatternsMatchFiles fails if files have moved, so that a step would silently stop running for them.
+func TestPatternsMatchFiles(t *testing.T) {
+	for _, s := range steps {
+		for _, pattern := range slices.Concat(s.own, s.code) {
+			glob := pattern
+			if strings.HasSuffix(glob, "/") {
+				glob += "*"
+			}
+			if files, err := fs.Glob(repository, glob); len(files) == 0 {
+				t.Errorf("step %s: no file matches %s (%v); correct it in steps.go", s.name, pattern, err)
+			}
+		}
+	}
+}
+
+func TestReadBugs(t *testing.T) {
+	bugs, err := readBugs(repository)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range bugs {
+		for _, file := range b.patched {
+			if _, err := fs.Stat(repository, file); err != nil && !strings.HasPrefix(file, "go.etcd.io/") {
+				t.Errorf("%s: %v", b.patch, err)
+			}
+		}
+	}
+	if !slices.ContainsFunc(bugs, func(b bug) bool { return b.id == "B01" }) {
+		t.Errorf("B01 is not among the %d bugs", len(bugs))
+	}
+}
+
+func TestChooseBugs(t *testing.T) {
+	var bugs []bug
+	for i := range 100 {
+		file := "quiet.go"
+		if i < 50 {
+			file = "busy.go"
+		}
+		bugs = append(bugs, bug{id: fmt.Sprint(i), patch: fmt.Sprint(i, ".patch"), patched: []string{file, fmt.Sprint(i, ".go")}})
+	}
+	for name, test := range map[string]struct {
+		change change
+		count  int
+		always []string
+	}{
+		"nothing": {change{}, sampled, nil},
+		"small":   {change{files: []string{"7.go", "70.patch"}}, 2 + sampled, []string{"7", "70"}},
+		"large":   {change{files: []string{"busy.go", "70.patch"}}, mostTouched + sampled, []string{"70"}},
+		"unknown": {change{unknown: true}, mostTouched, nil},
+	} {
+		turns := map[string]int{}
+		const commits = 300
+		for head := range commits {
+			test.change.head = fmt.Sprint(head, ":")
+			ids, reason := chooseBugs(bugs, test.change)
+			if len(ids) != test.count {
+				t.Fatalf("%s: %s, want %d", name, reason, test.count)
+			}
+			for _, id := range ids {
+				turns[id]++
+			}
+		}
+		if len(turns) != len(bugs) {
+			t.Errorf("%s: only %d bugs got a turn", name, len(turns))
+		}
+		for _, id := range test.always {
+			if turns[id] != commits {
+				t.Errorf("%s: bug %s ran for %d of %d commits", name, id, turns[id], commits)
+			}
+		}
+	}
+}

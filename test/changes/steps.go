@@ -1,0 +1,99 @@
+package main
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// step is a step of .ci/run that only runs if a change touches certain files. A pattern that ends with a slash
+// matches all files below that folder, and the others are patterns of path.Match.
+type step struct {
+	name string
+	own  []string // the step's own tests and data
+	code []string // code that is likely to break it; tests among these files do not count
+}
+
+// steps lists what is most likely to break each step, and not all that it depends on, which is nearly everything.
+// .ci/run --long finds the rest.
+var steps = []step{
+	{
+		name: "race",
+		own:  []string{"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/"},
+	},
+	{
+		name: "clients",
+		own:  []string{"test/clients/", "docs/clients.md"},
+		code: []string{"adapter/kafka/", "engine/kafka/"},
+	},
+	{
+		name: "performance",
+		own:  []string{"test/rivals/", "test/embedding/", "docs/performance.md", "go.mod"},
+		code: []string{"adapter/bench/", "cmd/adapter/bench*.go"},
+	},
+	{
+		name: "deploy",
+		own: []string{
+			"test/deploy/", "deploy/*.sh", "deploy/container/", "deploy/kubernetes/", "deploy/package/", "deploy/sweep/", "deploy/systemd/",
+		},
+	},
+	{
+		name: "monitoring",
+		own:  []string{"test/monitoring/", "deploy/monitoring/", "go.mod"},
+		code: []string{"adapter/metrics*.go"},
+	},
+	{
+		name: "examples",
+		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
+		code: []string{"simtest/", "internal/bubble/"},
+	},
+	{
+		name: "programs",
+		own:  []string{"files/", "go.mod"},
+		code: []string{"simtest/file*.go", "diskmodel/"},
+	},
+	{
+		name: "newest-go",
+		own:  []string{"internal/bubble/"},
+		code: []string{"simtest/build*.go"},
+	},
+	{
+		name: "upgrades",
+		own:  []string{"cmd/adapter/released*", "cmd/adapter/testdata/", "scripts/released.sh"},
+		code: []string{"*.go", "adapter/", "engine/", "internal/replicated/", "internal/stable/"},
+	},
+	{
+		name: "mutate",
+		own:  []string{"sim/*/mutate*.go", "sim/*/bisect*.go"},
+	},
+	{
+		name: "arm64",
+		own:  []string{"scripts/arm64.sh", "go.mod"},
+		code: []string{"sim/*.go"},
+	},
+	{
+		name: "page",
+		own:  []string{"internal/sim/page/", "adapter/console*", "internal/browser/"},
+		code: []string{"adapter/overview.go", "adapter/problems.go"},
+	},
+}
+
+// neededBy reports whether the step has to run for a change, and why or why not.
+func (s step) neededBy(c change) (needed bool, reason string) {
+	if c.unknown {
+		return true, "the change is not known"
+	}
+	for _, file := range c.files {
+		if matches(s.own, file) || matches(s.code, file) && !strings.HasSuffix(file, "_test.go") {
+			return true, "the change touches " + file
+		}
+	}
+	return false, "the change does not touch " + strings.Join(slices.Concat(s.own, s.code), " ")
+}
+
+func matches(patterns []string, file string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matched, _ := path.Match(pattern, file) // a test checks that each pattern matches a file
+		return matched || strings.HasSuffix(pattern, "/") && strings.HasPrefix(file, pattern)
+	})
+}
