@@ -68,8 +68,8 @@ func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 	for dir, code := range source {
 		for _, m := range regexp.MustCompile(`(\w+) += excuse\.Declare\(`).FindAllStringSubmatch(code, -1) {
 			declarations++
-			// The calls that apply an excuse take it as an argument after the oracle. A run may also wait for its limit.
-			if !regexp.MustCompile(`, (\w+\.)?` + m[1] + `[,)]|\b` + m[1] + `\.Limit\(`).MatchString(all) {
+			// The calls that apply an excuse take it as an argument. A run may also wait for its limit.
+			if !regexp.MustCompile(`(, |\()(\w+\.)?` + m[1] + `[,)]|\b` + m[1] + `\.Limit\(`).MatchString(all) {
 				t.Errorf("%s: the excuse %s is never applied", dir, m[1])
 			}
 		}

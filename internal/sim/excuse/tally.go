@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Tally applies excuses in one run, and counts the checks that they cost. The zero value is ready for use.
+// Tally applies excuses in one run, and counts the checks that they cost. The zero value is ready for use. A
+// nil Tally applies them without counting.
 type Tally struct {
 	costs []uint64 // for each pair of an excuse and one of its oracles
 }
@@ -37,6 +38,9 @@ func (t *Tally) cost(oracle string, e *Excuse) *uint64 {
 	i := slices.Index(e.Oracles, oracle)
 	if i < 0 {
 		panic("the excuse " + e.Name + " is not declared for the oracle " + oracle)
+	}
+	if t == nil {
+		return new(uint64)
 	}
 	if len(t.costs) < slots {
 		t.costs = append(t.costs, make([]uint64, slots-len(t.costs))...)

@@ -49,7 +49,6 @@ func RunScenario(sc Scenario, run Func, s schedule.Schedule, o Options) (*Result
 	return r, nil
 }
 
-
 // Only is a filter for the faults of a scenario. It returns a copy of the scenario that has only
 // faults of the given kinds, such as cluster.Crash and cluster.Partition. The copy has another name
 // and no Check.
@@ -64,4 +63,3 @@ func (s Scenario) Only(name string, kinds ...string) Scenario {
 	}
 	return s
 }
-

@@ -27,6 +27,7 @@ var (
 	KafkaClients   = Subject{"runs with Kafka clients", func(s *schedule.Schedule) bool { return s.Workload.KafkaClients > 0 }}
 	Transactions   = Subject{"runs with transactions", func(s *schedule.Schedule) bool { return s.Workload.TransactionalIDs > 0 }}
 	ConsumerGroups = Subject{"runs with consumer groups", func(s *schedule.Schedule) bool { return s.Workload.ConsumerGroups > 0 }}
+	Administration = Subject{"runs with an administrator", func(s *schedule.Schedule) bool { return s.Workload.AdminRequestsPerMinute > 0 }}
 	Quiescing      = Subject{"runs in which idle groups quiesce", func(s *schedule.Schedule) bool { return s.Engine.IdleNs > 0 }}
 	DamagedDisks   = Subject{"runs that damage disks", func(s *schedule.Schedule) bool {
 		return slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return schedule.KindOf(f.Kind).Damages })

@@ -11,10 +11,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/access"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
 // Oracle is the oracle for access rules.
-var Oracle = checker.Declare(checker.Oracle{
+var Oracle = runs.Declare(runs.Administration, checker.Oracle{
 	Name: "access-control", About: "nodes refuse exactly what the access rules forbid, and show a user nothing else",
 	Meaning: "A user could do or see something that the access rules forbid, or was refused something that they allow.",
 })

@@ -8,16 +8,35 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/quota"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
 // OracleQuotas is the oracle for quotas.
-var OracleQuotas = checker.Declare(checker.Oracle{
+var OracleQuotas = runs.Declare(runs.Administration, checker.Oracle{
 	Name: "quotas", About: "a client has to pause only if it exceeds a quota, and then until its average rate is allowed again",
 	Meaning: "A client was told to pause for no reason or for too long, or it could exceed its quota.",
 })
 
+var (
+	quotasChanged = excuse.Declare(excuse.Excuse{
+		Name: "quotas-changed", Oracles: []string{OracleQuotas},
+		When: "the client was busy before the quotas changed, which may or may not count", Until: "that use has left the average, after ten seconds",
+	})
+	recordsWithheld = excuse.Declare(excuse.Excuse{
+		Name: "records-withheld", Oracles: []string{OracleQuotas},
+		When: "a fetch has returned nothing, so records that were left out may count", Until: "the next request",
+	})
+	pauseRounded = excuse.Declare(excuse.Excuse{
+		Name: "pause-rounded", Oracles: []string{OracleQuotas}, When: "a pause differs only by rounding", For: 10 * time.Millisecond,
+	})
+)
+
 // Meter knows what clients have used on a node, and how long each of them must pause.
 type Meter struct {
+	// Excuses counts what the meter tolerates. It may be nil.
+	Excuses *excuse.Tally
+
 	uses    []use
 	quotas  []quota.Quota
 	changes int // how often the quotas have changed
@@ -59,24 +78,28 @@ func (m *Meter) Judge(now time.Duration, quotas []quota.Quota, user, client stri
 		if _, counts := used[k]; !counts || q == nil {
 			continue
 		}
-		// What was used before the quotas changed may not have counted.
-		certain, possible := int64(0), int64(0)
+		certain, earlier := int64(0), int64(0)
 		for _, u := range m.uses {
 			other := u.changes == m.changes && m.applies(k, u.user, u.client) != q
 			if other || q.PerUser && u.user != user || q.PerClient && u.client != client {
 				continue // the two clients do not share this quota
 			}
-			if possible += u.Used[k]; u.changes == m.changes {
+			if u.changes == m.changes {
 				certain += u.Used[k]
+			} else {
+				earlier += u.Used[k]
 			}
 		}
-		if k == quota.FetchedBytes && used[k] == 0 {
-			possible += q.Limits[k] / 1000 * int64(averaged/time.Second) // records that were left out of the response
+		possible := certain
+		if m.Excuses.Excuses(OracleQuotas, quotasChanged, earlier > 0) {
+			possible += earlier
+		}
+		if m.Excuses.Excuses(OracleQuotas, recordsWithheld, k == quota.FetchedBytes && used[k] == 0) {
+			possible += q.Limits[k] / 1000 * int64(averaged/time.Second)
 		}
 		least, most = max(least, mustPause(k, certain, q.Limits[k], now-windows)), max(most, mustPause(k, possible, q.Limits[k], now-windows))
 	}
-	const rounding = 10 * time.Millisecond
-	if pause < least-rounding || pause > most+rounding {
+	if off := max(least-pause, pause-most); off > 0 && !m.Excuses.Allows(OracleQuotas, pauseRounded, int64(off), 0) {
 		return fmt.Sprintf("client %q of user %q has to pause for %v, but its quotas demand %v to %v", client, user, pause, least, most)
 	}
 	return ""

@@ -114,18 +114,18 @@ func (c *coordinator) judge(r *request, answer kmsg.Response) {
 	if have == nil {
 		have = &groups.Group{ID: r.group}
 	}
-	problem := ""
+	problem, code := "", int16(0)
 	switch a := answer.(type) {
 	case *kmsg.JoinGroupResponse:
-		problem = c.joined(t, r, have, a)
+		problem, code = c.joined(t, r, have, a), a.ErrorCode
 	case *kmsg.SyncGroupResponse:
-		problem = c.synced(t, r.body.(*kmsg.SyncGroupRequest), have, a)
+		problem, code = c.synced(t, r.body.(*kmsg.SyncGroupRequest), have, a), a.ErrorCode
 	case *kmsg.HeartbeatResponse:
-		problem = c.beaten(t, r, have, a)
+		problem, code = c.beaten(t, r, have, a), a.ErrorCode
 	case *kmsg.LeaveGroupResponse:
-		problem = c.left(r, have, a)
+		problem, code = c.left(r, have, a), a.ErrorCode
 	case *kmsg.ConsumerGroupHeartbeatResponse:
-		problem = c.told(t, r, have, a)
+		problem, code = c.told(t, r, have, a), a.ErrorCode
 	case *kmsg.OffsetCommitResponse:
 		c.committed(t, r, have, a)
 		return
@@ -136,7 +136,9 @@ func (c *coordinator) judge(r *request, answer kmsg.Response) {
 	if problem != "" {
 		problem = fmt.Sprintf("node %d, %s: %s", c.node, kmsg.NameForKey(r.body.Key()), problem)
 	}
-	c.m.rule(checker.GroupOwnership, r.group, problem)
+	if problem != "" || !passing(code) {
+		c.m.rule(checker.GroupOwnership, r.group, problem)
+	}
 }
 
 // accepted is called when a member has got an answer that is not an error.
@@ -268,7 +270,7 @@ func (c *coordinator) left(r *request, have *groups.Group, a *kmsg.LeaveGroupRes
 		})
 		// The coordinator gives up the replication after about five seconds, or at once if it has no room for the entry. The
 		// member has left all the same.
-		if code == 0 && !gone && c.m.Local(c.node)-r.at < replicationTakes-time.Second && !c.m.Congested(c.node, c.m.homeOf(r.group).number) {
+		if code == 0 && !gone && !c.m.skips(unreplicatedLeave, c.m.Local(c.node)-r.at >= replicationTakes-time.Second || c.m.Congested(c.node, c.m.homeOf(r.group).number)) {
 			return fmt.Sprintf("%s%s has left, but this is not replicated", id, instance)
 		}
 		return ""

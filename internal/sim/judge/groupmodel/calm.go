@@ -20,21 +20,13 @@ type calm struct {
 	local  time.Duration // the same on the clock of the leader
 }
 
-const (
-	// replicationTakes is how long a coordinator waits for the replication of a change before it gives up.
-	replicationTakes = 5 * time.Second
-	// slack is how late a coordinator may do something in calm times: it needs time for its event loop, for the
-	// replication, and until the model looks again.
-	slack = 2 * time.Second
-)
-
 // Watch is called at regular times for each partition. The parameter `calm` says that the leader works, and that no
 // fault is in force.
 func (m *Model) Watch(partition int32, leader env.NodeID, calm bool) {
 	h := m.homes[partition]
 	c := h.at(leader)
 	switch {
-	case !calm || c == nil || c != h.coordinators[len(h.coordinators)-1]:
+	case m.skips(disturbed, !calm && len(h.groups) > 0), !calm, c == nil || c != h.coordinators[len(h.coordinators)-1]:
 		h.calm.from = 0
 		return
 	case h.calm.from == 0:
@@ -70,7 +62,7 @@ func (c *coordinator) unanswered(h *home, r *request) string {
 	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:
 		limit = max(limit, c.longestRebalance(h, r.group))
 	}
-	if waited := c.m.Local(c.node) - max(r.at, h.calm.local); waited > limit+slack {
+	if waited := c.m.Local(c.node) - max(r.at, h.calm.local); !c.m.allows(checker.GroupProgress, answerTime, waited, limit-replicationTakes) {
 		return fmt.Sprintf("node %d has not answered a request (%s) for %v, although it had to after %v", c.node, kmsg.NameForKey(r.body.Key()), waited, limit)
 	}
 	return ""
@@ -113,15 +105,22 @@ func (c *coordinator) stays(h *home, g *record) (who, problem string) {
 	if g.Consumers == nil {
 		return c.classicStays(h, t, g)
 	}
-	calm := h.calm.local + replicationTakes // what was proposed before may still fail
+	// What was proposed before the calm began may still fail.
+	overdue := func(since, timeout time.Duration) (time.Duration, bool) {
+		since = max(since, h.calm.local)
+		late := now - since - timeout
+		return late, c.m.overdue(checker.GroupProgress, removalTime, late, max(h.calm.local+replicationTakes-since, 0))
+	}
 	for _, s := range g.Consumers.Members {
 		e := t.member(s.ID)
-		if end := max(calm, e.asked, e.heard) + c.m.Session; now > end+slack {
-			return s.ID, fmt.Sprintf("member %s is still there %v after its session", s.ID, now-end)
+		if late, over := overdue(max(e.asked, e.heard), c.m.Session); over {
+			return s.ID, fmt.Sprintf("member %s is still there %v after its session", s.ID, late)
 		}
-		limit := time.Duration(s.RebalanceMs) * time.Millisecond
-		if end := max(calm, e.revoked) + limit; len(s.Revoking) > 0 && now > end+slack {
-			return s.ID, fmt.Sprintf("member %s still has partitions that it had to give up %v ago", s.ID, now-end)
+		if len(s.Revoking) == 0 {
+			continue
+		}
+		if late, over := overdue(e.revoked, time.Duration(s.RebalanceMs)*time.Millisecond); over {
+			return s.ID, fmt.Sprintf("member %s still has partitions that it had to give up %v ago", s.ID, late)
 		}
 	}
 	return "", ""
@@ -137,10 +136,11 @@ func (c *coordinator) classicStays(h *home, t *talk, g *record) (who, problem st
 			continue
 		}
 		end := max(h.calm.local, t.member(s.ID).asked, t.member(s.ID).heard) + time.Duration(s.SessionMs)*time.Millisecond
+		rebalances := time.Duration(0)
 		if t.newest > g.Generation || c.unrestSince(t, g.Group) < now {
-			end = max(end, t.abandoned(g.Generation)) + 3*c.longestRebalance(h, g.ID)
+			end, rebalances = max(end, t.abandoned(g.Generation)), 3*c.longestRebalance(h, g.ID)
 		}
-		if now > end+slack {
+		if c.m.overdue(checker.GroupProgress, removalTime, now-end, rebalances) {
 			return s.ID, fmt.Sprintf("member %s is still there %v after its session", s.ID, now-end)
 		}
 	}
@@ -162,9 +162,10 @@ func (t *talk) abandoned(stored int32) time.Duration {
 // After one session in calm, every member has sent a heartbeat or is gone, so the coordinator knows everything.
 func (m *Model) unassigned(h *home, g *record) string {
 	state := m.Cluster()
-	if g.Consumers == nil || len(g.Consumers.Members) == 0 || m.Now()-max(h.calm.from, m.topicsChanged()) < m.Session+replicationTakes+slack {
+	if g.Consumers == nil || len(g.Consumers.Members) == 0 || m.allows(checker.GroupProgress, assignmentTime, m.Now()-max(h.calm.from, m.topicsChanged()), m.Session) {
 		return ""
 	}
+	m.rule(checker.GroupProgress, g.ID, "")
 	sizes, alike := []int{}, true
 	for _, s := range g.Consumers.Members {
 		sizes = append(sizes, len(s.Target))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/groups"
 )
 
@@ -27,6 +28,7 @@ func (c *coordinator) told(t *talk, r *request, have *groups.Group, a *kmsg.Cons
 	e.instance = text(q.InstanceID)
 	// Another heartbeat that was answered first may have raised the epoch, too. As in Kafka, only the last two are valid.
 	overtaken := s != nil && s.Previous > q.MemberEpoch && slices.Contains(e.told, s.Previous)
+	others := c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true })
 	e.told = slices.Compact(append(e.told, a.MemberEpoch))
 	switch {
 	case s == nil:
@@ -35,14 +37,14 @@ func (c *coordinator) told(t *talk, r *request, have *groups.Group, a *kmsg.Cons
 		return fmt.Sprintf("member %s gets epoch %d, but epoch %d is replicated", id, a.MemberEpoch, s.Epoch)
 	case a.MemberEpoch == s.Epoch && a.Assignment != nil && !slices.Equal(assigned(a), s.Assigned):
 		return fmt.Sprintf("member %s gets the partitions %v, but %v are replicated", id, assigned(a), s.Assigned)
-	case forgetsEpoch(r, q, s) && !overtaken && !c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true }):
+	case forgetsEpoch(r, q, s) && !c.m.Excuses.Excuses(checker.GroupOwnership, overlapping, overtaken || others):
 		return fmt.Sprintf("member %s gets epoch %d, and would be fenced with epoch %d if this answer were lost", id, s.Epoch, q.MemberEpoch)
 	case a.Assignment == nil && len(s.Assigned) > 0 && full(q):
 		return fmt.Sprintf("member %s is not told its partitions, although its heartbeat has all fields", id)
-	case !says(s, q) && !c.heartbeats(r.group, id, func(*request, *kmsg.ConsumerGroupHeartbeatRequest) bool { return true }):
+	case !says(s, q) && !c.m.Excuses.Excuses(checker.GroupOwnership, overlapping, others):
 		return fmt.Sprintf("what member %s has said about itself is not replicated", id)
 	}
-	return behind(r, s, have)
+	return c.behind(r, s, have)
 }
 
 // forgetsEpoch reports whether a heartbeat has raised the epoch of a member, and the one before is not valid any more.
@@ -79,8 +81,8 @@ func says(s *groups.Consumer, q *kmsg.ConsumerGroupHeartbeatRequest) bool {
 
 // behind checks that a heartbeat has brought its member as close to the target assignment as was possible. The
 // check needs that the group had the same epoch before and after the heartbeat.
-func behind(r *request, s *groups.Consumer, have *groups.Group) string {
-	if r.before == nil || r.before.Consumers == nil || r.before.Generation != have.Generation {
+func (c *coordinator) behind(r *request, s *groups.Consumer, have *groups.Group) string {
+	if r.before == nil || r.before.Consumers == nil || c.m.Excuses.Excuses(checker.GroupOwnership, overlapping, r.before.Generation != have.Generation) {
 		return ""
 	}
 	was := r.before.Consumers.Find(s.ID)

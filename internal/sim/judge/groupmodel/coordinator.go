@@ -76,7 +76,7 @@ func (c *coordinator) eachWaiting(h *home, f func(*request)) {
 // Ended is called when the process of a node has ended. Its requests get no answers any more, but what they
 // have caused may still be in the log.
 func (m *Model) Ended(node env.NodeID) {
-	m.pending = slices.DeleteFunc(m.pending, func(r *request) bool { return r.ended && m.Now()-r.trueAt > 2*time.Minute })
+	m.pending = slices.DeleteFunc(m.pending, func(r *request) bool { return r.ended && m.Now()-r.trueAt > time.Duration(failedChange.Limit(0)) })
 	for _, r := range m.pending {
 		r.ended = r.ended || r.node == node
 	}

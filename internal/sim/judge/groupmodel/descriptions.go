@@ -104,8 +104,8 @@ func (m *Model) classic(node env.NodeID, a *kmsg.DescribeGroupsResponseGroup) st
 		return ""
 	case a.State == "Dead":
 		return "it is described as dead, but exists"
-	case a.State != "Stable":
-		return "" // what a rebalance has changed is not replicated yet
+	case m.Excuses.Excuses(checker.GroupOwnership, rebalancing, a.State != "Stable"):
+		return ""
 	case have == nil:
 		return "it is described as stable, but does not exist"
 	}

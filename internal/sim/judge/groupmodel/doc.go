@@ -14,6 +14,7 @@
 //	consumer.go      answers to members of the consumer protocol (KIP-848)
 //	descriptions.go  what clients learn about groups and their offsets
 //	calm.go          what must happen in time
+//	excuses.go       the time limits, and what the model does not judge
 //
 // # What may differ
 //

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 )
 
 // World is what the model sees of a simulated cluster.
@@ -35,6 +36,8 @@ type World struct {
 	ClockErrors func() (early, late time.Duration)
 	// Rule counts a check of an oracle. If the check has found a problem, Rule reports a violation.
 	Rule func(oracle, problem string)
+	// Excuses counts the checks that the model skips. It may be nil.
+	Excuses *excuse.Tally
 
 	Session   time.Duration // session timeout of the consumer protocol
 	Retention time.Duration // how long offsets stay after their last use
@@ -95,14 +98,13 @@ func (m *Model) rule(oracle, group, problem string) {
 	m.Rule(oracle, problem)
 }
 
-// lasting is like rule, for a problem that the model would find again and again. It reports the problem once.
+// lasting reports a problem once that the model would find again and again. A look that finds nothing overdue could
+// not have failed, so it does not count as a check.
 func (m *Model) lasting(oracle, group, who, problem string) {
-	if key := oracle + group + who; problem != "" && m.shown[key] {
-		problem = ""
-	} else if problem != "" {
+	if key := oracle + group + who; problem != "" && !m.shown[key] {
 		m.shown[key] = true
+		m.rule(oracle, group, problem)
 	}
-	m.rule(oracle, group, problem)
 }
 
 // Applied is called when a replica of a partition has applied an entry that was proposed in the given term.
@@ -152,7 +154,7 @@ func (m *Model) changed(h *home, c *coordinator, id string, was *record, now *gr
 	if members(next.Group) == 0 && (members(before.Group) > 0 || next.EmptySinceMs != before.EmptySinceMs) {
 		next.emptied = m.Now()
 	}
-	if c != nil {
+	if !m.skips(coordinatorUnseen, c == nil) {
 		t := c.talk(id)
 		if now != nil && now.Generation < before.Generation {
 			m.rule(checker.GroupOwnership, id, fmt.Sprintf("its generation goes back from %d to %d", before.Generation, now.Generation))

@@ -92,40 +92,41 @@ func (m *Model) vanishes(h *home, c *coordinator, g *record, o *groups.Offset) s
 		used = by.trueAt
 	}
 	if o.ExpiresMs == 0 {
-		used = max(used, g.lastUse(m.Now()))
+		used = max(used, m.lastUse(g))
 	} else if by != nil && by.keep >= 0 {
 		keep = by.keep
 	}
-	early, _ := m.ClockErrors()
 	switch age := m.Now() - used; {
 	case members(g.Group) > 0 && reads(g.Group, o.Topic):
 		return fmt.Sprintf("the offset %d (%s) of %s/%d is removed, although members read the topic", o.Offset, o.Metadata, o.Topic, o.Partition)
-	case age+early < keep:
+	case m.tooEarly(keep - age):
 		return fmt.Sprintf("the offset %d (%s) of %s/%d is removed %v after its last use, not after %v", o.Offset, o.Metadata, o.Topic, o.Partition, age, keep)
 	}
 	return ""
 }
 
-// lateRemoval is how long the replication of a removal may take while the disks of a majority stand still.
-const lateRemoval = 20 * time.Second
+// tooEarly reports whether wrong clocks cannot explain that something expires so much before its time.
+func (m *Model) tooEarly(by time.Duration) bool {
+	early, _ := m.ClockErrors()
+	return m.overdue(checker.CommittedOffsets, earlyExpiry, by, early)
+}
 
 // lastUse returns when members last used the group before the coordinator may have decided to remove something.
-func (r *record) lastUse(now time.Duration) (last time.Duration) {
-	for _, at := range r.uses {
-		if at <= now-lateRemoval {
-			last = at
+func (m *Model) lastUse(r *record) time.Duration {
+	for _, at := range slices.Backward(r.uses) {
+		if !m.allows(checker.CommittedOffsets, lateRemoval, m.Now()-at, 0) {
+			return at
 		}
 	}
-	return last
+	return 0
 }
 
 // judgeDeletion judges that a whole group was deleted.
 func (m *Model) judgeDeletion(c *coordinator, was *record) {
 	problem := ""
-	early, _ := m.ClockErrors()
 	asked := slices.ContainsFunc(m.pending, func(r *request) bool { return r.node == c.node && deletes(r.body, was.ID, nil) })
 	own := slices.ContainsFunc(was.Offsets, func(o groups.Offset) bool { return o.ExpiresMs != 0 })
-	if age := m.Now() - was.lastUse(m.Now()); !asked && !own && age+early < m.Retention {
+	if age := m.Now() - m.lastUse(was); !asked && !own && m.tooEarly(m.Retention-age) {
 		problem = fmt.Sprintf("it is deleted %v after its last use, although nobody has asked for that", age)
 	}
 	m.rule(checker.CommittedOffsets, was.ID, problem)
@@ -166,15 +167,13 @@ func subscribes(s *groups.Consumer, topic string) bool {
 // overdueOffset returns an offset that should have been removed, or "". The group has had the same coordinator
 // since `calm`.
 func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, problem string) {
-	if members(g.Group) == 0 && m.forms(g, calm) {
-		return "", ""
-	}
+	joining := members(g.Group) == 0 && m.forms(g, calm) || members(g.Group) > 0 && g.Consumers == nil // they may add topics
 	_, delay := m.ClockErrors()
 	for i := range g.Offsets {
 		o := &g.Offsets[i]
 		by := h.find(g.ID, o)
-		if by == nil || members(g.Group) > 0 && (g.Consumers == nil || reads(g.Group, o.Topic)) {
-			continue // members of the classic protocol may be rebalancing, and add topics
+		if by == nil || members(g.Group) > 0 && g.Consumers != nil && reads(g.Group, o.Topic) {
+			continue
 		}
 		used, keep := cmp.Or(by.stored, m.Now()), m.Retention
 		if o.ExpiresMs != 0 && by.keep >= 0 {
@@ -182,8 +181,12 @@ func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, prob
 		} else {
 			used = max(used, g.emptied)
 		}
-		if late := m.Now() - max(used+keep+delay, calm) - expiryTakes; late > 0 {
-			return fmt.Sprintf("%s/%d", o.Topic, o.Partition), fmt.Sprintf("the offset of %s/%d is still there %v after it had to be removed", o.Topic, o.Partition, late+expiryTakes)
+		due := max(used+keep, calm)
+		if m.Now() <= due || m.Excuses.Excuses(checker.CommittedOffsets, rebalancing, joining) {
+			continue
+		}
+		if late := m.Now() - due; !m.allows(checker.CommittedOffsets, expiryTime, late, max(used+keep+delay-due, 0)) {
+			return fmt.Sprintf("%s/%d", o.Topic, o.Partition), fmt.Sprintf("the offset of %s/%d is still there %v after it had to be removed", o.Topic, o.Partition, late)
 		}
 	}
 	return "", ""
@@ -198,10 +201,6 @@ func (m *Model) forms(g *record, calm time.Duration) bool {
 		return joins && r.group == g.ID && !r.ended
 	})
 }
-
-// expiryTakes is how late an offset may be removed. The coordinators of a simulated cluster look for old offsets
-// every second, and need the clocks of a majority, which nodes announce every two seconds.
-const expiryTakes = 10 * time.Second
 
 // topicOf returns the engine's number of a topic.
 func topicOf(id [16]byte) uint64 { return binary.BigEndian.Uint64(id[8:]) }
@@ -234,7 +233,9 @@ func (c *coordinator) committed(t *talk, r *request, have *groups.Group, a *kmsg
 			if problem != "" {
 				problem = fmt.Sprintf("the commit of offset %d (%s) of %s/%d by %q in generation %d: %s", one.offset, one.metadata, a.Topics[i].Topic, p.Partition, q.MemberID, q.Generation, problem)
 			}
-			c.m.rule(checker.CommittedOffsets, r.group, problem)
+			if !passing(p.ErrorCode) {
+				c.m.rule(checker.CommittedOffsets, r.group, problem)
+			}
 		}
 	}
 }
@@ -298,7 +299,8 @@ func (c *coordinator) must(t *talk, q *kmsg.OffsetCommitRequest, before, have *g
 	}
 	was, s := before.Consumers.Find(q.MemberID), have.Consumers.Find(q.MemberID)
 	doubts := groups.Code(code) == groups.UnknownMemberID || groups.Code(code) == groups.StaleMemberEpoch || groups.Code(code) == groups.IllegalGeneration
-	if doubts && was != nil && s != nil && was.Epoch == q.Generation && s.Epoch == q.Generation && t.member(s.ID).leaves == 0 && !c.changing(q.Group) {
+	if doubts && was != nil && s != nil && was.Epoch == q.Generation && s.Epoch == q.Generation && t.member(s.ID).leaves == 0 &&
+		!c.m.Excuses.Excuses(checker.CommittedOffsets, overlapping, c.changing(q.Group)) {
 		return fmt.Sprintf("it gets the error code %d, although the member is in this epoch", code)
 	}
 	return ""

@@ -27,7 +27,8 @@ func (p *Partition) certain(r *Record, asked *Moment) bool {
 
 // possible reports whether a record was in the log at some time since a moment.
 func (p *Partition) possible(r *Record, asked *Moment) bool {
-	return r.Offset >= asked.start && (r.removed == 0 || r.removed > asked.index || asked.Late || !p.exact)
+	return r.Offset >= asked.start && (r.removed == 0 || r.removed > asked.index ||
+		p.Excuses.Excuses(logAnswers, oldSegments, asked.Late) || p.Excuses.Excuses(logAnswers, partialCompaction, !p.exact))
 }
 
 // find returns the record with an offset, or nil.

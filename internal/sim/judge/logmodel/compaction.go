@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/lockstep-log/lockstep/checker"
 )
 
 // compaction is what the model knows about the compactions of a log.
@@ -41,7 +43,8 @@ func (p *Partition) WrongPlan(index uint64, keepsMs, minLagMs int64) string {
 	if c.index != index {
 		return ""
 	}
-	if largest, untimed := p.Largest(p.start, c.end); minLagMs > 0 && !untimed && largest != math.MinInt64 && largest > c.nowMs-minLagMs {
+	if largest, untimed := p.Largest(p.start, c.end); minLagMs > 0 && !p.Excuses.Excuses(checker.Compaction, untimedRecords, untimed) &&
+		largest != math.MinInt64 && largest > c.nowMs-minLagMs {
 		return fmt.Sprintf("a plan to compact the log up to %d, where a record is only %d ms old", c.end, c.nowMs-largest)
 	}
 	if c.deleted == 0 {
@@ -86,7 +89,7 @@ func (p *Partition) swap(index uint64, body []byte) (wrong string) {
 	}
 	p.cover = append(p.cover, covered{done.end, done.nowMs})
 	tombstones := p.remove(index, number(body[header:]), &done)
-	if !p.exact {
+	if p.Excuses.Excuses(logState, partialCompaction, !p.exact) {
 		return ""
 	}
 	if says := body[9] == 1; says != tombstones {
@@ -94,7 +97,7 @@ func (p *Partition) swap(index uint64, body []byte) (wrong string) {
 	}
 	for at := header; at < len(body); at += each {
 		base, end, says := number(body[at:]), number(body[at+8:]), number(body[at+24:])
-		if largest, untimed := p.Largest(base, end); says != largest && !untimed && largest != math.MinInt64 {
+		if largest, untimed := p.Largest(base, end); says != largest && largest != math.MinInt64 && !p.Excuses.Excuses(logState, untimedRecords, untimed) {
 			return fmt.Sprintf("a compacted segment from %d to %d whose largest timestamp is %d instead of %d", base, end-1, says, largest)
 		}
 	}
@@ -160,7 +163,7 @@ func (p *Partition) Leaves(from int64, batches []byte) string {
 		switch {
 		case there && !found[0].same(&r):
 			return fmt.Sprintf("the record at offset %d has changed", r.Offset)
-		case there && r.removed != 0 && p.exact:
+		case there && r.removed != 0 && !p.Excuses.Excuses(checker.Compaction, partialCompaction, !p.exact):
 			return fmt.Sprintf("the record at offset %d with the key %q is still there, although the key has a newer one", r.Offset, r.Key)
 		case !there && r.removed == 0:
 			return fmt.Sprintf("the record at offset %d is gone, although it is the newest one with the key %q", r.Offset, r.Key)

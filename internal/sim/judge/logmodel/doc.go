@@ -14,6 +14,7 @@
 //	unreplicated.go  a partition with a single copy, which has no raft log
 //	compaction.go  which records compaction removes
 //	answers.go     what a node may answer to ListOffsets, OffsetForLeaderEpoch and Fetch
+//	excuses.go     what the model tolerates
 //
 // # What may differ
 //

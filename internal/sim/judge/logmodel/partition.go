@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 )
 
 // These say how many producers a log remembers if its settings do not: before and after it has first got
@@ -60,6 +62,9 @@ type epochStart struct {
 
 // Partition is the model. All fields have the state after the last command that Apply got.
 type Partition struct {
+	// Excuses counts what the model tolerates. It may be nil.
+	Excuses *excuse.Tally
+
 	reader   *Reader
 	settings Settings
 

@@ -52,8 +52,9 @@ func (u *Unreplicated) Trim(start int64) {
 // model forgets later batches, also in its producers. Of the times, only the first `told` ones have lasted. Recover
 // returns what is wrong with these numbers, or "".
 func (u *Unreplicated) Recover(start, end, told int64) string {
-	was, wasTold, commands := u.shown, false, u.commands
+	was, wasTold, commands, excuses := u.shown, false, u.commands, u.Excuses
 	*u.Partition, u.commands = *New(u.settings), nil
+	u.Excuses = excuses
 	for _, command := range commands {
 		switch {
 		case command[0] == timeCommand && u.told < told:
