@@ -1,0 +1,34 @@
+package options
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/cluster"
+)
+
+// set gives a value something other than its zero value.
+func set(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Struct:
+		set(v.Field(0))
+	case reflect.Func:
+		v.Set(reflect.MakeFunc(v.Type(), nil))
+	case reflect.Bool:
+		v.SetBool(true)
+	default:
+		v.SetInt(1)
+	}
+}
+
+func TestEveryOptionOfAToolIsConverted(t *testing.T) {
+	for field := range reflect.TypeFor[runs.Options]().Fields() {
+		var given runs.Options
+		set(reflect.ValueOf(&given).Elem().FieldByIndex(field.Index))
+		o := With(cluster.Options{NewWorkload: cluster.NewLogLoad}, given)
+		if reflect.ValueOf(OfTools(o)).FieldByIndex(field.Index).IsZero() || o.NewWorkload == nil {
+			t.Errorf("%s or the workload is lost", field.Name)
+		}
+	}
+}
