@@ -5,7 +5,8 @@
 // # Reading order
 //
 // Runs, sweeps, reports and shrinking work for any guest of the simulator, and their code is in internal/sim/explore.
-// This package offers them for the engine, and has the tools that only the engine needs.
+// This package offers them for the engine, and has the tools that only the engine needs. Many of its types are aliases;
+// `go doc ./internal/sim/explore Report` shows the fields and methods of one.
 //
 //   - What it offers of internal/sim/explore: registry.go, sweep.go, types.go, functions.go.
 //   - Planted bugs: patch.go, mutant.go and hunt.go.

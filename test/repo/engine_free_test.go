@@ -8,7 +8,7 @@ import (
 )
 
 // engineFree has the packages that work for any guest of the simulator. A program that uses only these must not
-// have to compile the engine. They are all in internal/sim.
+// have to compile the engine. They are all in internal/sim, like the world, which is checked with all packages below it.
 var engineFree = []string{"cli", "explore", "page", "perfetto", "runs", "schedule", "story", "timeline"}
 
 // ofTheEngine reports whether a package belongs to the engine, or to the libraries for Raft and for Kafka's protocol.
@@ -43,7 +43,7 @@ func engineImports(t *testing.T, packages ...string) (found []string) {
 }
 
 func TestWorldAndToolsAreFreeOfTheEngine(t *testing.T) {
-	var packages []string
+	packages := []string{module + "/internal/sim/world/..."}
 	for _, name := range engineFree {
 		packages = append(packages, "./internal/sim/"+name)
 	}

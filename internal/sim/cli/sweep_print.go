@@ -54,7 +54,9 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 		if f.probes == probesOn && len(r.Probes) > 0 {
 			printProbes(w, r)
 		}
-		printOracles(w, r, f.verbose)
+		if len(r.Oracles) > 0 {
+			printOracles(w, r, f.verbose)
+		}
 	case r.Programs:
 		printCounts(w, "Faults", r.Faults, f.verbose)
 	default:

@@ -205,7 +205,7 @@ type Matrix struct {
 
 // MatrixRow has the counts of a kind of fault, in the order of Matrix.Phases.
 type MatrixRow struct {
-	Family string // name of a cluster.FaultFamily; empty if this binary does not know the kind
+	Family string // group of similar kinds of faults; empty if this binary does not know the kind
 	Kind   string
 	Counts []ProbeCount
 }

@@ -43,7 +43,11 @@ func scriptedRun(s *cluster.Schedule) *Outcome {
 }
 
 func scriptedShrink() *Shrink {
-	return &Shrink{Pool: Pool{Command: scriptedCommand("yes"), Workers: 2, Budget: Budget{Wall: 300 * time.Millisecond, MemoryBytes: 1 << 30}}}
+	clients := func(n int) Edit { return func(s *cluster.Schedule) { Lower(&s.Workload.Clients, n) } }
+	return &Shrink{
+		Pool:  Pool{Command: scriptedCommand("yes"), Workers: 2, Budget: Budget{Wall: 300 * time.Millisecond, MemoryBytes: 1 << 30}},
+		Edits: Edits{Load: []Edit{clients(1), clients(2)}},
+	}
 }
 
 func scriptedFaults(seed uint64, kinds ...string) cluster.Schedule {

@@ -329,14 +329,11 @@ func TestTailKeepsStartAndEnd(t *testing.T) {
 }
 
 func TestScenariosAreLookedUp(t *testing.T) {
-	r := &Registry{Scenarios: []scenarios.Scenario{{Name: "first"}, {Name: "second"}}}
-	for name, want := range map[string]string{"": "first", "first": "first", "second": "second"} {
+	r := &Registry{Scenarios: []scenarios.Scenario{{Name: "first"}, {Name: "second"}}, Unlisted: []scenarios.Scenario{{Name: "hidden"}}}
+	for name, want := range map[string]string{"": "first", "first": "first", "second": "second", "hidden": "hidden"} {
 		if s, err := r.Lookup(name); err != nil || s.Name != want {
 			t.Errorf("%q: got %q, %v", name, s.Name, err)
 		}
-	}
-	if s, err := r.Lookup("bench-r2"); err != nil || s.Schedule(1).Partitions != 16 {
-		t.Errorf("the reference workload R2: %+v, %v", s, err)
 	}
 	if _, err := r.Lookup("third"); !errors.Is(err, ErrScenario) || !strings.Contains(err.Error(), "first, second") {
 		t.Errorf("got %v, want ErrScenario naming the known ones", err)

@@ -189,6 +189,17 @@ func TestProgramsHaveLanes(t *testing.T) {
 	}
 }
 
+// TestAnyGuestHasRequests checks that a client without a name is shown by its requests, and that each causes its answer.
+func TestAnyGuestHasRequests(t *testing.T) {
+	var r story.Recorder
+	r.Observe(cluster.Options{}).Observer.Attempt(&cluster.Attempt{Node: 1, SentNs: 1000, AnsweredNs: 2000, Request: "ping", Answered: "pong"})
+	s := r.Story(&cluster.Result{Names: cluster.Names{Machines: []string{"echo"}}})
+	_, d := packed(t, s, mostBytes)
+	if len(d.Events.At) != 2 || d.Events.Lane[1] != -1 || d.Texts[d.Events.Text[1]] != "gets an answer from echo: pong" || len(s.Events[1].Causes) != 1 {
+		t.Errorf("events %+v with the texts %q", d.Events, d.Texts)
+	}
+}
+
 func TestTheSameRunGivesTheSamePage(t *testing.T) {
 	p := &Page{Title: "a run", Story: failedRun()}
 	if !bytes.Equal(pageOf(t, p, mostBytes), pageOf(t, p, mostBytes)) {
