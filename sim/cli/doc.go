@@ -14,7 +14,7 @@
 //	2    bad usage, unreadable input, or sim shrink got a schedule that does not fail
 //	3    a run was not deterministic, or a replay differed from its recording
 //	4    nothing was proven: no operation succeeded, or a long sweep never
-//	     reached a required probe
+//	     reached a required probe or has an oracle that could rarely have failed
 //	130  interrupted before anything failed, or sim merge --shards found that
 //	     runs are missing
 //

@@ -49,7 +49,7 @@ func (f *sweepOutput) flags(c *cobra.Command) {
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this `FILE` at the end")
 	flags.StringVar(&f.markdown, "markdown", "", "write the report as a Markdown page to this `FILE` at the end")
 	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
-	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones: `on|off`")
+	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
 	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
 	flags.BoolVar(&f.verbose, "verbose", false, "also list the probes, faults, counters and oracles that did not occur")
 }
@@ -102,7 +102,10 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"Probes: a sweep of 200 or more runs lists the probes it reached, those it reached in\n" +
 			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
 			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
-			"shows which ones are required.",
+			"shows which ones are required.\n\n" +
+			"Oracles: the report says for each oracle in how many of the runs with its subject it\n" +
+			"could have failed, and which excuses cost most. If that is clearly less than half in\n" +
+			"200 or more seeds of mixed, the exit code is 4, too.",
 		Example: "  sim sweep --seeds 1..2000 --report out/sweep.json\n" +
 			"  sim sweep --seeds 1..200 --scenario all --junit out/junit.xml\n" +
 			"  sim sweep --time 10m --shard 0/4 --report out/shard-0.json",
@@ -172,18 +175,24 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 	}
 	code := sweepCode(report, missed, f.whole || c.Context().Err() != nil)
 	if code == NothingProven && len(missed) > 0 {
-		return &exit{code, fmt.Errorf("%s: required probes never reached: %s", c.Name(), strings.Join(missed, ", "))}
+		return &exit{code, fmt.Errorf("%s: %s", c.Name(), strings.Join(missed, "; "))}
 	}
 	return ExitWith(code)
 }
 
-// missed returns the rare situations that should have occurred in the sweep but did not (see
-// runs.Probe.Required). It returns none if the registry says that they are optional.
-func (f *sweepOutput) missed(r *explore.Registry, report *explore.Report) []string {
+// missed says what a sweep should have tested but did not: rare situations (see runs.Probe.Required), and oracles that
+// could rarely have failed. It returns nothing if the registry says that probes are optional.
+func (f *sweepOutput) missed(r *explore.Registry, report *explore.Report) (problems []string) {
 	if f.probes != probesOn || r.ProbesOptional {
 		return nil
 	}
-	return report.Missed()
+	if probes := report.Missed(); len(probes) > 0 {
+		problems = append(problems, "required probes never reached: "+strings.Join(probes, ", "))
+	}
+	if weak := report.Weak(); len(weak) > 0 {
+		problems = append(problems, "oracles that could fail in fewer than half of the runs with their subject: "+strings.Join(weak, ", "))
+	}
+	return problems
 }
 
 // sweepCode returns the exit code for a report. If the parameter `whole` is true, an incomplete

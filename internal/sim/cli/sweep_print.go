@@ -19,8 +19,7 @@ const (
 	shownMessage  = 120 // maximum length of a message, in characters
 )
 
-// printSweep prints a report. The parameter "missed" has the rare situations that should have
-// occurred but did not (see runs.Probe.Required).
+// printSweep prints a report. The parameter "missed" says what the sweep should have tested but did not.
 func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string) {
 	t := NewTable(w, "Sweep")
 	t.Row("runs", r.RunsText())
@@ -161,20 +160,32 @@ func printCounts[N int | uint64](w io.Writer, title string, counts map[string]N,
 }
 
 // printOracles prints the verdicts of the oracles. Unless `all` is true, oracles that had nothing to
-// check are only listed by name, on a separate line.
+// check and no run with their subject are only listed by name, on a separate line.
 func printOracles(w io.Writer, r *explore.Report, all bool) {
 	t := NewTable(w, "Oracles")
 	var idle []string
 	for _, v := range r.Oracles {
-		if v.Checked == 0 && v.Violations == 0 && !all {
+		if v.Checked == 0 && v.Violations == 0 && r.ChancesOf(v.Name).Runs == 0 && !all {
 			idle = append(idle, v.Name)
 			continue
 		}
-		t.Row(v.Name, v.Text(), v.CheckedText())
+		if share := r.ShareText(v.Name); share != "" {
+			t.Row(v.Name, v.Text(), "could have failed in "+share, v.CheckedText())
+		} else {
+			t.Row(v.Name, v.Text(), v.CheckedText())
+		}
 	}
 	t.End()
 	if len(idle) > 0 {
 		fmt.Fprintf(w, "Not exercised: %s\n\n", strings.Join(idle, ", "))
+	}
+	if head, rows := r.Costliest(); len(rows) > 0 {
+		t = NewTable(w, explore.CostliestTitle)
+		t.Row(head...)
+		for _, row := range rows {
+			t.Row(row...)
+		}
+		t.End()
 	}
 }
 

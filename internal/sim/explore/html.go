@@ -35,6 +35,12 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		p.Columns, p.Families = r.heatmap()
 		p.Curve = newCurve(r.Discoveries(), r.Seeds)
 	}
+	if len(r.Shares) > 0 {
+		oracles, excuses := plainTable{Title: "Oracles"}, plainTable{Title: CostliestTitle}
+		oracles.Head, oracles.Rows = r.oracleTable()
+		excuses.Head, excuses.Rows = r.Costliest()
+		p.Tables = []plainTable{oracles, excuses}
+	}
 	return sweepPage.Execute(w, p)
 }
 
@@ -59,6 +65,14 @@ type sweepView struct {
 	Probes        []probeGroup
 	TargetColumns []string
 	Targets       [][]string
+	Tables        []plainTable
+}
+
+// plainTable is a table of texts.
+type plainTable struct {
+	Title string
+	Head  []string
+	Rows  [][]string
 }
 
 // tile is a large number with an explanation.

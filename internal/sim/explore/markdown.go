@@ -172,11 +172,10 @@ func (p *Markdown) explored(r *Report) {
 }
 
 func (p *Markdown) oracles(r *Report) {
-	var rows [][]string
-	for _, v := range r.Oracles {
-		rows = append(rows, []string{v.Name, thousands(v.Checked), fmt.Sprint(v.Violations)})
-	}
-	p.table("Oracles", []string{"oracle", "checked", "violations"}, rows)
+	head, rows := r.oracleTable()
+	p.table("Oracles", head, rows)
+	head, rows = r.Costliest()
+	p.table(CostliestTitle, head, rows)
 }
 
 func (p *Markdown) probes(r *Report) {

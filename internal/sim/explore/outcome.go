@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
@@ -28,15 +29,15 @@ const (
 )
 
 var (
-	_ = checker.Declare(checker.Oracle{
+	_ = runs.Declare(runs.Unmeasured, checker.Oracle{
 		Name: Memory, About: "a run does not exceed its memory limit (sweep --worker-memory)",
 		Meaning: "The run needed too much memory.",
 	})
-	_ = checker.Declare(checker.Oracle{
+	_ = runs.Declare(runs.Unmeasured, checker.Oracle{
 		Name: Nondeterminism, About: "the same schedule gives the same hash when it is repeated (run --repeat, sweep --audit)",
 		Meaning: "Two runs of the same schedule were different.",
 	})
-	_ = checker.Declare(checker.Oracle{
+	_ = runs.Declare(runs.Unmeasured, checker.Oracle{
 		Name: NothingProven, About: "at least one operation succeeded",
 		Meaning: "No operation succeeded, so the run has proven nothing.",
 	})
@@ -73,6 +74,9 @@ type Outcome struct {
 	Oracles   []Verdict         `json:"oracles"`
 	Counters  map[string]uint64 `json:"counters"`
 	Probes    map[string]uint64 `json:"probes,omitempty"` // how often each runs.Probe occurred
+	// Concerned names the oracles whose subject the run has, and Excused says how many checks each excuse has cost.
+	Concerned []string      `json:"concerned,omitempty"`
+	Excused   []excuse.Cost `json:"excused,omitempty"`
 	// Struck says how often each kind of fault struck groups in each protocol phase. If a fault struck
 	// groups in several phases, it counts once for each of these phases.
 	Struck   map[string]map[string]uint64 `json:"struck,omitempty"`
@@ -158,6 +162,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Seed: r.Seed, Scenario: r.Scenario, Hash: Hash(r.Hash), Passed: r.Passed, Violations: []Violation{}, Unrecoverable: r.Unrecoverable, Unproven: r.Unproven,
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
+		Concerned: r.Concerned, Excused: r.Excused,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs),
 			DataLoss: r.Metrics.DataLoss,

@@ -79,12 +79,17 @@ func (r *Report) Rare(name string) bool {
 	return n > 0 && n*100 < r.Seeds
 }
 
+// gated reports whether the sweep is complete, and has enough seeds of gateScenario to demand something of them.
+func (r *Report) gated() bool {
+	return r.Complete && slices.Contains(r.Scenarios, gateScenario) && r.wanted() >= gateSeeds
+}
+
 // Missed returns the situations that should have occurred in the sweep but did not (see
 // runs.Probe.Required), in the order of their declaration. It returns none if the sweep is not
 // complete or has fewer than gateSeeds seeds of gateScenario, because situations may then be
 // missing by chance.
 func (r *Report) Missed() []string {
-	if !r.Complete || !slices.Contains(r.Scenarios, gateScenario) || r.wanted() < gateSeeds {
+	if !r.gated() {
 		return nil
 	}
 	var missed []string

@@ -70,7 +70,9 @@ type Report struct {
 	// Explored is computed from Probes and Struck whenever the report is saved.
 	Explored *Exploration `json:"explored,omitempty"`
 
-	Oracles []Verdict    `json:"oracles"`
+	Oracles []Verdict `json:"oracles"`
+	// Shares says for each oracle, by name, how often it could have failed. Reports of older versions do not have it.
+	Shares  []Share      `json:"shares,omitempty"`
 	Metrics SweepMetrics `json:"metrics"`
 	// Targets compares the metrics with their targets. Reports of older versions have none.
 	Targets []Target `json:"targets,omitempty"`
@@ -169,7 +171,7 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 	}
 	r.addCounts(&Report{
 		Programs: o.Programs, OwnGuest: o.OwnGuest, VirtualNs: o.VirtualNs, Events: o.Events, Elections: o.Elections, Ops: o.Ops,
-		Faults: o.Faults, Counters: o.Counters, Oracles: o.Oracles,
+		Faults: o.Faults, Counters: o.Counters, Oracles: o.Oracles, Shares: sharesOf(job, o),
 	})
 	r.addProbes(job, o.Probes)
 	for kind, phases := range o.Struck {
@@ -201,6 +203,9 @@ func (r *Report) addCounts(o *Report) {
 	}
 	for _, v := range o.Oracles {
 		r.addVerdict(v)
+	}
+	for i := range o.Shares {
+		r.addShare(&o.Shares[i])
 	}
 }
 
@@ -298,7 +303,7 @@ func (r *Report) check() error {
 	if err := r.Metrics.check(); err != nil {
 		return err
 	}
-	if err := errors.Join(r.checkTargets(), r.checkMerged()); err != nil {
+	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares()); err != nil {
 		return err
 	}
 	if err := r.Done.check(r.Shard.Count(r.From, r.To) * uint64(len(r.Scenarios))); err != nil {
