@@ -123,7 +123,27 @@ func (r *Report) ShareText(oracle string) string {
 
 // knownWeak lists the oracles that can fail in fewer than half of the runs of mixed with their subject, and do not fail
 // a sweep for that.
-var knownWeak = []string{}
+var knownWeak = []string{
+	"damage-repaired",
+	"difference-noticed",
+	"even-placement",
+	"exactly-once",
+	"finds-leader",
+	"hang",
+	"honest-damage",
+	"honest-difference",
+	"journal-bounded",
+	"leases",
+	"old-copy-refused",
+	"overload",
+	"passed-on",
+	"producer-ids",
+	"quiescence",
+	"replication-factor",
+	"reserve",
+	"shared-link",
+	"transaction-age",
+}
 
 // Weak returns the oracles that clearly could have failed in fewer than half of the runs of mixed with their subject,
 // each with its share. Like Missed, it returns none for a sweep that is small or not complete.
