@@ -85,7 +85,7 @@ Each run of the [simulator](simulator.md) is judged by these checks. A violation
 Scenarios can have a check of their own, which has the scenario's name.
 
 The **subject** of an oracle is what a run must do to concern it. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
-Each [excuse](#excuses) has a name and an end. This page is written from their declarations in the code.
+Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](simulator.md#could-the-oracles-have-failed). This page is written from their declarations in the code.
 
 | oracle | what it promises | what a violation means | subject | excuses |
 |---|---|---|---|---|
