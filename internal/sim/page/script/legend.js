@@ -92,7 +92,8 @@ function fillLegend(app) {
   };
   sheet.replaceChildren();
   const programs = app.run.names;
-  for (const [text, paint] of samples) if (!programs || /^(fault|message|disk)/.test(text)) add(44, text, paint);
+  const ofAnyGuest = app.run.requests.size ? /^(fault|request|message|disk)/ : /^(fault|message|disk)/;
+  for (const [text, paint] of samples) if (!programs || ofAnyGuest.test(text)) add(44, text, paint);
   for (const [kind, text] of Object.entries(programs ? programMeanings : meanings)) add(44, text, (c) => sign(c, ink, kind, 22, 8));
   for (const [key, text] of Object.entries(keyHelp)) {
     const line = element("div");
