@@ -2,14 +2,18 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
-// The fault atlas is a set of rules for damage to disks. They allow no more damage than the
+// atlas is the fault atlas, a set of rules for damage to disks. They allow no more damage than the
 // protocol tolerates: in every raft group, fewer than half of the replicas may be damaged. If
 // Schedule.Managed is set, replicas move between machines, so only one machine may be damaged. The
 // rules do not limit crashes, power losses and network faults, because these do not destroy durable
@@ -19,28 +23,29 @@ import (
 // The rules assume that a partition does not get fewer replicas after the damage. So a schedule
 // must not reassign a partition to one or two nodes while one of these nodes has undetected damage.
 // The metadata group shrinks, too, when an operator takes nodes out of service: see mayLeave.
+type atlas struct{ c *Cluster }
 
-// allowsDamage reports whether a file on a host's disk may be damaged. An empty
-// name means the whole disk.
-func (c *Cluster) allowsDamage(h *host, name string) bool {
-	return c.schedule.Beyond || c.guests != nil || c.tolerates(h, name)
+// Allows reports whether a file on a machine's disk may be damaged. An empty name means the whole disk.
+func (at *atlas) Allows(m *world.Machine, name string) bool {
+	return at.c.Schedule.Beyond || at.tolerates(at.c.Hosts[m.ID-1], name)
 }
 
-// tolerates is like allowsDamage, but ignores Schedule.Beyond.
-func (c *Cluster) tolerates(h *host, name string) bool {
-	if c.schedule.Managed && !h.damage.any() && slices.ContainsFunc(c.hosts, func(o *host) bool { return o.damage.any() }) {
-		c.countWithheld()
+// tolerates is like Allows, but ignores Schedule.Beyond.
+func (at *atlas) tolerates(h *view.Host, name string) bool {
+	c := at.c
+	if c.Schedule.Managed && !h.Damage.Any() && slices.ContainsFunc(c.Hosts, func(o *view.Host) bool { return o.Damage.Any() }) {
+		at.countWithheld()
 		return false // replicas move between machines, so one group could get several damaged replicas
 	}
 	_, only := schedule.AreaOf(name)
-	if c.schedule.Managed && (only == 0 || only == metadataGroup) && c.mayVoteAlone(h) {
-		c.countWithheld()
+	if c.Schedule.Managed && (only == 0 || only == view.MetadataGroup) && at.mayVoteAlone(h) {
+		at.countWithheld()
 		return false
 	}
-	for _, g := range c.groups {
-		if g.unreplicated == nil && !g.deleted && (only == 0 || only == g.id) {
-			if !c.canLose(g, h) {
-				c.countWithheld()
+	for _, g := range c.Groups {
+		if g.Unreplicated == nil && !g.Deleted && (only == 0 || only == g.ID) {
+			if !at.canLose(g, h) {
+				at.countWithheld()
 				return false
 			}
 		}
@@ -48,9 +53,9 @@ func (c *Cluster) tolerates(h *host, name string) bool {
 	return true
 }
 
-func (c *Cluster) countWithheld() {
-	c.count.withheld++
-	c.probes.Reach(probes.DamageWithheld)
+func (at *atlas) countWithheld() {
+	at.c.count.withheld++
+	at.c.probes.Reach(probes.DamageWithheld)
 }
 
 // canLose reports whether a fault is allowed to damage the host's replica of a group. The condition
@@ -58,14 +63,14 @@ func (c *Cluster) countWithheld() {
 // the condition applies to the old voters and to the new ones. If the partition is moving, the
 // condition also applies to the target nodes, as if they were voters already. A target node might
 // notice the damage only after it has become a voter.
-func (c *Cluster) canLose(g *group, h *host) bool {
-	return g.mostStay(hostsOf(g.members), h) && g.mostStay(hostsOf(g.outgoing), h) && g.mostStay(g.targets, h)
+func (at *atlas) canLose(g *view.Group, h *view.Host) bool {
+	return mostStay(g, hostsOf(g.Members), h) && mostStay(g, hostsOf(g.Outgoing), h) && mostStay(g, g.Targets, h)
 }
 
-func hostsOf(replicas []*replica) []*host {
-	hosts := make([]*host, len(replicas))
+func hostsOf(replicas []*view.Replica) []*view.Host {
+	hosts := make([]*view.Host, len(replicas))
 	for i, r := range replicas {
-		hosts[i] = r.host
+		hosts[i] = r.Host
 	}
 	return hosts
 }
@@ -73,31 +78,39 @@ func hostsOf(replicas []*replica) []*host {
 // mostStay reports whether a majority of the voters would stay undamaged if the host were damaged
 // now. If the host is not a voter, the result is true. New damage counts even if the host was
 // damaged before, because the host may have got a new, intact replica since then.
-func (g *group) mostStay(voters []*host, h *host) bool {
+func mostStay(g *view.Group, voters []*view.Host, h *view.Host) bool {
 	hurt := 1
 	for _, o := range voters {
-		if o != h && o.damage.affects(g.id) {
+		if o != h && o.Damage.Affects(g.ID) {
 			hurt++
 		}
 	}
 	return !slices.Contains(voters, h) || hurt <= (len(voters)-1)/2
 }
 
+// hidesDamage reports whether the disk has damage that may cost the node its vote in the metadata group.
+func hidesDamage(h *view.Host) bool {
+	return slices.ContainsFunc(h.Disk().Damaged(), func(d diskmodel.Damage) bool {
+		area, id := schedule.AreaOf(d.Name)
+		return area == AreaJournal || id == view.MetadataGroup
+	})
+}
+
 // mayLeave reports whether an operator may take a node out of service. If at most two nodes remain,
 // the metadata group gets a single voter. If the disk of this voter already has damage that was not
 // noticed yet, the group could be lost. So the result is false if a node that may become this voter
 // has such damage.
-func (c *Cluster) mayLeave(h *host) bool {
-	return c.schedule.Beyond || !slices.ContainsFunc(c.heirs(h), (*host).hidesDamage)
+func (at *atlas) mayLeave(h *view.Host) bool {
+	return at.c.Schedule.Beyond || !slices.ContainsFunc(at.heirs(h), hidesDamage)
 }
 
 // mayVoteAlone reports whether the host may soon become the only voter of the metadata group. There
 // are two cases: the group shrinks to one voter, or its only voter leaves and another node takes
-// its place. Until the host is the only voter, allowsDamage uses this function to protect the host
+// its place. Until the host is the only voter, Allows uses this function to protect the host
 // from damage. After that, canLose protects the host.
-func (c *Cluster) mayVoteAlone(h *host) bool {
-	heirs, voters := c.heirs(nil), c.groups[metadataGroup-1].members
-	stays := len(voters) == 1 && slices.Contains(c.remaining(nil), voters[0].host)
+func (at *atlas) mayVoteAlone(h *view.Host) bool {
+	heirs, voters := at.heirs(nil), at.c.Groups[view.MetadataGroup-1].Members
+	stays := len(voters) == 1 && slices.Contains(at.remaining(nil), voters[0].Host)
 	return !stays && slices.Contains(heirs, h)
 }
 
@@ -105,34 +118,134 @@ func (c *Cluster) mayVoteAlone(h *host) bool {
 // `leaver` is out of service. If more than two nodes remain in service, the group keeps several
 // voters, and the result is nil. If no node remains, the result is all nodes that may return to
 // service, because the first one that returns becomes the only voter.
-func (c *Cluster) heirs(leaver *host) []*host {
-	switch left := c.remaining(leaver); {
+func (at *atlas) heirs(leaver *view.Host) []*view.Host {
+	switch left := at.remaining(leaver); {
 	case len(left) > 2:
 		return nil
 	case len(left) > 0:
 		return left
 	}
-	return slices.DeleteFunc(slices.Clone(c.present()), func(h *host) bool { return h == leaver || h.leaving })
-}
-
-// hidesDamage reports whether the disk has damage that may cost the node its vote in the metadata group.
-func (h *host) hidesDamage() bool {
-	return slices.ContainsFunc(h.disk.Damaged(), func(d diskmodel.Damage) bool {
-		area, id := schedule.AreaOf(d.Name)
-		return area == AreaJournal || id == metadataGroup
-	})
+	return slices.DeleteFunc(slices.Clone(at.c.Present()), func(h *view.Host) bool { return h == leaver || h.Leaving })
 }
 
 // remaining returns the nodes of a managed cluster that are in service and that no operator is
 // taking out of service. It omits the host `leaver`, which may be nil.
-func (c *Cluster) remaining(leaver *host) []*host {
-	s := c.latest()
-	return slices.DeleteFunc(slices.Clone(c.present()), func(h *host) bool {
+func (at *atlas) remaining(leaver *view.Host) []*view.Host {
+	s := at.c.Latest()
+	return slices.DeleteFunc(slices.Clone(at.c.Present()), func(h *view.Host) bool {
 		active := true
 		if s != nil {
-			n, known := s.Node(h.id)
+			n, known := s.Node(h.ID)
 			active = !known || n.State == metadata.Active
 		}
-		return h == leaver || h.leaving || h.drains > 0 || !active
+		return h == leaver || h.Leaving || at.c.host(h.ID).drains > 0 || !active
 	})
+}
+
+// mayRetire reports whether an operator may take a node out of service. Lost nodes have to be removed first, because
+// the cluster may still count on them.
+func (at *atlas) mayRetire(h *view.Host) bool {
+	return at.mayLeave(h) && !slices.ContainsFunc(at.c.Present(), func(o *view.Host) bool { return o.LostNs() != 0 })
+}
+
+// mayBeLost reports whether a node may be lost for good now. Each group must keep a majority, also while it moves.
+// Nobody may be taking another node out of service, because that node may be needed then. Earlier damage must have
+// been repaired, because a group that is changing its members needs more of them.
+func (at *atlas) mayBeLost(h *view.Host) bool {
+	c := at.c
+	now := c.Now()
+	gone := func(o *view.Host) bool { return o == h || o.LostNs() == now }
+	s, left := c.newest(), slices.DeleteFunc(slices.Clone(c.Present()), gone)
+	if s == nil || h.Absent() || h.Leaving || h.Foreign() || len(left) < max(c.Schedule.MinISR, 2) || at.mayVoteAlone(h) || !at.mayLeave(h) ||
+		slices.ContainsFunc(left, func(o *view.Host) bool { return !slices.Contains(at.remaining(h), o) || o.Damage.Any() }) {
+		return false
+	}
+	lost := func(o *view.Host) bool { return o == h || o.LostNs() != 0 } // a node that was removed may still be a voter
+	return !slices.ContainsFunc(c.Groups, func(g *view.Group) bool {
+		all := append(hostsOf(g.Members), hostsOf(g.Outgoing)...)
+		if p := s.Partition(g.ID); p != nil {
+			for _, id := range p.Holders() {
+				all = append(all, c.Hosts[id-1])
+			}
+		}
+		if g.IsMetadata { // it may be growing, and give the next vote to a node whose loss it has not noticed yet
+			all = append(all, slices.DeleteFunc(slices.Clone(c.Present()), func(o *view.Host) bool { return !gone(o) })...)
+		}
+		slices.SortFunc(all, func(a, b *view.Host) int { return int(a.ID) - int(b.ID) })
+		return !g.Deleted && slices.ContainsFunc([][]*view.Host{all, hostsOf(g.Members), hostsOf(g.Outgoing), g.Targets}, func(set []*view.Host) bool { return !mostOf(set, lost) })
+	})
+}
+
+// mostOf reports whether more than half of the hosts remain. The list is sorted, or has no host twice.
+func mostOf(hosts []*view.Host, gone func(*view.Host) bool) bool {
+	hosts = slices.Compact(hosts)
+	lost := len(hosts) - len(slices.DeleteFunc(slices.Clone(hosts), gone))
+	return lost == 0 || 2*lost < len(hosts)
+}
+
+// mayGoBack reports whether the disk of a host may be copied now, or be restored from a copy. Only other nodes can
+// detect an old copy. So the host must have no log that it can serve without them, even with Schedule.Beyond.
+func (at *atlas) mayGoBack(h *view.Host) bool {
+	alone := func(g *view.Group) bool { return g.Unreplicated != nil && g.Members[0].Host == h }
+	return !h.Absent() && !h.Blank && !h.Foreign() && h.LostNs() == 0 && !h.Damage.Any() && !slices.ContainsFunc(at.c.Groups, alone) && at.tolerates(h, "")
+}
+
+// chooseCore chooses the nodes that are healed when the time for faults is over. Without
+// HealQuorum, these are all nodes. With HealQuorum, they are a random selection that still holds a
+// quorum of every group. Damaged replicas do not count towards a quorum. If a group has no quorum
+// without its damaged replicas, all nodes are healed. The selected nodes must also accept records
+// with correct timestamps. Nodes with wrong clocks may refuse such records (see canTellTime).
+func (at *atlas) chooseCore() []*view.Host {
+	c := at.c
+	core := slices.Clone(c.Present())
+	if c.Schedule.Heal != HealQuorum || !at.holdsQuorums(core) {
+		return core
+	}
+	draw := sim.NewRand(c.Schedule.Seed, "core", 0)
+	order := slices.Clone(core)
+	draw.Shuffle(len(order), func(i, k int) { order[i], order[k] = order[k], order[i] })
+	leave := 1 + draw.Pick(len(order))
+	for _, h := range order {
+		without := slices.DeleteFunc(slices.Clone(core), func(o *view.Host) bool { return o == h })
+		if leave > 0 && at.holdsQuorums(without) && at.canTellTime(without) {
+			core = without
+			leave--
+		}
+	}
+	return core
+}
+
+// holdsQuorums reports whether the nodes hold a quorum of undamaged replicas of
+// every raft group.
+func (at *atlas) holdsQuorums(nodes []*view.Host) bool {
+	for _, g := range at.c.Groups {
+		if g.Unreplicated == nil && !g.Deleted && undamaged(g, nodes) < g.Quorum() {
+			return false
+		}
+	}
+	return true
+}
+
+// canTellTime reports whether the nodes accept records with correct timestamps even if they receive
+// nothing from other nodes. The result is true if the nodes are a majority of the cluster, or if
+// the wall clock of at least one of them is not far behind. The reason: in a minority, a restarted
+// node compares timestamps with a single clock: of all clocks that the node knows, the one that is
+// furthest ahead (see engine/clocks). If even that clock is far behind, a correct timestamp seems
+// to be in the future. The node then refuses the record until it knows the clocks of a majority.
+func (at *atlas) canTellTime(nodes []*view.Host) bool {
+	now := at.c.Now()
+	return 2*len(nodes) > len(at.c.Present()) || slices.ContainsFunc(nodes, func(h *view.Host) bool {
+		return h.Clock().Wall(now) >= world.EpochNs+now-int64(time.Hour)/2
+	})
+}
+
+// undamaged returns how many undamaged replicas of the group are on the given nodes.
+func undamaged(g *view.Group, nodes []*view.Host) int {
+	n := 0
+	for _, r := range g.Members {
+		if slices.Contains(nodes, r.Host) && !r.Damaged() {
+			n++
+		}
+	}
+	return n
 }

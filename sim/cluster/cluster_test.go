@@ -30,12 +30,12 @@ func short(seed uint64) Schedule {
 func afterLoad(t *testing.T, s Schedule) *Cluster {
 	t.Helper()
 	c := newCluster(s, Options{})
-	t.Cleanup(c.entropy.install())
+	t.Cleanup(c.world.Enter())
 	if !c.boot() {
 		t.Fatal(c.found.Violations())
 	}
-	c.runFaults()
-	t.Cleanup(c.shutdown)
+	c.world.RunFaults()
+	t.Cleanup(c.world.Shutdown)
 	return c
 }
 

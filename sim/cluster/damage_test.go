@@ -11,6 +11,8 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
 // servesBefore reports whether a node began to serve after the time fromNs, but before all faults
@@ -84,15 +86,16 @@ func TestRotStrikesWhatIsSealed(t *testing.T) {
 // TestDamageSparesVotersThatAreStillNeeded checks that the old voters of a group are protected as long
 // as the group needs a majority of them.
 func TestDamageSparesVotersThatAreStillNeeded(t *testing.T) {
-	c, g := new(Cluster), new(group)
-	on := func(ids ...int) (voters []*replica) {
+	var hosts []*view.Host
+	g := new(view.Group)
+	on := func(ids ...int) (voters []*view.Replica) {
 		for _, id := range ids {
-			voters = append(voters, &replica{group: g, host: c.hosts[id]})
+			voters = append(voters, &view.Replica{Group: g, Host: hosts[id]})
 		}
 		return voters
 	}
 	for range 5 {
-		c.hosts = append(c.hosts, new(host))
+		hosts = append(hosts, new(view.Host))
 	}
 	for name, v := range map[string]struct {
 		members, outgoing []int
@@ -107,8 +110,8 @@ func TestDamageSparesVotersThatAreStillNeeded(t *testing.T) {
 		"none of the old voters":    {[]int{0, 1, 3}, []int{0, 2}, 3, true},
 		"the only one that is left": {[]int{4}, nil, 4, false},
 	} {
-		g.members, g.outgoing = on(v.members...), on(v.outgoing...)
-		if got := c.canLose(g, c.hosts[v.node]); got != v.may {
+		g.Members, g.Outgoing = on(v.members...), on(v.outgoing...)
+		if got := new(atlas).canLose(g, hosts[v.node]); got != v.may {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -282,10 +285,10 @@ func (p *appender) Boot(_ env.NodeID, e env.Env) {
 		}
 		p.f = f.(diskmodel.ProgramFile)
 		p.f.Size(func(size int64, _ error) {
-			if int(size) < p.sectors*sectorBytes {
+			if int(size) < p.sectors*world.SectorBytes {
 				p.meets(errGone)
 			}
-			p.sectors = int(size) / sectorBytes
+			p.sectors = int(size) / world.SectorBytes
 			p.Disk.SyncDir(".", func(error) { p.step(boot) })
 		})
 	})
@@ -296,7 +299,7 @@ func (p *appender) step(boot int) {
 	if boot != p.boots {
 		return
 	}
-	p.f.Write(sectorOf(p.sectors), int64(p.sectors*sectorBytes), func(_ int64, _ int, err error) {
+	p.f.Write(sectorOf(p.sectors), int64(p.sectors*world.SectorBytes), func(_ int64, _ int, err error) {
 		if err != nil {
 			p.meets(err)
 			again()
@@ -307,13 +310,13 @@ func (p *appender) step(boot int) {
 				p.meets(errors.Join(errSync, err))
 			}
 			p.sectors++
-			b := make([]byte, p.sectors*sectorBytes)
+			b := make([]byte, p.sectors*world.SectorBytes)
 			p.f.ReadAt(b, 0, func(n int, err error) {
 				if err != nil && !errors.Is(err, io.EOF) {
 					p.meets(errRead)
 				}
-				for i := 0; i < n; i += sectorBytes {
-					if !bytes.Equal(b[i:i+sectorBytes], sectorOf(i/sectorBytes)) {
+				for i := 0; i < n; i += world.SectorBytes {
+					if !bytes.Equal(b[i:i+world.SectorBytes], sectorOf(i/world.SectorBytes)) {
 						p.meets(errWrong)
 					}
 				}
@@ -323,16 +326,26 @@ func (p *appender) step(boot int) {
 	})
 }
 
-func sectorOf(i int) []byte { return bytes.Repeat([]byte{byte(i + 1)}, sectorBytes) }
+func sectorOf(i int) []byte { return bytes.Repeat([]byte{byte(i + 1)}, world.SectorBytes) }
 
-func (p *appender) Kill(env.NodeID)           { p.boots++ }
-func (p *appender) Stop(node env.NodeID)      { p.Exit(node, nil) }
-func (p *appender) Tick(env.NodeID)           { p.ticks++ }
-func (p *appender) Names() Names              { return Names{Machines: []string{"machine"}} }
-func (p *appender) Goroutines() string        { return "" }
-func (p *appender) Start()                    {}
-func (p *appender) Close()                    {}
-func (p *appender) Pending() int              { return 0 }
-func (p *appender) Stuck() string             { return "" }
-func (p *appender) Operations() []checker.Op  { return nil }
+func (p *appender) Kill(env.NodeID) { p.boots++ }
+
+func (p *appender) Stop(node env.NodeID) { p.Exit(node, nil) }
+
+func (p *appender) Tick(env.NodeID) { p.ticks++ }
+
+func (p *appender) Names() Names { return Names{Machines: []string{"machine"}} }
+
+func (p *appender) Goroutines() string { return "" }
+
+func (p *appender) Start() {}
+
+func (p *appender) Close() {}
+
+func (p *appender) Pending() int { return 0 }
+
+func (p *appender) Stuck() string { return "" }
+
+func (p *appender) Operations() []checker.Op { return nil }
+
 func (p *appender) Counts() (counts OpCounts) { return counts }

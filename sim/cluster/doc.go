@@ -1,49 +1,28 @@
-// Package cluster runs the production engine on simulated machines: nodes on netmodel and
-// diskmodel, simulated clients, and the faults of a Schedule. The same Schedule always gives
-// exactly the same run.
+// Package cluster runs the production engine on simulated machines, with simulated clients and the faults of a
+// Schedule. The same Schedule always gives exactly the same run.
+//
+// The machines, their faults and the phases of a run are in package internal/sim/world. This package makes the
+// engine's node a guest of that world, and plays its operators. It writes what it learns about the nodes into
+// internal/sim/view, which the oracles in internal/sim/judge read.
 //
 // # Reading order
 //
-//	host.go                 a machine; lost.go has what a power loss destroys
-//	process.go              a process on a machine; its event loop is in package sim/eventloop
-//	clock.go                the clocks of a machine
-//	cluster.go, run.go      a run and its phases; heal.go heals the machines at the end
-//	settle.go               whether the cluster has recovered from the faults
-//	aftermath.go            the last phase, which looks for harm that has not shown yet
-//
-//	schedule.go             names the schedule and its faults, which package internal/sim/schedule has
-//	fault.go                what faults of each kind do; fault_*.go has how they begin and end
-//	fault_fire.go           when they strike, and whom; fault_rare.go finds rare events for them
-//	atlas.go                how much damage is allowed
+//	cluster.go, hooks.go    a run, and how it enters the world
+//	host.go, process.go     a node on its machine; config.go has its configuration
+//	run.go, converge.go     the boot and the load; the phases after the faults
+//	readback*.go, result.go the logs and the result at the end of a run
 //
 //	tracer.go               passes the events of nodes to everybody who wants to know them
-//	group.go                what the run knows about each group
-//	groupphase.go           the protocol phases of a group, such as an election
-//	managed.go              managed clusters, whose topics, nodes and placement are replicated state
-//	operator.go             the operators of managed clusters; fault_admin.go has their operations
-//	unreplicated.go         partitions without raft
+//	tracker*.go             follows groups and replicas; groupphase.go names their protocol phases
+//	call.go, watched.go     requests of clients over simulated links, and the answers of nodes
+//	workload.go             the interface of a workload; client_view.go is for those of internal/sim/clients
 //
-//	workload.go             the interface of a workload, and the cluster as the clients of package
-//	                        internal/sim/clients see it; guest.go is for other programs
-//	call.go                 requests of clients over simulated links, and the answers of nodes
+//	fault.go, fault_*.go    the kinds of faults that only the engine has, and whom faults strike
+//	atlas.go, damage.go     how much damage is allowed, and where; lost.go has what a power loss destroys
+//	operator*.go            the operators of managed clusters; chooser.go chooses one of replicas that differ
 //
-//	oracles.go              calls the oracles of the packages checker and internal/oracles
-//	outage.go               times of elections and failovers
-//	leaders.go              the oracles for elections, leases and idle groups
-//	members.go              the oracle for changes of members; deadlines.go for jobs that are stuck
-//	truth.go                which replicas are really in sync, whatever their leader reports
-//	honest.go               the oracles for the answers of nodes, and for timestamps
-//	wrong_clocks.go         what time nodes may believe if wall clocks are wrong
-//	partition_model.go      compares logs with their model, which package internal/sim/judge/logmodel has
-//	segments.go             checks where segments end
-//	finds_leader.go         the oracle for the client library
-//	fetch_state.go          fetches whole states, as programs that replicate their own do
-//	passed_on.go            sends their commands and reads to any node, and judges the answers
-//	consumer_groups.go      tells the model of consumer groups (package internal/sim/judge/groupmodel) what happens
-//	background.go           the oracle for retention, compaction and checkpoints
-//	readback.go             reads the logs at the end of a run
-//	result.go               the result at the end of a run
-//	timeline.go, observe.go what happened, for people
+//	schedule.go, names.go   the names by which programs know the types of internal packages
+//	guest.go                other programs in place of nodes
 //
 // # Phases
 //

@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/sim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -25,149 +28,12 @@ func still(t *testing.T, nodes int) *Cluster {
 func booted(t *testing.T, s Schedule) *Cluster {
 	t.Helper()
 	c := newCluster(s, Options{})
-	t.Cleanup(c.entropy.install())
+	t.Cleanup(c.world.Enter())
 	if !c.boot() {
 		t.Fatal(c.found.Violations())
 	}
-	t.Cleanup(c.shutdown)
+	t.Cleanup(c.world.Shutdown)
 	return c
-}
-
-// reach returns, for each node, the nodes that it can send to.
-func reach(c *Cluster) []string {
-	out := make([]string, len(c.hosts))
-	for i, a := range c.hosts {
-		for _, b := range c.hosts {
-			if a != b && c.link(a.addr(), b.addr()).open() {
-				out[i] += string(rune('0' + b.id))
-			}
-		}
-	}
-	return out
-}
-
-func TestPartitionsHaveTheirShapes(t *testing.T) {
-	for name, c := range map[string]struct {
-		nodes int
-		fault Fault
-		want  []string
-	}{
-		"ring of five":     {5, Fault{Kind: Ring, Role: RoleAll}, []string{"25", "13", "24", "35", "14"}},
-		"ring of three":    {3, Fault{Kind: Ring, Role: RoleAll}, []string{"23", "13", "12"}},
-		"outwards":         {3, Fault{Kind: Ring, Role: RoleAll, Direction: DirectionOut}, []string{"2", "3", "1"}},
-		"inwards":          {3, Fault{Kind: Ring, Role: RoleAll, Direction: DirectionIn}, []string{"3", "1", "2"}},
-		"bridge of three":  {3, Fault{Kind: Bridge, Nodes: []uint64{2}}, []string{"2", "13", "2"}},
-		"one way, nothing": {3, Fault{Kind: OneWay, Nodes: []uint64{3}, Direction: DirectionOut}, []string{"23", "13", ""}},
-		"clog":             {3, Fault{Kind: Clog, Nodes: []uint64{1}, Direction: DirectionIn}, []string{"23", "3", "2"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			cl := still(t, c.nodes)
-			whole, targets := reach(cl), cl.targets(&c.fault)
-			cl.inflict(&c.fault, targets)
-			if got := reach(cl); !slices.Equal(got, c.want) {
-				t.Errorf("nodes reach %q, want %q", got, c.want)
-			}
-			cl.lift(&c.fault, targets)
-			if got := reach(cl); !slices.Equal(got, whole) {
-				t.Errorf("afterwards nodes reach %q, want %q", got, whole)
-			}
-		})
-	}
-}
-
-func TestABridgeOfFiveSplitsTheOthersInHalves(t *testing.T) {
-	c := still(t, 5)
-	f := Fault{Kind: Bridge, Nodes: []uint64{3}}
-	c.beginBridge(&f, c.targets(&f))
-	for i, who := range reach(c) {
-		if want := map[bool]int{true: 4, false: 2}[i == 2]; len(who) != want {
-			t.Errorf("node %d reaches %q", i+1, who)
-		}
-	}
-}
-
-func TestAFlappingPartitionComesAndGoes(t *testing.T) {
-	f := Fault{AtNs: int64(2 * time.Second), ForNs: int64(950 * time.Millisecond), Kind: Flap, Nodes: []uint64{1}, PeriodNs: int64(200 * time.Millisecond)}
-	s := Defaults(4)
-	s.DurationNs = int64(6 * time.Second)
-	s.Faults = []Fault{f}
-	c := newCluster(s, Options{})
-	defer c.entropy.install()()
-	if !c.boot() {
-		t.Fatal(c.found.Violations())
-	}
-	c.plan()
-	changes, open := 0, true
-	for c.k.Now() < int64(5*time.Second) {
-		c.k.Run(c.k.Now() + int64(10*time.Millisecond))
-		if now := c.connected(c.hosts[0], c.hosts[1]); now != open {
-			changes++
-			open = now
-		}
-	}
-	if changes != 10 || !open {
-		t.Errorf("%d changes, open at last: %v", changes, open)
-	}
-	c.shutdown()
-}
-
-func TestAFrozenClockHoldsItsTimers(t *testing.T) {
-	c := still(t, 3)
-	h := c.hosts[0]
-	clock := (*clock)(h.process)
-	f := Fault{Kind: Freeze, Nodes: []uint64{1}}
-	fired := false
-	clock.AfterFunc(time.Second, func() { fired = true })
-	c.beginFreeze(&f, []*host{h})
-	stood, wall, was := clock.Monotonic(), clock.Wall(), c.k.Now()
-	c.k.Run(was + int64(5*time.Second))
-	if clock.Monotonic() != stood || clock.Wall() != wall || fired {
-		t.Errorf("the clock went on by %v, the wall clock by %d; the timer fired: %v", clock.Monotonic()-stood, clock.Wall()-wall, fired)
-	}
-	c.endFreeze(&f, []*host{h})
-	c.k.Run(c.k.Now() + int64(990*time.Millisecond))
-	if fired {
-		t.Error("the timer fired early")
-	}
-	c.k.Run(c.k.Now() + int64(20*time.Millisecond))
-	if !fired {
-		t.Error("the timer did not fire")
-	}
-	if lost := epochNs + c.k.Now() + h.clock.wallOffset - clock.Wall(); lost != int64(5*time.Second) {
-		t.Errorf("the wall clock lost %v", time.Duration(lost))
-	}
-}
-
-func TestDriftsAddUpAndEnd(t *testing.T) {
-	c := still(t, 3)
-	h := c.hosts[0]
-	h.clock.setRate(c.k.Now(), 0)
-	h.clock.ownPPM = 0
-	clock := (*clock)(h.process)
-	a, b := Fault{Kind: Drift, DriftPPM: 100_000}, Fault{Kind: Drift, DriftPPM: -300_000}
-	pass := func(want time.Duration) {
-		t.Helper()
-		from := clock.Monotonic()
-		c.k.Run(c.k.Now() + int64(time.Second))
-		if got := clock.Monotonic() - from; got.Round(time.Microsecond) != want {
-			t.Errorf("a second took %v, want %v", got, want)
-		}
-	}
-	late := time.Duration(0)
-	clock.AfterFunc(3*time.Second, func() { late = clock.Monotonic() })
-	due := clock.Monotonic() + 3*time.Second
-	pass(time.Second)
-	c.inflict(&a, []*host{h})
-	pass(1100 * time.Millisecond)
-	c.inflict(&b, []*host{h})
-	pass(800 * time.Millisecond)
-	c.lift(&a, []*host{h})
-	pass(700 * time.Millisecond)
-	c.lift(&b, []*host{h})
-	pass(time.Second)
-	if late < due {
-		t.Errorf("a timer of %v fired at %v", due, late)
-	}
 }
 
 // TestACrashStrikesAtTheChosenOperation checks that the process ends between
@@ -208,50 +74,29 @@ func TestANodeRefusesAnothersDisk(t *testing.T) {
 	}
 }
 
-func TestDisksSwapBack(t *testing.T) {
-	c := still(t, 5)
-	own := make([]any, len(c.hosts))
-	for i, h := range c.hosts {
-		own[i] = h.disk
-	}
-	f := Fault{Kind: SwapDisks, Role: RoleAll}
-	c.beginSwapDisks(&f, c.hosts)
-	for i, h := range c.hosts {
-		if own[i] == any(h.disk) {
-			t.Errorf("node %d has its own disk", h.id)
-		}
-	}
-	c.endSwapDisks(&f, c.hosts)
-	for i, h := range c.hosts {
-		if own[i] != any(h.disk) {
-			t.Errorf("node %d has the disk of another node", h.id)
-		}
-	}
-}
-
 func TestRolesFindTheirNodes(t *testing.T) {
 	c := still(t, 5)
 	c.k.Run(int64(3 * time.Second))
-	g := c.groups[0]
-	leader := g.leaderHost()
+	g := c.Groups[0]
+	leader := g.LeaderHost()
 	if leader == nil {
 		t.Fatal("there is no leader")
 	}
-	g.members[3].truth.End += 7
-	down := g.members[4].host
+	g.Members[3].Truth.End += 7
+	down := g.Members[4].Host
 	if down == leader {
-		down = g.members[2].host
+		down = g.Members[2].Host
 	}
-	down.crash()
-	for role, check := range map[string]func(found []*host) bool{
-		RoleLongestLog: func(found []*host) bool { return len(found) == 1 && found[0] == g.members[3].host },
-		RoleShortestLog: func(found []*host) bool {
-			return len(found) == 1 && found[0].id != g.members[3].host.id && found[0].process != nil
+	c.host(down.ID).machine.Crash()
+	for role, check := range map[string]func(found []*view.Host) bool{
+		RoleLongestLog: func(found []*view.Host) bool { return len(found) == 1 && found[0] == g.Members[3].Host },
+		RoleShortestLog: func(found []*view.Host) bool {
+			return len(found) == 1 && found[0].ID != g.Members[3].Host.ID && found[0].Process != nil
 		},
-		RoleISRFollower: func(found []*host) bool { return len(found) == 1 && found[0] != leader && found[0].process != nil },
+		RoleISRFollower: func(found []*view.Host) bool { return len(found) == 1 && found[0] != leader && found[0].Process != nil },
 	} {
-		if found := c.targets(&Fault{Role: role}); !check(found) {
-			t.Errorf("%s: nodes %v", role, ids(found))
+		if found := c.inRole(&Fault{Role: role}); !check(found) {
+			t.Errorf("%s: nodes %v", role, world.IDs(c.machinesOf(found)))
 		}
 	}
 }
@@ -264,22 +109,22 @@ func TestNeglectedReplicasAreReported(t *testing.T) {
 			s := Defaults(3)
 			s.Nodes, s.Replication, s.Engine.IdleNs = 3, 3, int64(100*time.Millisecond)
 			c := booted(t, s)
-			g := c.groups[0]
+			g := c.Groups[0]
 			c.k.Run(int64(10 * time.Second))
-			if g.quietNs == 0 {
+			if g.QuietNs == 0 {
 				t.Fatal("the group is not quiescent")
 			}
-			follower := g.members[0]
-			if follower == g.leader {
-				follower = g.members[1]
+			follower := g.Members[0]
+			if follower == g.Leader {
+				follower = g.Members[1]
 			}
-			follower.truth.End--
-			follower.current().quiet = rests
+			follower.Truth.End--
+			follower.Current().Quiet = rests
 			for range 30 {
-				c.judgeQuiescence(g)
-				c.k.Run(c.k.Now() + int64(truthEvery))
+				c.judge.Sample()
+				c.k.Run(c.Now() + int64(judge.SampleEvery))
 			}
-			if !c.found.Failed() || c.found.Violations()[0].Oracle != OracleQuiescence {
+			if !c.found.Failed() || c.found.Violations()[0].Oracle != judge.OracleQuiescence {
 				t.Errorf("found %v", c.found.Violations())
 			}
 		})
@@ -308,42 +153,20 @@ func TestAResetFailsPendingRequests(t *testing.T) {
 	for _, after := range []time.Duration{5 * time.Millisecond, 15 * time.Millisecond, 25 * time.Millisecond} {
 		t.Run(after.String(), func(t *testing.T) {
 			c := still(t, 5)
-			c.net.SetLink(clientAddr(0), 1, netmodel.Link{Base: 10 * time.Millisecond})
-			c.net.SetLink(1, clientAddr(0), netmodel.Link{Base: 10 * time.Millisecond})
+			c.world.Net.SetLink(world.ClientAddr(0), 1, netmodel.Link{Base: 10 * time.Millisecond})
+			c.world.Net.SetLink(1, world.ClientAddr(0), netmodel.Link{Base: 10 * time.Millisecond})
 			var heard []error
 			delivered := 0
 			c.call(0, 1, 100, func(_ *engine.Node, reply func(int, func())) {
 				c.k.After(10*time.Millisecond, func() { reply(100, func() { delivered++ }) })
 			}, func(err error) { heard = append(heard, err) })
-			c.k.Run(c.k.Now() + int64(after))
-			c.beginReset(&Fault{Kind: Reset, Clients: true}, c.hosts[:1])
-			c.k.Run(c.k.Now() + int64(time.Second))
+			c.k.Run(c.Now() + int64(after))
+			c.world.Inflict(&Fault{Kind: Reset, Clients: true}, c.world.Machines[:1])
+			c.k.Run(c.Now() + int64(time.Second))
 			if delivered != 0 || len(heard) != 1 || !errors.Is(heard[0], errReset) {
 				t.Errorf("%d answers, heard %v", delivered, heard)
 			}
 		})
-	}
-}
-
-// TestOverlappingDiskSwapsCanEndInAnyOrder checks two swaps of disks that overlap. When one of them
-// ends, the disks must be where the other swap alone would have put them.
-func TestOverlappingDiskSwapsCanEndInAnyOrder(t *testing.T) {
-	c := still(t, 5)
-	a, b := Fault{Kind: SwapDisks}, Fault{Kind: SwapDisks}
-	first, second := c.hosts[:3], c.hosts[1:4]
-	c.beginSwapDisks(&a, first)
-	c.beginSwapDisks(&b, second)
-	c.endSwapDisks(&a, first)
-	for i, h := range c.hosts {
-		if swapped := slices.Contains(second, h); h.foreign != swapped {
-			t.Errorf("node %d has a foreign disk: %v", i+1, h.foreign)
-		}
-	}
-	c.endSwapDisks(&b, second)
-	for _, h := range c.hosts {
-		if h.disk != h.ownDisk {
-			t.Errorf("node %d has the disk of another node", h.id)
-		}
 	}
 }
 

@@ -1,87 +1,106 @@
 package cluster
 
 import (
-	"slices"
-
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
-// kind says what faults of one kind do. Everything else about the kind is in its schedule.Kind.
+// The kinds of faults. docs/schedule.md describes them.
+const (
+	Crash            = schedule.Crash
+	PowerLoss        = schedule.PowerLoss
+	Stop             = schedule.Stop
+	BatchLimit       = schedule.BatchLimit
+	FrameLimit       = schedule.FrameLimit
+	Pause            = schedule.Pause
+	Partition        = schedule.Partition
+	OneWay           = schedule.OneWay
+	ClientCut        = schedule.ClientCut
+	Degrade          = schedule.Degrade
+	Ring             = schedule.Ring
+	Bridge           = schedule.Bridge
+	Flap             = schedule.Flap
+	Reset            = schedule.Reset
+	Silence          = schedule.Silence
+	Clog             = schedule.Clog
+	SlowDisk         = schedule.SlowDisk
+	FailSync         = schedule.FailSync
+	SyncErrors       = schedule.SyncErrors
+	ThrottleDisk     = schedule.ThrottleDisk
+	StallDisk        = schedule.StallDisk
+	FullDisk         = schedule.FullDisk
+	Shortage         = schedule.Shortage
+	BadRead          = schedule.BadRead
+	Rot              = schedule.Rot
+	MisdirectedWrite = schedule.MisdirectedWrite
+	LostWrite        = schedule.LostWrite
+	LostEntry        = schedule.LostEntry
+	LostEnd          = schedule.LostEnd
+	LostDisk         = schedule.LostDisk
+	OldCopy          = schedule.OldCopy
+	SwapDisks        = schedule.SwapDisks
+	WallJump         = schedule.WallJump
+	Drift            = schedule.Drift
+	Freeze           = schedule.Freeze
+	TransferLeader   = schedule.TransferLeader
+	CreateTopic      = schedule.CreateTopic
+	AddPartitions    = schedule.AddPartitions
+	AlterTopic       = schedule.AlterTopic
+	Reassign         = schedule.Reassign
+	JoinNode         = schedule.JoinNode
+	DrainNode        = schedule.DrainNode
+	Decommission     = schedule.Decommission
+	GiveUp           = schedule.GiveUp
+	TakeOver         = schedule.TakeOver
+	LoseNode         = schedule.LoseNode
+)
+
+// kind says what faults of one kind do, like world.Kind.
 type kind struct {
-	// begin applies a fault to its targets, and end undoes it. If there is nothing to undo, end is nil.
-	begin, end func(c *Cluster, f *Fault, targets []*host)
-	// healed means that such faults are not undone when the time for faults is over. Instead, healNodes
-	// removes their effects on machines and links. What operators have changed stays.
-	healed bool
-	// apply is set for the kinds that stacked returns. It gives a host the effects of all faults of the
-	// kind that are in force on it, and is nil for other kinds.
-	apply func(*host)
-	// may reports whether a fault may strike this target now. If may is nil, it always may.
-	may func(c *Cluster, target *host) bool
+	begin, end func(f *Fault, targets []*host)
+	healed     bool
+	may        func(*view.Host) bool
 }
 
-// kinds has an entry for each schedule.Kind. The files fault_*.go add the entries.
-var kinds = map[string]kind{}
-
-// healed returns a kind whose faults need not be undone when the nodes are healed.
-func healed(begin, end func(c *Cluster, f *Fault, targets []*host)) kind {
-	return kind{begin: begin, end: end, healed: true}
+// defineFaults adds the kinds of faults that only the engine has to those of the world.
+func (c *Cluster) defineFaults() {
+	op, nothing := c.operator, func(*Fault, []*host) {}
+	c.define(BatchLimit, kind{begin: c.beginBatchLimit, end: release, healed: true})
+	c.define(FrameLimit, kind{begin: nothing, end: nothing, healed: true}) // see limited
+	c.define(OldCopy, kind{begin: c.beginOldCopy, end: c.endOldCopy, healed: true})
+	c.define(TransferLeader, kind{begin: op.beginTransferLeader})
+	c.define(CreateTopic, kind{begin: op.beginCreateTopic, end: op.endCreateTopic, healed: true})
+	c.define(AddPartitions, kind{begin: op.beginAddPartitions})
+	c.define(AlterTopic, kind{begin: op.beginAlterTopic, end: op.endAlterTopic, healed: true})
+	c.define(Reassign, kind{begin: op.beginReassign, end: op.endReassign, healed: true})
+	c.define(JoinNode, kind{begin: op.beginJoinNode})
+	c.define(DrainNode, kind{begin: op.beginDrainNode, end: op.endDrainNode, healed: true, may: c.atlas.mayRetire})
+	c.define(Decommission, kind{begin: op.beginDecommission, may: c.atlas.mayRetire})
+	c.define(GiveUp, kind{begin: op.beginGiveUp, may: c.atlas.mayRetire})
+	c.define(TakeOver, kind{begin: op.beginTakeOver, end: op.endTakeOver, healed: true})
+	c.define(LoseNode, kind{begin: op.beginLoseNode, end: op.endLoseNode, may: c.atlas.mayBeLost})
 }
 
-// stacked returns a kind that can strike a host several times at once. The function `apply` gives the host
-// the effect of all such faults together: see host.under. If there are none, it removes the effect.
-func stacked(apply func(*host)) kind {
-	each := func(_ *Cluster, _ *Fault, targets []*host) {
-		for _, h := range targets {
-			apply(h)
+func (c *Cluster) define(name string, k kind) {
+	onHosts := func(act func(*Fault, []*host)) func(*world.World, *Fault, []*world.Machine) {
+		if act == nil {
+			return nil
 		}
+		return func(_ *world.World, f *Fault, targets []*world.Machine) { act(f, c.hostsOf(targets)) }
 	}
-	k := healed(each, each)
-	k.apply = apply
-	return k
+	out := world.Kind{Begin: onHosts(k.begin), End: onHosts(k.end), Healed: k.healed}
+	if k.may != nil {
+		out.May = func(m *world.Machine) bool { return k.may(c.Hosts[m.ID-1]) }
+	}
+	c.world.Define(name, out)
 }
 
-// applyFaults is called when faults were healed, or when the host has got another disk. It gives the
-// host the effects of the stacked faults that are in force on it, and no others.
-func (h *host) applyFaults() {
-	for _, k := range schedule.Kinds() {
-		if apply := kinds[k.Name].apply; apply != nil {
-			apply(h)
-		}
-	}
-}
-
-// inflict applies a fault to its targets.
-func (c *Cluster) inflict(f *Fault, targets []*host) {
-	if kinds[f.Kind].end != nil {
-		for _, h := range targets {
-			h.faults = append(h.faults, f)
-		}
-	}
-	kinds[f.Kind].begin(c, f, targets)
-}
-
-// lift undoes what inflict has done.
-func (c *Cluster) lift(f *Fault, targets []*host) {
+// release is called at the end of a fault that kept its targets down.
+func release(_ *Fault, targets []*host) {
 	for _, h := range targets {
-		h.faults = without(h.faults, f)
+		h.machine.Release()
 	}
-	kinds[f.Kind].end(c, f, targets)
-}
-
-// under returns the faults of a kind that are in force on the host, the oldest first.
-func (h *host) under(kind string) (all []*Fault) {
-	for _, f := range h.faults {
-		if f.Kind == kind {
-			all = append(all, f)
-		}
-	}
-	return all
-}
-
-// excused reports whether a fault that is in force on the host excuses it.
-func (h *host) excused(from schedule.Excuses) bool {
-	return slices.ContainsFunc(h.faults, func(f *Fault) bool { return schedule.KindOf(f.Kind).Excuses&from != 0 })
 }
 
 // FaultFamily is a group of similar kinds of faults. Reports show them together.

@@ -10,7 +10,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -18,13 +17,10 @@ import (
 // may say anything, and the other nodes must not rely on it. To check this, the oracles are told that the disk is
 // lost, and get no events of the node until it has learnt that it is outdated. If another node counts one of its
 // votes or acknowledgements, the oracles see an election or a commit without a quorum.
-
-// OldCopy is a kind of fault. docs/schedule.md describes it.
-const OldCopy = schedule.OldCopy
-
-func init() {
-	kinds[OldCopy] = healed((*Cluster).beginOldCopy, (*Cluster).endOldCopy)
-}
+//
+// With Fault.Unnoticed, nodes that know no better rely on an old copy. No protocol can then keep what was
+// acknowledged after the copy was made, and replicas may come to differ. Everything else must still hold: what
+// was acknowledged before survives, no node panics, differences are reported, and the cluster recovers.
 
 // oldCopy is the state of the fault OldCopy on a host.
 type oldCopy struct {
@@ -32,7 +28,6 @@ type oldCopy struct {
 	by       *Fault            // the fault that has made the copy
 	copiedNs sim.Time
 	restored bool // the present disk was restored from the copy
-	unaware  bool // the node has not learnt that yet, or has not stored it
 	// incarnations has those of the processes that started while the node was unaware. Their frames may arrive late.
 	incarnations []uint64
 	snapshot     *snapshot // nil without Fault.Running
@@ -43,16 +38,16 @@ type oldCopy struct {
 func (c *Cluster) beginOldCopy(f *Fault, targets []*host) {
 	for _, h := range targets {
 		if !f.Running {
-			h.crash()
+			h.machine.Crash()
 		}
-		if h.old.backup == nil && c.mayGoBack(h) {
-			h.old.backup, h.old.by, h.old.copiedNs, h.old.snapshot = h.disk.Backup(), f, c.k.Now(), nil
+		if h.old.backup == nil && c.atlas.mayGoBack(h.Host) {
+			h.old.backup, h.old.by, h.old.copiedNs, h.old.snapshot = h.machine.Device().Backup(), f, c.Now(), nil
 			if f.Running {
 				h.old.snapshot = &snapshot{frames: map[string]bool{}}
 			}
 		}
 		if !f.Running {
-			h.startUnlessDown()
+			h.machine.StartUnlessDown()
 		}
 	}
 }
@@ -64,26 +59,19 @@ func (c *Cluster) endOldCopy(f *Fault, targets []*host) {
 		if backup == nil || h.old.by != f {
 			continue
 		}
-		if h.old.backup = nil; !c.mayGoBack(h) {
-			c.mark(Mark{Kind: MarkDamage, Node: uint64(h.id), Text: fmt.Sprintf("node %d keeps its disk, because the atlas allows no old copy", h.id)})
+		if h.old.backup = nil; !c.atlas.mayGoBack(h.Host) {
+			c.world.Mark(Mark{Kind: MarkDamage, Node: uint64(h.ID), Text: fmt.Sprintf("node %d keeps its disk, because the atlas allows no old copy", h.ID)})
 			continue
 		}
-		c.loseDisk(h, "old copy restored")
-		h.disk.Restore(backup)
-		h.old.restored, h.old.unaware = true, true
+		c.world.LoseDisk(h.machine, nil, "old copy restored")
+		h.machine.Device().Restore(backup)
+		h.old.restored, h.Unaware = true, true
 		if s := h.old.snapshot; s != nil {
-			s.damages = c.count.damages
+			s.damages = c.Damages()
 		}
 		c.probes.Reach(probes.OldCopyRestored)
-		h.startUnlessDown()
+		h.machine.StartUnlessDown()
 	}
-}
-
-// mayGoBack reports whether the disk of a host may be copied now, or be restored from a copy. Only other nodes can
-// detect an old copy. So the host must have no log that it can serve without them, even with Schedule.Beyond.
-func (c *Cluster) mayGoBack(h *host) bool {
-	alone := func(g *group) bool { return g.unreplicated != nil && g.members[0].host == h }
-	return !h.absent && !h.blank && !h.foreign && h.lostNs == 0 && !h.damage.any() && !slices.ContainsFunc(c.groups, alone) && c.tolerates(h, "")
 }
 
 // stoppedOnOldCopy is called when the process of a host has stopped itself. If it has found out that it is outdated,
@@ -94,8 +82,8 @@ func (h *host) stoppedOnOldCopy(err error) {
 		return
 	}
 	h.c.probes.Reach(probes.OldCopyRefused)
-	h.old.unaware = false
-	if h.old.by.Formatted || h.c.healed {
+	h.Unaware = false
+	if h.old.by.Formatted || h.c.Healed() {
 		h.giveUpOldCopy()
 	}
 }
@@ -103,10 +91,10 @@ func (h *host) stoppedOnOldCopy(err error) {
 // giveUpOldCopy lets an operator replace the restored disk by a formatted one.
 func (h *host) giveUpOldCopy() {
 	h.c.k.After(0, func() {
-		if h.old.restored && !h.foreign {
-			h.c.loseDisk(h, "old copy given up")
-			h.blank, h.attended = true, true
-			h.startUnlessDown()
+		if h.old.restored && !h.Foreign() {
+			h.c.world.LoseDisk(h.machine, nil, "old copy given up")
+			h.Blank, h.attended = true, true
+			h.machine.StartUnlessDown()
 		}
 	})
 }
@@ -120,8 +108,8 @@ func (t *unaware) Trace(e env.Event) {
 		s.fenced = true
 	}
 	if e.Kind == env.EventBooted {
-		t.announced = e.Incarnation()
-		t.host.old.incarnations = append(t.host.old.incarnations, t.announced)
+		t.Announced = e.Incarnation()
+		t.host.old.incarnations = append(t.host.old.incarnations, t.Announced)
 	}
 }
 
@@ -147,15 +135,15 @@ func (w *witness) Receive(from env.NodeID, lane env.Lane, frame []byte) {
 	switch sender := w.p.c.hosts[from-1]; {
 	case err != nil || w.p.node == nil || !w.p.node.Ready():
 	case !slices.Contains(sender.old.incarnations, f.Incarnation):
-		if !sender.damage.any() {
+		if !sender.Damage.Any() {
 			w.noteAhead(sender, &f, frame)
 			w.heard[from] = max(w.heard[from], f.Incarnation)
 		}
 	case w.sawAhead(sender), w.canTell(&f):
-	case sender.old.by.Unnoticed && !w.p.c.healed:
+	case sender.old.by.Unnoticed && !w.p.c.Healed():
 		w.p.c.believe(sender, &f)
 	default:
-		if w.p.c.healed && sender.old.unaware {
+		if w.p.c.Healed() && sender.Unaware {
 			sender.giveUpOldCopy() // perhaps no node is left that can tell
 		}
 		return
@@ -172,4 +160,16 @@ func (w *witness) canTell(f *wire.Frame) bool {
 		}
 	}
 	return later(w.heard[f.From])
+}
+
+// believe is called for each frame of an old copy that reaches a node that cannot recognize it.
+func (c *Cluster) believe(sender *host, f *wire.Frame) {
+	if !slices.ContainsFunc(f.Messages, func(m wire.Message) bool { return m.Raft != nil }) {
+		return
+	}
+	if b := &c.Believed; b.HeardNs == 0 {
+		b.HeardNs, b.CopiedNs = c.Now(), sender.old.copiedNs
+		c.probes.Reach(probes.OldCopyBelieved)
+	}
+	c.Believed.CopiedNs = min(c.Believed.CopiedNs, sender.old.copiedNs)
 }

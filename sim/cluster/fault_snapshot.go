@@ -1,32 +1,26 @@
 package cluster
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
 // An old copy with Fault.Running is a snapshot. A node must recognize it if it got a frame that the original sent
 // after a later write to its journal. This file finds out which nodes these are. It uses the events of the
 // original, and not the positions that the engine reports.
 
-var oracleOldCopy = checker.Declare(checker.Oracle{
-	Name: "old-copy-refused", About: "a node that has seen another node further ahead than a snapshot of its disk does not accept a process on that snapshot",
-	Meaning: "A node relies on another one that has forgotten votes or entries, although it could have known.",
-	Unless:  "the node has restarted, and had no time or no sound disk to store what it knew",
-})
-
 // rememberWithin is how long a node on a sound machine may take to make durable what it has seen.
 const rememberWithin = 2 * time.Second
 
 // snapshot is what has happened since a snapshot was taken.
 type snapshot struct {
-	written []extent        // writes to the journal that began after the snapshot
+	written []world.Extent  // writes to the journal that began after the snapshot
 	ahead   bool            // one of them is durable
 	frames  map[string]bool // the checksums and lengths of the frames that were sent since
 	seenBy  []*process      // processes that got such a frame
@@ -40,10 +34,10 @@ func frameKey(frame []byte) string { return string(frame[:8]) }
 // followSnapshotted notes when the original has durably written something that its snapshot lacks.
 func (p *process) followSnapshotted(e *env.Event) {
 	s := p.host.old.snapshot
-	if s == nil || s.ahead || p.host.old.backup == nil || !p.ready || !strings.HasPrefix(e.File, journalDir+"/") {
+	if s == nil || s.ahead || p.host.old.backup == nil || !p.Ready() || !strings.HasPrefix(e.File, view.JournalDir+"/") {
 		return
 	}
-	switch write := (extent{file: e.File, off: e.Offset, n: e.Length}); e.Kind {
+	switch write := (world.Extent{File: e.File, Off: e.Offset, N: e.Length}); e.Kind {
 	case env.EventWritten:
 		s.written = append(s.written, write)
 	case env.EventPersisted:
@@ -59,11 +53,7 @@ func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
 	if f, err := wire.Decode(frame); err == nil {
 		w.accepted[to] = f.Stamp.Seen
 		if h := w.p.c.hosts[to-1]; w.sawAhead(h) {
-			problem := ""
-			if slices.Contains(h.old.incarnations, f.Stamp.Seen) {
-				problem = fmt.Sprintf("node %d accepts node %d, which runs on a snapshot, although it has seen that node further ahead", w.p.host.id, to)
-			}
-			w.p.c.found.Rule(oracleOldCopy, problem)
+			w.p.c.judge.Differences.Accepts(w.p.host.ID, to, slices.Contains(h.old.incarnations, f.Stamp.Seen))
 		}
 	}
 	w.Network.Send(to, lane, frame)
@@ -85,11 +75,11 @@ func (w *witness) noteAhead(sender *host, f *wire.Frame, frame []byte) {
 func (w *witness) awaitKept(s *snapshot, left time.Duration) {
 	h := w.p.host
 	switch {
-	case h.process != w.p || h.disk.Stats().NoSpace > h.roomRefusals:
-	case !h.sound() || h.clock.still:
-		h.c.k.After(lookEvery, func() { w.awaitKept(s, rememberWithin) })
+	case h.process != w.p || h.RefusedRoom():
+	case !h.Sound() || h.Clock().Still():
+		h.c.k.After(world.LookEvery, func() { w.awaitKept(s, rememberWithin) })
 	case left > 0:
-		h.c.k.After(lookEvery, func() { w.awaitKept(s, left-lookEvery) })
+		h.c.k.After(world.LookEvery, func() { w.awaitKept(s, left-world.LookEvery) })
 	default:
 		s.keptBy = append(s.keptBy, h)
 	}
@@ -99,8 +89,8 @@ func (w *witness) awaitKept(s *snapshot, left time.Duration) {
 func (w *witness) sawAhead(h *host) bool {
 	s, own := h.old.snapshot, w.p.host
 	// Damage may hide where the snapshot ends. Nodes forget a node that has left.
-	if s == nil || !h.old.unaware || s.fenced || s.damages != w.p.c.count.damages || h.leaving || h.absent {
+	if s == nil || !h.Unaware || s.fenced || s.damages != w.p.c.Damages() || h.Leaving || h.Absent() {
 		return false
 	}
-	return slices.Contains(s.seenBy, w.p) || slices.Contains(s.keptBy, own) && !own.damage.any()
+	return slices.Contains(s.seenBy, w.p) || slices.Contains(s.keptBy, own) && !own.Damage.Any()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -47,8 +48,9 @@ func TestEveryKindOfFaultIsSurvived(t *testing.T) {
 	_, usual := traced(t)
 	// These kinds need more than a single target, large frames, another leader or old files.
 	idle := []string{Ring, FrameLimit, TransferLeader, Rot, BadRead}
-	for kind := range kinds {
-		if k := schedule.KindOf(kind); k.Runs == schedule.Managed || k.Runs == schedule.Programs {
+	for _, k := range schedule.Kinds() {
+		kind := k.Name
+		if k.Runs == schedule.Managed || k.Runs == schedule.Programs {
 			continue // a static cluster has no such commands, and nodes have no connections that can be silent
 		}
 		t.Run(kind, func(t *testing.T) {
@@ -72,8 +74,9 @@ func TestEveryKindOfFaultIsSurvived(t *testing.T) {
 
 // TestKindsEndWhenNodesAreHealed checks that healNodes ends each kind of fault that disks have.
 func TestKindsEndWhenNodesAreHealed(t *testing.T) {
+	w := newCluster(Defaults(1), Options{}).world
 	for _, k := range schedule.Kinds() {
-		if !kinds[k.Name].healed || k.Damages || k.Runs == schedule.Managed || k.Runs == schedule.Programs {
+		if !w.Kind(k.Name).Healed || k.Damages || k.Runs == schedule.Managed || k.Runs == schedule.Programs {
 			continue
 		}
 		t.Run(k.Name, func(t *testing.T) {
@@ -86,14 +89,14 @@ func TestKindsEndWhenNodesAreHealed(t *testing.T) {
 			}
 			s.Faults = []Fault{f}
 			c := afterLoad(t, s)
-			c.heal(c.present())
+			c.world.Heal(c.world.Present())
 			c.k.SetSink(func(e sim.Event) {
 				if e.Kind == sim.KindDisk && strings.Contains(diskmodel.Describe(e), "lifted") {
 					t.Errorf("%s still affects a disk after healNodes: make its kind with stacked", k.Name)
 				}
 			})
 			for _, h := range c.hosts {
-				h.disk.LiftFaults()
+				h.machine.Device().LiftFaults()
 			}
 		})
 	}
@@ -176,44 +179,18 @@ func TestAFailedSyncStopsTheNodeAndItReturns(t *testing.T) {
 	}
 }
 
-func TestFaultsOfOneKindDoNotUndoEachOther(t *testing.T) {
-	a, b := at(2000, 3000), at(3000, 500)
-	a.Kind, a.Nodes = Partition, []uint64{1}
-	b.Kind, b.Nodes = Partition, []uint64{1}
-	s := Defaults(8)
-	s.DurationNs = int64(6 * time.Second)
-	s.Faults = []Fault{a, b}
-	c := newCluster(s, Options{})
-	defer c.entropy.install()()
-	if !c.boot() {
-		t.Fatal(c.found.Violations())
-	}
-	c.plan()
-	c.k.Run(int64(4 * time.Second))
-	if c.connected(c.hosts[0], c.hosts[1]) {
-		t.Error("the end of the second partition healed the first")
-	}
-	c.k.Run(int64(5500 * time.Millisecond))
-	if !c.connected(c.hosts[0], c.hosts[1]) {
-		t.Error("both partitions are over and the link is still cut")
-	}
-	c.shutdown()
-}
-
 // TestKindsHaveActions checks that each kind of fault does something, and that it ends if its record
 // says so.
 func TestKindsHaveActions(t *testing.T) {
+	w := newCluster(Defaults(1), Options{}).world
 	for _, k := range schedule.Kinds() {
-		does := kinds[k.Name]
+		does := w.Kind(k.Name)
 		switch {
-		case does.begin == nil:
-			t.Errorf("%s does nothing: add it to a function init in sim/cluster/fault_*.go", k.Name)
-		case (does.end == nil) != (k.Span == schedule.Momentary) && k.Name != GiveUp: // GiveUp plans the end itself
-			t.Errorf("%s: ends %t, but its span is %d", k.Name, does.end != nil, k.Span)
+		case does.Begin == nil:
+			t.Errorf("%s does nothing: add it to internal/sim/world, or to defineFaults", k.Name)
+		case (does.End == nil) != (k.Span == schedule.Momentary) && k.Name != GiveUp: // GiveUp plans the end itself
+			t.Errorf("%s: ends %t, but its span is %d", k.Name, does.End != nil, k.Span)
 		}
-	}
-	if len(kinds) != len(schedule.Kinds()) {
-		t.Errorf("%d kinds do something, but %d have records", len(kinds), len(schedule.Kinds()))
 	}
 }
 
@@ -243,7 +220,7 @@ func TestLaterJournalFilesAreAProof(t *testing.T) {
 	s.Engine.CheckpointBytes, s.Workload.ProducesPerMinute = 4<<20, 6000
 	c := afterLoad(t, s)
 	h := c.hosts[0]
-	files := slices.DeleteFunc(h.disk.Files(), func(name string) bool { area, _ := schedule.AreaOf(name); return area != AreaJournal })
+	files := slices.DeleteFunc(h.Disk().Files(), func(name string) bool { area, _ := schedule.AreaOf(name); return area != AreaJournal })
 	if len(files) < 3 {
 		t.Fatalf("the journal has only the files %v", files)
 	}
@@ -253,8 +230,8 @@ func TestLaterJournalFilesAreAProof(t *testing.T) {
 		if end := h.sealedEnd(name); (end == maxBytes) == newest {
 			t.Errorf("%s, file %d of %d, is proven up to %d", name, i+1, len(files), end)
 		}
-		h.disk.FailReads(name, 4*sectorBytes, sectorBytes)
-		if h.proofUnreadable(name, 5*sectorBytes) || h.proofUnreadable(name, 4*sectorBytes) != newest {
+		h.machine.Device().FailReads(name, 4*world.SectorBytes, world.SectorBytes)
+		if h.proofUnreadable(name, 5*world.SectorBytes) || h.proofUnreadable(name, 4*world.SectorBytes) != newest {
 			t.Errorf("%s, file %d of %d: wrong answer about an unreadable sector", name, i+1, len(files))
 		}
 	}

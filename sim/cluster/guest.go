@@ -1,17 +1,14 @@
 package cluster
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-
-	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/sim"
 )
+
+// This file covers package internal/sim/world for programs that use Options.NewGuests.
 
 // Guests is a Workload that also decides what runs on the machines: other programs in place of the engine's
 // nodes. The cluster then has no partitions. Faults that are about the engine are not possible.
@@ -43,69 +40,59 @@ func GuestFaults() (names []string) {
 	return names
 }
 
-// runGuests runs the phases of a run with Guests.
-func (c *Cluster) runGuests() {
-	defer c.leaveLivelock()
-	c.guests = c.options.NewGuests(World{c})
-	c.load = c.guests
-	for _, h := range c.hosts {
-		h.start()
-	}
-	c.runFaults()
-	c.heal(c.hosts)
-	c.load.Close()
-	if c.settle("the programs") {
-		c.mark(Mark{Kind: MarkConverged})
-	}
-}
-
-// unsettledGuests returns the first reason why the run cannot end, or "".
-func (c *Cluster) unsettledGuests() string {
-	for _, h := range c.core {
-		if !h.serves() {
-			return fmt.Sprintf("%s does not run%s", c.names().Of(netmodel.Addr(h.id)), because(h.lastErr))
+// runGuests runs a schedule with Guests.
+func runGuests(s Schedule, o Options) (*Result, error) {
+	var c *Cluster
+	r, err := world.Func(func(w *world.World) world.Guest {
+		c = withHosts(w, o)
+		c.probes = probes.New(len(c.hosts), w.Rules.Clients, nil)
+		c.watchCalls(&w.Watch)
+		g := o.NewGuests(World{c})
+		c.load = g
+		w.Watch.ClockChanged = func(m *world.Machine) {
+			if m.Process() != nil {
+				g.Tick(m.ID)
+			}
 		}
+		l := &w.Load
+		l.Begin, l.Close, l.End, l.Lasts, l.Counts, l.Names, l.Stacks = g.Start, g.Close, c.endLoad, c.lasts, c.countOps, g.Names, g.Goroutines
+		l.Unsettled = func() string {
+			if g.Pending() > 0 {
+				return g.Stuck()
+			}
+			return ""
+		}
+		return guests{c, g}
+	})(s, o.observation())
+	if err == nil && r.History != nil {
+		r.History.Ops = c.load.Operations()
 	}
-	if c.load.Pending() > 0 {
-		return c.load.Stuck()
-	}
-	return ""
+	return r, err
 }
 
-// startGuest begins a process of Guests.
-func (h *host) startGuest(p *process) {
-	h.c.net.PowerOn(h.id)
-	h.trigger(OnStart)
-	p.ready = true
-	h.c.mark(Mark{Kind: MarkServes, Node: uint64(h.id), Term: p.incarnation})
-	h.c.guests.Boot(h.id, env.Env{Clock: (*clock)(p), Disk: h.disk.MountProgram(p.loop.Do)})
+// guests makes a world.Guest of Guests.
+type guests struct {
+	c      *Cluster
+	guests Guests
+}
+
+func (g guests) Start(p *world.Process) {
+	g.c.host(p.Machine.ID).adopt(p)
+	p.Serve()
+	g.guests.Boot(p.Machine.ID, env.Env{Clock: p.Clock(), Disk: p.Machine.Device().MountProgram(p.Loop.Do)})
+}
+
+func (g guests) Stop(p *world.Process) { g.guests.Stop(p.Machine.ID) }
+
+func (g guests) Kill(p *world.Process) {
+	h := g.c.host(p.Machine.ID)
+	h.process, h.Process, h.killed = nil, nil, h.process
+	g.guests.Kill(h.ID)
 }
 
 // Exit must be called when the process of a machine has ended by itself. A supervisor starts the next one a little
 // later.
-func (w World) Exit(node env.NodeID, err error) {
-	h := w.c.hosts[node-1]
-	p := h.process
-	p.failed = err
-	if p.failed == nil {
-		p.failed = errEnded
-	}
-	if !p.stopping {
-		text := ""
-		if err != nil {
-			text = err.Error()
-		}
-		w.c.mark(Mark{Kind: MarkStopped, Node: uint64(node), Text: text})
-	}
-	w.c.k.After(0, func() {
-		if p.stopping && h.process == p {
-			h.crash()
-			h.startUnlessDown()
-			return
-		}
-		h.restartLater(p)
-	})
-}
+func (w World) Exit(node env.NodeID, err error) { w.c.host(node).process.of.Exit(err) }
 
 // Do runs f in the process of a machine, or later if the machine is paused.
 func (w World) Do(node env.NodeID, f func()) {
@@ -115,71 +102,10 @@ func (w World) Do(node env.NodeID, f func()) {
 }
 
 // Net returns the network between the machines and the clients.
-func (w World) Net() *netmodel.Net { return w.c.net }
+func (w World) Net() *netmodel.Net { return w.c.world.Net }
 
 // Record adds an event of a program to the trace of the run.
-func (w World) Record(node netmodel.Addr, what uint64, b []byte) {
-	w.c.k.Record(sim.KindTrace, uint64(node)<<8, 0, what, b)
-}
+func (w World) Record(node netmodel.Addr, what uint64, b []byte) { w.c.world.Record(node, what, b) }
 
-// firstThingsFirst sorts the violations of programs by time, because the first one often causes the others. The time 0
-// would mean that the time is unknown, but programs may fail at the very beginning.
-func firstThingsFirst(all []checker.Violation) {
-	for i := range all {
-		all[i].AtNs = max(all[i].AtNs, 1)
-	}
-	slices.SortStableFunc(all, func(a, b checker.Violation) int { return cmp.Compare(a.AtNs, b.AtNs) })
-}
-
-// The methods below are for workloads that run a program on the machine of a node, as a program that
-// embeds the node does.
-
-// Boot returns which process of a node serves at the moment: 1 for the node's first one, and so on. It
-// returns 0 if none serves. If `paused` is true, the machine does not execute anything.
-func (w World) Boot(node env.NodeID) (boot uint64, paused bool) {
-	h := w.c.hosts[node-1]
-	if !h.serves() {
-		return 0, h.paused > 0
-	}
-	return h.process.incarnation, h.paused > 0
-}
-
-// Program calls f, which lets a program on the machine of a node run. Random numbers that the program reads
-// from crypto/rand depend only on the seed, the node and the number `turn`.
-func (w World) Program(node env.NodeID, turn uint64, f func()) {
-	const programs = 1 << 32 // so the keys differ from those of the nodes' processes
-	w.c.entropy.setKey(sim.Mix(w.c.k.Seed(), uint64(node), programs), turn)
-	defer w.c.entropy.clearKey()
-	f()
-}
-
-// Invoke runs f on the event loop of a node for a program on the same machine. It returns false if the node
-// does not serve.
-func (w World) Invoke(node env.NodeID, f func(n *engine.Node)) bool {
-	h := w.c.hosts[node-1]
-	if !h.serves() {
-		return false
-	}
-	p := h.process
-	p.loop.Do(func() { f(p.node) })
-	return true
-}
-
-// Violate reports a violation that a workload has found.
-func (w World) Violate(oracle, message, details string) {
-	w.c.found.ViolateWith(oracle, message, details)
-}
-
-// Observe reports a request of a program to the observer of the run. It returns the Attempt, to which the
-// caller must add the answer, or nil if there is no observer. The parameter `client` is a number of the
-// program, and `request` describes the request in words.
-func (w World) Observe(client int, node env.NodeID, request string) *Attempt {
-	a := w.c.attempt(client, node)
-	if a != nil {
-		a.Request = request
-	}
-	return a
-}
-
-// Healed reports whether the faults have ended for a node, so that it must work.
-func (w World) Healed(node env.NodeID) bool { return slices.Contains(w.c.core, w.c.hosts[node-1]) }
+// Mark adds something that a program has done to the timeline of the run.
+func (w World) Mark(m Mark) { w.c.world.Log(m) }

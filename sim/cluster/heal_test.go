@@ -12,8 +12,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -60,12 +62,12 @@ func TestTheCoreHoldsAQuorumOfEveryGroup(t *testing.T) {
 	sizes := map[int]bool{}
 	for seed := range uint64(200) {
 		c := newCluster(quorum(seed, 5), Options{})
-		c.hosts[seed%5].damage.node = true
-		core := c.chooseCore()
+		c.hosts[seed%5].Damage.Node = true
+		core := c.atlas.chooseCore()
 		sizes[len(core)] = true
-		for _, g := range c.groups {
-			if n := g.undamaged(core); n < g.quorum() {
-				t.Fatalf("seed %d: %d whole replicas of group %d among nodes %v", seed, n, g.id, ids(core))
+		for _, g := range c.Groups {
+			if n := undamaged(g, core); n < g.Quorum() {
+				t.Fatalf("seed %d: %d whole replicas of group %d among nodes %v", seed, n, g.ID, world.IDs(c.machinesOf(core)))
 			}
 		}
 	}
@@ -82,7 +84,7 @@ type mute struct {
 }
 
 func (m mute) Send(to env.NodeID, lane env.Lane, frame []byte) {
-	if !m.c.healed {
+	if !m.c.Healed() {
 		m.Network.Send(to, lane, frame)
 	}
 }
@@ -99,7 +101,7 @@ type filteredReceiver struct {
 }
 
 func (e filteredReceiver) Receive(from env.NodeID, lane env.Lane, frame []byte) {
-	if !e.c.healed {
+	if !e.c.Healed() {
 		e.Receiver.Receive(from, lane, frame)
 	}
 }
@@ -112,15 +114,15 @@ func TestAStuckCoreIsAnError(t *testing.T) {
 		s.Beyond, s.HealNs = beyond, int64(3*time.Second)
 		c := newCluster(s, Options{})
 		c.options.network = func(_ env.NodeID, n env.Network) env.Network { return mute{n, c} }
-		restore := c.entropy.install()
+		restore := c.world.Enter()
 		if !c.boot() {
 			t.Fatal(c.found.Violations())
 		}
-		c.runFaults()
+		c.world.RunFaults()
 		if c.converge() {
 			t.Error("the cluster settled")
 		}
-		c.shutdown()
+		c.world.Shutdown()
 		restore()
 		if len(c.found.Violations()) != 1 || c.found.Violations()[0].Oracle != checker.Convergence || c.proof != "" {
 			t.Errorf("beyond %v: violations %v, proof %q", beyond, c.found.Violations(), c.proof)
@@ -221,14 +223,14 @@ func TestCopiesThatAreDamagedInDifferentBatches(t *testing.T) {
 			s.Engine.SegmentBytes, s.Engine.CheckpointBytes, s.Engine.ScrubBytesPerSecond = 12<<10, 4<<10, 1<<20
 			s.DurationNs = int64(8 * time.Second)
 			c := afterLoad(t, s)
-			segment := c.groups[0].copies().Segments()[0]
-			content, _ := c.hosts[0].disk.ReadRaw(segment.Name)
+			segment := segmentsOf(c.hosts[0])[0]
+			content, _ := c.hosts[0].Disk().ReadRaw(segment.Name)
 			for i, off := 0, int64(0); i < 3*3; i++ { // three batches of each node, in turn
 				h := c.hosts[i%3]
-				if !harm(h.disk, segment.Name, off) {
+				if !harm(h.machine.Device(), segment.Name, off) {
 					t.Fatalf("no byte %d in %s", off, segment.Name)
 				}
-				c.damaged(h, segment.Name, name, off)
+				c.world.Damaged(h.machine, segment.Name, name, off)
 				batch, err := record.ParseHeader(content[off:])
 				if err != nil {
 					t.Fatal(err)
@@ -237,13 +239,13 @@ func TestCopiesThatAreDamagedInDifferentBatches(t *testing.T) {
 			}
 			for _, h := range c.hosts {
 				for range 60 {
-					if len(h.disk.Damaged()) == 0 {
+					if len(h.Disk().Damaged()) == 0 {
 						break
 					}
-					c.k.Run(c.k.Now() + sim.Time(time.Second))
+					c.k.Run(c.Now() + sim.Time(time.Second))
 				}
-				if after, _ := h.disk.ReadRaw(segment.Name); len(h.disk.Damaged()) > 0 || !bytes.Equal(after, content) {
-					t.Errorf("node %d has %v", h.id, h.disk.Damaged())
+				if after, _ := h.Disk().ReadRaw(segment.Name); len(h.Disk().Damaged()) > 0 || !bytes.Equal(after, content) {
+					t.Errorf("node %d has %v", h.ID, h.Disk().Damaged())
 				}
 			}
 		})
@@ -258,29 +260,29 @@ func TestReplicasThatLackDifferentFiles(t *testing.T) {
 	s.Engine.SegmentBytes, s.Engine.CheckpointBytes = 12<<10, 4<<10
 	s.DurationNs = int64(8 * time.Second)
 	c := afterLoad(t, s)
-	segments := c.groups[0].copies().Segments()
+	segments := segmentsOf(c.hosts[0])
 	for i, h := range c.hosts {
-		if !h.disk.LoseEntry(segments[i].Name) {
-			t.Fatalf("node %d has no %s", h.id, segments[i].Name)
+		if !h.machine.Device().LoseEntry(segments[i].Name) {
+			t.Fatalf("node %d has no %s", h.ID, segments[i].Name)
 		}
-		c.damaged(h, segments[i].Name, "lost entry", 0)
-		h.crash()
+		c.world.Damaged(h.machine, segments[i].Name, "lost entry", 0)
+		h.machine.Crash()
 	}
 	for _, h := range c.hosts {
-		h.startUnlessDown()
+		h.machine.StartUnlessDown()
 	}
 	serving := func() bool {
-		return !slices.ContainsFunc(c.hosts, func(h *host) bool { return !h.serves() || h.status(1).State != engine.StateServing })
+		return !slices.ContainsFunc(c.hosts, func(h *host) bool { return !h.Serves() || h.Status(1).State != engine.StateServing })
 	}
 	for range 60 {
 		if serving() {
 			break
 		}
-		c.k.Run(c.k.Now() + sim.Time(time.Second))
+		c.k.Run(c.Now() + sim.Time(time.Second))
 	}
 	for _, h := range c.hosts {
 		if !serving() {
-			t.Errorf("node %d: %+v", h.id, h.status(1))
+			t.Errorf("node %d: %+v", h.ID, h.Status(1))
 		}
 	}
 }
@@ -294,27 +296,27 @@ func TestDamageInDifferentPlacesIsNoProofOfLoss(t *testing.T) {
 	s.DurationNs = int64(8 * time.Second)
 	c := afterLoad(t, s)
 	segment := ""
-	for _, name := range c.hosts[0].disk.Files() {
+	for _, name := range c.hosts[0].Disk().Files() {
 		if area, _ := schedule.AreaOf(name); area == AreaSegment {
 			segment = name
 			break
 		}
 	}
 	rot := func(h int, off int64) {
-		if !c.hosts[h].disk.Rot(segment, off, 1) {
+		if !c.hosts[h].machine.Device().Rot(segment, off, 1) {
 			t.Fatalf("no byte %d in %s of node %d", off, segment, h+1)
 		}
-		c.damaged(c.hosts[h], segment, "rot", off)
+		c.world.Damaged(c.hosts[h].machine, segment, "rot", off)
 	}
 	rot(0, 10)
 	rot(1, 2000)
-	if proof := c.unrecoverable(); proof != "" {
+	if proof := c.judge.Recovery.Unrecoverable(); proof != "" {
 		t.Errorf("proven: %s", proof)
 	}
 	rot(1, 10)
 	rot(2, 10)
 	want := "group 1 has lost the batch at offset 0, because no disk has it whole (node 1: rot in " + segment + " at 10; node 2: rot in " + segment + " at 10; node 3: rot in " + segment + " at 10)"
-	if proof := c.unrecoverable(); proof != want {
+	if proof := c.judge.Recovery.Unrecoverable(); proof != want {
 		t.Errorf("proven: %q, want %q", proof, want)
 	}
 }
@@ -334,15 +336,15 @@ func TestAFullDiskExcusesNothingLater(t *testing.T) {
 		}
 		return n
 	}
-	defer c.entropy.install()()
+	defer c.world.Enter()()
 	if !c.boot() {
 		t.Fatal(c.found.Violations())
 	}
-	c.runFaults()
+	c.world.RunFaults()
 	if c.converge() {
 		t.Error("the cluster settled without node 3")
 	}
-	c.shutdown()
+	c.world.Shutdown()
 }
 
 // TestRepairsOfTheMetadataAreReported damages checkpoints in a managed cluster. Operators must learn of
@@ -366,4 +368,10 @@ func TestRepairsOfTheMetadataAreReported(t *testing.T) {
 	if reported == 0 {
 		t.Error("no repair of the metadata's checkpoint was reported")
 	}
+}
+
+// segmentsOf returns the segments of a node's log of group 1.
+func segmentsOf(h *host) []wal.SegmentInfo {
+	log, _ := h.Process.Node.Log(1)
+	return log.Segments()
 }

@@ -6,118 +6,58 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
-	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-var (
-	errPanicked = errors.New("it panicked")
-	errEnded    = errors.New("its program has ended")
-)
-
-// host is a machine. It has a disk and clocks, and runs at most one process at a time. The disk and
-// the clocks outlive the process. Several faults can have the same effect on a host, so the host
-// counts them. The effect ends when the last of these faults ends.
+// host is a machine on which a node runs.
 type host struct {
+	*view.Host
+
 	c       *Cluster
-	id      env.NodeID
-	disk    *diskmodel.Disk
-	ownDisk *diskmodel.Disk // the disk that was formatted for this host
-	process *process        // nil if no process runs
-	boots   uint64
-
-	faults []*Fault // those in force that have an end, the oldest first
-
-	down       int   // number of faults that keep the host down
-	restarting bool  // the process stopped itself, and a supervisor will start it again
-	unpowered  bool  // the machine has no power, so clients get no answer
-	paused     int   // number of faults that pause the process
-	lastErr    error // why the process last stopped itself
-
-	clock hostClock
-	// The largest errors that the wall clock has had: how far it was ahead of the true time, and
-	// how far behind it.
-	aheadNs, behindNs int64
-	clockShown        clockErrors // clock errors that Observer.Clock got last
+	machine *world.Machine
+	process *process // nil if no process runs
+	killed  *process // the one that has just ended, until its connections are closed
 
 	// The previous process promised not to take part in elections before the time `promised`. The
 	// leases of leaders depend on such promises.
 	promised sim.Time
 
-	// fullAt has one element for each host: what the clock of that host showed at the last call of
-	// noteFull. If there was no call, fullAt is empty.
-	fullAt []int64
-	diskFaults
-	damage      damage
-	old         oldCopy
-	blank       bool // the disk is empty and must be formatted
-	reformatted bool // the disk was lost, and the new one was formatted
-
-	// The fields from `absent` to `givenUp` are only set if nodes can join and leave the cluster
-	// (Schedule.Managed).
-	absent    bool // the machine has not joined the cluster yet, or was removed
-	joining   bool // an operator has announced the machine to the cluster
-	newcomer  bool // the machine joins the cluster and was never formatted
-	leaving   bool // the node is being removed from the cluster
-	drains    int  // number of faults whose command to drain the node has no answer yet
-	undrain   bool // the draining of the node must end after these answers
-	removed   bool
-	forcedOut bool     // an operator has removed the node by force, with whatever only it has
-	lostNs    sim.Time // when the machine was lost for good; 0 if it was not
-	givenUp   bool     // the cluster continues without the node, whose process must stop
+	old oldCopy
 	// attended says whether an operator formats an empty disk before the node starts.
-	attended    bool
-	writeFaults []*writeFault
+	attended bool
+
+	// The fields from `joining` to `undrain` are only set if nodes can join and leave the cluster
+	// (Schedule.Managed).
+	joining  bool // an operator has announced the machine to the cluster
+	newcomer bool // the machine joins the cluster and was never formatted
+	drains   int  // number of faults whose command to drain the node has no answer yet
+	undrain  bool // the draining of the node must end after these answers
 
 	batchBytes int64 // the host's own batch size limit; 0 means the limit of the schedule
 
 	requests []*request // client requests without an answer
 
-	written   []extent // recent writes; forgetDurable removes those that have become durable
-	undurable int      // length of `written` after the last call of forgetDurable
-	tail      tail     // the newest writes to the newest journal file
-
-	apart []sim.Time // for each host, since when this one cannot exchange messages with it; 0 if it can
-
-	operations uint64 // number of operations that changed the disk since the load began
-
-	armed []armed // faults that wait for an event on this host
+	written   []world.Extent // recent writes; forgetDurable removes those that have become durable
+	undurable int            // length of `written` after the last call of forgetDurable
+	tail      tail           // the newest writes to the newest journal file
 }
 
-// armed is a fault that waits for events of a certain kind on the host.
-type armed struct {
-	on    string
-	left  int // number of events until the fault begins
-	begin func()
-}
-
-func newHost(c *Cluster, id env.NodeID) *host {
-	draw := c.k.Rand("clock", uint64(id))
-	spread, drift := c.schedule.Clock.WallSpreadNs, c.schedule.Clock.DriftPPM
-	disk := diskmodel.New(c.k, uint64(id), c.diskConfig())
-	h := &host{c: c, id: id, disk: disk, ownDisk: disk}
-	h.clock.wallOffset = draw.Between(-spread, spread)
-	h.clock.ownPPM = draw.Between(-drift, drift)
-	h.clock.ppm, h.clock.limitPPM = h.clock.ownPPM, leaseConfig(&c.schedule.Engine).DriftPPM
-	return h
-}
-
-// boot creates a process on the host. The caller must then run something in it, such as the engine.
-func (h *host) boot() *process {
-	p := h.newProcess()
-	p.members = h.c.membersOf(p)
-	h.boots++
-	h.process = p
-	h.refusals, h.roomRefusals = h.disk.Stats().Errors, h.disk.Stats().NoSpace
-	h.disk.Observe(h.stepped)
-	h.unpowered = false
+// adopt makes a new process of the machine that of the host.
+func (h *host) adopt(of *world.Process) *process {
+	p := &process{Process: &view.Process{ProcessState: &of.ProcessState, Host: h.Host}, c: h.c, host: h, of: of, loop: of.Loop}
+	p.Members = h.c.tracker.membersOf(p)
+	h.process, h.Process = p, p.Process
 	return p
 }
+
+// boot creates a process on the host. The caller must then run something in it, such as the command that formats the disk.
+func (h *host) boot() *process { return h.adopt(h.machine.Boot()) }
 
 // format creates the data directory, then calls done.
 func (h *host) format(done func(error)) { h.formatAs(engine.FormatFirst, done) }
@@ -126,197 +66,155 @@ func (h *host) formatAs(mode engine.FormatMode, done func(error)) {
 	p := h.boot()
 	tasks := new(env.Tasks)
 	p.formatting = tasks
-	world, cfg := p.world(), h.c.engineConfig(h.id)
+	ports, cfg := p.ports(), h.c.engineConfig(h.ID)
 	p.loop.Do(func() {
-		tasks.Go("format", func(t *env.Task) { done(engine.Format(t, world, cfg, mode)) })
+		tasks.Go("format", func(t *env.Task) { done(engine.Format(t, ports, cfg, mode)) })
 	})
 }
 
 // start runs the engine on the current content of the disk.
-func (h *host) start() {
-	p := h.boot()
-	if h.c.guests != nil {
-		h.startGuest(p)
-		return
+func (h *host) start(of *world.Process) {
+	c, p := h.c, h.adopt(of)
+	c.judge.Readiness.Begins(p.Process)
+	ports, cfg := p.ports(), c.engineConfig(h.ID)
+	if h.Unaware && !h.Foreign() {
+		ports.Tracer = (*unaware)(p)
 	}
-	world, cfg := p.world(), h.c.engineConfig(h.id)
-	if h.old.unaware && !h.foreign {
-		world.Tracer = (*unaware)(p)
-	}
-	h.c.probes.Started(uint64(h.id), h.disk.Files())
-	h.trigger(OnStart)
+	c.probes.Started(uint64(h.ID), h.Disk().Files())
 	p.loop.Do(func() {
-		node := engine.Start(world, cfg, engine.Events{
-			Ready:  func() { h.ready(p) },
-			Failed: func(err error) { h.failed(p, err) },
-			Differs: func(d []announce.Difference) {
-				p.settingsReport = settingsReport{h.c.k.Now(), d}
-			},
+		p.node = engine.Start(ports, cfg, engine.Events{
+			Ready:   func() { h.ready(p) },
+			Failed:  func(err error) { h.failed(p, err) },
+			Differs: func(d []announce.Difference) { c.judge.Limits.Differs(p.Process, d) },
 		})
-		p.node = node
+		p.Node = view.NodeOf(p.node)
 	})
 }
 
 func (h *host) ready(p *process) {
-	p.ready = true
-	h.c.probes.ReachIf(h.c.k.Now() < h.promised, probes.PromiseOutlived)
-	h.c.replaceUnreplicated(h)
-	h.c.mark(Mark{Kind: MarkServes, Node: uint64(h.id), Term: p.incarnation})
-	if !h.c.schedule.Managed {
-		h.c.monitor.ObserveHosted(h.hosted())
-	}
-	h.c.reassess()
-}
-
-// hosted returns the groups that have a replica on this node, according to the node itself.
-func (h *host) hosted() checker.Hosted {
-	out := checker.Hosted{AtNs: h.c.k.Now(), Node: uint64(h.id)}
-	for _, g := range h.c.groups {
-		if h.status(g.id).State != "" {
-			out.Groups = append(out.Groups, uint64(g.id))
-		}
-	}
-	return out
+	c := h.c
+	p.of.Serve()
+	c.probes.ReachIf(c.Now() < h.promised, probes.PromiseOutlived)
+	c.tracker.replaceUnreplicated(h.Host)
+	c.judge.Events.Serves(h.Host)
+	c.judge.Outages.Reassess()
 }
 
 // failed is called when a node has stopped itself. A supervisor starts the node again a little
-// later. If the node has stopped because the cluster continues without it (givenUp), its machine is
+// later. If the node has stopped because the cluster continues without it (GivenUp), its machine is
 // removed instead.
 func (h *host) failed(p *process, err error) {
-	h.c.lookAtAll()
-	p.failed = err
-	if h.givenUp && errors.Is(err, engine.ErrOutdated) {
-		h.c.probes.Reach(probes.LostNodeRefused)
-		h.c.mark(Mark{Kind: MarkStopped, Node: uint64(h.id), Text: err.Error()})
-		h.c.k.After(0, func() { h.c.takeAway(h) })
+	c := h.c
+	c.judge.InSync.LookAtAll()
+	if h.GivenUp && errors.Is(err, engine.ErrOutdated) {
+		c.probes.Reach(probes.LostNodeRefused)
+		c.k.After(0, func() { c.operator.takeAway(h) })
+		p.of.Fail(err)
 		return
 	}
-	if !h.refused() && !h.damage.node && !h.foreign {
-		h.c.found.Violate(oracleCrash, fmt.Sprintf("node %d stopped itself although no fault explains it: %v", h.id, err))
-	}
-	h.c.mark(Mark{Kind: MarkStopped, Node: uint64(h.id), Text: err.Error()})
-	h.c.k.After(0, func() { h.restartLater(p) })
+	c.judge.Events.Failed(h.Host, err)
+	p.of.Fail(err)
 	h.stoppedOnOldCopy(err)
 }
 
-// restartLater ends a process that failed and plans the next start.
-func (h *host) restartLater(p *process) {
-	if h.process != p {
-		return
+// kill is called when the process has ended. It ends what the process runs, and reports that to the oracles.
+func (h *host) kill() {
+	c, p := h.c, h.process
+	h.process, h.Process, h.killed = nil, nil, p
+	c.judge.Coordinators.Killed(h.ID)
+	for _, m := range p.Members {
+		if m != nil {
+			noteQuiet(m.Group, c.Now())
+		}
 	}
-	h.lastErr = p.failed
-	h.c.count.selfStops++
-	h.crash()
-	h.restarting = true
-	h.c.k.After(time.Duration(h.c.schedule.Engine.RestartNs), func() {
-		h.restarting = false
-		h.startUnlessDown()
+	if p.Full {
+		h.noteFull()
+	}
+	h.promised = p.promisedBy()
+	p.countPlanned()
+	defer c.judge.Feed(checker.Event{Kind: checker.EventCrashed, Node: uint64(h.ID)}) // also if the node panics
+	switch {
+	case p.formatting != nil:
+		p.formatting.Stop()
+	case p.node != nil:
+		p.node.Kill()
+	case p.abort != nil:
+		p.abort()
+	}
+}
+
+// prepare is called before the node starts again. If the disk is empty and `attended` is set, an operator formats it
+// first, and the result is true.
+func (h *host) prepare() bool {
+	if !h.Blank || !h.attended || h.Foreign() {
+		return false
+	}
+	h.replaceDisk()
+	return true
+}
+
+// healed is called when the faults have ended for the host, before its node starts.
+func (h *host) healed() {
+	h.resetBatchLimit()
+	if h.Blank {
+		h.replaceDisk()
+	}
+}
+
+// replaceDisk formats the empty disk of a node, as an operator would do, and starts the node. If a
+// crash or an error interrupts the formatting, it begins again.
+func (h *host) replaceDisk() {
+	h.machine.Crash()
+	h.attended = true
+	if len(h.Disk().Files()) > 0 {
+		h.machine.Device().Lose()
+		h.machine.Device().Replace()
+	}
+	mode := engine.FormatReplace
+	if h.newcomer {
+		mode = engine.FormatJoin
+	}
+	h.formatAs(mode, func(err error) {
+		p := h.process
+		if err == nil {
+			h.Blank, h.Reformatted, h.newcomer = false, !h.newcomer, false
+		} else {
+			h.c.judge.Events.NotFormatted(h.Host, err)
+		}
+		h.c.k.After(0, func() { h.formatted(p, err) })
 	})
 }
 
-// startUnlessDown starts the node unless a fault keeps it down. If the disk is empty and `attended` is
-// set, an operator formats the disk first.
-func (h *host) startUnlessDown() {
-	switch {
-	case h.process != nil || h.down > 0 || h.restarting || h.c.ended || h.absent || h.lostNs != 0:
-	case h.blank && h.attended && !h.foreign:
-		h.replaceDisk()
-	default:
-		h.c.count.restarts++
-		h.start()
-	}
-}
-
-// crash ends only the process. The operating system closes the connections of the process, and
-// keeps the bytes that the process has written.
-func (h *host) crash() {
-	p := h.process
-	if p == nil {
+// formatted is called when a process has tried to format the disk. It ends the process and starts
+// the node. After an error the node starts a little later.
+func (h *host) formatted(p *process, err error) {
+	if h.process != p {
 		return
 	}
-	h.endProcess()
-	h.disk.Crash()
-	h.c.net.Close(h.id)
-	h.c.reset(p)
-	h.c.reassess()
-}
-
-// powerLoss turns the machine off. It also works if no process runs.
-func (h *host) powerLoss(mode diskmodel.LossMode) diskmodel.LossReport {
-	h.unpowered = true
-	h.c.probes.LosesPower(uint64(h.id))
-	h.endProcess()
-	h.disk.Crash()
-	before := h.unsyncedBytes()
-	report := h.disk.PowerLoss(mode)
-	h.reportLost(before)
-	h.c.net.PowerOff(h.id)
-	h.c.reassess()
-	return report
-}
-
-// pause stops the event loop of the host's process. If a new process starts during the pause, its
-// loop does not run either. Several faults may pause a host at the same time.
-func (h *host) pause() {
-	if h.paused == 0 && h.c.groupModel != nil {
-		h.c.groupModel.Paused(h.id)
+	h.machine.EndProcess()
+	h.machine.Device().Crash()
+	if err == nil {
+		h.machine.StartUnlessDown()
+		return
 	}
-	h.paused++
-	if h.process != nil {
-		h.process.loop.Pause()
+	h.c.k.After(time.Duration(h.c.Schedule.Engine.RestartNs), h.machine.StartUnlessDown)
+}
+
+// noteFull records the present time in h.FullAt. It is called when the host's
+// process finds the disk full or finds room on it again, and when the process ends while it regards
+// the disk as full.
+func (h *host) noteFull() {
+	h.FullAt = h.FullAt[:0]
+	for _, o := range h.c.hosts {
+		h.FullAt = append(h.FullAt, o.Local())
 	}
 }
 
-// resume lets the process run again if no fault pauses it any more.
-func (h *host) resume() {
-	if h.paused == 0 && h.process != nil {
-		if h.c.groupModel != nil {
-			h.c.groupModel.Resumed(h.id)
-		}
-		h.process.loop.Resume()
+// rack returns the name of the host's rack, or "" if it has none.
+func (h *host) rack() string {
+	racks := h.c.Schedule.Racks
+	if int(h.ID) > len(racks) || racks[h.ID-1] == 0 {
+		return ""
 	}
+	return fmt.Sprintf("rack%d", racks[h.ID-1])
 }
-
-// endProcess kills the process, if there is one, and reports that to the
-// oracles.
-func (h *host) endProcess() {
-	if p := h.process; p != nil {
-		h.process = nil
-		if h.c.groupModel != nil {
-			h.c.groupModel.Ended(h.id)
-		}
-		for _, m := range p.members {
-			if m != nil {
-				m.group.noteQuiet(h.c.k.Now())
-			}
-		}
-		if p.full {
-			h.noteFull()
-		}
-		h.promised = h.c.promisedBy(p)
-		p.countPlanned()
-		p.kill()
-		h.c.feed(checker.Event{Kind: checker.EventCrashed, Node: uint64(h.id)})
-	}
-}
-
-// serves reports whether the engine works and accepts requests.
-func (h *host) serves() bool {
-	p := h.process
-	return p != nil && p.ready && p.failed == nil && !p.stopping
-}
-
-// handsOver reports whether the node was asked to stop and its process still runs. Such a node
-// answers until other replicas lead its groups, and its last messages may still be on their way.
-func (h *host) handsOver() bool {
-	p := h.process
-	return p != nil && p.stopping && h.paused == 0
-}
-
-// awake reports whether the node serves and its event loop runs.
-func (h *host) awake() bool { return h.serves() && h.paused == 0 }
-
-// refused reports whether the disk has returned an error to the host's present process.
-func (h *host) refused() bool { return h.disk.Stats().Errors > h.refusals }
-
-func (h *host) addr() netmodel.Addr { return netmodel.Addr(h.id) }

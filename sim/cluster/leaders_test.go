@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/judge"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -21,7 +22,7 @@ type outOfOrder struct {
 }
 
 func (n outOfOrder) Send(to env.NodeID, lane env.Lane, frame []byte) {
-	if now := n.c.k.Now(); now < n.from || now >= n.to {
+	if now := n.c.Now(); now < n.from || now >= n.to {
 		n.Network.Send(to, lane, frame)
 	}
 }
@@ -47,79 +48,20 @@ func TestMissingLeaderIsFound(t *testing.T) {
 			c.options.network = func(_ env.NodeID, n env.Network) env.Network {
 				return outOfOrder{n, c, from, from + sim.Time(test.lasts)}
 			}
-			restore := c.entropy.install()
+			restore := c.world.Enter()
 			defer restore()
 			if !c.boot() {
 				t.Fatal(c.found.Violations())
 			}
-			c.runFaults()
-			c.shutdown()
-			if len(c.found.Violations()) != test.reports || test.reports > 0 && c.found.Violations()[0].Oracle != OracleLeadership {
+			c.world.RunFaults()
+			c.world.Shutdown()
+			if len(c.found.Violations()) != test.reports || test.reports > 0 && c.found.Violations()[0].Oracle != judge.OracleLeadership {
 				t.Errorf("violations %v, want %d", c.found.Violations(), test.reports)
 			}
-			if c.found.Checked(OracleLeadership) == 0 {
+			if c.found.Checked(judge.OracleLeadership) == 0 {
 				t.Error("the oracle judged nothing")
 			}
 		})
-	}
-}
-
-// TestOnlyTimeWithRequestsCounts checks that the time of a failover includes only the time in which a
-// client waits for the answer to a produce request.
-func TestOnlyTimeWithRequestsCounts(t *testing.T) {
-	produce := func(call, end int64) checker.Op {
-		return checker.Op{Kind: checker.Produce, Topic: "log", Partition: 1, CallNs: call, Return: uint64(end), ReturnNs: end}
-	}
-	elsewhere, read := produce(100, 900), produce(100, 900)
-	elsewhere.Partition, read.Kind = 2, checker.Fetch
-	for name, test := range map[string]struct {
-		ops  []checker.Op
-		want int64
-	}{
-		"nobody asked":                {[]checker.Op{elsewhere, read}, 0},
-		"asked before, still waiting": {[]checker.Op{produce(50, 0)}, 900},
-		"asked during the failover":   {[]checker.Op{produce(400, 0)}, 600},
-		"gave up, and asked later":    {[]checker.Op{produce(50, 200), produce(950, 0)}, 150},
-		"overlapping":                 {[]checker.Op{produce(50, 300), produce(200, 250), produce(250, 500)}, 400},
-		"over before":                 {[]checker.Op{produce(10, 90), produce(950, 2000)}, 50},
-	} {
-		if got := waitedNs(test.ops, &engine.Partition{Topic: "log", Partition: 1}, 100, 1000); got != test.want {
-			t.Errorf("%s: %d, want %d", name, got, test.want)
-		}
-	}
-}
-
-// TestJointConfigurationNeedsTwoMajorities checks which votes are enough while the members of a
-// group change from replicas 1, 2 and 3 to replicas 2, 4 and 5.
-func TestJointConfigurationNeedsTwoMajorities(t *testing.T) {
-	g := &group{id: 1}
-	replicas := map[env.ReplicaID]*replica{}
-	for id := env.ReplicaID(1); id <= 5; id++ {
-		r := &replica{group: g, id: id, host: &host{process: &process{members: make([]*member, 1)}}}
-		r.host.process.members[0] = &member{replica: r, voters: [2][]env.ReplicaID{{2, 4, 5}, {1, 2, 3}}}
-		replicas[id] = r
-	}
-	old := replicas[3].current()
-	old.voters = [2][]env.ReplicaID{{1, 2, 3}, nil} // this replica has not applied the change yet
-	for _, test := range []struct {
-		of    env.ReplicaID
-		votes []env.ReplicaID
-		want  bool
-	}{
-		{4, []env.ReplicaID{4, 5}, false},
-		{4, []env.ReplicaID{4, 5, 1}, false},
-		{4, []env.ReplicaID{4, 5, 1, 3}, true},
-		{4, []env.ReplicaID{4, 2, 1}, true},
-		{3, []env.ReplicaID{3, 4, 5}, false},
-		{3, []env.ReplicaID{3, 1}, true},
-	} {
-		var votes []*replica
-		for _, id := range test.votes {
-			votes = append(votes, replicas[id])
-		}
-		if got := replicas[test.of].wins(votes); got != test.want {
-			t.Errorf("replica %d with the votes of %v: %v, want %v", test.of, test.votes, got, test.want)
-		}
 	}
 }
 
@@ -147,19 +89,19 @@ func TestLeaseBeyondElectionIsFound(t *testing.T) {
 			}
 			c := newCluster(s, Options{})
 			for _, h := range c.hosts {
-				h.clock.limitPPM = test.limitPPM
+				h.machine.LimitDrift(test.limitPPM)
 			}
-			restore := c.entropy.install()
+			restore := c.world.Enter()
 			defer restore()
 			if !c.boot() {
 				t.Fatal(c.found.Violations())
 			}
-			c.runFaults()
-			c.shutdown()
-			if c.found.Checked(OracleLeases) == 0 {
+			c.world.RunFaults()
+			c.world.Shutdown()
+			if c.found.Checked(judge.OracleLeases) == 0 {
 				t.Error("the oracle judged nothing")
 			}
-			if found := c.found.Failed() && c.found.Violations()[0].Oracle == OracleLeases; found != test.want || !test.want && len(c.found.Violations()) > 0 {
+			if found := c.found.Failed() && c.found.Violations()[0].Oracle == judge.OracleLeases; found != test.want || !test.want && len(c.found.Violations()) > 0 {
 				t.Errorf("violations %v", c.found.Violations())
 			}
 		})
@@ -233,21 +175,22 @@ func TestAFailoverWithoutRequestsTakesNoTime(t *testing.T) {
 // must record the protocol phases of the group.
 func TestStrikesNameThePhase(t *testing.T) {
 	c := still(t, 3)
-	g := c.groups[0]
-	strike := func(kind string, h *host, want ...string) {
+	g := c.Groups[0]
+	strike := func(kind string, h *view.Host, want ...string) {
 		t.Helper()
-		c.begin(&Fault{Kind: kind, ForNs: int64(time.Minute)}, []*host{h})
-		if got := c.strikes[len(c.strikes)-1].Phases.Names(); !slices.Equal(got, want) {
-			t.Errorf("%s of node %d: %q, want %q", kind, h.id, got, want)
+		c.world.Begin(&Fault{Kind: kind, ForNs: int64(time.Minute)}, c.machinesOf([]*view.Host{h}))
+		strikes := c.world.Result(checker.Report{}).Strikes
+		if got := strikes[len(strikes)-1].Phases.Names(); !slices.Equal(got, want) {
+			t.Errorf("%s of node %d: %q, want %q", kind, h.ID, got, want)
 		}
 	}
-	settled := func() bool { return c.working(g) && g.leader.current().leading.inSync != nil }
-	if !c.until(10*time.Second, settled) {
+	settled := func() bool { return c.Working(g) && g.Leader.Current().Leading.InSync != nil }
+	if !c.world.Until(10*time.Second, settled) {
 		t.Fatal("no leader")
 	}
-	leader := g.leaderHost()
-	var followers []*host
-	for _, h := range c.hosts {
+	leader := g.LeaderHost()
+	var followers []*view.Host
+	for _, h := range c.Hosts {
 		if h != leader {
 			followers = append(followers, h)
 		}
@@ -256,22 +199,21 @@ func TestStrikesNameThePhase(t *testing.T) {
 	strike(Crash, leader, "steady")
 	strike(Reset, followers[0], "electing", "node-down")
 	elected := func() bool {
-		return slices.ContainsFunc(followers, func(h *host) bool { return h.process.members[0].role == env.Leader })
+		return slices.ContainsFunc(followers, func(h *view.Host) bool { return h.Process.Members[0].Role == env.Leader })
 	}
-	if !c.until(10*time.Second, elected) {
+	if !c.world.Until(10*time.Second, elected) {
 		t.Fatal("no new leader")
 	}
 	strike(Reset, followers[0], "new-leader", "node-down")
-	if !c.until(10*time.Second, settled) {
+	if !c.world.Until(10*time.Second, settled) {
 		t.Fatal("the new leader was not confirmed")
 	}
-	leader.down = 0
-	leader.startUnlessDown()
+	c.host(leader.ID).machine.Release()
 	strike(Reset, followers[0], "recovery")
-	if !c.until(10*time.Second, leader.serves) {
+	if !c.world.Until(10*time.Second, leader.Serves) {
 		t.Fatal("the old leader does not serve again")
 	}
-	second := g.leaderHost()
+	second := g.LeaderHost()
 	third := followers[0]
 	if third == second {
 		third = followers[1]

@@ -7,17 +7,11 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
 // maxBytes is more than any file or log of a run has.
 const maxBytes = int64(1) << 40
-
-// extent is a range of bytes that the engine has written to the disk. In a journal file, it is the
-// header at the start of the file or one record of a batch.
-type extent struct {
-	file   string
-	off, n int64
-}
 
 // tail has the newest writes to the newest journal file.
 type tail struct {
@@ -30,7 +24,7 @@ type tail struct {
 // tailMargin is the assumed maximum size of what precedes the records in a journal batch: the
 // header, and the list of the records. sealedEnd subtracts it from the offset of a record to get a
 // position that is surely before the batch.
-const tailMargin = 8 * sectorBytes
+const tailMargin = 8 * world.SectorBytes
 
 // sealedEnd returns the position in a journal file up to which all bytes are proven to have been
 // durable. The proof is a later batch, a later file, or a seal, which the journal writes when it has
@@ -50,19 +44,19 @@ func (h *host) sealedEnd(file string) int64 {
 
 // hasDurableAfter reports whether a later journal file than the given one is durable.
 func (h *host) hasDurableAfter(file string) bool {
-	return slices.ContainsFunc(h.disk.Files(), func(later string) bool {
+	return slices.ContainsFunc(h.Disk().Files(), func(later string) bool {
 		area, _ := schedule.AreaOf(later)
-		return area == AreaJournal && later > file && h.disk.Durable(later, 0, sectorBytes)
+		return area == AreaJournal && later > file && h.Disk().Durable(later, 0, world.SectorBytes)
 	})
 }
 
 // lastSeal returns the position of the last durable seal in a journal file, or 0 if there is none.
 // A seal proves that everything before it was durable.
 func (h *host) lastSeal(file string) (end int64) {
-	raw, _ := h.disk.ReadRaw(file)
+	raw, _ := h.Disk().ReadRaw(file)
 	// Inspect may report earlier damage, which does not matter for seals.
 	_ = journal.Inspect(bytes.NewReader(raw), int64(len(raw)), file, func(i journal.Item) {
-		if i.Seal && h.disk.Durable(file, i.Offset, i.Length) {
+		if i.Seal && h.Disk().Durable(file, i.Offset, i.Length) {
 			end = i.Offset
 		}
 	})
@@ -108,18 +102,18 @@ func (h *host) recordWrite(file string, off, n int64) {
 	if len(h.written) >= max(keptWritten, 2*h.undurable) {
 		h.forgetDurable()
 	}
-	h.written = append(h.written, extent{file, off, n})
+	h.written = append(h.written, world.Extent{File: file, Off: off, N: n})
 }
 
 func (h *host) forgetDurable() {
-	h.written = slices.DeleteFunc(h.written, func(e extent) bool { return h.disk.Durable(e.file, e.off, e.n) })
+	h.written = slices.DeleteFunc(h.written, func(e world.Extent) bool { return h.Disk().Durable(e.File, e.Off, e.N) })
 	h.undurable = len(h.written)
 }
 
 // recycled is called when a journal file will be reused. It removes the recorded writes to this
 // file.
 func (h *host) recycled(file string) {
-	h.written = slices.DeleteFunc(h.written, func(e extent) bool { return e.file == file })
+	h.written = slices.DeleteFunc(h.written, func(e world.Extent) bool { return e.File == file })
 }
 
 // unsyncedBytes returns, for each recorded write that a power loss may destroy, what the file now
@@ -136,9 +130,9 @@ func (h *host) reportLost(before [][]byte) {
 	after := h.readWritten()
 	for i, e := range h.written {
 		if first, last, differ := difference(before[i], after[i]); differ {
-			h.c.feed(checker.Event{
-				Kind: checker.EventLost, Node: uint64(h.id),
-				File: e.file, Offset: e.off + int64(first), Length: int64(last - first),
+			h.c.judge.Feed(checker.Event{
+				Kind: checker.EventLost, Node: uint64(h.ID),
+				File: e.File, Offset: e.Off + int64(first), Length: int64(last - first),
 			})
 		}
 	}
@@ -151,13 +145,13 @@ func (h *host) readWritten() [][]byte {
 	files := map[string][]byte{}
 	out := make([][]byte, len(h.written))
 	for i, e := range h.written {
-		raw, read := files[e.file]
+		raw, read := files[e.File]
 		if !read {
-			raw, _ = h.disk.ReadRaw(e.file)
-			files[e.file] = raw
+			raw, _ = h.Disk().ReadRaw(e.File)
+			files[e.File] = raw
 		}
 		size := int64(len(raw))
-		out[i] = raw[min(e.off, size):min(e.off+e.n, size)]
+		out[i] = raw[min(e.Off, size):min(e.Off+e.N, size)]
 	}
 	return out
 }

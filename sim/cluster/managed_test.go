@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
 // TestAClusterChanges checks that a cluster can change under load: topics are created and deleted,
@@ -41,13 +42,13 @@ func TestAClusterChanges(t *testing.T) {
 			t.Errorf("%s was not reached", at.Name())
 		}
 	}
-	if !last.hosts[0].absent || last.hosts[3].absent {
+	if !last.hosts[0].Absent() || last.hosts[3].Absent() {
 		t.Error("node 1 is still there, or node 4 is not")
 	}
-	for _, g := range last.loaded {
-		for _, m := range g.members {
-			if m.host.id == env.NodeID(1) {
-				t.Errorf("group %d still has a replica on node 1", g.id)
+	for _, g := range last.Loaded {
+		for _, m := range g.Members {
+			if m.Host.ID == env.NodeID(1) {
+				t.Errorf("group %d still has a replica on node 1", g.ID)
 			}
 		}
 	}
@@ -68,7 +69,7 @@ func TestANodeThatJoinsLateIsHealed(t *testing.T) {
 			s.Faults = []Fault{cut, mute, join}
 			var last *Cluster
 			mustPass(t, runWith(t, s, &last))
-			if last.hosts[3].absent {
+			if last.hosts[3].Absent() {
 				t.Error("node 4 has not joined")
 			}
 		})
@@ -110,7 +111,7 @@ type watchedLoad struct {
 }
 
 func (w *watchedLoad) Close() {
-	w.last = w.c.latest()
+	w.last = w.c.Latest()
 	w.Workload.Close()
 }
 
@@ -154,7 +155,7 @@ func TestATopicOnALostDiskIsDeleted(t *testing.T) {
 			r := runWith(t, s, &last)
 			mustPass(t, r)
 			reached := r.Probes[probes.TopicLeaderless.Name()] > 0
-			if made := last.operator.created; len(made) != 1 || made[0].gone != test.deleted || reached != test.deleted {
+			if made := last.operator.created; len(made) != 1 || made[0].Gone != test.deleted || reached != test.deleted {
 				t.Errorf("%d topics were created, the probe was reached: %v", len(made), reached)
 			}
 		})
@@ -176,8 +177,8 @@ func TestATopicThatGrewOntoALostDiskIsDeleted(t *testing.T) {
 	var last *Cluster
 	r := runWith(t, s, &last)
 	mustPass(t, r)
-	led := slices.ContainsFunc(last.groups[metadataGroup:], func(g *group) bool { return g.topic == last.operator.created[0].id && g.elected != 0 })
-	if !led || !last.operator.created[0].gone || r.Probes[probes.TopicLeaderless.Name()] != 1 {
+	led := slices.ContainsFunc(last.Groups[view.MetadataGroup:], func(g *view.Group) bool { return g.Topic == last.operator.created[0].ID && g.Elected != 0 })
+	if !led || !last.operator.created[0].Gone || r.Probes[probes.TopicLeaderless.Name()] != 1 {
 		t.Errorf("a partition had a leader: %v; the topic: %+v; %v", led, last.operator.created[0], r.Probes)
 	}
 }

@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -46,15 +44,15 @@ type operatorCommand struct {
 
 // run sends a command, and repeats it until it is executed or refused. Then it calls then() with
 // the result.
-func (o *operator) run(c metadata.Command, then func(engine.AdminResponse)) {
-	o.pending++
-	(&operatorCommand{o: o, command: c, then: then}).ask()
+func (op *operator) run(c metadata.Command, then func(engine.AdminResponse)) {
+	op.pending++
+	(&operatorCommand{o: op, command: c, then: then}).ask()
 }
 
 // removeLost removes a node by force, unless it answers.
-func (o *operator) removeLost(node env.NodeID, then func(engine.AdminResponse)) {
-	o.pending++
-	(&operatorCommand{o: o, command: metadata.RemoveNode{Node: node, Force: true}, lost: true, then: then}).ask()
+func (op *operator) removeLost(node env.NodeID, then func(engine.AdminResponse)) {
+	op.pending++
+	(&operatorCommand{o: op, command: metadata.RemoveNode{Node: node, Force: true}, lost: true, then: then}).ask()
 }
 
 // ask sends the command to the target node. If there is no answer in time, the command is sent
@@ -65,7 +63,7 @@ func (e *operatorCommand) ask() {
 	answered := false
 	once := func(f func()) func() {
 		return func() {
-			if !answered && !c.ended {
+			if !answered && !c.Ended() {
 				answered = true
 				f()
 			}
@@ -122,7 +120,7 @@ func (e *operatorCommand) waitsForNodes(err engine.Code) bool {
 	if s == nil {
 		return true
 	}
-	short, again := s.Shortage(e.command, e.o.c.firstNodes()), !e.enough
+	short, again := s.Shortage(e.command, e.o.c.operator.firstNodes()), !e.enough
 	if e.enough = short == nil; e.enough {
 		return again // repeat the command once: the nodes may have registered since the refusal
 	}
@@ -142,150 +140,14 @@ func (e *operatorCommand) again(leader env.NodeID, doubt bool) {
 }
 
 // abandoned reports whether the deletion of a topic was requested.
-func (o *operator) abandoned(topic string) bool {
-	return slices.ContainsFunc(o.making, func(m *creation) bool { return m.name == topic && m.leaving })
-}
-
-// operatorClient returns the client number of the operator. The load's clients have lower numbers, and
-// the clients of the consumer groups have higher ones.
-func (c *Cluster) operatorClient() int { return c.schedule.Workload.Clients + 1 }
-
-// administratorClient returns the client number of the administrator (package clients).
-func (c *Cluster) administratorClient() int {
-	return c.operatorClient() + 1 + clients.CountConsumers(&c.schedule.Workload)
-}
-
-// oracleFactor is the oracle that checks how many replicas a topic gets if its creator does not
-// choose a number.
-var oracleFactor = checker.Declare(checker.Oracle{
-	Name: "replication-factor", About: "a topic gets the default number of replicas if its creator does not choose one",
-	Meaning: "A topic got another number of replicas than the default, although its creator chose none.",
-})
-
-// usualFactor returns the default replication factor: three, or the number of nodes if there are
-// fewer. Nodes that are starting or draining count as nodes. While a node is being removed,
-// usualFactor returns 0. The default is then unknown, because the cluster may already have stopped
-// counting this node.
-func (c *Cluster) usualFactor() int {
-	count := 0
-	for _, h := range c.hosts {
-		if h.leaving && !h.removed {
-			return 0
-		}
-		if !h.absent {
-			count++
-		}
-	}
-	return min(metadata.UsualFactor, count)
-}
-
-// factor returns the replication factor in the request that creates the load's
-// topic; 0 leaves the choice to the cluster.
-func (c *Cluster) factor() int32 {
-	if c.schedule.Replication == c.usualFactor() {
-		return 0
-	}
-	return int32(c.schedule.Replication)
-}
-
-// judgeFactor checks the replication factor of a new topic whose creator did not choose one. The
-// parameter `asked` is the default at the time of the request. The factor of the topic must be equal to
-// this default or to the present default.
-func (c *Cluster) judgeFactor(t *metadata.Topic, asked int) {
-	now := c.usualFactor()
-	if asked == 0 || now == 0 {
-		return
-	}
-	c.found.Count(oracleFactor, 1)
-	if t.Factor != asked && t.Factor != now {
-		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.Factor, now))
-	}
+func (op *operator) abandoned(topic string) bool {
+	return slices.ContainsFunc(op.making, func(m *creation) bool { return m.Name == topic && m.Leaving })
 }
 
 // firstNodes returns the nodes with which the cluster began. Other nodes may have joined since.
-func (c *Cluster) firstNodes() (ids []env.NodeID) {
-	for _, r := range c.topology.Metadata {
+func (op *operator) firstNodes() (ids []env.NodeID) {
+	for _, r := range op.c.topology.Metadata {
 		ids = append(ids, r.Node)
 	}
 	return ids
-}
-
-// deleteLeaderless lets the operator delete every topic with a partition that can never get a
-// leader. If such a topic stores consumer groups, the cluster creates it again when a client needs
-// it.
-//
-// A partition that can never get a leader was created soon after a node had lost its disk. The
-// cluster did not know of the loss yet, and placed a replica on that node. The node must not use
-// the replica id that was meant for the lost disk, and only a leader can grant a new id. A
-// partition with two replicas needs both for its first election. So the partition never had a
-// leader or a record. The rules in atlas.go, which limit the damage to disks, cannot prevent this,
-// because the partition did not exist when the disk was lost.
-//
-// The other partitions of the topic may have records, which a real operator copies before the
-// deletion. The simulated operator copies nothing. It only waits until the other partitions have
-// leaders, from which their records could be read. deleteLeaderless returns false while it waits,
-// and must be called again.
-func (c *Cluster) deleteLeaderless(s *metadata.State) (done bool) {
-	done = true
-	for _, g := range c.groups[metadataGroup:] {
-		if g.deleted || slices.Contains(c.operator.leaderless, g.topic) || !g.neverLed(s) {
-			continue
-		}
-		if !c.othersLed(s, g.topic) {
-			done = false
-			continue
-		}
-		c.operator.leaderless = append(c.operator.leaderless, g.topic)
-		c.probes.Reach(probes.TopicLeaderless)
-		if g.coordinates {
-			c.operator.run(metadata.DeleteTopic{Name: g.part.Topic, ID: g.topic}, func(engine.AdminResponse) {})
-			continue
-		}
-		if c.admin.Loses(g.part.Topic) {
-			c.operator.run(metadata.DeleteTopic{Name: g.part.Topic, ID: g.topic}, func(engine.AdminResponse) {})
-			continue
-		}
-		for _, made := range c.operator.making {
-			if made.name == g.part.Topic {
-				c.discard(made)
-			}
-		}
-	}
-	return done
-}
-
-// othersLed reports whether each partition of a topic has a working leader or can never get one.
-func (c *Cluster) othersLed(s *metadata.State, topic metadata.TopicID) bool {
-	return !slices.ContainsFunc(c.groups[metadataGroup:], func(g *group) bool {
-		return g.topic == topic && !g.deleted && !g.neverLed(s) && !c.working(g)
-	})
-}
-
-// neverLed reports whether the group never had a leader and can never get one. The reason is that
-// too many of its voters were placed on lost disks, so the other voters are not a quorum.
-func (g *group) neverLed(s *metadata.State) bool {
-	p := s.Partition(g.id)
-	if p != nil && g.unreplicated != nil {
-		return g.members[0].host.lostNs != 0
-	}
-	if p == nil || g.elected != 0 {
-		return false
-	}
-	able := 0
-	for _, r := range g.members {
-		if !r.placedOnLostDisk(s, p) {
-			able++
-		}
-	}
-	return able < g.quorum()
-}
-
-// placedOnLostDisk reports whether the node has lost the disk on which this replica was placed when
-// the partition was created. A disk also counts as lost if damage has destroyed the journal's list
-// of groups.
-func (r *replica) placedOnLostDisk(s *metadata.State, p *metadata.Partition) bool {
-	node, _ := s.Node(r.host.id)
-	return r.host.damage.node && slices.ContainsFunc(p.Genesis, func(o metadata.Origin) bool {
-		return o.Node == r.host.id && o.Replica == r.id && (o.Disk != node.Disk || r.host.lostNs != 0)
-	})
 }

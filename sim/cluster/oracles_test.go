@@ -10,6 +10,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -18,8 +20,8 @@ func TestWrongStatusIsFound(t *testing.T) {
 	s := Defaults(1)
 	s.DurationNs = int64(2 * time.Second)
 	c := afterLoad(t, s)
-	c.core = c.present()
-	if problem := c.misinformed(); problem != "" {
+	c.world.Heal(c.world.Present())
+	if problem := c.judge.Recovery.Misinformed(); problem != "" {
 		t.Fatal(problem)
 	}
 	for name, change := range map[string]func(*engine.PartitionStatus){
@@ -28,8 +30,8 @@ func TestWrongStatusIsFound(t *testing.T) {
 		"an error":            func(s *engine.PartitionStatus) { s.Err = engine.LeaderNotAvailable },
 		"a wrong in-sync set": func(s *engine.PartitionStatus) { s.ISR = []env.NodeID{1} },
 	} {
-		status := c.hosts[0].status(c.groupOf(0).id)
-		if change(&status); c.wrongStatus(&status) == "" {
+		status := c.hosts[0].Status(c.GroupOf(0).ID)
+		if change(&status); c.judge.Recovery.WrongStatus(&status) == "" {
 			t.Errorf("%s is accepted", name)
 		}
 	}
@@ -45,51 +47,29 @@ func TestFilesThatNobodyNeedsAreFound(t *testing.T) {
 		s := Defaults(1)
 		s.Partitions, s.DurationNs = 2, int64(3*time.Second)
 		c := newCluster(s, Options{})
-		restore := c.entropy.install()
+		restore := c.world.Enter()
 		if !c.boot() {
 			t.Fatal(c.found.Violations())
 		}
-		c.runFaults()
+		c.world.RunFaults()
 		if !c.converge() {
 			t.Fatal(c.found.Violations())
 		}
-		if found := c.unusedFile(); found != "" {
+		if found := c.judge.Recovery.UnusedFile(); found != "" {
 			t.Error(found)
 		}
 		made := false
-		c.hosts[1].disk.Mount(func(f func()) { f() }).Open(name, env.OpenNew, func(_ env.File, err error) {
+		c.hosts[1].machine.Device().Mount(func(f func()) { f() }).Open(name, env.OpenNew, func(_ env.File, err error) {
 			if made = true; err != nil {
 				t.Error(err)
 			}
 		})
-		c.until(time.Second, func() bool { return made })
-		if found := c.unusedFile(); !strings.Contains(found, "node 2 still has "+name+",") {
+		c.world.Until(time.Second, func() bool { return made })
+		if found := c.judge.Recovery.UnusedFile(); !strings.Contains(found, "node 2 still has "+name+",") {
 			t.Errorf("%s: the oracle has reported %q", name, found)
 		}
-		c.shutdown()
+		c.world.Shutdown()
 		restore()
-	}
-}
-
-// TestFalseAlarmIsFound checks that the oracle finds a violation if a node reports damage of a log, but
-// neither this log nor the journal is damaged.
-func TestFalseAlarmIsFound(t *testing.T) {
-	for name, test := range map[string]struct {
-		damage damage
-		wrong  bool
-	}{
-		"a good disk":           {damage{}, true},
-		"another damaged group": {damage{groups: map[env.GroupID]bool{2: true}}, true},
-		"the damaged group":     {damage{groups: map[env.GroupID]bool{1: true}}, false},
-		"a damaged journal":     {damage{node: true}, false},
-	} {
-		c := newCluster(Defaults(1), Options{})
-		h := c.hosts[0]
-		h.damage = test.damage
-		c.judgeDamageReport(h, &env.Event{Kind: env.EventDamaged, Group: 1, File: "groups/1/x"})
-		if wrong := c.found.Failed(); wrong != test.wrong {
-			t.Errorf("%s: %v", name, c.found.Violations())
-		}
 	}
 }
 
@@ -162,42 +142,41 @@ func TestWrongErrorIsFound(t *testing.T) {
 	s.DurationNs = int64(2 * time.Second)
 	s.Engine.LogTailBytes = 1 << 10
 	c := afterLoad(t, s)
-	g := c.groupOf(0)
-	leader := g.leaderHost()
-	follower := g.members[0].host
+	g := c.GroupOf(0)
+	leader, follower := c.host(g.LeaderHost().ID), c.host(g.Members[0].Host.ID)
 	if follower == leader {
-		follower = g.members[1].host
+		follower = c.host(g.Members[1].Host.ID)
 	}
 	nothing := func() {}
 	// replaceFullVoter fills the disks of all followers, and then replaces these followers. The leader
 	// does not know this yet, and still counts them as voters.
 	replaceFullVoter := func() {
-		leader.process.known(g).voters = g.votersKnownTo(nil)
-		for i, r := range g.members {
-			if r.host != leader {
-				r.host.noteFull()
-				g.members[i] = &replica{group: g, host: leader, id: r.id + 100}
-				g.others = append(g.others, r)
+		leader.process.Known(g).Voters = g.VotersKnownTo(nil)
+		for i, r := range g.Members {
+			if r.Host != leader.Host {
+				c.host(r.Host.ID).noteFull()
+				g.Members[i] = &view.Replica{Group: g, Host: leader.Host, ID: r.ID + 100}
+				g.Others = append(g.Others, r)
 			}
 		}
 	}
 	// The followers have come back under fresh ids, and then their disks became full. If a process ends
 	// before it can trace EventReplica, only later events show the new id.
 	renameFullVoters := func(shownBy env.EventKind) {
-		known := leader.process.known(g)
-		known.voters = [2][]env.ReplicaID{{known.id}}
-		for _, r := range g.members {
-			if r.host != leader {
-				fresh := r.id + 100
-				r.host.process.follow(&env.Event{Kind: shownBy, Group: g.id, Replica: fresh})
-				known.voters[0] = append(known.voters[0], fresh)
-				r.host.noteFull()
+		known := leader.process.Known(g)
+		known.Voters = [2][]env.ReplicaID{{known.ID}}
+		for _, r := range g.Members {
+			if r.Host != leader.Host {
+				fresh := r.ID + 100
+				c.tracker.followMember(r.Current(), &env.Event{Kind: shownBy, Group: g.ID, Replica: fresh})
+				known.Voters[0] = append(known.Voters[0], fresh)
+				c.host(r.Host.ID).noteFull()
 			}
 		}
 	}
 	// The memory for the newest records is a cache. A node refuses no request when it is full.
 	fullTails := func() {
-		if !leader.process.usesHalf("LogTailsBytes") {
+		if !slices.ContainsFunc(leader.process.node.Bounds(), func(b engine.Bound) bool { return b.Name == "LogTailsBytes" && b.Used >= b.Limit/2 }) {
 			t.Errorf("the tails of the logs are not full: %+v", leader.process.node.Bounds())
 		}
 	}
@@ -211,7 +190,7 @@ func TestWrongErrorIsFound(t *testing.T) {
 		"a leader that is not ready":                 {leader, engine.OffsetNotAvailable, nothing, true},
 		"a follower that calls itself none":          {follower, engine.NotLeaderOrFollower, nothing, false},
 		"a healthy disk":                             {leader, engine.KafkaStorageError, nothing, true},
-		"a damaged disk":                             {leader, engine.KafkaStorageError, func() { leader.damage.node = true }, false},
+		"a damaged disk":                             {leader, engine.KafkaStorageError, func() { leader.Damage.Node = true }, false},
 		"a full disk":                                {leader, engine.KafkaStorageError, leader.noteFull, false},
 		"full disks of voters that were replaced":    {leader, engine.KafkaStorageError, replaceFullVoter, false},
 		"full disks of voters with fresh ids":        {leader, engine.KafkaStorageError, func() { renameFullVoters(env.EventReplica) }, false},
@@ -220,91 +199,30 @@ func TestWrongErrorIsFound(t *testing.T) {
 		"a node without load":                        {leader, engine.ThrottlingQuotaExceeded, nothing, true},
 		"a node with full tails of its logs":         {leader, engine.ThrottlingQuotaExceeded, fullTails, true},
 		"enough replicas":                            {leader, engine.NotEnoughReplicas, nothing, true},
-		"too few replicas":                           {leader, engine.NotEnoughReplicas, func() { g.part.MinISR = 4 }, false},
+		"too few replicas":                           {leader, engine.NotEnoughReplicas, func() { g.Part.MinISR = 4 }, false},
 		"a timeout before the time is over":          {leader, engine.RequestTimedOut, nothing, true},
 		"an early end of the wait for other members": {leader, engine.NotEnoughReplicasAfterAppend, nothing, true},
 		"an end of the log that is not named":        {leader, engine.OffsetOutOfRange, nothing, true},
 		"success":                                    {leader, engine.None, nothing, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			minISR, members, found := g.part.MinISR, slices.Clone(g.members), len(c.found.Violations())
+			minISR, members, found := g.Part.MinISR, slices.Clone(g.Members), len(c.found.Violations())
 			test.cause()
-			c.judgeAnswer(test.on.id, &clientAnswer{
-				kind: checker.Fetch, topic: Topic, code: test.code, epoch: int32(g.term), end: -1, requested: -1,
-				askedNs: test.on.clock.local(c.k.Now()), timeoutNs: int64(time.Second),
-			})
-			leader.damage.node, g.part.MinISR, g.members, g.others = false, minISR, members, nil
+			answered := c.judge.Answers.Fetch(test.on.Process, &engine.FetchRequest{Topic: Topic, Offset: -1, MaxWait: time.Second})
+			answer := engine.FetchResponse{Err: test.code, LeaderEpoch: int32(g.Term), HighWatermark: -1}
+			if test.code == engine.None {
+				answer.HighWatermark = test.on.Status(g.ID).HighWatermark
+			}
+			answered(&answer)
+			leader.Damage.Node, g.Part.MinISR, g.Members, g.Others = false, minISR, members, nil
 			for _, r := range members {
-				r.host.fullAt = nil
+				r.Host.FullAt = nil
 			}
 			if wrong := len(c.found.Violations()) > found; wrong != test.wrong {
 				t.Errorf("wrong %v, violations %v", wrong, c.found.Violations()[found:])
 			}
 		})
 	}
-}
-
-// TestFullDiskIsRememberedByOwnClock checks how long a node may regard the disk of another node as full.
-// The node measures this time by its own clock, which may stand still.
-func TestFullDiskIsRememberedByOwnClock(t *testing.T) {
-	c := &Cluster{k: sim.New(1)}
-	full, exact, frozen := &host{c: c, id: 1}, &host{c: c, id: 2}, &host{c: c, id: 3}
-	c.hosts = []*host{full, exact, frozen}
-	full.noteFull()
-	frozen.clock.freeze(c.k.Now())
-	c.k.After(7*time.Second, func() {})
-	c.k.Step()
-	if full.seemsFullTo(exact) || !full.seemsFullTo(frozen) {
-		t.Errorf("after 7 s the disk seems full by an exact clock: %v, by a frozen one: %v", full.seemsFullTo(exact), full.seemsFullTo(frozen))
-	}
-	frozen.clock.thaw(c.k.Now())
-	c.k.After(7*time.Second, func() {})
-	c.k.Step()
-	if full.seemsFullTo(frozen) {
-		t.Error("the disk seems full although the clock has run for 7 s")
-	}
-}
-
-// TestAnOldShortageIsNoExcuse checks how long a node may return storage errors after a shortage has made
-// one of its operations fail. The end of all faults must not begin this time again if the shortage ended
-// long before.
-func TestAnOldShortageIsNoExcuse(t *testing.T) {
-	s := Defaults(1)
-	s.DurationNs = int64(2 * time.Second)
-	c := afterLoad(t, s)
-	wait := func(d time.Duration) {
-		for end := c.k.Now() + int64(d); c.k.Now() < end; {
-			c.k.Step()
-		}
-	}
-	h := c.hosts[0]
-	refuse := func() *Fault {
-		f := &Fault{Kind: Shortage, Of: OfInodes}
-		c.inflict(f, []*host{h})
-		h.disk.Mount(func(f func()) { f() }).Mkdir("new", func(error) {})
-		wait(time.Second)
-		return f
-	}
-	check := func(when string, want bool) {
-		t.Helper()
-		if got := h.hadShortage(); got != want {
-			t.Errorf("%s: the shortage excuses errors: %v, want %v", when, got, want)
-		}
-	}
-	check("before the shortage", false)
-	f := refuse()
-	check("during the shortage", true)
-	c.lift(f, []*host{h})
-	wait(5 * time.Second)
-	h.healDisk()
-	check("5 s after its end", true)
-	wait(2 * time.Second)
-	check("7 s after its end", false)
-	h.healDisk()
-	check("after another healing", false)
-	refuse()
-	h.healDisk()
-	check("after a shortage that the healing has ended", true)
 }
 
 // TestQueuedBatchesUseALimit sends so many batches to a leader at once that it must refuse some of them.
@@ -315,12 +233,12 @@ func TestQueuedBatchesUseALimit(t *testing.T) {
 	s.DurationNs = int64(2 * time.Second)
 	s.Engine.JournalFileBytes, s.Engine.JournalMaxBytes, s.Engine.MaxBatchBytes = 64<<10, 512<<10, 16<<10
 	c := afterLoad(t, s)
-	leader := c.groupOf(0).leaderHost()
-	b := record.NewBuilder(epochNs / million)
-	b.Add(epochNs/million, nil, make([]byte, 10<<10))
+	leader := c.GroupOf(0).LeaderHost()
+	b := record.NewBuilder(world.EpochNs / million)
+	b.Add(world.EpochNs/million, nil, make([]byte, 10<<10))
 	batch, refused := b.Build(), 0
 	for range 10 {
-		watchedNode{leader.process.node, c, leader.id}.Produce(engine.ProduceRequest{Topic: Topic, Batch: batch, LeaderEpoch: -1}, func(a engine.ProduceResponse) {
+		c.host(leader.ID).process.watched().Produce(engine.ProduceRequest{Topic: Topic, Batch: batch, LeaderEpoch: -1}, func(a engine.ProduceResponse) {
 			if a.Err == engine.ThrottlingQuotaExceeded {
 				refused++
 			}

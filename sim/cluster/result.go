@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"maps"
+
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
@@ -27,48 +29,50 @@ type (
 func QuantilesOf(ns []int64) *Quantiles { return runs.QuantilesOf(ns) }
 
 func (c *Cluster) result() *Result {
+	history := &checker.History{
+		Meta:   checker.Meta{Source: "simulation", Seed: c.Schedule.Seed, Scenario: c.Schedule.Scenario, Complete: true},
+		Groups: c.CheckedGroups(),
+		Logs:   c.reader.logs,
+	}
 	var ops []checker.Op
 	if c.load != nil {
 		ops = c.load.Operations()
+		history.Ops = c.judge.Logs.JudgedOps(ops, c.operator.abandoned)
 	}
-	history := c.history()
-	report := c.believed.excuse(c.judge(history))
-	r := &Result{
-		Unrecoverable: c.proof, Unproven: c.unproven(), Seed: c.schedule.Seed, Scenario: c.schedule.Scenario, Hash: c.k.Hash(),
-		Passed: report.Passed() && len(report.Violations) == 0, Violations: report.Violations,
-		VirtualNs: c.k.Now(), Events: c.k.Recorded(), Ops: c.countOps(ops), Faults: c.faults, Missed: c.missed(),
-		Elections: int(c.count.elections), Oracles: report.Verdicts, Counters: c.counters(), Probes: c.probed(ops),
-		ElectionNs: c.electionNs, FailoverNs: c.failoverNs, DisconnectedNs: c.disconnectedNs, SilencedNs: c.silencedNs, ISR: report.ISR,
-		LoadedNs: c.loadedNs, HealedNs: c.healedNs, Timeline: c.marks, Strikes: c.strikes,
-		Notes: c.notes(), Names: c.names(), HistoryChecked: c.historyChecked,
-		Metrics: Metrics{
-			ElectionMs: QuantilesOf(c.electionNs), FailoverMs: QuantilesOf(c.failoverNs),
-			ISRAccuracyPct: (*Thousandths)(report.ISR.AccuracyMilliPercent()),
-		},
+	judged := history
+	if !c.reader.readable {
+		judged = nil
 	}
-	for _, h := range c.hosts {
-		r.DiskOperations = append(r.DiskOperations, h.operations)
-	}
-	if r.Violations == nil {
-		r.Violations = []checker.Violation{}
-	}
-	if c.guests != nil {
-		firstThingsFirst(r.Violations)
+	report, checked := c.judge.Finish(judged, c.consumers, !c.options.WithoutPorcupine)
+	report = c.judge.Differences.Excuse(c.world.Report(report))
+
+	r, o := c.world.Result(report), c.judge.Outages
+	r.Unrecoverable, r.Elections, r.Probes, r.ISR, r.HistoryChecked = c.proof, int(c.count.elections), c.probed(ops), report.ISR, checked
+	r.ElectionNs, r.FailoverNs, r.DisconnectedNs, r.SilencedNs = o.ElectionNs, o.FailoverNs, o.DisconnectedNs, o.SilencedNs
+	r.Metrics = Metrics{
+		ElectionMs: QuantilesOf(o.ElectionNs), FailoverMs: QuantilesOf(o.FailoverNs),
+		ISRAccuracyPct: (*Thousandths)(report.ISR.AccuracyMilliPercent()),
 	}
 	if v, ok := report.Verdict(checker.LostWrite); ok {
 		r.Metrics.DataLoss = v.Violations
 	}
-	if !r.Passed || c.options.KeepHistory {
+	r.Concerned = runs.Concerned(c.Schedule)
+	maps.Copy(r.Counters, c.count.byName())
+	if r.History != nil {
 		r.History = history
 	}
 	return r
 }
 
-func (c *Cluster) countOps(ops []checker.Op) OpCounts {
+// countOps counts the operations of the load so far.
+func (c *Cluster) countOps() (n OpCounts) {
 	if own, ok := c.load.(Counter); ok {
 		return own.Counts()
 	}
-	var n OpCounts
+	if c.load == nil {
+		return n // the nodes have not started
+	}
+	ops := c.load.Operations()
 	for i := range ops {
 		if ops[i].Return == 0 {
 			n.Unanswered++
@@ -87,53 +91,45 @@ func Probes() []Probe { return probes.All() }
 // probed returns how often each rare situation (Probe) occurred in the run. It is called at the
 // end.
 func (c *Cluster) probed(ops []checker.Op) map[string]uint64 {
-	if c.readable && c.options.NewMachine == nil {
-		c.probes.Operations(ops, c.logs)
-		c.probes.Tombstones(ops, c.logs)
+	if c.reader.readable && !c.OwnMachine {
+		c.probes.Operations(ops, c.reader.logs)
+		c.probes.Tombstones(ops, c.reader.logs)
 	}
-	c.probes.Network(c.net.Stats())
+	c.probes.Network(c.world.Net.Stats())
 	for _, h := range c.hosts {
-		c.probes.Disk(h.disk.Stats())
+		c.probes.Disk(h.Disk().Stats())
 	}
 	return c.probes.Reached()
 }
 
 type counts struct {
-	crashes, crashesInRecovery, powerLosses, stops, restarts, selfStops uint64
-	pauses, partitions, oneWayPartitions, skipped                       uint64
-	lostWrites, tornSectors, lostEntries, lostFiles                     uint64
-	tornTails, resyncedBytes, checkpoints, recycled, readBacks          uint64
-	damages, withheld, fenced                                           uint64
-	elections, leaderChanges, isrChanges, applied                       uint64
+	tornTails, resyncedBytes, checkpoints, recycled, readBacks uint64
+	withheld, fenced                                           uint64
+	elections, leaderChanges, isrChanges, applied              uint64
 }
 
-func (c *Cluster) countLoss(r diskmodel.LossReport) {
-	c.count.lostWrites += uint64(r.LostWrites)
-	c.count.tornSectors += uint64(r.TornSectors)
-	c.count.lostEntries += uint64(r.LostEntries)
-	c.count.lostFiles += uint64(r.LostFiles)
+// event counts the kinds of events that the result of a run lists.
+func (n *counts) event(e *env.Event) {
+	switch e.Kind {
+	case env.EventTornTail:
+		n.tornTails++
+	case env.EventResynced:
+		n.resyncedBytes += uint64(e.Length)
+	case env.EventCheckpoint:
+		n.checkpoints++
+	case env.EventRecycled:
+		n.recycled++
+	case env.EventReadBack:
+		n.readBacks++
+	default:
+	}
 }
 
-// counters returns the statistics for Result.Counters, by name.
-func (c *Cluster) counters() map[string]uint64 {
-	n, net := &c.count, c.net.Stats()
-	m := map[string]uint64{
-		"crashes": n.crashes, "crashesInRecovery": n.crashesInRecovery, "powerLosses": n.powerLosses,
-		"cleanStops": n.stops, "restarts": n.restarts, "selfStops": n.selfStops, "pauses": n.pauses,
-		"partitions": n.partitions, "oneWayPartitions": n.oneWayPartitions, "faultsWithoutTarget": n.skipped,
-		"lostUnsyncedWrites": n.lostWrites, "tornSectors": n.tornSectors, "lostEntries": n.lostEntries,
-		"lostFiles": n.lostFiles, "tornTails": n.tornTails, "resyncedBytes": n.resyncedBytes,
-		"checkpoints": n.checkpoints, "recycledFiles": n.recycled, "readBacks": n.readBacks,
-		"damages": n.damages, "damagesWithheld": n.withheld, "fencedReplicas": n.fenced,
+// byName returns the statistics that the engine adds to Result.Counters.
+func (n *counts) byName() map[string]uint64 {
+	return map[string]uint64{
+		"tornTails": n.tornTails, "resyncedBytes": n.resyncedBytes, "checkpoints": n.checkpoints, "recycledFiles": n.recycled,
+		"readBacks": n.readBacks, "damagesWithheld": n.withheld, "fencedReplicas": n.fenced,
 		"elections": n.elections, "leaderChanges": n.leaderChanges, "isrChanges": n.isrChanges, "applied": n.applied,
-		"framesSent": net.Sent, "framesLost": net.Lost, "framesDuplicated": net.Duplicated,
-		"framesReordered": net.Reordered, "framesCorrupted": net.Corrupted, "framesCut": net.Cut,
 	}
-	for _, h := range c.hosts {
-		s := h.disk.Stats()
-		m["syncs"] += s.Syncs
-		m["failedSyncs"] += s.FailedSyncs
-		m["diskBytesWritten"] += s.BytesWritten
-	}
-	return m
 }

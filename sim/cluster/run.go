@@ -2,91 +2,81 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Limits and intervals in virtual time. A schedule cannot change them.
+// These are limits in virtual time. A schedule cannot change them.
 const (
-	bootBudget  = 30 * time.Second       // limit for formatting all nodes, and for starting them
-	lookEvery   = 50 * time.Millisecond  // pause between two checks whether the cluster has recovered
-	readBudget  = 600 * time.Second      // limit for one read when the logs are read at the end
-	settleQuiet = 250 * time.Millisecond // how long the cluster must be healthy until the run continues
+	bootBudget = 30 * time.Second  // for formatting all nodes, and for starting them
+	readBudget = 600 * time.Second // for one read when the logs are read at the end
 )
 
 // Run runs a schedule. It returns an error only if the schedule is invalid; problems in the run are
 // violations in the Result. Only one run at a time is possible in a process, because a run replaces
-// the global variable crypto/rand.Reader (see entropy).
+// the global variable crypto/rand.Reader.
 func Run(s Schedule, o Options) (*Result, error) {
-	if err := schedule.Prepare(&s, o.NewGuests != nil); err != nil {
+	if o.NewGuests != nil {
+		return runGuests(s, o)
+	}
+	if err := schedule.Prepare(&s, false); err != nil {
 		return nil, err
 	}
-	run := (*Cluster).runPhases
-	if o.NewGuests != nil {
-		run = (*Cluster).runGuests
-	}
 	c := newCluster(s, o)
-	defer c.entropy.install()()
-	run(c)
-	if e, ok := c.load.(Ender); ok {
-		e.End()
-	}
-	if c.transactions != nil {
-		c.transactions.End()
-	}
-	c.shutdown()
+	defer c.world.Enter()()
+	c.world.Run()
 	return c.result(), nil
 }
 
-// runPhases runs the phases that the package comment describes. It ends early if the nodes do not start,
-// if they do not recover, or if the run is in a livelock.
-func (c *Cluster) runPhases() {
-	defer c.leaveLivelock()
-	if c.boot() {
-		c.runFaults()
-		if c.converge() {
-			c.readBack()
-		}
+// boot starts the nodes and makes the workload. It reports whether all nodes serve in time.
+func (c *Cluster) boot() bool {
+	if !c.startNodes() {
+		return false
 	}
+	newLoad := c.options.NewWorkload
+	if newLoad == nil {
+		newLoad = NewLogLoad
+	}
+	c.load = newLoad(World{c})
+	return true
 }
 
-// boot formats and starts all nodes, and waits until they serve. It reports whether all of them
+// startNodes formats and starts all nodes, and waits until they serve. It reports whether all of them
 // serve in time.
-func (c *Cluster) boot() bool {
+func (c *Cluster) startNodes() bool {
 	formatted, first := 0, c.present()
 	for _, h := range first {
 		h.format(func(err error) {
 			if err != nil {
-				c.found.Violate(checker.Convergence, fmt.Sprintf("node %d cannot be formatted: %v", h.id, err))
+				c.found.Violate(checker.Convergence, fmt.Sprintf("node %d cannot be formatted: %v", h.ID, err))
 				return
 			}
 			formatted++
 		})
 	}
-	if !c.until(bootBudget, func() bool { return formatted == len(first) }) {
+	if !c.world.Until(bootBudget, func() bool { return formatted == len(first) }) {
 		c.found.Violate(checker.Convergence, fmt.Sprintf("only %d of %d nodes were formatted within %v", formatted, len(first), bootBudget))
 		return false
 	}
-	unplugged := sim.NewRand(c.schedule.Seed, "unplugged", 0).Chance(1, 2) // what Format has written must be durable
+	unplugged := sim.NewRand(c.Schedule.Seed, "unplugged", 0).Chance(1, 2) // what Format has written must be durable
 	for _, h := range first {
-		h.endProcess()
+		h.machine.EndProcess()
 		if unplugged {
-			h.disk.Crash()
-			h.disk.PowerLoss(diskmodel.LossAny)
+			h.machine.Device().Crash()
+			h.machine.Device().PowerLoss(diskmodel.LossAny)
 		}
-		c.k.After(c.bootDelay(h), h.start)
+		c.k.After(c.bootDelay(h), h.machine.Start)
 	}
-	if c.schedule.Managed {
-		return c.createLoad()
+	if c.Schedule.Managed {
+		return c.operator.createLoad()
 	}
-	if !c.until(bootBudget, c.allServe) {
+	if !c.world.Until(bootBudget, c.allServe) {
 		c.found.Violate(checker.Convergence, fmt.Sprintf("not all nodes serve within %v of their first start", bootBudget))
 		return false
 	}
@@ -95,149 +85,76 @@ func (c *Cluster) boot() bool {
 
 func (c *Cluster) allServe() bool {
 	for _, h := range c.present() {
-		if !h.serves() {
+		if !h.Serves() {
 			return false
 		}
 	}
 	return true
 }
 
-// until runs the simulation until cond() holds, but no longer than `budget`. It reports whether
-// cond() held in time.
-func (c *Cluster) until(budget time.Duration, cond func() bool) bool {
-	end := c.k.Now() + sim.Time(budget)
-	for !cond() {
-		at, ok := c.k.Next()
-		if !ok || at > end {
-			return false
-		}
-		c.k.Step()
+// bootDelay returns how long a node waits before its first start. If the cluster has replicated
+// metadata (Schedule.Managed), some nodes start later than others.
+func (c *Cluster) bootDelay(h *host) time.Duration {
+	draw := c.k.Rand("boot", uint64(h.ID))
+	if !c.Schedule.Managed || !draw.Chance(1, 4) {
+		return 0
 	}
-	return true
+	return draw.Duration(0, 1500*time.Millisecond)
 }
 
-// runFaults runs the load while the faults of the schedule strike.
-func (c *Cluster) runFaults() {
-	c.loadedNs = c.k.Now()
-	c.mark(Mark{Kind: MarkLoad})
-	if c.load == nil {
-		newLoad := c.options.NewWorkload
-		if newLoad == nil {
-			newLoad = NewLogLoad
-		}
-		c.load = newLoad(World{c})
-	}
-	c.plan()
+// beginLoad starts the clients and the periodic checks.
+func (c *Cluster) beginLoad() {
+	w, seen := &c.Schedule.Workload, clientView{World{c}}
+	c.tracker.awaitRare()
 	c.load.Start()
-	c.consumers = clients.NewConsumers(clientView{World{c}}, c.operatorClient()+1)
+	c.consumers = clients.NewConsumers(seen, c.operatorClient()+1)
 	c.consumers.Start()
-	if c.transactions = clients.NewTransactions(clientView{World{c}}, c.consumers, c.administratorClient()+1); c.transactions != nil {
+	if c.transactions = clients.NewTransactions(seen, c.consumers, c.administratorClient()+1); c.transactions != nil {
 		c.transactions.Start()
 	}
-	if rate := c.schedule.Workload.AdminRequestsPerMinute; rate > 0 {
-		c.admin = clients.NewAdministrator(clientView{World{c}}, c.administratorClient(), rate)
+	if w.AdminRequestsPerMinute > 0 {
+		c.admin = clients.NewAdministrator(seen, c.administratorClient(), w.AdminRequestsPerMinute)
 		c.admin.Start()
 	}
-	if c.admin != nil || c.groupModel != nil {
-		c.fetchStates(c.k.Rand("fetch-states", 0))
+	if c.admin != nil || clients.CountConsumers(w) > 0 {
+		c.operator.fetchStates(c.k.Rand("fetch-states", 0))
 	}
-	if c.schedule.Workload.CommandsPerMinute > 0 {
-		c.passRequests(c.k.Rand("passed-on", 0))
+	if w.CommandsPerMinute > 0 {
+		c.operator.passRequests(c.k.Rand("passed-on", 0))
 	}
-	if c.options.LiftNs > 0 {
-		c.k.At(max(c.options.LiftNs, c.k.Now()), c.liftFaults)
-	}
-	c.sampleTruth()
-	end := max(c.schedule.DurationNs, c.loadedNs)
-	if l, ok := c.load.(Lasting); ok {
-		end = max(end, c.loadedNs+sim.Time(l.Lasts()))
-	}
-	c.runLoad(end)
+	c.sample()
 }
 
-// runLoad runs the simulation until the given time, or until the run has had Schedule.MaxEvents events.
-func (c *Cluster) runLoad(end sim.Time) {
-	most := uint64(c.schedule.MaxEvents)
-	if most == 0 {
-		c.k.Run(end)
+// sample updates what the run knows, and makes the periodic checks. Each call plans the next one.
+func (c *Cluster) sample() {
+	if c.Ended() {
 		return
 	}
-	for c.k.Now() < end && c.k.Recorded() < most {
-		c.k.Run(min(c.k.Now()+sim.Time(lookEvery), end))
+	c.world.ObserveClocks()
+	if c.Schedule.Managed {
+		c.tracker.follow()
 	}
+	c.judge.Sample()
+	for _, g := range c.Groups {
+		if g.MayDiffer && !g.Deleted {
+			c.chooser.chooseReplica(g)
+		}
+	}
+	c.k.After(judge.SampleEvery, c.sample)
 }
 
-// converge heals the nodes, and reports whether the cluster recovers in time. If the schedule demands
-// it, only a quorum of the nodes is healed at first. The package comment has the details under
-// "Phases".
-func (c *Cluster) converge() bool {
-	c.heal(c.chooseCore())
-	c.load.Close()
-	c.consumers.Close()
-	if c.transactions != nil {
-		c.transactions.Close()
+func (c *Cluster) lasts() time.Duration {
+	if l, ok := c.load.(Lasting); ok {
+		return l.Lasts()
 	}
-	if c.admin != nil {
-		c.admin.Close()
-	}
-	if !c.wholeCore() {
-		if !c.settle("the healed nodes (a quorum of every group)") {
-			return false
-		}
-		c.mark(Mark{Kind: MarkCoreSettled})
-		c.probes.Reach(probes.CoreSettled)
-		c.healRest()
-		c.load.Close()
-	}
-	if !c.settle("the cluster") {
-		return false
+	return 0
+}
+
+func (c *Cluster) endLoad() {
+	if e, ok := c.load.(Ender); ok {
+		e.End()
 	}
 	if c.transactions != nil {
-		c.settleTransactions()
-	}
-	if c.groupModel != nil {
-		c.consumers.Settle()
-		if !c.settle("the cluster") { // the consumers have caused new work
-			return false
-		}
-	}
-	if c.admin != nil {
-		c.admin.Settle()
-		if !c.settle("the cluster") {
-			return false
-		}
-	}
-	if c.schedule.Managed && (!c.awaitBalance() || !c.createLast() || !c.awaitBalance()) {
-		return false
-	}
-	c.mark(Mark{Kind: MarkConverged})
-	if c.schedule.Managed {
-		c.judgeTopics()
-	}
-	c.judgeDamage()
-	return c.aftermath()
-}
-
-// judgeDamage reports damage that a node has found and not repaired. It first waits for the
-// remaining repairs, but no longer than the time limit of the recovery. A repair can take long if
-// the node stops before the repair is done. The restarted node does not remember the damage, and
-// repairs it only after a scrub or a read has found it again.
-func (c *Cluster) judgeDamage() {
-	excused := func(d checker.Damage) bool {
-		return c.damagesOnlyCopy(d) || !c.hosts[d.Node-1].stillDamaged(d.File) || c.schedule.Beyond || c.schedule.Engine.ScrubBytesPerSecond == 0
-	}
-	for deadline := c.k.Now() + c.schedule.HealNs; c.k.Now() < deadline; c.k.Run(min(c.k.Now()+sim.Time(lookEvery), deadline)) {
-		if !slices.ContainsFunc(c.monitor.Damages(), func(d checker.Damage) bool { return !excused(d) }) {
-			break
-		}
-	}
-	c.monitor.JudgeDamage(excused)
-}
-
-// shutdown ends all processes, so that no goroutine of theirs stays blocked.
-func (c *Cluster) shutdown() {
-	c.ended = true
-	for _, h := range c.hosts {
-		h.endProcess()
+		c.transactions.End()
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -73,32 +72,25 @@ type World struct{ c *Cluster }
 func (w World) Kernel() *sim.Kernel { return w.c.k }
 
 // Spec returns the workload settings of the schedule.
-func (w World) Spec() WorkloadSpec { return w.c.schedule.Workload }
+func (w World) Spec() WorkloadSpec { return w.c.Schedule.Workload }
 
 // Locks returns how the schedule delays programs at their mutexes.
-func (w World) Locks() Locks { return w.c.schedule.Locks }
+func (w World) Locks() Locks { return w.c.Schedule.Locks }
 
 // Acknowledgeable reports whether the cluster must acknowledge writes to a partition. It returns
 // false until the faults have ended. After that, it returns true if at least min.insync.replicas
 // replicas are on healed nodes. There is one exception: it returns false for an unreplicated
 // partition that is out of service because its disk was damaged.
 func (w World) Acknowledgeable(partition int32) bool {
-	return w.c.acknowledgeable(w.c.groupOf(partition))
-}
-
-func (c *Cluster) acknowledgeable(g *group) bool {
-	if g.unreplicated != nil {
-		return c.healed && c.unreplicatedAcknowledges(g)
-	}
-	return c.healed && c.countKeepingUp(g) >= g.part.MinISR
+	return w.c.Acknowledgeable(w.c.GroupOf(partition))
 }
 
 // Topology returns the nodes and partitions.
 func (w World) Topology() engine.Topology {
 	t := w.c.topology
-	if w.c.schedule.Managed {
-		for _, g := range w.c.loaded {
-			t.Partitions = append(t.Partitions, g.part)
+	if w.c.Schedule.Managed {
+		for _, g := range w.c.Loaded {
+			t.Partitions = append(t.Partitions, g.Part)
 		}
 	}
 	return t
@@ -108,7 +100,7 @@ func (w World) Topology() engine.Topology {
 func (w World) Nodes() []env.NodeID {
 	var nodes []env.NodeID
 	for _, h := range w.c.present() {
-		nodes = append(nodes, h.id)
+		nodes = append(nodes, h.ID)
 	}
 	return nodes
 }
@@ -137,7 +129,7 @@ func (w World) CallFor(request string, client int, node env.NodeID, bytes int, i
 // Acknowledged must be called when a client receives a node's acknowledgement of a write to a
 // partition. The measurement of a failover ends with this call.
 func (w World) Acknowledged(partition int32, node env.NodeID) {
-	w.c.acknowledged(w.c.groupOf(partition), node)
+	w.c.judge.Outages.Acknowledged(w.c.GroupOf(partition), node, w.c.load.Operations)
 }
 
 // Judged adds to the number of checks that the report shows for an oracle. This number shows
@@ -149,7 +141,7 @@ func (w World) Judged(oracle string, checked uint64) { w.c.found.Count(oracle, c
 // which was passed to engine.Propose. It only works for groups with a custom
 // state machine.
 func (w World) Applied(id env.GroupID, command []byte) []uint64 {
-	return w.c.groups[id-1].commands.indexes[sumOf(command)]
+	return w.c.tracker.commandsOf(id).indexes[sumOf(command)]
 }
 
 // Machines returns the state machines of a group's replicas that are up, in the order of the
@@ -157,9 +149,9 @@ func (w World) Applied(id env.GroupID, command []byte) []uint64 {
 // read them only at the end of the run.
 func (w World) Machines(id env.GroupID) []machine.StateMachine {
 	var out []machine.StateMachine
-	for _, r := range w.c.groups[id-1].members {
-		if r.group.unreplicated == nil && r.host.serves() {
-			out = append(out, r.host.process.node.Machine(id))
+	for _, r := range w.c.Groups[id-1].Members {
+		if r.Group.Unreplicated == nil && r.Host.Serves() {
+			out = append(out, w.c.host(r.Host.ID).process.node.Machine(id))
 		}
 	}
 	return out
@@ -177,46 +169,53 @@ func (w World) Pace(perMinute int64) *Pace {
 	return clients.NewPace(w.c.k, w.Spec().Clients, perMinute)
 }
 
-// clientView is the cluster as the clients of package clients see it.
-type clientView struct{ World }
+// The methods below are for workloads that run a program on the machine of a node, as a program that
+// embeds the node does.
 
-var _ clients.Cluster = clientView{}
-
-func (s clientView) Clock() env.Clock { return clientClock{s.c.k} }
-
-func (s clientView) Until(budget time.Duration, cond func() bool) bool {
-	return s.c.until(budget, cond)
-}
-
-func (s clientView) Schedule() *Schedule { return &s.c.schedule }
-
-func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
-	s.c.askedNs[clientAnd[env.NodeID]{client, node}] = s.c.k.Now()
-	return s.c.call(client, node, bytes, func(n *engine.Node, reply func(int, func())) {
-		invoke(watchedNode{n, s.c, node}, reply)
-	}, failed)
-}
-
-func (s clientView) Probes() *probes.Prober { return s.c.probes }
-
-// Produced passes the result of a produce to the oracles and the prober. An acknowledgement may also
-// end a failover.
-func (s clientView) Produced(op *checker.Op, group env.GroupID, bytes int) {
-	s.c.judgeTimestamp(op)
-	s.c.judgeSearch(op, s.c.groups[group-1])
-	if op.Outcome != checker.OK {
-		return
+// Boot returns which process of a node serves at the moment: 1 for the node's first one, and so on. It
+// returns 0 if none serves. If `paused` is true, the machine does not execute anything.
+func (w World) Boot(node env.NodeID) (boot uint64, paused bool) {
+	h := w.c.hosts[node-1]
+	if !h.Serves() {
+		return 0, h.Paused()
 	}
-	g, node := s.c.groups[group-1], env.NodeID(op.Node)
-	s.c.acknowledged(g, node)
-	s.c.judgeBatch(g, node, bytes, op.CallNs)
-	if op.Client < s.c.schedule.Workload.Producers {
-		s.c.probes.Remembered(uint64(group), op.Client, s.c.schedule.Engine.MaxProducers)
+	return h.process.Incarnation, h.Paused()
+}
+
+// Program calls f, which lets a program on the machine of a node run. Random numbers that the program reads
+// from crypto/rand depend only on the seed, the node and the number `turn`.
+func (w World) Program(node env.NodeID, turn uint64, f func()) {
+	const programs = 1 << 32 // so the keys differ from those of the nodes' processes
+	w.c.world.WithEntropy(sim.Mix(w.c.k.Seed(), uint64(node), programs), turn, f)
+}
+
+// Invoke runs f on the event loop of a node for a program on the same machine. It returns false if the node
+// does not serve.
+func (w World) Invoke(node env.NodeID, f func(n *engine.Node)) bool {
+	h := w.c.hosts[node-1]
+	if !h.Serves() {
+		return false
 	}
+	p := h.process
+	p.loop.Do(func() { f(p.node) })
+	return true
 }
 
-func (s clientView) AllHealed() bool { return s.c.wholeCore() }
-
-func (s clientView) MustAcknowledge(group env.GroupID) bool {
-	return s.c.acknowledgeable(s.c.groups[group-1])
+// Violate reports a violation that a workload has found.
+func (w World) Violate(oracle, message, details string) {
+	w.c.found.ViolateWith(oracle, message, details)
 }
+
+// Observe reports a request of a program to the observer of the run. It returns the Attempt, to which the
+// caller must add the answer, or nil if there is no observer. The parameter `client` is a number of the
+// program, and `request` describes the request in words.
+func (w World) Observe(client int, node env.NodeID, request string) *Attempt {
+	a := w.c.world.Attempt(client, node)
+	if a != nil {
+		a.Request = request
+	}
+	return a
+}
+
+// Healed reports whether the faults have ended for a node, so that it must work.
+func (w World) Healed(node env.NodeID) bool { return w.c.host(node).InCore() }

@@ -26,16 +26,17 @@ const floors = `
 	3: buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
 	4: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
 	5: engine internal/sim/page internal/sim/perfetto
-	6: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/oracles internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
+	6: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/sim/view internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	7: internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
-	8: adapter sim/cluster
-	9: . internal/sim/options sim/requests
-	10: internal/live scenarios sim/story
-	11: adapter/bench internal/sim/enginetools sim/page sim/perfetto
-	12: sim/explore
-	13: sim/cli
-	14: simtest
-	15: cmd/... examples/... files/... scripts test/...
+	8: adapter internal/sim/judge
+	9: . sim/cluster
+	10: internal/sim/options sim/requests
+	11: internal/live scenarios sim/story
+	12: adapter/bench internal/sim/enginetools sim/page sim/perfetto
+	13: sim/explore
+	14: sim/cli
+	15: simtest
+	16: cmd/... examples/... files/... scripts test/...
 
 	# The engine never learns that a simulator exists, nor does the real world.
 	engine/...  !> sim/... netmodel diskmodel checker scenarios

@@ -51,7 +51,7 @@ var impureSamples = map[string]string{
 			_ fs.FS
 		)`,
 
-	"simcluster": `
+	"simworld": `
 		import (
 			"crypto/rand"
 			"io"

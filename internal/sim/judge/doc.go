@@ -1,0 +1,35 @@
+// Package judge has the oracles that judge simulated nodes by what only a simulator sees: all of their events, disks and
+// clocks. The oracles that need less than that are in package checker, because they also judge live clusters.
+//
+// Oracles read the cluster through package view, and write nothing but their own state and their findings. Package
+// sim/cluster calls them at the right moments. Where a run waits for something, an oracle only says whether it has
+// happened. An oracle is a declaration, and a struct with its state and its rules, in one file. docs/oracles.md lists them.
+//
+//	judge.go          all oracles of a run: who gets which event, and the periodic checks
+//	tables.go         the state of oracles about groups, processes and replicas
+//
+//	nodes.go          what single nodes report and store; also events.go, alarm.go and state.go
+//	leaders.go        elections and leases; outages.go measures elections and failovers
+//	quiescence.go     idle groups
+//	voters.go         changes of members
+//	insync*.go        which replicas are really in sync, whatever their leader reports
+//	readiness.go      when a node says that it has caught up
+//	differences.go    replicas that differ; old_copy.go has what old copies of disks excuse
+//	limits.go         nodes whose size limits differ
+//
+//	answers.go        the answers of nodes; honest.go has their error codes, kafka.go their Kafka form
+//	searches.go       the client library
+//	passed_on.go      commands and reads that any node takes
+//	logs.go           compares logs with their model; also segments.go and transactions.go
+//	retention.go      timestamps and deletions; clocks.go has what time nodes may believe
+//	history.go        what is judged at the end of a run; tombstones.go has how long these must stay
+//	coordinators.go   tells the model of consumer groups what happens
+//
+//	background.go     retention, compaction and checkpoints that are late
+//	deadlines.go      other work of the cluster that is stuck; reserve.go has that on full disks
+//	placement.go      where partitions are; topics.go has which topics exist
+//	recovery*.go      whether the cluster recovers; lost.go has proofs that it cannot
+//	leftovers*.go     work that idle nodes still have in progress; unused.go has files that nobody needs
+//
+// The packages below this one are simple models of a log, of consumer groups, and of access rules and quotas.
+package judge

@@ -1,0 +1,127 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+)
+
+// Complete adds to a log that was read at the end of the run what may have been deleted from it.
+func (c *Logs) Complete(g *view.Group, log *checker.Log) {
+	trimmed, expired := c.monitor.TrimmedTo(uint64(g.ID)), c.groups.of(g).expired
+	log.TrimmedTo = &trimmed
+	switch {
+	case g.Unreplicated == nil:
+		log.Retention = &checker.LogRetention{Bytes: g.Part.RetentionBytes, Ms: g.Part.RetentionMs}
+		log.Expired, log.CompactedTo, log.Tombstones = expired, g.CompactedTo, c.tombstoneLimits(g)
+	case !g.Unreplicated.Lost: // after the loss of the disk, the expiries are about the lost log
+		log.Expired = expired
+	}
+}
+
+// tombstoneLimits returns which tombstones compaction may have removed from a log, and which it must
+// have removed.
+func (c *Logs) tombstoneLimits(g *view.Group) *checker.TombstoneLimits {
+	if len(c.groups.of(g).compactionEnds) == 0 || c.Schedule.Engine.DeleteRetentionNs == 0 {
+		return nil
+	}
+	c.Clocks.LookAtClocks()
+	return c.groups.of(g).compactionEnds.Tombstones(c.Schedule.Engine.DeleteRetentionNs, c.Clocks.majority.aheadNs+c.Clocks.majority.behindNs+c.Clocks.slackNs(), c.Clocks.lateNs())
+}
+
+// unreplicatedOf returns the unreplicated log of a partition, or nil if the
+// partition has none.
+func (c *Logs) unreplicatedOf(topic string, partition int32) *view.Group {
+	if topic == clients.Topic {
+		if g := c.GroupOf(partition); g.Unreplicated != nil {
+			return g
+		}
+		return nil
+	}
+	for _, g := range slices.Backward(c.Groups) {
+		if g.Unreplicated != nil && g.Part.Topic == topic && g.Part.Partition == partition {
+			return g
+		}
+	}
+	return nil
+}
+
+// ToldEnd is called when a node tells a client the end offset of a partition. If the partition is
+// unreplicated, the method reports this offset to the oracles, which check that all records before
+// it are durable.
+func (c *Logs) ToldEnd(node env.NodeID, topic string, partition int32, code engine.Code, end int64) {
+	g := c.unreplicatedOf(topic, partition)
+	if code != engine.None || g == nil {
+		return
+	}
+	c.Feed(checker.Event{Kind: checker.EventServed, Node: uint64(node), Group: uint64(g.ID), Replica: uint64(g.Members[0].ID), Offset: end})
+}
+
+// JudgedOps returns the clients' operations that the oracles can judge. It omits operations on
+// deleted topics, whose logs are gone.
+//
+// If the disk of an unreplicated log was lost, a new and empty log has replaced the old one. Of the
+// operations that began before the loss, JudgedOps keeps only the writes, and sets their outcome to
+// unknown. Most of these writes are lost, but a write that was still unanswered may have been
+// stored in the new log.
+func (c *Logs) JudgedOps(all []checker.Op, abandoned func(topic string) bool) []checker.Op {
+	ops := c.sinceTakeOver(all)
+	if c.Schedule.Managed {
+		ops = slices.DeleteFunc(slices.Clone(ops), func(o checker.Op) bool { return abandoned(o.Topic) })
+	}
+	if !slices.ContainsFunc(c.Groups, func(g *view.Group) bool { return g.Unreplicated != nil && g.Unreplicated.Lost }) {
+		return ops
+	}
+	var judged []checker.Op
+	for _, o := range ops {
+		g := c.unreplicatedOf(o.Topic, o.Partition)
+		if g != nil && g.Unreplicated.Lost && o.CallNs <= g.Unreplicated.LostNs {
+			if o.Kind != checker.Produce {
+				continue
+			}
+			forget(&o)
+		}
+		if o.Idempotent && g != nil && g.Unreplicated.Lost && (g.Unreplicated.NewNs == 0 || o.CallNs <= g.Unreplicated.NewNs) {
+			// The new log does not know this idempotent producer, and accepts its pending batches in
+			// any order. So the oracles must not judge their order.
+			o.Idempotent, o.ProducerID = false, 0
+		}
+		judged = append(judged, o)
+	}
+	return judged
+}
+
+// sinceTakeOver is for runs in which an operator has let the last node continue alone. It returns
+// the operations that the oracles can still judge: all operations after this takeover, and the
+// produce operations before it. Other earlier operations are left out. For example, a read may have
+// returned a committed record that the last node does not have. If min ISR is less than the number
+// of replicas, the last node may even lack acknowledged records. In this case, the outcome of each
+// earlier produce operation is changed to unknown.
+func (c *Logs) sinceTakeOver(ops []checker.Op) []checker.Op {
+	if c.TakenNs == 0 {
+		return ops
+	}
+	var judged []checker.Op
+	for _, o := range ops {
+		switch {
+		case o.CallNs > c.TakenNs:
+		case o.Kind != checker.Produce:
+			continue
+		case c.Schedule.MinISR < c.Schedule.Replication:
+			forget(&o)
+		}
+		judged = append(judged, o)
+	}
+	return judged
+}
+
+// forget makes the outcome of a produce operation unknown.
+func forget(o *checker.Op) {
+	o.Outcome, o.Offset, o.Return, o.ReturnNs = checker.Unknown, -1, 0, 0
+	o.UnknownAttempts = max(o.UnknownAttempts, o.Attempts, 1)
+	o.Idempotent, o.ProducerID = false, 0
+}

@@ -1,0 +1,88 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// oracleBatchLimit is the oracle for batches that are too large for a member of their group. A
+// leader that knows the member's limit must not acknowledge such a batch.
+var oracleBatchLimit = checker.Declare(checker.Oracle{
+	Name: "batch-limit", About: "no leader acknowledges a batch that it knows to be too large for a member of the group",
+	Meaning: "A leader acknowledged a batch that is too large for another member of its group.",
+})
+
+// oracleSharedLink is the oracle for frames that are too large for their receiver. Such a frame must
+// not contain messages of several groups. Otherwise a large message of one group would also cause
+// the loss of other groups' messages.
+var oracleSharedLink = checker.Declare(checker.Oracle{
+	Name: "shared-link", About: "a frame that is too large for its receiver has messages of only one group",
+	Meaning: "A message was too large for its receiver, because messages of several groups were sent together.",
+})
+
+// Limits has the oracles for nodes whose size limits differ.
+type Limits struct {
+	*Judge
+	reports perProcess[settingsReport]
+}
+
+// settingsReport is the last report of a node about other nodes whose settings differ from its own.
+type settingsReport struct {
+	at      sim.Time
+	differs []announce.Difference
+}
+
+// Differs is called when a node reports which other nodes have other settings than its own.
+func (c *Limits) Differs(p *view.Process, d []announce.Difference) {
+	*c.reports.of(p) = settingsReport{c.Now(), d}
+}
+
+// judgeBatch checks a batch that a leader has acknowledged. A leader must not acknowledge a batch that
+// exceeds the batch size limit of a member, if the leader knew this limit before the client began to
+// send the batch (at the time `sent`).
+func (c *Limits) judgeBatch(g *view.Group, leader env.NodeID, bytes int, sent sim.Time) {
+	c.found.Count(oracleBatchLimit, 1)
+	p := c.Hosts[leader-1].Process
+	if p == nil || c.reports.of(p).at >= sent || g.MembersChangedNs >= sent {
+		return
+	}
+	for _, d := range c.reports.of(p).differs {
+		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return uint64(r.Host.ID) == d.Node })
+		if d.Key != announce.MaxBatchBytes || !member {
+			continue
+		}
+		c.probes.ReachIf(d.Its < d.Own, probes.SmallerLimitKnown)
+		if uint64(bytes) > d.Its {
+			c.found.Violate(oracleBatchLimit, fmt.Sprintf("node %d acknowledged a batch of %d bytes in group %d although it knew that member node %d accepts only %d", leader, bytes, g.ID, d.Node, d.Its))
+		}
+	}
+}
+
+// JudgeRefused checks a frame that the host refuses because it is too large. All messages in the frame
+// must be from the same group. Otherwise a large message of one group would also cause the loss of
+// other groups' messages.
+func (c *Limits) JudgeRefused(h *view.Host, frame []byte) {
+	f, err := wire.Decode(frame)
+	if err != nil {
+		panic("cluster: an engine sent what is no frame: " + err.Error())
+	}
+	c.found.Count(oracleSharedLink, 1)
+	c.probes.Reach(probes.FrameRefused)
+	if o := f.Messages[0].Own; o != nil && o.IsIncarnationReminder() {
+		f.Messages = f.Messages[1:] // it only accompanies the others
+	}
+	for i := range f.Messages {
+		if g := f.Messages[i].Group; g != f.Messages[0].Group {
+			c.found.Violate(oracleSharedLink, fmt.Sprintf("node %d sent a frame of %d bytes, which is too large for node %d, with messages of groups %d and %d", f.From, len(frame), h.ID, f.Messages[0].Group, g))
+			return
+		}
+	}
+}

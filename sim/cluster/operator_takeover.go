@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// beginTakeOver turns all nodes off. Then an operator lets the target continue alone, as if the other
+// nodes were lost.
+func (op *operator) beginTakeOver(f *Fault, targets []*host) {
+	c := op.c
+	last := targets[0]
+	if last.Absent() {
+		return
+	}
+	c.TakenNs = c.Now()
+	for _, h := range c.present() {
+		h.machine.Hold()
+		h.GivenUp = h != last
+		h.machine.PowerLoss(f.Mode)
+	}
+	op.takeOver(last, sim.NewRand(c.Schedule.Seed, "take-over", uint64(f.AtNs)))
+}
+
+// interruptedWithin is the longest time from the start of the operator's command until a power loss
+// interrupts it (see takeOver).
+const interruptedWithin = 20 * time.Millisecond
+
+// takeOver runs the operator's command that lets a node continue alone. If a power loss interrupts
+// the command, it runs again in a new process.
+func (op *operator) takeOver(h *host, draw *sim.Rand) {
+	c := op.c
+	p := h.boot()
+	ports, cfg := p.ports(), c.engineConfig(h.ID)
+	ports.Tracer = (*offline)(p)
+	p.loop.Do(func() {
+		p.abort = engine.TakeOver(ports, cfg, func(engine.Remains) error { return nil }, func(r engine.Remains, err error) {
+			p.abort = nil
+			c.k.After(0, func() { h.tookOver(p, &r, err) })
+		})
+	})
+	if draw.Chance(1, 2) {
+		c.k.After(time.Duration(draw.Between(0, int64(interruptedWithin))), func() {
+			if h.process == p && p.abort != nil {
+				c.probes.Reach(probes.TakeOverInterrupted)
+				h.machine.PowerLoss("any")
+				op.takeOver(h, draw)
+			}
+		})
+	}
+}
+
+// endTakeOver restarts the nodes that beginTakeOver has turned off.
+func (op *operator) endTakeOver(f *Fault, targets []*host) { release(f, op.lost(targets[0])) }
+
+// lost returns the nodes that were given up when another node continued alone. The parameter `last`
+// is the host that continued alone.
+func (op *operator) lost(last *host) []*host {
+	return slices.DeleteFunc(slices.Clone(op.c.present()), func(h *host) bool { return h == last || !h.GivenUp })
+}
+
+// tookOver is called at the end of the command that lets a node continue alone. The method tells
+// the oracles which replicas the node still has, and starts the node.
+func (h *host) tookOver(p *process, r *engine.Remains, err error) {
+	if h.process != p {
+		return
+	}
+	c := h.c
+	h.machine.EndProcess()
+	h.machine.Device().Crash()
+	for _, one := range r.Copies {
+		c.judge.TakenOver(h.Host, c.Groups[one.Group-1], one.Replica, one.Start)
+	}
+	if err != nil {
+		c.found.Violate(world.OracleCrash, fmt.Sprintf("the takeover on node %d failed: %v", h.ID, err))
+	}
+	c.probes.ReachIf(err == nil, probes.TakenOver)
+	h.machine.Release()
+}
