@@ -19,10 +19,14 @@ var forMachines = []string{
 func Machines() []Scenario {
 	all := slices.DeleteFunc(All(), func(s Scenario) bool { return !slices.Contains(forMachines, s.Name) })
 	for i, s := range all {
-		if s.Name == "mixed" {
-			s.Schedule = everything // the other seeds are about logs
-		}
 		all[i].Schedule = func(seed uint64) cluster.Schedule { return withoutLogs(s.Schedule(seed)) }
+		if s.Name == "mixed" {
+			all[i].Schedule = func(seed uint64) cluster.Schedule {
+				s := withoutLogs(everything(seed)) // the other seeds are about logs
+				mostlyManaged(&s)
+				return s
+			}
+		}
 		if s.Name == "network-partition" {
 			all[i].Check = nil // this check looks at produce requests, which only logs get
 		}
