@@ -91,6 +91,6 @@ func (t *tally) sawStart(o oracle, whole bool) bool { return !t.excused(o, start
 
 // removed reports whether the final log cannot show what was at the offsets from `from` up to, but not including, `to`.
 // The oracle then skips a check.
-func (t *tally) removed(o oracle, p *partition, from, to int64) bool {
-	return t.excused(o, recordsDeleted, to <= p.log.StartOffset) || t.excused(o, recordsCompacted, p.compactedAway(from, to))
+func (j *judge) removed(o oracle, p *partition, from, to int64) bool {
+	return j.excused(o, recordsDeleted, to <= p.log.StartOffset) || j.excused(o, recordsCompacted, p.compactedAway(from, to))
 }

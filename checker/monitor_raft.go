@@ -22,7 +22,7 @@ func (m *Monitor) elected(r *replica, e *Event) {
 	} else if other != r.id {
 		m.object(oElectionSafety, e, "group %d: replicas %d and %d both lead in term %d", g.ID, other, r.id, e.Term)
 	}
-	if m.sawStart(oElectionSafety, g.isWhole() && r.whole) && !m.elects(r.config, r.id, e.Term) && (r.left == nil || r.leftAt != e.AtNs || !m.elects(r.left, r.id, e.Term)) {
+	if m.sawStart(oElectionSafety, g.isWhole() && r.whole) && !r.config.elects(&m.tally, r.id, e.Term) && (r.left == nil || r.leftAt != e.AtNs || !r.left.elects(&m.tally, r.id, e.Term)) {
 		m.object(oElectionSafety, e, "group %d: replica %d leads in term %d with the votes of %s", g.ID, r.id, e.Term,
 			r.config.share(func(v *replica) bool { return v.mayHaveVoted(r.id, e.Term) }))
 	}
@@ -34,9 +34,9 @@ func (m *Monitor) elected(r *replica, e *Event) {
 }
 
 // elects reports whether a quorum may have voted for a replica in a term.
-func (m *Monitor) elects(c *config, id, term uint64) bool {
+func (c *config) elects(t *tally, id, term uint64) bool {
 	return c.quorum(func(v *replica) bool { return v.voteTerm == term && v.votePeer == id }) ||
-		m.excused(oElectionSafety, votedSince, c.quorum(func(v *replica) bool { return v.mayHaveVoted(id, term) }))
+		t.excused(oElectionSafety, votedSince, c.quorum(func(v *replica) bool { return v.mayHaveVoted(id, term) }))
 }
 
 // mayHaveVoted reports whether the replica may have voted for id in a term. Only its newest vote is

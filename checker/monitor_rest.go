@@ -31,16 +31,16 @@ func (m *Monitor) rests(r *replica, e *Event) {
 		return
 	}
 	newest := l.rests[len(l.rests)-1]
-	if newest.term == e.Term && l.log.last() == newest.index && !m.permitted(l, e) {
+	if newest.term == e.Term && l.log.last() == newest.index && !l.rested(&m.tally, e) {
 		m.object(oRest, e, "group %d: replica %d becomes quiescent at entry %d, but the log of its leader ends at %d", g.ID, r.id, e.Index, newest.index)
 	}
 }
 
-// permitted reports whether the leader r may have permitted a follower to become quiescent at e.Index.
-func (m *Monitor) permitted(r *replica, e *Event) bool {
+// rested reports whether a leader may have permitted a follower to become quiescent at e.Index.
+func (r *replica) rested(t *tally, e *Event) bool {
 	for i, s := range slices.Backward(r.rests) {
 		if s.term == e.Term && s.index == e.Index {
-			return i+1 == len(r.rests) || m.excuses.Allows(Rest, lateGrant, e.AtNs-r.rests[i+1].atNs, 0)
+			return i+1 == len(r.rests) || t.excuses.Allows(Rest, lateGrant, e.AtNs-r.rests[i+1].atNs, 0)
 		}
 	}
 	return false
