@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 )
 
@@ -18,6 +19,8 @@ type clientView struct{ World }
 var _ clients.Cluster = clientView{}
 
 func (s clientView) Clock() env.Clock { return s.c.world.TrueClock() }
+
+func (s clientView) Excuses() *excuse.Tally { return &s.c.found.Tally }
 
 func (s clientView) Until(budget time.Duration, cond func() bool) bool {
 	return s.c.world.Until(budget, cond)

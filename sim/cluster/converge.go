@@ -106,7 +106,7 @@ func (c *Cluster) settleTransactions() {
 	short := func(g *view.Group) bool {
 		return (g.Coordinates || g.Part.Topic == clients.TransactionTopic) && !c.Acknowledgeable(g)
 	}
-	if !logs.TransactionsKept() || slices.ContainsFunc(c.Groups, short) {
+	if c.transactions.Excused(!logs.TransactionsKept(), slices.ContainsFunc(c.Groups, short)) {
 		return
 	}
 	c.transactions.Settle(logs.OpenTransaction)

@@ -38,8 +38,7 @@ func simulatorSource(t *testing.T) map[string]string {
 
 // handWritten lists the oracles whose field Unless is not yet made from declared excuses.
 var handWritten = []string{
-	"atomic-transactions", "convergence", "exactly-once", "fencing", "isr-accuracy",
-	"read-committed", "room-for-ids", "transactions-end",
+	"convergence", "isr-accuracy",
 
 	"background-jobs", "crash", "deadlines", "honest-difference", "honest-timestamps", "leases", "log-answers", "log-state",
 	"old-copy-refused", "passed-on", "readiness", "reserve", "transaction-age",

@@ -9,15 +9,47 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // OracleAdministration is the oracle for administrative requests. Only one client changes the things that
 // it judges, so it knows what each answer must be.
-var OracleAdministration = checker.Declare(checker.Oracle{
+var OracleAdministration = runs.Declare(runs.Administration, checker.Oracle{
 	Name: "administration", About: "an administrator is told what its acknowledged requests have made of topics, settings, users, access rules and quotas",
 	Meaning: "A request of an administrator was answered wrongly, or its effect was lost.",
 })
+
+var (
+	unansweredChange = excuse.Declare(excuse.Excuse{
+		Name: "change-unanswered", Oracles: []string{OracleAdministration},
+		When: "a request got no final answer, so it may or may not have taken effect", Until: "an answer shows the value",
+	})
+	// A message can wait this long in a node that is paused, or in a link that is clogged.
+	lateEffect = excuse.Declare(excuse.Excuse{
+		Name: "change-late", Oracles: []string{OracleAdministration},
+		When: "a request without an answer takes effect after a later one", For: 30 * time.Second,
+	})
+	oldMetadata = excuse.Declare(excuse.Excuse{
+		Name: "old-metadata", Oracles: []string{OracleAdministration},
+		When: "a node answers from its own metadata, which may be old", Until: "the cluster has recovered from all faults",
+	})
+	versionUnreported = excuse.Declare(excuse.Excuse{
+		Name: "version-unreported", Oracles: []string{OracleAdministration},
+		When:  "a change is refused or not shown, because a node that is down may not have reported that its version knows it",
+		Until: "the cluster has recovered from all faults",
+	})
+	// Nodes tell each other their addresses every two seconds.
+	nodesUnknown = excuse.Declare(excuse.Excuse{
+		Name: "nodes-unknown", Oracles: []string{OracleAdministration},
+		When: "the cluster has only just recovered, and a node cannot describe all others yet", For: 10 * time.Second,
+	})
+	lastRequests = excuse.Declare(excuse.Excuse{
+		Name: "last-requests", Oracles: []string{OracleAdministration},
+		When: "the requests that end a run are still in progress", For: time.Minute,
+	})
+)
 
 // Administrator is a client that sends all kinds of administrative requests in Kafka's protocol, one after
 // the other. It compares each answer with what its earlier requests have done (see facts).
@@ -95,9 +127,6 @@ func (a *Administrator) step() {
 	})
 }
 
-// settledWithin is how long the requests may take that end a run.
-const settledWithin = 60 * time.Second
-
 // Settle is called when the cluster has recovered from all faults. Every request must succeed then, and the
 // cluster must have everything that it has acknowledged.
 func (a *Administrator) Settle() {
@@ -119,15 +148,26 @@ func (a *Administrator) Settle() {
 			do(a, next)
 		}
 	}
-	if !a.c.Until(settledWithin, func() bool { return !a.busy }) {
-		a.object("no node answers an administrator")
-		return
+	if a.finishes() {
+		a.settled = a.c.Kernel().Now()
+		next()
+		a.finishes()
 	}
-	a.settled = a.c.Kernel().Now()
-	next()
-	if !a.c.Until(settledWithin, func() bool { return !a.busy }) {
+}
+
+// finishes waits for the requests in progress, and reports whether they have ended in time.
+func (a *Administrator) finishes() bool {
+	a.c.Judged(OracleAdministration, 1)
+	ended := a.c.Until(time.Duration(lastRequests.Limit(0)), func() bool { return !a.busy })
+	if !ended {
 		a.object("no node answers an administrator")
 	}
+	return ended
+}
+
+// excuses applies an excuse of the oracle for administrative requests, and returns `holds`.
+func (a *Administrator) excuses(e *excuse.Excuse, holds bool) bool {
+	return a.c.Excuses().Excuses(OracleAdministration, e, holds)
 }
 
 // send sends a request to any node, in any version from `least` on that the nodes support. It calls done with
@@ -148,12 +188,11 @@ func (a *Administrator) object(format string, args ...any) {
 // outcomeOf judges the error code of a request that changes something. The request may be refused with one of
 // the `allowed` codes.
 func (a *Administrator) outcomeOf(what string, code int16, allowed ...int16) outcome {
-	a.c.Judged(OracleAdministration, 1)
-	switch {
-	case code == 0:
-		return carriedOut
-	case engine.Code(code).Transient():
+	if a.excuses(unansweredChange, code != 0 && engine.Code(code).Transient()) {
 		return uncertain
+	}
+	if a.c.Judged(OracleAdministration, 1); code == 0 {
+		return carriedOut
 	}
 	if a.conn.user != "" && slices.Contains(denials, code) || slices.Contains(allowed, code) {
 		return refused
@@ -165,15 +204,18 @@ func (a *Administrator) outcomeOf(what string, code int16, allowed ...int16) out
 // sees compares a value in an answer with what the administrator knows. If the answer may be old, earlier
 // values are possible, too.
 func (a *Administrator) sees(name, value string, mayBeOld bool) {
-	a.c.Judged(OracleAdministration, 1)
 	f, now := a.facts.of(name), a.c.Kernel().Now()
-	switch {
+	switch _, known := f.known(); {
 	case f.mayBe(value):
+		if !a.excuses(unansweredChange, !known) {
+			a.c.Judged(OracleAdministration, 1)
+		}
 		if !mayBeOld {
 			f.isNow(value, now)
 		}
-	case mayBeOld && f.had(value):
+	case a.excuses(oldMetadata, mayBeOld && f.had(value)):
 	default:
+		a.c.Judged(OracleAdministration, 1)
 		a.object("%s is %q, but it was changed to %q", name, value, f.values)
 		f.isNow(value, now)
 	}

@@ -89,7 +89,7 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 		case wrong != 0:
 			return
 		case answer != nil:
-			o = a.outcomeOf("a change of user "+user, answer.ErrorCode, a.excused()...)
+			o = a.outcomeOfNew("a change of user "+user, answer.ErrorCode)
 		}
 		for i, name := range names {
 			if o == carriedOut && values[i] == "" && !a.facts.of(name).exists() {
@@ -100,14 +100,13 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 	})
 }
 
-// excused returns the codes with which a request for users, access rules, quotas or settings may be refused,
-// because a node that is down has not reported yet that its version knows them. Once the cluster has recovered,
-// there is no such code.
-func (a *Administrator) excused() []int16 {
-	if a.settled != 0 {
-		return nil
+// outcomeOfNew is like outcomeOf, for a request for users, access rules, quotas or settings. These may be refused
+// because a node that is down has not reported yet that its version knows them.
+func (a *Administrator) outcomeOfNew(what string, code int16, allowed ...int16) outcome {
+	if a.excuses(versionUnreported, a.settled == 0 && (code == policyViolation || code == invalidConfig)) {
+		return refused
 	}
-	return []int16{policyViolation, invalidConfig}
+	return a.outcomeOf(what, code, allowed...)
 }
 
 func (a *Administrator) garbled(request kmsg.Request, format string, args ...any) {
@@ -227,7 +226,7 @@ func (a *Administrator) createRules(next func()) {
 				continue
 			}
 			if ok {
-				o = a.outcomeOf("the creation of "+name, answer.Results[i].ErrorCode, a.excused()...)
+				o = a.outcomeOfNew("the creation of "+name, answer.Results[i].ErrorCode)
 			}
 			a.change(name, exists, o)
 		}
@@ -299,7 +298,7 @@ func (a *Administrator) judgeDeletion(f *kmsg.DeleteACLsRequestFilter, result *k
 			Principal: m.Principal, Host: m.Host, Operation: m.Operation, PermissionType: m.PermissionType,
 		})] = true
 	}
-	o := a.outcomeOf("the deletion of access rules", result.ErrorCode, a.excused()...)
+	o := a.outcomeOfNew("the deletion of access rules", result.ErrorCode)
 	for i := range a.rules {
 		name := ruleText(&a.rules[i])
 		switch {
@@ -414,7 +413,7 @@ func (a *Administrator) alterQuotas(next func()) {
 		add(entity, ops, func(answer *kmsg.AlterClientQuotasResponseEntry) {
 			o := uncertain
 			if answer != nil {
-				o = a.outcomeOf("a change of the quotas of "+entityName(entity), answer.ErrorCode, a.excused()...)
+				o = a.outcomeOfNew("a change of the quotas of "+entityName(entity), answer.ErrorCode)
 			}
 			for i := range ops {
 				if !request.ValidateOnly {

@@ -2,7 +2,6 @@ package clients
 
 import (
 	"slices"
-	"time"
 
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -24,10 +23,6 @@ type lateChange struct {
 	value string
 	until sim.Time
 }
-
-// lateness is how long a request without an answer may still take effect. A message can wait that long in
-// a node that is paused, or in a link that is clogged.
-const lateness = sim.Time(30 * time.Second)
 
 func (f facts) of(name string) *fact {
 	if f[name] == nil {
@@ -54,7 +49,7 @@ func (f *fact) change(value string, o outcome, now sim.Time) {
 		f.isNow(value, now)
 	case uncertain:
 		f.values = append(f.values, value)
-		f.late = append(f.late, lateChange{value, now + lateness})
+		f.late = append(f.late, lateChange{value, now + lateEffect.Limit(0)})
 	}
 	if !slices.Contains(f.past, value) {
 		f.past = append(f.past, value)

@@ -21,7 +21,7 @@ func TestLateChange(t *testing.T) {
 	if value, ok := f.known(); ok || f.mayBe("") {
 		t.Errorf("the value is known to be %q, or may be the first one: %+v", value, f)
 	}
-	f.change("newest", carriedOut, 2*second+lateness)
+	f.change("newest", carriedOut, 2*second+lateEffect.Limit(0))
 	if value, ok := f.known(); !ok || value != "newest" {
 		t.Errorf("the value may be another one than the newest: %+v", f)
 	}

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lockstep-log/lockstep/sim"
 )
 
 // movePartition moves the replicas of a partition to other nodes, or cancels its move. The administrator does not
@@ -110,10 +108,6 @@ func (a *Administrator) electLeaders(next func()) {
 	})
 }
 
-// nodesKnownWithin is how long it may take after a change until every node can describe the whole cluster. Nodes tell
-// each other their addresses every two seconds.
-const nodesKnownWithin = 10 * time.Second
-
 func (a *Administrator) describeCluster(next func()) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	a.send(request, 0, func(r kmsg.Response) {
@@ -134,7 +128,7 @@ func (a *Administrator) describeCluster(next func()) {
 			seen[b.NodeID] = true
 		}
 		incomplete := a.settled != 0 && (!seen[answer.ControllerID] || len(seen) != len(a.c.Nodes()))
-		if incomplete && a.c.Kernel().Now()-a.settled < sim.Time(nodesKnownWithin) {
+		if incomplete && a.c.Excuses().Allows(OracleAdministration, nodesUnknown, a.c.Kernel().Now()-a.settled, 0) {
 			a.c.Kernel().After(time.Second, func() { a.describeCluster(next) })
 			return
 		}
@@ -197,7 +191,7 @@ func (a *Administrator) alterLogDirs(next func()) {
 		case !ok:
 		case len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1:
 			a.garbled(request, "it names one partition")
-		case answer.Topics[0].Partitions[0].ErrorCode == unknownTopic && a.settled == 0: // the node answers from its own metadata, which may be old
+		case a.excuses(oldMetadata, answer.Topics[0].Partitions[0].ErrorCode == unknownTopic && a.settled == 0):
 		default:
 			o := a.outcomeOf(fmt.Sprintf("a move of logs from %q to %q", a.logDir, dir.Dir), answer.Topics[0].Partitions[0].ErrorCode, logDirNotFound)
 			if code := answer.Topics[0].Partitions[0].ErrorCode; o == carriedOut && other || !other && code == logDirNotFound {

@@ -172,7 +172,7 @@ func (a *Administrator) settingsOutcome(topic string, code int16) outcome {
 		}
 		return refused
 	}
-	return a.outcomeOf("a request for the settings of "+topic, code, a.excused()...)
+	return a.outcomeOfNew("a request for the settings of "+topic, code)
 }
 
 // replaceSettings replaces all settings of a topic.
@@ -218,7 +218,7 @@ var withoutEffect = []string{"cleanup.policy=delete", "compression.type=producer
 
 func (a *Administrator) changeSetting(topic, name, value string, o outcome) {
 	a.change(settingName(topic, name), value, o)
-	if a.settled != 0 || !slices.Contains(withoutEffect, name+value) {
+	if !a.excuses(versionUnreported, a.settled == 0 && slices.Contains(withoutEffect, name+value)) {
 		return
 	}
 	switch f := a.facts.of(settingName(topic, name)); o {
@@ -249,7 +249,7 @@ func (a *Administrator) describeSettings(next func()) {
 		}
 		mayBeOld := a.settled == 0
 		if code := answer.Resources[0].ErrorCode; code != 0 {
-			if code != unknownTopic || !mayBeOld {
+			if !a.excuses(oldMetadata, code == unknownTopic && mayBeOld) {
 				a.settingsOutcome(topic, code)
 			}
 			return

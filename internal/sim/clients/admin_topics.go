@@ -195,7 +195,7 @@ func (a *Administrator) created(request *kmsg.CreateTopicsRequest, one *kmsg.Cre
 		if answer.ErrorCode == topicExists && (deleting || a.facts.of(topicName(topic)).exists()) {
 			return
 		}
-		o = a.outcomeOf("the creation of "+topic, answer.ErrorCode, append(a.excused(), invalidFactor, invalidPlacement)...)
+		o = a.outcomeOfNew("the creation of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
 		// The number is -1 if the node could not read the new state any more.
 		if n := answer.NumPartitions; o == carriedOut && request.Version >= 5 && n != -1 && n != count {
 			a.object("%s was created with %d partitions, not %d", topic, n, count)

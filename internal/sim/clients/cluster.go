@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -49,6 +50,8 @@ type Cluster interface {
 	Produced(op *checker.Op, group env.GroupID, bytes int)
 	// Judged adds to the number of checks that the report shows for an oracle.
 	Judged(oracle string, checked uint64)
+	// Excuses applies the excuses of the oracles, and counts the checks that they cost.
+	Excuses() *excuse.Tally
 	// Violate reports a violation. The details may be empty.
 	Violate(oracle, message, details string)
 

@@ -8,8 +8,22 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
+)
+
+var (
+	ownerTime = excuse.Declare(excuse.Excuse{
+		Name: "new-owner", Oracles: []string{checker.GroupProgress},
+		When: "the group has only just changed for the last time", For: 10 * time.Second, Plus: "twice the longest timeout of its members",
+	})
+	// The oracles of package checker do not know that offsets expire and that groups are deleted, after which generations
+	// begin anew. Package groupmodel does.
+	groupDeleted = excuse.Declare(excuse.Excuse{
+		Name: "group-deleted", Oracles: []string{checker.GroupOwnership, checker.CommittedOffsets},
+		When: "a group or its offsets may have been deleted or have expired, so that only the coordinators are judged, and not what clients saw", Until: excuse.EndOfRun,
+	})
 )
 
 // ownersWithin returns how long a partition may have no owner at the end of a run, when the cluster works
@@ -18,7 +32,7 @@ import (
 func (q *Consumers) ownersWithin() time.Duration {
 	s := q.c.Schedule()
 	longest := max(10*time.Second, time.Duration(s.Workload.GroupTimeoutNs), time.Duration(s.Engine.ConsumerSessionNs))
-	return 2*longest + 10*time.Second
+	return time.Duration(ownerTime.Limit(int64(2 * longest)))
 }
 
 // lookEvery is the pause between two checks whether every partition has an owner.
@@ -157,21 +171,24 @@ func (g *consumerGroup) hurry(d time.Duration) time.Duration {
 	return d
 }
 
-// History returns what the consumers have seen, for the oracles. These do not know that offsets expire and that
-// groups are deleted, after which generations begin anew. Unused groups expire, too. Only the model of package
-// groupmodel judges that.
+// History returns what the consumers have seen, for the oracles. It leaves out groups that may have been deleted.
 func (q *Consumers) History() *checker.Consumers {
-	s, seen := q.c.Schedule(), &q.seen
+	s, seen, tally := q.c.Schedule(), &q.seen, q.c.Excuses()
 	deleted := func(group string) bool {
 		return slices.ContainsFunc(q.groups, func(g *consumerGroup) bool {
 			return g.id == group && (g.deleted || s.Engine.OffsetRetentionNs > 0)
 		})
 	}
 	vanish := s.Workload.GroupActsPerMinute > 0
-	seen.Assignments = slices.DeleteFunc(seen.Assignments, func(a checker.Assignment) bool { return deleted(a.Group) })
-	seen.Tenures = slices.DeleteFunc(seen.Tenures, func(t checker.Tenure) bool { return deleted(t.Group) })
+	seen.Assignments = slices.DeleteFunc(seen.Assignments, func(a checker.Assignment) bool {
+		return tally.Excuses(checker.GroupOwnership, groupDeleted, deleted(a.Group))
+	})
+	seen.Tenures = slices.DeleteFunc(seen.Tenures, func(t checker.Tenure) bool {
+		return tally.Excuses(checker.GroupOwnership, groupDeleted, deleted(t.Group))
+	})
 	seen.Offsets = slices.DeleteFunc(seen.Offsets, func(o checker.OffsetOp) bool {
-		return deleted(o.Group) || o.Group == transactionGroup || vanish && !o.Commit && o.Tag == ""
+		// The oracle exactly-once judges the offsets that transactions commit.
+		return o.Group == transactionGroup || tally.Excuses(checker.CommittedOffsets, groupDeleted, deleted(o.Group) || vanish && !o.Commit && o.Tag == "")
 	})
 	return seen
 }
@@ -282,7 +299,7 @@ func (q *Consumers) Settle() {
 	}
 	q.over = true
 	for _, g := range q.groups {
-		if !q.c.Until(within, g.auditor.last()) {
+		if q.c.Judged(checker.GroupProgress, 1); !q.c.Until(within, g.auditor.last()) {
 			q.c.Violate(checker.GroupProgress, fmt.Sprintf("nobody answers which offsets %s has committed", g.id), "")
 		}
 		g.auditor.silent = true

@@ -16,9 +16,11 @@ var oracleFetchLimit = checker.Declare(checker.Oracle{
 })
 
 // judgeFetch reports a violation if the records that a client has received exceed the limit of its
-// request and are more than one batch.
-func judgeFetch(c Cluster, r *engine.FetchRequest, batches []byte) {
-	c.Judged(oracleFetchLimit, 1)
+// request and are more than one batch. An answer within the limit counts as a check only if the log had `more`.
+func judgeFetch(c Cluster, r *engine.FetchRequest, batches []byte, more bool) {
+	if more || len(batches) > r.MaxBytes {
+		c.Judged(oracleFetchLimit, 1)
+	}
 	if len(batches) <= r.MaxBytes {
 		return
 	}

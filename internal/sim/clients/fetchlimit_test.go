@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 )
 
 // watched is a Cluster that keeps what clients report to the oracles. It has no nodes.
@@ -17,6 +18,8 @@ type watched struct {
 }
 
 func (w *watched) Judged(_ string, checked uint64) { w.judged += checked }
+
+func (w *watched) Excuses() *excuse.Tally { return nil }
 
 func (w *watched) Violate(oracle, message, details string) {
 	w.found = append(w.found, checker.Violation{Oracle: oracle, Message: message, Details: details})
@@ -38,7 +41,7 @@ func TestFetchLimit(t *testing.T) {
 		"two large batches":    {two, len(two) - 1, true},
 	} {
 		c := new(watched)
-		judgeFetch(c, &engine.FetchRequest{Topic: "t", MaxBytes: test.limit}, test.batches)
+		judgeFetch(c, &engine.FetchRequest{Topic: "t", MaxBytes: test.limit}, test.batches, true)
 		if got := len(c.found) > 0; got != test.bad || c.judged != 1 {
 			t.Errorf("%s: violation %v, want %v", name, got, test.bad)
 		}

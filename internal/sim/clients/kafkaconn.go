@@ -14,12 +14,13 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // OracleKafka is the oracle for the bytes that nodes and Kafka clients exchange. Nodes must be able
 // to read every request, and clients every response.
-var OracleKafka = checker.Declare(checker.Oracle{
+var OracleKafka = runs.Declare(runs.KafkaClients, checker.Oracle{
 	Name: "kafka-protocol", About: "nodes and Kafka clients can read what they send each other",
 	Meaning: "A node and a Kafka client could not read what the other sent.",
 })

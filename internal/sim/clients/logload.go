@@ -386,9 +386,9 @@ func (c *logClient) fetch(part int, linearizable bool, then func()) {
 		if r.Err == engine.None {
 			op.HighWatermark = r.HighWatermark
 			c.sawEnd(part, r.HighWatermark)
-			judgeFetch(c.load.cluster, &request, r.Batches)
 			if len(r.Batches) > 0 {
 				op.Fetched, c.cursors[part] = c.load.parse(r.Batches, op.Offset)
+				judgeFetch(c.load.cluster, &request, r.Batches, c.cursors[part] < r.HighWatermark)
 			}
 		}
 		c.end(at, r.Outcome, r.Batches)

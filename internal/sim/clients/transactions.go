@@ -149,14 +149,11 @@ func (q *Transactions) sleep(t *env.Task, d time.Duration) {
 	t.Await(func(done func()) { q.c.Kernel().After(d, done) })
 }
 
-// settleWithin is how long a cluster without faults may need, in addition to the timeout, until a transaction
-// has ended. A new coordinator whose clock is wrong may begin the timeout again.
-const settleWithin = 15 * time.Second
-
 // Settle is called when the cluster has recovered. It waits until the abandoned transactions have ended. Then
 // each transactional id commits one more, and the reader reads everything.
 func (q *Transactions) Settle(open func() string) {
-	k, within := q.c.Kernel(), 2*TransactionTimeout(&q.c.Schedule().Workload)+settleWithin
+	k, timeout := q.c.Kernel(), int64(TransactionTimeout(&q.c.Schedule().Workload))
+	within, lastWithin := time.Duration(abortTime.Limit(2*timeout)), time.Duration(lastTransaction.Limit(8*timeout))
 	problem, deadline := "", k.Now()+sim.Time(within)
 	for k.Now() < deadline {
 		if problem = open(); problem == "" && q.tasks.Live() == 0 {
@@ -176,8 +173,8 @@ func (q *Transactions) Settle(open func() string) {
 				}
 			}
 		})
-		if q.c.Judged(OracleTransactionsEnd, 1); !q.c.Until(4*within, func() bool { return done }) {
-			q.c.Violate(OracleTransactionsEnd, fmt.Sprintf("%s within %v, although the faults have ended", what, 4*within), "")
+		if q.c.Judged(OracleTransactionsEnd, 1); !q.c.Until(lastWithin, func() bool { return done }) {
+			q.c.Violate(OracleTransactionsEnd, fmt.Sprintf("%s within %v, although the faults have ended", what, lastWithin), "")
 			done = true
 		}
 	}

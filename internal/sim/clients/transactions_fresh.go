@@ -10,15 +10,37 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // OracleRoomForIDs is the oracle for coordinators that have as many transactional ids as they may.
-var OracleRoomForIDs = checker.Declare(checker.Oracle{
-	Name: "room-for-ids", Unless: afterLoss + ", or a clock is wrong by more than a minute",
+var OracleRoomForIDs = runs.Declare(freshIDs, checker.Oracle{
+	Name:    "room-for-ids",
 	About:   "a transactional id makes room for a new one when it has finished longer ago than the longest timeout, and not before",
 	Meaning: "A program could not repeat a recent commit, or got no new transactional id although the old ones were of no use.",
 })
+
+var freshIDs = runs.Subject{Runs: "runs with a new id for each transaction", In: func(s *schedule.Schedule) bool {
+	return s.Workload.FreshIDs && s.Workload.TransactionalIDs > 0
+}}
+
+var (
+	clocksFarApart = excuse.Declare(excuse.Excuse{
+		Name: "clocks-far-apart", Oracles: []string{OracleRoomForIDs},
+		When: "two clocks are or were more than a minute apart", Until: excuse.EndOfRun,
+	})
+	idForgottenEarly = excuse.Declare(excuse.Excuse{
+		Name: "id-forgotten-early", Oracles: []string{OracleRoomForIDs},
+		When: "an id is forgotten too early", Plus: "as much as two clocks are or were apart",
+	})
+	roomTime = excuse.Declare(excuse.Excuse{
+		Name: "room-for-new-ids", Oracles: []string{OracleRoomForIDs},
+		When: "new ids are refused just after the last transaction has ended", For: 30 * time.Second, Plus: "twice the timeout of transactions and twice the difference of the clocks",
+	})
+)
 
 // freshJob takes a new transactional id for each transaction, and later repeats some of its commits, as Flink
 // does. Its transactions have no records. All its ids have one coordinator, which no other producer uses.
@@ -109,15 +131,16 @@ func (j *freshJob) repeat(t *env.Task, one *freshCommit) {
 // JudgeFreshIDs is called after Settle. `wrong` is how far apart the times of day of two nodes may have been.
 func (q *Transactions) JudgeFreshIDs(wrong time.Duration) {
 	j, s := q.fresh, q.c.Schedule()
-	if j == nil || wrong > time.Minute {
+	if j == nil || q.c.Excuses().Excuses(OracleRoomForIDs, clocksFarApart, wrong > time.Minute) {
 		return
 	}
 	stays := TransactionTimeout(&s.Workload)
-	within := 2 * (stays + wrong + settleWithin)
+	within := time.Duration(roomTime.Limit(int64(2 * (stays + wrong))))
 	if expiry := time.Duration(s.Engine.TransactionalIDExpiryNs); expiry > 0 {
 		stays = min(stays, expiry)
 	}
-	if q.c.Judged(OracleRoomForIDs, j.repeated+1); j.lost != "" && j.lostAt < stays-wrong {
+	q.c.Judged(OracleRoomForIDs, j.repeated+1)
+	if early := stays - j.lostAt; j.lost != "" && early > 0 && !q.c.Excuses().Allows(OracleRoomForIDs, idForgottenEarly, int64(early), int64(wrong)) {
 		q.c.Violate(OracleRoomForIDs, fmt.Sprintf("%s was forgotten %v after its commit, but must stay for %v", j.lost, j.lostAt, stays), "")
 	}
 	left := 1 + min(s.Engine.MaxTransactionalIDs, 20) // more than fit, if the limit is a sensible one

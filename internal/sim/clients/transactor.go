@@ -112,6 +112,9 @@ func (p *transactor) refused(request kmsg.Request, code int16) {
 	switch code {
 	case noAnswer, int16(groups.IllegalGeneration), int16(groups.UnknownMemberID), int16(groups.FencedInstanceID):
 	case producerFenced, int16(engine.InvalidProducerEpoch), invalidProducerIDMapping, invalidTxnState, abortable:
+		if p.born != 0 && slices.ContainsFunc(p.id.births, func(b birth) bool { return p.born < b.asked }) {
+			p.q.c.Judged(OracleFencing, 1) // without this refusal, the replaced process would go on to commit
+		}
 		p.dead, p.renew = p.dead || p.draw.Chance(1, 3), true
 	default:
 		p.own.conn.garbled(p.own.coordinator, request, fmt.Errorf("unexpected error code %d", code))
@@ -292,8 +295,11 @@ func (p *transactor) describe(t *env.Task, committed bool) {
 	if committed {
 		want = []string{"PrepareCommit", "CompleteCommit"}
 	}
+	if (identity{ID: d.ProducerID, Epoch: d.ProducerEpoch}) != p.self {
+		return // the answer is about a later producer
+	}
 	problem := ""
-	if (identity{ID: d.ProducerID, Epoch: d.ProducerEpoch}) == p.self && !slices.Contains(want, d.State) && d.State != "Empty" {
+	if !slices.Contains(want, d.State) && d.State != "Empty" {
 		problem = d.State
 	}
 	p.q.rule(OracleAtomic, problem, "the transaction of %s is described as %s after its end was acknowledged", p.id.name, problem)

@@ -180,7 +180,9 @@ func (c *Kafka) judgePause(p *view.Process, r *kafka.Request, a *kafka.Response)
 	if state := p.Node.Cluster(); state != nil {
 		quotas = state.Quotas().All()
 	}
-	problem := c.listeners.of(p).meter.Judge(p.Monotonic(), quotas, strings.TrimPrefix(r.Principal, access.UserPrefix), r.Client, used, a.Pause)
+	meter := &c.listeners.of(p).meter
+	meter.Excuses = &c.found.Tally
+	problem := meter.Judge(p.Monotonic(), quotas, strings.TrimPrefix(r.Principal, access.UserPrefix), r.Client, used, a.Pause)
 	if told, ok := a.Body.(kmsg.ThrottleResponse); ok && problem == "" {
 		if ms, _ := told.Throttle(); int64(ms) != a.Pause.Milliseconds() {
 			problem = fmt.Sprintf("a client that has to pause for %v is told %d ms", a.Pause, ms)

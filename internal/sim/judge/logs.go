@@ -89,6 +89,7 @@ func (c *Logs) compareLog(p *view.Process, e *env.Event) {
 	}
 	if c.model(g).Partition == nil {
 		c.model(g).Partition = logmodel.New(logmodel.Settings(log.Settings()))
+		c.model(g).Excuses = &c.found.Tally
 	}
 	m := c.model(g).Partition
 	if e.Index > m.Index() {
@@ -120,6 +121,7 @@ func (c *Logs) compareUnreplicated(m *view.Member, e *env.Event) {
 		set.MaxBatchBytes = math.MaxInt64
 		c.model(g).single = logmodel.NewUnreplicated(set)
 		c.model(g).Partition = c.model(g).single.Partition
+		c.model(g).Excuses = &c.found.Tally
 	}
 	switch first, end := e.Offsets(); e.Kind {
 	case env.EventWritten:
