@@ -1,0 +1,128 @@
+package scenarios_test
+
+import (
+	"flag"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/sim/explore"
+)
+
+// TestRegressionsNamePlantedBugs checks that the planted bugs in regressions/README.md exist, and that each patch
+// beside the schedules is used and matches the source.
+func TestRegressionsNamePlantedBugs(t *testing.T) {
+	named := namedBugs(t)
+	for _, m := range loadBugs(t, engineBugs) {
+		if !slices.ContainsFunc(named, func(o explore.Mutant) bool { return o.File == m.File }) {
+			t.Errorf("no schedule names %s as its proof", m.File)
+		}
+		if err := applies(m.File); err != nil {
+			t.Errorf("%s: %v; write the same bug into the new code", m.File, err)
+		}
+	}
+}
+
+// TestRegressionsFindTheirBugs checks that each schedule fails if the bug that it names is planted. All bugs are in
+// one build, and each schedule runs once. With -update, it looks for another seed for the schedules that pass.
+func TestRegressionsFindTheirBugs(t *testing.T) {
+	if os.Getenv("LOCKSTEP_LONG") == "" || testing.Short() {
+		t.Skip("it builds the simulator; set LOCKSTEP_LONG=1")
+	}
+	root, err := filepath.Abs("..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	hunt := explore.Hunt{
+		Module: &explore.Module{Dir: root, Main: "./scenarios/testdata/regressions"}, Seeds: 1,
+		Pool: explore.Pool{Workers: runtime.GOMAXPROCS(0), Budget: explore.DefaultBudget()},
+	}
+	if flag.Lookup("update").Value.String() == "true" {
+		hunt.Seeds, hunt.Time = math.MaxInt32, 30*time.Second
+	}
+	for c, err := range hunt.Each(t.Context(), namedBugs(t), t.TempDir()) {
+		switch {
+		case err != nil:
+			t.Fatal(err)
+		case !c.Found:
+			t.Errorf("%s does not reach its bug any more: with %s planted, the oracle %s reports nothing (seeds: %d, other oracles: %v).\n"+
+				"Run this test with -update, which tries other seeds. If that fails too, follow %q in regressions/README.md.",
+				c.Scenario, c.ID, c.Oracle, c.Seeds, c.Fired, "When a schedule does not reach its bug any more")
+		case c.Seed > 1:
+			replaceSeed(t, c.Scenario, c.Seed)
+			t.Logf("%s now has the seed %d: %s", c.Scenario, c.Seed, c.Message)
+		}
+	}
+}
+
+// namedBugs returns the planted bugs that the schedules name. The scenario of each is the file of its schedule, which
+// the program in testdata/regressions knows as a scenario.
+func namedBugs(t *testing.T) (named []explore.Mutant) {
+	t.Helper()
+	known := slices.Concat(loadBugs(t, engineBugs), loadBugs(t, "mutants"))
+	for _, r := range readRegressions(t, engineBugs) {
+		for _, id := range r.bugs {
+			i := slices.IndexFunc(known, func(m explore.Mutant) bool { return m.ID == id })
+			if i < 0 {
+				t.Errorf("%s: no patch in the folders regressions and mutants has the id %s", r.file, id)
+				continue
+			}
+			m := known[i]
+			m.Scenario = r.file
+			named = append(named, m)
+		}
+	}
+	return named
+}
+
+func loadBugs(t *testing.T, dir string) []explore.Mutant {
+	t.Helper()
+	bugs, err := explore.LoadMutants(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bugs
+}
+
+// applies returns an error if a patch does not match the source.
+func applies(patch string) error {
+	b, err := os.ReadFile(patch)
+	if err != nil {
+		return err
+	}
+	_, files, err := explore.ParsePatch(b)
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		source, err := os.ReadFile(filepath.Join("..", f.Path))
+		if err != nil {
+			return err
+		}
+		if _, err := f.Apply(source); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func replaceSeed(t *testing.T, file string, seed uint64) {
+	t.Helper()
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := regexp.MustCompile(`"seed": *\d+`).FindIndex(b)
+	if at == nil {
+		t.Fatalf("%s has no seed", file)
+	}
+	if err := os.WriteFile(file, slices.Replace(b, at[0], at[1], fmt.Appendf(nil, `"seed": %d`, seed)...), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
