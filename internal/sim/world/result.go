@@ -53,6 +53,8 @@ func (w *World) Report(others checker.Report) checker.Report {
 // The time 0 would mean that the time is unknown, but programs may fail at the very beginning.
 func (w *World) programsReport() checker.Report {
 	report := w.Report(checker.Report{})
+	// The other oracles of package checker are about the engine.
+	report.Verdicts = slices.DeleteFunc(report.Verdicts, func(v checker.Verdict) bool { return v.Checked == 0 && v.Violations == 0 })
 	all := report.Violations
 	for i := range all {
 		all[i].AtNs = max(all[i].AtNs, 1)
