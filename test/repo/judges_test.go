@@ -1,0 +1,181 @@
+package repo_test
+
+import (
+	"fmt"
+	"go/ast"
+	"go/types"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+)
+
+// judged are the packages whose values make up a run. Oracles may read them, but must not change them.
+var judged = []string{"engine/...", "diskmodel", "netmodel", "sim", "sim/eventloop", "internal/sim/world", "internal/sim/view", "internal/sim/schedule"}
+
+// onlyRead has the methods with pointer receivers in these packages that oracles may call. "*" stands for all methods of a
+// type that was made for reading. Before you add one, check that it changes nothing that the run can notice.
+var onlyRead = map[string]string{
+	"world.State": "*", "world.MachineState": "*", "world.ProcessState": "*", "world.Clock": "*", "world.Link": "*",
+	"view.Cluster": "*", "view.Host": "*", "view.Process": "*", "view.Node": "*", "view.Group": "*", "view.Replica": "*", "view.Damage": "*",
+	"view.Entries": "Appended CaughtUpAt",
+
+	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
+	"env.Event": "CheckpointIndex Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder", "kafka.Response": "RecordBytes",
+	"metadata.State":     "ConfigsOf Deleted Evacuate Moving Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Version",
+	"metadata.Partition": "Holders Moving", "metadata.Topic": "Partitions",
+	"groups.State": "AllPending Group IDs Load", // an oracle loads only into a new state
+	"groups.Group": "Find", "groups.Consumers": "Assignor Find",
+}
+
+// copying lists the functions of oracles that make a deep copy of something, and change only this copy.
+var copying = []string{"groupmodel.copyOf"}
+
+// TestJudgesOnlyRead checks that the oracles in internal/sim/judge set no field of what they judge, and call no method
+// that could.
+func TestJudgesOnlyRead(t *testing.T) {
+	t.Chdir(repository)
+	_, loaded := load(t, nil, "./internal/sim/judge/...")
+	if len(loaded) == 0 {
+		t.Fatal("there are no oracles")
+	}
+	for _, p := range loaded {
+		for _, fault := range writes(p) {
+			t.Error(fault)
+		}
+	}
+}
+
+func TestWritingJudgesAreFound(t *testing.T) {
+	t.Chdir(repository)
+	root, err := filepath.Abs(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sample := `package planted
+import ("slices"; "` + module + `/engine/wal"; "` + module + `/internal/sim/view")
+func f(c *view.Cluster, g *view.Group, l view.Log, own []int) {
+	g.Deleted = true                     // want
+	g.Members[0].Truth.End++             // want
+	c.Groups[0] = nil                    // want
+	*g = view.Group{}                    // want
+	c.Schedule.HealNs *= 2               // want
+	delete(c.Hosts[0].Damage.Groups, 1)  // want
+	g.Leader.Truth.Persisted(1)          // want
+	l.(*wal.Log).Close()                 // want
+	slices.Reverse(g.Members)            // want
+	_ = slices.DeleteFunc(c.Present(), (*view.Host).Awake) // want
+	part := g.Part
+	part.MinISR, own[0] = 1, g.Quorum()
+	slices.Reverse(slices.Clone(g.Members))
+}
+`
+	_, loaded := load(t, map[string][]byte{filepath.Join(root, "internal/sim/judge/planted/sample.go"): []byte(sample)}, "./internal/sim/judge/planted")
+	var want []string
+	for i, line := range strings.Split(sample, "\n") {
+		if strings.HasSuffix(line, "// want") {
+			want = append(want, fmt.Sprintf("sample.go:%d:", i+1))
+		}
+	}
+	if got := writes(loaded[0]); !slices.EqualFunc(got, want, strings.HasPrefix) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// inPlace lists the functions that change their first argument.
+var inPlace = strings.Fields(`clear copy delete slices.Compact slices.CompactFunc slices.Delete slices.DeleteFunc slices.Insert
+	slices.Replace slices.Reverse slices.Sort slices.SortFunc slices.SortStableFunc`)
+
+// writes describes the places at which a package may change what it judges.
+func writes(p *packages.Package) (faults []string) {
+	info := p.TypesInfo
+	report := func(at ast.Expr, what string) {
+		pos := p.Fset.Position(at.Pos())
+		faults = append(faults, fmt.Sprintf("%s:%d: an oracle %s %s", filepath.Base(pos.Filename), pos.Line, what, types.ExprString(at)))
+	}
+	sets := func(places ...ast.Expr) {
+		for _, place := range places {
+			if isJudged(info, place) {
+				report(place, "sets")
+			}
+		}
+	}
+	for _, file := range p.Syntax {
+		ast.Inspect(file, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.FuncDecl:
+				return !slices.Contains(copying, p.Name+"."+n.Name.Name)
+			case *ast.AssignStmt:
+				sets(n.Lhs...)
+			case *ast.IncDecStmt:
+				sets(n.X)
+			case *ast.CallExpr:
+				if slices.Contains(inPlace, types.ExprString(n.Fun)) && comesFromJudged(info, n.Args[0]) {
+					report(n.Args[0], "changes")
+				}
+			case *ast.SelectorExpr:
+				if of := mayWrite(info.Selections[n]); of != "" {
+					report(n, "uses a method of "+of+" that onlyRead does not list:")
+				}
+			}
+			return true
+		})
+	}
+	return faults
+}
+
+func ofJudged(o types.Object) bool {
+	return o != nil && o.Pkg() != nil && slices.ContainsFunc(judged, func(pattern string) bool { return covers(module+"/"+pattern, o.Pkg().Path()) })
+}
+
+// isJudged reports whether a place is in a value of the run. A copy in a variable or a field of the oracle is not.
+func isJudged(info *types.Info, place ast.Expr) bool {
+	switch e := ast.Unparen(place).(type) {
+	case *ast.SelectorExpr:
+		s := info.Selections[e]
+		if s == nil {
+			return ofJudged(info.Uses[e.Sel]) // a variable of another package
+		}
+		return ofJudged(s.Obj()) && (s.Indirect() || isJudged(info, e.X))
+	case *ast.IndexExpr:
+		return comesFromJudged(info, e.X)
+	case *ast.StarExpr:
+		named, ok := types.Unalias(info.TypeOf(e)).(*types.Named)
+		return ok && ofJudged(named.Obj())
+	}
+	return false
+}
+
+// comesFromJudged reports whether a slice or a map is a field of the run, or what one of its methods returns.
+func comesFromJudged(info *types.Info, list ast.Expr) bool {
+	switch e := ast.Unparen(list).(type) {
+	case *ast.SelectorExpr:
+		return ofJudged(info.Uses[e.Sel])
+	case *ast.CallExpr:
+		return comesFromJudged(info, e.Fun)
+	case *ast.IndexExpr:
+		return comesFromJudged(info, e.X)
+	case *ast.SliceExpr:
+		return comesFromJudged(info, e.X)
+	}
+	return false
+}
+
+// mayWrite returns the type of a method that may change the run, or "".
+func mayWrite(s *types.Selection) (of string) {
+	if s == nil || s.Kind() == types.FieldVal {
+		return ""
+	}
+	method := s.Obj().(*types.Func)
+	pointer, ok := method.Signature().Recv().Type().(*types.Pointer)
+	if !ok || !ofJudged(method) {
+		return ""
+	}
+	of = method.Pkg().Name() + "." + pointer.Elem().(*types.Named).Obj().Name()
+	if onlyRead[of] == "*" || slices.Contains(strings.Fields(onlyRead[of]), method.Name()) {
+		return ""
+	}
+	return of
+}
