@@ -126,7 +126,6 @@ func (r *Report) ShareText(oracle string) string {
 var knownWeak = []string{
 	"damage-repaired",
 	"difference-noticed",
-	"even-placement",
 	"exactly-once",
 	"finds-leader",
 	"hang",
@@ -139,7 +138,6 @@ var knownWeak = []string{
 	"passed-on",
 	"producer-ids",
 	"quiescence",
-	"replication-factor",
 	"reserve",
 	"shared-link",
 	"transaction-age",
