@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/files"
-	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
 // rules has what storage programs rely on. Each begins with an empty folder.
@@ -47,9 +47,9 @@ func TestDir(t *testing.T) {
 }
 
 func TestSimulatedDisk(t *testing.T) {
-	simtest.Programs(t, func(w *simtest.World) {
+	programs.Run(t, func(w *programs.World) {
 		for _, r := range rules {
-			w.Client(r.name, func(m *simtest.Machine) error {
+			w.Client(r.name, func(m *programs.Machine) error {
 				f := &folder{FS: m.FS()}
 				r.check(f)
 				return f.err

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/files"
 )
 
-// A program that gets its files from a files.FS also runs on the faulty disks of package simtest.
+// A program that gets its files from a files.FS also runs on the faulty disks of package simtest/programs.
 func Example() {
 	dir, err := os.MkdirTemp("", "files")
 	if err != nil {

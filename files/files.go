@@ -1,4 +1,4 @@
-// Package files is how a program reaches its files if it is to be simulated with faulty disks (see package simtest).
+// Package files is how a program reaches its files if it is to be simulated with faulty disks (see package simtest/programs).
 // The interface has what storage programs need of package os, with the same names and the same meaning.
 //
 //	func Open(fsys files.FS) (*Log, error) { ... }

@@ -58,7 +58,7 @@
 //
 // # TCP and UDP
 //
-// Programs that are no nodes (see package simtest) use Listen, Dial and OpenSocket. Their packets are transfers, so
+// Programs that are no nodes (see package simtest/programs) use Listen, Dial and OpenSocket. Their packets are transfers, so
 // latency, loss, cuts, bandwidth and clogs apply to them.
 //
 //   - Bytes arrive in order, once, or not at all. What the link loses is sent again after 200 ms, and then ever later,

@@ -16,23 +16,18 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/internal/sim/harness"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
 // The names under which failures are reported.
 const (
-	Invariant     = "invariant"     // a check of Run.Always or Run.Finally
-	Program       = "program"       // Run.Errorf, or a method of testing.T in a program
-	Deterministic = "deterministic" // Apply gives different results for the same command
-	Fresh         = "fresh"         // a request did not see a command that was acknowledged before
+	Invariant     = harness.Invariant // a check of Run.Always or Run.Finally
+	Program       = harness.Program   // Run.Errorf, or a method of testing.T in a program
+	Deterministic = "deterministic"   // Apply gives different results for the same command
+	Fresh         = "fresh"           // a request did not see a command that was acknowledged before
 )
-
-// endTime is how long a program may run after the end of its context.
-const endTime = 10 * time.Second
-
-// mostFailures limits the failures that are reported for one run.
-const mostFailures = 20
 
 // tick is how precise the timers of programs are. Requests and answers do not wait for a tick.
 const tick = 5 * time.Millisecond
@@ -40,7 +35,7 @@ const tick = 5 * time.Millisecond
 // load runs the programs on the machines of the nodes. It implements cluster.Workload.
 type load[S lockstep.State[C, R], C, R any] struct {
 	t        *testing.T
-	asserted *assertions
+	asserted *harness.Assertions
 	w        cluster.World
 	kind     *replicated.Kind[S, C, R]
 	run      *Run[S, C, R]
@@ -61,14 +56,14 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	copiedFor    C
 }
 
-func newLoad[S lockstep.State[C, R], C, R any](t *testing.T, asserted *assertions, w cluster.World, kind *replicated.Kind[S, C, R], run *Run[S, C, R]) *load[S, C, R] {
+func newLoad[S lockstep.State[C, R], C, R any](t *testing.T, asserted *harness.Assertions, w cluster.World, kind *replicated.Kind[S, C, R], run *Run[S, C, R]) *load[S, C, R] {
 	return &load[S, C, R]{t: t, asserted: asserted, w: w, kind: kind, run: run, reported: map[string]bool{}, acknowledged: map[env.GroupID]uint64{}}
 }
 
 // fail reports a failure. The same one is reported only once, because an invariant that does not hold usually
 // fails again after each command.
 func (l *load[S, C, R]) fail(oracle, message string) {
-	if key := oracle + message; !l.over && !l.reported[key] && len(l.reported) < mostFailures {
+	if key := oracle + message; !l.over && !l.reported[key] && len(l.reported) < harness.MostFailures {
 		l.reported[key] = true
 		l.w.Violate(oracle, message, l.wrongClocks())
 	}
@@ -76,14 +71,14 @@ func (l *load[S, C, R]) fail(oracle, message string) {
 
 // judge calls a check of the test, and reports its failure.
 func (l *load[S, C, R]) judge(oracle string, check func() error) {
-	if err := l.asserted.check(check); err != nil {
+	if err := l.asserted.Check(check); err != nil {
 		l.fail(oracle, err.Error())
 	}
 }
 
 // collect reports the failure that `who` has reported to the testing.T, if any.
 func (l *load[S, C, R]) collect(who func() string) {
-	if text, failed := l.asserted.take(); failed {
+	if text, failed := l.asserted.Take(); failed {
 		l.fail(Program, who()+": "+text)
 	}
 }
@@ -120,8 +115,8 @@ func (l *load[S, C, R]) tick() {
 			continue
 		case !p.ended.Load():
 			p.advance(nil)
-			if l.closing && !paused && l.w.Kernel().Now()-l.closed > sim.Time(endTime) {
-				l.fail(Program, fmt.Sprintf("a program on node %d is still running %v after its context has ended", p.node, endTime))
+			if l.closing && !paused && l.w.Kernel().Now()-l.closed > sim.Time(harness.EndTime) {
+				l.fail(Program, fmt.Sprintf("a program on node %d is still running %v after its context has ended", p.node, harness.EndTime))
 				l.crashed = append(l.crashed, p)
 				continue
 			}

@@ -4,13 +4,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 )
 
-// usersTest has two simulations of each kind. One fails if an input has its name.
+// usersTest has two simulations of each kind, with the names of package simtest. One fails if an input has its name.
 const usersTest = `package counter
 
 import (
@@ -101,35 +100,10 @@ func TestGoTestSeesEveryInput(t *testing.T) {
 	expect("ok ", []string{"SIM_SEEDS=1..1"}, replicated)
 	expect(seen, []string{"SIM_SEEDS=1..1", "INPUT=second"}, replicated)
 	expect("the test has no such simulation", []string{"SIM_CALL=TestPrograms:3"}, programs)
+	expect("ok ", nil, programs, "-args", "crashpoints", "--help") // under its old name, a test has the commands of the engine
+	expect("ok ", nil, programs, "-args", "shrink", "--go-test=x", "--help")
 	input("second")
 	expect(seen, nil, programs)
 	input("nothing")
 	expect(seen, nil, programs, "-ldflags=-X example.com/counter.linked=second")
-}
-
-// TestTheSecondBuildEndsInTime lets the time of a test end while it is compiled with an empty cache.
-func TestTheSecondBuildEndsInTime(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("needs /proc")
-	}
-	cache := t.TempDir()
-	out, err := rerun(t, []string{"XDG_CACHE_HOME=" + cache, "GOCACHE=" + cache}, "-test.run=^TestExitEndsOneProcess$", "-test.timeout=6s")
-	if err == nil || !strings.Contains(out, "the time of go test -timeout is over while the test is compiled") {
-		t.Errorf("%v\n%s", err, out)
-	}
-	compilers := func() (left []string) {
-		all, _ := filepath.Glob("/proc/*/cmdline")
-		for _, file := range all {
-			if b, _ := os.ReadFile(file); strings.Contains(string(b), cache) {
-				left = append(left, string(b))
-			}
-		}
-		return left
-	}
-	if left := compilers(); len(left) > 0 {
-		time.Sleep(200 * time.Millisecond) // a process that was killed takes a moment to end, but no package is compiled in this time
-		if left = compilers(); len(left) > 0 {
-			t.Errorf("these have outlived the test: %q", left)
-		}
-	}
 }

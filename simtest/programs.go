@@ -1,69 +1,49 @@
 package simtest
 
 import (
-	"errors"
+	"context"
+	"io"
+	"slices"
 	"testing"
-	"testing/cryptotest"
 
-	"github.com/lockstep-log/lockstep/internal/bubble"
-	"github.com/lockstep-log/lockstep/scenarios"
-	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/buildinfo"
+	corecli "github.com/lockstep-log/lockstep/internal/sim/cli"
+	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
-// Programs simulates ordinary Go programs on several machines. For each seed, it calls prepare, which adds machines,
-// clients and checks to the world.
+// World has the machines of one simulated run of Programs.
+type World = programs.World
+
+// Machine is a machine of a World, as its program sees it.
+type Machine = programs.Machine
+
+// Programs is programs.Run. A test that needs nothing else of this package should import simtest/programs, because it
+// then does not compile the engine.
 func Programs(t *testing.T, prepare func(*World)) {
 	t.Helper()
-	c, chosen := newCall(t)
-	if !chosen {
-		return
-	}
-	if !bubble.Built {
-		c.again()
-		return
-	}
-	c.programs(prepare)
+	programs.Run(t, prepare)
 }
 
-// idle is the program of a machine that only exists because the simulator needs one.
-func idle(m *Machine) error {
-	<-m.Context().Done()
-	return nil
-}
+// UsualFaults is programs.UsualFaults.
+func UsualFaults() (names []string) { return programs.UsualFaults() }
 
-// programs makes the call in the second build.
-func (c call) programs(prepare func(*World)) {
-	t := c.t
-	t.Helper()
-	defer c.reach()
-	world := &World{t: t} // only the first run in a process uses it
-	bubble.Seed(uint64(c.number))
-	prepare(world)
-	if len(world.machines)+len(world.clients) == 0 {
-		world.mistake("there are no programs: add them with World.Machine and World.Client")
-	}
-	if err := errors.Join(world.mistakes...); err != nil {
-		t.Fatal(err)
-	}
-	if len(world.machines) == 0 {
-		world.Machine("idle", idle)
-	}
-	var stop func()
-	world.asserted, stop = watch(t)
-	defer stop()
-	schedule := func(seed uint64) cluster.Schedule {
-		s := world.schedule(seed)
-		s.Locks = drawLocks(seed)
-		return s
-	}
-	c.simulate(&explore.Registry{
-		Scenarios: []scenarios.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: schedule}},
-		Options: cluster.Options{NewGuests: func(s cluster.World) cluster.Guests {
-			cryptotest.SetGlobalRandom(t, s.Kernel().Seed())
-			return world.newGuests(s)
-		}},
-		Alone:      true,
-		Difference: world.difference,
-	})
+func init() { harness.ProgramsTool = withEngine }
+
+// engineCommands are the commands that only package sim/cli has. None of them runs the programs of a test.
+var engineCommands = []string{"bench", "check", "crashpoints", "mutants", "mutate"}
+
+// withEngine returns a tool for programs that also has the commands and options of the engine.
+func withEngine(r *core.Registry) *harness.Tool {
+	engine := explore.Registry{Scenarios: r.Scenarios}
+	own := corecli.Tool{Registry: r, Version: buildinfo.Text(), Regression: engine.Regression}
+	return &harness.Tool{Registry: r, Command: func(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
+		if slices.Contains(engineCommands, args[0]) {
+			return cli.Run(ctx, engine, args, in, out, errs)
+		}
+		return own.Run(ctx, args, in, out, errs)
+	}}
 }

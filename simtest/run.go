@@ -3,6 +3,7 @@ package simtest
 import (
 	"context"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/signal"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/internal/sim/enginetools"
+	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
@@ -71,7 +75,7 @@ func (r *Run[S, C, R]) Errorf(format string, args ...any) {
 // adds programs and checks to the run.
 func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() S, prepare func(*Run[S, C, R])) {
 	t.Helper()
-	c, chosen := newCall(t)
+	c, chosen := harness.NewCall(t)
 	if !chosen {
 		return
 	}
@@ -83,13 +87,13 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 	kind.Before = func(s S, c C) { current.before(s, c) }
 	kind.After = func(s S, c C, r R, err error) { current.after(s, c, r, err) }
 	startSignals()
-	asserted, stop := watch(t)
+	asserted, stop := harness.Watch(t)
 	defer stop()
-	c.simulate(&explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
+	r := explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
 		NewMachine: kind.NewMachine,
 		NewWorkload: func(w cluster.World) cluster.Workload {
 			run := &Run[S, C, R]{Rand: rand.New(&sharedSource{from: w.Kernel().Rand("simtest", 0)})}
-			asserted.begin()
+			asserted.Begin()
 			current = newLoad(t, asserted, w, kind, run)
 			run.load = current
 			current.judge(Program, func() error {
@@ -98,7 +102,13 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 			})
 			return current
 		},
-	}})
+	}}
+	c.Simulate(&harness.Tool{
+		Registry: enginetools.Registry(r).Core(),
+		Command: func(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
+			return cli.Run(ctx, r, args, in, out, errs)
+		},
+	})
 }
 
 // startSignals starts the goroutines of package signal. If a program started them, they would belong to its bubble, and

@@ -20,8 +20,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/lockstep-log/lockstep/files"
-	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
 // pipelining is an environment variable that leaves NetworkTransportConfig.MaxRPCsInFlight at its default.
@@ -32,18 +31,18 @@ var names = []string{"a", "b", "c"}
 // TestReplication checks that all servers have the same entries soon after the faults, and that none is missing that a
 // client knows to be committed.
 func TestReplication(t *testing.T) {
-	simtest.Programs(t, func(w *simtest.World) {
+	programs.Run(t, func(w *programs.World) {
 		w.Duration(3 * time.Second)
-		w.Faults(cluster.FullDisk, cluster.SlowDisk, cluster.Partition, cluster.PowerLoss)
+		w.Faults("full-disk", "slow-disk", "partition", "power-loss")
 		servers, committed := map[string]*server{}, new(entries)
 		for _, name := range names {
 			servers[name] = &server{log: raft.NewInmemStore(), snapshots: raft.NewInmemSnapshotStore()}
 			w.Machine(name, servers[name].run)
 		}
 		for i := range 5 {
-			w.Client(fmt.Sprint("client", i), func(m *simtest.Machine) error { return write(m, committed) })
+			w.Client(fmt.Sprint("client", i), func(m *programs.Machine) error { return write(m, committed) })
 		}
-		w.Finally("all servers have the same entries", func(*simtest.Machine) error {
+		w.Finally("all servers have the same entries", func(*programs.Machine) error {
 			a := servers["a"].applied.all()
 			for _, name := range names[1:] {
 				if b := servers[name].applied.all(); !slices.Equal(a, b) {
@@ -79,7 +78,7 @@ type server struct {
 }
 
 // run is the program of a server.
-func (s *server) run(m *simtest.Machine) error {
+func (s *server) run(m *programs.Machine) error {
 	s.applied.clear()
 	l, err := m.Listen("tcp", ":8300")
 	if err != nil {
@@ -159,7 +158,7 @@ func (s logStore) StoreLogs(logs []*raft.Log) error {
 // stream implements raft.StreamLayer.
 type stream struct {
 	net.Listener
-	m *simtest.Machine
+	m *programs.Machine
 }
 
 func (s stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
@@ -169,7 +168,7 @@ func (s stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, er
 }
 
 // write is the program of a client. It asks one server after another until it finds the leader.
-func write(m *simtest.Machine, committed *entries) error {
+func write(m *programs.Machine, committed *entries) error {
 	c := &http.Client{Transport: &http.Transport{DialContext: m.DialContext}, Timeout: time.Second}
 	for n, at := 0, 0; m.Context().Err() == nil; time.Sleep(20 * time.Millisecond) {
 		entry := fmt.Sprint(m.Name(), " ", n)

@@ -11,8 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/files"
-	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
 // record returns the record with the number i. Some are longer than a sector of the disk.
@@ -21,10 +20,10 @@ func record(i int) []byte { return bytes.Repeat(fmt.Appendf(nil, "%d,", i), 1+i*
 // TestPowerLoss appends records while the machine and its disk fail. After each restart, the log must have all that
 // were acknowledged.
 func TestPowerLoss(t *testing.T) {
-	simtest.Programs(t, func(w *simtest.World) {
-		w.Faults(cluster.PowerLoss, cluster.Crash, cluster.SlowDisk, cluster.FailSync, cluster.FullDisk)
+	programs.Run(t, func(w *programs.World) {
+		w.Faults("power-loss", "crash", "slow-disk", "fail-sync", "full-disk")
 		acknowledged := 0
-		w.Machine("writer", func(m *simtest.Machine) error {
+		w.Machine("writer", func(m *programs.Machine) error {
 			log, records, err := Open(disk{m.FS()}, "log")
 			if err != nil {
 				return err

@@ -11,8 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
 // few is an environment variable. If it is set, clients wait for the answer of a single server.
@@ -28,10 +27,10 @@ func quorum() int {
 // TestRegister checks that nobody gets an older value than one that somebody else had got before.
 func TestRegister(t *testing.T) {
 	servers := []string{"a", "b", "c"}
-	simtest.Programs(t, func(w *simtest.World) {
-		w.Faults(cluster.Partition, cluster.OneWay, cluster.Pause, cluster.Reset, cluster.Clog, cluster.Degrade) // a crash loses the value
+	programs.Run(t, func(w *programs.World) {
+		w.Faults("partition", "one-way", "pause", "reset", "clog", "degrade") // a crash loses the value
 		for _, name := range servers {
-			w.Machine(name, func(m *simtest.Machine) error {
+			w.Machine(name, func(m *programs.Machine) error {
 				l, err := m.Listen("tcp", ":80")
 				if err != nil {
 					return err
@@ -42,7 +41,7 @@ func TestRegister(t *testing.T) {
 		var mu sync.Mutex
 		var newest Version // that was read or written so far
 		for i := range 3 {
-			w.Client(fmt.Sprint("client", i), func(m *simtest.Machine) error {
+			w.Client(fmt.Sprint("client", i), func(m *programs.Machine) error {
 				c := &Client{Name: m.Name(), Servers: servers, HTTP: &http.Client{Transport: &http.Transport{DialContext: m.DialContext}}, Quorum: quorum(), Timeout: time.Second}
 				for n := 0; m.Context().Err() == nil; n++ {
 					mu.Lock()

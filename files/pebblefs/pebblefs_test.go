@@ -17,8 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lockstep-log/lockstep/files"
-	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
 const (
@@ -29,10 +28,10 @@ const (
 // TestPowerLoss writes batches to Pebble while the power fails. After each restart, the database must have all that
 // were acknowledged, and no part of a batch.
 func TestPowerLoss(t *testing.T) {
-	simtest.Programs(t, func(w *simtest.World) {
-		w.Faults(cluster.PowerLoss, cluster.PowerLoss, cluster.Crash, cluster.SlowDisk, cluster.StallDisk)
+	programs.Run(t, func(w *programs.World) {
+		w.Faults("power-loss", "power-loss", "crash", "slow-disk", "stall-disk")
 		var acknowledged [writers]int
-		w.Machine("database", func(m *simtest.Machine) error {
+		w.Machine("database", func(m *programs.Machine) error {
 			disk := &disk{FS: m.FS()}
 			cache := pebble.NewCache(1 << 20)
 			defer cache.Unref()

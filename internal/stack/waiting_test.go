@@ -30,8 +30,8 @@ example.com/kv/store.(*Store).Get(0x2)
 goroutine 10 [sync.Cond.Wait (durable), synctest bubble 5]:
 sync.(*Cond).Wait(0x1)
 	/usr/local/go/src/sync/cond.go:71 +0x25
-github.com/lockstep-log/lockstep/simtest.(*listener).Accept(0x1)
-	/home/me/lockstep/simtest/conn.go:190 +0x5f
+github.com/lockstep-log/lockstep/simtest/programs.(*listener).Accept(0x1)
+	/home/me/lockstep/simtest/programs/conn.go:190 +0x5f
 example.com/kv/store.Serve(0x2)
 	/home/me/kv/store.go:60 +0x5f
 

@@ -45,17 +45,17 @@ var steps = []step{
 	{
 		name: "examples",
 		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
-		code: []string{"simtest/", "internal/bubble/"},
+		code: []string{"simtest/programs/", "internal/sim/harness/", "internal/sim/bubble/"},
 	},
 	{
 		name: "programs",
 		own:  []string{"files/", "go.mod"},
-		code: []string{"simtest/file*.go", "diskmodel/"},
+		code: []string{"simtest/programs/file*.go", "diskmodel/"},
 	},
 	{
 		name: "newest-go",
-		own:  []string{"internal/bubble/"},
-		code: []string{"simtest/build*.go"},
+		own:  []string{"internal/sim/bubble/"},
+		code: []string{"internal/sim/harness/build*.go"},
 	},
 	{
 		name: "upgrades",

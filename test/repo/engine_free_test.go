@@ -9,7 +9,7 @@ import (
 
 // engineFree has the packages that work for any guest of the simulator. A program that uses only these must not
 // have to compile the engine. They are all in internal/sim, like the world, which is checked with all packages below it.
-var engineFree = []string{"cli", "explore", "page", "perfetto", "runs", "schedule", "story", "timeline"}
+var engineFree = []string{"bubble", "cli", "explore", "harness", "page", "perfetto", "runs", "schedule", "story", "timeline"}
 
 // ofTheEngine reports whether a package belongs to the engine, or to the libraries for Raft and for Kafka's protocol.
 // The interfaces in engine/env are for all guests.
@@ -49,6 +49,12 @@ func TestWorldAndToolsAreFreeOfTheEngine(t *testing.T) {
 	}
 	for _, found := range engineImports(t, packages...) {
 		t.Errorf("the world or a tool depends on the engine: %s", found)
+	}
+}
+
+func TestATestOfProgramsDoesNotCompileTheEngine(t *testing.T) {
+	for _, found := range engineImports(t, "-test", "./simtest/programs", "./files", "./examples/journal", "./examples/register") {
+		t.Errorf("a test of programs depends on the engine: %s", found)
 	}
 }
 

@@ -26,8 +26,8 @@ func TestPackagesHaveExamples(t *testing.T) {
 	}
 	for _, row := range rows {
 		dir := string(row[1])
-		if dir == "simtest" {
-			continue // it needs a *testing.T, so its example is the test in bank_test.go
+		if dir == "simtest" || dir == "simtest/programs" {
+			continue // they need a *testing.T, so their examples are tests, which the page names
 		}
 		names, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
 		if err != nil {

@@ -53,7 +53,7 @@ type Kind uint8
 // The kinds of guests.
 const (
 	OwnGuest Kind = iota // any guest of which the tools know nothing
-	Programs             // the goroutines of a test, see package simtest
+	Programs             // the goroutines of a test, see package simtest/programs
 	Engine               // the engine's nodes, whose runs have partitions, elections and failovers
 )
 

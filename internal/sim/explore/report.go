@@ -31,7 +31,7 @@ type Report struct {
 	Scenarios []string `json:"scenarios"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
-	// OwnGuest says that these programs were not those of package simtest, but a guest of another kind.
+	// OwnGuest says that these programs were not those of package simtest/programs, but a guest of another kind.
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	Complete bool `json:"complete"`
 

@@ -68,7 +68,7 @@ const (
 	All      Runs = iota // every run
 	Nodes                // runs of the engine's nodes
 	Managed              // those with a managed cluster
-	Programs             // runs of other programs (see package simtest)
+	Programs             // runs of other programs (see package simtest/programs)
 )
 
 // Excuses is a set of things that nodes need not do.

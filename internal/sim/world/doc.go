@@ -1,7 +1,7 @@
 // Package world simulates machines with their processes, clocks and disks, the links between them, the faults of
 // all these, and the phases of a run. It does not know what runs on the machines. That is a Guest: the engine's
-// node (sim/cluster), the goroutines of a test (simtest), or anything else that uses the ports of package env. The
-// same schedule and the same guest always give exactly the same run.
+// node (sim/cluster), the goroutines of a test (simtest/programs), or anything else that uses the ports of package env.
+// The same schedule and the same guest always give exactly the same run.
 //
 // # Guests
 //

@@ -1,0 +1,11 @@
+// Package harness runs a simulation within a Go test. It has what simtest.Replicated and package simtest/programs
+// share, and does not import the engine.
+//
+//	call.go        the simulations of a test, and how another process chooses one
+//	simulate.go    runs the usual seeds, or a command of the simulator
+//	sweep.go       runs seeds in other processes, and shrinks a failure; worker.go is the other side
+//	assertions.go  turns t.Errorf into a failure of the run; failures.go has the names of failures
+//	again.go       runs the test in a second build; build*.go makes it, with package bubble
+//	children_*.go  ends other processes together with the test
+//	inputs.go      tells Go's cache of results what other processes have read
+package harness

@@ -1,8 +1,0 @@
-//go:build linux || darwin
-
-package simtest
-
-import "syscall"
-
-// syncFlags has the flags with which a write returns only when it is durable.
-const syncFlags = syscall.O_SYNC | syscall.O_DSYNC

@@ -1,0 +1,37 @@
+package programs_test
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestTheSecondBuildEndsInTime lets the time of a test end while it is compiled with an empty cache.
+func TestTheSecondBuildEndsInTime(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs /proc")
+	}
+	cache := t.TempDir()
+	out, err := rerun(t, []string{"XDG_CACHE_HOME=" + cache, "GOCACHE=" + cache}, "-test.run=^TestExitEndsOneProcess$", "-test.timeout=6s")
+	if err == nil || !strings.Contains(out, "the time of go test -timeout is over while the test is compiled") {
+		t.Errorf("%v\n%s", err, out)
+	}
+	compilers := func() (left []string) {
+		all, _ := filepath.Glob("/proc/*/cmdline")
+		for _, file := range all {
+			if b, _ := os.ReadFile(file); strings.Contains(string(b), cache) {
+				left = append(left, string(b))
+			}
+		}
+		return left
+	}
+	if left := compilers(); len(left) > 0 {
+		time.Sleep(200 * time.Millisecond) // a process that was killed takes a moment to end, but no package is compiled in this time
+		if left = compilers(); len(left) > 0 {
+			t.Errorf("these have outlived the test: %q", left)
+		}
+	}
+}

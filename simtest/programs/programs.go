@@ -1,0 +1,72 @@
+package programs
+
+import (
+	"errors"
+	"testing"
+	"testing/cryptotest"
+
+	"github.com/lockstep-log/lockstep/internal/sim/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+)
+
+// Run simulates ordinary Go programs on several machines. For each seed, it calls prepare, which adds machines,
+// clients and checks to the world.
+func Run(t *testing.T, prepare func(*World)) {
+	t.Helper()
+	c, chosen := harness.NewCall(t)
+	if !chosen {
+		return
+	}
+	if !bubble.Built {
+		c.Again()
+		return
+	}
+	simulate(c, prepare)
+}
+
+// idle is the program of a machine that only exists because the simulator needs one.
+func idle(m *Machine) error {
+	<-m.Context().Done()
+	return nil
+}
+
+// simulate makes the call in the second build.
+func simulate(c harness.Call, prepare func(*World)) {
+	t := c.T
+	t.Helper()
+	defer c.Reach()
+	w := &World{t: t} // only the first run in a process uses it
+	bubble.Seed(uint64(c.Number))
+	prepare(w)
+	if len(w.machines)+len(w.clients) == 0 {
+		w.mistake("there are no programs: add them with World.Machine and World.Client")
+	}
+	if err := errors.Join(w.mistakes...); err != nil {
+		t.Fatal(err)
+	}
+	if len(w.machines) == 0 {
+		w.Machine("idle", idle)
+	}
+	var stop func()
+	w.asserted, stop = harness.Watch(t)
+	defer stop()
+	draw := func(seed uint64) schedule.Schedule {
+		s := w.schedule(seed)
+		s.Locks = drawLocks(seed)
+		return s
+	}
+	c.Simulate(harness.ProgramsTool(&explore.Registry{
+		Scenarios: []runs.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: draw}},
+		Guest: world.Func(func(s *world.World) world.Guest {
+			cryptotest.SetGlobalRandom(t, s.Kernel.Seed())
+			return w.newGuest(s)
+		}),
+		Kind:       explore.Programs,
+		Alone:      true,
+		Difference: w.difference,
+	}))
+}
