@@ -155,6 +155,9 @@ func (c *Coordinator) running() []string {
 // replicate adds a change to those that are proposed at the end of this turn of the event loop.
 func (c *Coordinator) replicate(group string, command command, done func(Code)) {
 	c.noteSize(group, command)
+	if whole, ok := command.(put); ok && c.groups[group] != nil {
+		c.groups[group].proposed = whole.group.Members
+	}
 	c.flying[group]++
 	c.batch = append(c.batch, change{group, command, done})
 	if len(c.batch) == 1 {

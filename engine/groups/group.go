@@ -34,6 +34,9 @@ type group struct {
 	leader       string
 	members      []*member // in the order in which they joined
 
+	// proposed has the members with which the group was last proposed. The replicated state may not have them yet.
+	proposed []Member
+
 	// pending has members that were given an id and must join again with it.
 	pending []pendingMember
 	// deadline is when the group stops waiting for its members. In the phase `joining`, the
@@ -180,10 +183,16 @@ func (g *group) unused() bool { return len(g.members)+len(g.pending) == 0 }
 // next coordinator knows of it, too. After that, the function `done` is called with the outcome.
 func (g *group) leave(m *member, done func(Code)) {
 	g.members = slices.DeleteFunc(g.members, func(o *member) bool { return o == m })
-	if stored := g.c.host.State().Group(g.id); stored != nil && m.instance != "" {
-		// A static member that has restarted has a new id, which is replicated only at the end of the rebalance.
-		for _, s := range stored.Members {
-			if varints.UTF8(s.Instance) == m.instance && s.ID != m.id {
+	if m.instance != "" {
+		// A static member that has restarted has a new id, which is replicated only at the end of the rebalance. An
+		// older id of it may be in the replicated group, and another one on its way there.
+		known, departed := g.proposed, []string{m.id}
+		if stored := g.c.host.State().Group(g.id); stored != nil {
+			known = slices.Concat(stored.Members, known)
+		}
+		for _, s := range known {
+			if varints.UTF8(s.Instance) == m.instance && !slices.Contains(departed, s.ID) {
+				departed = append(departed, s.ID)
 				g.c.replicate(g.id, depart{g.id, s.ID}, func(Code) {})
 			}
 		}

@@ -308,6 +308,42 @@ func TestAStaticMemberLeavesAfterARestart(t *testing.T) {
 	}
 }
 
+// TestAStaticMemberLeavesWhileItsOlderIDIsReplicated lets a static member restart twice and leave, while nothing is
+// replicated. The id of the first restart is then on its way into the replicated group, and must depart, too.
+func TestAStaticMemberLeavesWhileItsOlderIDIsReplicated(t *testing.T) {
+	w := newWorld(t)
+	join := func() {
+		w.c.Join(groups.JoinRequest{
+			Group: "g", Instance: "a", SessionMs: 10_000, RebalanceMs: 30_000, KnowsIDs: true,
+			ProtocolType: "consumer", Protocols: []groups.Protocol{{Name: "range"}},
+		}, func(groups.JoinResponse) {})
+	}
+	join()
+	leader := w.join("")
+	w.sleep(4 * time.Second)
+	w.sync((*leader)[0].Leader)
+	w.sync((*leader)[0].Member)
+	w.sleep(time.Second)
+	w.slow = true
+	join()
+	w.join("") // begins a rebalance, so that the next id is not replicated at once
+	join()
+	code := groups.NotCoordinator
+	w.c.Leave("g", "", "a", func(c groups.Code) { code = c })
+	w.sleep(time.Second)
+	for _, replicate := range w.waiting {
+		replicate()
+	}
+	w.sleep(time.Second)
+	i := slices.IndexFunc(w.state.Group("g").Members, func(m groups.Member) bool { return m.Instance == "a" })
+	if i < 0 || code != groups.OK {
+		t.Fatalf("code %d, group %+v", code, w.state.Group("g"))
+	}
+	if m := w.state.Group("g").Members[i]; m.SessionMs != 0 {
+		t.Errorf("the next coordinator waits %d ms for %s", m.SessionMs, m.ID)
+	}
+}
+
 // TestGenerationsNeverGoBack lets a member join while the departure of the last one is still being replicated, or
 // after this was reported as failed. Its generation must be a new one, whichever protocol it uses.
 func TestGenerationsNeverGoBack(t *testing.T) {
