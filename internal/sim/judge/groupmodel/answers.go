@@ -29,6 +29,13 @@ func (m *Model) Asked(node env.NodeID, body kmsg.Request) (answered func(kmsg.Re
 		return func(kmsg.Response) {}
 	}
 	var c *coordinator
+	if q, ok := body.(*kmsg.JoinGroupRequest); ok && q.MemberID == "" && q.InstanceID != nil {
+		for _, o := range m.pending {
+			if o.node == node && o.group == r.group {
+				o.rejoined = append(o.rejoined, *q.InstanceID)
+			}
+		}
+	}
 	m.pending = append(m.pending, r)
 	if q, ok := body.(*kmsg.DeleteGroupsRequest); ok {
 		r.doomed = map[string]*groups.Group{}
@@ -266,7 +273,9 @@ func (c *coordinator) left(r *request, have *groups.Group, a *kmsg.LeaveGroupRes
 	q := r.body.(*kmsg.LeaveGroupRequest)
 	one := func(id, instance string, code int16) string {
 		gone := !slices.ContainsFunc(have.Members, func(s groups.Member) bool {
-			return s.SessionMs > 0 && (s.ID == id || id == "" && s.Instance == instance)
+			// A static member may have joined again meanwhile, and that may be replicated together with its departure.
+			again := slices.Contains(r.rejoined, instance) && (r.before == nil || !slices.ContainsFunc(r.before.Members, func(o groups.Member) bool { return o.ID == s.ID }))
+			return s.SessionMs > 0 && (s.ID == id || id == "" && s.Instance == instance && !again)
 		})
 		// The coordinator gives up the replication after about five seconds, or at once if it has no room for the entry. The
 		// member has left all the same.

@@ -246,4 +246,6 @@ type request struct {
 	newest int32                    // the newest generation that was announced at that time
 	waited bool                     // only for commits: the member waited for the end of a rebalance at that time
 	ended  bool                     // nobody waits for the answer any more, but the request may still take effect
+	// rejoined has the static members that have asked for a new id since the request arrived.
+	rejoined []string
 }
