@@ -165,6 +165,7 @@
 //
 //   - election/voted-after-restart is not reached in 600 seeds of scenario mixed. It needs a voter
 //     that restarts and receives the same candidate's request again within one term.
+//   - client/producer-forgotten needs limits that only static clusters have.
 //   - client/long-poll needs Kafka clients, because only their fetches wait for new records.
 //   - election/leader-died-unproven, isr/leader-outside and network/queue-overflowed are too rare.
 //   - Each kind of damage occurs in only about a tenth of the seeds.

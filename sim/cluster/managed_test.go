@@ -182,3 +182,18 @@ func TestATopicThatGrewOntoALostDiskIsDeleted(t *testing.T) {
 		t.Errorf("a partition had a leader: %v; the topic: %+v; %v", led, last.operator.created[0], r.Probes)
 	}
 }
+
+// TestTooFewInSyncAreCountedInManagedClusters checks a probe that needs the min ISR of a topic, which the groups of a
+// managed cluster get from its metadata.
+func TestTooFewInSyncAreCountedInManagedClusters(t *testing.T) {
+	for minISR, want := range map[int]bool{2: false, 3: true} {
+		s := Defaults(1)
+		s.Managed, s.MinISR, s.DurationNs = true, minISR, int64(10*time.Second)
+		crash := at(1000, 6000)
+		crash.Kind, crash.Role = Crash, RoleFollower
+		s.Faults = []Fault{crash}
+		if r := run(t, s, Options{}); (r.Probes[probes.ISRBelowMin.Name()] > 0) != want {
+			t.Errorf("min ISR %d: %v", minISR, r.Probes)
+		}
+	}
+}

@@ -52,6 +52,7 @@ func (t *tracker) learn(s *metadata.State) {
 			g.Deleted = true // the partition was deleted before any node had a replica of it
 		}
 		c.judge.AddGroup(g)
+		c.probes.SetMinISR(uint64(id), g.Part.MinISR)
 	}
 }
 
@@ -111,6 +112,7 @@ func (t *tracker) follow() {
 			// earlier state. So the group does not count as deleted.
 		case p != nil && !s.TopicByID(p.Topic).Deleting:
 			t.configure(g, s, p)
+			c.probes.SetMinISR(uint64(g.ID), g.Part.MinISR)
 		default:
 			g.Deleted = true
 		}

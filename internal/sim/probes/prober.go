@@ -138,6 +138,9 @@ func (p *Prober) AddGroup(g checker.Group) {
 	p.groups = append(p.groups, own)
 }
 
+// SetMinISR is called when a group of a managed cluster has got its settings.
+func (p *Prober) SetMinISR(group uint64, minISR int) { p.groups[group-1].minISR = minISR }
+
 // UnderFault reports whether a fault is in force.
 func (p *Prober) UnderFault() bool { return p.active > 0 }
 

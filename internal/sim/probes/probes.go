@@ -501,7 +501,7 @@ var probes = [probeCount]Probe{
 	FilledFetching:    {Name: "snapshot/disk-full", About: "a disk became full while files were fetched from another node"},
 	MostDisksFull:     {Name: "disk/most-full", About: "the disks of most replicas of a group were full, and the others had room", Required: true},
 	LeaderMuteDied:    {Name: "process/leader-died-mute", About: "a leader's process ended while the other nodes received none of its messages", Required: true},
-	ProducerForgotten: {Name: "client/producer-forgotten", About: "more idempotent producers wrote to a partition than it remembers", Required: true},
+	ProducerForgotten: {Name: "client/producer-forgotten", About: "more idempotent producers wrote to a partition than it remembers"},
 	TrimmedInRead:     {Name: "client/trimmed-in-read", About: "records were deleted while a fetch read them from the disk"},
 	PromiseOutlived:   {Name: "election/voter-restarted-in-promise", About: "a node served again while promises of its former process to leaders with leases were still in force", Required: true},
 	JournalStrayed:    {Name: "storage/journal-write-strayed", About: "a disk had lost or misdirected a write to the journal that a later one follows", Required: true},
