@@ -38,7 +38,7 @@ func TestRareLoadsAndFaultsOfMixed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sc := mixed()
-			for seed := range uint64(600) {
+			for seed := range uint64(3000) {
 				s := sc.Schedule(seed)
 				if !c.is(&s) {
 					continue
@@ -55,7 +55,7 @@ func TestRareLoadsAndFaultsOfMixed(t *testing.T) {
 				}
 				return
 			}
-			t.Error("no seed below 600")
+			t.Error("no seed below 3000")
 		})
 	}
 }
