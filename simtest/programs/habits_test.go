@@ -31,7 +31,7 @@ func TestPrintingToStdout(t *testing.T) {
 }
 
 func TestChangingTheFolder(t *testing.T) {
-	t.Chdir(filepath.Join("..", "..", "engine", "stack"))
+	t.Chdir(filepath.Join("..", "..", "internal", "stack"))
 	programs.Run(t, func(w *programs.World) {
 		visit(w, func() {})
 		w.Client("reader", func(*programs.Machine) error {
