@@ -27,7 +27,9 @@
 // A program is ordinary Go: goroutines, channels, time.Sleep, context.WithTimeout. It runs on the machine of
 // each node, and uses this node. Its time is that of the simulation, and passes quickly. If the machine
 // crashes, the program ends in the middle of whatever it does, and begins again when the node is back. If
-// the machine is paused, its goroutines and timers stand still, and its clock is behind afterwards.
+// the machine is paused, its goroutines stand still; afterwards its clock is right, and the timers that were due fire
+// at once. If the machine is suspended, its clock stands still, too, and is behind afterwards. A clean stop of the
+// node ends the program as a crash does.
 //
 // Variables that are declared in the function passed to Replicated, outside of the program, belong to the world
 // around the machines, such as a database or a printer. They outlive crashes, and each run begins with new ones.

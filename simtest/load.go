@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -44,8 +43,7 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	crashed  []*program
 	started  int
 	closing  bool
-	closed   sim.Time // when the contexts of the programs ended
-	last     int      // final reads without an answer
+	last     int // final reads without an answer
 	counts   cluster.OpCounts
 	reported map[string]bool
 	over     bool // the run has ended, so what programs do does not count any more
@@ -83,17 +81,6 @@ func (l *load[S, C, R]) collect(who func() string) {
 	}
 }
 
-// wrongClocks names the programs whose clocks are behind, which is often the reason of a failure.
-func (l *load[S, C, R]) wrongClocks() string {
-	var b strings.Builder
-	for _, p := range l.programs {
-		if behind := time.Duration(p.seen - p.clock); behind > 0 {
-			fmt.Fprintf(&b, "The clock of the programs on node %d is %v behind, because the machine was paused.\n", p.node, behind.Round(time.Millisecond))
-		}
-	}
-	return b.String()
-}
-
 // Lasts implements cluster.Lasting.
 func (l *load[S, C, R]) Lasts() time.Duration { return l.run.Duration }
 
@@ -115,7 +102,7 @@ func (l *load[S, C, R]) tick() {
 			continue
 		case !p.ended.Load():
 			p.advance(nil)
-			if l.closing && !paused && l.w.Kernel().Now()-l.closed > sim.Time(harness.EndTime) {
+			if p.asked > 0 && !p.ended.Load() && p.clock-p.asked > sim.Time(harness.EndTime) {
 				l.fail(Program, fmt.Sprintf("a program on node %d is still running %v after its context has ended", p.node, harness.EndTime))
 				l.crashed = append(l.crashed, p)
 				continue
@@ -158,9 +145,9 @@ func (l *load[S, C, R]) has(node env.NodeID, boot uint64) bool {
 // all nodes must work.
 func (l *load[S, C, R]) Close() {
 	if !l.closing {
-		l.closing, l.closed = true, l.w.Kernel().Now()
+		l.closing = true
 		for _, p := range l.programs {
-			p.advance(p.cancel)
+			p.askToEnd()
 		}
 	}
 	for _, part := range l.w.Topology().Partitions {

@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/internal/sim/bubble"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -38,11 +39,14 @@ type program struct {
 	commands chan command
 	idle     chan struct{} // the goroutines of the program wait again
 	ended    atomic.Bool   // the user's function has returned
+	broken   error         // why the clock could not skip a pause
 	crashed  atomic.Bool   // what the program does has no effect any more
 
 	// These fields belong to the simulation.
 	clock  sim.Time // what the clock of the program shows
-	seen   sim.Time // time of the simulation when `clock` was last set
+	seen   sim.Time // time of the simulation when the program last ran, or could not
+	waited bool     // the machine was paused since the program last ran
+	asked  sim.Time // what the clock showed when the context ended, or 0
 	turn   uint64
 	late   *time.Timer
 	held   []func() // answers that arrived while the machine was paused
@@ -56,6 +60,7 @@ type program struct {
 // the bubble first.
 type command struct {
 	until sim.Time
+	skip  bool // the program does not run in the time until then
 	do    func()
 }
 
@@ -75,6 +80,9 @@ func (p *program) start(t *testing.T, f func(context.Context)) {
 		p.cancel = cancel
 		running := false
 		for c := range p.commands {
+			if c.skip {
+				p.broken = bubble.Skip(time.Duration(c.until) - time.Since(began))
+			}
 			time.Sleep(time.Duration(c.until) - time.Since(began)) //nolint:forbidigo // this is how the time of a bubble passes
 			if c.do != nil {
 				c.do()
@@ -115,10 +123,13 @@ func (p *program) advance(do func()) {
 		if do != nil {
 			p.held = append(p.held, do)
 		}
-		p.seen = now // the clock stands still
+		p.seen, p.waited = now, true
 		return
 	}
 	p.clock, p.seen = p.clock+now-p.seen, now
+	if p.w.MachineClocks() {
+		p.clock = sim.Time(p.w.Clock(p.node))
+	}
 	held := append(p.held, do)
 	p.held = nil
 	p.run(func() {
@@ -140,14 +151,26 @@ func (p *program) run(do func()) {
 		p.late.Reset(patience)
 	}
 	p.w.Program(p.node, sim.Mix(p.boot, p.turn), func() {
-		p.commands <- command{p.clock, do}
+		p.commands <- command{p.clock, p.waited && p.w.MachineClocks(), do}
 		select {
 		case <-p.idle:
 		case <-p.late.C:
 			panic(standstill())
 		}
 	})
+	p.waited = false
+	if p.broken != nil {
+		panic(p.broken)
+	}
 	p.ran()
+}
+
+// askToEnd ends the context of the program.
+func (p *program) askToEnd() {
+	p.advance(func() {
+		p.asked = p.clock
+		p.cancel()
+	})
 }
 
 // take passes the requests of the program to the simulation.
@@ -220,6 +243,7 @@ func (p *program) Groups(context.Context) (groups []env.GroupID, err error) {
 // Nothing that the program does has an effect any more. A program that ignores the end of its context remains.
 func (p *program) end() {
 	p.crashed.Store(true)
+	p.waited = false
 	for range 100 {
 		ended := p.ended.Load()
 		p.clock += sim.Time(time.Minute)

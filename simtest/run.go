@@ -59,7 +59,8 @@ func (r *Run[S, C, R]) Always(check func(state S) error) { r.always = append(r.a
 // Finally adds a check for the end of the run, when all faults are over and all programs have ended.
 func (r *Run[S, C, R]) Finally(check func(state S) error) { r.finally = append(r.finally, check) }
 
-// Now returns the true time. The clocks of the programs are behind it if their machines were paused.
+// Now returns the true time. The clocks of the programs are those of their machines, which drift, and are behind
+// it after a suspension.
 func (r *Run[S, C, R]) Now() time.Time { return began.Add(time.Duration(r.load.w.Kernel().Now())) }
 
 // began is the time at which the clock of each bubble of testing/synctest begins.
@@ -93,6 +94,9 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 		NewMachine: kind.NewMachine,
 		NewWorkload: func(w cluster.World) cluster.Workload {
 			run := &Run[S, C, R]{Rand: rand.New(&sharedSource{from: w.Kernel().Rand("simtest", 0)})}
+			if !w.MachineClocks() {
+				warnOfOwnClocks()
+			}
 			asserted.Begin()
 			current = newLoad(t, asserted, w, kind, run)
 			run.load = current

@@ -20,8 +20,8 @@ func replicatedScenarios() []scenarios.Scenario {
 
 // forPrograms changes schedules so that there is one state, as in a live cluster without
 // lockstep.Config.Partitions. Some seeds get fewer faults: while many faults overlap, programs hardly get
-// anything done, and their mistakes do not show. All get pauses of machines, because many mistakes need a
-// program that goes on after a long pause.
+// anything done, and their mistakes do not show. All get suspensions and pauses of machines, because many
+// mistakes need a program that goes on after a long time, with a clock that is behind or with timers that are late.
 func forPrograms(schedule func(uint64) cluster.Schedule) func(uint64) cluster.Schedule {
 	return func(seed uint64) cluster.Schedule {
 		s := schedule(seed)
@@ -33,12 +33,17 @@ func forPrograms(schedule func(uint64) cluster.Schedule) func(uint64) cluster.Sc
 		kept := draw.Pick(4) // of four faults
 		s.Faults = slices.DeleteFunc(s.Faults, func(cluster.Fault) bool { return draw.Pick(4) > kept })
 		s.DurationNs = max(s.DurationNs, int64(10*time.Second))
-		for range draw.Between(2, 5) { // they end before the load does, so that the programs go on afterwards
-			s.Faults = append(s.Faults, cluster.Fault{
-				AtNs: draw.Between(int64(time.Second), s.DurationNs/2), ForNs: int64(300*time.Millisecond) << draw.Below(5),
-				Kind: cluster.Pause, Nodes: []uint64{1 + draw.Below(uint64(s.Nodes))},
-			})
+		add := func(kind string, least, most int64) {
+			for range draw.Between(least, most) { // they end before the load does, so that the programs go on afterwards
+				s.Faults = append(s.Faults, cluster.Fault{
+					AtNs: draw.Between(int64(time.Second), s.DurationNs/2), ForNs: int64(300*time.Millisecond) << draw.Below(5),
+					Kind: kind, Nodes: []uint64{1 + draw.Below(uint64(s.Nodes))},
+				})
+			}
 		}
+		add(cluster.Suspend, 2, 5)
+		add(cluster.Pause, 1, 2)
+		s.MachineClocks, s.Engine.LeaseNs = true, 0 // the leases of leaders need clocks that never stand still
 		return s
 	}
 }

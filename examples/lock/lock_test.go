@@ -13,7 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/simtest"
 )
 
-// TestLock simulates a worker on each machine. While a machine is paused, its worker does not notice that its
+// TestLock simulates a worker on each machine. While a machine is suspended, its worker does not notice that its
 // lease ends and another worker gets the lock. When it goes on, it prints between the pages of the other one.
 func TestLock(t *testing.T) {
 	simtest.Replicated(t, lock.New, func(run *simtest.Run[*lock.Locks, lock.Request, int64]) {
@@ -66,7 +66,18 @@ func TestWithoutFence(t *testing.T) {
 	c.Env = append(os.Environ(), unfenced+"=yes")
 	out, err := c.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "after a page with lock") {
-		t.Errorf("no seed finds a worker that goes on after a pause: %v\n%s", err, out)
+		t.Errorf("no seed finds a worker that goes on after a suspension: %v\n%s", err, out)
 	}
 	t.Logf("%s", out)
+}
+
+// TestSavedSchedule repeats a failure from a schedule that an earlier version of the simulator has saved. Its only fault
+// is a pause, which then stopped the clocks of programs.
+func TestSavedSchedule(t *testing.T) {
+	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestLock$", "run", "--schedule", "testdata/released-pause.json")
+	c.Env = append(os.Environ(), unfenced+"=yes")
+	out, err := c.CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "after a page with lock") || !strings.Contains(string(out), "as in earlier versions") {
+		t.Errorf("the run does not fail with a warning about its schedule: %v\n%s", err, out)
+	}
 }

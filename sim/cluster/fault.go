@@ -14,6 +14,7 @@ const (
 	BatchLimit       = schedule.BatchLimit
 	FrameLimit       = schedule.FrameLimit
 	Pause            = schedule.Pause
+	Suspend          = schedule.Suspend
 	Partition        = schedule.Partition
 	OneWay           = schedule.OneWay
 	ClientCut        = schedule.ClientCut

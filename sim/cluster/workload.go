@@ -182,6 +182,12 @@ func (w World) Boot(node env.NodeID) (boot uint64, paused bool) {
 	return h.process.Incarnation, h.Paused()
 }
 
+// Clock returns how much time the monotonic clock of a node's machine has counted since the run began.
+func (w World) Clock(node env.NodeID) time.Duration { return time.Duration(w.c.host(node).Local()) }
+
+// MachineClocks reports whether the schedule lets programs read that clock: see Schedule.MachineClocks.
+func (w World) MachineClocks() bool { return w.c.Schedule.MachineClocks }
+
 // Program calls f, which lets a program on the machine of a node run. Random numbers that the program reads
 // from crypto/rand depend only on the seed, the node and the number `turn`.
 func (w World) Program(node env.NodeID, turn uint64, f func()) {

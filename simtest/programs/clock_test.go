@@ -1,6 +1,7 @@
 package programs_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -29,6 +30,32 @@ func TestClocksNeverGoBack(t *testing.T) {
 				if c, err := m.Dial("tcp", "a:80"); err == nil {
 					return c.Close()
 				}
+			}
+			return nil
+		})
+	})
+}
+
+// TestASuspendedMachineNoticesNothing checks that each sleep takes its usual time by the clock of the machine, however long
+// it takes in truth.
+func TestASuspendedMachineNoticesNothing(t *testing.T) {
+	programs.Run(t, func(w *programs.World) {
+		w.Faults("suspend")
+		visit(w, func() {})
+		var lost time.Duration
+		w.Machine("sleeper", func(*programs.Machine) error {
+			for {
+				own, truth := time.Now(), w.Now()
+				time.Sleep(10 * time.Millisecond)
+				if slept := time.Since(own); slept > 11*time.Millisecond {
+					w.Errorf("a sleep has taken %v by the clock of the machine", slept)
+				}
+				lost += w.Now().Sub(truth) - time.Since(own)
+			}
+		})
+		w.Finally("the first seed suspends the machine", func(*programs.Machine) error {
+			if w.Seed() == 1 && lost < 40*time.Millisecond {
+				return fmt.Errorf("its clock has lost %v", lost)
 			}
 			return nil
 		})

@@ -9,6 +9,8 @@
 // is. The tag lockstep_bubble must be set as well. The program must then run with Environment, and alone in its
 // process, because channels and timers in package-level variables belong to the bubble that made them.
 //
+// Skip is the exception: it is for plain bubbles, such as those of simtest.Replicated.
+//
 // # What is changed
 //
 // The files patch*.go have the lines. In a bubble:

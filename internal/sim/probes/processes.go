@@ -147,6 +147,10 @@ func (p *Prober) Began(f *schedule.Fault, nodes []uint64, undone bool) {
 	case schedule.Freeze:
 		p.freeze(nodes, +1)
 		p.suspended(nodes)
+	case schedule.Suspend:
+		p.pause(nodes, +1)
+		p.freeze(nodes, +1)
+		p.suspended(nodes)
 	case schedule.SyncErrors:
 		p.failing(nodes, +1)
 	case schedule.FullDisk:
@@ -172,7 +176,7 @@ var (
 	}
 	leaderStruckProbes = map[string]ID{
 		schedule.Stop: LeaderStopped, schedule.Pause: LeaderPaused, schedule.Freeze: LeaderFrozen, schedule.Flap: LeaderFlapped,
-		schedule.Reset: LeaderReset, schedule.Clog: LeaderClogged, schedule.StallDisk: LeaderStalled,
+		schedule.Reset: LeaderReset, schedule.Clog: LeaderClogged, schedule.StallDisk: LeaderStalled, schedule.Suspend: LeaderPaused,
 	}
 )
 
@@ -205,6 +209,9 @@ func (p *Prober) Ended(f *schedule.Fault, nodes []uint64) {
 	case schedule.Pause:
 		p.pause(nodes, -1)
 	case schedule.Freeze:
+		p.freeze(nodes, -1)
+	case schedule.Suspend:
+		p.pause(nodes, -1)
 		p.freeze(nodes, -1)
 	case schedule.SyncErrors:
 		p.failing(nodes, -1)

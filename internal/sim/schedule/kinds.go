@@ -25,8 +25,10 @@ const (
 	// FrameLimit makes the targets refuse a frame from another node if the frame is larger than
 	// Bytes.
 	FrameLimit = "frame-limit"
-	// Pause stops the event loop of the process. Events wait until the pause ends.
+	// Pause stops the event loop of the process. Events wait until the pause ends. The clocks go on.
 	Pause = "pause"
+	// Suspend is Pause and Freeze together: nothing executes, and the clocks are behind afterwards.
+	Suspend = "suspend"
 	// Partition cuts the targets off from all other nodes, in both directions.
 	Partition = "partition"
 	// OneWay cuts the links between the targets and all other nodes in one direction.
@@ -153,6 +155,7 @@ var kinds = []Kind{
 			return "", ""
 		},
 	},
+	{Name: Suspend, Family: processes, Title: "suspension of", Excuses: Elections | KeepingUp, Weaker: Pause},
 
 	{
 		Name: Partition, Family: network, Usual: true,

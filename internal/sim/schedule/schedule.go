@@ -73,6 +73,10 @@ type Schedule struct {
 	// Beyond allows more disk damage than the protocol tolerates.
 	Beyond bool `json:"beyond,omitempty"`
 
+	// MachineClocks makes the programs of simtest.Replicated read the clocks of their machines. Without it, they have
+	// clocks that stand still in a pause and that no other fault affects, which is what older schedules rely on.
+	MachineClocks bool `json:"machineClocks,omitempty"`
+
 	// Limits sets numbers in the configuration of all nodes that no other field is about. The keys are the
 	// names that the function Limits lists.
 	Limits map[string]int64 `json:"limits,omitempty"`

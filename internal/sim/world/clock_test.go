@@ -1,6 +1,7 @@
 package world
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +36,49 @@ func TestAFrozenClockHoldsItsTimers(t *testing.T) {
 	}
 	if lost := EpochNs + c.Now() + m.clock.wallOffset - clock.Wall(); lost != int64(5*time.Second) {
 		t.Errorf("the wall clock lost %v", time.Duration(lost))
+	}
+}
+
+// TestWhatRunsAndWhatStandsStill lets faults overlap for 5 s, and ends all but the first one after a second.
+func TestWhatRunsAndWhatStandsStill(t *testing.T) {
+	const pause, freeze, suspend = schedule.Pause, schedule.Freeze, schedule.Suspend
+	for _, c := range []struct {
+		kinds  []string
+		runs   bool // in the last four seconds
+		behind time.Duration
+	}{
+		{[]string{pause}, false, 0},
+		{[]string{freeze}, true, 5 * time.Second},
+		{[]string{suspend}, false, 5 * time.Second},
+		{[]string{suspend, freeze, pause, suspend}, false, 5 * time.Second},
+		{[]string{freeze, suspend}, true, 5 * time.Second},
+		{[]string{pause, suspend}, false, time.Second},
+	} {
+		t.Run(strings.Join(c.kinds, "+"), func(t *testing.T) {
+			w := still(t, 1)
+			clock, faults := w.Machines[0].process.Clock(), make([]schedule.Fault, len(c.kinds))
+			wall := clock.Wall()
+			for i, kind := range c.kinds {
+				faults[i].Kind = kind
+				w.Inflict(&faults[i], w.Machines)
+			}
+			w.Kernel.Run(int64(time.Second))
+			for i := range faults[1:] {
+				w.Lift(&faults[1+i], w.Machines)
+			}
+			ran := false
+			clock.Post(func() { ran = true })
+			w.Kernel.Run(int64(5 * time.Second))
+			if ran != c.runs {
+				t.Errorf("the process has run: %t", ran)
+			}
+			w.Lift(&faults[0], w.Machines)
+			w.Kernel.Run(int64(6 * time.Second))
+			monotonic, ofDay := (6*time.Second - clock.Monotonic()).Round(10*time.Millisecond), 6*time.Second-time.Duration(clock.Wall()-wall)
+			if !ran || monotonic != c.behind || ofDay != c.behind {
+				t.Errorf("afterwards, the process has run: %t; its clocks are %v and %v behind, want %v", ran, monotonic, ofDay, c.behind)
+			}
+		})
 	}
 }
 

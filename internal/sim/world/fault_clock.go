@@ -23,7 +23,7 @@ func beginFreeze(w *World, _ *schedule.Fault, targets []*Machine) {
 
 func endFreeze(_ *World, _ *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
-		if len(m.Under(schedule.Freeze)) == 0 {
+		if len(m.Under(schedule.Freeze))+len(m.Under(schedule.Suspend)) == 0 {
 			m.thaw()
 		}
 	}

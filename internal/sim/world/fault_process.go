@@ -11,6 +11,7 @@ func init() {
 	kinds[schedule.PowerLoss] = healed(beginPowerLoss, release)
 	kinds[schedule.Stop] = healed(beginStop, release)
 	kinds[schedule.Pause] = healed(beginPause, endPause)
+	kinds[schedule.Suspend] = healed(beginSuspend, endSuspend)
 }
 
 func beginCrash(w *World, _ *schedule.Fault, targets []*Machine) {
@@ -89,4 +90,14 @@ func endPause(_ *World, _ *schedule.Fault, targets []*Machine) {
 		m.paused--
 		m.resume()
 	}
+}
+
+func beginSuspend(w *World, f *schedule.Fault, targets []*Machine) {
+	beginFreeze(w, f, targets)
+	beginPause(w, f, targets)
+}
+
+func endSuspend(w *World, f *schedule.Fault, targets []*Machine) {
+	endFreeze(w, f, targets)
+	endPause(w, f, targets)
 }
