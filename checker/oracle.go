@@ -218,7 +218,6 @@ var oracleTable = [oracleCount]Oracle{
 	oISRAccuracy: {
 		Name: ISRAccuracy, About: "the reported in-sync set is correct, except for the detection delay",
 		Meaning: "The in-sync set that the leader reports is wrong.",
-		Unless:  "the files of the replica are damaged, so nobody knows what it still has",
 	},
 	oConvergence: {
 		Name: Convergence, About: "at the end all replicas of a partition have the same applied index",

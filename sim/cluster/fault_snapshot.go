@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/sim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -52,8 +53,9 @@ func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
 	}
 	if f, err := wire.Decode(frame); err == nil {
 		w.accepted[to] = f.Stamp.Seen
-		if h := w.p.c.hosts[to-1]; w.sawAhead(h) {
-			w.p.c.judge.Differences.Accepts(w.p.host.ID, to, slices.Contains(h.old.incarnations, f.Stamp.Seen))
+		h := w.p.c.hosts[to-1]
+		if r, saw := w.recognition(h); saw {
+			w.p.c.judge.Differences.Accepts(w.p.host.ID, to, r, slices.Contains(h.old.incarnations, f.Stamp.Seen))
 		}
 	}
 	w.Network.Send(to, lane, frame)
@@ -87,10 +89,19 @@ func (w *witness) awaitKept(s *snapshot, left time.Duration) {
 
 // sawAhead reports whether the process must recognize the restored snapshot of a host.
 func (w *witness) sawAhead(h *host) bool {
+	r, saw := w.recognition(h)
+	return saw && r == judge.Recognition{}
+}
+
+// recognition returns what may keep the process from recognizing the restored snapshot of a host. It returns false if
+// there is no such snapshot, or if no process on this machine has seen the host further ahead.
+func (w *witness) recognition(h *host) (r judge.Recognition, saw bool) {
 	s, own := h.old.snapshot, w.p.host
-	// Damage may hide where the snapshot ends. Nodes forget a node that has left.
-	if s == nil || !h.Unaware || s.fenced || s.damages != w.p.c.Damages() || h.Leaving || h.Absent() {
-		return false
+	if s == nil || !h.Unaware || !slices.ContainsFunc(s.seenBy, func(p *process) bool { return p.host == own }) {
+		return r, false
 	}
-	return slices.Contains(s.seenBy, w.p) || slices.Contains(s.keptBy, own) && !own.Damage.Any()
+	return judge.Recognition{
+		Forgotten: !slices.Contains(s.seenBy, w.p) && (!slices.Contains(s.keptBy, own) || own.Damage.Any()),
+		Blurred:   s.fenced || s.damages != w.p.c.Damages() || h.Leaving || h.Absent(),
+	}, true
 }

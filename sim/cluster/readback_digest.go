@@ -27,7 +27,7 @@ func (rd *reader) digest(g *view.Group) []checker.ReplicaDigest {
 		all = all[:0]
 		still := true
 		for _, r := range g.Members {
-			if !c.MustKeepUp(r) || c.judge.Recovery.Hidden(r) {
+			if !c.judge.Logs.Comparable(r) {
 				continue
 			}
 			// The cluster may settle while the newest segment of a log is still damaged. If the log

@@ -38,10 +38,10 @@ func simulatorSource(t *testing.T) map[string]string {
 
 // handWritten lists the oracles whose field Unless is not yet made from declared excuses.
 var handWritten = []string{
-	"convergence", "isr-accuracy",
+	"convergence",
 
-	"background-jobs", "crash", "deadlines", "honest-difference", "honest-timestamps", "leases", "log-answers", "log-state",
-	"old-copy-refused", "passed-on", "readiness", "reserve", "transaction-age",
+	"background-jobs", "deadlines", "honest-difference", "leases",
+	"readiness", "reserve",
 }
 
 // TestOraclesHaveOnlyDeclaredExcuses checks that no oracle claims an excuse in words only, and that each excuse

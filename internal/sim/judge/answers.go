@@ -3,13 +3,17 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
@@ -24,17 +28,19 @@ func newAnswers(c *Judge) *Answers { return &Answers{Judge: c, producerIDs: map[
 
 // Produce is called for a request to append a batch.
 func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engine.ProduceResponse) {
-	asked := p.Host.Local()
+	asked := c.arrives(p, checker.Produce, r.Topic, r.Partition, r.Timeout)
+	asked.transactional = r.TransactionalID != ""
 	return func(a *engine.ProduceResponse) {
 		c.Retention.judgeAppendTime(a)
 		c.Logs.judgeRefusal(p, r, a.Err)
-		c.judgeAnswer(p.Host.ID, &clientAnswer{checker.Produce, r.Topic, r.Partition, a.Err, a.LeaderEpoch, asked, int64(r.Timeout), -1, endOfBatch(r.Batch, a)})
+		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, -1, endOfBatch(r.Batch, a)})
 	}
 }
 
 // Fetch is called for a request to read records.
 func (c *Answers) Fetch(p *view.Process, r *engine.FetchRequest) func(*engine.FetchResponse) {
-	asked, atOnce, q := p.Host.Local(), c.mustNotWait(p, r), c.Logs.asks(p, r.Topic, r.Partition)
+	asked := c.arrives(p, checker.Fetch, r.Topic, r.Partition, r.MaxWait)
+	atOnce, q := mustNotWait(p, asked.group, r), c.Logs.asks(p, r.Topic, r.Partition)
 	return func(a *engine.FetchResponse) {
 		c.Logs.ToldEnd(p.Host.ID, r.Topic, r.Partition, a.Err, a.HighWatermark)
 		c.Kafka.judgeTurn(p, r, a)
@@ -42,16 +48,16 @@ func (c *Answers) Fetch(p *view.Process, r *engine.FetchRequest) func(*engine.Fe
 			func(m *logmodel.Partition) string {
 				return cmp.Or(q.wrongLimits(a.LogStart, a.HighWatermark), m.WrongBatches(q.asked, r.Offset, a.Batches))
 			})
-		c.judgeAnswer(p.Host.ID, &clientAnswer{checker.Fetch, r.Topic, r.Partition, a.Err, a.LeaderEpoch, asked, int64(r.MaxWait), r.Offset, a.HighWatermark})
+		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, r.Offset, a.HighWatermark})
 		if atOnce {
-			c.judgeWait(p, a, asked)
+			c.judgeWait(p, a, asked.askedNs)
 		}
 	}
 }
 
 // ListOffsets is called for a request for an offset.
 func (c *Answers) ListOffsets(p *view.Process, r *engine.ListOffsetsRequest) func(*engine.ListOffsetsResponse) {
-	asked, q := p.Host.Local(), c.Logs.asks(p, r.Topic, r.Partition)
+	asked, q := c.arrives(p, checker.ListOffsets, r.Topic, r.Partition, r.Timeout), c.Logs.asks(p, r.Topic, r.Partition)
 	return func(a *engine.ListOffsetsResponse) {
 		end := int64(-1)
 		if r.Timestamp == engine.Latest {
@@ -73,15 +79,15 @@ func (c *Answers) ListOffsets(p *view.Process, r *engine.ListOffsetsRequest) fun
 				return m.WrongOffset(q.asked, r.Timestamp, logmodel.Found{Offset: a.Offset, TimeMs: a.Timestamp, Epoch: a.RecordEpoch})
 			})
 		}
-		c.judgeAnswer(p.Host.ID, &clientAnswer{checker.ListOffsets, r.Topic, r.Partition, a.Err, a.LeaderEpoch, asked, int64(r.Timeout), -1, end})
+		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, -1, end})
 	}
 }
 
 // DeleteRecords is called for a request to delete the oldest records.
 func (c *Answers) DeleteRecords(p *view.Process, r *engine.DeleteRecordsRequest) func(*engine.DeleteRecordsResponse) {
-	asked := p.Host.Local()
+	asked := c.arrives(p, checker.DeleteRecords, r.Topic, r.Partition, r.Timeout)
 	return func(a *engine.DeleteRecordsResponse) {
-		c.judgeAnswer(p.Host.ID, &clientAnswer{checker.DeleteRecords, r.Topic, r.Partition, a.Err, a.LeaderEpoch, asked, int64(r.Timeout), r.Offset, -1})
+		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, r.Offset, -1})
 	}
 }
 
@@ -99,7 +105,11 @@ func (c *Answers) EpochEnd(p *view.Process, r *engine.EpochEndRequest) func(*eng
 // had the same id, a partition would take the records of one for repeated records of the other.
 const OracleProducerIDs = "producer-ids"
 
-var _ = checker.Declare(checker.Oracle{
+var asksForIDs = runs.Subject{Runs: "runs in which producers ask for ids", In: func(s *schedule.Schedule) bool {
+	return s.Workload.AssignedIDs > 0
+}}
+
+var _ = runs.Declare(asksForIDs, checker.Oracle{
 	Name: OracleProducerIDs, About: "the cluster gives no producer id out twice",
 	Meaning: "Two producers got the same id, so records of one of them may get lost.",
 })
@@ -114,49 +124,96 @@ func (c *Answers) ProducerID(p *view.Process) func(id int64, code engine.Code) {
 		if other, known := c.producerIDs[id]; known {
 			wrong = fmt.Sprintf("nodes %d and %d have both given out the producer id %d", other, p.Host.ID, id)
 		}
-		c.found.Rule(OracleProducerIDs, wrong)
+		if len(c.producerIDs) > 0 {
+			c.found.Rule(OracleProducerIDs, wrong)
+		}
 		c.producerIDs[id] = p.Host.ID
 	}
+}
+
+// clientRequest is one attempt of a client, as it has arrived at a node.
+type clientRequest struct {
+	kind          checker.OpKind
+	topic         string
+	partition     int32
+	group         *view.Group // nil if the node did not know the partition
+	askedNs       int64       // what the clock of the node showed when the request arrived
+	timeoutNs     int64       // the timeout in the request, or 0
+	transactional bool
+}
+
+func (c *Answers) arrives(p *view.Process, kind checker.OpKind, topic string, partition int32, timeout time.Duration) clientRequest {
+	return clientRequest{
+		kind: kind, topic: topic, partition: partition, group: c.groupKnownTo(p, topic, partition), askedNs: p.Host.Local(), timeoutNs: int64(timeout),
+	}
+}
+
+// groupKnownTo returns the group that a process knows as a partition, or nil. In a managed cluster, its metadata may be old.
+func (c *Answers) groupKnownTo(p *view.Process, topic string, partition int32) *view.Group {
+	if !c.Schedule.Managed {
+		return c.loaded(topic, partition)
+	}
+	if s := p.Node.Cluster(); s != nil {
+		if t := s.Topic(topic); t != nil && !t.Deleting {
+			if id := int(t.Group(partition)); id > 0 && id <= len(c.Groups) {
+				return c.Groups[id-1]
+			}
+		}
+	}
+	return nil
+}
+
+// loaded returns the group of a partition if it belongs to the load's topic, which is never deleted. Otherwise it returns nil.
+func (c *Answers) loaded(topic string, partition int32) *view.Group {
+	if topic != clients.Topic || int(partition) >= len(c.Loaded) {
+		return nil
+	}
+	return c.GroupOf(partition)
 }
 
 // clientAnswer is the answer of a node to one attempt of a client. The oracles get it when the node
 // sends it, because they compare it with the node's state, which may change soon after.
 type clientAnswer struct {
-	kind      checker.OpKind
-	topic     string
-	partition int32
+	clientRequest
 	code      engine.Code
 	epoch     int32
-	askedNs   int64 // what the clock of the node showed when the request arrived
-	timeoutNs int64 // the timeout in the request, or 0
 	requested int64 // the offset that the client has asked for, or -1
 	end       int64 // the end of the log, or of the acknowledged batch, according to the answer; or -1
 }
 
-// judgeAnswer passes an answer to the oracles. Most of them skip answers about topics other than the load's,
-// and answers about unreplicated partitions. They also skip answers from a node that was given up
-// (Host.GivenUp), because the cluster continues without this node.
+var (
+	topicInFlux = excuse.Declare(excuse.Excuse{
+		Name: "topic-in-flux", Oracles: []string{OracleHonestErrors},
+		When: "the partition is not one of the load's first topic, and is missing in the metadata of the node", Until: "the node knows it at both request and answer",
+	})
+	otherTopic = excuse.Declare(excuse.Excuse{
+		Name: "other-topic", Oracles: []string{checker.Recency},
+		When: "the answer is not about the load's first topic", Until: excuse.EndOfRun,
+	})
+)
+
+// judgeAnswer passes an answer to the oracles.
 func (c *Answers) judgeAnswer(node env.NodeID, a *clientAnswer) {
 	if a.code == engine.UnknownServerError {
 		c.found.Rule(OracleHonestErrors, fmt.Sprintf("node %d answers a %v for %s/%d with %v, after which clients give up", node, a.kind, a.topic, a.partition, a.code))
 	}
-	c.Kafka.noteDoubt(c.Hosts[node-1].Process, a)
-	if a.topic != clients.Topic || int(a.partition) >= len(c.Loaded) || c.Hosts[node-1].GivenUp {
-		return
+	h, g := c.Hosts[node-1], c.loaded(a.topic, a.partition)
+	c.Kafka.noteDoubt(h.Process, a)
+	if a.code != engine.None && h.RunsNode() {
+		c.judgeError(h.Process, a)
 	}
-	g := c.GroupOf(a.partition)
-	if g.Unreplicated != nil {
-		return
+	if claims := cmp.Or(g, a.group); claims != nil {
+		c.Searches.noteClaim(claims, h, a.code)
 	}
-	c.judgeError(c.Hosts[node-1], g, a)
-	c.Searches.noteClaim(g, c.Hosts[node-1], a.code)
 	outOfRange := a.code == engine.OffsetOutOfRange
-	if a.code == engine.None && a.end >= 0 || outOfRange {
-		c.monitor.ObserveAnswer(checker.Answer{
-			AtNs: c.Now(), Group: uint64(g.ID), Node: uint64(node),
-			Epoch: a.epoch, End: a.end, Acknowledged: a.kind == checker.Produce, OutOfRange: outOfRange, Requested: a.requested,
-		})
+	if !outOfRange && (a.code != engine.None || a.end < 0) || c.found.Excuses(checker.Recency, otherTopic, g == nil) ||
+		c.found.Excuses(checker.Recency, givenUp, h.GivenUp) || c.found.Excuses(checker.Recency, singleCopy, g.Unreplicated != nil) {
+		return
 	}
+	c.monitor.ObserveAnswer(checker.Answer{
+		AtNs: c.Now(), Group: uint64(g.ID), Node: uint64(node),
+		Epoch: a.epoch, End: a.end, Acknowledged: a.kind == checker.Produce, OutOfRange: outOfRange, Requested: a.requested,
+	})
 }
 
 // endOfBatch returns the offset after a batch, or -1 if the batch was not acknowledged.

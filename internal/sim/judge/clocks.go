@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
@@ -112,8 +114,18 @@ func (c *Clocks) aheadNs(p *view.Process) int64 {
 	return min(ahead, c.majority.aheadNs)
 }
 
-// clockSlackNs allows for the delay with which a node learns the times of other nodes.
-const clockSlackNs = int64(time.Second)
+// clockError has a second for the delay with which a node learns the times of other nodes.
+var clockError = excuse.Declare(excuse.Excuse{
+	Name: "clock-error", Oracles: []string{HonestTimestamps, checker.Retention, checker.Compaction},
+	When: "a node is wrong about the time of day", For: time.Second,
+	Plus: "the drift of its clock so far, and as much as the clocks of a majority are or were wrong",
+})
+
+// excusesError reports whether an oracle tolerates that a node is wrong about the time by offNs, if wrong wall clocks
+// explain wrongNs. It returns false if there is no error.
+func (c *Clocks) excusesError(oracle string, offNs, wrongNs int64) bool {
+	return offNs > 0 && c.found.Allows(oracle, clockError, offNs, wrongNs+c.driftNs())
+}
 
 // LookAtClocks records how wrong the wall clocks are. It is called whenever that may have changed.
 func (c *Clocks) LookAtClocks() {
@@ -229,12 +241,15 @@ func (c *Clocks) lateNs() int64 {
 // A node computes the time of day from the clocks of a majority. Between two messages from another
 // node, it estimates that node's clock with its own monotonic clock. The estimate can be wrong,
 // because the monotonic clock drifts.
-func (c *Clocks) slackNs() int64 {
+func (c *Clocks) slackNs() int64 { return clockError.Limit(c.driftNs()) }
+
+// driftNs returns how far a monotonic clock may have drifted since the run began.
+func (c *Clocks) driftNs() int64 {
 	worst := c.Schedule.Clock.DriftPPM
 	for i := range c.Schedule.Faults {
 		worst += max(c.Schedule.Faults[i].DriftPPM, -c.Schedule.Faults[i].DriftPPM)
 	}
-	return clockSlackNs + c.Now()/million*worst
+	return c.Now() / million * worst
 }
 
 // clockOff reports whether the wall clock of a host may be so wrong that the node should not lead.

@@ -6,9 +6,10 @@
 // happened. An oracle is a declaration, and a struct with its state and its rules, in one file. docs/oracles.md lists them.
 //
 //	judge.go          all oracles of a run: who gets which event, and the periodic checks
+//	excuses_shared.go the excuses that oracles of several files have
 //	tables.go         the state of oracles about groups, processes and replicas
 //
-//	nodes.go          what single nodes report and store; also events.go, alarm.go and state.go
+//	nodes.go          what single nodes report and store; also crash.go, events.go, alarm.go and state.go
 //	leaders.go        elections and leases; outages.go measures elections and failovers
 //	quiescence.go     idle groups
 //	voters.go         changes of members

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 )
 
 // CompleteEvents is the oracle for the content of a node's events. Events are the only source
@@ -21,6 +22,11 @@ const CompleteEvents = "complete-events"
 var _ = checker.Declare(checker.Oracle{
 	Name: CompleteEvents, About: "each event of a node names the group, the file or the reason that belongs to it",
 	Meaning: "A node reported something without saying what it is about, or why.",
+})
+
+var repairsItself = excuse.Declare(excuse.Excuse{
+	Name: "machine-repairs-itself", Oracles: []string{CompleteEvents},
+	When: "a user's state machine reports a repair, whose damage it need not report first", Until: excuse.EndOfRun,
 })
 
 // details is a set of fields that an event must have.

@@ -7,8 +7,43 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
+
+// historyOracles judge the operations of clients by the logs that are read at the end of a run.
+var historyOracles = []string{
+	checker.LostWrite, checker.Duplicate, checker.InconsistentOffsets, checker.AbortedRead, checker.NonmonotonicPoll, checker.PollSkip,
+	checker.MonotoneHighWatermark, checker.Linearizability, checker.ProducerOrder,
+}
+
+var (
+	logsUnread = excuse.Declare(excuse.Excuse{
+		Name:    "logs-unread",
+		Oracles: append([]string{checker.GaplessOffsets, checker.ReplicasEqual, checker.Retention, checker.Compaction, checker.TopicExists}, historyOracles...),
+		When:    "the logs cannot be read at the end, because the run has failed or is proven unrecoverable", Until: excuse.EndOfRun,
+	})
+	topicDeleted = excuse.Declare(excuse.Excuse{
+		Name: "topic-deleted", Oracles: historyOracles, When: "the topic of the operation was deleted", Until: excuse.EndOfRun,
+	})
+	beforeLostDisk = excuse.Declare(excuse.Excuse{
+		Name: "before-lost-disk", Oracles: historyOracles,
+		When: "the operation began before the only copy of its partition was lost with a disk", Until: "a new log serves",
+	})
+	beforeTakeOver = excuse.Declare(excuse.Excuse{
+		Name: "before-takeover", Oracles: historyOracles,
+		When: "the last node has continued alone, and may lack what was read before, or was acknowledged by fewer than all replicas", Until: "the takeover",
+	})
+	damageUnfound = excuse.Declare(excuse.Excuse{
+		Name: "damage-unfound", Oracles: []string{checker.ReplicasEqual},
+		When: "the replica still has damaged files, in a run without scrubbing or with any damage", Until: "they are repaired or deleted",
+	})
+)
+
+// Comparable reports whether the files of a replica must equal those of the others at the end of the run.
+func (c *Logs) Comparable(r *view.Replica) bool {
+	return c.MustKeepUp(r) && !c.found.Excuses(checker.ReplicasEqual, damageUnfound, c.Recovery.Hidden(r))
+}
 
 // Complete adds to a log that was read at the end of the run what may have been deleted from it.
 func (c *Logs) Complete(g *view.Group, log *checker.Log) {
@@ -71,7 +106,7 @@ func (c *Logs) ToldEnd(node env.NodeID, topic string, partition int32, code engi
 func (c *Logs) JudgedOps(all []checker.Op, abandoned func(topic string) bool) []checker.Op {
 	ops := c.sinceTakeOver(all)
 	if c.Schedule.Managed {
-		ops = slices.DeleteFunc(slices.Clone(ops), func(o checker.Op) bool { return abandoned(o.Topic) })
+		ops = slices.DeleteFunc(slices.Clone(ops), func(o checker.Op) bool { return c.excusesAll(topicDeleted, abandoned(o.Topic)) })
 	}
 	if !slices.ContainsFunc(c.Groups, func(g *view.Group) bool { return g.Unreplicated != nil && g.Unreplicated.Lost }) {
 		return ops
@@ -79,13 +114,14 @@ func (c *Logs) JudgedOps(all []checker.Op, abandoned func(topic string) bool) []
 	var judged []checker.Op
 	for _, o := range ops {
 		g := c.unreplicatedOf(o.Topic, o.Partition)
-		if g != nil && g.Unreplicated.Lost && o.CallNs <= g.Unreplicated.LostNs {
+		lost := g != nil && g.Unreplicated.Lost
+		if lost && c.excusesAll(beforeLostDisk, o.CallNs <= g.Unreplicated.LostNs) {
 			if o.Kind != checker.Produce {
 				continue
 			}
 			forget(&o)
 		}
-		if o.Idempotent && g != nil && g.Unreplicated.Lost && (g.Unreplicated.NewNs == 0 || o.CallNs <= g.Unreplicated.NewNs) {
+		if o.Idempotent && lost && c.found.Excuses(checker.ProducerOrder, beforeLostDisk, g.Unreplicated.NewNs == 0 || o.CallNs <= g.Unreplicated.NewNs) {
 			// The new log does not know this idempotent producer, and accepts its pending batches in
 			// any order. So the oracles must not judge their order.
 			o.Idempotent, o.ProducerID = false, 0
@@ -109,9 +145,9 @@ func (c *Logs) sinceTakeOver(ops []checker.Op) []checker.Op {
 	for _, o := range ops {
 		switch {
 		case o.CallNs > c.TakenNs:
-		case o.Kind != checker.Produce:
+		case c.excusesAll(beforeTakeOver, o.Kind != checker.Produce):
 			continue
-		case c.Schedule.MinISR < c.Schedule.Replication:
+		case c.excusesAll(beforeTakeOver, c.Schedule.MinISR < c.Schedule.Replication):
 			forget(&o)
 		}
 		judged = append(judged, o)

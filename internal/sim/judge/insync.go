@@ -3,8 +3,30 @@ package judge
 import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
+)
+
+const roundTrips = "some round trips and a commit"
+
+var (
+	leaderIsNew = excuse.Declare(excuse.Excuse{
+		Name: "isr-leader-new", Oracles: []string{checker.ISRAccuracy},
+		When: "the leader has only just begun to work, or the members have only just changed", For: toleranceBase, Plus: roundTrips,
+	})
+	groupSlowed = excuse.Declare(excuse.Excuse{
+		Name: "isr-group-slowed", Oracles: []string{checker.ISRAccuracy},
+		When: "a fault has slowed down a link or a disk of the group", For: 2 * toleranceBase, Plus: "twice " + roundTrips,
+	})
+	followerReturns = excuse.Declare(excuse.Excuse{
+		Name: "isr-follower-returns", Oracles: []string{checker.ISRAccuracy},
+		When: "the follower has only just caught up, or the leader could not commit its return", For: toleranceBase, Plus: roundTrips,
+	})
+	followerLags = excuse.Declare(excuse.Excuse{
+		Name: "isr-follower-lags", Oracles: []string{checker.ISRAccuracy}, When: "the follower has only just fallen behind",
+		For: toleranceBase, Plus: "the lag that the in-sync set allows, or the time to notice that a node is gone, and " + roundTrips,
+	})
 )
 
 // Leader identifies a period in which a leader works without interruption.
@@ -22,10 +44,16 @@ type Sight struct {
 	Commit    uint64        // the leader's commit index
 	Disturbed bool          // faults delay the group's messages or disks
 	Members   []Member
+	Excuses   *excuse.Tally
 
 	LagNs       int64 // how long a replica in the in-sync set may be behind
 	UnheardNs   int64 // how long the leader may need to notice that a follower is gone
 	ToleranceNs int64 // how late the leader may notice that a follower has caught up or fallen behind
+}
+
+// allows applies an excuse of isr-accuracy that lasts for the given time.
+func (s *Sight) allows(e *excuse.Excuse, sinceNs, lastsNs int64) bool {
+	return s.Excuses.Allows(checker.ISRAccuracy, e, sinceNs, lastsNs-int64(e.For))
 }
 
 // Member is what the simulator sees of a member of a group.
@@ -131,7 +159,7 @@ func (t *Tenure) look(w *watch, s *Sight, m *Member) {
 // can be judged.
 func (t *Tenure) Settled(s *Sight) bool {
 	now := s.Now.True
-	return (t.badAt < 0 || now-t.badAt >= 2*s.ToleranceNs) && now-t.since >= s.ToleranceNs
+	return (t.badAt < 0 || !s.allows(groupSlowed, now-t.badAt, 2*s.ToleranceNs)) && !s.allows(leaderIsNew, now-t.since, s.ToleranceNs)
 }
 
 // Postpone makes Settled return false for a while.
@@ -142,10 +170,10 @@ func (t *Tenure) Truth(list []checker.MemberTruth, s *Sight) []checker.MemberTru
 	for i := range s.Members {
 		m, w, state := &s.Members[i], &t.watches[i], checker.Undecided
 		switch {
-		case m.Damaged:
-		case m.Node == s.Leader.Node, w.goodSince >= 0 && s.Now.True-w.goodSince > s.ToleranceNs:
+		case s.Excuses.Excuses(checker.ISRAccuracy, dataDamaged, m.Damaged):
+		case m.Node == s.Leader.Node, w.goodSince >= 0 && !s.allows(followerReturns, s.Now.True-w.goodSince, s.ToleranceNs):
 			state = checker.InSync
-		case s.Now.Local-w.caughtUp.Local > max(s.LagNs, s.UnheardNs)+s.ToleranceNs:
+		case w.goodSince < 0 && !s.allows(followerLags, s.Now.Local-w.caughtUp.Local, max(s.LagNs, s.UnheardNs)+s.ToleranceNs):
 			state = checker.OutOfSync
 		}
 		list = append(list, checker.MemberTruth{Node: uint64(m.Node), State: state})

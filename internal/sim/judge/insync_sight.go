@@ -38,7 +38,8 @@ func (c *InSync) LookAtAll() {
 // leader decides which followers are in sync. It also returns nil for groups whose in-sync set is not
 // judged, such as the metadata group.
 func (c *InSync) lookAt(g *view.Group) *Sight {
-	if g.Unreplicated != nil || g.IsMetadata || g.Deleted || !c.Working(g) || g.Leader.Damaged() || g.Leader.Current().Applied < g.Leader.Current().OwnFirst {
+	if g.Unreplicated != nil || g.IsMetadata || g.Deleted || !c.Working(g) || g.Leader.Current().Applied < g.Leader.Current().OwnFirst ||
+		c.found.Excuses(checker.ISRAccuracy, dataDamaged, g.Leader.Damaged()) {
 		c.tenures.of(g).End()
 		return nil
 	}
@@ -46,7 +47,7 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 	*s = Sight{
 		Leader: Leader{Node: leader.ID, Boot: leader.Process.Incarnation, Term: g.Term},
 		Now:    leader.Instant(), Log: &g.Leader.Truth, Commit: g.Leader.Current().Commit, Disturbed: c.degraded(g), Members: s.Members[:0],
-		LagNs: g.LagNs, UnheardNs: c.Quiescence.unheardNs(), ToleranceNs: c.tolerance(),
+		LagNs: g.LagNs, UnheardNs: c.Quiescence.unheardNs(), ToleranceNs: c.tolerance(), Excuses: &c.found.Tally,
 	}
 	for _, r := range g.Members {
 		m := Member{Node: r.Host.ID, Log: &r.Truth, Healthy: r.Host.Awake(), Fenced: r.Fenced(), Damaged: r.Damaged()}
@@ -87,7 +88,7 @@ func (c *InSync) judgeISR(g *view.Group) {
 		return
 	}
 	reported := g.Leader.Host.Status(g.ID)
-	if g.Joint || reported.State == "" {
+	if c.found.Excuses(checker.ISRAccuracy, membersChange, g.Joint) || reported.State == "" {
 		// Judge later: the members are changing, or the node does not know its partitions yet.
 		c.tenures.of(g).Postpone(now)
 		return

@@ -85,6 +85,8 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Coordinators.applied(p, e)
 	case env.EventDamaged:
 		c.Events.judgeDamageReport(p.Host, e)
+	case env.EventScrubbed:
+		c.Events.foundNoDamage(p.Host, e.Group)
 	default: // package checker gets the other events first
 	}
 	c.observe(p, e)
@@ -175,6 +177,7 @@ func (c *Judge) Elected(g *view.Group, before *view.Replica) {
 	if g.Leader != before {
 		c.Jobs.forget(g) // their times are those of another clock
 	}
+	c.Searches.elected(g)
 	c.Outages.ReassessGroup(g)
 }
 
@@ -188,9 +191,7 @@ func (c *Judge) TakenOver(h *view.Host, g *view.Group, id env.ReplicaID, start i
 func (c *Judge) Produced(op *checker.Op, g *view.Group, bytes int) {
 	c.Retention.judgeTimestamp(op)
 	c.Searches.judgeSearch(op, g)
-	if op.Outcome == checker.OK {
-		c.Limits.judgeBatch(g, env.NodeID(op.Node), bytes, op.CallNs)
-	}
+	c.Limits.judgeBatch(op, g, bytes)
 }
 
 // SampleEvery is the interval at which Sample must be called.
@@ -233,7 +234,7 @@ func (c *Judge) Finish(h *checker.History, consumers *clients.Consumers, porcupi
 	if consumers != nil {
 		report = checker.Merge(report, checker.CheckConsumers(consumers.History()))
 	}
-	if h == nil {
+	if c.excusesAll(logsUnread, h == nil) {
 		return report, nil
 	}
 	if err := h.Validate(); err != nil {

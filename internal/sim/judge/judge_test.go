@@ -119,6 +119,7 @@ func TestFullDiskIsRememberedByOwnClock(t *testing.T) {
 	freeze := &schedule.Fault{Kind: schedule.Freeze}
 	w.Inflict(freeze, w.Machines[2:])
 	w.Kernel.Run(w.Now() + int64(7*time.Second))
+	seemsFullTo := func(h, other *view.Host) bool { return fullAgo(h, other) <= roomLacked.Limit(0) }
 	if seemsFullTo(full, exact) || !seemsFullTo(full, frozen) {
 		t.Errorf("after 7 s the disk seems full by an exact clock: %v, by a frozen one: %v", seemsFullTo(full, exact), seemsFullTo(full, frozen))
 	}
@@ -145,7 +146,7 @@ func TestAnOldShortageIsNoExcuse(t *testing.T) {
 	}
 	check := func(when string, want bool) {
 		t.Helper()
-		if got := hadShortage(h); got != want {
+		if got := shortageAgo(h) <= roomLacked.Limit(0); got != want {
 			t.Errorf("%s: the shortage excuses errors: %v, want %v", when, got, want)
 		}
 	}

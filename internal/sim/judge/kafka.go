@@ -12,18 +12,35 @@ import (
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/quota"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/judge/accessmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
 // Package engine/kafka translates the answers of the engine, so what Kafka's clients get is judged once more.
 
 // oracleOverload is the oracle for what Kafka's clients hear from a node that has reached a limit.
-var oracleOverload = checker.Declare(checker.Oracle{
+var oracleOverload = runs.Declare(runs.KafkaClients, checker.Oracle{
 	Name: "overload", About: "a node at one of its limits does not tell Kafka clients that the leader has changed, and their fetches wait for the disk instead of being refused",
 	Meaning: "A busy leader sent a Kafka client in search of another one, or refused to read a partition because it was reading others.",
 })
+
+var (
+	processEnds = excuse.Declare(excuse.Excuse{
+		Name: "last-answers", Oracles: []string{oracleOverload},
+		When: "the process is ending, so the reasons for its last answers are not seen", Until: "it has ended",
+	})
+	rulesChanged = excuse.Declare(excuse.Excuse{
+		Name: "rules-changed", Oracles: []string{accessmodel.Oracle},
+		When: "the access rules have changed during the request, so both the old and the new ones may have decided", Until: "the next request",
+	})
+	offsetsHidden = excuse.Declare(excuse.Excuse{
+		Name: "offsets-hidden", Oracles: []string{checker.CommittedOffsets},
+		When: "an ordinary user fetches offsets, and may not see all of them", Until: "the next request",
+	})
+)
 
 // Kafka has the oracles for responses in Kafka's protocol.
 type Kafka struct {
@@ -75,10 +92,13 @@ func (c *Kafka) noteDoubt(p *view.Process, a *clientAnswer) {
 
 // judgeResponse checks a response to a Kafka client. `before` is doubts.count at the arrival of the request.
 func (c *Kafka) judgeResponse(p *view.Process, before uint64, response kmsg.Response) {
-	if p.Host.Process != p {
-		return // the process ends, so noteDoubt has not seen its last answers
+	if c.found.Excuses(oracleOverload, processEnds, p.Host.Process != p) {
+		return
 	}
 	told := func(topic string, partition int32, code int16) {
+		if engine.Code(code) == engine.None {
+			return
+		}
 		wrong := ""
 		if engine.Code(code) == engine.NotLeaderOrFollower && c.listeners.of(p).doubts.last[namedPartition{topic, partition}] <= before {
 			wrong = fmt.Sprintf("node %d answers a Kafka request (%s) for %s/%d with %v, although it is only busy",
@@ -119,14 +139,9 @@ func (c *Kafka) judgeResponse(p *view.Process, before uint64, response kmsg.Resp
 
 // judgeTurn checks that the fetch of a Kafka client is not refused because of FetchBytes.
 func (c *Kafka) judgeTurn(p *view.Process, r *engine.FetchRequest, a *engine.FetchResponse) {
-	if r.Group == nil {
-		return
+	if r.Group != nil && a.Err == engine.ThrottlingQuotaExceeded && !c.found.Excuses(oracleOverload, lowPartitionLimits, c.Answers.limitsPartitions(checker.Fetch)) {
+		c.found.Rule(oracleOverload, fmt.Sprintf("node %d refuses to read %s/%d for a Kafka client, although few requests wait for this partition", p.Host.ID, r.Topic, r.Partition))
 	}
-	wrong := ""
-	if a.Err == engine.ThrottlingQuotaExceeded && !c.Answers.limitsPartitions(checker.Fetch) {
-		wrong = fmt.Sprintf("node %d refuses to read %s/%d for a Kafka client, although few requests wait for this partition", p.Host.ID, r.Topic, r.Partition)
-	}
-	c.found.Rule(oracleOverload, wrong)
 }
 
 // judges returns a function that tells the oracles about the answer to a request, which has the bytes b.
@@ -140,7 +155,7 @@ func (c *Kafka) judges(p *view.Process, r *kafka.Request, b []byte) func(kmsg.Re
 		again, _ := kafka.ReadRequest(b) // the server removes from r.Body what the user may not do
 		body = again.Body
 	}
-	if _, offsets := body.(*kmsg.OffsetFetchRequest); c.Coordinators.model != nil && (!ordinary || !offsets) { // an ordinary user may not see all offsets
+	if _, offsets := body.(*kmsg.OffsetFetchRequest); c.Coordinators.model != nil && !c.found.Excuses(checker.CommittedOffsets, offsetsHidden, ordinary && offsets) {
 		judge = c.Coordinators.model.Asked(p.Host.ID, body)
 	}
 	if !ordinary {
@@ -150,8 +165,8 @@ func (c *Kafka) judges(p *view.Process, r *kafka.Request, b []byte) func(kmsg.Re
 	return func(a kmsg.Response) {
 		judge(a)
 		now := accessRules(p)
-		if len(now) != len(before) || len(now) > 0 && &now[0] != &before[0] {
-			return // the rules have changed, so both the old and the new ones may have decided
+		if c.found.Excuses(accessmodel.Oracle, rulesChanged, len(now) != len(before) || len(now) > 0 && &now[0] != &before[0]) {
+			return
 		}
 		seen, u := body.ResponseKind(), accessmodel.User{Principal: r.Principal, Host: r.Host, Rules: now}
 		if err := seen.ReadFrom(a.AppendTo(nil)); err != nil {

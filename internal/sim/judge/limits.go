@@ -5,17 +5,20 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/announce"
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // oracleBatchLimit is the oracle for batches that are too large for a member of their group. A
 // leader that knows the member's limit must not acknowledge such a batch.
-var oracleBatchLimit = checker.Declare(checker.Oracle{
+var oracleBatchLimit = runs.Declare(limitsBatches, checker.Oracle{
 	Name: "batch-limit", About: "no leader acknowledges a batch that it knows to be too large for a member of the group",
 	Meaning: "A leader acknowledged a batch that is too large for another member of its group.",
 })
@@ -23,9 +26,23 @@ var oracleBatchLimit = checker.Declare(checker.Oracle{
 // oracleSharedLink is the oracle for frames that are too large for their receiver. Such a frame must
 // not contain messages of several groups. Otherwise a large message of one group would also cause
 // the loss of other groups' messages.
-var oracleSharedLink = checker.Declare(checker.Oracle{
+var oracleSharedLink = runs.Declare(limitsFrames, checker.Oracle{
 	Name: "shared-link", About: "a frame that is too large for its receiver has messages of only one group",
 	Meaning: "A message was too large for its receiver, because messages of several groups were sent together.",
+})
+
+var (
+	limitsBatches = runs.Subject{Runs: "runs that give nodes a lower limit for batches", In: func(s *schedule.Schedule) bool {
+		return s.Engine.SmallNodes > 0 || slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.Kind == schedule.BatchLimit && f.Bytes > 0 })
+	}}
+	limitsFrames = runs.Subject{Runs: "runs that give nodes a lower limit for frames", In: func(s *schedule.Schedule) bool {
+		return runs.HasFault(s, schedule.FrameLimit)
+	}}
+)
+
+var limitIsNew = excuse.Declare(excuse.Excuse{
+	Name: "limit-is-new", Oracles: []string{oracleBatchLimit},
+	When: "the leader has learnt of other settings, or the members have changed, after the client began to send the batch", Until: "the next batch",
 })
 
 // Limits has the oracles for nodes whose size limits differ.
@@ -45,23 +62,29 @@ func (c *Limits) Differs(p *view.Process, d []announce.Difference) {
 	*c.reports.of(p) = settingsReport{c.Now(), d}
 }
 
-// judgeBatch checks a batch that a leader has acknowledged. A leader must not acknowledge a batch that
-// exceeds the batch size limit of a member, if the leader knew this limit before the client began to
-// send the batch (at the time `sent`).
-func (c *Limits) judgeBatch(g *view.Group, leader env.NodeID, bytes int, sent sim.Time) {
-	c.found.Count(oracleBatchLimit, 1)
-	p := c.Hosts[leader-1].Process
-	if p == nil || c.reports.of(p).at >= sent || g.MembersChangedNs >= sent {
+// judgeBatch is called when a produce has ended. A leader must not acknowledge a batch that exceeds the batch size limit
+// of a member, if the leader knew this limit before the client began to send the batch.
+func (c *Limits) judgeBatch(op *checker.Op, g *view.Group, bytes int) {
+	acknowledged := op.Outcome == checker.OK
+	if !acknowledged && engine.Code(op.Code) != engine.MessageTooLarge || op.Node == 0 || c.Hosts[op.Node-1].Process == nil {
 		return
 	}
-	for _, d := range c.reports.of(p).differs {
+	report := c.reports.of(c.Hosts[op.Node-1].Process)
+	isNew := report.at >= op.CallNs || g.MembersChangedNs >= op.CallNs
+	for _, d := range report.differs {
 		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return uint64(r.Host.ID) == d.Node })
 		if d.Key != announce.MaxBatchBytes || !member {
 			continue
 		}
-		c.probes.ReachIf(d.Its < d.Own, probes.SmallerLimitKnown)
-		if uint64(bytes) > d.Its {
-			c.found.Violate(oracleBatchLimit, fmt.Sprintf("node %d acknowledged a batch of %d bytes in group %d although it knew that member node %d accepts only %d", leader, bytes, g.ID, d.Node, d.Its))
+		c.probes.ReachIf(acknowledged && !isNew && d.Its < d.Own, probes.SmallerLimitKnown)
+		if uint64(bytes) <= d.Its || c.found.Excuses(oracleBatchLimit, limitIsNew, isNew) {
+			continue
+		}
+		switch {
+		case acknowledged:
+			c.found.Rule(oracleBatchLimit, fmt.Sprintf("node %d acknowledged a batch of %d bytes in group %d although it knew that member node %d accepts only %d", op.Node, bytes, g.ID, d.Node, d.Its))
+		case uint64(bytes) <= d.Own: // otherwise its own limit was the reason
+			c.found.Count(oracleBatchLimit, 1)
 		}
 	}
 }

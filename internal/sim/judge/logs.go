@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
@@ -28,12 +29,25 @@ var (
 	_ = checker.Declare(checker.Oracle{
 		Name: OracleLogState, About: "after each entry, every replica has the offsets, timestamps and idempotent producers that the committed entries give",
 		Meaning: "A replica stored a batch, refused one, or forgot a producer where a simple model of the log says something else.",
-		Unless:  "a node has continued alone after the loss of a majority",
 	})
 	_ = checker.Declare(checker.Oracle{
 		Name: OracleLogAnswers, About: "fetched batches are those of the log, and searches by timestamp or leader epoch find the right offset",
 		Meaning: "A node gave a client a wrong batch, or a wrong offset for a timestamp or a leader epoch.",
-		Unless:  "a node has continued alone after the loss of a majority",
+	})
+)
+
+var (
+	adminTopic = excuse.Declare(excuse.Excuse{
+		Name: "settings-by-administrator", Oracles: []string{OracleLogState, checker.Compaction},
+		When: "the topic belongs to the administrator, who may give it any size of segments and any times for compaction", Until: excuse.EndOfRun,
+	})
+	partitionDeleted = excuse.Declare(excuse.Excuse{
+		Name: "partition-deleted", Oracles: []string{OracleLogState, OracleLogAnswers},
+		When: "a node still answers for a partition that was deleted", Until: "it learns of the deletion",
+	})
+	producersForgotten = excuse.Declare(excuse.Excuse{
+		Name: "producers-forgotten", Oracles: []string{checker.ProducerOrder, checker.Duplicate},
+		When: "limits or old timestamps may make the log forget an idempotent producer", Until: "the log has the leader's time; with limits, until the end of the run",
 	})
 )
 
@@ -80,11 +94,15 @@ func (c *Logs) Lost(g *view.Group) { *c.model(g) = model{ended: c.model(g).ended
 // model, which gets the entry if no other replica has applied it before.
 func (c *Logs) compareLog(p *view.Process, e *env.Event) {
 	g := c.Groups[e.Group-1]
-	if c.model(g).ended || p.Node == nil {
+	if p.Node == nil {
 		return
 	}
 	log, ok := p.Node.Log(e.Group)
 	if !ok {
+		return
+	}
+	if c.found.Excuses(OracleLogState, continuedAlone, c.model(g).ended) {
+		c.found.Excuses(oracleTransactionAge, continuedAlone, g.Part.Topic == clients.TransactionTopic)
 		return
 	}
 	if c.model(g).Partition == nil {
@@ -99,7 +117,7 @@ func (c *Logs) compareLog(p *view.Process, e *env.Event) {
 		}
 		c.ruleLog(OracleLogState, g, p.Host.ID, fmt.Sprintf("entry %d", e.Index), m.Apply(e.Index, e.Term, command))
 		c.Passed.executed(p, g, e.Index, command)
-		if !strings.HasPrefix(g.Part.Topic, clients.AdminTopics) { // an administrator may change the settings of its topics
+		if m.PlannedAt(e.Index) && !c.found.Excuses(checker.Compaction, adminTopic, strings.HasPrefix(g.Part.Topic, clients.AdminTopics)) {
 			c.ruleLog(checker.Compaction, g, p.Host.ID, fmt.Sprintf("entry %d", e.Index), m.WrongPlan(e.Index, c.Jobs.tombstonesStay(), c.Jobs.compactionLag()))
 		}
 	}
@@ -113,7 +131,7 @@ func (c *Logs) compareLog(p *view.Process, e *env.Event) {
 func (c *Logs) compareUnreplicated(m *view.Member, e *env.Event) {
 	g := m.Group
 	if c.model(g).single == nil {
-		if c.model(g).ended {
+		if c.found.Excuses(OracleLogState, continuedAlone, c.model(g).ended) {
 			return
 		}
 		// Topics have no settings for their producers, and the nodes have checked the size of a batch already.
@@ -157,7 +175,7 @@ func (c *Logs) compacted(p *view.Process, g *view.Group, e *env.Event) {
 // appended a batch.
 func (c *Logs) KeepsProducers(g *view.Group) bool {
 	told := g.Unreplicated == nil && c.model(g).Partition != nil && c.model(g).Told()
-	return !c.Schedule.ForgetsProducers() || told && !c.Schedule.Engine.ForgetsProducers()
+	return !c.excusesAll(producersForgotten, c.Schedule.ForgetsProducers() && (!told || c.Schedule.Engine.ForgetsProducers()))
 }
 
 // ruleLog counts a check of a group's log, and reports a violation unless `wrong` is empty.
@@ -193,7 +211,7 @@ func differs(want *logmodel.Mark, most int64, log view.Log, end int64) string {
 // judgeAcked checks the offset with which a leader answers a proposal, and that a batch which the log had
 // already does not count as new records.
 func (c *Logs) judgeAcked(g *view.Group, e *env.Event) {
-	if c.model(g).Partition == nil || g.Unreplicated != nil {
+	if g.Unreplicated != nil || c.found.Excuses(OracleLogState, continuedAlone, c.model(g).ended) || c.model(g).Partition == nil {
 		return
 	}
 	want, known := c.model(g).At(e.Index)
@@ -213,18 +231,17 @@ type question struct {
 	p     *view.Process
 	g     *view.Group // nil if there is no model
 	asked logmodel.Moment
+	about *view.Group // the newest group of the partition, or nil
 }
 
 // asks is called when a client asks about a partition.
 func (c *Logs) asks(p *view.Process, topic string, partition int32) question {
 	q := question{c: c.Judge, p: p}
-	if p.Host.GivenUp {
-		return q
-	}
 	for _, g := range slices.Backward(c.Groups) {
 		if g.Part.Topic != topic || g.Part.Partition != partition {
 			continue
 		}
+		q.about = g
 		if c.model(g).single != nil && !g.Deleted && g.Members[0].Host.ID == p.Host.ID {
 			q.g, q.asked = g, c.model(g).single.Now()
 		} else if log, ok := p.Node.Log(g.ID); ok && c.model(g).Partition != nil && !g.Deleted {
@@ -242,7 +259,7 @@ func (c *Logs) asks(p *view.Process, topic string, partition int32) question {
 // `answer` describes the answer.
 func (q *question) judge(code engine.Code, answer func() string, wrong func(*logmodel.Partition) string) {
 	c, p := q.c, q.p
-	if q.g == nil || c.model(q.g).Partition == nil || q.g.Deleted || code != engine.None {
+	if code != engine.None || !q.answerable(OracleLogAnswers) {
 		return
 	}
 	if problem := wrong(c.model(q.g).Partition); problem != "" {
@@ -250,6 +267,13 @@ func (q *question) judge(code engine.Code, answer func() string, wrong func(*log
 		return
 	}
 	c.found.Count(OracleLogAnswers, 1)
+}
+
+// answerable reports whether the model knows the answer. If it would without an excuse, the oracle skips a check.
+func (q *question) answerable(oracle string) bool {
+	f, g := q.c.found, q.about
+	return g != nil && !f.Excuses(oracle, givenUp, q.p.Host.GivenUp) && !f.Excuses(oracle, partitionDeleted, g.Deleted) &&
+		!f.Excuses(oracle, continuedAlone, q.c.model(g).ended) && q.g != nil && q.c.model(g).Partition != nil
 }
 
 // wrongLimits compares the offsets at which a log begins and ends, according to an answer, with what the node
@@ -273,7 +297,7 @@ func (c *Logs) judgeRefusal(p *view.Process, r *engine.ProduceRequest, code engi
 		return
 	}
 	h, err := record.ParseHeader(r.Batch)
-	if q := c.asks(p, r.Topic, r.Partition); err == nil && q.g != nil {
+	if q := c.asks(p, r.Topic, r.Partition); err == nil && q.answerable(OracleLogState) {
 		wrong := ""
 		refused := c.model(q.g).Refuses(h.ProducerID, h.ProducerEpoch, h.BaseSequence, int(h.Count), int(code))
 		if single := c.model(q.g).single; single != nil {
@@ -290,11 +314,11 @@ func (c *Logs) judgeRefusal(p *view.Process, r *engine.ProduceRequest, code engi
 // all new files shows whether they contain what they must.
 func (c *Logs) CompareFiles(p *view.Process, g *view.Group) {
 	log, ok := p.Node.Log(g.ID)
-	if !ok || c.model(g).Partition == nil || !p.Alive() || log.Compacting() || p.Host.Damage.Affects(g.ID) {
+	if !ok || !p.Alive() || log.Compacting() || c.found.Excuses(checker.Compaction, continuedAlone, c.model(g).ended) || c.model(g).Partition == nil {
 		return
 	}
 	end, index := c.model(g).Compacted()
-	if index == c.model(g).compared || log.AppliedIndex() < index {
+	if index == c.model(g).compared || log.AppliedIndex() < index || c.found.Excuses(checker.Compaction, dataDamaged, p.Host.Damage.Affects(g.ID)) {
 		return
 	}
 	var all []byte

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
@@ -30,8 +28,8 @@ type Events struct {
 
 // judgeEvent passes an event to the oracle complete-events.
 func (c *Events) judgeEvent(p *view.Process, e *env.Event) {
-	if e.Kind == env.EventRepaired && c.OwnMachine {
-		return // a custom state machine repairs its files itself, and need not report the damage first
+	if e.Kind == env.EventRepaired && c.found.Excuses(CompleteEvents, repairsItself, c.OwnMachine) {
+		return
 	}
 	if problem, judged := c.reported.of(p).Judge(p.Host.ID, e); judged {
 		c.found.Rule(CompleteEvents, problem)
@@ -50,12 +48,6 @@ func (c *Events) observeState(p *view.Process, m *view.Member, e *env.Event) {
 	}
 }
 
-// judgeDamageReport is called when a node reports that a file is damaged.
-func (c *Events) judgeDamageReport(h *view.Host, e *env.Event) {
-	damaged := h.Damage.Affects(e.Group) || h.Foreign()
-	c.found.Rule(HonestDamage, FalseAlarm(h.ID, e, h.Disk().Stats(), damaged, h.Refused()))
-}
-
 // judgeStaged is called when a node reports that all files of a snapshot are synced. It reports a
 // violation if a power loss at this moment would damage one of them. Soon after the report, the
 // replica acknowledges all entries of the snapshot, so damage could destroy acknowledged records.
@@ -72,66 +64,13 @@ func (c *Events) judgeStaged(p *view.Process, id env.GroupID) {
 	}
 }
 
-// judgeInstall is called when a replica could not fetch or install a snapshot.
-func (c *Events) judgeInstall(p *view.Process, e *env.Event) {
-	why, refused := strings.CutPrefix(e.Text, replica.NotInstalled)
-	if refused && !p.Host.Refused() && !p.Host.Damage.Groups[e.Group] && !strings.Contains(why, env.ErrNoSpace.Error()) {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d although its disk is neither damaged nor full: %s", p.Host.ID, e.Group, e.Index, why))
-	}
-}
-
-// Fenced is called when a node has fenced a replica. It reports whether a fault explains that.
-func (c *Events) Fenced(p *view.Process, e *env.Event) (explained bool) {
-	if strings.HasPrefix(e.Text, replica.ErrRemoved.Error()) {
-		c.monitor.ObserveRelease(checker.Release{AtNs: c.Now(), Group: uint64(e.Group), Node: uint64(p.Host.ID), Replica: uint64(e.Replica)})
-	}
-	if explained = c.fencedWithCause(p, e); !explained {
-		c.found.ViolateWith(world.OracleCrash, fmt.Sprintf("node %d fenced its replica of group %d although its disk was never damaged: %s", p.Host.ID, e.Group, e.Text), e.Stack)
-	}
-	return explained
-}
-
-// fencedWithCause reports whether a fault explains why a node has fenced a replica. A fenced replica is
-// out of service.
-func (c *Events) fencedWithCause(p *view.Process, e *env.Event) bool {
-	if strings.Contains(e.Text, replica.ErrPhase.Error()) {
-		return false // ErrPhase means that the replica's state was contradictory: always a bug
-	}
-	switch g := c.Groups[e.Group-1]; {
-	case g.Unreplicated != nil:
-		return g.Members[0].Damaged()
-	case p.Host.GivenUp, notChosen(g, e):
-		return true
-	case c.Schedule.Managed && (g.Deleted || !slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == p.Host })):
-		return true // the group has no replica on this host now
-	}
-	return p.Host.Refused() || p.Host.Damage.Affects(e.Group)
-}
-
-// Failed is called when a node has stopped itself, although the cluster has not given it up.
-func (c *Events) Failed(h *view.Host, err error) {
-	if !h.Refused() && !h.Damage.Node && !h.Foreign() {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d stopped itself although no fault explains it: %v", h.ID, err))
-	}
-}
-
-// Refuses is called when a node has not done what an operator wanted, such as a clean stop. `what` says so.
-func (c *Events) Refuses(h *view.Host, what string, err error) {
-	if h.Sound() {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("%s, although nothing is wrong with its machine: %v", what, err))
-	}
-}
-
-// NotFormatted is called when a node could not format a new disk.
-func (c *Events) NotFormatted(h *view.Host, err error) {
-	if short := errors.Is(err, env.ErrNoSpace) && h.RefusedRoom(); !short && !h.Refused() {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d cannot be formatted again: %v", h.ID, err))
-	}
-}
-
-// Serves is called when a node has started. In a static cluster, it must host the groups of the topology.
+// Serves is called when a node has started. It must host the groups that it has replicas of.
 func (c *Events) Serves(h *view.Host) {
+	if h.Boots() > 1 {
+		c.foundNoDamage(h, 0)
+	}
 	if c.Schedule.Managed {
+		c.judgeReopened(h)
 		return
 	}
 	hosted := checker.Hosted{AtNs: c.Now(), Node: uint64(h.ID)}
@@ -141,6 +80,35 @@ func (c *Events) Serves(h *view.Host) {
 		}
 	}
 	c.monitor.ObserveHosted(hosted)
+}
+
+// judgeReopened checks that a node of a managed cluster has opened each voter that has entries on its disk. It learns of
+// other replicas only later.
+func (c *Events) judgeReopened(h *view.Host) {
+	f, newest := c.found, c.Latest()
+	for _, g := range c.Groups {
+		stored := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h && r.Truth.Durable > 0 })
+		if !stored || g.IsMetadata || g.Unreplicated != nil || g.Deleted || newest != nil && placed(newest, g) == nil {
+			continue
+		}
+		if f.Excuses(checker.TopicExists, dataDamaged, h.Damage.Affects(g.ID)) || f.Excuses(checker.TopicExists, membersChange, g.Joint) ||
+			f.Excuses(checker.TopicExists, continuedAlone, c.TakenNs != 0 || g.Since != 0) {
+			continue
+		}
+		problem := ""
+		if h.Status(g.ID).State == "" {
+			problem = fmt.Sprintf("node %d serves but does not know group %d, although it has stored entries as a voter", h.ID, g.ID)
+		}
+		f.Rule(checker.TopicExists, problem)
+	}
+}
+
+// placed returns what the metadata says about a group. It returns nil if the group is unknown or is being deleted.
+func placed(s *metadata.State, g *view.Group) *metadata.Partition {
+	if p := s.Partition(g.ID); p != nil && !s.TopicByID(p.Topic).Deleting {
+		return p
+	}
+	return nil
 }
 
 // checkPartitions reports a violation if a partition of the host's node is in an invalid state. It
@@ -173,7 +141,7 @@ func (c *Events) MeasureJournal(h *view.Host, s diskmodel.Step) {
 
 // JudgeFetched checks that a fetched state can be loaded, and has what the leader had applied before the request.
 func (c *Events) JudgeFetched(g *view.Group, applied uint64, r *engine.ProposeResponse) {
-	if r.Err != engine.None || c.TakenNs != 0 { // a node that continues alone may lack some entries
+	if r.Err != engine.None || c.found.Excuses(checker.SnapshotSafety, continuedAlone, c.TakenNs != 0) {
 		return
 	}
 	var err error

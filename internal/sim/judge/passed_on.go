@@ -7,16 +7,21 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
 // oraclePassedOn is the oracle for Node.Execute and Node.ReadIndex. Programs with a state machine of their own call
 // these methods on any node, which passes the request to the leader.
-var oraclePassedOn = checker.Declare(checker.Oracle{
+var oraclePassedOn = runs.Declare(passesRequests, checker.Oracle{
 	Name: "passed-on", About: "a command that any node takes is executed at most once, as its answer says, and a read index covers all that was committed before",
 	Meaning: "A program's command was executed twice, or although it was refused, or a program could read an outdated state.",
-	Unless:  "a node has continued alone after the loss of a majority",
 })
+
+var passesRequests = runs.Subject{Runs: "runs that send commands to any node", In: func(s *schedule.Schedule) bool {
+	return s.Workload.CommandsPerMinute > 0
+}}
 
 // foreignCommand is the first byte of the commands in this file. Logs ignore such commands. The number of the command
 // follows, in 8 bytes.
@@ -43,7 +48,8 @@ func (c *Passed) NewCommand() []byte {
 // Answered is called when a node answers a command or, if the command is nil, a request for a read index. The log was
 // committed up to the given index before the request.
 func (c *Passed) Answered(g *view.Group, node env.NodeID, command []byte, committed uint64, r *engine.ProposeResponse) {
-	if c.TakenNs == 0 {
+	promises := r.Err == engine.None || command != nil && !r.Unknown
+	if promises && !c.found.Excuses(oraclePassedOn, continuedAlone, c.TakenNs != 0) {
 		c.ruleLog(oraclePassedOn, g, node, "a request that was passed on", c.wrongAnswer(command, committed, r))
 	}
 }
@@ -52,7 +58,7 @@ func (c *Passed) Answered(g *view.Group, node env.NodeID, command []byte, commit
 // index, and the log was committed up to the given index before the request.
 func (c *Passed) wrongAnswer(command []byte, committed uint64, r *engine.ProposeResponse) string {
 	if command == nil {
-		if r.Err == engine.None && r.Index < committed {
+		if r.Index < committed {
 			return fmt.Sprintf("the read index is %d, although entry %d was committed before", r.Index, committed)
 		}
 		return ""
@@ -61,7 +67,7 @@ func (c *Passed) wrongAnswer(command []byte, committed uint64, r *engine.Propose
 	switch {
 	case r.Err == engine.None && (r.Index != one.index || r.Index == 0):
 		return fmt.Sprintf("the answer has index %d, but the log has the command at index %d", r.Index, one.index)
-	case r.Err == engine.None || r.Unknown:
+	case r.Err == engine.None:
 		return ""
 	case one.index != 0:
 		return fmt.Sprintf("the command is refused with %v, but it was executed at index %d", r.Err, one.index)

@@ -2,11 +2,11 @@ package judge
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -18,12 +18,28 @@ var oracleFindsLeader = checker.Declare(checker.Oracle{
 	Meaning: "A client asked the wrong nodes again and again, so its requests failed although the partition had a leader.",
 })
 
+var (
+	stillSearching = excuse.Declare(excuse.Excuse{
+		Name: "still-searching", Oracles: []string{oracleFindsLeader}, When: "the client has made only a few attempts since the election",
+		UpTo: 2, Unit: "attempts", Plus: "two for each node",
+	})
+	leaderLeaves = excuse.Declare(excuse.Excuse{
+		Name: "leader-leaves", Oracles: []string{oracleFindsLeader},
+		When: "the leader is being removed from the cluster, so clients may not know it", Until: "another node leads",
+	})
+	formerLeaderClaims = excuse.Declare(excuse.Excuse{
+		Name: "former-leader-claims", Oracles: []string{oracleFindsLeader},
+		When: "the client has asked a former leader that answers as if it still led", Until: "the next operation",
+	})
+)
+
 // Searches is the state of the oracle finds-leader.
 type Searches struct {
 	*Judge
-	askedNs  map[clientAnd[env.NodeID]]sim.Time // when each client has last sent a request to each node
-	searches map[clientAnd[env.GroupID]]search
-	claims   perGroup[claim]
+	askedNs   map[clientAnd[env.NodeID]]sim.Time // when each client has last sent a request to each node
+	searches  map[clientAnd[env.GroupID]]search
+	claims    perGroup[claim]
+	electedNs perGroup[sim.Time]
 }
 
 func newSearches(c *Judge) *Searches {
@@ -34,6 +50,8 @@ func newSearches(c *Judge) *Searches {
 func (c *Searches) Asks(client int, node env.NodeID) {
 	c.askedNs[clientAnd[env.NodeID]{client, node}] = c.Now()
 }
+
+func (c *Searches) elected(g *view.Group) { *c.electedNs.of(g) = c.Now() }
 
 // search is a client's unsuccessful search for the leader of a partition.
 type search struct {
@@ -68,24 +86,33 @@ func (c *Searches) noteClaim(g *view.Group, from *view.Host, code engine.Code) {
 func (c *Searches) judgeSearch(op *checker.Op, g *view.Group) {
 	key, leader := clientAnd[env.GroupID]{op.Client, g.ID}, g.LeaderHost()
 	asked := func(node env.NodeID) bool { return c.askedNs[clientAnd[env.NodeID]{op.Client, node}] >= op.CallNs }
-	if !engine.Code(op.Code).Transient() || leader == nil || !slices.Contains(c.Present(), leader) || leader.Leaving ||
-		asked(leader.ID) || c.claims.of(g).atNs >= op.CallNs && asked(c.claims.of(g).node) {
-		delete(c.searches, key)
+	s, f := c.searches[key], c.found
+	delete(c.searches, key)
+	failed, searched := engine.Code(op.Code).Transient(), op.Attempts > 1 || s.attempts > 0
+	if leader == nil || !failed && !searched || f.Excuses(oracleFindsLeader, leaderLeaves, leader.Absent() || leader.Leaving) {
 		return
 	}
-	s := c.searches[key]
-	switch {
-	case s.term != g.Term || s.endedNs == 0:
-		s = search{term: g.Term, endedNs: op.ReturnNs} // this operation may have begun before the election
-	case op.CallNs >= s.endedNs: // otherwise the client could not have learnt from the one before
+	if asked(leader.ID) {
+		if op.Outcome == checker.OK { // the search is over
+			f.Count(oracleFindsLeader, 1)
+		}
+		return
+	}
+	if claim := c.claims.of(g); !failed || f.Excuses(oracleFindsLeader, formerLeaderClaims, claim.atNs >= op.CallNs && asked(claim.node)) {
+		return
+	}
+	if s.term != g.Term || s.endedNs == 0 {
+		s = search{term: g.Term, endedNs: op.ReturnNs}
+		if op.CallNs > *c.electedNs.of(g) {
+			s.attempts = op.Attempts
+		}
+	} else if op.CallNs >= s.endedNs { // otherwise the client could not have learnt from the one before
 		s.attempts, s.endedNs = s.attempts+op.Attempts, op.ReturnNs
 	}
-	problem := ""
-	if s.attempts > 2*len(c.Hosts)+2 {
-		problem = fmt.Sprintf("group %d: client %d has made %d attempts in vain, the last at node %d, but none at node %d, which leads in term %d",
-			g.ID, op.Client, s.attempts, op.Node, leader.ID, g.Term)
-		s = search{}
+	if f.Allows(oracleFindsLeader, stillSearching, int64(s.attempts), 2*int64(len(c.Hosts))) {
+		c.searches[key] = s
+		return
 	}
-	c.searches[key] = s
-	c.found.Rule(oracleFindsLeader, problem)
+	f.Rule(oracleFindsLeader, fmt.Sprintf("group %d: client %d has made %d attempts in vain, the last at node %d, but none at node %d, which leads in term %d",
+		g.ID, op.Client, s.attempts, op.Node, leader.ID, g.Term))
 }

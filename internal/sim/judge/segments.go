@@ -7,25 +7,36 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
+var segmentsCompacted = excuse.Declare(excuse.Excuse{
+	Name: "segments-compacted", Oracles: []string{OracleLogState},
+	When: "a segment ends early in a run that compacts, which has further reasons for that", Until: excuse.EndOfRun,
+})
+
 // judgeSegments is called at each checkpoint. It checks where the segments of a log end, which the model of the log does
-// not know. A segment ends when the next batch does not fit, or when all records are deleted. Compacted logs have further
-// reasons, and the administrator gives its topics any size of segments, so these are not judged.
+// not know. A segment ends when the next batch does not fit, or when all records are deleted.
 func (c *Logs) judgeSegments(p *view.Process, g *view.Group) {
-	if c.Schedule.Workload.Compacted() || p.Node == nil || p.Host.Damage.Affects(g.ID) || strings.HasPrefix(g.Part.Topic, clients.AdminTopics) {
+	if p.Node == nil {
 		return
 	}
-	if log, ok := p.Node.Log(g.ID); ok {
-		limit := log.Settings().SegmentBytes
-		for _, f := range c.Begun() {
-			if f.Kind == schedule.AlterTopic && f.Bytes > 0 {
-				limit = min(limit, f.Bytes, c.Config(1).Log.SegmentBytes)
-			}
+	f := c.found
+	log, ok := p.Node.Log(g.ID)
+	if !ok || f.Excuses(OracleLogState, segmentsCompacted, c.Schedule.Workload.Compacted()) || f.Excuses(OracleLogState, dataDamaged, p.Host.Damage.Affects(g.ID)) ||
+		f.Excuses(OracleLogState, adminTopic, strings.HasPrefix(g.Part.Topic, clients.AdminTopics)) {
+		return
+	}
+	limit := log.Settings().SegmentBytes
+	for _, f := range c.Begun() {
+		if f.Kind == schedule.AlterTopic && f.Bytes > 0 {
+			limit = min(limit, f.Bytes, c.Config(1).Log.SegmentBytes)
 		}
-		c.ruleLog(OracleLogState, g, p.Host.ID, "its segments", earlyEnd(log.Segments(), limit, c.groups.of(g).trims))
+	}
+	if all := log.Segments(); len(all) > 1 {
+		c.ruleLog(OracleLogState, g, p.Host.ID, "its segments", earlyEnd(all, limit, c.groups.of(g).trims))
 	}
 }
 

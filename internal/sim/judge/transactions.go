@@ -8,14 +8,20 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/judge/logmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
-var oracleTransactionAge = checker.Declare(checker.Oracle{
+var oracleTransactionAge = runs.Declare(runs.Transactions, checker.Oracle{
 	Name: "transaction-age", About: "each replica shows the transaction that holds readers back, with an age that grows as its clock does",
 	Meaning: "A transaction could hang without a metric or an alert that shows it.",
-	Unless:  "a node has continued alone after the loss of a majority",
+})
+
+var ageBeginsAnew = excuse.Declare(excuse.Excuse{
+	Name: "age-begins-anew", Oracles: []string{oracleTransactionAge},
+	When: "the age changes at a restart or a snapshot", Until: "the next entry",
 })
 
 // shownOldest is what a replica has said about its oldest open transaction, after an entry.
@@ -40,10 +46,13 @@ func (c *Logs) judgeOldest(p *view.Process, g *view.Group, log view.Log, want *l
 	}
 	m.oldest[p.Host.ID] = is
 	wrong := ""
-	switch continues := was.log == log && was.index+1 == is.index; { // a restart or a snapshot may lower the age
+	switch continues := was.log == log && was.index+1 == is.index; {
 	case !open || max(t.FirstOffset, want.Start) != want.Stable:
 		wrong = fmt.Sprintf("it shows %+v, but readers stop at offset %d", t, want.Stable)
-	case continues && was.first == is.first && was.began != is.began:
+	case was.log != nil && was.first == is.first && was.began != is.began:
+		if c.found.Excuses(oracleTransactionAge, ageBeginsAnew, !continues) {
+			return
+		}
 		wrong = fmt.Sprintf("the one at offset %d is %v old instead of %v", is.first, age, age+is.began-was.began)
 	}
 	c.ruleLog(oracleTransactionAge, g, p.Host.ID, fmt.Sprintf("the oldest open transaction after entry %d", is.index), wrong)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -13,7 +15,7 @@ import (
 // and again. The simulator ends it.
 const OracleHang = "hang"
 
-var _ = checker.Declare(checker.Oracle{
+var _ = runs.Declare(runs.Unmeasured, checker.Oracle{
 	Name: OracleHang, About: "a run neither stands still nor works without end, and ends within its limit of real time (sweep --seed-timeout)",
 	Meaning: "The nodes worked without end, although the clients did not ask for so much.",
 })
@@ -24,9 +26,13 @@ const (
 	eventsPerSecond        = 50_000 // in each second, for any cluster
 	eventsPerReplicaSecond = 200    // in addition, in each second for each replica
 	eventsPerRequest       = 1_000  // in addition, for each request of a client
-	surplusEvents          = 500_000
 	surplusPerReplica      = 1_000
 )
+
+var burstOfEvents = excuse.Declare(excuse.Excuse{
+	Name: "burst-of-events", Oracles: []string{OracleHang}, When: "the nodes are busier than time and requests explain only for a while",
+	UpTo: 500_000, Unit: "events", Plus: "1000 for each replica",
+})
 
 // Livelock compares the number of events with the progress of the run.
 type Livelock struct {
@@ -43,7 +49,7 @@ func (l *Livelock) inspect(now sim.Time, replicas int64) string {
 	allowed := (now-l.at)/int64(time.Millisecond)*(eventsPerSecond+eventsPerReplicaSecond*replicas)/1000 + (l.Requests-l.inspected)*eventsPerRequest
 	l.at, l.inspected = now, l.Requests
 	l.surplus = max(l.surplus+sim.InspectEvery-allowed, 0)
-	if l.surplus <= surplusEvents+surplusPerReplica*replicas {
+	if l.surplus <= burstOfEvents.Limit(surplusPerReplica*replicas) {
 		return ""
 	}
 	return fmt.Sprintf("the nodes work without end: after %v of virtual time there are %d events too many for the %d requests of the clients",

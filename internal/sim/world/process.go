@@ -18,7 +18,6 @@ import (
 var OracleCrash = checker.Declare(checker.Oracle{
 	Name: "crash", About: "neither the simulator nor a node panics, and no node stops itself or fences a group",
 	Meaning: "A node stopped although nothing was wrong with its machine.",
-	Unless:  "the disk of the node is damaged or has returned an error",
 })
 
 var (

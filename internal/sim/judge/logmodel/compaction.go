@@ -34,13 +34,16 @@ type covered struct{ end, atMs int64 }
 
 func (c *compaction) cancel() { c.plan = plan{} }
 
+// PlannedAt reports whether the entry at the index has planned the present compaction.
+func (p *Partition) PlannedAt(index uint64) bool { return p.plan.index == index }
+
 // WrongPlan says what is wrong if the entry at the index has planned a compaction. The plan must leave alone records
 // that are younger than minLagMs, and remove only tombstones that an earlier compaction has found keepsMs ago. Plans
 // contain the latest possible time, so wrong clocks are no excuse for the removal of tombstones. But while nodes doubt the
 // time, a plan may contain records that are too young without being noticed here.
 func (p *Partition) WrongPlan(index uint64, keepsMs, minLagMs int64) string {
 	c := &p.plan
-	if c.index != index {
+	if !p.PlannedAt(index) {
 		return ""
 	}
 	if largest, untimed := p.Largest(p.start, c.end); minLagMs > 0 && !p.Excuses.Excuses(checker.Compaction, untimedRecords, untimed) &&
