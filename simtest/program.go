@@ -128,7 +128,7 @@ func (p *program) advance(do func()) {
 	}
 	p.clock, p.seen = p.clock+now-p.seen, now
 	if p.w.MachineClocks() {
-		p.clock = sim.Time(p.w.Clock(p.node))
+		p.clock = sim.Time(p.w.MachineTime(p.node))
 	}
 	held := append(p.held, do)
 	p.held = nil

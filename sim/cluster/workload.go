@@ -182,8 +182,10 @@ func (w World) Boot(node env.NodeID) (boot uint64, paused bool) {
 	return h.process.Incarnation, h.Paused()
 }
 
-// Clock returns how much time the monotonic clock of a node's machine has counted since the run began.
-func (w World) Clock(node env.NodeID) time.Duration { return time.Duration(w.c.host(node).Local()) }
+// MachineTime returns how much time the monotonic clock of a node's machine has counted since the run began.
+func (w World) MachineTime(node env.NodeID) time.Duration {
+	return time.Duration(w.c.host(node).Local())
+}
 
 // MachineClocks reports whether the schedule lets programs read that clock: see Schedule.MachineClocks.
 func (w World) MachineClocks() bool { return w.c.Schedule.MachineClocks }
