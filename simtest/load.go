@@ -166,17 +166,23 @@ func (l *load[S, C, R]) readAtLast(node env.NodeID, g env.GroupID) {
 		l.last--
 		return
 	}
-	again := func() { l.w.Kernel().After(50*time.Millisecond, func() { l.readAtLast(node, g) }) }
-	if !l.w.Invoke(node, func(n *engine.Node) {
-		n.ReadIndex(g, time.Second, func(r engine.ProposeResponse) {
-			if r.Err != engine.None {
-				again()
-				return
-			}
+	// Even a healed node may end its process, for example on an old copy of its disk. The read then has no answer.
+	ended := false
+	end := func(ok bool) {
+		switch {
+		case ended:
+		case ok:
 			l.last--
-		})
+		default:
+			l.w.Kernel().After(50*time.Millisecond, func() { l.readAtLast(node, g) })
+		}
+		ended = true
+	}
+	l.w.Kernel().After(2*time.Second, func() { end(false) })
+	if !l.w.Invoke(node, func(n *engine.Node) {
+		n.ReadIndex(g, time.Second, func(r engine.ProposeResponse) { end(r.Err == engine.None) })
 	}) {
-		again()
+		end(false)
 	}
 }
 
