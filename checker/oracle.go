@@ -222,7 +222,6 @@ var oracleTable = [oracleCount]Oracle{
 	oConvergence: {
 		Name: Convergence, About: "at the end all replicas of a partition have the same applied index",
 		Meaning: "After all faults had ended, the cluster did not recover.",
-		Unless:  "the schedule allows any damage, and the disks prove that no correct system could recover",
 	},
 	oConfiguration: {
 		Name: Configuration, About: "every replica is in the configuration that the committed log gives for what it has applied",

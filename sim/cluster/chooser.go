@@ -59,7 +59,7 @@ func (ch *chooser) follow(p *process, e *env.Event) bool {
 // differs is called when a node reports something about replicas that differ.
 func (ch *chooser) differs(p *process, g *view.Group, e *env.Event) {
 	c := ch.c
-	if _, isLog := p.Node.Log(g.ID); e.Text == "" || !isLog && c.OwnMachine {
+	if e.Text == "" || !c.judge.Differences.Judges(p.Process, g) {
 		return
 	}
 	c.judge.Differences.Reported(p.Process, g, e)

@@ -67,8 +67,10 @@ func (c *Cluster) converge() bool {
 // settle waits until the healed nodes have recovered from the faults. If they do not recover in
 // time, that is a violation, unless the disks prove that no correct system could recover.
 func (c *Cluster) settle(who string) bool {
+	begun := c.Now()
 	problem, ok := c.world.Settle(c.unsettled, c.judge.Recovery.SettledBy)
 	if ok {
+		c.judge.Recovery.Settled(begun)
 		return true
 	}
 	if proof := c.judge.Recovery.NotSettled(who, problem, c.operator.pending > 0); proof != "" {
@@ -138,7 +140,7 @@ func (c *Cluster) awaitBalance() bool {
 // the node stops before the repair is done. The restarted node does not remember the damage, and
 // repairs it only after a scrub or a read has found it again.
 func (c *Cluster) awaitRepairs() {
-	for deadline := c.Now() + c.Schedule.HealNs; c.Now() < deadline && c.judge.Recovery.Repairing(); {
+	for deadline := c.Now() + c.judge.Recovery.Patience(); c.Now() < deadline && c.judge.Recovery.Repairing(); {
 		c.k.Run(min(c.Now()+sim.Time(world.LookEvery), deadline))
 	}
 	c.judge.Recovery.JudgeDamage()

@@ -13,8 +13,13 @@ import (
 type nodes struct{ c *Cluster }
 
 func (n nodes) Start(p *world.Process) { n.c.host(p.Machine.ID).start(p) }
-func (n nodes) Stop(p *world.Process)  { n.c.host(p.Machine.ID).process.stop() }
 func (n nodes) Kill(p *world.Process)  { n.c.host(p.Machine.ID).kill() }
+
+func (n nodes) Stop(p *world.Process) {
+	h := n.c.host(p.Machine.ID)
+	n.c.judge.Deadlines.Stops(h.Host)
+	h.process.stop()
+}
 
 // enter makes the cluster the guest of its world.
 func (c *Cluster) enter() {

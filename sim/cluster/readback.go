@@ -42,7 +42,7 @@ func (rd *reader) readBack() {
 		}
 		if err := rd.readAgreed(g, &log); err != nil {
 			rd.readable = false
-			if proof := c.judge.Recovery.LostBatch(g); proof != "" {
+			if proof := c.judge.Recovery.LostBatch(checker.Convergence, g); proof != "" {
 				c.proof = proof
 				continue
 			}
@@ -67,7 +67,7 @@ func (rd *reader) readAgreed(g *view.Group, log *checker.Log) error {
 	}
 	h, texts, compactions := g.Leader.Host, rd.texts(), g.Compactions
 	log.StartOffset = h.Status(g.ID).LogStart
-	deadline := c.Now() + c.Schedule.HealNs
+	deadline := c.Now() + c.judge.Recovery.Patience()
 	// The function `late` reports whether the read must wait for the replica to finish a compaction.
 	// Until then, the log still has records that other replicas have already removed. After the
 	// deadline, the read does not wait any more.
@@ -176,8 +176,7 @@ func errDown(h *view.Host) error { return fmt.Errorf("node %d does not run%s", h
 // given up, nothing is read, and the whole log counts as unread.
 func (rd *reader) readBackUnreplicated(g *view.Group, log checker.Log) {
 	c := rd.c
-	r := g.Members[0]
-	if g.UnreplicatedHost() == nil && (r.Damaged() || r.Host.LostNs() != 0 || r.Host.ForcedOut || r.Host.GivenUp) {
+	if c.judge.Recovery.Unreadable(g) {
 		log.Unread = []checker.OffsetRange{{Base: 0, End: maxBytes}}
 	} else if err := rd.readUnreplicated(g, &log); err != nil {
 		rd.readable = false
@@ -192,7 +191,7 @@ func (rd *reader) readUnreplicated(g *view.Group, log *checker.Log) error {
 	c := rd.c
 	h, texts := g.Members[0].Host, rd.texts()
 	log.StartOffset = h.Status(g.ID).LogStart
-	deadline := c.Now() + c.Schedule.HealNs
+	deadline := c.Now() + c.judge.Recovery.Patience()
 	for next := log.StartOffset; ; {
 		r, err := rd.fetch(h, engine.FetchRequest{Topic: log.Topic, Partition: log.Partition, Offset: next, MaxBytes: readBackBytes, LeaderEpoch: -1})
 		switch {

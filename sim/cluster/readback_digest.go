@@ -9,13 +9,14 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // digestAgain limits how often the digests of a group are computed. They are computed again if a
 // replica has changed meanwhile, for example because damaged data was repaired.
-const digestAgain = 200
+var digestAgain = int(judge.DigestTime.Limit(0))
 
 // digest returns the digests of a group's replicas, if possible all at the same applied index. It
 // omits replicas on broken nodes and replicas that may still be damaged.
@@ -40,7 +41,7 @@ func (rd *reader) digest(g *view.Group) []checker.ReplicaDigest {
 			}
 			d, err := rd.digestReplica(r)
 			if err != nil {
-				if proof := c.judge.Recovery.LostBatch(g); proof != "" {
+				if proof := c.judge.Recovery.LostBatch(checker.ReplicasEqual, g); proof != "" {
 					c.proof = proof
 					continue
 				}
@@ -71,7 +72,7 @@ func (rd *reader) digest(g *view.Group) []checker.ReplicaDigest {
 func (rd *reader) awaitCompactions(g *view.Group) {
 	c := rd.c
 	late := slices.DeleteFunc(slices.Clone(g.Members), func(r *view.Replica) bool { return !c.MustKeepUp(r) || c.judge.Recovery.Hidden(r) })
-	c.world.Until(time.Duration(c.Schedule.HealNs), func() bool {
+	c.world.Until(time.Duration(c.judge.Recovery.Patience()), func() bool {
 		return !slices.ContainsFunc(late, func(r *view.Replica) bool {
 			log := r.Host.Process.LogOf(g)
 			return log != nil && log.Compacting()

@@ -13,9 +13,9 @@ import (
 )
 
 // These are limits in virtual time. A schedule cannot change them.
-const (
-	bootBudget = 30 * time.Second  // for formatting all nodes, and for starting them
-	readBudget = 600 * time.Second // for one read when the logs are read at the end
+var (
+	bootBudget = time.Duration(judge.BootTime.Limit(0))
+	readBudget = time.Duration(judge.ReadTime.Limit(0))
 )
 
 // Run runs a schedule. It returns an error only if the schedule is invalid; problems in the run are

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -36,20 +35,12 @@ func simulatorSource(t *testing.T) map[string]string {
 	return code
 }
 
-// handWritten lists the oracles whose field Unless is not yet made from declared excuses.
-var handWritten = []string{
-	"convergence",
-
-	"background-jobs", "deadlines", "honest-difference", "leases",
-	"readiness", "reserve",
-}
-
 // TestOraclesHaveOnlyDeclaredExcuses checks that no oracle claims an excuse in words only, and that each excuse
 // belongs to oracles that exist and is used by some code.
 func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 	known := map[string]bool{}
 	for _, o := range checker.AllOracles() {
-		if known[o.Name] = true; o.Unless != excuse.Unless(o.Name) && !slices.Contains(handWritten, o.Name) {
+		if known[o.Name] = true; o.Unless != excuse.Unless(o.Name) {
 			t.Errorf("the oracle %s sets Unless by hand; declare its excuses with excuse.Declare", o.Name)
 		}
 	}

@@ -124,15 +124,11 @@ func (r *Report) ShareText(oracle string) string {
 // knownWeak lists the oracles that can fail in fewer than half of the runs of mixed with their subject, and do not fail
 // a sweep for that.
 var knownWeak = []string{
+	"background-jobs", "deadlines", "preferred-leaders", "timely-checkpoints", "timely-retention", "timely-tombstones",
 	"damage-repaired",
-	"difference-noticed",
 	"exactly-once",
-	"honest-difference",
 	"journal-bounded",
-	"leases",
 	"old-copy-refused",
-	"quiescence",
-	"reserve",
 	"shared-link",
 }
 

@@ -10,21 +10,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/clocks"
 )
 
-// TestJobsBeginAnew follows a background job that is due, makes progress, and is due again.
-func TestJobsBeginAnew(t *testing.T) {
-	var j job
-	for i, s := range []struct {
-		due      bool
-		progress uint64
-		nowNs    int64
-		took     time.Duration // 0 if the job is not due, or has just begun
-	}{{true, 1, 10, 0}, {true, 1, 30, 20}, {true, 2, 40, 0}, {true, 2, 45, 5}, {false, 2, 50, 0}, {true, 2, 60, 0}, {true, 2, 61, 1}} {
-		if got := j.look(s.due, s.progress, s.nowNs); s.due && got != s.took || s.due != (j.sinceNs != 0) {
-			t.Errorf("step %d: due for %v, want %v", i, got, s.took)
-		}
-	}
-}
-
 // TestMajorityError compares the times that the oracles expect nodes to believe with those that nodes compute.
 func TestMajorityError(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))

@@ -13,6 +13,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/ship"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
@@ -20,23 +22,53 @@ import (
 
 // OracleDeadlines is the oracle for what the cluster has to do by itself, except for the work on single logs, which
 // background.go judges. A task that is stuck reports nothing, so the missing progress is the violation. The time
-// counts only while no fault is in force.
+// counts only while no fault is in force, which includes the time after the faults.
 const OracleDeadlines = "deadlines"
 
-var _ = checker.Declare(checker.Oracle{
-	Name: OracleDeadlines, About: "moves, drains, deletions, replacements of replicas, returns of leaders, clean stops, and checkpoints that free journal files make progress while nothing is wrong",
-	Meaning: "The cluster has stopped working on something that it has to do by itself.",
-	Unless:  "records are deleted faster than a replica can copy them",
-})
+var (
+	_ = runs.Declare(runs.Subject{Runs: "runs that move replicas, delete topics or lose disks", In: func(s *schedule.Schedule) bool {
+		return s.Engine.Rebalance || s.Workload.AdminRequestsPerMinute > 0 || runs.HasFault(s, schedule.Reassign, schedule.DrainNode,
+			schedule.Decommission, schedule.LoseNode, schedule.GiveUp, schedule.CreateTopic, schedule.LostDisk)
+	}}, checker.Oracle{
+		Name: OracleDeadlines, About: "moves, drains, deletions of topics and replacements of replicas make progress while nothing is wrong",
+		Meaning: "The cluster has stopped working on something that it has to do by itself.",
+	})
+	oracleCatchingUp = runs.Declare(runs.SubjectOf(checker.ReplicasEqual), checker.Oracle{
+		Name: "catching-up", About: "a replica that is behind its leader makes progress while nothing is wrong",
+		Meaning: "A replica gets no entries from its leader, or does not apply them.",
+	})
+	dutyOracles = []string{OracleDeadlines, oracleCatchingUp, oraclePreferred, oracleCheckpoints}
+)
 
-// Deadlines is the state of the oracle OracleDeadlines.
+var (
+	stepTime = excuse.Declare(excuse.Excuse{
+		Name: "step-time", Oracles: dutyOracles, When: "the task has only just made its last step", For: 5 * time.Second,
+		Plus: "three repetitions of a lost request, the timeout of a snapshot, and the time to copy the log or that for which a leader keeps a partition",
+	})
+	clusterDisturbed = excuse.Declare(excuse.Excuse{
+		Name: "cluster-disturbed", Oracles: dutyOracles, When: "a fault is in force, or a node does not work", Until: "all nodes work again",
+	})
+	dutyWithoutLeader = excuse.Declare(excuse.Excuse{
+		Name: "task-without-leader", Oracles: dutyOracles, When: "the task's group or the metadata group has no leader, which `leadership` judges",
+		Until: "they have leaders",
+	})
+	outrunByRetention = excuse.Declare(excuse.Excuse{
+		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
+		When: "the records of a snapshot were deleted while a replica fetched it", Until: "the replica begins again with a newer snapshot",
+	})
+)
+
+// Deadlines is the state of the oracles for duties.
 type Deadlines struct {
 	*Judge
-	duties []duty // what the cluster was working on at the last look; empty while a fault is in force
+	duties []*watchedDuty // what the cluster has worked on since the last fault
+	due    []duty         // reused for the unfinished duties
 	// steadySince is since when no fault is in force and no node joins or leaves; 0 if one does.
 	steadySince sim.Time
 	// outrun has the index of the newest snapshot whose records were deleted while a replica fetched it.
 	outrun perMember[uint64]
+	// strayed says that a partition has been led by another node than its preferred one.
+	strayed bool
 }
 
 // SteadySince returns since when no fault is in force and no node joins or leaves, or 0.
@@ -45,39 +77,99 @@ func (c *Deadlines) SteadySince() sim.Time { return c.steadySince }
 // NodesChanged is called when a node has joined or left the cluster.
 func (c *Deadlines) NodesChanged() { c.steadySince = 0 }
 
-// duty is something that the cluster has to finish by itself.
+// dutyName identifies something that the cluster has to finish by itself.
+type dutyName struct {
+	oracle string
+	what   string      // a format, in which %[1]d is the id of the group, and %[2]v is `of`
+	group  *view.Group // nil if the duty concerns no single group
+	of     any         // a node id or the name of a topic
+}
+
+func (n *dutyName) String() string {
+	var id env.GroupID
+	if n.group != nil {
+		id = n.group.ID
+	}
+	return fmt.Sprintf(n.what, id, n.of)
+}
+
+// duty is such a task while it is not finished.
 type duty struct {
-	what  string
-	state uint64        // changes with each step of the job
-	lasts time.Duration // how long a step may take, in addition to Schedule.HealNs
-	since sim.Time      // when the state has last changed, or when the last fault ended
+	dutyName
+	state uint64 // changes with each step
+}
+
+type watchedDuty struct {
+	dutyName
+	timer timer
 }
 
 // judgeDeadlines compares the unfinished duties with those of the last call. It objects to one that has made
-// no progress for as long as a cluster may take to recover from everything.
+// no progress for longer than a step can take.
 func (c *Deadlines) judgeDeadlines() {
-	if c.disturbed() {
-		c.duties, c.steadySince = c.duties[:0], 0
+	disturbed := c.disturbed()
+	if c.steadySince = cmp.Or(c.steadySince, c.Now()); disturbed {
+		c.steadySince = 0
+	}
+	if disturbed || c.Healed() && !c.WholeCore() {
+		for _, oracle := range dutyOracles {
+			c.found.Excuses(oracle, clusterDisturbed, true)
+		}
+		c.duties = nil
 		return
 	}
-	c.steadySince = cmp.Or(c.steadySince, c.Now())
-	if c.Healed() {
-		return // the whole cluster must recover within HealNs
+	c.listUnfinished()
+	for _, j := range c.due {
+		if !slices.ContainsFunc(c.duties, func(w *watchedDuty) bool { return w.dutyName == j.dutyName }) {
+			c.duties = append(c.duties, &watchedDuty{dutyName: j.dutyName})
+		}
 	}
-	now, before := c.Now(), c.duties
-	c.duties = nil
-	for _, j := range c.unfinished() {
-		j.since = now
-		if i := slices.IndexFunc(before, func(o duty) bool { return o.what == j.what && o.state == j.state }); i >= 0 {
-			j.since = before[i].since
+	for _, w := range c.duties {
+		c.judgeDuty(w)
+	}
+}
+
+func (c *Deadlines) judgeDuty(w *watchedDuty) {
+	task := excuse.Task{NowNs: c.Now()}
+	if i := slices.IndexFunc(c.due, func(j duty) bool { return j.dutyName == w.dutyName }); i >= 0 {
+		if c.excused(&w.dutyName) {
+			w.timer.Reset()
+			return
 		}
-		problem := ""
-		if limit := time.Duration(c.Schedule.HealNs) + j.lasts; now-j.since > sim.Time(limit) {
-			problem = fmt.Sprintf("%s has made no progress for %v, although nothing was wrong", j.what, limit)
-			j.since = now
+		task.Due, task.Progress, task.PlusNs = true, c.due[i].state, int64(c.stepTime(&w.dutyName))
+	}
+	if c.late(&w.timer, w.oracle, stepTime, task) {
+		c.found.Violate(w.oracle, fmt.Sprintf("%v has made no progress for %v, although nothing was wrong", &w.dutyName, w.timer.allowed()))
+	}
+}
+
+// excused reports whether something else than a fault keeps the cluster from a duty.
+func (c *Deadlines) excused(n *dutyName) bool {
+	g := n.group
+	leaderless := g != nil && g.Unreplicated == nil && !c.Working(g) ||
+		c.Schedule.Managed && n.oracle == OracleDeadlines && !c.Working(c.Groups[view.MetadataGroup-1])
+	return c.found.Excuses(n.oracle, dutyWithoutLeader, leaderless) ||
+		c.found.Excuses(n.oracle, anyDamage, c.Schedule.Beyond && c.Damages() > 0 && (n.oracle == OracleDeadlines || c.Healed()))
+}
+
+// stepTime returns the part of the time for a step of a duty that depends on the run.
+func (c *Deadlines) stepTime(n *dutyName) time.Duration {
+	step := 3*c.Jobs.lostEvery() + c.timeLimit("SnapshotTimeout", engine.DefaultConfig().SnapshotTimeout)
+	switch {
+	case n.oracle == oraclePreferred:
+		return step + firstReturns
+	case n.group != nil:
+		return step + c.copyTime(n.group)
+	}
+	return step
+}
+
+// awaited is called if the run would have waited for so long for replicas that are stuck, and for their moves.
+func (c *Deadlines) awaited(wait time.Duration) {
+	for _, w := range c.duties {
+		if (w.oracle == OracleDeadlines || w.oracle == oracleCatchingUp) && w.what != draining {
+			c.Judge.awaited(&w.timer, wait)
 		}
-		c.found.Rule(OracleDeadlines, problem)
-		c.duties = append(c.duties, j)
 	}
 }
 
@@ -87,58 +179,63 @@ func (c *Deadlines) disturbed() bool {
 		slices.ContainsFunc(c.Present(), func(h *view.Host) bool { return !h.Fit() || h.GivenUp })
 }
 
-// unfinished returns what the cluster must be working on now.
-func (c *Deadlines) unfinished() (all []duty) {
+func (c *Deadlines) add(oracle, what string, g *view.Group, of any, state uint64) {
+	c.due = append(c.due, duty{dutyName{oracle, what, g, of}, state})
+}
+
+// listUnfinished lists what the cluster must be working on now.
+func (c *Deadlines) listUnfinished() {
+	c.due = c.due[:0]
 	if c.Schedule.Managed {
-		all = c.unfinishedChanges()
+		c.listChanges()
 	}
 	for _, g := range c.Groups {
-		if g.Deleted || g.Unreplicated != nil || !c.Working(g) {
-			continue // the oracle leadership judges groups without a leader
+		if g.Deleted || g.Unreplicated != nil || g.LeaderHost() == nil {
+			continue
 		}
 		for _, r := range g.Members {
-			m, leader := r.Current(), g.Leader
-			switch {
+			switch m := r.Current(); {
 			case m == nil || r.Host.Absent():
-			case m.Fenced && !c.Schedule.Beyond:
-				all = append(all, duty{what: fmt.Sprintf("the replacement of the replica of group %d on node %d", g.ID, r.Host.ID), state: uint64(r.ID), lasts: c.copyTime(g)})
-			case !m.Fenced && r.AppliedIndex() < leader.AppliedIndex():
-				all = append(all, duty{what: fmt.Sprintf("the replica of group %d on node %d, which is behind its leader,", g.ID, r.Host.ID), state: sim.Mix(m.Applied, *c.outrun.of(m)), lasts: c.copyTime(g)})
+			case m.Fenced:
+				c.add(OracleDeadlines, "the replacement of the replica of group %[1]d on node %[2]v", g, r.Host.ID, uint64(r.ID))
+			case m.Applied < g.Leader.Current().Applied && r.AppliedIndex() < g.Leader.AppliedIndex(): // the first test is cheaper
+				c.add(oracleCatchingUp, "the replica of group %[1]d on node %[2]v, which is behind its leader,", g, r.Host.ID, sim.Mix(m.Applied, *c.outrun.of(m)))
 			}
 		}
 	}
 	for _, h := range c.Present() {
-		cfg := &c.Journals
-		if size := h.Disk().SizeOf(view.JournalDir); size > cfg.RetainBytes+int64(cfg.Spares+spareFiles)*cfg.FileBytes {
-			all = append(all, duty{what: fmt.Sprintf("the release of files of node %d's journal", h.ID)})
+		if c.Jobs.keepsFiles(h) {
+			c.add(oracleCheckpoints, "the release of files of node %[2]v's journal", nil, h.ID, 0)
 		}
 	}
-	return all
 }
 
 // noteOutrun is called when a replica could not fetch a snapshot. If the nodes have deleted records of the snapshot
 // meanwhile, the replica begins again with a newer one. That is progress: it cannot succeed while the load fills the
 // whole retention faster than the replica can copy it.
 func (c *Deadlines) noteOutrun(m *view.Member, e *env.Event) {
+	oracle := OracleDeadlines
+	if slices.Contains(m.Group.Members, m.Replica) {
+		oracle = oracleCatchingUp
+	}
 	if model := c.model(m.Group).Partition; model != nil && strings.Contains(e.Text, ship.ErrGone.Error()) {
-		if offered, known := model.At(e.Index); known && offered.Start < model.Start() {
+		if offered, known := model.At(e.Index); known && c.found.Excuses(oracle, outrunByRetention, offered.Start < model.Start()) {
 			*c.outrun.of(m) = max(*c.outrun.of(m), e.Index)
 		}
 	}
 }
 
-// spareFiles is how many files a journal may have in addition to those that it keeps for slow followers. The
-// node forces checkpoints from four files on.
-const spareFiles = 20
+// draining describes the one duty of OracleDeadlines for which the end of a run does not wait.
+const draining = "the draining of node %[2]v"
 
-// unfinishedChanges returns the changes of the metadata that the nodes have not carried out yet.
-func (c *Deadlines) unfinishedChanges() (all []duty) {
+// listChanges lists the changes of the metadata that the nodes have not carried out yet.
+func (c *Deadlines) listChanges() {
 	s := c.Latest()
 	if s == nil {
-		return nil
+		return
 	}
 	for p := range s.Moving() {
-		if int(p.Group) > len(c.Groups) {
+		if int(p.Group) > len(c.Groups) || c.found.Excuses(OracleDeadlines, tooFewNodes, lacksNodes(s, p)) {
 			continue
 		}
 		g := c.Groups[p.Group-1]
@@ -148,60 +245,33 @@ func (c *Deadlines) unfinishedChanges() (all []duty) {
 				state = sim.Mix(state, m.Applied, *c.outrun.of(m))
 			}
 		}
-		all = append(all, duty{what: "the move of group " + strconv.Itoa(int(p.Group)), state: state, lasts: c.copyTime(g)})
+		c.add(OracleDeadlines, "the move of group %[1]d", g, nil, state)
 	}
-	_, stuck := s.Evacuate(1, metadata.None)
 	for n, load := range s.Nodes() {
-		if n.State == metadata.Draining && load.Held > 0 && len(stuck) == 0 {
-			all = append(all, duty{what: fmt.Sprintf("the draining of node %d", n.ID), state: uint64(load.Held) ^ s.Version()<<16})
+		if n.State != metadata.Draining || load.Held == 0 {
+			continue
+		}
+		if _, stuck := s.Evacuate(1, metadata.None); !c.found.Excuses(OracleDeadlines, tooFewNodes, len(stuck) > 0) {
+			c.add(OracleDeadlines, draining, nil, n.ID, uint64(load.Held)^s.Version()<<16)
 		}
 	}
 	for t := range s.Topics() {
-		if t.Deleting {
-			left := 0
-			for p := range s.Partitions(t) {
-				left += len(p.Holders())
-			}
-			all = append(all, duty{what: "the deletion of topic " + t.Name, state: uint64(left)})
-			continue
-		}
+		left := 0
 		for p := range s.Partitions(t) {
-			if j, away := c.ledElsewhere(p); away {
-				all = append(all, j)
-			}
-			if unreplaced(s, p) != "" {
-				all = append(all, duty{what: fmt.Sprintf("the replacement of group %d's replica on a removed node", p.Group), state: p.WishVersion})
+			switch {
+			case t.Deleting:
+				left += len(p.Holders())
+			case int(p.Group) <= len(c.Groups):
+				c.listReturn(c.Groups[p.Group-1], p)
+				if unreplaced(s, p) != "" {
+					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node", c.Groups[p.Group-1], nil, p.WishVersion)
+				}
 			}
 		}
+		if t.Deleting {
+			c.add(OracleDeadlines, "the deletion of topic %[2]v", nil, t.Name, uint64(left))
+		}
 	}
-	return all
-}
-
-// ledElsewhere returns the return of a partition's leadership to its preferred leader as a duty, if another
-// node leads. After several returns in vain, nodes wait for minutes, so only the first ones are judged.
-func (c *Deadlines) ledElsewhere(p *metadata.Partition) (j duty, away bool) {
-	if int(p.Group) > len(c.Groups) {
-		return j, false
-	}
-	g := c.Groups[p.Group-1]
-	to := c.awaitedLeader(g, p)
-	if to == nil || g.Elections > 3 {
-		return j, false
-	}
-	return duty{what: fmt.Sprintf("the return of group %d to its preferred leader on node %d", g.ID, to.ID), state: g.Term, lasts: 20 * time.Second}, true
-}
-
-// awaitedLeader returns the preferred leader of a partition if it could lead, but another node does. Otherwise, and if
-// p is nil, it returns nil.
-func (c *Deadlines) awaitedLeader(g *view.Group, p *metadata.Partition) *view.Host {
-	if p == nil || p.Unreplicated || p.Moving() || g.IsMetadata {
-		return nil
-	}
-	leader, to := g.LeaderHost(), c.Hosts[p.Wish[0]-1]
-	if leader == nil || leader == to || !slices.Contains(leader.Status(g.ID).ISR, to.ID) || c.Clocks.clockOff(to) || c.Clocks.clockOff(leader) {
-		return nil
-	}
-	return to
 }
 
 // throttledCopies returns how long a node needs to fetch all logs if the schedule limits the speed of that, and otherwise 0.
@@ -238,49 +308,4 @@ func (c *Deadlines) copyTime(g *view.Group) time.Duration {
 		rate = min(rate, cmp.Or(one, rate))
 	}
 	return 4 * time.Duration(bytes/max(rate/1000, 1)) * time.Millisecond
-}
-
-// SoundStopLimit is how long a clean stop may take on a machine with a good disk.
-const SoundStopLimit = 30 * time.Second
-
-// Stopping is called again and again while a process takes long to stop. It reports whether the process may take
-// longer. If it may not, and no fault explains the time, that is a violation.
-func (c *Deadlines) Stopping(h *view.Host, waited time.Duration) bool {
-	switch {
-	case !h.Sound():
-	case waited < SoundStopLimit:
-		return true
-	default:
-		c.found.Rule(OracleDeadlines, fmt.Sprintf("node %d has not stopped within %v, although nothing is wrong with its machine", h.ID, waited))
-	}
-	return false
-}
-
-// returnsWithin is how long a leader may keep a partition that another node should lead. Leaders wait for 5 s at
-// first, and twice as long after each return in vain, six times at most.
-const returnsWithin = sim.Time(6 * time.Minute)
-
-// WatchReturns returns a function that reports whether the wait for the preferred leaders is over, because each
-// partition has had its own, or because one is late. It returns nil if they need not return: that needs a managed
-// cluster, and a majority of right wall clocks, because a node does not get to lead while its clock differs from the others.
-func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
-	right := slices.DeleteFunc(slices.Clone(c.Present()), c.Clocks.clockOff)
-	if !c.Schedule.Managed || 2*len(right) <= len(c.Present()) {
-		return nil
-	}
-	waiting, until := slices.Clone(c.Groups), c.Now()+returnsWithin
-	return func(s *metadata.State) bool {
-		waiting = slices.DeleteFunc(waiting, func(g *view.Group) bool { return c.awaitedLeader(g, s.Partition(g.ID)) == nil })
-		switch {
-		case len(waiting) == 0:
-			c.found.Rule(OracleDeadlines, "")
-		case c.Now() >= until:
-			g := waiting[0]
-			c.found.Rule(OracleDeadlines, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
-				g.ID, c.awaitedLeader(g, s.Partition(g.ID)).ID, time.Duration(returnsWithin)))
-		default:
-			return false
-		}
-		return true
-	}
 }

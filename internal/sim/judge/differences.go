@@ -13,6 +13,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -21,22 +24,38 @@ import (
 // entries whether they do, without the digests of the engine.
 
 var (
-	oracleHonestDifference = checker.Declare(checker.Oracle{
+	oracleHonestDifference = runs.Declare(runs.SubjectOf(checker.ReplicasEqual), checker.Oracle{
 		Name: "honest-difference", About: "no node reports that replicas differ while they have the same committed entries",
 		Meaning: "A node raised a false alarm, which stops a partition.",
-		Unless:  "the state machine is the user's own",
 	})
-	oracleDifferenceNoticed = checker.Declare(checker.Oracle{
+	oracleDifferenceNoticed = runs.Declare(runs.Subject{Runs: "runs in which nodes rely on an old copy", In: func(s *schedule.Schedule) bool {
+		return slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.Unnoticed })
+	}}, checker.Oracle{
 		Name: "difference-noticed", About: "logs with different records stop soon, are not overwritten, and stay stopped until an operator chooses one",
 		Meaning: "Replicas had different records, and served them or lost them without a word.",
 	})
 )
 
-const (
-	// noticedWithin is how long a leader may work beside a follower with other records.
-	noticedWithin = sim.Time(3 * time.Second)
-	// stopSavedWithin is how long a sound machine may take to make a stop durable.
-	stopSavedWithin = sim.Time(2 * time.Second)
+var (
+	ownMachineDiffers = excuse.Declare(excuse.Excuse{
+		Name: "own-machine-differs", Oracles: []string{oracleHonestDifference}, When: "the state machine is the user's own", Until: excuse.EndOfRun,
+	})
+	noticeTime = excuse.Declare(excuse.Excuse{
+		Name: "notice-time", Oracles: []string{oracleDifferenceNoticed},
+		When: "the leader has only just begun to work beside a follower with other records", For: 3 * time.Second,
+	})
+	cannotCompare = excuse.Declare(excuse.Excuse{
+		Name: "cannot-compare", Oracles: []string{oracleDifferenceNoticed},
+		When: "a fault separates or delays the leader and the follower with other records", Until: "the fault ends",
+	})
+	stopUnsaved = excuse.Declare(excuse.Excuse{
+		Name: "stop-unsaved", Oracles: []string{oracleDifferenceNoticed},
+		When: "a replica has only just stopped on a sound machine, so that a restart may undo the stop", For: 2 * time.Second,
+	})
+	batchUncomparable = excuse.Declare(excuse.Excuse{
+		Name: "batch-uncomparable", Oracles: []string{oracleDifferenceNoticed},
+		When: "compaction, retention or damage may have removed the last batch that a replica had before a snapshot", Until: "the snapshot is installed",
+	})
 )
 
 // Differences has the oracles for old copies, and for replicas that differ.
@@ -75,7 +94,7 @@ type branch struct {
 	// content has the log after each applied index. It is nil after a snapshot, whose history is not known.
 	content   map[uint64]logContent
 	conflicts []*branch     // those that had other records at the same index
-	besideNs  sim.Time      // since when it works beside a leader among these; 0 if it does not
+	beside    timer         // times its work beside a leader among these
 	stoppedNs sim.Time      // since when the present process has stopped it on a sound machine; 0 if it has not
 	saved     bool          // the stop must be durable
 	batches   []storedBatch // those that it has appended since its last snapshot
@@ -108,6 +127,12 @@ func (d *differences) forget(b *branch) {
 	}
 }
 
+// Judges reports whether the oracle judges a node's report that the replicas of a group differ.
+func (c *Differences) Judges(p *view.Process, g *view.Group) bool {
+	_, isLog := p.Node.Log(g.ID)
+	return !c.found.Excuses(oracleHonestDifference, ownMachineDiffers, !isLog && c.OwnMachine)
+}
+
 // Reported is called when a node reports that the replicas of a group differ.
 func (c *Differences) Reported(p *view.Process, g *view.Group, e *env.Event) {
 	problem := ""
@@ -115,6 +140,14 @@ func (c *Differences) Reported(p *view.Process, g *view.Group, e *env.Event) {
 		problem = fmt.Sprintf("node %d reports a difference in group %d, although no fault can have caused one: %s", p.Host.ID, g.ID, e.Text)
 	}
 	c.found.Rule(oracleHonestDifference, problem)
+}
+
+// settled is called when the replicas of a group have applied the same entries. Their leader compares them when the
+// log stops growing, so it could have raised a false alarm.
+func (c *Differences) settled(g *view.Group) {
+	if !g.Deleted && c.CountKeepingUp(g) > 1 && !c.OwnMachine {
+		c.found.Count(oracleHonestDifference, 1)
+	}
 }
 
 // Follow gets each event of a group before the other oracles.
@@ -140,8 +173,9 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	case env.EventApply:
 		d.applied(b, e)
 	case env.EventSnapshot:
-		if isLog {
-			c.found.Rule(oracleDifferenceNoticed, c.overwritten(p, g, b, log))
+		if isLog && len(b.batches) > 0 && !c.found.Excuses(oracleDifferenceNoticed, batchUncomparable,
+			len(c.Logs.groups.of(g).compactionEnds) > 0 || p.Host.Damage.Any() || b.batches[len(b.batches)-1].end <= log.StartOffset()) {
+			c.found.Rule(oracleDifferenceNoticed, overwritten(p, g, b, log))
 		}
 		d.forget(b)
 	case env.EventReplica:
@@ -198,15 +232,9 @@ func (b *branch) conflictsWith(h *view.Host) bool {
 }
 
 // overwritten is called when a replica has installed a snapshot. It objects if the files lack the last batch that
-// the replica had, unless retention or compaction explains that.
-func (c *Differences) overwritten(p *view.Process, g *view.Group, b *branch, log view.Log) string {
-	if len(b.batches) == 0 || len(c.Logs.groups.of(g).compactionEnds) > 0 || p.Host.Damage.Any() {
-		return ""
-	}
+// the replica had.
+func overwritten(p *view.Process, g *view.Group, b *branch, log view.Log) string {
 	last, segments := b.batches[len(b.batches)-1], log.Segments()
-	if last.end <= log.StartOffset() {
-		return ""
-	}
 	for _, s := range segments {
 		if last.end <= s.Base || last.end > s.End {
 			continue
@@ -229,26 +257,25 @@ func (c *Differences) judgeDifferences(g *view.Group) {
 	}
 	now, leader := c.Now(), g.LeaderHost()
 	for _, b := range d.branches {
-		h, problem := b.host, ""
+		h := b.host
 		state := h.Status(g.ID).State
 		switch works := h.Awake() && h.Sound(); {
 		case !works || state != engine.StateDiffers:
 			b.stoppedNs = 0
 		case b.stoppedNs == 0:
 			b.stoppedNs = now
-		case now-b.stoppedNs > stopSavedWithin:
+		case !b.saved && !c.found.Allows(oracleDifferenceNoticed, stopUnsaved, now-b.stoppedNs, 0):
 			b.saved = true
 		}
+		due := state == engine.StateServing && b.conflictsWith(leader)
 		switch {
-		case state != engine.StateServing || !b.conflictsWith(leader) || !c.Working(g) || !h.Fit() || !c.Connected(h, leader) || c.degraded(g):
-			b.besideNs = 0
-		case b.besideNs == 0:
-			b.besideNs = now
-		case now-b.besideNs > noticedWithin:
-			problem = fmt.Sprintf("group %d has served for %v, although node %d has other records than its leader, node %d", g.ID, time.Duration(noticedWithin), h.ID, leader.ID)
+		case due && c.found.Excuses(oracleDifferenceNoticed, cannotCompare, !c.Working(g) || !h.Fit() || !c.Connected(h, leader) || c.degraded(g)):
+			b.beside.Reset()
+		case c.late(&b.beside, oracleDifferenceNoticed, noticeTime, excuse.Task{NowNs: now, Due: due}):
+			c.found.Violate(oracleDifferenceNoticed, fmt.Sprintf("group %d has served for %v, although node %d has other records than its leader, node %d",
+				g.ID, noticeTime.For, h.ID, leader.ID))
 			d.forget(b)
 		}
-		c.found.Rule(oracleDifferenceNoticed, problem)
 	}
 }
 

@@ -7,7 +7,7 @@
 //
 //	judge.go          all oracles of a run: who gets which event, and the periodic checks
 //	excuses_shared.go the excuses that oracles of several files have
-//	tables.go         the state of oracles about groups, processes and replicas
+//	tables.go         the state of oracles about groups, processes and replicas; timer.go has their time limits
 //
 //	nodes.go          what single nodes report and store; also crash.go, events.go, alarm.go and state.go
 //	leaders.go        elections and leases; outages.go measures elections and failovers
@@ -26,8 +26,8 @@
 //	history.go        what is judged at the end of a run; tombstones.go has how long these must stay
 //	coordinators.go   tells the model of consumer groups what happens
 //
-//	background.go     retention, compaction and checkpoints that are late
-//	deadlines.go      other work of the cluster that is stuck; reserve.go has that on full disks
+//	background*.go    retention and compaction that are late; also checkpoints.go
+//	deadlines.go      other work of the cluster that is stuck; also preferred.go, stops.go and, on full disks, reserve.go
 //	placement.go      where partitions are; topics.go has which topics exist
 //	recovery*.go      whether the cluster recovers; lost.go has proofs that it cannot
 //	leftovers*.go     work that idle nodes still have in progress; unused.go has files that nobody needs

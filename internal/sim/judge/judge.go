@@ -114,10 +114,12 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 		c.Logs.judgeSegments(p, c.Groups[e.Group-1])
 	case env.EventRetention:
 		c.Retention.expires(p, c.Groups[e.Group-1], e)
+		c.Jobs.noteDone(p, c.Groups[e.Group-1], retentionJob)
 	case env.EventTrim:
 		c.Logs.trimmed(c.Groups[e.Group-1], e)
 	case env.EventCompacted:
 		c.Logs.compacted(p, c.Groups[e.Group-1], e)
+		c.Jobs.noteDone(p, c.Groups[e.Group-1], compactionJob)
 	case env.EventProduceAcked:
 		c.Logs.judgeAcked(c.Groups[e.Group-1], e)
 	case env.EventSnapshotStaged:

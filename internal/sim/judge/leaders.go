@@ -8,6 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -30,30 +33,52 @@ var _ = checker.Declare(checker.Oracle{
 	Meaning: "A group had no leader although it could have elected one.",
 })
 
+var (
+	electionsTake = excuse.Declare(excuse.Excuse{
+		Name: "election-time", Oracles: []string{OracleLeadership}, When: "an election has only just become possible",
+		Plus: "the time to notice that the leader is gone, five elections, the timeouts that faults have doubled, and the time in which nodes get missing replicas",
+	})
+	noElectorate = excuse.Declare(excuse.Excuse{
+		Name: "no-electorate", Oracles: []string{OracleLeadership},
+		When: "no majority of the voters works, is undamaged, is connected and knows of the group", Until: "there is such a majority",
+	})
+	firstCommit = excuse.Declare(excuse.Excuse{
+		Name: "first-commit", Oracles: []string{OracleLeadership}, When: "a leader was elected, but a majority may need a snapshot first",
+		Until: "it commits an entry or is deposed",
+	})
+)
+
 // judgeLeadership reports a violation if a group has had no working leader for longer than
 // leadershipBudget, although an election was possible during that whole time.
 func (c *Leaders) judgeLeadership(g *view.Group) {
 	if g.Unreplicated != nil || g.Deleted {
 		return
 	}
-	c.found.Count(OracleLeadership, 1)
 	o := c.Outages.of(g)
-	since := o.election.since
-	if o.leading || !o.election.on || since < 0 {
-		if o.budget, o.hindered = 0, 0; !o.leading {
-			o.hindered = c.electionsTried(g)
-		}
+	task, since := excuse.Task{NowNs: c.Now()}, o.election.since
+	switch {
+	case o.leading:
+		o.budget, o.hindered = 0, 0
+		c.late(&o.timer, OracleLeadership, electionsTake, task)
 		return
-	}
-	if !c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.unheardOf), nil) {
+	case c.found.Excuses(OracleLeadership, noElectorate, !o.election.on || since < 0):
+		o.budget, o.hindered = 0, c.electionsTried(g)
+		o.timer.Reset()
+		return
+	case c.found.Excuses(OracleLeadership, noElectorate, !c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.unheardOf), nil)):
 		o.unknown = c.Now()
+		o.timer.Reset()
 	}
 	since = max(since, o.unknown)
 	o.budget = max(o.budget, c.leadershipBudget(g))
-	if since == o.reported || c.Now()-since < sim.Time(o.budget) || c.elects(g) {
+	task.Due, task.Progress, task.PlusNs = true, uint64(since), int64(o.budget)
+	if began := task; since != o.timed { // the time has begun between two looks
+		o.timed, began.NowNs = since, since
+		c.late(&o.timer, OracleLeadership, electionsTake, began)
+	}
+	if c.found.Excuses(OracleLeadership, firstCommit, c.elects(g)) || !c.late(&o.timer, OracleLeadership, electionsTake, task) {
 		return
 	}
-	o.reported = since
 	c.found.Violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
 		g.ID, o.budget.Round(time.Millisecond)))
 }
@@ -167,16 +192,22 @@ func (c *Leaders) electionTime(g *view.Group) time.Duration {
 // clock of a member has recently violated that, the oracle does not judge the group.
 const OracleLeases = "leases"
 
-var _ = checker.Declare(checker.Oracle{
+var _ = runs.Declare(runs.Subject{Runs: "runs with leases", In: func(s *schedule.Schedule) bool { return s.Engine.LeaseNs > 0 }}, checker.Oracle{
 	Name: OracleLeases, About: "from the election of a leader on, no earlier leader of the group holds a lease",
 	Meaning: "A leader was elected while an older one could still answer reads alone.",
-	Unless:  "the clock of a member has stood still or has drifted further than leases allow",
 })
 
-// leaseMemory is how long the earlier error of a clock can still affect leases after the clock has
-// become exact again. This time is longer than any promise of a voter, even if the voter's clock is
-// slow.
-const leaseMemory = sim.Time(time.Second)
+// The earlier error of a clock can still affect leases after the clock has become exact again. The time is longer than
+// any promise of a voter, even if the voter's clock is slow.
+var clockUnfit = excuse.Declare(excuse.Excuse{
+	Name: "clock-unfit-for-leases", Oracles: []string{OracleLeases},
+	When: "the clock of a member has stood still or has drifted further than leases allow", Until: "it has been exact for a second",
+})
+
+var leaseGivenUp = excuse.Declare(excuse.Excuse{
+	Name: "lease-given-up", Oracles: []string{OracleLeases}, When: "an operator has let the cluster continue without the old leader's node",
+	Until: "its process ends",
+})
 
 // JudgeLeases is called when a replica has won an election. It checks that no leader of an earlier
 // term holds a lease.
@@ -184,10 +215,12 @@ func (c *Leaders) JudgeLeases(g *view.Group, winner *view.Member) {
 	if c.Schedule.Engine.LeaseNs == 0 || !c.clocksFitLeases(g) {
 		return
 	}
-	c.found.Count(OracleLeases, 1)
+	if old := g.Leader; old != nil && old.Host != winner.Host && old.Host.Serves() { // only a former leader can have a lease
+		c.found.Count(OracleLeases, 1)
+	}
 	for _, h := range c.Hosts {
 		p := h.Process
-		if h == winner.Host || h.GivenUp || !h.Serves() {
+		if h == winner.Host || !h.Serves() || c.found.Excuses(OracleLeases, leaseGivenUp, h.GivenUp) {
 			continue
 		}
 		if r := p.Node.Replica(g.ID); r != nil && r.Term() < winner.Term && r.Leased() {
@@ -200,12 +233,8 @@ func (c *Leaders) JudgeLeases(g *view.Group, winner *view.Member) {
 // judgeLeaseRead is called when a leader answers a read from its lease.
 func (c *Leaders) judgeLeaseRead(m *view.Member, e *env.Event) {
 	g := m.Group
-	if m.Host.GivenUp || !c.clocksFitLeases(g) {
-		return
-	}
-	c.found.Count(OracleLeases, 1)
-	if e.Term < g.Elected {
-		c.found.Violate(OracleLeases, fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although a leader of term %d was elected",
+	if e.Term < g.Elected && !c.found.Excuses(OracleLeases, leaseGivenUp, m.Host.GivenUp) && c.clocksFitLeases(g) {
+		c.found.Rule(OracleLeases, fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although a leader of term %d was elected",
 			g.ID, m.Host.ID, e.Term, g.Elected))
 	}
 }
@@ -213,6 +242,6 @@ func (c *Leaders) judgeLeaseRead(m *view.Member, e *env.Event) {
 // clocksFitLeases reports whether the clocks of the group's members have recently been as exact as
 // leases require.
 func (c *Leaders) clocksFitLeases(g *view.Group) bool {
-	now := c.Now()
-	return !slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return !r.Host.Clock().Exact(now, leaseMemory) })
+	unfit := func(r *view.Replica) bool { return !r.Host.Clock().Exact(c.Now(), sim.Time(time.Second)) }
+	return !c.found.Excuses(OracleLeases, clockUnfit, slices.ContainsFunc(g.Members, unfit))
 }

@@ -40,8 +40,9 @@ type outage struct {
 	slowed   uint64        // how often the replicas may have doubled their timeouts before the last leader was elected
 	ended    sim.Time      // when the last leader began to work
 	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
-	reported sim.Time      // start of the last outage that was reported as too long; prevents a second report
+	timed    sim.Time      // start of the last outage that the timer has got
 	budget   time.Duration // how long the present outage may last; see leadershipBudget
+	timer    timer
 	election stopwatch
 	failover stopwatch // time from the loss of a leader until clients are served again
 }

@@ -9,11 +9,13 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // oraclePlacement is the oracle for the nodes on which partitions are.
-var oraclePlacement = checker.Declare(checker.Oracle{
+var oraclePlacement = runs.Declare(runs.Managed, checker.Oracle{
 	Name: "even-placement", About: "the replicas of a new partition are in as many racks as possible, and those of a new topic and its preferred leaders are spread evenly over the nodes that respond; a cluster that rebalances itself becomes even, and then moves nothing more",
 	Meaning: "Some nodes have more replicas of a new topic than others, a partition has several replicas in one rack or on one node without need, or rebalancing does not end or left the cluster uneven.",
 })
@@ -21,16 +23,26 @@ var oraclePlacement = checker.Declare(checker.Oracle{
 // Placement has the oracles for topics, and for the nodes on which their partitions are.
 type Placement struct{ *Judge }
 
-// steadyFor is how long all nodes must have worked until a new topic must be spread evenly. After a shorter time,
-// the controller may still avoid a node that was silent.
-const steadyFor = sim.Time(20 * time.Second)
+var (
+	// The controller may still avoid a node that was silent.
+	recentlySilent = excuse.Declare(excuse.Excuse{
+		Name: "recently-silent", Oracles: []string{oraclePlacement},
+		When: "a fault was in force, or a node joined or left, before a topic was created", For: 20 * time.Second,
+	})
+	nodeLeaves = excuse.Declare(excuse.Excuse{
+		Name: "node-leaves", Oracles: []string{oraclePlacement, oracleFactor},
+		When: "a node began to leave the cluster while a topic was created", Until: "the next topic is created",
+	})
+)
 
 // JudgePlacement checks where the partitions of a new topic are. It must be called before any of them moves.
 func (c *Placement) JudgePlacement(s *metadata.State, t *metadata.Topic) {
-	if t == nil || t.Deleting || t.Unreplicated || c.Deadlines.steadySince == 0 || c.Now()-c.Deadlines.steadySince < steadyFor {
+	if t == nil || t.Deleting || t.Unreplicated {
 		return
 	}
-	c.JudgeSpread(s, t)
+	if !c.found.Allows(oraclePlacement, recentlySilent, c.Now()-cmp.Or(c.Deadlines.steadySince, c.Now()), 0) {
+		c.JudgeSpread(s, t)
+	}
 }
 
 // calmFor is how long a balanced cluster must leave its partitions where they are. The controller plans moves every
@@ -73,7 +85,7 @@ func (c *Placement) JudgeSpread(s *metadata.State, t *metadata.Topic) {
 	for p := range s.Partitions(t) {
 		var nodes []env.NodeID
 		for _, o := range p.Genesis {
-			if n, _ := s.Node(o.Node); n.State != metadata.Active {
+			if n, _ := s.Node(o.Node); c.found.Excuses(oraclePlacement, nodeLeaves, n.State != metadata.Active) {
 				return // the node was active a moment ago
 			}
 			nodes = append(nodes, o.Node)
@@ -83,6 +95,8 @@ func (c *Placement) JudgeSpread(s *metadata.State, t *metadata.Topic) {
 	problem := at.uneven()
 	if problem != "" {
 		problem = fmt.Sprintf("topic %s with %d partitions: %s", t.Name, t.Partitions(), problem)
+	} else if t.Partitions() == 1 && t.Factor >= len(at.nodes) {
+		return // the controller had no choice
 	}
 	c.found.Rule(oraclePlacement, problem)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -17,17 +19,32 @@ import (
 // quiescent again after the faults. Otherwise idle groups would cost as much as busy ones.
 const OracleQuiescence = "quiescence"
 
-var _ = checker.Declare(checker.Oracle{
+var _ = runs.Declare(runs.Quiescing, checker.Oracle{
 	Name: OracleQuiescence, About: "no follower stays quiescent without its leader or behind it, and no leader while a member that it can reach lacks entries",
 	Meaning: "A replica stayed quiescent although it had to follow a new leader, or to get or send entries.",
 })
 
+var (
+	wakeTime = excuse.Declare(excuse.Excuse{
+		Name: "wake-time", Oracles: []string{OracleQuiescence}, When: "the replica has only just got a reason to wake",
+		Plus: "twice the time in which a node notices that another one is gone",
+	})
+	cannotWake = excuse.Declare(excuse.Excuse{
+		Name: "cannot-wake", Oracles: []string{OracleQuiescence},
+		When: "the node or disk of the replica that has to wake does not work, or faults delay the group of a quiescent leader", Until: "the fault ends",
+	})
+	// A group that woke several times without need may take up to 16 times IdleNs to become quiescent.
+	slowToRest = excuse.Declare(excuse.Excuse{
+		Name: "slow-to-rest", Oracles: []string{checker.Convergence},
+		When: "groups must be idle for more than 300 ms to become quiescent, which the end of a run then does not wait for", Until: excuse.EndOfRun,
+	})
+)
+
 // Quiescence is the state of the oracle OracleQuiescence.
 type Quiescence struct {
 	*Judge
-	// neglectedAt is 0 unless a replica or its leader is quiescent and has to wake. In this state, it is the time at
-	// which the state began. If the state was reported as a violation, it is the time of the last report.
-	neglectedAt perMember[sim.Time]
+	// neglect times the state in which a replica or its leader is quiescent and has to wake.
+	neglect perMember[timer]
 	// restedNs is the last time when all replicas of a group had been quiescent for settledAfter, or 0.
 	restedNs perGroup[sim.Time]
 }
@@ -38,37 +55,31 @@ func (c *Quiescence) judgeQuiescence(g *view.Group) {
 	if c.Schedule.Engine.IdleNs == 0 || g.Unreplicated != nil || g.Deleted {
 		return
 	}
-	for _, list := range [...][]*view.Replica{g.Members, g.Others} {
-		for _, r := range list {
-			if m := r.Current(); m != nil {
-				c.judgeNeglect(g, m)
-			}
-		}
-	}
+	eachMember(g, c.judgeNeglect)
 }
 
-func (c *Quiescence) judgeNeglect(g *view.Group, m *view.Member) {
-	problem := ""
+func (c *Quiescence) judgeNeglect(m *view.Member) {
+	g, t, problem, hindered := m.Group, c.neglect.of(m), "", !m.Host.Fit()
 	switch {
-	case m.Role != env.Follower || !m.Host.Fit():
+	case m.Role != env.Follower:
 	case m.Quiet && !c.followsToTheEnd(g, m):
 		problem = "has been quiescent for %v without a leader that its node can reach and that has the same log"
-	case !m.Quiet && c.forgotten(g, m):
-		problem = "has lacked entries for %v, while its leader is quiescent"
+	case !m.Quiet && !hindered:
+		if leader := c.forgetful(g, m); leader != nil {
+			problem, hindered = "has lacked entries for %v, while its leader is quiescent", !leader.Fit() || c.degraded(g)
+		}
 	}
-	now := c.Now()
-	if problem == "" {
-		*c.neglectedAt.of(m) = 0
+	if hindered {
+		c.found.Excuses(OracleQuiescence, cannotWake, problem != "")
+		t.Reset()
 		return
 	}
-	if *c.neglectedAt.of(m) == 0 {
-		*c.neglectedAt.of(m) = now
+	task := excuse.Task{NowNs: c.Now(), Due: problem != ""}
+	if task.Due {
+		task.PlusNs = 2 * c.unheardNs() // the clocks of nodes may run at half speed
 	}
-	c.found.Count(OracleQuiescence, 1)
-	// The clocks of nodes may run at half speed.
-	if limit := 2 * c.unheardNs(); now-*c.neglectedAt.of(m) > limit {
-		*c.neglectedAt.of(m) = now
-		c.found.Violate(OracleQuiescence, fmt.Sprintf("group %d on node %d "+problem, g.ID, m.Host.ID, time.Duration(limit)))
+	if c.late(t, OracleQuiescence, wakeTime, task) {
+		c.found.Violate(OracleQuiescence, fmt.Sprintf("group %d on node %d "+problem, g.ID, m.Host.ID, t.allowed()))
 	}
 }
 
@@ -82,17 +93,19 @@ func (c *Quiescence) followsToTheEnd(g *view.Group, follower *view.Member) bool 
 	})
 }
 
-// forgotten reports whether a member lacks entries of a quiescent leader that is connected with it.
-func (c *Quiescence) forgotten(g *view.Group, follower *view.Member) bool {
-	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
+// forgetful returns the host of a quiescent leader that is connected with a member that lacks its entries, or nil.
+func (c *Quiescence) forgetful(g *view.Group, follower *view.Member) *view.Host {
+	for _, r := range g.Members {
 		m := r.Current()
 		if m == nil || m.Role != env.Leader || !m.Quiet || m.Term < follower.Term || m.Truth.End <= follower.Truth.End ||
-			!r.Host.Fit() || !c.Connected(r.Host, follower.Host) || c.degraded(g) {
-			return false
+			!r.Host.Awake() || !c.Connected(r.Host, follower.Host) {
+			continue
 		}
-		one, member := r.Host.Process.Node.Replica(g.ID).Membership().OnNode(follower.Host.ID)
-		return member && one.ID == follower.ID
-	})
+		if one, member := r.Host.Process.Node.Replica(g.ID).Membership().OnNode(follower.Host.ID); member && one.ID == follower.ID {
+			return r.Host
+		}
+	}
+	return nil
 }
 
 // settledAfter is how long all replicas must be quiescent before the group counts as quiescent. During
@@ -100,25 +113,21 @@ func (c *Quiescence) forgotten(g *view.Group, follower *view.Member) bool {
 // are quiescent.
 const settledAfter = sim.Time(500 * time.Millisecond)
 
-// longestIdle is the largest Engine.IdleNs for which the simulator checks that unused groups become
-// quiescent. A group that woke several times without need may take up to 16 times IdleNs to become
-// quiescent. With a larger IdleNs, runs would take too long.
-const longestIdle = int64(300 * time.Millisecond)
-
 // restless returns a message about a group that has not become quiescent since all nodes were
 // healed. It returns "" if there is none. It ignores groups that the cluster itself uses all the
 // time. These include a group that has lost too many machines for its min ISR, because its leader repeats the
 // commands of retention and compaction in vain.
 func (c *Quiescence) restless() string {
-	if idle := c.Schedule.Engine.IdleNs; idle == 0 || idle > longestIdle || !c.WholeCore() {
+	if idle := c.Schedule.Engine.IdleNs; idle == 0 || !c.WholeCore() || c.found.Excuses(checker.Convergence, slowToRest, idle > int64(300*time.Millisecond)) {
 		return ""
 	}
 	for _, g := range c.Groups {
 		if g.QuietNs > 0 && c.Now()-g.QuietNs >= settledAfter {
 			*c.restedNs.of(g) = c.Now()
 		}
-		used := g.IsMetadata || g.Coordinates || g.Part.MinISR > g.Present()
-		if !g.Deleted && g.Unreplicated == nil && !used && *c.restedNs.of(g) < c.WholeNs() && !c.movesInVain(g) {
+		used := g.IsMetadata || g.Coordinates
+		if !g.Deleted && g.Unreplicated == nil && !used && *c.restedNs.of(g) < c.WholeNs() &&
+			!c.found.Excuses(checker.Convergence, tooFewNodes, g.Part.MinISR > g.Present() || c.movesInVain(g)) {
 			return fmt.Sprintf("group %d does not become quiescent, although nobody uses it", g.ID)
 		}
 	}

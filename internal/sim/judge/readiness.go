@@ -8,17 +8,30 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // oracleReadiness is the oracle for engine.Node.CatchingUp. The oracle convergence demands that every node is
 // ready in the end.
-var oracleReadiness = checker.Declare(checker.Oracle{
+var oracleReadiness = runs.Declare(runs.SubjectOf(checker.RecoveredState), checker.Oracle{
 	Name: "readiness", About: "a node that has started is ready only when its replicas have caught up and vote, and then stays ready",
 	Meaning: "A rolling restart would go on too early, or the loss of one node would take clients away from the others.",
-	Unless:  "the group of the replica has lacked a working leader or was disturbed since the start",
 })
+
+var (
+	cannotCatchUp = excuse.Declare(excuse.Excuse{
+		Name: "cannot-catch-up", Oracles: []string{oracleReadiness},
+		When:  "the group of the replica has lacked a working leader or was disturbed since the node's start, or the replica is fenced",
+		Until: "the node starts again",
+	})
+	voteNotAwaited = excuse.Declare(excuse.Excuse{
+		Name: "vote-not-awaited", Oracles: []string{oracleReadiness},
+		When: "a replica has caught up, but has no vote 20 s after its node began to serve", Until: "the node starts again",
+	})
+)
 
 // Readiness is the state of the oracle readiness.
 type Readiness struct {
@@ -39,14 +52,11 @@ type owed struct {
 	index uint64
 }
 
-// votesWithin is how soon a node must not give up waiting for the vote of a replica that has caught up.
-const votesWithin = sim.Time(20 * time.Second)
-
 // Begins is called when a process begins. It notes what the process must have before it is ready.
 func (c *Readiness) Begins(p *view.Process) {
 	r := c.processes.of(p)
 	for _, g := range c.Groups {
-		if placedOn(g, p.Host) && c.Working(g) {
+		if placedOn(g, p.Host) && !c.found.Excuses(oracleReadiness, cannotCatchUp, !c.Working(g)) {
 			r.owed = append(r.owed, owed{g, g.Leader.Current().Commit})
 		}
 	}
@@ -76,7 +86,9 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 	if r.since == 0 {
 		r.since = c.Now()
 	}
-	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return !c.canCatchUp(h, o.group) })
+	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool {
+		return !placedOn(o.group, h) || c.found.Excuses(oracleReadiness, cannotCatchUp, !c.canCatchUp(h, o.group))
+	})
 	if why != "" { // a replica that has caught up may be damaged or replaced afterwards
 		before := len(r.owed)
 		if r.owed = slices.DeleteFunc(r.owed, func(o owed) bool { return c.lags(h, o) == "" }); len(r.owed) < before {
@@ -85,7 +97,8 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 	}
 	if r.ready = why == ""; r.ready {
 		for _, o := range r.owed {
-			if lost := h.Status(o.group.ID).Fenced; lost == "" || strings.Contains(lost, journal.ErrBlank.Error()) {
+			lost := h.Status(o.group.ID).Fenced
+			if !c.found.Excuses(oracleReadiness, cannotCatchUp, lost != "" && !strings.Contains(lost, journal.ErrBlank.Error())) {
 				c.found.Rule(oracleReadiness, c.lags(h, o))
 			}
 		}
@@ -93,18 +106,18 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 	}
 }
 
-// canCatchUp reports whether a host should have a replica of a partition, and nothing keeps it from catching up.
+// canCatchUp reports whether nothing keeps the replica of a partition on a host from catching up.
 func (c *Readiness) canCatchUp(h *view.Host, g *view.Group) bool {
-	return placedOn(g, h) && c.Working(g) && !c.degraded(g) && h.Fit() && !h.Degraded() && c.Connected(h, g.Leader.Host)
+	return c.Working(g) && !c.degraded(g) && h.Fit() && !h.Degraded() && c.Connected(h, g.Leader.Host)
 }
 
 // lags returns what the replica on a ready node lacks, or "".
 func (c *Readiness) lags(h *view.Host, o owed) string {
-	s, soon := h.Status(o.group.ID), c.Now()-c.processes.of(h.Process).since < votesWithin
+	s, serves := h.Status(o.group.ID), time.Duration(c.Now()-c.processes.of(h.Process).since)
 	if s.Applied < o.index {
 		return fmt.Sprintf("node %d is ready, but its replica of group %d has applied entry %d, and entry %d was committed at its start", h.ID, o.group.ID, s.Applied, o.index)
 	}
-	if s.Learner && soon {
+	if s.Learner && !c.found.Excuses(oracleReadiness, voteNotAwaited, serves >= 20*time.Second) {
 		return fmt.Sprintf("node %d is ready, but its replica of group %d has no vote yet", h.ID, o.group.ID)
 	}
 	return ""
@@ -113,7 +126,7 @@ func (c *Readiness) lags(h *view.Host, o owed) string {
 // unready returns for what a node still waits although all nodes were healed, or "".
 func (c *Readiness) unready() string {
 	for _, h := range c.Core() {
-		if why := h.Process.Node.CatchingUp(); why != "" && c.WholeCore() {
+		if why := h.Process.Node.CatchingUp(); why != "" {
 			return fmt.Sprintf("node %d is not ready: %s", h.ID, why)
 		}
 	}

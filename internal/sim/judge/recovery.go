@@ -29,7 +29,8 @@ func (c *Recovery) Down() string {
 // Unsettled returns the first reason why the healed nodes have not recovered from the faults, such
 // as a group without a leader. It returns "" if they have recovered.
 func (c *Recovery) Unsettled() string {
-	if c.Schedule.Managed {
+	whole := !c.found.Excuses(checker.Convergence, onlyQuorum, !c.WholeCore())
+	if c.Schedule.Managed && whole {
 		if problem := c.unsettledState(); problem != "" {
 			return problem
 		}
@@ -47,6 +48,9 @@ func (c *Recovery) Unsettled() string {
 		if problem := unsettled(g); problem != "" {
 			return fmt.Sprintf("group %d: %s", g.ID, problem)
 		}
+	}
+	if !whole {
+		return ""
 	}
 	return c.Readiness.unready()
 }
@@ -71,23 +75,39 @@ func (c *Recovery) Unfinished() string {
 func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
-		deadline += c.Deadlines.throttledCopies()
+		deadline = begun + recoveryTime.Limit(deadline-begun+c.Deadlines.throttledCopies())
 	}
 	return deadline
 }
+
+// Settled is called when the healed nodes have recovered. The wait for that has begun at the given time. It would have
+// gone on if one of the tasks that it waits for had been stuck, so the open checks of these tasks count.
+func (c *Recovery) Settled(begun sim.Time) {
+	c.found.Count(checker.Convergence, 1)
+	wait := time.Duration(c.RecoveredBy(begun) - c.Now())
+	c.Deadlines.awaited(wait)
+	for _, g := range c.Groups {
+		c.Differences.settled(g)
+		c.awaited(&c.Outages.of(g).timer, wait)
+		eachMember(g, func(m *view.Member) { c.awaited(c.Quiescence.neglect.of(m), wait) })
+	}
+}
+
+// Patience returns how long the run waits for a repair, a compaction or a leader after the cluster has recovered.
+func (c *Recovery) Patience() sim.Time { return recoveryTime.Limit(c.Schedule.HealNs) }
 
 // RecoveredBy returns when the cluster must have recovered from faults that ended at the given time. If it
 // rebalances itself, each new plan has the whole time, but there may be only a few.
 func (c *Recovery) RecoveredBy(begun sim.Time) sim.Time {
 	const plans = 10
+	limit := c.Schedule.HealNs
 	switch {
 	case c.Schedule.Engine.Rebalance:
-		return min(max(begun, c.MovedNs)+c.Schedule.HealNs, begun+plans*c.Schedule.HealNs)
+		limit = min(max(c.MovedNs-begun, 0)+limit, plans*limit)
 	case c.MovedNs > begun:
-		return begun + c.Schedule.HealNs + c.Deadlines.slowMoves()
-	default:
-		return begun + c.Schedule.HealNs
+		limit += c.Deadlines.slowMoves()
 	}
+	return begun + recoveryTime.Limit(limit)
 }
 
 // NotSettled is called when the healed nodes have not recovered in time. This is normally a
@@ -103,7 +123,7 @@ func (c *Recovery) NotSettled(who, problem string, commanded bool) (proof string
 	if c.WholeCore() {
 		proof = c.Unrecoverable()
 	}
-	if proof != "" && c.Schedule.Beyond {
+	if c.found.Excuses(checker.Convergence, unrecoverable, proof != "" && c.Schedule.Beyond) {
 		return proof
 	}
 	if c.Schedule.Engine.Rebalance && c.WholeCore() && !commanded && c.Now()-c.MovedNs < c.Schedule.HealNs {
@@ -113,7 +133,7 @@ func (c *Recovery) NotSettled(who, problem string, commanded bool) (proof string
 	if proof != "" {
 		problem += "; the atlas allowed too much damage: " + proof
 	}
-	c.found.Violate(checker.Convergence, fmt.Sprintf("%s did not settle within %v after the faults ended: %s", who, time.Duration(c.Schedule.HealNs), problem))
+	c.found.Rule(checker.Convergence, fmt.Sprintf("%s did not settle within %v after the faults ended: %s", who, time.Duration(c.Schedule.HealNs), problem))
 	return ""
 }
 
@@ -194,11 +214,11 @@ func (c *Recovery) WrongStatus(s *engine.PartitionStatus) string {
 // UnusedFile looks for files that replicas on the healed nodes do not need any more. It returns a description
 // of the first such file, or "".
 func (c *Recovery) UnusedFile() string {
-	if c.OwnMachine {
+	if c.found.Excuses(checker.Convergence, filesUnknown, c.OwnMachine) {
 		return "" // only a user's own state machine knows which files it needs
 	}
 	for _, h := range c.Core() {
-		if problem := unusedFile(h.ID, h.Disk().Files(), h.Process.Node); problem != "" {
+		if problem := c.unusedFile(h.ID, h.Disk().Files(), h.Process.Node); problem != "" {
 			return problem
 		}
 	}
@@ -225,7 +245,9 @@ func (c *Recovery) unsettledUnreplicated(g *view.Group) string {
 	case s.Fenced == "":
 		return fmt.Sprintf("the unreplicated log is %s and reports no reason", s.State)
 	}
-	return c.unreportedLoss(r, &s)
+	problem := c.unreportedLoss(r, &s)
+	c.found.Excuses(checker.Convergence, onlyCopyDamaged, problem == "")
+	return problem
 }
 
 // unreportedLoss checks an unreplicated log that does not serve after damage to its disk. It returns

@@ -23,23 +23,13 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 		return "its replica has no vote yet"
 	case slices.ContainsFunc(s.Damaged, func(d engine.DamagedRange) bool { return !c.isLost(r.Group, d.Base, d.End) }):
 		return fmt.Sprintf("offsets %d to %d are damaged", s.Damaged[0].Base, s.Damaged[0].End)
-	case c.Schedule.Engine.ScrubBytesPerSecond == 0:
-		return "" // without scrubbing, damage in files that are never read is not found
 	}
 	for _, d := range r.Host.OpenDamage() {
 		area, group := schedule.AreaOf(d.Name)
 		switch {
-		case group != r.Group.ID, area == schedule.AreaIndex:
-			// The file does not belong to this group, or it is an index. A damaged index is rebuilt in
-			// memory, so its file may stay damaged.
-		case area == schedule.AreaSegment && !uses(r, d.Name):
-			// The segment was trimmed, and is removed at the next checkpoint.
-		case area == schedule.AreaSegment && (isNewest(r.Host, d.Name) || r.Host.Disk().Hidden(d)):
-			// This damage may stay. If it is in the newest segment, the next restart of the node
-			// replaces all bytes after the last checkpoint with those in the journal. If it is in
-			// another segment, newer bytes in the page cache cover the damage, and the next sync
-			// repairs it. So the node should never read the damaged version. If it does read it,
-			// the comparison of the replicas finds the damage.
+		case group != r.Group.ID:
+		case c.found.Excuses(checker.Convergence, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0):
+		case c.found.Excuses(checker.Convergence, harmlessDamage, harmless(r, area, d)):
 		case area == schedule.AreaSegment && c.isLost(r.Group, schedule.BaseOf(d.Name), schedule.BaseOf(d.Name)+1):
 		default:
 			return "not repaired: " + Describe(d)
@@ -48,10 +38,20 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 	return ""
 }
 
+// harmless reports whether damage to a file of a replica may stay. A damaged index is rebuilt in memory. A segment that
+// was trimmed is removed at the next checkpoint.
+//
+// If the damage is in the newest segment, the next restart of the node replaces all bytes after the last checkpoint with
+// those in the journal. If newer bytes in the page cache cover the damage, the next sync repairs it. So the node should
+// never read the damaged version. If it does read it, the comparison of the replicas finds the damage.
+func harmless(r *view.Replica, area string, d diskmodel.Damage) bool {
+	return area == schedule.AreaIndex || area == schedule.AreaSegment && (!uses(r, d.Name) || isNewest(r.Host, d.Name) || r.Host.Disk().Hidden(d))
+}
+
 // isLost reports whether no disk has some batch of a segment whole any more, although Schedule.Beyond allows
 // that.
 func (c *Recovery) isLost(g *view.Group, from, end int64) bool {
-	return c.Schedule.Beyond && copies(g).LostBatch(from, end) != ""
+	return c.found.Excuses(checker.Convergence, unrecoverable, c.Schedule.Beyond && copies(g).LostBatch(from, end) != "")
 }
 
 // Hidden reports whether a replica has damaged files that the engine could not repair. There are
@@ -62,6 +62,20 @@ func (c *Recovery) Hidden(r *view.Replica) bool {
 		_, group := schedule.AreaOf(d.Name)
 		return group == r.Group.ID
 	})
+}
+
+// mayNotRepair reports whether the schedule excuses all damage from being repaired.
+func (c *Recovery) mayNotRepair() bool {
+	const oracle = checker.DamageRepaired
+	return c.found.Excuses(oracle, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0) || c.found.Excuses(oracle, anyDamage, c.Schedule.Beyond)
+}
+
+// Unreadable reports whether an unreplicated log need not be read at the end of the run. It does not serve, and is
+// damaged, or its machine is lost or was given up.
+func (c *Recovery) Unreadable(g *view.Group) bool {
+	r := g.Members[0]
+	return c.found.Excuses(checker.Convergence, onlyCopyDamaged,
+		g.UnreplicatedHost() == nil && (r.Damaged() || r.Host.LostNs() != 0 || r.Host.ForcedOut || r.Host.GivenUp))
 }
 
 // damagesOnlyCopy reports whether the damage is to the only copy of an unreplicated log.
@@ -85,23 +99,28 @@ func (c *Recovery) Unrecoverable() string {
 
 // Repairing reports whether a node has found damage that it must repair, and has not repaired yet.
 func (c *Recovery) Repairing() bool {
-	return slices.ContainsFunc(c.monitor.Damages(), func(d checker.Damage) bool { return !c.mayStay(d) })
+	return slices.ContainsFunc(c.monitor.Damages(), func(d checker.Damage) bool { return !c.mayStay(d) }) && !c.mayNotRepair()
 }
 
 // JudgeDamage reports damage that a node has found and not repaired.
-func (c *Recovery) JudgeDamage() { c.monitor.JudgeDamage(c.mayStay) }
+func (c *Recovery) JudgeDamage() {
+	if c.Damages() == 0 && len(c.monitor.Damages()) == 0 || !c.mayNotRepair() {
+		c.monitor.JudgeDamage(c.mayStay)
+	}
+}
 
 func (c *Recovery) mayStay(d checker.Damage) bool {
-	return c.damagesOnlyCopy(d) || !c.stillDamaged(c.Hosts[d.Node-1], d.File) || c.Schedule.Beyond || c.Schedule.Engine.ScrubBytesPerSecond == 0
+	return c.damagesOnlyCopy(d) || !c.stillDamaged(c.Hosts[d.Node-1], d.File)
 }
 
 // LostBatch returns a proof that no disk has some batch of a group's log any more, if Schedule.Beyond allows
-// that. Otherwise it returns "".
-func (c *Recovery) LostBatch(g *view.Group) string {
-	if !c.Schedule.Beyond {
-		return ""
+// that. The proof excuses the given oracle. Otherwise it returns "".
+func (c *Recovery) LostBatch(oracle string, g *view.Group) (proof string) {
+	if c.Schedule.Beyond {
+		proof = copies(g).LostBatch(0, math.MaxInt64)
 	}
-	return copies(g).LostBatch(0, math.MaxInt64)
+	c.found.Excuses(oracle, unrecoverable, proof != "")
+	return proof
 }
 
 // stillDamaged reports whether a file is damaged and still needed. It returns false for journal

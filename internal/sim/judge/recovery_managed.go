@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -14,13 +15,10 @@ import (
 // unsettledState checks the metadata of the cluster after the faults. It returns the first thing
 // that is not yet as it must be, or "" if the cluster has recovered. For example, a
 // partition may not be on its target nodes yet. Nodes and
-// partitions are checked only when all nodes are healed, because a partition cannot always recover
+// partitions must be checked only when all nodes are healed, because a partition cannot always recover
 // while a node is still broken.
 func (c *Recovery) unsettledState() string {
 	s := c.Latest()
-	if !c.WholeCore() {
-		return ""
-	}
 	for _, h := range c.Hosts {
 		if h.Absent() {
 			continue
@@ -68,7 +66,7 @@ func (c *Recovery) unsettledMetadata(g *view.Group) string {
 // unfulfilled returns how a partition's replicas differ from its target
 // replicas, or "". They may differ if the cluster has too few nodes.
 func (c *Recovery) unfulfilled(s *metadata.State, p *metadata.Partition) string {
-	if lacksNodes(s, p) {
+	if c.found.Excuses(checker.Convergence, tooFewNodes, lacksNodes(s, p)) {
 		return ""
 	}
 	g, have := c.Groups[p.Group-1], []env.NodeID(nil)
@@ -89,18 +87,20 @@ func (c *Recovery) unfulfilled(s *metadata.State, p *metadata.Partition) string 
 func (c *Recovery) outdatedSettings(s *metadata.State, p *metadata.Partition) string {
 	g, configs := c.Groups[p.Group-1], s.ConfigsOf(p)
 	segmentBytes, _ := configs.Get(metadata.SegmentBytes)
-	if g.Part.MinISR > g.Present() {
+	if c.found.Excuses(checker.Convergence, tooFewNodes, g.Part.MinISR > g.Present()) {
 		return "" // the leader cannot propose anything
 	}
 	for _, r := range g.Members {
-		if !r.Host.Serves() || r.Damaged() {
+		if !r.Host.Serves() {
 			continue
 		}
 		log, ok := r.Host.Process.Node.Log(g.ID)
 		if !ok {
 			continue
 		}
-		if has := log.Settings(); has.SegmentBytes != segmentBytes || has.RetentionBytes != g.Part.RetentionBytes || has.RetentionMs != g.Part.RetentionMs {
+		has := log.Settings()
+		outdated := has.SegmentBytes != segmentBytes || has.RetentionBytes != g.Part.RetentionBytes || has.RetentionMs != g.Part.RetentionMs
+		if outdated && !c.found.Excuses(checker.Convergence, damagedSettings, r.Damaged()) {
 			return fmt.Sprintf("the log on node %d has segments of %d bytes, and keeps %d bytes for %d ms; its topic says %d, %d and %d", r.Host.ID,
 				has.SegmentBytes, has.RetentionBytes, has.RetentionMs, segmentBytes, g.Part.RetentionBytes, g.Part.RetentionMs)
 		}
@@ -120,7 +120,7 @@ func (c *Recovery) orphans(s *metadata.State) string {
 			if !ok || id == view.MetadataGroup {
 				continue
 			}
-			if p := s.Partition(id); p == nil || !slices.Contains(p.Wish, h.ID) && !lacksNodes(s, p) {
+			if p := s.Partition(id); p == nil || !slices.Contains(p.Wish, h.ID) && !c.found.Excuses(checker.Convergence, tooFewNodes, lacksNodes(s, p)) {
 				return fmt.Sprintf("node %d still has %s", h.ID, name)
 			}
 		}

@@ -7,11 +7,12 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
 // oracleFactor is the oracle that checks how many replicas a topic gets if its creator does not
 // choose a number.
-var oracleFactor = checker.Declare(checker.Oracle{
+var oracleFactor = runs.Declare(runs.Managed, checker.Oracle{
 	Name: "replication-factor", About: "a topic gets the default number of replicas if its creator does not choose one",
 	Meaning: "A topic got another number of replicas than the default, although its creator chose none.",
 })
@@ -21,7 +22,7 @@ var oracleFactor = checker.Declare(checker.Oracle{
 // this default or to the present default.
 func (c *Placement) JudgeFactor(t *metadata.Topic, asked int) {
 	now := c.UsualFactor()
-	if asked == 0 || now == 0 {
+	if asked == 0 || c.found.Excuses(oracleFactor, nodeLeaves, now == 0) {
 		return
 	}
 	c.found.Count(oracleFactor, 1)
@@ -45,6 +46,9 @@ type Creation struct {
 func (c *Placement) JudgeTopic(s *metadata.State, made Creation) {
 	t := s.TopicByID(made.ID)
 	lives := t != nil && !t.Deleting
+	if made.Gone || !made.Leaving {
+		c.found.Count(checker.TopicExists, 1)
+	}
 	switch {
 	case made.Gone && lives:
 		c.found.Violate(checker.TopicExists, fmt.Sprintf("topic %s with id %d still exists although its deletion was acknowledged", made.Name, made.ID))

@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
@@ -13,7 +14,7 @@ import (
 // unusedFile looks for a file that a node's replicas do not need any more, such as a segment whose records
 // were deleted. Its space must be given back soon, even if no more records arrive. unusedFile returns a
 // description of the first such file, or "". The parameter `files` has all files of the node, sorted.
-func unusedFile(node env.NodeID, files []string, n *view.Node) string {
+func (c *Recovery) unusedFile(node env.NodeID, files []string, n *view.Node) string {
 	var group env.GroupID
 	var used map[string]bool // nil if the group's files are not judged
 	var checkpoint string    // the first file of a checkpoint
@@ -28,7 +29,7 @@ func unusedFile(node env.NodeID, files []string, n *view.Node) string {
 			group, used, checkpoint = id, usedFiles(n, id), ""
 		}
 		base := path.Base(name)
-		if used == nil || used[base] {
+		if c.found.Excuses(checker.Convergence, filesUnknown, used == nil) || used[base] {
 			continue
 		}
 		if id, _, _ := strings.Cut(base, "."); strings.HasPrefix(id, "checkpoint-") {
