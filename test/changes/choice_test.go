@@ -21,7 +21,7 @@ func TestStepsOfAChange(t *testing.T) {
 		"test/rivals/page_test.go":      "performance",
 		"engine/kafka/fetch.go":         "clients upgrades",
 		"engine/kafka/fetch_test.go":    "",
-		"internal/sim/bubble/patch.go":      "examples newest-go",
+		"internal/sim/bubble/patch.go":  "examples newest-go",
 	} {
 		var got []string
 		for _, s := range steps {
