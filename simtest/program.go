@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -39,7 +40,6 @@ type program struct {
 	commands chan command
 	idle     chan struct{} // the goroutines of the program wait again
 	ended    atomic.Bool   // the user's function has returned
-	broken   error         // why the clock could not skip a pause
 	crashed  atomic.Bool   // what the program does has no effect any more
 
 	// These fields belong to the simulation.
@@ -81,7 +81,7 @@ func (p *program) start(t *testing.T, f func(context.Context)) {
 		running := false
 		for c := range p.commands {
 			if c.skip {
-				p.broken = bubble.Skip(time.Duration(c.until) - time.Since(began))
+				skip(time.Duration(c.until) - time.Since(began))
 			}
 			time.Sleep(time.Duration(c.until) - time.Since(began)) //nolint:forbidigo // this is how the time of a bubble passes
 			if c.do != nil {
@@ -98,6 +98,19 @@ func (p *program) start(t *testing.T, f func(context.Context)) {
 			p.idle <- struct{}{}
 		}
 	})
+}
+
+// skipWarning is printed once in a process.
+var skipWarning sync.Once
+
+// skip lets the time of a pause pass without the program. If this release of Go does not allow that, tests must still
+// work. The program then goes through that time when the pause ends, as if its clock were catching up.
+func skip(d time.Duration) {
+	if err := bubble.Skip(d); err != nil {
+		skipWarning.Do(func() {
+			fmt.Fprintf(os.Stderr, "simtest: warning: after a pause, programs see the times at which their timers were due, because %v\n", err)
+		})
+	}
 }
 
 // bubble runs f in a bubble. Test panics if goroutines of the program still wait when f has returned. They may
@@ -159,9 +172,6 @@ func (p *program) run(do func()) {
 		}
 	})
 	p.waited = false
-	if p.broken != nil {
-		panic(p.broken)
-	}
 	p.ran()
 }
 
