@@ -27,8 +27,8 @@ type armed struct {
 	begin func()
 }
 
-// Plan plans the start of each fault. The field AtNs of a fault is counted from the time of this call.
-func (w *World) Plan() {
+// plan plans the start of each fault. The field AtNs of a fault is counted from the time of this call.
+func (w *World) plan() {
 	for i := range w.Schedule.Faults {
 		f := &w.Schedule.Faults[i]
 		w.Kernel.After(time.Duration(f.AtNs), func() { w.fire(f) })
@@ -115,7 +115,7 @@ func (w *World) undo(a *activeFault) {
 	w.Watch.Changed()
 }
 
-// liftFaults ends all faults that are in force, and prevents later faults. Nodes that were down
+// liftFaults ends all faults that are in force, and prevents later faults. Machines that were down
 // because of a fault start again.
 func (w *World) liftFaults() {
 	if w.healed {

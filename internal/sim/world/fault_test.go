@@ -115,7 +115,7 @@ func TestAFlappingPartitionComesAndGoes(t *testing.T) {
 	s.DurationNs = int64(6 * time.Second)
 	s.Faults = []schedule.Fault{f}
 	c := booted(t, s)
-	c.Plan()
+	c.plan()
 	changes, open := 0, true
 	for c.Now() < int64(5*time.Second) {
 		c.Kernel.Run(c.Now() + int64(10*time.Millisecond))
@@ -137,7 +137,7 @@ func TestFaultsOfOneKindDoNotUndoEachOther(t *testing.T) {
 	s.DurationNs = int64(6 * time.Second)
 	s.Faults = []schedule.Fault{a, b}
 	c := booted(t, s)
-	c.Plan()
+	c.plan()
 	c.Kernel.Run(int64(4 * time.Second))
 	if c.Machines[0].Reaches(&c.Machines[1].MachineState) {
 		t.Error("the end of the second partition healed the first")

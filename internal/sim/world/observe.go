@@ -47,7 +47,7 @@ func (w *World) Attempt(client int, node env.NodeID) *runs.Attempt {
 type clockErrors struct{ monotonicNs, wallNs int64 }
 
 // ObserveClocks tells the observer about each machine whose clock errors have changed by a millisecond
-// or more.
+// or more. The phases call it regularly. A guest that runs the kernel itself has to call it, too.
 func (w *World) ObserveClocks() {
 	if w.options.Observer.Clock == nil {
 		return

@@ -43,7 +43,7 @@ func (w *World) boot() bool {
 func (w *World) RunFaults() {
 	w.loading, w.loadedNs = true, w.Now()
 	w.Mark(timeline.Mark{Kind: timeline.MarkLoad})
-	w.Plan()
+	w.plan()
 	w.Load.Begin()
 	if w.options.LiftNs > 0 {
 		w.Kernel.At(max(w.options.LiftNs, w.Now()), w.liftFaults)
@@ -54,13 +54,20 @@ func (w *World) RunFaults() {
 // runLoad runs the simulation until the given time, or until the run has had Schedule.MaxEvents events.
 func (w *World) runLoad(end sim.Time) {
 	most := uint64(w.Schedule.MaxEvents)
-	if most == 0 {
+	if most == 0 && w.options.Observer.Clock == nil {
 		w.Kernel.Run(end)
 		return
 	}
-	for w.Now() < end && w.Kernel.Recorded() < most {
-		w.Kernel.Run(min(w.Now()+sim.Time(LookEvery), end))
+	for w.Now() < end && (most == 0 || w.Kernel.Recorded() < most) {
+		w.runUntilNextLook(end)
 	}
+}
+
+// runUntilNextLook runs the simulation for LookEvery, but not beyond `end`, and shows the clocks to the observer. A timer
+// for that would add events to the run.
+func (w *World) runUntilNextLook(end sim.Time) {
+	w.Kernel.Run(min(w.Now()+sim.Time(LookEvery), end))
+	w.ObserveClocks()
 }
 
 // recover is the default of Load.Recover.
@@ -103,7 +110,7 @@ func (w *World) Settle(unsettled func() string, deadline func(begun sim.Time) si
 		if w.Now() >= end {
 			return problem, false
 		}
-		w.Kernel.Run(min(w.Now()+sim.Time(LookEvery), end))
+		w.runUntilNextLook(end)
 	}
 }
 
