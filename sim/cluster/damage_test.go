@@ -230,6 +230,9 @@ func TestDiskFaultsReachPrograms(t *testing.T) {
 			if !errors.Is(p.met, want) || p.sectors == 0 {
 				t.Errorf("the program has written %d sectors and met %v, not %v", p.sectors, p.met, want)
 			}
+			if kind == FailSync && len(result.Probes) == 0 {
+				t.Error("no probe has counted the failed sync")
+			}
 		})
 	}
 }

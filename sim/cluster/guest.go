@@ -64,10 +64,13 @@ func runGuests(s Schedule, o Options) (*Result, error) {
 		}
 		return guests{c, g}
 	})(s, o.observation())
-	if err == nil && r.History != nil {
+	if err != nil {
+		return nil, err
+	}
+	if r.Probes = c.probed(nil); r.History != nil {
 		r.History.Ops = c.load.Operations()
 	}
-	return r, err
+	return r, nil
 }
 
 // guests makes a world.Guest of Guests.
