@@ -19,11 +19,11 @@ type step struct {
 var steps = []step{
 	{
 		name: "race",
-		own:  []string{"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/"},
+		own:  []string{"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/", "go.mod"},
 	},
 	{
 		name: "clients",
-		own:  []string{"test/clients/", "docs/clients.md"},
+		own:  []string{"test/clients/", "docs/clients.md", "go.mod"},
 		code: []string{"adapter/kafka/", "engine/kafka/"},
 	},
 	{
@@ -45,7 +45,7 @@ var steps = []step{
 	{
 		name: "examples",
 		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
-		code: []string{"simtest/programs/", "internal/sim/harness/", "internal/sim/bubble/"},
+		code: []string{"simtest/programs/", "internal/sim/harness/", "internal/sim/bubble/", "internal/sim/world/"},
 	},
 	{
 		name: "programs",
@@ -54,13 +54,18 @@ var steps = []step{
 	},
 	{
 		name: "newest-go",
-		own:  []string{"internal/sim/bubble/"},
+		own:  []string{"internal/sim/bubble/", "go.mod"},
 		code: []string{"internal/sim/harness/build*.go"},
 	},
 	{
 		name: "upgrades",
-		own:  []string{"cmd/adapter/released*", "cmd/adapter/testdata/", "scripts/released.sh"},
-		code: []string{"*.go", "adapter/", "engine/", "internal/replicated/", "internal/stable/"},
+		own:  []string{"cmd/adapter/released*", "cmd/adapter/testdata/", "scripts/released.sh", "go.mod"},
+		code: []string{"*.go", "adapter/", "engine/", "proto/", "internal/replicated/", "internal/stable/"},
+	},
+	{
+		name: "regressions",
+		own:  []string{"scenarios/regressions/", "scenarios/regressions*.go"},
+		code: []string{"engine/", "sim/cluster/", "internal/sim/world/", "internal/sim/view/", "internal/sim/judge/", "internal/sim/clients/", "checker/"},
 	},
 	{
 		name: "mutate",
@@ -74,7 +79,7 @@ var steps = []step{
 	{
 		name: "page",
 		own:  []string{"internal/sim/page/", "adapter/console*", "internal/browser/"},
-		code: []string{"adapter/overview.go", "adapter/problems.go"},
+		code: []string{"adapter/overview.go", "adapter/problems.go", "internal/sim/story/"},
 	},
 }
 
