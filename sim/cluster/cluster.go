@@ -158,7 +158,7 @@ func (c *Cluster) present() []*host {
 func (c *Cluster) wait() { c.k.Run(c.Now() + sim.Time(world.LookEvery)) }
 
 // newest returns the newest metadata of all nodes that serve, and adds its groups to
-// Cluster.groups.
+// Cluster.Groups.
 func (c *Cluster) newest() *metadata.State {
 	newest := c.Latest()
 	if newest != nil {

@@ -109,8 +109,7 @@ func (p *process) followSnapshot(e *env.Event) {
 	}
 }
 
-// without removes one occurrence of an element from a list. There can be a second one: if a fault
-// strikes both ends of a link one after the other, the link's list has that fault twice.
+// without removes one occurrence of an element from a list.
 func without[T comparable](list []T, one T) []T {
 	if i := slices.Index(list, one); i >= 0 {
 		return slices.Delete(list, i, i+1)

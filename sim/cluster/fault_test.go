@@ -72,7 +72,7 @@ func TestEveryKindOfFaultIsSurvived(t *testing.T) {
 	}
 }
 
-// TestKindsEndWhenNodesAreHealed checks that healNodes ends each kind of fault that disks have.
+// TestKindsEndWhenNodesAreHealed checks that healing ends each kind of fault that disks have.
 func TestKindsEndWhenNodesAreHealed(t *testing.T) {
 	w := newCluster(Defaults(1), Options{}).world
 	for _, k := range schedule.Kinds() {
@@ -92,7 +92,7 @@ func TestKindsEndWhenNodesAreHealed(t *testing.T) {
 			c.world.Heal(c.world.Present())
 			c.k.SetSink(func(e sim.Event) {
 				if e.Kind == sim.KindDisk && strings.Contains(diskmodel.Describe(e), "lifted") {
-					t.Errorf("%s still affects a disk after healNodes: make its kind with stacked", k.Name)
+					t.Errorf("%s still affects a disk after healing: make its kind with stacked", k.Name)
 				}
 			})
 			for _, h := range c.hosts {

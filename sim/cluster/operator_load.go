@@ -55,7 +55,7 @@ func (op *operator) allActive() bool {
 }
 
 // loadWorks reports whether each group of the load's topic has a working leader. If this is true,
-// it also sets c.loaded to these groups.
+// it also sets c.Loaded to these groups.
 func (op *operator) loadWorks() bool {
 	c := op.c
 	s := c.newest()

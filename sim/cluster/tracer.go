@@ -99,7 +99,7 @@ func (p *process) member(g env.GroupID) *view.Member {
 }
 
 // ensureMember returns the state of a group's replica in a process. It creates the state if
-// necessary. It also adds the group and the replica to Cluster.groups if they are new. It returns nil
+// necessary. It also adds the group and the replica to Cluster.Groups if they are new. It returns nil
 // if the node's metadata does not have the group yet.
 func (p *process) ensureMember(id env.GroupID) *view.Member {
 	c := p.c

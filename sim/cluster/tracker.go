@@ -203,7 +203,7 @@ func received(g *view.Group, id env.ReplicaID) {
 }
 
 // noteQuiet is called when a replica has become quiescent, has woken, or has ended. If all replicas
-// of the group are quiescent now, noteQuiet stores the time in quietNs. Replicas on removed nodes do not count.
+// of the group are quiescent now, noteQuiet stores the time in QuietNs. Replicas on removed nodes do not count.
 func noteQuiet(g *view.Group, now sim.Time) {
 	g.QuietNs = 0
 	if !slices.ContainsFunc(g.Members, func(r *view.Replica) bool { m := r.Current(); return !r.Host.Absent() && (m == nil || !m.Quiet) }) {

@@ -35,7 +35,7 @@ func (t *tracker) addMetadataGroup() {
 	c.Groups = append(c.Groups, g)
 }
 
-// learn adds the groups that are new in the metadata to c.groups.
+// learn adds the groups that are new in the metadata to c.Groups.
 func (t *tracker) learn(s *metadata.State) {
 	c := t.c
 	first := env.GroupID(len(c.Groups) + 1)

@@ -17,7 +17,7 @@ import (
 
 // MetadataGroup is the raft group with the metadata of a cluster: its topics, nodes and the placement
 // of replicas. Partitions get the next group ids in the order of their creation. No id is reused, so
-// the list Cluster.groups only grows.
+// the list Cluster.Groups only grows.
 const MetadataGroup env.GroupID = 1
 
 // RetentionEvery is how often simulated nodes look for records to delete. It is shorter than on real nodes.

@@ -8,5 +8,6 @@
 //	host.go     a machine, its damage and its process
 //	node.go     what can be read of a node, its replicas and its logs
 //	group.go    a group and its replicas
+//	idle.go     the settings for idle groups
 //	entries.go  which entries a replica really has
 package view

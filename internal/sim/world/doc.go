@@ -6,7 +6,8 @@
 // # Guests
 //
 // A guest has three methods: Start, Stop and Kill. Func turns it into a runs.Func, which is all that the tools need to
-// sweep, shrink and explain its runs. echo_test.go has a complete guest.
+// sweep, shrink and explain its runs. echo_test.go has a complete guest, and gossip_test.go one whose machines
+// talk to each other.
 //
 // A guest that needs more sets functions in three fields of the World, which all have defaults: Load has its clients
 // and its part in the phases, Watch tells it what happens to the machines, and Rules has the decisions that need

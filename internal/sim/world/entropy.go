@@ -21,7 +21,7 @@ type entropy struct {
 func (e *entropy) install() (restore func()) {
 	before := rand.Reader
 	if _, busy := before.(*entropy); busy {
-		panic("cluster: a simulation runs already in this process")
+		panic("world: a simulation runs already in this process")
 	}
 	rand.Reader = e
 	return func() { rand.Reader = before }
@@ -40,7 +40,7 @@ func (e *entropy) clearKey() { e.keyed = false }
 // Read fills p with random bytes and never fails.
 func (e *entropy) Read(p []byte) (int, error) {
 	if !e.keyed {
-		panic("cluster: randomness drawn outside of a node's loop")
+		panic("world: randomness drawn outside of the event loop of a process")
 	}
 	n := len(p)
 	for len(p) > 0 {

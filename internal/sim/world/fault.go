@@ -10,7 +10,7 @@ import (
 type Kind struct {
 	// Begin applies a fault to its targets, and End undoes it. If there is nothing to undo, End is nil.
 	Begin, End func(w *World, f *schedule.Fault, targets []*Machine)
-	// Healed means that such faults are not undone when the time for faults is over. Instead, healNodes
+	// Healed means that such faults are not undone when the time for faults is over. Instead, healMachines
 	// removes their effects on machines and links. What operators have changed stays.
 	Healed bool
 	// May reports whether a fault may strike this target now. If May is nil, it always may.
@@ -36,7 +36,7 @@ func (w *World) Define(name string, k Kind) {
 // Kind returns what faults of a kind do. If neither the world nor its guest has the kind, Begin is nil.
 func (w *World) Kind(name string) Kind { return w.kinds[name] }
 
-// healed returns a kind whose faults need not be undone when the nodes are healed.
+// healed returns a kind whose faults need not be undone when the machines are healed.
 func healed(begin, end func(w *World, f *schedule.Fault, targets []*Machine)) Kind {
 	return Kind{Begin: begin, End: end, Healed: true}
 }

@@ -25,8 +25,8 @@ func endRing(w *World, f *schedule.Fault, targets []*Machine) { w.ring(f, target
 
 // ring arranges the targets in a ring, sorted by id, and cuts the links between targets that are not
 // neighbours. If f.Direction is set, it also cuts the links between neighbours in one direction. If `by`
-// is -1, ring heals all these links instead. In a ring of five nodes without a direction, each node still
-// reaches a majority, but no two nodes reach the same majority.
+// is -1, ring heals all these links instead. In a ring of five without a direction, each machine still
+// reaches a majority, but no two machines reach the same majority.
 func (w *World) ring(f *schedule.Fault, targets []*Machine, by int) {
 	around := slices.SortedFunc(slices.Values(targets), func(a, b *Machine) int { return cmp.Compare(a.ID, b.ID) })
 	n := len(around)
@@ -46,7 +46,7 @@ func beginBridge(w *World, f *schedule.Fault, targets []*Machine) { w.bridge(f, 
 
 func endBridge(w *World, f *schedule.Fault, targets []*Machine) { w.bridge(f, targets, -1) }
 
-// bridge divides the nodes that are not targets into two halves, and cuts all links between the
+// bridge divides the machines that are not targets into two halves, and cuts all links between the
 // halves. With by = -1 it heals these links.
 func (w *World) bridge(f *schedule.Fault, targets []*Machine, by int) {
 	var others []*Machine
@@ -80,7 +80,7 @@ func beginFlap(w *World, f *schedule.Fault, targets []*Machine) {
 	w.flap(fl)
 }
 
-// flap cuts the targets off from the other nodes or, if they are cut off, connects them again. Then it
+// flap cuts the targets off from the other machines or, if they are cut off, connects them again. Then it
 // plans the next call.
 func (w *World) flap(fl *flapping) {
 	fl.cut = !fl.cut
@@ -164,7 +164,7 @@ func endClog(w *World, f *schedule.Fault, targets []*Machine) {
 }
 
 // clogged calls the function `act` for each link that a Clog fault affects. The two directions
-// between two nodes are separate links.
+// between two machines are separate links.
 func (w *World) clogged(f *schedule.Fault, targets []*Machine, act func(from, to netmodel.Addr)) {
 	w.between(targets, func(t, o *Machine) {
 		if f.Direction != schedule.DirectionIn {

@@ -10,7 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
-// Guest is what runs on the machines.
+// Guest is what runs on the machines. Its methods are called outside of the event loop of the process, also while the
+// machine is paused. So Start and Stop should leave the program's work to Process.Loop. Only there is a panic
+// a violation, and may the program read crypto/rand.
 type Guest interface {
 	// Start begins the guest's program in a new process. The program calls Process.Serve when it works.
 	Start(p *Process)
@@ -22,7 +24,8 @@ type Guest interface {
 }
 
 // Func returns the function that runs schedules with a guest. It calls newGuest once for each run, before the
-// machines boot. It refuses faults that are only for the engine's nodes.
+// machines boot. It refuses the kinds of faults that are not schedule.Kind.ForPrograms, among them jumps of the wall
+// clock and swapped disks, and all roles but "all". A guest that needs these calls New and Run itself, as sim/cluster does.
 func Func(newGuest func(*World) Guest) runs.Func {
 	return func(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
 		if err := schedule.Prepare(&s, true); err != nil {
@@ -47,18 +50,20 @@ type Load struct {
 	// Recover runs the phases after the faults. By default it heals all machines, calls Close, and waits until
 	// all of them serve and Unsettled returns "".
 	Recover func()
-	// Close ends the load. Clients may still prove that the healed machines work.
+	// Close ends the load. Only the default of Recover calls it. Clients may still prove that the healed machines work.
 	Close func()
-	// Unsettled returns the first reason why the run cannot end yet, or "".
+	// Unsettled tells the default of Recover the first reason why the run cannot end yet, or "".
 	Unsettled func() string
 	// Stacks says where the guest's programs wait. It is called if they do not settle.
 	Stacks func() string
 	// End is called when the run is over, before the processes are killed.
 	End func()
 
-	// Counts returns how many operations the clients have made so far.
+	// Counts returns how many operations the clients have made so far. If none succeeds, the tools say that nothing
+	// was proven. So a guest without clients must count something else.
 	Counts func() runs.OpCounts
-	// Names returns the names of the machines so far. A name never changes. Without names, they are called nodes.
+	// Names returns the names of the machines so far. A name never changes. By default they are machine-1 and so on.
+	// If there are none, the machines are called nodes.
 	Names func() timeline.Names
 	// Size returns the number of things that work all the time without requests, such as replicas. Each may cause some
 	// events before a run counts as a livelock.
@@ -108,7 +113,7 @@ type Rules struct {
 	Clients int
 	// MaxMarks limits the timeline, unless it is 0. Later marks are dropped.
 	MaxMarks int
-	// Targets returns the machines that have the role of a fault, such as the leader.
+	// Targets returns the machines that have the role of a fault, such as the leader. Func refuses such faults.
 	Targets func(*schedule.Fault) []*Machine
 	// Triggers has the values of Fault.On whose events occur in this guest. If it is nil, all do.
 	Triggers []string

@@ -10,9 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Heal ends all faults of the schedule, and no further ones begin. It heals the nodes in `core`,
-// which must then recover without the other nodes. So heal breaks all other nodes on purpose, for
-// example by a crash. These nodes stay broken until HealRest is called.
+// Heal ends all faults of the schedule, and no further ones begin. It heals the machines in `core`,
+// which must then recover without the other machines. So Heal breaks all other machines on purpose, for
+// example by a crash. These machines stay broken until HealRest is called.
 func (w *World) Heal(core []*Machine) {
 	w.Watch.Changing()
 	w.healed = true
@@ -33,11 +33,11 @@ func (w *World) Heal(core []*Machine) {
 	var rest []string
 	for _, m := range w.Present() {
 		if !slices.Contains(core, m) {
-			rest = append(rest, fmt.Sprintf("node %d %s", m.ID, w.breakNode(m)))
+			rest = append(rest, fmt.Sprintf("node %d %s", m.ID, w.breakMachine(m)))
 		}
 	}
 	w.Mark(timeline.Mark{Kind: timeline.MarkHealed, Nodes: IDs(core), Text: strings.Join(rest, ", ")})
-	w.healNodes(core)
+	w.healMachines(core)
 }
 
 // HealRest heals the machines that stayed broken while the others had to recover without them.
@@ -45,7 +45,7 @@ func (w *World) HealRest() {
 	w.Watch.Changing()
 	w.setCore(w.Present())
 	w.Mark(timeline.Mark{Kind: timeline.MarkRestHealed})
-	w.healNodes(w.core)
+	w.healMachines(w.core)
 }
 
 func (w *World) setCore(core []*Machine) {
@@ -55,7 +55,7 @@ func (w *World) setCore(core []*Machine) {
 	}
 }
 
-// abandon marks a fault as ended without undoing it, if healNodes removes its effects. Other
+// abandon marks a fault as ended without undoing it, if healMachines removes its effects. Other
 // faults are undone. For example, swapped disks are put back, as an operator would do.
 func (w *World) abandon(a *activeFault) {
 	if a.over {
@@ -70,12 +70,12 @@ func (w *World) abandon(a *activeFault) {
 	w.Watch.FaultEnds(a.fault, a.targets)
 }
 
-// healNodes removes all effects of faults on the given nodes, on the links between them and on their
-// links to clients. Then it starts the nodes. Damage to disks stays.
-func (w *World) healNodes(nodes []*Machine) {
+// healMachines removes all effects of faults on the given machines, on the links between them and on their
+// links to clients. Then it starts the machines. Damage to disks stays.
+func (w *World) healMachines(machines []*Machine) {
 	w.wholeNs = w.Now()
-	w.healLinks(nodes)
-	for _, m := range nodes {
+	w.healLinks(machines)
+	for _, m := range machines {
 		if m.clock.still {
 			m.thaw()
 		}
@@ -87,7 +87,7 @@ func (w *World) healNodes(nodes []*Machine) {
 			m.resume()
 		}
 	}
-	for _, m := range nodes {
+	for _, m := range machines {
 		if m.lostNs != 0 {
 			continue
 		}
@@ -98,9 +98,9 @@ func (w *World) healNodes(nodes []*Machine) {
 	w.Watch.Changed()
 }
 
-func (w *World) healLinks(nodes []*Machine) {
-	for i, a := range nodes {
-		for _, b := range nodes[i+1:] {
+func (w *World) healLinks(machines []*Machine) {
+	for i, a := range machines {
+		for _, b := range machines[i+1:] {
 			w.healLink(a.Addr(), b.Addr())
 			w.healLink(b.Addr(), a.Addr())
 		}
@@ -138,9 +138,9 @@ func (m *Machine) healDisk() {
 	m.disk.ForgetNextWrites()
 }
 
-// breakNode breaks a node in a random way, and returns a description. The other nodes must then
-// recover without it. A node that is already down or paused stays as it is.
-func (w *World) breakNode(m *Machine) string {
+// breakMachine breaks a machine in a random way, and returns a description. The other machines must then
+// recover without it. A machine that is already down or paused stays as it is.
+func (w *World) breakMachine(m *Machine) string {
 	w.Watch.Breaks(m)
 	switch {
 	case m.down > 0 && m.process == nil:
@@ -148,7 +148,7 @@ func (w *World) breakNode(m *Machine) string {
 	case m.paused > 0:
 		return "stays paused"
 	}
-	m.down++ // this keeps the end of another fault, or a timer, from starting the node again
+	m.down++ // this keeps the end of another fault, or a timer, from starting the machine again
 	switch sim.NewRand(w.Schedule.Seed, "rest", uint64(m.ID)).Pick(6) {
 	case 0:
 		m.Crash()
@@ -171,7 +171,7 @@ func (w *World) breakNode(m *Machine) string {
 	}
 }
 
-// isolate cuts a node off from all other nodes, in one or both directions, and from all clients.
+// isolate cuts a machine off from all other machines, in one or both directions, and from all clients.
 func (w *World) isolate(m *Machine, in, out bool) {
 	for _, o := range w.Machines {
 		if o != m && in {

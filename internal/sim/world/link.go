@@ -102,7 +102,7 @@ func (w *World) cut(from, to netmodel.Addr, by int) {
 	}
 }
 
-// between calls f for each pair of a target and a node that is not a target.
+// between calls f for each pair of a target and a machine that is not a target.
 func (w *World) between(targets []*Machine, f func(target, other *Machine)) {
 	for _, t := range targets {
 		for _, o := range w.Machines {

@@ -4,7 +4,7 @@ package world
 // none, the run says nothing about what clients get during the faults, however much succeeds before
 // and after them.
 //
-// A fault that is not undone, such as damage to a disk, is in force until the nodes are healed.
+// A fault that is not undone, such as damage to a disk, is in force until the machines are healed.
 type underFaults struct {
 	spentNs int64 // how long faults were in force
 	ok      int   // operations that succeeded in that time

@@ -63,7 +63,7 @@ func (w *World) programsReport() checker.Report {
 	return report
 }
 
-// unproven returns what the run does not prove, or "". It looks only at the time before the nodes were
+// unproven returns what the run does not prove, or "". It looks only at the time before the machines were
 // healed. Faults that ended at once, such as a crash with an immediate restart, leave nothing to prove
 // about the time while they lasted.
 func (w *World) unproven() string {
