@@ -28,7 +28,9 @@ func (m *Monitor) damaged(e *Event) {
 func (m *Monitor) repaired(e *Event) {
 	before := len(m.damages)
 	m.forgetDamage(e.Node, e.File)
-	m.repairs += uint64(before - len(m.damages))
+	if e.Group != 0 { // a journal is replaced rather than repaired, so nothing is demanded for it
+		m.repairs += uint64(before - len(m.damages))
+	}
 }
 
 // forgetDamage removes a file from the list m.damages, or all files of the node if `file` is "".
