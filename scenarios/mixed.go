@@ -37,6 +37,7 @@ func mixed() Scenario {
 			drawAmbushes(&s, sim.NewRand(seed, "mixed.ambushes", 0))
 			drawEnd(&s, sim.NewRand(seed, "mixed.end", 0))
 			mostlyManaged(&s)
+			aim(&s, sim.NewRand(seed, "mixed.aim", 0))
 			return s
 		},
 	}

@@ -36,6 +36,8 @@ func focus(seed uint64, draw *sim.Rand) cluster.Schedule {
 	s := pick(draw, subjects()...).Schedule(seed)
 	if disks := sim.NewRand(seed, "mixed.disks", 0); disks.Chance(1, 5) {
 		s = pick(disks, diskSubjects()...).Schedule(seed)
+	} else if disks.Chance(1, 16) { // among other faults, the atlas often allows no such damage
+		s = pick(disks, rotInSegments(), diskSnapshot()).Schedule(seed)
 	}
 	usual := cluster.Defaults(seed)
 	s.Scenario, s.HealNs, s.Workload.MaxRecords = "mixed", max(s.HealNs, usual.HealNs), max(s.Workload.MaxRecords, usual.Workload.MaxRecords)

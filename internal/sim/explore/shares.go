@@ -125,11 +125,6 @@ func (r *Report) ShareText(oracle string) string {
 // a sweep for that.
 var knownWeak = []string{
 	"background-jobs", "deadlines", "preferred-leaders", "timely-checkpoints", "timely-retention", "timely-tombstones",
-	"damage-repaired",
-	"exactly-once",
-	"journal-bounded",
-	"old-copy-refused",
-	"shared-link",
 }
 
 // Weak returns the oracles that clearly could have failed in fewer than half of the runs of mixed with their subject,
