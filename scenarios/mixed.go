@@ -36,6 +36,7 @@ func mixed() Scenario {
 			drawTopicSettings(&s, sim.NewRand(seed, "mixed.topic-settings", 0))
 			drawAmbushes(&s, sim.NewRand(seed, "mixed.ambushes", 0))
 			drawEnd(&s, sim.NewRand(seed, "mixed.end", 0))
+			drawChores(&s, sim.NewRand(seed, "mixed.chores", 0))
 			mostlyManaged(&s)
 			aim(&s, sim.NewRand(seed, "mixed.aim", 0))
 			return s

@@ -88,6 +88,21 @@ func drawEnd(s *cluster.Schedule, draw *sim.Rand) {
 	s.Restart = pick(draw, "", "", "", cluster.Stop, cluster.Stop, cluster.Crash, cluster.PowerLoss)
 }
 
+// drawChores gives most clusters work after the faults. A job that is never due cannot be late, so in most runs even a
+// light load is enough for several checkpoints, and writes tombstones until its end.
+func drawChores(s *cluster.Schedule, draw *sim.Rand) {
+	const batchOverhead, checkpoints = 70, 8
+	w := &s.Workload
+	s.Chores = draw.Chance(9, 10) || w.Compacted()
+	perLog := w.ProducesPerMinute * (s.DurationNs / int64(time.Second)) / 60 * int64(w.ValueBytes+batchOverhead) / int64(s.Partitions)
+	if draw.Chance(2, 3) {
+		s.Engine.CheckpointBytes = min(s.Engine.CheckpointBytes, max(perLog/checkpoints, 256))
+		if w.TombstonePPM > 0 {
+			w.TombstonePPM = max(w.TombstonePPM, 200_000)
+		}
+	}
+}
+
 // largeValue is the size of records from which logs grow to megabytes without bursts.
 const largeValue = 4 << 10
 

@@ -255,6 +255,9 @@ func (l *Log) Seal(nowMs, segmentMs int64) []byte {
 	return []byte{kindSeal, sealVersion}
 }
 
+// Sealed reports whether the active segment has ended, so that the next batch begins another one.
+func (l *Log) Sealed() bool { return l.state.compaction.sealed }
+
 // activeSince says when the active segment began. It is not replicated.
 type activeSince struct {
 	base  int64 // base offset of the segment, or -1 before the first call of Seal

@@ -154,8 +154,13 @@ func (c *Cluster) aftermath() bool {
 	}
 	began := c.Now()
 	c.awaitIdle()
-	if c.Schedule.Restart != "" {
+	if c.Schedule.Chores && !c.doChores() {
+		return false
+	}
+	if c.Schedule.Chores || c.Schedule.Restart != "" {
 		c.awaitPreferred()
+	}
+	if c.Schedule.Restart != "" {
 		c.restartAll()
 	}
 	if c.Now() == began {

@@ -9,7 +9,7 @@
 //
 //	cluster.go, hooks.go    a run, and how it enters the world
 //	host.go, process.go     a node on its machine; config.go has its configuration
-//	run.go, converge.go     the boot and the load; the phases after the faults
+//	run.go, converge.go     the boot and the load; the phases after the faults, also in chores.go
 //	readback*.go, result.go the logs and the result at the end of a run
 //
 //	tracer.go               passes the events of nodes to everybody who wants to know them
@@ -46,7 +46,8 @@
 // settle.
 //
 // In the last phase nobody sends requests, and the nodes must end all work that they have in progress.
-// With Schedule.Restart, the leaders must also return to their preferred nodes, and then all nodes
+// With Schedule.Chores, they then get new work, which they must finish in time. With this or with
+// Schedule.Restart, the leaders must return to their preferred nodes. With Schedule.Restart, all nodes then
 // restart and settle again. Finally every log is read from its leader, and the copies on all replicas
 // are compared by their digests.
 //

@@ -35,6 +35,7 @@ func (c *Cluster) setLoad(l *world.Load) {
 	l.Recover = func() {
 		if c.converge() {
 			c.reader.readBack()
+			c.expireRecords()
 		}
 	}
 	l.Names = func() Names { return Names{} }

@@ -95,13 +95,16 @@ func (op *operator) createTransacted() bool {
 	return works
 }
 
+// lastTopic is the name of the topic that createLast creates.
+const lastTopic = "last"
+
 // createLast creates a topic in the cluster, which has recovered, and checks its replicas. Earlier topics rarely
 // show how the cluster spreads replicas, because it may avoid nodes that were silent. createLast reports whether
 // the topic works in time.
 func (op *operator) createLast() bool {
 	c := op.c
 	draw, usual := sim.NewRand(c.Schedule.Seed, "last-topic", 0), c.UsualFactor()
-	create := metadata.CreateTopic{Name: "last", Partitions: int32(1 + draw.Pick(2*len(c.present()))), Token: 2}
+	create := metadata.CreateTopic{Name: lastTopic, Partitions: int32(1 + draw.Pick(2*len(c.present()))), Token: 2}
 	if active := judge.ActiveNodes(c.newest()); active < usual { // the others are still being drained
 		create.Factor, usual = int32(active), 0
 	}

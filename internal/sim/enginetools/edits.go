@@ -22,6 +22,7 @@ func topologyEdits() []explore.Edit {
 		func(s *schedule.Schedule) { unreplicated(s, 0) },
 		func(s *schedule.Schedule) { s.Limits, s.Racks, s.TopicSettings = nil, nil, nil },
 		func(s *schedule.Schedule) { s.Restart = "" },
+		func(s *schedule.Schedule) { s.Chores = false },
 		func(s *schedule.Schedule) { s.MaxEvents = 0 },
 		func(s *schedule.Schedule) { unreplicated(s, s.Unreplicated-1) },
 	}

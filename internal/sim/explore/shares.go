@@ -121,17 +121,11 @@ func (r *Report) ShareText(oracle string) string {
 	}
 }
 
-// knownWeak lists the oracles that can fail in fewer than half of the runs of mixed with their subject, and do not fail
-// a sweep for that.
-var knownWeak = []string{
-	"background-jobs", "deadlines", "preferred-leaders", "timely-checkpoints", "timely-retention", "timely-tombstones",
-}
-
 // Weak returns the oracles that clearly could have failed in fewer than half of the runs of mixed with their subject,
 // each with its share. Like Missed, it returns none for a sweep that is small or not complete.
 func (r *Report) Weak() (weak []string) {
 	for _, s := range r.Shares {
-		if r.gated() && s.Mixed.clearlyBelowHalf() && !slices.Contains(knownWeak, s.Oracle) {
+		if r.gated() && s.Mixed.clearlyBelowHalf() {
 			weak = append(weak, fmt.Sprintf("%s (%v)", s.Oracle, s.Mixed))
 		}
 	}

@@ -2,8 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"math"
-	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -16,7 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// OracleBackground is the oracle for compaction. It and the two oracles below judge work that nobody waits for. If such
+// OracleBackground is the oracle for compaction. It and the three oracles below judge work that nobody waits for. If such
 // a job is stuck, nothing wrong is written and nobody gets a wrong answer, so no other oracle notices it.
 //
 // The oracles look at the segments of each leader, and ask the model of the log what is in them. If a job
@@ -27,8 +25,14 @@ const OracleBackground = "background-jobs"
 
 var (
 	_ = runs.Declare(runs.Compacting, checker.Oracle{
-		Name: OracleBackground, About: "the segments of compacted logs end, and are compacted, soon after that is due",
+		Name: OracleBackground, About: "a log is compacted soon after that is due",
 		Meaning: "A node has stopped compacting a log, so its disk would become full.",
+	})
+	oracleSegmentsEnd = runs.Declare(runs.Subject{Runs: "runs that compact and limit the age of segments", In: func(s *schedule.Schedule) bool {
+		return s.Workload.Compacted() && s.Engine.SegmentNs > 0
+	}}, checker.Oracle{
+		Name: "timely-segments", About: "the newest segment of a compacted log ends soon after segment.ms",
+		Meaning: "A node keeps writing to one segment, which compaction leaves out.",
 	})
 	oracleTombstones = runs.Declare(runs.Subject{Runs: "runs that compact and write tombstones", In: func(s *schedule.Schedule) bool {
 		return s.Workload.Compacted() && s.Workload.TombstonePPM > 0 && s.Engine.DeleteRetentionNs > 0
@@ -49,22 +53,19 @@ const (
 	retentionJob = iota
 	compactionJob
 	tombstoneJob
+	segmentJob
 	leaderJobs
 )
 
 var (
-	jobNames   = [leaderJobs]string{"retention", "compaction", "the removal of tombstones"}
-	jobOracles = [leaderJobs]string{oracleTimelyRetention, OracleBackground, oracleTombstones}
+	jobNames   = [leaderJobs]string{"retention", "compaction", "the removal of tombstones", "the end of the newest segment"}
+	jobOracles = [leaderJobs]string{oracleTimelyRetention, OracleBackground, oracleTombstones, oracleSegmentsEnd}
 )
 
 var (
 	jobTime = excuse.Declare(excuse.Excuse{
 		Name: "job-time", Oracles: append(jobOracles[:], oracleCheckpoints), When: "the job has only just become due",
-		For: learnTheTime, Plus: "two rounds in which nodes look for work and repeat what has failed, and the time for the job's messages and writes",
-	})
-	segmentTime = excuse.Declare(excuse.Excuse{
-		Name: "segment-time", Oracles: []string{OracleBackground}, When: "the newest segment has only just begun",
-		Plus: "segment.ms, the error of the clocks, and the time for a job",
+		For: learnTheTime, Plus: "two rounds in which nodes look for work and repeat what has failed, the time for the job's messages and writes, that for which a segment or a tombstone may stay, and 30 s if the disk has failed before",
 	})
 	cannotCommit = excuse.Declare(excuse.Excuse{
 		Name: "leader-cannot-commit", Oracles: jobOracles[:], When: "the log has no leader with enough working replicas in sync",
@@ -72,8 +73,8 @@ var (
 	})
 	jobLacksStorage = excuse.Declare(excuse.Excuse{
 		Name: "job-lacks-storage", Oracles: append(jobOracles[:], oracleCheckpoints),
-		When:  "the node's disk is full, has failed or was damaged, or half of the disks of the group are full",
-		Until: "the disks have room again, the process whose disk has failed ends, or a node without damage does the job",
+		When:  "the node's disk is full or returns errors, files of the replica are damaged, or half of the disks of the group are full",
+		Until: "the disks have had room for 6 s, the errors end, and the files are repaired",
 	})
 	timeUnknown = excuse.Declare(excuse.Excuse{
 		Name: "leader-lacks-clocks", Oracles: jobOracles[:], When: "the leader cannot know the clocks of a majority of the nodes",
@@ -81,7 +82,7 @@ var (
 	})
 	// A compaction needs room before it frees any, so a process that has seen full disks waits.
 	compactionPaused = excuse.Declare(excuse.Excuse{
-		Name: "compaction-paused", Oracles: jobOracles[compactionJob:],
+		Name: "compaction-paused", Oracles: []string{OracleBackground, oracleTombstones},
 		When: "the leader's process has found its own disk full, or those of half of the voters", For: 10 * time.Minute,
 	})
 )
@@ -97,7 +98,6 @@ type Jobs struct {
 type leaderWork struct {
 	jobs   [leaderJobs]timer
 	done   [leaderJobs]bool // the job has been done since the last look
-	active active
 	sealed sealed
 }
 
@@ -152,7 +152,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		return
 	}
 	limit := c.jobRounds() + 4*c.Leaders.electionTime(g)
-	rewrite := limit + c.rewriteTime(log)
+	rewrite := limit + c.rewriteTime(log) + retryTime(g.Leader)
 	if compacts {
 		limit += learnTheTime + rewrite // retention waits for a compaction, which it would cancel
 	}
@@ -161,12 +161,14 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 	if !compacts {
 		return
 	}
+	c.judgeJob(g, segmentJob, c.segmentTask(g, log, segments, limit))
 	if fullNs := c.members.of(g.Leader.Current()).fullNs; fullNs != 0 && c.found.Allows(OracleBackground, compactionPaused, h.Local()-fullNs, 0) {
 		c.found.Allows(oracleTombstones, compactionPaused, h.Local()-fullNs, 0)
-		*work = leaderWork{jobs: [leaderJobs]timer{retentionJob: work.jobs[retentionJob]}, sealed: work.sealed}
+		work.jobs[compactionJob].Reset()
+		work.jobs[tombstoneJob].Reset()
+		work.done[compactionJob] = false
 		return
 	}
-	c.judgeActive(g, segments, learnTheTime+limit)
 	_, compacted := c.model(g).Compacted()
 	compacted += work.sealed.look(log.StartOffset(), segments)
 	c.judgeJob(g, compactionJob, excuse.Task{Due: c.dirty(g, segments), Progress: compacted, PlusNs: int64(rewrite)})
@@ -206,13 +208,6 @@ func (s *sealed) look(start int64, segments []wal.SegmentInfo) uint64 {
 	return s.deleted
 }
 
-// active is the newest segment of a leader's log, as the run has seen it.
-type active struct {
-	base    int64
-	sinceNs int64 // when the run saw it first, by the clock of the leader; 0 if there is none
-	lateEnd int64 // end of the log when the segment should have ended; 0 if it should not yet
-}
-
 // jobRounds returns the part of a job's limit in which leaders look for work, and try again after a failure.
 func (c *Jobs) jobRounds() time.Duration {
 	return 2 * (c.timeLimit("RetentionEvery", view.RetentionEvery) + c.lostEvery())
@@ -221,64 +216,6 @@ func (c *Jobs) jobRounds() time.Duration {
 // lostEvery returns how often nodes repeat requests and steps that may have failed.
 func (c *Jobs) lostEvery() time.Duration {
 	return c.timeLimit("LostEvery", engine.DefaultConfig().LostEvery)
-}
-
-// judgeActive checks that the newest segment of a compacted log ends soon after segment.ms, since compaction
-// leaves that segment out. The next batch then begins another segment.
-func (c *Jobs) judgeActive(g *view.Group, segments []wal.SegmentInfo, limit time.Duration) {
-	if len(segments) == 0 || c.Schedule.Engine.SegmentNs == 0 {
-		return
-	}
-	newest, a, now := segments[len(segments)-1], &c.groups.of(g).active, g.Leader.Host.Local()
-	behind, _ := c.Clocks.behindNs(g.Leader.Host)
-	switch {
-	case a.sinceNs == 0 || a.base != newest.Base:
-		*a = active{base: newest.Base, sinceNs: max(now, 1)}
-	case now-a.sinceNs <= segmentTime.Limit(c.Schedule.Engine.SegmentNs+behind+c.Clocks.slackNs()+int64(limit)):
-	case a.lateEnd == 0:
-		a.lateEnd = newest.End
-	case newest.End > a.lateEnd:
-		c.found.Violate(OracleBackground, fmt.Sprintf("group %d: the segment at offset %d still grows on node %d, although it is %v old",
-			g.ID, a.base, g.Leader.Host.ID, time.Duration(now-a.sinceNs).Round(time.Second)))
-		a.lateEnd = math.MaxInt64
-	}
-}
-
-// hindered reports whether something prevents the background jobs of a group's leader. The
-// leader must be able to commit, and must know the clocks of a majority of the nodes.
-func (c *Jobs) hindered(g *view.Group) bool {
-	if c.excusesJobs(g, cannotCommit, !c.Working(g) || !c.Outages.servable(g, true)) {
-		return true
-	}
-	h, m := g.Leader.Host, g.Leader.Current()
-	_, known := c.Clocks.behindNs(h)
-	return c.excusesJobs(g, cannotCommit, len(m.Leading.InSync) < g.Part.MinISR || m.Leading.HandsOver) ||
-		c.excusesJobs(g, jobLacksStorage, c.Answers.lacksStorage(h.Process, g)) || c.excusesJobs(g, timeUnknown, !known)
-}
-
-// excusesJobs applies an excuse to the oracles of the jobs that a group's leader has, and returns `holds`.
-func (c *Jobs) excusesJobs(g *view.Group, e *excuse.Excuse, holds bool) bool {
-	for job, oracle := range jobOracles {
-		has := c.Schedule.Workload.Compacted()
-		if job == retentionJob {
-			has = g.Part.RetentionBytes > 0 || g.Part.RetentionMs > 0
-		}
-		c.found.Excuses(oracle, e, holds && has)
-	}
-	return holds
-}
-
-// noteFullDisks records that the process of a replica may pause the compaction of its log.
-func (c *Jobs) noteFullDisks(m *view.Member) {
-	h, full := m.Host, 0
-	for _, r := range slices.Concat(m.Group.Members, m.Group.Others) {
-		if fullAgo(r.Host, h) <= fullMemory {
-			full++
-		}
-	}
-	if min(fullAgo(h, h), shortageAgo(h)) <= fullMemory || full > 0 && 2*full >= len(m.Group.VotersKnownTo(m)[0]) {
-		c.members.of(m).fullNs = max(h.Local(), 1)
-	}
 }
 
 // rewriteTime returns how long a node needs to compact its logs, one after the other. Each segment is read
@@ -297,7 +234,7 @@ func (c *Jobs) unfinishedJob() string {
 		if g.Leader == nil || g.Deleted {
 			continue
 		}
-		for i := range leaderJobs {
+		for i := range segmentJob { // the newest segment is young nearly all the time
 			t := &c.groups.of(g).jobs[i]
 			if t.Waiting(g.Leader.Host.Local()) > int64(suspicious) && (i != tombstoneJob || c.tombstoneEarly(g) < -int64(suspicious)) {
 				return fmt.Sprintf("group %d: %s is due", g.ID, jobNames[i])
@@ -305,4 +242,40 @@ func (c *Jobs) unfinishedJob() string {
 		}
 	}
 	return ""
+}
+
+// longestWait is how long a run with chores waits for jobs at most. Jobs may take longer if clocks are far off.
+const longestWait = 2 * time.Minute
+
+// Watch returns a function that reports whether the wait for the background jobs is over, because none is due that
+// could become late within longestWait. The jobs include the end of the newest segment only if `segments` is true.
+func (c *Jobs) Watch(segments bool) (over func() bool) {
+	begun := c.Now()
+	return func() bool {
+		waited, due := time.Duration(c.Now()-begun), c.jobsNs <= begun // the oracles must have looked since
+		c.eachJob(segments, func(t *timer) { due = due || t.due && t.allowed() < longestWait })
+		if due {
+			return waited > longestWait || c.found.Failed()
+		}
+		c.eachJob(segments, func(t *timer) { c.awaited(t, longestWait) })
+		return true
+	}
+}
+
+func (c *Jobs) eachJob(segments bool, f func(*timer)) {
+	for _, g := range c.Groups {
+		if g.Deleted {
+			continue
+		}
+		for job := range leaderJobs {
+			if job != segmentJob || segments {
+				f(&c.groups.of(g).jobs[job])
+			}
+		}
+		for _, r := range g.Members {
+			if m := r.Current(); m != nil {
+				f(&c.members.of(m).saves)
+			}
+		}
+	}
 }

@@ -67,6 +67,20 @@ func (c *Jobs) tombstonesStay() int64 {
 	return cmp.Or(c.Schedule.Engine.DeleteRetentionNs/million, (24 * time.Hour).Milliseconds())
 }
 
+// segmentTask returns the end of a log's newest segment, which is due after segment.ms and the given time. The next batch
+// then begins another segment.
+func (c *Jobs) segmentTask(g *view.Group, log view.Log, segments []wal.SegmentInfo, limit time.Duration) excuse.Task {
+	if len(segments) == 0 || c.Schedule.Engine.SegmentNs == 0 {
+		return excuse.Task{}
+	}
+	newest := segments[len(segments)-1]
+	behind, _ := c.Clocks.behindNs(g.Leader.Host)
+	return excuse.Task{
+		Due: newest.Bytes > 0 && !log.Sealed(), Progress: uint64(newest.Base),
+		PlusNs: c.Schedule.Engine.SegmentNs + behind + c.Clocks.slackNs() + int64(limit),
+	}
+}
+
 // tombstoneTask returns the removal of the oldest tombstone that a compaction has kept. The task has the given time
 // after the tombstone may go.
 func (c *Jobs) tombstoneTask(g *view.Group, limit time.Duration) excuse.Task {

@@ -48,14 +48,14 @@ func (c *Jobs) judgeCheckpoints(g *view.Group, r *view.Replica) {
 	}
 	h, own := r.Host, c.members.of(m)
 	if c.found.Excuses(oracleCheckpoints, cannotSave, !h.Fit() || m.Fenced) ||
-		c.found.Excuses(oracleCheckpoints, jobLacksStorage, c.Answers.lacksStorage(h.Process, g) || len(h.Under(schedule.Shortage)) > 0) {
+		c.found.Excuses(oracleCheckpoints, jobLacksStorage, lacksStorageNow(r) || len(h.Under(schedule.Shortage)) > 0) {
 		own.saves.Reset()
 		return
 	}
 	bytes := c.model(g).Bytes(own.from, m.Applied)
 	task := excuse.Task{NowNs: h.Local(), Due: bytes > 2*c.checkpointBytes(), Progress: own.saved}
 	if task.Due {
-		task.PlusNs, own.from = int64(c.jobRounds()+c.Leaders.electionTime(g)), own.saved
+		task.PlusNs, own.from = int64(c.jobRounds()+c.Leaders.electionTime(g)+retryTime(r)), own.saved
 	}
 	if c.late(&own.saves, oracleCheckpoints, jobTime, task) {
 		c.found.Violate(oracleCheckpoints, fmt.Sprintf("group %d: a checkpoint has been due on node %d for %v: %d bytes were applied since the last one",

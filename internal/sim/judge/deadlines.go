@@ -104,9 +104,9 @@ type watchedDuty struct {
 	timer timer
 }
 
-// judgeDeadlines compares the unfinished duties with those of the last call. It objects to one that has made
-// no progress for longer than a step can take.
-func (c *Deadlines) judgeDeadlines() {
+// Look compares the unfinished duties with those of the last call. It objects to one that has made
+// no progress for longer than a step can take. It is called regularly, and when an operator has given the cluster work.
+func (c *Deadlines) Look() {
 	disturbed := c.disturbed()
 	if c.steadySince = cmp.Or(c.steadySince, c.Now()); disturbed {
 		c.steadySince = 0

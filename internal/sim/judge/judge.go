@@ -225,7 +225,7 @@ func (c *Judge) Sample() {
 		c.Readiness.judgeReadiness(h)
 	}
 	c.Reserve.judgeReserve()
-	c.Deadlines.judgeDeadlines()
+	c.Deadlines.Look()
 }
 
 // Finish returns the verdicts of package checker on the events, on the consumers, which may be nil, and on the clients'

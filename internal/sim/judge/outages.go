@@ -90,6 +90,7 @@ const (
 func (c *Outages) Reassess() {
 	for _, g := range c.Groups {
 		c.ReassessGroup(g)
+		c.Quiescence.judgeQuiescence(g) // its replicas may wake before the next regular look
 	}
 }
 

@@ -101,8 +101,10 @@ func (c *Quiescence) forgetful(g *view.Group, follower *view.Member) *view.Host 
 			!r.Host.Awake() || !c.Connected(r.Host, follower.Host) {
 			continue
 		}
-		if one, member := r.Host.Process.Node.Replica(g.ID).Membership().OnNode(follower.Host.ID); member && one.ID == follower.ID {
-			return r.Host
+		if leader := r.Host.Process.Node.Replica(g.ID); leader != nil {
+			if one, member := leader.Membership().OnNode(follower.Host.ID); member && one.ID == follower.ID {
+				return r.Host
+			}
 		}
 	}
 	return nil

@@ -14,7 +14,11 @@ type timer struct {
 	oracle string
 	limit  *excuse.Excuse // nil if the task has never been due
 	plusNs int64
+	due    bool // the task was due at the last look
 }
+
+// Reset forgets the task, so that its time begins anew.
+func (t *timer) Reset() { *t = timer{} }
 
 // late looks at a task, and reports once that it has been due for longer than the limit. It must also be called while
 // the task is not due.
@@ -26,6 +30,7 @@ func (c *Judge) late(t *timer, oracle string, limit *excuse.Excuse, task excuse.
 		return false
 	}
 	task.PlusNs = t.plusNs
+	t.due = task.Due
 	return c.found.Late(oracle, limit, &t.Deadline, task)
 }
 

@@ -66,6 +66,10 @@ type Schedule struct {
 	// other nodes after the selected ones have recovered.
 	Heal string `json:"heal,omitempty"`
 
+	// Chores gives a managed cluster work after it has recovered: a move, the deletion of a topic, a compaction and a
+	// shorter retention. The run waits until this work is done or late, and so are all other jobs.
+	Chores bool `json:"chores,omitempty"`
+
 	// Restart says how all nodes end and start once more after the cluster has recovered: Stop, Crash or PowerLoss.
 	// If it is empty, they keep running.
 	Restart string `json:"restart,omitempty"`

@@ -65,6 +65,7 @@ type Log interface {
 	NewestMs() int64
 	Producers() []producer.State
 	OldestTransaction(nowMs int64) (_ producer.Transaction, age time.Duration, open bool)
+	Sealed() bool
 	Planned() bool
 	Compacting() bool
 	CleanTo() int64

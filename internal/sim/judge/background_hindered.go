@@ -1,0 +1,78 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/view"
+)
+
+// This file says what keeps a replica from its background jobs.
+
+// hindered reports whether something prevents the background jobs of a group's leader. The
+// leader must be able to commit, and must know the clocks of a majority of the nodes.
+func (c *Jobs) hindered(g *view.Group) bool {
+	if c.excusesJobs(g, cannotCommit, !c.Working(g) || !c.commits(g)) {
+		return true
+	}
+	_, known := c.Clocks.behindNs(g.Leader.Host)
+	return c.excusesJobs(g, jobLacksStorage, lacksStorageNow(g.Leader)) || c.excusesJobs(g, timeUnknown, !known)
+}
+
+// commits reports whether a group's working leader keeps its leadership, and reaches enough fit replicas that are in sync.
+func (c *Jobs) commits(g *view.Group) bool {
+	h, leading, able := g.Leader.Host, &g.Leader.Current().Leading, 0
+	for _, r := range g.Members {
+		if r.Host.Fit() && !r.Fenced() && c.Connected(h, r.Host) && slices.Contains(leading.InSync, r.Host.ID) {
+			able++
+		}
+	}
+	return h.Fit() && !leading.HandsOver && able >= max(g.Quorum(), g.Part.MinISR)
+}
+
+// lacksStorageNow reports whether the jobs of a running replica may fail, because there is no room, its disk returns errors,
+// or files that it needs are damaged.
+func lacksStorageNow(r *view.Replica) bool {
+	h := r.Host
+	needed := func(d diskmodel.Damage) bool {
+		area, group := schedule.AreaOf(d.Name)
+		return group == r.Group.ID && area != schedule.AreaIndex
+	}
+	return roomLackedAgo(h.Process, r.Group) <= fullMemory || h.Refused() && h.Degraded() || r.Damaged() && slices.ContainsFunc(h.OpenDamage(), needed)
+}
+
+// retryTime returns how long a replica may wait until it repeats a job that its disk has made fail.
+func retryTime(r *view.Replica) time.Duration {
+	if r.Host.Refused() || r.Damaged() {
+		return 30 * time.Second
+	}
+	return 0
+}
+
+// excusesJobs applies an excuse to the oracles of the jobs that a group's leader has, and returns `holds`.
+func (c *Jobs) excusesJobs(g *view.Group, e *excuse.Excuse, holds bool) bool {
+	for job, oracle := range jobOracles {
+		has := c.Schedule.Workload.Compacted()
+		if job == retentionJob {
+			has = g.Part.RetentionBytes > 0 || g.Part.RetentionMs > 0
+		}
+		c.found.Excuses(oracle, e, holds && has)
+	}
+	return holds
+}
+
+// noteFullDisks records that the process of a replica may pause the compaction of its log.
+func (c *Jobs) noteFullDisks(m *view.Member) {
+	h, full := m.Host, 0
+	for _, r := range slices.Concat(m.Group.Members, m.Group.Others) {
+		if fullAgo(r.Host, h) <= fullMemory {
+			full++
+		}
+	}
+	if min(fullAgo(h, h), shortageAgo(h)) <= fullMemory || full > 0 && 2*full >= len(m.Group.VotersKnownTo(m)[0]) {
+		c.members.of(m).fullNs = max(h.Local(), 1)
+	}
+}
