@@ -18,6 +18,9 @@ import (
 const (
 	// leaderlessAfter is how long a group may give no sign of a leader until the node stops waiting for it.
 	leaderlessAfter = 5 * time.Second
+	// leaderlessAsks is how often a replica must have had time to ask whether it was removed, before its group counts as
+	// leaderless. A removed replica hears from no leader either. The leader answers the second request at the earliest.
+	leaderlessAsks = 5
 	// admittedWithin is how long the node waits for the vote and the place in the in-sync set of a replica
 	// that keeps up. It may need other nodes for these, for example while its partition moves.
 	admittedWithin = 30 * time.Second
@@ -47,7 +50,7 @@ type laggard struct {
 
 	applied    uint64
 	alive      time.Duration // when the group last gave a sign of a leader
-	leaderless bool          // a request has failed after leaderlessAfter without such a sign
+	leaderless bool          // a request has failed after a long time without such a sign
 }
 
 // CatchingUp says for what the node waits after its start, or returns "" once all its replicas have caught
@@ -222,7 +225,7 @@ func (n *Node) askForIndex(l *laggard) {
 		if r.Err == None {
 			l.index, l.alive = r.Index, now
 		}
-		l.leaderless = now-l.alive >= leaderlessAfter
+		l.leaderless = now-l.alive >= max(leaderlessAfter, leaderlessAsks*n.cfg.LostEvery)
 	}
 	switch p := n.byGroup[l.group]; {
 	case n.managed != nil && p == n.managed.home:
