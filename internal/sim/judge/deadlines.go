@@ -52,6 +52,10 @@ var (
 		Name: "task-without-leader", Oracles: dutyOracles, When: "the task's group or the metadata group has no leader, which `leadership` judges",
 		Until: "they have leaders",
 	})
+	logRepaired = excuse.Declare(excuse.Excuse{
+		Name: "log-in-repair", Oracles: []string{oracleCatchingUp},
+		When: "the log of the replica opens only after a damaged file is repaired, which `convergence` judges", Until: "it opens or is fenced",
+	})
 	outrunByRetention = excuse.Declare(excuse.Excuse{
 		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
 		When: "the records of a snapshot were deleted while a replica fetched it", Until: "the replica begins again with a newer snapshot",
@@ -198,7 +202,8 @@ func (c *Deadlines) listUnfinished() {
 			case m == nil || r.Host.Absent():
 			case m.Fenced:
 				c.add(OracleDeadlines, "the replacement of the replica of group %[1]d on node %[2]v", g, r.Host.ID, uint64(r.ID))
-			case m.Applied < g.Leader.Current().Applied && r.AppliedIndex() < g.Leader.AppliedIndex(): // the first test is cheaper
+			case m.Applied >= g.Leader.Current().Applied || r.AppliedIndex() >= g.Leader.AppliedIndex(): // the first test is cheaper
+			case !c.found.Excuses(oracleCatchingUp, logRepaired, r.Damaged() && r.Host.Status(g.ID).State == engine.StateRepairing):
 				c.add(oracleCatchingUp, "the replica of group %[1]d on node %[2]v, which is behind its leader,", g, r.Host.ID, sim.Mix(m.Applied, *c.outrun.of(m)))
 			}
 		}
@@ -234,6 +239,7 @@ func (c *Deadlines) listChanges() {
 	if s == nil {
 		return
 	}
+	moves := uint64(0) // only a few partitions move at a time, so each step of a move also brings those closer that wait
 	for p := range s.Moving() {
 		if int(p.Group) > len(c.Groups) || c.found.Excuses(OracleDeadlines, tooFewNodes, lacksNodes(s, p)) {
 			continue
@@ -246,13 +252,14 @@ func (c *Deadlines) listChanges() {
 			}
 		}
 		c.add(OracleDeadlines, "the move of group %[1]d", g, nil, state)
+		moves = sim.Mix(moves, state)
 	}
 	for n, load := range s.Nodes() {
 		if n.State != metadata.Draining || load.Held == 0 {
 			continue
 		}
 		if _, stuck := s.Evacuate(1, metadata.None); !c.found.Excuses(OracleDeadlines, tooFewNodes, len(stuck) > 0) {
-			c.add(OracleDeadlines, draining, nil, n.ID, uint64(load.Held)^s.Version()<<16)
+			c.add(OracleDeadlines, draining, nil, n.ID, sim.Mix(uint64(load.Held), s.Version(), moves))
 		}
 	}
 	for t := range s.Topics() {
@@ -264,7 +271,7 @@ func (c *Deadlines) listChanges() {
 			case int(p.Group) <= len(c.Groups):
 				c.listReturn(c.Groups[p.Group-1], p)
 				if unreplaced(s, p) != "" {
-					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node", c.Groups[p.Group-1], nil, p.WishVersion)
+					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node", c.Groups[p.Group-1], nil, sim.Mix(p.WishVersion, moves))
 				}
 			}
 		}
