@@ -5,8 +5,8 @@
 // sim/cluster calls them at the right moments. Where a run waits for something, an oracle only says whether it has
 // happened. An oracle is a declaration, and a struct with its state and its rules, in one file. docs/oracles.md lists them.
 //
-//	judge.go          all oracles of a run: who gets which event, and the periodic checks
-//	excuses_shared.go the excuses that oracles of several files have
+//	judge.go          all oracles of a run: who gets which event, and the periodic checks;
+//	                  excuses_shared.go has the excuses that oracles of several files use
 //	tables.go         the state of oracles about groups, processes and replicas; timer.go has their time limits
 //
 //	nodes.go          what single nodes report and store; also crash.go, events.go, alarm.go and state.go
