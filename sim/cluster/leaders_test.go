@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
@@ -98,8 +99,9 @@ func TestLeaseBeyondElectionIsFound(t *testing.T) {
 			}
 			c.world.RunFaults()
 			c.world.Shutdown()
-			if c.found.Checked(judge.OracleLeases) == 0 {
-				t.Error("the oracle judged nothing")
+			excused := slices.ContainsFunc(c.found.Costs(), func(cost excuse.Cost) bool { return cost.Oracle == judge.OracleLeases })
+			if excused == test.want {
+				t.Errorf("the oracle was excused: %v, want %v", excused, !test.want)
 			}
 			if found := c.found.Failed() && c.found.Violations()[0].Oracle == judge.OracleLeases; found != test.want || !test.want && len(c.found.Violations()) > 0 {
 				t.Errorf("violations %v", c.found.Violations())

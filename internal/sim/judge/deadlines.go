@@ -43,7 +43,7 @@ var (
 var (
 	stepTime = excuse.Declare(excuse.Excuse{
 		Name: "step-time", Oracles: dutyOracles, When: "the task has only just made its last step", For: 5 * time.Second,
-		Plus: "three repetitions of a lost request, the timeout of a snapshot, and the time to copy the log or that for which a leader keeps a partition",
+		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, or 40 s for the return of a leader",
 	})
 	clusterDisturbed = excuse.Declare(excuse.Excuse{
 		Name: "cluster-disturbed", Oracles: dutyOracles, When: "a fault is in force, or a node does not work", Until: "all nodes work again",
@@ -161,7 +161,7 @@ func (c *Deadlines) stepTime(n *dutyName) time.Duration {
 	step := 3*c.Jobs.lostEvery() + c.timeLimit("SnapshotTimeout", engine.DefaultConfig().SnapshotTimeout)
 	switch {
 	case n.oracle == oraclePreferred:
-		return step + firstReturns
+		return firstReturns
 	case n.group != nil:
 		return step + c.copyTime(n.group)
 	}

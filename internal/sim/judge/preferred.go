@@ -23,7 +23,7 @@ var oraclePreferred = runs.Declare(runs.Subject{Runs: "runs of a managed cluster
 
 // firstReturns is how long a leader may keep a partition of another node that has had few elections. Leaders wait for 5 s at
 // first, and twice as long after each return in vain, six times at most.
-const firstReturns = 35 * time.Second
+const firstReturns = 40 * time.Second
 
 var (
 	returnTime = excuse.Declare(excuse.Excuse{

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -38,7 +39,13 @@ var (
 // Reserve is the state of the oracle reserve.
 type Reserve struct {
 	*Judge
-	open perGroup[timer] // for the transactions that are open in the log
+	logs perGroup[transacted]
+}
+
+// transacted is what the oracle knows about the transactions of a log.
+type transacted struct {
+	open timer
+	end  int64 // where the log ended before the disks were filled
 }
 
 // judgeReserve is called regularly. No transaction can begin in a log while all disks are full.
@@ -47,18 +54,30 @@ func (c *Reserve) judgeReserve() {
 		return
 	}
 	hasRoom := func(h *view.Host) bool { return h.Process == nil || !h.Process.Full }
-	if slices.ContainsFunc(c.Present(), hasRoom) || c.found.Excuses(oracleReserve, notOnlyFull, c.otherTrouble()) {
-		c.open = nil
-		return
-	}
+	filled := c.InForce(func(f *schedule.Fault) bool { return f.Kind == schedule.FullDisk })
+	judged := !slices.ContainsFunc(c.Present(), hasRoom) && !c.found.Excuses(oracleReserve, notOnlyFull, c.otherTrouble())
 	for _, g := range c.Groups {
-		h := g.LeaderHost()
-		if h == nil || g.Deleted {
+		own, h := c.logs.of(g), g.LeaderHost()
+		if !judged {
+			own.open.Reset()
+		}
+		if h == nil || !h.RunsNode() || g.Deleted {
 			continue
 		}
 		log, ok := h.Process.Node.Log(g.ID)
-		t, timeout := c.open.of(g), cmp.Or(c.Schedule.Workload.TransactionTimeoutNs, sim.Time(3*time.Second))
-		if ok && c.late(t, oracleReserve, abortTime, excuse.Task{NowNs: c.Now(), Due: log.StableOffset() < log.EndOffset(), PlusNs: timeout}) {
+		if ok && !filled {
+			own.end = log.EndOffset()
+		}
+		if !ok || !judged {
+			continue
+		}
+		task := excuse.Task{NowNs: c.Now(), Due: true, PlusNs: cmp.Or(c.Schedule.Workload.TransactionTimeoutNs, sim.Time(3*time.Second))}
+		t, open := &own.open, log.StableOffset() < log.EndOffset()
+		if !open && g.Part.Topic == clients.TransactionTopic && log.EndOffset() > own.end {
+			own.end = log.EndOffset()
+			c.late(t, oracleReserve, abortTime, task) // a transaction has ended since the disks were filled
+		}
+		if task.Due = open; c.late(t, oracleReserve, abortTime, task) {
 			c.found.Violate(oracleReserve, fmt.Sprintf("group %d: the transaction at offset %d is still open after %v with full disks",
 				g.ID, log.StableOffset(), schedule.Rounded(int64(t.allowed()))))
 		}
