@@ -69,8 +69,8 @@ var (
 		Name: "group-taken-over", Oracles: []string{Membership},
 		When: "one replica has continued the group alone after the loss of a majority", Until: excuse.EndOfRun,
 	})
-	// The nodes must have been in contact within twice the PeerTimeout of package quiet. There is a second more for
-	// clocks that are wrong.
+	// lateGrant lasts twice the PeerTimeout of package quiet, within which the nodes must have been in contact, and a
+	// second more for clocks that are wrong.
 	lateGrant = excuse.Declare(excuse.Excuse{
 		Name: "late-permission-to-rest", Oracles: []string{Rest},
 		When: "the permission arrives after the leader has replaced it", For: 3 * time.Second,

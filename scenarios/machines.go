@@ -54,4 +54,3 @@ func withoutLogs(s cluster.Schedule) cluster.Schedule {
 	s.Engine.RetentionBytes, s.Engine.RetentionNs, s.Workload.DeletesPerMinute = 0, 0, 0
 	return s
 }
-

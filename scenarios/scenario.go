@@ -11,7 +11,6 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-
 // Scenario makes schedules that test a behaviour. It needs a Name and the function Schedule, which returns the schedule
 // for a seed. The function Check may look for violations that the oracles cannot find.
 type Scenario = runs.Scenario
@@ -45,7 +44,6 @@ func Lookup(name string) (Scenario, error) {
 	}
 	return Scenario{}, fmt.Errorf("%w %q; there are %s", ErrUnknown, name, strings.Join(names, ", "))
 }
-
 
 // Run runs a schedule, and then the scenario's own check. The schedule may differ from those that
 // the scenario makes, for example because it was shrunk.

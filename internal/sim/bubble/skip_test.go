@@ -19,9 +19,9 @@ func TestNoGoroutineSeesTheTimeThatIsSkipped(t *testing.T) {
 		time.AfterFunc(time.Microsecond, note).Stop()
 		time.AfterFunc(time.Second, note).Reset(4 * time.Second)
 		go func() {
-			time.Sleep(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond) //nolint:forbidigo // the bubble's time is virtual
 			note()
-			time.Sleep(time.Second)
+			time.Sleep(time.Second) //nolint:forbidigo // the bubble's time is virtual
 			note()
 		}()
 		expect := func(n int, at time.Duration) {

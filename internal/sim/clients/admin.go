@@ -26,7 +26,7 @@ var (
 		Name: "change-unanswered", Oracles: []string{OracleAdministration},
 		When: "a request got no final answer, so it may or may not have taken effect", Until: "an answer shows the value",
 	})
-	// A message can wait this long in a node that is paused, or in a link that is clogged.
+	// lateEffect lasts as long as a message can wait in a node that is paused, or in a link that is clogged.
 	lateEffect = excuse.Declare(excuse.Excuse{
 		Name: "change-late", Oracles: []string{OracleAdministration},
 		When: "a request without an answer takes effect after a later one", For: 30 * time.Second,
@@ -40,7 +40,7 @@ var (
 		When:  "a change is refused or not shown, because a node that is down may not have reported that its version knows it",
 		Until: "the cluster has recovered from all faults",
 	})
-	// Nodes tell each other their addresses every two seconds.
+	// nodesUnknown covers several of the intervals of two seconds at which nodes tell each other their addresses.
 	nodesUnknown = excuse.Declare(excuse.Excuse{
 		Name: "nodes-unknown", Oracles: []string{OracleAdministration},
 		When: "the cluster has only just recovered, and a node cannot describe all others yet", For: 10 * time.Second,

@@ -18,8 +18,8 @@ var (
 		Name: "new-owner", Oracles: []string{checker.GroupProgress},
 		When: "the group has only just changed for the last time", For: 10 * time.Second, Plus: "twice the longest timeout of its members",
 	})
-	// The oracles of package checker do not know that offsets expire and that groups are deleted, after which generations
-	// begin anew. Package groupmodel does.
+	// groupDeleted is for the oracles of package checker. They do not know that offsets expire and that groups are
+	// deleted, after which generations begin anew. Package groupmodel does.
 	groupDeleted = excuse.Declare(excuse.Excuse{
 		Name: "group-deleted", Oracles: []string{checker.GroupOwnership, checker.CommittedOffsets},
 		When: "a group or its offsets may have been deleted or have expired, so that only the coordinators are judged, and not what clients saw", Until: excuse.EndOfRun,

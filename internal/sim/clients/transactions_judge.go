@@ -56,7 +56,7 @@ var (
 		Name: "offsets-expire", Oracles: []string{OracleExactlyOnce},
 		When: "the schedule lets committed offsets expire", Until: excuse.EndOfRun,
 	})
-	// A new coordinator whose clock is wrong may begin the timeout again.
+	// abortTime has the timeout twice, because a new coordinator whose clock is wrong may begin it again.
 	abortTime = excuse.Declare(excuse.Excuse{
 		Name: "transaction-timeout", Oracles: []string{OracleTransactionsEnd},
 		When: "the cluster has only just recovered, and abandoned transactions are still open", For: 15 * time.Second, Plus: "twice the timeout of transactions",

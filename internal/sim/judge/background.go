@@ -80,7 +80,7 @@ var (
 		Name: "leader-lacks-clocks", Oracles: jobOracles[:], When: "the leader cannot know the clocks of a majority of the nodes",
 		Until: "it reaches a majority",
 	})
-	// A compaction needs room before it frees any, so a process that has seen full disks waits.
+	// compactionPaused is the wait of a process that has seen full disks: a compaction needs room before it frees any.
 	compactionPaused = excuse.Declare(excuse.Excuse{
 		Name: "compaction-paused", Oracles: []string{OracleBackground, oracleTombstones},
 		When: "the leader's process has found its own disk full, or those of half of the voters", For: 10 * time.Minute,

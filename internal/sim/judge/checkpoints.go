@@ -26,7 +26,7 @@ var (
 		Name: "replica-cannot-save", Oracles: []string{oracleCheckpoints}, When: "the replica is fenced, or its node or disk does not work",
 		Until: "it works again",
 	})
-	// The node forces checkpoints from four files on.
+	// spareFiles is well above the four files from which on a node forces checkpoints.
 	spareFiles = excuse.Declare(excuse.Excuse{
 		Name: "spare-journal-files", Oracles: []string{oracleCheckpoints},
 		When: "a journal has few files in addition to those that it keeps for slow followers", UpTo: 20, Unit: "files", Plus: "its spare files",

@@ -197,8 +197,8 @@ var _ = runs.Declare(runs.Subject{Runs: "runs with leases", In: func(s *schedule
 	Meaning: "A leader was elected while an older one could still answer reads alone.",
 })
 
-// The earlier error of a clock can still affect leases after the clock has become exact again. The time is longer than
-// any promise of a voter, even if the voter's clock is slow.
+// clockUnfit outlasts the error of a clock, which can still affect leases after the clock has become exact again. The
+// second is longer than any promise of a voter, even if the voter's clock is slow.
 var clockUnfit = excuse.Declare(excuse.Excuse{
 	Name: "clock-unfit-for-leases", Oracles: []string{OracleLeases},
 	When: "the clock of a member has stood still or has drifted further than leases allow", Until: "it has been exact for a second",

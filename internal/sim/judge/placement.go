@@ -24,7 +24,7 @@ var oraclePlacement = runs.Declare(runs.Managed, checker.Oracle{
 type Placement struct{ *Judge }
 
 var (
-	// The controller may still avoid a node that was silent.
+	// recentlySilent lasts as long as the controller may avoid a node that was silent.
 	recentlySilent = excuse.Declare(excuse.Excuse{
 		Name: "recently-silent", Oracles: []string{oraclePlacement},
 		When: "a fault was in force, or a node joined or left, before a topic was created", For: 20 * time.Second,

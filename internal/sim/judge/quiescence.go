@@ -33,7 +33,7 @@ var (
 		Name: "cannot-wake", Oracles: []string{OracleQuiescence},
 		When: "the node or disk of the replica that has to wake does not work, or faults delay the group of a quiescent leader", Until: "the fault ends",
 	})
-	// A group that woke several times without need may take up to 16 times IdleNs to become quiescent.
+	// slowToRest is needed because a group that woke several times without need may take 16 times IdleNs to rest.
 	slowToRest = excuse.Declare(excuse.Excuse{
 		Name: "slow-to-rest", Oracles: []string{checker.Convergence},
 		When: "groups must be idle for more than 300 ms to become quiescent, which the end of a run then does not wait for", Until: excuse.EndOfRun,

@@ -30,8 +30,8 @@ const (
 	minPeriod       = int64(10 * time.Millisecond) // shortest period of a flapping partition
 	leastBatchLimit = int64(1) << 10               // has room for ordinary batches
 
-	// These are producer.MostProducers and lease.MaxPromise. This package must not import the engine, so a test
-	// compares them.
+	// mostProducers and longestLease are producer.MostProducers and lease.MaxPromise. This package must not import the
+	// engine, so a test compares them.
 	mostProducers = 1 << 18
 	longestLease  = int64(100 * time.Millisecond)
 

@@ -6,8 +6,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Kind says everything about a kind of fault, except what it does to the machines. That is in
-// sim/cluster, in the files fault_*.go.
+// Kind says everything about a kind of fault, except what it does to the machines. That is in the files fault_*.go of
+// package world, and for the faults that only the engine has in those of sim/cluster.
 type Kind struct {
 	Name   string // as in Fault.Kind
 	Family string // reports and the documentation show the kinds of a family together

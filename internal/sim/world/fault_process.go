@@ -42,8 +42,8 @@ func beginStop(_ *World, _ *schedule.Fault, targets []*Machine) {
 	}
 }
 
-// StopLimit is how long a clean stop may take. After that the process is killed, as an init system would do.
-const StopLimit = 2 * time.Second
+// stopLimit is how long a clean stop may take. After that the process is killed, as an init system would do.
+const stopLimit = 2 * time.Second
 
 // stop ends the machine's process cleanly, or kills it if it does not serve. The process starts again at once, unless
 // a fault keeps the machine down.
@@ -56,14 +56,14 @@ func (m *Machine) stop() {
 	m.w.count.stops++
 	p.stopping = true
 	m.w.Guest.Stop(p)
-	p.awaitStop(StopLimit)
+	p.awaitStop(stopLimit)
 }
 
 // awaitStop kills a process that takes too long to stop.
 func (p *Process) awaitStop(waited time.Duration) {
-	p.w.Kernel.After(StopLimit, func() {
+	p.w.Kernel.After(stopLimit, func() {
 		if p.Alive() && p.w.Rules.Waits(p.Machine, waited) {
-			p.awaitStop(waited + StopLimit)
+			p.awaitStop(waited + stopLimit)
 			return
 		}
 		p.stopped()

@@ -92,8 +92,8 @@ func (w *World) unsettled() string {
 	return w.Load.Unsettled()
 }
 
-// Settle waits until `unsettled` has returned "" for a while. It returns false, and the last problem, if that has not
-// happened by the time that `deadline` returns for the beginning of the wait. The deadline may move.
+// Settle waits until `unsettled` has returned "" for a while. It returns false, and the problem, if there is one at or
+// after the time that `deadline` returns for the beginning of the wait. The deadline may move.
 func (w *World) Settle(unsettled func() string, deadline func(begun sim.Time) sim.Time) (problem string, ok bool) {
 	begun := w.Now()
 	quiet := sim.Time(-1)
@@ -107,6 +107,9 @@ func (w *World) Settle(unsettled func() string, deadline func(begun sim.Time) si
 			return "", true
 		}
 		end := deadline(begun)
+		if problem == "" { // it has ended in time, if it stays away
+			end = max(end, quiet+sim.Time(settleQuiet))
+		}
 		if w.Now() >= end {
 			return problem, false
 		}

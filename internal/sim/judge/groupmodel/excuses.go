@@ -39,7 +39,7 @@ var (
 		Name: "target-assignment", Oracles: progress, When: "the metadata has changed or a fault has ended, and not all members may have been heard since",
 		For: replicationTakes + slack, Plus: "one session timeout",
 	})
-	// The coordinators of a simulated cluster look for old offsets every second, and need the clocks of a majority, which
+	// expiryTime allows for coordinators that look for old offsets every second, and need the clocks of a majority, which
 	// nodes announce every two seconds.
 	expiryTime = excuse.Declare(excuse.Excuse{
 		Name: "offset-expiry", Oracles: offsets, When: "an offset has only just expired",
@@ -52,7 +52,7 @@ var (
 	earlyExpiry = excuse.Declare(excuse.Excuse{
 		Name: "early-expiry", Oracles: offsets, When: "an offset or a group expires too early", Plus: "as much as the clocks of a majority are or were wrong",
 	})
-	// The replication of a removal may take this long while the disks of a majority stand still.
+	// lateRemoval lasts as long as the replication of a removal may take while the disks of a majority stand still.
 	lateRemoval = excuse.Declare(excuse.Excuse{
 		Name: "late-removal", Oracles: offsets, When: "members have used a group after the coordinator may have decided to remove its offsets", For: 20 * time.Second,
 	})
