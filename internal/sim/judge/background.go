@@ -228,10 +228,11 @@ func (c *Jobs) rewriteTime(log view.Log) time.Duration {
 }
 
 // unfinishedJob returns a background job that has been due for a while, or "". At the end of a run, the
-// cluster must not settle before it is done or late.
+// cluster must not settle before it is done or late. A job that the disk may have made fail can rightly take longer
+// than the recovery may, so only Watch waits for it.
 func (c *Jobs) unfinishedJob() string {
 	for _, g := range c.Groups {
-		if g.Leader == nil || g.Deleted {
+		if g.Leader == nil || g.Deleted || retryTime(g.Leader) > 0 {
 			continue
 		}
 		for i := range segmentJob { // the newest segment is young nearly all the time
