@@ -2,10 +2,13 @@ package processes
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // PeakMemory returns the largest resident memory of this process so far, in bytes. It does not use getrusage,
@@ -44,4 +47,14 @@ func Of(pid int) (processor time.Duration, memory int64) {
 		return n
 	}
 	return time.Duration(number(14)+number(15)) * (time.Second / ticksPerSecond), number(24) * int64(os.Getpagesize())
+}
+
+// awaitStop waits until a child process has stopped or ended. It leaves the exit status to the process's owner.
+func awaitStop(pid int) error {
+	for {
+		var info unix.Siginfo
+		if err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WEXITED|unix.WNOWAIT, nil); !errors.Is(err, unix.EINTR) {
+			return os.NewSyscallError("waitid", err)
+		}
+	}
 }

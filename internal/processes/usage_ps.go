@@ -40,3 +40,6 @@ func Of(pid int) (processor time.Duration, memory int64) {
 	kib, _ := strconv.ParseInt(fields[1], 10, 64)
 	return time.Duration(seconds * float64(time.Second)), kib << 10
 }
+
+// awaitStop does nothing, because package unix has no call here that waits without taking the exit status.
+func awaitStop(int) error { return nil }

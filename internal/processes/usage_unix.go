@@ -18,8 +18,14 @@ func ProcessorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// Pause stops a process until Continue is called.
-func Pause(p *os.Process) error { return p.Signal(unix.SIGSTOP) }
+// Pause stops a child process until Continue is called. On Linux, it returns only when all threads have stopped: on a
+// busy machine, they can answer further requests after the signal was sent.
+func Pause(p *os.Process) error {
+	if err := p.Signal(unix.SIGSTOP); err != nil {
+		return err
+	}
+	return awaitStop(p.Pid)
+}
 
 // Continue resumes a paused process.
 func Continue(p *os.Process) error { return p.Signal(unix.SIGCONT) }
