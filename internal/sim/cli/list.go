@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
 // Listed is an entry in the output of the command list.
@@ -32,6 +33,9 @@ func newList(t *Tool) *cobra.Command {
 				scenarios = append(scenarios, Listed{Name: s.Name, About: s.About, Extra: s.Extra})
 			}
 			for _, o := range r.Oracles() {
+				if r.Kind != explore.Engine && o.Name == world.OracleCrash {
+					o.Unless = "" // if the program contains the engine, these are the excuses of its nodes
+				}
 				oracles = append(oracles, Listed{Name: o.Name, About: o.Promise()})
 			}
 			for _, p := range r.Probes {
