@@ -26,11 +26,13 @@ func (m *Monitor) damaged(e *Event) {
 }
 
 func (m *Monitor) repaired(e *Event) {
-	before := len(m.damages)
-	m.forgetDamage(e.Node, e.File)
-	if e.Group != 0 { // a journal is replaced rather than repaired, so nothing is demanded for it
-		m.repairs += uint64(before - len(m.damages))
+	// Damage that is reported only together with its repair cannot stay open. A journal is replaced rather than
+	// repaired, so nothing is demanded for it.
+	wasOpen := slices.ContainsFunc(m.damages, func(d Damage) bool { return d.Node == e.Node && d.File == e.File && d.AtNs < e.AtNs })
+	if wasOpen && e.Group != 0 {
+		m.repairs++
 	}
+	m.forgetDamage(e.Node, e.File)
 }
 
 // forgetDamage removes a file from the list m.damages, or all files of the node if `file` is "".

@@ -33,7 +33,7 @@ func (b *Bubble) ID() uint64 { return b.id }
 // New returns a bubble without a program. The lock protects what the program shares with its owner. The owner must
 // hold it all the time; Run releases it while the program runs.
 func New(lock sync.Locker) *Bubble {
-	b := &Bubble{lock: lock, owner: handle()} //nolint:govet // without the overlay, change panics, so nothing seems to read the fields
+	b := &Bubble{lock: lock, owner: handle()}
 	lock.Unlock()
 	go run(b.serve)
 	change(0)

@@ -157,7 +157,6 @@ func (a *Administrator) Settle() {
 
 // finishes waits for the requests in progress, and reports whether they have ended in time.
 func (a *Administrator) finishes() bool {
-	a.c.Judged(OracleAdministration, 1)
 	ended := a.c.Until(time.Duration(lastRequests.Limit(0)), func() bool { return !a.busy })
 	if !ended {
 		a.object("no node answers an administrator")

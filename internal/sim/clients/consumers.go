@@ -299,7 +299,7 @@ func (q *Consumers) Settle() {
 	}
 	q.over = true
 	for _, g := range q.groups {
-		if q.c.Judged(checker.GroupProgress, 1); !q.c.Until(within, g.auditor.last()) {
+		if !q.c.Until(within, g.auditor.last()) {
 			q.c.Violate(checker.GroupProgress, fmt.Sprintf("nobody answers which offsets %s has committed", g.id), "")
 		}
 		g.auditor.silent = true

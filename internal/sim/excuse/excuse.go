@@ -118,7 +118,8 @@ func (e *Excuse) End() string {
 }
 
 // Limit returns the time in nanoseconds, or the error, at which the excuse ends. `plus` is the value of Plus in this
-// run. Limit is for messages, and for a run that waits until an oracle can decide.
+// run. Limit is for messages, for a run that waits until an oracle can decide, and for a bound that enters a
+// calculation. It counts no cost.
 func (e *Excuse) Limit(plus int64) int64 {
 	switch {
 	case e.Until != "":

@@ -29,6 +29,9 @@ func (p *page) cluster(s *schedule.Schedule) {
 		if s.MaxEvents > 0 {
 			row("limit", fmt.Sprintf("load and faults end earlier after %d events", s.MaxEvents))
 		}
+		if s.Chores {
+			row("then", "the cluster gets new work, and must finish all of it in time")
+		}
 		if s.Restart != "" {
 			row("at last", "all nodes start again after a "+s.Restart)
 		}

@@ -67,6 +67,10 @@ var (
 		Name: "job-time", Oracles: append(jobOracles[:], oracleCheckpoints), When: "the job has only just become due",
 		For: learnTheTime, Plus: "two rounds in which nodes look for work and repeat what has failed, the time for the job's messages and writes, that for which a segment or a tombstone may stay, and 30 s if the disk has failed before",
 	})
+	jobOutlastsRun = excuse.Declare(excuse.Excuse{
+		Name: "job-outlasts-run", Oracles: append(jobOracles[:], oracleCheckpoints),
+		When: "a job may take longer than the two minutes for which the end of a run waits", Until: excuse.EndOfRun,
+	})
 	cannotCommit = excuse.Declare(excuse.Excuse{
 		Name: "leader-cannot-commit", Oracles: jobOracles[:], When: "the log has no leader with enough working replicas in sync",
 		Until: "it has one",
@@ -99,6 +103,7 @@ type leaderWork struct {
 	jobs   [leaderJobs]timer
 	done   [leaderJobs]bool // the job has been done since the last look
 	sealed sealed
+	ended  wal.SegmentInfo // the newest segment when the log first said that it has ended
 }
 
 // memberWork is the background work of each replica.
@@ -255,8 +260,16 @@ func (c *Jobs) Watch(segments bool) (over func() bool) {
 	return func() bool {
 		waited, due := time.Duration(c.Now()-begun), c.jobsNs <= begun // the oracles must have looked since
 		c.eachJob(segments, func(t *timer) { due = due || t.due && t.allowed() < longestWait })
+		if due && waited <= longestWait && !c.found.Failed() {
+			return false
+		}
+		c.eachJob(segments, func(t *timer) {
+			if t.due {
+				c.found.Excuses(t.oracle, jobOutlastsRun, true)
+			}
+		})
 		if due {
-			return waited > longestWait || c.found.Failed()
+			return true
 		}
 		c.eachJob(segments, func(t *timer) { c.awaited(t, longestWait) })
 		return true

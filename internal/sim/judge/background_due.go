@@ -73,10 +73,14 @@ func (c *Jobs) segmentTask(g *view.Group, log view.Log, segments []wal.SegmentIn
 	if len(segments) == 0 || c.Schedule.Engine.SegmentNs == 0 {
 		return excuse.Task{}
 	}
-	newest := segments[len(segments)-1]
+	newest, work := segments[len(segments)-1], c.groups.of(g)
+	if log.Sealed() && (work.ended.Base != newest.Base || work.ended.End == 0) {
+		work.ended = newest
+	}
+	ended := log.Sealed() && newest.End <= work.ended.End // the log may say so, and write to the segment all the same
 	behind, _ := c.Clocks.behindNs(g.Leader.Host)
 	return excuse.Task{
-		Due: newest.Bytes > 0 && !log.Sealed(), Progress: uint64(newest.Base),
+		Due: newest.Bytes > 0 && !ended, Progress: uint64(newest.Base),
 		PlusNs: c.Schedule.Engine.SegmentNs + behind + c.Clocks.slackNs() + int64(limit),
 	}
 }

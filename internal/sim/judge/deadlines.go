@@ -56,6 +56,10 @@ var (
 		Name: "log-in-repair", Oracles: []string{oracleCatchingUp},
 		When: "the log of the replica opens only after a damaged file is repaired, which `convergence` judges", Until: "it opens or is fenced",
 	})
+	movesQueued = excuse.Declare(excuse.Excuse{
+		Name: "moves-queued", Oracles: []string{OracleDeadlines},
+		When: "as many partitions move as may at a time, so that their steps count for the moves that wait", Until: "fewer move",
+	})
 	outrunByRetention = excuse.Declare(excuse.Excuse{
 		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
 		When: "the records of a snapshot were deleted while a replica fetched it", Until: "the replica begins again with a newer snapshot",
@@ -100,7 +104,8 @@ func (n *dutyName) String() string {
 // duty is such a task while it is not finished.
 type duty struct {
 	dutyName
-	state uint64 // changes with each step
+	state   uint64 // changes with each step
+	excused bool
 }
 
 type watchedDuty struct {
@@ -136,11 +141,14 @@ func (c *Deadlines) Look() {
 func (c *Deadlines) judgeDuty(w *watchedDuty) {
 	task := excuse.Task{NowNs: c.Now()}
 	if i := slices.IndexFunc(c.due, func(j duty) bool { return j.dutyName == w.dutyName }); i >= 0 {
-		if c.excused(&w.dutyName) {
+		if c.due[i].excused || c.excused(&w.dutyName) {
 			w.timer.Reset()
 			return
 		}
 		task.Due, task.Progress, task.PlusNs = true, c.due[i].state, int64(c.stepTime(&w.dutyName))
+	} else if g := w.group; w.timer.due && g != nil && !g.Deleted && c.found.Excuses(w.oracle, dutyWithoutLeader, g.LeaderHost() == nil) {
+		w.timer.Reset() // without a leader, nobody can tell whether it has finished
+		return
 	}
 	if c.late(&w.timer, w.oracle, stepTime, task) {
 		c.found.Violate(w.oracle, fmt.Sprintf("%v has made no progress for %v, although nothing was wrong", &w.dutyName, w.timer.allowed()))
@@ -153,7 +161,7 @@ func (c *Deadlines) excused(n *dutyName) bool {
 	leaderless := g != nil && g.Unreplicated == nil && !c.Working(g) ||
 		c.Schedule.Managed && n.oracle == OracleDeadlines && !c.Working(c.Groups[view.MetadataGroup-1])
 	return c.found.Excuses(n.oracle, dutyWithoutLeader, leaderless) ||
-		c.found.Excuses(n.oracle, anyDamage, c.Schedule.Beyond && c.Damages() > 0 && (n.oracle == OracleDeadlines || c.Healed()))
+		c.found.Excuses(n.oracle, anyDamage, c.Schedule.Beyond && c.Damages() > 0 && (n.what == replacing || c.Healed()))
 }
 
 // stepTime returns the part of the time for a step of a duty that depends on the run.
@@ -183,8 +191,10 @@ func (c *Deadlines) disturbed() bool {
 		slices.ContainsFunc(c.Present(), func(h *view.Host) bool { return !h.Fit() || h.GivenUp })
 }
 
-func (c *Deadlines) add(oracle, what string, g *view.Group, of any, state uint64) {
-	c.due = append(c.due, duty{dutyName{oracle, what, g, of}, state})
+// add lists a duty. An excused one must be listed too, because it would otherwise count as finished in time.
+func (c *Deadlines) add(oracle, what string, g *view.Group, of any, state uint64) *duty {
+	c.due = append(c.due, duty{dutyName: dutyName{oracle, what, g, of}, state: state})
+	return &c.due[len(c.due)-1]
 }
 
 // listUnfinished lists what the cluster must be working on now.
@@ -201,10 +211,11 @@ func (c *Deadlines) listUnfinished() {
 			switch m := r.Current(); {
 			case m == nil || r.Host.Absent():
 			case m.Fenced:
-				c.add(OracleDeadlines, "the replacement of the replica of group %[1]d on node %[2]v", g, r.Host.ID, uint64(r.ID))
+				c.add(OracleDeadlines, replacing, g, r.Host.ID, uint64(r.ID))
 			case m.Applied >= g.Leader.Current().Applied || r.AppliedIndex() >= g.Leader.AppliedIndex(): // the first test is cheaper
-			case !c.found.Excuses(oracleCatchingUp, logRepaired, r.Damaged() && r.Host.Status(g.ID).State == engine.StateRepairing):
-				c.add(oracleCatchingUp, "the replica of group %[1]d on node %[2]v, which is behind its leader,", g, r.Host.ID, sim.Mix(m.Applied, *c.outrun.of(m)))
+			default:
+				d := c.add(oracleCatchingUp, "the replica of group %[1]d on node %[2]v, which is behind its leader,", g, r.Host.ID, sim.Mix(m.Applied, *c.outrun.of(m)))
+				d.excused = c.found.Excuses(oracleCatchingUp, logRepaired, r.Damaged() && r.Host.Status(g.ID).State == engine.StateRepairing)
 			}
 		}
 	}
@@ -230,8 +241,12 @@ func (c *Deadlines) noteOutrun(m *view.Member, e *env.Event) {
 	}
 }
 
-// draining describes the one duty of OracleDeadlines for which the end of a run does not wait.
-const draining = "the draining of node %[2]v"
+const (
+	// draining describes the one duty of OracleDeadlines for which the end of a run does not wait.
+	draining = "the draining of node %[2]v"
+	// replacing describes the one duty that too much damage can make impossible while the group has a leader.
+	replacing = "the replacement of the replica of group %[1]d on node %[2]v"
+)
 
 // listChanges lists the changes of the metadata that the nodes have not carried out yet.
 func (c *Deadlines) listChanges() {
@@ -241,7 +256,7 @@ func (c *Deadlines) listChanges() {
 	}
 	moves := uint64(0) // only a few partitions move at a time, so each step of a move also brings those closer that wait
 	for p := range s.Moving() {
-		if int(p.Group) > len(c.Groups) || c.found.Excuses(OracleDeadlines, tooFewNodes, lacksNodes(s, p)) {
+		if int(p.Group) > len(c.Groups) {
 			continue
 		}
 		g := c.Groups[p.Group-1]
@@ -251,16 +266,29 @@ func (c *Deadlines) listChanges() {
 				state = sim.Mix(state, m.Applied, *c.outrun.of(m))
 			}
 		}
-		c.add(OracleDeadlines, "the move of group %[1]d", g, nil, state)
-		moves = sim.Mix(moves, state)
+		d := c.add(OracleDeadlines, "the move of group %[1]d", g, nil, state)
+		if d.excused = c.found.Excuses(OracleDeadlines, tooFewNodes, lacksNodes(s, p)); !d.excused {
+			moves = sim.Mix(moves, state)
+		}
+	}
+	queued := func() uint64 {
+		if c.found.Excuses(OracleDeadlines, movesQueued, int64(s.MovingCount()) >= c.movesAtOnce()) {
+			return moves
+		}
+		return 0
 	}
 	for n, load := range s.Nodes() {
 		if n.State != metadata.Draining || load.Held == 0 {
 			continue
 		}
-		if _, stuck := s.Evacuate(1, metadata.None); !c.found.Excuses(OracleDeadlines, tooFewNodes, len(stuck) > 0) {
-			c.add(OracleDeadlines, draining, nil, n.ID, sim.Mix(uint64(load.Held), s.Version(), moves))
+		// The last replicas of the node may all be moving, and those moves have their own deadlines.
+		next, stuck := s.Evacuate(int(c.movesAtOnce()), metadata.None)
+		waitsFor := moves
+		if next != nil {
+			waitsFor = queued()
 		}
+		d := c.add(OracleDeadlines, draining, nil, n.ID, sim.Mix(uint64(load.Held), s.Version(), waitsFor))
+		d.excused = c.found.Excuses(OracleDeadlines, tooFewNodes, len(stuck) > 0)
 	}
 	for t := range s.Topics() {
 		left := 0
@@ -271,7 +299,7 @@ func (c *Deadlines) listChanges() {
 			case int(p.Group) <= len(c.Groups):
 				c.listReturn(c.Groups[p.Group-1], p)
 				if unreplaced(s, p) != "" {
-					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node", c.Groups[p.Group-1], nil, sim.Mix(p.WishVersion, moves))
+					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node", c.Groups[p.Group-1], nil, sim.Mix(p.WishVersion, queued()))
 				}
 			}
 		}
@@ -291,11 +319,16 @@ func (c *Deadlines) throttledCopies() (all sim.Time) {
 	return all
 }
 
+// movesAtOnce returns how many partitions the controller moves at a time.
+func (c *Deadlines) movesAtOnce() int64 {
+	return cmp.Or(c.Schedule.Limits["MovesAtOnce"], int64(engine.DefaultConfig().MovesAtOnce))
+}
+
 // slowMoves returns how much longer than usual the controller needs to move all partitions if the schedule raises
 // LostEvery. A new replica learns its id only when it repeats its request, and only MovesAtOnce partitions move at a time.
 func (c *Deadlines) slowMoves() sim.Time {
 	usual := engine.DefaultConfig()
-	atOnce := cmp.Or(c.Schedule.Limits["MovesAtOnce"], int64(usual.MovesAtOnce))
+	atOnce := c.movesAtOnce()
 	rounds := (int64(len(c.Groups)) + atOnce - 1) / atOnce
 	return rounds * sim.Time(max(c.Jobs.lostEvery()-usual.LostEvery, 0))
 }

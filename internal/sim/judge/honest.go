@@ -98,7 +98,7 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 		return c.hasStorage(p, g)
 	case engine.NotLeaderOrFollower, engine.OffsetNotAvailable:
 		if late := a.code == engine.OffsetNotAvailable && took(p, a) >= a.timeoutNs; m == nil || late {
-			return "", true
+			return "", m != nil
 		}
 		if !c.mayErr(leaderHandsOver, p.Stopping() || m.Leading.HandsOver) {
 			return fmt.Sprintf("it leads in term %d", m.Term), true

@@ -96,11 +96,11 @@ func (c *Kafka) judgeResponse(p *view.Process, before uint64, response kmsg.Resp
 		return
 	}
 	told := func(topic string, partition int32, code int16) {
-		if engine.Code(code) == engine.None {
-			return
+		if engine.Code(code) == engine.None || c.listeners.of(p).doubts.last[namedPartition{topic, partition}] > before {
+			return // after a real error of the engine, no code is wrong
 		}
 		wrong := ""
-		if engine.Code(code) == engine.NotLeaderOrFollower && c.listeners.of(p).doubts.last[namedPartition{topic, partition}] <= before {
+		if engine.Code(code) == engine.NotLeaderOrFollower {
 			wrong = fmt.Sprintf("node %d answers a Kafka request (%s) for %s/%d with %v, although it is only busy",
 				p.Host.ID, kmsg.NameForKey(response.Key()), topic, partition, engine.Code(code))
 		}

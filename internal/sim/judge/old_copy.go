@@ -85,6 +85,9 @@ func (c *Differences) Excuse(report checker.Report) checker.Report {
 			early := func(v checker.Violation) bool { return v.Oracle == oracle && v.AtNs != 0 && v.AtNs < since }
 			if slices.Contains(e.Oracles, oracle) && tally.Excuses(oracle, e, !slices.ContainsFunc(report.Violations, early)) {
 				report.Verdicts[i].Violations = 0
+				if oracle == checker.ReplicasEqual { // its violations have no time, so none could have stayed
+					report.Verdicts[i].Checked = 0
+				}
 				report.Violations = slices.DeleteFunc(report.Violations, func(v checker.Violation) bool { return v.Oracle == oracle })
 			}
 		}

@@ -28,7 +28,12 @@ const firstReturns = 40 * time.Second
 var (
 	returnTime = excuse.Declare(excuse.Excuse{
 		Name: "returns-in-vain", Oracles: []string{oraclePreferred},
-		When: "the partition has had more than three leaders, or the faults are over, so that its leader may have tried in vain", For: 6 * time.Minute,
+		When: "the last phase has only just begun to wait for a leader, which may have tried in vain before", For: 6 * time.Minute,
+	})
+	returnUnwatched = excuse.Declare(excuse.Excuse{
+		Name: "late-return", Oracles: []string{oraclePreferred},
+		When:  "the partition has had more than three leaders, or the faults are over",
+		Until: "the last phase waits for the leaders, which it does in runs with chores or a restart",
 	})
 	leaderClockOff = excuse.Declare(excuse.Excuse{
 		Name: "leader-clock-off", Oracles: []string{oraclePreferred},
@@ -39,28 +44,26 @@ var (
 // listReturn lists the return of a partition's leadership to its preferred leader as a duty, if another
 // node leads. After several returns in vain, nodes wait for minutes, so WatchReturns judges the later ones.
 func (c *Deadlines) listReturn(g *view.Group, p *metadata.Partition) {
-	to := c.awaitedLeader(g, p)
+	to, excused := c.awaitedLeader(g, p)
 	if to == nil {
 		return
 	}
-	c.strayed = true
-	if g.Elections <= 3 && !c.Healed() {
-		c.add(oraclePreferred, "the return of group %[1]d to its preferred leader on node %[2]v", g, to.ID, g.Term)
-	}
+	c.strayed = c.strayed || !excused
+	d := c.add(oraclePreferred, "the return of group %[1]d to its preferred leader on node %[2]v", g, to.ID, g.Term)
+	d.excused = excused || c.found.Excuses(oraclePreferred, returnUnwatched, g.Elections > 3 || c.Healed())
 }
 
 // awaitedLeader returns the preferred leader of a partition if it could lead, but another node does. Otherwise, and if
-// p is nil, it returns nil.
-func (c *Deadlines) awaitedLeader(g *view.Group, p *metadata.Partition) *view.Host {
+// p is nil, it returns nil. It also reports whether a wrong clock excuses the leader.
+func (c *Deadlines) awaitedLeader(g *view.Group, p *metadata.Partition) (to *view.Host, excused bool) {
 	if p == nil || p.Unreplicated || p.Moving() || g.IsMetadata {
-		return nil
+		return nil, false
 	}
 	leader, to := g.LeaderHost(), c.Hosts[p.Wish[0]-1]
-	if leader == nil || leader == to || !slices.Contains(leader.Status(g.ID).ISR, to.ID) ||
-		c.found.Excuses(oraclePreferred, leaderClockOff, c.Clocks.clockOff(to) || c.Clocks.clockOff(leader)) {
-		return nil
+	if leader == nil || leader == to || !slices.Contains(leader.Status(g.ID).ISR, to.ID) {
+		return nil, false
 	}
-	return to
+	return to, c.found.Excuses(oraclePreferred, leaderClockOff, c.Clocks.clockOff(to) || c.Clocks.clockOff(leader))
 }
 
 // WatchReturns returns a function that reports whether the wait for the preferred leaders is over, because each
@@ -73,14 +76,17 @@ func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
 	}
 	waiting, until := slices.Clone(c.Groups), c.Now()+returnTime.Limit(0)
 	return func(s *metadata.State) bool {
-		waiting = slices.DeleteFunc(waiting, func(g *view.Group) bool { return c.awaitedLeader(g, s.Partition(g.ID)) == nil })
+		waiting = slices.DeleteFunc(waiting, func(g *view.Group) bool {
+			to, excused := c.awaitedLeader(g, s.Partition(g.ID))
+			return to == nil || excused
+		})
 		switch {
 		case len(waiting) > 0 && c.Now() < until:
 			return false
 		case len(waiting) > 0:
 			g := waiting[0]
 			c.found.Rule(oraclePreferred, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
-				g.ID, c.awaitedLeader(g, s.Partition(g.ID)).ID, returnTime.For))
+				g.ID, s.Partition(g.ID).Wish[0], returnTime.For))
 		case c.strayed:
 			c.found.Count(oraclePreferred, 1)
 		}

@@ -54,7 +54,9 @@ func (c *Reserve) judgeReserve() {
 		return
 	}
 	hasRoom := func(h *view.Host) bool { return h.Process == nil || !h.Process.Full }
-	filled := c.InForce(func(f *schedule.Fault) bool { return f.Kind == schedule.FullDisk })
+	filled := !slices.ContainsFunc(c.Present(), func(h *view.Host) bool { // a node may not have noticed yet
+		return hasRoom(h) && !slices.ContainsFunc(h.Under(schedule.FullDisk), func(f *schedule.Fault) bool { return f.Bytes == 0 })
+	})
 	judged := !slices.ContainsFunc(c.Present(), hasRoom) && !c.found.Excuses(oracleReserve, notOnlyFull, c.otherTrouble())
 	for _, g := range c.Groups {
 		own, h := c.logs.of(g), g.LeaderHost()

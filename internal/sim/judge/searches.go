@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
@@ -93,7 +94,8 @@ func (c *Searches) judgeSearch(op *checker.Op, g *view.Group) {
 		return
 	}
 	if asked(leader.ID) {
-		if op.Outcome == checker.OK { // the search is over
+		askedOthers := s.attempts > 0 || slices.ContainsFunc(c.Hosts, func(h *view.Host) bool { return h != leader && asked(h.ID) })
+		if op.Outcome == checker.OK && askedOthers { // the search is over
 			f.Count(oracleFindsLeader, 1)
 		}
 		return

@@ -44,7 +44,7 @@ func (c *Deadlines) Stops(h *view.Host) {
 func (c *Deadlines) Stopping(h *view.Host, waited time.Duration) bool {
 	switch {
 	case c.found.Excuses(oracleCleanStop, stopsUnsound, !h.Sound()):
-	case c.found.Allows(oracleCleanStop, stopTime, int64(waited), 0):
+	case c.found.Allows(oracleCleanStop, stopTime, int64(waited)+1, 0): // the next call would come after the limit
 		return true
 	default:
 		c.found.Rule(oracleCleanStop, fmt.Sprintf("node %d has not stopped within %v, although nothing is wrong with its machine", h.ID, SoundStopLimit))

@@ -66,8 +66,8 @@ type Schedule struct {
 	// other nodes after the selected ones have recovered.
 	Heal string `json:"heal,omitempty"`
 
-	// Chores gives a managed cluster work after it has recovered: a move, the deletion of a topic, a compaction and a
-	// shorter retention. The run waits until this work is done or late, and so are all other jobs.
+	// Chores gives the cluster work after it has recovered: a compaction and, if it is managed, a move, the deletion of
+	// a topic and a shorter retention. The run waits until this work and all other jobs are done or late.
 	Chores bool `json:"chores,omitempty"`
 
 	// Restart says how all nodes end and start once more after the cluster has recovered: Stop, Crash or PowerLoss.

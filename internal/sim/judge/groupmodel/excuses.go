@@ -43,14 +43,14 @@ var (
 	// nodes announce every two seconds.
 	expiryTime = excuse.Declare(excuse.Excuse{
 		Name: "offset-expiry", Oracles: offsets, When: "an offset has only just expired",
-		For: 10 * time.Second, Plus: "as much as any clock is or was wrong",
+		For: 10 * time.Second, Plus: "as much as any clock is or was wrong or has drifted, and a second",
 	})
 )
 
 // The excuses for changes and answers.
 var (
 	earlyExpiry = excuse.Declare(excuse.Excuse{
-		Name: "early-expiry", Oracles: offsets, When: "an offset or a group expires too early", Plus: "as much as the clocks of a majority are or were wrong",
+		Name: "early-expiry", Oracles: offsets, When: "an offset or a group expires too early", Plus: "as much as the clocks of a majority are or were wrong or have drifted, and a second",
 	})
 	// lateRemoval lasts as long as the replication of a removal may take while the disks of a majority stand still.
 	lateRemoval = excuse.Declare(excuse.Excuse{
