@@ -2,6 +2,7 @@ package replica
 
 import (
 	"testing"
+	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -90,5 +91,45 @@ func TestUnfitMembershipChangeIsSkipped(t *testing.T) {
 	w.answerAll()
 	if w.r.applied != last+1 || w.r.members.Index != before.Index || w.fenced != nil {
 		t.Fatalf("applied %d after %d, membership %+v, fenced %v", w.r.applied, last, w.r.members, w.fenced)
+	}
+}
+
+// TestLeaderAcknowledgesAfterItsRemoval elects a replica whose log has the change that removes it.
+// The others commit that change before the leader's first entry is on its own disk. Raft then refuses
+// the leader's acknowledgement to itself, which must not fence the replica.
+func TestLeaderAcknowledgesAfterItsRemoval(t *testing.T) {
+	w := newWorld(t, 101)
+	swap, err := w.r.members.Swap(nil, []env.ReplicaID{101})
+	if err != nil {
+		t.Fatal(err)
+	}
+	app := message(raftpb.MsgApp, 102, 101, 5)
+	app.Commit = new(uint64(1)) // the configuration is joint, and its end is not committed yet
+	for i, cc := range []*raftpb.ConfChangeV2{swap, w.r.members.Leave()} {
+		kind, data, err := raftpb.MarshalConfChange(cc)
+		if err != nil {
+			t.Fatal(err)
+		}
+		app.Entries = append(app.Entries, &raftpb.Entry{Type: &kind, Term: app.Term, Index: new(uint64(i + 1)), Data: data})
+	}
+	w.step(app)
+	w.answerAll()
+	w.Do(w.r.campaignNow)
+	// The others answer at once, so they are faster than the replica's disk.
+	for !w.r.removed() && w.k.Step() {
+		sent := w.sent
+		w.sent = nil
+		for _, m := range sent {
+			if _, asks := responseTo[m.Raft.GetType()]; asks {
+				w.step(reply(m.Raft))
+			}
+		}
+	}
+	if !w.r.removed() {
+		t.Fatalf("the replica has not applied its removal: %v, %+v", w.r.role, w.r.members)
+	}
+	w.run(time.Second)
+	if w.fenced != nil || w.r.life.stage != leaving {
+		t.Errorf("stage %v, fenced: %v", w.r.life.stage, w.fenced)
 	}
 }
