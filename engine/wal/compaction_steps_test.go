@@ -460,6 +460,47 @@ func repairLate(t *testing.T, segment, steps int) {
 	c.recovers(p)
 }
 
+// TestRepairOfASegmentWithAnEqualSuccessor repairs a segment while a compaction replaces it by one with
+// the same bytes, and so with the same name in transfers. The replica could not write the new segment,
+// because the old one was damaged. It must still report the new one as missing after the repair.
+func TestRepairOfASegmentWithAnEqualSuccessor(t *testing.T) {
+	for steps, repaired := 0, false; !repaired; steps++ {
+		c := severalSegments(t)
+		leader, p := c.replicas[0], c.replicas[1]
+		leader.apply(c.h, uint64(len(c.h)))
+		c.compactNow()
+		c.converge(0)
+		p.mount.names[p.log.Segments()[0].Name].data[100] ^= 1
+		p.scrub()
+		old := p.log.Bad()[0]
+		info := []machine.FileInfo{old.Info()}
+		from := p.stage(leader.fetched(machine.Manifest{Files: info}), info)
+
+		c.put([]byte{4, 1}) // end the segment
+		c.put1(3000, "other", "newer value")
+		leader.apply(c.h, uint64(len(c.h)))
+		c.compactNow()
+		p.apply(c.h, uint64(len(c.h)-1)) // all but the end of the compaction
+		p.steps(1 << 20)
+
+		done := false
+		p.tasks.Go("repair", func(task *env.Task) {
+			if err := p.log.Repair(task, old.Base, from); err != nil && !errors.Is(err, env.ErrNotExist) {
+				t.Errorf("after %d steps: %v", steps, err)
+			}
+			done = true
+		})
+		p.steps(steps)
+		repaired = done
+		p.apply(c.h, uint64(len(c.h)))
+		p.until(func() bool { return done })
+		if bad := p.log.Bad(); len(bad) == 0 || bad[0].Info() != old.Info() || !bad[0].Missing {
+			t.Fatalf("after %d steps: the successor of %s is not reported as missing: %+v", steps, old.File, bad)
+		}
+		c.converge(0)
+	}
+}
+
 // TestCloseDuringACompaction closes a log while it replaces its segments by compacted ones. Another
 // log opens the same directory at once. The two must not write to the same files.
 func TestCloseDuringACompaction(t *testing.T) {
