@@ -11,6 +11,13 @@ import (
 
 // lose drops all messages of one kind that a node sends.
 func (w *world) lose(node env.NodeID, kind wire.ControlKind) {
+	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
+		return from == node && m.Own != nil && m.Own.Kind == kind
+	})
+}
+
+// loseIf drops all messages for which `lost` returns true.
+func (w *world) loseIf(lost func(from, to env.NodeID, m wire.Message) bool) {
 	w.rewrite = func(from env.NodeID, b []byte) []byte {
 		frame, err := wire.Decode(b)
 		if err != nil {
@@ -18,7 +25,7 @@ func (w *world) lose(node env.NodeID, kind wire.ControlKind) {
 		}
 		kept := frame.Messages[:0]
 		for _, m := range frame.Messages {
-			if from != node || m.Own == nil || m.Own.Kind != kind {
+			if !lost(from, frame.To, m) {
 				kept = append(kept, m)
 			}
 		}

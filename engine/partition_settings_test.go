@@ -6,11 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -102,5 +105,33 @@ func TestAFollowerRefusesNoLargeBatch(t *testing.T) {
 	w.administer(metadata.AlterTopic{Name: "a", Set: limit(32 << 10)})
 	if r := follower.produceAt("a", 0, strings.Repeat("x", 16<<10)); r.Err != engine.NotLeaderOrFollower {
 		t.Errorf("%+v", r)
+	}
+}
+
+// TestSettingsAfterAFailedTransfer changes the retention of an idle partition while its leader hands
+// over, and so refuses its own command. The transfer fails, and no new leader or entry follows. The
+// leader must propose the settings again.
+func TestSettingsAfterAFailedTransfer(t *testing.T) {
+	w := newManaged(t, 3, func(c *engine.Config) { c.LeadersAtOnce, c.RetentionEvery = 0, time.Second })
+	w.formatAndStart()
+	w.active(3)
+	small := []metadata.Setting{{Key: metadata.SegmentBytes, Value: 200}, {Key: metadata.RetentionMs, Value: metadata.Forever}}
+	g := w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: small}).(metadata.TopicCreated).First
+	for i := range 10 {
+		w.produce("a", 0, fmt.Sprint(i))
+	}
+	w.sleep(5 * time.Second)
+	h := w.leaderOf(g)
+	before := h.statusOf("a", 0)
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Raft.GetType() == raftpb.MsgTimeoutNow })
+	h.do(func() { h.node.TransferLeader("a", 0, h.id%3+1, func(engine.Code) {}) })
+	w.administer(metadata.AlterTopic{Name: "a", Set: []metadata.Setting{{Key: metadata.RetentionBytes, Value: 200}}})
+	w.sleep(100 * time.Millisecond)
+	if s := h.statusOf("a", 0); s.Applied != before.Applied || s.LogStart != 0 {
+		t.Fatalf("the leader did not refuse the command: %+v", s)
+	}
+	w.sleep(5 * time.Second)
+	if s := h.statusOf("a", 0); s.LogStart == 0 || s.LeaderEpoch != before.LeaderEpoch {
+		t.Errorf("the log begins at %d in epoch %d, want a later start in epoch %d", s.LogStart, s.LeaderEpoch, before.LeaderEpoch)
 	}
 }
