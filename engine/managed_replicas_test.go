@@ -1,0 +1,45 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// TestAFencedReplicaOfAMovedPartitionIsRemoved moves a partition away from a node whose replica does
+// not hear of it, and is then fenced because its checkpoint is damaged. Such a replica is not replaced,
+// and cannot ask whether its group has removed it. The node must remove its files all the same.
+func TestAFencedReplicaOfAMovedPartitionIsRemoved(t *testing.T) {
+	w := newManaged(t, 4, nil)
+	w.formatAndStart()
+	w.active(4)
+	g := w.administer(metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{2, 3, 1}}}).(metadata.TopicCreated).First
+	w.produce("a", 0, "one")
+	h := w.nodes[0]
+	w.loseIf(func(from, to env.NodeID, m wire.Message) bool { return m.Group == g && (from == h.id || to == h.id) })
+	w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: []env.NodeID{2, 3, 4}}}})
+	w.settled("a", 2, 3, 4)
+	w.sleep(time.Second)
+	if err := h.stop().end(t, w); err != nil {
+		t.Fatal(err)
+	}
+	h.crash()
+	damaged := 0
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, fmt.Sprintf("groups/%d/checkpoint-", g)) && h.disk.Rot(name, 20, 1) {
+			damaged++
+		}
+	}
+	if damaged == 0 {
+		t.Fatalf("the node has no checkpoint of the partition: %v", h.disk.Files())
+	}
+	w.rewrite = nil
+	h.start()
+	w.until(func() bool { return h.traced(env.EventFenced) > 0 }, "fenced replica")
+	w.until(func() bool { return !h.hasDirectory(g) }, "removal of the replica's files")
+}
