@@ -216,3 +216,32 @@ func TestRefusedAppendsBeginNoUselessFile(t *testing.T) {
 		}
 	}
 }
+
+// TestBatchIsCutToFitAfterMovedEntries moves so many entries into each new file that a batch of
+// MaxBatchBytes does not fit after them. The journal must write a shorter batch. It must neither begin
+// one file after the other, nor let a file grow beyond FileBytes.
+func TestBatchIsCutToFitAfterMovedEntries(t *testing.T) {
+	cfg := tightConfig()
+	cfg.MaxBatchBytes = 12 << 10
+	n := newNode(t, 1, cfg, 2)
+	n.open()
+	waiting, long := span(1, 5, 1, strings.Repeat("w", large)), span(1, 7, 1, strings.Repeat("x", large))
+	n.put(1, journal.HardState{Term: 1}, waiting)
+	n.j.Takes(1 << 30) // after a refusal, entries that are not applied move into each new file
+	done := false
+	n.j.Append(2, journal.HardState{Term: 1}, long, func() { done = true })
+	n.run(func() bool { return done || n.j.Stats().Rolls > 10 })
+	if rolls := n.j.Stats().Rolls; !done || rolls > 2 {
+		t.Fatalf("%d files were begun for one append; it is durable: %t", rolls, done)
+	}
+	for name, file := range n.disk.names {
+		if size := int64(len(file.cache)); size > cfg.FileBytes {
+			t.Errorf("%s has %d bytes, the limit is %d", name, size, cfg.FileBytes)
+		}
+	}
+	n.powerLoss(loseAll)
+	n.open()
+	n.wantFenced()
+	n.expect(1, waiting)
+	n.expect(2, long)
+}
