@@ -19,6 +19,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/live"
@@ -107,13 +108,19 @@ func connect(t testing.TB, c adapter.Config) *adapter.Client {
 	return conn
 }
 
+// produce appends one batch to partition 0 of the topic "demo", once even if the leader changes, and returns its offset.
 func produce(t testing.TB, c *adapter.Client, values ...string) int64 {
+	t.Helper()
+	return produceWith(t, c.ProduceOnce, values...)
+}
+
+func produceWith(t testing.TB, send func(context.Context, string, int32, []byte, time.Duration) (client.ProduceResult, error), values ...string) int64 {
 	t.Helper()
 	b := record.NewBuilder(time.Now().UnixMilli())
 	for _, v := range values {
 		b.Add(0, nil, []byte(v))
 	}
-	r, err := c.Produce(context.Background(), "demo", 0, b.Build(), time.Minute)
+	r, err := send(context.Background(), "demo", 0, b.Build(), time.Minute)
 	if err != nil || r.Err != engine.None {
 		t.Fatalf("produce: %+v, %v", r, err)
 	}
@@ -195,7 +202,7 @@ func TestAdministration(t *testing.T) {
 	all := configs(t, 1)
 	formatAll(t, all)
 	nodes, _ := start(t, all)
-	produce(t, connect(t, all[0]), "a", "b", "c")
+	produceWith(t, connect(t, all[0]).Produce, "a", "b", "c") // the metrics would also count the record that reserves a producer id
 	base := "http://" + all[0].Admin
 	if code, body := get(t, base+"/healthz"); code != 200 || body != "ok\n" {
 		t.Errorf("healthz: %d %q", code, body)
