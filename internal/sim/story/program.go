@@ -46,7 +46,11 @@ func (s *Story) addMarks(marks []timeline.Mark) {
 // nameClients adds names such as "client 0" for the clients that the guest has not named. Pictures show a client
 // with a name as a machine, and one without by its requests.
 func (s *Story) nameClients() {
-	seen := func(a netmodel.Addr) { s.Clients = max(s.Clients, int(a)-int(netmodel.ClientBase)+1) }
+	seen := func(a netmodel.Addr) {
+		if a >= netmodel.ClientBase {
+			s.Clients = max(s.Clients, int(a-netmodel.ClientBase)+1)
+		}
+	}
 	for i := range s.Messages {
 		seen(max(s.Messages[i].From, s.Messages[i].To))
 	}
