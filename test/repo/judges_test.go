@@ -24,7 +24,7 @@ var onlyRead = map[string]string{
 
 	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
 	"env.Event": "CheckpointIndex Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder", "kafka.Response": "RecordBytes",
-	"metadata.State":     "ConfigsOf Deleted Evacuate Moving Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Version",
+	"metadata.State":     "ConfigsOf Deleted Evacuate Moving MovingCount Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Version",
 	"metadata.Partition": "Holders Moving", "metadata.Topic": "Group Partitions",
 	"groups.State": "AllPending Group IDs Load", // an oracle loads only into a new state
 	"groups.Group": "Find", "groups.Consumers": "Assignor Find",
