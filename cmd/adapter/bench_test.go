@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter/bench"
+	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
 // TestBenchFailover runs the benchmark with few kills and pauses of the leader, and checks that
@@ -33,7 +34,7 @@ func program(t *testing.T) string {
 	}
 	name := t.TempDir() + "/adapter"
 	script := "#!/bin/sh\n" + asCommand + "=1 exec '" + self + "' \"$@\"\n"
-	if err := os.WriteFile(name, []byte(script), 0o755); err != nil {
+	if err := processes.WriteProgram(name, []byte(script)); err != nil {
 		t.Fatal(err)
 	}
 	return name

@@ -1,12 +1,12 @@
 package live
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter"
+	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
 // TestProcessThatEndsByItself checks that a node that ends without being killed counts as ended, that its output is
@@ -15,7 +15,7 @@ func TestProcessThatEndsByItself(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "program")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\necho no memory >&2\nexit 3\n"), 0o755); err != nil {
+	if err := processes.WriteProgram(program, []byte("#!/bin/sh\necho no memory >&2\nexit 3\n")); err != nil {
 		t.Fatal(err)
 	}
 	n := &Node{Dir: dir, Program: program, Config: adapter.Config{Node: 3}}

@@ -1,3 +1,3 @@
-// Package processes tells how much processor time and memory processes have used, and pauses them. A value that
-// the system does not tell is 0.
+// Package processes tells how much processor time and memory processes have used, pauses them, and writes their
+// programs. A value that the system does not tell is 0.
 package processes

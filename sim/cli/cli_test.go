@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cli"
@@ -41,7 +42,7 @@ func TestMain(m *testing.M) {
 	binary = filepath.Join(dir, "sim")
 	self, err := os.ReadFile(os.Args[0])
 	if err == nil {
-		err = os.WriteFile(binary, self, 0o755)
+		err = processes.WriteProgram(binary, self)
 	}
 	if err == nil {
 		err = os.Setenv(programVariable, "sim")

@@ -3,10 +3,11 @@
 package explore
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
 // flawedWorker fails at seed 3 with bug A or E, at seed 5 with bug F, at seed 2 only if it has both B and C, and
@@ -24,7 +25,7 @@ done
 
 func TestBugsThatAreOnTogetherCountOnlyAlone(t *testing.T) {
 	worker := filepath.Join(t.TempDir(), "worker")
-	if err := os.WriteFile(worker, []byte(flawedWorker), 0o700); err != nil {
+	if err := processes.WriteProgram(worker, []byte(flawedWorker)); err != nil {
 		t.Fatal(err)
 	}
 	var mutants []Mutant

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
 const mergeSource = `package main
@@ -123,7 +124,7 @@ func TestSomeBugsAreNotMerged(t *testing.T) {
 func TestModuleSaysThatItBuilds(t *testing.T) {
 	dir := t.TempDir()
 	// This go command runs until the file "end" exists.
-	if err := os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\nuntil [ -e end ]; do sleep 0.01; done\n"), 0o700); err != nil {
+	if err := processes.WriteProgram(filepath.Join(dir, "go"), []byte("#!/bin/sh\nuntil [ -e end ]; do sleep 0.01; done\n")); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
