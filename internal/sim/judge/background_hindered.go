@@ -72,7 +72,10 @@ func (c *Jobs) noteFullDisks(m *view.Member) {
 			full++
 		}
 	}
-	if min(fullAgo(h, h), shortageAgo(h)) <= fullMemory || full > 0 && 2*full >= len(m.Group.VotersKnownTo(m)[0]) {
-		c.members.of(m).fullNs = max(h.Local(), 1)
+	// A compaction that finds no room waits, too, although its node may never report a full disk.
+	work := c.members.of(m)
+	refused := h.RefusedRoom() && (work.fullNs == 0 || len(h.Under(schedule.FullDisk)) > 0)
+	if refused || min(fullAgo(h, h), shortageAgo(h)) <= fullMemory || full > 0 && 2*full >= len(m.Group.VotersKnownTo(m)[0]) {
+		work.fullNs = max(h.Local(), 1)
 	}
 }

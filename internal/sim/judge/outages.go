@@ -33,7 +33,7 @@ func (c *Outages) of(g *view.Group) *outage {
 
 // outage measures how long a group has no working leader.
 type outage struct {
-	leading  bool          // whether reassessGroup found a working leader when it was last called
+	leading  bool          // whether ReassessGroup found a working leader when it was last called
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
 	hindered uint64        // how many elections had begun when a fault last made them impossible
