@@ -114,7 +114,7 @@ func TestEveryKindOfFaultIsDrawn(t *testing.T) {
 	}
 	drawn[cluster.Suspend] = drawn[cluster.Pause] && drawn[cluster.Freeze] // suspended-leader has these two at the same time
 	for _, k := range schedule.Kinds() {
-		if k.Runs != schedule.Programs && !drawn[k.Name] {
+		if k.ForNodes() && !drawn[k.Name] {
 			t.Errorf("no scenario has the fault %s: add a family to rareFamilies in families_rare.go", k.Name)
 		}
 	}

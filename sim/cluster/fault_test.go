@@ -50,7 +50,7 @@ func TestEveryKindOfFaultIsSurvived(t *testing.T) {
 	idle := []string{Ring, FrameLimit, TransferLeader, Rot, BadRead}
 	for _, k := range schedule.Kinds() {
 		kind := k.Name
-		if k.Runs == schedule.Managed || k.Runs == schedule.Programs {
+		if k.Runs == schedule.Managed || !k.ForNodes() {
 			continue // a static cluster has no such commands, and nodes have no connections that can be silent
 		}
 		t.Run(kind, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestEveryKindOfFaultIsSurvived(t *testing.T) {
 func TestKindsEndWhenNodesAreHealed(t *testing.T) {
 	w := newCluster(Defaults(1), Options{}).world
 	for _, k := range schedule.Kinds() {
-		if !w.Kind(k.Name).Healed || k.Damages || k.Runs == schedule.Managed || k.Runs == schedule.Programs {
+		if !w.Kind(k.Name).Healed || k.Damages || k.Runs == schedule.Managed || !k.ForNodes() {
 			continue
 		}
 		t.Run(k.Name, func(t *testing.T) {
@@ -186,6 +186,7 @@ func TestKindsHaveActions(t *testing.T) {
 	for _, k := range schedule.Kinds() {
 		does := w.Kind(k.Name)
 		switch {
+		case k.Runs == schedule.Whole: // package whole says what these do
 		case does.Begin == nil:
 			t.Errorf("%s does nothing: add it to internal/sim/world, or to defineFaults", k.Name)
 		case (does.End == nil) != (k.Span == schedule.Momentary) && k.Name != GiveUp: // GiveUp plans the end itself

@@ -73,6 +73,10 @@ type Result struct {
 	// never occurred.
 	Probes map[string]uint64 `json:"probes"`
 
+	// SlowPlaces has the places that have delayed a goroutine of a whole program, in the form of
+	// schedule.Fault.Places.
+	SlowPlaces []string `json:"slowPlaces,omitempty"`
+
 	// Concerned names the oracles whose subject the run has. Such an oracle could have failed if it has made a check.
 	Concerned []string `json:"concerned,omitempty"`
 	// Excused says how many checks each excuse has cost each oracle.

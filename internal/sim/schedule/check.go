@@ -306,6 +306,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 	c.ppm(at+".duplicatePPM", f.DuplicatePPM)
 	c.ppm(at+".reorderPPM", f.ReorderPPM)
 	c.ppm(at+".corruptPPM", f.CorruptPPM)
+	c.ppm(at+".slowPPM", f.SlowPPM)
 	if c.err == nil {
 		if field, problem := f.nonsense(k, s); problem != "" {
 			c.err = &fieldError{at + field, problem}
@@ -343,7 +344,7 @@ func Prepare(s *Schedule, programs bool) error {
 	}
 	s.fill()
 	if programs {
-		return s.prepareForPrograms()
+		return s.prepareForPrograms((*Kind).ForPrograms)
 	}
 	return s.refuseWhatIsForPrograms()
 }

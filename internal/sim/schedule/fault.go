@@ -62,7 +62,7 @@ type Fault struct {
 	Clients bool `json:"clients,omitempty"`
 
 	// LatencyNs is added to each message of a degraded link or to each
-	// operation of a slow disk. For a wall clock it is the size of the jump.
+	// operation of a slow disk. For a wall clock it is the size of the jump, and for slow places the longest delay.
 	LatencyNs int64 `json:"latencyNs,omitempty"`
 
 	// The probabilities with which a degraded link loses, duplicates, reorders or corrupts a
@@ -120,6 +120,14 @@ type Fault struct {
 	// Unreplicated makes the created topic have one copy of each partition,
 	// without raft.
 	Unreplicated bool `json:"unreplicated,omitempty"`
+
+	// SlowPPM is the share of the places at locks and channels that the seed makes slow. Places names the slow places
+	// instead, each as "file:line" or as "file:line from file:line", where the second place is that of a caller.
+	SlowPPM uint64   `json:"slowPPM,omitempty"`
+	Places  []string `json:"places,omitempty"`
+
+	// Version names the build with which the targets of an upgrade come back.
+	Version string `json:"version,omitempty"`
 }
 
 // Roles, triggers and directions of a Fault.

@@ -65,10 +65,12 @@ type Runs int
 
 // The runs.
 const (
-	All      Runs = iota // every run
-	Nodes                // runs of the engine's nodes
-	Managed              // those with a managed cluster
-	Programs             // runs of other programs (see package simtest/programs)
+	All          Runs = iota // every run
+	Nodes                    // runs of the engine's nodes
+	Managed                  // those with a managed cluster
+	Programs                 // runs of other programs (see package simtest/programs), also whole ones
+	Whole                    // runs of whole programs, each in a process of its own (see package whole)
+	NodesOrWhole             // runs of the engine's nodes, and runs of whole programs
 )
 
 // Excuses is a set of things that nodes need not do.
@@ -106,6 +108,12 @@ func KindOf(name string) *Kind {
 // ForPrograms reports whether faults of this kind can strike machines that run other programs than
 // the engine's nodes.
 func (k *Kind) ForPrograms() bool { return k.Runs == All || k.Runs == Programs }
+
+// ForWhole reports whether faults of this kind can strike machines that run whole programs.
+func (k *Kind) ForWhole() bool { return k.ForPrograms() || k.Runs == Whole || k.Runs == NodesOrWhole }
+
+// ForNodes reports whether faults of this kind can strike the engine's nodes, at least those of a managed cluster.
+func (k *Kind) ForNodes() bool { return k.Runs != Programs && k.Runs != Whole }
 
 // Idle reports whether the fault has no effect because it ends at once.
 func Idle(f *Fault) bool {

@@ -29,6 +29,12 @@ const (
 	Pause = "pause"
 	// Suspend is Pause and Freeze together: nothing executes, and the clocks are behind afterwards.
 	Suspend = "suspend"
+	// SlowPlaces delays the goroutines of the targets by up to LatencyNs when they reach certain places at which they
+	// use a lock or a channel. Places names these places, or the seed chooses a share SlowPPM of all.
+	SlowPlaces = "slow-places"
+	// Upgrade stops the targets cleanly. When the fault ends, they start with the build Version, and keep it for good.
+	// A rollback is an upgrade to an older version.
+	Upgrade = "upgrade"
 	// Partition cuts the targets off from all other nodes, in both directions.
 	Partition = "partition"
 	// OneWay cuts the links between the targets and all other nodes in one direction.
@@ -156,6 +162,17 @@ var kinds = []Kind{
 		},
 	},
 	{Name: Suspend, Family: processes, Title: "suspension of", Excuses: Elections | KeepingUp, Weaker: Pause},
+	{Name: SlowPlaces, Family: processes, Title: "slow places in", Runs: Whole, Details: placesText, Draw: drawSlowPlaces, Check: checkSlowPlaces},
+	{
+		Name: Upgrade, Family: processes, Title: "clean stop of", Span: Returns, Runs: Whole, Weaker: Stop,
+		Details: func(f *Fault) string { return ", to come back as version " + f.Version },
+		Check: func(f *Fault, _ *Engine) (field, problem string) {
+			if f.Version == "" {
+				return ".version", "an upgrade needs the name of a version from the cluster file"
+			}
+			return "", ""
+		},
+	},
 
 	{
 		Name: Partition, Family: network, Usual: true,
@@ -260,7 +277,7 @@ var kinds = []Kind{
 		Draw: func(f *Fault, draw *sim.Rand) { f.Of = []string{OfDescriptors, OfInodes, OfCopies}[draw.Pick(3)] },
 	},
 	{
-		Name: SwapDisks, Family: disks, Title: "swapped disks of", Span: Returns, Runs: Nodes, Together: true, Weaker: Crash,
+		Name: SwapDisks, Family: disks, Title: "swapped disks of", Span: Returns, Runs: NodesOrWhole, Together: true, Weaker: Crash,
 		Draw: func(f *Fault, _ *sim.Rand) { f.Count = 2 },
 		Check: func(f *Fault, _ *Engine) (field, problem string) {
 			if len(f.Nodes) == 1 || len(f.Nodes) == 0 && f.Role != RoleAll && f.Count < 2 {
@@ -280,7 +297,7 @@ var kinds = []Kind{
 	{Name: OldCopy, Family: damage, Title: "copy, which is restored later, of the disk of", Span: Returns, Runs: Nodes, Weaker: LostDisk},
 
 	{
-		Name: WallJump, Family: clocks, Title: "jump of the wall clock of", Span: Momentary, Runs: Nodes,
+		Name: WallJump, Family: clocks, Title: "jump of the wall clock of", Span: Momentary, Runs: NodesOrWhole,
 		Details: func(f *Fault) string { return fmt.Sprintf(" by %v", Rounded(f.LatencyNs)) },
 		Draw:    func(f *Fault, draw *sim.Rand) { f.LatencyNs = draw.Between(-int64(time.Minute), int64(time.Minute)) },
 	},

@@ -26,7 +26,7 @@ func TestKindsAreComplete(t *testing.T) {
 		}
 		s := Defaults(1)
 		s.Managed = true
-		f := Fault{Kind: k.Name, Role: RoleLeader, ForNs: 1}
+		f := Fault{Kind: k.Name, Role: RoleLeader, ForNs: 1, Version: "new"} // only a cluster file knows the versions
 		if k.Draw != nil {
 			k.Draw(&f, sim.NewRand(1, "test", 0))
 		}

@@ -13,14 +13,16 @@ var TriggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
 
 // prepareForPrograms returns an error for a fault that cannot strike programs. It removes what only a cluster of the
 // engine has.
-func (s *Schedule) prepareForPrograms() error {
+func (s *Schedule) prepareForPrograms(possible func(*Kind) bool) error {
 	s.Managed, s.Joiners, s.Unreplicated, s.Racks, s.TopicSettings = false, 0, 0, nil, nil
 	load := Defaults(s.Seed).Workload
 	load.Clients = s.Workload.Clients
 	s.Workload = load
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
-		case !KindOf(f.Kind).ForPrograms():
+		case !possible(KindOf(f.Kind)) && KindOf(f.Kind).Runs == Whole:
+			return onlyForWhole(i, f)
+		case !possible(KindOf(f.Kind)):
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the nodes of a Lockstep cluster", i, f.Kind)
 		case len(f.Nodes) == 0 && f.Role != RoleAll:
 			return fmt.Errorf("schedule: faults[%d].nodes: programs have no roles, so name the machines", i)
@@ -40,6 +42,8 @@ func (s *Schedule) refuseWhatIsForPrograms() error {
 		switch f := &s.Faults[i]; {
 		case KindOf(f.Kind).Runs == Programs:
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulating.md", i, f.Kind)
+		case KindOf(f.Kind).Runs == Whole:
+			return onlyForWhole(i, f)
 		case f.HoldsSyncs:
 			return fmt.Errorf("schedule: faults[%d].holdsSyncs: this is only for programs, see docs/simulating.md; for nodes, add the fault %q", i, StallDisk)
 		}
