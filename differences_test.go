@@ -96,7 +96,7 @@ func (c diaries) timeOn(node int, text string) (at time.Time) {
 }
 
 // TestAClockInApplyIsReported applies a single wrong command. The state is idle afterwards. Then it follows the
-// steps of docs/embedding.md to make the copies equal again.
+// steps of docs/replicate/embedding.md to make the copies equal again.
 func TestAClockInApplyIsReported(t *testing.T) {
 	const differ = "the replicas of state/0 differ"
 	c := newDiaries(t, false)

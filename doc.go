@@ -1,4 +1,4 @@
-// Package lockstep keeps equal copies of a Go value on several machines. docs/embedding.md begins with a complete
+// Package lockstep keeps equal copies of a Go value on several machines. docs/replicate/embedding.md begins with a complete
 // program. In short:
 //
 //	type Bank struct{ balance map[string]int }

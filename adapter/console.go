@@ -430,7 +430,7 @@ func stuckProblem(stuck []*groupOverview, now time.Time, do string) problem {
 			last = max(last, o.CommittedMs)
 		}
 	}
-	p := problem{What: "group " + names[0] + " is stuck", Do: do, Link: "monitoring.md#alerts"}
+	p := problem{What: "group " + names[0] + " is stuck", Do: do, Link: "kafka/monitoring.md#alerts"}
 	p.Effect = fmt.Sprintf("Records wait, but it has committed nothing for %s.", roughly(now.UnixMilli()-last))
 	if len(names) > 1 {
 		p.What = fmt.Sprintf("%d consumer groups are stuck", len(names))

@@ -167,7 +167,7 @@ func TestLinksIntoTheDocumentation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range regexp.MustCompile(`"([a-z-]+\.md)(?:#([a-z-]+))?"`).FindAllStringSubmatch(string(text), -1) {
+		for _, m := range regexp.MustCompile(`"([a-z/-]+\.md)(?:#([a-z-]+))?"`).FindAllStringSubmatch(string(text), -1) {
 			links = append(links, m[1]+"#"+m[2])
 		}
 	}

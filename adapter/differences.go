@@ -27,8 +27,8 @@ type DifferenceStatus struct {
 const metadataTopic = "__cluster_metadata"
 
 const (
-	aboutDifferences = "recovery.md#replicas-differ"
-	aboutOwnState    = "recovery.md#the-clusters-own-state-differs"
+	aboutDifferences = "kafka/recovery.md#replicas-differ"
+	aboutOwnState    = "kafka/recovery.md#the-clusters-own-state-differs"
 )
 
 // differingReplicas returns the groups of this node whose replicas differ. It must not be called on the event loop.

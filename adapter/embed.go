@@ -13,7 +13,7 @@ import (
 
 // This file is for programs that run nodes with their own state machine. Such a program sets
 // NewMachine in the configuration, runs the nodes with Start, and sends requests with Ask.
-// docs/state-machines.md is a tutorial.
+// docs/replicate/state-machines.md is a tutorial.
 
 // NewMachine creates the state machine of a partition, see engine.Config.
 type NewMachine = func(engine.MachineSpec) machine.StateMachine

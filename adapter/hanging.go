@@ -43,7 +43,7 @@ func (s *Status) hangingProblems() []problem {
 		return nil
 	}
 	return []problem{{
-		Severe: true, What: "a transaction hangs in " + metadata.Enumerate(where), Link: "monitoring.md#a-hanging-transaction",
+		Severe: true, What: "a transaction hangs in " + metadata.Enumerate(where), Link: "kafka/monitoring.md#a-hanging-transaction",
 		Effect: "Consumers with read_committed wait for it.",
 		Do:     "first see to it that all partitions have a leader and accept records. If it stays, abort it with kafka-transactions.sh",
 	}}

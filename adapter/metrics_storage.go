@@ -53,8 +53,8 @@ func (m *storageMetrics) describe(desc func(name, help string, labels ...string)
 	m.checkpoints = desc("checkpoint_seconds", "Duration of replicas' checkpoints, until they were durable.")
 	m.boundUsed, m.boundLimit = map[string]*prometheus.Desc{}, map[string]*prometheus.Desc{}
 	for _, unit := range boundUnits {
-		m.boundUsed[unit] = desc("bound_used_"+unit, "How much of a limit of the node is in use, in "+unit+"; see docs/bounds.md.", "bound")
-		m.boundLimit[unit] = desc("bound_limit_"+unit, "The limit itself, in "+unit+"; see docs/bounds.md.", "bound")
+		m.boundUsed[unit] = desc("bound_used_"+unit, "How much of a limit of the node is in use, in "+unit+"; see docs/reference/bounds.md.", "bound")
+		m.boundLimit[unit] = desc("bound_limit_"+unit, "The limit itself, in "+unit+"; see docs/reference/bounds.md.", "bound")
 	}
 	m.anyUsed = desc("bound_used", "Deprecated: use lockstep_bound_used_bytes and the metrics of the other units.", "bound", "unit")
 	m.anyLimit = desc("bound_limit", "Deprecated: use lockstep_bound_limit_bytes and the metrics of the other units.", "bound", "unit")

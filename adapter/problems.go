@@ -20,9 +20,9 @@ type problem struct {
 
 // Sections in the documentation that say more about several problems.
 const (
-	aboutFigures = "monitoring.md#five-figures-to-watch"
-	aboutLost    = "recovery.md#a-disk-or-a-node-is-lost"
-	aboutNodes   = "administration.md#nodes"
+	aboutFigures = "kafka/monitoring.md#five-figures-to-watch"
+	aboutLost    = "kafka/recovery.md#a-disk-or-a-node-is-lost"
+	aboutNodes   = "kafka/administration.md#nodes"
 )
 
 // problems returns all problems of the cluster, the severe ones first. The tables of "adapter status" show
@@ -34,7 +34,7 @@ func (s *Status) problems() []problem {
 		if d.Key == stateRules {
 			continue
 		}
-		p := problem{What: "the nodes have different values of " + d.Key, Do: "write the same value into the configuration of each node, and restart the nodes one after the other", Link: "administration.md#settings-that-should-be-equal"}
+		p := problem{What: "the nodes have different values of " + d.Key, Do: "write the same value into the configuration of each node, and restart the nodes one after the other", Link: "kafka/administration.md#settings-that-should-be-equal"}
 		for _, v := range d.Values {
 			p.Effect += fmt.Sprintf("%s on %s. ", v.Value, nodeNames(v.Nodes))
 		}
@@ -81,14 +81,14 @@ func (s *Status) outages() (all []problem) {
 		}
 		if len(majority) > 0 {
 			p.Do = fmt.Sprintf("start %s. If the data is lost for good, choose a copy to continue from", nodeNames(majority))
-			p.Link = "recovery.md#a-majority-is-lost-for-good"
+			p.Link = "kafka/recovery.md#a-majority-is-lost-for-good"
 		}
 		all = append(all, p)
 	}
 	if len(refusing) > 0 {
 		p := problem{
 			Severe: true, What: count(len(refusing), "partition accepts", "partitions accept") + " no records",
-			Effect: "Fewer copies are in sync than min.insync.replicas demands: " + metadata.Enumerate(refusing) + ".", Link: "monitoring.md#alerts",
+			Effect: "Fewer copies are in sync than min.insync.replicas demands: " + metadata.Enumerate(refusing) + ".", Link: "kafka/monitoring.md#alerts",
 			Do: "wait until the copies have caught up. If this lasts, look for a node whose disk or network is slow",
 		}
 		if len(inSync) > 0 {
@@ -191,7 +191,7 @@ func (s *Status) silentNodes(usable bool) (all []problem) {
 	}
 	if len(empty) > 0 {
 		p := silentProblem(empty, ". If it is new, format it first", ". If they are new, format them first")
-		p.Effect, p.Link = "Clients do not notice this, because no partition has a copy there.", "administration.md#add-and-remove-nodes"
+		p.Effect, p.Link = "Clients do not notice this, because no partition has a copy there.", "kafka/administration.md#add-and-remove-nodes"
 		all = append(all, p)
 	}
 	return all
@@ -276,20 +276,20 @@ func (s *Status) nodeProblems() (all []problem) {
 			add(aboutNodes, "correct the address or the cluster id in the configuration that is wrong", "node %d: %s answers at %s", n.ID, n.Instead, n.Address)
 		}
 		if n.TLS != "" {
-			add("security.md#when-a-connection-fails", "", "node %d answers at %s, but TLS does not work with it: %s", n.ID, n.Address, n.TLS)
+			add("kafka/security.md#when-a-connection-fails", "", "node %d answers at %s, but TLS does not work with it: %s", n.ID, n.Address, n.TLS)
 		}
 		if n.ShortOf != "" {
-			add("bounds.md#what-clients-see", "", "node %d lacks a resource: %s", n.ID, n.ShortOf)
+			add("reference/bounds.md#what-clients-see", "", "node %d lacks a resource: %s", n.ID, n.ShortOf)
 		}
 		if others := sharingKafka(s.Nodes, n); len(others) > 0 {
-			add("kafka.md#connect", "set kafkaAdvertised to an address that leads only to this node", "node %d gives Kafka clients the same address as node %s, so clients cannot reach each of them", n.ID, joinIDs(others))
+			add("kafka/kafka.md#connect", "set kafkaAdvertised to an address that leads only to this node", "node %d gives Kafka clients the same address as node %s, so clients cannot reach each of them", n.ID, joinIDs(others))
 		}
 		if ms := n.ClockAheadMs; ms != nil && (*ms > wrongClockMs || *ms < -wrongClockMs) {
-			add("administration.md#clocks-and-paused-machines", "correct the time of that machine", "node %d: the wall clock is %s, compared with the other nodes", n.ID, describeClock(ms))
+			add("kafka/administration.md#clocks-and-paused-machines", "correct the time of that machine", "node %d: the wall clock is %s, compared with the other nodes", n.ID, describeClock(ms))
 		}
 	}
 	if s.Removed != 0 {
-		add("administration.md#add-and-remove-nodes", "", "node %d, which answered this request, has been removed from the cluster: stop its process", s.Removed)
+		add("kafka/administration.md#add-and-remove-nodes", "", "node %d, which answered this request, has been removed from the cluster: stop its process", s.Removed)
 	}
 	return all
 }
@@ -300,7 +300,7 @@ func (s *Status) panics() (all []problem) {
 		p := &s.Partitions[i]
 		for k := range p.Held {
 			if r := &p.Held[k]; r.Stack != "" {
-				all = append(all, problem{What: fmt.Sprintf("the state machine of %s/%d on node %d panicked", p.Topic, p.Partition, r.Node), Stack: r.Stack, Link: "state-machines.md"})
+				all = append(all, problem{What: fmt.Sprintf("the state machine of %s/%d on node %d panicked", p.Topic, p.Partition, r.Node), Stack: r.Stack, Link: "replicate/state-machines.md"})
 			}
 		}
 	}
@@ -310,7 +310,7 @@ func (s *Status) panics() (all []problem) {
 // historyProblems returns what remains of an upgrade or a recovery.
 func (s *Status) historyProblems() (all []problem) {
 	if known := s.rulesByNode(); known != "" {
-		all = append(all, problem{What: "the nodes know different versions of the state's rules: " + known, Do: "the old rules apply until all nodes run the new program", Link: "state-machines.md"})
+		all = append(all, problem{What: "the nodes know different versions of the state's rules: " + known, Do: "the old rules apply until all nodes run the new program", Link: "replicate/state-machines.md"})
 	}
 	var older []uint64
 	for i := range s.Nodes {
@@ -319,10 +319,10 @@ func (s *Status) historyProblems() (all []problem) {
 		}
 	}
 	if len(older) > 0 {
-		all = append(all, problem{What: "the figures and consumer groups of " + nodeNames(older) + " are missing here, because earlier versions do not report them", Do: "upgrade all nodes", Link: "upgrading.md"})
+		all = append(all, problem{What: "the figures and consumer groups of " + nodeNames(older) + " are missing here, because earlier versions do not report them", Do: "upgrade all nodes", Link: "kafka/upgrading.md"})
 	}
 	if taken := s.recoveredPartitions(); taken != "" {
-		all = append(all, problem{What: "recovered from a single remaining copy, so records may be missing: " + taken, Link: "recovery.md#a-majority-is-lost-for-good"})
+		all = append(all, problem{What: "recovered from a single remaining copy, so records may be missing: " + taken, Link: "kafka/recovery.md#a-majority-is-lost-for-good"})
 	}
 	return all
 }

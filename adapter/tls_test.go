@@ -73,7 +73,7 @@ func withTLS(t *testing.T, f adapter.ClientTLS) context.Context {
 	return ctx
 }
 
-// TestAClusterChangesToTLSAndBack takes the steps of docs/security.md, node by node, while Kafka clients
+// TestAClusterChangesToTLSAndBack takes the steps of docs/kafka/security.md, node by node, while Kafka clients
 // produce and consume. No record may be lost or repeated.
 func TestAClusterChangesToTLSAndBack(t *testing.T) {
 	t.Parallel()

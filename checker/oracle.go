@@ -61,7 +61,7 @@ type Oracle struct {
 	// Meaning explains a violation to people who know logs and clusters but not this code.
 	Meaning string
 	// Unless says when the oracle does not judge, or what it tolerates. It is empty if it always judges.
-	// For Lockstep's own oracles, Oracles and AllOracles make it from the excuses in docs/oracles.md.
+	// For Lockstep's own oracles, Oracles and AllOracles make it from the excuses in docs/reference/oracles.md.
 	Unless string
 }
 
@@ -357,7 +357,7 @@ type Report struct {
 	Verdicts []Verdict `json:"verdicts"`
 	// ISR says how often leaders reported correctly whether a replica was in sync.
 	ISR ISRMetric `json:"isr"`
-	// Excused says how many checks each oracle has skipped, for each of the excuses in docs/oracles.md. An
+	// Excused says how many checks each oracle has skipped, for each of the excuses in docs/reference/oracles.md. An
 	// element has the fields Oracle, Excuse and Checks.
 	Excused []excuse.Cost `json:"excused,omitempty"`
 }

@@ -294,7 +294,7 @@
 //
 // # Bounds
 //
-// Each queue and cache has a limit, which is a field of Config. docs/bounds.md lists all limits,
+// Each queue and cache has a limit, which is a field of Config. docs/reference/bounds.md lists all limits,
 // and says what happens when they are reached. Node.Bounds, and metrics such as bound_used_bytes
 // and bound_limit_bytes, show how much of the limits for the whole node is used.
 //

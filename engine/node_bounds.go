@@ -32,7 +32,7 @@ func (s *CheckpointStats) took(d time.Duration) {
 	s.Buckets[i]++
 }
 
-// Bound is one of the node's limits, and how much of it is used. docs/bounds.md says what happens
+// Bound is one of the node's limits, and how much of it is used. docs/reference/bounds.md says what happens
 // when the limit is reached.
 type Bound struct {
 	Name        string // name of the limit's field in Config, if it has one

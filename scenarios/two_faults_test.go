@@ -11,7 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-// TestTheExampleScheduleDoesWhatItSays runs the example of docs/schedule.md, in which a leader is
+// TestTheExampleScheduleDoesWhatItSays runs the example of docs/reference/schedule.md, in which a leader is
 // cut off and a node loses power a millisecond after a write. Both faults must strike the right
 // node at the right time.
 func TestTheExampleScheduleDoesWhatItSays(t *testing.T) {

@@ -20,7 +20,7 @@
 //	go test -v -run TestBank . -args explain --seed 7
 //
 // The first one makes as many runs at a time as there are processors. After -args, the test takes each command
-// of the simulator, such as run, explain, shrink and sweep: docs/simulator.md describes them. The message of a
+// of the simulator, such as run, explain, shrink and sweep: docs/simulate/simulator.md describes them. The message of a
 // failed test has the commands for its seed.
 //
 // # Programs

@@ -43,10 +43,10 @@ func readOwn(t *testing.T, name string) string {
 	return string(b)
 }
 
-// TestFirstTestOfTheManual runs the first test of docs/simulating.md in a module of its own, as a new user does. It
+// TestFirstTestOfTheManual runs the first test of docs/simulate/simulating.md in a module of its own, as a new user does. It
 // must fail as the page says.
 func TestFirstTestOfTheManual(t *testing.T) {
-	_, page, _ := strings.Cut(readOwn(t, "docs/simulating.md"), "```go\n")
+	_, page, _ := strings.Cut(readOwn(t, "docs/simulate/simulating.md"), "```go\n")
 	code, _, _ := strings.Cut(page, "```")
 	dir := newModule(t, code)
 	c := exec.CommandContext(t.Context(), "go", "test", "-mod=mod", ".")

@@ -66,7 +66,7 @@ type target struct {
 	one, many     float64
 }
 
-// targets are the goals of this project (see docs/performance.md). The speeds count each acknowledged
+// targets are the goals of this project (see docs/reference/performance.md). The speeds count each acknowledged
 // byte once, although a node writes each byte of a replicated partition twice.
 var targets = []target{
 	{Kept, Plain, 0, 0},

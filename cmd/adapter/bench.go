@@ -20,7 +20,7 @@ func benchCommand() *cobra.Command {
 
 The data is written to a new directory, which is removed at the end. Values that
 are compared with each other are measured alternately in one run.
-docs/performance.md says what to expect.`,
+docs/reference/performance.md says what to expect.`,
 		Args: withUsage(flags.Subcommand),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

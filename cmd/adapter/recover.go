@@ -30,7 +30,7 @@ add --accept-data-loss.
 
 Afterwards, start the node with "adapter serve" and let new nodes join with
 "adapter node add". Never start the nodes again that were given up.
-docs/recovery.md describes the situations that need this command.`,
+docs/kafka/recovery.md describes the situations that need this command.`,
 		Args: withUsage(cobra.NoArgs),
 		RunE: onFiles(func(cmd *cobra.Command, _ []string) error {
 			c, err := loadConfig(file)

@@ -1,5 +1,5 @@
 # A cluster of three nodes: kubectl apply -k deploy/kubernetes
-# docs/deploying.md explains it.
+# docs/kafka/deploying.md explains it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: lockstep

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. Name this file under rule_files in prometheus.yml. The rules expect that the
-# job which scrapes the nodes is called lockstep. docs/monitoring.md says what to do after each alert.
+# job which scrapes the nodes is called lockstep. docs/kafka/monitoring.md says what to do after each alert.
 groups:
   - name: lockstep
     rules:

@@ -38,7 +38,7 @@
 //
 // # Promises
 //
-// The name in brackets is the check of the simulator that finds a broken promise (docs/oracles.md).
+// The name in brackets is the check of the simulator that finds a broken promise (docs/reference/oracles.md).
 //
 //   - All assignments of one generation come from the same coordinator, because a generation is
 //     replicated before any member receives its assignment. [group-ownership]

@@ -38,7 +38,7 @@ type Config struct {
 	RetainBytes int64
 	// MaxBytes is the maximum total size of the journal's files, without the spares. It must be at
 	// least 8*FileBytes. When the files come close to it, Journal.Full reports true. A node may
-	// have to read and replay all of them when it starts: docs/performance.md says how long that
+	// have to read and replay all of them when it starts: docs/reference/performance.md says how long that
 	// takes. Default: 1 GiB. Simulations use this default, or the size of 8 to 16 files.
 	MaxBytes int64
 	// Spares is the number of files that are kept ready to become the next journal files. They

@@ -12,13 +12,13 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/kafka.md anew")
+var update = flag.Bool("update", false, "write the tables of docs/kafka/kafka.md anew")
 
-// TestTheManualListsWhatIsServed compares three tables in docs/kafka.md with the code: the requests
+// TestTheManualListsWhatIsServed compares three tables in docs/kafka/kafka.md with the code: the requests
 // that are served, the settings with a fixed value, and those without an effect. To update them, run:
 // go test ./engine/kafka -run Manual -update
 func TestTheManualListsWhatIsServed(t *testing.T) {
-	const file = "../../docs/kafka.md"
+	const file = "../../docs/kafka/kafka.md"
 	manual, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestTheManualListsWhatIsServed(t *testing.T) {
 		head, _, _ := strings.Cut(table, "\n")
 		before, rest, found := strings.Cut(want, head+"\n")
 		if !found {
-			t.Fatalf("docs/kafka.md has no table with the columns %s", head)
+			t.Fatalf("docs/kafka/kafka.md has no table with the columns %s", head)
 		}
 		for strings.HasPrefix(rest, "|") {
 			_, rest, _ = strings.Cut(rest, "\n")
@@ -56,6 +56,6 @@ func TestTheManualListsWhatIsServed(t *testing.T) {
 		err = os.WriteFile(file, []byte(want), 0o644)
 	}
 	if err != nil || !*update && want != string(manual) {
-		t.Errorf("docs/kafka.md is out of date (%v): run go test ./engine/kafka -run Manual -update", err)
+		t.Errorf("docs/kafka/kafka.md is out of date (%v): run go test ./engine/kafka -run Manual -update", err)
 	}
 }

@@ -137,7 +137,7 @@
 //
 // # Promises
 //
-// The name behind a promise is the oracle of the simulator that checks it, see docs/oracles.md.
+// The name behind a promise is the oracle of the simulator that checks it, see docs/reference/oracles.md.
 // Unit tests check the others.
 //
 //   - Check changes nothing. Check and Appended do not allocate once the table has reached its

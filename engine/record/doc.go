@@ -44,7 +44,7 @@
 //
 // # Promises
 //
-// The name behind a promise is the oracle of the simulator that checks it, see docs/oracles.md.
+// The name behind a promise is the oracle of the simulator that checks it, see docs/reference/oracles.md.
 // Unit tests check the others.
 //
 //   - No function panics because of invalid bytes. A length in the bytes is checked before memory

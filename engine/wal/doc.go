@@ -32,7 +32,7 @@
 //
 // # Promises
 //
-// The name behind a promise is the oracle of the simulator that checks it, see docs/oracles.md.
+// The name behind a promise is the oracle of the simulator that checks it, see docs/reference/oracles.md.
 // Unit tests check the others.
 //
 //   - Everything that determines the bytes of a segment is replicated: the batches, their order,

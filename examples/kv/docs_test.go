@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestTheTourShowsThisCode checks that all Go code in docs/state-machines.md is also in the
+// TestTheTourShowsThisCode checks that all Go code in docs/replicate/state-machines.md is also in the
 // example.
 func TestTheTourShowsThisCode(t *testing.T) {
-	tour, err := os.ReadFile("../../docs/state-machines.md")
+	tour, err := os.ReadFile("../../docs/replicate/state-machines.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,12 +30,12 @@ func TestTheTourShowsThisCode(t *testing.T) {
 	}
 	blocks := strings.Split(string(tour), "```go\n")[1:]
 	if len(blocks) == 0 {
-		t.Fatal("no Go in docs/state-machines.md")
+		t.Fatal("no Go in docs/replicate/state-machines.md")
 	}
 	for _, block := range blocks {
 		block, _, _ = strings.Cut(block, "```")
 		if !strings.Contains(code.String(), block) {
-			t.Errorf("docs/state-machines.md shows what is not in the example:\n%s", block)
+			t.Errorf("docs/replicate/state-machines.md shows what is not in the example:\n%s", block)
 		}
 	}
 }

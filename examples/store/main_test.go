@@ -85,14 +85,14 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestTheDocumentationHasThisProgram checks that docs/embedding.md begins with this program, and that its other
+// TestTheDocumentationHasThisProgram checks that docs/replicate/embedding.md begins with this program, and that its other
 // functions are those of the examples.
 func TestTheDocumentationHasThisProgram(t *testing.T) {
 	program, err := os.ReadFile("main.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../docs/embedding.md")
+	page, err := os.ReadFile("../../docs/replicate/embedding.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestTheDocumentationHasThisProgram(t *testing.T) {
 	for i, block := range blocks {
 		block, _, _ = strings.Cut(block, "```")
 		if i == 0 && block != string(program) || i > 0 && strings.Contains(block, "func ") && !strings.Contains(string(test), block) {
-			t.Errorf("docs/embedding.md shows a program that the examples do not have:\n%s", block)
+			t.Errorf("docs/replicate/embedding.md shows a program that the examples do not have:\n%s", block)
 		}
 	}
 	if lines := strings.Count(string(program), "\n"); lines > 50 {

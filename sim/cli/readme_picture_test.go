@@ -12,12 +12,12 @@ import (
 
 var updatePicture = flag.Bool("update", false, "draw the picture of the README anew")
 
-// TestThePictureOfTheReadme explains the run of docs/stale-read.json, draws what sim explain prints, and
+// TestThePictureOfTheReadme explains the run of docs/simulate/stale-read.json, draws what sim explain prints, and
 // compares the result with the picture in the README. If the text has changed for a reason, run:
 // go test ./sim/cli -run PictureOfTheReadme -update
 func TestThePictureOfTheReadme(t *testing.T) {
 	t.Parallel()
-	const schedule, file = "docs/stale-read.json", "../../docs/stale-read.svg"
+	const schedule, file = "docs/simulate/stale-read.json", "../../docs/simulate/stale-read.svg"
 	r := run(t, "../..", "explain", schedule)
 	if r.code != 1 {
 		t.Fatalf("exit %d, %s%s", r.code, r.out, r.errors)

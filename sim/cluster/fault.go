@@ -6,7 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
-// The kinds of faults. docs/schedule.md describes them.
+// The kinds of faults. docs/reference/schedule.md describes them.
 const (
 	Crash            = schedule.Crash
 	PowerLoss        = schedule.PowerLoss

@@ -62,7 +62,7 @@ type PhaseSet = runs.PhaseSet
 // several of them at once. Only "steady" excludes all others.
 func GroupPhases() []GroupPhase { return runs.GroupPhases() }
 
-// The names of some oracles. docs/oracles.md describes them.
+// The names of some oracles. docs/reference/oracles.md describes them.
 const (
 	HonestTimestamps     = judge.HonestTimestamps
 	OracleBackground     = judge.OracleBackground

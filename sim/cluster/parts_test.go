@@ -68,10 +68,10 @@ func TestDifference(t *testing.T) {
 	}
 }
 
-// TestThePagesScheduleRuns runs the complete example of docs/schedule.md. The run must pass, and
+// TestThePagesScheduleRuns runs the complete example of docs/reference/schedule.md. The run must pass, and
 // all faults of the example must strike.
 func TestThePagesScheduleRuns(t *testing.T) {
-	page, err := os.ReadFile("../../docs/schedule.md")
+	page, err := os.ReadFile("../../docs/reference/schedule.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
-// A schedule and its parts. docs/schedule.md describes their fields, and `go doc` shows them with the
+// A schedule and its parts. docs/reference/schedule.md describes their fields, and `go doc` shows them with the
 // package internal/sim/schedule.
 type (
 	// Schedule determines a run completely: the same schedule gives the same run in the same version of

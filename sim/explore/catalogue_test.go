@@ -6,7 +6,7 @@ import (
 )
 
 // TestPlantedBugsMatchTheSource checks that the patch of every planted bug applies to the source,
-// including those of the example in docs/state-machines.md. The command "sim mutants" checks whether the
+// including those of the example in docs/replicate/state-machines.md. The command "sim mutants" checks whether the
 // bugs are found.
 func TestPlantedBugsMatchTheSource(t *testing.T) {
 	source := &tree{module: &Module{Dir: "../.."}}

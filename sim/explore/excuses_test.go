@@ -71,20 +71,20 @@ func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 
 const oraclesPageIntroduction = `# Oracles
 
-Each run of the [simulator](simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
+Each run of the [simulator](../simulate/simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
 Scenarios can have a check of their own, which has the scenario's name.
 
 The **subject** of an oracle is what a run must do to concern it. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
-Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](simulator.md#could-the-oracles-have-failed). This page is written from their declarations in the code.
+Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](../simulate/simulator.md#could-the-oracles-have-failed). This page is written from their declarations in the code.
 
 | oracle | what it promises | what a violation means | subject | excuses |
 |---|---|---|---|---|
 `
 
-// TestTheOraclesPageListsAllOracles checks that docs/oracles.md is made from the declarations. To write it:
+// TestTheOraclesPageListsAllOracles checks that docs/reference/oracles.md is made from the declarations. To write it:
 // go test ./sim/explore -run OraclesPage -update
 func TestTheOraclesPageListsAllOracles(t *testing.T) {
-	const file = "../../docs/oracles.md"
+	const file = "../../docs/reference/oracles.md"
 	want := bytes.NewBufferString(oraclesPageIntroduction)
 	for _, o := range checker.AllOracles() {
 		var excuses []string
@@ -101,7 +101,7 @@ func TestTheOraclesPageListsAllOracles(t *testing.T) {
 	if *update {
 		err = os.WriteFile(file, want.Bytes(), 0o644)
 	} else if !bytes.Equal(page, want.Bytes()) {
-		t.Error("docs/oracles.md is out of date: run go test ./sim/explore -run OraclesPage -update")
+		t.Error("docs/reference/oracles.md is out of date: run go test ./sim/explore -run OraclesPage -update")
 	}
 	if err != nil {
 		t.Error(err)

@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/mutants.md and docs/oracles.md")
+var update = flag.Bool("update", false, "write the tables of docs/internals/mutants.md and docs/reference/oracles.md")
 
-// TestTheMutantsPageListsAllPatches checks that the table in docs/mutants.md matches
+// TestTheMutantsPageListsAllPatches checks that the table in docs/internals/mutants.md matches
 // scenarios/mutants. To update the table: go test ./sim/explore -run MutantsPage -update
 func TestTheMutantsPageListsAllPatches(t *testing.T) {
-	const file = "../../docs/mutants.md"
+	const file = "../../docs/internals/mutants.md"
 	mutants, err := LoadMutants("../../scenarios/mutants")
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestTheMutantsPageListsAllPatches(t *testing.T) {
 		err = os.WriteFile(file, want, 0o644)
 	}
 	if err != nil || !*update && !bytes.Equal(page, want) {
-		t.Errorf("docs/mutants.md is out of date (%v): run go test ./sim/explore -run MutantsPage -update", err)
+		t.Errorf("docs/internals/mutants.md is out of date (%v): run go test ./sim/explore -run MutantsPage -update", err)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestKnownSeeds(t *testing.T) {
 // TestPagesNameNoSeedOfAPlantedBug checks the commands in the documentation that use a saved simulator with a
 // planted bug. The seed that finds the bug changes with the simulator, so it must be the one that "sim mutants" prints.
 func TestPagesNameNoSeedOfAPlantedBug(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := filepath.Glob("../../docs/*/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatal(pages, err)
 	}

@@ -10,7 +10,7 @@
 //		})
 //	}
 //
-// docs/simulating.md has a whole test, and says what is simulated.
+// docs/simulate/simulating.md has a whole test, and says what is simulated.
 //
 // # Seeds
 //
@@ -20,5 +20,5 @@
 //	go test -v -run TestCounter . -args explain --seed 7
 //
 // After -args, the test takes the commands of the simulator that are not about the engine, such as run, explain, shrink
-// and sweep: docs/simulator.md describes them. The message of a failed test has the commands for its seed.
+// and sweep: docs/simulate/simulator.md describes them. The message of a failed test has the commands for its seed.
 package programs

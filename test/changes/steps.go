@@ -23,12 +23,12 @@ var steps = []step{
 	},
 	{
 		name: "clients",
-		own:  []string{"test/clients/", "docs/clients.md", "go.mod"},
+		own:  []string{"test/clients/", "docs/kafka/clients.md", "go.mod"},
 		code: []string{"adapter/kafka/", "engine/kafka/"},
 	},
 	{
 		name: "performance",
-		own:  []string{"test/rivals/", "test/embedding/", "docs/performance.md", "go.mod"},
+		own:  []string{"test/rivals/", "test/embedding/", "docs/reference/performance.md", "go.mod"},
 		code: []string{"adapter/bench/", "cmd/adapter/bench*.go"},
 	},
 	{

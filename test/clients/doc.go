@@ -57,7 +57,7 @@
 // are in out/clients/logs. The tests of transactions instead compare what a reader of committed records
 // gets (output_test.go) with the output that follows from the input (pipeline_test.go).
 //
-// TestFeatures writes docs/clients.md, TestSuiteOfFranzGo runs franz-go's own tests, and
+// TestFeatures writes docs/kafka/clients.md, TestSuiteOfFranzGo runs franz-go's own tests, and
 // TestToolForTransactions runs kafka-transactions.sh. To add a client, write its program and list it in
 // clients_test.go.
 package clients

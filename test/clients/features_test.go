@@ -14,11 +14,11 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write docs/clients.md")
+var update = flag.Bool("update", false, "write docs/kafka/clients.md")
 
-const page = "../../docs/clients.md"
+const page = "../../docs/kafka/clients.md"
 
-// features are the rows of the table in docs/clients.md. The name is what the clients' programs print,
+// features are the rows of the table in docs/kafka/clients.md. The name is what the clients' programs print,
 // and the text is for readers.
 var features = []struct{ name, text string }{
 	{"produce", "write and read records with keys, headers and timestamps"},
@@ -39,7 +39,7 @@ var features = []struct{ name, text string }{
 // results are the results of a client: for each feature "" if it works, or else the client's message.
 type results map[string]string
 
-// TestFeatures uses each feature of each client, and compares the results with docs/clients.md. With
+// TestFeatures uses each feature of each client, and compares the results with docs/kafka/clients.md. With
 // -update, it writes the page.
 func TestFeatures(t *testing.T) {
 	tested := chosen(t)
@@ -68,7 +68,7 @@ func TestFeatures(t *testing.T) {
 		}
 	}
 	if old, err := os.ReadFile(page); err != nil || string(old) != text {
-		t.Errorf("docs/clients.md is outdated (%v); run: LOCKSTEP_CLIENTS=all go test ./test/clients -run Features -update", err)
+		t.Errorf("docs/kafka/clients.md is outdated (%v); run: LOCKSTEP_CLIENTS=all go test ./test/clients -run Features -update", err)
 	}
 }
 
@@ -94,7 +94,7 @@ func (c *client) features(t *testing.T, servers, prefix string) results {
 	}
 }
 
-// describe returns the text of docs/clients.md.
+// describe returns the text of docs/kafka/clients.md.
 func describe(all map[string]results) string {
 	var b strings.Builder
 	b.WriteString(`# Tested Kafka clients
@@ -125,7 +125,7 @@ What each client can do with a cluster of three nodes. A dash means that the cli
 	}
 	b.WriteString(`
 [kafka.md](kafka.md) says how to connect, and lists all requests and the differences to Apache Kafka. The programs behind this table are in [` +
-		"`test/clients`](../test/clients/doc.go), and show how to use each client. One command runs them and writes this page:" + `
+		"`test/clients`](../../test/clients/doc.go), and show how to use each client. One command runs them and writes this page:" + `
 
 ` + "```\nLOCKSTEP_CLIENTS=all go test ./test/clients -run Features -update\n```\n")
 	return b.String()

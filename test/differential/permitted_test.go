@@ -42,14 +42,14 @@ type permission struct {
 var permissions = []permission{
 	{field: `.*\.ErrorMessage`, reason: "the texts for people are this project's own"},
 
-	{field: `ApiVersions\.ApiKeys`, kafka: present, ours: absent, reason: "docs/kafka.md lists what is served"},
+	{field: `ApiVersions\.ApiKeys`, kafka: present, ours: absent, reason: "docs/kafka/kafka.md lists what is served"},
 	{field: `ApiVersions\.ApiKeys\.M..Version`, reason: "clients choose the newest version that both sides know"},
 	{field: `ApiVersions\.(Supported|Finalized)Features(Epoch)?`, reason: "clients use only transaction.version"},
 	{field: `ApiVersions\.SupportedFeatures\.MinVersion`, kafka: "0", ours: "2", reason: "transaction.version cannot be lowered; clients without KIP-890 work nevertheless"},
 
 	{
 		field: `(CreateTopics\.Topics|(IncrementalA|A)lterConfigs\.Resources)\.ErrorCode`, kafka: "0", ours: invalidConfig, when: gap,
-		reason: "some settings have only one value; docs/kafka.md lists them with the reasons",
+		reason: "some settings have only one value; docs/kafka/kafka.md lists them with the reasons",
 	},
 	{
 		field: `(CreateTopics\.Topics|(IncrementalA|A)lterConfigs\.Resources)\.ErrorCode`, kafka: invalidConfig, ours: "0", when: names("replica.lag.time.max.ms"),
@@ -65,7 +65,7 @@ var permissions = []permission{
 	{field: settingsOf + `\.(Value|ConfigSynonyms.*)`, kafka: `"1073741824"`, ours: `"67108864"`, reason: "the size of segments is invisible to clients; smaller ones are deleted sooner"},
 	{field: settingsOf + `\.(Source|ConfigSynonyms.*)`, when: setting("min.insync.replicas"), reason: "new clusters of Apache Kafka set the default for all nodes explicitly"},
 
-	{field: `DescribeConfigs\.Resources\.Configs\.Documentation`, ours: "null", reason: "docs/kafka.md describes the settings"},
+	{field: `DescribeConfigs\.Resources\.Configs\.Documentation`, ours: "null", reason: "docs/kafka/kafka.md describes the settings"},
 	{
 		field: `(CreateTopics\.Topics|(IncrementalA|A)lterConfigs\.Resources)\.ErrorCode`, kafka: invalidConfig, ours: "0", when: names("segment.bytes"),
 		reason: "segments may have less than 1 MiB, so that small topics can delete and compact their records",
@@ -172,11 +172,11 @@ const (
 )
 
 // onlyValues has the settings for which this project allows only one value, from the table in
-// docs/kafka.md.
+// docs/kafka/kafka.md.
 var onlyValues = readOnlyValues()
 
 func readOnlyValues() map[string]string {
-	manual, err := os.ReadFile("../../docs/kafka.md")
+	manual, err := os.ReadFile("../../docs/kafka/kafka.md")
 	if err != nil {
 		panic(err)
 	}

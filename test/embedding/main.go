@@ -1,6 +1,6 @@
 // Embedding compares Lockstep with other Go libraries that replicate a program's own state: dragonboat and
 // hashicorp/raft. Each of them runs three nodes in a process of its own, on loopback, with one Raft group.
-// The program measures them in turn, and prints medians. docs/performance.md has the results.
+// The program measures them in turn, and prints medians. docs/reference/performance.md has the results.
 //
 // It is a module of its own, so that programs that use Lockstep do not depend on the other libraries.
 package main

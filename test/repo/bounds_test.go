@@ -16,9 +16,9 @@ import (
 	"testing"
 )
 
-var updateBounds = flag.Bool("update", false, "write the tables of docs/bounds.md anew")
+var updateBounds = flag.Bool("update", false, "write the tables of docs/reference/bounds.md anew")
 
-// generated matches a table of docs/bounds.md: a comment with a directory and a struct type in it,
+// generated matches a table of docs/reference/bounds.md: a comment with a directory and a struct type in it,
 // and the rows after the comment. If the comment ends with "keys", the rows are named by the keys
 // of the YAML file. Otherwise, the table omits fields that can be set in the YAML file.
 var generated = regexp.MustCompile(`(?m)^<!-- fields of (\S+) (\w+)( keys)? -->\n(\|.*\n)*`)
@@ -33,10 +33,10 @@ var keyPrefixes = map[string][]string{
 }
 
 // TestBoundsPageHasTheCommentsOfTheFields fails if a comment at a field of a configuration has
-// changed since docs/bounds.md was written. To update the page, run: go test ./test/repo -run Bounds -update
+// changed since docs/reference/bounds.md was written. To update the page, run: go test ./test/repo -run Bounds -update
 func TestBoundsPageHasTheCommentsOfTheFields(t *testing.T) {
 	t.Chdir(repository)
-	const file = "docs/bounds.md"
+	const file = "docs/reference/bounds.md"
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ var (
 	goName      = regexp.MustCompile(`\b[A-Z]\w*\b`)
 )
 
-// describe splits the field's comment into two cells of a table in docs/bounds.md: the meaning and
+// describe splits the field's comment into two cells of a table in docs/reference/bounds.md: the meaning and
 // the default. It omits the field's name at the beginning of the comment. It writes the names of
 // other fields in the same way as the table.
 func (f *configField) describe(fields []configField, keys bool) (meaning, usual string) {

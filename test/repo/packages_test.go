@@ -12,11 +12,11 @@ import (
 	"testing"
 )
 
-// TestPackagesHaveExamples checks that each package in docs/packages.md has an example for the whole package,
+// TestPackagesHaveExamples checks that each package in docs/reference/packages.md has an example for the whole package,
 // which runs and compares its output.
 func TestPackagesHaveExamples(t *testing.T) {
 	t.Chdir(repository)
-	page, err := os.ReadFile("docs/packages.md")
+	page, err := os.ReadFile("docs/reference/packages.md")
 	if err != nil {
 		t.Fatal(err)
 	}

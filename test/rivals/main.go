@@ -1,5 +1,5 @@
 // Rivals compares Lockstep with Apache Kafka and NATS JetStream on this machine. It starts three
-// nodes of each on loopback, measures them alternately, and prints medians. docs/performance.md has
+// nodes of each on loopback, measures them alternately, and prints medians. docs/reference/performance.md has
 // the results, and says what else the program needs.
 package main
 

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// small has the flags that make a command of docs/performance.md quick, by the beginning of the command.
+// small has the flags that make a command of docs/reference/performance.md quick, by the beginning of the command.
 var small = []struct{ command, flags string }{
 	{"go build ", ""},
 	{"mvn ", ""},
@@ -27,12 +27,12 @@ var small = []struct{ command, flags string }{
 	{"go run ./test/rivals ", "-rounds 1 -records 2000 -singles 20 -warm 2000"},
 }
 
-// TestCommandsOfThePage runs every command in the code blocks of docs/performance.md, on a small load.
+// TestCommandsOfThePage runs every command in the code blocks of docs/reference/performance.md, on a small load.
 func TestCommandsOfThePage(t *testing.T) {
 	if os.Getenv("LOCKSTEP_PERFORMANCE") == "" {
 		t.Skip("set LOCKSTEP_PERFORMANCE=1 to run it; it needs Java 17 and Maven")
 	}
-	page, err := os.ReadFile("../../docs/performance.md")
+	page, err := os.ReadFile("../../docs/reference/performance.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,6 @@ nodes:
   - {id: 2, address: "lockstep-2.nodes.lockstep.svc:9101"}
   - {id: 3, address: "lockstep-3.nodes.lockstep.svc:9101"}
 firstNodes: [1, 2, 3]
-# Everybody who reaches the pods may read and change everything. docs/security.md says how to demand logins.
+# Everybody who reaches the pods may read and change everything. docs/kafka/security.md says how to demand logins.
 security:
   authentication: none

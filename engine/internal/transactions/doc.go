@@ -39,7 +39,7 @@
 //
 // # Promises
 //
-// The name in brackets is the check of the simulator that finds a broken promise (docs/oracles.md).
+// The name in brackets is the check of the simulator that finds a broken promise (docs/reference/oracles.md).
 //
 //   - The records and offsets of a transaction become visible in all its partitions, or in none.
 //     [atomic-transactions]
@@ -69,6 +69,6 @@
 //   - A partition accepts no marker if it has too few replicas in sync, or if it has no open transaction and
 //     the reserve of its full disk is used up. Until it does, the producer cannot begin another transaction.
 //   - If a group continues alone after the loss of its majority (engine.TakeOver), it may have lost a marker
-//     or a decision. An operator then has to abort the transaction (docs/kafka.md).
+//     or a decision. An operator then has to abort the transaction (docs/kafka/kafka.md).
 //   - There is no two-phase commit for external coordinators (KIP-939).
 package transactions

@@ -1,7 +1,7 @@
 // Package excuse is the only way in which an oracle skips a check, gives time or tolerates an error.
 //
 // An excuse is declared once, beside its oracle, with a name and an end. The oracle applies it through a Tally,
-// which counts the checks that it has cost. docs/oracles.md is written from the declarations, and a sweep
+// which counts the checks that it has cost. docs/reference/oracles.md is written from the declarations, and a sweep
 // prints the costs.
 //
 // A condition that only says that there is nothing to check, such as a run without transactions, is no excuse.

@@ -3,7 +3,7 @@
 //
 // Oracles read the cluster through package view, and write nothing but their own state and their findings. Package
 // sim/cluster calls them at the right moments. Where a run waits for something, an oracle only says whether it has
-// happened. An oracle is a declaration, and a struct with its state and its rules, in one file. docs/oracles.md lists them.
+// happened. An oracle is a declaration, and a struct with its state and its rules, in one file. docs/reference/oracles.md lists them.
 //
 //	judge.go          all oracles of a run: who gets which event, and the periodic checks;
 //	                  excuses_shared.go has the excuses that oracles of several files use

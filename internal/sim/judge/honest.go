@@ -33,8 +33,8 @@ import (
 //     over.
 //   - UNKNOWN_SERVER_ERROR is never true: the node has met an error that it has no code for.
 //
-// The conditions are those of Kafka's protocol, with the differences in docs/kafka.md and
-// docs/bounds.md. Codes about the content of a batch are judged elsewhere. LEADER_NOT_AVAILABLE is
+// The conditions are those of Kafka's protocol, with the differences in docs/kafka/kafka.md and
+// docs/reference/bounds.md. Codes about the content of a batch are judged elsewhere. LEADER_NOT_AVAILABLE is
 // not judged, because it only means that the node lacks information that it needs for the request,
 // such as the newest metadata.
 const OracleHonestErrors = "honest-errors"

@@ -13,10 +13,10 @@ import (
 	"testing"
 )
 
-// page returns docs/schedule.md.
+// page returns docs/reference/schedule.md.
 func page(t *testing.T) string {
 	t.Helper()
-	b, err := os.ReadFile("../../../docs/schedule.md")
+	b, err := os.ReadFile("../../../docs/reference/schedule.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func leaves(path string, v reflect.Value, f func(path string, v reflect.Value)) 
 	}
 }
 
-// row is a row of a table that describes fields in docs/schedule.md.
+// row is a row of a table that describes fields in docs/reference/schedule.md.
 type row struct{ unit, bounds, leftOut, usual, meaning string }
 
 // rows returns the rows of all tables that describe fields. The tables have six columns. Those for
@@ -91,7 +91,7 @@ func TestThePageHasARowForEveryField(t *testing.T) {
 
 var bounds = regexp.MustCompile(`^(-?\d+) to (-?\d+)$`)
 
-// TestThePagesRangesAreTheReaders compares the ranges in docs/schedule.md with those that Validate
+// TestThePagesRangesAreTheReaders compares the ranges in docs/reference/schedule.md with those that Validate
 // allows. For each field, the limits of the range must be valid, and values beyond them must be
 // invalid.
 func TestThePagesRangesAreTheReaders(t *testing.T) {
@@ -137,7 +137,7 @@ func put(v reflect.Value, n int64) {
 	}
 }
 
-var update = flag.Bool("update", false, "write the table of the kinds of faults in docs/schedule.md anew")
+var update = flag.Bool("update", false, "write the table of the kinds of faults in docs/reference/schedule.md anew")
 
 // TestThePageListsTheKinds compares the table of all kinds with their records, or writes it.
 func TestThePageListsTheKinds(t *testing.T) {
@@ -145,7 +145,7 @@ func TestThePageListsTheKinds(t *testing.T) {
 	text := page(t)
 	before, after, ok := strings.Cut(text, head)
 	if !ok {
-		t.Fatal("docs/schedule.md has no table of the kinds")
+		t.Fatal("docs/reference/schedule.md has no table of the kinds")
 	}
 	_, after, _ = strings.Cut(after, "\n\n")
 	var rows []string
@@ -161,11 +161,11 @@ func TestThePageListsTheKinds(t *testing.T) {
 	}
 	want := before + head + strings.Join(rows, " |\n") + " |\n\n" + after
 	if *update {
-		if err := os.WriteFile("../../../docs/schedule.md", []byte(want), 0o644); err != nil {
+		if err := os.WriteFile("../../../docs/reference/schedule.md", []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	} else if text != want {
-		t.Error("the table of the kinds in docs/schedule.md is outdated: go test ./internal/sim/schedule -update")
+		t.Error("the table of the kinds in docs/reference/schedule.md is outdated: go test ./internal/sim/schedule -update")
 	}
 }
 
@@ -201,7 +201,7 @@ func TestThePageShowsEveryKind(t *testing.T) {
 	}
 	for _, k := range kinds {
 		if shown[k.Name] == 0 {
-			t.Errorf("%s has no section with an example: write it in docs/schedule.md", k.Name)
+			t.Errorf("%s has no section with an example: write it in docs/reference/schedule.md", k.Name)
 		}
 		delete(shown, k.Name)
 	}

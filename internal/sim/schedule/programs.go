@@ -36,16 +36,16 @@ func (s *Schedule) prepareForPrograms(possible func(*Kind) bool) error {
 // refuseWhatIsForPrograms returns an error if a run of the engine's nodes cannot do what the schedule says.
 func (s *Schedule) refuseWhatIsForPrograms() error {
 	if s.Nodes > maxNodes {
-		return fmt.Errorf("schedule: nodes: %d is not within 1 to %d; only programs can have more, see docs/simulating.md", s.Nodes, maxNodes)
+		return fmt.Errorf("schedule: nodes: %d is not within 1 to %d; only programs can have more, see docs/simulate/simulating.md", s.Nodes, maxNodes)
 	}
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
 		case KindOf(f.Kind).Runs == Programs:
-			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulating.md", i, f.Kind)
+			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulate/simulating.md", i, f.Kind)
 		case KindOf(f.Kind).Runs == Whole:
 			return onlyForWhole(i, f)
 		case f.HoldsSyncs:
-			return fmt.Errorf("schedule: faults[%d].holdsSyncs: this is only for programs, see docs/simulating.md; for nodes, add the fault %q", i, StallDisk)
+			return fmt.Errorf("schedule: faults[%d].holdsSyncs: this is only for programs, see docs/simulate/simulating.md; for nodes, add the fault %q", i, StallDisk)
 		}
 	}
 	return nil

@@ -1,5 +1,5 @@
 // Package schedule has the data that determine a simulated run: nodes, network, disks, clocks, load and
-// faults. docs/schedule.md describes them for users, who write cluster.Schedule. The package simulates
+// faults. docs/reference/schedule.md describes them for users, who write cluster.Schedule. The package simulates
 // nothing.
 //
 //	schedule.go  the schedule, except its faults
@@ -27,7 +27,7 @@ import (
 const Version = 1
 
 // Schedule determines a run completely: the same schedule gives the same run in the same version of
-// the program. Times are virtual, in nanoseconds. docs/schedule.md says for each field what 0
+// the program. Times are virtual, in nanoseconds. docs/reference/schedule.md says for each field what 0
 // means.
 type Schedule struct {
 	Version  int    `json:"version"`
