@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-var updatePicture = flag.Bool("update", false, "draw the picture of the README anew")
+var updatePicture = flag.Bool("update", false, "draw the picture of the manual anew")
 
-// TestThePictureOfTheReadme explains the run of docs/simulate/stale-read.json, draws what sim explain prints, and
-// compares the result with the picture in the README. If the text has changed for a reason, run:
-// go test ./sim/cli -run PictureOfTheReadme -update
-func TestThePictureOfTheReadme(t *testing.T) {
+// TestThePictureOfTheManual explains the run of docs/simulate/stale-read.json, draws what sim explain prints, and
+// compares the result with the picture in docs/simulate/explaining.md. If the text has changed, run:
+// go test ./sim/cli -run PictureOfTheManual -update
+func TestThePictureOfTheManual(t *testing.T) {
 	t.Parallel()
 	const schedule, file = "docs/simulate/stale-read.json", "../../docs/simulate/stale-read.svg"
 	r := run(t, "../..", "explain", schedule)
