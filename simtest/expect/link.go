@@ -1,0 +1,67 @@
+package expect
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"strconv"
+	"sync"
+	"sync/atomic"
+)
+
+// link is the connection of one process with the simulator. Package internal/sim/expected describes the protocol.
+type link struct {
+	device io.ReadWriter
+	lastID atomic.Uint64
+	said   sync.Map // the arguments of sayOnce
+
+	listenOnce sync.Once
+	waiting    sync.Map // for the id of each open question, the function to call when it is answered
+
+	faultsOnce sync.Once
+	faults     context.Context
+}
+
+func (l *link) newID() string { return strconv.FormatUint(l.lastID.Add(1), 10) }
+
+// say sends one line, in one write, so that the lines of several goroutines do not mix.
+func (l *link) say(verb string, words ...string) {
+	line := []byte(verb)
+	for _, word := range words {
+		line = strconv.AppendQuote(append(line, ' '), word)
+	}
+	_, _ = l.device.Write(append(line, '\n')) // the simulator takes everything
+}
+
+// sayOnce sends a line unless it was sent before. The link may be nil.
+func (l *link) sayOnce(verb, name string) {
+	if l == nil {
+		return
+	}
+	if _, said := l.said.LoadOrStore([2]string{verb, name}, true); !said {
+		l.say(verb, name)
+	}
+}
+
+// ask sends a question, and lets another goroutine call answered when the simulator answers.
+func (l *link) ask(answered func(), verb string, words ...string) {
+	id := l.newID()
+	l.waiting.Store(id, answered)
+	l.say(verb, append([]string{id}, words...)...)
+	l.listenOnce.Do(func() { go l.listen() })
+}
+
+// await sends a question, and waits for the answer.
+func (l *link) await(verb string, words ...string) {
+	answered := make(chan struct{})
+	l.ask(func() { close(answered) }, verb, words...)
+	<-answered
+}
+
+func (l *link) listen() {
+	for answers := bufio.NewScanner(l.device); answers.Scan(); {
+		if answered, ok := l.waiting.LoadAndDelete(answers.Text()); ok {
+			answered.(func())()
+		}
+	}
+}
