@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/overlay"
 )
 
 // built returns the test of this process, built with the overlay of package bubble. It is kept for the next time.
@@ -169,17 +170,17 @@ func build(ctx context.Context, dir, binary string) error {
 		return fmt.Errorf("a simulation builds the test again, so it needs the go command: %w", err)
 	}
 	values := strings.Split(strings.TrimSpace(string(env)), "\n")
-	goroot, command, err := installation(values[0], values[1], filepath.Join(filepath.Dir(dir), values[2]))
+	goroot, command, err := overlay.Installation(values[0], values[1], filepath.Join(filepath.Dir(dir), values[2]))
 	if err != nil {
 		return err
 	}
-	overlay, err := bubble.Overlay(goroot, dir)
+	changes, err := bubble.Overlay(goroot, dir)
 	if err != nil {
 		return err
 	}
 	defer tellAfter(slowBuild, "compiling the test for the simulation, together with Go's standard library; this takes some minutes the first time").Stop()
 	flags, settings := buildSettings()
-	c := exec.CommandContext(ctx, command, slices.Concat([]string{"test", "-c", "-vet=off", "-overlay", overlay, "-o", binary}, flags, []string{"."})...)
+	c := exec.CommandContext(ctx, command, slices.Concat([]string{"test", "-c", "-vet=off", "-overlay", changes, "-o", binary}, flags, []string{"."})...)
 	c.Env = slices.Concat(os.Environ(), settings, []string{"GOROOT=" + goroot, "GOTOOLCHAIN=local", "GOTMPDIR=" + dir})
 	var out bytes.Buffer
 	c.Dir, c.Stdout, c.Stderr = startDir, &out, &out
@@ -187,16 +188,4 @@ func build(ctx context.Context, dir, binary string) error {
 		return fmt.Errorf("the test cannot be built for the simulation: %w\n%s", err, bytes.TrimSpace(out.Bytes()))
 	}
 	return nil
-}
-
-// installation returns where Go is installed, and its command. If the go command has downloaded this release itself,
-// that is in the module cache, where an overlay cannot change files. Then the result has another path to the same files.
-func installation(goroot, modules, link string) (path, command string, err error) {
-	if below, err := filepath.Rel(modules, goroot); err == nil && filepath.IsLocal(below) {
-		if err := os.Symlink(goroot, link); err != nil && !errors.Is(err, fs.ErrExist) {
-			return "", "", err
-		}
-		goroot = link
-	}
-	return goroot, filepath.Join(goroot, "bin", "go"), nil
 }

@@ -1,0 +1,126 @@
+//go:build linux && (amd64 || arm64)
+
+package linux
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// Host is a machine as the network knows it.
+type Host struct {
+	Name string
+	IP   netip.Addr
+	Addr netmodel.Addr
+}
+
+// Machine is what a process runs on.
+type Machine struct {
+	Host
+	Hosts []Host // all machines, including this one
+
+	Kernel *sim.Kernel
+	Net    *netmodel.Net
+	Disk   *diskmodel.Disk
+	Clock  env.Clock
+	// Do runs a function as part of the process: later if that is paused, and never if it has ended. It must only be
+	// called from an event of the kernel, and not from a system call.
+	Do func(func())
+
+	// Devices has special files by their paths. The function is called when one is opened. What the program writes
+	// comes to write, and reply makes bytes readable.
+	Devices map[string]func(reply func([]byte)) (write func([]byte))
+
+	// Output gets what the program writes to standard output and standard error.
+	Output func([]byte)
+	// Connection is told what happens to connections, as the rest of a sentence that begins with the machine.
+	Connection func(text string)
+	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.
+	Refused func(what string, caller func() string)
+}
+
+// Process answers the system calls of one program.
+type Process struct {
+	Machine
+
+	program     *native.Process
+	args, env   []string
+	descriptors descriptors
+	files       fileSystem
+	network     network
+}
+
+// ProcessID is the id of each process.
+const ProcessID = 100
+
+// New returns the process for a program that has not had a turn yet. It mounts the disk.
+func New(m Machine, program *native.Process, args, environment []string) *Process {
+	p := &Process{Machine: m, program: program, args: args, env: environment}
+	p.openStandard()
+	p.mount()
+	p.connect()
+	return p
+}
+
+// End must be called when the program has ended or was killed, before the disk crashes and the network closes its
+// connections.
+func (p *Process) End() { p.unmount() }
+
+// handler carries out a system call. It must see to it that the call ends, now or later.
+type handler func(*Process, *native.Call)
+
+var (
+	handlers = map[uintptr]handler{}
+	calls    = native.Calls{Inputs: map[uintptr][]native.Input{}, Constants: map[uintptr]int32{}}
+)
+
+// Calls returns what a program has to know about the system calls.
+func Calls() native.Calls { return calls }
+
+// define adds a system call, and says what its arguments point to.
+func define(number uintptr, h handler, inputs ...native.Input) {
+	if handlers[number] != nil {
+		panic(fmt.Sprint("linux: system call ", number, " is defined twice"))
+	}
+	handlers[number], calls.Inputs[number] = h, inputs
+}
+
+// Handle carries out a system call.
+func (p *Process) Handle(c *native.Call) {
+	if h := handlers[c.Number]; h != nil {
+		h(p, c)
+		return
+	}
+	p.refuse(c, fmt.Sprint("system call ", c.Number), unix.ENOSYS)
+}
+
+// refuse fails a call that Linux would carry out, and reports it.
+func (p *Process) refuse(c *native.Call, what string, err unix.Errno) {
+	p.Refused(what, func() string { return caller(c.Stack()) })
+	c.Fail(err)
+}
+
+// caller returns the first function of a stack that does more than to pass a system call on, with its file and line.
+func caller(stack string) string {
+	lines := strings.Split(stack, "\n")
+	for i := 0; i+1 < len(lines); i += 2 {
+		function := lines[i][:max(strings.LastIndexByte(lines[i], '('), 0)]
+		passesOn := false
+		for _, prefix := range []string{"runtime.", "syscall.", "internal/", "os.", "os/exec.", "net.", "golang.org/x/sys/"} {
+			passesOn = passesOn || strings.HasPrefix(function, prefix)
+		}
+		if place, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " "); !passesOn && function != "" {
+			return function + " at " + place
+		}
+	}
+	return "the standard library"
+}
