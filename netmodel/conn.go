@@ -15,6 +15,8 @@ type Conn struct {
 	net           *Net
 	local, remote Endpoint
 	ip            IP          // the address that was dialled
+	fromIP        IP          // the address that has dialled, if DialFrom was told
+	unread        func() bool // see SetUnread; may be nil
 	peer          *Conn       // the other end; nil until the first packet has reached it
 	notify        func()      // called when Read or Write can do more, or when the connection has broken
 	dialled       func(error) // nil once the connection exists
@@ -61,6 +63,39 @@ func (c *Conn) Remote() Endpoint { return c.remote }
 
 // IP returns the address of the listener's machine that was dialled.
 func (c *Conn) IP() IP { return c.ip }
+
+// FromIP returns the address that was given to DialFrom.
+func (c *Conn) FromIP() IP { return c.fromIP }
+
+// SetUnread is for an owner that reads ahead of its program. The function reports whether the owner has bytes that the
+// program has not read. Close treats them like those that are still here.
+func (c *Conn) SetUnread(f func() bool) { c.unread = f }
+
+// Available returns how many bytes Read can return now.
+func (c *Conn) Available() int { return len(c.in) - c.withheld }
+
+// Ended reports whether nothing but io.EOF or an error follows the available bytes.
+func (c *Conn) Ended() bool { return c.withheld == 0 && (c.ended || c.err != nil) }
+
+// Room returns how many bytes Write takes now, and false if it fails instead.
+func (c *Conn) Room() (bytes int, open bool) {
+	if c.err != nil || c.fin {
+		return 0, false
+	}
+	return bufferBytes - len(c.out), true
+}
+
+// Broken reports whether the connection was refused or reset, or has timed out.
+func (c *Conn) Broken() bool { return c.err != nil }
+
+// TakeError returns why the connection has broken, unless it, Read or Write has already done so.
+func (c *Conn) TakeError() error {
+	if c.err == nil || c.told {
+		return nil
+	}
+	_, err := c.Write(nil)
+	return err
+}
 
 // Read returns 0 and no error if nothing has arrived. As with Linux, only one call of Read or Write says why the
 // connection has broken. After that, Read returns io.EOF, and Write returns ErrPipe.
@@ -110,7 +145,7 @@ func (c *Conn) CloseWrite() {
 func (c *Conn) Close() {
 	switch {
 	case c.closed || c.gone:
-	case len(c.in) > 0 || c.dialled != nil || c.listener != nil:
+	case len(c.in) > 0 || c.dialled != nil || c.listener != nil || c.unread != nil && c.unread():
 		c.push() // Linux would have sent it at once
 		c.Abort()
 	default:

@@ -190,9 +190,17 @@ func (n *Net) Dial(from Addr, to Endpoint, done func(error)) *Conn {
 
 // DialAt is like Dial, and also reaches a listener that is only at this IP address of its machine.
 func (n *Net) DialAt(from Addr, to Endpoint, ip IP, done func(error)) *Conn {
-	m := n.stack(from)
-	c := n.newConn(m, Endpoint{from, m.freePort()}, to)
-	c.ip, c.dialled = ip, done
+	return n.DialFrom(Endpoint{Addr: from}, AllIPs, to, ip, done)
+}
+
+// DialFrom is like DialAt, from a certain port and IP address. Port 0 chooses a free one.
+func (n *Net) DialFrom(from Endpoint, fromIP IP, to Endpoint, ip IP, done func(error)) *Conn {
+	m := n.stack(from.Addr)
+	if from.Port == 0 {
+		from.Port = m.freePort()
+	}
+	c := n.newConn(m, from, to)
+	c.fromIP, c.ip, c.dialled = fromIP, ip, done
 	c.syn()
 	return c
 }
@@ -226,7 +234,7 @@ func (n *Net) asked(c *Conn) {
 		return
 	default:
 		c.peer = n.newConn(m, c.remote, c.local)
-		c.peer.peer, c.peer.ip = c, c.ip
+		c.peer.peer, c.peer.ip, c.peer.fromIP = c, c.ip, c.fromIP
 		c.peer.listener = l
 		c.peer.confirm()
 		return
