@@ -7,6 +7,7 @@ type copiedNode struct {
 	name  string
 	dir   bool
 	bytes []byte
+	stamp Stamp
 }
 
 // Backup copies the files and directories as processes see them, including what is not durable yet.
@@ -18,7 +19,7 @@ func (d *Disk) Backup() *Backup {
 		for _, base := range dir.dir.seen() {
 			n := dir.dir.entries[base]
 			bytes, _ := d.ReadRaw(n.name)
-			b.nodes = append(b.nodes, copiedNode{n.name, n.dir != nil, bytes})
+			b.nodes = append(b.nodes, copiedNode{n.name, n.dir != nil, bytes, n.stamp})
 			if n.dir != nil {
 				visit(n)
 			}
@@ -37,6 +38,7 @@ func (d *Disk) Restore(b *Backup) {
 	for _, one := range b.nodes { // a directory comes before its entries
 		dir, base := d.parent(one.name)
 		n := d.newNode(one.dir)
+		n.stamp = one.stamp
 		n.write(one.bytes, 0, &d.pages)
 		n.sync(&d.pages)
 		d.see(entryChange{node: n, to: entry{dir, base}})

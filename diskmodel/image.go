@@ -19,7 +19,10 @@ type image struct {
 }
 
 // pool keeps pages for reuse.
-type pool struct{ free []*page }
+type pool struct {
+	free []*page
+	made int64 // the number of all pages, free or not
+}
 
 func (p *pool) get() *page {
 	if n := len(p.free); n > 0 {
@@ -27,6 +30,7 @@ func (p *pool) get() *page {
 		p.free = p.free[:n-1]
 		return pg
 	}
+	p.made++
 	return new(page)
 }
 

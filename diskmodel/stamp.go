@@ -9,6 +9,7 @@ import (
 type Stamp struct {
 	Time time.Time   // by the program's clock
 	Perm fs.FileMode // only for new ones
+	Link string      // only for new files: if it is set, the file stands for a symbolic link with this target
 }
 
 // SetStamp sets the stamp of the operations that a program asks for from now on.
@@ -16,7 +17,7 @@ func SetStamp(d ProgramDisk, s Stamp) {
 	m := d.(*mount)
 	m.stamp = s
 	if root := m.disk.root; root.stamp.Time.IsZero() {
-		root.stamp = Stamp{s.Time, 0o755}
+		root.stamp = Stamp{Time: s.Time, Perm: 0o755}
 	}
 }
 
