@@ -78,16 +78,25 @@ func (d *Disk) Place(name string, data []byte, mode fs.FileMode) {
 		return
 	}
 	d.Place(path.Dir(name), nil, fs.ModeDir|0o755)
-	dir, base := d.parent(name)
-	if dir == nil {
-		return
+	if i, made := d.Make(name, Stamp{Perm: mode}); made {
+		i.node.write(data, 0, &d.pages)
+		i.node.sync(&d.pages)
+		d.syncEntries(i.node.at.dir, false)
 	}
-	d.stamp = Stamp{Perm: mode &^ fs.ModeDir}
-	n := d.newNode(mode.IsDir())
-	n.write(data, 0, &d.pages)
-	n.sync(&d.pages)
+}
+
+// Make makes an empty file at once, or a directory if the stamp has fs.ModeDir. The name is not durable yet. Make
+// returns false if the name exists or has no directory.
+func (d *Disk) Make(name string, s Stamp) (Inode, bool) {
+	dir, base := d.parent(checkName(name))
+	if dir == nil || d.lookup(name) != nil {
+		return Inode{}, false
+	}
+	d.stamp = s
+	d.stamp.Perm &^= fs.ModeDir
+	n := d.newNode(s.Perm.IsDir())
 	d.see(entryChange{node: n, to: entry{dir, base}})
-	d.syncEntries(dir, false)
+	return Inode{d, n}, true
 }
 
 // SetMaxFileBytes replaces Config.MaxFileBytes.

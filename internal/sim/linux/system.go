@@ -23,7 +23,7 @@ func init() {
 	} {
 		calls.Constants[number] = 0
 	}
-	calls.Constants[unix.SYS_GETPPID], calls.Constants[unix.SYS_UMASK], calls.Constants[unix.SYS_GETPRIORITY] = 1, 0o022, 20
+	calls.Constants[unix.SYS_GETPPID], calls.Constants[unix.SYS_GETPRIORITY] = 1, 20
 
 	define(unix.SYS_IOCTL, onDescriptor(func(_ *Process, c *native.Call, _ *description) { c.Fail(unix.ENOTTY) }))
 	define(unix.SYS_EXECVE, func(p *Process, c *native.Call) {

@@ -1,0 +1,267 @@
+//go:build linux && (amd64 || arm64)
+
+package linux
+
+import (
+	"bytes"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/native"
+)
+
+// regular is the object of an open file of the disk.
+type regular struct {
+	*openFile
+
+	offset int64
+}
+
+// positioned is an object with an offset. Its transfers use and advance this offset if theirs is atOffset.
+type positioned interface {
+	readFrom(c *native.Call, d *description, into buffers, off int64)
+	writeTo(c *native.Call, d *description, data []byte, off int64)
+	seek(off int64, whence int) (int64, unix.Errno)
+}
+
+const atOffset = -1
+
+func (d *description) readable() bool { return d.flags&(unix.O_WRONLY|unix.O_PATH) == 0 }
+func (d *description) writable() bool { return d.flags&unix.O_ACCMODE != unix.O_RDONLY }
+
+// misaligned reports whether a transfer breaks the rules of O_DIRECT.
+func (d *description) misaligned(off int64, memory buffers) bool {
+	return d.flags&unix.O_DIRECT != 0 && slices.ContainsFunc(memory, func(b buffer) bool {
+		return (uint64(off)|b.address|b.bytes)%sectorBytes != 0
+	})
+}
+
+func (r *regular) read(c *native.Call, d *description, into buffers) {
+	r.readFrom(c, d, into, atOffset)
+}
+
+func (r *regular) write(c *native.Call, d *description, data []byte) {
+	r.writeTo(c, d, data, atOffset)
+}
+
+func (r *regular) close(d *description) {
+	r.p.unlock(r.entry, d)
+	r.drop()
+}
+
+// transferred ends a read or a write. As on Linux, an error only counts if no byte was transferred.
+func transferred(c *native.Call, n int, err error) {
+	if n > 0 {
+		c.Return(int64(n))
+	} else {
+		c.Fail(diskErrno(err))
+	}
+}
+
+func (r *regular) readFrom(c *native.Call, d *description, into buffers, off int64) {
+	if !d.readable() {
+		c.Fail(unix.EBADF)
+		return
+	}
+	r.inTurn(func(next func()) {
+		advances := off == atOffset
+		if advances {
+			off = r.offset
+		}
+		if off < r.size() && d.misaligned(off, into) {
+			c.Fail(unix.EINVAL)
+			next()
+			return
+		}
+		data := make([]byte, max(min(int64(into.size()), r.size()-off), 0))
+		r.collect(off, off+int64(len(data)))
+		r.handle.ReadAt(data, off, func(n int, err error) {
+			if advances {
+				r.offset = off + int64(n)
+			}
+			transferred(c, into.put(c, data[:n]), err)
+			next()
+		})
+	})
+}
+
+func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64) {
+	if !d.writable() {
+		c.Fail(unix.EBADF)
+		return
+	}
+	if len(data) == 0 {
+		c.Return(0)
+		return
+	}
+	memory := buffer{c.Args[1], uint64(len(data))}
+	if c.Number == unix.SYS_WRITEV || c.Number == unix.SYS_PWRITEV {
+		memory.address = 0 // the addresses in the vectors are not known here
+	}
+	data = bytes.Clone(data)
+	r.inTurn(func(next func()) {
+		advances := off == atOffset
+		if d.flags&unix.O_APPEND != 0 {
+			off = r.size()
+		} else if advances {
+			off = r.offset
+		}
+		if d.misaligned(off, buffers{memory}) {
+			c.Fail(unix.EINVAL)
+			next()
+			return
+		}
+		r.writeAt(data, off, func(n int, err error) {
+			defer next()
+			if advances && n > 0 {
+				r.offset = off + int64(n)
+			}
+			if n == 0 || d.flags&unix.O_DSYNC == 0 { // O_SYNC includes this bit
+				transferred(c, n, err)
+				return
+			}
+			r.sync(off, off+int64(n), func(err error) {
+				if err != nil {
+					n = 0
+				}
+				transferred(c, n, err)
+			})
+		})
+	})
+}
+
+func (r *regular) seek(off int64, whence int) (int64, unix.Errno) {
+	return moveOffset(&r.offset, r.size(), off, whence)
+}
+
+// moveOffset carries out lseek for a file that shows no holes.
+func moveOffset(offset *int64, size, off int64, whence int) (int64, unix.Errno) {
+	switch whence {
+	case unix.SEEK_SET:
+	case unix.SEEK_CUR:
+		off += *offset
+	case unix.SEEK_END:
+		off += size
+	case unix.SEEK_DATA, unix.SEEK_HOLE:
+		if off < 0 || off >= size {
+			return 0, unix.ENXIO
+		}
+		if whence == unix.SEEK_HOLE {
+			off = size
+		}
+	default:
+		return 0, unix.EINVAL
+	}
+	if off < 0 {
+		return 0, unix.EINVAL
+	}
+	*offset = off
+	return off, 0
+}
+
+func (p *Process) fallocate(c *native.Call, d *description) {
+	r, is := d.object.(*regular)
+	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
+	switch {
+	case off < 0 || length <= 0:
+		c.Fail(unix.EINVAL)
+	case !d.writable():
+		c.Fail(unix.EBADF)
+	case !is:
+		c.Fail(unix.ENODEV)
+	case length > FileBytes-off:
+		c.Fail(unix.EFBIG)
+	case mode == 0:
+		r.resize(off+length, false, ending(c))
+	case mode == unix.FALLOC_FL_KEEP_SIZE: // the disk reserves nothing after the end of a file
+		if grow := off + length - r.size(); grow > 0 && p.Disk.Room(grow) < grow {
+			c.Fail(unix.ENOSPC)
+		} else {
+			c.Return(0)
+		}
+	case mode == unix.FALLOC_FL_KEEP_SIZE|unix.FALLOC_FL_PUNCH_HOLE:
+		r.inTurn(func(next func()) {
+			r.zero(off, min(off+length, r.size()), func(err error) {
+				c.Fail(diskErrno(err))
+				next()
+			})
+		})
+	default:
+		p.refuse(c, "this mode of fallocate", unix.EOPNOTSUPP)
+	}
+}
+
+// zero overwrites the bytes [from, to), in the file's turn.
+func (r *regular) zero(from, to int64, done func(error)) {
+	if from >= to {
+		done(nil)
+		return
+	}
+	r.writeAt(make([]byte, min(to-from, 1<<20)), from, func(n int, err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		r.zero(from+int64(n), to, done)
+	})
+}
+
+func (p *Process) fsync(c *native.Call, d *description) {
+	switch o := d.object.(type) {
+	case *regular:
+		o.sync(0, FileBytes, ending(c))
+	case *directory:
+		o.sync(c, d)
+	default:
+		c.Fail(unix.EINVAL)
+	}
+}
+
+// atPosition returns the handler of a call whose fourth argument is an offset.
+func atPosition(h func(o positioned, c *native.Call, d *description, off int64)) handler {
+	return onDescriptor(func(_ *Process, c *native.Call, d *description) {
+		if o, is := d.object.(positioned); !is {
+			c.Fail(unix.ESPIPE)
+		} else if off := int64(c.Args[3]); off < 0 {
+			c.Fail(unix.EINVAL)
+		} else {
+			h(o, c, d, off)
+		}
+	})
+}
+
+func init() {
+	write := atPosition(func(o positioned, c *native.Call, d *description, off int64) { o.writeTo(c, d, c.In[1], off) })
+	define(unix.SYS_PWRITE64, write, native.None, native.Bytes)
+	define(unix.SYS_PWRITEV, write, native.None, native.Content)
+	define(unix.SYS_PREAD64, atPosition(func(o positioned, c *native.Call, d *description, off int64) {
+		o.readFrom(c, d, buffers{{c.Args[1], c.Args[2]}}, off)
+	}))
+	define(unix.SYS_PREADV, atPosition(func(o positioned, c *native.Call, d *description, off int64) {
+		o.readFrom(c, d, buffersOf(c.In[1]), off)
+	}), native.None, native.Vectors)
+	define(unix.SYS_LSEEK, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+		if o, is := d.object.(positioned); !is {
+			c.Fail(unix.ESPIPE)
+		} else if off, err := o.seek(int64(c.Args[1]), c.Int(2)); err != 0 {
+			c.Fail(err)
+		} else {
+			c.Return(off)
+		}
+	}))
+	define(unix.SYS_FTRUNCATE, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
+			r.resize(int64(c.Args[1]), true, ending(c))
+		} else {
+			c.Fail(unix.EINVAL)
+		}
+	}))
+	define(unix.SYS_FALLOCATE, onDescriptor((*Process).fallocate))
+	define(unix.SYS_FSYNC, onDescriptor((*Process).fsync))
+	define(unix.SYS_FDATASYNC, onDescriptor((*Process).fsync))
+	// These are hints. Linux does not promise that sync_file_range makes anything durable.
+	for _, number := range []uintptr{unix.SYS_SYNC_FILE_RANGE, unix.SYS_FADVISE64, unix.SYS_READAHEAD} {
+		define(number, onDescriptor(func(_ *Process, c *native.Call, _ *description) { c.Return(0) }))
+	}
+}
