@@ -70,7 +70,7 @@ type Result struct {
 	Oracles   []checker.Verdict `json:"oracles"`
 	Counters  map[string]uint64 `json:"counters"`
 	// Probes says how often each rare situation (see Probe) occurred. It omits situations that
-	// never occurred.
+	// never occurred, except those whose names begin with Sometimes.
 	Probes map[string]uint64 `json:"probes"`
 
 	// SlowPlaces has the places that have delayed a goroutine of a whole program, in the form of
@@ -164,3 +164,7 @@ type Probe struct {
 	// if such a sweep misses the probe, something is wrong with the scenario, the models or the engine.
 	Required bool `json:"required"`
 }
+
+// Sometimes is how the name of a probe begins that a simulated program has declared itself. It must occur in some run
+// of each sweep.
+const Sometimes = "sometimes/"

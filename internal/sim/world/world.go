@@ -23,6 +23,7 @@ type World struct {
 	Machines []*Machine     // the index is the node id - 1
 	Found    *runs.Findings // what the oracles of the world and of its guest have checked and found
 	Livelock Livelock
+	Probes   map[string]uint64 // becomes runs.Result.Probes
 
 	// Guest must be set before Run. The guest may change the other three until then.
 	Guest Guest
@@ -49,6 +50,7 @@ func New(s schedule.Schedule, o runs.Options) *World {
 	w := &World{
 		State:  State{Schedule: &s, k: k, clientLinks: map[[2]netmodel.Addr]*Link{}},
 		Kernel: k, Found: runs.NewFindings(k.Now), options: o, kinds: maps.Clone(kinds), faults: map[string]int{},
+		Probes: map[string]uint64{},
 	}
 	k.SetSink(o.Sink)
 	k.SetInspector(w.inspect)

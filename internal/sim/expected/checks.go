@@ -1,0 +1,78 @@
+package expected
+
+import (
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+)
+
+// Device is the file through which a whole program reaches the checks.
+const Device = "/dev/lockstep"
+
+// The names under which failures are reported, beside checker.Linearizability.
+const (
+	Always = "always" // an assertion does not hold
+	Misuse = "expect" // a program uses package expect wrongly
+)
+
+// mostFailures limits the failed assertions and misuses that are reported for one run.
+const mostFailures = 20
+
+// Checks has what the programs of one run expect.
+type Checks struct {
+	w        *world.World
+	possible func(*schedule.Kind) bool
+	history  history
+	reported map[string]bool
+	over     bool     // the faults
+	waiting  []func() // for the end of the faults
+	faults   uint64   // how many the programs have asked for
+}
+
+// Watch returns the checks of a run. Call it after the guest has set World.Load, because it adds to Close, End and
+// Counts. Once a program has recorded an operation, only such operations are counted.
+// Programs may ask for the kinds of faults that are possible.
+func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
+	c := &Checks{w: w, possible: possible, reported: map[string]bool{}}
+	guest := w.Load
+	w.Load.Close = func() {
+		c.over = true
+		for _, answer := range c.waiting {
+			answer()
+		}
+		c.waiting = nil
+		guest.Close()
+	}
+	w.Load.End = func() {
+		guest.End()
+		c.history.judge(w.Found, w.Load.Names())
+	}
+	w.Load.Counts = func() runs.OpCounts {
+		if c.history.clock == 0 {
+			return guest.Counts()
+		}
+		return c.history.counts
+	}
+	return c
+}
+
+// fail reports a failure, once for each title. Failures with the same title are of one kind, for sweeps and for
+// shrinking, so what differs between runs belongs into the text.
+func (c *Checks) fail(oracle, title, text string) {
+	if !c.reported[title] && len(c.reported) < mostFailures {
+		c.reported[title] = true
+		c.w.Found.Violate(oracle, strings.TrimSpace(title+"\n"+text))
+	}
+}
+
+// sometimes notes that a condition must hold in some run of a sweep, and whether it does now.
+func (c *Checks) sometimes(name string, holds bool) {
+	name = runs.Sometimes + strings.ToValidUTF8(name, "?") // it becomes a key in JSON
+	n := c.w.Probes[name]
+	if holds {
+		n++
+	}
+	c.w.Probes[name] = n
+}

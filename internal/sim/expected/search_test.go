@@ -1,0 +1,177 @@
+package expected
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// load describes random operations on one object.
+type load struct {
+	log          bool
+	ops, clients int
+	values       int    // how many different ones are written
+	wrong        uint64 // one of so many answers may be wrong; 0 means none
+	slow         uint64 // the first client gets only one of so many of its turns
+}
+
+// record returns the history of a load on a server that is correct, except for the wrong answers.
+func (l load) record(seed uint64) *history {
+	draw, h := sim.NewRand(seed, "load", 0), &history{}
+	type request struct {
+		*op
+		done, refused bool
+		answer        []string
+	}
+	contents, register := []string{}, ""
+	value := func() string { return fmt.Sprint(draw.Pick(l.values)) }
+	execute := func(r *request) {
+		r.done = true
+		switch {
+		case r.verb == get:
+			r.answer = []string{register}
+		case r.verb == read:
+			r.answer = slices.Clone(contents)
+		case r.verb == swap && r.old != register:
+			r.refused = true
+		default:
+			contents, register = append(contents, r.value), r.value
+		}
+	}
+	open, late := make([]*request, l.clients), []*request{}
+	for begun := 0; begun < l.ops; {
+		c := draw.Pick(l.clients)
+		switch r := open[c]; {
+		case c == 0 && l.slow > 0 && !draw.Chance(1, l.slow):
+		case len(late) > 0 && draw.Chance(1, 10):
+			execute(late[0])
+			late = late[1:]
+		case r == nil:
+			words := [][]string{{put, "k", value()}, {get, "k"}, {swap, "k", register, value()}}[draw.Pick(3)]
+			if l.log {
+				if words = []string{add, "k", value()}; draw.Chance(1, uint64(2+l.ops/50)) {
+					words = []string{read, "k"}
+				}
+			}
+			open[c] = &request{op: h.begin(words[0], words[1:], 1, 0)}
+			begun++
+		case draw.Chance(1, 20):
+			if h.end(r.op, checker.Unknown, nil, 0); !r.done && draw.Chance(1, 2) {
+				late = append(late, r)
+			}
+			open[c] = nil
+		case !r.done:
+			execute(r)
+		default:
+			if l.wrong > 0 && draw.Chance(1, l.wrong) {
+				if r.refused = !r.refused && r.writes(); len(r.answer) > 0 {
+					r.answer[draw.Pick(len(r.answer))] = value()
+				}
+				if l.log && draw.Chance(1, 2) {
+					r.answer = r.answer[:draw.Pick(len(r.answer)+1)]
+				}
+			}
+			h.end(r.op, map[bool]checker.Outcome{false: checker.OK, true: checker.Failed}[r.refused], r.answer, 0)
+			open[c] = nil
+		}
+	}
+	return h
+}
+
+func verdict(of *object) *finding {
+	switch {
+	case !of.log:
+		return judgeRegister(of)
+	case of.longest != nil:
+		return judgeLog(of)
+	}
+	return nil
+}
+
+// plainly asks porcupine with the textbook model, and without any shortcut.
+func plainly(of *object) bool {
+	var ops []porcupine.Operation
+	for _, o := range of.ops {
+		if o.ok() || o.writes() && o.outcome == checker.Unknown {
+			ops = append(ops, porcupine.Operation{Input: o, Call: o.call, Return: o.ret})
+		}
+	}
+	return porcupine.CheckOperations(porcupine.Model{
+		Init: func() any { return "" },
+		Step: func(state, input, _ any) (bool, any) {
+			switch s, o := state.(string), input.(*op); {
+			case o.verb == get:
+				return s == o.value, s
+			case o.verb == read:
+				return slices.Equal(strings.Fields(s), o.values), s
+			case o.verb == add:
+				return true, s + " " + o.value
+			case o.verb == swap && s != o.old:
+				return !o.ok(), s
+			default:
+				return true, o.value
+			}
+		},
+	}, ops)
+}
+
+func TestShortcutsChangeNoVerdict(t *testing.T) {
+	for _, log := range []bool{false, true} {
+		verdicts := map[bool]int{}
+		for seed := range uint64(3000) {
+			l := load{log: log, ops: 12, clients: 3, values: []int{2, 4, 1000}[seed%3], wrong: 6}
+			of := l.record(seed).objects[0]
+			f, want := verdict(of), plainly(of)
+			if verdicts[want]++; (f == nil) != want {
+				t.Fatalf("seed %d: %+v, but linearizable is %v: %v", seed, f, want, of.ops)
+			}
+		}
+		if min(verdicts[true], verdicts[false]) < 500 {
+			t.Errorf("too few of one verdict: %v", verdicts)
+		}
+	}
+}
+
+func TestLongHistoriesAreDecided(t *testing.T) {
+	for _, l := range []load{
+		{ops: 50_000, clients: 5, values: 1 << 30},
+		{ops: 20_000, clients: 5, values: 5},
+		{ops: 20_000, clients: 5, values: 1 << 30, slow: 1000},
+		{ops: 20_000, clients: 5, values: 1 << 30, slow: 1000, log: true},
+	} {
+		if f := verdict(l.record(1).objects[0]); f != nil {
+			t.Errorf("%+v: %+v", l, f)
+		}
+	}
+}
+
+func TestALateWrongAnswerIsNamed(t *testing.T) {
+	of := load{ops: 3000, clients: 4, values: 1 << 30}.record(1).objects[0]
+	first := of.ops[slices.IndexFunc(of.ops, func(o *op) bool { return o.verb == put && o.ok() })]
+	stale := of.latest(func(o *op) bool { return o.verb == get && o.ok() && o.call < of.ops[2800].call })
+	stale.value = first.value
+	if f := verdict(of); f == nil || f.last != stale || f.with[0] != first || f.title == notProven {
+		t.Errorf("%+v, want %v and %v", f, first, stale)
+	}
+}
+
+func TestASearchThatGivesUpFailsTheRun(t *testing.T) {
+	h := &history{}
+	var puts []*op
+	for i := range 40 {
+		puts = append(puts, h.begin(put, []string{"k", fmt.Sprint(i)}, 1, 0))
+	}
+	for _, o := range puts {
+		h.end(o, checker.OK, nil, 0)
+	}
+	h.end(h.begin(get, []string{"k"}, 1, 0), checker.OK, []string{"0"}, 0)
+	if f := verdict(h.objects[0]); f == nil || f.title != notProven {
+		t.Errorf("%+v", f)
+	}
+}
