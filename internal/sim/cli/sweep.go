@@ -102,7 +102,8 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"Probes: a sweep of 200 or more runs lists the probes it reached, those it reached in\n" +
 			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
 			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
-			"shows which ones are required.\n\n" +
+			"shows which ones are required. It is also 4 if a Sometimes of a simulated program held\n" +
+			"in no run; for shards, merge decides that.\n\n" +
 			"Oracles: the report says for each oracle in how many of the runs with its subject it\n" +
 			"could have failed, and which excuses cost most. If that is clearly less than half in\n" +
 			"200 or more seeds of mixed, the exit code is 4, too.",
@@ -181,10 +182,16 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 }
 
 // missed says what a sweep should have tested but did not: rare situations (see runs.Probe.Required), and oracles that
-// could rarely have failed. It returns nothing if the registry says that probes are optional.
+// could rarely have failed. If the registry says that probes are optional, only those of the programs count.
 func (f *sweepOutput) missed(r *explore.Registry, report *explore.Report) (problems []string) {
-	if f.probes != probesOn || r.ProbesOptional {
+	if f.probes != probesOn {
 		return nil
+	}
+	if never := report.NeverHeld(); never != "" {
+		problems = append(problems, never)
+	}
+	if r.ProbesOptional {
+		return problems
 	}
 	if probes := report.Missed(); len(probes) > 0 {
 		problems = append(problems, "required probes never reached: "+strings.Join(probes, ", "))

@@ -50,7 +50,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	case r.OwnGuest:
 		printCounts(w, "Faults", r.Faults, f.verbose)
 		printCounts(w, "Counters", r.Counters, f.verbose)
-		if f.probes == probesOn && len(r.Probes) > 0 {
+		if f.probes == probesOn && len(r.Probes) > len(r.Sometimes()) {
 			printProbes(w, r)
 		}
 		if len(r.Oracles) > 0 {
@@ -61,6 +61,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	default:
 		printEngine(w, r, f)
 	}
+	printSometimes(w, r)
 	if r.Failed == 0 {
 		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", sweepWord(r, missed), seedsText(r), r.Seeds, r.Hashes)
 		return
@@ -272,6 +273,23 @@ func printProbes(w io.Writer, r *explore.Report) {
 	for _, p := range reached {
 		n := r.Probes[p.Name]
 		t.Row("reached", p.Name, fmt.Sprintf("in %d runs, %d times", n.Runs, n.Times))
+	}
+	t.End()
+}
+
+// printSometimes lists the conditions that the programs want to hold in some run.
+func printSometimes(w io.Writer, r *explore.Report) {
+	names := r.Sometimes()
+	if len(names) == 0 {
+		return
+	}
+	t := NewTable(w, "Sometimes")
+	for _, name := range names {
+		if n := r.Probes[runs.Sometimes+name]; n.Runs == 0 {
+			t.Row(name, "NEVER")
+		} else {
+			t.Row(name, fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed))
+		}
 	}
 	t.End()
 }

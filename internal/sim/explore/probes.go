@@ -100,3 +100,29 @@ func (r *Report) Missed() []string {
 	}
 	return missed
 }
+
+// Sometimes returns the sorted names of the conditions that the programs want to hold in some run: see runs.Sometimes.
+func (r *Report) Sometimes() (names []string) {
+	for probe := range r.Probes {
+		if name, ok := strings.CutPrefix(probe, runs.Sometimes); ok {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// NeverHeld says which of these conditions have held in no run, so that the sweep has proven nothing. It returns "" if
+// there are none, and for a shard, because they may hold in the other shards.
+func (r *Report) NeverHeld() string {
+	var never []string
+	for _, name := range r.Sometimes() {
+		if r.Probes[runs.Sometimes+name].Runs == 0 {
+			never = append(never, strconv.Quote(name))
+		}
+	}
+	if len(never) == 0 || r.Shard.Of > 1 {
+		return ""
+	}
+	return "nothing is proven, because a Sometimes held in no run: " + strings.Join(never, ", ")
+}
