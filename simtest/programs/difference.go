@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
@@ -66,6 +67,8 @@ func (w *World) event(e *sim.Event) string {
 		return fmt.Sprintf("at %v, the run fails", at)
 	case e.Kind == sim.KindTrace && e.C == logged:
 		return fmt.Sprintf("at %v, %s logs a line of %d bytes (digest %016x)", at, names.Of(actor(e)), e.Bytes, e.Sum)
+	case e.Kind == sim.KindTrace && e.C == expected.Traced:
+		return fmt.Sprintf("at %v, %s makes an assertion or records an operation (digest %016x)", at, names.Of(actor(e)), e.Sum)
 	case e.Kind == sim.KindMessage:
 		return fmt.Sprintf("at %v, %s sends %d bytes (digest %016x) to %s", at, names.Of(actor(e)), e.Bytes, e.Sum, names.Of(netmodel.Addr(e.B)))
 	case e.Kind == sim.KindDisk:

@@ -41,6 +41,7 @@ func (w *World) newGuest(s *world.World) world.Guest {
 			g.on(on.ID, func(m *Machine) { m.process.tick() })
 		}
 	}
+	w.watchExpectations()
 	return g
 }
 

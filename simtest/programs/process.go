@@ -30,6 +30,7 @@ type process struct {
 	next    time.Duration // when the timer fires, by the clock of the bubble; negative if it does not
 	dead    bool
 
+	device  device
 	signals subscriptions
 	delayed map[string]time.Duration // until when each slow place has used its share of the time
 	saidIn  uint64                   // the last turn in which the program has logged something

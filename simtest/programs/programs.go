@@ -41,6 +41,8 @@ func simulate(c harness.Call, prepare func(*World)) {
 	defer c.Reach()
 	w := &World{t: t} // only the first run in a process uses it
 	bubble.Seed(uint64(c.Number))
+	bubble.OnDevice(w.device)
+	defer bubble.OnDevice(nil)
 	prepare(w)
 	if len(w.machines)+len(w.clients) == 0 {
 		w.mistake("there are no programs: add them with World.Machine and World.Client")

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/harness"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/stack"
@@ -161,6 +163,10 @@ func (w *World) writes(f *os.File, b []byte) error {
 			p.says(string(b))
 		}
 		return nil
+	}
+	if f.Name() == os.DevNull && bytes.HasPrefix(b, []byte(expected.AntithesisPrefix)) {
+		_, err := w.device().(*device).Write(b)
+		return err
 	}
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() || isOutput(info) {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/harness"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -39,6 +40,8 @@ type World struct {
 	closing  bool
 	counts   runs.OpCounts
 	garbage  *bubble.Garbage
+	checks   *expected.Checks
+	outside  device // for the test itself
 }
 
 type check struct {

@@ -44,3 +44,9 @@ func OnCall(f func(call Call, name string, args []any) (taken bool, err error))
 //
 //go:linkname OnLock runtime.lockstepOnLock
 func OnLock(f func(pc uintptr, holding bool))
+
+// OnDevice sets the function that gives package simtest/expect the io.ReadWriter of the calling process. It is also
+// called outside of bubbles.
+//
+//go:linkname OnDevice runtime.lockstepOnDevice
+func OnDevice(f func() any)

@@ -22,3 +22,6 @@ func OnCall(func(call Call, name string, args []any) (taken bool, err error)) { 
 
 // OnLock needs the overlay.
 func OnLock(func(pc uintptr, holding bool)) { panic(missing) }
+
+// OnDevice needs the overlay.
+func OnDevice(func() any) { panic(missing) }

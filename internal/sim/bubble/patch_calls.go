@@ -45,6 +45,18 @@ func LockstepCall(call, name string, args ...any) (taken bool, err error) {
 	}
 	return lockstepCalls(call, name, args)
 }
+
+var lockstepDevice func() any
+
+//go:linkname lockstepOnDevice
+func lockstepOnDevice(f func() any) { lockstepDevice = f }
+
+func LockstepDevice() any {
+	if lockstepDevice == nil {
+		return nil
+	}
+	return lockstepDevice()
+}
 `},
 		ask("net/dial.go", "func (d *Dialer) DialContext(ctx context.Context, network, address string) (Conn, error) {", Dial, "address", "nil, err"),
 		ask("net/dial.go", "func (lc *ListenConfig) Listen(ctx context.Context, network, address string) (Listener, error) {", Listen, "address", "nil, err"),
