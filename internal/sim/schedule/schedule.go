@@ -12,6 +12,7 @@
 //	limits.go    settings of nodes that schedules can change by name
 //	check.go     finds values that are not possible
 //	programs.go  what differs in runs of other programs
+//	draw.go      the faults that a seed gives programs
 //	whole.go     what only runs of whole programs have
 package schedule
 

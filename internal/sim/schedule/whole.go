@@ -9,6 +9,9 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
+// WholeScenario is the scenario of the schedules that seeds give whole programs.
+const WholeScenario = "whole"
+
 // PrepareWhole is Prepare for a run of whole programs. They can have the faults of other programs, and a few more: see
 // Kind.ForWhole.
 func PrepareWhole(s *Schedule) error {
