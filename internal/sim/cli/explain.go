@@ -185,23 +185,23 @@ func (f *explainFlags) read(c *cobra.Command, r *explore.Registry, args []string
 	if c.Flags().Changed("seed") || f.from.schedule != "" {
 		return schedule.Schedule{}, BadInputf("%s has a schedule with its own seed; leave out --seed and --schedule", args[0])
 	}
-	return readAnySchedule(args[0])
+	return readAnySchedule(r, args[0])
 }
 
 // readAnySchedule reads the schedule from a schedule file, from a trace, or from the folder in
 // which a sweep has saved a failed run.
-func readAnySchedule(path string) (schedule.Schedule, error) {
+func readAnySchedule(r *explore.Registry, path string) (schedule.Schedule, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return readSchedule("explain", filepath.Join(path, explore.ScheduleName))
+		return readSchedule(r, "explain", filepath.Join(path, explore.ScheduleName))
 	}
 	if !explore.IsTrace(path) {
-		return readSchedule("explain", path)
+		return readSchedule(r, "explain", path)
 	}
 	trace, err := explore.OpenTrace(path)
 	if err != nil {
 		return schedule.Schedule{}, BadInputf("explain: %s: %w", path, err)
 	}
-	return trace.Schedule, nil
+	return trace.Schedule, needsCluster(r, path, &trace.Schedule)
 }
 
 // commands returns shell commands that repeat and shrink the run.
@@ -221,7 +221,7 @@ func (f *explainFlags) commands(r *explore.Registry, s *schedule.Schedule, oracl
 		source, shrink = "--schedule "+quote(file), quote(file)
 	}
 	return []string{
-		program() + " run " + source,
-		program() + " shrink " + shrink + " --oracle " + oracle + " -o small.json",
+		command(r, "run") + " " + source,
+		command(r, "shrink") + " " + shrink + " --oracle " + oracle + " -o small.json",
 	}
 }

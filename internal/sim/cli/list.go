@@ -41,7 +41,9 @@ func newList(t *Tool) *cobra.Command {
 			for _, p := range r.Probes {
 				probes = append(probes, Listed{Name: p.Name, About: p.About, Required: p.Required})
 			}
-			if r.Kind != explore.OwnGuest {
+			if r.Kind == explore.Whole {
+				references = nil
+			} else if r.Kind != explore.OwnGuest {
 				for _, p := range runs.GroupPhases() {
 					phases = append(phases, Listed{Name: p.Name, About: p.About})
 				}

@@ -85,6 +85,8 @@ type Tool struct {
 	References []Listed
 	// Regression returns a Go test for shrink --go-test. If it is nil, the command does not have this option.
 	Regression func(pkg string, found *explore.Shrunk) ([]byte, error)
+	// Clusters lets the commands take a cluster file, whose programs then run instead of Registry. It may be nil.
+	Clusters *Clusters
 }
 
 // Run runs a command line and returns its exit code.
@@ -127,12 +129,15 @@ func (t *Tool) newRoot() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	if t.Clusters != nil {
+		root.Long += "\n\n" + clusterHelp
+	}
 	root.SetVersionTemplate("{{.Version}}")
 	root.SetFlagErrorFunc(badFlag)
-	root.AddCommand(newSweep(r), newMerge(r), newReport(r), newShrink(t), newList(t), newWorker(r))
+	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(t)), t.withCluster(newList(t)), newWorker(t))
 	root.AddCommand(t.Commands...)
 	for _, c := range []*cobra.Command{newRun(r), newReplay(r), newExplain(r)} {
-		root.AddCommand(ShowingWork(c))
+		root.AddCommand(t.withCluster(ShowingWork(c)))
 	}
 	flags.Spell(root)
 	return root
@@ -160,10 +165,15 @@ func program() string {
 	return shell.Program()
 }
 
+// command returns the beginning of the shell command with this name that makes the runs of r.
+func command(r *explore.Registry, name string) string {
+	return explore.Command(program(), name, r.File)
+}
+
 // commandLine returns the shell command that runs c again with the same flags. It
-// does not add positional arguments.
-func commandLine(c *cobra.Command) string {
-	words := []string{program(), c.Name()}
+// adds no positional arguments but the cluster file.
+func commandLine(c *cobra.Command, r *explore.Registry) string {
+	words := []string{command(r, c.Name())}
 	c.Flags().Visit(func(flag *pflag.Flag) {
 		switch {
 		case flag.Value.Type() != "bool":

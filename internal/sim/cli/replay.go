@@ -47,11 +47,14 @@ func newReplay(r *explore.Registry) *cobra.Command {
 			if err != nil {
 				return Unreadable("replay", args[0], "sim run --seed N --trace FILE", err)
 			}
+			if err := needsCluster(r, args[0], &trace.Schedule); err != nil {
+				return err
+			}
 			out, diverged, err := r.Replay(trace)
 			if err != nil {
 				return BadInputf("replay: %w", err)
 			}
-			answer := replayOf(args[0], trace, out, diverged)
+			answer := replayOf(r, args[0], trace, out, diverged)
 			if asJSON {
 				err = PrintJSON(c.OutOrStdout(), answer)
 			} else {
@@ -81,9 +84,9 @@ func replayCode(a *replayed) int {
 	}
 }
 
-func replayOf(path string, trace *explore.Recorded, out *explore.Outcome, d *explore.Divergence) *replayed {
+func replayOf(r *explore.Registry, path string, trace *explore.Recorded, out *explore.Outcome, d *explore.Divergence) *replayed {
 	a := &replayed{Trace: path, Events: trace.Events, Build: trace.Build, Outcome: out, Equal: d == nil && out.Events > 0}
-	if build, err := explore.Build(); err == nil {
+	if build, err := r.Build(); err == nil {
 		a.OtherBuild = build != trace.Build
 	}
 	if d == nil {

@@ -12,8 +12,11 @@ import (
 const otherVersion = "    # in this version of the program; for later versions save the schedule with --schedule-out FILE"
 
 // RepeatFailure returns the shell command that repeats a failed run of a sweep.
-func RepeatFailure(f *explore.Failure) string {
-	command := program() + " run"
+func RepeatFailure(f *explore.Failure) string { return repeatFailure(f, "") }
+
+// repeatFailure is RepeatFailure for a sweep that may have had a cluster file.
+func repeatFailure(f *explore.Failure, file string) string {
+	command := explore.Command(program(), "run", file)
 	repeat := ""
 	if f.Oracle == explore.Nondeterminism {
 		repeat = " --repeat 2"
@@ -36,7 +39,7 @@ func seedOptions(r *explore.Registry, seed uint64, scenario string) string {
 
 // reproduce returns the shell command that makes the same run again.
 func (f *runFlags) reproduce(r *explore.Registry, out *explore.Outcome) string {
-	command, remark := program()+" run", ""
+	command, remark := command(r, "run"), ""
 	switch {
 	case f.scheduleOut != "":
 		command += " --schedule " + quote(f.scheduleOut)

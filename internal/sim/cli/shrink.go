@@ -54,9 +54,9 @@ func newShrink(t *Tool) *cobra.Command {
 		flags.StringVar(&f.goTest, "go-test", "", "write a Go test that runs the schedule to this `FILE`")
 		flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
 	}
-	flags.DurationVar(&f.time, "time", time.Minute, "time limit of the search; 0 means none")
+	flags.DurationVar(&f.time, "time", time.Minute, "time limit of the search, 5m with a cluster file; 0 means none")
 	flags.IntVar(&f.runs, "runs", 0, "make at most `N` runs; 0 means no limit")
-	flags.DurationVar(&f.runTime, "run-timeout", 20*time.Second, "real time after which a run counts as hanging; runs after the first get at most 20 times what that took")
+	flags.DurationVar(&f.runTime, "run-timeout", 20*time.Second, "real time after which a run counts as hanging, 2m with a cluster file; runs after the first get at most 20 times what that took")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object that contains the schedule")
 	return c
@@ -78,12 +78,20 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 	if err != nil {
 		return err
 	}
+	if r.Kind == explore.Whole { // each run takes about as long as a hundred of the engine
+		if !c.Flags().Changed("time") {
+			f.time = 5 * time.Minute
+		}
+		if !c.Flags().Changed("run-timeout") {
+			f.runTime = explore.DefaultBudget().Wall
+		}
+	}
 	defer Interruptible(c)()
 	shown := NewProgress(c.ErrOrStderr(), nil, 0)
 	shrink := &explore.Shrink{
 		Oracle: f.oracle, Time: f.time, Runs: f.runs, Progress: shown.shrink, Edits: r.Edits,
 		Pool: explore.Pool{
-			Command: explore.SelfCommand, Workers: f.workers,
+			Command: r.SelfCommand, Workers: f.workers,
 			Budget: explore.Budget{Wall: f.runTime, MemoryBytes: explore.DefaultBudget().MemoryBytes},
 		},
 	}
@@ -120,6 +128,9 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	case len(args) > 0 && c.Flags().Changed("seed"):
 		return schedule.Schedule{}, BadInputf("--seed %d and %s: a schedule has its own seed; leave one of the two out", f.from.seed, args[0])
 	}
+	if f.goTest != "" && r.Kind == explore.Whole {
+		return schedule.Schedule{}, BadInputf("--go-test: such a test is for the engine; for whole programs, save the schedule with -o FILE")
+	}
 	if f.goTest != "" && f.oracle == explore.Unrecoverable {
 		return schedule.Schedule{}, BadInputf("--go-test: a run that is %s passes, so a test could not fail", f.oracle)
 	}
@@ -134,7 +145,7 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	if err := f.from.choose(r); err != nil {
 		return schedule.Schedule{}, err
 	}
-	s, err := readSchedule("shrink", args[0])
+	s, err := readSchedule(r, "shrink", args[0])
 	if err == nil && f.from.scenario != "" && f.from.scenario != s.Scenario {
 		err = BadInputf("--scenario %s: the schedule in %s is of scenario %q; leave one of the two out", f.from.scenario, args[0], s.Scenario)
 	}
@@ -170,7 +181,7 @@ func (f *shrinkFlags) write(c *cobra.Command, r *explore.Registry, found *explor
 	}
 	printShrunk(summary, r.Kind, found)
 	if f.out != "" {
-		fmt.Fprintf(summary, "%s run --schedule %s\n", program(), quote(f.out))
+		fmt.Fprintf(summary, "%s --schedule %s\n", command(r, "run"), quote(f.out))
 	}
 	return nil
 }
@@ -188,7 +199,7 @@ func printShrunk(w io.Writer, kind explore.Kind, found *explore.Shrunk) {
 		{"events", fmt.Sprint(b.Events), fmt.Sprint(a.Events)},
 	}
 	for _, row := range columns {
-		if kind == explore.OwnGuest && row[0] == "partitions" {
+		if (kind == explore.OwnGuest || kind == explore.Whole) && row[0] == "partitions" {
 			continue
 		}
 		fmt.Fprintf(w, "%-10s  %10s  %10s\n", row[0], row[1], row[2])

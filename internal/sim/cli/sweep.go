@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -137,7 +138,7 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if err != nil {
 		return err
 	}
-	sweep.Command = commandLine(c)
+	sweep.Command = commandLine(c, r)
 	defer Interruptible(c)()
 	progress := NewProgress(c.ErrOrStderr(), sweep.Resume, f.time)
 	sweep.Progress = progress.Sweep
@@ -166,6 +167,7 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 			return BadInputf("--html: %w", err)
 		}
 	}
+	report.File = cmp.Or(r.File, report.File) // here, the file may have another path than for the sweep
 	missed := f.missed(r, report)
 	if f.json {
 		if err := PrintJSON(c.OutOrStdout(), report); err != nil {
@@ -255,7 +257,7 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 	}
 	sweep := &explore.Sweep{
 		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit,
-		Pool:       explore.Pool{Command: explore.SelfCommand, Workers: f.workers, Budget: explore.Budget{Wall: f.timeout, MemoryBytes: f.memory << 20}},
+		Pool:       explore.Pool{Command: r.SelfCommand, Workers: f.workers, Budget: explore.Budget{Wall: f.timeout, MemoryBytes: f.memory << 20}},
 		ReportPath: f.report, SaveEvery: 2 * time.Second,
 		Artefacts: f.artefacts, Keep: f.keep, MaxFailures: f.maxFailures,
 	}

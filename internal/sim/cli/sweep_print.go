@@ -69,7 +69,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	printFailures(w, r)
 	first := r.Failures[0]
 	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle)
-	fmt.Fprintln(w, RepeatFailure(&first))
+	fmt.Fprintln(w, repeatFailure(&first, r.File))
 }
 
 // printEngine prints what a sweep says about the engine.

@@ -11,7 +11,7 @@ import (
 )
 
 // newWorker returns the hidden command with which a sweep starts its worker processes.
-func newWorker(r *explore.Registry) *cobra.Command {
+func newWorker(t *Tool) *cobra.Command {
 	return &cobra.Command{
 		Use:    explore.WorkerCommand,
 		Short:  "Serve runs to a sweep over stdin and stdout",
@@ -26,6 +26,10 @@ func newWorker(r *explore.Registry) *cobra.Command {
 			// The worker answers the sweep on stdout. The output of the code under test goes to
 			// stderr, because on stdout it would garble the answers.
 			os.Stdout = os.Stderr
+			r, err := t.inherited()
+			if err != nil {
+				return err
+			}
 			return r.Worker(c.InOrStdin(), out)
 		},
 	}

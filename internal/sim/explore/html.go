@@ -132,7 +132,7 @@ func (r *Report) failedKinds() []failedKind {
 	var all []failedKind
 	for _, k := range r.KindsByCount()[:min(len(r.Kinds), shownKinds)] {
 		k.Message = Clip(k.Message, shownText)
-		all = append(all, failedKind{k, fmt.Sprintf("sim run --seed %d --scenario %s", k.First[0].Seed, k.First[0].Scenario)})
+		all = append(all, failedKind{k, fmt.Sprintf("%s --seed %d --scenario %s", Command("sim", "run", r.File), k.First[0].Seed, k.First[0].Scenario)})
 	}
 	return all
 }

@@ -42,7 +42,7 @@ func Merge(reports ...*Report) (*Report, error) {
 	}
 	first := reports[0]
 	m := newReport(first.Build, first.From, first.To, Shard{}, first.Scenarios)
-	m.Complete = true
+	m.Complete, m.File = true, first.File
 	for i, r := range reports {
 		switch {
 		case r.Build != m.Build:

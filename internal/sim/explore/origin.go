@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shell"
 	"github.com/lockstep-log/lockstep/internal/version"
 )
 
@@ -23,6 +24,14 @@ type Origin struct {
 	// Commands contains the command lines that made the report. There are several if the sweep had
 	// several shards or was resumed.
 	Commands []string `json:"commands"`
+}
+
+// Command returns the beginning of a shell command of the simulator, with the cluster file if there is one.
+func Command(program, name, file string) string {
+	if file != "" {
+		name += " " + shell.Quote(file)
+	}
+	return program + " " + name
 }
 
 // originOf returns the origin of a report that this process makes. The parameter `command` is the

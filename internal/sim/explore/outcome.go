@@ -82,6 +82,9 @@ type Outcome struct {
 	Struck   map[string]map[string]uint64 `json:"struck,omitempty"`
 	Timeline []timeline.Note              `json:"timeline,omitempty"` // what happened in the run, in words
 
+	// SlowPlaces has the places that have delayed a goroutine of a whole program.
+	SlowPlaces []string `json:"slowPlaces,omitempty"`
+
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
 	// OwnGuest says that these programs were not those of package simtest/programs, but a guest of another kind.
@@ -162,7 +165,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Seed: r.Seed, Scenario: r.Scenario, Hash: Hash(r.Hash), Passed: r.Passed, Violations: []Violation{}, Unrecoverable: r.Unrecoverable, Unproven: r.Unproven,
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
-		Concerned: r.Concerned, Excused: r.Excused,
+		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs),
 			DataLoss: r.Metrics.DataLoss,

@@ -12,7 +12,7 @@ import (
 
 const (
 	pivotPrecision = int64(time.Microsecond)
-	alonePrecision = int64(10 * time.Millisecond) // if each run needs a process of its own, which takes longer
+	alonePrecision = int64(10 * time.Millisecond) // if each run needs processes of its own, which takes longer
 	pivotRuns      = 40                           // maximum number of runs that one search for a point of no return makes
 	// pivotEvents is the maximum number of events in all runs of one search together. A search with
 	// this many events takes about ten seconds. The limit is not a time, because the result must
@@ -35,7 +35,7 @@ func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Sto
 		}
 	}()
 	p, events, precision := &story.Pivot{}, uint64(0), pivotPrecision
-	if r.Alone {
+	if r.Alone || r.Kind == Whole {
 		precision = alonePrecision
 	}
 	fails := func(liftNs int64) bool {

@@ -38,6 +38,15 @@ func SelfCommand() (*exec.Cmd, error) {
 	return cmd, nil
 }
 
+// SelfCommand returns the command that starts this binary as a worker for this registry.
+func (r *Registry) SelfCommand() (*exec.Cmd, error) {
+	cmd, err := SelfCommand()
+	if err == nil && len(r.WorkerEnv) > 0 {
+		cmd.Env = append(os.Environ(), r.WorkerEnv...)
+	}
+	return cmd, err
+}
+
 // WorkerCommand is the command line argument that makes a binary a worker.
 const WorkerCommand = "worker"
 

@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -30,6 +29,8 @@ type Edits struct {
 	Machines []Edit // make the cluster smaller
 	Load     []Edit // make the clients' operations fewer and simpler
 	Settings []Edit // replace settings by their defaults
+
+	noAreas bool // the disks have other files than those of the engine, so Fault.Area means nothing
 }
 
 // pass is a kind of simplification.
@@ -43,10 +44,12 @@ type pass struct {
 var passes = []pass{
 	{"shorten the run", (*reducer).shorten},
 	{"remove faults", (*reducer).removeFaults},
+	{"remove slow places", (*reducer).removePlaces},
 	{"reduce the cluster", func(r *reducer) bool { return r.edits(r.own.Machines) }},
 	{"reduce the load", func(r *reducer) bool { return r.edits(r.own.Load) }},
 	{"use default settings", func(r *reducer) bool { return r.edits(append(defaultEdits(), r.own.Settings...)) }},
-	{"weaken faults", func(r *reducer) bool { return r.edits(faultEdits(len(r.best.Faults))) }},
+	{"weaken faults", func(r *reducer) bool { return r.edits(faultEdits(len(r.best.Faults), !r.own.noAreas)) }},
+	{"wait for fewer operations", (*reducer).lowerCounts},
 	{"shorten gaps", func(r *reducer) bool { return r.edits(gapEdits(len(r.best.Faults))) }},
 	{"round times", func(r *reducer) bool { return r.edits(roundEdits(len(r.best.Faults))) }},
 	{"replace roles by nodes", func(r *reducer) bool { return r.edits(targetEdits(len(r.best.Faults), r.best.Nodes)) }},
@@ -129,46 +132,11 @@ func Edited(s schedule.Schedule, e Edit) schedule.Schedule {
 	s.Faults = slices.Clone(s.Faults)
 	for i := range s.Faults {
 		s.Faults[i].Nodes = slices.Clone(s.Faults[i].Nodes)
+		s.Faults[i].Places = slices.Clone(s.Faults[i].Places)
 	}
 	e(&s)
-	slices.SortStableFunc(s.Faults, func(a, b schedule.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
+	schedule.SortFaults(s.Faults)
 	return s
-}
-
-// removeFaults removes faults. It first tries to remove all of them at once, then halves of the
-// list, then smaller parts, and finally single faults. After that, no single fault can be removed
-// without losing the failure.
-func (r *reducer) removeFaults() bool {
-	changed := false
-	for size := len(r.best.Faults); size >= 1; size = min(size/2, len(r.best.Faults)) {
-		for r.removeGroups(size) {
-			changed = true
-			if size > 1 {
-				break
-			}
-		}
-	}
-	return changed
-}
-
-// removeGroups goes through the list of faults once, in groups of the given size, and tries
-// to remove each group.
-func (r *reducer) removeGroups(size int) bool {
-	changed := false
-	for from := 0; from < len(r.best.Faults); {
-		n := (len(r.best.Faults) - from + size - 1) / size
-		at := r.take(n, func(i int) schedule.Schedule {
-			return Edited(r.best, func(s *schedule.Schedule) {
-				first := from + i*size
-				s.Faults = slices.Delete(s.Faults, first, min(first+size, len(s.Faults)))
-			})
-		})
-		if at < 0 {
-			break
-		}
-		changed, from = true, from+at*size
-	}
-	return changed
 }
 
 // shorten reduces Schedule.DurationNs, and removes the faults that would begin after that time.

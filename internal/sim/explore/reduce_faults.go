@@ -7,10 +7,10 @@ import (
 )
 
 // faultEdits returns changes to a schedule. Each change weakens one of the n faults.
-func faultEdits(n int) []Edit {
+func faultEdits(n int, areas bool) []Edit {
 	var list []Edit
 	for i := range n {
-		for _, weaken := range [][]func(f *schedule.Fault){triggerEdits(), kindEdits(), linkEdits(), diskEdits(), extentEdits()} {
+		for _, weaken := range [][]func(f *schedule.Fault){triggerEdits(), kindEdits(), linkEdits(), diskEdits(areas), extentEdits()} {
 			for _, f := range weaken {
 				list = append(list, func(s *schedule.Schedule) { f(&s.Faults[i]) })
 			}
@@ -45,6 +45,7 @@ func kindEdits() []func(f *schedule.Fault) {
 		func(f *schedule.Fault) { f.Direction = "" },
 		func(f *schedule.Fault) { f.PeriodNs = halved(f.PeriodNs) },
 		func(f *schedule.Fault) { f.DriftPPM /= 2 },
+		func(f *schedule.Fault) { f.SlowPPM /= 2 },
 	}
 	for _, mode := range []string{"all", "prefix", "subset", "torn"} {
 		list = append(list, func(f *schedule.Fault) {
@@ -87,7 +88,7 @@ func linkEdits() []func(f *schedule.Fault) {
 }
 
 // diskEdits returns changes that reduce the damage to a disk, or restrict it to one kind of file.
-func diskEdits() []func(f *schedule.Fault) {
+func diskEdits(areas bool) []func(f *schedule.Fault) {
 	list := []func(f *schedule.Fault){
 		func(f *schedule.Fault) { f.Sectors, f.Shift = 0, 0 },
 		func(f *schedule.Fault) { f.Sectors = 0 },
@@ -97,7 +98,7 @@ func diskEdits() []func(f *schedule.Fault) {
 	}
 	for _, area := range []string{schedule.AreaJournal, schedule.AreaSegment, schedule.AreaIndex, schedule.AreaCheckpoint} {
 		list = append(list, func(f *schedule.Fault) {
-			if schedule.KindOf(f.Kind).Damages && (f.Area == "" || f.Area == schedule.AreaAny) {
+			if areas && schedule.KindOf(f.Kind).Damages && (f.Area == "" || f.Area == schedule.AreaAny) {
 				f.Area = area
 			}
 		})

@@ -45,6 +45,14 @@ type Registry struct {
 	ProbesOptional bool
 	// Edits has the guest's own ways to make a schedule smaller.
 	Edits Edits
+
+	// Digest identifies what runs, as far as that is not part of this binary. Reports with different digests cannot be
+	// merged or resumed.
+	Digest string
+	// WorkerEnv has the environment variables from which a worker learns what runs.
+	WorkerEnv []string
+	// File is the cluster file that a command needs to make the same runs, or "".
+	File string
 }
 
 // Kind says what runs on the machines, and thereby what the tools say about a run.
@@ -55,6 +63,7 @@ const (
 	OwnGuest Kind = iota // any guest of which the tools know nothing
 	Programs             // the goroutines of a test, see package simtest/programs
 	Engine               // the engine's nodes, whose runs have partitions, elections and failovers
+	Whole                // unchanged programs, each in a process of its own, see package whole
 )
 
 // describe notes in an outcome what kind of guest has run.

@@ -69,8 +69,8 @@ type header struct {
 	Schedule json.RawMessage `json:"schedule"`
 }
 
-func newHeader(s schedule.Schedule) ([]byte, error) {
-	build, err := Build()
+func (r *Registry) newHeader(s schedule.Schedule) ([]byte, error) {
+	build, err := r.Build()
 	if err != nil {
 		return nil, fmt.Errorf("cannot identify this build: %w", err)
 	}

@@ -29,6 +29,8 @@ type Report struct {
 	// Parts is only set in a merged report. It contains the range of seeds of each original report.
 	Parts     []Part   `json:"parts,omitempty"`
 	Scenarios []string `json:"scenarios"`
+	// File is the cluster file of the sweep, as its command named it, or "".
+	File string `json:"file,omitempty"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
 	// OwnGuest says that these programs were not those of package simtest/programs, but a guest of another kind.

@@ -48,7 +48,7 @@ func (r *Registry) recorded(s schedule.Schedule, rec Recording, options runs.Opt
 	var trace *traceFile
 	if rec.Trace != "" {
 		var err error
-		if trace, err = createTrace(rec.Trace, s); err != nil {
+		if trace, err = r.createTrace(rec.Trace, s); err != nil {
 			return nil, nil, err
 		}
 		defer trace.discard()
@@ -136,12 +136,12 @@ type traceFile struct {
 	err    error
 }
 
-func createTrace(path string, s schedule.Schedule) (*traceFile, error) {
+func (r *Registry) createTrace(path string, s schedule.Schedule) (*traceFile, error) {
 	f, err := CreateAtomic(path)
 	if err != nil {
 		return nil, err
 	}
-	head, err := newHeader(s)
+	head, err := r.newHeader(s)
 	if err != nil {
 		f.Discard()
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -103,10 +104,10 @@ func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, 
 	search.found.Ended = EndedSmallest
 	own := s.Edits
 	if search.fixed {
-		own.Machines, own.Load = nil, nil
+		own.Machines, own.Load, own.noAreas = nil, nil, true
 	}
 	begin := func(pass string) { search.progress.Pass = pass }
-	best := Reduce(original, own, s.Pool.Workers, begin, func(candidates []schedule.Schedule) ([]bool, bool) {
+	best := Reduce(search.namePlaces(bounded, original), own, s.Pool.Workers, begin, func(candidates []schedule.Schedule) ([]bool, bool) {
 		return search.try(bounded, candidates)
 	})
 	if search.err != nil {
@@ -125,7 +126,8 @@ type search struct {
 	crew     *crew
 	began    time.Time
 	found    Shrunk
-	fixed    bool // a test has decided which machines and clients there are
+	fixed    bool     // a test or a cluster file has decided which machines and clients there are
+	places   []string // the slow places that have delayed the original run
 	progress ShrinkProgress
 	err      error // error that ended the search; nil if it ended without an error
 }
@@ -161,10 +163,30 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 	if s.found.Signature.Oracle != Hang {
 		s.crew.limitWall(max(candidateFactor*time.Since(began), leastCandidateLimit))
 	}
-	s.fixed = o.Programs && !o.OwnGuest
+	s.fixed, s.places = o.Programs && !o.OwnGuest, o.SlowPlaces
 	s.found.Before = sizeOf(&original, o)
 	s.progress.Before, s.progress.Now = s.found.Before, s.found.Before
 	return nil
+}
+
+// namePlaces replaces the share of slow places by the names of those that have delayed the original run, so that they
+// can be removed one by one. It returns the original if the failure does not survive that.
+func (s *search) namePlaces(ctx context.Context, original schedule.Schedule) schedule.Schedule {
+	if len(s.places) == 0 || !slices.ContainsFunc(original.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 }) {
+		return original
+	}
+	named := Edited(original, func(c *schedule.Schedule) {
+		for i := range c.Faults {
+			if f := &c.Faults[i]; f.SlowPPM > 0 {
+				f.SlowPPM, f.Places = 0, s.places
+			}
+		}
+	})
+	s.progress.Pass = "name the slow places"
+	if fails, ok := s.try(ctx, []schedule.Schedule{named}); ok && fails[0] {
+		return named
+	}
+	return original
 }
 
 // try runs schedules for the reducer, and reports which of them still fail: see reducer.try.

@@ -98,7 +98,7 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 }
 
 func (s *Sweep) begin() (*Report, error) {
-	build, err := Build()
+	build, err := s.Registry.Build()
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +112,7 @@ func (s *Sweep) begin() (*Report, error) {
 	}
 	report := newReport(build, s.From, s.To, s.Shard, s.Scenarios)
 	report.Origin, report.OwnGuest = originOf(s.Command), s.Registry.Kind == OwnGuest
+	report.File = s.Registry.File
 	report.expect(s.Registry.Probes)
 	if s.Time > 0 {
 		report.cut()
@@ -236,6 +237,15 @@ func MixJob(job Job, h Hash) uint64 {
 
 // Build identifies the running binary by a digest of its file.
 func Build() (string, error) { return build() }
+
+// Build identifies the running binary together with what it runs: see Registry.Digest.
+func (r *Registry) Build() (string, error) {
+	own, err := Build()
+	if r.Digest != "" {
+		own += "+" + r.Digest
+	}
+	return own, err
+}
 
 var build = sync.OnceValues(func() (string, error) {
 	path, err := os.Executable()

@@ -43,13 +43,13 @@ func outputs(t *testing.T) (dir, report string) {
 	return dir, filepath.Join(dir, "report.json")
 }
 
-// runApart runs a few seeds, each in a process of its own.
+// runApart runs a few seeds, in other processes.
 func runApart(t *testing.T, r *Tool) {
 	t.Helper()
 	dir, _ := outputs(t)
 	s := explore.Sweep{
 		Registry: r.Registry, Scenarios: r.Names()[:1], From: 1, To: usualSeeds, Artefacts: dir, MaxFailures: 1, Keep: usualSeeds, Audit: explore.AuditAll / 5,
-		Pool: explore.Pool{Command: explore.SelfCommand, Workers: runtime.NumCPU(), Budget: explore.DefaultBudget()},
+		Pool: explore.Pool{Command: r.SelfCommand, Workers: runtime.NumCPU(), Budget: explore.DefaultBudget()},
 	}
 	if testing.Short() {
 		s.To = shortSeeds
@@ -91,7 +91,11 @@ func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 	var text, errs bytes.Buffer
 	file := filepath.Join(dir, fmt.Sprintf("smallest-%d.json", f.Seed))
 	args := []string{"explain", file}
-	if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", "10s", "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {
+	limit := "10s"
+	if r.Kind == explore.Whole { // their runs take longer
+		limit = "1m"
+	}
+	if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", limit, "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {
 		args = []string{"explain", "--seed", fmt.Sprint(f.Seed)}
 	}
 	text.Reset()
