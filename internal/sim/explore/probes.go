@@ -68,7 +68,11 @@ func (r *Report) expect(probes []runs.Probe) {
 
 func (r *Report) addProbes(job Job, reached map[string]uint64) {
 	for name, n := range reached {
-		r.Probes[name] = r.sum(r.Probes[name], ProbeCount{Runs: 1, Times: n, First: RunName(job)})
+		var count ProbeCount // a run also names each runs.Sometimes that has not held
+		if n > 0 {
+			count = ProbeCount{Runs: 1, Times: n, First: RunName(job)}
+		}
+		r.Probes[name] = r.sum(r.Probes[name], count)
 	}
 }
 
