@@ -131,7 +131,9 @@ func (s Stream) ready(mode uint64) {
 }
 
 // Signal sends a signal. If the program neither handles nor ignores it, it exits with 128 plus the number.
-func (p *Process) Signal(s syscall.Signal) { p.send(simRecord{kind: simSignals, number: uint32(s)}, nil) }
+func (p *Process) Signal(s syscall.Signal) {
+	p.send(simRecord{kind: simSignals, number: uint32(s)}, nil)
+}
 
 // Mappings returns the descriptor of a file in memory that only this process has. It is sparse and has MappingsBytes.
 // Its content outlasts the program until Close.

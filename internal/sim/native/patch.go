@@ -98,6 +98,8 @@ func edits() []overlay.Edit {
 
 		// System calls go to the simulator.
 		replace("runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "\tvalgrindStackID uintptr; simResult int64\n"),
+		first("runtime/os_linux.go", "fcntl(fd, cmd, arg int32) (ret int32, errno int32)",
+			"if mainStarted { r, e := LockstepCall(linux.SYS_FCNTL, uintptr(fd), uintptr(cmd), uintptr(arg), 0, 0, 0); return int32(r), int32(e) }"),
 		instead("runtime/stack.go", "shrinkstack(gp *g)", "return"),
 		instead("syscall/syscall_linux.go", "Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno)", call3),
 		instead("syscall/syscall_linux.go", "Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno)", call6),

@@ -73,6 +73,7 @@ const (
 	simRun = iota
 	simShowStack
 	simShowStacks
+	simShowCounters
 )
 
 // simRecord is followed by its data, and by padding to a multiple of eight bytes.

@@ -120,6 +120,9 @@ func (p *Process) send(r simRecord, data []byte) {
 // Stacks returns the stacks of all goroutines. It does not change the run.
 func (p *Process) Stacks() string { return p.show(simShowStacks, 0) }
 
+// Counters returns the counters of a program that was built with -cover, as they are in its memory.
+func (p *Process) Counters() []byte { return []byte(p.show(simShowCounters, 0)) }
+
 func (p *Process) show(what, goroutine uint64) string {
 	m := p.memory
 	if m.subject = goroutine; m.now == 0 || !p.command(what) { // before its first turn, a program has no goroutines

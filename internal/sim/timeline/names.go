@@ -88,11 +88,14 @@ func (m *Mark) OfProgram() string {
 	case MarkConverged:
 		return "all clients and final checks have ended"
 	case MarkLogged:
-		return logTime.ReplaceAllString(strings.TrimSpace(m.Text), "")
+		return Plain(m.Text)
 	default:
 		return m.Text
 	}
 }
+
+// Plain returns a line of a log without its time.
+func Plain(line string) string { return logTime.ReplaceAllString(strings.TrimSpace(line), "") }
 
 // logTime matches the time at the beginning of a log line, because the timeline has its own.
 var logTime = regexp.MustCompile(`^(?:time=)?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?:? `)

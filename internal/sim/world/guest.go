@@ -35,7 +35,7 @@ func Func(newGuest func(*World) Guest) runs.Func {
 		defer w.Enter()()
 		w.Guest = newGuest(w)
 		w.Run()
-		return w.Result(w.programsReport()), nil
+		return w.Result(w.ProgramsReport()), nil
 	}
 }
 

@@ -137,6 +137,9 @@ func (m *MachineState) Refused() bool { return m.disk.Stats().Errors > m.refusal
 // RefusedRoom reports whether the disk has had no room for an operation of the present process.
 func (m *MachineState) RefusedRoom() bool { return m.disk.Stats().NoSpace > m.roomRefusals }
 
+// Short reports whether the disk lacks a resource now.
+func (m *MachineState) Short() bool { return m.short != diskmodel.NoShortage }
+
 // SlowNs returns by how much faults delay each operation of the disk.
 func (m *MachineState) SlowNs() int64 { return m.slowNs }
 

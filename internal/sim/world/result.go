@@ -49,9 +49,9 @@ func (w *World) Report(others checker.Report) checker.Report {
 	return w.Found.AddTo(others)
 }
 
-// programsReport returns the report with its violations sorted by time, because the first one often causes the others.
+// ProgramsReport is Report for a guest without further oracles. It returns the report with its violations sorted by time, because the first one often causes the others.
 // The time 0 would mean that the time is unknown, but programs may fail at the very beginning.
-func (w *World) programsReport() checker.Report {
+func (w *World) ProgramsReport() checker.Report {
 	report := w.Report(checker.Report{})
 	// The other oracles of package checker are about the engine.
 	report.Verdicts = slices.DeleteFunc(report.Verdicts, func(v checker.Verdict) bool { return v.Checked == 0 && v.Violations == 0 })

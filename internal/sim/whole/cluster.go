@@ -1,0 +1,39 @@
+package whole
+
+import (
+	"io/fs"
+	"net/netip"
+)
+
+// Cluster has the machines of a run.
+type Cluster struct {
+	Servers []Machine // the world's machines, which faults strike
+	Clients []Machine // these never fail, and their programs end by themselves
+}
+
+// Machine is a machine with one program.
+type Machine struct {
+	Name     string
+	Versions []Program // it begins with the first
+	Files    []File
+}
+
+// Program is a program that native.Build has built.
+type Program struct {
+	Version   string
+	Binary    string
+	Args, Env []string // Args begins with the program's name
+}
+
+// File is a file that a machine has when its program starts.
+type File struct {
+	Path string
+	Data []byte
+	Perm fs.FileMode
+}
+
+// ServerIP returns the address of server n, counted from 1.
+func ServerIP(n int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(n)}) }
+
+// ClientIP returns the address of client n, counted from 1.
+func ClientIP(n int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 1, byte(n)}) }

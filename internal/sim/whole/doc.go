@@ -1,0 +1,10 @@
+// Package whole is the guest of package world that runs unchanged Go programs, such as etcd. Package native gives each
+// a real process, and package linux answers its system calls. docs/simulate/whole-programs.md is the manual.
+//
+//	cluster.go   the machines and their programs
+//	run.go       a run and its phases
+//	process.go   when a process gets its turns
+//	log.go       what it prints
+//	ends.go      which ends of a process fail a run
+//	faults.go    slow places and upgrades
+package whole

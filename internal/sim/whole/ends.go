@@ -1,0 +1,97 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+)
+
+// ends is what is known about the ends of a machine's processes.
+type ends struct {
+	starts  uint64
+	late    int  // how often the program has ended by itself after the faults
+	damaged bool // a fault has damaged or replaced the disk
+	givenUp bool // the server refuses its damaged disk, and is not started again
+}
+
+const (
+	// provingTime is how long the last process of a server must have run when the run ends.
+	provingTime = 3 * time.Second
+	// mostLateEnds is how often a server may end after the faults. The first end may still be due to them.
+	mostLateEnds = 2
+)
+
+// ended judges the end of a program that nobody has killed.
+func (r *run) ended(p *process) {
+	m := p.m
+	p.flush()
+	how, details := p.how()
+	crash, _ := p.log.crash()
+	if p.last.Hang != "" {
+		r.Found.ViolateWith(world.OracleHang, m.Name+" "+how, details)
+	}
+	if m.server == nil {
+		r.Found.Count(OracleProgram, 1)
+		if how != "" && p.last.Hang == "" {
+			r.Found.ViolateWith(OracleProgram, m.Name+" "+how, details)
+		}
+		m.kill()
+		m.disk.Crash()
+		r.Net.Close(env.NodeID(m.host.Addr))
+		r.tell(m, timeline.MarkStopped, how)
+		return
+	}
+	s := m.server
+	badDisk := m.ends.damaged || s.Foreign() || s.Refused() || s.RefusedRoom() || s.Short()
+	if (crash != "" || p.last.Status.Signaled()) && !r.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
+		r.Found.ViolateWith(world.OracleCrash, m.Name+" "+how, details)
+	}
+	if how == "" {
+		how = "exits with code 0"
+	}
+	if r.Healed() && !s.Process().Stopping() {
+		r.endedLate(m, how, details)
+	}
+	s.Process().Exit(errors.New(how))
+}
+
+// endedLate is called when a server has ended after the faults.
+func (r *run) endedLate(m *machine, how, details string) {
+	if m.ends.late++; m.ends.late <= mostLateEnds {
+		return
+	}
+	if !r.Found.Excuses(OracleProgram, diskDamaged, m.ends.damaged) {
+		r.Found.ViolateWith(OracleProgram, fmt.Sprintf("%s ends again and again, although the faults are over: it %s", m.Name, how), details)
+	}
+	m.ends.givenUp = true
+	m.server.Hold()
+}
+
+// how says how the program has ended, as the rest of a sentence. It is empty for exit code 0.
+func (p *process) how() (how, details string) {
+	status := p.last.Status
+	line, stacks := p.log.crash()
+	switch {
+	case p.last.Hang != "":
+		return fmt.Sprintf("hangs: it has computed for %v without a lock, a channel, a system call or a look at the clock", native.HangLimit), p.last.Hang
+	case line != "":
+		return "has crashed: " + line, stacks
+	case status.Signaled():
+		return fmt.Sprintf("was killed by the real machine, which may lack memory (%v)", status.Signal()), ""
+	case status.ExitStatus() == 0:
+		return "", ""
+	}
+	how = fmt.Sprint("exits with code ", status.ExitStatus())
+	if recent := p.log.recent; len(recent) > 0 {
+		return how + ": " + timeline.Plain(recent[len(recent)-1]), "Its last lines:\n" + strings.Join(recent, "\n")
+	}
+	return how, ""
+}

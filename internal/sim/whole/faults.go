@@ -1,0 +1,46 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+)
+
+// defineFaults adds the kinds of faults that only whole programs have.
+func (r *run) defineFaults() {
+	slow := func(_ *world.World, _ *schedule.Fault, targets []*world.Machine) {
+		for _, m := range targets {
+			r.applySlowPlaces(r.of(m))
+		}
+	}
+	r.Define(schedule.SlowPlaces, world.Kind{Begin: slow, End: slow})
+
+	stop := r.Kind(schedule.Stop)
+	upgrade := stop
+	upgrade.Begin = func(w *world.World, f *schedule.Fault, targets []*world.Machine) {
+		for _, target := range targets {
+			if m := r.of(target); m.find(f.Version) >= 0 { // the role "all" may include other servers
+				m.version = m.find(f.Version)
+			}
+		}
+		stop.Begin(w, f, targets)
+	}
+	r.Define(schedule.Upgrade, upgrade)
+}
+
+// applySlowPlaces gives a server's process the slow places of all present faults together.
+func (r *run) applySlowPlaces(m *machine) {
+	if m.process == nil {
+		return
+	}
+	slow := native.Slow{Salt: r.Schedule.Seed}
+	for _, f := range m.server.Under(schedule.SlowPlaces) {
+		slow.Longest, slow.PPM = max(slow.Longest, time.Duration(f.LatencyNs)), max(slow.PPM, f.SlowPPM)
+		slow.Places = append(slow.Places, f.Places...)
+	}
+	m.process.program.SetSlow(slow)
+}

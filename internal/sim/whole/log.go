@@ -1,0 +1,100 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+)
+
+// log is what a process has printed.
+type log struct {
+	partial []byte   // the beginning of the next line
+	recent  []string // the last lines
+	runtime []byte   // what Go's runtime has printed since the program last printed something itself
+}
+
+const (
+	longestLine    = 16 << 10 // longer lines are split
+	recentLines    = 20
+	longestRuntime = 64 << 10
+)
+
+// output gets standard output and standard error.
+func (p *process) output(text []byte) {
+	l := &p.log
+	for l.runtime = nil; len(text) > 0; {
+		line, _, ends := bytes.Cut(text[:min(len(text), longestLine-len(l.partial))], []byte("\n"))
+		l.partial, text = append(l.partial, line...), text[len(line):]
+		if ends {
+			text = text[1:]
+		}
+		if ends || len(l.partial) == longestLine {
+			p.flush()
+		}
+	}
+}
+
+// flush ends the present line.
+func (p *process) flush() {
+	l := &p.log
+	if line := strings.TrimSpace(strings.ToValidUTF8(string(l.partial), "\uFFFD")); line != "" {
+		p.r.Record(p.m.host.Addr, logged, l.partial)
+		p.r.tell(p.m, timeline.MarkLogged, line)
+		l.recent = append(l.recent[max(0, len(l.recent)+1-recentLines):], line)
+	}
+	l.partial = l.partial[:0]
+}
+
+// Printed implements native.Receiver. The stacks of a panic do not go to the log, because they have addresses that
+// differ between runs.
+func (p *process) Printed(text []byte) {
+	before := p.log.runtime
+	if crashAt(before) < 0 {
+		p.output(text)
+	}
+	p.log.runtime = append(before, text[:min(len(text), longestRuntime-len(before))]...)
+	if len(p.log.runtime) > longestRuntime/2 && crashAt(p.log.runtime) < 0 {
+		p.log.runtime = nil // the program uses println a lot
+	}
+}
+
+// crashAt returns where the runtime's report of a crash begins, or -1.
+func crashAt(text []byte) int {
+	if at := bytes.Index(text, []byte("panic: ")); at >= 0 {
+		return at
+	}
+	return bytes.Index(text, []byte("fatal error: "))
+}
+
+// crash returns the first line of a panic or a fatal error, and all of it. Both are empty if there was none.
+func (l *log) crash() (line, all string) {
+	at := crashAt(l.runtime)
+	if at < 0 {
+		return "", ""
+	}
+	all = string(l.runtime[at:])
+	line, _, _ = strings.Cut(all, "\n")
+	return line, all
+}
+
+// warned has the refusals that this process of the simulator has printed.
+var warned sync.Map
+
+// refuse reports something that the simulator does not offer, once.
+func (p *process) refuse(what string, caller func() string) {
+	if p.r.refused[what] {
+		return
+	}
+	p.r.refused[what] = true
+	text := fmt.Sprintf("the simulator refuses %s; the caller is %s", what, caller())
+	p.r.tell(p.m, timeline.MarkLogged, text)
+	if _, before := warned.LoadOrStore(what, true); !before {
+		fmt.Fprintf(os.Stderr, "sim: %s: %s\n", p.m.Name, text)
+	}
+}

@@ -1,0 +1,183 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/expected"
+	"github.com/lockstep-log/lockstep/internal/sim/linux"
+	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// process gives a program its turns. A turn is computed at once, but takes virtual time: what the program has done in
+// it has its effects only when this time is over. If the process is killed before, it has none.
+type process struct {
+	*linux.Process
+
+	r       *run
+	m       *machine
+	program *native.Process
+	log     log
+	began   sim.Time
+
+	last    native.Turn
+	engaged bool      // a turn is planned, or has not had its effects yet
+	timer   env.Timer // for the next turn; may be nil
+
+	// These are methods as values, allocated once.
+	beginTurn, endTurn, wakeUp, planned func()
+}
+
+const (
+	// uptime is what the monotonic clock of a new process shows.
+	uptime = time.Second
+	// startTime is the longest that it takes to start a process. Some programs take their random numbers from the clock.
+	startTime = 5 * time.Millisecond
+	// farthest limits how far a program runs ahead, because the phases of a run change without an event.
+	farthest = 100 * time.Millisecond
+)
+
+// The numbers of the events that this package adds to the trace.
+const (
+	logged = 1 // a line in a program's log
+	ran    = 3 // the end of a turn
+)
+
+// start starts the present version of a machine's program.
+func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
+	v := &m.Versions[m.version]
+	seed := sim.Mix(r.Schedule.Seed, uint64(m.host.Addr), m.ends.starts)
+	m.ends.starts++
+	p := &process{r: r, m: m, began: r.Now(), engaged: true}
+	p.beginTurn, p.endTurn, p.wakeUp, p.planned = p.begin, p.end, p.wake, func() { do(p.beginTurn) }
+	environment := m.environment(v.Env)
+	var err error
+	p.program, err = native.Start(native.Options{Binary: v.Binary, Args: v.Args, Env: environment, Seed: seed, Calls: linux.Calls(), Waiting: p.wakeUp})
+	if err != nil {
+		r.err = cmp.Or(r.err, err)
+		return
+	}
+	m.process, r.processes = p, append(r.processes, p)
+	files := make([]linux.File, len(m.Files))
+	for i, f := range m.Files {
+		files[i] = linux.File(f)
+	}
+	linux.Furnish(disk, files)
+	p.Process = linux.New(linux.Machine{
+		Host: m.host, Hosts: r.hosts, Kernel: r.Kernel, Net: r.Net, Disk: disk, Clock: clock, Do: do,
+		Output: p.output, Connection: p.connection, Refused: p.refuse,
+		Devices: map[string]func(func([]byte)) func([]byte){
+			expected.Device: func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply) },
+		},
+	}, p.program, v.Args, environment)
+	r.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
+}
+
+// environment adds the usual variables to those of a program, unless it has them.
+func (m *machine) environment(own []string) []string {
+	all := slices.Clone(own)
+	for _, usual := range []string{"HOME=/root", "USER=root", "HOSTNAME=" + m.Name, "PATH=/usr/bin:/bin", expected.AntithesisVariable + "=" + expected.Device} {
+		name, _, _ := strings.Cut(usual, "=")
+		if !slices.ContainsFunc(own, func(v string) bool { return strings.HasPrefix(v, name+"=") }) {
+			all = append(all, usual)
+		}
+	}
+	return all
+}
+
+// wake plans a turn, after all else that happens at this moment.
+func (p *process) wake() {
+	if !p.engaged {
+		p.engaged = true
+		p.Kernel.After(0, p.planned)
+	}
+}
+
+func (p *process) begin() {
+	if p.timer != nil {
+		p.timer.Stop()
+	}
+	now, before := uptime+p.Clock.Monotonic(), p.last.Now
+	p.last = p.program.Run(native.Clocks{Now: now, Wall: p.Clock.Wall(), Horizon: now + p.undisturbed()})
+	if s := p.m.server; s != nil && s.Clock().Still() { // work takes time all the same
+		p.Kernel.After(p.last.Now-max(now, before), func() { p.Do(p.endTurn) })
+		return
+	}
+	p.Clock.AfterFunc(p.last.Now-now, p.endTurn)
+}
+
+// undisturbed returns for how long nothing else happens in the run, by the clock of the machine.
+func (p *process) undisturbed() time.Duration {
+	now := p.Kernel.Now()
+	until := now + sim.Time(farthest)
+	if next, exists := p.Kernel.Next(); exists {
+		until = min(until, next)
+	}
+	if s := p.m.server; s != nil {
+		return time.Duration(s.Clock().Local(until) - s.Clock().Local(now))
+	}
+	return time.Duration(until - now)
+}
+
+// end carries out what the program has done in its turn, and plans the next one.
+func (p *process) end() {
+	p.Kernel.Record(sim.KindTrace, uint64(p.Addr)<<8, uint64(p.last.Next), ran, nil)
+	p.program.Deliver(p)
+	if p.m.process != p {
+		return
+	}
+	if p.last.Ended {
+		p.r.ended(p)
+		return
+	}
+	p.engaged, p.timer = false, nil
+	switch next := p.last.Next; {
+	case p.program.Waits() || next != 0 && next <= p.last.Now:
+		p.wake()
+	case next != 0:
+		p.timer = p.Clock.AfterFunc(next-uptime-p.Clock.Monotonic(), p.wakeUp)
+	}
+}
+
+// terminate asks the program to end.
+func (p *process) terminate() { p.program.Signal(syscall.SIGTERM) }
+
+// kill ends the machine's process, if it has one.
+func (m *machine) kill() {
+	if p := m.process; p != nil {
+		m.process = nil
+		p.program.Kill()
+		p.flush()
+		p.End()
+		p.program.Release()
+	}
+}
+
+func (p *process) connection(text string) {
+	if strings.HasPrefix(text, timeline.ConnectsTo) {
+		p.r.connections++
+	}
+	p.r.tell(p.m, timeline.MarkConnection, text)
+}
+
+// Escaped implements native.Receiver.
+func (p *process) Escaped(number uintptr, function string) {
+	p.refuse(fmt.Sprint("system call ", number, " in assembly"), func() string { return function })
+}
+
+// Delayed implements native.Receiver.
+func (p *process) Delayed(place string) {
+	if !slices.Contains(p.r.slowPlaces, place) {
+		p.r.slowPlaces = append(p.r.slowPlaces, place)
+	}
+}
