@@ -49,8 +49,10 @@ var steps = []step{
 	},
 	{
 		name: "programs",
-		own:  []string{"files/", "go.mod"},
-		code: []string{"simtest/programs/file*.go", "diskmodel/"},
+		own:  []string{"files/", "simtest/expect/", "test/expect/", "go.mod"},
+		code: []string{
+			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "internal/sim/expected/", "internal/sim/explore/probes.go",
+		},
 	},
 	{
 		name: "newest-go",

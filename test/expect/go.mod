@@ -1,0 +1,23 @@
+module github.com/lockstep-log/lockstep/test/expect
+
+go 1.26.0
+
+require (
+	github.com/antithesishq/antithesis-sdk-go v0.9.0
+	github.com/lockstep-log/lockstep v0.0.0
+	github.com/lockstep-log/lockstep/simtest/expect v0.0.0
+)
+
+require (
+	github.com/anishathalye/porcupine v1.3.1 // indirect
+	github.com/inconshreveable/mousetrap v1.1.0 // indirect
+	github.com/spf13/cobra v1.10.2 // indirect
+	github.com/spf13/pflag v1.0.9 // indirect
+	golang.org/x/sys v0.49.0 // indirect
+	golang.org/x/term v0.47.0 // indirect
+	golang.org/x/text v0.43.0 // indirect
+)
+
+replace github.com/lockstep-log/lockstep => ../..
+
+replace github.com/lockstep-log/lockstep/simtest/expect => ../../simtest/expect
