@@ -17,7 +17,7 @@ import (
 // unixName is what a Unix socket is bound to: a name that begins with a zero, or a file.
 type unixName struct {
 	abstract string
-	file     string
+	inode    uint64
 }
 
 // unixBinding is what both kinds of Unix sockets have.
@@ -59,7 +59,10 @@ func (b *unixBinding) register(p *Process, s socket, address []byte) unix.Errno 
 	}
 	name := unixName{abstract: path}
 	if path[0] != 0 {
-		name = unixName{file: path}
+		if name.inode, err = p.makeSocketFile(path); err != 0 {
+			return err
+		}
+		name.abstract = ""
 	}
 	if p.network.named[name] != nil {
 		return unix.EADDRINUSE
@@ -78,7 +81,10 @@ func findUnix[S socket](p *Process, address []byte) (found S, err unix.Errno) {
 	}
 	name := unixName{abstract: path}
 	if path[0] != 0 {
-		name = unixName{file: path}
+		if name.inode, err = p.findSocketFile(path); err != 0 {
+			return found, err
+		}
+		name.abstract = ""
 	}
 	s := p.network.named[name]
 	found, fits := s.(S)

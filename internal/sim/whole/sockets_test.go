@@ -1,0 +1,89 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"errors"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+)
+
+const socketsProgram = "./testdata/sockets"
+
+func TestSocketsBehaveAsOnLinux(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "sockets")
+	if out, err := exec.Command("go", "build", "-o", binary, socketsProgram).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for _, part := range []string{"compare", "nettest"} {
+		t.Run(part, func(t *testing.T) {
+			onLinux, err := exec.Command(binary, part).CombinedOutput()
+			if err != nil {
+				t.Fatalf("on Linux: %v\n%s", err, onLinux)
+			}
+			sameSocketLines(t, runProgram(t, socketsProgram, part), string(onLinux))
+		})
+	}
+}
+
+func sameSocketLines(t *testing.T, got, want string) {
+	t.Helper()
+	gotLines, wantLines := strings.Split(got, "\n"), strings.Split(want, "\n")
+	if len(gotLines) != len(wantLines) {
+		t.Fatalf("got:\n%s\nwant:\n%s", got, want)
+	}
+	for i, line := range gotLines {
+		if line != wantLines[i] {
+			t.Errorf("line %d is %q, want %q", i+1, line, wantLines[i])
+		}
+	}
+}
+
+func TestSocketsDoNotReachTheRealLoopback(t *testing.T) {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	sameSocketLines(t, runProgram(t, socketsProgram, "dial", l.Addr().String()), "dial: connection refused\n")
+	if err := l.SetDeadline(time.Now().Add(100 * time.Millisecond)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := l.Accept(); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the real listener must get no connection, but Accept returned the error %v", err)
+	}
+}
+
+func TestSocketsSeeTheirMachine(t *testing.T) {
+	sameSocketLines(t, runProgram(t, socketsProgram, "machine"), `lo: up|loopback|running [127.0.0.1/8 ::1/128]
+eth0: up|broadcast|running [10.0.1.1/16]
+127.0.0.1:80: 127.0.0.1
+[::1]:80: ::1
+10.0.1.1:80: 10.0.1.1
+`)
+}
+
+func TestSocketsConnectMachines(t *testing.T) {
+	r := simulate(t, cluster(program(t, socketsProgram, "serve"), program(t, socketsProgram, "ask", "server")), 1, time.Millisecond)
+	if !r.Passed {
+		t.Errorf("the run has failed: %+v", r.Violations)
+	}
+	sameSocketLines(t, printed(r, "client-1"), "tcp: 10.0.1.1\nudp: 10.0.1.1 <nil>\nits loopback: connection refused\n")
+	var told []string
+	for _, m := range r.Timeline {
+		if m.Kind == timeline.MarkConnection {
+			told = append(told, m.Text)
+		}
+	}
+	if want := []string{"connects to server:80", "cannot connect to server:81: connection refused"}; !slices.Equal(told, want) {
+		t.Errorf("the timeline has %q, want %q", told, want)
+	}
+}
