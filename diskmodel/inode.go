@@ -1,6 +1,7 @@
 package diskmodel
 
 import (
+	"cmp"
 	"io/fs"
 	"iter"
 	"path"
@@ -105,5 +106,16 @@ func (d *Disk) SetMaxFileBytes(bytes int64) { d.config.MaxFileBytes = bytes }
 // Room returns by how many bytes the files can grow, but at most the given number.
 func (d *Disk) Room(most int64) int64 { return d.space(most) }
 
-// Occupied returns the bytes of all pages of the files. Holes have none, and a page with unsynced changes may count twice.
+// Occupied returns the bytes of all pages of the files. Holes have none, and a page with unsynced changes may count
+// twice. A removed file counts as long as a power loss could bring it back.
 func (d *Disk) Occupied() int64 { return (d.pages.made - int64(len(d.pages.free))) * pageBytes }
+
+// Reclaim makes all changes of names durable, so that removed files no longer occupy pages. A file system does the same
+// before it reports that it is full.
+func (d *Disk) Reclaim() {
+	for len(d.entryChanges) > 0 {
+		c := d.entryChanges[len(d.entryChanges)-1]
+		d.syncEntries(cmp.Or(c.from.dir, c.to.dir), false)
+	}
+	d.sweep()
+}

@@ -74,7 +74,7 @@ func (f *openFile) writeAt(data []byte, off int64, done func(int, error)) {
 		done(0, unix.EFBIG)
 		return
 	}
-	if f.p.Disk.Occupied() >= DiskBytes {
+	if f.p.diskAtLimit() {
 		name, _ := f.present()
 		f.p.Refused(fmt.Sprintf("more than %d MiB on a disk", DiskBytes>>20), func() string { return "a write to /" + name })
 		done(0, unix.ENOSPC)

@@ -85,6 +85,14 @@ func (p *Process) unmount() {
 	}
 }
 
+// diskAtLimit reports whether the disk has DiskBytes, even without the files that were removed.
+func (p *Process) diskAtLimit() bool {
+	if p.Disk.Occupied() >= DiskBytes {
+		p.Disk.Reclaim()
+	}
+	return p.Disk.Occupied() >= DiskBytes
+}
+
 func (p *Process) fileTime() time.Time { return time.Unix(0, p.Clock.Wall()).UTC() }
 
 // stamp must be called before an operation that changes the disk. The arguments are for what the operation makes.

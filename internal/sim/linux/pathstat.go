@@ -129,7 +129,7 @@ const shownBytes = 64 << 30
 
 func (p *Process) statfs(c *native.Call, e entry) {
 	free := p.Disk.Room(shownBytes - p.Disk.Occupied())
-	if p.Disk.Occupied() >= DiskBytes {
+	if p.diskAtLimit() {
 		free = 0
 	}
 	s := unix.Statfs_t{

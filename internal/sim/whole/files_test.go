@@ -1,0 +1,100 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+const fileCases = "./testdata/files"
+
+func TestFilesBehaveAsOnLinux(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "files")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, fileCases).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	onLinux := exec.CommandContext(t.Context(), binary, "conformance")
+	onLinux.Dir = t.TempDir()
+	out, err := onLinux.CombinedOutput()
+	if err != nil || !strings.HasSuffix(string(out), "\nend\n") {
+		t.Fatalf("on Linux: %v\n%s", err, out)
+	}
+	want, got := strings.Split(string(out), "\n"), strings.Split(runProgram(t, fileCases, "conformance"), "\n")
+	if len(got) != len(want) {
+		t.Fatalf("the simulated program prints %d lines, and the real one %d:\n%s", len(got), len(want), strings.Join(got, "\n"))
+	}
+	heading := ""
+	for i := range min(len(got), len(want)) {
+		if strings.HasPrefix(want[i], "#") {
+			heading = want[i]
+		}
+		if strings.TrimSpace(got[i]) != strings.TrimSpace(want[i]) {
+			t.Errorf("line %d, after %q:\nsimulated: %s\non Linux:  %s", i+1, heading, got[i], want[i])
+		}
+	}
+}
+
+func TestAMachineHasSpecialFilesAndLimits(t *testing.T) {
+	const want = `hosts true
+user /root
+executable -r-xr-xr-x
+stat 52
+null <nil> ""
+proc mkdir /proc/new: read-only file system
+descriptors 1
+random 16 16 false
+direct <nil> invalid argument invalid argument invalid argument
+limit truncate /tmp/direct: file too large
+end
+`
+	if got := runProgram(t, fileCases, "special"); got != want {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+}
+
+func TestADiskHasALimit(t *testing.T) {
+	if os.Getenv("LOCKSTEP_LONG") == "" {
+		t.Skip("takes a GiB of memory; set LOCKSTEP_LONG")
+	}
+	got := runProgram(t, fileCases, "fill")
+	if !strings.Contains(got, "more than 1024 MiB on a disk") || !strings.HasSuffix(got, "no space left on device\nroom again <nil>\n") {
+		t.Error(got)
+	}
+}
+
+func TestAProgramRemovesOnlyItsOwnFiles(t *testing.T) {
+	dir := t.TempDir()
+	canary := filepath.Join(dir, "canary")
+	if err := os.WriteFile(canary, []byte("real"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := runProgram(t, fileCases, "remove", dir); got != strings.Repeat("true \"simulated\" true\n", 5) {
+		t.Errorf("the program has seen:\n%s", got)
+	}
+	if data, err := os.ReadFile(canary); string(data) != "real" {
+		t.Errorf("the real file has %q: %v", data, err)
+	}
+}
+
+func TestOnlyAPowerLossTakesUnsyncedWrites(t *testing.T) {
+	for kind, want := range map[string]string{
+		schedule.Crash:     "write=new fsync=new osync=new store=new msync=new store-fsync=new munmap=new unnamed=new",
+		schedule.PowerLoss: "write=old fsync=new osync=new store=old msync=new store-fsync=new munmap=old unnamed=",
+	} {
+		fault := schedule.Fault{Kind: kind, Nodes: []uint64{1}, AtNs: int64(time.Second), ForNs: int64(time.Second)}
+		if kind == schedule.PowerLoss {
+			fault.Mode = "all"
+		}
+		r := simulate(t, cluster(program(t, fileCases, "durability")), 1, 5*time.Second, fault)
+		if got, _, _ := strings.Cut(printed(r, "server"), "\n"); got != want || !r.Passed {
+			t.Errorf("after the fault %s:\ngot  %s\nwant %s\n%+v", kind, got, want, r.Violations)
+		}
+	}
+}

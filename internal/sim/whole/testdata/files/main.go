@@ -1,0 +1,47 @@
+//go:build linux
+
+// Files uses files in the way that its first argument names, and prints what it sees.
+package main
+
+import (
+	"fmt"
+	"os"
+)
+
+func main() {
+	switch os.Args[1] {
+	case "conformance":
+		conformance()
+	case "special":
+		special()
+	case "fill":
+		fill()
+	case "remove":
+		remove(os.Args[2])
+	case "durability":
+		durability()
+	default:
+		panic("no such case: " + os.Args[1])
+	}
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+func show(values ...any) { fmt.Println(values...) }
+
+func text(name string) string {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("%q", data)
+}
