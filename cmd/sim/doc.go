@@ -14,6 +14,9 @@
 //	sim list                       list scenarios, oracles, probes and reference workloads
 //	sim bench                      measure the cost of the reference workloads
 //
+// With a cluster file, as in sim sweep cluster.yaml --seeds 1..100, it runs whole programs instead: see
+// docs/simulate/cluster-file.md.
+//
 // It consists of package sim/cli with the scenarios of package scenarios. The documentation of
 // sim/cli describes guarantees, exit codes and known gaps. A program with its own scenarios can use
 // the same package.

@@ -7,6 +7,9 @@
 // The commands that work for any guest of the simulator are in internal/sim/cli. This package adds those that only the
 // engine has: check, mutants, mutate, crashpoints and bench.
 //
+// An argument that ends in .yaml or .yml is a cluster file. The commands for any guest then build its programs, and run
+// them instead of the engine: see docs/simulate/cluster-file.md.
+//
 // # Exit codes
 //
 //	0    passed

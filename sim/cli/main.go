@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/buildinfo"
 	core "github.com/lockstep-log/lockstep/internal/sim/cli"
+	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
 	"github.com/lockstep-log/lockstep/internal/sim/enginetools"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
@@ -45,6 +46,7 @@ func Main(r explore.Registry) int {
 func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, out, errs io.Writer) int {
 	tool := core.Tool{
 		Registry: enginetools.Registry(r).Core(), Version: buildinfo.Text(), Regression: r.Regression,
+		Clusters: &core.Clusters{Open: clusterfile.Open, Inherited: clusterfile.Inherited},
 		Commands: []*cobra.Command{
 			newCrashPoints(&r), newMutants(&r), newMutate(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),
 		},

@@ -7,4 +7,6 @@
 //	log.go       what it prints
 //	ends.go      which ends of a process fail a run
 //	faults.go    slow places and upgrades
+//	schedule.go  the faults that a seed draws
+//	registry.go  what the tools need
 package whole

@@ -1,0 +1,96 @@
+package clusterfile
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestTheCacheKeepsWhatIsNewOrInUse(t *testing.T) {
+	c := cache(t.TempDir())
+	names := []string{"notes", "build-" + digest([]byte("held")), "build-" + digest([]byte("old")), "cluster-" + digest([]byte("new"))}
+	held, err := c.enter(t.Context(), names[1], false, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer held.Close()
+	for i, name := range names {
+		dir, used := filepath.Join(string(c), name), time.Now().Add(time.Duration(i-10)*time.Hour)
+		write(t, filepath.Join(dir, "file"), strings.Repeat("x", 100_000))
+		if err := os.Chtimes(dir, used, used); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.trim(150_000)
+	for i, name := range names {
+		if _, err := os.Stat(filepath.Join(string(c), name)); (err != nil) != (i == 2) {
+			t.Errorf("folder %d: %v", i, err)
+		}
+	}
+	ctx, giveUp := context.WithCancel(t.Context())
+	if _, err := c.enter(ctx, names[1], true, giveUp); !errors.Is(err, context.Canceled) {
+		t.Errorf("a builder has not waited for the lock: %v", err)
+	}
+}
+
+// TestAModuleWithReplacementsIsFetched has a module that go install refuses. A folder is the module proxy.
+func TestAModuleWithReplacementsIsFetched(t *testing.T) {
+	dir := t.TempDir()
+	publish := func(path, version, mod, file, source string) {
+		var archive bytes.Buffer
+		z := zip.NewWriter(&archive)
+		mod = "module " + path + "\ngo 1.26\n" + mod
+		for name, text := range map[string]string{"go.mod": mod, file: source} {
+			w, _ := z.Create(path + "@" + version + "/" + name) // in memory, nothing fails
+			_, _ = io.WriteString(w, text)
+		}
+		_ = z.Close()
+		for ending, text := range map[string]string{".zip": archive.String(), ".mod": mod, ".info": `{"Version":"` + version + `"}`} {
+			write(t, filepath.Join(dir, "proxy", path, "@v", version+ending), text)
+		}
+	}
+	publish("example.com/db", "v1.2.0", `require (
+		example.com/api v1.1.0
+		example.com/util v0.0.0-00010101000000-000000000000
+		example.com/lib v1.0.0
+	)
+	replace example.com/api => ../api
+	replace example.com/util => ../util
+	replace example.com/lib => example.com/fork v1.0.0`, "cmd/db/main.go", `package main
+	import ("fmt"; "example.com/api"; "example.com/util"; "example.com/lib")
+	func main() { fmt.Print(api.Is, util.Is, lib.Is) }`)
+	publish("example.com/api", "v1.1.0", "", "a.go", `package api; const Is = "required "`)
+	publish("example.com/util", "v1.2.0", "", "a.go", `package util; const Is = "sibling "`)
+	publish("example.com/fork", "v1.0.0", "", "a.go", `package lib; const Is = "fork"`)
+	for name, value := range map[string]string{
+		"GOPROXY": "file://" + filepath.Join(dir, "proxy"), "GOSUMDB": "off", "GONOPROXY": "none",
+		"GOMODCACHE": filepath.Join(dir, "modules"), "GOFLAGS": os.Getenv("GOFLAGS") + " -modcacherw",
+	} {
+		t.Setenv(name, value)
+	}
+	b, module := &build{pkg: "example.com/db/cmd/db", version: "v1.2.0"}, filepath.Join(dir, "module")
+	if err := b.fetch(t.Context(), module, io.Discard); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := goCommand(t.Context(), module, alone, "run", b.pkg); err != nil || string(out) != "required sibling fork" {
+		t.Errorf("got %q, %v", out, err)
+	}
+	b.pkg = "example.com/db/cmd/other"
+	if err := b.fetch(t.Context(), module+"2", io.Discard); err == nil || !strings.Contains(err.Error(), "has no package") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,12 @@
+// Package clusterfile reads the YAML file that describes a cluster of whole programs, and builds these programs.
+// docs/simulate/cluster-file.md describes the file for users.
+//
+//	open.go       what the tools call: from a path to a registry, also in worker processes
+//	file.go       the keys of the whole file
+//	group.go      groups of machines, and their programs
+//	files.go      the files that a machine has at first
+//	variables.go  ${name} and the like, and the words of a command line
+//	yaml.go       values of the right shape, and errors with a line
+//	build.go      builds a program; module.go fetches one that has a version
+//	cache.go      keeps what was built; lock_*.go lets processes share it
+package clusterfile

@@ -1,0 +1,141 @@
+package clusterfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/whole"
+)
+
+const (
+	usualDuration = 15 * time.Second
+	usualSettle   = 2 * time.Minute
+	longestTime   = 24 * time.Hour // the limit of schedules
+
+	mostClients   = 254 // their addresses differ only in the last byte
+	mostFileBytes = 4 << 20
+)
+
+// leastFile tells those who have no servers what to write.
+const leastFile = "it needs at least a server, as in servers: {db: {build: ./cmd/db}}"
+
+// file is a cluster file that has been read.
+type file struct {
+	// trial has the key of a build where the path of a binary belongs.
+	trial  whole.Trial
+	builds map[string]*build // by key
+}
+
+// read reads and checks a cluster file.
+func read(path string) (*file, error) {
+	b, err := readAtMost(path, mostFileBytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s: no such file; docs/simulate/cluster-file.md says how to write one", path)
+	} else if err != nil {
+		return nil, err
+	}
+	return parse(path, b)
+}
+
+// readAtMost is os.ReadFile with a limit.
+func readAtMost(path string, limit int) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	b, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	if len(b) > limit {
+		return nil, fmt.Errorf("%s has more than the %d MiB that are possible", path, limit>>20)
+	}
+	return b, err
+}
+
+// parse checks the text of the cluster file at path, and reads the files that it names.
+func parse(path string, text []byte) (*file, error) {
+	r := &reader{path: path}
+	top, err := r.document(text)
+	if err != nil {
+		return nil, err
+	}
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "duration", "settle")
+	servers := r.groups(keys["servers"], "servers", whole.ServerIP, schedule.MaxMachines)
+	clients := r.groups(keys["clients"], "clients", whole.ClientIP, mostClients)
+	if len(servers) == 0 {
+		r.fail(top, "the file has no servers; %s", leastFile)
+	}
+	all := slices.Concat(servers, clients)
+	r.distinctNames(all)
+	f := &file{builds: map[string]*build{}}
+	for _, g := range servers {
+		f.trial.Cluster.Servers = append(f.trial.Cluster.Servers, r.machines(g, all, f.builds)...)
+	}
+	for _, g := range clients {
+		if n := g.keys["versions"]; n != nil {
+			r.fail(n, "a client never restarts, so it cannot have versions; add a client for each build")
+		}
+		f.trial.Cluster.Clients = append(f.trial.Cluster.Clients, r.machines(g, all, f.builds)...)
+	}
+	f.trial.Faults = r.faults(keys["faults"], &f.trial.Cluster)
+	f.trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
+	f.trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
+	if r.err != nil {
+		return nil, r.err
+	}
+	return f, nil
+}
+
+// faults returns the kinds of faults in the order of schedule.Kinds, so that their order in the file changes no seed.
+func (r *reader) faults(n *yaml.Node, c *whole.Cluster) (kinds []string) {
+	if n == nil {
+		n = &yaml.Node{Kind: yaml.ScalarNode, Value: "usual"}
+	}
+	var possible, chosen []string
+	for _, k := range schedule.Kinds() {
+		if k.ForWhole() {
+			possible = append(possible, k.Name)
+		}
+	}
+	words := r.words(n, "a kind of fault")
+	for _, w := range words {
+		switch {
+		case w.name == "none" && len(words) > 1:
+			r.fail(w.key, "faults has none beside other kinds; remove either")
+		case w.name == "none":
+		case w.name == "usual":
+			chosen = append(chosen, c.UsualFaults()...)
+		case !slices.Contains(possible, w.name):
+			r.fail(w.key, "there is no kind of fault %q for whole programs; write usual, none, or some of %s", w.name, strings.Join(possible, ", "))
+		case w.name == schedule.Upgrade && !slices.Contains(c.UsualFaults(), w.name):
+			r.fail(w.key, "there is nothing to upgrade to; give a server two versions instead of its build")
+		case w.name == schedule.SwapDisks && len(c.Servers) < 2:
+			r.fail(w.key, "%s needs at least two servers; raise count, or remove this kind", w.name)
+		default:
+			chosen = append(chosen, w.name)
+		}
+	}
+	return slices.DeleteFunc(possible, func(kind string) bool { return !slices.Contains(chosen, kind) })
+}
+
+func (r *reader) duration(n *yaml.Node, key string, usual time.Duration) time.Duration {
+	if n == nil {
+		return usual
+	}
+	d, err := input.Duration(r.word(n, key))
+	if err != nil {
+		r.fail(n, "%s: %w", key, err)
+	} else if d < time.Millisecond || d > longestTime {
+		r.fail(n, "%s is %v; give a time from 1ms to 24h, such as %v", key, d, usual)
+	}
+	return d
+}

@@ -1,0 +1,147 @@
+package clusterfile
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/whole"
+)
+
+// builtVariable is the environment variable that tells a worker the folder of its cluster in the cache. The folder has
+// the binaries and the file trialName, so a worker needs neither the go command nor the cluster file, and changes to
+// the sources do not reach a sweep that has begun.
+const (
+	builtVariable = "SIM_BUILT_CLUSTER"
+	trialName     = "cluster.json"
+)
+
+// Open reads a cluster file, builds its programs, and returns what the tools need to run them. It tells log what it
+// does. The programs stay in the cache at least until release is called.
+func Open(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error) {
+	f, err := read(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := whole.Supported(); err != nil {
+		return nil, nil, err
+	}
+	c, err := openCache()
+	if err != nil {
+		return nil, nil, err
+	}
+	began := time.Now()
+	folder, changed, err := f.build(ctx, c, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	release = func() { _ = folder.Close() }
+	c.trim(cacheBytes)
+	fmt.Fprintf(log, "sim: %s is ready after %.1f s; %d of %d programs came from the cache\n", path, time.Since(began).Seconds(), len(f.builds)-changed, len(f.builds))
+	if r, err = load(folder.Name()); err != nil {
+		release()
+		return nil, nil, err
+	}
+	return r, release, nil
+}
+
+// Inherited returns the cluster that another process has opened for this worker, or nil if there is none.
+func Inherited() (*explore.Registry, error) {
+	if dir := os.Getenv(builtVariable); dir != "" {
+		return load(dir)
+	}
+	return nil, nil
+}
+
+// Sources returns the folders and files that the programs of a cluster file are built from, except those of Go and
+// of released modules.
+func Sources(ctx context.Context, path string) (paths []string, err error) {
+	f, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range f.builds {
+		more, err := b.sources(ctx)
+		if err != nil {
+			return nil, err
+		}
+		paths = append(paths, more...)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths), nil
+}
+
+// build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
+// have changed. The name of the folder depends only on its contents.
+func (f *file) build(ctx context.Context, c cache, log io.Writer) (folder *os.File, changed int, err error) {
+	sums, binaries := map[string]string{}, map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
+		b := f.builds[key]
+		locked, err := c.enter(ctx, key, true, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
+		if err != nil {
+			return nil, 0, err
+		}
+		defer func() { _ = locked.Close() }()
+		binary := filepath.Join(locked.Name(), binaryName)
+		before, _ := os.ReadFile(binary) // the first time, there is none
+		if sums[key], err = b.run(ctx, locked.Name(), log); err != nil {
+			return nil, 0, err
+		}
+		if binaries[sums[key]] = binary; digest(before) != sums[key] {
+			changed++
+		}
+	}
+	renameBinaries(&f.trial, func(key string) string { return sums[key] })
+	text, err := json.Marshal(&f.trial)
+	if err != nil {
+		return nil, 0, err
+	}
+	if folder, err = c.enter(ctx, "cluster-"+digest(text), false, func() {}); err != nil {
+		return nil, 0, err
+	}
+	err = explore.WriteBytes(filepath.Join(folder.Name(), trialName), text)
+	for sum, binary := range binaries {
+		// The go command replaces a binary by a new file, so the next build does not change this one.
+		if failed := os.Link(binary, filepath.Join(folder.Name(), sum)); !errors.Is(failed, fs.ErrExist) {
+			err = errors.Join(err, failed)
+		}
+	}
+	if err != nil {
+		_ = folder.Close()
+		return nil, 0, err
+	}
+	return folder, changed, nil
+}
+
+// load returns the registry of a cluster's folder in the cache.
+func load(dir string) (*explore.Registry, error) {
+	text, err := os.ReadFile(filepath.Join(dir, trialName))
+	if err != nil {
+		return nil, err
+	}
+	var t whole.Trial
+	if err := json.Unmarshal(text, &t); err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	renameBinaries(&t, func(sum string) string { return filepath.Join(dir, sum) })
+	r := t.Registry()
+	r.Digest, r.WorkerEnv = digest(text), []string{builtVariable + "=" + dir}
+	return r, nil
+}
+
+func renameBinaries(t *whole.Trial, rename func(string) string) {
+	for _, m := range slices.Concat(t.Cluster.Servers, t.Cluster.Clients) {
+		for i := range m.Versions {
+			m.Versions[i].Binary = rename(m.Versions[i].Binary)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package clusterfile
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// mostBytes limits the arguments, variables and files of all machines together. Each worker has them in memory.
+const mostBytes = 128 << 20
+
+// scope has what variables refer to.
+type scope struct {
+	member
+	groups []*group // nil inside ${each}
+}
+
+// expand replaces the variables in a text that stands at n, or in a file that n names.
+func (r *reader) expand(n *yaml.Node, text string, s scope) string {
+	if r.err != nil {
+		return ""
+	}
+	out, rest, err := s.expand(text)
+	if err != nil {
+		at := *n
+		if n.Style&yaml.LiteralStyle != 0 { // the lines of the text are those of the file
+			at.Line += 1 + strings.Count(text[:len(text)-len(rest)], "\n")
+		}
+		r.fail(&at, "%w", err)
+	}
+	r.count(n, len(out))
+	return out
+}
+
+// count adds to the bytes that the machines get.
+func (r *reader) count(n *yaml.Node, bytes int) {
+	if r.bytes += bytes; r.bytes > mostBytes {
+		r.fail(n, "the machines get more than %d MiB of files and arguments; let a client write large data", mostBytes>>20)
+	}
+}
+
+// expand replaces the variables in a text. After an error, rest begins with the variable that is wrong.
+func (s scope) expand(text string) (out, rest string, err error) {
+	var b strings.Builder
+	for {
+		before, after, found := strings.Cut(text, "${")
+		b.WriteString(before)
+		if !found {
+			return b.String(), "", nil
+		}
+		if strings.HasSuffix(before, "$") {
+			b.WriteString("{")
+			text = after
+			continue
+		}
+		end := closing(after)
+		if end < 0 {
+			return "", after, errors.New("a ${ has no }; add it, or write $${ for the characters themselves")
+		}
+		value, err := s.value(after[:end])
+		if err != nil {
+			return "", after, err
+		}
+		b.WriteString(value)
+		text = after[end+1:]
+	}
+}
+
+// closing returns the index of the first } that has no { before it, or -1.
+func closing(text string) int {
+	depth := 0
+	for i, c := range text {
+		switch {
+		case c == '{':
+			depth++
+		case c == '}' && depth == 0:
+			return i
+		case c == '}':
+			depth--
+		}
+	}
+	return -1
+}
+
+// value returns what stands for ${inside}.
+func (s scope) value(inside string) (string, error) {
+	switch word, rest := cutWord(inside); {
+	case word == "each":
+		return s.each(cutWord(rest))
+	case rest != "":
+	case word == "name":
+		return s.name, nil
+	case word == "index":
+		return strconv.Itoa(s.index), nil
+	case word == "ip":
+		return s.ip, nil
+	}
+	return "", fmt.Errorf("there is no variable %q; write ${name}, ${index}, ${ip} or ${each GROUP TEXT}, or $${ for the characters themselves", "${"+inside+"}")
+}
+
+// each repeats a text for the machines of a group.
+func (s scope) each(name, text string) (string, error) {
+	if s.groups == nil {
+		return "", errors.New("${each} stands inside another one; write the inner list out")
+	}
+	i := slices.IndexFunc(s.groups, func(g *group) bool { return g.name == name })
+	if i < 0 || text == "" {
+		return "", fmt.Errorf("${each} needs the name of a group and a text, as in ${each %s ${name}:80}, but has %q and %q", s.groups[0].name, name, text)
+	}
+	var items []string
+	for _, m := range s.groups[i].members {
+		item, _, err := scope{member: m}.expand(text)
+		if err != nil {
+			return "", err
+		}
+		items = append(items, item)
+	}
+	return strings.Join(items, ","), nil
+}
+
+// cutWord returns the first word of a text and the rest, without the white space around them.
+func cutWord(text string) (word, rest string) {
+	text = strings.TrimSpace(text)
+	if i := strings.IndexFunc(text, unicode.IsSpace); i >= 0 {
+		return text[:i], strings.TrimSpace(text[i:])
+	}
+	return text, ""
+}
+
+// split cuts a command line into words. Single and double quotes keep white space in a word. A backslash that stands
+// alone is dropped, because it has ended a line in the shell command from which the text was copied.
+func split(line string) (words []string, err error) {
+	var word strings.Builder
+	var quote rune
+	quoted := false
+	for _, c := range line + " " {
+		switch {
+		case quote != 0 && c == quote:
+			quote = 0
+		case quote != 0:
+			word.WriteRune(c)
+		case c == '"' || c == '\'':
+			quote, quoted = c, true
+		case strings.ContainsRune("“”„‘’", c):
+			return nil, fmt.Errorf(`%c is a typographic quote; write ", or put it in plain quotes if the program should get it`, c)
+		case !unicode.IsSpace(c):
+			word.WriteRune(c)
+		default:
+			if quoted || word.Len() > 0 && word.String() != `\` {
+				words = append(words, word.String())
+			}
+			word.Reset()
+			quoted = false
+		}
+	}
+	if quote != 0 {
+		return nil, fmt.Errorf("a %c is not closed; add the second one, or write the arguments as a list", quote)
+	}
+	return words, nil
+}

@@ -1,0 +1,58 @@
+package whole
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// Trial is a cluster together with what happens to it. A cluster file describes one.
+type Trial struct {
+	Cluster  Cluster
+	Faults   []string      // the kinds of faults that seeds draw from
+	Duration time.Duration // how long faults strike
+	Settle   time.Duration // how long the clients may take to end after that
+}
+
+// standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.
+const standstill = time.Minute
+
+// Registry returns what the tools need to run the trial.
+func (t *Trial) Registry() *explore.Registry {
+	return &explore.Registry{
+		Scenarios:  []runs.Scenario{{Name: schedule.WholeScenario, About: "whole programs on machines that fail", Schedule: t.Schedule}},
+		Guest:      t.run,
+		Kind:       explore.Whole,
+		Standstill: standstill,
+	}
+}
+
+// run runs a schedule, which may have been saved for another cluster, or written by hand.
+func (t *Trial) run(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
+	servers := t.Cluster.Servers
+	if s.Nodes != len(servers) {
+		return nil, fmt.Errorf("schedule: nodes: it is for %d servers, but the cluster file has %d", s.Nodes, len(servers))
+	}
+	for i, f := range s.Faults {
+		if f.Kind == schedule.Upgrade && !t.Cluster.mayUpgrade(&f) {
+			return nil, fmt.Errorf("schedule: faults[%d].version: the cluster file has no version %q for its targets", i, f.Version)
+		}
+	}
+	s.Workload.Clients = len(t.Cluster.Clients)
+	return t.Cluster.Run(s, o)
+}
+
+// mayUpgrade reports whether a target of an upgrade has its version.
+func (c *Cluster) mayUpgrade(f *schedule.Fault) bool {
+	for i, m := range c.Servers {
+		struck := len(f.Nodes) == 0 || slices.Contains(f.Nodes, uint64(i+1))
+		if struck && slices.ContainsFunc(m.Versions, func(p Program) bool { return p.Version == f.Version }) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,70 @@
+package whole
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+func TestWhatSeedsDraw(t *testing.T) {
+	versions := []Program{{Version: "1"}, {Version: "2"}, {Version: "3"}}
+	trial := Trial{Cluster: Cluster{Servers: []Machine{{Versions: versions}, {Versions: versions}, {Versions: versions[:1]}}}, Duration: 15 * time.Second, Settle: time.Minute}
+	for _, k := range schedule.Kinds() {
+		if k.ForWhole() {
+			trial.Faults = append(trial.Faults, k.Name)
+		}
+	}
+	seeds := map[string]int{} // how many have a fault of a kind, or with a property
+	for seed := range uint64(400) {
+		s := trial.Schedule(seed)
+		if err := schedule.PrepareWhole(&s); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		has, running := map[string]bool{}, []byte("111")
+		for i, f := range s.Faults {
+			has[f.Kind] = true
+			switch {
+			case f.Kind == schedule.Upgrade:
+				step := int(f.Version[0]) - int(running[f.Nodes[0]-1])
+				if running[f.Nodes[0]-1] = f.Version[0]; step*step != 1 || f.Nodes[0] == 3 {
+					t.Errorf("seed %d: server %d goes %d versions ahead", seed, f.Nodes[0], step)
+				}
+				has["rollback"] = has["rollback"] || step < 0
+			case f.On == schedule.OnIO && f.Nth > 100:
+				has["late operation"] = true
+			case f.On == schedule.OnIO && f.Nth > 3:
+				has["restart"] = has["restart"] || slices.ContainsFunc(s.Faults[:i], func(down schedule.Fault) bool {
+					return down.Kind == schedule.Crash && down.On == "" && slices.Equal(down.Nodes, f.Nodes) && down.AtNs+down.ForNs > f.AtNs
+				})
+			}
+		}
+		for what, yes := range has {
+			if yes {
+				seeds[what]++
+			}
+		}
+	}
+	for _, what := range append(trial.Faults, "rollback", "late operation", "restart") {
+		if seeds[what] < 30 {
+			t.Errorf("%d of 400 seeds have %s", seeds[what], what)
+		}
+	}
+	if n := seeds[schedule.SlowPlaces]; n < 270 || n > 330 {
+		t.Errorf("%d of 400 seeds have slow places", n)
+	}
+}
+
+func TestSeedsDrawOnlyTheChosenKinds(t *testing.T) {
+	for _, kinds := range [][]string{nil, {schedule.Partition}, {schedule.SlowPlaces}, {schedule.PowerLoss}} {
+		trial := Trial{Cluster: Cluster{Servers: make([]Machine, 1)}, Faults: kinds, Duration: time.Millisecond, Settle: time.Minute}
+		for seed := range uint64(100) {
+			for _, f := range trial.Schedule(seed).Faults {
+				if !slices.Contains(kinds, f.Kind) {
+					t.Fatalf("seed %d has %s, but only %q were chosen", seed, f.Kind, kinds)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,56 @@
+// Package whole tests unchanged Go programs in the simulator, from go test. A cluster file says which programs run on
+// which machines, and which faults strike them: see docs/simulate/cluster-file.md.
+//
+//	func TestCluster(t *testing.T) { whole.Run(t, "cluster.yaml") }
+package whole
+
+import (
+	"flag"
+	"os"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/internal/sim/whole"
+)
+
+// Run builds the programs of a cluster file, and runs them with ten seeds, or three with -short. If one fails, Run
+// looks for the smallest schedule that fails in the same way, and explains it.
+//
+// SIM_SEEDS=1..1000 chooses other seeds, and a command of the simulator may follow -args, as in -args run --seed 7.
+// On a system that cannot run whole programs, the test is skipped.
+func Run(t *testing.T, file string) {
+	t.Helper()
+	c, chosen := harness.NewCall(t)
+	if !chosen {
+		return
+	}
+	if err := whole.Supported(); err != nil {
+		t.Skip(err)
+	}
+	if flag.Arg(0) == explore.WorkerCommand {
+		r, err := clusterfile.Inherited()
+		if r == nil {
+			t.Fatalf("this worker has got no cluster from its test: %v", err)
+		}
+		c.Simulate(harness.ProgramsTool(r))
+		return
+	}
+	r, release, err := clusterfile.Open(t.Context(), file, t.Output())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	// The go command repeats the result of a test until something changes that the test itself has opened.
+	sources, err := clusterfile.Sources(t.Context(), file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range sources {
+		if f, err := os.Open(path); err == nil {
+			_ = f.Close() // nothing was written
+		}
+	}
+	c.Simulate(harness.ProgramsTool(r))
+}
