@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -65,6 +66,7 @@ func TestSocketsDoNotReachTheRealLoopback(t *testing.T) {
 func TestSocketsSeeTheirMachine(t *testing.T) {
 	sameSocketLines(t, runProgram(t, socketsProgram, "machine"), `lo: up|loopback|running [127.0.0.1/8 ::1/128]
 eth0: up|broadcast|running [10.0.1.1/16]
+unknown name: true
 127.0.0.1:80: 127.0.0.1
 [::1]:80: ::1
 10.0.1.1:80: 10.0.1.1
@@ -85,5 +87,21 @@ func TestSocketsConnectMachines(t *testing.T) {
 	}
 	if want := []string{"connects to server:80", "cannot connect to server:81: connection refused"}; !slices.Equal(told, want) {
 		t.Errorf("the timeline has %q, want %q", told, want)
+	}
+}
+
+func TestSocketsKeepTheirBytesOnALossyLink(t *testing.T) {
+	c := cluster(program(t, socketsProgram, "serve"))
+	c.Servers = append(c.Servers, Machine{Name: "other", Versions: []Program{program(t, socketsProgram, "echo", "server")}})
+	loss := schedule.Fault{Kind: schedule.Degrade, ForNs: int64(time.Minute), Nodes: []uint64{1}, LatencyNs: 1e6, LossPPM: 100_000}
+	for seed := range uint64(5) {
+		r := simulate(t, c, seed, 5*time.Minute, loss)
+		if !r.Passed {
+			t.Errorf("seed %d has failed: %+v", seed, r.Violations)
+		}
+		sameSocketLines(t, printed(r, "other"), "all comes back: true\n")
+		if again := simulate(t, c, seed, 5*time.Minute, loss); again.Hash != r.Hash {
+			t.Errorf("seed %d does not repeat", seed)
+		}
 	}
 }

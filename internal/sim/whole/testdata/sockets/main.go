@@ -30,6 +30,8 @@ func main() {
 		serve()
 	case "ask":
 		ask(os.Args[2])
+	case "echo":
+		echo(os.Args[2])
 	case "nettest":
 		folder = must(os.MkdirTemp("", "s"))
 		os.Args = os.Args[:1]
