@@ -1,9 +1,9 @@
 // Package simtest simulates distributed systems within an ordinary test. Machines crash and lose power, the network is
 // cut, disks lose what was not synced, and the same seed always gives the same run.
 //
-// Package simtest/programs runs any Go programs, such as HTTP servers, and Programs is another name for it. The rest of
-// this text is about Replicated, which runs a replicated Go type (see package lockstep) and the programs that use
-// it:
+// Package simtest/whole runs unchanged main packages. Package simtest/programs runs functions of a test, such as HTTP
+// servers, and Programs is another name for it. The rest of this text is about Replicated, which runs a replicated Go
+// type (see package lockstep) and the programs that use it:
 //
 //	func TestBank(t *testing.T) {
 //		simtest.Replicated(t, newBank, func(run *simtest.Run[*Bank, Transfer, int]) {

@@ -56,7 +56,7 @@ var steps = []step{
 	},
 	{
 		name: "newest-go",
-		own:  []string{"internal/sim/bubble/", "go.mod"},
+		own:  []string{"internal/sim/bubble/", "internal/sim/native/", "internal/sim/overlay/", "go.mod"},
 		code: []string{"internal/sim/harness/build*.go"},
 	},
 	{

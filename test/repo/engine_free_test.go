@@ -9,7 +9,7 @@ import (
 
 // engineFree has the packages that work for any guest of the simulator. A program that uses only these must not
 // have to compile the engine. They are all in internal/sim, like the world, which is checked with all packages below it.
-var engineFree = []string{"bubble", "cli", "explore", "harness", "page", "perfetto", "runs", "schedule", "story", "timeline"}
+var engineFree = []string{"bubble", "cli", "explore", "harness", "linux", "native", "page", "perfetto", "runs", "schedule", "story", "timeline", "whole"}
 
 // ofTheEngine reports whether a package belongs to the engine, or to the libraries for Raft and for Kafka's protocol.
 // The interfaces in engine/env are for all guests.
