@@ -32,11 +32,13 @@ const (
 	sectorBytes = 512
 )
 
+// umask is fixed, because golang.org/x/sys changes it in assembly, and such calls can only have constant results.
+const umask = 0o022
+
 // fileSystem is what a process has of its machine's files.
 type fileSystem struct {
 	disk     diskmodel.ProgramDisk
 	cwd      entry
-	umask    uint32
 	naming   jobs // the calls that use the disk's operations on names
 	open     map[diskmodel.Inode]*openFile
 	locks    map[uint64]*fileLock // by inode number
@@ -69,7 +71,7 @@ func Furnish(d *diskmodel.Disk, files []File) {
 func (p *Process) mount() {
 	p.Disk.SetMaxFileBytes(FileBytes)
 	p.files = fileSystem{
-		disk: p.Disk.MountProgram(p.Do), umask: 0o022,
+		disk: p.Disk.MountProgram(p.Do),
 		open: map[diskmodel.Inode]*openFile{}, locks: map[uint64]*fileLock{},
 	}
 	p.files.specials = p.specialFiles()
@@ -165,8 +167,5 @@ func init() {
 		define(number, func(_ *Process, c *native.Call) { c.Fail(unix.ENOSYS) })
 	}
 	define(unix.SYS_SPLICE, func(_ *Process, c *native.Call) { c.Fail(unix.EINVAL) })
-	define(unix.SYS_UMASK, func(p *Process, c *native.Call) {
-		c.Return(int64(p.files.umask))
-		p.files.umask = uint32(c.Args[0]) & 0o777
-	})
+	calls.Constants[unix.SYS_UMASK] = umask
 }

@@ -88,7 +88,7 @@ func (p *Process) openRegular(c *native.Call, e entry, flags int, next func()) {
 	if !e.exists() {
 		mode = env.OpenNew
 	}
-	p.stamp(uint32(c.Args[3])&^p.files.umask&0o7777, "")
+	p.stamp(uint32(c.Args[3])&^umask&0o7777, "")
 	p.files.disk.Open(e.name, mode, func(handle env.File, err error) {
 		defer next()
 		if err != nil {
@@ -142,7 +142,7 @@ func (p *Process) mkdirat(c *native.Call) {
 	p.changeNames(c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err == 0 {
-			p.stamp(uint32(c.Args[2])&^p.files.umask&0o1777, "")
+			p.stamp(uint32(c.Args[2])&^umask&0o1777, "")
 			p.files.disk.Mkdir(e.name, done)
 		}
 		return err
@@ -176,7 +176,7 @@ func (p *Process) makeSocketFile(path string) (uint64, unix.Errno) {
 	} else if err != 0 || e.slash {
 		return 0, cmp.Or(err, unix.ENOENT)
 	}
-	inode, _ := p.Disk.Make(e.name, diskmodel.Stamp{Time: p.fileTime(), Perm: fs.ModeSocket | permissions(0o777&^p.files.umask)})
+	inode, _ := p.Disk.Make(e.name, diskmodel.Stamp{Time: p.fileTime(), Perm: fs.ModeSocket | permissions(0o777&^umask)})
 	return inode.Number(), 0
 }
 

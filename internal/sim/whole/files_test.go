@@ -98,3 +98,15 @@ func TestOnlyAPowerLossTakesUnsyncedWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultsOfTheDiskReachTheProgram(t *testing.T) {
+	const healthy = "room: true, write: <nil>, sync: <nil>\n"
+	const want = healthy + "room: false, write: no space left on device, sync: <nil>\n" +
+		healthy + "room: true, write: <nil>, sync: input/output error\n" + healthy
+	r := simulate(t, cluster(program(t, fileCases, "faults")), 1, 5*time.Second,
+		schedule.Fault{Kind: schedule.FullDisk, Nodes: []uint64{1}, AtNs: int64(1050 * time.Millisecond), ForNs: int64(time.Second)},
+		schedule.Fault{Kind: schedule.SyncErrors, Nodes: []uint64{1}, AtNs: int64(3050 * time.Millisecond), ForNs: int64(time.Second)})
+	if got := printed(r, "server"); !strings.HasPrefix(got, want) {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,7 +18,7 @@ import (
 
 // conformance prints only what does not depend on the user, the type of file system or the working directory.
 func conformance() {
-	syscall.Umask(0o027)
+	unix.Umask(0o022)
 	for _, part := range []struct {
 		name string
 		run  func()

@@ -14,6 +14,8 @@ func main() {
 		conformance()
 	case "special":
 		special()
+	case "faults":
+		faults()
 	case "fill":
 		fill()
 	case "remove":

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -109,4 +110,18 @@ func durability() {
 	check(must(os.Open("store-fsync")).Sync())
 	check(unix.Munmap(store("munmap")))
 	time.Sleep(time.Hour)
+}
+
+// faults appends to a file for ever, and prints the results whenever they change.
+func faults() {
+	f, before := must(os.Create("/var/lib/log")), ""
+	for range time.Tick(100 * time.Millisecond) {
+		var space unix.Statfs_t
+		check(unix.Statfs("/var/lib", &space))
+		_, err := unix.Write(int(f.Fd()), []byte{1})
+		if now := fmt.Sprint("room: ", space.Bavail > 0, ", write: ", err, ", sync: ", unix.Fdatasync(int(f.Fd()))); now != before {
+			before = now
+			show(now)
+		}
+	}
 }
