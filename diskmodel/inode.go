@@ -38,6 +38,16 @@ func (i Inode) Info() Info { return i.node.info("") }
 // Restamp replaces the stamp.
 func (i Inode) Restamp(s Stamp) { i.node.stamp = s }
 
+// SyncPath makes the name of the inode durable, and those of its parents, as the journals of ext4 and XFS do when a new
+// file is synced. Other changes of these directories become durable with them.
+func (i Inode) SyncPath() {
+	for n := i.node; n.at.set() && len(i.disk.entryChanges) > 0; n = n.at.dir {
+		if n.at != n.durableAt {
+			i.disk.syncEntries(n.at.dir, false)
+		}
+	}
+}
+
 // Stored returns the offsets of the pages of a file that may have other bytes than zeros. A page has 4096 bytes.
 func (i Inode) Stored() iter.Seq[int64] {
 	return func(yield func(int64) bool) {

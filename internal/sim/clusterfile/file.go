@@ -68,7 +68,7 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "duration", "settle")
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "duration", "settle", "filesystem")
 	servers := r.groups(keys["servers"], "servers", whole.ServerIP, schedule.MaxMachines)
 	clients := r.groups(keys["clients"], "clients", whole.ClientIP, mostClients)
 	if len(servers) == 0 {
@@ -88,11 +88,24 @@ func parse(path string, text []byte) (*file, error) {
 	}
 	f.trial.Faults = r.faults(keys["faults"], &f.trial.Cluster)
 	f.trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
+	f.trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
 	if r.err != nil {
 		return nil, r.err
 	}
 	return f, nil
+}
+
+// strictNames reports whether the file system promises no more than POSIX does.
+func (r *reader) strictNames(n *yaml.Node) bool {
+	if n == nil {
+		return false
+	}
+	name := strings.ToLower(r.word(n, "filesystem"))
+	if name != "journaling" && name != "posix" {
+		r.fail(n, "there is no file system %q; write journaling, which is like ext4 and XFS, or posix", name)
+	}
+	return name == "posix"
 }
 
 // faults returns the kinds of faults in the order of schedule.Kinds, so that their order in the file changes no seed.

@@ -50,7 +50,10 @@ func (dir *directory) sync(c *native.Call, d *description) {
 	}
 	dir.p.files.naming.add(func(next func()) {
 		if name, named := dir.present(); named && dir.onDisk {
-			dir.p.files.disk.SyncDir(name, ending(c))
+			dir.p.files.disk.SyncDir(name, func(err error) {
+				dir.p.synced(dir.inode, err)
+				ending(c)(err)
+			})
 		} else {
 			c.Return(0)
 		}

@@ -116,9 +116,17 @@ func (f *openFile) sync(from, to int64, done func(error)) {
 		f.collect(from, to)
 		f.users++
 		f.handle.Sync(func(err error) {
+			f.p.synced(f.inode, err)
 			done(err)
 			f.drop()
 		})
 		next()
 	})
+}
+
+// synced is called after the sync of a file or a directory.
+func (p *Process) synced(inode diskmodel.Inode, err error) {
+	if err == nil && !p.StrictNames {
+		inode.SyncPath()
+	}
 }

@@ -36,6 +36,9 @@ type Machine struct {
 	// called from an event of the kernel, and not from a system call.
 	Do func(func())
 
+	// StrictNames means that only the sync of its directory makes a name durable, and not that of its file.
+	StrictNames bool
+
 	// Devices has special files by their paths. The function is called when one is opened. What the program writes
 	// comes to write, and reply makes bytes readable.
 	Devices map[string]func(reply func([]byte)) (write func([]byte))
@@ -73,7 +76,18 @@ func New(m Machine, program *native.Process, args, environment []string) *Proces
 
 // End must be called when the program has ended or was killed, before the disk crashes and the network closes its
 // connections.
-func (p *Process) End() { p.unmount() }
+func (p *Process) End() {
+	for _, d := range p.descriptors {
+		if d == nil {
+			continue
+		}
+		if s, is := d.object.(*tcpSocket); is && s.conn != nil { // the network asks when the streams are gone
+			resets := s.unread() || s.resets()
+			s.conn.SetUnread(func() bool { return resets })
+		}
+	}
+	p.unmount()
+}
 
 // handler carries out a system call. It must see to it that the call ends, now or later.
 type handler func(*Process, *native.Call)

@@ -9,6 +9,8 @@ import (
 type Cluster struct {
 	Servers []Machine // the world's machines, which faults strike
 	Clients []Machine // these never fail, and their programs end by themselves
+
+	StrictNames bool // see linux.Machine
 }
 
 // Machine is a machine with one program.

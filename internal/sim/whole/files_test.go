@@ -84,15 +84,22 @@ func TestAProgramRemovesOnlyItsOwnFiles(t *testing.T) {
 }
 
 func TestOnlyAPowerLossTakesUnsyncedWrites(t *testing.T) {
-	for kind, want := range map[string]string{
-		schedule.Crash:     "write=new fsync=new osync=new store=new msync=new store-fsync=new munmap=new unnamed=new",
-		schedule.PowerLoss: "write=old fsync=new osync=new store=old msync=new store-fsync=new munmap=old unnamed=",
+	for _, test := range []struct {
+		kind        string
+		strictNames bool
+		want        string
+	}{
+		{schedule.Crash, true, "write=new fsync=new osync=new store=new msync=new store-fsync=new munmap=new unnamed=new"},
+		{schedule.PowerLoss, true, "write=old fsync=new osync=new store=old msync=new store-fsync=new munmap=old unnamed="},
+		{schedule.PowerLoss, false, "write=old fsync=new osync=new store=old msync=new store-fsync=new munmap=old unnamed=new"},
 	} {
+		kind, want, c := test.kind, test.want, cluster(program(t, fileCases, "durability"))
+		c.StrictNames = test.strictNames
 		fault := schedule.Fault{Kind: kind, Nodes: []uint64{1}, AtNs: int64(time.Second), ForNs: int64(time.Second)}
 		if kind == schedule.PowerLoss {
 			fault.Mode = "all"
 		}
-		r := simulate(t, cluster(program(t, fileCases, "durability")), 1, 5*time.Second, fault)
+		r := simulate(t, c, 1, 5*time.Second, fault)
 		if got, _, _ := strings.Cut(printed(r, "server"), "\n"); got != want || !r.Passed {
 			t.Errorf("after the fault %s:\ngot  %s\nwant %s\n%+v", kind, got, want, r.Violations)
 		}

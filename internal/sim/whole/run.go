@@ -29,6 +29,7 @@ type run struct {
 	hosts            []linux.Host
 	processes        []*process // also those that have ended
 	checks           *expected.Checks
+	strictNames      bool
 	connections      int
 	refused          map[string]bool
 	slowPlaces       []string
@@ -90,7 +91,7 @@ func (m *Machine) find(version string) int {
 const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
-	r := &run{World: w, refused: map[string]bool{}}
+	r := &run{World: w, refused: map[string]bool{}, strictNames: c.StrictNames}
 	var names timeline.Names
 	for i := range c.Servers {
 		m := &machine{Machine: &c.Servers[i], server: w.Machines[i]}
