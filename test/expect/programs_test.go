@@ -12,12 +12,13 @@ import (
 	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 
-// stories has what the output must contain for each story. An empty text means that the simulation passes.
+// stories has what the output must contain for each story. Nil means that the simulation passes.
 var stories = map[string][]string{
 	"fine":            nil,
 	"own-crash":       nil,
 	"always":          {"not true: the client is content", "client at story.go:", "mood: 7"},
 	"crash":           {"a key has a value that no order of the operations explains", `client: put "key"`, `client: get "key" -> ""`},
+	"long-log":        {"a log lacks a value whose append was acknowledged", "01099", "length 1099"},
 	"unreached":       {`a Sometimes held in no run: "the moon is blue"`},
 	"misuse":          {`"sever" is not a machine that may fail; these are: server`},
 	"sdk-always":      {"not true: the server is content", "server at story.go:", `{"mood":"bad"}`},

@@ -65,15 +65,23 @@ func Visit(dial func(network, address string) (net.Conn, error), story string) {
 			op.Done(err, value)
 		}
 	}
-	expect.Always(time.Since(began).Round(time.Second) == 2*time.Second, "the faults last for two seconds", time.Since(began))
 	expect.Always(story != "always", "the client is content", "mood:", 7)
 	assert.Sometimes(story != "sdk-sometimes", "the client is lucky", nil)
 	assert.Reachable("the client ends", nil)
 	switch story {
+	case "fine":
+		expect.Always(time.Since(began).Round(time.Second) == 2*time.Second, "the faults last for two seconds", time.Since(began))
 	case "unreached":
 		expect.Sometimes("the moon is blue")
 	case "sdk-unreachable":
 		assert.Unreachable("a dead end", nil)
+	case "long-log": // the last line is longer than the buffer of the device
+		var values []string
+		for i := range 1100 {
+			values = append(values, fmt.Sprintf("%01000d", i))
+			expect.Append("log", values[i]).OK()
+		}
+		expect.Read("log").OK(values[:len(values)-1]...)
 	case "misuse":
 		expect.Fault("crash", "sever", time.Second)
 	}

@@ -23,5 +23,5 @@ func OnCall(func(call Call, name string, args []any) (taken bool, err error)) { 
 // OnLock needs the overlay.
 func OnLock(func(pc uintptr, holding bool)) { panic(missing) }
 
-// OnDevice needs the overlay.
-func OnDevice(func() any) { panic(missing) }
+// OnDevice does nothing without the overlay.
+func OnDevice(func() any) {}
