@@ -70,6 +70,15 @@ func (i Inode) Load(p []byte, off int64) (int, bool) {
 	return len(p), true
 }
 
+// Peek is like Load for those who look from outside: it returns zeros for unreadable bytes, and counts no error.
+func (i Inode) Peek(p []byte, off int64) int {
+	p = p[:i.node.cache.read(p, off)]
+	if i.node.overlay != nil {
+		i.node.show(p, off)
+	}
+	return len(p)
+}
+
 // Store writes to the page cache as a mapping does: it cannot fail, and drops the bytes after the end of the file.
 func (i Inode) Store(p []byte, off int64, now time.Time) {
 	d, n := i.disk, i.node

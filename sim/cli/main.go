@@ -46,7 +46,7 @@ func Main(r explore.Registry) int {
 func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, out, errs io.Writer) int {
 	tool := core.Tool{
 		Registry: enginetools.Registry(r).Core(), Version: buildinfo.Text(), Regression: r.Regression,
-		Clusters: &core.Clusters{Open: clusterfile.Open, Inherited: clusterfile.Inherited},
+		Clusters: &core.Clusters{Open: clusterfile.Open, OpenCovered: clusterfile.OpenCovered, Inherited: clusterfile.Inherited},
 		Commands: []*cobra.Command{
 			newCrashPoints(&r), newMutants(&r), newMutate(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),
 		},

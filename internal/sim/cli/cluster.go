@@ -17,8 +17,9 @@ import (
 // Clusters has the functions of package clusterfile. This package does not import it, because every simulated test
 // would then have to compile it.
 type Clusters struct {
-	Open      func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error)
-	Inherited func() (*explore.Registry, error)
+	Open        func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error)
+	OpenCovered func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, profile func(io.Writer) error, release func(), err error)
+	Inherited   func() (*explore.Registry, error)
 }
 
 const clusterHelp = "Whole programs: an argument that ends in .yaml or .yml is a cluster file. Its programs\n" +
@@ -32,10 +33,14 @@ func isClusterFile(arg string) bool {
 // withCluster lets a command take a cluster file among its arguments. It builds the programs, and replaces the
 // registry by theirs.
 func (t *Tool) withCluster(c *cobra.Command) *cobra.Command {
+	var covered cover
+	if t.Clusters != nil && c.Name() != "list" { // which makes no runs
+		covered.declare(c, t.Registry)
+	}
 	return t.takeCluster(c, func(c *cobra.Command, file string) (func(), error) {
 		ctx := c.Context()
 		stop := Interruptible(c) // so that the go command ends, too
-		r, release, err := t.Clusters.Open(c.Context(), file, c.ErrOrStderr())
+		r, release, err := covered.open(c, t.Clusters, file)
 		interrupted := c.Context().Err() != nil
 		stop()
 		c.SetContext(ctx)

@@ -136,6 +136,9 @@ func (t *Tool) newRoot() *cobra.Command {
 	root.SetFlagErrorFunc(badFlag)
 	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(t)), t.withCluster(newList(t)), newWorker(t))
 	root.AddCommand(t.Commands...)
+	if t.Clusters != nil {
+		root.AddCommand(t.withCluster(newInspect(r)))
+	}
 	for _, c := range []*cobra.Command{newRun(r), newReplay(r), newExplain(r)} {
 		root.AddCommand(t.withCluster(ShowingWork(c)))
 	}

@@ -25,11 +25,12 @@ type build struct {
 	version string
 	tags    []string
 	ldflags string
+	cover   bool
 }
 
 // key names the folder of the build in the cache.
 func (b *build) key() string {
-	return "build-" + digest(fmt.Appendf(nil, "%q %q %q %q %q", b.dir, b.pkg, b.version, b.tags, b.ldflags))
+	return "build-" + digest(fmt.Appendf(nil, "%q %q %q %q %q %t", b.dir, b.pkg, b.version, b.tags, b.ldflags, b.cover))
 }
 
 func digest(b []byte) string {
@@ -49,6 +50,9 @@ func (b *build) run(ctx context.Context, folder string, log io.Writer) (sum stri
 		if err := b.fetch(ctx, job.Dir, log); err != nil {
 			return "", fmt.Errorf("%s: %s cannot be fetched; check the package and its version: %w", b.place, b.name, err)
 		}
+	}
+	if b.cover {
+		job.Flags = append(job.Flags, b.coverFlags(ctx, job.Dir)...)
 	}
 	fmt.Fprintf(log, "sim: building %s\n", b.name)
 	if err := job.Run(ctx); err != nil {

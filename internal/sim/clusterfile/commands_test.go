@@ -22,7 +22,7 @@ import (
 func tool() *cli.Tool {
 	return &cli.Tool{
 		Registry: &explore.Registry{Scenarios: []runs.Scenario{{Name: "none", Schedule: schedule.Defaults}}},
-		Clusters: &cli.Clusters{Open: Open, Inherited: Inherited},
+		Clusters: &cli.Clusters{Open: Open, OpenCovered: OpenCovered, Inherited: Inherited},
 	}
 }
 

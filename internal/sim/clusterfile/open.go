@@ -28,6 +28,11 @@ const (
 // Open reads a cluster file, builds its programs, and returns what the tools need to run them. It tells log what it
 // does. The programs stay in the cache at least until release is called.
 func Open(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error) {
+	return open(ctx, path, "", log)
+}
+
+// open is Open. Unless coverage is empty, it is the folder of a whole.Coverage.
+func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore.Registry, release func(), err error) {
 	f, err := read(path)
 	if err != nil {
 		return nil, nil, err
@@ -40,14 +45,14 @@ func Open(ctx context.Context, path string, log io.Writer) (r *explore.Registry,
 		return nil, nil, err
 	}
 	began := time.Now()
-	folder, changed, err := f.build(ctx, c, log)
+	folder, changed, err := f.build(ctx, c, coverage != "", log)
 	if err != nil {
 		return nil, nil, err
 	}
 	release = func() { _ = folder.Close() }
 	c.trim(cacheBytes)
 	fmt.Fprintf(log, "sim: %s is ready after %.1f s; %d of %d programs came from the cache\n", path, time.Since(began).Seconds(), len(f.builds)-changed, len(f.builds))
-	if r, err = load(folder.Name()); err != nil {
+	if r, err = load(folder.Name(), coverage); err != nil {
 		release()
 		return nil, nil, err
 	}
@@ -57,7 +62,7 @@ func Open(ctx context.Context, path string, log io.Writer) (r *explore.Registry,
 // Inherited returns the cluster that another process has opened for this worker, or nil if there is none.
 func Inherited() (*explore.Registry, error) {
 	if dir := os.Getenv(builtVariable); dir != "" {
-		return load(dir)
+		return load(dir, os.Getenv(coverVariable))
 	}
 	return nil, nil
 }
@@ -82,11 +87,12 @@ func Sources(ctx context.Context, path string) (paths []string, err error) {
 
 // build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
 // have changed. The name of the folder depends only on its contents.
-func (f *file) build(ctx context.Context, c cache, log io.Writer) (folder *os.File, changed int, err error) {
+func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (folder *os.File, changed int, err error) {
 	sums, binaries := map[string]string{}, map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
 		b := f.builds[key]
-		locked, err := c.enter(ctx, key, true, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
+		b.cover = cover
+		locked, err := c.enter(ctx, b.key(), true, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
 		if err != nil {
 			return nil, 0, err
 		}
@@ -123,7 +129,7 @@ func (f *file) build(ctx context.Context, c cache, log io.Writer) (folder *os.Fi
 }
 
 // load returns the registry of a cluster's folder in the cache.
-func load(dir string) (*explore.Registry, error) {
+func load(dir, coverage string) (*explore.Registry, error) {
 	text, err := os.ReadFile(filepath.Join(dir, trialName))
 	if err != nil {
 		return nil, err
@@ -133,8 +139,11 @@ func load(dir string) (*explore.Registry, error) {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 	renameBinaries(&t, func(sum string) string { return filepath.Join(dir, sum) })
+	if coverage != "" {
+		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}
+	}
 	r := t.Registry()
-	r.Digest, r.WorkerEnv = digest(text), []string{builtVariable + "=" + dir}
+	r.Digest, r.WorkerEnv = digest(text), []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
 	return r, nil
 }
 

@@ -146,6 +146,9 @@ func onLastingThread(f func()) {
 	<-done
 }
 
+// ID returns the id of the process on the real machine, or 0 if it is gone.
+func (p *Process) ID() int { return p.pid }
+
 // Kill ends the process. Its streams and Mappings can still be used, without any effect on it.
 func (p *Process) Kill() {
 	if p.pid != 0 {

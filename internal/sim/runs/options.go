@@ -35,6 +35,9 @@ type Options struct {
 	// WithoutPorcupine skips the library porcupine, which checks linearizability again after our
 	// own check and takes about a twentieth of a run's time.
 	WithoutPorcupine bool
+
+	// Stop, unless it is nil, stops a run of whole programs for a while.
+	Stop *Stop
 }
 
 // Observer receives details of a run that can be shown to people. These details are neither in the run's

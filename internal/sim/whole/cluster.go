@@ -11,6 +11,9 @@ type Cluster struct {
 	Clients []Machine // these never fail, and their programs end by themselves
 
 	StrictNames bool // see linux.Machine
+
+	// Coverage, unless it is nil, collects what the programs execute.
+	Coverage *Coverage `json:"-"`
 }
 
 // Machine is a machine with one program.

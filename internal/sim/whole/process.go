@@ -28,6 +28,7 @@ type process struct {
 	m       *machine
 	program *native.Process
 	log     log
+	cover   covering
 	began   sim.Time
 
 	last    native.Turn
@@ -61,6 +62,9 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	p := &process{r: r, m: m, began: r.Now(), engaged: true}
 	p.beginTurn, p.endTurn, p.wakeUp, p.planned = p.begin, p.end, p.wake, func() { do(p.beginTurn) }
 	environment := m.environment(v.Env)
+	if r.coverage != nil {
+		p.cover.binary, environment = v.Binary, slices.Insert(environment, 0, "GOCOVERDIR="+coverFolder)
+	}
 	var err error
 	p.program, err = native.Start(native.Options{Binary: v.Binary, Args: v.Args, Env: environment, Seed: seed, Calls: linux.Calls(), Waiting: p.wakeUp})
 	if err != nil {
@@ -104,6 +108,7 @@ func (p *process) wake() {
 }
 
 func (p *process) begin() {
+	p.r.mayStop()
 	if p.timer != nil {
 		p.timer.Stop()
 	}
@@ -150,12 +155,16 @@ func (p *process) end() {
 }
 
 // terminate asks the program to end.
-func (p *process) terminate() { p.program.Signal(syscall.SIGTERM) }
+func (p *process) terminate() {
+	p.count()
+	p.program.Signal(syscall.SIGTERM)
+}
 
 // kill ends the machine's process, if it has one.
 func (m *machine) kill() {
 	if p := m.process; p != nil {
 		m.process = nil
+		p.count()
 		p.program.Kill()
 		p.flush()
 		p.End()

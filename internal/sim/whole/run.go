@@ -33,7 +33,9 @@ type run struct {
 	connections      int
 	refused          map[string]bool
 	slowPlaces       []string
-	err              error // why a process could not be started
+	coverage         *Coverage  // may be nil
+	stop             *runs.Stop // nil unless the run has yet to stop
+	err              error      // why a process could not be started
 }
 
 // machine is the state of a Machine in a run.
@@ -55,6 +57,9 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	}
 	r := c.newRun(world.New(s, o))
 	defer r.close()
+	if r.coverage, r.stop = c.Coverage, o.Stop; r.stop != nil {
+		r.Kernel.SetSink(r.stopping(o.Sink))
+	}
 	r.Run()
 	if r.err != nil {
 		return nil, r.err
@@ -208,6 +213,7 @@ func (r *run) stacks() (all string) {
 
 func (r *run) close() {
 	for _, p := range r.processes {
+		p.count()
 		p.program.Close()
 	}
 }

@@ -1,0 +1,6 @@
+servers:
+  server: {build: ., args: server}
+clients:
+  client: {build: ., args: client}
+faults: none
+duration: 5s

@@ -1,0 +1,47 @@
+// This program counts in a mapped file as a server, and ends after a while as a client.
+package main
+
+import (
+	"os"
+	"syscall"
+	"time"
+)
+
+func main() {
+	switch os.Args[1] {
+	case "server":
+		serve()
+	case "client":
+		client()
+	default:
+		unused()
+	}
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func serve() {
+	_ = os.Symlink("/var/lib/count", "/tmp/link") // it may exist after a restart
+	f, err := os.Create("/var/lib/count")
+	must(err)
+	must(f.Truncate(1))
+	must(f.Sync())
+	count, err := syscall.Mmap(int(f.Fd()), 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	must(err)
+	for {
+		time.Sleep(time.Second)
+		count[0]++
+	}
+}
+
+func client() {
+	must(os.WriteFile("/tmp/note", []byte("hello"), 0o644))
+	time.Sleep(4 * time.Second)
+	os.Exit(0)
+}
+
+func unused() { time.Sleep(time.Hour) }
