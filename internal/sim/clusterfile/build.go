@@ -59,14 +59,33 @@ func (b *build) run(ctx context.Context, folder string, log io.Writer) (sum stri
 		return "", fmt.Errorf("%s: %s: %w", b.place, b.name, b.explain(ctx, job.Dir, err))
 	}
 	binary, err := os.ReadFile(job.Output)
-	if err == nil && !bytes.HasPrefix(binary, []byte("\x7fELF")) {
-		err = fmt.Errorf("%s: %s is not a main package; name the one that has func main, which is often below cmd", b.place, b.name)
+	if err != nil {
+		return "", err
 	}
-	return digest(binary), err
+	if !bytes.HasPrefix(binary, []byte("\x7fELF")) {
+		return "", fmt.Errorf("%s: %s is not a main package; name the one that has func main, which is often below cmd", b.place, b.name)
+	}
+	sum = digest(binary)
+	return sum, os.WriteFile(filepath.Join(folder, sumName), []byte(sum), 0o644)
 }
 
-// binaryName is the name of the binary in the folder of a build.
-const binaryName = "program"
+// The files in the folder of a build.
+const (
+	binaryName = "program"
+	sumName    = "digest" // of the binary
+)
+
+// intact returns the digest of the binary in the folder of a build, or "" if there is none. It removes one that an
+// interrupted build has left, because the go command reads only its beginning and would take it to be up to date.
+func intact(folder string) string {
+	path := filepath.Join(folder, binaryName)
+	binary, _ := os.ReadFile(path) // without it, the digests differ
+	if sum, err := os.ReadFile(filepath.Join(folder, sumName)); err == nil && string(sum) == digest(binary) {
+		return string(sum)
+	}
+	_ = os.Remove(path)
+	return ""
+}
 
 // explain adds the likely cause and a remedy to the error of a build.
 func (b *build) explain(ctx context.Context, dir string, failed error) error {

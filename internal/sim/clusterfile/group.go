@@ -145,7 +145,8 @@ func (r *reader) versions(g *group) (all []version) {
 // build reads what is built for a version, and how.
 func (r *reader) build(v version) *build {
 	n := v.keys["build"]
-	b := &build{name: r.word(n, "build"), place: fmt.Sprintf("%s:%d", r.path, n.Line), ldflags: r.word(v.keys["ldflags"], "ldflags")}
+	b := &build{name: r.word(n, "build"), place: fmt.Sprintf("%s:%d", r.path, n.Line)}
+	b.ldflags = strings.ReplaceAll(r.word(v.keys["ldflags"], "ldflags"), "\u00a0", " ") // as in text from a web page
 	for _, tag := range r.words(v.keys["tags"], "a tag") {
 		b.tags = append(b.tags, tag.name)
 	}

@@ -97,12 +97,11 @@ func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (f
 			return nil, 0, err
 		}
 		defer func() { _ = locked.Close() }()
-		binary := filepath.Join(locked.Name(), binaryName)
-		before, _ := os.ReadFile(binary) // the first time, there is none
+		before := intact(locked.Name())
 		if sums[key], err = b.run(ctx, locked.Name(), log); err != nil {
 			return nil, 0, err
 		}
-		if binaries[sums[key]] = binary; digest(before) != sums[key] {
+		if binaries[sums[key]] = filepath.Join(locked.Name(), binaryName); before != sums[key] {
 			changed++
 		}
 	}

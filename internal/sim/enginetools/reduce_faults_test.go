@@ -32,7 +32,7 @@ func TestFaultsAreWeakened(t *testing.T) {
 		"or an earlier event": {
 			cluster.Fault{Kind: cluster.Crash, On: cluster.OnIO, Nth: 17, Nodes: one},
 			func(f *cluster.Fault) bool { return f.On == cluster.OnIO && f.Nth >= 3 },
-			cluster.Fault{Kind: cluster.Crash, On: cluster.OnIO, Nth: 4, Nodes: one},
+			cluster.Fault{Kind: cluster.Crash, On: cluster.OnIO, Nth: 3, Nodes: one},
 		},
 		"a role becomes a node, the lowest that will do": {
 			cluster.Fault{Kind: cluster.Pause, Role: cluster.RoleISRFollower, Group: 1, Count: 2},

@@ -33,7 +33,7 @@ type Report struct {
 	File string `json:"file,omitempty"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
-	// OwnGuest says that these programs were not those of package simtest/programs, but a guest of another kind.
+	// OwnGuest says that these programs were not those of package simtest/programs, but whole ones or another guest.
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	Complete bool `json:"complete"`
 

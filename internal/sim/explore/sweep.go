@@ -111,7 +111,7 @@ func (s *Sweep) begin() (*Report, error) {
 		return s.Resume, err
 	}
 	report := newReport(build, s.From, s.To, s.Shard, s.Scenarios)
-	report.Origin, report.OwnGuest = originOf(s.Command), s.Registry.Kind == OwnGuest
+	report.Origin, report.OwnGuest = originOf(s.Command), s.Registry.Kind == OwnGuest || s.Registry.Kind == Whole
 	report.File = s.Registry.File
 	report.expect(s.Registry.Probes)
 	if s.Time > 0 {

@@ -18,6 +18,9 @@ func main() {
 		serve()
 		return
 	}
+	if _, _, err := net.SplitHostPort(os.Args[2]); err != nil {
+		log.Fatal(err)
+	}
 	got, seen := make(chan string), map[string]bool{}
 	for range 2 {
 		go ask(os.Args[2], got)
