@@ -17,16 +17,16 @@ import (
 
 // stopping returns a sink that stops the run when the time has come. An event of its own would change the run, because
 // programs run ahead until the next one.
-func (r *run) stopping(sink func(sim.Event)) func(sim.Event) {
+func stopping(r *run, sink func(sim.Event)) func(sim.Event) {
 	return func(e sim.Event) {
-		if r.mayStop(); sink != nil {
+		if mayStop(r); sink != nil {
 			sink(e)
 		}
 	}
 }
 
 // mayStop shows the machines to the user, if that is due.
-func (r *run) mayStop() {
+func mayStop(r *run) {
 	stop := r.stop
 	if stop == nil || r.Now() < stop.AtNs {
 		return

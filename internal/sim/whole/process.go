@@ -108,7 +108,7 @@ func (p *process) wake() {
 }
 
 func (p *process) begin() {
-	p.r.mayStop()
+	mayStop(p.r)
 	if p.timer != nil {
 		p.timer.Stop()
 	}

@@ -58,7 +58,7 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	r := c.newRun(world.New(s, o))
 	defer r.close()
 	if r.coverage, r.stop = c.Coverage, o.Stop; r.stop != nil {
-		r.Kernel.SetSink(r.stopping(o.Sink))
+		r.Kernel.SetSink(stopping(r, o.Sink))
 	}
 	r.Run()
 	if r.err != nil {
