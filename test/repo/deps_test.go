@@ -22,8 +22,8 @@ const module = "github.com/lockstep-log/lockstep"
 const floors = `
 	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/browser internal/sim/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect
 	1: internal/sim/bubble internal/sim/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
-	2: internal/sim/linux internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
-	3: buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
+	2: internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
+	3: internal/sim/linux buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
 	4: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
 	5: engine internal/sim/expected internal/sim/page internal/sim/perfetto
 	6: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/sim/view internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store

@@ -13,7 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 )
 
-// netlinkSocket lists the interfaces of the machine and their addresses.
+// netlinkSocket lists the interfaces of the machine, their addresses and its routes.
 type netlinkSocket struct {
 	mailbox
 	socketOptions
@@ -64,6 +64,8 @@ func (s *netlinkSocket) send(c *native.Call, data, _ []byte, _ int) {
 		answer(unix.RTM_NEWLINK, netlinkInterfaces(s.p.IP)...)
 	case lists && request.Type == unix.RTM_GETADDR:
 		answer(unix.RTM_NEWADDR, netlinkAddresses(s.p.IP, data[unix.SizeofNlMsghdr])...)
+	case lists && request.Type == unix.RTM_GETROUTE:
+		answer(unix.RTM_NEWROUTE, netlinkRoutes(s.p.IP, data[unix.SizeofNlMsghdr])...)
 	default:
 		s.p.refuse(c, fmt.Sprint("a netlink request of type ", request.Type), unix.EOPNOTSUPP)
 		return
@@ -97,6 +99,18 @@ func netlinkAddresses(ip netip.Addr, family uint8) (all [][]byte) {
 	add(unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 16, Index: ethernetIndex}, ip)
 	add(unix.IfAddrmsg{Family: unix.AF_INET6, Prefixlen: 128, Scope: unix.RT_SCOPE_HOST, Index: loopbackIndex}, netip.IPv6Loopback())
 	return all
+}
+
+// netlinkRoutes describes the route to the other machines. There is no default route.
+func netlinkRoutes(ip netip.Addr, family uint8) [][]byte {
+	if family != unix.AF_UNSPEC && family != unix.AF_INET {
+		return nil
+	}
+	route := unix.RtMsg{
+		Family: unix.AF_INET, Dst_len: 16, Table: unix.RT_TABLE_MAIN, Protocol: unix.RTPROT_KERNEL, Scope: unix.RT_SCOPE_LINK, Type: unix.RTN_UNICAST,
+	}
+	return [][]byte{slices.Concat(native.BytesOf(&route), netlinkAttribute(unix.RTA_DST, netip.PrefixFrom(ip, 16).Masked().Addr().AsSlice()),
+		netlinkAttribute(unix.RTA_OIF, binary.NativeEndian.AppendUint32(nil, ethernetIndex)))}
 }
 
 func netlinkAttribute(kind uint16, value []byte) []byte {
