@@ -26,7 +26,7 @@ func TestPackagesHaveExamples(t *testing.T) {
 	}
 	for _, row := range rows {
 		dir := string(row[1])
-		if dir == "simtest" || dir == "simtest/programs" {
+		if dir == "simtest" || dir == "simtest/programs" || dir == "simtest/whole" {
 			continue // they need a *testing.T, so their examples are tests, which the page names
 		}
 		names, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
