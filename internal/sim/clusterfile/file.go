@@ -68,7 +68,7 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "duration", "settle", "filesystem")
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "warmup", "duration", "settle", "filesystem")
 	servers := r.groups(keys["servers"], "servers", whole.ServerIP, schedule.MaxMachines)
 	clients := r.groups(keys["clients"], "clients", whole.ClientIP, mostClients)
 	if len(servers) == 0 {
@@ -87,6 +87,7 @@ func parse(path string, text []byte) (*file, error) {
 		f.trial.Cluster.Clients = append(f.trial.Cluster.Clients, r.machines(g, all, f.builds)...)
 	}
 	f.trial.Faults = r.faults(keys["faults"], &f.trial.Cluster)
+	f.trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
 	f.trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
 	f.trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
@@ -147,8 +148,8 @@ func (r *reader) duration(n *yaml.Node, key string, usual time.Duration) time.Du
 	d, err := input.Duration(r.word(n, key))
 	if err != nil {
 		r.fail(n, "%s: %w", key, err)
-	} else if d < time.Millisecond || d > longestTime {
-		r.fail(n, "%s is %v; give a time from 1ms to 24h, such as %v", key, d, usual)
+	} else if d != usual && (d < time.Millisecond || d > longestTime) {
+		r.fail(n, "%s is %v; give a time from 1ms to 24h, such as %v", key, d, max(usual, time.Second))
 	}
 	return d
 }

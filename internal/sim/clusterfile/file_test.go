@@ -142,6 +142,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "faults: upgrade":                                  "4: there is nothing to upgrade to",
 		least + "faults: swap-disks":                               "4: swap-disks needs at least two servers",
 		least + "duration: 15":                                     "4: duration: ",
+		least + "warmup: 25h":                                      "4: warmup is 25h0m0s",
 		least + "settle: 0":                                        "4: settle is 0s",
 		least + "---\n" + least:                                    "4: a second document",
 	} {

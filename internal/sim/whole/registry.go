@@ -14,6 +14,7 @@ import (
 type Trial struct {
 	Cluster  Cluster
 	Faults   []string      // the kinds of faults that seeds draw from
+	Warmup   time.Duration // how long the cluster runs before the first fault
 	Duration time.Duration // how long faults strike
 	Settle   time.Duration // how long the clients may take to end after that
 }

@@ -36,6 +36,10 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		}
 	}
 	s.Faults = slices.Concat(t.slowPlaces(seed), s.Faults, t.crashPoints(seed), t.upgrades(seed))
+	s.DurationNs += int64(t.Warmup)
+	for i := range s.Faults {
+		s.Faults[i].AtNs += int64(t.Warmup)
+	}
 	schedule.SortFaults(s.Faults)
 	return s
 }

@@ -56,6 +56,20 @@ func TestWhatSeedsDraw(t *testing.T) {
 	}
 }
 
+func TestWarmupDelaysAllFaults(t *testing.T) {
+	trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Duration: 15 * time.Second, Settle: time.Minute}
+	trial.Faults = trial.Cluster.UsualFaults()
+	warm := trial
+	warm.Warmup = time.Hour
+	for seed := range uint64(20) {
+		early, late := trial.Schedule(seed), warm.Schedule(seed)
+		delayed := func(a, b schedule.Fault) bool { return a.Kind == b.Kind && b.AtNs-a.AtNs == int64(time.Hour) }
+		if late.DurationNs-early.DurationNs != int64(time.Hour) || !slices.EqualFunc(early.Faults, late.Faults, delayed) {
+			t.Errorf("seed %d: the faults or their end are not an hour later", seed)
+		}
+	}
+}
+
 func TestSeedsDrawOnlyTheChosenKinds(t *testing.T) {
 	for _, kinds := range [][]string{nil, {schedule.Partition}, {schedule.SlowPlaces}, {schedule.PowerLoss}} {
 		trial := Trial{Cluster: Cluster{Servers: make([]Machine, 1)}, Faults: kinds, Duration: time.Millisecond, Settle: time.Minute}
