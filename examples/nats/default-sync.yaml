@@ -1,0 +1,18 @@
+# By default, JetStream syncs its files every two minutes, so power losses can take acknowledged messages:
+# https://github.com/nats-io/nats-server/issues/7564
+servers:
+  nats:
+    build: github.com/nats-io/nats-server/v2@v2.15.0
+    count: 3
+    args: --config /etc/nats.conf
+    files:
+      /etc/nats.conf: |
+        server_name: ${name}
+        jetstream { store_dir: /var/lib/nats }
+        cluster { name: example, port: 6222, routes: [${each nats "nats://${name}:6222"}] }
+clients:
+  client:
+    build: ./client
+    args: ${each nats ${name}:4222}
+faults: [power-loss]
+warmup: 5s # JetStream first elects a leader and creates the stream
