@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 type inspectFlags struct {
@@ -60,11 +61,12 @@ func (f *inspectFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if err := f.clearFolder(); err != nil {
 		return BadInputf("--out: %w", err)
 	}
-	var stopped bool
-	var unsaved error
-	r.Standstill = math.MaxInt64 // a user may take any time, also at a breakpoint
+	r.Standstill = math.MaxInt64 // large files take time, and so does a user, also at a breakpoint
+	if err := f.save(r, s); err != nil {
+		return err
+	}
 	r.Options.Stop = &runs.Stop{AtNs: int64(f.at), Stopped: func(now int64, machines []runs.Stopped) {
-		stopped, unsaved = true, f.show(c, time.Duration(now), machines)
+		f.show(c, time.Duration(now), machines)
 	}}
 	out, err := r.Run(s, explore.Recording{})
 	if err != nil {
@@ -74,13 +76,29 @@ func (f *inspectFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if err = errors.Join(err, f.print(c.OutOrStdout(), r, s, out)); err != nil {
 		return err
 	}
+	return ExitWith(code)
+}
+
+// save makes a run of its own to save the machines, because that changes the rest of the run.
+func (f *inspectFlags) save(r *explore.Registry, s schedule.Schedule) error {
+	var stopped bool
+	var unsaved error
+	r.Options.Stop = &runs.Stop{AtNs: int64(f.at), Stopped: func(_ int64, machines []runs.Stopped) {
+		stopped = true
+		for _, m := range machines {
+			unsaved = errors.Join(unsaved, m.Save(filepath.Join(f.out, m.Name)))
+		}
+	}}
+	out, err := r.Run(s, explore.Recording{})
 	switch {
+	case err != nil:
+		return BadInputf("inspect: %w", err)
 	case unsaved != nil:
 		return BadInputf("--out: %w", unsaved)
 	case !stopped:
 		return BadInputf("--at %v: nothing happens from then on, and the run ends at %v; give an earlier time", f.at, time.Duration(out.VirtualNs))
 	}
-	return ExitWith(code)
+	return nil
 }
 
 // inspectMark is an empty file by which the command knows a folder that it may replace.
@@ -106,11 +124,11 @@ func (f *inspectFlags) clearFolder() error {
 	return explore.WriteBytes(mark, nil)
 }
 
-// show saves the machines and lists them. With --attach it waits for the user.
-func (f *inspectFlags) show(c *cobra.Command, now time.Duration, machines []runs.Stopped) (err error) {
+// show lists the machines. With --attach it waits for the user.
+func (f *inspectFlags) show(c *cobra.Command, now time.Duration, machines []runs.Stopped) {
 	w, width := c.OutOrStdout(), 0
 	for _, m := range machines {
-		err, width = errors.Join(err, m.Save(filepath.Join(f.out, m.Name))), max(width, len(m.Name))
+		width = max(width, len(m.Name))
 	}
 	fmt.Fprintf(w, "The run has stopped at %v, its first event from %v on. The files and goroutines are in %s.\n", now, f.at, f.out)
 	for _, m := range machines {
@@ -127,5 +145,4 @@ func (f *inspectFlags) show(c *cobra.Command, now time.Duration, machines []runs
 		_, _ = bufio.NewReader(c.InOrStdin()).ReadString('\n') // the end of the input counts, too
 	}
 	fmt.Fprintln(w)
-	return err
 }

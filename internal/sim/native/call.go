@@ -62,7 +62,7 @@ func (c *Call) Put(address uint64, data []byte) {
 	}
 }
 
-// Stack returns the stack of the goroutine that waits for the call. It does not change the run.
+// Stack returns the stack of the goroutine that waits for the call. Like Process.Stacks, it affects later choices.
 func (c *Call) Stack() string {
 	if c.Posted() {
 		return ""

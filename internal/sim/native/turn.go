@@ -117,7 +117,8 @@ func (p *Process) send(r simRecord, data []byte) {
 	}
 }
 
-// Stacks returns the stacks of all goroutines. It does not change the run.
+// Stacks returns the stacks of all goroutines. It uses up some of the runtime's random numbers, so the program may
+// make other choices afterwards.
 func (p *Process) Stacks() string { return p.show(simShowStacks, 0) }
 
 // Counters returns the counters of a program that was built with -cover, as they are in its memory.

@@ -11,6 +11,7 @@ type Stop struct {
 type Stopped struct {
 	Name      string
 	ProcessID int // on the real machine; 0 if no program runs
-	// Save writes the machine's files and goroutines to a folder.
+	// Save writes the machine's files and goroutines to a folder. Unlike the stop itself, it changes the rest of the
+	// run: Go's runtime draws random numbers when it prints a stack.
 	Save func(folder string) error
 }

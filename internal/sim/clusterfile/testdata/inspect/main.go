@@ -2,6 +2,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"syscall"
 	"time"
@@ -41,6 +42,16 @@ func serve() {
 func client() {
 	must(os.WriteFile("/tmp/note", []byte("hello"), 0o644))
 	time.Sleep(4 * time.Second)
+	ready := make(chan int)
+	close(ready)
+	for range 32 { // the hash of the run depends on the runtime's random numbers
+		select {
+		case <-ready:
+			fmt.Print("a")
+		case <-ready:
+			fmt.Print("b")
+		}
+	}
 	os.Exit(0)
 }
 
