@@ -29,7 +29,8 @@ type change struct {
 	shift    int32 // distance in sectors by which a misdirected write misses its place
 	off      int64 // offset of a write; new size of a truncation
 	n        int64
-	at       int // index in `held` of the first written byte
+	at       int   // index in `held` of the first written byte
+	madeAt   int64 // when a process made the change
 }
 
 // keptHeldBytes limits the memory that a file keeps for later changes. If the buffer content.held

@@ -27,6 +27,7 @@ type Disk struct {
 
 	latency  *sim.Rand
 	observer func(Step)
+	onLoss   func(Lost)
 	stats    Stats
 
 	faults

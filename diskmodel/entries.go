@@ -5,9 +5,10 @@ import "slices"
 // entryChange is one unsynced change in a directory: a file or directory gets a name (create),
 // loses its name (remove), or both (rename).
 type entryChange struct {
-	node *node
-	from entry // the entry that is removed; `dir` is nil if none is removed
-	to   entry // the entry that is added; `dir` is nil if none is added
+	node   *node
+	from   entry // the entry that is removed; `dir` is nil if none is removed
+	to     entry // the entry that is added; `dir` is nil if none is added
+	madeAt int64
 }
 
 // entry is a name in a directory.
@@ -47,6 +48,7 @@ func (d *Disk) see(c entryChange) {
 		c.to.dir.dir.names = nil
 		c.node.renamed(join(c.to.dir, c.to.base))
 	}
+	c.madeAt = d.kernel.Now()
 	d.entryChanges = append(d.entryChanges, c)
 }
 

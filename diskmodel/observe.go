@@ -60,3 +60,51 @@ func (op *operation) step() Step {
 	}
 	return s
 }
+
+// Lost is a change, or a part of a write, that a power loss has undone.
+type Lost struct {
+	// Kind is StepWrite, StepTruncate, StepRename, StepRemove, or StepOpen for the creation of a file or a directory.
+	Kind       StepKind
+	Name, To   string // as in Step
+	Off, Bytes int64  // the lost range of a write; for a truncation, Off is the size that it had set
+	AtNs       int64  // when the change was made
+}
+
+// ObserveLoss sets a function f that PowerLoss calls for everything that it undoes: first for the names, and then
+// for the contents of each file that still has a name, in the order of the changes. f must not use the disk.
+// ObserveLoss(nil) removes f.
+func (d *Disk) ObserveLoss(f func(Lost)) { d.onLoss = f }
+
+// dateChange notes that the newest change of a file was made now.
+func (d *Disk) dateChange(n *node) { n.changes[len(n.changes)-1].madeAt = d.kernel.Now() }
+
+// part returns the place and the time of some bytes of a write.
+func (ch *change) part(from, to int64) change {
+	return change{off: ch.off + from, n: to - from, madeAt: ch.madeAt}
+}
+
+// tell passes lost changes of the file to the observer.
+func (l loss) tell(changes ...change) {
+	if l.disk.onLoss == nil {
+		return
+	}
+	for _, ch := range changes {
+		lost := Lost{Kind: StepWrite, Name: l.node.name, Off: ch.off, Bytes: ch.n, AtNs: ch.madeAt}
+		if ch.truncate {
+			lost.Kind = StepTruncate
+		}
+		l.disk.onLoss(lost)
+	}
+}
+
+func (d *Disk) tellLostEntry(c *entryChange) {
+	switch {
+	case d.onLoss == nil:
+	case !c.from.set():
+		d.onLoss(Lost{Kind: StepOpen, Name: join(c.to.dir, c.to.base), AtNs: c.madeAt})
+	case !c.to.set():
+		d.onLoss(Lost{Kind: StepRemove, Name: join(c.from.dir, c.from.base), AtNs: c.madeAt})
+	default:
+		d.onLoss(Lost{Kind: StepRename, Name: join(c.from.dir, c.from.base), To: join(c.to.dir, c.to.base), AtNs: c.madeAt})
+	}
+}

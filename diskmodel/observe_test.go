@@ -117,3 +117,32 @@ func TestDeathAtAStep(t *testing.T) {
 		}
 	}
 }
+
+// TestObserveLoss checks in each mode that the reported ranges are exactly the bytes that are gone.
+func TestObserveLoss(t *testing.T) {
+	const each, writes = 1500, 3
+	for seed := range uint64(40) {
+		s := newStory(t, seed)
+		var f env.File
+		s.mount.Open("a", env.OpenCreate, func(got env.File, _ error) { f = got })
+		s.mount.SyncDir(".", func(error) {})
+		s.settle()
+		var madeAt [writes]int64
+		for i := range int64(writes) {
+			f.WriteAt(slices.Repeat([]byte{1}, each), i*each, func(error) { madeAt[i] = s.kernel.Now() })
+			s.settle()
+		}
+		want := slices.Repeat([]byte{1}, each*writes)
+		s.ObserveLoss(func(l Lost) {
+			if l.Kind != StepWrite || l.Name != "a" || l.AtNs != madeAt[l.Off/each] {
+				t.Errorf("seed %d: %+v, and the writes were made at %v", seed, l, madeAt)
+			}
+			clear(want[l.Off : l.Off+l.Bytes])
+		})
+		s.PowerLoss(LossAny)
+		got, _ := s.ReadRaw("a")
+		if got = append(got, make([]byte, len(want)-len(got))...); !slices.Equal(got, want) {
+			t.Errorf("seed %d: other bytes are gone than were reported", seed)
+		}
+	}
+}

@@ -246,6 +246,7 @@ func (op *operation) carryOutFile() {
 			op.err = env.ErrNoSpace
 		} else if op.extends() {
 			n.truncate(op.off, &d.pages)
+			d.dateChange(n)
 			d.touch(n)
 		}
 	case op.kind == opSize:
@@ -294,6 +295,9 @@ func (op *operation) write(bytes int) {
 	}
 	op.n = int64(bytes)
 	n.write(op.p[:bytes], op.off, &d.pages)
+	if bytes > 0 {
+		d.dateChange(n)
+	}
 	d.touch(n)
 	if len(d.orders) > 0 && op.err == nil {
 		d.meetOrder(n, op.off, int64(bytes))

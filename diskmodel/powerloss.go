@@ -73,6 +73,7 @@ func (l loss) strike(mode LossMode) {
 		switch resolve(mode, l.rand) {
 		case LoseAll:
 			l.report.LostWrites += len(n.changes)
+			l.tell(n.changes...)
 		case KeepSubset:
 			l.keepSubset()
 		case TornSector:
@@ -105,6 +106,9 @@ func (l loss) keepPrefix(torn bool) {
 	}
 	if torn && !changes[kept].truncate {
 		l.tear(changes[kept])
+		l.tell(changes[kept+1:]...)
+	} else {
+		l.tell(changes[kept:]...)
 	}
 	l.report.LostWrites += len(changes) - kept
 }
@@ -116,6 +120,7 @@ func (l loss) tear(ch change) {
 		l.report.TornSectors++
 	}
 	l.node.apply(ch, 0, min(keep, ch.n-1), &l.disk.pages)
+	l.tell(ch.part(min(keep, ch.n-1), ch.n))
 }
 
 // keepSubset keeps some changes, loses others, and keeps only some sectors of the remaining ones.
@@ -125,6 +130,7 @@ func (l loss) keepSubset() {
 		case 0:
 			l.node.apply(ch, 0, ch.n, &l.disk.pages)
 		case 1:
+			l.tell(ch)
 			l.report.LostWrites++
 		default:
 			if !l.keepSectors(ch) {
@@ -137,12 +143,16 @@ func (l loss) keepSubset() {
 // keepSectors keeps a random subset of the sectors of a write. It reports whether all were kept.
 func (l loss) keepSectors(ch change) bool {
 	all := !ch.truncate
+	if ch.truncate {
+		l.tell(ch)
+	}
 	for from := int64(0); from < ch.n; {
 		to := min(ch.n, (ch.off+from)&^(sectorBytes-1)+sectorBytes-ch.off)
 		if l.rand.Chance(1, 2) {
 			l.node.apply(ch, from, to, &l.disk.pages)
 		} else {
 			all = false
+			l.tell(ch.part(from, to))
 		}
 		from = to
 	}
@@ -169,6 +179,7 @@ func (d *Disk) loseEntries(mode LossMode, report *LossReport) {
 		}
 		if lost[i] {
 			report.LostEntries++
+			d.tellLostEntry(&changes[i])
 		} else {
 			changes[i].settle()
 		}

@@ -91,6 +91,8 @@ type Outcome struct {
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	// ran is the result of such a run if it took place in this process, and otherwise nil.
 	ran *runs.Result
+	// withoutFaults is set if whole programs have failed under faults. Its first call repeats the run without them.
+	withoutFaults func() *runs.Result
 
 	// samples contains the measured times from which Metrics are computed. A sweep collects the
 	// samples of all its runs.

@@ -10,6 +10,7 @@ import (
 	"runtime"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -98,6 +99,8 @@ type Divergence struct {
 	Before   []sim.Event // the last equal events before the divergence
 	Recorded *sim.Event  // nil if the recording had ended
 	Replayed *sim.Event  // nil if the replay had ended
+
+	said map[netmodel.Addr]string // the last line that each program has logged in the replay
 }
 
 // differs describes a divergence that Replay has just returned.
@@ -120,11 +123,12 @@ func (r *Registry) Replay(t *Recorded) (*Outcome, *Divergence, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &comparison{reader: reader, diverged: make(chan *Divergence)}
+	c := &comparison{reader: reader, diverged: make(chan *Divergence), said: map[netmodel.Addr]string{}}
 	ended := make(chan ending, 1)
 	go func() {
 		options := r.Options
 		options.Sink = c.compare
+		options.Observer.Logged = func(at netmodel.Addr, line []byte) { c.said[at] = string(line) }
 		result, out, err := r.guarded(t.Schedule, options)
 		ended <- ending{result, out, err}
 	}()
@@ -145,6 +149,7 @@ type comparison struct {
 	before   []sim.Event
 	seq      uint64
 	diverged chan *Divergence
+	said     map[netmodel.Addr]string
 }
 
 // shownBefore is the number of equal events in Divergence.Before.
@@ -160,7 +165,7 @@ func (c *comparison) compare(now sim.Event) {
 		c.before = append(c.before, now)
 		return
 	}
-	d := &Divergence{Seq: c.seq, Before: c.before, Replayed: &now}
+	d := &Divergence{Seq: c.seq, Before: c.before, Replayed: &now, said: c.said}
 	if err == nil {
 		d.Recorded = &then
 	}
@@ -175,5 +180,5 @@ func (c *comparison) rest() *Divergence {
 	if err != nil {
 		return nil
 	}
-	return &Divergence{Seq: c.seq + 1, Before: c.before, Recorded: &then}
+	return &Divergence{Seq: c.seq + 1, Before: c.before, Recorded: &then, said: c.said}
 }

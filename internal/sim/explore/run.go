@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/lockstep-log/lockstep/checker"
 	html "github.com/lockstep-log/lockstep/internal/sim/page"
@@ -39,6 +40,9 @@ func (r *Registry) Watch(s schedule.Schedule, rec Recording) (*story.Story, *Out
 	if result == nil || err != nil {
 		return nil, out, err
 	}
+	if out.ran != nil {
+		return out.story(&recorder), out, nil
+	}
 	return recorder.Story(result), out, nil
 }
 
@@ -65,6 +69,9 @@ func (r *Registry) recorded(s schedule.Schedule, rec Recording, options runs.Opt
 	}
 	if r.Kind.describe(outcome); outcome.Programs {
 		outcome.ran = result
+		if r.Kind == Whole && !outcome.Passed && len(s.Faults) > 0 {
+			outcome.withoutFaults = sync.OnceValue(func() *runs.Result { return r.withoutFaults(s) })
+		}
 	}
 	if result == nil {
 		return nil, outcome, nil // the run did not end, so there is nothing to record
@@ -116,6 +123,9 @@ func (r *Registry) Record(s schedule.Schedule, dir string) (*Outcome, error) {
 	}
 	if told != nil {
 		p := &html.Page{Title: fmt.Sprintf("%s, seed %d", s.Scenario, s.Seed), Story: told}
+		if r.Kind == Whole && len(told.Violations) > 0 {
+			p.Text = explanation(told)
+		}
 		if err := WriteFile(path("page.html"), func(w io.Writer) error { return html.Write(w, p) }); err != nil {
 			return nil, err
 		}

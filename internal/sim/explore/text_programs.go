@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/story"
 )
@@ -14,7 +14,7 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 	x := story.Explanation{}
 	if o.ran != nil {
 		var none story.Recorder
-		x.Story = none.Story(o.ran)
+		x.Story = o.story(&none)
 	}
 	p.section("Machines", func(row func(...string)) {
 		if x.Story != nil {
@@ -33,6 +33,9 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 		if len(x.Story.Violations) > 0 {
 			x.Violation = x.Story.Violations[0]
 		}
+		if !o.Passed {
+			story.WriteDecisive(&p.text, &x)
+		}
 		p.programTimeline(&x, all)
 		p.section("What happened", func(row func(...string)) {
 			row("faults", Counts(o.Faults))
@@ -40,6 +43,34 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 		})
 	}
 	p.line("%s", VerdictLine(o))
+}
+
+// story returns the story of a run of programs that took place in this process.
+func (o *Outcome) story(recorder *story.Recorder) *story.Story {
+	s := recorder.Story(o.ran)
+	if o.withoutFaults != nil && o.withoutFaults() != nil {
+		story.CompareLogs(s, o.withoutFaults().Timeline)
+	}
+	return s
+}
+
+// withoutFaults runs a schedule without its faults. The result is nil unless that run passes.
+func (r *Registry) withoutFaults(s schedule.Schedule) *runs.Result {
+	s.Faults = nil
+	options := r.Options
+	options.Sink, options.WithoutPorcupine = nil, true
+	if result, out, err := r.guarded(s, options); err == nil && out.Passed {
+		return result
+	}
+	return nil
+}
+
+// explanation returns what sim explain says about a run's first violation, without the parts that need further runs.
+func explanation(s *story.Story) string {
+	var b strings.Builder
+	x := story.Explanation{Story: s, Violation: s.Violations[0], Others: len(s.Violations) - 1, Lines: shownOfPrograms}
+	_ = x.Write(&b) // writing to memory cannot fail
+	return b.String()
 }
 
 func orNone(names []string) string {
@@ -58,7 +89,7 @@ func (p *page) programTimeline(x *story.Explanation, all bool) {
 		x.Timeline(&p.text, x.Story.Tell())
 		return
 	}
-	lines, omitted := x.Story.Slice(&checker.Violation{AtNs: x.Violation.AtNs}, shownOfPrograms)
+	lines, omitted := x.Story.Slice(&x.Violation, shownOfPrograms)
 	if omitted > 0 {
 		p.line("Timeline (--verbose shows all events, and every line of the logs)")
 	} else {

@@ -67,6 +67,10 @@ func kindOfProgram(m *timeline.Mark) kind {
 			return connection
 		}
 		return trouble
+	case timeline.MarkFile:
+		return written
+	case timeline.MarkRefused, timeline.MarkLost:
+		return trouble
 	case timeline.MarkServes:
 		return boot
 	case timeline.MarkStopped:

@@ -10,6 +10,8 @@ func (d *drawing) program(m *timeline.Mark, text string) {
 		thread, rank = "log", rankGroup
 	case timeline.MarkConnection:
 		thread, rank = "connections", rankGroup
+	case timeline.MarkFile, timeline.MarkRefused, timeline.MarkLost:
+		thread, rank = "files", rankGroup
 	default:
 	}
 	d.instant(d.thread(d.node(m.Node), thread, rank), text, thread, m.AtNs, nil)

@@ -5,6 +5,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -51,6 +52,9 @@ type Observer struct {
 
 	// Disk is called after each operation of a node's disk, with the time in nanoseconds.
 	Disk func(atNs int64, node uint64, s diskmodel.Step)
+
+	// Logged is called with each line that a program logs, before the trace gets it. It must not keep or change the line.
+	Logged func(at netmodel.Addr, line []byte)
 
 	// Attempt is called when a client sends a request to a node. When the answer reaches the
 	// client, the run adds it to the Attempt.

@@ -78,6 +78,7 @@ func (programs) Explain(b *strings.Builder, x *Explanation) {
 	}
 	b.WriteString("\n")
 	WritePivot(b, x)
+	WriteDecisive(b, x)
 	lines, omitted := s.Slice(v, x.Lines)
 	fmt.Fprintf(b, "What led there%s\n", map[bool]string{true: fmt.Sprintf(" (--all shows %s)", Count(omitted, "more event"))}[omitted > 0])
 	x.Timeline(b, lines)
@@ -163,31 +164,24 @@ const nearFault = 100e6
 // Slice returns what happened up to the violation, or up to the end if it has no time. If there are more than `most`
 // lines, it omits those that probably matter least.
 func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, omitted int) {
-	to := len(s.Events)
-	if v.AtNs != 0 {
-		to = s.IndexAt(v.AtNs) + 1
-	}
-	type saying struct {
-		machine uint64
-		text    string
-	}
 	said := map[saying]int{} // since the last fault or failure of a machine
 	var weights []int
 	fault := int64(-nearFault)
-	for i := range s.Events[:to] {
+	for i := range s.Events[:s.upTo(v)] {
 		e := &s.Events[i]
 		weight := weightOfProgram(e, e.AtNs-fault < nearFault)
 		l := LineOf(s, i, Describe(s, e))
-		if first, _, several := strings.Cut(l.Text, "\n"); several && most != 0 {
-			l.Text = first + " ..."
+		whole := l.Text
+		if most != 0 && e.Mark != nil {
+			l.Text = Clip(l.Text)
 		}
 		if e.Fault != nil {
 			fault = e.AtNs
 		}
-		if e.Mark == nil || e.Mark.Kind != timeline.MarkLogged && e.Mark.Kind != timeline.MarkConnection {
+		if e.Mark == nil || !slices.Contains(repeating, e.Mark.Kind) {
 			clear(said)
 		} else {
-			id := saying{e.Mark.Node, l.Text}
+			id := saying{e.Mark.Node, whole}
 			to, connects := strings.CutPrefix(l.Text, timeline.ConnectsTo)
 			if connects {
 				id.text = timeline.ConnectsTo
@@ -207,11 +201,15 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 	if most == 0 {
 		return lines, 0
 	}
-	late := lastLogged // the last requests and lines of the logs matter most
-	for i := len(lines) - 1; i >= 0 && late > 0; i-- {
-		if e := &s.Events[lines[i].Event]; e.Attempt != nil || e.Mark != nil && e.Mark.Kind == timeline.MarkLogged {
+	late, lost := s.weighLogs(v, lines, weights), lastLost // the last requests, lines of the logs and lost writes matter most
+	for i, l := range slices.Backward(lines) {
+		switch e := &s.Events[l.Event]; {
+		case late > 0 && (e.Attempt != nil || e.Mark != nil && e.Mark.Kind == timeline.MarkLogged):
 			weights[i] = max(weights[i], lastLoggedWeight+late)
 			late--
+		case lost > 0 && e.Mark != nil && e.Mark.Kind == timeline.MarkLost:
+			weights[i] = lastLostWeight
+			lost--
 		}
 	}
 	order := make([]int, len(lines))
@@ -231,7 +229,18 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 const (
 	lastLogged       = 8 // lines of logs before the failure that matter more than most faults
 	lastLoggedWeight = 150
+	lastLost         = 4 // changes that power losses have undone, and that matter as much as faults
+	lastLostWeight   = 160
 )
+
+// saying is a text of a machine.
+type saying struct {
+	machine uint64
+	text    string
+}
+
+// repeating has the kinds of marks that share a line if they are repeated.
+var repeating = []timeline.MarkKind{timeline.MarkLogged, timeline.MarkConnection, timeline.MarkFile, timeline.MarkRefused}
 
 // weightOfProgram returns how much an event matters, or 0 if it is normal.
 func weightOfProgram(e *Event, near bool) int {
@@ -268,6 +277,12 @@ func weightOfProgram(e *Event, near bool) int {
 			return 20
 		}
 		return 110
+	case timeline.MarkRefused:
+		return 120
+	case timeline.MarkLost:
+		return 105
+	case timeline.MarkFile:
+		return 25
 	default:
 		return 0
 	}

@@ -36,6 +36,8 @@ type Story struct {
 	Expected []checker.Violation
 	// Timeline is the summary that sim run prints.
 	Timeline []timeline.Note
+
+	usual map[string]bool // the shapes of the lines that are logged without faults; nil if they are not known
 }
 
 // EventKind is the kind of an Event.

@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -80,7 +79,7 @@ func (m *Mark) OfProgram() string {
 		return "begins"
 	case MarkStopped:
 		if m.Text != "" {
-			return "ends: " + m.Text
+			return "ends: " + Printable(m.Text)
 		}
 		return "ends"
 	case MarkHealed:
@@ -90,12 +89,6 @@ func (m *Mark) OfProgram() string {
 	case MarkLogged:
 		return Plain(m.Text)
 	default:
-		return m.Text
+		return Printable(m.Text)
 	}
 }
-
-// Plain returns a line of a log without its time.
-func Plain(line string) string { return logTime.ReplaceAllString(strings.TrimSpace(line), "") }
-
-// logTime matches the time at the beginning of a log line, because the timeline has its own.
-var logTime = regexp.MustCompile(`^(?:time=)?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?:? `)

@@ -5,8 +5,10 @@
 //	run.go       a run and its phases
 //	process.go   when a process gets its turns
 //	log.go       what it prints
+//	files.go     what the timeline says about its files
 //	ends.go      which ends of a process fail a run
 //	faults.go    slow places and upgrades
 //	schedule.go  the faults that a seed draws
 //	registry.go  what the tools need
+//	difference.go  where a repeated run differs
 package whole

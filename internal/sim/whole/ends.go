@@ -5,11 +5,11 @@ package whole
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/internal/sim/story"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -91,7 +91,11 @@ func (p *process) how() (how, details string) {
 	}
 	how = fmt.Sprint("exits with code ", status.ExitStatus())
 	if recent := p.log.recent; len(recent) > 0 {
-		return how + ": " + timeline.Plain(recent[len(recent)-1]), "Its last lines:\n" + strings.Join(recent, "\n")
+		details = "Its last lines:"
+		for _, line := range recent {
+			details += "\n" + story.Clip(timeline.Plain(line))
+		}
+		return how + ": " + timeline.Plain(recent[len(recent)-1]), details
 	}
 	return how, ""
 }

@@ -21,7 +21,7 @@ type log struct {
 
 const (
 	longestLine    = 16 << 10 // longer lines are split
-	recentLines    = 20
+	recentLines    = 8
 	longestRuntime = 64 << 10
 )
 

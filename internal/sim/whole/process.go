@@ -50,8 +50,8 @@ const (
 
 // The numbers of the events that this package adds to the trace.
 const (
-	logged = 1 // a line in a program's log
-	ran    = 3 // the end of a turn
+	logged = timeline.TraceLogged
+	ran    = timeline.TraceRan
 )
 
 // start starts the present version of a machine's program.

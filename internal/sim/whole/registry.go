@@ -29,6 +29,7 @@ func (t *Trial) Registry() *explore.Registry {
 		Guest:      t.run,
 		Kind:       explore.Whole,
 		Standstill: standstill,
+		Difference: t.Cluster.difference,
 	}
 }
 

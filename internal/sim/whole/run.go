@@ -116,6 +116,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Rules.Waits = func(_ *world.Machine, waited time.Duration) bool { return waited < stopTime }
 	w.Watch.Damaged = func(m *world.Machine, _, _ string, _ *timeline.Mark) { r.of(m).ends.damaged = true }
 	w.Watch.DiskLost = func(m *world.Machine, _ *schedule.Fault) { r.of(m).ends.damaged = true }
+	w.Watch.Changes, w.Watch.LosesWrites = r.changed, r.losesWrites
 	r.defineFaults()
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
 	return r

@@ -3,12 +3,16 @@ package world
 import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // Record adds an event of a program to the trace of the run, and so to its hash.
 func (w *World) Record(at netmodel.Addr, what uint64, b []byte) {
+	if logged := w.options.Observer.Logged; logged != nil && what == timeline.TraceLogged {
+		logged(at, b)
+	}
 	w.Kernel.Record(sim.KindTrace, uint64(at)<<8, 0, what, b)
 }
 

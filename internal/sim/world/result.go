@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
 type counts struct {
@@ -58,6 +59,7 @@ func (w *World) ProgramsReport() checker.Report {
 	all := report.Violations
 	for i := range all {
 		all[i].AtNs = max(all[i].AtNs, 1)
+		all[i].Message, all[i].Details = timeline.Printable(all[i].Message), timeline.Printable(all[i].Details)
 	}
 	slices.SortStableFunc(all, func(a, b checker.Violation) int { return cmp.Compare(a.AtNs, b.AtNs) })
 	return report

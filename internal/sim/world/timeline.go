@@ -29,7 +29,7 @@ func (w *World) Log(m timeline.Mark) {
 		}
 		older := len(w.marks) / 2
 		kept := slices.DeleteFunc(slices.Clone(w.marks[:older]), func(m timeline.Mark) bool {
-			return m.Kind == timeline.MarkLogged || m.Kind == timeline.MarkConnection
+			return m.Kind == timeline.MarkLogged || m.Kind == timeline.MarkConnection || m.Kind == timeline.MarkFile || m.Kind == timeline.MarkRefused
 		})
 		w.marks = append(kept, w.marks[older:]...)
 	}
