@@ -12,15 +12,19 @@ import (
 )
 
 // DifferenceOfPrograms describes a divergence with the names of the machines. The text quotes `line`, the last line in
-// the log of the machine that differs, unless that is empty.
-func DifferenceOfPrograms(d *Divergence, names timeline.Names) (text, line string) {
+// the log of the machine that differs, unless that is empty. The last lines come from `said` or, if that is nil, from
+// the events of the replay.
+func DifferenceOfPrograms(d *Divergence, names timeline.Names, said map[netmodel.Addr]string) (text, line string) {
+	if said == nil {
+		said = d.said
+	}
 	text = fmt.Sprintf("the first difference is event %d.\nThe first time: %s\nThe second time: %s",
 		d.Seq, eventOfPrograms(d.Recorded, names), eventOfPrograms(d.Replayed, names))
 	for _, e := range []*sim.Event{d.Replayed, d.Recorded} {
-		if e == nil || d.said[actor(e)] == "" {
+		if e == nil || said[actor(e)] == "" {
 			continue
 		}
-		line = timeline.Plain(d.said[actor(e)])
+		line = timeline.Plain(said[actor(e)])
 		if e == d.Replayed && e.Kind == sim.KindTrace && e.C == timeline.TraceLogged {
 			return text + ": " + line, line
 		}

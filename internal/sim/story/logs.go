@@ -217,7 +217,7 @@ func (s *Story) weighLogs(v *checker.Violation, lines []Line, weights []int) (la
 			rank, is := ranks[id]
 			switch {
 			case !is || l.Event > all[rank].event:
-				weights[i] = 10
+				weights[i] = 0
 				continue
 			case rank < mostDecisive:
 				weights[i] = lastLoggedWeight - rank
@@ -227,5 +227,5 @@ func (s *Story) weighLogs(v *checker.Violation, lines []Line, weights []int) (la
 			delete(ranks, id)
 		}
 	}
-	return 2
+	return lastLogged / 2
 }

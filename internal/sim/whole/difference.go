@@ -14,7 +14,7 @@ func (c *Cluster) difference(d *explore.Divergence) string {
 	for _, m := range c.Clients {
 		names.Clients = append(names.Clients, m.Name)
 	}
-	text, _ := explore.DifferenceOfPrograms(d, names)
+	text, _ := explore.DifferenceOfPrograms(d, names, nil)
 	return text + "\nThe usual causes are a program or a cluster file that has changed since the first run, and assembly code that reads " +
 		"the processor's clock or its random numbers. If it is neither, please report this as a bug of the simulator."
 }

@@ -55,7 +55,7 @@ func (p *process) flush() {
 // differ between runs.
 func (p *process) Printed(text []byte) {
 	before := p.log.runtime
-	if crashAt(before) < 0 {
+	if crashAt(before) < 0 && crashAt(text) != 0 {
 		p.output(text)
 	}
 	p.log.runtime = append(before, text[:min(len(text), longestRuntime-len(before))]...)

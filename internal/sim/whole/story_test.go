@@ -35,7 +35,6 @@ func TestStoryOfAFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := b.String()
-	t.Log(text)
 	for _, want := range []string{
 		`What stands out in the logs
  +\S+  server: info stored key=key-17 \(names key-17\)
@@ -48,11 +47,11 @@ func TestStoryOfAFailure(t *testing.T) {
 		`server loses /index, created at 0\.0\S+: its directory was not synced`,
 	} {
 		if !regexp.MustCompile(want).MatchString(text) {
-			t.Errorf("the text lacks %s", want)
+			t.Errorf("the text lacks %s:\n%s", want, text)
 		}
 	}
-	if lines := strings.Count(text, "\n"); lines > 80 || strings.Contains(text, "\x1b") {
-		t.Errorf("the text has %d lines, or an escape character", lines)
+	if lines := strings.Count(text, "\n"); lines > 80 || strings.ContainsAny(text, "\x1b\a") {
+		t.Errorf("the text has %d lines, or a control character", lines)
 	}
 	page, err := os.ReadFile(filepath.Join(dir, "page.html"))
 	if err != nil {

@@ -19,7 +19,7 @@ func main() {
 	case len(data) < 10:
 		log.Warn("the ledger is short </script>\x1b[2J", "bytes", len(data))
 		log.Info("rebuilding the index")
-		time.AfterFunc(2*time.Second, func() { panic("key-17 is gone \x1b[2J") })
+		time.AfterFunc(2*time.Second, func() { panic("key-17 is gone \a") })
 	}
 	for i := 0; ; i++ {
 		log.Info("tick", "n", i)
