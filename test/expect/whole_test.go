@@ -25,14 +25,14 @@ func TestWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	teller, err := filepath.Abs("teller")
+	teller, err := filepath.Abs("testdata/teller")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for story, want := range stories {
 		t.Run(story, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "cluster.yaml")
-			if err := os.WriteFile(file, []byte(strings.NewReplacer("fine", story, "./teller", teller).Replace(string(text))), 0o600); err != nil {
+			if err := os.WriteFile(file, []byte(strings.NewReplacer("fine", story, "./testdata/teller", teller).Replace(string(text))), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			t.Setenv("CLUSTER", file)
