@@ -50,7 +50,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	case r.OwnGuest:
 		printCounts(w, "Faults", r.Faults, f.verbose)
 		printCounts(w, "Counters", r.Counters, f.verbose)
-		if f.probes == probesOn && len(r.Probes) > len(r.Sometimes()) {
+		if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits()) {
 			printProbes(w, r)
 		}
 		if len(r.Oracles) > 0 {
@@ -62,6 +62,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 		printEngine(w, r, f)
 	}
 	printSometimes(w, r)
+	printExits(w, r, f.verbose)
 	if r.Failed == 0 {
 		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", sweepWord(r, missed), seedsText(r), r.Seeds, r.Hashes)
 		return
@@ -290,6 +291,27 @@ func printSometimes(w io.Writer, r *explore.Report) {
 		} else {
 			t.Row(name, fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed))
 		}
+	}
+	t.End()
+}
+
+// shownExits is how many ways in which servers have ended are printed without --verbose.
+const shownExits = 5
+
+// printExits lists why servers have ended by themselves. A run passes if they come back, so nothing else would show it.
+func printExits(w io.Writer, r *explore.Report, all bool) {
+	names := r.Exits()
+	if len(names) == 0 {
+		return
+	}
+	t := NewTable(w, "Servers that ended by themselves (# stands for a number)")
+	for i, name := range names {
+		if i == shownExits && !all {
+			t.Row(fmt.Sprintf("and %d more", len(names)-i), "--verbose lists them")
+			break
+		}
+		n := r.Probes[runs.Exit+name]
+		t.Row(fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed), name)
 	}
 	t.End()
 }

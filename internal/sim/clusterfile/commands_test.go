@@ -217,3 +217,28 @@ func TestSourcesHaveTheFolderAndTheModule(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestASweepListsTheExitsOfServers(t *testing.T) {
+	inCopy(t)
+	if err := os.Mkdir("once", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	write(t, "once/main.go", `package main
+
+import ("os"; "time")
+
+func main() {
+	if f, err := os.OpenFile("/began", os.O_CREATE|os.O_EXCL, 0o600); err == nil {
+		f.Sync()
+		println("not ready at", time.Now().UnixNano())
+		os.Exit(1)
+	}
+	time.Sleep(time.Hour)
+}`)
+	write(t, "once.yaml", "servers:\n  db: {build: ./once, count: 2}\nfaults: none\nduration: 2s\n")
+	out := sim(t, cli.Passed, "sim sweep once.yaml --seeds 3..4 --workers 1",
+		"in 2 of 2 runs, first with seed 3   db# exits with code #: not ready at #\n")
+	if strings.Contains(out, "Probes") {
+		t.Errorf("the exits are listed as probes, too:\n%s", out)
+	}
+}

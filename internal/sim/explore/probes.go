@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -106,9 +107,20 @@ func (r *Report) Missed() []string {
 }
 
 // Sometimes returns the sorted names of the conditions that the programs want to hold in some run: see runs.Sometimes.
-func (r *Report) Sometimes() (names []string) {
+func (r *Report) Sometimes() []string { return r.probesAfter(runs.Sometimes) }
+
+// Exits returns the ways in which servers have ended by themselves, beginning with the one that the most runs have: see
+// runs.Exit.
+func (r *Report) Exits() []string {
+	names := r.probesAfter(runs.Exit)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(r.Probes[runs.Exit+b].Runs, r.Probes[runs.Exit+a].Runs) })
+	return names
+}
+
+// probesAfter returns, sorted, what follows a prefix in the names of the probes that have it.
+func (r *Report) probesAfter(prefix string) (names []string) {
 	for probe := range r.Probes {
-		if name, ok := strings.CutPrefix(probe, runs.Sometimes); ok {
+		if name, ok := strings.CutPrefix(probe, prefix); ok {
 			names = append(names, name)
 		}
 	}

@@ -168,3 +168,7 @@ type Probe struct {
 // Sometimes is how the name of a probe begins that a simulated program has declared itself. It must occur in some run
 // of each sweep.
 const Sometimes = "sometimes/"
+
+// Exit is how the name of a probe begins that counts the ends of a server that nobody has stopped. The rest of the name
+// says how it has ended.
+const Exit = "exit/"

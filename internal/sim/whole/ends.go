@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/story"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
@@ -57,8 +59,12 @@ func (r *run) ended(p *process) {
 	if how == "" {
 		how = "exits with code 0"
 	}
-	if r.Healed() && !s.Process().Stopping() {
-		r.endedLate(m, how, details)
+	if !s.Process().Stopping() {
+		// Ends that differ only in numbers count as one.
+		r.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + how}).Message]++
+		if r.Healed() {
+			r.endedLate(m, how, details)
+		}
 	}
 	s.Process().Exit(errors.New(how))
 }

@@ -89,6 +89,9 @@ func TestStopsAndUpgrades(t *testing.T) {
 	if got := printed(r, "server"); !r.Passed || got != strings.Repeat("stopped cleanly\nbegan [new]\n", 2) {
 		t.Errorf("%+v\n%s", r.Violations, got)
 	}
+	if len(r.Probes) > 0 {
+		t.Errorf("a server that was told to stop has not ended by itself: %v", r.Probes)
+	}
 }
 
 func TestSlowPlaces(t *testing.T) {
