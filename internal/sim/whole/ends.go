@@ -14,14 +14,16 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/story"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // ends is what is known about the ends of a machine's processes.
 type ends struct {
 	starts  uint64
-	late    int  // how often the program has ended by itself after the faults
-	damaged bool // a fault has damaged or replaced the disk
-	givenUp bool // the server refuses its damaged disk, and is not started again
+	late    int      // how often the program has ended by itself after the faults
+	lasted  sim.Time // how long the last process ran that has ended by itself on a sound disk
+	damaged bool     // a fault has damaged or replaced the disk
+	givenUp bool     // the server refuses its damaged disk, and is not started again
 }
 
 const (
@@ -36,7 +38,7 @@ func (r *run) ended(p *process) {
 	m := p.m
 	p.flush()
 	how, details := p.how()
-	crash, _ := p.log.crash()
+	crash, _ := p.crash()
 	if p.last.Hang != "" {
 		r.Found.ViolateWith(world.OracleHang, m.Name+" "+how, details)
 	}
@@ -53,7 +55,7 @@ func (r *run) ended(p *process) {
 	}
 	s := m.server
 	badDisk := m.ends.damaged || s.Foreign() || s.Refused() || s.RefusedRoom() || s.Short()
-	if (crash != "" || p.last.Status.Signaled()) && !r.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
+	if p.last.Status.Signaled() || crash != "" && !r.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
 		r.Found.ViolateWith(world.OracleCrash, m.Name+" "+how, details)
 	}
 	if how == "" {
@@ -62,11 +64,24 @@ func (r *run) ended(p *process) {
 	if !s.Process().Stopping() {
 		// Ends that differ only in numbers count as one.
 		r.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + how}).Message]++
+		if !badDisk {
+			m.ends.lasted = r.Now() - p.began
+		}
 		if r.Healed() {
 			r.endedLate(m, how, details)
 		}
 	}
 	s.Process().Exit(errors.New(how))
+}
+
+// keepsRunning reports whether a server's process has run for long enough. While the run has time, it must also outlast
+// the last one that gave up, because a program may do so only after a timeout.
+func (r *run) keepsRunning(m *machine) bool {
+	enough := sim.Time(provingTime)
+	if r.Now() < r.deadline {
+		enough += m.ends.lasted
+	}
+	return m.process != nil && r.Now()-m.process.began >= enough
 }
 
 // endedLate is called when a server has ended after the faults.
@@ -84,7 +99,7 @@ func (r *run) endedLate(m *machine, how, details string) {
 // how says how the program has ended, as the rest of a sentence. It is empty for exit code 0.
 func (p *process) how() (how, details string) {
 	status := p.last.Status
-	line, stacks := p.log.crash()
+	line, stacks := p.crash()
 	switch {
 	case p.last.Hang != "":
 		return fmt.Sprintf("hangs: it has computed for %v without a lock, a channel, a system call or a look at the clock", native.HangLimit), p.last.Hang

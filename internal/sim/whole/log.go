@@ -69,16 +69,20 @@ func crashAt(text []byte) int {
 	if at := bytes.Index(text, []byte("panic: ")); at >= 0 {
 		return at
 	}
+	if at := bytes.Index(text, []byte("\nPC=")); at >= 0 { // the line before names a signal, such as SIGILL
+		return bytes.LastIndexByte(text[:at], '\n') + 1
+	}
 	return bytes.Index(text, []byte("fatal error: "))
 }
 
 // crash returns the first line of a panic or a fatal error, and all of it. Both are empty if there was none.
-func (l *log) crash() (line, all string) {
-	at := crashAt(l.runtime)
-	if at < 0 {
+func (p *process) crash() (line, all string) {
+	const crashCode = 2 // with another exit code, the words came from the program's own println
+	at := crashAt(p.log.runtime)
+	if at < 0 || p.last.Status.Exited() && p.last.Status.ExitStatus() != crashCode {
 		return "", ""
 	}
-	all = string(l.runtime[at:])
+	all = string(p.log.runtime[at:])
 	line, _, _ = strings.Cut(all, "\n")
 	return line, all
 }

@@ -33,6 +33,7 @@ type run struct {
 	connections      int
 	refused          map[string]bool
 	slowPlaces       []string
+	deadline         sim.Time   // by which the run must settle; 0 while the faults last
 	coverage         *Coverage  // may be nil
 	stop             *runs.Stop // nil unless the run has yet to stop
 	err              error      // why a process could not be started
@@ -175,7 +176,8 @@ func (r *run) recover() {
 	r.Heal(r.Present())
 	r.Load.Close()
 	limit := r.Schedule.HealNs
-	problem, settled := r.Settle(r.unsettled, func(begun sim.Time) sim.Time { return begun + limit })
+	r.deadline = r.Now() + limit
+	problem, settled := r.Settle(r.unsettled, func(sim.Time) sim.Time { return r.deadline })
 	switch {
 	case !settled:
 		r.Found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(limit)), r.stacks())
@@ -195,7 +197,7 @@ func (r *run) unsettled() string {
 		}
 	}
 	for _, m := range r.servers {
-		if !m.ends.givenUp && (m.process == nil || r.Now()-m.process.began < sim.Time(provingTime)) {
+		if !m.ends.givenUp && !r.keepsRunning(m) {
 			return m.Name + " does not keep running" + m.server.Because()
 		}
 	}

@@ -1,0 +1,46 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+const endCases = "./testdata/ends"
+
+func TestAServerThatAlwaysGivesUpLateFails(t *testing.T) {
+	for _, lasts := range []time.Duration{10 * time.Second, 13 * time.Second, 16 * time.Second} {
+		wantFailure(t, simulate(t, cluster(program(t, endCases, "later")), 1, lasts), "program", "ends again and again", "no peer has answered")
+	}
+	if r := simulate(t, cluster(program(t, endCases, "once")), 1, 17*time.Second); !r.Passed {
+		t.Errorf("a server that has ended once fails: %+v", r.Violations)
+	}
+}
+
+func TestAFatalSignalIsACrash(t *testing.T) {
+	wantFailure(t, simulate(t, cluster(program(t, endCases, "trap")), 1, 2*time.Second), "crash", "has crashed: SIGTRAP", "ends/main.go:")
+}
+
+func TestPrintingTheWordPanicIsNoCrash(t *testing.T) { runProgram(t, endCases, "mention") }
+
+func TestNoDiskExcusesAKillByTheRealMachine(t *testing.T) {
+	s := schedule.Defaults(1)
+	s.Nodes, s.Replication, s.MinISR, s.DurationNs = 1, 1, 1, 10e9
+	s.Faults = []schedule.Fault{{Kind: schedule.LostDisk, AtNs: 1e9, ForNs: 1e9, Nodes: []uint64{1}}}
+	stop := &runs.Stop{AtNs: 5e9, Stopped: func(_ sim.Time, machines []runs.Stopped) {
+		if id := machines[0].ProcessID; id <= 0 || syscall.Kill(id, syscall.SIGKILL) != nil {
+			t.Errorf("process %d cannot be killed", id)
+		}
+	}}
+	r, err := cluster(program(t, processCases, "update")).Run(s, runs.Options{Stop: stop})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantFailure(t, r, "crash", "killed by the real machine")
+}

@@ -1,0 +1,42 @@
+// Command ends does what its first argument names.
+package main
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"reflect"
+	"runtime"
+	"strings"
+	"time"
+)
+
+var cases = map[string]func(){
+	"later":   func() { time.Sleep(5 * time.Second); log.Fatal("no peer has answered") },
+	"once":    once,
+	"trap":    func() { time.Sleep(time.Second); runtime.Breakpoint() },
+	"mention": func() { println("panic: only a word") },
+	"table":   table,
+}
+
+func main() { cases[os.Args[1]]() }
+
+// once gives up after a long time, but only in its first process.
+func once() {
+	if _, err := os.Stat("/once"); err == nil {
+		select {}
+	}
+	if err := os.WriteFile("/once", nil, 0o644); err != nil {
+		panic(err)
+	}
+	time.Sleep(15 * time.Second)
+	os.Exit(1)
+}
+
+var reader any = strings.NewReader("")
+
+// table prints the address of a method table that the runtime makes outside of the heap. Stacks have such addresses.
+func table() {
+	sized := reader.(interface{ Size() int64 })
+	fmt.Printf("%#x\n", *(*uintptr)(reflect.ValueOf(&sized).UnsafePointer()))
+}
