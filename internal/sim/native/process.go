@@ -130,6 +130,9 @@ var lastingThread = sync.OnceValue(func() chan<- func() {
 	work := make(chan func())
 	go func() {
 		runtime.LockOSThread()
+		// Programs inherit this from the thread. Without it, a stack that one logs has addresses that differ between runs.
+		const noRandomAddresses = 0x40000
+		_, _, _ = syscall.RawSyscall(unix.SYS_PERSONALITY, noRandomAddresses, 0, 0) // a container may forbid it
 		for f := range work {
 			f()
 		}

@@ -3,6 +3,7 @@
 package whole
 
 import (
+	"os/exec"
 	"syscall"
 	"testing"
 	"time"
@@ -43,4 +44,13 @@ func TestNoDiskExcusesAKillByTheRealMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFailure(t, r, "crash", "killed by the real machine")
+}
+
+func TestAddressesOutsideOfTheHeapRepeat(t *testing.T) {
+	if exec.Command("setarch", "-R", "true").Run() != nil {
+		t.Skip("this system does not let a process turn random addresses off")
+	}
+	if a, b := runProgram(t, endCases, "table"), runProgram(t, endCases, "table"); a != b {
+		t.Errorf("%s and then %s", a, b)
+	}
 }
