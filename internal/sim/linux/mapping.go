@@ -223,6 +223,8 @@ func (p *Process) mremap(c *native.Call, address, bytes uint64) {
 func (p *Process) mprotect(c *native.Call, address, bytes uint64) {
 	s, protection := &p.files.memory, c.Int(2)
 	switch parts, covered := s.within(address, bytes); {
+	case protection&^(unix.PROT_READ|unix.PROT_WRITE|unix.PROT_EXEC) != 0: // the program would die of the real call
+		c.Fail(unix.EINVAL)
 	case !covered:
 		p.refuse(c, "mprotect of memory that does not come from mmap", unix.ENOMEM)
 	case slices.ContainsFunc(parts, func(m mapping) bool { return m.forbids(protection) }):

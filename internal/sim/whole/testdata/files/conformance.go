@@ -226,6 +226,7 @@ func mappings() {
 	memory[0], memory[page] = 1, 2
 	memory = must(unix.Mremap(memory, 100*page, unix.MREMAP_MAYMOVE))
 	show(unix.Madvise(memory[:page], unix.MADV_DONTNEED), memory[0], memory[page], memory[99*page])
+	show(unix.Mprotect(memory[:page], 0x7000))
 	show(unix.Mprotect(memory[:page], unix.PROT_READ), unix.Munmap(memory))
 	show(must(unix.Mmap(-1, 0, 2*page, both, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS))[page])
 }
