@@ -32,6 +32,13 @@ func init() {
 		a, b, c oldArgument = 0, 1, 2
 		cwd                 = unix.AT_FDCWD
 	)
+	define(unix.SYS_DUP2, onDescriptor(func(p *Process, c *native.Call, d *description) {
+		if c.Int(0) == c.Int(1) {
+			c.Return(int64(c.Int(1)))
+			return
+		}
+		p.dup3(c, d)
+	}))
 	defineOld(unix.SYS_OPEN, 1, unix.SYS_OPENAT, cwd, a, b, c)
 	defineOld(unix.SYS_CREAT, 1, unix.SYS_OPENAT, cwd, a, unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC, b)
 	defineOld(unix.SYS_STAT, 1, unix.SYS_NEWFSTATAT, cwd, a, b, 0)
