@@ -18,6 +18,8 @@ import (
 
 	etcd "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
 )
@@ -32,11 +34,7 @@ var (
 func main() {
 	var members []*etcd.Client
 	for address := range strings.SplitSeq(os.Args[1], ",") {
-		member, err := etcd.New(etcd.Config{Endpoints: []string{address}, Logger: zap.NewNop()}) // connects later
-		if err != nil {
-			log.Fatal(err)
-		}
-		members = append(members, member)
+		members = append(members, connect(address))
 	}
 
 	var group sync.WaitGroup
@@ -52,6 +50,21 @@ func main() {
 	for _, member := range members {
 		check(member, slices.Concat(written...))
 	}
+}
+
+// connect returns a client of one member, which need not be up yet. It reconnects sooner than gRPC usually does, or it
+// would miss most of the time between two faults.
+func connect(address string) *etcd.Client {
+	soon := backoff.Config{BaseDelay: 100 * time.Millisecond, MaxDelay: 100 * time.Millisecond}
+	member, err := etcd.New(etcd.Config{
+		Endpoints:   []string{address},
+		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{Backoff: soon, MinConnectTimeout: time.Second})},
+		Logger:      zap.NewNop(),
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	return member
 }
 
 // write writes new keys while faults strike, and returns those that were acknowledged.

@@ -1,0 +1,17 @@
+module github.com/lockstep-log/lockstep/examples/kafka
+
+go 1.26.0
+
+require (
+	github.com/lockstep-log/lockstep/simtest/expect v0.0.0
+	github.com/twmb/franz-go v1.22.4
+)
+
+require (
+	github.com/klauspost/compress v1.21.0 // indirect
+	github.com/pierrec/lz4/v4 v4.1.35 // indirect
+	github.com/twmb/franz-go/pkg/kadm v1.20.1
+	github.com/twmb/franz-go/pkg/kmsg v1.15.2 // indirect
+)
+
+replace github.com/lockstep-log/lockstep/simtest/expect => ../../simtest/expect
