@@ -14,5 +14,5 @@
 //   - Pages for docs/internals/ledger: origin.go, markdown.go.
 //   - Shrinking: shrink.go, signature.go (which failure to keep), crew.go (the workers), reduce.go
 //     and reduce_*.go (the changes to try).
-//   - Replays: replay.go.
+//   - Replays: replay.go, difference.go (where the run of programs differs).
 package explore
