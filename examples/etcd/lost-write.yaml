@@ -1,4 +1,4 @@
-# A single member of etcd 3.5.2 acknowledges a write before it is in the log, so a crash can lose it:
+# A single member of etcd 3.5.2 acknowledges a write before it has synced its log, so a crash or a power loss can take it:
 # https://github.com/etcd-io/etcd/issues/14370
 servers:
   etcd:
@@ -8,5 +8,5 @@ clients:
   client:
     build: ./client
     args: etcd:2379
-faults: [crash, slow-places]
+faults: [crash, power-loss]
 warmup: 2s

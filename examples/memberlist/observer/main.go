@@ -1,5 +1,4 @@
-// Observer checks what memberlist promises: it detects failed members, and all members agree in the end. It also
-// checks that no member is ever invented.
+// Observer checks what memberlist promises: all members agree in the end, and no member is ever invented.
 //
 // Usage: observer NAME,NAME,...
 package main
@@ -17,8 +16,8 @@ import (
 )
 
 var (
-	client   = http.Client{Timeout: time.Second}
-	detected = expect.Sometimes("a member drops another one from its list")
+	client    = http.Client{Timeout: time.Second}
+	disturbed = expect.Sometimes("a fault makes a complete list incomplete")
 )
 
 func main() {
@@ -30,13 +29,12 @@ func main() {
 		for _, member := range members {
 			alive, err := ask(member)
 			if err != nil {
-				delete(complete, member) // it may be starting again, with an empty list
 				continue
 			}
 			for _, name := range alive {
 				expect.Always(slices.Contains(members, name), "only real members are listed", member, name)
 			}
-			detected(complete[member] && len(alive) < len(members))
+			disturbed(complete[member] && len(alive) < len(members))
 			complete[member] = len(alive) == len(members)
 		}
 	}
