@@ -253,6 +253,8 @@ func init() {
 	define(unix.SYS_FTRUNCATE, onDescriptor(func(_ *Process, c *native.Call, d *description) {
 		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
 			r.resize(int64(c.Args[1]), true, ending(c))
+		} else if v, is := d.object.(*device); is && !v.ended { // one of Machine.Devices, which programs may take for a file
+			c.Return(0)
 		} else {
 			c.Fail(unix.EINVAL)
 		}

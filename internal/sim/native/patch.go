@@ -82,6 +82,8 @@ func edits() []overlay.Edit {
 		replace("runtime/rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{}; byteorder.LEPutUint64(seed[:], sim.seed); globalRand.state.Init(*seed)\n"),
 		replace("runtime/proc.go", "const randomizeScheduler = raceenabled", "const randomizeScheduler = true"),
 		replace("runtime/malloc.go", "randomizeHeapBase = goexperiment.", "randomizeHeapBase = false && goexperiment."),
+		replace("runtime/mem_linux.go", "mmap(nil, n, _PROT_READ", "mmap(simAddress(nil, n), n, _PROT_READ"),
+		replace("runtime/mem_linux.go", "mmap(v, n, _PROT_NONE, _MAP_ANON|_MAP_PRIVATE,", "mmap(simAddress(v, n), n, _PROT_NONE, _MAP_ANON|_MAP_PRIVATE,"),
 
 		// Work takes time, and some places are slow.
 		first("runtime/proc.go", "Gosched()", "faketime += simYieldCost"),
@@ -113,11 +115,15 @@ func edits() []overlay.Edit {
 		replace("syscall/exec_unix.go", "\truntime_AfterExec()\n", "\n"),
 		instead("os/pidfd_linux.go", "pidfdWorks() bool", "return false"),
 	}
-	for _, t := range []string{"Bool", "Int32", "Int64", "Uint32", "Uint64"} {
-		all = append(all, first("sync/atomic/type.go", "(x *"+t+") Load() "+strings.ToLower(t), step))
+	all = append(all, first("sync/atomic/value.go", "(v *Value) Load() (val any)", step))
+	for _, t := range []string{"Bool", "Int32", "Int64", "Uint32", "Uint64", "Pointer[T]"} {
+		value := strings.Replace(strings.ToLower(t), "pointer[t]", "*T", 1)
+		all = append(all, first("sync/atomic/type.go", "(x *"+t+") Load() "+value, step),
+			first("sync/atomic/type.go", "(x *"+t+") CompareAndSwap(old, new "+value+") (swapped bool)", step))
 	}
-	if runtime.GOARCH == "amd64" { // there, this call would read the real clock without entering Linux
+	if runtime.GOARCH == "amd64" { // there, these would read real clocks without entering Linux
 		all = append(all,
+			replace("runtime/asm_amd64.s", "TEXT runtime·cputicks(SB),NOSPLIT,$0-0\n", "TEXT runtime·cputicks(SB),NOSPLIT,$0-0\n\tMOVQ runtime·faketime(SB), AX; MOVQ AX, ret+0(FP); RET\n"),
 			replace("syscall/asm_linux_amd64.s", "TEXT ·gettimeofday(SB),NOSPLIT,$0-16\n", "TEXT ·gettimeofday(SB),NOSPLIT,$0-16\n\tJMP ·simTimeOfDay(SB)\nTEXT unusedTime<>(SB),NOSPLIT,$0-16\n"),
 			replace("syscall/syscall_linux_amd64.go", "", "\nfunc simTimeOfDay(tv *Timeval) Errno { _, _, e := Syscall(SYS_GETTIMEOFDAY, uintptr(lockstepUnsafe.Pointer(tv)), 0, 0); return e }\n"))
 	}

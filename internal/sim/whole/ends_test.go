@@ -3,7 +3,6 @@
 package whole
 
 import (
-	"os/exec"
 	"syscall"
 	"testing"
 	"time"
@@ -47,9 +46,6 @@ func TestNoDiskExcusesAKillByTheRealMachine(t *testing.T) {
 }
 
 func TestAddressesOutsideOfTheHeapRepeat(t *testing.T) {
-	if exec.Command("setarch", "-R", "true").Run() != nil {
-		t.Skip("this system does not let a process turn random addresses off")
-	}
 	if a, b := runProgram(t, endCases, "table"), runProgram(t, endCases, "table"); a != b {
 		t.Errorf("%s and then %s", a, b)
 	}

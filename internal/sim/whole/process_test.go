@@ -35,6 +35,7 @@ func TestEndsThatFailARun(t *testing.T) {
 	wantFailure(t, run(cluster(is("wait"), is("exit"))), "program", "client-1 exits with code 3: no more luck")
 	wantFailure(t, run(cluster(is("exit"))), "program", "server ends again and again", "no more luck")
 	wantFailure(t, run(cluster(is("panic"))), "crash", "server has crashed: panic: runtime error: invalid memory", "process/main.go:")
+	wantFailure(t, run(cluster(is("abort"))), "crash", "SIGABRT")
 	wantFailure(t, run(cluster(is("wait"), is("wait"))), "convergence", "client-1 has not ended", "process/main.go:")
 	wantFailure(t, run(cluster(is("wait"), is("memory"))), "program", "fatal error: ", "main.memory")
 }

@@ -28,6 +28,7 @@ var cases = map[string]func(){
 	"refused": refused,
 	"update":  update,
 	"memory":  memory,
+	"abort":   abort,
 }
 
 func main() { cases[os.Args[1]]() }
@@ -50,6 +51,10 @@ func spin() {
 		}
 		fmt.Println("over")
 	}
+	var lock atomic.Int32
+	time.AfterFunc(time.Millisecond, func() { lock.Store(1) })
+	for !lock.CompareAndSwap(1, 2) {
+	}
 }
 
 func hang() {
@@ -59,6 +64,7 @@ func hang() {
 
 // chance prints what differs between real runs.
 func chance() {
+	runtime.SetBlockProfileRate(10_000) // its samples depend on a clock
 	var wg sync.WaitGroup
 	keys := map[*int]int{}
 	for i := range 20 {
@@ -106,6 +112,13 @@ func update() {
 				mu.Unlock()
 			}
 		}()
+	}
+	select {}
+}
+
+func abort() {
+	if err := syscall.Setuid(1000); err == nil {
+		_ = syscall.Kill(os.Getpid(), syscall.SIGABRT)
 	}
 	select {}
 }
