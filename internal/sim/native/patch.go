@@ -3,6 +3,7 @@ package native
 import (
 	_ "embed"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/overlay"
@@ -36,14 +37,12 @@ func instead(file, signature, statements string) overlay.Edit {
 }
 
 // edits returns the changes to Go. They fit Go 1.26 and 1.27, and need the build tag faketime.
-func edits() []overlay.Edit {
-	const (
-		step, place = "lockstepRuntime.LockstepStep()", "lockstepRuntime.LockstepPlace()"
-		call3       = "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, 0, 0, 0); return r, 0, Errno(e)"
-		call6       = "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, a4, a5, a6); return r, 0, Errno(e)"
-	)
+func edits() []overlay.Edit { return slices.Concat(turnEdits(), workEdits(), callEdits()) }
+
+// turnEdits make a program run in turns, and repeat.
+func turnEdits() []overlay.Edit {
 	result := map[string]string{"amd64": "rax", "arm64": "regs[0]"}[runtime.GOARCH]
-	all := []overlay.Edit{
+	return []overlay.Edit{
 		whole("runtime/lockstep_shared.go", strings.Replace(sharedSource, "package native", "package runtime", 1)),
 		whole("runtime/time_fake.go", turnsSource),
 		whole("runtime/lockstep_calls.go", callsSource),
@@ -84,8 +83,13 @@ func edits() []overlay.Edit {
 		replace("runtime/malloc.go", "randomizeHeapBase = goexperiment.", "randomizeHeapBase = false && goexperiment."),
 		replace("runtime/mem_linux.go", "mmap(nil, n, _PROT_READ", "mmap(simAddress(nil, n), n, _PROT_READ"),
 		replace("runtime/mem_linux.go", "mmap(v, n, _PROT_NONE, _MAP_ANON|_MAP_PRIVATE,", "mmap(simAddress(v, n), n, _PROT_NONE, _MAP_ANON|_MAP_PRIVATE,"),
+	}
+}
 
-		// Work takes time, and some places are slow.
+// workEdits make work take time, and some places slow.
+func workEdits() []overlay.Edit {
+	const step, place = "lockstepRuntime.LockstepStep()", "lockstepRuntime.LockstepPlace()"
+	all := []overlay.Edit{
 		first("runtime/proc.go", "Gosched()", "faketime += simYieldCost"),
 		first("runtime/time.go", "time_runtimeNano() int64", "LockstepStep()"),
 		first("runtime/chan.go", "chansend1(c *hchan, elem unsafe.Pointer)", "LockstepPlace()"),
@@ -97,8 +101,23 @@ func edits() []overlay.Edit {
 		first("sync/mutex.go", "(m *Mutex) Lock()", place),
 		first("sync/mutex.go", "(m *Mutex) TryLock() bool", step),
 		first("sync/rwmutex.go", "(rw *RWMutex) RLock()", place),
+	}
+	all = append(all, first("sync/atomic/value.go", "(v *Value) Load() (val any)", step))
+	for _, t := range []string{"Bool", "Int32", "Int64", "Uint32", "Uint64", "Pointer[T]"} {
+		value := strings.Replace(strings.ToLower(t), "pointer[t]", "*T", 1)
+		all = append(all, first("sync/atomic/type.go", "(x *"+t+") Load() "+value, step),
+			first("sync/atomic/type.go", "(x *"+t+") CompareAndSwap(old, new "+value+") (swapped bool)", step))
+	}
+	return all
+}
 
-		// System calls go to the simulator.
+// callEdits send system calls to the simulator.
+func callEdits() []overlay.Edit {
+	const (
+		call3 = "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, 0, 0, 0); return r, 0, Errno(e)"
+		call6 = "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, a4, a5, a6); return r, 0, Errno(e)"
+	)
+	all := []overlay.Edit{
 		replace("runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "\tvalgrindStackID uintptr; simResult int64\n"),
 		first("runtime/os_linux.go", "fcntl(fd, cmd, arg int32) (ret int32, errno int32)",
 			"if mainStarted { r, e := LockstepCall(linux.SYS_FCNTL, uintptr(fd), uintptr(cmd), uintptr(arg), 0, 0, 0); return int32(r), int32(e) }"),
@@ -114,12 +133,6 @@ func edits() []overlay.Edit {
 		replace("syscall/exec_unix.go", "\truntime_BeforeExec()\n", "\n"),
 		replace("syscall/exec_unix.go", "\truntime_AfterExec()\n", "\n"),
 		instead("os/pidfd_linux.go", "pidfdWorks() bool", "return false"),
-	}
-	all = append(all, first("sync/atomic/value.go", "(v *Value) Load() (val any)", step))
-	for _, t := range []string{"Bool", "Int32", "Int64", "Uint32", "Uint64", "Pointer[T]"} {
-		value := strings.Replace(strings.ToLower(t), "pointer[t]", "*T", 1)
-		all = append(all, first("sync/atomic/type.go", "(x *"+t+") Load() "+value, step),
-			first("sync/atomic/type.go", "(x *"+t+") CompareAndSwap(old, new "+value+") (swapped bool)", step))
 	}
 	if runtime.GOARCH == "amd64" { // there, these would read real clocks without entering Linux
 		all = append(all,

@@ -85,15 +85,13 @@ type simRecord struct {
 	bytes     [6]uint32 // length of the data of each argument
 }
 
-// The kinds of records.
+// The kinds of records. The first four come from the program, and the others go to it.
 const (
-	// From the program.
 	simCalls   = iota // the goroutine waits for the result; without a goroutine, it has got one already
 	simPrints         // the runtime has printed the data
 	simEscapes        // the function named by the data has made the call directly, in assembly
 	simDelays         // the place named by the data has delayed a goroutine for the first time
 
-	// To the program.
 	simReturns // the goroutine continues with the result args[0]
 	simPuts    // the data goes to the address args[0]
 	simReadies // the descriptor `number` is ready in the mode args[0]

@@ -40,34 +40,34 @@ func (r *run) ended(p *process) {
 	how, details := p.how()
 	crash, _ := p.crash()
 	if p.last.Hang != "" {
-		r.Found.ViolateWith(world.OracleHang, m.Name+" "+how, details)
+		r.w.Found.ViolateWith(world.OracleHang, m.Name+" "+how, details)
 	}
 	if m.server == nil {
-		r.Found.Count(OracleProgram, 1)
+		r.w.Found.Count(OracleProgram, 1)
 		if how != "" && p.last.Hang == "" {
-			r.Found.ViolateWith(OracleProgram, m.Name+" "+how, details)
+			r.w.Found.ViolateWith(OracleProgram, m.Name+" "+how, details)
 		}
 		m.kill()
 		m.disk.Crash()
-		r.Net.Close(env.NodeID(m.host.Addr))
+		r.w.Net.Close(env.NodeID(m.host.Addr))
 		r.tell(m, timeline.MarkStopped, how)
 		return
 	}
 	s := m.server
 	badDisk := m.ends.damaged || s.Foreign() || s.Refused() || s.RefusedRoom() || s.Short()
-	if p.last.Status.Signaled() || crash != "" && !r.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
-		r.Found.ViolateWith(world.OracleCrash, m.Name+" "+how, details)
+	if p.last.Status.Signaled() || crash != "" && !r.w.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
+		r.w.Found.ViolateWith(world.OracleCrash, m.Name+" "+how, details)
 	}
 	if how == "" {
 		how = "exits with code 0"
 	}
 	if !s.Process().Stopping() {
 		// Ends that differ only in numbers count as one.
-		r.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + how}).Message]++
+		r.w.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + how}).Message]++
 		if !badDisk {
-			m.ends.lasted = r.Now() - p.began
+			m.ends.lasted = r.w.Now() - p.began
 		}
-		if r.Healed() {
+		if r.w.Healed() {
 			r.endedLate(m, how, details)
 		}
 	}
@@ -78,10 +78,10 @@ func (r *run) ended(p *process) {
 // the last one that gave up, because a program may do so only after a timeout.
 func (r *run) keepsRunning(m *machine) bool {
 	enough := sim.Time(provingTime)
-	if r.Now() < r.deadline {
+	if r.w.Now() < r.deadline {
 		enough += m.ends.lasted
 	}
-	return m.process != nil && r.Now()-m.process.began >= enough
+	return m.process != nil && r.w.Now()-m.process.began >= enough
 }
 
 // endedLate is called when a server has ended after the faults.
@@ -89,8 +89,8 @@ func (r *run) endedLate(m *machine, how, details string) {
 	if m.ends.late++; m.ends.late <= mostLateEnds {
 		return
 	}
-	if !r.Found.Excuses(OracleProgram, diskDamaged, m.ends.damaged) {
-		r.Found.ViolateWith(OracleProgram, fmt.Sprintf("%s ends again and again, although the faults are over: it %s", m.Name, how), details)
+	if !r.w.Found.Excuses(OracleProgram, diskDamaged, m.ends.damaged) {
+		r.w.Found.ViolateWith(OracleProgram, fmt.Sprintf("%s ends again and again, although the faults are over: it %s", m.Name, how), details)
 	}
 	m.ends.givenUp = true
 	m.server.Hold()

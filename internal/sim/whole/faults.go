@@ -17,9 +17,9 @@ func (r *run) defineFaults() {
 			r.applySlowPlaces(r.of(m))
 		}
 	}
-	r.Define(schedule.SlowPlaces, world.Kind{Begin: slow, End: slow})
+	r.w.Define(schedule.SlowPlaces, world.Kind{Begin: slow, End: slow})
 
-	stop := r.Kind(schedule.Stop)
+	stop := r.w.Kind(schedule.Stop)
 	upgrade := stop
 	upgrade.Begin = func(w *world.World, f *schedule.Fault, targets []*world.Machine) {
 		for _, target := range targets {
@@ -29,7 +29,7 @@ func (r *run) defineFaults() {
 		}
 		stop.Begin(w, f, targets)
 	}
-	r.Define(schedule.Upgrade, upgrade)
+	r.w.Define(schedule.Upgrade, upgrade)
 }
 
 // applySlowPlaces gives a server's process the slow places of all present faults together.
@@ -37,7 +37,7 @@ func (r *run) applySlowPlaces(m *machine) {
 	if m.process == nil {
 		return
 	}
-	slow := native.Slow{Salt: r.Schedule.Seed}
+	slow := native.Slow{Salt: r.w.Schedule.Seed}
 	for _, f := range m.server.Under(schedule.SlowPlaces) {
 		slow.Longest, slow.PPM = max(slow.Longest, time.Duration(f.LatencyNs)), max(slow.PPM, f.SlowPPM)
 		slow.Places = append(slow.Places, f.Places...)

@@ -28,7 +28,7 @@ func stopping(r *run, sink func(sim.Event)) func(sim.Event) {
 // mayStop shows the machines to the user, if that is due.
 func mayStop(r *run) {
 	stop := r.stop
-	if stop == nil || r.Now() < stop.AtNs {
+	if stop == nil || r.w.Now() < stop.AtNs {
 		return
 	}
 	r.stop = nil
@@ -40,7 +40,7 @@ func mayStop(r *run) {
 		}
 		machines = append(machines, s)
 	}
-	stop.Stopped(r.Now(), machines)
+	stop.Stopped(r.w.Now(), machines)
 }
 
 // save writes the machine's goroutines and files to a folder.

@@ -44,7 +44,7 @@ func (p *process) output(text []byte) {
 func (p *process) flush() {
 	l := &p.log
 	if line := strings.TrimSpace(strings.ToValidUTF8(string(l.partial), "\uFFFD")); line != "" {
-		p.r.Record(p.m.host.Addr, logged, l.partial)
+		p.r.w.Record(p.m.host.Addr, logged, l.partial)
 		p.r.tell(p.m, timeline.MarkLogged, line)
 		l.recent = append(l.recent[max(0, len(l.recent)+1-recentLines):], line)
 	}

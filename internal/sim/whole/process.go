@@ -57,9 +57,9 @@ const (
 // start starts the present version of a machine's program.
 func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
 	v := &m.Versions[m.version]
-	seed := sim.Mix(r.Schedule.Seed, uint64(m.host.Addr), m.ends.starts)
+	seed := sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.ends.starts)
 	m.ends.starts++
-	p := &process{r: r, m: m, began: r.Now(), engaged: true}
+	p := &process{r: r, m: m, began: r.w.Now(), engaged: true}
 	p.beginTurn, p.endTurn, p.wakeUp, p.planned = p.begin, p.end, p.wake, func() { do(p.beginTurn) }
 	environment := m.environment(v.Env)
 	if r.coverage != nil {
@@ -78,13 +78,13 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	}
 	linux.Furnish(disk, files)
 	p.Process = linux.New(linux.Machine{
-		Host: m.host, Hosts: r.hosts, Kernel: r.Kernel, Net: r.Net, Disk: disk, Clock: clock, Do: do, StrictNames: r.strictNames,
+		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, StrictNames: r.strictNames,
 		Output: p.output, Connection: p.connection, Refused: p.refuse,
 		Devices: map[string]func(func([]byte)) func([]byte){
 			expected.Device: func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply) },
 		},
 	}, p.program, v.Args, environment)
-	r.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
+	r.w.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
 }
 
 // environment adds the usual variables to those of a program, unless it has them.

@@ -23,7 +23,7 @@ func Supported() error { return nil }
 
 // run is one run of a cluster. It implements world.Guest.
 type run struct {
-	*world.World
+	w *world.World
 
 	servers, clients []*machine
 	hosts            []linux.Host
@@ -59,13 +59,13 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	r := c.newRun(world.New(s, o))
 	defer r.close()
 	if r.coverage, r.stop = c.Coverage, o.Stop; r.stop != nil {
-		r.Kernel.SetSink(stopping(r, o.Sink))
+		r.w.Kernel.SetSink(stopping(r, o.Sink))
 	}
-	r.Run()
+	r.w.Run()
 	if r.err != nil {
 		return nil, r.err
 	}
-	result := r.Result(r.ProgramsReport())
+	result := r.w.Result(r.w.ProgramsReport())
 	result.SlowPlaces = r.slowPlaces
 	return result, nil
 }
@@ -97,7 +97,7 @@ func (m *Machine) find(version string) int {
 const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
-	r := &run{World: w, refused: map[string]bool{}, strictNames: c.StrictNames}
+	r := &run{w: w, refused: map[string]bool{}, strictNames: c.StrictNames}
 	var names timeline.Names
 	for i := range c.Servers {
 		m := &machine{Machine: &c.Servers[i], server: w.Machines[i]}
@@ -149,7 +149,7 @@ func (r *run) Kill(p *world.Process) { r.of(p.Machine).kill() }
 func (r *run) startClients() {
 	for _, m := range r.clients {
 		r.tell(m, timeline.MarkServes, "")
-		r.start(m, r.TrueClock(), func(f func()) {
+		r.start(m, r.w.TrueClock(), func(f func()) {
 			if m.process != nil {
 				f()
 			}
@@ -158,7 +158,7 @@ func (r *run) startClients() {
 }
 
 func (r *run) tell(m *machine, kind timeline.MarkKind, text string) {
-	r.Log(timeline.Mark{Kind: kind, Node: uint64(m.host.Addr), Text: text})
+	r.w.Log(timeline.Mark{Kind: kind, Node: uint64(m.host.Addr), Text: text})
 }
 
 // counts takes connections and syncs for operations, as package simtest/programs does.
@@ -173,22 +173,22 @@ func (r *run) counts() runs.OpCounts {
 
 // recover ends the faults, and waits until the clients have ended and the servers keep running.
 func (r *run) recover() {
-	r.Heal(r.Present())
-	r.Load.Close()
-	limit := r.Schedule.HealNs
-	r.deadline = r.Now() + limit
-	problem, settled := r.Settle(r.unsettled, func(sim.Time) sim.Time { return r.deadline })
+	r.w.Heal(r.w.Present())
+	r.w.Load.Close()
+	limit := r.w.Schedule.HealNs
+	r.deadline = r.w.Now() + limit
+	problem, settled := r.w.Settle(r.unsettled, func(sim.Time) sim.Time { return r.deadline })
 	switch {
 	case !settled:
-		r.Found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(limit)), r.stacks())
-	case !r.Found.Failed():
-		r.Mark(timeline.Mark{Kind: timeline.MarkConverged})
+		r.w.Found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(limit)), r.stacks())
+	case !r.w.Found.Failed():
+		r.w.Mark(timeline.Mark{Kind: timeline.MarkConverged})
 	}
 }
 
 // unsettled returns the first reason why the run cannot end yet, or "".
 func (r *run) unsettled() string {
-	if r.Found.Failed() || r.err != nil {
+	if r.w.Found.Failed() || r.err != nil {
 		return ""
 	}
 	for _, m := range r.clients {
