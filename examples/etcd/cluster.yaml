@@ -12,3 +12,4 @@ clients:
     build: ./client
     args: ${each etcd ${name}:2379}
 warmup: 3s # a crash during its very first start can leave a member unusable
+sectors: atomic # etcd does not start again if a power loss has torn a sector of its log

@@ -10,3 +10,4 @@ clients:
     args: etcd:2379
 faults: [crash, power-loss]
 warmup: 2s
+sectors: atomic # etcd does not start again if a power loss has torn a sector of its log

@@ -60,6 +60,9 @@ func connect(address string) *etcd.Client {
 		Endpoints:   []string{address},
 		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{Backoff: soon, MinConnectTimeout: time.Second})},
 		Logger:      zap.NewNop(),
+
+		DialKeepAliveTime:    10 * time.Second, // without these, a connection that has gone silent is used for ever
+		DialKeepAliveTimeout: time.Second,
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -68,7 +68,7 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "warmup", "duration", "settle", "filesystem")
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "warmup", "duration", "settle", "filesystem", "sectors")
 	servers := r.groups(keys["servers"], "servers", whole.ServerIP, schedule.MaxMachines)
 	clients := r.groups(keys["clients"], "clients", whole.ClientIP, mostClients)
 	if len(servers) == 0 {
@@ -90,6 +90,7 @@ func parse(path string, text []byte) (*file, error) {
 	f.trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
 	f.trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
 	f.trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
+	f.trial.AtomicSectors = r.atomicSectors(keys["sectors"])
 	f.trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
 	if r.err != nil {
 		return nil, r.err
@@ -107,6 +108,18 @@ func (r *reader) strictNames(n *yaml.Node) bool {
 		r.fail(n, "there is no file system %q; write journaling, which is like ext4 and XFS, or posix", name)
 	}
 	return name == "posix"
+}
+
+// atomicSectors reports whether the disks write each sector as a whole or not at all.
+func (r *reader) atomicSectors(n *yaml.Node) bool {
+	if n == nil {
+		return false
+	}
+	name := strings.ToLower(r.word(n, "sectors"))
+	if name != "tearing" && name != "atomic" {
+		r.fail(n, "sectors cannot be %q; write tearing or atomic", name)
+	}
+	return name == "atomic"
 }
 
 // faults returns the kinds of faults in the order of schedule.Kinds, so that their order in the file changes no seed.

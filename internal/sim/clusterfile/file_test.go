@@ -143,6 +143,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "faults: swap-disks":                               "4: swap-disks needs at least two servers",
 		least + "duration: 15":                                     "4: duration: ",
 		least + "warmup: 25h":                                      "4: warmup is 25h0m0s",
+		least + "sectors: 512":                                     `4: sectors cannot be "512"`,
 		least + "settle: 0":                                        "4: settle is 0s",
 		least + "---\n" + least:                                    "4: a second document",
 	} {

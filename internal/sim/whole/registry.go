@@ -17,6 +17,8 @@ type Trial struct {
 	Warmup   time.Duration // how long the cluster runs before the first fault
 	Duration time.Duration // how long faults strike
 	Settle   time.Duration // how long the clients may take to end after that
+
+	AtomicSectors bool // no seed draws a power loss that tears a sector
 }
 
 // standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.

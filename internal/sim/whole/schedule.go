@@ -36,12 +36,25 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		}
 	}
 	s.Faults = slices.Concat(t.slowPlaces(seed), s.Faults, t.crashPoints(seed), t.upgrades(seed))
+	if t.AtomicSectors {
+		keepSectorsWhole(seed, s.Faults)
+	}
 	s.DurationNs += int64(t.Warmup)
 	for i := range s.Faults {
 		s.Faults[i].AtNs += int64(t.Warmup)
 	}
 	schedule.SortFaults(s.Faults)
 	return s
+}
+
+// keepSectorsWhole chooses what each power loss destroys, among the ways that tear no sector.
+func keepSectorsWhole(seed uint64, faults []schedule.Fault) {
+	draw, modes := sim.NewRand(seed, "atomic sectors", 0), []string{"all", "prefix", "subset"}
+	for i := range faults {
+		if f := &faults[i]; f.Kind == schedule.PowerLoss && !slices.Contains(modes, f.Mode) {
+			f.Mode = modes[draw.Pick(len(modes))]
+		}
+	}
 }
 
 // slowPlaces draws the slow places of three seeds in four. Mostly they last as long as the faults, because a race needs

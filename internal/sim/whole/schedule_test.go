@@ -70,6 +70,20 @@ func TestWarmupDelaysAllFaults(t *testing.T) {
 	}
 }
 
+func TestAtomicSectorsLeaveTheOtherLosses(t *testing.T) {
+	trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Faults: []string{schedule.PowerLoss}, Duration: 15 * time.Second, AtomicSectors: true}
+	var modes []string
+	for seed := range uint64(20) {
+		for _, f := range trial.Schedule(seed).Faults {
+			modes = append(modes, f.Mode)
+		}
+	}
+	slices.Sort(modes)
+	if modes = slices.Compact(modes); !slices.Equal(modes, []string{"all", "prefix", "subset"}) {
+		t.Errorf("the power losses have the modes %q", modes)
+	}
+}
+
 func TestSeedsDrawOnlyTheChosenKinds(t *testing.T) {
 	for _, kinds := range [][]string{nil, {schedule.Partition}, {schedule.SlowPlaces}, {schedule.PowerLoss}} {
 		trial := Trial{Cluster: Cluster{Servers: make([]Machine, 1)}, Faults: kinds, Duration: time.Millisecond, Settle: time.Minute}
