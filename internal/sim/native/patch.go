@@ -113,10 +113,10 @@ func workEdits() []overlay.Edit {
 
 // callEdits send system calls to the simulator.
 func callEdits() []overlay.Edit {
-	const (
-		call3 = "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, 0, 0, 0); return r, 0, Errno(e)"
-		call6 = "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, a4, a5, a6); return r, 0, Errno(e)"
-	)
+	// The second result is a register that Linux leaves alone. Badger relies on that after mremap.
+	results := "; if e == 0 { r2 = " + map[string]string{"amd64": "a3", "arm64": "a2"}[runtime.GOARCH] + " }; return r, r2, Errno(e)"
+	call3 := "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, 0, 0, 0)" + results
+	call6 := "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, a4, a5, a6)" + results
 	all := []overlay.Edit{
 		replace("runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "\tvalgrindStackID uintptr; simResult int64\n"),
 		first("runtime/os_linux.go", "fcntl(fd, cmd, arg int32) (ret int32, errno int32)",

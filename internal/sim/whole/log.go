@@ -69,8 +69,8 @@ func crashAt(text []byte) int {
 	if at := bytes.Index(text, []byte("panic: ")); at >= 0 {
 		return at
 	}
-	if at := bytes.Index(text, []byte("\nPC=")); at >= 0 { // the line before names a signal, such as SIGILL
-		return bytes.LastIndexByte(text[:at], '\n') + 1
+	if before, _, found := bytes.Cut(text, []byte("\nPC=")); found { // the line before names a signal, such as SIGILL
+		return bytes.LastIndexByte(before, '\n') + 1
 	}
 	return bytes.Index(text, []byte("fatal error: "))
 }

@@ -57,6 +57,8 @@ func opening(name string, flags int) error {
 }
 
 func content() {
+	_, second, _ := unix.Syscall(unix.SYS_GETPID, 1, 2, 3)
+	show(second)
 	f := must(os.Create("f"))
 	fd, buffer := int(f.Fd()), make([]byte, 8)
 	show(f.WriteString("hello"))
