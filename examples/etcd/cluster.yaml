@@ -13,3 +13,4 @@ clients:
     args: ${each etcd ${name}:2379}
 warmup: 3s # a crash during its very first start can leave a member unusable
 sectors: atomic # etcd does not start again if a power loss has torn a sector of its log
+settle: 10m # members notice a silent connection only through TCP keep-alive, which takes minutes
