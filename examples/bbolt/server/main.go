@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -31,7 +32,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	s := store{db}
+	s := &store{db: db}
 	http.HandleFunc("PUT /keys/{key}", s.put)
 	http.HandleFunc("GET /keys/{key}", s.get)
 	log.Printf("serving %s at %s", *path, *listen)
@@ -81,14 +82,22 @@ func create(path string) error {
 	return os.Rename(unfinished, path)
 }
 
-type store struct{ db *bolt.DB }
+type store struct {
+	db *bolt.DB
 
-func (s store) put(w http.ResponseWriter, r *http.Request) {
+	// committing keeps readers out during a write. bbolt shows them a transaction before its last sync has ended, so
+	// they could return a value that a power loss then takes.
+	committing sync.RWMutex
+}
+
+func (s *store) put(w http.ResponseWriter, r *http.Request) {
 	value, err := io.ReadAll(r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	s.committing.Lock()
+	defer s.committing.Unlock()
 	err = s.db.Update(func(tx *bolt.Tx) error {
 		return tx.Bucket(bucket).Put([]byte(r.PathValue("key")), value)
 	})
@@ -98,12 +107,14 @@ func (s store) put(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s store) get(w http.ResponseWriter, r *http.Request) {
+func (s *store) get(w http.ResponseWriter, r *http.Request) {
 	var value []byte
+	s.committing.RLock()
 	err := s.db.View(func(tx *bolt.Tx) error {
 		value = bytes.Clone(tx.Bucket(bucket).Get([]byte(r.PathValue("key"))))
 		return nil
 	})
+	s.committing.RUnlock()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
