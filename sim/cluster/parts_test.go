@@ -75,7 +75,7 @@ func TestThePagesScheduleRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	examples := regexp.MustCompile("(?s)```json\n({[^`]*\"version\".*?)```").FindAllSubmatch(page, -1)
+	examples := regexp.MustCompile("(?s)```json\n({[^`]*\"version\": [0-9].*?)```").FindAllSubmatch(page, -1)
 	if len(examples) != 1 {
 		t.Fatalf("%d complete examples, want 1", len(examples))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	_ "github.com/lockstep-log/lockstep/internal/sim/whole" // has an oracle and excuses, too
 )
 
 // simulatorSource returns the code of each package that may have oracles, without tests and comments.

@@ -24,6 +24,9 @@ func set(v reflect.Value) {
 
 func TestEveryOptionOfAToolIsConverted(t *testing.T) {
 	for field := range reflect.TypeFor[runs.Options]().Fields() {
+		if field.Name == "Stop" { // only whole programs can be stopped, and cluster.Options cannot describe them
+			continue
+		}
 		var given runs.Options
 		set(reflect.ValueOf(&given).Elem().FieldByIndex(field.Index))
 		o := With(cluster.Options{NewWorkload: cluster.NewLogLoad}, given)

@@ -32,6 +32,7 @@ func CompareLogs(s *Story, withoutFaults []timeline.Mark) {
 
 var (
 	field  = regexp.MustCompile(` [\w.-]+=(?:"(?:[^"\\]|\\.)*"|\S*)`)
+	place  = regexp.MustCompile(`\S+\.go:\d+`) // of a check; a log may have the same number for another file
 	number = regexp.MustCompile(`\w*\d[\w.µ]*`)
 )
 
@@ -115,7 +116,7 @@ func (s *Story) score(c *clue, failureNs int64) int {
 // findNames notes which lines have a rare name of the violation: a quoted word, a path, or a word with digits.
 func (s *Story) findNames(v *checker.Violation, lines []clue) {
 	has := map[string][]int{}
-	for _, w := range words(v.Message) {
+	for _, w := range words(place.ReplaceAllString(v.Message, "")) {
 		machine := slices.Contains(s.Names.Machines, w) || slices.Contains(s.Names.Clients, w)
 		if !machine && (strings.Contains(v.Message, `"`+w+`"`) || len(w) > 2 && strings.ContainsAny(w, "0123456789/_")) {
 			has[w] = nil

@@ -84,7 +84,7 @@ func (programs) Explain(b *strings.Builder, x *Explanation) {
 	x.Timeline(b, lines)
 	if v.Details != "" {
 		title := "Where the goroutines wait"
-		if v.Oracle == "crash" || v.Oracle == "program" { // the stack of a panic
+		if v.Oracle == "crash" || v.Oracle == "program" || v.Oracle == "exit" { // the stack of a panic
 			title = "Where it happened"
 		}
 		fmt.Fprintf(b, "%s\n  %s\n\n", title, strings.ReplaceAll(strings.TrimRight(v.Details, "\n"), "\n", "\n  "))

@@ -43,9 +43,9 @@ func (r *run) ended(p *process) {
 		r.w.Found.ViolateWith(world.OracleHang, m.Name+" "+how, details)
 	}
 	if m.server == nil {
-		r.w.Found.Count(OracleProgram, 1)
+		r.w.Found.Count(OracleExit, 1)
 		if how != "" && p.last.Hang == "" {
-			r.w.Found.ViolateWith(OracleProgram, m.Name+" "+how, details)
+			r.w.Found.ViolateWith(OracleExit, m.Name+" "+how, details)
 		}
 		m.kill()
 		m.disk.Crash()
@@ -89,8 +89,8 @@ func (r *run) endedLate(m *machine, how, details string) {
 	if m.ends.late++; m.ends.late <= mostLateEnds {
 		return
 	}
-	if !r.w.Found.Excuses(OracleProgram, diskDamaged, m.ends.damaged) {
-		r.w.Found.ViolateWith(OracleProgram, fmt.Sprintf("%s ends again and again, although the faults are over: it %s", m.Name, how), details)
+	if !r.w.Found.Excuses(OracleExit, diskDamaged, m.ends.damaged) {
+		r.w.Found.ViolateWith(OracleExit, fmt.Sprintf("%s ends again and again, although the faults are over: it %s", m.Name, how), details)
 	}
 	m.ends.givenUp = true
 	m.server.Hold()

@@ -1,12 +1,17 @@
 package whole
 
 import (
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
-// OracleProgram is the name under which clients that fail, and servers that keep ending, are reported.
-const OracleProgram = "program"
+// OracleExit is the oracle for clients that fail, and for servers that keep ending.
+var OracleExit = runs.Declare(runs.Unmeasured, checker.Oracle{
+	Name: "exit", About: "of whole programs, each client exits with code 0, and each server keeps running after the faults",
+	Meaning: "A client has failed, or a server cannot start again.",
+})
 
 var (
 	diskFailed = excuse.Declare(excuse.Excuse{
@@ -15,7 +20,7 @@ var (
 		Until: "its process has ended; for damage, " + excuse.EndOfRun,
 	})
 	diskDamaged = excuse.Declare(excuse.Excuse{
-		Name: "refuses-damage", Oracles: []string{OracleProgram},
+		Name: "refuses-damage", Oracles: []string{OracleExit},
 		When: "a whole program does not start on a disk that was damaged or replaced", Until: excuse.EndOfRun,
 	})
 )
