@@ -331,8 +331,15 @@ func TestAKafkaClientMovesPartitions(t *testing.T) {
 	if one := moving["a"][1]; err != nil || !slices.Equal(one.AddingReplicas, []int32{3}) || !slices.Equal(one.RemovingReplicas, []int32{1}) || !slices.Equal(one.Replicas, []int32{3, 1}) {
 		t.Errorf("the partitions that move are %+v, %v", moving, err)
 	}
-	if err := move(1); err != nil || !livetest.Eventually(settled) {
+	// The client repeats a request whose answer is late, and then finds nothing left to cancel.
+	if err := move(1); err != nil && !errors.Is(err, kerr.NoReassignmentInProgress) || !livetest.Eventually(settled) {
 		t.Errorf("cancelling a move: %v", err)
+	}
+	if !livetest.Eventually(func() bool {
+		topics, err := a.ListTopics(ctx, "a")
+		return err == nil && slices.Equal(topics["a"].Partitions[1].Replicas, []int32{1})
+	}) {
+		t.Error("the cancelled move has not left the partition on node 1 alone")
 	}
 }
 
