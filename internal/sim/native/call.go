@@ -130,7 +130,8 @@ func (s Stream) ready(mode uint64) {
 	s.process.send(simRecord{kind: simReadies, number: uint32(s.fd), args: [6]uint64{mode}}, nil)
 }
 
-// Signal sends a signal. If the program neither handles nor ignores it, it exits with 128 plus the number.
+// Signal sends a signal. Unless the program handles or ignores it, one like SIGTERM makes it exit with 128 plus the
+// number, and one like SIGABRT is a fatal error.
 func (p *Process) Signal(s syscall.Signal) {
 	p.send(simRecord{kind: simSignals, number: uint32(s)}, nil)
 }

@@ -10,5 +10,8 @@
 //	faults.go    slow places and upgrades
 //	schedule.go  the faults that a seed draws
 //	registry.go  what the tools need
+//	oracles.go   the oracle for exits, and the excuses
+//	inspect.go   stops a run to look at it
+//	cover*.go    what the programs have executed
 //	difference.go  where a repeated run differs
 package whole
