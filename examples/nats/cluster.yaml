@@ -12,4 +12,4 @@ clients:
   client:
     build: ./client
     args: ${each nats ${name}:4222}
-warmup: 5s # JetStream first elects a leader and creates the stream
+warmup: 5s # by then, JetStream has usually elected a leader and created the stream
