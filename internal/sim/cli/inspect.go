@@ -62,32 +62,14 @@ func (f *inspectFlags) run(c *cobra.Command, r *explore.Registry) error {
 		return BadInputf("--out: %w", err)
 	}
 	r.Standstill = math.MaxInt64 // large files take time, and so does a user, also at a breakpoint
-	if err := f.save(r, s); err != nil {
-		return err
-	}
-	r.Options.Stop = &runs.Stop{AtNs: int64(f.at), Stopped: func(now int64, machines []runs.Stopped) {
-		f.show(c, time.Duration(now), machines)
-	}}
-	out, err := r.Run(s, explore.Recording{})
-	if err != nil {
-		return BadInputf("inspect: %w", err)
-	}
-	code, err := f.judge(r, s, out)
-	if err = errors.Join(err, f.print(c.OutOrStdout(), r, s, out)); err != nil {
-		return err
-	}
-	return ExitWith(code)
-}
-
-// save makes a run of its own to save the machines, because that changes the rest of the run.
-func (f *inspectFlags) save(r *explore.Registry, s schedule.Schedule) error {
 	var stopped bool
 	var unsaved error
-	r.Options.Stop = &runs.Stop{AtNs: int64(f.at), Stopped: func(_ int64, machines []runs.Stopped) {
+	r.Options.Stop = &runs.Stop{AtNs: int64(f.at), Stopped: func(now int64, machines []runs.Stopped) {
 		stopped = true
 		for _, m := range machines {
 			unsaved = errors.Join(unsaved, m.Save(filepath.Join(f.out, m.Name)))
 		}
+		f.show(c, time.Duration(now), machines)
 	}}
 	out, err := r.Run(s, explore.Recording{})
 	switch {
@@ -98,7 +80,11 @@ func (f *inspectFlags) save(r *explore.Registry, s schedule.Schedule) error {
 	case !stopped:
 		return BadInputf("--at %v: nothing happens from then on, and the run ends at %v; give an earlier time", f.at, time.Duration(out.VirtualNs))
 	}
-	return nil
+	code, err := f.judge(r, s, out)
+	if err = errors.Join(err, f.print(c.OutOrStdout(), r, s, out)); err != nil {
+		return err
+	}
+	return ExitWith(code)
 }
 
 // inspectMark is an empty file by which the command knows a folder that it may replace.

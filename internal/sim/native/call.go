@@ -36,6 +36,7 @@ type Call struct {
 
 	process   *Process
 	goroutine uint64
+	callers   uint64
 }
 
 // Int returns an argument that is an int in C.
@@ -62,7 +63,7 @@ func (c *Call) Put(address uint64, data []byte) {
 	}
 }
 
-// Stack returns the stack of the goroutine that waits for the call. Like Process.Stacks, it affects later choices.
+// Stack returns the stack of the goroutine that waits for the call.
 func (c *Call) Stack() string {
 	if c.Posted() {
 		return ""

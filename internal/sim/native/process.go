@@ -30,8 +30,9 @@ type Options struct {
 	Waiting func()
 }
 
-// MemoryBytes limits the memory of a process, without mapped files. Beyond it, the program ends with a fatal error.
-const MemoryBytes = 4 << 30
+// MemoryBytes limits the memory that Go's runtime has in a process, and also the pages that the program has touched in
+// its own mappings. Beyond it, the program ends.
+const MemoryBytes = simMemoryBytes
 
 // HangLimit is for how much processor time a program may compute without doing anything that takes virtual time.
 const HangLimit = simHangSeconds * time.Second
@@ -46,11 +47,12 @@ type Process struct {
 	bell                 [1]byte
 	waiting              func()
 	status               syscall.WaitStatus
+	places               map[uint64]string // by the hashes of the callers
 }
 
 // Start starts a process, which does nothing before its first turn.
 func Start(o Options) (_ *Process, err error) {
-	p := &Process{wake: -1, done: -1, mappings: -1, waiting: o.Waiting}
+	p := &Process{wake: -1, done: -1, mappings: -1, waiting: o.Waiting, places: map[uint64]string{}}
 	var theirs []int
 	defer func() {
 		closeAll(theirs...)

@@ -20,6 +20,7 @@ const (
 	simReportBytes = 64 << 20
 	simSlowPlaces  = 4096
 	simHangSeconds = 10
+	simMemoryBytes = 4 << 30
 )
 
 // simMemory is the shared memory.
@@ -31,7 +32,8 @@ type simMemory struct {
 	wall    int64 // how far the wall clock is ahead of it
 	horizon int64 // nothing comes from outside before this time
 	next    int64 // when the program wants its next turn; 0 if it has no timer
-	hangs   uint64
+
+	hangs, overflows uint64 // 1 if the program has ended for this reason
 
 	outboxBytes, inboxBytes, reportBytes uint64
 
@@ -81,16 +83,18 @@ type simRecord struct {
 	kind      uint32
 	number    uint32
 	goroutine uint64
+	callers   uint64 // a hash of the return addresses of a call that waits
 	args      [6]uint64
 	bytes     [6]uint32 // length of the data of each argument
 }
 
-// The kinds of records. The first four come from the program, and the others go to it.
+// The kinds of records. The first five come from the program, and the others go to it.
 const (
 	simCalls   = iota // the goroutine waits for the result; without a goroutine, it has got one already
 	simPrints         // the runtime has printed the data
 	simEscapes        // the function named by the data has made the call directly, in assembly
 	simDelays         // the place named by the data has delayed a goroutine for the first time
+	simCallers        // the data has a line "file:line" for each of the callers whose hash is args[0]
 
 	simReturns // the goroutine continues with the result args[0]
 	simPuts    // the data goes to the address args[0]

@@ -23,6 +23,8 @@ type Turn struct {
 	Ended  bool
 	Status syscall.WaitStatus // if it has ended
 	Hang   string             // the stack, if it was ended because of HangLimit
+
+	Overflows bool // it was ended because its mappings had more than MemoryBytes
 }
 
 // Run gives the program a turn. Deliver must be called before the next one.
@@ -30,7 +32,7 @@ func (p *Process) Run(c Clocks) Turn {
 	m := p.memory
 	m.now, m.wall, m.horizon = int64(c.Now), c.Wall-int64(c.Now), int64(c.Horizon)
 	alive := p.command(simRun)
-	t := Turn{Now: time.Duration(m.now), Next: time.Duration(m.next), Ended: !alive, Status: p.status}
+	t := Turn{Now: time.Duration(m.now), Next: time.Duration(m.next), Ended: !alive, Status: p.status, Overflows: m.overflows != 0}
 	if m.hangs != 0 {
 		t.Hang = string(m.report[:m.reportBytes])
 	}
@@ -83,7 +85,9 @@ func (p *Process) Deliver(to Receiver) {
 		}
 		switch r.kind {
 		case simCalls:
-			to.Handle(&Call{Number: uintptr(r.number), Args: r.args, In: in, process: p, goroutine: r.goroutine})
+			to.Handle(&Call{Number: uintptr(r.number), Args: r.args, In: in, process: p, goroutine: r.goroutine, callers: r.callers})
+		case simCallers:
+			p.places[r.args[0]] = placeOf(string(in[0]))
 		case simPrints:
 			to.Printed(in[0])
 		case simEscapes:
@@ -117,8 +121,7 @@ func (p *Process) send(r simRecord, data []byte) {
 	}
 }
 
-// Stacks returns the stacks of all goroutines. It uses up some of the runtime's random numbers, so the program may
-// make other choices afterwards.
+// Stacks returns the stacks of all goroutines.
 func (p *Process) Stacks() string { return p.show(simShowStacks, 0) }
 
 // Counters returns the counters of a program that was built with -cover, as they are in its memory.

@@ -55,7 +55,7 @@ func (r *run) ended(p *process) {
 	}
 	s := m.server
 	badDisk := m.ends.damaged || s.Foreign() || s.Refused() || s.RefusedRoom() || s.Short()
-	if p.last.Status.Signaled() || crash != "" && !r.w.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
+	if p.last.Status.Signaled() || p.last.Overflows || crash != "" && !r.w.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
 		r.w.Found.ViolateWith(world.OracleCrash, m.Name+" "+how, details)
 	}
 	if how == "" {
@@ -103,6 +103,8 @@ func (p *process) how() (how, details string) {
 	switch {
 	case p.last.Hang != "":
 		return fmt.Sprintf("hangs: it has computed for %v without a lock, a channel, a system call or a look at the clock", native.HangLimit), p.last.Hang
+	case p.last.Overflows:
+		return fmt.Sprintf("has run out of memory: it uses more than %d GiB of its own mappings", native.MemoryBytes>>30), ""
 	case line != "":
 		return "has crashed: " + line, stacks
 	case status.Signaled():

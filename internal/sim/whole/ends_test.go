@@ -3,6 +3,7 @@
 package whole
 
 import (
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -49,4 +50,12 @@ func TestAddressesOutsideOfTheHeapRepeat(t *testing.T) {
 	if a, b := runProgram(t, endCases, "table"), runProgram(t, endCases, "table"); a != b {
 		t.Errorf("%s and then %s", a, b)
 	}
+}
+
+func TestMappedMemoryIsLimited(t *testing.T) {
+	if os.Getenv("LOCKSTEP_LONG") == "" {
+		t.Skip("needs 5 GiB of memory; set LOCKSTEP_LONG")
+	}
+	c := cluster(program(t, processCases, "wait"), program(t, endCases, "mapping"))
+	wantFailure(t, simulate(t, c, 1, time.Second), "exit", "client-1 has run out of memory")
 }

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"runtime"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -17,6 +18,7 @@ var cases = map[string]func(){
 	"trap":    func() { time.Sleep(time.Second); runtime.Breakpoint() },
 	"mention": func() { println("panic: only a word") },
 	"table":   table,
+	"mapping": mapping,
 }
 
 func main() { cases[os.Args[1]]() }
@@ -39,4 +41,15 @@ var reader any = strings.NewReader("")
 func table() {
 	sized := reader.(interface{ Size() int64 })
 	fmt.Printf("%#x\n", *(*uintptr)(reflect.ValueOf(&sized).UnsafePointer()))
+}
+
+// mapping touches twice as much mapped memory as a machine has.
+func mapping() {
+	memory, err := syscall.Mmap(-1, 0, 8<<30, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+	if err != nil {
+		panic(err)
+	}
+	for i := 0; i < len(memory); i += 4096 {
+		memory[i] = 1
+	}
 }
