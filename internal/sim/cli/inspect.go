@@ -14,7 +14,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 type inspectFlags struct {
