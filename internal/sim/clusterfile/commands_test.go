@@ -110,6 +110,30 @@ func TestFromASweepToAnExplanation(t *testing.T) {
 	sim(t, cli.BadInput, sweep+"--shard 0/2 --report 0.json --resume", "it was made by build")
 }
 
+func TestShrinkingKeepsOnlyTheSettingsThatMatter(t *testing.T) {
+	inCopy(t)
+	write(t, "c.yaml", least+`    args: serve
+    count: ${members}
+    env: {COLOUR: "${colour}"}
+clients:
+  c: {build: "./fails", args: "${flags}"}
+  d: {build: ./counter, args: "ask db-1:80"}
+duration: 1s
+settings: {members: [1, 3], colour: [red, blue], flags: ["", "--fail now"]}`)
+	write(t, "fails/main.go", "package main\n\nimport \"os\"\n\nfunc main() { os.Exit(len(os.Args) - 1) }\n")
+	s := schedule.Draw(1, 1, 1, time.Second, nil)
+	write(t, "s.json", string(s.JSON()))
+	sim(t, cli.Passed, "sim run c.yaml --schedule s.json", `members=1, colour=red, flags=""`)
+	s.Nodes, s.Settings = 3, map[string]string{"members": "3", "colour": "blue", "flags": "--fail now"}
+	write(t, "s.json", string(s.JSON()))
+	sim(t, cli.Violated, "sim run c.yaml --schedule s.json", "db-1, db-2, db-3")
+	sim(t, cli.Passed, "sim shrink c.yaml s.json --workers 1 -o small.json")
+	sim(t, cli.Violated, "sim explain c.yaml small.json --pivot=false", `settings: members=1, colour=red, flags="--fail now"`)
+	s.Settings["size"] = "1"
+	write(t, "s.json", string(s.JSON()))
+	sim(t, cli.BadInput, "sim run c.yaml --schedule s.json", `the cluster file has no setting "size"`)
+}
+
 func TestARaceShrinksToItsPlace(t *testing.T) {
 	inCopy(t)
 	s := schedule.Draw(1, 1, 1, 2*time.Second, nil)

@@ -4,6 +4,8 @@
 //	open.go       what the tools call: from a path to a registry, also in worker processes
 //	file.go       the keys of the whole file
 //	group.go      groups of machines, and their programs
+//	machines.go   the machines that the groups have in one run
+//	settings.go   the settings that seeds draw
 //	files.go      the files that a machine has at first
 //	variables.go  ${name} and the like, and the words of a command line
 //	yaml.go       values of the right shape, and errors with a line

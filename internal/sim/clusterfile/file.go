@@ -29,10 +29,11 @@ const (
 // leastFile tells those who have no servers what to write.
 const leastFile = "it needs at least a server, as in servers: {db: {build: ./cmd/db}}"
 
-// file is a cluster file that has been read.
+// file is a cluster file that has been read. Its exported fields are all that a worker needs.
 type file struct {
-	// trial has the key of a build where the path of a binary belongs.
-	trial  whole.Trial
+	Trial            whole.Trial
+	Servers, Clients []*group // their programs have the key of a build where the path of a binary belongs
+
 	builds map[string]*build // by key
 }
 
@@ -63,35 +64,26 @@ func readAtMost(path string, limit int) ([]byte, error) {
 
 // parse checks the text of the cluster file at path, and reads the files that it names.
 func parse(path string, text []byte) (*file, error) {
-	r := &reader{path: path}
+	r := &reader{path: path, used: map[string]bool{}}
 	top, err := r.document(text)
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "faults", "warmup", "duration", "settle", "filesystem", "sectors")
-	servers := r.groups(keys["servers"], "servers", whole.ServerIP, schedule.MaxMachines)
-	clients := r.groups(keys["clients"], "clients", whole.ClientIP, mostClients)
-	if len(servers) == 0 {
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors")
+	f := &file{builds: map[string]*build{}}
+	f.Servers, f.Clients = r.groups(keys["servers"], "servers", f.builds), r.groups(keys["clients"], "clients", f.builds)
+	if len(f.Servers) == 0 {
 		r.fail(top, "the file has no servers; %s", leastFile)
 	}
-	all := slices.Concat(servers, clients)
-	r.distinctNames(all)
-	f := &file{builds: map[string]*build{}}
-	for _, g := range servers {
-		f.trial.Cluster.Servers = append(f.trial.Cluster.Servers, r.machines(g, all, f.builds)...)
-	}
-	for _, g := range clients {
-		if n := g.keys["versions"]; n != nil {
-			r.fail(n, "a client never restarts, so it cannot have versions; add a client for each build")
-		}
-		f.trial.Cluster.Clients = append(f.trial.Cluster.Clients, r.machines(g, all, f.builds)...)
-	}
-	f.trial.Faults = r.faults(keys["faults"], &f.trial.Cluster)
-	f.trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
-	f.trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
-	f.trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
-	f.trial.AtomicSectors = r.atomicSectors(keys["sectors"])
-	f.trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
+	settings := r.entries(keys["settings"], "settings", "cache-size: [1000, 10]")
+	f.Trial.Settings, f.Trial.Machines = r.settings(settings), f.machines
+	mostServers := r.trySettings(f, settings)
+	f.Trial.Faults = r.faults(keys["faults"], &f.Trial.Cluster, mostServers)
+	f.Trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
+	f.Trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
+	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
+	f.Trial.AtomicSectors = r.atomicSectors(keys["sectors"])
+	f.Trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
 	if r.err != nil {
 		return nil, r.err
 	}
@@ -123,7 +115,7 @@ func (r *reader) atomicSectors(n *yaml.Node) bool {
 }
 
 // faults returns the kinds of faults in the order of schedule.Kinds, so that their order in the file changes no seed.
-func (r *reader) faults(n *yaml.Node, c *whole.Cluster) (kinds []string) {
+func (r *reader) faults(n *yaml.Node, c *whole.Cluster, mostServers int) (kinds []string) {
 	if n == nil {
 		n = &yaml.Node{Kind: yaml.ScalarNode, Value: "usual"}
 	}
@@ -145,7 +137,7 @@ func (r *reader) faults(n *yaml.Node, c *whole.Cluster) (kinds []string) {
 			r.fail(w.key, "there is no kind of fault %q for whole programs; write usual, none, or some of %s", w.name, strings.Join(possible, ", "))
 		case w.name == schedule.Upgrade && !slices.Contains(c.UsualFaults(), w.name):
 			r.fail(w.key, "there is nothing to upgrade to; give a server two versions instead of its build")
-		case w.name == schedule.SwapDisks && len(c.Servers) < 2:
+		case w.name == schedule.SwapDisks && mostServers < 2:
 			r.fail(w.key, "%s needs at least two servers; raise count, or remove this kind", w.name)
 		default:
 			chosen = append(chosen, w.name)

@@ -2,6 +2,7 @@ package clusterfile
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -9,12 +10,14 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
 )
 
 // describe returns all that a file says, without the paths of this machine.
 func describe(f *file) string {
 	var b strings.Builder
-	for _, m := range append(f.trial.Cluster.Servers, f.trial.Cluster.Clients...) {
+	for _, m := range append(f.Trial.Cluster.Servers, f.Trial.Cluster.Clients...) {
 		fmt.Fprintln(&b, m.Name)
 		for _, p := range m.Versions {
 			built := f.builds[p.Binary]
@@ -24,7 +27,7 @@ func describe(f *file) string {
 			fmt.Fprintf(&b, " %s %v %q\n", file.Path, file.Perm, file.Data)
 		}
 	}
-	fmt.Fprintln(&b, f.trial.Faults, f.trial.Duration, f.trial.Settle)
+	fmt.Fprintln(&b, f.Trial.Faults, f.Trial.Duration, f.Trial.Settle)
 	return b.String()
 }
 
@@ -82,6 +85,45 @@ load
 // least has three lines.
 const least = "servers:\n  db:\n    build: ./counter\n"
 
+func TestSettingsReachEveryPlace(t *testing.T) {
+	f, err := parse(sample, []byte(least+`    count: ${n}
+    args: ${flag} ${each db ${name}:${port}}
+    env: {PORT: "${port}"}
+    files: {"/${port}": "n=${n}"}
+faults: swap-disks
+settings: {n: [1, 2], port: [80, 010], flag: ["", "--me '${name} ${index}'"]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprintf("%q", f.Trial.Cluster.Servers[0].Versions[0].Args); got != `["db" "db-1:80"]` {
+		t.Errorf("the first values give %s", got)
+	}
+	servers, _, err := f.machines(map[string]string{"n": "2", "port": "010", "flag": f.Trial.Settings[2].Values[1]})
+	if err != nil || len(servers) != 2 {
+		t.Fatal(servers, err)
+	}
+	p, file := servers[1].Versions[0], servers[1].Files[0]
+	if got := fmt.Sprintf("%q %s %s %s", p.Args, p.Env, file.Path, file.Data); got != `["db" "--me" "db-2 2" "db-1:010,db-2:010"] [PORT=010] /010 n=2` {
+		t.Errorf("the second values give %s", got)
+	}
+	seen, r := map[string]bool{}, f.Trial.Registry()
+	for seed := range uint64(100) {
+		s := r.Scenarios[0].Schedule(seed)
+		seen[fmt.Sprint(s.Settings)] = true
+		if err := s.Validate(); err != nil || fmt.Sprint(s.Nodes) != s.Settings["n"] {
+			t.Fatalf("%v\n%s", err, s.JSON())
+		}
+		before := string(s.JSON())
+		first := explore.Edited(s, r.Edits.Settings[0])
+		if err := first.Validate(); err != nil || first.Nodes != 1 || !maps.Equal(first.Settings, f.Trial.FirstSettings()) || string(s.JSON()) != before {
+			t.Fatalf("%v\n%s", err, first.JSON())
+		}
+	}
+	if len(seen) != 8 {
+		t.Errorf("100 seeds have drawn %v", seen)
+	}
+}
+
 func TestKindsOfFaults(t *testing.T) {
 	for line, want := range map[string]string{
 		"": `^crash .*slow-places .*drift$`, "faults:": `^crash .*drift$`, "faults: none": `^$`, "faults: []": `^$`,
@@ -91,7 +133,7 @@ func TestKindsOfFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(f.trial.Faults, " "); !regexp.MustCompile(want).MatchString(got) || strings.Contains(got, "upgrade") {
+		if got := strings.Join(f.Trial.Faults, " "); !regexp.MustCompile(want).MatchString(got) || strings.Contains(got, "upgrade") {
 			t.Errorf("%q gives %q", line, got)
 		}
 	}
@@ -120,7 +162,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "    build: ./counter":                             `4: "build" stands twice`,
 		least + "    count: 1.5":                                   "4: count: ",
 		least + "    count: 65":                                    "4: db has 65 machines",
-		least + "    count: 2\n  DB-2: {build: .}":                 "5: the name DB-2 is taken in line 2",
+		least + "    count: 2\n  DB-2: {build: .}":                 "5: the name DB-2 is taken by the group db",
 		least + "    args: [--name, ${name}]":                      `4: inside [ ] and { }, a value with a variable needs quotes: "${name}"`,
 		least + "    env: {A: ${name}}":                            `4: inside [ ] and { }, a value with a variable needs quotes: "${name}"`,
 		least + "    args: ${nme}":                                 `4: there is no variable "${nme}"`,
@@ -145,6 +187,18 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "warmup: 25h":                                      "4: warmup is 25h0m0s",
 		least + "sectors: 512":                                     `4: sectors cannot be "512"`,
 		least + "settle: 0":                                        "4: settle is 0s",
+		least + "settings: [a]":                                    "4: settings needs keys with values",
+		least + "settings: {a: 1}":                                 "4: a setting needs a list of values",
+		least + "settings: {a: []}":                                "4: a setting needs a list of values",
+		least + "settings: {a: [[1]]}":                             "4: a value of a must be a single value",
+		least + "settings: {ip: [1]}":                              "4: ${ip} has a meaning already",
+		least + "settings: {a b: [1]}":                             `4: "a b" cannot be the name of a setting`,
+		least + "settings: {a: [1]}":                               "4: nothing uses this setting",
+		least + "    count: ${index}":                              `4: there is no setting "index"`,
+		least + "    args: ${b}\nsettings: {a: [1]}":               `4: there is no variable "${b}"; write ${a}, ${name}`,
+		least + "    args: [${a-b}]\nsettings: {a-b: [1]}":         `4: inside [ ] and { }, a value with a variable needs quotes: "${a-b}"`,
+		least + "    args: ${a}\nsettings: {a: [1, '${a}']}":       `4: in the setting a: there is no variable "${a}"`,
+		least + "    count: ${a}\nsettings: {a: [1, 0]}":           `4: db has 0 machines; a group needs at least 1, and all servers together can have 64 (when a is "0")`,
 		least + "---\n" + least:                                    "4: a second document",
 	} {
 		if _, err := parse(sample, []byte(text)); err == nil || !strings.HasPrefix(err.Error(), sample+":"+want) {
@@ -173,7 +227,7 @@ func TestDamagedFiles(t *testing.T) {
 			continue
 		}
 		accepted++
-		if s := f.trial.Schedule(seed); s.Validate() != nil {
+		if s := f.Trial.Schedule(seed); s.Validate() != nil {
 			t.Errorf("seed %d: %v", seed, s.Validate())
 		}
 	}

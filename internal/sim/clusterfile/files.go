@@ -25,8 +25,9 @@ const (
 // source is a file of all machines of a group.
 type source struct {
 	whole.File
+	Expanded bool // its variables are replaced
+
 	at       *yaml.Node
-	expanded bool   // its variables are replaced
 	template string // the real file that has these variables, if there is one
 }
 
@@ -43,7 +44,7 @@ func (r *reader) files(n *yaml.Node) (all []source) {
 		case e.value.Kind == yaml.ScalarNode && strings.HasSuffix(e.name, "/"):
 			r.fail(e.key, "%s is a folder and cannot have a text; remove the last / or the text", e.name)
 		case e.value.Kind == yaml.ScalarNode:
-			s.Data, s.expanded = []byte(e.value.Value), true
+			s.Data, s.Expanded = []byte(e.value.Value), true
 			all = append(all, s)
 		default:
 			all = append(all, r.fromBeside(s)...)
@@ -60,7 +61,7 @@ func (r *reader) fromBeside(s source) (all []source) {
 	case len(keys) != 1:
 		r.fail(s.at, "a file needs a text, or one of copy and template, as in {copy: db.conf}")
 	case n != nil:
-		s.template, s.expanded = r.beside(n, r.word(n, "template")), true
+		s.template, s.Expanded = r.beside(n, r.word(n, "template")), true
 		if s.Data, err = readAtMost(s.template, mostFileBytes); err == nil {
 			s.Data, err = input.Text(s.Data)
 		}
@@ -118,7 +119,7 @@ func (r *reader) filesOf(sources []source, s scope) (files []whole.File) {
 	folders := map[string]bool{"/": true} // false for a path that is a file
 	for _, from := range sources {
 		f := from.File
-		f.Path = r.expand(&yaml.Node{Line: from.at.Line}, f.Path, s)
+		f.Path = path.Clean(r.expand(template{f.Path, lineOf(from.at, 0)}, s))
 		switch {
 		case from.template != "":
 			text, rest, err := s.expand(string(f.Data))
@@ -127,8 +128,8 @@ func (r *reader) filesOf(sources []source, s scope) (files []whole.File) {
 			}
 			f.Data = []byte(text)
 			r.count(from.at, len(f.Data))
-		case from.expanded:
-			f.Data = []byte(r.expand(from.at, string(f.Data), s))
+		case from.Expanded:
+			f.Data = []byte(r.expand(template{string(f.Data), from.at}, s))
 		default:
 			r.count(from.at, len(f.Data))
 		}

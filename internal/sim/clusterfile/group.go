@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,20 +13,23 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/lockstep-log/lockstep/input"
-	"github.com/lockstep-log/lockstep/internal/sim/whole"
 )
 
-// group is an entry of servers or clients: machines that differ only in their variables.
+// group is an entry of servers or clients: machines that differ only in their variables. These are not replaced yet.
 type group struct {
-	entry
-	keys    map[string]*yaml.Node
-	members []member
+	Name     string
+	Count    *template // nil for one machine without a number
+	Versions []program
+	Files    []source
+
+	key *yaml.Node
 }
 
-// member has the variables of a machine.
-type member struct {
-	name, ip string
-	index    int
+// program is a whole.Program whose variables are not replaced yet.
+type program struct {
+	Version, Binary string
+	Line            *template // the arguments, if they are one text
+	Args, Env       []template
 }
 
 var (
@@ -39,76 +41,32 @@ var (
 	fixedVersion = regexp.MustCompile(`^(v\d+\.\d+\.\d+[\w.+-]*|[0-9a-f]{7,40})$`)
 )
 
-// groups reads the servers or the clients as far as their names and addresses.
-func (r *reader) groups(n *yaml.Node, what string, ip func(n int) netip.Addr, most int) (all []*group) {
-	machines := 0
+// groups reads the servers or the clients, and adds what must be built for them to builds.
+func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (all []*group) {
 	for _, e := range r.entries(n, what, "db: {build: ./cmd/db}") {
 		if slices.Contains(groupKeys, e.name) && e.value.Kind != yaml.MappingNode {
 			r.fail(e.key, "%s stands where the name of a group belongs; indent it below a name, such as db:", e.name)
 		} else if !hostName.MatchString(e.name) || strings.EqualFold(e.name, "localhost") {
 			r.fail(e.key, "%q cannot be the name of a machine; begin with a letter, and use up to 59 letters, digits and hyphens", e.name)
 		}
-		g := &group{entry: e, keys: r.fields(e.value, e.name, "build: ./cmd/"+e.name, groupKeys...)}
-		count, counted := int64(1), g.keys["count"]
-		if counted != nil {
-			var err error
-			if count, err = input.Int(r.word(counted, "count"), 32); err != nil {
-				r.fail(counted, "count: %w", err)
-			}
+		g, keys := &group{Name: e.name, key: e.key}, r.fields(e.value, e.name, "build: ./cmd/"+e.name, groupKeys...)
+		if n := keys["versions"]; n != nil && what == "clients" {
+			r.fail(n, "a client never restarts, so it cannot have versions; add a client for each build")
 		}
-		if count < 1 || count > int64(most-machines) {
-			r.fail(cmp.Or(counted, e.key), "%s has %d machines; a group needs at least 1, and all %s together can have %d", e.name, count, what, most)
-			return nil
+		if n := keys["count"]; n != nil {
+			g.Count = new(r.template(n, "count"))
 		}
-		for i := 1; i <= int(count); i++ {
-			machines++
-			m := member{name: e.name, ip: ip(machines).String(), index: i}
-			if counted != nil {
-				m.name += fmt.Sprint("-", i)
-			}
-			g.members = append(g.members, m)
+		for _, v := range r.versions(g, keys) {
+			b := r.build(v)
+			p := program{Version: v.name, Binary: b.key(), Env: r.env(v.keys["env"])}
+			builds[p.Binary] = cmp.Or(builds[p.Binary], b)
+			p.Line, p.Args = r.args(v.keys["args"])
+			g.Versions = append(g.Versions, p)
 		}
+		g.Files = r.files(keys["files"])
 		all = append(all, g)
 	}
 	return all
-}
-
-// distinctNames checks that no two groups or machines have the same name. Host names ignore case.
-func (r *reader) distinctNames(all []*group) {
-	owners := map[string]*group{}
-	for _, g := range all {
-		for _, m := range append([]member{{name: g.name}}, g.members...) {
-			name := strings.ToLower(m.name)
-			if other := owners[name]; other != nil && other != g {
-				r.fail(g.key, "the name %s is taken in line %d; rename one of the groups", m.name, other.key.Line)
-			}
-			owners[name] = g
-		}
-	}
-}
-
-// machines returns the machines of a group, and adds what must be built for them to builds.
-func (r *reader) machines(g *group, all []*group, builds map[string]*build) []whole.Machine {
-	machines := make([]whole.Machine, len(g.members))
-	for _, v := range r.versions(g) {
-		b := r.build(v)
-		key := b.key()
-		builds[key] = cmp.Or(builds[key], b)
-		env := r.env(v.keys["env"])
-		for i, m := range g.members {
-			s := scope{m, all}
-			p := whole.Program{Version: v.name, Binary: key, Args: append([]string{g.name}, r.args(v.keys["args"], s)...)}
-			for _, e := range env {
-				p.Env = append(p.Env, e.name+"="+r.argument(e.value, "the value of "+e.name, s))
-			}
-			machines[i].Versions = append(machines[i].Versions, p)
-		}
-	}
-	files := r.files(g.keys["files"])
-	for i, m := range g.members {
-		machines[i].Name, machines[i].Files = m.name, r.filesOf(files, scope{m, all})
-	}
-	return machines
 }
 
 // version is a program of a group. Its name is empty if the group has a build instead of versions.
@@ -117,16 +75,16 @@ type version struct {
 	keys map[string]*yaml.Node
 }
 
-func (r *reader) versions(g *group) (all []version) {
-	for _, e := range r.entries(g.keys["versions"], "versions", "old: example.com/db@v1.2.0") {
-		v := version{e.name, maps.Clone(g.keys)}
+func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) {
+	for _, e := range r.entries(keys["versions"], "versions", "old: example.com/db@v1.2.0") {
+		v := version{e.name, maps.Clone(keys)}
 		if e.value.Kind == yaml.ScalarNode && !absent(e.value) {
 			v.keys["build"] = e.value
 		} else {
 			maps.Copy(v.keys, r.fields(e.value, "a version", "build: ./cmd/db", programKeys...))
 		}
 		if v.keys["build"] == nil || e.name == "" {
-			r.fail(e.key, "a version needs a name and a build, as in new: ./cmd/%s", g.name)
+			r.fail(e.key, "a version needs a name and a build, as in new: ./cmd/%s", g.Name)
 			return nil
 		}
 		all = append(all, v)
@@ -134,11 +92,11 @@ func (r *reader) versions(g *group) (all []version) {
 	switch {
 	case len(all) > 0:
 		return all
-	case g.keys["build"] == nil:
-		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s", g.name)
+	case keys["build"] == nil:
+		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s", g.Name)
 		return nil
 	default:
-		return []version{{keys: g.keys}}
+		return []version{{keys: keys}}
 	}
 }
 
@@ -184,35 +142,23 @@ func (r *reader) beside(n *yaml.Node, path string) string {
 	return path
 }
 
-// args returns the arguments of a machine, from a list or from one text.
-func (r *reader) args(n *yaml.Node, s scope) (args []string) {
+// args reads the arguments, which are one text or a list.
+func (r *reader) args(n *yaml.Node) (line *template, list []template) {
 	if n == nil {
-		return nil
+		return nil, nil
 	}
-	if n.Kind == yaml.SequenceNode {
-		for _, item := range n.Content {
-			args = append(args, r.argument(target(item), "an argument", s))
-		}
-		return args
+	if n.Kind != yaml.SequenceNode {
+		return new(r.template(n, "args")), nil
 	}
-	args, err := split(r.argument(n, "args", s))
-	if err != nil {
-		r.fail(n, "args: %w", err)
+	for _, item := range n.Content {
+		list = append(list, r.template(target(item), "an argument"))
 	}
-	return args
+	return nil, list
 }
 
-// argument returns a value for a command line or an environment, with its variables replaced.
-func (r *reader) argument(n *yaml.Node, what string, s scope) string {
-	text := r.expand(n, r.text(n, what), s)
-	if strings.Contains(text, "\x00") {
-		r.fail(n, "%s has a zero byte, which a program cannot get; remove it", what)
-	}
-	return text
-}
-
-// env returns the environment variables, from a mapping or from a list of NAME=value.
-func (r *reader) env(n *yaml.Node) (all []entry) {
+// env returns the environment variables as NAME=value. The file has a mapping, or a list of these.
+func (r *reader) env(n *yaml.Node) (env []template) {
+	var all []entry
 	if n == nil || n.Kind != yaml.SequenceNode {
 		all = r.entries(n, "env", "LOG_LEVEL: debug")
 	} else {
@@ -225,9 +171,10 @@ func (r *reader) env(n *yaml.Node) (all []entry) {
 		}
 	}
 	for _, e := range all {
-		if e.name == "" || strings.ContainsAny(e.name, "= \x00") {
+		if e.name == "" || strings.ContainsAny(e.name, "= \x00") || strings.Contains(e.name, "${") {
 			r.fail(e.key, "%q cannot be the name of an environment variable; write NAME: value", e.name)
 		}
+		env = append(env, template{e.name + "=" + r.text(e.value, "the value of "+e.name), e.value})
 	}
-	return all
+	return env
 }

@@ -105,8 +105,8 @@ func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (f
 			changed++
 		}
 	}
-	renameBinaries(&f.trial, func(key string) string { return sums[key] })
-	text, err := json.Marshal(&f.trial)
+	f.renameBinaries(func(key string) string { return sums[key] })
+	text, err := json.Marshal(f)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -133,11 +133,16 @@ func load(dir, coverage string) (*explore.Registry, error) {
 	if err != nil {
 		return nil, err
 	}
-	var t whole.Trial
-	if err := json.Unmarshal(text, &t); err != nil {
+	var f file
+	if err := json.Unmarshal(text, &f); err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
-	renameBinaries(&t, func(sum string) string { return filepath.Join(dir, sum) })
+	f.renameBinaries(func(sum string) string { return filepath.Join(dir, sum) })
+	t := &f.Trial
+	t.Machines = f.machines
+	if t.Cluster.Servers, t.Cluster.Clients, err = f.machines(t.FirstSettings()); err != nil {
+		return nil, err
+	}
 	if coverage != "" {
 		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}
 	}
@@ -146,10 +151,10 @@ func load(dir, coverage string) (*explore.Registry, error) {
 	return r, nil
 }
 
-func renameBinaries(t *whole.Trial, rename func(string) string) {
-	for _, m := range slices.Concat(t.Cluster.Servers, t.Cluster.Clients) {
-		for i := range m.Versions {
-			m.Versions[i].Binary = rename(m.Versions[i].Binary)
+func (f *file) renameBinaries(rename func(string) string) {
+	for _, g := range slices.Concat(f.Servers, f.Clients) {
+		for i := range g.Versions {
+			g.Versions[i].Binary = rename(g.Versions[i].Binary)
 		}
 	}
 }

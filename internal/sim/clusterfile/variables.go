@@ -3,6 +3,7 @@ package clusterfile
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,26 +15,36 @@ import (
 // mostBytes limits the arguments, variables and files of all machines together. Each worker has them in memory.
 const mostBytes = 128 << 20
 
-// scope has what variables refer to.
-type scope struct {
-	member
-	groups []*group // nil inside ${each}
+// template is a text with variables. It stands at a node, or in a file that the node names.
+type template struct {
+	Text string
+	at   *yaml.Node
 }
 
-// expand replaces the variables in a text that stands at n, or in a file that n names.
-func (r *reader) expand(n *yaml.Node, text string, s scope) string {
+func (r *reader) template(n *yaml.Node, what string) template { return template{r.text(n, what), n} }
+
+// scope has what variables refer to.
+type scope struct {
+	member                     // empty for count
+	groups   []crowd           // nil inside ${each}
+	settings map[string]string // nil inside the value of a setting
+	used     map[string]bool   // gets the names of the settings that are replaced
+}
+
+// expand replaces the variables of a template.
+func (r *reader) expand(t template, s scope) string {
 	if r.err != nil {
 		return ""
 	}
-	out, rest, err := s.expand(text)
+	out, rest, err := s.expand(t.Text)
 	if err != nil {
-		at := *n
-		if n.Style&yaml.LiteralStyle != 0 { // the lines of the text are those of the file
-			at.Line += 1 + strings.Count(text[:len(text)-len(rest)], "\n")
+		at := t.at
+		if at != nil && at.Style&yaml.LiteralStyle != 0 { // the lines of the text are those of the file
+			at = lineOf(at, 1+strings.Count(t.Text[:len(t.Text)-len(rest)], "\n"))
 		}
-		r.fail(&at, "%w", err)
+		r.fail(at, "%w", err)
 	}
-	r.count(n, len(out))
+	r.count(t.at, len(out))
 	return out
 }
 
@@ -89,7 +100,18 @@ func closing(text string) int {
 
 // value returns what stands for ${inside}.
 func (s scope) value(inside string) (string, error) {
-	switch word, rest := cutWord(inside); {
+	word, rest := cutWord(inside)
+	if value, ok := s.settings[word]; ok && rest == "" {
+		s.used[word], s.settings = true, nil
+		value, _, err := s.expand(value)
+		if err != nil {
+			return "", fmt.Errorf("in the setting %s: %w", word, err)
+		}
+		return value, nil
+	}
+	switch {
+	case s.name == "":
+		return "", fmt.Errorf("there is no setting %q; count needs a number, or a name from the key settings", inside)
 	case word == "each":
 		return s.each(cutWord(rest))
 	case rest != "":
@@ -100,7 +122,11 @@ func (s scope) value(inside string) (string, error) {
 	case word == "ip":
 		return s.ip, nil
 	}
-	return "", fmt.Errorf("there is no variable %q; write ${name}, ${index}, ${ip} or ${each GROUP TEXT}, or $${ for the characters themselves", "${"+inside+"}")
+	var known strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(s.settings)) {
+		known.WriteString("${" + name + "}, ")
+	}
+	return "", fmt.Errorf("there is no variable %q; write %s${name}, ${index}, ${ip} or ${each GROUP TEXT}, or $${ for the characters themselves", "${"+inside+"}", known.String())
 }
 
 // each repeats a text for the machines of a group.
@@ -108,13 +134,13 @@ func (s scope) each(name, text string) (string, error) {
 	if s.groups == nil {
 		return "", errors.New("${each} stands inside another one; write the inner list out")
 	}
-	i := slices.IndexFunc(s.groups, func(g *group) bool { return g.name == name })
+	i := slices.IndexFunc(s.groups, func(g crowd) bool { return g.Name == name })
 	if i < 0 || text == "" {
-		return "", fmt.Errorf("${each} needs the name of a group and a text, as in ${each %s ${name}:80}, but has %q and %q", s.groups[0].name, name, text)
+		return "", fmt.Errorf("${each} needs the name of a group and a text, as in ${each %s ${name}:80}, but has %q and %q", s.groups[0].Name, name, text)
 	}
 	var items []string
 	for _, m := range s.groups[i].members {
-		item, _, err := scope{member: m}.expand(text)
+		item, _, err := scope{member: m, settings: s.settings, used: s.used}.expand(text)
 		if err != nil {
 			return "", err
 		}

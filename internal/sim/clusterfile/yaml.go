@@ -19,18 +19,31 @@ import (
 type reader struct {
 	path   string
 	err    error
-	merges int // how often << was followed
-	bytes  int // size of the arguments, variables and files of all machines so far
+	merges int             // how often << was followed
+	used   map[string]bool // the settings that variables have named
+	bytes  int             // size of the arguments, variables and files of all machines so far
 }
 
 // mostMerges ends the walk through a mapping that includes itself.
 const mostMerges = 1000
 
-// fail notes a mistake in the line of n.
+// fail notes a mistake in the line of n. After the file has been read, there are no lines any more, and n is nil.
 func (r *reader) fail(n *yaml.Node, format string, args ...any) {
-	if r.err == nil {
+	switch {
+	case r.err != nil:
+	case n == nil:
+		r.err = fmt.Errorf("%s: %w", r.path, fmt.Errorf(format, args...))
+	default:
 		r.err = fmt.Errorf("%s:%d: %w", r.path, n.Line, fmt.Errorf(format, args...))
 	}
+}
+
+// lineOf returns a node that stands some lines below n, or nil if n is nil.
+func lineOf(n *yaml.Node, below int) *yaml.Node {
+	if n == nil {
+		return nil
+	}
+	return &yaml.Node{Line: n.Line + below}
 }
 
 // slips has mistakes that make a line invalid YAML. In a remedy, $1 and so on are the submatches of the pattern.
@@ -41,7 +54,7 @@ var slips = []struct {
 	{regexp.MustCompile(`^ *\t`), "YAML does not allow a tab here; indent the line with spaces"},
 	{regexp.MustCompile("^```"), "this line is Markdown, not YAML; remove it"},
 	{regexp.MustCompile(`^\s*[\x{a0}\x{202f}\x{3000}]|:[\x{a0}\x{202f}\x{3000}]`), "the line has a no-break space, perhaps from a web page; replace it with a plain space"},
-	{regexp.MustCompile(`(?::\s+[\[{]|,)\s*(?:[\w-]+:\s+)?([^\s"',]*\$\{\w+\}[^\s"',\]}]*)`), `inside [ ] and { }, a value with a variable needs quotes: "$1"`},
+	{regexp.MustCompile(`(?::\s+[\[{]|,)\s*(?:[\w-]+:\s+)?([^\s"',]*\$\{[\w.-]+\}[^\s"',\]}]*)`), `inside [ ] and { }, a value with a variable needs quotes: "$1"`},
 	{regexp.MustCompile(`^\s*(\w+)\s*[=：]\s*(\S*)`), "write a colon and a space after the key: $1: $2"},
 	{regexp.MustCompile(`^\s*([a-z]+):([^\s/]\S*)\s*$`), "write a space after the colon: $1: $2"},
 }

@@ -20,6 +20,7 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 		if x.Story != nil {
 			row("may fail", orNone(x.Story.Names.Machines))
 			row("never fail", orNone(x.Story.Names.Clients))
+			optional(row, "settings", x.Story.Settings)
 		}
 		p.hardware(s, row)
 		row("time", fmt.Sprintf("%v with faults, then up to %v until all clients and final checks have ended", schedule.Rounded(s.DurationNs), schedule.Rounded(s.HealNs)))

@@ -46,6 +46,9 @@ type Result struct {
 	Hash     uint64 `json:"-"`
 	Passed   bool   `json:"passed"`
 
+	// Settings describes the values that the settings of a cluster file had. It is empty if there are none.
+	Settings string `json:"settings,omitempty"`
+
 	// Unrecoverable is the proof that no correct system could recover. It is empty if the run
 	// needed no such proof. With a proof, the run ended early, and the oracles judged only the
 	// events before that.

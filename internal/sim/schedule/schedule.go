@@ -89,6 +89,9 @@ type Schedule struct {
 	// TopicSettings are settings of the topics to which clients write, as Kafka's clients write them. The function
 	// TopicSettings lists their names and values. They need a managed cluster.
 	TopicSettings map[string]string `json:"topicSettings,omitempty"`
+	// Settings has values for the settings of a cluster file. Those that it lacks have their first value. Only runs of
+	// whole programs use it.
+	Settings map[string]string `json:"settings,omitempty"`
 
 	Network  Network      `json:"network"`
 	Disk     Disk         `json:"disk"`

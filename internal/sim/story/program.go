@@ -73,6 +73,9 @@ func (programs) Explain(b *strings.Builder, x *Explanation) {
 	} else {
 		fmt.Fprintf(b, "  in seed %d\n", s.Seed)
 	}
+	if s.Settings != "" {
+		fmt.Fprintf(b, "  settings: %s\n", s.Settings)
+	}
 	if x.Others > 0 {
 		fmt.Fprintf(b, "  and %s, which the command run lists\n", Count(x.Others, "further failure"))
 	}

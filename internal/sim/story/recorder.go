@@ -109,7 +109,7 @@ func (r *Recorder) Story(result *runs.Result) *Story {
 	s := &Story{
 		Seed: result.Seed, Scenario: result.Scenario, LoadedNs: result.LoadedNs, HealedNs: result.HealedNs, EndNs: result.VirtualNs,
 		Messages: r.messages, DiskOps: r.diskOps, Clocks: r.clocks, Timeline: result.Notes,
-		Violations: slices.Clone(result.Violations), Expected: slices.Clone(result.Expected), Names: result.Names,
+		Violations: slices.Clone(result.Violations), Expected: slices.Clone(result.Expected), Names: result.Names, Settings: result.Settings,
 	}
 	if result.History != nil {
 		s.Groups, s.Ops, s.Logs = result.History.Groups, result.History.Ops, result.History.Logs

@@ -12,6 +12,7 @@ import (
 type Story struct {
 	Seed     uint64
 	Scenario string
+	Settings string         // see runs.Result
 	Names    timeline.Names // empty unless programs ran in place of nodes
 	Nodes    []uint64       // in ascending order
 	Clients  int            // number of clients; the first client has the number 0

@@ -7,8 +7,8 @@ import (
 
 // Cluster has the machines of a run.
 type Cluster struct {
-	Servers []Machine // the world's machines, which faults strike
-	Clients []Machine // these never fail, and their programs end by themselves
+	Servers []Machine `json:"-"` // the world's machines, which faults strike
+	Clients []Machine `json:"-"` // these never fail, and their programs end by themselves
 
 	StrictNames bool // see linux.Machine
 

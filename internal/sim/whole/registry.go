@@ -3,6 +3,7 @@ package whole
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
@@ -19,6 +20,10 @@ type Trial struct {
 	Settle   time.Duration // how long the clients may take to end after that
 
 	AtomicSectors bool // no seed draws a power loss that tears a sector
+
+	// Settings are drawn by each seed. Cluster has the machines for their first values, and Machines makes those for others.
+	Settings []Setting
+	Machines func(settings map[string]string) (servers, clients []Machine, err error) `json:"-"`
 }
 
 // standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.
@@ -26,12 +31,26 @@ const standstill = time.Minute
 
 // Registry returns what the tools need to run the trial.
 func (t *Trial) Registry() *explore.Registry {
+	var last atomic.Pointer[Cluster] // of the run that has begun last
+	last.Store(&t.Cluster)
 	return &explore.Registry{
-		Scenarios:  []runs.Scenario{{Name: schedule.WholeScenario, About: "whole programs on machines that fail", Schedule: t.Schedule}},
-		Guest:      t.run,
+		Scenarios: []runs.Scenario{{Name: schedule.WholeScenario, About: "whole programs on machines that fail", Schedule: t.draw}},
+		Guest: func(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
+			chosen, err := t.with(s.Settings)
+			if err != nil {
+				return nil, fmt.Errorf("schedule: settings: %w", err)
+			}
+			last.Store(&chosen.Cluster)
+			result, err := chosen.run(s, o)
+			if err == nil {
+				result.Settings = t.describe(s.Settings)
+			}
+			return result, err
+		},
 		Kind:       explore.Whole,
 		Standstill: standstill,
-		Difference: t.Cluster.difference,
+		Difference: func(d *explore.Divergence) string { return last.Load().difference(d) },
+		Edits:      explore.Edits{Settings: t.settingEdits()},
 	}
 }
 

@@ -1,0 +1,69 @@
+package clusterfile
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/lockstep-log/lockstep/internal/sim/whole"
+)
+
+var settingName = regexp.MustCompile(`^[A-Za-z][\w.-]*$`)
+
+// settings reads the settings that seeds draw.
+func (r *reader) settings(entries []entry) (all []whole.Setting) {
+	for _, e := range entries {
+		switch {
+		case slices.Contains([]string{"name", "index", "ip", "each"}, e.name):
+			r.fail(e.key, "${%s} has a meaning already; give the setting another name", e.name)
+		case !settingName.MatchString(e.name):
+			r.fail(e.key, "%q cannot be the name of a setting; begin with a letter, and use letters, digits and hyphens", e.name)
+		case e.value.Kind != yaml.SequenceNode || len(e.value.Content) == 0:
+			r.fail(e.key, "a setting needs a list of values with the most ordinary one first, as in %s: [1000, 10]", e.name)
+		}
+		s := whole.Setting{Name: e.name}
+		for _, item := range e.value.Content {
+			s.Values = append(s.Values, r.text(target(item), "a value of "+e.name))
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// trySettings makes the machines with the first values, and with each other value. It returns the greatest number of
+// servers that it has seen. There are too many combinations to try them all, so a run may still be refused.
+func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
+	if r.err != nil {
+		return 0
+	}
+	first := f.Trial.FirstSettings()
+	f.Trial.Cluster.Servers, f.Trial.Cluster.Clients = r.machines(f, first)
+	mostServers = len(f.Trial.Cluster.Servers)
+	for i, s := range f.Trial.Settings {
+		if !r.used[s.Name] {
+			r.fail(entries[i].key, "nothing uses this setting; write ${%s} in args, env, files or count, or remove it", s.Name)
+		}
+		for _, value := range s.Values[1:] {
+			if r.err != nil {
+				return 0
+			}
+			chosen := maps.Clone(first)
+			chosen[s.Name] = value
+			servers, _ := r.machines(f, chosen)
+			if mostServers = max(mostServers, len(servers)); r.err != nil {
+				r.err = fmt.Errorf("%w (when %s is %q)", r.err, s.Name, value)
+			}
+		}
+	}
+	return mostServers
+}
+
+// machines is whole.Trial.Machines.
+func (f *file) machines(settings map[string]string) (servers, clients []whole.Machine, err error) {
+	r := &reader{path: "the cluster file", used: map[string]bool{}}
+	servers, clients = r.machines(f, settings)
+	return servers, clients, r.err
+}
