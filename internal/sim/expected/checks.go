@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 // Device is the file through which a whole program reaches the checks.
@@ -22,6 +23,9 @@ const mostFailures = 20
 
 // Checks has what the programs of one run expect.
 type Checks struct {
+	// Holds, unless it is nil, is told whenever a program says that the condition of a Sometimes holds.
+	Holds func(who netmodel.Addr, name string)
+
 	w        *world.World
 	possible func(*schedule.Kind) bool
 	history  history
@@ -68,11 +72,14 @@ func (c *Checks) fail(oracle, title, text string) {
 }
 
 // sometimes notes that a condition must hold in some run of a sweep, and whether it does now.
-func (c *Checks) sometimes(name string, holds bool) {
+func (d *device) sometimes(name string, holds bool) {
+	if holds && d.Holds != nil {
+		d.Holds(d.addr, name)
+	}
 	name = runs.Sometimes + strings.ToValidUTF8(name, "?") // it becomes a key in JSON
-	n := c.w.Probes[name]
+	n := d.w.Probes[name]
 	if holds {
 		n++
 	}
-	c.w.Probes[name] = n
+	d.w.Probes[name] = n
 }

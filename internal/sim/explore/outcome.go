@@ -82,6 +82,8 @@ type Outcome struct {
 	Struck   map[string]map[string]uint64 `json:"struck,omitempty"`
 	Timeline []timeline.Note              `json:"timeline,omitempty"` // what happened in the run, in words
 
+	// Wheres has the places at which faults have struck that waited for a call or a line, by their index in the schedule.
+	Wheres map[int]string `json:"wheres,omitempty"`
 	// SlowPlaces has the places that have delayed a goroutine of a whole program.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
 
@@ -167,7 +169,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Seed: r.Seed, Scenario: r.Scenario, Hash: Hash(r.Hash), Passed: r.Passed, Violations: []Violation{}, Unrecoverable: r.Unrecoverable, Unproven: r.Unproven,
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
-		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces,
+		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs),
 			DataLoss: r.Metrics.DataLoss,

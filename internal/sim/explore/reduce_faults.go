@@ -24,7 +24,7 @@ func faultEdits(n int, areas bool) []Edit {
 // make it wait for fewer occurrences of the event, or remove the delay after the event.
 func triggerEdits() []func(f *schedule.Fault) {
 	return []func(f *schedule.Fault){
-		func(f *schedule.Fault) { f.On, f.Nth, f.DelayNs, f.HoldsSyncs = "", 0, 0, false },
+		func(f *schedule.Fault) { f.On, f.Nth, f.Where, f.DelayNs, f.HoldsSyncs = "", 0, "", 0, false },
 		func(f *schedule.Fault) { f.HoldsSyncs = false },
 		func(f *schedule.Fault) { f.Nth, f.DelayNs = 0, 0 },
 		func(f *schedule.Fault) { f.Nth = 0 },
@@ -62,7 +62,7 @@ func kindEdits() []func(f *schedule.Fault) {
 func plain(kind string, f *schedule.Fault) schedule.Fault {
 	p := schedule.Fault{
 		AtNs: f.AtNs, ForNs: f.ForNs, Kind: kind, Nodes: f.Nodes, Role: f.Role, Group: f.Group, Count: f.Count,
-		On: f.On, Nth: f.Nth, DelayNs: f.DelayNs, HoldsSyncs: f.HoldsSyncs, Clients: f.Clients,
+		On: f.On, Nth: f.Nth, Where: f.Where, DelayNs: f.DelayNs, HoldsSyncs: f.HoldsSyncs, Clients: f.Clients,
 	}
 	if schedule.KindOf(kind).Damages {
 		p.Area = f.Area

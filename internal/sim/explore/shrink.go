@@ -126,8 +126,9 @@ type search struct {
 	crew     *crew
 	began    time.Time
 	found    Shrunk
-	fixed    bool     // a test or a cluster file has decided which machines and clients there are
-	places   []string // the slow places that have delayed the original run
+	fixed    bool           // a test or a cluster file has decided which machines and clients there are
+	places   []string       // the slow places that have delayed the original run
+	wheres   map[int]string // of the original run; see Outcome.Wheres
 	progress ShrinkProgress
 	err      error // error that ended the search; nil if it ended without an error
 }
@@ -163,26 +164,29 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 	if s.found.Signature.Oracle != Hang {
 		s.crew.limitWall(max(candidateFactor*time.Since(began), leastCandidateLimit))
 	}
-	s.fixed, s.places = o.Programs && !o.OwnGuest, o.SlowPlaces
+	s.fixed, s.places, s.wheres = o.Programs && !o.OwnGuest, o.SlowPlaces, o.Wheres
 	s.found.Before = sizeOf(&original, o)
 	s.progress.Before, s.progress.Now = s.found.Before, s.found.Before
 	return nil
 }
 
 // namePlaces replaces the share of slow places by the names of those that have delayed the original run, so that they
-// can be removed one by one. It returns the original if the failure does not survive that.
+// can be removed one by one. It also names the call or the line at which each aimed fault has struck, because its number
+// would change with the other faults. It returns the original if the failure does not survive that.
 func (s *search) namePlaces(ctx context.Context, original schedule.Schedule) schedule.Schedule {
-	if len(s.places) == 0 || !slices.ContainsFunc(original.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 }) {
+	if len(s.wheres) == 0 && (len(s.places) == 0 || !slices.ContainsFunc(original.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 })) {
 		return original
 	}
 	named := Edited(original, func(c *schedule.Schedule) {
 		for i := range c.Faults {
-			if f := &c.Faults[i]; f.SlowPPM > 0 {
+			if f := &c.Faults[i]; f.SlowPPM > 0 && len(s.places) > 0 {
 				f.SlowPPM, f.Places = 0, s.places
+			} else if s.wheres[i] != "" && f.Where == "" {
+				f.Nth, f.Where = 0, s.wheres[i]
 			}
 		}
 	})
-	s.progress.Pass = "name the slow places"
+	s.progress.Pass = "name the places"
 	if fails, ok := s.try(ctx, []schedule.Schedule{named}); ok && fails[0] {
 		return named
 	}

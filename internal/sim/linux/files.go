@@ -87,6 +87,25 @@ func (p *Process) unmount() {
 	}
 }
 
+// changes reports whether a call may change the disk.
+func (p *Process) changes(c *native.Call) bool {
+	switch c.Number {
+	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV:
+		d := p.descriptors.get(c.Int(0))
+		if d == nil {
+			return false
+		}
+		_, is := d.object.(*regular)
+		return is
+	case unix.SYS_OPENAT:
+		return c.Int(2)&(unix.O_CREAT|unix.O_TRUNC) != 0
+	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE,
+		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2:
+		return true
+	}
+	return false
+}
+
 // diskAtLimit reports whether the disk has DiskBytes, even without the files that were removed.
 func (p *Process) diskAtLimit() bool {
 	if p.Disk.Occupied() >= DiskBytes {

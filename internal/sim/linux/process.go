@@ -47,6 +47,8 @@ type Machine struct {
 	Output func([]byte)
 	// Connection is told what happens to connections, as the rest of a sentence that begins with the machine.
 	Connection func(text string)
+	// Changing is told the place of each call that may change the disk, before it is carried out.
+	Changing func(place string)
 	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.
 	Refused func(what string, caller func() string)
 }
@@ -110,6 +112,9 @@ func define(number uintptr, h handler, inputs ...native.Input) {
 
 // Handle carries out a system call.
 func (p *Process) Handle(c *native.Call) {
+	if p.changes(c) {
+		p.Changing(c.Place())
+	}
 	if h := handlers[c.Number]; h != nil {
 		h(p, c)
 		return

@@ -76,6 +76,8 @@ type Result struct {
 	// never occurred, except those whose names begin with Sometimes.
 	Probes map[string]uint64 `json:"probes"`
 
+	// Wheres has the places at which faults have struck that waited for a call or a line, by their index in the schedule.
+	Wheres map[int]string `json:"wheres,omitempty"`
 	// SlowPlaces has the places that have delayed a goroutine of a whole program, in the form of
 	// schedule.Fault.Places.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`

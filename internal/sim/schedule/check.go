@@ -289,7 +289,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 		c.between(fmt.Sprintf("%s.nodes[%d]", at, i), int64(min(n, math.MaxInt64)), 1, int64(s.Nodes+s.Joiners))
 	}
 	c.oneOf(at+".role", f.Role, "", RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll)
-	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare)
+	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog)
 	c.between(at+".nth", int64(f.Nth), 0, maxNth)
 	c.between(at+".bytesPerSecond", f.BytesPerSecond, 0, maxBytes)
 	c.between(at+".bytes", f.Bytes, 0, maxBytes)
@@ -327,6 +327,8 @@ func (f *Fault) nonsense(k *Kind, s *Schedule) (field, problem string) {
 		return ".nodes", "a node is listed twice"
 	case f.On != "" && f.On != OnTime && k.Together:
 		return ".on", "a fault of this kind strikes all targets at once and cannot wait for an event"
+	case f.Where != "" && f.On != OnCall && f.On != OnLog:
+		return ".where", `this needs "on" with "call" or "log"`
 	case f.Area == AreaTail && f.Kind != BadRead:
 		return ".area", "only bad-read can damage the end of the journal"
 	case k.Check != nil:

@@ -36,12 +36,18 @@ type Fault struct {
 	//     node
 	//   - "install-io": such an operation has ended after the target had fetched all files of a
 	//     snapshot, and before it had installed them
+	//   - "call": a whole program has begun a system call that changes the disk. Each place in its code counts once
+	//   - "log": it has logged a line, or a Sometimes has held for the first time, also in a client. Lines that differ only
+	//     in numbers and fields count once
 	//
 	// If DelayNs is 0 and the event is the end of an operation, the fault begins before the process
 	// gets the result of the operation.
 	On      string `json:"on,omitempty"`
 	Nth     int    `json:"nth,omitempty"`
 	DelayNs int64  `json:"delayNs,omitempty"`
+	// Where is for the events "call" and "log". If it is set, only those count whose place or line contains it, and they
+	// count each time.
+	Where string `json:"where,omitempty"`
 	// HoldsSyncs makes the syncs that a program begins after the event wait until the fault begins. So others have time
 	// to see what is not durable yet.
 	HoldsSyncs bool `json:"holdsSyncs,omitempty"`
@@ -146,6 +152,8 @@ const (
 	OnRecoveryIO    = "recovery-io"
 	OnStageIO       = "stage-io"
 	OnInstallIO     = "install-io"
+	OnCall          = "call"
+	OnLog           = "log"
 	OnRare          = "rare" // an event of a kind that the run has seldom seen so far
 	DirectionIn     = "in"
 	DirectionOut    = "out"

@@ -49,10 +49,19 @@ func triggerText(f *Fault) string {
 		OnStageIO:    "an operation on a fetched file",
 		OnInstallIO:  "an operation of the disk before a fetched snapshot was installed",
 		OnRare:       "a rare event",
+		OnCall:       "a system call", OnLog: "a line of the log",
 	}[f.On]
+	switch {
+	case f.Where != "" && f.On == OnCall:
+		what = "the call at " + f.Where
+	case f.Where != "":
+		what = fmt.Sprintf("the line %q", f.Where)
+	}
 	switch {
 	case what == "":
 		return ""
+	case f.DelayNs == 0 && f.On == OnCall:
+		return ", during " + what
 	case f.DelayNs == 0 && f.On != OnWrite && f.On != OnStart:
 		return ", right after " + what
 	}

@@ -25,7 +25,7 @@ func CompareLogs(s *Story, withoutFaults []timeline.Mark) {
 	s.usual = map[string]bool{}
 	for i := range withoutFaults {
 		if m := &withoutFaults[i]; m.Kind == timeline.MarkLogged {
-			s.usual[shapeOf(m.OfProgram())] = true
+			s.usual[ShapeOf(m.OfProgram())] = true
 		}
 	}
 }
@@ -36,9 +36,9 @@ var (
 	number = regexp.MustCompile(`\w*\d[\w.µ]*`)
 )
 
-// shapeOf returns what the lines have in common that one statement of a program prints: their beginning, without
+// ShapeOf returns what the lines have in common that one statement of a program prints: their beginning, without
 // numbers, and without fields other than the message.
-func shapeOf(text string) string {
+func ShapeOf(text string) string {
 	text = field.ReplaceAllStringFunc(text, func(f string) string {
 		if strings.HasPrefix(f, " msg=") {
 			return f
@@ -74,7 +74,7 @@ func (s *Story) clues(v *checker.Violation, to int) (all []clue, long bool) {
 	s.findNames(v, lines)
 	places := map[string]int{} // in `all`, by shape
 	for _, c := range lines {
-		shape := shapeOf(c.text)
+		shape := ShapeOf(c.text)
 		c.unusual = s.usual != nil && !s.usual[shape]
 		if !strings.Contains(v.Message, c.text) { // which is printed anyway
 			c.score = s.score(&c, s.Events[to-1].AtNs)

@@ -3,11 +3,16 @@
 package whole
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/story"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 // defineFaults adds the kinds of faults that only whole programs have.
@@ -43,4 +48,25 @@ func (r *run) applySlowPlaces(m *machine) {
 		slow.Places = append(slow.Places, f.Places...)
 	}
 	m.process.program.SetSlow(slow)
+}
+
+// changing lets faults strike at a call that changes a server's disk.
+func (p *process) changing(place string) {
+	if s := p.m.server; s != nil {
+		s.Reach(schedule.OnCall, place)
+	}
+}
+
+// says lets faults strike after a line of a log, or the name of a condition that holds. What a client says counts for all
+// servers.
+func (r *run) says(who netmodel.Addr, line string) {
+	client, shape := !slices.ContainsFunc(r.servers, func(m *machine) bool { return m.host.Addr == who }), ""
+	for _, m := range r.servers {
+		if (client || m.host.Addr == who) && m.server.Awaits(schedule.OnLog) {
+			if shape == "" {
+				shape = strings.ToValidUTF8(story.ShapeOf(timeline.Plain(line)), "")
+			}
+			m.server.Reach(schedule.OnLog, shape)
+		}
+	}
 }

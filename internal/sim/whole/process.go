@@ -79,7 +79,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	linux.Furnish(disk, files)
 	p.Process = linux.New(linux.Machine{
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, StrictNames: r.strictNames,
-		Output: p.output, Connection: p.connection, Refused: p.refuse,
+		Output: p.output, Connection: p.connection, Refused: p.refuse, Changing: p.changing,
 		Devices: map[string]func(func([]byte)) func([]byte){
 			expected.Device: func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply) },
 		},

@@ -120,6 +120,8 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Watch.Changes, w.Watch.LosesWrites = r.changed, r.losesWrites
 	r.defineFaults()
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
+	r.checks.Holds = r.says
+	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall, schedule.OnLog})
 	return r
 }
 

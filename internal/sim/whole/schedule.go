@@ -30,12 +30,25 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	case 6:
 		s.Network.JoinPPM = 20_000
 	}
+	switch search := sim.NewRand(seed, "search", 0); {
+	case len(plain) == 0:
+	case search.Chance(1, 3):
+		s.Faults = append(s.Faults, t.crashPoints(seed)...)
+	default:
+		s.Faults = t.swarm(seed, plain)
+		if search.Chance(2, 3) {
+			s.Faults = append(s.Faults, t.atPlaces(seed, schedule.OnCall, plain)...)
+		}
+		if search.Chance(1, 3) {
+			s.Faults = append(s.Faults, t.atPlaces(seed, schedule.OnLog, plain)...)
+		}
+	}
 	for i := range s.Faults {
 		if f := &s.Faults[i]; f.Kind == schedule.SwapDisks && len(f.Nodes) == 1 {
 			f.Nodes = append(f.Nodes, f.Nodes[0]%uint64(s.Nodes)+1)
 		}
 	}
-	s.Faults = slices.Concat(t.slowPlaces(seed), s.Faults, t.crashPoints(seed), t.upgrades(seed))
+	s.Faults = slices.Concat(t.slowPlaces(seed), s.Faults, t.upgrades(seed))
 	if t.AtomicSectors {
 		keepSectorsWhole(seed, s.Faults)
 	}

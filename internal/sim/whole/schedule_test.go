@@ -17,14 +17,14 @@ func TestWhatSeedsDraw(t *testing.T) {
 		}
 	}
 	seeds := map[string]int{} // how many have a fault of a kind, or with a property
-	for seed := range uint64(400) {
+	for seed := range uint64(1200) {
 		s := trial.Schedule(seed)
 		if err := schedule.PrepareWhole(&s); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		has, running := map[string]bool{}, []byte("111")
 		for i, f := range s.Faults {
-			has[f.Kind] = true
+			has[f.Kind], has[f.On] = true, true
 			switch {
 			case f.Kind == schedule.Upgrade:
 				step := int(f.Version[0]) - int(running[f.Nodes[0]-1])
@@ -46,13 +46,13 @@ func TestWhatSeedsDraw(t *testing.T) {
 			}
 		}
 	}
-	for _, what := range append(trial.Faults, "rollback", "late operation", "restart") {
+	for _, what := range append(trial.Faults, "rollback", "late operation", "restart", schedule.OnCall, schedule.OnLog) {
 		if seeds[what] < 30 {
-			t.Errorf("%d of 400 seeds have %s", seeds[what], what)
+			t.Errorf("%d of 1200 seeds have %s", seeds[what], what)
 		}
 	}
-	if n := seeds[schedule.SlowPlaces]; n < 270 || n > 330 {
-		t.Errorf("%d of 400 seeds have slow places", n)
+	if n := seeds[schedule.SlowPlaces]; n < 810 || n > 990 {
+		t.Errorf("%d of 1200 seeds have slow places", n)
 	}
 }
 

@@ -58,6 +58,10 @@ func (w *World) fire(f *schedule.Fault) {
 		return
 	}
 	for _, m := range targets {
+		if f.On == schedule.OnCall || f.On == schedule.OnLog {
+			m.aimed = append(m.aimed, &aimed{fault: f, left: max(f.Nth, 1), seen: map[string]bool{}})
+			continue
+		}
 		m.armed = append(m.armed, armed{f.On, max(f.Nth, 1), func() { w.strike(f, m) }})
 	}
 }
@@ -123,7 +127,7 @@ func (w *World) liftFaults() {
 	}
 	w.lifted = true
 	for _, m := range w.Machines {
-		m.armed = nil
+		m.armed, m.aimed = nil, nil
 	}
 	for _, a := range w.active {
 		w.undo(a)
@@ -213,7 +217,7 @@ func (w *World) missed() (all []string) {
 		case struck[f] && schedule.Idle(f):
 			all = append(all, fmt.Sprintf("faults[%d], %s at %v, had no effect: it has no forNs, so it ended at once", i, f.Kind, schedule.Rounded(f.AtNs)))
 			continue
-		case struck[f]:
+		case struck[f] || w.wheres[i] != "":
 			continue
 		case f.AtNs >= w.Schedule.DurationNs || w.loadedNs+f.AtNs >= w.healedNs || f.On == schedule.OnTime && w.loadedNs+f.AtNs+f.DelayNs >= w.healedNs:
 			why = fmt.Sprintf("the phase with faults ends %v after the start", schedule.Rounded(w.healedNs))

@@ -16,6 +16,7 @@ type Machine struct {
 	ownDisk     *diskmodel.Disk // the disk with which the machine began
 	writeFaults []*writeFault
 	armed       []armed     // faults that wait for an event on this machine
+	aimed       []*aimed    // faults that wait for a place in its program
 	operations  uint64      // number of operations that changed the disk since the load began
 	clockShown  clockErrors // clock errors that Observer.Clock got last
 }

@@ -19,6 +19,7 @@ var cases = map[string]func(){
 	"mention": func() { println("panic: only a word") },
 	"table":   table,
 	"mapping": mapping,
+	"seldom":  seldom,
 }
 
 func main() { cases[os.Args[1]]() }
@@ -51,5 +52,29 @@ func mapping() {
 	}
 	for i := 0; i < len(memory); i += 4096 {
 		memory[i] = 1
+	}
+}
+
+// seldom writes all the time, and once a second replaces a file in two steps. It cannot start if that file is empty.
+func seldom() {
+	if state, err := os.ReadFile("/state"); err == nil && len(state) == 0 {
+		panic("the state is empty")
+	}
+	journal, _ := os.Create("/journal")
+	for i := 1; ; i++ {
+		time.Sleep(time.Millisecond)
+		_, _ = journal.WriteAt([]byte("entry"), 0)
+		if i%1000 != 0 {
+			continue
+		}
+		fmt.Println("saving state", i)
+		state, err := os.Create("/state")
+		if err != nil {
+			continue
+		}
+		if _, err := state.WriteString("state"); err != nil {
+			fmt.Println("not saved:", err)
+		}
+		_ = state.Close()
 	}
 }
