@@ -32,7 +32,8 @@ const leastFile = "it needs at least a server, as in servers: {db: {build: ./cmd
 // file is a cluster file that has been read. Its exported fields are all that a worker needs.
 type file struct {
 	Trial            whole.Trial
-	Servers, Clients []*group // their programs have the key of a build where the path of a binary belongs
+	Servers, Clients []*group  // their programs have the key of a build where the path of a binary belongs
+	Duration, Damage *template // nil if the file lacks the key
 
 	builds map[string]*build // by key
 }
@@ -69,18 +70,18 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors")
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors", "damage")
 	f := &file{builds: map[string]*build{}}
 	f.Servers, f.Clients = r.groups(keys["servers"], "servers", f.builds), r.groups(keys["clients"], "clients", f.builds)
 	if len(f.Servers) == 0 {
 		r.fail(top, "the file has no servers; %s", leastFile)
 	}
 	settings := r.entries(keys["settings"], "settings", "cache-size: [1000, 10]")
-	f.Trial.Settings, f.Trial.Machines = r.settings(settings), f.machines
+	f.Trial.Settings, f.Trial.Machines, f.Trial.Limits = r.settings(settings), f.machines, f.limits
+	f.Duration, f.Damage = r.optional(keys["duration"], "duration"), r.optional(keys["damage"], "damage")
 	mostServers := r.trySettings(f, settings)
 	f.Trial.Faults = r.faults(keys["faults"], &f.Trial.Cluster, mostServers)
 	f.Trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
-	f.Trial.Duration = r.duration(keys["duration"], "duration", usualDuration)
 	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.Trial.AtomicSectors = r.atomicSectors(keys["sectors"])
 	f.Trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
@@ -150,7 +151,12 @@ func (r *reader) duration(n *yaml.Node, key string, usual time.Duration) time.Du
 	if n == nil {
 		return usual
 	}
-	d, err := input.Duration(r.word(n, key))
+	return r.durationOf(r.word(n, key), n, key, usual)
+}
+
+// durationOf returns the time in a text that stands at n.
+func (r *reader) durationOf(text string, n *yaml.Node, key string, usual time.Duration) time.Duration {
+	d, err := input.Duration(text)
 	if err != nil {
 		r.fail(n, "%s: %w", key, err)
 	} else if d != usual && (d < time.Millisecond || d > longestTime) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -124,6 +125,29 @@ settings: {n: [1, 2], port: [80, 010], flag: ["", "--me '${name} ${index}'"]}`))
 	}
 }
 
+func TestSettingsChooseTheDurationAndTheDamage(t *testing.T) {
+	f, err := parse(sample, []byte(least+`    count: 3
+faults: [crash, rot]
+duration: ${time}
+damage: ${disks}
+settings: {time: [2s, 1m], disks: [none, minority]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	seen := map[string]bool{}
+	for seed := range uint64(100) {
+		s := f.Trial.Registry().Scenarios[0].Schedule(seed)
+		seen[fmt.Sprint(s.Settings["time"], " lasts ", s.DurationNs/1e9)] = true
+		for _, fault := range s.Faults {
+			seen[s.Settings["disks"]+" has "+fault.Kind] = true
+		}
+	}
+	want := "1m lasts 60, 2s lasts 2, minority has crash, minority has rot, none has crash"
+	if got := strings.Join(slices.Sorted(maps.Keys(seen)), ", "); got != want {
+		t.Errorf("100 seeds have drawn: %s", got)
+	}
+}
+
 func TestKindsOfFaults(t *testing.T) {
 	for line, want := range map[string]string{
 		"": `^crash .*slow-places .*drift$`, "faults:": `^crash .*drift$`, "faults: none": `^$`, "faults: []": `^$`,
@@ -185,6 +209,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "faults: swap-disks":                               "4: swap-disks needs at least two servers",
 		least + "duration: 15":                                     "4: duration: ",
 		least + "warmup: 25h":                                      "4: warmup is 25h0m0s",
+		least + "damage: some":                                     `4: damage cannot be "some"`,
 		least + "sectors: 512":                                     `4: sectors cannot be "512"`,
 		least + "settle: 0":                                        "4: settle is 0s",
 		least + "settings: [a]":                                    "4: settings needs keys with values",

@@ -139,7 +139,7 @@ func load(dir, coverage string) (*explore.Registry, error) {
 	}
 	f.renameBinaries(func(sum string) string { return filepath.Join(dir, sum) })
 	t := &f.Trial
-	t.Machines = f.machines
+	t.Machines, t.Limits = f.machines, f.limits
 	if t.Cluster.Servers, t.Cluster.Clients, err = f.machines(t.FirstSettings()); err != nil {
 		return nil, err
 	}

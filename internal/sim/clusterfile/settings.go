@@ -5,6 +5,8 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -41,6 +43,7 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 	}
 	first := f.Trial.FirstSettings()
 	f.Trial.Cluster.Servers, f.Trial.Cluster.Clients = r.machines(f, first)
+	f.Trial.Duration, f.Trial.Cluster.Damage = r.limits(f, first)
 	mostServers = len(f.Trial.Cluster.Servers)
 	for i, s := range f.Trial.Settings {
 		if !r.used[s.Name] {
@@ -52,6 +55,7 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 			}
 			chosen := maps.Clone(first)
 			chosen[s.Name] = value
+			r.limits(f, chosen)
 			servers, _ := r.machines(f, chosen)
 			if mostServers = max(mostServers, len(servers)); r.err != nil {
 				r.err = fmt.Errorf("%w (when %s is %q)", r.err, s.Name, value)
@@ -66,4 +70,29 @@ func (f *file) machines(settings map[string]string) (servers, clients []whole.Ma
 	r := &reader{path: "the cluster file", used: map[string]bool{}}
 	servers, clients = r.machines(f, settings)
 	return servers, clients, r.err
+}
+
+// limits is whole.Trial.Limits.
+func (f *file) limits(settings map[string]string) (time.Duration, whole.Damage, error) {
+	r := &reader{path: "the cluster file", used: map[string]bool{}}
+	duration, damage := r.limits(f, settings)
+	return duration, damage, r.err
+}
+
+var damages = map[string]whole.Damage{"any": whole.DamageAny, "minority": whole.DamageMinority, "none": whole.DamageNone}
+
+// limits returns for how long faults strike, and how many disks they may damage.
+func (r *reader) limits(f *file, settings map[string]string) (duration time.Duration, damage whole.Damage) {
+	s := scope{settings: settings, used: r.used}
+	duration = usualDuration
+	if t := f.Duration; t != nil {
+		duration = r.durationOf(strings.TrimSpace(r.expand(*t, s)), t.at, "duration", usualDuration)
+	}
+	if t := f.Damage; t != nil {
+		name, known := strings.ToLower(strings.TrimSpace(r.expand(*t, s))), false
+		if damage, known = damages[name]; !known {
+			r.fail(t.at, "damage cannot be %q; write any, minority or none", name)
+		}
+	}
+	return duration, damage
 }

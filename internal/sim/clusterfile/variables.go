@@ -23,6 +23,14 @@ type template struct {
 
 func (r *reader) template(n *yaml.Node, what string) template { return template{r.text(n, what), n} }
 
+// optional returns the template of a key, or nil if the key is missing.
+func (r *reader) optional(n *yaml.Node, what string) *template {
+	if n == nil {
+		return nil
+	}
+	return new(r.template(n, what))
+}
+
 // scope has what variables refer to.
 type scope struct {
 	member                     // empty for count

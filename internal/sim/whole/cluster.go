@@ -11,6 +11,7 @@ type Cluster struct {
 	Clients []Machine `json:"-"` // these never fail, and their programs end by themselves
 
 	StrictNames bool // see linux.Machine
+	Damage      Damage
 
 	// Coverage, unless it is nil, collects what the programs execute.
 	Coverage *Coverage `json:"-"`

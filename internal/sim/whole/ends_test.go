@@ -3,7 +3,9 @@
 package whole
 
 import (
+	"fmt"
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -44,6 +46,33 @@ func TestNoDiskExcusesAKillByTheRealMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFailure(t, r, "crash", "killed by the real machine")
+}
+
+func TestDamageIsLimited(t *testing.T) {
+	s := schedule.Defaults(1)
+	s.Nodes, s.Replication, s.MinISR, s.DurationNs = 4, 1, 1, 2e9
+	s.Faults = []schedule.Fault{
+		{Kind: schedule.LostDisk, AtNs: 1e8, ForNs: 1e8, Nodes: []uint64{3}},
+		{Kind: schedule.LostDisk, AtNs: 1e9, ForNs: 1e8, Role: schedule.RoleAll},
+	}
+	for damage, want := range map[Damage]int{DamageAny: 5, DamageMinority: 2, DamageNone: 0} {
+		c := cluster(program(t, processCases, "update"))
+		for i := range 3 {
+			c.Servers = append(c.Servers, Machine{Name: fmt.Sprint("other-", i), Versions: c.Servers[0].Versions})
+		}
+		c.Damage = damage
+		r, err := c.Run(s, runs.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		lost := 0
+		for _, strike := range r.Strikes {
+			lost += strings.Count(strike.Text, "disk lost")
+		}
+		if lost != want {
+			t.Errorf("with damage %d, %d disks are lost instead of %d", damage, lost, want)
+		}
+	}
 }
 
 func TestAddressesOutsideOfTheHeapRepeat(t *testing.T) {

@@ -24,6 +24,8 @@ type Trial struct {
 	// Settings are drawn by each seed. Cluster has the machines for their first values, and Machines makes those for others.
 	Settings []Setting
 	Machines func(settings map[string]string) (servers, clients []Machine, err error) `json:"-"`
+	// Limits returns Duration and Cluster.Damage for other values.
+	Limits func(settings map[string]string) (time.Duration, Damage, error) `json:"-"`
 }
 
 // standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.

@@ -44,8 +44,14 @@ func (t *Trial) with(settings map[string]string) (*Trial, error) {
 	if chosen.Cluster.Servers, chosen.Cluster.Clients, err = t.Machines(all); err != nil {
 		return nil, fmt.Errorf("%w (with %s)", err, t.describe(settings))
 	}
+	if chosen.Duration, chosen.Cluster.Damage, err = t.Limits(all); err != nil {
+		return nil, fmt.Errorf("%w (with %s)", err, t.describe(settings))
+	}
+	if chosen.Cluster.mostDamaged() == 0 {
+		chosen.Faults = withoutDamage(chosen.Faults)
+	}
 	if len(chosen.Cluster.Servers) < 2 {
-		chosen.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(kind string) bool { return kind == schedule.SwapDisks })
+		chosen.Faults = slices.DeleteFunc(slices.Clone(chosen.Faults), func(kind string) bool { return kind == schedule.SwapDisks })
 	}
 	return &chosen, nil
 }
