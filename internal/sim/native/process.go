@@ -91,6 +91,7 @@ func Start(o Options) (_ *Process, err error) {
 	if err != nil {
 		return nil, err
 	}
+	shareCores(p.pid)
 	// These fail if the user has lower limits already.
 	_ = unix.Prlimit(p.pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: MemoryBytes, Max: MemoryBytes}, nil)
 	_ = unix.Prlimit(p.pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil)

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/linux"
+	"github.com/lockstep-log/lockstep/internal/sim/native"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -56,6 +57,7 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	if err := c.prepare(&s); err != nil {
 		return nil, err
 	}
+	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, o))
 	defer r.close()
 	if r.coverage, r.stop = c.Coverage, o.Stop; r.stop != nil {
