@@ -48,6 +48,11 @@ var steps = []step{
 		code: []string{"simtest/programs/", "internal/sim/harness/", "internal/sim/bubble/", "internal/sim/world/"},
 	},
 	{
+		name: "realbugs",
+		own:  []string{"test/realbugs/"},
+		code: []string{"simtest/expect/"},
+	},
+	{
 		name: "programs",
 		own:  []string{"files/", "simtest/expect/", "test/expect/", "go.mod"},
 		code: []string{

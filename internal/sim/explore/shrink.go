@@ -34,6 +34,8 @@ type Shrink struct {
 	Runs   int           // number of runs after which the search ends; 0 means no limit
 	// Edits has the guest's own ways to make a schedule smaller.
 	Edits Edits
+	// Accept, unless it is nil, may refuse a smaller schedule although it fails with the same signature.
+	Accept func(schedule.Schedule) bool
 
 	// Progress is called after each round of runs.
 	Progress func(ShrinkProgress)
@@ -211,7 +213,7 @@ func (s *search) try(ctx context.Context, candidates []schedule.Schedule) ([]boo
 	fails := make([]bool, len(outs))
 	adopted := -1
 	for i, o := range outs {
-		fails[i] = s.found.Signature.fails(o)
+		fails[i] = s.found.Signature.fails(o) && (s.Accept == nil || s.Accept(candidates[i]))
 		if fails[i] && adopted < 0 {
 			adopted = i
 		}

@@ -1,0 +1,174 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// home is the folder of the systems, as seen from the root of the repository.
+const home = "test/realbugs"
+
+// system is a program with known bugs, as its file bugs.yaml describes it.
+type system struct {
+	Module string // whose release is exchanged
+	Bugs   []*bug
+
+	name   string
+	chosen bool // the command line has named some of its bugs, and Bugs has only these
+}
+
+// bug is a known bug, and how to recognize it.
+type bug struct {
+	ID, URL, Promise string
+	Bad, Fixed       string   // releases; Fixed is empty for an open bug
+	Failure          string   // a regular expression for "oracle: message"; empty if the bug cannot be measured
+	Story            []string // regular expressions that must all match the explanation of that failure
+	Missed           string   // where the bug gets lost, in case it is not found
+
+	system  *system
+	failure *regexp.Regexp
+	story   []*regexp.Regexp
+}
+
+func (s *system) path(names ...string) string {
+	return filepath.Join(append([]string{home, s.name}, names...)...)
+}
+
+func (b *bug) String() string { return b.system.name + "/" + b.ID }
+
+// schedulePath returns the file of the schedule that shows the bug.
+func (b *bug) schedulePath() string { return b.system.path("found", b.ID+".json") }
+
+// criteria changes whenever something does that decides whether the bug was found.
+func (b *bug) criteria() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", b.Bad, b.Fixed, b.Failure, b.Story))
+	return fmt.Sprintf("%x", sum[:6])
+}
+
+var (
+	bugID   = regexp.MustCompile(`^\w[\w.-]*$`)
+	version = regexp.MustCompile(`^v\d+\.\d+\.\d+[\w.+-]*$`)
+)
+
+// readSystems reads all systems, in the order of their names.
+func readSystems() (all []*system, err error) {
+	if _, err := os.Stat(home); err != nil {
+		return nil, fmt.Errorf("run this command in the root of the repository: %w", err)
+	}
+	paths, _ := filepath.Glob(filepath.Join(home, "*", "bugs.yaml")) // the pattern is valid
+	for _, path := range paths {
+		s := &system{name: filepath.Base(filepath.Dir(path))}
+		if err := s.read(path); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+func (s *system) read(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	d := yaml.NewDecoder(bytes.NewReader(text))
+	d.KnownFields(true)
+	if err := d.Decode(s); err != nil {
+		return err
+	}
+	if s.Module == "" {
+		return errors.New("module is missing")
+	}
+	for i, b := range s.Bugs {
+		if b == nil || !bugID.MatchString(b.ID) || slices.ContainsFunc(s.Bugs[:i], func(other *bug) bool { return other.ID == b.ID }) {
+			return fmt.Errorf("bug number %d needs an id of its own, such as the number of its issue", i+1)
+		}
+		b.system = s
+		if err := b.compile(); err != nil {
+			return fmt.Errorf("%s: %w", b.ID, err)
+		}
+	}
+	return nil
+}
+
+func (b *bug) compile() (err error) {
+	switch {
+	case b.URL == "" || b.Promise == "":
+		return errors.New("it needs a url and a promise")
+	case !version.MatchString(b.Bad) || b.Fixed != "" && !version.MatchString(b.Fixed):
+		return errors.New("bad and fixed must be releases such as v1.2.0; leave fixed out if the bug is open")
+	case b.Failure == "" && b.Missed == "":
+		return errors.New("it needs failure, or missed with the reason why it cannot be measured")
+	}
+	for _, text := range b.Story {
+		part, err := regexp.Compile(text)
+		if err != nil {
+			return fmt.Errorf("story: %w", err)
+		}
+		b.story = append(b.story, part)
+	}
+	if b.failure, err = regexp.Compile(b.Failure); err != nil {
+		return fmt.Errorf("failure: %w", err)
+	}
+	return nil
+}
+
+// choose returns the systems that the arguments name, with the bugs that they name and that can be measured.
+func choose(names []string) ([]*system, error) {
+	all, err := readSystems()
+	if err != nil {
+		return nil, err
+	}
+	var known []string
+	for _, s := range all {
+		known = append(known, s.name)
+		for _, b := range s.Bugs {
+			known = append(known, b.String())
+		}
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return nil, fmt.Errorf("%q is no command, system or bug; see --help, or name some of %s", name, strings.Join(known, " "))
+		}
+	}
+	return slices.DeleteFunc(all, func(s *system) bool {
+		s.chosen = len(names) > 0 && !slices.Contains(names, s.name)
+		s.Bugs = slices.DeleteFunc(s.Bugs, func(b *bug) bool { return b.Failure == "" || s.chosen && !slices.Contains(names, b.String()) })
+		return s.chosen && len(s.Bugs) == 0
+	}), nil
+}
+
+// byRelease calls do for each release of some bugs, with its bugs. It goes on after an error, unless that is an
+// interruption.
+func (b *bench) byRelease(ctx context.Context, bugs []*bug, of func(*bug) string, do func(*release, []*bug) error) (err error) {
+	groups := map[string][]*bug{}
+	for _, one := range bugs {
+		groups[of(one)] = append(groups[of(one)], one)
+	}
+	delete(groups, "")
+	for _, version := range slices.Sorted(maps.Keys(groups)) {
+		r, failed := b.open(ctx, bugs[0].system, version)
+		if failed == nil {
+			failed = do(r, groups[version])
+			r.close()
+		}
+		if err = errors.Join(err, failed); ctx.Err() != nil {
+			break
+		}
+	}
+	return err
+}
+
+func bad(b *bug) string   { return b.Bad }
+func fixed(b *bug) string { return b.Fixed }

@@ -1,0 +1,130 @@
+// Realbugs measures how fast the simulator finds known bugs in releases of other people's programs. Each system has a
+// folder beside this file. docs/simulate/real-bugs.md has the rules and the results, and "go run ./test/realbugs --help"
+// the commands.
+//
+//	bugs.go      the file bugs.yaml of a system
+//	release.go   a copy of a system with another release
+//	search.go    sweeps a release until its bugs are found
+//	story.go     decides whether a run has failed for the reason of a bug
+//	measure.go   the commands measure and confirm
+//	compare.go   the command compare
+//	replay.go    the command replay
+//	results.go   the file results.json of a system, and what counts as found
+//	page.go      the tables of the manual
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+)
+
+const usage = `usage: go run ./test/realbugs [COMMAND] [SYSTEM | SYSTEM/BUG]... [FLAGS]
+
+Run it in the root of the repository. Without a system, it takes all. All times are processor time, without builds.
+
+  measure   the default: sweeps each bad release until its bugs are found, and then confirms them
+  confirm   shrinks the saved schedule of each bug, and makes sure that the fixed release does not have the bug
+  compare   only sweeps, with several ranges of seeds, and prints the median time to find; it saves nothing
+  replay    checks that each saved schedule still shows its bug
+  copy      makes the copies with the bad and fixed releases, and prints their cluster files for the commands of sim
+  page      writes the saved results into ` + pagePath + `
+
+`
+
+// bench has the options of a command.
+type bench struct {
+	out, log io.Writer // results and progress
+
+	budget     time.Duration
+	first      uint64
+	shrinkRuns int
+	control    time.Duration // negative if it depends on the time to find
+	ranges     int
+}
+
+func main() {
+	if len(os.Args) == 2 && (os.Args[1] == explore.WorkerCommand || os.Args[1] == tellCommand) {
+		if err := serve(os.Args[1]); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(2)
+		}
+		return
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "realbugs:", err)
+		os.Exit(1)
+	}
+}
+
+// serve is the main function of a process that makes runs for its parent.
+func serve(command string) error {
+	signal.Ignore(os.Interrupt, syscall.SIGTERM) // otherwise an interrupted run would count as a crash
+	r, err := clusterfile.Inherited()
+	switch {
+	case err != nil:
+		return err
+	case r == nil:
+		return fmt.Errorf("%s is only for the processes that this command starts", command)
+	case command == tellCommand:
+		return serveStories(r, os.Stdin, os.Stdout)
+	default:
+		return r.Worker(os.Stdin, os.Stdout)
+	}
+}
+
+func run(ctx context.Context, args []string, out, log io.Writer) error {
+	b := &bench{out: out, log: log}
+	flags := pflag.NewFlagSet("realbugs", pflag.ContinueOnError)
+	flags.DurationVar(&b.budget, "budget", fullBudget, "time for the sweep of a bad release")
+	flags.Uint64Var(&b.first, "first", 1, "the first seed")
+	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out")
+	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget)")
+	flags.IntVar(&b.ranges, "ranges", 5, "how many ranges of seeds compare sweeps; they begin a million apart")
+	flags.Usage = func() { fmt.Fprint(out, usage, flags.FlagUsages()) }
+	if err := flags.Parse(args); errors.Is(err, pflag.ErrHelp) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if b.budget <= 0 || b.ranges < 1 || b.shrinkRuns < 0 || b.control < 0 {
+		return errors.New("--budget and --ranges must be more than 0, and --shrink and --control must not be negative")
+	}
+	if !flags.Changed("control") {
+		b.control = -1
+	}
+	commands := map[string]func(context.Context, *system) error{
+		"measure": b.measure, "confirm": b.confirm, "compare": b.compare, "replay": b.replay, "copy": b.copies,
+	}
+	command, names := b.measure, flags.Args()
+	if flags.Arg(0) == "page" {
+		return writePage()
+	} else if named := commands[flags.Arg(0)]; named != nil {
+		command, names = named, names[1:]
+	}
+	systems, err := choose(names)
+	if err != nil {
+		return err
+	}
+	for _, s := range systems {
+		if failed := command(ctx, s); ctx.Err() != nil {
+			return errors.New("interrupted")
+		} else if failed != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", s.name, failed))
+		}
+	}
+	return err
+}

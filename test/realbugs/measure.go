@@ -1,0 +1,175 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// measure is the command of that name. It saves each result at once, so that an interruption loses little.
+func (b *bench) measure(ctx context.Context, s *system) error {
+	var found []*bug
+	err := b.byRelease(ctx, s.Bugs, bad, func(r *release, bugs []*bug) error {
+		return b.search(ctx, r, bugs, b.first, b.budget, func(one *bug, e effort, run *schedule.Schedule) error {
+			if !e.Found {
+				return b.missed(one, e)
+			}
+			fmt.Fprintf(b.out, "%v: found after %v, with seed %d\n", one, e, run.Seed)
+			found = append(found, one)
+			return one.saveWith(*run, newResult(one, e))
+		})
+	})
+	if ctx.Err() != nil {
+		return err
+	}
+	return errors.Join(err, b.confirmAll(ctx, found))
+}
+
+// missed saves that a bug was not found, unless the sweep was too short to contradict what is saved.
+func (b *bench) missed(one *bug, e effort) error {
+	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
+	before, err := one.result()
+	if err != nil {
+		return err
+	}
+	if before != nil && e.time() < fullBudget && (before.Search.Found || before.Search.time() > e.time()) {
+		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
+		return nil
+	}
+	return one.save(newResult(one, e))
+}
+
+// confirm is the command of that name.
+func (b *bench) confirm(ctx context.Context, s *system) error {
+	var found []*bug
+	for _, one := range s.Bugs {
+		r, err := one.result()
+		if err != nil {
+			return err
+		}
+		if r != nil && r.Search.Found {
+			found = append(found, one)
+		} else {
+			fmt.Fprintf(b.out, "%v: %s\n", one, r.verdict(one))
+		}
+	}
+	return b.confirmAll(ctx, found)
+}
+
+// confirmAll shrinks the schedules of bugs that were found, and makes their controls.
+func (b *bench) confirmAll(ctx context.Context, bugs []*bug) (err error) {
+	if b.shrinkRuns > 0 {
+		err = b.byRelease(ctx, bugs, bad, func(r *release, bugs []*bug) (err error) {
+			for _, one := range bugs {
+				if failed := b.shrink(ctx, r, one); failed != nil {
+					err = errors.Join(err, fmt.Errorf("shrinking %s: %w", one.ID, failed))
+				}
+			}
+			return err
+		})
+	}
+	if b.control != 0 && ctx.Err() == nil {
+		err = errors.Join(err, b.byRelease(ctx, bugs, fixed, func(r *release, bugs []*bug) error { return b.checkFixed(ctx, r, bugs) }))
+	}
+	for _, one := range bugs {
+		r, failed := one.result()
+		err = errors.Join(err, failed)
+		fmt.Fprintf(b.out, "%v: %s\n", one, r.verdict(one))
+	}
+	return err
+}
+
+// shrink replaces the saved schedule of a bug by a smaller one whose story still shows it.
+func (b *bench) shrink(ctx context.Context, r *release, one *bug) error {
+	saved, err := one.result()
+	if err != nil {
+		return err
+	}
+	run, failures, err := r.tellSaved(ctx, one.schedulePath())
+	if err != nil {
+		return err
+	}
+	shown, why := one.among(failures)
+	if shown == nil {
+		return fmt.Errorf("%s; measure it again", why)
+	}
+	shrink := explore.Shrink{
+		Pool: r.pool(), Oracle: shown.Oracle, Runs: b.shrinkRuns, Edits: r.Edits,
+		Accept: func(candidate schedule.Schedule) bool {
+			failures, _ := r.tell(ctx, candidate) // without failures, the candidate is refused
+			shown, _ := one.among(failures)
+			return shown != nil
+		},
+	}
+	small, err := shrink.Run(ctx, run)
+	if err != nil || ctx.Err() != nil {
+		return errors.Join(err, ctx.Err())
+	}
+	fmt.Fprintf(b.log, "%v: shrunk from %d to %d faults in %d runs; %s\n", one, small.Before.Faults, small.After.Faults, small.Runs, small.Ended)
+	if saved.Shrunk = true; saved.Control != nil && !slices.Equal(small.Schedule.JSON(), run.JSON()) {
+		saved.Control = nil // it has replayed another schedule
+	}
+	return one.saveWith(small.Schedule, saved)
+}
+
+// checkFixed looks for bugs in the release that has fixed them, with their saved schedules and with a sweep.
+func (b *bench) checkFixed(ctx context.Context, r *release, bugs []*bug) error {
+	budget, results := b.control, map[*bug]*result{}
+	for _, one := range bugs {
+		saved, err := one.result()
+		if err != nil {
+			return err
+		}
+		_, failures, err := r.tellSaved(ctx, one.schedulePath())
+		if err != nil {
+			return err
+		}
+		shown, _ := one.among(failures)
+		results[one], saved.Control = saved, &control{Replayed: shown != nil}
+		if b.control < 0 {
+			budget = max(budget, min(max(5*saved.Search.time(), time.Minute), b.budget))
+		}
+	}
+	return b.search(ctx, r, bugs, b.first, budget, func(one *bug, e effort, _ *schedule.Schedule) error {
+		results[one].Control.Search = e
+		return one.save(results[one])
+	})
+}
+
+// saveWith saves a result together with its schedule.
+func (b *bug) saveWith(run schedule.Schedule, r *result) error {
+	if err := os.MkdirAll(filepath.Dir(b.schedulePath()), 0o755); err != nil {
+		return err
+	}
+	if err := explore.WriteBytes(b.schedulePath(), run.JSON()); err != nil {
+		return err
+	}
+	return b.save(r)
+}
+
+func readSchedule(path string) (schedule.Schedule, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return schedule.Schedule{}, err
+	}
+	s, err := schedule.Parse(text)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", path, err)
+	}
+	return s, err
+}
+
+// tellSaved is tell for the schedule in a file.
+func (r *release) tellSaved(ctx context.Context, path string) (s schedule.Schedule, failures []told, err error) {
+	if s, err = readSchedule(path); err == nil {
+		failures, err = r.tell(ctx, s)
+	}
+	return s, failures, err
+}

@@ -1,0 +1,167 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/story"
+)
+
+const (
+	pagePath = "docs/simulate/real-bugs.md"
+
+	// The command page replaces what stands between these lines.
+	pageBegin = "<!-- go run ./test/realbugs page writes what follows -->\n"
+	pageEnd   = "<!-- end of what it writes -->\n"
+)
+
+func writePage() error {
+	_, fresh, err := pages()
+	if err != nil {
+		return err
+	}
+	return explore.WriteBytes(pagePath, []byte(fresh))
+}
+
+// pages returns the page as it is, and as it should be.
+func pages() (saved, fresh string, err error) {
+	systems, err := readSystems()
+	if err != nil {
+		return "", "", err
+	}
+	text, err := os.ReadFile(pagePath)
+	if err != nil {
+		return "", "", err
+	}
+	before, rest, _ := strings.Cut(string(text), pageBegin)
+	_, after, found := strings.Cut(rest, pageEnd)
+	if !found {
+		return "", "", fmt.Errorf("%s needs the lines %q and %q", pagePath, pageBegin, pageEnd)
+	}
+	t := tally{count: map[standing]int{}, machines: map[string]bool{}}
+	var tables strings.Builder
+	for _, s := range systems {
+		if len(s.Bugs) > 0 {
+			fmt.Fprintf(&tables, "\n### [%s](../../%s/%[1]s)\n\n| bug | broken promise | bad release | time to find | shrunk schedule | control |\n|---|---|---|---|---|---|\n", s.name, home)
+		}
+		for _, b := range s.Bugs {
+			row, err := t.row(b)
+			if err != nil {
+				return "", "", err
+			}
+			tables.WriteString(row)
+		}
+	}
+	return string(text), before + pageBegin + "\n" + t.score() + tables.String() + t.misses() + "\n" + pageEnd + after, nil
+}
+
+// tally collects what the page says about all bugs together.
+type tally struct {
+	bugs, quick int
+	count       map[standing]int
+	machines    map[string]bool
+	lost        []string
+}
+
+// row returns the row of a bug, and adds it to the tally.
+func (t *tally) row(b *bug) (string, error) {
+	r, err := b.result()
+	if err != nil {
+		return "", err
+	}
+	s, why := r.judge(b)
+	t.bugs++
+	t.count[s]++
+	took, shrunk, control := why, "", ""
+	if r != nil {
+		t.machines[r.Machine+", "+r.Date] = true
+		took = r.Search.String()
+		if r.Search.First != 1 {
+			took += fmt.Sprint(" from seed ", r.Search.First)
+		}
+		if s != counted {
+			took = fmt.Sprintf("**%s** (%s)", why, took)
+		} else if r.Search.time() <= quick {
+			t.quick++
+		}
+	}
+	if r != nil && r.Search.Found {
+		run, err := readSchedule(b.schedulePath())
+		if err != nil {
+			return "", err
+		}
+		shrunk, control = fmt.Sprintf("[%s](../../%s)", faultsText(&run), filepath.ToSlash(b.schedulePath())), controlText(b, r.Control)
+	}
+	if s != counted && b.Missed != "" {
+		t.lost = append(t.lost, fmt.Sprintf("- **%s %s.** %s\n", b.system.name, b.ID, oneLine(b.Missed)))
+	}
+	promise := strings.ReplaceAll(oneLine(b.Promise), "|", `\|`)
+	return fmt.Sprintf("| [%s](%s) | %s | %s | %s | %s | %s |\n", b.ID, b.URL, promise, b.Bad, took, shrunk, control), nil
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// faultsText names the kinds of a schedule's faults, in the order in which they first strike.
+func faultsText(s *schedule.Schedule) string {
+	var kinds []string
+	count := map[string]int{}
+	for _, f := range s.Faults {
+		if count[f.Kind]++; count[f.Kind] == 1 {
+			kinds = append(kinds, f.Kind)
+		}
+	}
+	for i, kind := range kinds {
+		if count[kind] > 1 {
+			kinds[i] = fmt.Sprintf("%d × %s", count[kind], kind)
+		}
+	}
+	if len(kinds) == 0 {
+		kinds = []string{"no fault"}
+	}
+	return story.Count(s.Nodes, "server") + "; " + strings.Join(kinds, ", ")
+}
+
+func controlText(b *bug, c *control) string {
+	switch {
+	case b.Fixed == "":
+		return "no fixed release"
+	case c == nil:
+		return b.Fixed + ": not measured"
+	case c.Replayed:
+		return b.Fixed + ": the schedule shows the bug there, too"
+	case c.Search.Found:
+		return fmt.Sprintf("%s: found after %v", b.Fixed, c.Search)
+	default:
+		return fmt.Sprintf("%s: not in %v", b.Fixed, c.Search)
+	}
+}
+
+func (t *tally) score() string {
+	text := fmt.Sprintf("**%d of %d bugs are found** within %.0f minutes of one core each, and %d of these within %.0f.", t.count[counted], t.bugs, fullBudget.Minutes(), t.quick, quick.Minutes())
+	var others []string
+	for s, what := range []string{unmeasured: "not measured", givenUp: "not found in a shorter sweep", lost: "missed", unconfirmed: "found, but not confirmed"} {
+		if n := t.count[standing(s)]; n > 0 {
+			others = append(others, fmt.Sprintf("%d %s", n, what))
+		}
+	}
+	if len(others) > 0 {
+		text += " The others: " + strings.Join(others, "; ") + "."
+	}
+	if len(t.machines) > 0 {
+		text += "\nMeasured on " + strings.Join(slices.Sorted(maps.Keys(t.machines)), " and on ") + "."
+	}
+	return text + "\n"
+}
+
+func (t *tally) misses() string {
+	if len(t.lost) == 0 {
+		return ""
+	}
+	return "\n### Where the others get lost\n\n" + strings.Join(t.lost, "")
+}

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+// replay is the command of that name.
+func (b *bench) replay(ctx context.Context, s *system) error {
+	saved := slices.DeleteFunc(slices.Clone(s.Bugs), func(one *bug) bool {
+		_, err := os.Stat(one.schedulePath())
+		return err != nil
+	})
+	err := b.byRelease(ctx, saved, bad, func(r *release, bugs []*bug) (err error) {
+		for _, one := range bugs {
+			err = errors.Join(err, b.replayOne(ctx, r, one.schedulePath(), one))
+		}
+		return err
+	})
+	// These are the bugs that were found in the newest release. Any failure will do for them.
+	paths, _ := filepath.Glob(s.path("found", "new-*.json")) // the pattern is valid
+	if len(paths) == 0 || s.chosen {
+		return err
+	}
+	r, failed := b.open(ctx, s, "")
+	if failed != nil {
+		return errors.Join(err, failed)
+	}
+	defer r.close()
+	for _, path := range paths {
+		err = errors.Join(err, b.replayOne(ctx, r, path, &bug{failure: regexp.MustCompile("")}))
+	}
+	return err
+}
+
+// replayOne returns an error unless the schedule in a file shows a bug.
+func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug) error {
+	_, failures, err := r.tellSaved(ctx, path)
+	if err != nil {
+		return err
+	}
+	shown, why := one.among(failures)
+	if shown == nil {
+		return fmt.Errorf("%s does not show its bug: %s\n  see: sim explain %s %s --all\n  after a change of the programs, of Go or of the simulator, measure the bug again", path, why, r.File, path)
+	}
+	fmt.Fprintf(b.out, "%s: %s\n", path, firstLine(failureText(shown.Oracle, shown.Message)))
+	return nil
+}

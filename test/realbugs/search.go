@@ -1,0 +1,157 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// effort is what a sweep has cost until it found a bug, or until it gave up.
+type effort struct {
+	First       uint64 `json:"firstSeed"`
+	Seeds       uint64 `json:"seeds"`
+	ProcessorMs int64  `json:"processorMs"`
+	Found       bool   `json:"found"` // by the last seed
+}
+
+func (e effort) time() time.Duration { return time.Duration(e.ProcessorMs) * time.Millisecond }
+
+func (e effort) String() string {
+	if e.Seeds == 1 {
+		return short(e.time()) + ", 1 seed"
+	}
+	return fmt.Sprintf("%s, %d seeds", short(e.time()), e.Seeds)
+}
+
+// short formats a time with about two digits.
+func short(d time.Duration) string {
+	switch {
+	case d < 10*time.Second:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	case d < 100*time.Second:
+		return fmt.Sprintf("%.0f s", d.Seconds())
+	default:
+		return fmt.Sprintf("%.1f min", d.Minutes())
+	}
+}
+
+// sweep is the state of a search in one release.
+type sweep struct {
+	*release
+	left   []*bug // not found yet
+	first  uint64
+	seeds  uint64
+	used   time.Duration
+	others map[string][]uint64 // the seeds of the failures that have shown no new bug, by what they were
+}
+
+// search runs one seed after the other, until it has found all bugs or has used its budget. It calls done once for
+// each bug, with the schedule if it was found. The time to check the story of a failure does not count.
+func (b *bench) search(ctx context.Context, r *release, bugs []*bug, first uint64, budget time.Duration, done func(*bug, effort, *schedule.Schedule) error) error {
+	s := &sweep{release: r, left: slices.Clone(bugs), first: first, others: map[string][]uint64{}}
+	defer s.printOthers(b)
+	for shown := time.Now(); len(s.left) > 0 && s.used < budget; {
+		suspect, err := s.stretch(ctx, budget-s.used)
+		if err == nil && suspect {
+			err = s.judge(ctx, done)
+		}
+		if err != nil {
+			return err
+		}
+		if time.Since(shown) > time.Minute {
+			shown = time.Now()
+			fmt.Fprintf(b.log, "%s: %v; still looking for %v\n", r.name, s.effort(false), s.left)
+		}
+	}
+	for _, one := range s.left {
+		if err := done(one, s.effort(false), nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *sweep) effort(found bool) effort {
+	return effort{s.first, s.seeds, s.used.Milliseconds(), found}
+}
+
+// stretch runs seeds for some seconds, or until a failure looks like that of a bug. Then it ends the worker, because
+// only then does the system tell how much time the worker and its programs have used.
+func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	more, end, next := make(chan bool, 1), time.Now().Add(min(most, 10*time.Second)), s.first+s.seeds
+	jobs := func(yield func(explore.Job) bool) {
+		for seed := next; yield(explore.Job{Scenario: schedule.WholeScenario, Seed: seed}); seed++ {
+			select {
+			case <-ctx.Done():
+				return
+			case again := <-more:
+				if !again {
+					return
+				}
+			}
+		}
+	}
+	before := childrenTime()
+	err = explore.Each(ctx, new(s.pool()), jobs, func(job explore.Job, o *explore.Outcome) bool {
+		s.seeds++
+		for _, v := range o.Violations {
+			suspect = suspect || slices.ContainsFunc(s.left, func(b *bug) bool { return b.failure.MatchString(failureText(v.Oracle, v.Message)) })
+		}
+		if !suspect && len(o.Violations) > 0 {
+			what := firstLine(explore.SignatureOf(o.Violations[0]).String())
+			s.others[what] = append(s.others[what], job.Seed)
+		}
+		more <- !suspect && time.Now().Before(end)
+		return true
+	})
+	s.used += childrenTime() - before
+	return suspect, cmp.Or(err, ctx.Err())
+}
+
+// judge repeats the last seed, and calls done for each bug that its story shows.
+func (s *sweep) judge(ctx context.Context, done func(*bug, effort, *schedule.Schedule) error) error {
+	seed := s.first + s.seeds - 1
+	run := s.Scenarios[0].Schedule(seed)
+	failures, err := s.tell(ctx, run)
+	if err != nil {
+		return fmt.Errorf("seed %d: %w", seed, err)
+	}
+	var left []*bug
+	for _, b := range s.left {
+		shown, why := b.among(failures)
+		if shown != nil {
+			if err := done(b, s.effort(true), &run); err != nil {
+				return err
+			}
+			continue
+		}
+		left = append(left, b)
+		if len(failures) == 0 {
+			why = "the run has failed, but passes when it is repeated"
+		} else if !slices.ContainsFunc(failures, func(f told) bool { return b.failure.MatchString(failureText(f.Oracle, f.Message)) }) {
+			continue
+		}
+		what := fmt.Sprintf("not %s: %s", b.ID, why)
+		s.others[what] = append(s.others[what], seed)
+	}
+	s.left = left
+	return nil
+}
+
+func (s *sweep) printOthers(b *bench) {
+	if len(s.others) > 0 {
+		fmt.Fprintf(b.log, "%s: other failures, which sim explain %s --all --seed N explains:\n", s.name, s.File)
+	}
+	for _, what := range slices.Sorted(maps.Keys(s.others)) {
+		seeds := s.others[what]
+		fmt.Fprintf(b.log, "  %4d of %d, first %v  %s\n", len(seeds), s.seeds, seeds[:min(len(seeds), 3)], what)
+	}
+}

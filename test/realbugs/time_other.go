@@ -1,0 +1,8 @@
+//go:build !linux
+
+package main
+
+import "time"
+
+// childrenTime is never called here, because only Linux runs whole programs.
+func childrenTime() time.Duration { return 0 }
