@@ -85,6 +85,9 @@ func parse(path string, text []byte) (*file, error) {
 	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.Trial.AtomicSectors = r.atomicSectors(keys["sectors"])
 	f.Trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
+	if f.Trial.Warmup+f.Trial.Duration > longestTime {
+		r.fail(keys["warmup"], "warmup and duration together are more than 24h; shorten one")
+	}
 	if r.err != nil {
 		return nil, r.err
 	}

@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -58,7 +59,7 @@ func (r *reader) fromBeside(s source) (all []source) {
 	keys := r.fields(s.at, "a file", "{copy: db.conf}", "copy", "template")
 	var err error
 	switch n := keys["template"]; {
-	case len(keys) != 1:
+	case len(keys) != 1 || r.word(cmp.Or(n, keys["copy"]), "the path of a file") == "":
 		r.fail(s.at, "a file needs a text, or one of copy and template, as in {copy: db.conf}")
 	case n != nil:
 		s.template, s.Expanded = r.beside(n, r.word(n, "template")), true

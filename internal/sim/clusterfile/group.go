@@ -102,6 +102,11 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 
 // build reads what is built for a version, and how.
 func (r *reader) build(v version) *build {
+	for _, key := range []string{"build", "tags", "ldflags"} {
+		if n := v.keys[key]; slices.ContainsFunc(r.words(n, key), func(w entry) bool { return strings.Contains(w.name, "${") }) {
+			r.fail(n, "%s cannot have variables, because all machines and seeds share a build; pass the value in args or env", key)
+		}
+	}
 	n := v.keys["build"]
 	b := &build{name: r.word(n, "build"), place: fmt.Sprintf("%s:%d", r.path, n.Line)}
 	b.ldflags = strings.ReplaceAll(r.word(v.keys["ldflags"], "ldflags"), "\u00a0", " ") // as in text from a web page
@@ -170,8 +175,10 @@ func (r *reader) env(n *yaml.Node) (env []template) {
 			all = append(all, entry{name, item, &yaml.Node{Kind: yaml.ScalarNode, Value: value, Line: item.Line}})
 		}
 	}
-	for _, e := range all {
-		if e.name == "" || strings.ContainsAny(e.name, "= \x00") || strings.Contains(e.name, "${") {
+	for i, e := range all {
+		if slices.ContainsFunc(all[:i], func(other entry) bool { return other.name == e.name }) {
+			r.fail(e.key, "%q stands twice in env; remove one", e.name)
+		} else if e.name == "" || strings.ContainsAny(e.name, "= \x00") || strings.Contains(e.name, "${") {
 			r.fail(e.key, "%q cannot be the name of an environment variable; write NAME: value", e.name)
 		}
 		env = append(env, template{e.name + "=" + r.text(e.value, "the value of "+e.name), e.value})

@@ -27,12 +27,24 @@ func (r *reader) settings(entries []entry) (all []whole.Setting) {
 			r.fail(e.key, "a setting needs a list of values with the most ordinary one first, as in %s: [1000, 10]", e.name)
 		}
 		s := whole.Setting{Name: e.name}
-		for _, item := range e.value.Content {
+		for i, item := range e.value.Content {
+			if absent(item) && item.Value != "" {
+				r.fail(item, `%s means no value in YAML; write "" for an empty value, or "%[1]s" for this text`, item.Value)
+			} else if i > 0 && thousands(e.value.Content[i-1], item) {
+				r.fail(item, "a comma separates values, so %s would be a value of its own; write numbers without commas", item.Value)
+			}
 			s.Values = append(s.Values, r.text(target(item), "a value of "+e.name))
 		}
 		all = append(all, s)
 	}
 	return all
+}
+
+var threeDigits = regexp.MustCompile(`^0\d\d$`)
+
+// thousands reports whether two items of a list look like parts of one number, as in 100,000.
+func thousands(before, n *yaml.Node) bool {
+	return n.Style == 0 && threeDigits.MatchString(n.Value) && n.Line == before.Line && n.Column == before.Column+len(before.Value)+1
 }
 
 // trySettings makes the machines with the first values, and with each other value. It returns the greatest number of
@@ -47,7 +59,7 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 	mostServers = len(f.Trial.Cluster.Servers)
 	for i, s := range f.Trial.Settings {
 		if !r.used[s.Name] {
-			r.fail(entries[i].key, "nothing uses this setting; write ${%s} in args, env, files or count, or remove it", s.Name)
+			r.fail(entries[i].key, "nothing uses this setting; write ${%s} where its value belongs, such as in args, or remove it", s.Name)
 		}
 		for _, value := range s.Values[1:] {
 			if r.err != nil {

@@ -119,7 +119,7 @@ func (s scope) value(inside string) (string, error) {
 	}
 	switch {
 	case s.name == "":
-		return "", fmt.Errorf("there is no setting %q; count needs a number, or a name from the key settings", inside)
+		return "", fmt.Errorf("there is no setting %q; only the names below the key settings can stand here", inside)
 	case word == "each":
 		return s.each(cutWord(rest))
 	case rest != "":
