@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 )
@@ -38,23 +39,44 @@ func digest(b []byte) string {
 	return fmt.Sprintf("%x", sum[:12])
 }
 
+// patience is how long the go command may take for a program that is in the cache, before the user is told of it.
+const patience = 5 * time.Second
+
+// announce tells log that the program is built. If it is in the cache, there is mostly nothing to do, so announce only
+// speaks if done is not called soon.
+func (b *build) announce(log io.Writer, cached bool) (done func()) {
+	if !cached {
+		fmt.Fprintf(log, "sim: building %s\n", b.name)
+		return func() {}
+	}
+	told := make(chan struct{})
+	late := time.AfterFunc(patience, func() {
+		fmt.Fprintf(log, "sim: bringing %s up to date\n", b.name)
+		close(told)
+	})
+	return func() {
+		if !late.Stop() {
+			<-told
+		}
+	}
+}
+
 // run builds the program in its folder of the cache, which the caller has locked. The go command decides whether the
 // binary that is there is up to date. The result changes whenever the binary does.
-func (b *build) run(ctx context.Context, folder string, log io.Writer) (sum string, err error) {
+func (b *build) run(ctx context.Context, folder string) (sum string, err error) {
 	job := native.Build{Dir: b.dir, Package: b.pkg, Output: filepath.Join(folder, binaryName), Tags: b.tags}
 	if b.ldflags != "" {
 		job.Flags = []string{"-ldflags=" + b.ldflags}
 	}
 	if b.version != "" {
 		job.Dir, job.Flags = filepath.Join(folder, "module"), append(job.Flags, "-mod=readonly")
-		if err := b.fetch(ctx, job.Dir, log); err != nil {
+		if err := b.fetch(ctx, job.Dir); err != nil {
 			return "", fmt.Errorf("%s: %s cannot be fetched; check the package and its version: %w", b.place, b.name, err)
 		}
 	}
 	if b.cover {
 		job.Flags = append(job.Flags, b.coverFlags(ctx, job.Dir)...)
 	}
-	fmt.Fprintf(log, "sim: building %s\n", b.name)
 	if err := job.Run(ctx); err != nil {
 		return "", fmt.Errorf("%s: %s: %w", b.place, b.name, b.explain(ctx, job.Dir, err))
 	}

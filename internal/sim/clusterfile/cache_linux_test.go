@@ -83,14 +83,14 @@ func TestAModuleWithReplacementsIsFetched(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	b, module := &build{pkg: "example.com/db/cmd/db", version: "v1.2.0"}, filepath.Join(dir, "module")
-	if err := b.fetch(t.Context(), module, io.Discard); err != nil {
+	if err := b.fetch(t.Context(), module); err != nil {
 		t.Fatal(err)
 	}
 	if out, err := goCommand(t.Context(), module, alone, "run", b.pkg); err != nil || string(out) != "required sibling fork" {
 		t.Errorf("got %q, %v", out, err)
 	}
 	b.pkg = "example.com/db/cmd/other"
-	if err := b.fetch(t.Context(), module+"2", io.Discard); err == nil || !strings.Contains(err.Error(), "has no package") {
+	if err := b.fetch(t.Context(), module+"2"); err == nil || !strings.Contains(err.Error(), "has no package") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -93,7 +93,9 @@ func TestFromASweepToAnExplanation(t *testing.T) {
 	inCopy(t)
 	const sweep = "sim sweep forgets.yaml --seeds 1..4 --workers 1 --audit 100% "
 	sim(t, cli.Violated, sweep+"--shard 0/2 --report 0.json", "building ./counter", "0 of 1 programs came from the cache")
-	sim(t, cli.Violated, sweep+"--shard 1/2 --report 1.json", "1 of 1 programs came from the cache")
+	if out := sim(t, cli.Violated, sweep+"--shard 1/2 --report 1.json", "1 of 1 programs came from the cache"); strings.Contains(out, "building") {
+		t.Errorf("nothing was built:\n%s", out)
+	}
 	again := printed(t, sim(t, cli.Violated, "sim merge 0.json 1.json", "4 runs repeated, 0 of them with another hash"), "run")
 	again = printed(t, sim(t, cli.Violated, again+" --trace t.bin"), "run")
 	sim(t, cli.Violated, "sim replay forgets.yaml t.bin", "all equal")
@@ -232,6 +234,24 @@ func TestWhatCannotBeBuilt(t *testing.T) {
 	}
 	sim(t, cli.BadInput, "sim run missing.yml --seed 1", "no such file")
 	sim(t, cli.BadInput, "sim run a.yaml b.yaml --seed 1", "takes one cluster file")
+}
+
+func TestTheOraclesOfWholeProgramsAreKnown(t *testing.T) {
+	inCopy(t)
+	sim(t, cli.Passed, "sim list forgets.yaml", "\n  exit ", "\n  always ", "\n  convergence ", "\n  linearizability ")
+	sim(t, cli.BadInput, "sim explain forgets.yaml --seed 1 --oracle exits", "unknown oracle")
+}
+
+func TestLongStacksAreCutUnlessAllIsWanted(t *testing.T) {
+	inCopy(t)
+	write(t, "waits/main.go", "package main\n\nimport \"time\"\n\nfunc main() { time.Sleep(time.Hour) }\n")
+	write(t, "c.yaml", least+"    args: serve\nclients:\n  c: {build: ./waits, count: 40}\nfaults: none\nduration: 1s\nsettle: 1s")
+	for line, flag := range map[string]string{"sim run c.yaml --seed 1": "--verbose", "sim explain c.yaml --seed 1 --pivot=false": "--all"} {
+		if out := sim(t, cli.Violated, line, "goroutines of c-1:", "more lines; "+flag); strings.Contains(out, "goroutines of c-40:") {
+			t.Errorf("%s prints all stacks", line)
+		}
+		sim(t, cli.Violated, line+" "+flag, "goroutines of c-40:")
+	}
 }
 
 func TestSourcesHaveTheFolderAndTheModule(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -26,11 +25,10 @@ type module struct {
 
 // fetch makes a module in dir that requires the package at its version, unless that is done. Its go.mod begins as a
 // copy of the package's own, so that the program gets the dependencies, replacements and settings of its authors.
-func (b *build) fetch(ctx context.Context, dir string, log io.Writer) error {
+func (b *build) fetch(ctx context.Context, dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
-	fmt.Fprintf(log, "sim: fetching %s\n", b.name)
 	draft := dir + "-draft"
 	if err := errors.Join(os.RemoveAll(draft), os.Mkdir(draft, 0o755)); err != nil {
 		return err

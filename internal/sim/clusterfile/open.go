@@ -98,7 +98,9 @@ func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (f
 		}
 		defer func() { _ = locked.Close() }()
 		before := intact(locked.Name())
-		if sums[key], err = b.run(ctx, locked.Name(), log); err != nil {
+		done := b.announce(log, before != "")
+		sums[key], err = b.run(ctx, locked.Name())
+		if done(); err != nil {
 			return nil, 0, err
 		}
 		if binaries[sums[key]] = filepath.Join(locked.Name(), binaryName); before != sums[key] {

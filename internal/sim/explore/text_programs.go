@@ -115,6 +115,9 @@ func (p *page) failures(o *Outcome, all bool) {
 				at = "at " + instant(v.AtNs) + ": "
 			}
 			text := v.Message
+			if !all {
+				v.Details = story.CutDetails(v.Details, "--verbose")
+			}
 			if v.Details != "" {
 				text += "\n" + v.Details
 			}

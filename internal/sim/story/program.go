@@ -90,8 +90,24 @@ func (programs) Explain(b *strings.Builder, x *Explanation) {
 		if v.Oracle == "crash" || v.Oracle == "program" || v.Oracle == "exit" { // the stack of a panic
 			title = "Where it happened"
 		}
-		fmt.Fprintf(b, "%s\n  %s\n\n", title, strings.ReplaceAll(strings.TrimRight(v.Details, "\n"), "\n", "\n  "))
+		details := strings.TrimRight(v.Details, "\n")
+		if x.Lines > 0 {
+			details = CutDetails(details, "--all")
+		}
+		fmt.Fprintf(b, "%s\n  %s\n\n", title, strings.ReplaceAll(details, "\n", "\n  "))
 	}
+}
+
+// shownDetails is how many lines of a failure's stacks fit into a terminal beside the rest.
+const shownDetails = 40
+
+// CutDetails returns the beginning of the details of a failure, and names the flag that shows all of them.
+func CutDetails(details, flag string) string {
+	lines := strings.Split(strings.TrimRight(details, "\n"), "\n")
+	if len(lines) <= shownDetails+1 {
+		return details
+	}
+	return fmt.Sprintf("%s\n(%d more lines; %s shows them)", strings.Join(lines[:shownDetails], "\n"), len(lines)-shownDetails, flag)
 }
 
 // Timeline prints lines with a column for each machine that may fail, and says when the faults ended and when the

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -31,6 +33,16 @@ type Trial struct {
 // standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.
 const standstill = time.Minute
 
+// checks has the oracles of whole programs. Where the engine has one of the same name, these are the words for programs.
+var checks = []checker.Oracle{
+	{Name: expected.Always, About: "each assertion of a program holds (package expect)"},
+	{Name: checker.Linearizability, About: "the operations that programs have recorded are linearizable"},
+	{Name: expected.Misuse, About: "programs use package expect correctly"},
+	{Name: OracleExit, About: "each client exits with code 0, and no server keeps ending after the faults"},
+	{Name: explore.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
+	{Name: checker.Convergence, About: "after the faults, all clients end and all servers keep running, within the time that settle gives"},
+}
+
 // Registry returns what the tools need to run the trial.
 func (t *Trial) Registry() *explore.Registry {
 	var last atomic.Pointer[Cluster] // of the run that has begun last
@@ -50,6 +62,7 @@ func (t *Trial) Registry() *explore.Registry {
 			return result, err
 		},
 		Kind:       explore.Whole,
+		Checks:     checks,
 		Standstill: standstill,
 		Difference: func(d *explore.Divergence) string { return last.Load().difference(d) },
 		Edits:      explore.Edits{Settings: t.settingEdits()},
