@@ -70,7 +70,7 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors", "damage")
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors", "damage", "rollback")
 	f := &file{builds: map[string]*build{}}
 	f.Servers, f.Clients = r.groups(keys["servers"], "servers", f.builds), r.groups(keys["clients"], "clients", f.builds)
 	if len(f.Servers) == 0 {
@@ -84,6 +84,7 @@ func parse(path string, text []byte) (*file, error) {
 	f.Trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
 	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.Trial.AtomicSectors = r.atomicSectors(keys["sectors"])
+	f.Trial.NoRollback = r.noRollback(keys["rollback"])
 	f.Trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
 	if f.Trial.Warmup+f.Trial.Duration > longestTime {
 		r.fail(keys["warmup"], "warmup and duration together are more than 24h; shorten one")
@@ -116,6 +117,18 @@ func (r *reader) atomicSectors(n *yaml.Node) bool {
 		r.fail(n, "sectors cannot be %q; write tearing or atomic", name)
 	}
 	return name == "atomic"
+}
+
+// noRollback reports whether an upgraded server must keep its version.
+func (r *reader) noRollback(n *yaml.Node) bool {
+	if n == nil {
+		return false
+	}
+	word := strings.ToLower(r.word(n, "rollback"))
+	if word != "true" && word != "false" {
+		r.fail(n, "rollback cannot be %q; write true or false", word)
+	}
+	return word == "false"
 }
 
 // faults returns the kinds of faults in the order of schedule.Kinds, so that their order in the file changes no seed.

@@ -210,6 +210,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "duration: 15":                                     "4: duration: ",
 		least + "warmup: 25h":                                      "4: warmup is 25h0m0s",
 		least + "damage: some":                                     `4: damage cannot be "some"`,
+		least + "rollback: never":                                  `4: rollback cannot be "never"`,
 		least + "sectors: 512":                                     `4: sectors cannot be "512"`,
 		least + "settle: 0":                                        "4: settle is 0s",
 		least + "    ldflags: -X main.me=${name}":                  "4: ldflags cannot have variables",

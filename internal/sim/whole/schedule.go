@@ -142,7 +142,7 @@ func (t *Trial) upgrades(seed uint64) (steps []schedule.Fault) {
 	if draw.Chance(1, 3) {
 		steps = steps[:1+draw.Pick(len(steps))]
 	}
-	if done := len(steps); draw.Chance(1, 3) {
+	if done := len(steps); draw.Chance(1, 3) && !t.NoRollback {
 		back = back[draw.Pick(done):done]
 		slices.Reverse(back)
 		steps = append(steps, back...)

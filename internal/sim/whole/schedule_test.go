@@ -56,6 +56,20 @@ func TestWhatSeedsDraw(t *testing.T) {
 	}
 }
 
+func TestUpgradesWithoutRollback(t *testing.T) {
+	server := Machine{Versions: []Program{{Version: "old"}, {Version: "new"}}}
+	trial := Trial{Cluster: Cluster{Servers: []Machine{server, server}}, Faults: []string{schedule.Upgrade}, Duration: time.Second, NoRollback: true}
+	steps := map[string]int{}
+	for seed := range uint64(50) {
+		for _, f := range trial.Schedule(seed).Faults {
+			steps[f.Version]++
+		}
+	}
+	if steps["old"] > 0 || steps["new"] == 0 {
+		t.Errorf("the steps to each version: %v", steps)
+	}
+}
+
 func TestWarmupDelaysAllFaults(t *testing.T) {
 	trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Duration: 15 * time.Second, Settle: time.Minute}
 	trial.Faults = trial.Cluster.UsualFaults()
