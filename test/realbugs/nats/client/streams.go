@@ -1,0 +1,127 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"log"
+	"slices"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// create creates a stream or a bucket, with its consumer if the run consumes. Only then do callers use it.
+func (c *caller) create(s *stream) (err error) {
+	if s.bucket != "" {
+		s.kv, err = c.js.CreateKeyValue(background, jetstream.KeyValueConfig{
+			Bucket: s.bucket, Replicas: s.config.Replicas, History: uint8(s.config.MaxMsgsPerSubject),
+			Compression: s.config.Compression != jetstream.NoCompression,
+		})
+		if err == nil {
+			s.handle, err = c.js.Stream(background, s.name)
+		}
+	} else {
+		s.handle, err = c.js.CreateStream(background, s.config)
+	}
+	if err == nil && slices.Contains(c.mix, consuming) {
+		s.consumer, err = s.handle.CreateConsumer(background, jetstream.ConsumerConfig{Durable: "reader", AckWait: 5 * time.Second})
+	}
+	if err != nil {
+		s.doubt = s.doubt || !refused(err)
+		return err
+	}
+	log.Printf("created %s: %s", s.name, describe(s.config))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.streams = append(c.streams, s)
+	return nil
+}
+
+func describe(c jetstream.StreamConfig) string {
+	return fmt.Sprintf("replicas=%d retention=%v messages=%d per-subject=%d bytes=%d age=%v compression=%v",
+		c.Replicas, c.Retention, c.MaxMsgs, c.MaxMsgsPerSubject, c.MaxBytes, c.MaxAge, c.Compression)
+}
+
+func (c *caller) createAnother(*stream) error {
+	c.mu.Lock()
+	full := len(c.living()) >= mostStreams
+	c.mu.Unlock()
+	if full {
+		return errSkipped
+	}
+	return c.create(c.drawStream())
+}
+
+// deleteStream deletes a stream other than the first.
+func (c *caller) deleteStream(s *stream) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s == c.streams[0] || s.doomed {
+		return errSkipped
+	}
+	s.doomed = true
+	err := c.unlocked(func() error { return c.js.DeleteStream(background, s.name) })
+	s.gone = err == nil
+	log.Printf("deletion of %s: %s", s.name, outcome(err))
+	return err
+}
+
+func (c *caller) changeLimits(s *stream) error { return c.update(s, drawLimits) }
+
+func (c *caller) scale(s *stream) error {
+	return c.update(s, func(config *jetstream.StreamConfig) { config.Replicas = drawReplicas() })
+}
+
+func (c *caller) update(s *stream, change func(*jetstream.StreamConfig)) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s.bucket != "" {
+		return errSkipped
+	}
+	config := s.config
+	change(&config)
+	s.allow(config)
+	err := c.unlocked(func() error { _, err := c.js.UpdateStream(background, config); return err })
+	log.Printf("update of %s to %s: %s", s.name, describe(config), outcome(err))
+	return err
+}
+
+// request calls JetStream's API, for what the client library does not offer.
+func (c *caller) request(subject string, body, answer any) error {
+	data, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	reply, err := c.conn.Request("$JS.API."+subject, data, timeout)
+	if err != nil {
+		return err
+	}
+	both := struct {
+		Error   *jetstream.APIError
+		Message any
+	}{Message: answer}
+	if err := json.Unmarshal(reply.Data, &both); err != nil {
+		return err
+	}
+	if both.Error != nil {
+		return both.Error
+	}
+	return nil
+}
+
+// stepDown asks the leader of a stream to hand over to a server, or to any if the name is empty.
+func (c *caller) stepDown(s *stream, server string) error {
+	body := map[string]any{}
+	if server != "" {
+		body["placement"] = map[string]string{"preferred": server}
+	}
+	return c.request("STREAM.LEADER.STEPDOWN."+s.name, body, nil)
+}
+
+func (c *caller) info(s *stream) (*jetstream.StreamInfo, error) {
+	handle, err := c.js.Stream(background, s.name)
+	if err != nil {
+		return nil, err
+	}
+	return handle.CachedInfo(), nil
+}

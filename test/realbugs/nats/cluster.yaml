@@ -1,0 +1,35 @@
+# NATS with JetStream and file storage. The client draws its streams, sizes and operations itself.
+settings:
+  members: [1, 3, 3, 5]
+  sync: [always, always, always, 2m, 2m, 1s] # 2m is the default
+  encryption: ["", "", "", "", "key: secret"]
+  damage: [none, none, none, minority]
+  duration: [20s, 20s, 45s, 150s] # elections take 4 to 9 s, and snapshots and syncs come every two minutes
+servers:
+  nats:
+    build: github.com/nats-io/nats-server/v2@v2.15.3
+    count: ${members}
+    args: --config /etc/nats.conf
+    files:
+      /etc/nats.conf: |
+        server_name: ${name}
+        jetstream {
+          store_dir: /var/lib/nats
+          sync_interval: "${sync}"
+          ${encryption}
+        }
+        include "members-${members}.conf"
+      /etc/members-1.conf: "# A single server is no cluster.\n"
+      /etc/members-3.conf: &cluster |
+        cluster { name: test, port: 6222, routes: [${each nats "nats://${name}:6222"}] }
+      /etc/members-5.conf: *cluster
+clients:
+  client:
+    build: ./client
+    args: -servers ${each nats ${name}:4222} -sync ${sync} -damage ${damage} -duration ${duration}
+faults: [usual, rot]
+damage: ${damage}
+sectors: atomic
+warmup: 10s # the servers find each other, and elect their first leader
+duration: ${duration}
+settle: 15m
