@@ -1,10 +1,10 @@
 # NATS with JetStream and file storage. The client draws its streams, sizes and operations itself.
 settings:
-  members: [1, 3, 3, 5]
+  members: [1, 1, 1, 1, 1, 3, 3, 3, 3, 5] # a run costs about five times as much with each step
   sync: [always, always, always, 2m, 2m, 1s] # 2m is the default
-  encryption: ["", "", "", "", "key: secret"]
-  damage: [none, none, none, minority]
-  duration: [20s, 20s, 45s, 150s] # elections take 4 to 9 s, and snapshots and syncs come every two minutes
+  encryption: ["", "", "", "", "", "key: secret"]
+  damage: [none, none, minority]
+  duration: [20s, 20s, 20s, 20s, 45s, 150s] # elections take 4 to 9 s, and snapshots and syncs come every two minutes
 servers:
   nats:
     build: github.com/nats-io/nats-server/v2@v2.15.3
@@ -18,6 +18,7 @@ servers:
           sync_interval: "${sync}"
           ${encryption}
         }
+        accounts { $SYS { users: [{user: operator, password: secret}] } }
         include "members-${members}.conf"
       /etc/members-1.conf: "# A single server is no cluster.\n"
       /etc/members-3.conf: &cluster |
@@ -27,7 +28,7 @@ clients:
   client:
     build: ./client
     args: -servers ${each nats ${name}:4222} -sync ${sync} -damage ${damage} -duration ${duration}
-faults: [usual, rot]
+faults: [usual, rot, lost-end]
 damage: ${damage}
 sectors: atomic
 warmup: 10s # the servers find each other, and elect their first leader

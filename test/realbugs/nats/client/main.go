@@ -11,10 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-
-	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
 var (
@@ -37,10 +36,11 @@ type caller struct {
 	js   jetstream.JetStream
 }
 
-func connect(w *workload) *caller {
+func connect(w *workload, options ...nats.Option) *caller {
 	// Without a buffer, a request that has failed is not sent after the next connection is made.
-	conn, err := nats.Connect(*addresses, nats.RetryOnFailedConnect(true), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1),
-		nats.ReconnectWait(500*time.Millisecond), nats.PingInterval(2*time.Second), nats.FlusherTimeout(5*time.Second))
+	options = append(options, nats.RetryOnFailedConnect(true), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1),
+		nats.ReconnectWait(500*time.Millisecond), nats.PingInterval(3*time.Second), nats.FlusherTimeout(5*time.Second))
+	conn, err := nats.Connect(*addresses, options...)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -56,6 +56,9 @@ func main() {
 	w := drawWorkload()
 	log.Print(w)
 	first := connect(w)
+	if servers() > 1 {
+		w.operator = connect(w, nats.UserInfo("operator", "secret"))
+	}
 	for range w.firstStreams {
 		s := w.drawStream()
 		eventually(canCreate, s.name, func() error { return first.create(s) })
@@ -69,6 +72,7 @@ func main() {
 	for _, s := range w.streams {
 		first.verify(s)
 	}
+	first.verifyMetadata()
 	report()
 }
 

@@ -9,10 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-
-	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
 // operation is a kind of request.
@@ -30,12 +29,14 @@ func declare(name string, weight int, do func(*caller, *stream) error) *operatio
 var (
 	publishing = declare("publish", 16, func(c *caller, s *stream) error { return c.publish(s, false) })
 	consuming  = declare("consume", 8, (*caller).consume)
+	batching   = declare("publish a batch", 4, (*caller).publishBatch)
 	operations []*operation // of which a run uses some
 )
 
 func init() {
 	operations = []*operation{
 		consuming,
+		batching,
 		declare("publish with an id", 16, func(c *caller, s *stream) error { return c.publish(s, true) }),
 		declare("get a message", 8, (*caller).get),
 		declare("delete a message", 32, (*caller).deleteMessage),
@@ -45,6 +46,9 @@ func init() {
 		declare("create a stream", 2, (*caller).createAnother),
 		declare("delete a stream", 1, (*caller).deleteStream),
 		declare("change the leader", 1, func(c *caller, s *stream) error { return c.stepDown(s, "") }),
+		declare("change the leader of the metadata", 1, func(c *caller, _ *stream) error { return c.stepDownMetadata("") }),
+		declare("create or delete a consumer", 2, (*caller).changeConsumers),
+		declare("mirror a stream", 1, (*caller).createMirror),
 		declare("get a stream's info", 2, func(c *caller, s *stream) error { _, err := c.info(s); return err }),
 	}
 }

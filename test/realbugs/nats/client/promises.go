@@ -8,9 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
+	"github.com/nats-io/nats.go/jetstream"
 )
 
 // promise is something that JetStream promises. One that is broken often breaks later ones, too, so they are reported
@@ -20,12 +19,16 @@ type promise int
 const (
 	streamStays promise = iota
 	replicasAgree
+	replicasComplete
 	freshSequence
 	messageStays
 	oneMessage
 	wasPublished
+	batchIsAtomic
 	staysRemoved
 	streamStaysDeleted
+	consumerStays
+	consumerStaysDeleted
 	storedOnce
 	revisionCompared
 	withinLimits
@@ -36,28 +39,38 @@ const (
 	canRead
 	replicaRecovers
 	allDelivered
+	mirrorFollows
+	sameRemovals
+	sameLimits
 	promises
 )
 
 var names = [promises]string{
-	streamStays:        "a stream exists until it is deleted",
-	replicasAgree:      "all replicas have the same messages",
-	freshSequence:      "a stream never reuses a sequence number",
-	messageStays:       "an acknowledged message stays in its stream",
-	oneMessage:         "all readers get the same message for a sequence number",
-	wasPublished:       "a stored message is one that was published and not refused",
-	staysRemoved:       "a deleted or purged message does not return",
-	streamStaysDeleted: "a deleted stream does not return",
-	storedOnce:         "a message with an id is stored once",
-	revisionCompared:   "an update of a key succeeds only at the expected revision",
-	withinLimits:       "a stream keeps its limits",
-	infoAgrees:         "a stream's info agrees with its messages",
-	ackIsFinal:         "a replicated consumer does not deliver a message after it has confirmed its acknowledgement",
-	canCreate:          "a stream can be created after the faults",
-	canPublish:         "a stream accepts messages after the faults",
-	canRead:            "a stream can be read after the faults",
-	replicaRecovers:    "every replica recovers after the faults",
-	allDelivered:       "a consumer gets every message",
+	streamStays:          "a stream exists until it is deleted",
+	replicasAgree:        "all replicas have the same message under a sequence number",
+	replicasComplete:     "no replica lacks a message that another has",
+	batchIsAtomic:        "a batch is stored completely or not at all",
+	consumerStays:        "a durable consumer exists until it is deleted",
+	consumerStaysDeleted: "a deleted consumer does not return",
+	mirrorFollows:        "a mirror gets every message of its stream",
+	sameRemovals:         "all replicas remove the same messages",
+	sameLimits:           "all replicas remove the same messages when limits change",
+	freshSequence:        "a stream never reuses a sequence number",
+	messageStays:         "an acknowledged message stays in its stream",
+	oneMessage:           "all readers get the same message for a sequence number",
+	wasPublished:         "a stored message is one that was published and not refused",
+	staysRemoved:         "a deleted or purged message does not return",
+	streamStaysDeleted:   "a deleted stream does not return",
+	storedOnce:           "a message with an id is stored once",
+	revisionCompared:     "an update of a key succeeds only at the expected revision",
+	withinLimits:         "a stream keeps its limits",
+	infoAgrees:           "a stream's info agrees with its messages",
+	ackIsFinal:           "a replicated consumer does not deliver a message after it has confirmed its acknowledgement",
+	canCreate:            "a stream can be created after the faults",
+	canPublish:           "a stream accepts messages after the faults",
+	canRead:              "a stream can be read after the faults",
+	replicaRecovers:      "every replica recovers after the faults",
+	allDelivered:         "a consumer gets every message",
 }
 
 // verdicts has the first breach of each promise.

@@ -18,11 +18,12 @@ type stream struct {
 	kv           jetstream.KeyValue
 	consumer     jetstream.Consumer
 
-	config jetstream.StreamConfig // the last that was asked for
-	least  jetstream.StreamConfig // the lowest limits and the fewest replicas that were ever asked for
-	doubt  bool                   // a request to create the stream has had no answer, and may still do so
-	doomed bool                   // its deletion was asked for, so nothing is promised about its messages
-	gone   bool                   // and was confirmed
+	config  jetstream.StreamConfig // the last that was asked for
+	least   jetstream.StreamConfig // the lowest limits and the fewest replicas that were ever asked for
+	updated bool                   // a change of the configuration was asked for
+	doubt   bool                   // a request to create the stream has had no answer, and may still do so
+	doomed  bool                   // its deletion was asked for, so nothing is promised about its messages
+	gone    bool                   // and was confirmed
 
 	messages  map[string]*message // by id
 	slots     map[uint64]*slot    // by sequence number
@@ -31,6 +32,11 @@ type stream struct {
 	unplaced  []*write            // these may have a number that the client does not know
 	purges    []*purge
 	revisions []revision
+	batches   [][]*message
+
+	idle     []*idleConsumer
+	mirror   string // its name, once its creation is confirmed
+	mirrored bool   // its creation was asked for
 }
 
 type message struct {

@@ -81,6 +81,7 @@ func (c *caller) update(s *stream, change func(*jetstream.StreamConfig)) error {
 	config := s.config
 	change(&config)
 	s.allow(config)
+	s.updated = true
 	err := c.unlocked(func() error { _, err := c.js.UpdateStream(background, config); return err })
 	log.Printf("update of %s to %s: %s", s.name, describe(config), outcome(err))
 	return err
@@ -96,26 +97,34 @@ func (c *caller) request(subject string, body, answer any) error {
 	if err != nil {
 		return err
 	}
-	both := struct {
-		Error   *jetstream.APIError
-		Message any
-	}{Message: answer}
-	if err := json.Unmarshal(reply.Data, &both); err != nil {
+	return decode(reply.Data, answer)
+}
+
+// decode returns the error in a reply of JetStream, or fills in the answer unless that is nil.
+func decode(reply []byte, answer any) error {
+	var failure struct{ Error *jetstream.APIError }
+	if err := json.Unmarshal(reply, &failure); err != nil {
 		return err
 	}
-	if both.Error != nil {
-		return both.Error
+	if failure.Error != nil {
+		return failure.Error
 	}
-	return nil
+	if answer == nil {
+		return nil
+	}
+	return json.Unmarshal(reply, answer)
 }
 
 // stepDown asks the leader of a stream to hand over to a server, or to any if the name is empty.
 func (c *caller) stepDown(s *stream, server string) error {
-	body := map[string]any{}
-	if server != "" {
-		body["placement"] = map[string]string{"preferred": server}
+	return c.request("STREAM.LEADER.STEPDOWN."+s.name, prefer(server), nil)
+}
+
+func prefer(server string) map[string]any {
+	if server == "" {
+		return map[string]any{}
 	}
-	return c.request("STREAM.LEADER.STEPDOWN."+s.name, body, nil)
+	return map[string]any{"placement": map[string]string{"preferred": server}}
 }
 
 func (c *caller) info(s *stream) (*jetstream.StreamInfo, error) {

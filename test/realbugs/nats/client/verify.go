@@ -8,9 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
+	"github.com/nats-io/nats.go/jetstream"
 )
 
 var compared = expect.Sometimes("two replicas are compared")
@@ -43,16 +42,12 @@ func (c *caller) verify(s *stream) {
 		return c.send(s, s.newMessage(s.prefix+"last", 0), false)
 	})
 	var first *contents
-	eventually(canRead, s.name, func() (err error) { first, err = c.readAll(s); return err })
+	eventually(canRead, s.name, func() (err error) { first, err = c.readAll(s, s.name); return err })
 	s.judge(first)
 	for _, server := range replicas(first.info)[1:] {
 		var other *contents
 		read := func() (err error) { other, err = c.readReplica(s, server); return err }
-		if !damaged() {
-			eventually(replicaRecovers, s.name+" on "+server, read)
-		} else if err := retry(10*time.Second, read); err != nil { // a server may refuse its damaged disk
-			log.Printf("%s on %s is not compared: %v", s.name, server, err)
-		}
+		onReplica(s.name+" on "+server, read)
 		if compared(other != nil); other != nil {
 			s.compare(first, other)
 			s.compare(other, first)
@@ -62,7 +57,21 @@ func (c *caller) verify(s *stream) {
 	if s.consumer != nil {
 		c.drain(s, first)
 	}
+	c.verifyConsumers(s)
+	c.verifyMirror(s, first)
 	log.Printf("checked %s: %d acknowledged, %d stored", s.name, len(s.acked), len(first.sequences))
+}
+
+// onReplica retries something that needs a certain server, and reports whether it has succeeded. A server may refuse
+// its damaged disk, so only without damage is it a breach if not.
+func onReplica(what string, try func() error) bool {
+	if !damaged() {
+		eventually(replicaRecovers, what, try)
+	} else if err := retry(10*time.Second, try); err != nil {
+		log.Printf("%s is not checked: %v", what, err)
+		return false
+	}
+	return true
 }
 
 func (c *caller) verifyDeletion(s *stream) {
@@ -71,10 +80,7 @@ func (c *caller) verifyDeletion(s *stream) {
 	}
 	eventually(streamStaysDeleted, s.name, func() error {
 		_, err := c.info(s)
-		if errors.Is(err, jetstream.ErrStreamNotFound) {
-			return nil
-		}
-		return fmt.Errorf("a request for its info: %s", outcome(err))
+		return absent(err, jetstream.ErrStreamNotFound)
 	})
 }
 
@@ -99,31 +105,35 @@ func (c *caller) readReplica(s *stream, server string) (*contents, error) {
 	if leader := replicas(info)[0]; leader != server {
 		return nil, fmt.Errorf("%q still leads; the request to hand over: %s", leader, outcome(c.stepDown(s, server)))
 	}
-	all, err := c.readAll(s)
+	all, err := c.readAll(s, s.name)
 	if err == nil && all.server != server {
 		return nil, fmt.Errorf("%s has taken over", all.server)
 	}
 	return all, err
 }
 
-// readAll reads a stream from its leader.
-func (c *caller) readAll(s *stream) (*contents, error) {
-	info, err := c.info(s)
+// readAll reads the messages of s from the leader of the named stream, which is s or its mirror.
+func (c *caller) readAll(s *stream, name string) (*contents, error) {
+	handle, err := c.js.Stream(background, name)
 	if err != nil {
 		return nil, err
 	}
+	info := handle.CachedInfo()
 	all := &contents{server: replicas(info)[0], info: info, messages: map[uint64]stored{}}
 	if all.server == "" {
 		return nil, errors.New("the stream has no leader")
 	}
 	for next := uint64(1); ; {
-		var m struct {
-			Subject string
-			Seq     uint64
-			Data    []byte
-			Time    time.Time
+		var answer struct {
+			Message struct {
+				Subject string
+				Seq     uint64
+				Data    []byte
+				Time    time.Time
+			}
 		}
-		err := c.request("STREAM.MSG.GET."+s.name, map[string]any{"seq": next, "next_by_subj": ">"}, &m)
+		m := &answer.Message
+		err := c.request("STREAM.MSG.GET."+name, map[string]any{"seq": next, "next_by_subj": ">"}, &answer)
 		if errors.Is(err, jetstream.ErrMsgNotFound) {
 			return all, nil
 		} else if err != nil {
@@ -140,14 +150,22 @@ func (c *caller) readAll(s *stream) (*contents, error) {
 func (s *stream) compare(a, b *contents) {
 	for _, sequence := range a.sequences {
 		other, has := b.messages[sequence]
-		if at := s.slots[sequence]; !has && at != nil && s.mayVanish(at) {
+		id, at := a.messages[sequence].id, s.slots[sequence]
+		if has {
+			s.check(replicasAgree, other.id == id, "as number %d, %s has %s and %s has %s", sequence, a.server, id, b.server, other.id)
 			continue
 		}
-		if !has {
-			other.id = "nothing"
+		broken := replicasComplete
+		switch {
+		case at == nil: // it marks a key as deleted
+		case s.mayVanish(at):
+			continue
+		case s.updated && s.mayBeDisplaced(sequence):
+			broken = sameLimits
+		case s.mayBeGone(sequence):
+			broken = sameRemovals
 		}
-		id := a.messages[sequence].id
-		s.check(replicasAgree, other.id == id, "as number %d, %s has %s and %s has %s", sequence, a.server, id, b.server, other.id)
+		s.check(broken, false, "%s has number %d, %s, and %s does not", a.server, sequence, id, b.server)
 	}
 }
 
@@ -180,6 +198,7 @@ func (s *stream) judge(all *contents) {
 			}
 		}
 	}
+	s.judgeBatches(all)
 	s.judgeInfo(all)
 }
 

@@ -24,6 +24,7 @@ type workload struct {
 	rest                  time.Duration // between the faults and the last checks, for the servers' periodic work
 	largest, subjects     int
 	mix                   []*operation // each as often as its weight says
+	operator              *caller      // of the system account; nil for a single server
 
 	mu      sync.Mutex // for the rest, and for what changes in a stream; no request is made under it
 	streams []*stream
@@ -38,10 +39,10 @@ func oneIn(n int) bool { return rand.N(n) == 0 }
 func drawWorkload() *workload {
 	w := &workload{
 		callers: pick(1, 2, 4), firstStreams: pick(1, 1, 2), burst: pick(1, 4, 16), subjects: pick(1, 3, 20),
-		rest:    pick(5*time.Second, 45*time.Second, 150*time.Second),
+		rest:    pick(3*time.Second, 3*time.Second, 3*time.Second, 45*time.Second, 45*time.Second, 150*time.Second),
 		largest: pick(64, 64, 1<<10, 16<<10, 1000<<10),
 	}
-	requests := pick(50, 100, 100, 200, 200, 400, 1000)
+	requests := pick(25, 50, 50, 100, 100, 200, 500)
 	if servers() == 1 {
 		requests *= 2 // they cost much less
 	}
@@ -102,6 +103,7 @@ func (w *workload) drawStream() *stream {
 		c.MaxMsgsPerSubject, c.AllowDirect = pick[int64](1, 5, 64), true
 	} else {
 		c.Name, c.Subjects, c.AllowDirect = s.name, []string{s.prefix + "*"}, oneIn(2)
+		c.AllowAtomicPublish = slices.Contains(w.mix, batching)
 		drawLimits(c)
 		if oneIn(10) {
 			c.MaxAge = pick(5*time.Second, time.Minute)
