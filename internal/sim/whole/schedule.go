@@ -63,8 +63,9 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 // keepSectorsWhole chooses what each power loss destroys, among the ways that tear no sector.
 func keepSectorsWhole(seed uint64, faults []schedule.Fault) {
 	draw, modes := sim.NewRand(seed, "atomic sectors", 0), []string{"all", "prefix", "subset"}
+	cutPower := []string{schedule.PowerLoss, schedule.LostEntry, schedule.LostEnd, schedule.SwapDisks}
 	for i := range faults {
-		if f := &faults[i]; f.Kind == schedule.PowerLoss && !slices.Contains(modes, f.Mode) {
+		if f := &faults[i]; slices.Contains(cutPower, f.Kind) && !slices.Contains(modes, f.Mode) {
 			f.Mode = modes[draw.Pick(len(modes))]
 		}
 	}

@@ -85,16 +85,18 @@ func TestWarmupDelaysAllFaults(t *testing.T) {
 }
 
 func TestAtomicSectorsLeaveTheOtherLosses(t *testing.T) {
-	trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Faults: []string{schedule.PowerLoss}, Duration: 15 * time.Second, AtomicSectors: true}
-	var modes []string
-	for seed := range uint64(20) {
-		for _, f := range trial.Schedule(seed).Faults {
-			modes = append(modes, f.Mode)
+	for _, kind := range []string{schedule.PowerLoss, schedule.LostEntry, schedule.LostEnd, schedule.SwapDisks} {
+		trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Faults: []string{kind}, Duration: 15 * time.Second, AtomicSectors: true}
+		var modes []string
+		for seed := range uint64(20) {
+			for _, f := range trial.Schedule(seed).Faults {
+				modes = append(modes, f.Mode)
+			}
 		}
-	}
-	slices.Sort(modes)
-	if modes = slices.Compact(modes); !slices.Equal(modes, []string{"all", "prefix", "subset"}) {
-		t.Errorf("the power losses have the modes %q", modes)
+		slices.Sort(modes)
+		if modes = slices.Compact(modes); !slices.Equal(modes, []string{"all", "prefix", "subset"}) {
+			t.Errorf("the faults of the kind %s have the modes %q", kind, modes)
+		}
 	}
 }
 
