@@ -1,6 +1,6 @@
 # NATS with JetStream and file storage. The client draws its streams, sizes and operations itself.
 settings:
-  members: [1, 1, 1, 1, 1, 3, 3, 3, 3, 5] # a run costs about five times as much with each step
+  members: [1, 1, 1, 1, 1, 3, 3, 3, 3, 5] # small clusters are cheaper
   sync: [always, always, always, 2m, 2m, 1s] # 2m is the default
   encryption: ["", "", "", "", "", "key: secret"]
   damage: [none, none, minority]

@@ -115,7 +115,7 @@ const patience = 3 * time.Minute
 // retry calls try until it succeeds, or has failed for some time without faults.
 func retry(limit time.Duration, try func() error) error {
 	since := time.Now()
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 4*time.Second) {
 		err := try()
 		if expect.DuringFaults().Err() == nil {
 			since = time.Now()

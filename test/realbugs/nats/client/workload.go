@@ -13,7 +13,7 @@ import (
 
 const (
 	mostStreams = 5        // that exist at one time
-	mostBytes   = 40 << 20 // of large messages, on all servers together
+	mostBytes   = 24 << 20 // of large messages, on all servers together
 )
 
 // workload is what a run has drawn, and the streams that it has made.
@@ -40,7 +40,7 @@ func drawWorkload() *workload {
 	w := &workload{
 		callers: pick(1, 2, 4), firstStreams: pick(1, 1, 2), burst: pick(1, 4, 16), subjects: pick(1, 3, 20),
 		rest:    pick(3*time.Second, 3*time.Second, 3*time.Second, 45*time.Second, 45*time.Second, 150*time.Second),
-		largest: pick(64, 64, 1<<10, 16<<10, 1000<<10),
+		largest: pick(64, 64, 64, 1<<10, 16<<10, 1000<<10),
 	}
 	requests := pick(25, 50, 50, 100, 100, 200, 500)
 	if servers() == 1 {

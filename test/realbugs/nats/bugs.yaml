@@ -1,0 +1,66 @@
+module: github.com/nats-io/nats-server/v2
+# The name of a promise ends in "also with periodic syncs" unless sync_interval is always, and in "also with damage on
+# a minority" if disks may be damaged. In a story, each fault is marked with "!". So (?:[^!]|![ !.]*(?:[^ !.p]|pa))*
+# matches any part of it without a power loss: "partition" and "pause" are the only other faults that begin with p.
+bugs:
+  - id: "7676"
+    url: https://github.com/nats-io/nats-server/pull/7676
+    promise: A stream never reuses sequence numbers
+    bad: v2.12.1
+    fixed: v2.14.0
+    failure: '(?m)a stream never reuses a sequence number$'
+    story:
+      - 'members=1,'
+      - 'got number 1, after'
+      - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__'
+  - id: "7564"
+    url: https://github.com/nats-io/nats-server/issues/7564
+    promise: Acknowledged messages survive a power loss of all servers
+    bad: v2.12.1
+    failure: '(?m)(an acknowledged message stays in its stream|a stream exists until it is deleted), also with periodic syncs$'
+    story:
+      - '(?s)members=3, sync=2m.*power loss of nats-1, nats-2 and nats-3|members=5, sync=2m.*power loss of nats-1, nats-2, nats-3, nats-4 and nats-5'
+      - 'loses .*/streams/'
+  - id: "7567"
+    url: https://github.com/nats-io/nats-server/issues/7567
+    promise: All replicas have the same messages after a power loss of one server
+    bad: v2.12.1
+    failure: '(?m)all replicas have the same message under a sequence number, also with periodic syncs$'
+    story:
+      - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*![ !.]*power loss of nats-\d, [^n](?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
+      - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
+  - id: "7556"
+    url: https://github.com/nats-io/nats-server/issues/7556
+    promise: Damage on a minority deletes no stream
+    bad: v2.12.1
+    fixed: v2.14.0
+    failure: 'a stream exists until it is deleted.*, also with damage on a minority'
+    story:
+      - '(?s)damage on nats-\d: (rot|end lost) in \S+/_meta_/snapshots/snap.*Snapshot corrupt.*Detected orphaned stream'
+  - id: "8101"
+    url: https://github.com/nats-io/nats-server/pull/8101
+    promise: A killed server recovers
+    bad: v2.14.0
+    fixed: v2.14.5 # The first release with the fix is 2.14.1. This one needs no further build.
+    failure: '(?m)^exit: .*snapshot corrupt|every replica recovers after the faults(, also with periodic syncs)?$'
+    story:
+      - 'damage=none'
+      - 'creates \S+/snapshots/snap\.[\d.]+tmp.*\n(?:.*\n){0,5}.*! [ !.]*crash of nats(?s:.*)Snapshot corrupt, too short'
+  - id: "8475"
+    url: https://github.com/nats-io/nats-server/pull/8475
+    promise: Acknowledged messages survive the compaction of their block
+    bad: v2.14.5
+    fixed: v2.15.0 # The first release with the fix is 2.14.6.
+    failure: '(?m)an acknowledged message stays in its stream$'
+    story:
+      - 'members=1,'
+      - '(?s)renames \S+/msgs/\d+\.new to \S+\.blk.*loses unsynced bytes \S+ of \S+/streams/\w+/msgs/\d+\.(blk|new)'
+  - id: "7594"
+    url: https://github.com/nats-io/nats-server/pull/7594
+    promise: No replica drops messages during a pause
+    bad: v2.12.1
+    fixed: v2.12.3
+    failure: '(?m)no replica lacks a message that another has, also with periodic syncs(, also with damage on a minority)?$'
+    story:
+      - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
+      - 'pause of nats-\d.*, for ([3-9]\d(\.\d+)?s|\d{3}s|\dm\d)'
