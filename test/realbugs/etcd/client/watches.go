@@ -1,0 +1,258 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/lockstep-log/lockstep/simtest/expect"
+)
+
+const (
+	watchOrdered   promise = "a watch never goes back in revisions"
+	watchStart     promise = "a watch gets nothing older than its start"
+	watchReliable  promise = "a watch gets every event, or an error"
+	watchBookmark  promise = "no event follows a progress notification that covers it"
+	watchSelects   promise = "a watch gets only the events that it has asked for"
+	watchPrevious  promise = "an event has the previous value, unless that is compacted"
+	watchCompacted promise = "a watch is only canceled as compacted if it needs a compacted revision"
+	watchCatchesUp promise = "an open watch catches up when the faults are over"
+)
+
+var (
+	gotEvent     = expect.Sometimes("a watch gets an event")
+	gotPast      = expect.Sometimes("a watch from a past revision gets an event")
+	gotFuture    = expect.Sometimes("a watch from a future revision gets an event")
+	gotProgress  = expect.Sometimes("a watch gets a progress notification")
+	gotCompacted = expect.Sometimes("a watch is canceled as compacted")
+)
+
+// watcher is one watch of a stream.
+type watcher struct {
+	*pb.WatchCreateRequest
+	span     span
+	opened   witness // the latest revision when it was requested
+	next     int64   // the first revision that it has not been told about; 0 until it is created
+	received witness // its last event
+	progress witness // its last progress notification
+	canceled bool
+}
+
+func (w *watcher) String() string {
+	return fmt.Sprintf("the watch of %v from revision %d, opened at %.3fs after revision %d,", w.span, w.StartRevision, w.opened.at.Seconds(), w.opened.revision)
+}
+
+func (w *watcher) wants(c *change) bool {
+	filter := pb.WatchCreateRequest_NOPUT
+	if c.write == 0 {
+		filter = pb.WatchCreateRequest_NODELETE
+	}
+	return w.span.has(c.key) && !slices.Contains(w.Filters, filter)
+}
+
+func (c *call) newWatcher(m *member, id int64) *watcher {
+	s, latest := everything, c.history.bounds().latest.revision
+	if c.chance(50) {
+		s = c.anySpan()
+	}
+	request := &pb.WatchCreateRequest{Key: []byte(s.key), RangeEnd: []byte(s.end), WatchId: id, PrevKv: c.chance(30), ProgressNotify: c.chance(20)}
+	request.StartRevision = []int64{0, c.pastRevision(), latest + int64(c.between(1, 1000))}[c.IntN(3)]
+	if c.chance(10) {
+		request.Filters = append(request.Filters, pb.WatchCreateRequest_FilterType(c.IntN(2)))
+	}
+	return &watcher{WatchCreateRequest: request, span: s, opened: saw(m, "a watch", latest)}
+}
+
+// watch has a stream with a few watches, on a connection of its own. It may read slowly, ask for progress and cancel watches.
+func (c *call) watch() {
+	m := dial(c.anyMember().address)
+	defer m.close()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	lifetime := time.AfterFunc(c.duration(200*time.Millisecond, time.Minute), cancel)
+	stream, err := m.Watch(ctx)
+	if err != nil {
+		return
+	}
+	var watchers []*watcher
+	for i := range int64(c.between(1, 5)) {
+		watchers = append(watchers, c.newWatcher(m, i+1))
+		if stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: watchers[i].WatchCreateRequest}}) != nil {
+			return
+		}
+	}
+	if c.chance(25) {
+		go c.fork().steer(ctx, stream, len(watchers))
+	}
+	responses := make(chan *pb.WatchResponse)
+	go c.fork().receive(ctx, stream, responses)
+
+	var overdue <-chan time.Time
+	for written := c.written.Done(); written != nil || c.history.awaited(watchers) != ""; {
+		select {
+		case response, open := <-responses:
+			if !open {
+				return
+			}
+			c.history.watched(m, watchers, response)
+		case <-written:
+			lifetime.Stop()
+			written, overdue = nil, time.After(time.Minute)
+		case <-overdue:
+			watchCatchesUp.check(false, "%s", c.history.awaited(watchers))
+		}
+	}
+}
+
+// receive passes on the responses of a stream. One receiver in three sometimes stops reading while faults strike.
+func (c *call) receive(ctx context.Context, stream pb.Watch_WatchClient, responses chan<- *pb.WatchResponse) {
+	defer close(responses)
+	for slow := c.chance(33); ; {
+		response, err := stream.Recv()
+		if err != nil {
+			return
+		}
+		select {
+		case responses <- response:
+		case <-ctx.Done():
+			return
+		}
+		if slow && c.chance(10) {
+			wait(c.faults, c.duration(10*time.Millisecond, 5*time.Second))
+		}
+	}
+}
+
+// steer asks for progress, and sometimes cancels a watch.
+func (c *call) steer(ctx context.Context, stream pb.Watch_WatchClient, watchers int) {
+	for wait(ctx, c.duration(20*time.Millisecond, 2*time.Second)) && c.faults.Err() == nil {
+		request := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}}
+		if c.chance(10) {
+			request.RequestUnion = &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: int64(1 + c.IntN(watchers))}}
+		}
+		if stream.Send(request) != nil {
+			return
+		}
+	}
+}
+
+// watched checks a response of a stream. One without the id of a watch is for all of them.
+func (h *history) watched(m *member, watchers []*watcher, response *pb.WatchResponse) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	at := saw(m, "a watch", response.Header.Revision)
+	for _, w := range watchers {
+		switch {
+		case w.canceled || response.WatchId != w.WatchId && (response.WatchId != -1 || w.next == 0 || response.Created):
+		case response.Canceled:
+			w.canceled = true
+			if compacted := response.CompactRevision; compacted != 0 {
+				gotCompacted(true)
+				watchCompacted.check(w.StartRevision < compacted && compacted <= h.compacting, "%v is told of a compaction at %d by %s", w, compacted, m.name)
+			}
+		case response.Created:
+			if w.next = w.StartRevision; w.next == 0 {
+				w.next = at.revision + 1
+			}
+		case len(response.Events) == 0:
+			gotProgress(true)
+			at.source = "a progress notification"
+			w.progress = at
+			h.cover(w, at, nil, watchBookmark)
+		default:
+			h.events(w, at, response.Events)
+		}
+	}
+}
+
+// events checks the events of one response, revision by revision. No revision may be spread over two responses.
+func (h *history) events(w *watcher, at witness, events []*mvccpb.Event) {
+	gotEvent(true)
+	gotPast(w.StartRevision != 0 && w.StartRevision <= w.opened.revision)
+	gotFuture(w.StartRevision > w.opened.revision+1)
+	for len(events) > 0 {
+		at.revision = events[0].Kv.ModRevision
+		watchStart.check(at.revision >= w.StartRevision, "%v gets %v", w, at)
+		watchOrdered.check(at.revision > w.received.revision, "%v gets %v after %v", w, at, w.received)
+		watchBookmark.check(at.revision > w.progress.revision, "%v gets %v after %v", w, at, w.progress)
+		var changes []*change
+		for ; len(events) > 0 && events[0].Kv.ModRevision == at.revision; events = events[1:] {
+			c := h.event(w, at, events[0])
+			watchOrdered.check(!slices.ContainsFunc(changes, func(d *change) bool { return d.key == c.key }), "%v gets %v twice", w, c)
+			changes = append(changes, c)
+		}
+		h.cover(w, at, changes, watchReliable)
+		if w.span == everything && len(w.Filters) == 0 && at.revision > h.compacting {
+			h.learnAll(changes)
+		}
+		w.received = at
+		h.advance(at)
+	}
+}
+
+func (h *history) event(w *watcher, at witness, event *mvccpb.Event) *change {
+	c := &change{witness: at, key: string(event.Kv.Key)}
+	if event.Type == mvccpb.PUT {
+		c = h.putShown(at, event.Kv)
+	}
+	watchSelects.check(w.wants(c), "%v gets %v", w, c)
+	h.learn(c)
+	if event.PrevKv != nil {
+		at.revision--
+		h.read(at, span{key: c.key}, []*mvccpb.KeyValue{event.PrevKv})
+	} else if w.PrevKv {
+		watchPrevious.check(event.Kv.Version == 1 || at.revision <= h.compacting, "%v gets %v without it", w, c)
+	}
+	return c
+}
+
+// cover moves a watch beyond a revision, and checks that it has got no more and no less than these changes on the way.
+func (h *history) cover(w *watcher, at witness, got []*change, p promise) {
+	first, compacted := w.next, h.compacting
+	w.next = max(w.next, at.revision+1)
+	h.nowAndLater(func() {
+		if c := h.missing(w, first, at.revision, got); c != nil {
+			note := ""
+			if c.revision == compacted || c.revision == h.compacted {
+				note = ", which is the revision of a compaction"
+			}
+			p.check(false, "%v gets %v without %v%s", w, at, c, note)
+		}
+	})
+}
+
+// missing returns a known change between two revisions, both included, that the watch wants and has not got.
+func (h *history) missing(w *watcher, first, last int64, got []*change) *change {
+	for i := first; i <= last; i++ {
+		if r := h.revisions[i]; r != nil {
+			for _, c := range r.changes {
+				if w.wants(c) && !slices.ContainsFunc(got, func(g *change) bool { return g.revision == i && g.key == c.key }) {
+					return c
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// awaited says what one of the watches still has to get, if anything.
+func (h *history) awaited(watchers []*watcher) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, w := range watchers {
+		if w.canceled {
+			continue
+		}
+		if w.next == 0 {
+			return fmt.Sprint(w, " is not created by ", w.opened.member)
+		}
+		if c := h.missing(w, w.next, h.latest.revision, nil); c != nil {
+			return fmt.Sprint(w, " waits at ", w.opened.member, " for ", c)
+		}
+	}
+	return ""
+}
