@@ -5,6 +5,7 @@ package whole
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -55,7 +56,9 @@ func (r *run) ended(p *process) {
 	}
 	s := m.server
 	badDisk := m.ends.damaged || s.Foreign() || s.Refused() || s.RefusedRoom() || s.Short()
-	if p.last.Status.Signaled() || p.last.Overflows || crash != "" && !r.w.Found.Excuses(world.OracleCrash, diskFailed, badDisk) {
+	// A program may choose to panic when its disk reports an error, but it does not choose to follow a nil pointer.
+	excused := m.ends.damaged || badDisk && !strings.HasPrefix(crash, "panic: runtime error:")
+	if p.last.Status.Signaled() || p.last.Overflows || crash != "" && !r.w.Found.Excuses(world.OracleCrash, diskFailed, excused) {
 		r.w.Found.ViolateWith(world.OracleCrash, m.Name+" "+how, details)
 	}
 	if how == "" {

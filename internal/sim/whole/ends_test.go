@@ -48,6 +48,23 @@ func TestNoDiskExcusesAKillByTheRealMachine(t *testing.T) {
 	wantFailure(t, r, "crash", "killed by the real machine")
 }
 
+func TestAFullDiskExcusesAPanicButNoRuntimeError(t *testing.T) {
+	s := schedule.Defaults(1)
+	s.Nodes, s.Replication, s.MinISR, s.DurationNs = 1, 1, 1, 3e9
+	s.Faults = []schedule.Fault{{Kind: schedule.FullDisk, AtNs: 1e9, ForNs: 5e8, Nodes: []uint64{1}}}
+	run := func(reaction string) *runs.Result {
+		r, err := cluster(program(t, endCases, reaction)).Run(s, runs.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	if r := run("quits"); !r.Passed {
+		t.Errorf("a deliberate panic fails the run: %+v", r.Violations)
+	}
+	wantFailure(t, run("slips"), "crash", "nil pointer dereference")
+}
+
 func TestDamageIsLimited(t *testing.T) {
 	s := schedule.Defaults(1)
 	s.Nodes, s.Replication, s.MinISR, s.DurationNs = 4, 1, 1, 2e9

@@ -16,7 +16,7 @@ var OracleExit = runs.Declare(runs.Unmeasured, checker.Oracle{
 var (
 	diskFailed = excuse.Declare(excuse.Excuse{
 		Name: "disk-failed", Oracles: []string{world.OracleCrash},
-		When:  "a whole program crashes whose disk has refused it something, or is damaged",
+		When:  "a whole program crashes whose disk is damaged, or has refused it something and the crash is no runtime error",
 		Until: "its process has ended; for damage, " + excuse.EndOfRun,
 	})
 	diskDamaged = excuse.Declare(excuse.Excuse{

@@ -20,6 +20,8 @@ var cases = map[string]func(){
 	"table":   table,
 	"mapping": mapping,
 	"seldom":  seldom,
+	"quits":   func() { whenRefused(func(_ os.FileInfo, err error) { panic(err) }) },
+	"slips":   func() { whenRefused(func(info os.FileInfo, _ error) { println(info.Size()) }) },
 }
 
 func main() { cases[os.Args[1]]() }
@@ -34,6 +36,17 @@ func once() {
 	}
 	time.Sleep(15 * time.Second)
 	os.Exit(1)
+}
+
+// whenRefused creates files until that fails.
+func whenRefused(react func(os.FileInfo, error)) {
+	for i := 0; ; i++ {
+		time.Sleep(100 * time.Millisecond)
+		name := fmt.Sprint("/file-", i)
+		if err := os.WriteFile(name, []byte("data"), 0o644); err != nil {
+			react(nil, err)
+		}
+	}
 }
 
 var reader any = strings.NewReader("")
