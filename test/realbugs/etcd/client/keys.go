@@ -64,7 +64,7 @@ func (c *call) newPut(key string) *pb.PutRequest {
 
 func (c *call) sendPut(m *member, deadline time.Duration, request *pb.PutRequest) error {
 	before := c.history.bounds()
-	response, err := ask(c, deadline, m.Put, request)
+	response, err := ask(deadline, m.Put, request)
 	if err == nil {
 		c.history.answered(before, saw(m, "a put", response.Header.Revision), []step{{put: request, wasPut: response}})
 	}
@@ -77,23 +77,18 @@ func newDelete(s span) *pb.DeleteRangeRequest {
 
 func (c *call) delete() {
 	m, request, before := c.anyMember(), newDelete(c.anySpan()), c.history.bounds()
-	if response, err := ask(c, c.deadline(), m.DeleteRange, request); err == nil {
+	if response, err := ask(c.deadline(), m.DeleteRange, request); err == nil {
 		wasDeleted(response.Deleted > 0)
 		c.history.answered(before, saw(m, "a delete", response.Header.Revision), []step{{delete: request, wasDeleted: response}})
 	}
 }
 
-// load puts many values as fast as the cluster takes them. Half of the loads wait until a request fails, because real
-// load also rises when something is wrong.
+// load puts many values as fast as the cluster takes them.
 func (c *call) load() {
-	if failures := c.failures.Load(); c.chance(50) {
-		for c.failures.Load() == failures && wait(c.faults, 20*time.Millisecond) {
-		}
-	}
 	var left atomic.Int64
-	left.Store(int64(c.between(100, 20_000)))
+	left.Store(int64(c.between(100, 8000)))
 	var callers sync.WaitGroup
-	for i := range len(c.members) * int(c.between(8, 128)) {
+	for i := range len(c.members) * int(c.between(4, 64)) {
 		m, caller := c.members[i%len(c.members)], c.fork()
 		callers.Go(func() {
 			for c.faults.Err() == nil && left.Add(-1) >= 0 && c.loads.Add(-1) >= 0 {
@@ -133,7 +128,7 @@ func (c *call) read() {
 
 func (c *call) sendRange(m *member, deadline time.Duration, request *pb.RangeRequest) ([]*mvccpb.KeyValue, error) {
 	before := c.history.bounds()
-	response, err := ask(c, deadline, m.Range, request)
+	response, err := ask(deadline, m.Range, request)
 	if err != nil {
 		w := saw(m, "a range", request.Revision)
 		keepsPast.check(!errors.Is(err, rpctypes.ErrGRPCCompacted) || request.Revision < c.history.bounds().compacting, "%v is refused as compacted", w)

@@ -25,21 +25,22 @@ var (
 
 // lease has a key that nobody else writes.
 type lease struct {
-	id   int64
-	key  string
-	ttl  time.Duration // a part of the granted time, because clocks drift
-	safe time.Time     // until when it must exist
+	id      int64
+	key     string
+	ttl     time.Duration // a part of the granted time, because clocks drift
+	safe    time.Time     // until when it must exist
+	through *member       // gets the renewals until one fails, as with etcd's library
 }
 
-// holdLease gets a lease, renews it for a while through any member, and then revokes or abandons it.
+// holdLease gets a lease, renews it for a while, and then revokes or abandons it.
 func (c *call) holdLease() {
 	sent := time.Now()
-	grant, err := ask(c, c.patience, c.anyMember().LeaseGrant, &pb.LeaseGrantRequest{TTL: 1 + c.Int64N(3)})
+	grant, err := ask(c.patience, c.anyMember().LeaseGrant, &pb.LeaseGrantRequest{TTL: 1 + c.Int64N(4)})
 	if err != nil {
 		return
 	}
 	l := &lease{id: grant.ID, key: fmt.Sprintf("lease/%016x", grant.ID), ttl: time.Duration(grant.TTL) * time.Second * 3 / 4}
-	l.safe = sent.Add(l.ttl)
+	l.safe, l.through = sent.Add(l.ttl), c.anyMember()
 	put := c.newPut(l.key)
 	put.Lease = l.id
 	if c.sendPut(c.anyMember(), l.ttl/2, put) != nil {
@@ -49,11 +50,11 @@ func (c *call) holdLease() {
 	end, period := sent.Add(c.duration(time.Second, 30*time.Second)), c.duration(l.ttl/10, l.ttl/3)
 	for pause := period; time.Now().Before(end) && wait(c.faults, pause); {
 		pause = period
-		alive, err := c.renew(l, period)
+		alive, err := l.renew(period)
 		outlived(alive && l.safe.Sub(sent) > 2*l.ttl)
 		switch {
 		case err != nil:
-			pause = period / 10
+			pause, l.through = max(period/10, 20*time.Millisecond), c.anyMember()
 		case !alive:
 			c.inspect(l, c.patience, true)
 			return
@@ -67,11 +68,11 @@ func (c *call) holdLease() {
 }
 
 // renew sends one keep-alive. Once a renewal has come too late, etcd may be about to revoke the lease, so later ones promise nothing.
-func (c *call) renew(l *lease, deadline time.Duration) (alive bool, err error) {
+func (l *lease) renew(deadline time.Duration) (alive bool, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
 	sent := time.Now()
-	stream, err := c.anyMember().LeaseKeepAlive(ctx)
+	stream, err := l.through.LeaseKeepAlive(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -89,7 +90,7 @@ func (c *call) renew(l *lease, deadline time.Duration) (alive bool, err error) {
 }
 
 func (c *call) saidExpired(l *lease, deadline time.Duration) bool {
-	response, err := ask(c, deadline, c.anyMember().LeaseTimeToLive, &pb.LeaseTimeToLiveRequest{ID: l.id, Keys: true})
+	response, err := ask(deadline, c.anyMember().LeaseTimeToLive, &pb.LeaseTimeToLiveRequest{ID: l.id, Keys: true})
 	return err == nil && response.TTL == -1
 }
 
@@ -103,22 +104,22 @@ func (c *call) inspect(l *lease, deadline time.Duration, saidExpired bool) {
 	gone := time.Now()
 	if saidExpired {
 		gone = asked
-		leaseKnown.check(len(pairs) == 0 || asked.After(l.safe), "%s is called expired at %.3fs", l.key, asked.Sub(began).Seconds())
+		leaseKnown.note(len(pairs) == 0 || asked.After(l.safe), "%s is called expired at %.3fs", l.key, asked.Sub(began).Seconds())
 	}
-	leaseStays.check(len(pairs) > 0 || gone.After(l.safe), "%s is gone at %.3fs, but was granted or renewed at %.3fs for more than %v",
+	leaseStays.note(len(pairs) > 0 || gone.After(l.safe), "%s is gone at %.3fs, but was granted or renewed at %.3fs for more than %v",
 		l.key, gone.Sub(began).Seconds(), l.safe.Add(-l.ttl).Sub(began).Seconds(), l.ttl)
 }
 
 func (c *call) revoke(l *lease) {
 	m := c.anyMember()
-	if _, err := ask(c, c.deadline(), m.LeaseRevoke, &pb.LeaseRevokeRequest{ID: l.id}); err != nil {
+	if _, err := ask(c.deadline(), m.LeaseRevoke, &pb.LeaseRevokeRequest{ID: l.id}); err != nil {
 		return
 	}
 	wasRevoked(true)
 	at := time.Since(began).Seconds()
-	alive, _ := c.renew(l, c.patience)
-	leaseRevokes.check(!alive, "%s is renewed after %s has revoked it at %.3fs", l.key, m.name, at)
+	alive, _ := l.renew(c.patience)
+	leaseRevokes.note(!alive, "%s is renewed after %s has revoked it at %.3fs", l.key, m.name, at)
 	pairs, _ := c.sendRange(c.anyMember(), c.patience, newRange(everything))
 	kept := slices.ContainsFunc(pairs, func(pair *mvccpb.KeyValue) bool { return pair.Lease == l.id })
-	leaseRevokes.check(!kept, "%s has keys after %s has revoked it at %.3fs", l.key, m.name, at)
+	leaseRevokes.note(!kept, "%s has keys after %s has revoked it at %.3fs", l.key, m.name, at)
 }

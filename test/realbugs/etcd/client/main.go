@@ -31,21 +31,21 @@ type activity struct {
 }
 
 var activities = []activity{
-	{"put", 75, 2, 150, 64, (*call).put},
-	{"delete", 50, 1, 50, 16, (*call).delete},
-	{"range", 50, 2, 150, 64, (*call).read},
-	{"transaction", 40, 1, 50, 16, (*call).transact},
-	{"read-only transaction", 40, 2, 100, 32, (*call).readTogether},
-	{"bulk load", 25, 0.1, 0.5, 1, (*call).load},
-	{"watch", 66, 0.5, 8, 9, (*call).watch},
+	{"put", 75, 2, 100, 64, (*call).put},
+	{"delete", 50, 1, 30, 16, (*call).delete},
+	{"range", 50, 2, 100, 64, (*call).read},
+	{"transaction", 40, 1, 30, 16, (*call).transact},
+	{"read-only transaction", 40, 2, 60, 32, (*call).readTogether},
+	{"bulk load", 12, 0.2, 1, 1, (*call).load},
+	{"watch", 66, 1, 8, 9, (*call).watch},
 	{"lease", 33, 0.5, 3, 4, (*call).holdLease},
-	{"compact", 50, 0.3, 10, 2, (*call).compact},
-	{"defragment", 33, 0.2, 4, 2, (*call).defragment},
-	{"list alarms", 33, 0.5, 30, 4, (*call).listAlarms},
+	{"compact", 40, 0.3, 8, 2, (*call).compact},
+	{"defragment", 33, 0.3, 3, 2, (*call).defragment},
+	{"list alarms", 33, 0.5, 20, 4, (*call).listAlarms},
 	{"raise an alarm", 12, 0.1, 1, 1, (*call).raiseAlarm},
-	{"hash", 20, 0.3, 5, 2, (*call).compareHashes},
-	{"status", 20, 0.5, 10, 2, (*call).status},
-	{"move the leader", 12, 0.2, 2, 1, (*call).moveLeader},
+	{"hash", 20, 0.3, 3, 2, (*call).compareHashes},
+	{"status", 20, 0.5, 5, 2, (*call).status},
+	{"move the leader", 15, 0.3, 2, 1, (*call).moveLeader},
 	{"back up", 10, 0.2, 1, 1, (*call).backUp},
 }
 
@@ -57,11 +57,10 @@ type run struct {
 	patience   time.Duration // the usual deadline of a request
 	hasty      int           // the percentage of requests with a shorter one
 
-	history  *history
-	alarms   alarms
-	loads    atomic.Int64 // the writes that are left for bulk loads
-	failures atomic.Int64 // requests without an answer in the usual time
-	lease    atomic.Int64 // the lease that was granted last
+	history *history
+	alarms  alarms
+	loads   atomic.Int64 // the writes that are left for bulk loads
+	lease   atomic.Int64 // the lease that was granted last
 
 	faults  context.Context // ends with the faults
 	written context.Context // ends after the last write
@@ -73,6 +72,9 @@ type call struct {
 	*rand.Rand
 }
 
+// firstStart is about how long a new cluster needs until it serves.
+const firstStart = 2300 * time.Millisecond
+
 func main() {
 	log.SetFlags(0)
 	draw := rand.New(rand.NewPCG(rand.Uint64(), 0))
@@ -83,13 +85,15 @@ func main() {
 		c.valueBytes = int(c.between(256, 8192))
 	}
 	c.patience, c.hasty = c.duration(200*time.Millisecond, 5*time.Second), []int{0, 5, 30}[c.IntN(3)]
-	c.loads.Store(min(20_000, 4<<20/int64(c.valueBytes)))
+	c.loads.Store(min(int64(c.between(200, 8000)), 2<<20/int64(c.valueBytes)))
 	log.Printf("%d keys, values of %d bytes, deadlines of %v, %d%% shorter", c.keys, c.valueBytes, c.patience, c.hasty)
+	time.Sleep(firstStart)
 	for address := range strings.SplitSeq(os.Args[1], ",") {
 		c.members = append(c.members, dial(address))
 	}
 
 	var requests, watches sync.WaitGroup
+	var leftOut []string
 	for _, a := range activities {
 		group, rate, stream := &requests, c.between(a.slowest, a.fastest), c.fork()
 		if a.name == "watch" { // watches outlast the last write
@@ -98,8 +102,11 @@ func main() {
 		if c.chance(a.percent) {
 			log.Printf("%s: %.1f a second", a.name, rate)
 			group.Go(func() { stream.repeat(a, rate, group) })
+		} else {
+			leftOut = append(leftOut, a.name)
 		}
 	}
+	log.Printf("left out: %s", strings.Join(leftOut, ", "))
 	requests.Wait()
 	c.checkRecovery()
 	endWrites()
@@ -148,7 +155,19 @@ type promise string
 // check ends the program if the promise is broken, because what follows would mostly be consequences.
 func (p promise) check(holds bool, format string, args ...any) {
 	if !holds {
-		expect.Always(false, string(p), fmt.Sprintf(format, args...))
+		p.note(false, format, args...)
 		os.Exit(0)
+	}
+}
+
+var reported sync.Map
+
+// note is check for a promise on which no others depend. The run goes on, and reports each promise only once.
+func (p promise) note(holds bool, format string, args ...any) {
+	if holds {
+		return
+	}
+	if _, again := reported.LoadOrStore(p, true); !again {
+		expect.Always(false, string(p), fmt.Sprintf(format, args...))
 	}
 }

@@ -40,7 +40,7 @@ func (c *call) compact() {
 	h.mu.Lock()
 	h.compacting = max(h.compacting, revision)
 	h.mu.Unlock()
-	_, err := ask(c, c.deadline(), m.Compact, &pb.CompactionRequest{Revision: revision, Physical: c.chance(30)})
+	_, err := ask(c.deadline(), m.Compact, &pb.CompactionRequest{Revision: revision, Physical: c.chance(30)})
 	linearizable.check(!errors.Is(err, rpctypes.ErrGRPCFutureRev), "%v is refused as a future one", saw(m, "a compaction", revision))
 	if wasCompacted(err == nil); err == nil {
 		h.mu.Lock()
@@ -51,7 +51,7 @@ func (c *call) compact() {
 
 func (c *call) defragment() {
 	m := c.anyMember()
-	_, err := ask(c, c.deadline(), m.Defragment, &pb.DefragmentRequest{})
+	_, err := ask(c.deadline(), m.Defragment, &pb.DefragmentRequest{})
 	wasDefragmented(err == nil)
 }
 
@@ -65,7 +65,7 @@ type alarms struct {
 func (c *call) listAlarms() { _, _ = c.tidyAlarms(c.anyMember(), c.deadline()) }
 
 func (c *call) tidyAlarms(m *member, deadline time.Duration) ([]*pb.AlarmMember, error) {
-	response, err := ask(c, deadline, m.Alarm, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})
+	response, err := ask(deadline, m.Alarm, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})
 	if alarmsListed(err == nil); err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (c *call) tidyAlarms(m *member, deadline time.Duration) ([]*pb.AlarmMember,
 }
 
 func (c *call) setAlarm(m *member, action pb.AlarmRequest_AlarmAction, id uint64) error {
-	_, err := ask(c, c.patience, m.Alarm, &pb.AlarmRequest{Action: action, MemberID: id, Alarm: pb.AlarmType_NOSPACE})
+	_, err := ask(c.patience, m.Alarm, &pb.AlarmRequest{Action: action, MemberID: id, Alarm: pb.AlarmType_NOSPACE})
 	return err
 }
 
@@ -115,7 +115,7 @@ func (c *call) compareHashes() {
 
 // hash compares a member's hash with the earlier ones that cover the same revisions.
 func (c *call) hash(m *member, deadline time.Duration, revision int64) error {
-	response, err := ask(c, deadline, m.HashKV, &pb.HashKVRequest{Revision: revision})
+	response, err := ask(deadline, m.HashKV, &pb.HashKVRequest{Revision: revision})
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (c *call) hash(m *member, deadline time.Duration, revision int64) error {
 // status does not judge the leader and the term, which a member reads at different moments.
 func (c *call) status() {
 	m := c.anyMember()
-	if response, err := ask(c, c.deadline(), m.Status, &pb.StatusRequest{}); err == nil {
+	if response, err := ask(c.deadline(), m.Status, &pb.StatusRequest{}); err == nil {
 		leaderNamed(response.Leader != 0)
 		c.history.mu.Lock()
 		defer c.history.mu.Unlock()
@@ -141,12 +141,12 @@ func (c *call) status() {
 }
 
 func (c *call) moveLeader() {
-	target, err := ask(c, c.deadline(), c.anyMember().Status, &pb.StatusRequest{})
+	target, err := ask(c.deadline(), c.anyMember().Status, &pb.StatusRequest{})
 	if err != nil || target.Leader == target.Header.MemberId {
 		return
 	}
 	for _, m := range c.members { // only the leader accepts it
-		if _, err := ask(c, c.deadline(), m.MoveLeader, &pb.MoveLeaderRequest{TargetID: target.Header.MemberId}); err == nil {
+		if _, err := ask(c.deadline(), m.MoveLeader, &pb.MoveLeaderRequest{TargetID: target.Header.MemberId}); err == nil {
 			leaderMoved(true)
 			return
 		}

@@ -9,10 +9,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/status"
 )
 
 // member is a connection to one member of the cluster.
@@ -61,13 +59,9 @@ func (c *call) deadline() time.Duration {
 
 // ask sends a request once.
 func ask[Request, Response any](
-	c *call, deadline time.Duration, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
+	deadline time.Duration, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
 ) (Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
-	response, err := method(ctx, request)
-	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded && deadline >= c.patience {
-		c.failures.Add(1)
-	}
-	return response, err
+	return method(ctx, request)
 }

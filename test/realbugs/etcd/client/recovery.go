@@ -23,16 +23,16 @@ const (
 // checkRecovery reads everything from each member, writes through each, and compares them once more.
 func (c *call) checkRecovery() {
 	c.eventually(recovers, func(m *member) error {
-		if _, err := c.sendRange(m, lastDeadline, newRange(everything)); err != nil {
+		if _, err := c.tidyAlarms(m, lastDeadline); err != nil {
 			return err
 		}
-		if _, err := c.tidyAlarms(m, lastDeadline); err != nil {
+		if _, err := c.sendRange(m, lastDeadline, newRange(everything)); err != nil {
 			return err
 		}
 		return c.sendPut(m, lastDeadline, c.newPut(c.anyKey()))
 	})
 	c.eventually(leasesExpire, func(m *member) error {
-		leases, err := ask(c, lastDeadline, m.LeaseLeases, &pb.LeaseLeasesRequest{})
+		leases, err := ask(lastDeadline, m.LeaseLeases, &pb.LeaseLeasesRequest{})
 		if len(leases.GetLeases()) > 0 {
 			return fmt.Errorf("it has the lease %016x", leases.Leases[0].ID)
 		}

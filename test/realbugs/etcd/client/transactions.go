@@ -122,7 +122,7 @@ func holds(compare *pb.Compare, pairs []*mvccpb.KeyValue) bool {
 // sendTransaction reports whether the transaction was answered.
 func (c *call) sendTransaction(request *pb.TxnRequest, serializable bool) bool {
 	m, before := c.anyMember(), c.history.bounds()
-	response, err := ask(c, c.deadline(), m.Txn, request)
+	response, err := ask(c.deadline(), m.Txn, request)
 	if err != nil {
 		return false
 	}

@@ -40,6 +40,15 @@ type watcher struct {
 	received witness // its last event
 	progress witness // its last progress notification
 	canceled bool
+	broken   bool // it has broken a promise
+}
+
+// check reports only the first promise that a watch breaks, because the others would be consequences.
+func (w *watcher) check(p promise, holds bool, format string, args ...any) {
+	if !holds && !w.broken {
+		w.broken = true
+		p.note(false, format, args...)
+	}
 }
 
 func (w *watcher) String() string {
@@ -103,7 +112,8 @@ func (c *call) watch() {
 			lifetime.Stop()
 			written, overdue = nil, time.After(time.Minute)
 		case <-overdue:
-			watchCatchesUp.check(false, "%s", c.history.awaited(watchers))
+			watchCatchesUp.note(false, "%s", c.history.awaited(watchers))
+			return
 		}
 	}
 }
@@ -152,7 +162,7 @@ func (h *history) watched(m *member, watchers []*watcher, response *pb.WatchResp
 			w.canceled = true
 			if compacted := response.CompactRevision; compacted != 0 {
 				gotCompacted(true)
-				watchCompacted.check(w.StartRevision < compacted && compacted <= h.compacting, "%v is told of a compaction at %d by %s", w, compacted, m.name)
+				w.check(watchCompacted, w.StartRevision < compacted && compacted <= h.compacting, "%v is told of a compaction at %d by %s", w, compacted, m.name)
 			}
 		case response.Created:
 			if w.next = w.StartRevision; w.next == 0 {
@@ -176,17 +186,17 @@ func (h *history) events(w *watcher, at witness, events []*mvccpb.Event) {
 	gotFuture(w.StartRevision > w.opened.revision+1)
 	for len(events) > 0 {
 		at.revision = events[0].Kv.ModRevision
-		watchStart.check(at.revision >= w.StartRevision, "%v gets %v", w, at)
-		watchOrdered.check(at.revision > w.received.revision, "%v gets %v after %v", w, at, w.received)
-		watchBookmark.check(at.revision > w.progress.revision, "%v gets %v after %v", w, at, w.progress)
+		w.check(watchStart, at.revision >= w.StartRevision, "%v gets %v", w, at)
+		w.check(watchOrdered, at.revision > w.received.revision, "%v gets %v after %v", w, at, w.received)
+		w.check(watchBookmark, at.revision > w.progress.revision, "%v gets %v after %v", w, at, w.progress)
 		var changes []*change
 		for ; len(events) > 0 && events[0].Kv.ModRevision == at.revision; events = events[1:] {
 			c := h.event(w, at, events[0])
-			watchOrdered.check(!slices.ContainsFunc(changes, func(d *change) bool { return d.key == c.key }), "%v gets %v twice", w, c)
+			w.check(watchOrdered, !slices.ContainsFunc(changes, func(d *change) bool { return d.key == c.key }), "%v gets %v twice", w, c)
 			changes = append(changes, c)
 		}
 		h.cover(w, at, changes, watchReliable)
-		if w.span == everything && len(w.Filters) == 0 && at.revision > h.compacting {
+		if !w.broken && w.span == everything && len(w.Filters) == 0 && at.revision > h.compacting {
 			h.learnAll(changes)
 		}
 		w.received = at
@@ -199,13 +209,13 @@ func (h *history) event(w *watcher, at witness, event *mvccpb.Event) *change {
 	if event.Type == mvccpb.PUT {
 		c = h.putShown(at, event.Kv)
 	}
-	watchSelects.check(w.wants(c), "%v gets %v", w, c)
+	w.check(watchSelects, w.wants(c), "%v gets %v", w, c)
 	h.learn(c)
 	if event.PrevKv != nil {
 		at.revision--
 		h.read(at, span{key: c.key}, []*mvccpb.KeyValue{event.PrevKv})
 	} else if w.PrevKv {
-		watchPrevious.check(event.Kv.Version == 1 || at.revision <= h.compacting, "%v gets %v without it", w, c)
+		w.check(watchPrevious, event.Kv.Version == 1 || at.revision <= h.compacting, "%v gets %v without it", w, c)
 	}
 	return c
 }
@@ -220,7 +230,7 @@ func (h *history) cover(w *watcher, at witness, got []*change, p promise) {
 			if c.revision == compacted || c.revision == h.compacted {
 				note = ", which is the revision of a compaction"
 			}
-			p.check(false, "%v gets %v without %v%s", w, at, c, note)
+			w.check(p, false, "%v gets %v without %v%s", w, at, c, note)
 		}
 	})
 }
@@ -244,7 +254,7 @@ func (h *history) awaited(watchers []*watcher) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, w := range watchers {
-		if w.canceled {
+		if w.canceled || w.broken {
 			continue
 		}
 		if w.next == 0 {
