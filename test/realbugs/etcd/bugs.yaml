@@ -27,8 +27,8 @@ bugs:
     promise: No write is applied twice, so revisions agree
     bad: v3.5.5
     fixed: v3.5.12 # first in v3.5.6
-    failure: '(?s)a write has one revision.* had the lower'
-    story: ['info defragmenting(.*\n){1,40}.*(crash|power loss) of etcd']
+    failure: '(?s)a write has one revision.* had the lower|a revision has the same changes'
+    story: ['info starting defragment(.*\n){1,40}.*((crash|power loss) of etcd|has crashed)']
   - id: "14891"
     url: https://github.com/etcd-io/etcd/issues/14891
     promise: No member panics

@@ -1,9 +1,9 @@
 settings: # shrinking tries the first values, which are etcd's defaults
   members: [1, 3, 3]
   duration: [8s, 5s, 3s]
-  election-ms: [1000, 500, 250]
-  snapshot-count: [100000, 100, 20, 5]
-  catch-up-entries: [5000, 50, 5]
+  election-ms: [1000, 500, 250, 250]
+  snapshot-count: [100000, 100, 20, 5, 5]
+  catch-up-entries: [5000, 50, 5, 5]
   batch-ms: [100, 100, 10, 2000]
   batch-limit: [10000, 10000, 10000, 20, 1]
   compaction-batch: [1000, 10, 2]

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-
-	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
 const (
@@ -35,7 +34,7 @@ type lease struct {
 // holdLease gets a lease, renews it for a while, and then revokes or abandons it.
 func (c *call) holdLease() {
 	sent := time.Now()
-	grant, err := ask(c.patience, c.anyMember().LeaseGrant, &pb.LeaseGrantRequest{TTL: 1 + c.Int64N(4)})
+	grant, err := ask(c.patience, c.anyMember().LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(c.between(1, 5))})
 	if err != nil {
 		return
 	}

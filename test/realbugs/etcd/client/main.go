@@ -32,16 +32,16 @@ type activity struct {
 
 var activities = []activity{
 	{"put", 75, 2, 100, 64, (*call).put},
-	{"delete", 50, 1, 30, 16, (*call).delete},
+	{"delete", 60, 1, 30, 16, (*call).delete},
 	{"range", 50, 2, 100, 64, (*call).read},
 	{"transaction", 40, 1, 30, 16, (*call).transact},
-	{"read-only transaction", 40, 2, 60, 32, (*call).readTogether},
+	{"read-only transaction", 50, 2, 50, 32, (*call).readTogether},
 	{"bulk load", 12, 0.2, 1, 1, (*call).load},
-	{"watch", 66, 1, 8, 9, (*call).watch},
-	{"lease", 33, 0.5, 3, 4, (*call).holdLease},
-	{"compact", 40, 0.3, 8, 2, (*call).compact},
-	{"defragment", 33, 0.3, 3, 2, (*call).defragment},
-	{"list alarms", 33, 0.5, 20, 4, (*call).listAlarms},
+	{"watch", 75, 1, 8, 9, (*call).watch},
+	{"lease", 50, 1, 4, 3, (*call).holdLease},
+	{"compact", 50, 0.3, 8, 2, (*call).compact},
+	{"defragment", 40, 0.3, 3, 2, (*call).defragment},
+	{"list alarms", 40, 0.5, 20, 4, (*call).listAlarms},
 	{"raise an alarm", 12, 0.1, 1, 1, (*call).raiseAlarm},
 	{"hash", 20, 0.3, 3, 2, (*call).compareHashes},
 	{"status", 20, 0.5, 5, 2, (*call).status},
@@ -84,7 +84,7 @@ func main() {
 	if c.chance(25) {
 		c.valueBytes = int(c.between(256, 8192))
 	}
-	c.patience, c.hasty = c.duration(200*time.Millisecond, 5*time.Second), []int{0, 5, 30}[c.IntN(3)]
+	c.patience, c.hasty = c.duration(200*time.Millisecond, 5*time.Second), []int{0, 10, 40}[c.IntN(3)]
 	c.loads.Store(min(int64(c.between(200, 8000)), 2<<20/int64(c.valueBytes)))
 	log.Printf("%d keys, values of %d bytes, deadlines of %v, %d%% shorter", c.keys, c.valueBytes, c.patience, c.hasty)
 	time.Sleep(firstStart)

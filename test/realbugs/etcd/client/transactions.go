@@ -4,10 +4,9 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-
-	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
 const rightBranch promise = "a transaction carries out the branch that its comparison chooses"

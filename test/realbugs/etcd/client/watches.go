@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-
-	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
 const (
