@@ -1,7 +1,7 @@
 # Three servers on hashicorp/raft, with its TCP transport and its store for snapshots. go.mod names the release.
-# A run costs in proportion to its messages, so most runs are short and have a longer CommitTimeout than the default.
+# A run costs in proportion to its messages, so most runs have a longer CommitTimeout than the default.
 settings:
-  duration: [6s, 6s, 6s, 15s]
+  duration: [15s, 8s]
   timeout: [500ms, 300ms, 300ms, 1s]
   commit-timeout: [200ms, 200ms, 200ms, 50ms]
   lease-percent: [50, 100]

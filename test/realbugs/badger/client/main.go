@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
+
 	"github.com/lockstep-log/lockstep/test/realbugs/badger/api"
 )
 

@@ -13,7 +13,6 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 

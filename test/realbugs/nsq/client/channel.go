@@ -6,9 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/nsqio/go-nsq"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
+	"github.com/nsqio/go-nsq"
 )
 
 var (

@@ -8,9 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/nsqio/go-nsq"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
+	"github.com/nsqio/go-nsq"
 )
 
 var (

@@ -16,6 +16,7 @@ type caller struct {
 	timeout     time.Duration
 	connections map[string]*rpc.Client
 	seen        map[string]string // the value that each key had last
+	helpers     []*caller         // for bursts
 }
 
 func newCaller() *caller {

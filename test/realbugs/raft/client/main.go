@@ -21,14 +21,16 @@ import (
 var (
 	servers []string
 
-	keys       = oneOf(1, 4, 16)
-	maxPadding = oneOf(0, 0, 200, 200, 8000)
-	timeout    = oneOf(300*time.Millisecond, time.Second, 3*time.Second)
+	keys        = oneOf(1, 4, 16)
+	maxPadding  = oneOf(0, 0, 200, 200, 8000)
+	burstSize   = oneOf(3, 8)
+	burstLength = oneOf(time.Millisecond, 10*time.Millisecond)
+	timeout     = oneOf(300*time.Millisecond, time.Second, 3*time.Second)
 )
 
 func main() {
 	servers = strings.Split(os.Args[1], ",")
-	load := append(someOf((*caller).put, (*caller).swap, (*caller).barrierRead, (*caller).verifiedRead), (*caller).put)
+	load := append(someOf((*caller).burst, (*caller).swap, (*caller).barrierRead, (*caller).verifiedRead), (*caller).put)
 	administration := someOf((*caller).snapshot, (*caller).reload, (*caller).transfer)
 
 	var group sync.WaitGroup
@@ -38,8 +40,8 @@ func main() {
 	case 1:
 		group.Go(newCaller().shutDownOne)
 	}
-	pause := oneOf(40*time.Millisecond, 200*time.Millisecond, 200*time.Millisecond, time.Second, 4*time.Second)
-	for range oneOf(1, 2, 3, 6) {
+	pause := oneOf(100*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond, time.Second, 3*time.Second)
+	for range oneOf(1, 2, 4) {
 		group.Go(func() { repeat(load, pause) })
 	}
 	group.Go(func() { repeat(administration, oneOf(200*time.Millisecond, time.Second, 4*time.Second)) })

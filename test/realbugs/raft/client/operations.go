@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
+
 	"github.com/lockstep-log/lockstep/test/realbugs/raft/api"
 )
 
 var (
 	applied       = expect.Sometimes("a command is applied")
+	burstApplied  = expect.Sometimes("a command of a burst is applied")
 	swapped       = expect.Sometimes("a swap succeeds")
 	passedBarrier = expect.Sometimes("a read passes a barrier")
 	verified      = expect.Sometimes("a read verifies the leader")
@@ -40,6 +42,25 @@ func (c *caller) ask(method string, request any) (api.Answer, error) {
 }
 
 func (c *caller) put() { applied(c.write(false) == nil) }
+
+// burst makes several writes at about the same time, so that the library has something to batch and to pipeline.
+func (c *caller) burst() {
+	if c.write(false) != nil {
+		return
+	}
+	for len(c.helpers) < burstSize {
+		c.helpers = append(c.helpers, newCaller())
+	}
+	var group sync.WaitGroup
+	for _, helper := range c.helpers {
+		helper.leader = c.leader
+		group.Go(func() {
+			time.Sleep(rand.N(burstLength))
+			burstApplied(helper.write(false) == nil)
+		})
+	}
+	group.Wait()
+}
 
 func (c *caller) swap() { swapped(c.write(true) == nil) }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
+
 	"github.com/lockstep-log/lockstep/test/realbugs/raft/api"
 )
 

@@ -12,7 +12,7 @@ import (
 )
 
 // LogGoroutines logs where the goroutines of the library wait, which helps to explain why a cluster is stuck.
-func (*Service) LogGoroutines(_ bool, _ *api.Answer) error {
+func (*Service) LogGoroutines(_ bool, _ *api.Answer) error { //nolint:unparam // net/rpc demands this signature
 	records := make([]runtime.StackRecord, 2*runtime.NumGoroutine())
 	n, _ := runtime.GoroutineProfile(records) // if there is not enough room, the records stay empty
 	var places []string

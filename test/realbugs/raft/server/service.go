@@ -27,6 +27,8 @@ type Service struct {
 	// caughtUpIn is a term in which this server has passed a barrier, so that it has applied all earlier terms.
 	caughtUpIn atomic.Uint64
 
+	shutDown atomic.Bool
+
 	mu      sync.Mutex
 	waiting []string
 }
@@ -107,11 +109,12 @@ func (s *Service) Change(m api.Membership, _ *api.Answer) error {
 
 // Shutdown takes this server out of service until the process starts again.
 func (s *Service) Shutdown(_ bool, _ *api.Answer) error {
+	s.shutDown.Store(true)
 	return s.await("Shutdown", s.raft.Shutdown())
 }
 
 // Exit ends the process.
-func (s *Service) Exit(_ bool, _ *api.Answer) error {
+func (s *Service) Exit(_ bool, _ *api.Answer) error { //nolint:unparam // net/rpc demands this signature
 	s.exit()
 	return nil
 }
@@ -120,6 +123,9 @@ func (s *Service) Exit(_ bool, _ *api.Answer) error {
 func (s *Service) Status(_ bool, status *api.Status) error {
 	term := s.term()
 	status.State = s.raft.State().String()
+	if s.shutDown.Load() { // a change of state that races with Shutdown can overwrite this one
+		status.State = raft.Shutdown.String()
+	}
 	if s.term() == term {
 		status.Term = term
 	}

@@ -1,0 +1,9 @@
+module: github.com/dgraph-io/badger/v4
+bugs:
+  - id: "2207"
+    url: https://github.com/dgraph-io/badger/issues/2207
+    promise: The store opens after a crash
+    bad: v4.7.0
+    failure: '(?s)not true: the store opens.*while opening memtables.*Create a new file'
+    story: # the process has ended while the file of a memtable was empty
+      - '(crash|power loss) of store'
