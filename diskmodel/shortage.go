@@ -43,7 +43,8 @@ func (op *operation) lacks() (short env.Shortage, grows bool) {
 	d := op.disk
 	switch d.shortage {
 	case Descriptors:
-		if op.kind == opOpen || op.kind == opList || op.kind == opSyncDir {
+		// A program opens a directory with a call of its own, and then needs no further descriptor to list or sync it.
+		if op.kind == opOpen || (op.kind == opList || op.kind == opSyncDir) && !op.process.program {
 			return env.ShortOfMeans, false
 		}
 	case Inodes:

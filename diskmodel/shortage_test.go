@@ -1,6 +1,7 @@
 package diskmodel
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -54,5 +55,19 @@ func TestShortages(t *testing.T) {
 	s.holds("a", "baccb")
 	if stats := s.Stats(); stats.Errors != 0 || stats.Waits == 0 || stats.NoSpace != 3 {
 		t.Errorf("%+v: a shortage is no reason to stop", stats)
+	}
+}
+
+func TestAProgramNeedsNoDescriptorForAnOpenDirectory(t *testing.T) {
+	s := newStory(t, 1)
+	disk := s.MountProgram(func(f func()) { f() })
+	s.SetShortage(Descriptors)
+	var opened error
+	disk.SyncDir(".", s.must)
+	disk.List(".", func(_ []string, err error) { s.must(err) })
+	disk.Open("a", env.OpenCreate, func(_ env.File, err error) { opened = err })
+	s.settle()
+	if !errors.Is(opened, ErrNoDescriptors) {
+		t.Errorf("opening a file gives %v", opened)
 	}
 }
