@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"strings"
 	"sync"
@@ -142,6 +143,30 @@ func TestNodesFormatThemselves(t *testing.T) {
 	if offset := produce(t, connect(t, pods[0].cfg), "after the loss"); offset != 1 {
 		t.Errorf("the next record has offset %d, so the first one was lost", offset)
 	}
+}
+
+// TestAnInterruptedFirstStartGoesOn checks a new cluster in which one node has begun to take part, and the
+// others were interrupted before they had stored a vote. So they look new, and there is no majority to ask.
+func TestAnInterruptedFirstStartGoesOn(t *testing.T) {
+	t.Parallel()
+	all := managed(t, 3)
+	if err := adapter.Format(t.Context(), all[2], false); err != nil {
+		t.Fatal(err)
+	}
+	begun, err := adapter.Start(all[2], slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		if err := begun.Stop(context.Background()); err != nil {
+			t.Error(err)
+		}
+	}()
+	one, two := &pod{t: t, cfg: all[0]}, &pod{t: t, cfg: all[1]}
+	one.start()
+	one.logged("node 2 does not answer; node 3 is new") // node 2 could have the data of an old cluster
+	two.start()
+	activeNodes(t, admin(t, all[0]), 3)
 }
 
 // TestALostDiskIsNotANewNode checks that a node that has lost its disk does not start as a new node.

@@ -29,6 +29,22 @@ func (n *Node) confirmFirstStart() error {
 	return n.awaitFirstNodes(n.ctx)
 }
 
+// progress returns what the node's status says about its first start.
+//
+// A node that takes part in its cluster counts as new until it has met a leader. Otherwise the other first nodes
+// would wait for ever if they were interrupted before their first vote: they are a majority, and they look new.
+func (n *Node) progress() rpc.FirstStart {
+	progress := rpc.FirstStart(n.firstStart.Load())
+	if progress == rpc.NotWaiting && n.cfg.managed() {
+		n.loop.Call(func() {
+			if n.engine.Unused() {
+				progress = rpc.Waiting
+			}
+		})
+	}
+	return progress
+}
+
 // awaitFirstNodes is called if this node has an empty log and may vote. It returns when the node can
 // safely take part in its cluster.
 //
@@ -114,7 +130,7 @@ func describeFirst(nodes []firstNode) string {
 		switch {
 		case f.silent:
 			what = "does not answer"
-		case f.begun:
+		case f.begun && f.waiting == rpc.NotWaiting:
 			what = "has served this cluster before, and waits for a majority"
 		case f.waiting == rpc.NotWaiting:
 			what = "is starting"

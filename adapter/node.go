@@ -197,7 +197,7 @@ func (n *Node) run(p *ports) {
 	n.service.SetDetails(n.details)
 	n.service.SetKafka(n.cfg.kafkaAddress())
 	n.service.SetSettings(n.settings(), n.engine.Begun)
-	n.service.SetFirstStart(func() rpc.FirstStart { return rpc.FirstStart(n.firstStart.Load()) })
+	n.service.SetFirstStart(n.progress)
 	n.service.Register(n.server)
 	if n.cfg.Kafka != "" {
 		server := n.newKafkaServer(connections)

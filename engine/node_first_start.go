@@ -38,6 +38,13 @@ func (n *Node) Founds() bool { return n.founds && !n.begun }
 // true, the groups may already depend on votes and entries of the node's replicas.
 func (n *Node) Begun() bool { return n.begun }
 
+// Unused reports whether the node takes part in its cluster, but none of its replicas has had a leader
+// or waits for votes. Nothing on such a node depends on what another node has promised.
+func (n *Node) Unused() bool {
+	used := func(p *partition) bool { return !p.serves() || !p.replica.Unused() }
+	return n.begun && n.Ready() && len(n.replicated) > 0 && !slices.ContainsFunc(n.replicated, used)
+}
+
 // spoke reports whether a replica may ever have sent a message. That is possible if it has a term
 // or entries. A fenced replica may have lost its term and entries, so it counts as well.
 func spoke(g journal.Recovered) bool {

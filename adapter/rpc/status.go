@@ -43,7 +43,7 @@ const (
 	// in its cluster, or is still reading its data directory.
 	NotWaiting FirstStart = iota
 	// Waiting means that the node is new, and does not know yet whether the other initial nodes of
-	// the cluster are new, too.
+	// the cluster are new, too. A node that takes part in its cluster also reports this until it has met a leader.
 	Waiting
 	// AllWaiting means that the node is new, and has seen that the other initial nodes of the
 	// cluster are new, too.

@@ -101,6 +101,15 @@ func (r *Replica) AppliedIndex() uint64 { return r.applied }
 // waits to be appended to the log.
 func (r *Replica) UpToDate() bool { return r.applied == r.lastIndex && len(r.proposals.queued) == 0 }
 
+// Unused reports whether the replica has no entry of any leader, knows no leader, and does not wait for votes.
+func (r *Replica) Unused() bool {
+	if r.rn == nil || r.life.fenced != nil || r.Leader() != 0 || r.role == env.Candidate {
+		return false
+	}
+	term, err := r.view.Term(r.lastIndex)
+	return err == nil && term == 0
+}
+
 // Fenced returns the reason why the replica was fenced, or nil if it was not.
 func (r *Replica) Fenced() error { return r.life.fenced }
 
