@@ -37,9 +37,22 @@ func (d *Disk) cutOff(q *queue, id uint64) {
 	if n < len(waiting) && waiting[n].kind == opWrite && waiting[n].err == nil {
 		op := waiting[n]
 		op.p = op.p[:r.Below(uint64(len(op.p)/sectorBytes+1))*sectorBytes]
+		if d.process.program {
+			op.endAtPage()
+		}
 		op.carryOut()
 	}
 	q.clear()
+}
+
+// endAtPage shortens a write so that it ends between two pages of the file, where alone Linux interrupts one.
+func (op *operation) endAtPage() {
+	off := op.off
+	if op.appends {
+		off = op.node.cache.size
+	}
+	end := (off + int64(len(op.p))) / pageBytes * pageBytes
+	op.p = op.p[:max(end-off, 0)]
 }
 
 // keyed returns a random stream for one decision. The stream depends only on the kind of decision,
