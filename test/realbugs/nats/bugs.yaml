@@ -8,19 +8,19 @@ bugs:
     promise: A stream never reuses sequence numbers
     bad: v2.12.1
     fixed: v2.14.0
-    failure: '(?m)a stream never reuses a sequence number$'
+    failure: 'a stream never reuses a sequence number'
     story:
       - 'members=1,'
       - 'got number 1, after'
-      - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__'
+      - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__.*\n(?:.*\n){0,20}.*Restored 0 messages'
   - id: "7564"
     url: https://github.com/nats-io/nats-server/issues/7564
     promise: Acknowledged messages survive a power loss of all servers
     bad: v2.12.1
-    failure: '(?m)(an acknowledged message stays in its stream|a stream exists until it is deleted), also with periodic syncs$'
+    failure: '(?m)an acknowledged message stays in its stream, also with periodic syncs$'
     story:
-      - '(?s)members=3, sync=2m.*power loss of nats-1, nats-2 and nats-3|members=5, sync=2m.*power loss of nats-1, nats-2, nats-3, nats-4 and nats-5'
-      - 'loses .*/streams/'
+      - '(?s)members=1, sync=2m|members=3, sync=2m.*power loss of nats-1, nats-2 and nats-3|members=5, sync=2m.*power loss of nats-1, nats-2, nats-3, nats-4 and nats-5'
+      - 'loses .*/streams/\w+/msgs/\d+\.blk'
   - id: "7567"
     url: https://github.com/nats-io/nats-server/issues/7567
     promise: All replicas have the same messages after a power loss of one server
@@ -45,7 +45,7 @@ bugs:
     failure: '(?m)^exit: .*snapshot corrupt|every replica recovers after the faults(, also with periodic syncs)?$'
     story:
       - 'damage=none'
-      - 'creates \S+/snapshots/snap\.[\d.]+tmp.*\n(?:.*\n){0,5}.*! [ !.]*crash of nats(?s:.*)Snapshot corrupt, too short'
+      - 'creates \S+/snapshots/snap\.[\d.]+tmp.*\n(?:.*\n){0,5}.*! [ !.]*(crash|power loss) of nats(?s:.*)Snapshot corrupt, too short'
   - id: "8475"
     url: https://github.com/nats-io/nats-server/pull/8475
     promise: Acknowledged messages survive the compaction of their block
