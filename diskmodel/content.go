@@ -31,6 +31,7 @@ type change struct {
 	n        int64
 	at       int   // index in `held` of the first written byte
 	madeAt   int64 // when a process made the change
+	opening  int   // see node.opening
 }
 
 // keptHeldBytes limits the memory that a file keeps for later changes. If the buffer content.held

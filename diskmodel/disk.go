@@ -1,6 +1,8 @@
 package diskmodel
 
 import (
+	"time"
+
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -14,6 +16,7 @@ type Disk struct {
 	root     *node
 	files    []*node // all files, ordered by id
 	lastNode uint64
+	openings int  // how often a file without handles was opened
 	removed  bool // a file may have lost its last name, so the method `sweep` must look for such files
 
 	entryChanges []entryChange
@@ -27,6 +30,7 @@ type Disk struct {
 
 	latency  *sim.Rand
 	observer func(Step)
+	onBegin  func(Step) time.Duration
 	onLoss   func(Lost)
 	stats    Stats
 
@@ -87,7 +91,7 @@ func (d *Disk) Mount(exec func(f func())) env.Disk {
 	if d.process != nil {
 		d.Crash()
 	}
-	d.process = &mount{disk: d, exec: exec}
+	d.process = &mount{disk: d, exec: exec, openings: d.openings}
 	return d.process
 }
 

@@ -78,7 +78,8 @@
 //
 // Durable reports which bytes would survive a power loss at this moment. The durability oracle uses
 // it. Durable ignores damage. For example, a write that the device lost counts as durable after a
-// sync, because the device reported success.
+// sync, because the device reported success. Remnants and Keeps answer the same question for names
+// that are not durable yet, and Fork makes a copy on which the power can fail.
 //
 // Stats.Errors counts the failures that were reported to a process and caused by a fault other than
 // a shortage. If a process stops itself, the simulator uses this count to check that the process

@@ -10,6 +10,7 @@ import (
 type file struct {
 	process *mount
 	node    *node
+	opening int // see node.opening
 	closed  bool
 }
 
@@ -20,7 +21,7 @@ func (f *file) operation(kind opKind, p []byte, off int64) *operation {
 		panic("diskmodel: a negative offset in " + f.node.name)
 	}
 	op := f.process.operation(kind, &f.node.queue)
-	op.node, op.p, op.off = f.node, p, off
+	op.node, op.p, op.off, op.opening = f.node, p, off, f.opening
 	if f.closed {
 		op.err = fmt.Errorf("%s %s: %w", kind, f.node.name, env.ErrClosed)
 	}

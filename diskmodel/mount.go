@@ -11,6 +11,8 @@ type mount struct {
 	disk *Disk
 	exec func(func())
 	dead bool
+	// openings is the value of Disk.openings when the process began.
+	openings int
 
 	program bool // see MountProgram
 	stamp   Stamp
@@ -162,8 +164,12 @@ func (op *operation) open() {
 		op.find(op.name, false)
 		return
 	}
+	if n.handles == 0 {
+		d.openings++
+		n.opening = d.openings
+	}
 	n.handles++
-	op.file = &file{process: op.process, node: n}
+	op.file = &file{process: op.process, node: n, opening: n.opening}
 }
 
 func (op *operation) rename() {

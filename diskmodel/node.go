@@ -14,6 +14,7 @@ type node struct {
 	dir     *directory
 	queue   queue // the waiting operations of a file; unused for a directory
 	handles int
+	opening int   // value of Disk.openings when the file last got a handle while it had none
 	stamp   Stamp // only programs have stamps. A power loss does not undo them
 	// entryLost is set if LoseEntry has removed the node's durable name.
 	entryLost bool

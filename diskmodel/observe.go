@@ -1,5 +1,7 @@
 package diskmodel
 
+import "time"
+
 // StepKind is the kind of an operation.
 type StepKind uint8
 
@@ -31,6 +33,12 @@ type Step struct {
 	Made  bool   // whether this open created the file
 	Err   error  // the error that the process will get
 
+	// Unsynced is set for a rename if the file has unsynced changes.
+	Unsynced bool
+	// Reopened is set for a sync that covers writes after which the same process has closed the file. An operating system
+	// may have failed to write them back meanwhile, and need not report that to a later sync.
+	Reopened bool
+
 	// RequestedNs is when the process asked for the operation. BegunNs is when the disk began it, after
 	// the earlier operations on the same file.
 	RequestedNs, BegunNs int64
@@ -43,22 +51,48 @@ type Step struct {
 // for these. f is not called for operations on a closed file either. Observe(nil) removes f.
 func (d *Disk) Observe(f func(Step)) { d.observer = f }
 
+// ObserveBegin sets a function f that is called when the disk begins an operation. The step has only its kind and its
+// names. f returns the part of the delay of SetSlow that this operation is spared, and must not use the disk.
+// ObserveBegin(nil) removes f.
+func (d *Disk) ObserveBegin(f func(Step) (spared time.Duration)) { d.onBegin = f }
+
+// path returns the name of the operation's file or directory.
+func (op *operation) path() string {
+	if op.node != nil {
+		return op.node.name
+	}
+	return op.name
+}
+
 func (op *operation) step() Step {
 	s := Step{
-		Kind: StepKind(op.kind), Name: op.name, To: op.to, Off: op.off, Bytes: int(op.n), Made: op.made, Err: op.err,
-		RequestedNs: op.requestedAt, BegunNs: op.begunAt,
-	}
-	if op.node != nil {
-		s.Name = op.node.name
+		Kind: StepKind(op.kind), Name: op.path(), To: op.to, Off: op.off, Bytes: int(op.n), Made: op.made, Err: op.err,
+		RequestedNs: op.requestedAt, BegunNs: op.begunAt, Reopened: op.reopened,
 	}
 	switch op.kind {
 	case opWrite:
 		s.Bytes = len(op.p)
 	case opSize:
 		s.Bytes = 0
+	case opRename:
+		n := op.disk.lookup(op.to)
+		s.Unsynced = op.err == nil && n != nil && len(n.changes) > 0
 	default: // for the other kinds, n is a number of bytes
 	}
 	return s
+}
+
+// coversClosedWrites reports whether the file has unsynced bytes that the process wrote before it last closed the file.
+func (op *operation) coversClosedWrites() bool {
+	var left extents
+	for i := range op.node.changes {
+		if ch := &op.node.changes[i]; ch.opening > op.process.openings && ch.opening < op.opening {
+			left = left.with(ch.covers())
+		} else if len(left) > 0 {
+			left = left.without(ch.covers())
+		}
+	}
+	return len(left) > 0
 }
 
 // Lost is a change, or a part of a write, that a power loss has undone.

@@ -77,6 +77,7 @@ type operation struct {
 	name    string
 	to      string
 	stamp   Stamp
+	opening int // see node.opening
 
 	// readyAt and transferredAt are set while a throttled operation is being carried out. At
 	// readyAt its latency has passed, and at transferredAt its bytes are transferred.
@@ -91,6 +92,7 @@ type operation struct {
 	err      error
 	injected bool // whether a fault caused err
 	made     bool // whether this open created the file
+	reopened bool // see Step.Reopened
 	n        int64
 	file     *file
 	names    []string
@@ -134,6 +136,10 @@ func (op *operation) recycle() {
 func (op *operation) begin() {
 	d := op.disk
 	op.begunAt = d.kernel.Now()
+	slow := d.slow
+	if d.onBegin != nil && !op.closed() {
+		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to})
+	}
 	l := &d.config.Entry
 	bytes := int64(len(op.p))
 	switch op.kind {
@@ -148,7 +154,7 @@ func (op *operation) begin() {
 		l = &d.config.SyncDir
 	default: // the other directory operations have the latency of Config.Entry
 	}
-	at := d.kernel.Now() + sim.Time(max(l.draw(d.latency, bytes)+d.slow, 0))
+	at := d.kernel.Now() + sim.Time(max(l.draw(d.latency, bytes)+slow, 0))
 	if d.bytesPerSecond > 0 && op.node != nil {
 		at = d.transfer(op, bytes, at)
 	}
@@ -297,6 +303,7 @@ func (op *operation) write(bytes int) {
 	n.write(op.p[:bytes], op.off, &d.pages)
 	if bytes > 0 {
 		d.dateChange(n)
+		n.changes[len(n.changes)-1].opening = op.opening
 	}
 	d.touch(n)
 	if len(d.orders) > 0 && op.err == nil {
@@ -313,7 +320,7 @@ func (op *operation) write(bytes int) {
 func (op *operation) sync() {
 	d, n := op.disk, op.node
 	d.stats.Syncs++
-	op.n = n.dirty
+	op.n, op.reopened = n.dirty, op.coversClosedWrites()
 	if d.syncFails() {
 		n.failSync()
 		op.inject(env.ErrIO)
