@@ -73,6 +73,20 @@ func inspect(r io.ReaderAt, size int64, name string, alone bool, visit func(Item
 	return item.Err
 }
 
+// SegmentsOf returns the segments that a checkpoint needs, given the content of one of its files. Their names are relative
+// to the directory of the log.
+func SegmentsOf(file []byte) ([]SegmentInfo, error) {
+	c, err := parseCheckpoint(unpadded(file))
+	if err != nil {
+		return nil, err
+	}
+	segments := make([]SegmentInfo, len(c.segments))
+	for i, e := range c.segments {
+		segments[i] = SegmentInfo{Base: e.Base, End: e.End, Bytes: e.Bytes, Name: e.fileName()}
+	}
+	return segments, nil
+}
+
 // zerosOnly reports whether a file has only zeros from a position on.
 func zerosOnly(r io.ReaderAt, from, size int64) bool {
 	p := make([]byte, min(size-from, 64<<10))

@@ -53,6 +53,26 @@ func TestInspectOfZerosAhead(t *testing.T) {
 	t.Fatal("no segment")
 }
 
+func TestSegmentsOf(t *testing.T) {
+	d := worn(t, 1)
+	d.files(t)
+	name := d.records(t)[0]
+	record := bytes.Clone(d.names[name].data)
+	segments, err := wal.SegmentsOf(record)
+	if err != nil || len(segments) == 0 {
+		t.Fatal(segments, err)
+	}
+	for _, s := range segments {
+		if file := d.names[path.Dir(name)+"/"+s.Name]; file == nil || s.Bytes == 0 || int64(len(file.data)) < s.Bytes {
+			t.Errorf("the disk does not have %+v", s)
+		}
+	}
+	record[20] ^= 1
+	if _, err := wal.SegmentsOf(record); !errors.Is(err, wal.ErrDamaged) {
+		t.Errorf("a damaged checkpoint: %v", err)
+	}
+}
+
 // TestInspect checks that Inspect finds no damage in the files of a log, and that it finds a
 // flipped bit in any of their bytes except the leader epochs.
 func TestInspect(t *testing.T) {
