@@ -95,6 +95,14 @@ func (h *host) stepped(s diskmodel.Step) {
 	}
 }
 
+// changed is called after each operation that changes the disk, before a fault strikes at it.
+func (h *host) changed(s diskmodel.Step) {
+	h.c.judge.Events.MeasureJournal(h.Host, s)
+	if p := h.process; p != nil {
+		h.c.judge.Files.Changed(p.Process, &s)
+	}
+}
+
 // followSnapshot updates the list of groups for which the process has fetched a snapshot that it has
 // not installed yet.
 func (p *process) followSnapshot(e *env.Event) {

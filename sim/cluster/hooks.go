@@ -66,7 +66,7 @@ func (c *Cluster) setWatch(w *world.Watch) {
 		lose()
 		h.reportLost(before)
 	}
-	w.Changes = func(m *world.Machine, s diskmodel.Step) { j.Events.MeasureJournal(c.Hosts[m.ID-1], s) }
+	w.Changes = func(m *world.Machine, s diskmodel.Step) { c.host(m.ID).changed(s) }
 	w.Damaged = func(m *world.Machine, file, what string, mark *Mark) {
 		mark.Group = uint64(c.host(m.ID).damaged(file, what))
 	}

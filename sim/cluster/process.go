@@ -43,6 +43,9 @@ func (p *process) ports() env.Env {
 // attach adds to the network of the process what the faults of the schedule need.
 func (p *process) attach(n env.Network) env.Network {
 	c := p.c
+	if !p.Host.Unaware { // otherwise the oracles get no events with which they could compare the messages
+		n = c.judge.Messages.Watch(p.Process, n)
+	}
 	if slices.ContainsFunc(c.Schedule.Faults, func(f Fault) bool { return f.Kind == FrameLimit }) {
 		n = &limited{Network: n, p: p}
 	}

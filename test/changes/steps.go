@@ -72,7 +72,7 @@ var steps = []step{
 	{
 		name: "regressions",
 		own:  []string{"scenarios/regressions/", "scenarios/regressions*.go"},
-		code: []string{"engine/", "sim/cluster/", "internal/sim/world/", "internal/sim/view/", "internal/sim/judge/", "internal/sim/clients/", "checker/"},
+		code: []string{"engine/", "sim/cluster/", "internal/sim/world/", "internal/sim/view/", "internal/sim/judge/", "internal/sim/rehearsal/", "internal/sim/clients/", "checker/"},
 	},
 	{
 		name: "mutate",

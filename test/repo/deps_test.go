@@ -27,7 +27,7 @@ const floors = `
 	4: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
 	5: engine internal/sim/expected internal/sim/page internal/sim/perfetto
 	6: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/sim/view internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
-	7: internal/sim/whole internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
+	7: internal/sim/rehearsal internal/sim/whole internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
 	8: internal/sim/clusterfile internal/sim/harness adapter internal/sim/judge
 	9: simtest/whole simtest/programs . sim/cluster
 	10: internal/sim/options sim/requests

@@ -21,13 +21,14 @@ var onlyRead = map[string]string{
 	"world.State": "*", "world.MachineState": "*", "world.ProcessState": "*", "world.Clock": "*", "world.Link": "*",
 	"view.Cluster": "*", "view.Host": "*", "view.Process": "*", "view.Node": "*", "view.Group": "*", "view.Replica": "*", "view.Damage": "*",
 	"view.Entries": "Appended CaughtUpAt",
+	"view.Places":  "Of", "sim.Rand": "Below Uint64", // an oracle has its own
 
 	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
 	"env.Event": "CheckpointIndex Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder", "kafka.Response": "RecordBytes",
-	"metadata.State":     "ConfigsOf Deleted Evacuate Moving MovingCount Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Version",
+	"metadata.State":     "Append ConfigsOf Deleted Evacuate Moving MovingCount Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Version",
 	"metadata.Partition": "Holders Moving", "metadata.Topic": "Group Partitions",
-	"groups.State": "AllPending Group IDs Load", // an oracle loads only into a new state
-	"groups.Group": "Find", "groups.Consumers": "Assignor Find",
+	"groups.State": "AllPending Group IDs Load Save Transactions", // an oracle loads only into a new state
+	"groups.Group": "Find", "groups.Consumers": "Assignor Find", "transactions.State": "Find IDs",
 }
 
 // copying lists the functions of oracles that make a deep copy of something, and change only this copy.

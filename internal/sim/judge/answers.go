@@ -41,7 +41,12 @@ func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engin
 func (c *Answers) Fetch(p *view.Process, r *engine.FetchRequest) func(*engine.FetchResponse) {
 	asked := c.arrives(p, checker.Fetch, r.Topic, r.Partition, r.MaxWait)
 	atOnce, q := mustNotWait(p, asked.group, r), c.Logs.asks(p, r.Topic, r.Partition)
+	confirmed := func(engine.Code) {}
+	if r.Linearizable {
+		confirmed = c.Messages.linearizable(p, c.loaded(r.Topic, r.Partition))
+	}
 	return func(a *engine.FetchResponse) {
+		confirmed(a.Err)
 		c.Logs.ToldEnd(p.Host.ID, r.Topic, r.Partition, a.Err, a.HighWatermark)
 		c.Kafka.judgeTurn(p, r, a)
 		q.judge(a.Err, func() string { return fmt.Sprintf("the answer to a fetch at offset %d", r.Offset) },
@@ -58,7 +63,9 @@ func (c *Answers) Fetch(p *view.Process, r *engine.FetchRequest) func(*engine.Fe
 // ListOffsets is called for a request for an offset.
 func (c *Answers) ListOffsets(p *view.Process, r *engine.ListOffsetsRequest) func(*engine.ListOffsetsResponse) {
 	asked, q := c.arrives(p, checker.ListOffsets, r.Topic, r.Partition, r.Timeout), c.Logs.asks(p, r.Topic, r.Partition)
+	confirmed := c.Messages.linearizable(p, c.loaded(r.Topic, r.Partition))
 	return func(a *engine.ListOffsetsResponse) {
+		confirmed(a.Err)
 		end := int64(-1)
 		if r.Timestamp == engine.Latest {
 			end = a.Offset
@@ -93,8 +100,9 @@ func (c *Answers) DeleteRecords(p *view.Process, r *engine.DeleteRecordsRequest)
 
 // EpochEnd is called for a request for the end of a leader epoch.
 func (c *Answers) EpochEnd(p *view.Process, r *engine.EpochEndRequest) func(*engine.EpochEndResponse) {
-	q := c.Logs.asks(p, r.Topic, r.Partition)
+	q, confirmed := c.Logs.asks(p, r.Topic, r.Partition), c.Messages.linearizable(p, c.loaded(r.Topic, r.Partition))
 	return func(a *engine.EpochEndResponse) {
+		confirmed(a.Err)
 		q.judge(a.Err, func() string {
 			return fmt.Sprintf("the answer for epoch %d is epoch %d up to offset %d", r.Epoch, a.Epoch, a.EndOffset)
 		}, func(m *logmodel.Partition) string { return m.WrongEpochEnd(q.asked, r.Epoch, a.Epoch, a.EndOffset) })

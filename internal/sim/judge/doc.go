@@ -18,6 +18,10 @@
 //	differences.go    replicas that differ; old_copy.go has what old copies of disks excuse
 //	limits.go         nodes whose size limits differ
 //
+//	files*.go         each operation that changes a disk; rehearsal.go judges copies of journals after a power loss
+//	messages.go       what raft sends; reads.go has the rounds that confirm reads
+//	published.go      metadata that changes after it was shown; saved.go has states that a checkpoint would change
+//
 //	answers.go        the answers of nodes; honest.go has their error codes, kafka.go their Kafka form
 //	searches.go       the client library
 //	passed_on.go      commands and reads that any node takes

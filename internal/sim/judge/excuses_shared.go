@@ -17,7 +17,7 @@ var (
 		Name: "continued-alone",
 		Oracles: []string{
 			OracleLogState, OracleLogAnswers, oraclePassedOn, oracleTransactionAge, checker.Compaction, checker.Retention,
-			checker.SnapshotSafety, checker.TopicExists,
+			checker.SnapshotSafety, checker.TopicExists, oracleRehearsal,
 		},
 		When: "an operator has let one replica continue alone, which may lack committed entries", Until: excuse.EndOfRun,
 	})
@@ -25,7 +25,7 @@ var (
 		Name: "data-damaged",
 		Oracles: []string{
 			world.OracleCrash, HonestDamage, OracleHonestErrors, OracleLogState, checker.Compaction, checker.ISRAccuracy,
-			checker.Membership, checker.TopicExists,
+			checker.Membership, checker.TopicExists, oracleCheckpointFiles, oracleRehearsal,
 		},
 		When: "a fault has damaged the journal of the node or the files of the replica", Until: excuse.EndOfRun,
 	})
@@ -34,7 +34,7 @@ var (
 		When: "the disk has returned an error to the process", Until: "the process ends",
 	})
 	foreignDisk = excuse.Declare(excuse.Excuse{
-		Name: "foreign-disk", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors},
+		Name: "foreign-disk", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors, oracleRehearsal},
 		When: "the machine has the disk of another one", Until: "it has its own disk again",
 	})
 	singleCopy = excuse.Declare(excuse.Excuse{

@@ -25,20 +25,25 @@ type Judge struct {
 	Deadlines    *Deadlines
 	Differences  *Differences
 	Events       *Events
+	Files        *Files
 	InSync       *InSync
 	Jobs         *Jobs
 	Kafka        *Kafka
 	Leaders      *Leaders
 	Limits       *Limits
 	Logs         *Logs
+	Messages     *Messages
 	Outages      *Outages
 	Passed       *Passed
 	Placement    *Placement
+	Published    *Published
 	Quiescence   *Quiescence
 	Readiness    *Readiness
 	Recovery     *Recovery
+	Rehearsals   *Rehearsals
 	Reserve      *Reserve
 	Retention    *Retention
+	Saved        *Saved
 	Searches     *Searches
 	Voters       *Voters
 
@@ -60,7 +65,8 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Kafka, c.Leaders, c.Limits, c.Logs = &Kafka{Judge: c}, &Leaders{c}, &Limits{Judge: c}, &Logs{Judge: c}
 	c.Outages, c.Passed, c.Placement, c.Quiescence = &Outages{Judge: c}, &Passed{Judge: c}, &Placement{c}, &Quiescence{Judge: c}
 	c.Readiness, c.Recovery, c.Reserve, c.Retention = &Readiness{Judge: c}, &Recovery{c}, &Reserve{Judge: c}, &Retention{c}
-	c.Searches, c.Voters = newSearches(c), newVoters(c)
+	c.Saved, c.Searches, c.Voters = &Saved{Judge: c}, newSearches(c), newVoters(c)
+	c.Files, c.Messages, c.Published, c.Rehearsals = &Files{Judge: c}, &Messages{Judge: c}, &Published{Judge: c}, newRehearsals(c)
 	c.monitor = checker.NewMonitor(checker.Config{Groups: c.CheckedGroups()}, func(node uint64, file string, off, n int64) bool {
 		return c.Hosts[node-1].Disk().Durable(file, off, n)
 	})
@@ -101,6 +107,9 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Voters.judgeVoters(m, e)
 	case e.Kind == env.EventLeaseRead:
 		c.Leaders.judgeLeaseRead(m, e)
+		c.Messages.leaseUsed(p, m)
+	case e.Kind == env.EventVoteSent, e.Kind == env.EventAckSent:
+		c.Messages.noteAnswer(m, e)
 	case e.Kind == env.EventSnapshotFailed:
 		c.Deadlines.noteOutrun(m, e)
 	default:
@@ -112,6 +121,17 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 	switch e.Kind {
 	case env.EventCheckpoint:
 		c.Logs.judgeSegments(p, c.Groups[e.Group-1])
+		c.Files.judgeReliance(p, e)
+	case env.EventRecovered, env.EventSnapshot:
+		c.Files.judgeReliance(p, e)
+	case env.EventPersisted:
+		c.Rehearsals.persisted(p, e)
+	case env.EventLostReported:
+		c.Rehearsals.asksForReplacement(p, e)
+	case env.EventApply:
+		if c.Schedule.Managed && e.Group == view.MetadataGroup {
+			c.Published.judgePublished(p, false)
+		}
 	case env.EventRetention:
 		c.Retention.expires(p, c.Groups[e.Group-1], e)
 		c.Jobs.noteDone(p, c.Groups[e.Group-1], retentionJob)
@@ -220,9 +240,12 @@ func (c *Judge) Sample() {
 		c.Quiescence.judgeQuiescence(g)
 		c.Voters.judgeDropped(g)
 		c.Differences.judgeDifferences(g)
+		c.Saved.judgeSaved(g)
 	}
 	for _, h := range c.Hosts {
 		c.Readiness.judgeReadiness(h)
+		c.Files.judgeFailedSync(h)
+		c.Published.judgePublished(h.Process, jobs)
 	}
 	c.Reserve.judgeReserve()
 	c.Deadlines.Look()

@@ -58,7 +58,9 @@ type listener struct {
 // with the response.
 func (c *Kafka) Asked(p *view.Process, r *kafka.Request, b []byte) func(*kafka.Response) {
 	judge, doubts := c.judges(p, r, b), c.listeners.of(p).doubts.count
+	confirmed := c.Messages.readsOffsets(p, r.Body)
 	return func(a *kafka.Response) {
+		confirmed(a.Body)
 		c.judgePause(p, r, a)
 		c.judgeResponse(p, doubts, a.Body)
 		judge(a.Body)

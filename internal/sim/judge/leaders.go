@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -193,8 +194,8 @@ func (c *Leaders) electionTime(g *view.Group) time.Duration {
 const OracleLeases = "leases"
 
 var _ = runs.Declare(runs.Subject{Runs: "runs with leases", In: func(s *schedule.Schedule) bool { return s.Engine.LeaseNs > 0 }}, checker.Oracle{
-	Name: OracleLeases, About: "from the election of a leader on, no earlier leader of the group holds a lease",
-	Meaning: "A leader was elected while an older one could still answer reads alone.",
+	Name: OracleLeases, About: "from the election of a leader on, no earlier leader of the group holds a lease; while a leader uses its lease, a quorum may elect no other",
+	Meaning: "A leader was elected, or could have been, while an older one could still answer reads alone.",
 })
 
 // clockUnfit outlasts the error of a clock, which can still affect leases after the clock has become exact again. The
@@ -233,10 +234,29 @@ func (c *Leaders) JudgeLeases(g *view.Group, winner *view.Member) {
 // judgeLeaseRead is called when a leader answers a read from its lease.
 func (c *Leaders) judgeLeaseRead(m *view.Member, e *env.Event) {
 	g := m.Group
-	if e.Term < g.Elected && !c.found.Excuses(OracleLeases, leaseGivenUp, m.Host.GivenUp) && c.clocksFitLeases(g) {
-		c.found.Rule(OracleLeases, fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although a leader of term %d was elected",
-			g.ID, m.Host.ID, e.Term, g.Elected))
+	if c.found.Excuses(OracleLeases, leaseGivenUp, m.Host.GivenUp) || !c.clocksFitLeases(g) {
+		return
 	}
+	problem := ""
+	switch r := m.Host.Process.Node.Replica(g.ID); {
+	case e.Term < g.Elected:
+		problem = fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although a leader of term %d was elected",
+			g.ID, m.Host.ID, e.Term, g.Elected)
+	case !isQuorum(r.Membership(), func(v membership.Member) bool { return v.ID == e.Replica || !c.mayElect(g, v) }):
+		problem = fmt.Sprintf("group %d: node %d answers a read from its lease of term %d although no quorum is bound by a promise", g.ID, m.Host.ID, e.Term)
+	}
+	c.found.Rule(OracleLeases, problem)
+}
+
+// mayElect reports whether a voter runs and could help to elect a leader now.
+func (c *Leaders) mayElect(g *view.Group, v membership.Member) bool {
+	h := c.Hosts[v.Node-1]
+	if !h.Serves() || h.Unaware {
+		return false
+	}
+	r := h.Process.Node.Replica(g.ID)
+	return r != nil && r.Self() == v.ID && r.Promised() == 0 && h.Status(g.ID).State == engine.StateServing &&
+		!c.found.Excuses(OracleLeases, clockUnfit, !h.Clock().Exact(c.Now(), sim.Time(time.Second)))
 }
 
 // clocksFitLeases reports whether the clocks of the group's members have recently been as exact as

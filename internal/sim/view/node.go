@@ -42,6 +42,7 @@ type Raft interface {
 	Leased() bool
 	Promised() time.Duration
 	Stopped() bool
+	Fenced() error
 	Membership() membership.State
 	ReplicatedInSync() isr.State
 }

@@ -44,6 +44,9 @@ type Disk interface {
 	SizeOf(dir string) int64
 	ReadRaw(name string) ([]byte, bool)
 	Durable(name string, off, n int64) bool
+	Keeps(name string, n int64) bool
+	Remnants(dir, prefix string) []diskmodel.Remnant
+	Fork(k *sim.Kernel, prefix string) *diskmodel.Disk
 	Damaged() []diskmodel.Damage
 	Hidden(diskmodel.Damage) bool
 	Stats() diskmodel.Stats

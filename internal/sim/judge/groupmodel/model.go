@@ -84,10 +84,13 @@ func New(w World) *Model {
 	return m
 }
 
-func (m *Model) homeOf(group string) *home {
+func (m *Model) homeOf(group string) *home { return m.homes[PartitionOf(group)] }
+
+// PartitionOf returns the partition of __consumer_offsets that stores a group.
+func PartitionOf(group string) int32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(group)) // writing to a hash never fails
-	return m.homes[h.Sum32()%partitions]
+	return int32(h.Sum32() % partitions)
 }
 
 // rule counts a check. It reports the problem unless it is "".
