@@ -12,8 +12,7 @@ import (
 // drawAmbushes adds faults that strike a node right after it has done something rare, such as proposing a change of
 // members. Most of them make this one step fail and leave the process alive, with whatever the failure has left behind.
 func drawAmbushes(s *cluster.Schedule, draw *sim.Rand) {
-	// The simulated operator of a takeover does not expect that its tool fails for other reasons than its own fault names.
-	if !draw.Chance(1, 2) || slices.ContainsFunc(s.Faults, func(f cluster.Fault) bool { return f.Kind == cluster.TakeOver }) {
+	if !draw.Chance(1, 2) || takesOver(s) {
 		return
 	}
 	kinds := []string{
@@ -42,6 +41,12 @@ func drawAmbushes(s *cluster.Schedule, draw *sim.Rand) {
 		s.Faults = append(s.Faults, f)
 	}
 	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
+}
+
+// takesOver reports whether a schedule has a takeover. Its simulated operator does not expect that the tool fails for other
+// reasons than its own fault names.
+func takesOver(s *cluster.Schedule) bool {
+	return slices.ContainsFunc(s.Faults, func(f cluster.Fault) bool { return f.Kind == cluster.TakeOver })
 }
 
 // follow lets an ambush wait for what another fault causes when it begins or ends, such as the files of a new topic or

@@ -76,6 +76,7 @@ func (h *host) formatAs(mode engine.FormatMode, done func(error)) {
 func (h *host) start(of *world.Process) {
 	c, p := h.c, h.adopt(of)
 	c.judge.Readiness.Begins(p.Process)
+	p.watchPlaces()
 	ports, cfg := p.ports(), c.engineConfig(h.ID)
 	if h.Unaware && !h.Foreign() {
 		ports.Tracer = (*unaware)(p)

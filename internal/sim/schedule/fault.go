@@ -36,9 +36,9 @@ type Fault struct {
 	//     node
 	//   - "install-io": such an operation has ended after the target had fetched all files of a
 	//     snapshot, and before it had installed them
-	//   - "call": a whole program has begun a system call that changes the disk. Each place in its code counts once
-	//   - "log": it has logged a line, or a Sometimes has held for the first time, also in a client. Lines that differ only
-	//     in numbers and fields count once
+	//   - "call": a node or a whole program has begun a call that changes the disk. Each place in its code counts once
+	//   - "log": a whole program has logged a line, or a Sometimes has held for the first time, also in a client. Lines that
+	//     differ only in numbers and fields count once
 	//
 	// If DelayNs is 0 and the event is the end of an operation, the fault begins before the process
 	// gets the result of the operation.
@@ -129,6 +129,7 @@ type Fault struct {
 
 	// SlowPPM is the share of the places at locks and channels that the seed makes slow. Places names the slow places
 	// instead, each as "file:line" or as "file:line from file:line", where the second place is that of a caller.
+	// For the slow disk of a node, SlowPPM is the share of the kinds of operations that are slow; 0 means all.
 	SlowPPM uint64   `json:"slowPPM,omitempty"`
 	Places  []string `json:"places,omitempty"`
 

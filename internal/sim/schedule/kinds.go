@@ -63,7 +63,7 @@ const (
 	// Clog holds back all messages between the targets and all other nodes, and delivers them when
 	// the fault ends.
 	Clog = "clog"
-	// SlowDisk adds LatencyNs to each disk operation of the targets.
+	// SlowDisk adds LatencyNs to each disk operation of the targets. On nodes, SlowPPM limits it to some kinds of operations.
 	SlowDisk = "slow-disk"
 	// FailSync makes the next sync of the targets fail if it comes within
 	// ForNs. The node then stops itself, and a supervisor starts it again.
@@ -238,7 +238,12 @@ var kinds = []Kind{
 
 	{
 		Name: SlowDisk, Family: disks, Title: "slow disk of", Usual: true,
-		Details: func(f *Fault) string { return fmt.Sprintf(", %v more for each operation", Rounded(f.LatencyNs)) },
+		Details: func(f *Fault) string {
+			if f.SlowPPM > 0 {
+				return fmt.Sprintf(", %v more for %s of the kinds of operations", Rounded(f.LatencyNs), Percent(f.SlowPPM))
+			}
+			return fmt.Sprintf(", %v more for each operation", Rounded(f.LatencyNs))
+		},
 		Draw: func(f *Fault, draw *sim.Rand) {
 			f.LatencyNs = draw.Between(int64(time.Millisecond), int64(100*time.Millisecond))
 		},

@@ -44,7 +44,7 @@ func (s *Schedule) refuseWhatIsForPrograms() error {
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulate/simulating.md", i, f.Kind)
 		case KindOf(f.Kind).Runs == Whole:
 			return onlyForWhole(i, f)
-		case f.On == OnCall || f.On == OnLog:
+		case f.On == OnLog:
 			return fmt.Errorf("schedule: faults[%d].on: %q is only for whole programs, so the command needs their cluster file", i, f.On)
 		case f.HoldsSyncs:
 			return fmt.Errorf("schedule: faults[%d].holdsSyncs: this is only for programs, see docs/simulate/simulating.md; for nodes, add the fault %q", i, StallDisk)
