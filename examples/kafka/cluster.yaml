@@ -16,6 +16,7 @@ servers:
           - {id: 3, address: "node-3:9101"}
         firstNodes: [1, 2, 3]
         security: {authentication: none}
+        tuning: {journalFileBytes: 2MiB} # the nodes fill these files with zeros, and large ones slow the runs down
 clients:
   client:
     build: ./client

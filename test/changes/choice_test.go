@@ -17,7 +17,7 @@ func TestStepsOfAChange(t *testing.T) {
 		"sim/cluster/cluster.go":         "regressions",
 		"sim/cluster/cluster_test.go":    "",
 		"scenarios/regressions/new.json": "regressions",
-		"go.mod":                         "race clients performance monitoring examples programs newest-go upgrades arm64",
+		"go.mod":                         "race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
 		"deploy/package/postinst":        "deploy",
 		"deploy/monitoring/alerts.yaml":  "monitoring",
 		"deploy/packaged":                "",

@@ -48,6 +48,11 @@ var steps = []step{
 		code: []string{"simtest/programs/", "internal/sim/harness/", "internal/sim/bubble/", "internal/sim/world/"},
 	},
 	{
+		name: "own-programs",
+		own:  []string{"test/whole/", "go.mod"},
+		code: []string{"simtest/expect/"},
+	},
+	{
 		name: "realbugs",
 		own:  []string{"test/realbugs/"},
 		code: []string{"simtest/expect/"},
