@@ -32,6 +32,6 @@ bugs:
     url: https://github.com/hashicorp/raft/issues/695
     promise: All servers apply the same commands
     bad: v1.7.3
-    failure: 'not true: all servers apply the same commands|^linearizability'
+    failure: 'not true: all servers apply the same commands'
     story: # a deposed leader has appended a command with the term of its successor
       - 'commands of term \d+ come from both'

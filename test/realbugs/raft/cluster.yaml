@@ -27,7 +27,7 @@ clients:
   client:
     build: ./client
     args: ${each raft ${name}}
-faults: [usual, full-disk]
+faults: [usual, flap, bridge, full-disk, fail-sync, sync-errors]
 warmup: 1s # BootstrapCluster does not promise to survive a crash
 duration: ${duration}
 settle: 10m

@@ -21,7 +21,7 @@ import (
 var (
 	servers []string
 
-	keys        = oneOf(1, 4, 16)
+	keys        = oneOf(4, 16)
 	maxPadding  = oneOf(0, 0, 200, 200, 8000)
 	burstSize   = oneOf(3, 8)
 	burstLength = oneOf(time.Millisecond, 10*time.Millisecond)

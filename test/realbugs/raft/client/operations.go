@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -45,7 +46,7 @@ func (c *caller) put() { applied(c.write(false) == nil) }
 
 // burst makes several writes at about the same time, so that the library has something to batch and to pipeline.
 func (c *caller) burst() {
-	if c.write(false) != nil {
+	if c.findLeader() != nil {
 		return
 	}
 	for len(c.helpers) < burstSize {
@@ -124,18 +125,25 @@ func (c *caller) shutDownOne() {
 }
 
 func (c *caller) transfer() {
-	if c.findLeader() == nil {
-		_, err := c.ask("Transfer", oneOf("", oneOf(servers...)))
-		transferred(err == nil)
-	}
+	transferred(c.administer("Transfer", oneOf("", oneOf(servers...), oneOf(servers...))) == nil)
 }
 
 func (c *caller) changeMembership() {
-	if c.findLeader() == nil {
-		change := oneOf(api.AddVoter, api.AddVoter, api.AddVoter, api.AddNonvoter, api.DemoteVoter, api.RemoveServer)
-		_, err := c.ask("Change", api.Membership{Change: change, Server: oneOf(servers...)})
-		changed(err == nil)
+	change := oneOf(api.AddVoter, api.AddVoter, api.AddVoter, api.AddNonvoter, api.DemoteVoter, api.RemoveServer)
+	changed(c.administer("Change", api.Membership{Change: change, Server: oneOf(servers...)}) == nil)
+}
+
+// administer sends a request to the leader. Like an operator, it tries again a few times if that fails.
+func (c *caller) administer(method string, request any) (err error) {
+	for range 3 {
+		if err = c.findLeader(); err != nil {
+			return err
+		}
+		if _, err = call[api.Answer](c, c.leader, method, request); err == nil {
+			break
+		}
 	}
+	return err
 }
 
 func (c *caller) observe() {
@@ -156,10 +164,13 @@ func (c *caller) status(server string) (api.Status, error) {
 	return status, nil
 }
 
-// findLeader chooses a server that takes itself for the leader. Otherwise its error says what each server is.
+// findLeader chooses a server that takes itself for the leader, and asks the supposed one first. If there is none, its
+// error says what each server is.
 func (c *caller) findLeader() error {
 	var states []string
-	for _, i := range rand.Perm(len(servers)) {
+	first := slices.Index(servers, c.leader)
+	for n := range servers {
+		i := (first + n) % len(servers)
 		status, err := c.status(servers[i])
 		if err != nil {
 			states = append(states, fmt.Sprintf("%s: %v;", servers[i], err))

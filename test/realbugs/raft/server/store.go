@@ -17,7 +17,8 @@ import (
 // store implements raft.LogStore and raft.StableStore. It keeps everything in memory, and each change in a journal.
 // A record there is a line with a checksum of four bytes and then a change, as JSON.
 type store struct {
-	*raft.InmemStore
+	entries
+	raft.StableStore
 	monotonic bool
 
 	mu      sync.Mutex
@@ -43,7 +44,7 @@ func openStore(dir string, monotonic bool) (*store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &store{InmemStore: raft.NewInmemStore(), monotonic: monotonic, journal: journal}
+	s := &store{StableStore: raft.NewInmemStore(), monotonic: monotonic, journal: journal}
 	for len(rest) > crc32.Size {
 		encoded, after, complete := bytes.Cut(rest[crc32.Size:], []byte("\n"))
 		var c change
@@ -58,7 +59,7 @@ func openStore(dir string, monotonic bool) (*store, error) {
 	return s, errors.Join(journal.Truncate(s.size), journal.Sync())
 }
 
-// commit makes a change durable, and then applies it. The next record overwrites what a failed write has left.
+// commit makes a change durable, and then applies it. The next record overwrites what a failed write or sync has left.
 func (s *store) commit(c change) error {
 	encoded, err := json.Marshal(c)
 	if err != nil {
@@ -71,7 +72,7 @@ func (s *store) commit(c change) error {
 		return err
 	}
 	if err := s.journal.Sync(); err != nil {
-		panic(err) // nobody knows what the journal has now
+		return err
 	}
 	s.size += int64(len(record))
 	return s.apply(c)
@@ -80,21 +81,22 @@ func (s *store) commit(c change) error {
 func (s *store) apply(c change) error {
 	switch {
 	case c.Range != nil:
-		return s.InmemStore.DeleteRange(c.Range[0], c.Range[1])
+		s.remove(c.Range[0], c.Range[1])
 	case c.Number != nil:
-		return s.InmemStore.SetUint64(c.Key, *c.Number)
+		return s.StableStore.SetUint64(c.Key, *c.Number)
 	case c.Key != nil:
-		return s.InmemStore.Set(c.Key, c.Value)
+		return s.StableStore.Set(c.Key, c.Value)
 	default:
-		return s.InmemStore.StoreLogs(c.Logs)
+		s.put(c.Logs)
 	}
+	return nil
 }
 
 // StoreLog appends an entry.
 func (s *store) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
 
 // StoreLogs appends entries.
-func (s *store) StoreLogs(entries []*raft.Log) error { return s.commit(change{Logs: entries}) }
+func (s *store) StoreLogs(added []*raft.Log) error { return s.commit(change{Logs: added}) }
 
 // DeleteRange deletes the entries from first to last.
 func (s *store) DeleteRange(first, last uint64) error {
