@@ -13,10 +13,13 @@ bugs:
       - 'members=1,'
       - 'got number 1, after'
       - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__.*\n(?:.*\n){0,20}.*Restored 0 messages'
+    missed: >-
+      No crash has struck between the few calls of a complete purge that matter, in 6.5 minutes (483 seeds) and in the likely
+      ones of 461 further seeds. The client notices the bug if a schedule puts a crash there.
   - id: "7564"
     url: https://github.com/nats-io/nats-server/issues/7564
     promise: Acknowledged messages survive a power loss of all servers
-    bad: v2.12.1
+    bad: v2.12.1 # The report is about a cluster. A single server defers its syncs in the same way, and counts, too.
     failure: '(?m)an acknowledged message stays in its stream, also with periodic syncs$'
     story:
       - '(?s)members=1, sync=2m|members=3, sync=2m.*power loss of nats-1, nats-2 and nats-3|members=5, sync=2m.*power loss of nats-1, nats-2, nats-3, nats-4 and nats-5'
@@ -29,6 +32,9 @@ bugs:
     story:
       - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*![ !.]*power loss of nats-\d, [^n](?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
       - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
+    missed: >-
+      It takes one power loss while a replica lags, and then the absence of those that are current. In 6.5 minutes (483 seeds)
+      replicas had different messages only once, and that run did not have exactly one power loss of one server.
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
     promise: Damage on a minority deletes no stream
@@ -37,6 +43,9 @@ bugs:
     failure: 'a stream exists until it is deleted.*, also with damage on a minority'
     story:
       - '(?s)damage on nats-\d: (rot|end lost) in \S+/_meta_/snapshots/snap.*Snapshot corrupt.*Detected orphaned stream'
+    missed: >-
+      Damage must choose one file of many, and that server must then start again without having replaced it. No run had this
+      together with a deleted stream in 6.5 minutes (483 seeds), of which about one in six allows damage.
   - id: "8101"
     url: https://github.com/nats-io/nats-server/pull/8101
     promise: A killed server recovers
@@ -55,6 +64,9 @@ bugs:
     story:
       - 'members=1,'
       - '(?s)renames \S+/msgs/\d+\.new to \S+\.blk.*loses unsynced bytes \S+ of \S+/streams/\w+/msgs/\d+\.(blk|new)'
+    missed: >-
+      It takes one server that syncs always, the largest messages, many deletions, and a power loss that keeps a rename but not
+      the data. No run lost a message so in 1.7 minutes (130 seeds) or in the likely ones of 922 further seeds.
   - id: "7594"
     url: https://github.com/nats-io/nats-server/pull/7594
     promise: No replica drops messages during a pause
@@ -64,3 +76,6 @@ bugs:
     story:
       - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
       - 'pause of nats-\d.*, for ([3-9]\d(\.\d+)?s|\d{3}s|\dm\d)'
+    missed: >-
+      A pause of over 30 seconds must begin within the milliseconds for which a write is buffered. Few seeds last long enough for
+      such a pause, and none showed the loss in 6.5 minutes (483 seeds).
