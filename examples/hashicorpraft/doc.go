@@ -2,7 +2,7 @@
 // transport. Networks are cut, disks are slow or full, and machines lose power. Afterwards, all servers must have the
 // same entries.
 //
-// With the library's default settings, they do not always have them. In releases 1.7.3 and 1.8.0, a leader may stop sending
+// With the library's default settings, they do not always have them. In release 1.7.3, a leader may stop sending
 // entries to a follower for good. It still sends heartbeats, so nobody else is elected:
 //
 //	PIPELINING=yes SIM_SEEDS=1..200 go test -run TestReplication
