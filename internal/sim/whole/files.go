@@ -21,9 +21,8 @@ import (
 // syncs that succeed are too many for that; pages get them from the observer of the disks.
 func (r *run) changed(m *world.Machine, s diskmodel.Step) {
 	var text string
-	switch {
-	case errors.Is(s.Err, env.ErrIO), errors.Is(s.Err, env.ErrNoSpace):
-		why := map[bool]string{true: "input/output error", false: "no space left"}[errors.Is(s.Err, env.ErrIO)]
+	switch why := refusal(s.Err); {
+	case why != "":
 		r.tell(r.of(m), timeline.MarkRefused, fmt.Sprintf("cannot %v %s: %s", s.Kind, absolute(s.Name), why))
 		return
 	case s.Err != nil:
@@ -40,6 +39,23 @@ func (r *run) changed(m *world.Machine, s diskmodel.Step) {
 		return
 	}
 	r.tell(r.of(m), timeline.MarkFile, text)
+}
+
+// refusal says why a disk has refused an operation. It is empty for the errors that a sound disk gives, too, such as
+// those that os.RemoveAll provokes.
+func refusal(err error) string {
+	ordinary := []error{diskmodel.ErrIsDirectory, diskmodel.ErrNotDirectory, diskmodel.ErrNotEmpty, diskmodel.ErrIntoItself}
+	switch {
+	case slices.ContainsFunc(ordinary, func(kind error) bool { return errors.Is(err, kind) }):
+		return ""
+	case errors.Is(err, diskmodel.ErrNoDescriptors):
+		return "too many open files"
+	case errors.Is(err, env.ErrIO):
+		return "input/output error"
+	case errors.Is(err, env.ErrNoSpace):
+		return "no space left"
+	}
+	return ""
 }
 
 func absolute(name string) string { return path.Join("/", name) }
