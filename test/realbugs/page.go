@@ -16,7 +16,7 @@ import (
 const (
 	pagePath = "docs/simulate/real-bugs.md"
 
-	// The command page replaces what stands between these lines.
+	// pageBegin and pageEnd enclose what the command page replaces.
 	pageBegin = "<!-- go run ./test/realbugs page writes what follows -->\n"
 	pageEnd   = "<!-- end of what it writes -->\n"
 )

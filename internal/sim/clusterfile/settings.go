@@ -101,7 +101,8 @@ func (r *reader) limits(f *file, settings map[string]string) (duration time.Dura
 		duration = r.durationOf(strings.TrimSpace(r.expand(*t, s)), t.at, "duration", usualDuration)
 	}
 	if t := f.Damage; t != nil {
-		name, known := strings.ToLower(strings.TrimSpace(r.expand(*t, s))), false
+		name := strings.ToLower(strings.TrimSpace(r.expand(*t, s)))
+		var known bool
 		if damage, known = damages[name]; !known {
 			r.fail(t.at, "damage cannot be %q; write any, minority or none", name)
 		}

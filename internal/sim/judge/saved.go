@@ -38,7 +38,7 @@ func (c *Saved) judgeSaved(g *view.Group) {
 		return
 	}
 	*judged = index
-	problem := ""
+	var problem string
 	if s := node.Groups(g.ID); s != nil {
 		problem = c.lostOfGroups(s)
 	} else if s := node.Cluster(); s != nil && g.IsMetadata {

@@ -72,7 +72,7 @@ func (r *Rehearsal) MayDamage(file string, proven int64) {
 		return
 	}
 	newest, one, off := files[len(files)-1], files[r.draw.Pick(len(files))], int64(r.draw.Below(uint64(proven)+1))
-	harm := ""
+	var harm string
 	switch kind := r.draw.Pick(4); {
 	case kind == 0 && off < proven && r.disk.Rot(file, off, 0):
 		harm = fmt.Sprintf("a wrong bit at %d of %s", off, file)
