@@ -13,9 +13,8 @@ bugs:
       - 'members=1,'
       - 'got number 1, after'
       - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__.*\n(?:.*\n){0,20}.*Restored 0 messages'
-    missed: >-
-      No crash has struck between the few calls of a complete purge that matter, in 6.5 minutes (483 seeds) and in the likely
-      ones of 461 further seeds. The client notices the bug if a schedule puts a crash there.
+    # The saved time is a lucky sample: seeds 1 to 483 (6.5 minutes) and the likely ones up to 944 had missed this bug.
+    missed: Few crashes strike between the calls of a complete purge that matter.
   - id: "7564"
     url: https://github.com/nats-io/nats-server/issues/7564
     promise: Acknowledged messages survive a power loss of all servers
@@ -33,7 +32,7 @@ bugs:
       - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*![ !.]*power loss of nats-\d, [^n](?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
       - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
     missed: >-
-      It takes one power loss while a replica lags, and then the absence of those that are current. In 6.5 minutes (483 seeds)
+      It takes one power loss while a replica lags, and then the absence of those that are current. In 9 minutes (659 seeds)
       replicas had different messages only once, and that run did not have exactly one power loss of one server.
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
@@ -45,7 +44,7 @@ bugs:
       - '(?s)damage on nats-\d: (rot|end lost) in \S+/_meta_/snapshots/snap.*Snapshot corrupt.*Detected orphaned stream'
     missed: >-
       Damage must choose one file of many, and that server must then start again without having replaced it. No run had this
-      together with a deleted stream in 6.5 minutes (483 seeds), of which about one in six allows damage.
+      together with a deleted stream in 9 minutes (659 seeds), of which about one in six allows damage.
   - id: "8101"
     url: https://github.com/nats-io/nats-server/pull/8101
     promise: A killed server recovers
@@ -78,4 +77,4 @@ bugs:
       - 'pause of nats-\d.*, for ([3-9]\d(\.\d+)?s|\d{3}s|\dm\d)'
     missed: >-
       A pause of over 30 seconds must begin within the milliseconds for which a write is buffered. Few seeds last long enough for
-      such a pause, and none showed the loss in 6.5 minutes (483 seeds).
+      such a pause, and none showed the loss in 9 minutes (659 seeds).
