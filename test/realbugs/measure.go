@@ -18,8 +18,12 @@ func (b *bench) measure(ctx context.Context, s *system) error {
 	var found []*bug
 	err := b.byRelease(ctx, s.Bugs, bad, func(r *release, bugs []*bug) error {
 		return b.search(ctx, r, bugs, b.first, b.budget, func(one *bug, e effort, run *schedule.Schedule) error {
-			if !e.Found {
-				return b.missed(one, e)
+			before, err := one.result()
+			if err != nil {
+				return err
+			}
+			if e = before.plus(e); !e.Found {
+				return b.missed(one, before, e)
 			}
 			fmt.Fprintf(b.out, "%v: found after %v, with seed %d\n", one, e, run.Seed)
 			found = append(found, one)
@@ -33,12 +37,8 @@ func (b *bench) measure(ctx context.Context, s *system) error {
 }
 
 // missed saves that a bug was not found, unless the sweep was too short to contradict what is saved.
-func (b *bench) missed(one *bug, e effort) error {
+func (b *bench) missed(one *bug, before *result, e effort) error {
 	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
-	before, err := one.result()
-	if err != nil {
-		return err
-	}
 	if before != nil && e.time() < fullBudget && (before.Search.Found || before.Search.time() > e.time()) {
 		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
 		return nil

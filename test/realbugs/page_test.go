@@ -48,3 +48,16 @@ func TestAMissIsSlowerThanAnyFind(t *testing.T) {
 		t.Errorf("of two: %+v", got)
 	}
 }
+
+func TestEarlierMissesCount(t *testing.T) {
+	miss, find := &result{Search: effort{1, 100, 60_000, false}}, effort{2001, 2, 400, true}
+	if got, want := miss.plus(find), (effort{1, 102, 60_400, true}); got != want {
+		t.Errorf("after a miss: got %+v, want %+v", got, want)
+	}
+	if again := (effort{1, 200, 120_000, true}); miss.plus(again) != again {
+		t.Error("seeds that have run twice count twice")
+	}
+	if found := (&result{Search: effort{1, 5, 900, true}}); found.plus(find) != find || (*result)(nil).plus(find) != find {
+		t.Error("something is added although nothing was missed")
+	}
+}

@@ -47,6 +47,14 @@ func newResult(b *bug, e effort) *result {
 	return &result{Criteria: b.criteria(), Date: time.Now().UTC().Format(time.DateOnly), Machine: processor + ", " + runtime.Version(), Search: e}
 }
 
+// plus adds a saved miss to a sweep of later seeds. Otherwise one could try ranges until one of them begins with a find.
+func (r *result) plus(e effort) effort {
+	if r == nil || r.Search.Found || e.First < r.Search.First+r.Search.Seeds {
+		return e
+	}
+	return effort{r.Search.First, r.Search.Seeds + e.Seeds, r.Search.ProcessorMs + e.ProcessorMs, e.Found}
+}
+
 // standing is how far a bug has got. Only counted bugs are in the score.
 type standing int
 

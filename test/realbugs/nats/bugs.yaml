@@ -13,7 +13,7 @@ bugs:
       - 'members=1,'
       - 'got number 1, after'
       - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__.*\n(?:.*\n){0,20}.*Restored 0 messages'
-    # The saved time is a lucky sample: seeds 1 to 483 (6.5 minutes) and the likely ones up to 944 had missed this bug.
+    # The saved time is that of the seeds 1 to 483, 2001 and 2002. It leaves out some chosen seeds up to 944, which missed it, too.
     missed: Few crashes strike between the calls of a complete purge that matter.
   - id: "7564"
     url: https://github.com/nats-io/nats-server/issues/7564
