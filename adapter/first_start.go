@@ -54,7 +54,7 @@ func (n *Node) progress() rpc.FirstStart {
 // Otherwise, either the cluster is new or a majority is down. The cluster is new only if all first nodes
 // are new. So each first node waits until all other first nodes are waiting, too, and then reports
 // rpc.AllWaiting in its status. It takes part in the cluster once each other first node also reports
-// rpc.AllWaiting, or already takes part.
+// rpc.AllWaiting, or one of them already takes part.
 func (n *Node) awaitFirstNodes(ctx context.Context) error {
 	defer n.firstStart.Store(uint32(rpc.NotWaiting))
 	n.firstStart.Store(uint32(rpc.Waiting))
@@ -66,7 +66,7 @@ func (n *Node) awaitFirstNodes(ctx context.Context) error {
 			return nil
 		}
 		others := n.askFirstNodes(ctx)
-		if rpc.FirstStart(n.firstStart.Load()) == rpc.AllWaiting && all(others, firstNode.agrees) {
+		if rpc.FirstStart(n.firstStart.Load()) == rpc.AllWaiting && agree(others) {
 			return nil
 		}
 		if allNew(others) {
@@ -91,21 +91,21 @@ type firstNode struct {
 	waiting rpc.FirstStart
 }
 
-// agrees reports whether the node takes part in the cluster already, or has seen that all first
-// nodes are new.
-func (f firstNode) agrees() bool { return f.begun || f.waiting == rpc.AllWaiting }
+// agree reports whether a node that has seen that all are new may take part: the others have seen that, too, or one of
+// them takes part already and needs a majority.
+func agree(others []firstNode) bool {
+	return all(others, func(f firstNode) bool { return f.waiting == rpc.AllWaiting }) ||
+		slices.ContainsFunc(others, func(f firstNode) bool { return f.begun })
+}
 
 func all(nodes []firstNode, is func(firstNode) bool) bool {
 	return !slices.ContainsFunc(nodes, func(f firstNode) bool { return !is(f) })
 }
 
 // allNew reports whether the answers of the other nodes in Config.FirstNodes prove that the cluster
-// is new. If all these nodes are waiting, the cluster is new. If some of them already take part in
-// the cluster and the rest are waiting, the cluster may be old. In this case, the proof is a node
-// that reports AllWaiting: this node has seen that all first nodes are new.
+// is new. Each node must say so of itself. What one has seen of the others may be long ago.
 func allNew(others []firstNode) bool {
-	proof := slices.ContainsFunc(others, func(f firstNode) bool { return f.waiting == rpc.AllWaiting })
-	return all(others, func(f firstNode) bool { return f.waiting != rpc.NotWaiting || f.begun && proof })
+	return all(others, func(f firstNode) bool { return f.waiting != rpc.NotWaiting })
 }
 
 // askFirstNodes asks the other first nodes whether they are waiting or already take part in the cluster.

@@ -1255,7 +1255,7 @@ type StatusResponse struct {
 	Kafka string `protobuf:"bytes,9,opt,name=kafka,proto3" json:"kafka,omitempty"`
 	// Beside settings, of a node that waits for the other first nodes before it takes part in a new
 	// cluster (adapter serve --auto-format). 1: it waits for them. 2: it has seen that all of them
-	// are new, too. 0: it does not wait.
+	// are new, too. 0: it does not wait. A node that takes part says 1 until it has met a leader.
 	FirstStart uint32 `protobuf:"varint,10,opt,name=first_start,json=firstStart,proto3" json:"first_start,omitempty"`
 	// If asked for: what people watch. It has only what the user may describe.
 	Details       *Details `protobuf:"bytes,11,opt,name=details,proto3" json:"details,omitempty"`
