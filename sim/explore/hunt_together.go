@@ -64,7 +64,7 @@ func (h *Hunt) searchTogether(ctx context.Context, mutants []Mutant, binary stri
 		one.Time = 0
 		culprits, c, err := one.fewest(ctx, mutants, binary, c)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w; found until then: %v", err, slices.Sorted(maps.Keys(results)))
 		}
 		if len(culprits) == 1 {
 			m := culprits[0]
