@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
@@ -24,7 +25,7 @@ var oracleSyncedFiles = checker.Declare(checker.Oracle{
 
 var (
 	stopsSoon = excuse.Declare(excuse.Excuse{
-		Name: "sync-just-failed", Oracles: []string{oracleSyncedFiles}, When: "the node has only just got the error of a sync", For: 200 * time.Millisecond,
+		Name: "sync-just-failed", Oracles: []string{oracleSyncedFiles}, When: "the node has only just got the error of a sync, or its disk was slow or stalled until just now", For: 200 * time.Millisecond,
 	})
 	ownFiles = excuse.Declare(excuse.Excuse{
 		Name: "own-files", Oracles: []string{oracleSyncedFiles, oracleCheckpointFiles},
@@ -88,7 +89,9 @@ func (c *Files) judgeFailedSync(h *view.Host) {
 		return
 	}
 	own := c.processes.of(h.Process)
-	if c.late(&own.stops, oracleSyncedFiles, stopsSoon, excuse.Task{NowNs: c.Now(), Due: own.failed != "" && !h.Paused()}) {
+	// A node that creates several groups at once reports an error only when the work on all of them has ended.
+	waits := h.Paused() || h.SlowNs() > 0 || len(h.Under(schedule.StallDisk)) > 0
+	if c.late(&own.stops, oracleSyncedFiles, stopsSoon, excuse.Task{NowNs: c.Now(), Due: own.failed != "" && !waits}) {
 		c.found.Violate(oracleSyncedFiles, fmt.Sprintf("node %d goes on although a sync of %s has failed", h.ID, own.failed))
 	}
 }
