@@ -9,7 +9,17 @@ import (
 )
 
 // Place says where in its code the program has made the call, as "a.go:1 from b.go:2". It is empty for a posted call.
-func (c *Call) Place() string { return c.process.places[c.callers] }
+func (c *Call) Place() string {
+	p := c.process.places[c.callers]
+	if p.callers != "" {
+		p = place{name: placeOf(p.callers)}
+		c.process.places[c.callers] = p
+	}
+	return p.name
+}
+
+// place has the callers of a system call until its name is needed, which for most calls is never.
+type place struct{ callers, name string }
 
 // placeFiles is how many files a place names. Storage libraries make all their calls in a few functions, so only their
 // callers tell a commit from a compaction.

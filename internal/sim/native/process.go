@@ -47,12 +47,12 @@ type Process struct {
 	bell                 [1]byte
 	waiting              func()
 	status               syscall.WaitStatus
-	places               map[uint64]string // by the hashes of the callers
+	places               map[uint64]place // by the hashes of the callers
 }
 
 // Start starts a process, which does nothing before its first turn.
 func Start(o Options) (_ *Process, err error) {
-	p := &Process{wake: -1, done: -1, mappings: -1, waiting: o.Waiting, places: map[uint64]string{}}
+	p := &Process{wake: -1, done: -1, mappings: -1, waiting: o.Waiting, places: map[uint64]place{}}
 	var theirs []int
 	defer func() {
 		closeAll(theirs...)

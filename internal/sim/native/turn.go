@@ -87,7 +87,7 @@ func (p *Process) Deliver(to Receiver) {
 		case simCalls:
 			to.Handle(&Call{Number: uintptr(r.number), Args: r.args, In: in, process: p, goroutine: r.goroutine, callers: r.callers})
 		case simCallers:
-			p.places[r.args[0]] = placeOf(string(in[0]))
+			p.places[r.args[0]] = place{callers: string(in[0])}
 		case simPrints:
 			to.Printed(in[0])
 		case simEscapes:
