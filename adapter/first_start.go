@@ -103,7 +103,7 @@ func all(nodes []firstNode, is func(firstNode) bool) bool {
 }
 
 // allNew reports whether the answers of the other nodes in Config.FirstNodes prove that the cluster
-// is new. Each node must say so of itself. What one has seen of the others may be long ago.
+// is new. Each node must report itself as new: another node's rpc.AllWaiting may be out of date.
 func allNew(others []firstNode) bool {
 	return all(others, func(f firstNode) bool { return f.waiting != rpc.NotWaiting })
 }
