@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"reflect"
 	"unsafe"
 )
@@ -51,32 +53,44 @@ func (c *Codec[T]) Append(dst []byte, v *T) ([]byte, error) {
 
 // AppendCounting is like Append. It also returns how many bytes it has replaced by checksums (see NewComparing).
 func (c *Codec[T]) AppendCounting(dst []byte, v *T) (b []byte, summedBytes int, err error) {
-	e := encoder{b: dst, fields: c.fields}
-	c.plan.encode(&e, unsafe.Pointer(v))
-	// What pointers refer to follows here, so that a long linked list needs no deep stack.
-	for i := 0; i < len(e.later); i++ {
-		e.later[i].plan.encode(&e, e.later[i].at)
-	}
+	e := encoder{b: dst, limit: unlimited}
+	c.encode(&e, v)
 	return e.b, e.summedBytes, e.err
+}
+
+func (c *Codec[T]) encode(e *encoder, v *T) {
+	e.fields = c.fields
+	c.plan.encode(e, unsafe.Pointer(v))
+	// What pointers refer to follows here, so that a long linked list needs no deep stack.
+	for len(e.later) > 0 && e.err == nil {
+		next := e.later[0]
+		e.later = e.later[1:]
+		next.plan.encode(e, next.at)
+		e.spill()
+	}
 }
 
 // ErrMalformed means that bytes are not the encoding of a value.
 var ErrMalformed = errors.New("malformed value")
 
 // Decode replaces the value v by the one that was encoded as b. After an error, v may be incomplete.
-func (c *Codec[T]) Decode(b []byte, v *T) error {
-	d := decoder{b: b}
+func (c *Codec[T]) Decode(b []byte, v *T) error { return c.decode(&decoder{b: b}, v) }
+
+func (c *Codec[T]) decode(d *decoder, v *T) error {
 	var zero T
 	*v = zero
-	c.plan.decode(&d, unsafe.Pointer(v))
+	c.plan.decode(d, unsafe.Pointer(v))
 	for i := 0; i < len(d.objects) && d.err == nil; i++ {
-		d.objects[i].plan.decode(&d, d.objects[i].at)
+		d.objects[i].plan.decode(d, d.objects[i].at)
 	}
-	if d.err == nil && len(d.b) > 0 {
-		d.fail("%d bytes follow the value", len(d.b))
+	if d.err == nil && d.leftBytes() > 0 {
+		d.fail("%d bytes follow the value", d.leftBytes())
 	}
 	return d.err
 }
+
+// unlimited is the limit of an encoder that keeps all bytes.
+const unlimited = math.MaxInt
 
 type encoder struct {
 	b       []byte
@@ -86,10 +100,16 @@ type encoder struct {
 	few     [8]uint32 // memory for names, which saves an allocation
 	named   uint32
 	objects map[object]uint64
-	later   []object // variables that are not encoded yet, and earlier ones
+	later   []object // variables that are not encoded yet
+	sorters []*sorter
+
+	to           io.Writer // gets b whenever it has reached the limit
+	limit        int
+	writtenBytes int64
 
 	sums        map[object]uint64 // checksums of large variables; see NewComparing
 	summedBytes int
+	variable    variable
 }
 
 // object identifies a variable that a pointer refers to. A struct and its first field have the same
@@ -118,6 +138,10 @@ type decoder struct {
 	names   []*field
 	few     [8]*field // memory for names, which saves allocations
 	objects []object
+
+	from        io.Reader // has what follows b
+	unreadBytes uint64
+	buffer      []byte
 }
 
 // fail records the first error. It also drops the rest of the input, so that decoding ends soon.
@@ -125,10 +149,13 @@ func (d *decoder) fail(format string, args ...any) {
 	if d.err == nil {
 		d.err = fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
 	}
-	d.b = nil
+	d.b, d.unreadBytes = nil, 0
 }
 
 func (d *decoder) uvarint() uint64 {
+	if len(d.b) < binary.MaxVarintLen64 && d.unreadBytes > 0 {
+		d.fill(binary.MaxVarintLen64)
+	}
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 {
 		d.fail("a number is cut off")
@@ -139,19 +166,17 @@ func (d *decoder) uvarint() uint64 {
 }
 
 func (d *decoder) varint() int64 {
-	v, n := binary.Varint(d.b)
-	if n <= 0 {
-		d.fail("a number is cut off")
-		return 0
-	}
-	d.b = d.b[n:]
-	return v
+	v := d.uvarint()
+	return int64(v>>1) ^ -int64(v&1)
 }
 
-// take returns the next n bytes, or nil if there are fewer.
+// take returns the next n bytes, or nil if there are fewer. They are valid until the decoder reads again.
 func (d *decoder) take(n uint64) []byte {
+	if n > uint64(len(d.b)) && n <= d.leftBytes() {
+		d.fill(n)
+	}
 	if n > uint64(len(d.b)) {
-		d.fail("%d bytes are cut off after %d", n, len(d.b))
+		d.fail("%d bytes are cut off after %d", n, d.leftBytes())
 		return nil
 	}
 	out := d.b[:n:n]
@@ -163,8 +188,8 @@ func (d *decoder) bytes() []byte { return d.take(d.uvarint()) }
 
 // length reads the length of a list. Each element has at least one byte.
 func (d *decoder) length(n uint64) int {
-	if n > uint64(len(d.b)) {
-		d.fail("%d elements in %d bytes", n, len(d.b))
+	if n > d.leftBytes() {
+		d.fail("%d elements in %d bytes", n, d.leftBytes())
 		return 0
 	}
 	return int(n)

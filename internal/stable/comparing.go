@@ -2,7 +2,6 @@ package stable
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 	"hash/fnv"
 	"reflect"
 	"unsafe"
@@ -38,35 +37,51 @@ func (p *plan) forComparing(elem *plan, root bool) {
 // largeBytes is the size from which a variable is encoded only once, however many pointers refer to it.
 const largeBytes = 256
 
+// variable is the variable that byValue is writing.
+type variable struct {
+	open   bool
+	begin  int // of its bytes in the encoder's buffer
+	summed bool
+	sum    Summer // of its bytes that have left the buffer
+}
+
 // byValue writes the value of a variable, or its checksum if it is large and not the whole value.
 func (e *encoder) byValue(v object, root bool) {
 	if v.at == nil {
 		e.uvarint(0)
 		return
 	}
+	if root {
+		e.uvarint(1)
+		v.plan.encode(e, v.at)
+		return
+	}
 	sum, known := e.sums[v]
 	if !known {
-		begin := len(e.b)
+		outer := e.variable
+		e.variable = variable{open: true, begin: len(e.b)}
 		e.uvarint(1)
-		if v.plan.encode(e, v.at); root || len(e.b)-begin < largeBytes {
+		v.plan.encode(e, v.at)
+		if !e.variable.summed && len(e.b)-e.variable.begin < largeBytes {
+			e.variable = outer
 			return
 		}
+		e.sumVariable()
 		if e.sums == nil {
 			e.sums = map[object]uint64{}
 		}
-		sum = Sum(e.b[begin:])
-		e.summedBytes += len(e.b) - begin
-		e.sums[v], e.b = sum, e.b[:begin]
+		sum = e.variable.sum.Sum()
+		e.sums[v], e.variable = sum, outer
 	}
 	e.b = binary.LittleEndian.AppendUint64(append(e.b, 2), sum)
 }
 
-// Sum returns a checksum that is the same on all machines. It consists of the two CRCs that processors compute quickly.
-func Sum(b []byte) uint64 {
-	return uint64(crc32.ChecksumIEEE(b))<<32 | uint64(crc32.Checksum(b, castagnoli))
+// sumVariable moves the bytes of the variable from the buffer into its checksum.
+func (e *encoder) sumVariable() {
+	v := &e.variable
+	n, _ := v.sum.Write(e.b[v.begin:]) // it never fails
+	e.b, e.summedBytes, v.summed = e.b[:v.begin], e.summedBytes+n, true
 }
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // partsOf returns the types that a type consists of, or refers to.
 func partsOf(t reflect.Type) (parts []reflect.Type) {
@@ -118,7 +133,7 @@ func appendShape(b []byte, t reflect.Type, seen map[reflect.Type]int) []byte {
 	b = append(b, byte(t.Kind()), letterOf(t), '(')
 	if t.Kind() == reflect.Struct {
 		for _, f := range fieldsOf(t) {
-			b = append(append(b, f.Name...), ' ')
+			b = append(append(b, storedName(f)...), ' ')
 		}
 	}
 	for _, part := range partsOf(t) {

@@ -1,13 +1,10 @@
 package stable
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"reflect"
-	"slices"
 	"strings"
 	"unsafe"
 )
@@ -68,6 +65,10 @@ func (p *plan) slice(elem *plan) {
 				return
 			}
 			e.uvarint(uint64(len(b)) + 1)
+			for ; len(b) > e.limit; b = b[e.limit:] {
+				e.b = append(e.b, b[:e.limit]...)
+				e.spill()
+			}
 			e.b = append(e.b, b...)
 		}
 		p.decode = func(d *decoder, at unsafe.Pointer) {
@@ -87,6 +88,7 @@ func (p *plan) slice(elem *plan) {
 		e.uvarint(uint64(s.len) + 1)
 		for i := range s.len {
 			elem.encode(e, unsafe.Add(s.data, uintptr(i)*size))
+			e.spill()
 		}
 	}
 	p.decode = func(d *decoder, at unsafe.Pointer) {
@@ -117,6 +119,7 @@ func (p *plan) array(elem *plan) {
 		e.uvarint(uint64(count))
 		for i := range count {
 			elem.encode(e, unsafe.Add(at, uintptr(i)*size))
+			e.spill()
 		}
 	}
 	p.decode = func(d *decoder, at unsafe.Pointer) {
@@ -127,12 +130,6 @@ func (p *plan) array(elem *plan) {
 			elem.decode(d, unsafe.Add(at, uintptr(i)*size))
 		}
 	}
-}
-
-// entry is an entry of a map while it is encoded.
-type entry struct {
-	key   []byte
-	value reflect.Value
 }
 
 func (p *plan) mapping(key, elem *plan) {
@@ -146,26 +143,19 @@ func (p *plan) mapping(key, elem *plan) {
 		}
 		e.uvarint(uint64(m.Len()) + 1)
 		e.b = binary.LittleEndian.AppendUint32(e.b, sum)
-		entries := make([]entry, 0, m.Len())
-		keys, at := encoder{}, reflect.New(key.typ).UnsafePointer()
-		k := key.value(at)
-		for all := m.MapRange(); all.Next(); {
-			k.Set(all.Key())
-			begin := len(keys.b)
-			key.encode(&keys, at)
-			entries = append(entries, entry{keys.b[begin:len(keys.b):len(keys.b)], all.Value()})
+		if m.Len() == 0 {
+			return
 		}
-		if keys.err != nil {
-			e.fail(keys.err)
+		s := e.sorterFor(p)
+		if s.sort(m); s.keys.err != nil {
+			e.fail(s.keys.err)
 		}
-		slices.SortFunc(entries, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
-		at = reflect.New(elem.typ).UnsafePointer()
-		v := elem.value(at)
-		for _, one := range entries {
-			e.b = append(e.b, one.key...)
-			v.Set(one.value)
-			elem.encode(e, at)
+		for i := 0; i < len(s.order) && e.err == nil; i++ {
+			e.b = append(e.b, s.encodedKey(s.order[i].index)...)
+			elem.encode(e, s.value(m, s.order[i].index))
+			e.spill()
 		}
+		e.release(s)
 	}
 	p.decode = func(d *decoder, at unsafe.Pointer) {
 		n := d.uvarint()
@@ -179,8 +169,10 @@ func (p *plan) mapping(key, elem *plan) {
 		}
 		m := reflect.MakeMapWithSize(p.typ, count)
 		p.value(at).Set(m)
+		k, v := reflect.New(key.typ), reflect.New(elem.typ)
 		for i := 0; i < count && d.err == nil; i++ {
-			k, v := reflect.New(key.typ), reflect.New(elem.typ)
+			k.Elem().SetZero()
+			v.Elem().SetZero()
 			key.decode(d, k.UnsafePointer())
 			elem.decode(d, v.UnsafePointer())
 			m.SetMapIndex(k.Elem(), v.Elem())
@@ -205,7 +197,7 @@ func (c *compiler) compileKey(t reflect.Type, path string) (*plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		p := &plan{typ: t}
+		p := &plan{typ: t, letter: letterOf(t), elem: elem}
 		p.array(elem)
 		return p, nil
 	case reflect.Struct:
@@ -224,7 +216,10 @@ func (c *compiler) compileKey(t reflect.Type, path string) (*plan, error) {
 }
 
 func (c *compiler) compileStructKey(t reflect.Type, path string) (*plan, error) {
-	p := &plan{typ: t}
+	if dropped := droppedFieldsOf(t); len(dropped) > 0 {
+		return nil, fmt.Errorf("%s has the field %s in its key, which cannot be removed or left out, because different keys would become equal", path, storedName(dropped[0]))
+	}
+	p := &plan{typ: t, letter: letterOf(t)}
 	var all []field
 	for _, f := range fieldsOf(t) {
 		one, err := c.compileKey(f.Type, path+"."+f.Name)
@@ -233,6 +228,7 @@ func (c *compiler) compileStructKey(t reflect.Type, path string) (*plan, error) 
 		}
 		all = append(all, field{offset: f.Offset, plan: one})
 	}
+	p.fields = all
 	p.encode = func(e *encoder, at unsafe.Pointer) {
 		for i := range all {
 			all[i].plan.encode(e, unsafe.Add(at, all[i].offset))
@@ -256,7 +252,7 @@ func describeKey(t reflect.Type) string {
 	case t.Kind() == reflect.Struct:
 		var fields []string
 		for _, f := range fieldsOf(t) {
-			fields = append(fields, f.Name+" "+describeKey(f.Type))
+			fields = append(fields, storedName(f)+" "+describeKey(f.Type))
 		}
 		return "{" + strings.Join(fields, ";") + "}"
 	case t.Kind() >= reflect.Int && t.Kind() <= reflect.Int64:
@@ -265,17 +261,6 @@ func describeKey(t reflect.Type) string {
 		return "uint"
 	}
 	return t.Kind().String()
-}
-
-// fieldsOf returns the fields of a struct in the order of their names, without those named "_".
-func fieldsOf(t reflect.Type) (all []reflect.StructField) {
-	for f := range t.Fields() {
-		if f.Name != "_" {
-			all = append(all, f)
-		}
-	}
-	slices.SortFunc(all, func(a, b reflect.StructField) int { return cmp.Compare(a.Name, b.Name) })
-	return all
 }
 
 // isBytes reports whether a type is a slice of plain bytes.

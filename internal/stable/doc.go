@@ -18,7 +18,11 @@
 //
 // Fields are found by their names, and fields with a zero value are not written. So fields may be
 // added and moved. If a value has a field that the type lacks, or that now has another kind of type,
-// decoding fails and names the field.
+// decoding fails and names the field. Tags allow more:
+//
+//	Title string `lockstep:"Name"`   // renamed: it is still stored as Name
+//	_     []int  `lockstep:"Scores"` // removed: older values of Scores are read and dropped
+//	cache *lru   `lockstep:"-"`      // left out: it may have any type, and older values are dropped
 //
 // # Format
 //

@@ -18,6 +18,9 @@ type plan struct {
 	zero   func(p unsafe.Pointer) bool
 	encode func(e *encoder, p unsafe.Pointer)
 	decode func(d *decoder, p unsafe.Pointer) // the value is zero before
+
+	key, elem *plan   // of a container
+	fields    []field // of a struct: those that are written, and then those that are dropped
 }
 
 // compiler makes the plans for all types that belong to a Codec.
@@ -60,15 +63,15 @@ func (c *compiler) compile(t reflect.Type, path string) (*plan, error) {
 		case t == reflect.TypeFor[strings.Builder]():
 			return refuse("a strings.Builder, which panics if it is used after it was copied; use a []byte or a bytes.Buffer")
 		case t.PkgPath() == "sync":
-			return refuse("a " + t.String() + "; leave it out: a state needs no locks, because nothing else uses it while a command is applied or a read runs")
+			return refuse("a " + t.String() + "; leave it out, or give it the tag `lockstep:\"-\"`: a state needs no locks, because nothing else uses it while a command is applied or a read runs")
 		}
 		return p, c.compileStruct(p, path)
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
 		return p, c.compileContainer(p, path)
 	case reflect.Interface:
-		return refuse("an interface (" + t.String() + "), so it is not known which types it may contain; use a struct with one pointer for each possible type")
+		return refuse("an interface (" + t.String() + "), so it is not known which types it may contain; use a struct with one pointer for each possible type, or leave the field out with the tag `lockstep:\"-\"`")
 	default:
-		return refuse("a " + t.Kind().String() + ", which cannot be written to a disk or sent to another node; give " + path + " another type, or let the type around it encode itself (encoding.BinaryMarshaler and BinaryUnmarshaler)")
+		return refuse("a " + t.Kind().String() + ", which cannot be written to a disk or sent to another node; give " + path + " another type, leave it out with the tag `lockstep:\"-\"`, or let the type around it encode itself (encoding.BinaryMarshaler and BinaryUnmarshaler)")
 	}
 	return p, nil
 }
@@ -90,6 +93,7 @@ func (c *compiler) compileContainer(p *plan, path string) error {
 	if err != nil {
 		return err
 	}
+	p.key, p.elem = key, elem
 	switch t.Kind() {
 	case reflect.Pointer:
 		p.pointer(elem)

@@ -11,6 +11,7 @@ import (
 // simple is the plan for booleans and strings.
 func (p *plan) simple() {
 	if p.typ.Kind() == reflect.Bool {
+		p.zero = func(at unsafe.Pointer) bool { return !*(*bool)(at) }
 		p.encode = func(e *encoder, at unsafe.Pointer) {
 			if *(*bool)(at) {
 				e.b = append(e.b, 1)
@@ -27,8 +28,9 @@ func (p *plan) simple() {
 }
 
 func (p *plan) signed() {
-	p.zero = func(at unsafe.Pointer) bool { return loadInt(at, p.typ.Size()) == 0 }
-	p.encode = func(e *encoder, at unsafe.Pointer) { e.b = binary.AppendVarint(e.b, loadInt(at, p.typ.Size())) }
+	size := p.typ.Size()
+	p.zero = func(at unsafe.Pointer) bool { return loadInt(at, size) == 0 }
+	p.encode = func(e *encoder, at unsafe.Pointer) { e.b = binary.AppendVarint(e.b, loadInt(at, size)) }
 	p.decode = func(d *decoder, at unsafe.Pointer) {
 		v := d.varint()
 		if to := p.value(at); to.OverflowInt(v) {
@@ -53,8 +55,9 @@ func loadInt(at unsafe.Pointer, size uintptr) int64 {
 }
 
 func (p *plan) unsigned() {
-	p.zero = func(at unsafe.Pointer) bool { return loadUint(at, p.typ.Size()) == 0 }
-	p.encode = func(e *encoder, at unsafe.Pointer) { e.uvarint(loadUint(at, p.typ.Size())) }
+	size := p.typ.Size()
+	p.zero = func(at unsafe.Pointer) bool { return loadUint(at, size) == 0 }
+	p.encode = func(e *encoder, at unsafe.Pointer) { e.uvarint(loadUint(at, size)) }
 	p.decode = func(d *decoder, at unsafe.Pointer) {
 		v := d.uvarint()
 		if to := p.value(at); to.OverflowUint(v) {
@@ -98,8 +101,12 @@ func (p *plan) float() {
 		}
 		return
 	}
-	p.zero = func(at unsafe.Pointer) bool { return positive(p.value(at).Float()) }
-	p.encode = func(e *encoder, at unsafe.Pointer) { e.float(p.value(at).Float()) }
+	load := func(at unsafe.Pointer) float64 { return *(*float64)(at) }
+	if p.typ.Kind() == reflect.Float32 {
+		load = func(at unsafe.Pointer) float64 { return float64(*(*float32)(at)) }
+	}
+	p.zero = func(at unsafe.Pointer) bool { return positive(load(at)) }
+	p.encode = func(e *encoder, at unsafe.Pointer) { e.float(load(at)) }
 	p.decode = func(d *decoder, at unsafe.Pointer) { p.value(at).SetFloat(d.float()) }
 }
 

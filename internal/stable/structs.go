@@ -1,6 +1,7 @@
 package stable
 
 import (
+	"maps"
 	"reflect"
 	"strings"
 	"unsafe"
@@ -14,6 +15,7 @@ type field struct {
 	signature string
 	offset    uintptr
 	plan      *plan
+	dropped   bool // the field is removed or left out
 }
 
 // References to the name of a field. Higher numbers refer to earlier names.
@@ -23,17 +25,42 @@ const (
 	firstName
 )
 
-func (c *compiler) compileStruct(p *plan, path string) error {
-	sorted := fieldsOf(p.typ)
-	all, by := make([]field, len(sorted)), map[string]*field{}
-	for i, f := range sorted {
+// compileFields fills p.fields, and returns those that are written.
+func (c *compiler) compileFields(p *plan, path string) ([]field, error) {
+	if err := checkTags(p.typ, path); err != nil {
+		return nil, err
+	}
+	for _, f := range fieldsOf(p.typ) {
 		one, err := c.compile(f.Type, path+"."+f.Name)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		all[i] = field{number: c.fields, signature: lettersOf(f.Type) + f.Name, offset: f.Offset, plan: one}
-		by[all[i].signature] = &all[i]
+		p.fields = append(p.fields, field{number: c.fields, signature: signatureOf(f), offset: f.Offset, plan: one})
 		c.fields++
+	}
+	written := len(p.fields)
+	for _, f := range droppedFieldsOf(p.typ) {
+		// A field that is left out may have any type. If that cannot be kept, no older value has the field.
+		trial := *c
+		trial.plans = maps.Clone(c.plans)
+		if one, err := trial.compile(f.Type, path+"."+storedName(f)); err == nil {
+			*c = trial
+			p.fields = append(p.fields, field{signature: signatureOf(f), plan: one, dropped: true})
+		} else if !leftOut(f) {
+			return nil, err
+		}
+	}
+	return p.fields[:written], nil
+}
+
+func (c *compiler) compileStruct(p *plan, path string) error {
+	all, err := c.compileFields(p, path)
+	if err != nil {
+		return err
+	}
+	by := map[string]*field{}
+	for i := range p.fields {
+		by[p.fields[i].signature] = &p.fields[i]
 	}
 	p.zero = func(at unsafe.Pointer) bool {
 		for i := range all {
@@ -59,7 +86,11 @@ func (c *compiler) compileStruct(p *plan, path string) error {
 	}
 	p.decode = func(d *decoder, at unsafe.Pointer) {
 		for f := d.name(p.typ, by); f != nil; f = d.name(p.typ, by) {
-			f.plan.decode(d, unsafe.Add(at, f.offset))
+			if f.dropped {
+				f.plan.decode(d, reflect.New(f.plan.typ).UnsafePointer())
+			} else {
+				f.plan.decode(d, unsafe.Add(at, f.offset))
+			}
 		}
 	}
 	return nil
@@ -116,9 +147,12 @@ func (d *decoder) missing(t reflect.Type, signature string) {
 		return
 	}
 	name = name[1:]
-	if f, exists := t.FieldByName(name); exists {
-		d.fail("the value of %v.%s was written when the field did not have the type %v", t, f.Name, f.Type)
-		return
+	for f := range t.Fields() {
+		if storedName(f) == name {
+			d.fail("the value of %v.%s was written when the field did not have the type %v", t, name, f.Type)
+			return
+		}
 	}
-	d.fail("%v has no field %q; another version of the program has written it", t, name)
+	d.fail("%v has no field %q; another version of the program has written it. If the field was renamed, give it the tag `%s:%[2]q`; if it was removed, "+
+		"keep its type in a field named _ with this tag", t, name, tagKey)
 }

@@ -1,0 +1,125 @@
+package stable
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"reflect"
+	"slices"
+	"unsafe"
+)
+
+// A map's values are copied while its keys are sorted, which is quicker than to look each one up afterwards.
+// That would take too much memory if there are many large ones.
+const (
+	maxCopiedValueBytes = 64
+	maxCopiedBytes      = 1 << 20
+)
+
+// sorter puts the entries of a map into the order of their encoded keys. An encoder uses it again for the next map
+// of the same type.
+type sorter struct {
+	key, elem *plan
+	keys      encoder // has the encoded keys, in the order of the map
+	ends      []int   // of the encoded keys
+	order     []ranked
+	copies    reflect.Value // a slice of the values, or of the keys if lookUp is set
+	lookUp    bool
+	k, v      reflect.Value // variables for one key and one value
+}
+
+// ranked is an entry of a map, with eight bytes of its encoded key.
+type ranked struct {
+	digits uint64
+	index  int
+}
+
+// sorterFor returns a sorter for maps with the plan p, which the caller gives back with e.release.
+func (e *encoder) sorterFor(p *plan) *sorter {
+	for i, s := range slices.Backward(e.sorters) {
+		if s.key == p.key && s.elem == p.elem {
+			e.sorters = slices.Delete(e.sorters, i, i+1)
+			return s
+		}
+	}
+	return &sorter{key: p.key, elem: p.elem, keys: encoder{limit: unlimited}, k: reflect.New(p.key.typ).Elem(), v: reflect.New(p.elem.typ).Elem()}
+}
+
+func (e *encoder) release(s *sorter) {
+	if len(s.order) <= 1024 && len(e.sorters) < 32 {
+		e.sorters = append(e.sorters, s)
+	}
+}
+
+// sort reads the entries of m, and fills s.order.
+func (s *sorter) sort(m reflect.Value) {
+	count, size := m.Len(), int(s.elem.typ.Size())
+	s.lookUp = size > maxCopiedValueBytes && count*size > maxCopiedBytes
+	copied := s.elem.typ
+	if s.lookUp {
+		copied = s.key.typ
+	}
+	if !s.copies.IsValid() || s.copies.Len() < count || s.copies.Type().Elem() != copied {
+		s.copies = reflect.MakeSlice(reflect.SliceOf(copied), count, count)
+	}
+	s.keys.b, s.ends, s.order = s.keys.b[:0], slices.Grow(s.ends[:0], count), slices.Grow(s.order[:0], count)
+	const sample = 256
+	at := s.k.Addr().UnsafePointer()
+	for i, all := 0, m.MapRange(); all.Next(); i++ {
+		if i == sample { // append would leave several times the final size as garbage
+			s.keys.b = slices.Grow(s.keys.b, (len(s.keys.b)/sample+2)*(count-sample))
+		}
+		s.k.SetIterKey(all)
+		s.key.encode(&s.keys, at)
+		s.ends, s.order = append(s.ends, len(s.keys.b)), append(s.order, ranked{index: i})
+		if s.lookUp {
+			s.copies.Index(i).Set(s.k)
+		} else {
+			s.copies.Index(i).SetIterValue(all)
+		}
+	}
+	s.sortFrom(s.order, 0)
+}
+
+func (s *sorter) encodedKey(i int) []byte {
+	if i == 0 {
+		return s.keys.b[:s.ends[0]]
+	}
+	return s.keys.b[s.ends[i-1]:s.ends[i]]
+}
+
+// value returns the address of a copy of the i-th value of m. It is valid until the next call.
+func (s *sorter) value(m reflect.Value, i int) unsafe.Pointer {
+	if s.lookUp {
+		s.v.Set(m.MapIndex(s.copies.Index(i)))
+		return s.v.Addr().UnsafePointer()
+	}
+	return unsafe.Add(s.copies.UnsafePointer(), uintptr(i)*s.elem.typ.Size())
+}
+
+// sortFrom sorts entries whose keys agree in the first `depth` bytes. It takes eight bytes at a time, so that
+// comparisons need not fetch the keys from all over the memory.
+func (s *sorter) sortFrom(all []ranked, depth int) {
+	const few, deep = 12, 256
+	if len(all) <= few || depth >= deep {
+		slices.SortFunc(all, func(a, b ranked) int { return bytes.Compare(s.encodedKey(a.index), s.encodedKey(b.index)) })
+		return
+	}
+	for i := range all {
+		var digits [8]byte // no encoded key is the beginning of another, so zeros after its end change no order
+		key := s.encodedKey(all[i].index)
+		copy(digits[:], key[min(depth, len(key)):])
+		all[i].digits = binary.BigEndian.Uint64(digits[:])
+	}
+	slices.SortFunc(all, func(a, b ranked) int { return cmp.Compare(a.digits, b.digits) })
+	for len(all) > 0 {
+		n := 1
+		for n < len(all) && all[n].digits == all[0].digits {
+			n++
+		}
+		if n > 1 {
+			s.sortFrom(all[:n], depth+8)
+		}
+		all = all[n:]
+	}
+}
