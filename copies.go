@@ -102,6 +102,8 @@ func (n *Node[S, C, R]) fetch(ctx context.Context, key string) (s S, index uint6
 	if err != nil {
 		return s, 0, err
 	}
-	s, err = n.kind.Load(a.Result)
+	if s, err = n.kind.Load(a.Result); n.live != nil {
+		n.live.health.fetched(a.Group, err)
+	}
 	return s, a.Index, err
 }

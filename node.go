@@ -44,6 +44,8 @@ type Node[S State[C, R], C, R any] struct {
 	groups atomic.Pointer[[]env.GroupID]
 	copies copies[S]
 	live   *live // nil if the node is simulated
+
+	proposals, reads *meter
 }
 
 // Attach returns a Node that sends its requests to the given host. Package simtest uses it for simulated
@@ -75,6 +77,8 @@ func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command
 }
 
 func (n *Node[S, C, R]) propose(ctx context.Context, key, id string, command C) (result R, err error) {
+	began := n.proposals.begin()
+	defer func() { n.proposals.end(began, err) }()
 	entry, err := n.kind.Command(id, command)
 	if err != nil {
 		return result, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
@@ -116,20 +120,21 @@ func (n *Node[S, C, R]) propose(ctx context.Context, key, id string, command C) 
 // state from the node that leads, unless it has not changed since the last Read. For a large state that
 // changes often, this is slow: read it on another node, or propose a command that returns what you need.
 func (n *Node[S, C, R]) Read(ctx context.Context, key string, f func(S) error) error {
+	began := n.reads.begin()
 	a, err := n.ask(ctx, key, request{
 		serve:  n.kind.Read,
 		again:  func(replicated.Answer) bool { return true },
 		text:   func() string { return "a read" },
 		result: func(replicated.Answer) (string, bool) { return "the state was read", false },
 	})
-	if err != nil {
+	s, local := a.State.(S)
+	if err == nil && !local {
+		s, err = n.copies.get(ctx, a.Group, a.Index, func() (S, uint64, error) { return n.fetch(ctx, key) })
+	}
+	if n.reads.end(began, err); err != nil {
 		return err
 	}
-	s, local := a.State.(S)
 	if !local {
-		if s, err = n.copies.get(ctx, a.Group, a.Index, func() (S, uint64, error) { return n.fetch(ctx, key) }); err != nil {
-			return err
-		}
 		return f(s)
 	}
 	n.copies.drop(a.Group)

@@ -19,9 +19,10 @@ import (
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
-// Start starts a node, and returns once its port is open. If there is nothing in the directory Config.Dir, the
-// node joins the cluster: as a new node, or in place of an earlier one that has lost its disk. Requests wait
-// until a majority of the nodes runs.
+// Start starts a node, and returns once its port is open and it has read its saved states. If the program cannot
+// read one of them, the error matches ErrCannotServe, and the data is unchanged. If there is nothing in the directory
+// Config.Dir, the node joins the cluster: as a new node, or in place of an earlier one that has lost its disk.
+// Requests wait until a majority of the nodes runs.
 //
 // The function newState returns the first state. It must return an equal one on every node, and in every later
 // version of the program: a node that joins may begin with it, and apply all commands since then. The method
@@ -44,8 +45,16 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 		return nil, fmt.Errorf("lockstep: %w", err)
 	}
 	l := newLive(max(cfg.Partitions, 1))
+	n := Attach(kind, l)
+	n.live = l
+	n.proposals, n.reads, c.Metrics = meters()
+	c.CannotServe = l.health.obstacle(kind.Live)
 	go l.run(c, cfg.logger())
-	if _, err := l.node(ctx); err != nil {
+	go l.eachSecond(func(n *adapter.Node) {
+		findHanging(n, cfg.logger())
+		l.health.check(n)
+	})
+	if err := l.awaitStates(ctx); err != nil {
 		l.cancel()
 		<-l.ended // the caller may start a node on the same directory and port again
 		switch {
@@ -56,13 +65,13 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 		}
 		return nil, fmt.Errorf("lockstep: %w: %w", err, l.err)
 	}
-	n := Attach(kind, l)
-	n.live = l
-	go l.eachSecond(func(n *adapter.Node) { findHanging(n, cfg.logger()) })
 	go func() {
 		groups, err := l.Groups(l.ctx)
 		if err != nil {
-			return // the node was stopped
+			if l.ctx.Err() == nil && !errors.Is(err, ErrStopped) {
+				l.health.misfit.Store(&err)
+			}
+			return
 		}
 		l.eachSecond(func(n *adapter.Node) {
 			n.Do(func(e *engine.Node) {
@@ -99,15 +108,23 @@ func (n *Node[S, C, R]) Stop(ctx context.Context) error {
 	}
 }
 
-// Wait waits until the node has ended. It returns nil after Stop, or the reason why the node has ended
-// itself, such as a broken disk. In the simulator, a program ends together with its node, and Wait ends the
-// goroutine.
+// Wait waits until the node has ended or cannot serve. It returns nil after Stop, or the reason why the node has
+// ended itself, such as a broken disk.
+//
+// If the error matches ErrCannotServe, the node runs until Stop is called: it serves its other states, and gives
+// the reason to /readyz and to "adapter status".
+//
+// In the simulator, a program ends together with its node, and Wait ends the goroutine.
 func (n *Node[S, C, R]) Wait() error {
 	if n.live == nil {
 		runtime.Goexit()
 	}
-	<-n.live.ended
-	return n.live.err
+	select {
+	case <-n.live.ended:
+		return n.live.err
+	case <-n.live.health.failed:
+		return n.live.health.err
+	}
 }
 
 // live runs a node of package adapter, and implements replicated.Host. The node starts again after some
@@ -118,6 +135,7 @@ type live struct {
 	cancel     context.CancelFunc
 	ended      chan struct{}
 	err        error // why the node has ended; may be read once the channel `ended` is closed
+	health     health
 
 	mu      sync.Mutex
 	current *adapter.Node
@@ -126,6 +144,7 @@ type live struct {
 
 func newLive(partitions int) *live {
 	l := &live{partitions: partitions, ended: make(chan struct{}), changed: make(chan struct{})}
+	l.health.failed = make(chan struct{})
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }

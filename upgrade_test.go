@@ -2,6 +2,7 @@ package lockstep_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -110,20 +111,17 @@ func TestNewRulesDuringAnUpgrade(t *testing.T) {
 		t.Error("the old rules still apply")
 	}
 
-	restart(3, 0)
-	if !livetest.Eventually(func() bool {
-		if !win(3, 3) {
-			t.Fatal("the old rules apply again")
-		}
-		return strings.Contains(log.String(), "update this node")
-	}) {
-		t.Error("the log does not say what to do with the old program")
+	if err := c.nodes[2].Read(ctx, "", func(*scores) error { return nil }); err != nil { // node 3 has the new rules, too
+		t.Fatal(err)
 	}
-	if what := "this program knows version 0 (Config.Version); update this node"; !strings.Contains(status(t, c), what) {
-		t.Errorf("the status does not say %q:\n%s", what, status(t, c))
+	c.stop(3)
+	c.configs[2].Version = 0
+	_, err := lockstep.Start(ctx, c.configs[2], newScores)
+	if what := "this program knows version 0 (Config.Version); update this node"; !errors.Is(err, lockstep.ErrCannotServe) || !strings.Contains(err.Error(), what) {
+		t.Fatalf("the old program starts with %v", err)
 	}
-	err := c.nodes[2].Read(ctx, "", func(*scores) error { return nil })
-	if err == nil || !strings.Contains(err.Error(), "update this node") {
-		t.Errorf("the old program reads the state: %v", err)
+	c.configs[2].Version = 1
+	if c.start(3); !win(3, 3) {
+		t.Error("the old rules apply again")
 	}
 }

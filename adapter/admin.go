@@ -17,6 +17,7 @@ func (n *Node) serveAdmin(l net.Listener) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(newMetrics(n), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(n.cfg.Metrics...)
 	mux := http.NewServeMux()
 	n.console = newConsole(n)
 	mux.HandleFunc("GET /{$}", n.cfg.guardNames(l.Addr(), n.console.page))

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/lease"
@@ -82,6 +84,11 @@ type Config struct {
 	// StateVersion is the newest version of the state machine's rules that the program knows (see
 	// engine.Config). It has no key in the configuration file, for the same reason.
 	StateVersion uint64 `yaml:"-"`
+	// CannotServe lets such a program add reasons to those of Node.CannotServe. It is called on the event loop, and
+	// may be nil.
+	CannotServe func(*engine.Node) error `yaml:"-"`
+	// Metrics are served at /metrics, next to those of the node.
+	Metrics []prometheus.Collector `yaml:"-"`
 
 	// awaitFirst makes a node with an empty log ask the other nodes whether the cluster is new, or
 	// whether this node has lost its disk (see ServeFormatted).

@@ -50,7 +50,12 @@ func (n *Node) details() *clientpb.Details {
 	served := n.served()
 	d.ProducedBytes, d.FetchedBytes = served.ProducedBytes, served.FetchedBytes
 	var sizes []engine.LogSize
-	n.loop.Call(func() { sizes = n.engine.LogSizes() })
+	n.loop.Call(func() {
+		sizes = n.engine.LogSizes()
+		if err := n.cannotServe(); err != nil {
+			d.CannotServe = strings.ToValidUTF8(err.Error(), "?") // the text of a panic may have any bytes
+		}
+	})
 	for _, s := range sizes {
 		d.Logs = append(d.Logs, &clientpb.LogSize{Topic: s.Topic, Partition: s.Partition, Bytes: s.Bytes})
 	}
@@ -98,6 +103,7 @@ func (s *Status) addDetails(answers map[env.NodeID]rpc.NodeStatus) {
 	known := map[string]bool{}
 	for i := range s.Nodes {
 		d := answers[env.NodeID(s.Nodes[i].ID)].Details
+		s.Nodes[i].CannotServe = d.GetCannotServe()
 		for _, l := range d.GetLogs() {
 			if p := at[partitionKey{l.GetTopic(), l.GetPartition()}]; p != nil {
 				p.Bytes = max(p.Bytes, l.GetBytes())

@@ -44,6 +44,7 @@ type Node struct {
 	started time.Time
 
 	firstStart atomic.Uint32 // the rpc.FirstStart that the node's status reports
+	admitting  atomic.Bool   // the node has read its directory, and has never taken part in the cluster
 
 	recovered   chan struct{} // closed once the node has recovered
 	kafkaOpened chan struct{} // closed once Kafka clients can connect
@@ -51,10 +52,11 @@ type Node struct {
 	failed      chan error    // receives at most one error, when the node stops itself
 	close       sync.Once
 
-	// The three fields below must only be used on the event loop.
-	stopping     bool // Stop was called
-	unlisted     bool // the controller's list of nodes did not contain this node when it was last checked
-	checkingList bool // the node is asking the controller whether its list contains this node
+	// The fields below must only be used on the event loop.
+	stopping     bool   // Stop was called
+	unlisted     bool   // the controller's list of nodes did not contain this node when it was last checked
+	checkingList bool   // the node is asking the controller whether its list contains this node
+	leaderless   string // names a state that has had no leader for some seconds, or is empty
 
 	secrets    [][]byte    // the secrets of the nodes; nil if none is configured
 	protection *protection // nil if clients need not log in
@@ -208,6 +210,9 @@ func (n *Node) run(p *ports) {
 	}
 	n.serves.Go(n.awaitReady)
 	n.serves.Go(n.watchLimits)
+	if n.cfg.NewMachine != nil {
+		n.serves.Go(n.watchLeaders)
+	}
 	// The error of Serve does not matter, because it only says that the server was stopped.
 	n.serves.Go(func() { _ = n.server.Serve(n.budgets.Listener(p.node)) })
 	if p.admin != nil {
@@ -228,6 +233,7 @@ func (n *Node) fail(err error) {
 // same time, at least one of them receives the configuration of the other. If Config.awaitFirst is
 // set, the method also makes sure that the node has not lost its disk.
 func (n *Node) admit(done func(error)) {
+	n.admitting.Store(true)
 	n.serves.Go(func() {
 		err := n.cfg.checkDefinition(n.ctx)
 		if err != nil {

@@ -35,6 +35,7 @@ func (s *Status) Sections() []Section {
 	}
 	all = append(all, messages(s.hangingProblems())...)
 	all = append(all, messages(s.differenceProblems())...)
+	all = append(all, messages(s.servingProblems())...)
 	all = append(all, messages(s.panics())...)
 	if t := s.settingTable(); len(t.Rows) > 0 {
 		all = append(all, t)
@@ -92,6 +93,8 @@ func sharingKafka(nodes []NodeStatus, n *NodeStatus) (others []uint64) {
 
 func (n *NodeStatus) state() string {
 	switch {
+	case n.CannotServe != "":
+		return "cannot serve"
 	case n.Full:
 		return "disk full"
 	case n.Ready:

@@ -60,6 +60,9 @@ func (n *Node) ownObstacle() string {
 	case n.wasRemoved():
 		return "the node was removed from the cluster; stop its process"
 	}
+	if why := n.stateObstacle(); why != "" {
+		return why
+	}
 	if s := n.engine.Cluster(); s != nil {
 		if me, known := s.Node(env.NodeID(n.cfg.Node)); known && me.State == metadata.Draining {
 			return "the node is draining: its replicas move to other nodes"

@@ -66,6 +66,8 @@ type NodeStatus struct {
 	Instead string `json:"instead,omitempty"`
 	// TLS says why TLS does not work with the node. It is absent if there is no such problem.
 	TLS string `json:"tls,omitempty"`
+	// CannotServe is the text of Node.CannotServe.
+	CannotServe string `json:"cannotServe,omitempty"`
 
 	// DiskFreeBytes and DiskSizeBytes describe the file system with the data directory. MemoryBytes is
 	// what the node's process uses.

@@ -21,7 +21,7 @@ func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show nodes, partitions, leaders, in-sync replicas and high watermarks",
-		Long:  "Show nodes, partitions, leaders, in-sync replicas and high watermarks.\n\nThe exit code is 1 if the replicas of a partition differ.",
+		Long:  "Show nodes, partitions, leaders, in-sync replicas and high watermarks.\n\nThe exit code is 1 if the replicas of a partition differ, or if a node cannot serve the replicated state of its program.",
 		Args:  withUsage(cobra.NoArgs),
 		RunE: asking(func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel, err := limit(cmd.Context(), timeout)
@@ -33,13 +33,27 @@ func statusCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cmp.Or(printTo(cmd.OutOrStdout(), asJSON, s, func(w io.Writer) { printStatus(w, &s) }), differenceError(&s))
+			return cmp.Or(printTo(cmd.OutOrStdout(), asJSON, s, func(w io.Writer) { printStatus(w, &s) }), differenceError(&s), servingError(&s))
 		}),
 	}
 	serverFlag(cmd, &servers)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	cmd.Flags().DurationVar(&timeout, "timeout", 20*time.Second, "give up after this `duration`")
 	return cmd
+}
+
+// servingError returns an error if a node cannot serve its states.
+func servingError(s *adapter.Status) error {
+	failed := 0
+	for i := range s.Nodes {
+		if s.Nodes[i].CannotServe != "" {
+			failed++
+		}
+	}
+	if failed == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s cannot serve", plural(failed, "node"))
 }
 
 // printStatus prints the nodes and the partitions, followed by problems if there are any.

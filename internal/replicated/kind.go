@@ -60,6 +60,8 @@ type Live struct {
 	NewLock func() Lock
 	// Background calls `work` on another goroutine, and then `done` on the event loop with the given clock.
 	Background func(loop env.Clock, work, done func())
+
+	refused refusedSnapshot // the last one
 }
 
 // Lock is implemented by *sync.RWMutex.
@@ -101,7 +103,7 @@ func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, 
 
 // NewMachine makes the state machine of a replica. It has the type of engine.Config.NewMachine.
 func (k *Kind[S, C, R]) NewMachine(s engine.MachineSpec) machine.StateMachine {
-	m := &Machine[S, C, R]{clock: s.Env.Clock, lock: noLock{}}
+	m := &Machine[S, C, R]{clock: s.Env.Clock, lock: noLock{}, group: s.Partition.Group, live: k.Live}
 	m.background = func(work, done func()) { s.Env.Clock.Post(func() { work(); done() }) }
 	c := memstate.Config[*state[S, C, R]]{Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.lock) }, StopOnDifference: k.StopOnDifference}
 	if k.Live != nil {

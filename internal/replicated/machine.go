@@ -12,6 +12,8 @@ import (
 // Machine is the state machine of a replica. Reads can wait until it has applied the log up to an index.
 type Machine[S State[C, R], C, R any] struct {
 	*memstate.Machine[*state[S, C, R]]
+	group env.GroupID
+	live  *Live // nil in the simulator
 	clock env.Clock
 	lock  Lock // held while an entry changes the state
 
@@ -49,6 +51,7 @@ func (m *Machine[S, C, R]) apply(e machine.Entry) machine.Result {
 // Restore implements machine.StateMachine.
 func (m *Machine[S, C, R]) Restore(manifest machine.Manifest, from machine.Source, done func(machine.Checkpoint, error)) {
 	m.Machine.Restore(manifest, from, func(c machine.Checkpoint, err error) {
+		m.live.restored(m.group, manifest.Checkpoint.Index, err)
 		m.serveReads()
 		done(c, err)
 	})

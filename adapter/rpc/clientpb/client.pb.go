@@ -1387,7 +1387,9 @@ type Details struct {
 	// In the partitions that the node leads.
 	Hanging []*HangingTransaction `protobuf:"bytes,8,rep,name=hanging,proto3" json:"hanging,omitempty"`
 	// The partitions of the node whose replicas differ.
-	Differences   []*Difference `protobuf:"bytes,9,rep,name=differences,proto3" json:"differences,omitempty"`
+	Differences []*Difference `protobuf:"bytes,9,rep,name=differences,proto3" json:"differences,omitempty"`
+	// Why a node with a program's own state machine cannot serve; empty if it can.
+	CannotServe   string `protobuf:"bytes,10,opt,name=cannot_serve,json=cannotServe,proto3" json:"cannot_serve,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1483,6 +1485,13 @@ func (x *Details) GetDifferences() []*Difference {
 		return x.Differences
 	}
 	return nil
+}
+
+func (x *Details) GetCannotServe() string {
+	if x != nil {
+		return x.CannotServe
+	}
+	return ""
 }
 
 // The oldest open transaction of a partition, if it is older than any timeout allows.
@@ -2573,7 +2582,7 @@ const file_proto_client_proto_rawDesc = "" +
 	" \x01(\rR\n" +
 	"firstStart\x125\n" +
 	"\adetails\x18\v \x01(\v2\x1b.lockstep.client.v1.DetailsR\adetailsB\x11\n" +
-	"\x0f_clock_ahead_ms\"\xb8\x03\n" +
+	"\x0f_clock_ahead_ms\"\xdb\x03\n" +
 	"\aDetails\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x01 \x01(\x04R\rdiskFreeBytes\x12&\n" +
 	"\x0fdisk_size_bytes\x18\x02 \x01(\x04R\rdiskSizeBytes\x12!\n" +
@@ -2583,7 +2592,9 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x04logs\x18\x06 \x03(\v2\x1b.lockstep.client.v1.LogSizeR\x04logs\x129\n" +
 	"\x06groups\x18\a \x03(\v2!.lockstep.client.v1.ConsumerGroupR\x06groups\x12@\n" +
 	"\ahanging\x18\b \x03(\v2&.lockstep.client.v1.HangingTransactionR\ahanging\x12@\n" +
-	"\vdifferences\x18\t \x03(\v2\x1e.lockstep.client.v1.DifferenceR\vdifferences\"\xa5\x01\n" +
+	"\vdifferences\x18\t \x03(\v2\x1e.lockstep.client.v1.DifferenceR\vdifferences\x12!\n" +
+	"\fcannot_serve\x18\n" +
+	" \x01(\tR\vcannotServe\"\xa5\x01\n" +
 	"\x12HangingTransaction\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1f\n" +
