@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
@@ -71,6 +72,10 @@ func (s *scrub) log(t *env.Task, p *partition) error {
 		s.pace(t, n)
 		p.scrubs++
 	})
+	if errors.Is(err, machine.ErrCheckpointLost) {
+		p.replica.CheckpointSoon()
+		return nil
+	}
 	if errors.Is(err, wal.ErrStopped) || errors.Is(err, env.ErrNoSpace) {
 		return nil
 	}

@@ -189,16 +189,23 @@ func (s *Store[R]) Commit(t *env.Task, r R) (full, failed error) {
 			return full, s.Remove(t, files[0]+Temporary, files[1]+Temporary)
 		}
 	}
+	return nil, s.Publish(t, r.ID())
+}
+
+// Publish is the second half of Commit. Both files of the checkpoint must be written and synced, under their
+// temporary names. After an error, the state machine must stop.
+func (s *Store[R]) Publish(t *env.Task, id uint64) error {
+	files := s.Format.Files(id)
 	for _, name := range []string{files[1], files[0]} {
 		if err := s.Rename(t, name+Temporary, name); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := s.Sync(t); err != nil {
-		return nil, err
+		return err
 	}
 	s.cramped = false
-	return nil, nil
+	return nil
 }
 
 // Confirm makes the newest checkpoint durable. It is called when a state machine is to be

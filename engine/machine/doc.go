@@ -45,6 +45,11 @@
 //
 // If a state machine implements Comparer, the engine checks continually that its replicas are equal.
 //
+// # Other goroutines
+//
+// A state machine that lets other goroutines read or save its state implements Sharer. Its commands then wait
+// for them, and the event loop does not.
+//
 // # Limits
 //
 // The data of an entry is at most as long as the engine's message limit. Results stay in memory

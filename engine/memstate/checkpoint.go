@@ -2,6 +2,7 @@ package memstate
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -10,12 +11,18 @@ import (
 )
 
 // Checkpoint implements machine.StateMachine. Entries that are applied after the call are not part of
-// the checkpoint. The state is encoded before Checkpoint returns, unless it is a Snapshotter.
+// the checkpoint. The state is encoded before Checkpoint returns, unless it is a Snapshotter or is streamed.
 //
 // If the disk is full, the error is env.ErrNoSpace. The last checkpoint stays valid, and Checkpoint
 // may be called again.
 func (m *Machine[S]) Checkpoint(meta []byte, done func(machine.Checkpoint, error)) {
 	m.begin("Checkpoint")
+	if m.stream != nil {
+		st, h := m.beginStream(), header{id: m.store.NextID(), index: m.index, term: m.term}
+		meta = slices.Clone(meta)
+		m.put("memstate checkpoint", func(t *env.Task) (refused, failed error) { return m.commitStream(t, st, meta, h) }, done)
+		return
+	}
 	captured := m.capture(meta)
 	m.put("memstate checkpoint", func(t *env.Task) (full, failed error) {
 		r, err := captured(t)
@@ -69,13 +76,18 @@ const backgroundDelay = 10 * time.Millisecond
 // reading that record. If the disk is full, the error is in the result `full`. Any other error is in
 // the result `failed`.
 func (m *Machine[S]) commit(t *env.Task, r *record) (full, failed error) {
+	return m.commitBy(r, func() (full, failed error) { return m.store.commit(t, r) })
+}
+
+// commitBy is like commit, and lets the function `write` make the record durable.
+func (m *Machine[S]) commitBy(r *record, write func() (full, failed error)) (full, failed error) {
 	before := m.store.durable
-	full, failed = m.store.commit(t, r)
-	if m.store.durable == r {
+	full, failed = write()
+	if m.store.durable.id == r.id {
 		m.shipped.replaced(before, m.now())
 	}
 	if full != nil && failed == nil {
-		m.store.AwaitSpace(len(r.whole))
+		m.store.AwaitSpace(r.fileBytes())
 	}
 	return full, failed
 }
@@ -86,6 +98,7 @@ func (m *Machine[S]) commit(t *env.Task, r *record) (full, failed error) {
 func (m *Machine[S]) put(name string, body func(t *env.Task) (refused, failed error), done func(machine.Checkpoint, error)) {
 	m.store.Change(name, body, func(refused error) {
 		m.busy = false
+		m.shed()
 		if refused != nil {
 			done(machine.Checkpoint{}, refused)
 			return

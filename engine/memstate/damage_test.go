@@ -388,7 +388,11 @@ func TestAClosedMachineChangesNoFile(t *testing.T) {
 		for l.kernel.Step() {
 		}
 		l.disk.Observe(nil)
-		if steps > 1 || l.failed != nil {
+		underWay := 1
+		if streamTally != nil {
+			underWay = 2 // both files are written at the same time
+		}
+		if steps > underWay || l.failed != nil {
 			t.Fatalf("%d steps after %d, failed: %v", steps, pause, l.failed)
 		}
 		next := boot(t, l.kernel, l.disk)

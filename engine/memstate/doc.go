@@ -10,6 +10,7 @@
 //	                    snapshot.go and restore.go
 //	store.go            keeps the checkpoints of one directory (package checkpoints)
 //	record.go           the format of a checkpoint
+//	stream.go, large.go writes a large state piece by piece, and does not keep its encoding
 //	scrub.go            looks for damage
 //	keeper.go           other methods with which a node checks and repairs files (see engine.Keeper)
 //	export.go           sends the state to nodes without a replica
@@ -105,7 +106,17 @@
 // checkpoint record. It cannot just rename the file, because the record contains more than the
 // file.
 //
+// # Streamed states
+//
+// With Config.Stream, a state is saved and loaded in the background. If its encoding is larger than
+// Config.KeptBytes, it goes to both files piece by piece, and the header is written last. The files are
+// the same as otherwise, but only header and meta stay in memory. A scrub compares checksums, and repairs
+// one file from the other. If both are damaged, the engine makes a new checkpoint. When another replica
+// begins to read the state, it is read from a file, and stays in memory until 30 s after the last read.
+//
 // # Limits
+//
+// The first and the third do not apply to streamed states.
 //
 //   - Memory: the state, and the encoding of the newest checkpoint, which scrubs and other replicas
 //     read. During a checkpoint or a restore there is one more encoding. Older encodings that other

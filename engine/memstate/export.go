@@ -10,6 +10,10 @@ import (
 
 // Export implements machine.Exporter. The result has the bytes that State.Save has written.
 func (m *Machine[S]) Export(done func(machine.Result)) {
+	if r := m.store.durable; m.stream != nil && (r.index != m.index || r.leftOut > 0) {
+		m.exportStream(done)
+		return
+	}
 	if r := m.store.durable; r.index == m.index {
 		done(machine.Result{Data: r.state()})
 		return

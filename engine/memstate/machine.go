@@ -1,7 +1,9 @@
 package memstate
 
 import (
+	"cmp"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/checkpoints"
@@ -24,8 +26,15 @@ type Config[S State] struct {
 	OnRepaired func(wal.Repaired)
 	// Background calls `work`, and then `done` on the event loop. It returns at once. A live node can call
 	// `work` on another goroutine. Default: the event loop calls both a little later. It is only used if
-	// the state is a Snapshotter.
+	// the state is a Snapshotter, or with Stream.
 	Background func(work, done func())
+	// Stream, if it is set, lets the Machine save and load states in the background, and write a large one to its
+	// files piece by piece. It calls ready on the event loop, at once or later. The function `write` must then
+	// write the bytes that State.Save would have appended when Stream was called. It is called once, in the
+	// background, and then `end` is called on the event loop, unless the node has ended.
+	Stream func(state S, ready func(write func(io.Writer) error, end func()))
+	// KeptBytes is the size up to which the encoding of a streamed state stays in memory. Default: 1 MiB.
+	KeptBytes int
 	// Version must grow when State.Fingerprint or State.Save gives other results for the same state. Replicas
 	// are only compared if they have the same Version, and if their types have the same fields.
 	Version uint64
@@ -48,6 +57,12 @@ type Machine[S State] struct {
 	shipped     shipped
 	background  func(work, done func())
 
+	stream     func(S, func(func(io.Writer) error, func()))
+	keptBytes  int
+	concurrent bool     // background may use other goroutines
+	reading    env.Lock // held by the task of readLarge
+	shedding   bool     // a timer will call shed
+
 	version, digestVersion uint64 // Config.Version, and the version of digests once it is known
 	stops                  bool
 }
@@ -59,6 +74,7 @@ type Machine[S State] struct {
 // `fail` and cfg.Dir.
 func New[S State](e env.Env, tasks *env.Tasks, cfg Config[S], fail func(error)) *Machine[S] {
 	m := &Machine[S]{store: store{fail: fail, onRepaired: cfg.OnRepaired}, fresh: cfg.New, version: cfg.Version, stops: cfg.StopOnDifference}
+	m.stream, m.keptBytes, m.concurrent = cfg.Stream, cmp.Or(cfg.KeptBytes, pieceBytes), cfg.Background != nil
 	if m.background = cfg.Background; m.background == nil {
 		m.background = m.inBackground
 	}

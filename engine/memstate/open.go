@@ -46,7 +46,7 @@ func (m *Machine[S]) recover(t *env.Task) error {
 	if err != nil {
 		return err
 	}
-	state, err := m.load(r)
+	state, err := m.loadAside(t, r)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Path(recordFormat.Files(r.id)[0]), err)
 	}
@@ -60,6 +60,7 @@ func (m *Machine[S]) recover(t *env.Task) error {
 		}
 	}
 	m.become(state, s.durable)
+	m.shed()
 	return nil
 }
 

@@ -21,13 +21,14 @@ const (
 	installedFlag = 1 // bit 0 of the flags field
 )
 
-// record is one checkpoint. The field `whole` has all bytes of its file. A record must not be
-// changed.
+// record is one checkpoint. The field `whole` has all bytes of its file, unless the state is left
+// out (large.go). A record must not be changed.
 type record struct {
 	header
 	metaBytes int
 	whole     []byte
 	stateSum  uint32 // CRC32C of the state
+	leftOut   int64  // length of the state if it is not in memory, otherwise 0
 }
 
 // header describes a checkpoint. In the checkpoint's file, these fields come before the state.
@@ -51,7 +52,15 @@ func beginRecord(meta []byte, stateBytes int) []byte {
 // sealRecord completes a record by writing the header h into p. p must begin with the result of
 // beginRecord, followed by the state. The record uses the memory of p.
 func sealRecord(p []byte, h header, metaBytes int) *record {
-	r := &record{header: h, metaBytes: metaBytes, whole: p}
+	head := headerBytes + metaBytes
+	r := sealHead(p[:head], h, int64(len(p)-head), crc32.Checksum(p[head:], castagnoli))
+	r.whole, r.leftOut = p, 0
+	return r
+}
+
+// sealHead is like sealRecord for a record without its state, of which only the length and the sum are known.
+func sealHead(p []byte, h header, stateBytes int64, stateSum uint32) *record {
+	metaBytes := len(p) - headerBytes
 	flags := uint32(0)
 	if h.installed {
 		flags = installedFlag
@@ -60,17 +69,27 @@ func sealRecord(p []byte, h header, metaBytes int) *record {
 	u32(p, recordMagic)
 	u32(p[4:], recordVersion)
 	u32(p[12:], flags)
-	u64(p[16:], uint64(len(p)))
+	u64(p[16:], uint64(len(p))+uint64(stateBytes))
 	u64(p[24:], h.id)
 	u64(p[32:], h.index)
 	u64(p[40:], h.term)
-	u64(p[48:], uint64(len(p)-headerBytes-metaBytes))
+	u64(p[48:], uint64(stateBytes))
 	u32(p[56:], uint32(metaBytes))
 	u32(p[60:], 0)
-	u32(p[sumAt:], checksum(p, recordVersion))
-	r.stateSum = crc32.Checksum(r.state(), castagnoli)
-	return r
+	u32(p[sumAt:], joinSums(checksum(p, recordVersion), stateSum, stateBytes))
+	return &record{header: h, metaBytes: metaBytes, whole: p, stateSum: stateSum, leftOut: stateBytes}
 }
+
+// head returns a copy of the record without its state.
+func (r *record) head() *record {
+	h := *r
+	h.whole, h.leftOut = slices.Clone(r.whole[:headerBytes+r.metaBytes]), r.stateBytes()
+	return &h
+}
+
+func (r *record) stateBytes() int64 { return int64(len(r.state())) + r.leftOut }
+
+func (r *record) fileBytes() int { return len(r.whole) + int(r.leftOut) }
 
 // again returns a copy of the record with another id.
 func (r *record) again(id uint64) *record {

@@ -27,7 +27,7 @@ func (m *Machine[S]) Restore(man machine.Manifest, from machine.Source, done fun
 		if err != nil {
 			return err, nil
 		}
-		state, err := m.load(r)
+		state, err := m.loadAside(t, r)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrSnapshot, err), nil
 		}

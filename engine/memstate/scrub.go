@@ -15,7 +15,8 @@ const scrubBytes = 256 << 10
 // Scrub compares both files of the durable checkpoint with the record in memory, and writes damaged
 // files again. Before each read it calls the function `pace` with the number of bytes. This
 // function may wait, to limit the rate. Damage is not an error: Scrub returns only errors of the
-// disk, such as env.ErrNoSpace, and ErrStopped.
+// disk, such as env.ErrNoSpace, and ErrStopped. But if the state is not in memory and both files are
+// damaged, the error wraps machine.ErrCheckpointLost.
 func (m *Machine[S]) Scrub(t *env.Task, pace func(t *env.Task, bytes int64)) error {
 	s := &m.store
 	if !m.opened || s.dead {
@@ -24,14 +25,14 @@ func (m *Machine[S]) Scrub(t *env.Task, pace func(t *env.Task, bytes int64)) err
 	m.shipped.drop(m.now())
 	r := s.durable
 	for _, name := range recordFormat.Files(r.id) {
-		good := s.holds(t, name, r.whole, pace)
+		good := r.leftOut > 0 && s.holdsLarge(t, name, r, pace) || r.leftOut == 0 && s.holds(t, name, r.whole, pace)
 		if s.dead {
 			return ErrStopped
 		}
 		if good {
 			continue
 		}
-		full, failed := s.Alone(t, func(t *env.Task) (full, failed error) { return s.rewrite(t, r, name) })
+		full, failed := s.Alone(t, func(t *env.Task) (full, failed error) { return m.rewrite(t, r.id, name) })
 		if failed != nil && !s.dead {
 			s.failed(failed)
 		}
@@ -70,11 +71,16 @@ func (s *store) holds(t *env.Task, name string, want []byte, pace func(*env.Task
 	return true
 }
 
-// rewrite writes one of the two files of the checkpoint r again. The parameter `name` says which
+// rewrite writes one of the two files of a checkpoint again. The parameter `name` says which
 // one. See checkpoints.Store.Rewrite for the errors.
-func (s *store) rewrite(t *env.Task, r *record, name string) (full, failed error) {
-	if s.durable != r {
-		return nil, nil // a newer checkpoint has replaced r in the meantime
+func (m *Machine[S]) rewrite(t *env.Task, id uint64, name string) (full, failed error) {
+	s := &m.store
+	if s.durable.id != id {
+		return nil, nil // a newer checkpoint has replaced this one in the meantime
+	}
+	r, err := m.readBack(t)
+	if err != nil {
+		return err, nil
 	}
 	full, failed = s.Rewrite(t, r, name)
 	if full == nil && failed == nil {

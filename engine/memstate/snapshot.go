@@ -34,19 +34,26 @@ func (m *Machine[S]) Snapshot() (machine.Manifest, error) {
 	if m.store.dead || !m.opened {
 		return machine.Manifest{}, ErrStopped
 	}
+	if m.store.lost {
+		return machine.Manifest{}, m.store.errLost()
+	}
 	r := m.store.durable
 	m.shipped.used(r, m.now())
 	public := r.public()
 	public.Installed = false
 	return machine.Manifest{
 		Checkpoint: public, Body: encodeBody(),
-		Files: []machine.FileInfo{{Name: fileName(r.index), Bytes: int64(len(r.state())), Sum: r.stateSum}},
+		Files: []machine.FileInfo{{Name: fileName(r.index), Bytes: r.stateBytes(), Sum: r.stateSum}},
 	}, nil
 }
 
 // ReadAt implements machine.Source for the state of the durable checkpoint, and for older ones
 // that other replicas are still reading. For any other file the error is env.ErrNotExist.
 func (m *Machine[S]) ReadAt(file string, off int64, n int, done func([]byte, error)) {
+	if r := m.store.durable; m.opened && !m.store.dead && r.leftOut > 0 && file == fileName(r.index) && m.shipped.find(file) == nil {
+		m.readLarge(file, off, n, done)
+		return
+	}
 	p, err := m.piece(file, off, n)
 	// The callback does not check whether the Machine was closed meanwhile: `done` must be called
 	// in any case.
@@ -120,12 +127,17 @@ func (s *shipped) used(r *record, now time.Duration) {
 // exceeds mostShipped.
 func (s *shipped) replaced(r *record, now time.Duration) {
 	s.drop(now)
-	if s.any && now-s.newest < shippedFor {
-		s.older = append(s.older, shipment{record: r, used: s.newest})
-		slices.SortStableFunc(s.older, func(a, b shipment) int { return int(max(-1, min(1, a.used-b.used))) })
-		s.older = slices.Delete(s.older, 0, max(0, len(s.older)-mostShipped))
+	if s.any && now-s.newest < shippedFor && r.leftOut == 0 {
+		s.keep(r, s.newest)
 	}
 	s.any = false
+}
+
+// keep adds a replaced state, which was last used at the given time.
+func (s *shipped) keep(r *record, used time.Duration) {
+	s.older = append(s.older, shipment{record: r, used: used})
+	slices.SortStableFunc(s.older, func(a, b shipment) int { return int(max(-1, min(1, a.used-b.used))) })
+	s.older = slices.Delete(s.older, 0, max(0, len(s.older)-mostShipped))
 }
 
 // drop removes the replaced states that were not used within the last 30 s (shippedFor).

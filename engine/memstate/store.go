@@ -16,6 +16,7 @@ type store struct {
 
 	dead    bool    // the Machine has failed or was closed, so no operation completes any more
 	durable *record // the newest durable checkpoint; nil before Open
+	lost    bool    // its state is not in memory, and neither of its files is good
 }
 
 // recordFormat tells package checkpoints how to name and read the records of a Machine.
@@ -61,17 +62,22 @@ func (s *store) commit(t *env.Task, r *record) (full, failed error) {
 	if full, failed := s.Commit(t, r); full != nil || failed != nil {
 		return full, failed
 	}
-	s.durable = r
+	return nil, s.adopt(t, r)
+}
+
+// adopt makes a record whose files are durable the newest checkpoint, and removes the files of older ones.
+func (s *store) adopt(t *env.Task, r *record) error {
+	s.durable, s.lost = r, false
 	names, _, err := s.List(t)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return nil, s.RemoveOthers(t, names, r.id)
+	return s.RemoveOthers(t, names, r.id)
 }
 
 // repaired calls Config.OnRepaired after a lost or damaged file was replaced.
 func (s *store) repaired(name string) {
 	if s.onRepaired != nil {
-		s.onRepaired(wal.Repaired{File: s.Path(name), Bytes: int64(len(s.durable.whole)), Kind: "checkpoint"})
+		s.onRepaired(wal.Repaired{File: s.Path(name), Bytes: int64(s.durable.fileBytes()), Kind: "checkpoint"})
 	}
 }

@@ -139,7 +139,7 @@ func boot(t tb, k *sim.Kernel, d *diskmodel.Disk) *life {
 	loop := eventloop.New(k)
 	l := &life{Loop: loop, t: t, kernel: k, disk: d, tasks: &env.Tasks{}, mount: d.Mount(loop.Do)}
 	l.m = memstate.New(env.Env{Disk: l.mount, Clock: l}, l.tasks, memstate.Config[*tally]{
-		Dir: dir, New: newTally,
+		Dir: dir, New: newTally, Stream: streamTally, KeptBytes: 200,
 		OnRepaired: func(r wal.Repaired) { l.repaired = append(l.repaired, r.File) },
 	}, func(err error) { l.failed = err })
 	return l

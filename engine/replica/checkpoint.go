@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -68,6 +69,9 @@ func (r *Replica) Checkpoint(done func(error)) {
 				r.cfg.Checkpointed(r.now() - began)
 			}
 			r.checkpointed(c, err)
+			if errors.Is(err, machine.ErrBroken) {
+				r.Fence(fmt.Errorf("group %d replica %d: checkpoint: %w", r.cfg.Group, r.cfg.Self, err))
+			}
 			done(err)
 		})
 		return nil

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -36,6 +38,7 @@ const repeatOfferAfter = statusEvery * 3 / 2
 func (r *Replica) latestSnapshot() (*raftpb.Snapshot, error) {
 	manifest, err := r.machine.Snapshot()
 	if err != nil {
+		r.checkpoints.due = r.checkpoints.due || errors.Is(err, machine.ErrCheckpointLost) && !r.Busy()
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	m, err := decodeMeta(manifest.Checkpoint.Meta)
