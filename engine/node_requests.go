@@ -32,6 +32,7 @@ type passed struct {
 	to       env.NodeID
 	sent     time.Duration
 	deadline time.Duration
+	awaits   uint64 // the index, if the request is one of AwaitIndex
 	begun    []byte // the first pieces of a large answer
 	done     func(ProposeResponse)
 }
@@ -159,18 +160,25 @@ func (n *Node) serveRequest(g env.GroupID, kind wire.RequestKind, data []byte, t
 		return
 	}
 	p.onceLeading(timeout, func() {
-		if len(data) > 0 {
+		switch {
+		case kind == wire.AwaitIndex:
+			p.serveAwait(data, timeout, done)
+		case len(data) > 0:
 			n.Propose(g, data, timeout, done)
-			return
+		case kind == wire.Command && n.Ready() && n.byGroup[g] == p:
+			p.replica.ReadIndex(orDefault(timeout, n.cfg.ProduceTimeout), func(err error) {
+				done(ProposeResponse{Err: readCodeOf(err), Leader: p.leader(), Index: p.replica.ReadableIndex()})
+			})
+		default:
+			n.ReadBarrier(g, timeout, func(c Code) {
+				r := ProposeResponse{Err: c, Leader: p.leader(), Index: p.replica.AppliedIndex()}
+				if c == None && kind == wire.WholeState {
+					p.export(r, done)
+					return
+				}
+				done(r)
+			})
 		}
-		n.ReadBarrier(g, timeout, func(c Code) {
-			r := ProposeResponse{Err: c, Leader: p.leader(), Index: p.replica.AppliedIndex()}
-			if c == None && kind == wire.WholeState {
-				p.export(r, done)
-				return
-			}
-			done(r)
-		})
 	})
 }
 

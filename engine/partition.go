@@ -56,6 +56,7 @@ type partition struct {
 
 	placement
 	early      []earlyRequest // requests that wait until this node can serve as the new leader
+	awaited    awaited
 	fetches    fetches
 	permits    permits
 	retention  retention

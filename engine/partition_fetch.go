@@ -321,6 +321,7 @@ func (n *Node) Applied(r *replica.Replica) {
 			n.managed.applied(p) // a new leader proposes the settings of the topic before it accepts records
 		}
 		p.serveEarly()
+		p.serveAwaited()
 	}
 }
 

@@ -48,6 +48,8 @@ const (
 	// Comparison means that the program compares replicas (wire.ControlCompare), and stops a log whose
 	// replicas differ.
 	Comparison
+	// Waits means that the program serves requests that wait for an index (wire.AwaitIndex).
+	Waits
 
 	featureCount
 )

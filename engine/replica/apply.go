@@ -14,9 +14,14 @@ import (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // apply applies the committed entries of a MsgStorageApply. Then it gives raft the responses that
-// the message contains.
+// the message contains. Entries may have to wait for the state machine (apply_held.go).
 func (r *Replica) apply(m *raftpb.Message) {
-	for _, e := range m.Entries {
+	responses := m.Responses
+	for i, e := range m.Entries {
+		if r.mustHold(e) {
+			responses = r.hold(m, i)
+			break
+		}
 		if err := r.applyEntry(e); err != nil {
 			r.Fence(fmt.Errorf("group %d replica %d: %w", r.cfg.Group, r.cfg.Self, err))
 			return
@@ -29,7 +34,7 @@ func (r *Replica) apply(m *raftpb.Message) {
 		}
 	}
 	r.view.SetApplied(r.applied)
-	for _, response := range m.Responses {
+	for _, response := range responses {
 		r.stepOwn(response)
 	}
 	r.maybeCheckpoint()

@@ -5,6 +5,7 @@
 //
 //	replica.go, lifecycle.go       the type Replica, and the stages of its life
 //	ready.go, apply.go             what raft wants to be written, applied and sent
+//	apply_held.go                  committed entries that wait while other goroutines use the state
 //	receive.go, tick.go            messages and ticks
 //	propose.go, waiters.go         proposals, and how they wait for their acknowledgement
 //	reads.go, lease.go             linearizable reads
@@ -36,7 +37,8 @@
 //
 //	journal        <- MsgStorageAppend: entries and hard state. When they are durable, raft's
 //	                  responses are sent (votes and acknowledgements of appends)
-//	state machine  <- MsgStorageApply: committed entries, which are applied within the turn
+//	state machine  <- MsgStorageApply: committed entries, which are applied within the turn,
+//	                  unless a machine.Sharer is not free
 //	network        <- all other messages. They are sent without waiting for the journal, so the
 //	                  followers write entries at the same time as the leader
 //

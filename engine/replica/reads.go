@@ -29,6 +29,7 @@ type read struct {
 	deadline time.Duration
 	round    uint64 // number of the first ReadIndex round since the read arrived; 0 if there was none
 	index    uint64
+	bare     bool // the caller wants only the index, so the read need not wait for held entries
 	done     func(error)
 }
 
@@ -36,7 +37,21 @@ func (q *read) finish(err error) { answer(q.owner, &q.done, err) }
 
 // ReadBarrier calls done(nil) when this replica has applied every write that any replica
 // acknowledged before the call. If it cannot confirm that, it calls done with an error.
-func (r *Replica) ReadBarrier(timeout time.Duration, done func(error)) {
+func (r *Replica) ReadBarrier(timeout time.Duration, done func(error)) { r.read(timeout, false, done) }
+
+// ReadIndex is like ReadBarrier, but does not wait for entries that are held back (see Holding). When it calls
+// done(nil), a replica that has applied the log up to ReadableIndex has every acknowledged write.
+func (r *Replica) ReadIndex(timeout time.Duration, done func(error)) { r.read(timeout, true, done) }
+
+// ReadableIndex returns the applied index, or the commit index if committed entries are held back.
+func (r *Replica) ReadableIndex() uint64 {
+	if r.Holding() {
+		return r.commit
+	}
+	return r.applied
+}
+
+func (r *Replica) read(timeout time.Duration, bare bool, done func(error)) {
 	if err := r.CheckLeader(); err != nil {
 		done(err)
 		return
@@ -53,7 +68,7 @@ func (r *Replica) ReadBarrier(timeout time.Duration, done func(error)) {
 		done(ErrOverloaded)
 		return
 	}
-	q.waiting = append(q.waiting, &read{owner: r, deadline: now + min(timeout, maxTimeout), done: done})
+	q.waiting = append(q.waiting, &read{owner: r, deadline: now + min(timeout, maxTimeout), bare: bare, done: done})
 	r.requestFlush()
 }
 
@@ -130,7 +145,7 @@ func (q *reads) answer(r *Replica) {
 			one.finish(ErrNotLeader)
 			continue
 		}
-		if one.index > r.applied {
+		if one.index > r.applied && (!one.bare || !r.Holding()) {
 			q.confirmed = append(q.confirmed, pending[i])
 			continue
 		}

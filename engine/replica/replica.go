@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/isr"
@@ -25,6 +26,10 @@ type Replica struct {
 	machine    machine.StateMachine
 	log        logMachine // the state machine, if it is a log
 	borrows    bool       // the state machine keeps no reference to the data of applied entries
+
+	sharer machine.Sharer    // the state machine, if other goroutines use its state
+	held   []*raftpb.Message // committed entries that wait for the sharer
+	resume func()            // applyHeld, allocated once
 
 	life lifecycle
 	raftState
@@ -73,6 +78,8 @@ func New(cfg Config) *Replica {
 	}
 	r.log, _ = cfg.Machine.(logMachine)
 	r.comparison.machine, _ = cfg.Machine.(machine.Comparer)
+	r.sharer, _ = cfg.Machine.(machine.Sharer)
+	r.resume = r.applyHeld
 	_, r.borrows = cfg.Machine.(machine.Borrower)
 	// The context of a ReadIndex round is its number. It must be unique, even if the node restarts
 	// or opens the replica again. So the numbers start at a value that is made from two counters:

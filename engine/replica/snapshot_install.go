@@ -173,7 +173,7 @@ func checkManifest(manifest machine.Manifest, offer *raftpb.Message) error {
 }
 
 // installStaged passes the MsgSnap of a staged snapshot to raft. If the state machine is making a
-// checkpoint, the MsgSnap waits until the checkpoint is complete.
+// checkpoint, or committed entries wait for it, the MsgSnap waits, too.
 //
 // If the leader's term is over, raft ignores the MsgSnap. The files are then kept for a MsgSnap of
 // the next leader, unless the log reaches the snapshot's index before that.
@@ -183,7 +183,7 @@ func (r *Replica) installStaged() {
 		in.files.Discard()
 		r.endInstall()
 	}
-	if in.phase != staged || in.message == nil || r.checkpoints.task == checkpointing {
+	if in.phase != staged || in.message == nil || r.checkpoints.task == checkpointing || r.Holding() {
 		return
 	}
 	m := in.message

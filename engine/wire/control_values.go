@@ -57,6 +57,7 @@ const (
 	Command    RequestKind = iota // executes a command, or is a read barrier if there is no data
 	WholeState                    // asks for the state
 	NextPiece                     // asks for the next piece of a large answer
+	AwaitIndex                    // waits until the index in the data, a uvarint, is applied (announce.Waits)
 )
 
 // Request returns a request that is passed on to the leader of a group.
