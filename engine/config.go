@@ -243,6 +243,10 @@ type Config struct {
 	// NewMachine makes the state machine of a partition. If NewMachine is nil, each partition is a
 	// log.
 	NewMachine func(MachineSpec) machine.StateMachine
+	// StateTopic names the topic of a managed cluster over whose partitions a program spreads its keys. The
+	// controller refuses to delete it or to add partitions, and gives it up to three replicas when nodes join.
+	// Default: none.
+	StateTopic string
 }
 
 const (

@@ -111,6 +111,9 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 	if bad := m.tooLarge(bytes); bad != nil {
 		return bad
 	}
+	if bad := m.refuseForStates(c); bad != nil {
+		return bad
+	}
 	if create, ok := c.(metadata.CreateTopic); ok && create.Name == GroupTopic && !create.Groups && m.current().Topic(GroupTopic) == nil {
 		return &metadata.Error{Code: metadata.InvalidTopic, Text: fmt.Sprintf("topic %s stores consumer groups: the cluster creates it by itself when a client uses the first group", GroupTopic)}
 	}

@@ -16,7 +16,7 @@ const planEvery = time.Second
 const planAnew = 10 * time.Second
 
 // plan moves partitions away from nodes that drain or were removed, at most Config.MovesAtOnce at a
-// time. It gives GroupTopic more replicas after the cluster has grown. If Config.Rebalance is true, it
+// time. It gives GroupTopic or the states more replicas after the cluster has grown. If Config.Rebalance is true, it
 // also spreads partitions evenly.
 func (m *managed) plan(now time.Duration) {
 	if !m.nextPlan.passed(now, planEvery) || m.planning || m.n.cfg.MovesAtOnce == 0 || !m.home.replica.Leading() {
@@ -50,21 +50,21 @@ func (m *managed) plan(now time.Duration) {
 	})
 }
 
-// shrinkWithin is how long GroupTopic stays as it is after an operator has taken replicas away. That is the
+// shrinkWithin is how long a growing topic stays as it is after an operator has taken replicas away. That is the
 // first step to a cluster of fewer than three nodes, and the second one is to drain a node.
 const shrinkWithin = 10 * time.Minute
 
-// planGrowth returns the moves that give GroupTopic as many replicas as it gets in a new cluster, or nil.
+// planGrowth returns the moves that give the growing topic as many replicas as it gets in a new cluster, or nil.
 func (m *managed) planGrowth(s *metadata.State, now time.Duration) *metadata.Reassign {
-	t := s.Topic(GroupTopic)
+	t, factor := m.growing(s)
 	switch {
-	case t == nil || !t.Groups || len(s.Capacity(nil).Active) < metadata.UsualFactor:
+	case t == nil || factor < 2:
 		return nil
 	case now < m.growFrom:
 		m.unsettled = true
 		return nil
 	}
-	moves, more := s.Grow(t, m.n.cfg.MovesAtOnce, func(node env.NodeID) bool { return m.silent(node) || m.n.silentFor(node, placeSilence) })
+	moves, more := s.GrowTo(t, factor, m.n.cfg.MovesAtOnce, func(node env.NodeID) bool { return m.silent(node) || m.n.silentFor(node, placeSilence) })
 	m.unsettled = m.unsettled || more
 	return moves
 }
@@ -72,15 +72,19 @@ func (m *managed) planGrowth(s *metadata.State, now time.Duration) *metadata.Rea
 // noteShrinking compares a new state with the one before it. Every node does so, because it may be the next
 // controller.
 func (m *managed) noteShrinking(was, is *metadata.State) {
-	if was == nil || is.Topic(GroupTopic) == nil {
+	t, factor := m.growing(is)
+	if was == nil || t == nil {
 		return
 	}
-	for p := range is.Partitions(is.Topic(GroupTopic)) {
+	if _, before := m.growing(was); factor > before && m.n.cfg.StateTopic != "" {
+		m.growFrom = 0 // a node has joined, so the cluster does not shrink
+	}
+	for p := range is.Partitions(t) {
 		if before := was.Partition(p.Group); before != nil && len(p.Wish) < min(len(before.Wish), metadata.UsualFactor) {
 			m.growFrom = m.n.env.Clock.Monotonic() + shrinkWithin
 		}
 	}
-	if m.growFrom != 0 && len(is.Capacity(nil).Active) < metadata.UsualFactor {
+	if m.growFrom != 0 && factor < 2 {
 		m.growFrom = 0
 	}
 }

@@ -40,7 +40,7 @@
 //	When should clients use a node that has started?             node_readiness.go, node_catch_up.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
-//	How does one node go on after a majority is lost?            node_takeover.go
+//	How does one node go on after a majority is lost?            node_takeover.go, node_salvage.go
 //	What are the limits, and how much of them is used?           config.go, node_bounds.go
 //
 //	Which states can a partition have on a node?                 partition_phase.go
@@ -69,6 +69,7 @@
 //	How does a client make the preferred leader lead?            managed_elections.go
 //	Who moves partitions away from a node that drains?           controller_moves.go
 //	When does the topic of consumer groups get more replicas?    controller_moves.go, metadata/plan_grow.go
+//	What is different if the partitions are a program's states?  controller_states.go
 //	When does a node count as silent, and what happens then?     controller_silence.go
 //	When are transactions enabled? How do markers travel?        managed_transactions.go
 //	When can Kafka clients reach a node?                         node_knows.go

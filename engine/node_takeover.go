@@ -25,6 +25,8 @@ type Remains struct {
 	// Unreplicated has the names of the partitions whose only copy is in the data directory.
 	// TakeOver does not change them.
 	Unreplicated []string
+	// Cluster is the metadata of a managed cluster, as far as the directory has it.
+	Cluster *metadata.State
 }
 
 // LastCopy describes the copy of one group in a node's data directory. The other copies may be lost.
@@ -38,10 +40,13 @@ type LastCopy struct {
 	// Unsure is the number of records after End. This node does not know whether they were
 	// acknowledged, so TakeOver keeps them.
 	Unsure int64
-	Others []env.NodeID // other nodes that had a vote in the group
-	Stands bool         // the group needs no other nodes, so TakeOver does not change it
-	Usable bool
-	Whole  bool // there is no sign that records are missing
+	// Term is the newest term that the copy knows, and Index the index of its last entry. Of two copies, the
+	// one with the higher Index usually has more.
+	Term, Index uint64
+	Others      []env.NodeID // other nodes that had a vote in the group
+	Stands      bool         // the group needs no other nodes, so TakeOver does not change it
+	Usable      bool
+	Whole       bool // there is no sign that records are missing
 	// Problem says why the copy is not whole, may be old, or cannot be used.
 	Problem string
 }
@@ -55,6 +60,11 @@ func (r *Remains) Broken() (names []string) {
 		}
 	}
 	return names
+}
+
+// Lacks returns the names in Broken and in Missing.
+func (r *Remains) Lacks() []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Broken(), r.Missing))))
 }
 
 // Name returns the name of the copied group, as users see it.
@@ -87,25 +97,35 @@ func (r *Remains) Stands() bool {
 // the other nodes comes back, it is told that its data is outdated, and stops (node_outdated.go).
 // In a static cluster the other nodes can come back, and get fresh replica ids.
 func TakeOver(e env.Env, cfg Config, confirm func(Remains) error, done func(Remains, error)) (stop func()) {
+	return onRemains(e, cfg, func(t *env.Task, n *Node, r *Remains) error {
+		if err := confirm(*r); err != nil {
+			return err
+		}
+		return n.continueAlone(t, r)
+	}, done)
+}
+
+// remainsWork is work on the replicas of a stopped node. They have applied the entries that are known to be committed.
+type remainsWork func(t *env.Task, n *Node, r *Remains) error
+
+// onRemains opens the data directory of a stopped node, does the work, and closes it.
+func onRemains(e env.Env, cfg Config, work remainsWork, done func(Remains, error)) (stop func()) {
 	n := newNode(e, cfg, Events{Failed: func(err error) { done(Remains{}, err) }})
 	n.tasks.Go("take over", func(t *env.Task) {
-		r, err := n.takeOver(t, confirm)
+		r, err := n.workOnRemains(t, work)
 		n.kill()
 		done(r, err)
 	})
 	return n.Kill
 }
 
-func (n *Node) takeOver(t *env.Task, confirm func(Remains) error) (Remains, error) {
+func (n *Node) workOnRemains(t *env.Task, work remainsWork) (Remains, error) {
 	if err := n.openJournal(t); err != nil {
 		return Remains{}, err
 	}
 	r, err := n.remains(t)
 	if err == nil {
-		err = confirm(r)
-	}
-	if err == nil {
-		err = n.continueAlone(t, &r)
+		err = work(t, n, &r)
 	}
 	for _, p := range n.replicated {
 		if p.machine != nil {
@@ -133,6 +153,7 @@ func (n *Node) remains(t *env.Task) (r Remains, err error) {
 				return r, fmt.Errorf("%w of the cluster's metadata: %s", ErrNoCopy, c.Problem)
 			}
 			n.managed.state = stateOf(p.machine)
+			r.Cluster = n.managed.state
 		}
 		r.Copies = append(r.Copies, c)
 	}
@@ -172,6 +193,7 @@ func (p *partition) lastCopy(t *env.Task, rec journal.Recovered) (LastCopy, erro
 		return c, nil
 	}
 	c.Usable = true
+	c.Term, c.Index = p.replica.Term(), p.replica.AppliedIndex()+found.Unsure
 	if p.log != nil {
 		c.Start, c.End = p.log.StartOffset(), p.log.EndOffset()
 	}

@@ -146,6 +146,8 @@ type Sole struct {
 	Learners []env.NodeID
 	// Commands are applied to the state machine before the group continues.
 	Commands [][]byte
+	// Term is a term that the group has had elsewhere. Its new terms are far higher than this one and its own.
+	Term uint64
 	// Reason is the error that the journal stores for this node's old replica when TakeOver fences
 	// that replica. The node continues with a new replica id.
 	Reason error
@@ -156,7 +158,7 @@ type Sole struct {
 // again. After TakeOver, this Replica cannot be used any more. The next process must make a new one
 // with the returned id.
 func (r *Replica) TakeOver(t *env.Task, s Sole) (env.ReplicaID, error) {
-	index, term := (r.applied>>takeOverBits+1)<<takeOverBits, r.term+takeOverTerms
+	index, term := (r.applied>>takeOverBits+1)<<takeOverBits, max(r.term, s.Term)+takeOverTerms
 	id := max(r.members.Next, r.cfg.Self+1) + takeOverIDs
 	j := r.cfg.Journal
 	err := catchPanic(func() error {
