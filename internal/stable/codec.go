@@ -7,29 +7,37 @@ import (
 	"io"
 	"math"
 	"reflect"
+	"time"
 	"unsafe"
 )
 
 // Codec encodes and decodes values of type T.
 type Codec[T any] struct {
-	plan   *plan
-	fields int // number of struct fields in T and in the types that it refers to
-	own    bool
+	plan               *plan
+	fields             int // number of struct fields in T and in the types that it refers to
+	own                bool
+	handles, comparing bool
+	warnings           []string
+
+	keeps keeps
+	warn  func(text string)
 }
 
 // New returns a Codec, or an error that names the part of T that cannot be kept.
-func New[T any]() (*Codec[T], error) { return newCodec[T](false) }
+func New[T any]() (*Codec[T], error) { return newCodec[T](reflect.TypeFor[T](), false) }
 
-func newCodec[T any](comparing bool) (*Codec[T], error) {
-	c := compiler{plans: map[reflect.Type]*plan{}, comparing: comparing}
-	t := reflect.TypeFor[T]()
-	c.root = t
+func newCodec[T any](t reflect.Type, comparing bool) (*Codec[T], error) {
+	c := compiler{plans: map[reflect.Type]*plan{}, comparing: comparing, root: t}
 	p, err := c.compile(t, nameOf(t))
 	if err != nil {
 		return nil, err
 	}
-	return &Codec[T]{p, c.fields, c.own}, nil
+	c.finish()
+	return &Codec[T]{plan: p, fields: c.fields, own: c.own, handles: c.handles, comparing: comparing, warnings: p.warnings(nameOf(t), map[*plan]bool{})}, nil
 }
+
+// Warnings names the fields of T of which no Codec can keep everything, whatever their values are.
+func (c *Codec[T]) Warnings() []string { return c.warnings }
 
 // CallsUser reports whether a part of T encodes itself.
 func (c *Codec[T]) CallsUser() bool { return c.own }
@@ -45,7 +53,7 @@ func nameOf(t reflect.Type) string {
 	return t.Name()
 }
 
-// Append appends the encoding of v to dst. It returns an error only if a type that encodes itself does.
+// Append appends the encoding of v to dst. It returns an error if a type that encodes itself does, or [ErrCycle].
 func (c *Codec[T]) Append(dst []byte, v *T) ([]byte, error) {
 	b, _, err := c.AppendCounting(dst, v)
 	return b, err
@@ -59,7 +67,10 @@ func (c *Codec[T]) AppendCounting(dst []byte, v *T) (b []byte, summedBytes int, 
 }
 
 func (c *Codec[T]) encode(e *encoder, v *T) {
-	e.fields = c.fields
+	e.fields, e.keeps = c.fields, c.keeps
+	if c.plan.surveyed && (c.keeps == keepsAll || c.warn != nil) {
+		c.survey(e, v)
+	}
 	c.plan.encode(e, unsafe.Pointer(v))
 	// What pointers refer to follows here, so that a long linked list needs no deep stack.
 	for len(e.later) > 0 && e.err == nil {
@@ -67,6 +78,9 @@ func (c *Codec[T]) encode(e *encoder, v *T) {
 		e.later = e.later[1:]
 		next.plan.encode(e, next.at)
 		e.spill()
+	}
+	if e.cycles.err != nil && !c.comparing {
+		e.fail(e.cycles.err)
 	}
 }
 
@@ -79,9 +93,19 @@ func (c *Codec[T]) Decode(b []byte, v *T) error { return c.decode(&decoder{b: b}
 func (c *Codec[T]) decode(d *decoder, v *T) error {
 	var zero T
 	*v = zero
+	if d.root = c.plan; c.keeps == keepsAll && c.plan.surveyed && !d.skips {
+		d.readMark()
+	}
 	c.plan.decode(d, unsafe.Pointer(v))
-	for i := 0; i < len(d.objects) && d.err == nil; i++ {
-		d.objects[i].plan.decode(d, d.objects[i].at)
+	for d.begun < uint64(len(d.objects)) && d.err == nil {
+		next := d.objects[d.begun]
+		d.begun++
+		next.plan.decode(d, next.at)
+	}
+	if c.handles && d.err == nil {
+		s := newSurvey(c.fields)
+		s.renewing = true
+		s.walk(c.plan, unsafe.Pointer(v))
 	}
 	if d.err == nil && d.leftBytes() > 0 {
 		d.fail("%d bytes follow the value", d.leftBytes())
@@ -93,15 +117,23 @@ func (c *Codec[T]) decode(d *decoder, v *T) error {
 const unlimited = math.MaxInt
 
 type encoder struct {
-	b       []byte
-	err     error
-	fields  int
-	names   []uint32  // by the number of the field: number of its name, counted from 1; 0 if it was not written
-	few     [8]uint32 // memory for names, which saves an allocation
-	named   uint32
-	objects map[object]uint64
-	later   []object // variables that are not encoded yet
-	sorters []*sorter
+	b        []byte
+	err      error
+	fields   int
+	names    []uint32  // by the number of the field: number of its name, counted from 1; 0 if it was not written
+	few      [8]uint32 // memory for names, which saves an allocation
+	named    uint32
+	objects  map[object]uint64
+	later    []object // variables that are not encoded yet
+	numbered uint64   // objects so far
+	sorters  []*sorter
+	cycles   cycles
+
+	keeps  keeps
+	zones  zones
+	layout *layout // nil without a survey
+	exact  bool
+	routes map[*plan][]*field
 
 	to           io.Writer // gets b whenever it has reached the limit
 	limit        int
@@ -138,6 +170,12 @@ type decoder struct {
 	names   []*field
 	few     [8]*field // memory for names, which saves allocations
 	objects []object
+	begun   uint64 // number of objects whose decoding has begun
+	zones   []*time.Location
+	root    *plan
+	exact   bool
+	dropped map[object]unsafe.Pointer // see instead
+	skips   bool                      // see DecodeKnown
 
 	from        io.Reader // has what follows b
 	unreadBytes uint64

@@ -11,7 +11,7 @@ import (
 // differences between a value that was decoded and one that never was. An empty slice or map is like nil, because
 // a field that was added to a type is nil in decoded values. Two pointers to one variable are like pointers to
 // equal variables, unless their type can form cycles, because decoding separates a value from global variables.
-func NewComparing[T any]() (*Codec[T], error) { return newCodec[T](true) }
+func NewComparing[T any]() (*Codec[T], error) { return newCodec[T](reflect.TypeFor[T](), true) }
 
 // forComparing changes the plan of a container as NewComparing describes.
 func (p *plan) forComparing(elem *plan, root bool) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/big"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unsafe"
@@ -14,13 +16,22 @@ import (
 // plan says how the values of one type are encoded. Its functions get the address of a value.
 type plan struct {
 	typ    reflect.Type
-	letter byte // see letterOf
+	size   uintptr
+	number int    // counts the plans of a Codec
+	path   string // names the first field with this type
+	letter byte   // see letterOf
 	zero   func(p unsafe.Pointer) bool
 	encode func(e *encoder, p unsafe.Pointer)
 	decode func(d *decoder, p unsafe.Pointer) // the value is zero before
 
-	key, elem *plan   // of a container
-	fields    []field // of a struct: those that are written, and then those that are dropped
+	key, elem *plan                   // of a container
+	fields    []field                 // of a struct: those that are written, and then those that are dropped
+	by        map[string]*field       // the same, by their signatures
+	keySum    uint32                  // of a map: see describeKey
+	entries   *plan                   // of a map: see entriesOf
+	leaf      *plan                   // of an array: the innermost elements; of any other type: the plan itself
+	renew     func(at unsafe.Pointer) // of a handle: see renewers
+	surveyed  bool                    // a survey has something to look at
 }
 
 // compiler makes the plans for all types that belong to a Codec.
@@ -30,6 +41,8 @@ type compiler struct {
 	own       bool // a type encodes itself
 	comparing bool // see NewComparing
 	root      reflect.Type
+	order     []*plan // by their numbers
+	handles   bool    // there are handles to renew
 }
 
 // compile returns the plan for a type. The parameter `path` names the field that has the type.
@@ -37,12 +50,12 @@ func (c *compiler) compile(t reflect.Type, path string) (*plan, error) {
 	if p := c.plans[t]; p != nil {
 		return p, nil
 	}
-	p := &plan{typ: t, letter: letterOf(t)}
-	c.plans[t] = p // a type may refer to itself
+	p := &plan{typ: t, size: t.Size(), number: len(c.order), path: path, letter: letterOf(t)}
+	c.plans[t], c.order = p, append(c.order, p) // a type may refer to itself
 	p.zero = func(at unsafe.Pointer) bool { return p.value(at).IsZero() }
 	if own := ownEncoding(t); own != nil {
 		p.encodesItself(own)
-		c.own = true
+		c.own = c.own || own != &messageEncoding
 		return p, nil
 	}
 	refuse := func(what string) (*plan, error) { return nil, fmt.Errorf("%s is %s", path, what) }
@@ -58,8 +71,11 @@ func (c *compiler) compile(t reflect.Type, path string) (*plan, error) {
 	case reflect.Struct:
 		switch {
 		case t == reflect.TypeFor[time.Time]():
-			p.time()
+			p.time(c.comparing)
 			return p, nil
+		case isHandle(t):
+			p.renew = renewers[t]
+			c.handles = c.handles || p.renew != nil
 		case t == reflect.TypeFor[strings.Builder]():
 			return refuse("a strings.Builder, which panics if it is used after it was copied; use a []byte or a bytes.Buffer")
 		case t.PkgPath() == "sync":
@@ -100,14 +116,43 @@ func (c *compiler) compileContainer(p *plan, path string) error {
 	case reflect.Array:
 		p.array(elem)
 	case reflect.Map:
-		p.mapping(key, elem)
+		p.mapping(key)
+		p.entries = c.entriesOf(p)
 	default:
 		p.slice(elem)
 	}
 	if c.comparing {
 		p.forComparing(elem, t == c.root)
 	}
+	if t == reflect.TypeFor[*time.Location]() {
+		p.location(c.comparing)
+	}
 	return nil
+}
+
+// finish adds what needs the plans of all types.
+func (c *compiler) finish() {
+	for _, p := range c.order {
+		p.surveyed = p.hasReferences()
+		for p.leaf = p; p.leaf.letter == 'a'; {
+			p.leaf = p.leaf.elem
+		}
+		if (p.letter == 'm' || p.letter == 'l') && p.nests(p, map[*plan]bool{}) {
+			p.endsCycles()
+		}
+	}
+}
+
+func (p *plan) hasReferences() bool {
+	switch p.letter {
+	case 'a':
+		return p.elem.hasReferences()
+	case 'r':
+		return slices.ContainsFunc(p.fields, func(f field) bool { return !f.dropped && f.plan.hasReferences() })
+	case 'o':
+		return ownEncoding(p.typ) == &messageEncoding || p.typ == reflect.TypeFor[regexp.Regexp]()
+	}
+	return strings.IndexByte("plymt", p.letter) >= 0
 }
 
 // letterOf returns a letter for the kind of a type. Types with the same letter have the same encoding,
@@ -190,6 +235,8 @@ func ownEncoding(t reflect.Type) *itself {
 		return &floatEncoding
 	case text(t) && !inherits(t, text) && !isBytes(t): // the text of a net.IP does not say whether it has 4 or 16 bytes
 		return &textEncoding
+	case isMessage(t) && !inherits(t, isMessage):
+		return &messageEncoding
 	}
 	return nil
 }
@@ -237,7 +284,7 @@ func (p *plan) encodesItself(own *itself) {
 	p.encode = func(e *encoder, at unsafe.Pointer) {
 		b, err := own.marshal(reflect.NewAt(p.typ, at).Interface())
 		if err != nil {
-			e.fail(fmt.Errorf("encode %v: %w", p.typ, err))
+			e.fail(fmt.Errorf("encode %v, the type of %s: %w", p.typ, p.path, err))
 		}
 		e.text(unsafe.String(unsafe.SliceData(b), len(b)))
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"reflect"
-	"time"
 	"unsafe"
 )
 
@@ -12,19 +11,21 @@ import (
 func (p *plan) simple() {
 	if p.typ.Kind() == reflect.Bool {
 		p.zero = func(at unsafe.Pointer) bool { return !*(*bool)(at) }
-		p.encode = func(e *encoder, at unsafe.Pointer) {
-			if *(*bool)(at) {
-				e.b = append(e.b, 1)
-			} else {
-				e.b = append(e.b, 0)
-			}
-		}
+		p.encode = func(e *encoder, at unsafe.Pointer) { e.bool(*(*bool)(at)) }
 		p.decode = func(d *decoder, at unsafe.Pointer) { *(*bool)(at) = d.uvarint() != 0 }
 		return
 	}
 	p.zero = func(at unsafe.Pointer) bool { return *(*string)(at) == "" }
 	p.encode = func(e *encoder, at unsafe.Pointer) { e.text(*(*string)(at)) }
 	p.decode = func(d *decoder, at unsafe.Pointer) { *(*string)(at) = string(d.bytes()) }
+}
+
+func (e *encoder) bool(v bool) {
+	if v {
+		e.b = append(e.b, 1)
+	} else {
+		e.b = append(e.b, 0)
+	}
 }
 
 func (p *plan) signed() {
@@ -125,19 +126,4 @@ func (d *decoder) float() float64 {
 		return 0
 	}
 	return math.Float64frombits(binary.LittleEndian.Uint64(b))
-}
-
-// time is the plan for time.Time. The machines of a cluster may have different time zones, so only the
-// moment is kept.
-func (p *plan) time() {
-	p.zero = func(at unsafe.Pointer) bool { return (*time.Time)(at).IsZero() }
-	p.encode = func(e *encoder, at unsafe.Pointer) {
-		t := (*time.Time)(at)
-		e.b = binary.AppendVarint(e.b, t.Unix())
-		e.uvarint(uint64(t.Nanosecond()))
-	}
-	p.decode = func(d *decoder, at unsafe.Pointer) {
-		seconds := d.varint()
-		*(*time.Time)(at) = time.Unix(seconds, int64(d.uvarint()%1e9)).UTC()
-	}
 }

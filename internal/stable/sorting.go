@@ -16,6 +16,10 @@ const (
 	maxCopiedBytes      = 1 << 20
 )
 
+// sampleEntries is the number of a map's entries from which the memory for all of them is estimated. Growing
+// step by step would leave several times as much garbage.
+const sampleEntries = 256
+
 // sorter puts the entries of a map into the order of their encoded keys. An encoder uses it again for the next map
 // of the same type.
 type sorter struct {
@@ -63,11 +67,10 @@ func (s *sorter) sort(m reflect.Value) {
 		s.copies = reflect.MakeSlice(reflect.SliceOf(copied), count, count)
 	}
 	s.keys.b, s.ends, s.order = s.keys.b[:0], slices.Grow(s.ends[:0], count), slices.Grow(s.order[:0], count)
-	const sample = 256
 	at := s.k.Addr().UnsafePointer()
 	for i, all := 0, m.MapRange(); all.Next(); i++ {
-		if i == sample { // append would leave several times the final size as garbage
-			s.keys.b = slices.Grow(s.keys.b, (len(s.keys.b)/sample+2)*(count-sample))
+		if i == sampleEntries {
+			s.keys.b = slices.Grow(s.keys.b, (len(s.keys.b)/sampleEntries+2)*(count-sampleEntries))
 		}
 		s.k.SetIterKey(all)
 		s.key.encode(&s.keys, at)

@@ -118,6 +118,7 @@ func BenchmarkMillionKeys(b *testing.B) {
 		})
 	}
 	run("Write", func() error { _, err := c.Write(io.Discard, v); return err })
+	run("Exact", func() error { _, err := c.Exact().Write(io.Discard, v); return err })
 	var whole []byte
 	run("Append", func() (err error) { whole, err = c.Append(nil, v); return err })
 	run("Read", func() error { return c.Read(bytes.NewReader(whole), int64(len(whole)), new(store)) })

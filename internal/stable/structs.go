@@ -1,6 +1,7 @@
 package stable
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"strings"
@@ -13,6 +14,7 @@ type field struct {
 	// signature is the letters of the field's type (see lettersOf) and the field's name. If the type has become
 	// one of another kind, an old value has another signature.
 	signature string
+	path      string // the names of the struct and the field, for people
 	offset    uintptr
 	plan      *plan
 	dropped   bool // the field is removed or left out
@@ -35,7 +37,7 @@ func (c *compiler) compileFields(p *plan, path string) ([]field, error) {
 		if err != nil {
 			return nil, err
 		}
-		p.fields = append(p.fields, field{number: c.fields, signature: signatureOf(f), offset: f.Offset, plan: one})
+		p.fields = append(p.fields, field{number: c.fields, signature: signatureOf(f), path: nameIn(p.typ, path, f.Name), offset: f.Offset, plan: one})
 		c.fields++
 	}
 	written := len(p.fields)
@@ -45,7 +47,7 @@ func (c *compiler) compileFields(p *plan, path string) ([]field, error) {
 		trial.plans = maps.Clone(c.plans)
 		if one, err := trial.compile(f.Type, path+"."+storedName(f)); err == nil {
 			*c = trial
-			p.fields = append(p.fields, field{signature: signatureOf(f), plan: one, dropped: true})
+			p.fields = append(p.fields, field{signature: signatureOf(f), path: nameIn(p.typ, path, storedName(f)), offset: f.Offset, plan: one, dropped: true})
 		} else if !leftOut(f) {
 			return nil, err
 		}
@@ -53,14 +55,17 @@ func (c *compiler) compileFields(p *plan, path string) ([]field, error) {
 	return p.fields[:written], nil
 }
 
+// nameIn names a field of the struct t, to which the path leads.
+func nameIn(t reflect.Type, path, name string) string { return cmp.Or(t.Name(), path) + "." + name }
+
 func (c *compiler) compileStruct(p *plan, path string) error {
 	all, err := c.compileFields(p, path)
 	if err != nil {
 		return err
 	}
-	by := map[string]*field{}
+	p.by = map[string]*field{}
 	for i := range p.fields {
-		by[p.fields[i].signature] = &p.fields[i]
+		p.by[p.fields[i].signature] = &p.fields[i]
 	}
 	p.zero = func(at unsafe.Pointer) bool {
 		for i := range all {
@@ -85,15 +90,31 @@ func (c *compiler) compileStruct(p *plan, path string) error {
 		e.uvarint(endOfStruct)
 	}
 	p.decode = func(d *decoder, at unsafe.Pointer) {
-		for f := d.name(p.typ, by); f != nil; f = d.name(p.typ, by) {
-			if f.dropped {
-				f.plan.decode(d, reflect.New(f.plan.typ).UnsafePointer())
-			} else {
+		for f := d.name(p); f != nil; f = d.name(p) {
+			switch {
+			case f.plan.typ == nil:
+				d.skip(f.plan)
+			case f.dropped:
+				f.plan.decode(d, d.instead(f, at))
+			default:
 				f.plan.decode(d, unsafe.Add(at, f.offset))
 			}
 		}
 	}
 	return nil
+}
+
+// instead returns a variable for a dropped field of the struct at an address. In the exact encoding, a pointer may
+// refer to the field, and has to find the same variable.
+func (d *decoder) instead(f *field, at unsafe.Pointer) unsafe.Pointer {
+	key := object{unsafe.Add(at, f.offset), f.plan}
+	to := d.dropped[key]
+	if to == nil {
+		if to = reflect.New(f.plan.typ).UnsafePointer(); d.exact {
+			d.dropped[key] = to
+		}
+	}
+	return to
 }
 
 // name writes a reference to the name of a field.
@@ -113,30 +134,43 @@ func (e *encoder) name(f *field) {
 	e.text(f.signature)
 }
 
-// name reads a reference to the name of a field of the struct t. It returns nil at the end of the struct
-// and after an error.
-func (d *decoder) name(t reflect.Type, by map[string]*field) *field {
+// name reads a reference to the name of a field of the struct with the plan p. It returns nil at the end of the
+// struct and after an error.
+func (d *decoder) name(p *plan) *field {
 	n := d.uvarint()
 	switch {
 	case n == endOfStruct || d.err != nil:
 		return nil
 	case n == newName:
 		signature := d.bytes()
-		f := by[string(signature)]
+		f := p.by[string(signature)]
 		if f == nil {
-			d.missing(t, string(signature))
-			return nil
+			f = d.unknown(p, string(signature))
 		}
 		if d.names == nil {
 			d.names = d.few[:0]
 		}
 		d.names = append(d.names, f)
 		return f
-	case n-firstName >= uint64(len(d.names)) || by[d.names[n-firstName].signature] != d.names[n-firstName]:
-		d.fail("%v has no field number %d", t, n-firstName)
+	case n-firstName >= uint64(len(d.names)):
+		d.fail("%v has no field number %d", p.typ, n-firstName)
 		return nil
 	}
-	return d.names[n-firstName]
+	// One struct may have become two, so the field need not be the same as last time.
+	signature := d.names[n-firstName].signature
+	if f := p.by[signature]; f != nil {
+		return f
+	}
+	return d.unknown(p, signature)
+}
+
+// unknown returns a field that skips a value, or nil if that is an error.
+func (d *decoder) unknown(p *plan, signature string) *field {
+	if d.skips && d.err == nil {
+		return &field{signature: signature, plan: skipper(signature)}
+	}
+	d.missing(p.typ, signature)
+	return nil
 }
 
 // missing reports a field that the struct t does not have.
@@ -147,6 +181,10 @@ func (d *decoder) missing(t reflect.Type, signature string) {
 		return
 	}
 	name = name[1:]
+	if t.Kind() != reflect.Struct {
+		d.fail("%v was a struct with the field %s", t, name)
+		return
+	}
 	for f := range t.Fields() {
 		if storedName(f) == name {
 			d.fail("the value of %v.%s was written when the field did not have the type %v", t, name, f.Type)
