@@ -56,6 +56,7 @@
 //	How is a damaged file repaired?                              partition_repair.go, node_scrub.go
 //	What if a replica lost a vote or an acknowledged entry?      partition_replace.go
 //	When does a follower leave the in-sync set?                  replica/in_sync_set.go, package isr
+//	How does a backup get several states of one moment?          partition_hold.go
 //	What if replicas differ?                                     replica/compare.go, partition_difference.go
 //	How does a follower get a snapshot?                          replica/snapshot_install.go, node_ship.go
 //

@@ -71,7 +71,7 @@ func (n *Node) request(g env.GroupID, kind wire.RequestKind, data []byte, timeou
 		done(ProposeResponse{Err: NotLeaderOrFollower})
 		return
 	case leader == n.cfg.Node:
-		n.serveRequest(g, kind, data, timeout, done)
+		n.serveRequest(n.cfg.Node, g, kind, data, timeout, done)
 		return
 	case leader == 0:
 		done(ProposeResponse{Err: LeaderNotAvailable})
@@ -153,16 +153,21 @@ func (q *passedOn) learnLeader(g env.GroupID, leader env.NodeID) {
 
 // serveRequest serves a request on the leader. It also handles a request that another node has passed
 // on, although this node does not lead the group any more.
-func (n *Node) serveRequest(g env.GroupID, kind wire.RequestKind, data []byte, timeout time.Duration, done func(ProposeResponse)) {
+func (n *Node) serveRequest(from env.NodeID, g env.GroupID, kind wire.RequestKind, data []byte, timeout time.Duration, done func(ProposeResponse)) {
 	p := n.byGroup[g]
 	if p == nil {
 		done(ProposeResponse{Err: NotLeaderOrFollower})
 		return
 	}
+	if kind == wire.Hold {
+		p.hold = hold{by: from, until: n.env.Clock.Monotonic() + timeout}
+	}
 	p.onceLeading(timeout, func() {
 		switch {
 		case kind == wire.AwaitIndex:
 			p.serveAwait(data, timeout, done)
+		case len(data) > 0 && p.held():
+			done(ProposeResponse{Err: ThrottlingQuotaExceeded, Leader: p.leader()})
 		case len(data) > 0:
 			n.Propose(g, data, timeout, done)
 		case kind == wire.Command && n.Ready() && n.byGroup[g] == p:
@@ -174,6 +179,7 @@ func (n *Node) serveRequest(g env.GroupID, kind wire.RequestKind, data []byte, t
 				r := ProposeResponse{Err: c, Leader: p.leader(), Index: p.replica.AppliedIndex()}
 				if c == None && kind == wire.WholeState {
 					p.export(r, done)
+					p.endHold(from)
 					return
 				}
 				done(r)
@@ -211,7 +217,7 @@ func (n *Node) receiveRequest(from env.NodeID, g env.GroupID, o *wire.Control) {
 		}})
 		return
 	}
-	n.serveRequest(g, kind, o.Data, time.Duration(o.Offset), func(r ProposeResponse) {
+	n.serveRequest(from, g, kind, o.Data, time.Duration(o.Offset), func(r ProposeResponse) {
 		answer := &wire.Control{Kind: wire.ControlAnswer, ID: o.ID, Index: r.Index, Term: uint64(r.Leader), Data: r.Result.Data}
 		switch {
 		case r.Err != None:

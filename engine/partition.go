@@ -66,6 +66,7 @@ type partition struct {
 	replacement replacement
 	staging     staging
 	agreement   agreement
+	hold        hold
 	leadership  leadership
 	leadReport  leadReport
 	contact     contact

@@ -49,6 +49,7 @@ const (
 	// replicas differ.
 	Comparison
 	// Waits means that the program serves requests that wait for an index (wire.AwaitIndex).
+	// It also holds commands back while another node makes a backup (engine.Node.Hold).
 	Waits
 
 	featureCount

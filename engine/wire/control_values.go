@@ -58,6 +58,7 @@ const (
 	WholeState                    // asks for the state
 	NextPiece                     // asks for the next piece of a large answer
 	AwaitIndex                    // waits until the index in the data, a uvarint, is applied (announce.Waits)
+	Hold                          // is a read barrier after which the leader refuses commands for a while (announce.Waits)
 )
 
 // Request returns a request that is passed on to the leader of a group.
