@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep-log/lockstep/adapter"
+	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
 // Config is the configuration of a node. Dir, Node and Nodes are required.
@@ -17,16 +18,17 @@ type Config struct {
 	// Dir is the directory for the node's data. It is created if necessary, and may be where a disk is mounted.
 	Dir string
 
-	// Nodes has the addresses (host:port) of the nodes with which the cluster begins. The list must be the
-	// same on all nodes. The nodes use these ports only among themselves and for the command "adapter".
+	// Nodes has the addresses (host:port) of the nodes. When the cluster begins, the list must be the same on all
+	// nodes. To grow the cluster, add addresses at the end, and start the new nodes. A shorter list removes no node.
+	// The nodes use these ports only among themselves and for the command "adapter".
 	// Three nodes get a copy of each state, or all if there are fewer. "adapter partition reassign" moves them.
 	Nodes []string
 
 	// Node is the number of this node: 1 for the first address in Nodes.
 	Node int
 
-	// Address is the address of a node that joins the cluster later. Its number is higher than those in Nodes,
-	// and was never used before. Start waits until the node is announced with "adapter node add".
+	// Address is the address of a node that joins the cluster without being in Nodes. Its number is higher than those
+	// in Nodes, and was never used before. Start waits until the node is announced with "adapter node add".
 	Address string
 
 	// Listen is the address at which the node listens, if it differs from the one that the others use.
@@ -84,13 +86,13 @@ func Local(dir string, nodes int) []Config {
 }
 
 // topic is the name under which the commands of package adapter show the states.
-const topic = "state"
+const topic = replicated.Topic
 
 // adapter returns the configuration for package adapter.
 func (c *Config) adapter() (a adapter.Config, err error) {
 	a = adapter.Config{
-		Cluster: 1, Node: uint64(max(c.Node, 0)), Data: filepath.Join(c.Dir, "data"), Listen: c.Listen, Admin: c.Admin, Log: "info",
-		TLS: c.TLS, Tuning: c.Tuning, StateVersion: uint64(c.Version),
+		Cluster: 1, Node: uint64(max(c.Node, 0)), Data: filepath.Join(c.Dir, replicated.DataDir), Listen: c.Listen, Admin: c.Admin, Log: "info",
+		TLS: c.TLS, Tuning: c.Tuning, StateVersion: uint64(c.Version), StateTopic: topic,
 	}
 	switch {
 	case len(c.Nodes) == 0:
@@ -102,7 +104,7 @@ func (c *Config) adapter() (a adapter.Config, err error) {
 	case c.Version < 0 || c.Partitions < 0:
 		return a, errors.New("Config.Version and Config.Partitions must not be negative")
 	case c.Node > len(c.Nodes) && c.Address == "":
-		return a, fmt.Errorf("Config.Nodes has no node %d; if it joins later, set Config.Address", c.Node)
+		return a, fmt.Errorf("Config.Nodes has no node %d; add its address at the end, or set Config.Address", c.Node)
 	}
 	for i, address := range c.Nodes {
 		a.Nodes = append(a.Nodes, adapter.NodeConfig{ID: uint64(i + 1), Address: address})

@@ -37,6 +37,11 @@
 // text. [ErrOutcomeUnknown] means that the command may or may not have been applied. Use ProposeOnce for
 // commands that must not be applied twice.
 //
+// # Backups and lost nodes
+//
+// [Node.Backup] writes all states, and [Restore] begins a new cluster with them. [Recover] continues with one node
+// after a majority is lost. A longer Config.Nodes grows the cluster. docs/replicate/recovery.md has the steps.
+//
 // # Limits
 //
 // Each node keeps the state in memory, and its encoded form once or twice more. A state that does not fit

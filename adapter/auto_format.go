@@ -8,11 +8,9 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/durable"
 )
 
 // ServeFormatted is like Serve, but first formats the data directory if it is absent or empty. It
@@ -62,6 +60,17 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 		}
 		p.close()
 	}
+	if c.StateTopic != "" {
+		if err := c.openStates(asNode, log); err != nil {
+			return err
+		}
+		pass := started
+		started = func(n *Node) {
+			if n.serves.Go(n.watchReplaced); pass != nil {
+				pass(n)
+			}
+		}
+	}
 	return untilBroken(ctx, log, func() error {
 		for {
 			if err := formatted(asNode, &c, log); err != nil {
@@ -71,10 +80,14 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 				return err
 			}
 			err := serveOnce(ctx, c, log, started)
-			if !errors.Is(err, errLostDisk) {
+			switch {
+			case errors.Is(err, errLostDisk):
+				log.Warn("the node was formatted as a new one, but the cluster knows it: it has lost its disk")
+			case errors.Is(err, errOtherBeginning):
+				log.Info("the node was formatted for a new cluster, but the other nodes have one: it joins them")
+			default:
 				return err
 			}
-			log.Warn("the node was formatted as a new one, but the cluster knows it: it has lost its disk")
 			// The node has not taken part in the cluster since it was formatted, so the directory
 			// contains no data yet.
 			if err := os.RemoveAll(c.Data); err != nil {
@@ -111,11 +124,14 @@ func formatIfEmpty(ctx context.Context, c *Config) (wait string, err error) {
 	case len(names) > 0:
 		return "", nil
 	}
+	if c.StateTopic != "" {
+		c.findCluster(ctx)
+	}
 	mode, wait, err := formatMode(ctx, c)
 	if err != nil || wait != "" {
 		return wait, err
 	}
-	return "", formatWhole(c, mode)
+	return "", c.createWhole(func(made Config) error { return format(made, mode) })
 }
 
 // formatMode returns how an empty directory has to be formatted, or a reason to wait.
@@ -125,7 +141,7 @@ func formatMode(ctx context.Context, c *Config) (mode engine.FormatMode, wait st
 		if err := checkAccess(ctx, c.topology().Nodes); err != nil {
 			return 0, err.Error(), nil
 		}
-		if c.isFirstNode() {
+		if c.isFirstNode() && !c.states.joins {
 			return engine.FormatFirst, "", nil
 		}
 		return 0, "no other node answers, or they have no majority", nil
@@ -145,32 +161,37 @@ func formatMode(ctx context.Context, c *Config) (mode engine.FormatMode, wait st
 		return engine.FormatReplace, "", nil
 	case c.isFirstNode():
 		return engine.FormatFirst, "", nil
+	case !known && c.states.listed:
+		wait, err = c.announce(ctx, s)
+		return engine.FormatJoin, wait, err
 	case !known:
 		return 0, fmt.Sprintf("the cluster does not expect the node: announce it with \"adapter node add --id %d %s\"", c.Node, c.address(c.Node)), nil
 	}
 	return engine.FormatJoin, "", nil
 }
 
-// formatWhole formats the data directory completely or not at all, even if the process is killed. It
-// formats a temporary directory next to the data directory, and renames it when it is complete.
-func formatWhole(c *Config, mode engine.FormatMode) error {
+// createWhole creates the data directory completely or not at all, even if the process is killed. The function
+// `create` fills a temporary directory next to the data directory, which is renamed when it is complete.
+func (c *Config) createWhole(create func(Config) error) error {
 	made := *c
 	made.Data += ".new"
 	// If this directory exists, an earlier attempt was interrupted.
 	if err := os.RemoveAll(made.Data); err != nil {
 		return fmt.Errorf("format %s: %w", made.Data, err)
 	}
-	if err := format(made, mode); err != nil {
+	if err := create(made); err != nil {
 		return err
+	}
+	if c.StateTopic != "" {
+		if err := c.remember(0); err != nil {
+			return fmt.Errorf("format: %w", err)
+		}
 	}
 	// An empty directory must be removed, because os.Rename replaces none.
 	if err := os.Remove(c.Data); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return inputf("format: %w; if a disk is mounted there, choose a directory below it", err)
 	}
-	if err := os.Rename(made.Data, c.Data); err != nil {
-		return inputf("format: %w; if a disk is mounted there, choose a directory below it", err)
-	}
-	if err := durable.SyncDir(filepath.Dir(c.Data)); err != nil {
+	if err := rename(made.Data, c.Data); err != nil {
 		return fmt.Errorf("format: %w", err)
 	}
 	return nil

@@ -84,6 +84,9 @@ type Config struct {
 	// StateVersion is the newest version of the state machine's rules that the program knows (see
 	// engine.Config). It has no key in the configuration file, for the same reason.
 	StateVersion uint64 `yaml:"-"`
+	// StateTopic is set by package lockstep (see engine.Config). With it, RunFormatted uses Cluster and
+	// FirstNodes only if the cluster is new.
+	StateTopic string `yaml:"-"`
 	// CannotServe lets such a program add reasons to those of Node.CannotServe. It is called on the event loop, and
 	// may be nil.
 	CannotServe func(*engine.Node) error `yaml:"-"`
@@ -93,6 +96,7 @@ type Config struct {
 	// awaitFirst makes a node with an empty log ask the other nodes whether the cluster is new, or
 	// whether this node has lost its disk (see ServeFormatted).
 	awaitFirst bool
+	states     statesNode
 	otherNodes int // number of other nodes in this process; all of them share its file descriptors
 }
 
@@ -323,6 +327,7 @@ func (c *Config) Engine() engine.Config {
 	e := engine.DefaultConfig()
 	e.Cluster, e.Node, e.Topology = c.Cluster, env.NodeID(c.Node), c.topology()
 	e.NewMachine, e.StateVersion, e.KafkaAddress = c.NewMachine, c.StateVersion, c.kafkaAddress()
+	e.StateTopic = c.StateTopic
 	t := &c.Tuning
 	set(&e.Tick, time.Duration(t.Tick))
 	set(&e.ElectionTicks, t.ElectionTicks)

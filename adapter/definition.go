@@ -55,6 +55,9 @@ func (c *Config) limits() []rpc.Setting {
 	if c.NewMachine != nil {
 		all = append(all, rpc.Setting{Key: stateRules, Value: strconv.FormatUint(c.StateVersion, 10)})
 	}
+	if len(c.states.givenUp) > 0 {
+		all = append(all, rpc.Setting{Key: givenUpKey, Value: strings.Join(c.states.givenUp, " ")})
+	}
 	return all
 }
 
@@ -138,7 +141,8 @@ func (c *Config) checkDefinition(ctx context.Context) error {
 		}
 	}
 	slices.SortFunc(others, func(a, b definition) int { return int(a.node) - int(b.node) })
-	if d := conflict(c.definition(), others); d != nil {
+	// The lists of package lockstep differ while a cluster grows. awaitFirstNodes compares them.
+	if d := conflict(c.definition(), others); d != nil && c.StateTopic == "" {
 		return inputf("%v: it must be equal on all nodes of a cluster; correct the configuration that is wrong", d)
 	}
 	return nil

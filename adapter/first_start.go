@@ -24,7 +24,7 @@ func (n *Node) confirmFirstStart() error {
 	founds := false
 	n.loop.Call(func() { founds = n.engine.Founds() })
 	if !founds {
-		return nil // the node joins or replaces a lost disk, so it has no vote yet
+		return n.cfg.checkBeginning(n.ctx) // the node joins or replaces a lost disk, so it has no vote yet
 	}
 	return n.awaitFirstNodes(n.ctx)
 }
@@ -65,7 +65,14 @@ func (n *Node) awaitFirstNodes(ctx context.Context) error {
 			}
 			return nil
 		}
+		if err := n.cfg.checkBeginning(ctx); err != nil {
+			return err
+		}
 		others := n.askFirstNodes(ctx)
+		if i := slices.IndexFunc(others, func(f firstNode) bool { return f.longerList }); i >= 0 {
+			return inputf("node %d is new, too, and has more addresses in Config.Nodes: the list must be the same on all nodes when a cluster begins; "+
+				"correct it, and remove Config.Dir of these nodes", others[i].id)
+		}
 		if rpc.FirstStart(n.firstStart.Load()) == rpc.AllWaiting && agree(others) {
 			return nil
 		}
@@ -89,6 +96,8 @@ type firstNode struct {
 	silent  bool
 	begun   bool // the node takes part in the cluster
 	waiting rpc.FirstStart
+	// otherList means that the node has other first nodes, and longerList that it also waits for more than this one.
+	otherList, longerList bool
 }
 
 // agree reports whether a node that has seen that all are new may take part: the others have seen that, too, or one of
@@ -118,6 +127,9 @@ func (n *Node) askFirstNodes(ctx context.Context) []firstNode {
 		if err != nil || s.Metadata.Cluster != n.cfg.Cluster || s.Metadata.Node != env.NodeID(o.ID) {
 			return firstNode{id: o.ID, silent: true}
 		}
+		if d := compare(n.cfg.definition(), definition{settings: s.Settings}); d != nil && n.cfg.StateTopic != "" {
+			return firstNode{id: o.ID, otherList: true, longerList: !s.Begun && s.FirstStart != rpc.NotWaiting && len(d.there) > len(d.here)}
+		}
 		return firstNode{id: o.ID, begun: s.Begun, waiting: s.FirstStart}
 	})
 }
@@ -130,6 +142,8 @@ func describeFirst(nodes []firstNode) string {
 		switch {
 		case f.silent:
 			what = "does not answer"
+		case f.otherList:
+			what = "has begun with other nodes"
 		case f.begun && f.waiting == rpc.NotWaiting:
 			what = "has served this cluster before, and waits for a majority"
 		case f.waiting == rpc.NotWaiting:

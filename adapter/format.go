@@ -130,7 +130,7 @@ func clusterOf(ctx context.Context, c *Config, confirmed bool) *metadata.State {
 	limited, cancel := patiently(ctx)
 	defer cancel()
 	for _, s := range fromEach(c.others(), func(n NodeConfig) *metadata.State {
-		if r, err := rpc.Cluster(limited, n.Address, confirmed, confirmTime); err == nil && r.State != nil && r.State.Cluster() == c.Cluster {
+		if r, err := rpc.Cluster(limited, n.Address, confirmed, confirmTime); err == nil && r.State != nil && r.State.Cluster() == c.Cluster && c.beganWith(r.FirstNodes) {
 			return r.State
 		}
 		return nil
@@ -158,6 +158,9 @@ func checkUnknown(ctx context.Context, c Config) error {
 // checkNotRemoved refuses to format the disk of a node that was removed from the cluster.
 func checkNotRemoved(c *Config, s *metadata.State) error {
 	if n, known := s.Node(env.NodeID(c.Node)); known && n.State == metadata.Gone {
+		if c.StateTopic != "" {
+			return inputf("node %d was removed from the cluster, and its number is never used again: add a new address at the end of Config.Nodes, and set Config.Node to its number", c.Node)
+		}
 		return inputf("format: node %d was removed from the cluster, and its id is never used again; announce a new one with \"adapter node add\"", c.Node)
 	}
 	return nil

@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/direct"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/backup"
 )
 
 // InspectedItem is one item in a file of a data directory.
@@ -23,7 +25,7 @@ type InspectedItem struct {
 	Err            error // why the item is damaged, or nil if it is intact
 }
 
-// Inspect reads and verifies a file of a data directory, and calls the function `visit` for each
+// Inspect reads and verifies a file of a data directory or a backup, and calls the function `visit` for each
 // item in it, in the order of their offsets. It changes nothing. If items are damaged, it returns
 // the error of the first one. If the file cannot be opened or is not a file of a node, the error
 // matches ErrInput.
@@ -40,6 +42,9 @@ func Inspect(file string, visit func(InspectedItem)) error {
 	if !info.Mode().IsRegular() {
 		return inputf("%s is not a file; name the files to inspect", file)
 	}
+	if isBackup(f) {
+		return inspectBackup(f, info.Size(), visit)
+	}
 	_, err = os.Stat(filepath.Join(filepath.Dir(file), direct.NoteFile))
 	alone := err == nil
 	if alone {
@@ -49,6 +54,23 @@ func Inspect(file string, visit func(InspectedItem)) error {
 	if errors.Is(err, wal.ErrNotOurs) || errors.Is(err, ship.ErrNotOurs) {
 		return inputf("%s is not a file of a node, judging by its name", file)
 	}
+	return err
+}
+
+func isBackup(f io.ReaderAt) bool {
+	begin := make([]byte, len(backup.Magic))
+	_, err := f.ReadAt(begin, 0)
+	return err == nil && string(begin) == backup.Magic
+}
+
+// inspectBackup verifies a backup of package lockstep, which is one item.
+func inspectBackup(r io.Reader, size int64, visit func(InspectedItem)) error {
+	item := InspectedItem{Length: size, What: "backup"}
+	b, err := backup.Read(r)
+	if item.Err = err; err == nil {
+		item.What = fmt.Sprintf("backup of cluster %d from %s, partitions: %d", b.Cluster, b.Time.UTC().Format(time.RFC3339), len(b.States))
+	}
+	visit(item)
 	return err
 }
 

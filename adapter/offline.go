@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"context"
 	"errors"
 
 	"github.com/lockstep-log/lockstep/adapter/osenv"
@@ -27,6 +28,28 @@ func onDisk(dir string, work func(e env.Env, done func(error))) error {
 	loop.Stop()
 	<-loop.Done()
 	return err
+}
+
+// onDiskUntil is like onDisk, but gives up when ctx ends. The work returns a function that ends it as a crash would.
+func onDiskUntil(ctx context.Context, dir string, work func(e env.Env, done func(error)) (stop func())) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return onDisk(dir, func(e env.Env, done func(error)) {
+		ended := false
+		end := func(err error) {
+			if !ended {
+				ended = true
+				done(err)
+			}
+		}
+		stop := work(e, end)
+		context.AfterFunc(ctx, func() {
+			e.Clock.(*osenv.Loop).Submit(func() {
+				stop()
+				end(context.Cause(ctx))
+			})
+		})
+	})
 }
 
 // openDisk locks and opens a data directory. Its errors match ErrInput.

@@ -14,10 +14,15 @@ import (
 // error if one of the other nodes answers. Before it changes anything, it calls the function
 // `confirm` with a description of the node's data. If this function returns an error, nothing is
 // changed.
+//
+// A node of package lockstep (see LoadDirectory) carries the recovery out when its program starts it next.
 func Recover(ctx context.Context, c Config, confirm func(engine.Remains) error) error {
 	ctx, err := c.asNode(ctx)
 	if err != nil {
 		return err
+	}
+	if c.StateTopic != "" {
+		return c.explainRecovery(c.recoverStates(ctx, confirm))
 	}
 	if err := othersAnswer(ctx, &c, c.topology().Nodes); err != nil {
 		return err
@@ -31,13 +36,17 @@ func Recover(ctx context.Context, c Config, confirm func(engine.Remains) error) 
 	err = onDisk(c.Data, func(e env.Env, done func(error)) {
 		engine.TakeOver(e, c.Engine(), check, func(_ engine.Remains, err error) { done(err) })
 	})
+	return c.explainRecovery(err)
+}
+
+func (c *Config) explainRecovery(err error) error {
 	switch {
 	case errors.Is(err, ErrInput):
 		return err
 	case errors.Is(err, engine.ErrNoCopy):
 		return inputf("data directory %s: %w", c.Data, err)
 	case err != nil:
-		return (&Node{cfg: c}).explain(err)
+		return (&Node{cfg: *c}).explain(err)
 	}
 	return nil
 }
@@ -49,17 +58,25 @@ func othersAnswer(ctx context.Context, c *Config, nodes []engine.NodeInfo) error
 	}
 	for id, s := range upStatus(ctx, nodes) { //lockstep:unordered any of them will do
 		if uint64(id) != c.Node && s.Metadata.Cluster == c.Cluster && s.Metadata.Node == id {
-			return inputf("recover: node %d answers, so it is not lost. Start this node and the other remaining ones: a majority of the nodes works without this command. "+
-				"If there is no majority, choose the node that has the most data, and stop all others first: they are given up", id)
+			return errAnswers(uint64(id))
 		}
 	}
 	return nil
 }
 
+func errAnswers(node uint64) error {
+	return inputf("recover: node %d answers, so it is not lost. Start this node and the other remaining ones: a majority of the nodes works without this command. "+
+		"If there is no majority, choose the node that has the most data, and stop all others first: they are given up", node)
+}
+
 // warnOfTakeover checks whether the cluster was ever continued from a single node with Recover. If
 // so, it logs a warning that records may be missing. It is called at each start.
 func (n *Node) warnOfTakeover() {
-	if groups := n.engine.TakenOver(); groups > 0 {
+	switch groups := n.engine.TakenOver(); {
+	case groups == 0:
+	case n.cfg.StateTopic != "":
+		n.log.Info("the states were once restored, recovered or continued from a single copy: commands from before may be missing", "states", groups)
+	default:
 		n.log.Warn("this cluster has once been recovered from a single node after it lost a majority: records may be missing", "groups", groups)
 	}
 }

@@ -16,10 +16,10 @@ import (
 )
 
 func recoverCommand() *cobra.Command {
-	var file string
+	var file, dir string
 	var accept recoverAccepts
 	cmd := &cobra.Command{
-		Use:   "recover --config FILE [--accept-data-loss]",
+		Use:   "recover --config FILE | --dir D [--accept-data-loss]",
 		Short: "Continue with one node after a majority was permanently lost",
 		Long: `Continue with one node after a majority of the nodes was permanently lost.
 
@@ -30,9 +30,21 @@ add --accept-data-loss.
 
 Afterwards, start the node with "adapter serve" and let new nodes join with
 "adapter node add". Never start the nodes again that were given up.
-docs/kafka/recovery.md describes the situations that need this command.`,
+docs/kafka/recovery.md describes the situations that need this command.
+
+A program that uses package lockstep has no configuration file. Name its
+Config.Dir with --dir instead, and start the program afterwards. See
+docs/replicate/recovery.md.`,
 		Args: withUsage(cobra.NoArgs),
 		RunE: onFiles(func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case dir != "" && file != "":
+				return usage{errors.New("use either --config or --dir")}
+			case dir != "":
+				return recoverStates(cmd, dir, accept)
+			case file == "":
+				return usage{errors.New("use --config FILE to name the node's configuration, or --dir D for the directory of a program that uses package lockstep")}
+			}
 			c, err := loadConfig(file)
 			if err != nil {
 				return err
@@ -49,6 +61,7 @@ docs/kafka/recovery.md describes the situations that need this command.`,
 		}),
 	}
 	configFlag(cmd, &file)
+	cmd.Flags().StringVar(&dir, "dir", "", "the node's `directory` (Config.Dir), if its program uses package lockstep")
 	cmd.Flags().BoolVar(&accept.loss, "accept-data-loss", false, "give up all other nodes, and the records that exist only there")
 	cmd.Flags().BoolVar(&accept.broken, "accept-broken-copies", false, "with --accept-data-loss: continue although copies on this node are damaged or incomplete")
 	return cmd
@@ -60,10 +73,15 @@ type recoverAccepts struct{ loss, broken bool }
 // check returns an error if this node works without the others, because then no recovery is needed.
 // It also returns an error if the user has not given all necessary confirmations.
 func (a recoverAccepts) check(r *engine.Remains) error {
-	broken := metadata.Enumerate(r.Broken())
-	switch {
-	case r.Stands():
+	if r.Stands() {
 		return usage{errors.New(`nothing was changed: this node works without the others; start it with "adapter serve", and remove lost nodes with "adapter node remove NODE --force"`)}
+	}
+	return a.checkLoss(r.Broken())
+}
+
+// checkLoss returns an error unless the user has accepted the loss, also that in the named copies.
+func (a recoverAccepts) checkLoss(copies []string) error {
+	switch broken := metadata.Enumerate(copies); {
 	case broken != "" && (!a.loss || !a.broken):
 		return usage{fmt.Errorf("nothing was changed: the copies of %s on this node are damaged or incomplete; look for better ones on other nodes. "+
 			"If there are none, repeat the command with --accept-data-loss --accept-broken-copies", broken)}
@@ -98,18 +116,22 @@ func showRemains(out io.Writer, c *adapter.Config, r *engine.Remains) {
 	if r.Stands() {
 		return
 	}
-	if len(r.Others) > 0 {
-		var others []string
-		for _, n := range r.Others {
-			others = append(others, fmt.Sprintf("%d (%s)", n.ID, n.Address))
-		}
-		fmt.Fprintf(out, "\nThese nodes would be given up: %s.\n", strings.Join(others, ", "))
-	}
+	showGivenUp(out, r)
 	fmt.Fprint(out, `
 Everything that was acknowledged while this node was down or lagged behind is missing: records,
 and changes of topics and nodes. UNSURE is the number of the newest records that may or may not
 have been acknowledged. They are kept.
 `)
+}
+
+func showGivenUp(out io.Writer, r *engine.Remains) {
+	var others []string
+	for _, n := range r.Others {
+		others = append(others, fmt.Sprintf("%d (%s)", n.ID, n.Address))
+	}
+	if len(others) > 0 {
+		fmt.Fprintf(out, "\nThese nodes would be given up: %s.\n", strings.Join(others, ", "))
+	}
 }
 
 func offsetsOf(c *engine.LastCopy) string {

@@ -123,10 +123,20 @@ func loadConfig(file string) (adapter.Config, error) {
 		return adapter.Config{}, usage{errors.New(`use --config FILE to name the node's configuration; "adapter config --example" prints an example`)}
 	}
 	c, err := adapter.LoadConfig(file)
+	if err != nil && ofProgram(file) {
+		return c, usage{fmt.Errorf(`%s belongs to a program that uses package lockstep. That program formats and serves its directory by itself, also after a disk was replaced; `+
+			`"adapter recover --dir D" and "adapter inspect D" work on the directory`, file)}
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf(`%w; write one, or start from an example that "adapter config --example" prints`, err)
 	}
 	return c, err
+}
+
+// ofProgram reports whether a path is the directory of a node of package lockstep, or the file that describes it.
+func ofProgram(path string) bool {
+	_, err := adapter.LoadDirectory(strings.TrimSuffix(path, ".yaml"))
+	return err == nil && (strings.HasSuffix(path, "data.yaml") || !strings.HasSuffix(path, ".yaml"))
 }
 
 func devCommand() *cobra.Command {

@@ -20,7 +20,7 @@ const module = "github.com/lockstep-log/lockstep"
 // stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
 // Test files may import any package.
 const floors = `
-	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/browser internal/sim/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
+	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
 	1: internal/sim/bubble internal/sim/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
 	2: internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	3: internal/sim/linux buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs

@@ -1,0 +1,126 @@
+package lockstep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/backup"
+	"github.com/lockstep-log/lockstep/internal/replicated"
+)
+
+// Backup writes the states of all partitions to w, for [Restore]. They are the states of one moment during the
+// call, with the ids that ProposeOnce remembers and the version of their rules. It works on every node, as long as
+// the cluster has a majority.
+//
+// Commands wait while the leaders save their states, but not for w. The node keeps all encoded states in memory until
+// they are written. If Backup returns an error, Restore refuses what it has written.
+func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
+	keys, err := n.keyOfEach(ctx)
+	if err != nil {
+		return err
+	}
+	var b *backup.Backup
+	for hold := firstHold; b == nil; hold = min(2*hold, lastHold) {
+		if b, err = n.collect(ctx, keys, hold); err != nil {
+			return err
+		}
+	}
+	if err := b.Write(w); err != nil {
+		return fmt.Errorf("lockstep: write the backup: %w", err)
+	}
+	return nil
+}
+
+// These limit how long commands wait for a backup, in its first attempt and in later ones. They only wait that long if
+// saving the states takes that long, or if the node that makes the backup fails.
+const (
+	firstHold = 2 * time.Second
+	lastHold  = time.Minute
+)
+
+// collect returns the states of one moment, or nil if one of them has changed too early.
+//
+// If each partition has the same index in two reads, and all first reads have ended before any second one begins, all
+// had these indexes in between. Holding commands back only makes that likely.
+func (n *Node[S, C, R]) collect(ctx context.Context, keys []string, hold time.Duration) (*backup.Backup, error) {
+	sameIndex := func(a, b replicated.Answer) bool { return a.Index == b.Index }
+	var held []replicated.Answer
+	for settled := len(keys) == 1; !settled; { // commands that were under way end first
+		again, err := n.askAll(ctx, keys, "a hold for a backup", func(e *engine.Node, g env.GroupID, done func(replicated.Answer)) {
+			e.Hold(g, hold, func(r engine.ProposeResponse) { done(replicated.Answer{Code: r.Err, Group: g, Index: r.Index}) })
+		})
+		if err != nil {
+			return nil, err
+		}
+		settled, held = slices.EqualFunc(held, again, sameIndex), again
+	}
+	b := &backup.Backup{Time: time.Now()}
+	var cluster atomic.Uint64
+	states, err := n.askAll(ctx, keys, "a read of the whole state", func(e *engine.Node, g env.GroupID, done func(replicated.Answer)) {
+		term := e.Status(g).LeaderEpoch
+		if term <= 0 {
+			done(replicated.Answer{Code: engine.LeaderNotAvailable})
+			return
+		}
+		if s := e.Cluster(); s != nil {
+			cluster.Store(s.Cluster())
+		}
+		n.kind.Fetch(e, g, fetchTime, func(a replicated.Answer) {
+			a.Term = uint64(term)
+			done(a)
+		})
+	})
+	if err != nil || held != nil && !slices.EqualFunc(held, states, sameIndex) {
+		return nil, err
+	}
+	b.Cluster = cluster.Load()
+	for _, a := range states {
+		b.Term, b.States = max(b.Term, a.Term), append(b.States, a.Result)
+	}
+	return b, nil
+}
+
+// fetchTime limits one attempt to get a state, which may be large. An attempt also ends if the leader changes.
+const fetchTime = 10 * time.Minute
+
+// askAll sends a request that changes nothing to the states of all keys at the same time.
+func (n *Node[S, C, R]) askAll(ctx context.Context, keys []string, text string, serve func(*engine.Node, env.GroupID, func(replicated.Answer))) ([]replicated.Answer, error) {
+	r := request{
+		serve:  func(e *engine.Node, g env.GroupID, _ time.Duration, done func(replicated.Answer)) { serve(e, g, done) },
+		again:  func(replicated.Answer) bool { return true },
+		text:   func() string { return text },
+		result: func(replicated.Answer) (string, bool) { return "the state was read", false },
+	}
+	answers, errs := make([]replicated.Answer, len(keys)), make([]error, len(keys))
+	var all sync.WaitGroup
+	for i, key := range keys {
+		all.Go(func() {
+			answers[i], errs[i] = n.ask(ctx, key, r)
+			errs[i] = cmp.Or(errs[i], answers[i].Err)
+		})
+	}
+	all.Wait()
+	return answers, cmp.Or(errs...)
+}
+
+// keyOfEach returns a key for each state, in the order of their numbers.
+func (n *Node[S, C, R]) keyOfEach(ctx context.Context) ([]string, error) {
+	groups, err := n.host.Groups(ctx)
+	keys := make([]string, len(groups))
+	for i := 0; err == nil && slices.Contains(keys, ""); i++ {
+		var g env.GroupID
+		if g, err = n.group(ctx, strconv.Itoa(i)); err == nil {
+			keys[slices.Index(groups, g)] = strconv.Itoa(i)
+		}
+	}
+	return keys, err
+}
