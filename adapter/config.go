@@ -87,6 +87,8 @@ type Config struct {
 	// StateTopic is set by package lockstep (see engine.Config). With it, RunFormatted uses Cluster and
 	// FirstNodes only if the cluster is new.
 	StateTopic string `yaml:"-"`
+	// Program is engine.Config.Program.
+	Program string `yaml:"-"`
 	// CannotServe lets such a program add reasons to those of Node.CannotServe. It is called on the event loop, and
 	// may be nil.
 	CannotServe func(*engine.Node) error `yaml:"-"`
@@ -326,6 +328,7 @@ const writeSlack = 64 << 10
 func (c *Config) Engine() engine.Config {
 	e := engine.DefaultConfig()
 	e.Cluster, e.Node, e.Topology = c.Cluster, env.NodeID(c.Node), c.topology()
+	e.Program = c.Program
 	e.NewMachine, e.StateVersion, e.KafkaAddress = c.NewMachine, c.StateVersion, c.kafkaAddress()
 	e.StateTopic = c.StateTopic
 	t := &c.Tuning

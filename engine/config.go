@@ -240,6 +240,9 @@ type Config struct {
 	// StateVersion is the newest version of the rules of the state machines that this program knows, if a
 	// user's program counts them. Node.StateVersion says which version all nodes know. Default 0.
 	StateVersion uint64
+	// Program is a text of some kilobytes at most, with which a user's program describes itself to the other nodes: see
+	// Node.PeerPrograms. Default: none.
+	Program string
 	// NewMachine makes the state machine of a partition. If NewMachine is nil, each partition is a
 	// log.
 	NewMachine func(MachineSpec) machine.StateMachine

@@ -120,7 +120,7 @@ func (n *Node) announce(to env.NodeID) {
 	if n.space.out {
 		code = wire.Full
 	}
-	note := announce.Note{Wall: n.env.Clock.Wall(), Features: announce.Known, Settings: n.settings.own, Kafka: n.cfg.KafkaAddress}
+	note := announce.Note{Wall: n.env.Clock.Wall(), Features: announce.Known, Settings: n.settings.own, Kafka: n.cfg.KafkaAddress, Program: n.cfg.Program}
 	if n.retired {
 		note.Kafka = ""
 	}

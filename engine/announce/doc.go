@@ -47,6 +47,7 @@
 //	  3  settings: for each a uvarint key and a uvarint value, in ascending order of the keys
 //	  4  the sender's address for Kafka clients (host:port), if it serves them
 //	  5  from the controller: its term and the ids of the nodes that are offline (uvarints)
+//	  6  what a program with its own state machine says about itself (engine.Config.Program)
 //
 // A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1
 // and 2. So a later version may add fields and extend these two, and every version can read the

@@ -81,6 +81,8 @@ type Note struct {
 	// them, in ascending order.
 	Term    uint64
 	Offline []uint64
+	// Program is what a program with its own state machine says about itself (engine.Config.Program).
+	Program string
 }
 
 // Setting returns the value of a setting, and whether the note has it.
@@ -100,6 +102,7 @@ const (
 	settingsField = 3
 	kafkaField    = 4
 	offlineField  = 5
+	programField  = 6
 )
 
 // Append appends the note's encoding to dst.
@@ -123,6 +126,9 @@ func (n *Note) Append(dst []byte) []byte {
 			offline = binary.AppendUvarint(offline, node)
 		}
 		dst = appendBytes(dst, offlineField, offline)
+	}
+	if n.Program != "" {
+		dst = appendBytes(dst, programField, []byte(n.Program))
 	}
 	return dst
 }
@@ -169,6 +175,8 @@ func (n *Note) read(key uint64, value []byte) error {
 		}
 	case kafkaField:
 		n.Kafka = string(value)
+	case programField:
+		n.Program = string(value)
 	case offlineField:
 		r := varints.Reader{B: value}
 		for n.Term = r.Uvarint(); len(r.B) > 0; {
@@ -192,5 +200,5 @@ func (n *Note) read(key uint64, value []byte) error {
 // Equal reports whether two notes are equal.
 func (n *Note) Equal(other *Note) bool {
 	return n.Wall == other.Wall && n.Features == other.Features && n.Kafka == other.Kafka && slices.Equal(n.Settings, other.Settings) &&
-		n.Term == other.Term && slices.Equal(n.Offline, other.Offline)
+		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program
 }

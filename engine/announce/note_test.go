@@ -17,6 +17,7 @@ func TestNoteRoundTrip(t *testing.T) {
 			want.Settings = append(want.Settings, Setting{key, rapid.Uint64().Draw(t, "value")})
 		}
 		want.Kafka = rapid.String().Draw(t, "kafka")
+		want.Program = rapid.String().Draw(t, "program")
 		if want.Term = rapid.Uint64().Draw(t, "term"); want.Term != 0 {
 			want.Offline = rapid.SliceOf(rapid.Uint64()).Draw(t, "offline")
 		}

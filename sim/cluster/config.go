@@ -42,6 +42,9 @@ func (c *Cluster) engineConfig(node env.NodeID) engine.Config {
 	e, cfg := &c.Schedule.Engine, engine.DefaultConfig()
 	cfg.Cluster = sim.Mix(c.Schedule.Seed, 1) | 1
 	cfg.Node, cfg.Topology, cfg.NewMachine = node, c.topologyOf(node), c.options.NewMachine
+	if r := c.hosts[node-1].release; r != nil {
+		cfg.NewMachine, cfg.StateVersion, cfg.Program = r.NewMachine, r.StateVersion, r.Program
+	}
 	cfg.ScrubBytes = 0
 	set(&cfg.ISRLag, time.Duration(e.ISRLagNs))
 	limit := c.largestBatch(node)

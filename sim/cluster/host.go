@@ -41,6 +41,8 @@ type host struct {
 
 	batchBytes int64 // the host's own batch size limit; 0 means the limit of the schedule
 
+	release *Release // what the next process runs; nil unless World.Install was called
+
 	requests []*request // client requests without an answer
 
 	written   []world.Extent // recent writes; forgetDurable removes those that have become durable
@@ -50,7 +52,7 @@ type host struct {
 
 // adopt makes a new process of the machine that of the host.
 func (h *host) adopt(of *world.Process) *process {
-	p := &process{Process: &view.Process{ProcessState: &of.ProcessState, Host: h.Host}, c: h.c, host: h, of: of, loop: of.Loop}
+	p := &process{Process: &view.Process{ProcessState: &of.ProcessState, Host: h.Host}, c: h.c, host: h, of: of, loop: of.Loop, release: h.release}
 	p.Members = h.c.tracker.membersOf(p)
 	h.process, h.Process = p, p.Process
 	return p

@@ -22,6 +22,8 @@ type process struct {
 	of   *world.Process
 	loop *eventloop.Loop
 
+	release *Release // nil for that of Options
+
 	node       *engine.Node // nil while formatting
 	formatting *env.Tasks
 	abort      func() // interrupts engine.TakeOver; nil if it is not running

@@ -1,0 +1,33 @@
+package engine
+
+import (
+	"slices"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// PeerProgram is what a node knows about the program of another node.
+type PeerProgram struct {
+	Node env.NodeID
+	// Program is the other node's Config.Program. It is empty if that node has announced none since it started, or since
+	// this node did.
+	Program string
+	// Heard is true if the other node is connected, and has announced itself since it started.
+	Heard bool
+}
+
+// PeerPrograms yields the other nodes of the cluster, except those that have never taken part in it.
+func (n *Node) PeerPrograms(yield func(PeerProgram) bool) {
+	for _, other := range n.nodes() {
+		if other.ID == n.cfg.Node || n.peers[other.ID] == nil && !n.takesPart(other.ID) {
+			continue
+		}
+		p := PeerProgram{Node: other.ID}
+		if one := n.announced.of(other.ID); one != nil {
+			p.Program, p.Heard = one.note.Program, !slices.Contains(n.passedOn.cut, other.ID)
+		}
+		if !yield(p) {
+			return
+		}
+	}
+}
