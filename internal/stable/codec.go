@@ -19,6 +19,8 @@ type Codec[T any] struct {
 	handles, comparing bool
 	warnings           []string
 
+	times, nests bool // a part of T is a time; a map or slice of T can contain itself
+
 	keeps keeps
 	warn  func(text string)
 }
@@ -33,7 +35,7 @@ func newCodec[T any](t reflect.Type, comparing bool) (*Codec[T], error) {
 		return nil, err
 	}
 	c.finish()
-	return &Codec[T]{plan: p, fields: c.fields, own: c.own, handles: c.handles, comparing: comparing, warnings: p.warnings(nameOf(t), map[*plan]bool{})}, nil
+	return &Codec[T]{plan: p, fields: c.fields, own: c.own, handles: c.handles, comparing: comparing, times: c.plans[reflect.TypeFor[time.Time]()] != nil, nests: c.nests, warnings: p.warnings(nameOf(t), map[*plan]bool{})}, nil
 }
 
 // Warnings names the fields of T of which no Codec can keep everything, whatever their values are.

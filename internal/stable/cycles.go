@@ -3,6 +3,7 @@ package stable
 import (
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"unsafe"
 )
@@ -10,6 +11,15 @@ import (
 // ErrCycle means that a map or a slice contains itself, which only the exact encoding can keep. The bytes that come
 // with this error cannot be decoded, but they are equal for equal values.
 var ErrCycle = errors.New("a map or slice that contains itself")
+
+// HasCycle reports whether the plain encoding of a value fails with [ErrCycle].
+func (c *Codec[T]) HasCycle(v *T) bool {
+	if !c.nests {
+		return false
+	}
+	_, err := c.Write(io.Discard, v)
+	return errors.Is(err, ErrCycle)
+}
 
 // container identifies a map or the elements of a slice.
 type container struct {

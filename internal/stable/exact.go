@@ -24,6 +24,9 @@ func (c *Codec[T]) WithZones() *Codec[T] {
 	return &with
 }
 
+// HasTimes reports whether a part of T is a time.Time. If not, WithZones changes nothing.
+func (c *Codec[T]) HasTimes() bool { return c.times }
+
 // Exact returns a Codec that also keeps all zones, the capacities of slices, and which parts share memory. If a
 // value has none of these, its bytes are the plain ones. Otherwise, only such a Codec decodes them.
 func (c *Codec[T]) Exact() *Codec[T] {

@@ -2,6 +2,7 @@ package stable
 
 import (
 	"cmp"
+	"math/bits"
 	"reflect"
 	"slices"
 	"sort"
@@ -48,8 +49,41 @@ func newLayout(s *survey, root *plan, at unsafe.Pointer) *layout {
 
 func byAddress(a, b span) int { return cmp.Compare(a.begin(), b.begin()) }
 
+// sortByAddress first deals many spans into buckets, in place, which is several times quicker than to compare them.
+func sortByAddress(all []span) {
+	if len(all) < 64 {
+		slices.SortFunc(all, byAddress)
+		return
+	}
+	low, high := all[0].begin(), all[0].begin()
+	for i := range all {
+		low, high = min(low, all[i].begin()), max(high, all[i].begin())
+	}
+	if low == high {
+		return
+	}
+	shift := max(bits.Len64(uint64(high-low))-8, 0)
+	var next, ends [256]int
+	for i := range all {
+		ends[(all[i].begin()-low)>>shift]++
+	}
+	for b := 1; b < len(ends); b++ {
+		next[b], ends[b] = ends[b-1], ends[b-1]+ends[b]
+	}
+	begin := 0
+	for b, end := range ends {
+		for next[b] < end {
+			i, to := next[b], (all[next[b]].begin()-low)>>shift
+			all[i], all[next[to]] = all[next[to]], all[i]
+			next[to]++
+		}
+		sortByAddress(all[begin:end])
+		begin = end
+	}
+}
+
 func (l *layout) findBlocks() {
-	slices.SortFunc(l.spans, byAddress)
+	sortByAddress(l.spans)
 	l.blocks, l.repeated = nil, map[unsafe.Pointer]bool{}
 	for rest := l.spans; len(rest) > 0; {
 		first, end, n := &rest[0], rest[0].end(), 1

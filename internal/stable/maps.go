@@ -83,6 +83,9 @@ func (e *encoder) entries(p *plan, m reflect.Value, add uint64) {
 		e.fail(s.keys.err)
 	}
 	for i := 0; i < len(s.order) && e.err == nil; i++ {
+		if i%batchEntries == 0 {
+			s.fetchValues(i)
+		}
 		e.b = append(e.b, s.encodedKey(s.order[i].index)...)
 		p.elem.encode(e, s.value(m, s.order[i].index))
 		e.spill()

@@ -41,6 +41,7 @@ type compiler struct {
 	own       bool // a type encodes itself
 	comparing bool // see NewComparing
 	root      reflect.Type
+	nests     bool    // a map or slice can contain itself
 	order     []*plan // by their numbers
 	handles   bool    // there are handles to renew
 }
@@ -139,6 +140,7 @@ func (c *compiler) finish() {
 		}
 		if (p.letter == 'm' || p.letter == 'l') && p.nests(p, map[*plan]bool{}) {
 			p.endsCycles()
+			c.nests = true
 		}
 	}
 }
