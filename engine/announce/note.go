@@ -55,6 +55,10 @@ const (
 	featureCount
 )
 
+// Exact means that the program reads the exact encoding of a user's state, and time zones in commands and results
+// (package internal/stable). No release has only one of Exact and Waits, so they have one number.
+const Exact = Waits
+
 // Features is a set of features.
 type Features uint64
 
