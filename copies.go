@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
@@ -21,12 +22,13 @@ type copies[S any] struct {
 type copied[S any] struct {
 	state S
 	index uint64        // the copy has all entries of the log up to this one
+	asked time.Time     // when this node has last asked for a newer copy
 	busy  chan struct{} // closed when the present fetch has ended; nil if there is none
 }
 
-// get returns a copy that has all entries up to the given index. If there is none, it calls fetch. Reads that
+// get returns a copy that has all entries up to the given index, and its own index. If there is none, it calls fetch. Reads that
 // come meanwhile wait, and often need no fetch of their own.
-func (c *copies[S]) get(ctx context.Context, g env.GroupID, index uint64, fetch func() (S, uint64, error)) (s S, err error) {
+func (c *copies[S]) get(ctx context.Context, g env.GroupID, index uint64, fetch func() (S, uint64, error)) (s S, has uint64, err error) {
 	for {
 		c.mu.Lock()
 		one := c.byGroup[g]
@@ -39,9 +41,9 @@ func (c *copies[S]) get(ctx context.Context, g env.GroupID, index uint64, fetch 
 			c.byGroup[g] = one
 		}
 		if one.index >= index && one.index > 0 {
-			s = one.state
+			s, has = one.state, one.index
 			c.mu.Unlock()
-			return s, nil
+			return s, has, nil
 		}
 		busy := one.busy
 		if busy == nil {
@@ -53,7 +55,7 @@ func (c *copies[S]) get(ctx context.Context, g env.GroupID, index uint64, fetch 
 			case <-busy:
 				continue
 			case <-ctx.Done():
-				return s, context.Cause(ctx)
+				return s, 0, context.Cause(ctx)
 			}
 		}
 		return c.update(one, fetch)
@@ -61,7 +63,7 @@ func (c *copies[S]) get(ctx context.Context, g env.GroupID, index uint64, fetch 
 }
 
 // update replaces a copy. Reads that wait go on in any case, even if the state's own UnmarshalBinary panics.
-func (c *copies[S]) update(one *copied[S], fetch func() (S, uint64, error)) (S, error) {
+func (c *copies[S]) update(one *copied[S], fetch func() (S, uint64, error)) (S, uint64, error) {
 	defer func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -72,9 +74,29 @@ func (c *copies[S]) update(one *copied[S], fetch func() (S, uint64, error)) (S, 
 	if err == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock() // before the function above
-		one.state, one.index = s, index
+		one.state, one.index, one.asked = s, index, time.Now()
 	}
-	return s, err
+	return s, index, err
+}
+
+// last returns the copy of a state, and how long ago this node has last asked for a newer one. The index of the
+// result is 0 if there is no copy.
+func (c *copies[S]) last(g env.GroupID) (v view[S], age time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if one := c.byGroup[g]; one != nil {
+		return view[S]{state: one.state, index: one.index}, time.Since(one.asked)
+	}
+	return v, 0
+}
+
+// renew notes that this node has just asked for a newer copy.
+func (c *copies[S]) renew(g env.GroupID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if one := c.byGroup[g]; one != nil {
+		one.asked = time.Now()
+	}
 }
 
 // drop frees the copy of a state, because this node has a replica now.

@@ -12,9 +12,9 @@ func TestAPanicEndsAFetch(t *testing.T) {
 		var c copies[int]
 		func() {
 			defer func() { _ = recover() }()
-			_, _ = c.get(t.Context(), 1, 1, func() (int, uint64, error) { panic("the code of a state") })
+			_, _, _ = c.get(t.Context(), 1, 1, func() (int, uint64, error) { panic("the code of a state") })
 		}()
-		if got, err := c.get(t.Context(), 1, 1, func() (int, uint64, error) { return 7, 1, nil }); got != 7 || err != nil {
+		if got, _, err := c.get(t.Context(), 1, 1, func() (int, uint64, error) { return 7, 1, nil }); got != 7 || err != nil {
 			t.Errorf("%d, %v", got, err)
 		}
 	})

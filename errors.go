@@ -35,6 +35,9 @@ func explainAnswer(a replicated.Answer) string {
 	if a.Differs {
 		return `the copies of the state differ, and it has stopped (Config.StopOnDifference); "adapter status" says what to do`
 	}
+	if a.Held {
+		return "earlier commands wait for a slow read or save of the state on this node"
+	}
 	return explain(a.Code)
 }
 

@@ -26,9 +26,8 @@ import (
 //
 //   - MarshalBinary() ([]byte, error) and UnmarshalBinary([]byte) error choose another encoding. Equal states
 //     must have equal bytes. UnmarshalBinary is called on a new first state.
-//   - Snapshot() S returns a copy that later commands do not change. From time to time, a node saves the state.
-//     Without this method, it does nothing else meanwhile, at about 100 MB a second, so a state should not be
-//     larger than some ten MB. With it, only Snapshot has to be quick. Encoding takes place in the background.
+//   - Snapshot() S returns a copy that later commands do not change. From time to time, a node saves the state,
+//     and its commands wait meanwhile. With this method, they wait only for Snapshot, and the copy is saved.
 //   - Upgrade(version int) is called when new rules begin to apply: see Config.Version.
 //   - Fingerprint() uint64 returns a checksum of the state, by which its copies are compared, live and in the
 //     simulator. The default is one of the encoded state. If the method changes, increase Config.Version.
@@ -113,34 +112,19 @@ func (n *Node[S, C, R]) propose(ctx context.Context, key, id string, command C) 
 // Read calls f with the state, and returns the error of f. The state has every command whose result was
 // returned before the call, on whatever node.
 //
-// While f runs, the node applies no commands. So f should only copy what it needs. It must not change the
-// state, keep a reference to a part of it, or call methods of the node.
+// While f runs, this node applies no commands to this state. It goes on with everything else. So f should only
+// copy what it needs. It must not change the state, keep a reference to a part of it, or call methods of the node.
 //
 // In a cluster of more than three nodes, some have no copy of the state. There, Read first fetches the whole
 // state from the node that leads, unless it has not changed since the last Read. For a large state that
 // changes often, this is slow: read it on another node, or propose a command that returns what you need.
 func (n *Node[S, C, R]) Read(ctx context.Context, key string, f func(S) error) error {
 	began := n.reads.begin()
-	a, err := n.ask(ctx, key, request{
-		serve:  n.kind.Read,
-		again:  func(replicated.Answer) bool { return true },
-		text:   func() string { return "a read" },
-		result: func(replicated.Answer) (string, bool) { return "the state was read", false },
-	})
-	s, local := a.State.(S)
-	if err == nil && !local {
-		s, err = n.copies.get(ctx, a.Group, a.Index, func() (S, uint64, error) { return n.fetch(ctx, key) })
-	}
+	v, err := n.view(ctx, key, reading("a read", n.kind.Read))
 	if n.reads.end(began, err); err != nil {
 		return err
 	}
-	if !local {
-		return f(s)
-	}
-	n.copies.drop(a.Group)
-	a.Lock.RLock()
-	defer a.Lock.RUnlock()
-	return f(s)
+	return v.use(f)
 }
 
 // attemptTime limits one attempt to carry out a request, and retryPause is the pause after an attempt that
@@ -208,10 +192,15 @@ func (n *Node[S, C, R]) group(ctx context.Context, key string) (env.GroupID, err
 		groups = &all
 		n.groups.Store(groups)
 	}
-	if len(*groups) == 1 {
-		return (*groups)[0], nil
+	return (*groups)[partitionOf(key, len(*groups))], nil
+}
+
+// partitionOf returns the number of the state that a key selects.
+func partitionOf(key string, partitions int) uint32 {
+	if partitions == 1 {
+		return 0
 	}
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(key)) // writing to a hash never fails
-	return (*groups)[h.Sum32()%uint32(len(*groups))], nil
+	return h.Sum32() % uint32(partitions)
 }

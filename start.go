@@ -8,15 +8,12 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/lockstep-log/lockstep/adapter"
-	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
-	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Start starts a node, and returns once its port is open and it has read its saved states. If the program cannot
@@ -35,7 +32,7 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 		return nil, fmt.Errorf("lockstep: %w", err)
 	}
 	kind.StopOnDifference = cfg.StopOnDifference
-	kind.Live = &replicated.Live{NewLock: func() replicated.Lock { return new(sync.RWMutex) }, Background: inBackground}
+	kind.Live = goroutines(cfg.logger())
 	c, err := cfg.adapter()
 	if err != nil {
 		return nil, fmt.Errorf("lockstep: %w", err)
@@ -82,14 +79,6 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 		})
 	}()
 	return n, nil
-}
-
-// inBackground implements replicated.Live.
-func inBackground(loop env.Clock, work, done func()) {
-	go func() {
-		work()
-		loop.(*osenv.Loop).Submit(done)
-	}()
 }
 
 // Stop ends the node cleanly. If ctx ends first, Stop returns, and the node ends in the background. Nothing
@@ -201,16 +190,20 @@ func (l *live) Ask(ctx context.Context, r replicated.Request) (replicated.Answer
 	if err != nil {
 		return replicated.Answer{}, err
 	}
-	var begun atomic.Bool // the node serves the request, or it never will
+	var c call
 	a, err := adapter.Ask(ctx, n, func(e *engine.Node, done func(replicated.Answer)) {
-		if begun.CompareAndSwap(false, true) {
-			r.Serve(e, done)
+		if c.begun.CompareAndSwap(false, true) {
+			r.Serve(e, func(a replicated.Answer) {
+				c.answered(a.Release)
+				done(a)
+			})
 		}
 	})
 	if err == nil {
 		return a, nil
 	}
-	a.Unknown = !begun.CompareAndSwap(false, true)
+	a.Unknown = !c.begun.CompareAndSwap(false, true)
+	c.giveUp()
 	if !errors.Is(err, adapter.ErrStopped) {
 		return a, err
 	}
@@ -275,21 +268,4 @@ func (l *live) eachSecond(f func(*adapter.Node)) {
 			f(n)
 		}
 	}
-}
-
-// hangTime is how long the event loop may be busy until the log names the user's code that keeps it.
-const hangTime = 5 * time.Second
-
-// findHanging waits until the event loop of the node is free. If this takes long, it logs the methods of states
-// and the functions of reads that are running.
-func findHanging(n *adapter.Node, log *slog.Logger) {
-	hangs := time.AfterFunc(hangTime, func() {
-		dump := make([]byte, 4<<20)
-		dump = dump[:runtime.Stack(dump, true)]
-		if running := stack.Called(string(dump), "/internal/replicated.(*state[", ".(*Node[...]).Read"); running != "" {
-			log.Error("the node is waiting for code of your program; Apply and functions of Read must end soon, and must not call the node", "stack", running)
-		}
-	})
-	defer hangs.Stop()
-	n.Do(func(*engine.Node) {})
 }

@@ -98,6 +98,7 @@ func (l *load[S, C, R]) tick() {
 		boot, paused := l.w.Boot(p.node)
 		switch {
 		case boot != p.boot && !paused:
+			p.releaseAll()
 			l.crashed = append(l.crashed, p)
 			continue
 		case !p.ended.Load():
@@ -255,6 +256,8 @@ func (h host[S, C, R]) Ask(ctx context.Context, r replicated.Request) (replicate
 			switch {
 			case a.Code != engine.None:
 				h.l.counts.Add(map[bool]checker.Outcome{true: checker.Unknown, false: checker.Failed}[a.Unknown])
+			case a.Stale:
+				h.l.counts.Add(checker.OK)
 			case a.Index < known[a.Group]:
 				h.l.fail(Fresh, fmt.Sprintf("node %d has answered a request from the state at index %d, although a command with index %d was acknowledged before it", h.node, a.Index, known[a.Group]))
 			default:

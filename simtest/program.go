@@ -51,6 +51,7 @@ type program struct {
 	late   *time.Timer
 	held   []func() // answers that arrived while the machine was paused
 	cancel context.CancelFunc
+	loans  []*loan // states that the program reads
 
 	mu    sync.Mutex
 	posts []post // requests that the simulation has not taken yet
@@ -207,20 +208,54 @@ func (p *program) Ask(ctx context.Context, r replicated.Request) (replicated.Ans
 	if p.crashed.Load() {
 		runtime.Goexit()
 	}
-	answers, text := make(chan answer, 1), r.Text()
-	p.mu.Lock()
-	p.posts = append(p.posts, post{text, func() { p.serve(r, text, answers) }})
-	p.mu.Unlock()
+	answers, text, l := make(chan answer, 1), r.Text(), new(loan)
+	p.post(post{text, func() { p.serve(r, text, answers, l) }})
 	select {
 	case a := <-answers:
 		return a.Answer, a.err
 	case <-ctx.Done():
+		p.post(post{f: func() { l.abandoned = true; p.release(l) }})
 		return replicated.Answer{Unknown: true}, ctx.Err()
 	}
 }
 
+func (p *program) post(one post) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.posts = append(p.posts, one)
+}
+
+// loan is the state in an answer. Its commands wait until the program has read it. A loan belongs to the simulation.
+type loan struct {
+	release   func() // nil before the answer, and once it was called
+	abandoned bool   // the program does not wait for the answer any more
+}
+
+// lend returns the function by which the program releases the state of an answer.
+func (p *program) lend(l *loan, release func()) func() {
+	l.release, p.loans = release, append(p.loans, l)
+	if l.abandoned {
+		p.release(l)
+	}
+	return func() { p.post(post{f: func() { p.release(l) }}) }
+}
+
+func (p *program) release(l *loan) {
+	if release := l.release; release != nil {
+		l.release, p.loans = nil, slices.DeleteFunc(p.loans, func(other *loan) bool { return other == l })
+		release()
+	}
+}
+
+// releaseAll is called when the program has crashed. Its node may still stop cleanly, and then saves its states.
+func (p *program) releaseAll() {
+	for len(p.loans) > 0 {
+		p.release(p.loans[0])
+	}
+}
+
 // serve passes a request to the node. It is called by the simulation.
-func (p *program) serve(r replicated.Request, text string, answers chan<- answer) {
+func (p *program) serve(r replicated.Request, text string, answers chan<- answer, l *loan) {
 	attempt := p.w.Observe(p.number, p.node, text)
 	deliver := func(a answer) {
 		// The node is in the middle of a turn, and the program must not run within it.
@@ -233,6 +268,9 @@ func (p *program) serve(r replicated.Request, text string, answers chan<- answer
 				text, changed = r.Result(a)
 			}
 			attempt.Answers(p.w, text, changed)
+			if a.Release != nil {
+				a.Release = p.lend(l, a.Release)
+			}
 			deliver(answer{Answer: a})
 		})
 	})

@@ -31,7 +31,8 @@ type Config[S State] struct {
 	// Stream, if it is set, lets the Machine save and load states in the background, and write a large one to its
 	// files piece by piece. It calls ready on the event loop, at once or later. The function `write` must then
 	// write the bytes that State.Save would have appended when Stream was called. It is called once, in the
-	// background, and then `end` is called on the event loop, unless the node has ended.
+	// background, and then `end` is called on the event loop, unless the node has ended. If `write` panics, or
+	// its error wraps machine.ErrBroken, the replica is taken out of service. Any other error ends the node.
 	Stream func(state S, ready func(write func(io.Writer) error, end func()))
 	// KeptBytes is the size up to which the encoding of a streamed state stays in memory. Default: 1 MiB.
 	KeptBytes int

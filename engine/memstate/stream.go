@@ -43,10 +43,7 @@ func (st *stream) await(t *env.Task) {
 func (st *stream) run(w io.Writer) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = stack.Recovered(v)
-		}
-		if err != nil {
-			err = fmt.Errorf("%w: %w", machine.ErrBroken, err)
+			err = fmt.Errorf("%w: %w", machine.ErrBroken, stack.Recovered(v))
 		}
 	}()
 	return st.write(w)
@@ -153,7 +150,7 @@ func (m *Machine[S]) commitStream(t *env.Task, st *stream, meta []byte, h header
 	head, first := beginRecord(meta, 0), next()
 	switch {
 	case c.err != nil:
-		return c.err, nil
+		return unsaved(c.err, nil)
 	case c.last:
 		return m.commit(t, sealRecord(append(head, first...), h, len(meta)))
 	}
@@ -170,8 +167,16 @@ func (m *Machine[S]) commitStream(t *env.Task, st *stream, meta []byte, h header
 	}
 	w.wait(t)
 	if c.err != nil {
-		return c.err, w.remove(t)
+		return unsaved(c.err, w.remove(t))
 	}
 	r := sealHead(head, h, c.bytes, c.sum)
 	return m.commitBy(r, func() (full, failed error) { return w.commit(t, r) })
+}
+
+// unsaved returns the errors of a checkpoint whose stream has failed. The parameter `disk` is an error of the disk, or nil.
+func unsaved(err, disk error) (refused, failed error) {
+	if errors.Is(err, machine.ErrBroken) {
+		return err, disk
+	}
+	return nil, errors.Join(fmt.Errorf("the state cannot be saved: %w", err), disk)
 }

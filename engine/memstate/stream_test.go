@@ -119,7 +119,7 @@ func TestAStreamThatFailsLeavesTheLastCheckpoint(t *testing.T) {
 	l.apply(h, 30)
 	l.checkpoint("")
 	l.apply(h, 60)
-	*failure = errors.New("cannot be encoded")
+	*failure = machine.ErrBroken
 	if _, err := l.tryCheckpoint(""); !errors.Is(err, machine.ErrBroken) || l.failed != nil {
 		t.Fatalf("%v, and the Machine has failed with %v", err, l.failed)
 	}

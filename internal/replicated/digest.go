@@ -41,28 +41,18 @@ type digester struct {
 // Digest implements machine.Comparer.
 func (m *Machine[S, C, R]) Digest(done func(machine.Digest)) {
 	s := m.State()
-	k, user, rules := s.kind, s.user, s.rules
-	var d machine.Digest
-	sum := func() { d = k.digest(&m.digester, user, rules) }
-	finish := func() { done(d) }
-	_, snapshots := any(user).(snapshotter[S])
-	_, fingerprints := any(user).(fingerprinter)
-	switch {
-	case snapshots:
-		user = s.snapshotUser()
-		m.background(sum, finish)
-	case fingerprints:
-		m.lock.Lock() // Fingerprint may change the state, for example to keep its result
-		sum()
-		m.lock.Unlock()
-		finish()
-	case k.Live == nil || k.compared.CallsUser():
-		sum()
-		finish()
-	default: // like a read, this delays only the next command, and not the node's heartbeats
-		m.lock.RLock()
-		m.background(func() { sum(); m.lock.RUnlock() }, finish)
-	}
+	rules := s.rules
+	_, changes := any(s.user).(fingerprinter) // Fingerprint may change the state, for example to keep its result
+	s.freeze(changes, func() {}, func(user func() S, end func()) {
+		var d machine.Digest
+		m.access.background(func() {
+			defer func() { _ = recover() }() // of the method Snapshot
+			d = s.kind.digest(&m.digester, user(), rules)
+		}, func() {
+			end()
+			done(d)
+		})
+	})
 }
 
 // digest sums up a state. If the user's code panics, there is no digest, because a comparison must not end a
@@ -71,6 +61,13 @@ func (k *Kind[S, C, R]) digest(d *digester, user S, rules int) machine.Digest {
 	defer func() { _ = recover() }()
 	if f, ok := any(user).(fingerprinter); ok {
 		return machine.Digest{Version: k.shape, Sum: f.Fingerprint() + uint64(rules)}
+	}
+	if !k.own && !k.compared.CallsUser() {
+		sum, _, err := k.compared.Sum(binary.AppendUvarint(nil, uint64(rules)), &user)
+		if err != nil {
+			return machine.Digest{}
+		}
+		return machine.Digest{Version: k.shape, Sum: sum}
 	}
 	sum := d.sum(k.compared.CallsUser(), func(dst []byte) ([]byte, int) {
 		dst = binary.AppendUvarint(dst, uint64(rules))

@@ -5,9 +5,10 @@
 // # Reading order
 //
 // kind.go has what belongs to a user's type: how its values are encoded, and its state machine. state.go
-// applies the entries of the log, and once.go remembers the results of commands with an id. machine.go
-// lets reads wait until a replica is up to date. requests.go serves requests, and refusal.go carries errors
-// of the user's code from one node to another. digest.go sums up a state, so that its copies can be compared.
+// applies the entries of the log, and once.go remembers the results of commands with an id. machine.go is the
+// state machine of a replica, and access.go decides when commands, reads and saves (save.go) use its state.
+// requests.go and reads.go serve requests, and refusal.go carries errors of the user's code from one node to
+// another. digest.go sums up a state, so that its copies can be compared.
 //
 // # Entries of the log
 //

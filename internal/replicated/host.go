@@ -12,7 +12,8 @@ type Host interface {
 	// Groups returns the raft groups of the partitions. It waits until the node knows them.
 	Groups(ctx context.Context) ([]env.GroupID, error)
 	// Ask calls r.Serve on the event loop of the node, and waits until it has called done. If Ask returns
-	// an error, Answer.Unknown says whether r.Serve may have been called, or may still be.
+	// an error, Answer.Unknown says whether r.Serve may have been called, or may still be. The host then
+	// calls Answer.Release of an answer that comes too late.
 	Ask(ctx context.Context, r Request) (Answer, error)
 }
 

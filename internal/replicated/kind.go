@@ -56,29 +56,17 @@ type Kind[S State[C, R], C, R any] struct {
 
 // Live lets other goroutines than the event loop use the states.
 type Live struct {
-	// NewLock returns the lock of a state. The event loop holds it while it changes the state.
-	NewLock func() Lock
+	// NewCounter returns a counter that any goroutine may use.
+	NewCounter func() Counter
 	// Background calls `work` on another goroutine, and then `done` on the event loop with the given clock.
 	Background func(loop env.Clock, work, done func())
+	// Submit calls f on the event loop with the given clock. It may be called anywhere, and does not wait.
+	Submit func(loop env.Clock, f func())
+	// Slow is called on the event loop when commands have waited for SlowUse. It may be nil.
+	Slow func()
 
 	refused refusedSnapshot // the last one
 }
-
-// Lock is implemented by *sync.RWMutex.
-type Lock interface {
-	Lock()
-	Unlock()
-	RLock()
-	RUnlock()
-}
-
-// noLock is the lock of a simulated state. There, nothing happens at the same time.
-type noLock struct{}
-
-func (noLock) Lock()    {}
-func (noLock) Unlock()  {}
-func (noLock) RLock()   {}
-func (noLock) RUnlock() {}
 
 // NewKind returns the Kind of the states that the function `fresh` makes. It returns an error if a field
 // of the state, of the commands or of the results cannot be kept.
@@ -103,20 +91,24 @@ func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, 
 
 // NewMachine makes the state machine of a replica. It has the type of engine.Config.NewMachine.
 func (k *Kind[S, C, R]) NewMachine(s engine.MachineSpec) machine.StateMachine {
-	m := &Machine[S, C, R]{clock: s.Env.Clock, lock: noLock{}, group: s.Partition.Group, live: k.Live}
-	m.background = func(work, done func()) { s.Env.Clock.Post(func() { work(); done() }) }
-	c := memstate.Config[*state[S, C, R]]{Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.lock) }, StopOnDifference: k.StopOnDifference}
+	m := &Machine[S, C, R]{group: s.Partition.Group, live: k.Live, access: newAccess(s.Env.Clock, k.Live)}
+	c := memstate.Config[*state[S, C, R]]{
+		Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.access) }, StopOnDifference: k.StopOnDifference,
+		Stream: (*state[S, C, R]).stream, KeptBytes: simulatedKeptBytes,
+	}
 	if k.Live != nil {
-		m.lock = k.Live.NewLock()
-		c.Background = func(work, done func()) { k.Live.Background(s.Env.Clock, work, done) }
-		m.background = c.Background
+		c.Background, c.KeptBytes = m.access.background, 0
 	}
 	m.Machine = memstate.New(s.Env, s.Tasks, c, s.Fail)
 	return m
 }
 
-func (k *Kind[S, C, R]) empty() *state[S, C, R] { return k.newState(noLock{}) }
+// simulatedKeptBytes lets the small states of a simulation be saved as large ones are on a live node.
+const simulatedKeptBytes = 256
 
-func (k *Kind[S, C, R]) newState(lock Lock) *state[S, C, R] {
-	return &state[S, C, R]{kind: k, user: k.fresh(), lock: lock}
+// empty returns a first state that belongs to no replica.
+func (k *Kind[S, C, R]) empty() *state[S, C, R] { return k.newState(nil) }
+
+func (k *Kind[S, C, R]) newState(a *access) *state[S, C, R] {
+	return &state[S, C, R]{kind: k, user: k.fresh(), access: a}
 }

@@ -21,10 +21,13 @@ type Answer struct {
 	Term    uint64 // in which the node leads; 0 if it does not lead
 	Err     error  // why the leader cannot send its state
 
-	// State is the user's state after a read, and Lock must be held for reading while it is used. State is
-	// nil if the node has no replica that could be read.
-	State any
-	Lock  Lock
+	Held  bool // this node's replica holds commands back, because a read or a save uses its state
+	Stale bool // the read may have missed commands that were acknowledged before it
+
+	// State is the user's state after a read, or nil if the node has no replica that could be read. If there is
+	// one, its commands wait until Release is called. Whoever gets the answer must do that once, on any goroutine.
+	State   any
+	Release func()
 }
 
 // Command returns the entry for a command. The id is empty if the command has none.
@@ -60,25 +63,6 @@ func (k *Kind[S, C, R]) ResultText(b []byte) (text string, accepted bool) {
 func (k *Kind[S, C, R]) Propose(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {
 	n.Execute(g, entry, timeout, func(r engine.ProposeResponse) {
 		done(Answer{Code: r.Err, Unknown: r.Unknown, Differs: differs(n, g), Result: r.Result.Data, Group: g, Index: r.Index})
-	})
-}
-
-// Read finds the user's state on this node, which then has every command that was acknowledged before the
-// call. It must be called on the node's event loop.
-func (k *Kind[S, C, R]) Read(n *engine.Node, g env.GroupID, timeout time.Duration, done func(Answer)) {
-	n.ReadIndex(g, timeout, func(r engine.ProposeResponse) {
-		a := Answer{Code: r.Err, Differs: differs(n, g), Group: g, Index: r.Index}
-		m, ok := n.Machine(g).(*Machine[S, C, R])
-		if r.Err != engine.None || !ok || n.Replica(g).Fenced() != nil {
-			done(a)
-			return
-		}
-		m.awaitIndex(r.Index, func(reached bool) {
-			if reached {
-				a.State, a.Lock = m.User(), m.lock
-			}
-			done(a)
-		})
 	})
 }
 

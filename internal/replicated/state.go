@@ -21,11 +21,11 @@ const saveFormat = 1
 
 // state is a user's state with what belongs to it on every replica. It implements memstate.State.
 type state[S State[C, R], C, R any] struct {
-	kind  *Kind[S, C, R]
-	user  S
-	rules int // version of the rules that apply now
-	once  once
-	lock  Lock // the lock of the Machine
+	kind   *Kind[S, C, R]
+	user   S
+	rules  int // version of the rules that apply now
+	once   once
+	access *access // that of the Machine
 }
 
 // Apply implements memstate.State. It panics if this program cannot apply an entry, so that the replica
@@ -90,22 +90,6 @@ func (s *state[S, C, R]) upgrade(data []byte) {
 
 // Save implements memstate.State.
 func (s *state[S, C, R]) Save(dst []byte) []byte { return s.kind.appendUser(s.saveRest(dst), s.user) }
-
-// Snapshot implements memstate.Snapshotter.
-func (s *state[S, C, R]) Snapshot() func(dst []byte) []byte {
-	if _, ok := any(s.user).(snapshotter[S]); !ok {
-		return nil
-	}
-	rest, user := s.saveRest(nil), s.snapshotUser()
-	return func(dst []byte) []byte { return s.kind.appendUser(append(dst, rest...), user) }
-}
-
-// snapshotUser calls the method Snapshot of the user's state, which must have one.
-func (s *state[S, C, R]) snapshotUser() S {
-	s.lock.Lock() // Snapshot may change the state, for example to mark what is shared from now on
-	defer s.lock.Unlock()
-	return any(s.user).(snapshotter[S]).Snapshot()
-}
 
 // saveRest appends everything except the user's state.
 func (s *state[S, C, R]) saveRest(dst []byte) []byte {

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"github.com/lockstep-log/lockstep/engine/machine"
 )
@@ -122,35 +120,6 @@ func TestRules(t *testing.T) {
 		}
 	}()
 	newReplica(t, 1).Apply(machine.Entry{Data: binary.AppendUvarint([]byte{newRules}, 2)})
-}
-
-// shared is a state whose snapshots share memory with it until the next command.
-type shared struct{ snapshots int }
-
-func (s *shared) Apply(int) (int, error) { return 0, nil }
-func (s *shared) Snapshot() *shared      { s.snapshots++; return &shared{} }
-
-// TestSnapshotsWaitForReads checks that no read runs while the method Snapshot does, because it may change the state.
-func TestSnapshotsWaitForReads(t *testing.T) {
-	k, err := NewKind(func() *shared { return new(shared) }, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var lock sync.RWMutex
-	s := k.newState(&lock)
-	lock.RLock()
-	made := make(chan struct{})
-	go func() {
-		s.Snapshot()
-		close(made)
-	}()
-	select {
-	case <-made:
-		t.Error("Snapshot was called during a read")
-	case <-time.After(20 * time.Millisecond):
-	}
-	lock.RUnlock()
-	<-made
 }
 
 // TestMalformedStates loads each beginning of a saved state. None may be accepted or panic.

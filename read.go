@@ -1,0 +1,150 @@
+package lockstep
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/replicated"
+)
+
+// staleFor is how long ReadStale uses a fetched copy before it asks for a newer one, and how long it waits for that.
+const staleFor = time.Second
+
+// ReadStale is like Read, but calls f with this node's copy of the state as it is. It asks no other node, so it
+// is quicker, and works without a majority. The copy may lack any number of the last commands, even those that
+// the caller has proposed itself. After a restart of the node, it may be older than before.
+//
+// A node without a copy fetches one as Read does, but at most once a second. If no other node answers, it uses
+// the one that it has fetched last.
+func (n *Node[S, C, R]) ReadStale(ctx context.Context, key string, f func(S) error) error {
+	began := n.reads.begin()
+	v, err := n.staleView(ctx, key)
+	if n.reads.end(began, err); err != nil {
+		return err
+	}
+	return v.use(f)
+}
+
+func (n *Node[S, C, R]) staleView(ctx context.Context, key string) (view[S], error) {
+	a, err := n.ask(ctx, key, reading("a stale read", n.kind.ReadStale))
+	if err != nil {
+		return view[S]{}, err
+	}
+	if a.State != nil {
+		return n.viewOf(ctx, key, a)
+	}
+	last, age := n.copies.last(a.Group)
+	if last.index == 0 {
+		return n.view(ctx, key, reading("a read", n.kind.Read))
+	}
+	if age < staleFor {
+		return last, nil
+	}
+	limited, cancel := context.WithTimeout(ctx, staleFor)
+	defer cancel()
+	v, err := n.view(limited, key, reading("a read", n.kind.Read))
+	if err != nil && (limited.Err() == nil || ctx.Err() != nil) {
+		return v, err
+	}
+	if n.copies.renew(a.Group); err != nil {
+		return last, nil
+	}
+	return v, nil
+}
+
+// WaitUntil returns nil when the condition holds for the state, or an error when ctx ends or the node stops. It
+// calls the condition at once, with a state as Read finds it, and again after commands were applied. It does
+// not poll. The rules for the function of Read apply to the condition, which may also copy what it has found.
+//
+// Several commands may be applied between two calls. So wait for something that lasts, such as a counter that
+// has passed a value. When WaitUntil returns, further commands may have changed the state again.
+//
+// A node without a copy fetches the whole state for each call of the condition (see Read).
+func (n *Node[S, C, R]) WaitUntil(ctx context.Context, key string, condition func(S) bool) error {
+	v, err := n.view(ctx, key, reading("a read", n.kind.Read))
+	for holds := false; err == nil; v, err = n.viewAfter(ctx, key, v.index) {
+		if _ = v.use(func(s S) error { holds = condition(s); return nil }); holds {
+			break
+		}
+	}
+	return err
+}
+
+// viewAfter waits until the state has entries after the given index.
+func (n *Node[S, C, R]) viewAfter(ctx context.Context, key string, index uint64) (view[S], error) {
+	r := reading("a wait for a change", func(e *engine.Node, g env.GroupID, _ time.Duration, done func(replicated.Answer)) {
+		n.kind.ReadAfter(e, g, index, done)
+	})
+	for {
+		a, err := n.ask(ctx, key, r)
+		if err != nil {
+			return view[S]{}, err
+		}
+		if a.Index > index {
+			return n.viewOf(ctx, key, a)
+		}
+	}
+}
+
+// PartitionKeys returns one key for each state (see Config.Partitions), in the order of their numbers. Use them
+// to visit all states, with Read or any other method. The states are independent, so they are not seen at the
+// same moment. In a new cluster, PartitionKeys waits until the states exist.
+func (n *Node[S, C, R]) PartitionKeys(ctx context.Context) ([]string, error) {
+	if _, err := n.group(ctx, ""); err != nil {
+		return nil, err
+	}
+	keys := make([]string, len(*n.groups.Load()))
+	for i, missing := 0, len(keys); missing > 0; i++ {
+		key := strconv.Itoa(i)
+		if p := partitionOf(key, len(keys)); keys[p] == "" {
+			keys[p] = key
+			missing--
+		}
+	}
+	return keys, nil
+}
+
+// reading returns a request that changes nothing.
+func reading(text string, serve func(*engine.Node, env.GroupID, time.Duration, func(replicated.Answer))) request {
+	return request{
+		serve:  serve,
+		again:  func(replicated.Answer) bool { return true },
+		text:   func() string { return text },
+		result: func(replicated.Answer) (string, bool) { return "the state was read", false },
+	}
+}
+
+// view is a state for one reader, who must call use.
+type view[S any] struct {
+	state   S
+	index   uint64 // the state has all entries of the log up to this one
+	release func() // lets the commands of the state go on; nil for a fetched copy
+}
+
+func (v view[S]) use(f func(S) error) error {
+	if v.release != nil {
+		defer v.release()
+	}
+	return f(v.state)
+}
+
+func (n *Node[S, C, R]) view(ctx context.Context, key string, r request) (view[S], error) {
+	a, err := n.ask(ctx, key, r)
+	if err != nil {
+		return view[S]{}, err
+	}
+	return n.viewOf(ctx, key, a)
+}
+
+// viewOf returns the state of an answer, or a fetched copy if the answer has none.
+func (n *Node[S, C, R]) viewOf(ctx context.Context, key string, a replicated.Answer) (view[S], error) {
+	if s, local := a.State.(S); local {
+		n.copies.drop(a.Group)
+		return view[S]{s, a.Index, a.Release}, nil
+	}
+	s, index, err := n.copies.get(ctx, a.Group, a.Index, func() (S, uint64, error) { return n.fetch(ctx, key) })
+	return view[S]{state: s, index: index}, err
+}
