@@ -45,6 +45,39 @@ func TestReleasedStatesAreOpenedWhole(t *testing.T) {
 	}
 }
 
+// TestReleasedStatesAreRecovered continues with the directory of a killed node of the newest release, which has
+// commands in its journal.
+func TestReleasedStatesAreRecovered(t *testing.T) {
+	onlyLive(t)
+	old, today := buildCounters(t, filepath.Join(released(t, newestRelease), "../../src")), buildCounters(t, "../..")
+	c := startCounters(t, old)
+	c.work()
+	c.end(1, os.Interrupt)
+	c.added++
+	for _, key := range counterKeys { // node 1 has these commands, because only two nodes run
+		c.ask(0, key+"?id=last-"+key)
+	}
+	c.end(0, os.Kill)
+	c.end(2, os.Kill)
+	commandWorks(t, "", "recover", "--dir", filepath.Join(c.dir, "node-1"), "--accept-data-loss")
+	for i := range c.processes {
+		if i > 0 {
+			if err := os.RemoveAll(filepath.Join(c.dir, fmt.Sprint("node-", i+1))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.start(i, today)
+	}
+	for _, key := range counterKeys {
+		if got := c.ask(2, key+"?id=last-"+key); got != c.added {
+			t.Errorf("counter %s is %d instead of %d", key, got, c.added)
+		}
+		if got := c.ask(1, key+"?id=new-"+key); got != c.added+1 {
+			t.Errorf("counter %s goes on with %d instead of %d", key, got, c.added+1)
+		}
+	}
+}
+
 // buildCounters builds testdata/counters with the version whose source is in the directory `module`.
 func buildCounters(t *testing.T, module string) string {
 	t.Helper()
