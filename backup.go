@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,7 +23,7 @@ import (
 // Commands wait while the leaders save their states, but not for w. The node keeps all encoded states in memory until
 // they are written. If Backup returns an error, Restore refuses what it has written.
 func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
-	keys, err := n.keyOfEach(ctx)
+	keys, err := n.PartitionKeys(ctx)
 	if err != nil {
 		return err
 	}
@@ -94,12 +93,7 @@ const fetchTime = 10 * time.Minute
 
 // askAll sends a request that changes nothing to the states of all keys at the same time.
 func (n *Node[S, C, R]) askAll(ctx context.Context, keys []string, text string, serve func(*engine.Node, env.GroupID, func(replicated.Answer))) ([]replicated.Answer, error) {
-	r := request{
-		serve:  func(e *engine.Node, g env.GroupID, _ time.Duration, done func(replicated.Answer)) { serve(e, g, done) },
-		again:  func(replicated.Answer) bool { return true },
-		text:   func() string { return text },
-		result: func(replicated.Answer) (string, bool) { return "the state was read", false },
-	}
+	r := reading(text, func(e *engine.Node, g env.GroupID, _ time.Duration, done func(replicated.Answer)) { serve(e, g, done) })
 	answers, errs := make([]replicated.Answer, len(keys)), make([]error, len(keys))
 	var all sync.WaitGroup
 	for i, key := range keys {
@@ -110,17 +104,4 @@ func (n *Node[S, C, R]) askAll(ctx context.Context, keys []string, text string, 
 	}
 	all.Wait()
 	return answers, cmp.Or(errs...)
-}
-
-// keyOfEach returns a key for each state, in the order of their numbers.
-func (n *Node[S, C, R]) keyOfEach(ctx context.Context) ([]string, error) {
-	groups, err := n.host.Groups(ctx)
-	keys := make([]string, len(groups))
-	for i := 0; err == nil && slices.Contains(keys, ""); i++ {
-		var g env.GroupID
-		if g, err = n.group(ctx, strconv.Itoa(i)); err == nil {
-			keys[slices.Index(groups, g)] = strconv.Itoa(i)
-		}
-	}
-	return keys, err
 }

@@ -181,7 +181,8 @@ func TestABackupIsOfOneMoment(t *testing.T) {
 	b := newBanks(t, 3, partitions)
 	b.startAll(1, 2, 3)
 	b.pay(1, "first", 1)
-	keys := []string{"0", "1", "3"} // of the states 0, 1 and 2
+	keys, err := b.nodes[0].PartitionKeys(b.ctx)
+	succeeds(t, err)
 	var load sync.WaitGroup
 	loading, stop := context.WithCancel(b.ctx)
 	for client := range clients {
@@ -196,7 +197,7 @@ func TestABackupIsOfOneMoment(t *testing.T) {
 	}
 	defer load.Wait()
 	defer stop()
-	for i, total := 0, 0; i < 20 || total < 200; i++ {
+	for i, total := 0, 0; i < 60 || total < 200; i++ {
 		time.Sleep(5 * time.Millisecond) // not for the result: it lets the clients run between two backups
 		saved, err := backup.Read(bytes.NewReader(b.backup(i%3 + 1)))
 		succeeds(t, err)
