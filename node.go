@@ -18,9 +18,14 @@ import (
 // and sent as they are, including those that are not exported. Start refuses what cannot be stored, such as
 // functions and interfaces.
 //
-// When a node reads its state from the disk, parts that shared memory become separate. So a pointer of the
-// state must not refer to a field or to an element of a slice: use a []*Account instead of pointers into an
-// []Account. The same is true for slices of the same array, if Apply changes their elements.
+// A state that a node has saved and read behaves as before: shared maps and slices, pointers to fields, cycles
+// and time zones are kept. If something is not, such as a pointer to a global variable, the node logs a warning
+// that names the field. States, commands and results may contain messages of Protocol Buffers.
+// docs/replicate/values.md has the details. Tags change how a field is stored:
+//
+//	Title string       `lockstep:"Name"`   // renamed: it is still stored as Name
+//	_     []int        `lockstep:"Scores"` // removed: older values of Scores are dropped
+//	log   *slog.Logger `lockstep:"-"`      // left out: it may have any type
 //
 // Each of these methods replaces a default:
 //

@@ -31,7 +31,7 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 	if err != nil {
 		return nil, fmt.Errorf("lockstep: %w", err)
 	}
-	kind.StopOnDifference = cfg.StopOnDifference
+	kind.StopOnDifference, kind.Warn = cfg.StopOnDifference, warnOfFields(cfg.logger(), kind.Warnings())
 	kind.Live = goroutines(cfg.logger())
 	c, err := cfg.adapter()
 	if err != nil {

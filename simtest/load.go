@@ -296,7 +296,7 @@ func (l *load[S, C, R]) after(s S, command C, r R, err error) {
 			if a, b := describe(r, err), describe(r2, err2); a != b {
 				what = fmt.Sprintf("the results are %s and %s", a, b)
 			}
-			l.fail(Deterministic, fmt.Sprintf("Apply was called twice for the command %+v, on equal states, and %s. The usual causes are a clock (time.Now), random numbers, the order in which a map is read, a variable outside of the state, or a pointer to a field or to an element of a slice (see lockstep.State)", command, what))
+			l.fail(Deterministic, fmt.Sprintf("Apply was called twice for the command %+v, on equal states, and %s. The usual causes are a clock (time.Now), random numbers, the order in which a map is read, a variable outside of the state, or a field that is left out (see lockstep.State)", command, what))
 		}
 	}
 	l.collect(func() string { return "Apply" })

@@ -22,9 +22,8 @@ const flaw = "FLAW"
 type counter struct {
 	sum  int64
 	last map[string]int64
-	sums []int64
-	// newest refers to the last element of sums. After a restart, it would refer to a copy.
-	newest *int64
+	// calls is not saved, so Apply must not depend on it.
+	calls int64 `lockstep:"-"`
 }
 
 func (c *counter) Apply(add int64) (int64, error) {
@@ -37,12 +36,9 @@ func (c *counter) Apply(add int64) (int64, error) {
 		for _, v := range c.last {
 			return v, nil
 		}
-	case "pointer":
-		if c.newest == nil {
-			c.sums = []int64{0}
-			c.newest = &c.sums[0]
-		}
-		*c.newest = c.sum
+	case "left-out":
+		c.calls++
+		c.sum += c.calls
 	case "panic":
 		if c.sum > 10 {
 			panic("more than ten")
@@ -108,7 +104,7 @@ func TestMistakesGetTheirName(t *testing.T) {
 	for name, want := range map[string]string{
 		"clock":     "The usual causes are a clock (time.Now)",
 		"order":     "the order in which a map is read",
-		"pointer":   "or a pointer to a field or to an element of a slice",
+		"left-out":  "or a field that is left out",
 		"panic":     "(*counter).Apply",
 		"loop":      "(*counter).Apply",
 		"mutex":     "hold a mutex",

@@ -1,12 +1,17 @@
 package replicated
 
-// Copy returns a copy of a state. Its encoding is the same.
+import "github.com/lockstep-log/lockstep/internal/stable"
+
+// Copy returns a state as it would be after it was saved and loaded.
 func (k *Kind[S, C, R]) Copy(s S) (copied S, err error) {
-	b, err := k.states.Append(nil, &s)
+	b, err := k.states.Exact().Append(nil, &s)
 	if err != nil {
 		return copied, err
 	}
-	return copied, k.states.Decode(b, &copied)
+	first := k.fresh()
+	err = k.states.Exact().Decode(b, &copied)
+	stable.CopyLeftOut(&copied, &first)
+	return copied, err
 }
 
 // Encode returns bytes that are equal for equal states after a command with equal results.

@@ -72,7 +72,7 @@ func (k *Kind[S, C, R]) digest(d *digester, user S, rules int) machine.Digest {
 	sum := d.sum(k.compared.CallsUser(), func(dst []byte) ([]byte, int) {
 		dst = binary.AppendUvarint(dst, uint64(rules))
 		if k.own {
-			return k.appendUser(dst, user), 0
+			return k.appendUser(dst, user, false), 0
 		}
 		b, summedBytes, err := k.compared.AppendCounting(dst, &user)
 		if err != nil {

@@ -14,7 +14,7 @@
 //
 //	1 byte  kind: 1 command, 2 command with an id, 3 new version of the rules
 //	        with an id: uvarint length of the id, id
-//	        new version: uvarint version
+//	        new version: uvarint version; 0 and then 1 is the switch to the exact encoding (exact.go)
 //	rest    the command, as package stable encodes it
 //
 // # Results
@@ -26,7 +26,7 @@
 // # Saved state
 //
 //	1 byte   format, 1
-//	uvarint  version of the rules
+//	uvarint  version of the rules; after the switch to the exact encoding, it ends with a needless 0
 //	uvarint  number of remembered ids; for each: the id and the result, each with its length as a uvarint
 //	rest     the user's state, as package stable or its own method MarshalBinary encodes it
 package replicated

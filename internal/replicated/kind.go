@@ -47,6 +47,9 @@ type Kind[S State[C, R], C, R any] struct {
 	Before func(state S, command C)
 	After  func(state S, command C, result R, err error)
 
+	// Warn is called, on any goroutine, with a text about a field that is not kept as it is. It may be nil.
+	Warn func(text string)
+
 	// StopOnDifference is lockstep.Config.StopOnDifference.
 	StopOnDifference bool
 

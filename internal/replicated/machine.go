@@ -12,9 +12,10 @@ type Machine[S State[C, R], C, R any] struct {
 	group env.GroupID
 	live  *Live // nil in the simulator
 
-	access   *access
-	digester digester
-	closed   bool
+	access    *access
+	switching bool // the switch to the exact encoding is proposed
+	digester  digester
+	closed    bool
 }
 
 // Free implements machine.Sharer.

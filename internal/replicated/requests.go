@@ -36,7 +36,7 @@ func (k *Kind[S, C, R]) Command(id string, c C) ([]byte, error) {
 	if id != "" {
 		entry = appendText([]byte{commandWithID}, id)
 	}
-	return k.commands.Append(entry, &c)
+	return k.commands.WithZones().Append(entry, &c)
 }
 
 // Result decodes the result of a command, or returns the error of Apply.
@@ -61,7 +61,7 @@ func (k *Kind[S, C, R]) ResultText(b []byte) (text string, accepted bool) {
 
 // Propose replicates an entry. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Propose(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {
-	n.Execute(g, entry, timeout, func(r engine.ProposeResponse) {
+	n.Execute(g, k.forAllNodes(n, g, entry), timeout, func(r engine.ProposeResponse) {
 		done(Answer{Code: r.Err, Unknown: r.Unknown, Differs: differs(n, g), Result: r.Result.Data, Group: g, Index: r.Index})
 	})
 }
@@ -109,12 +109,13 @@ func Leads(n *engine.Node, g env.GroupID, known uint64, timeout time.Duration, d
 }
 
 // Upgrade proposes the newest version of the rules that all nodes know, if this node leads the group and an
-// older version applies. It must be called on the node's event loop.
+// older version applies, and likewise the exact encoding. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Upgrade(n *engine.Node, g env.GroupID) {
 	m, ok := n.Machine(g).(*Machine[S, C, R])
 	if !ok || !n.Leads(g) {
 		return
 	}
+	k.switchToExact(n, g)
 	if known := n.StateVersion(); int(known) > m.Rules() {
 		n.Propose(g, binary.AppendUvarint([]byte{newRules}, known), 0, func(engine.ProposeResponse) {})
 	}

@@ -11,13 +11,14 @@ import (
 // stream is memstate.Config.Stream.
 func (s *state[S, C, R]) stream(ready func(write func(io.Writer) error, end func())) {
 	var rest []byte
-	s.freeze(false, func() { rest = s.saveRest(nil) }, func(user func() S, end func()) {
+	var exact bool
+	s.freeze(false, func() { rest, exact = s.saveRest(nil), s.exact }, func(user func() S, end func()) {
 		ready(func(w io.Writer) error {
 			u := user()
 			if _, err := w.Write(rest); err != nil {
 				return err
 			}
-			err := s.kind.writeUser(w, u)
+			err := s.kind.writeUser(w, u, exact)
 			if _, snapshots := any(u).(snapshotter[S]); err != nil && !snapshots {
 				return fmt.Errorf("%w: %w", machine.ErrBroken, err) // only a snapshot that cannot be saved ends the node
 			}
@@ -60,7 +61,7 @@ func (s *state[S, C, R]) freeze(changes bool, first func(), ready func(user func
 	})
 }
 
-func (k *Kind[S, C, R]) writeUser(w io.Writer, user S) error {
+func (k *Kind[S, C, R]) writeUser(w io.Writer, user S, exact bool) error {
 	if k.own {
 		b, err := any(user).(ownEncoding).MarshalBinary()
 		if err == nil {
@@ -68,6 +69,6 @@ func (k *Kind[S, C, R]) writeUser(w io.Writer, user S) error {
 		}
 		return err
 	}
-	_, err := k.states.Write(w, &user)
+	_, err := k.saving(user, exact).Write(w, &user)
 	return err
 }

@@ -1,12 +1,14 @@
 package replicated
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/fnv"
 
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/internal/stable"
 )
 
 // The kinds of entries.
@@ -23,7 +25,8 @@ const saveFormat = 1
 type state[S State[C, R], C, R any] struct {
 	kind   *Kind[S, C, R]
 	user   S
-	rules  int // version of the rules that apply now
+	rules  int  // version of the rules that apply now
+	exact  bool // the state has switched to the exact encoding
 	once   once
 	access *access // that of the Machine
 }
@@ -66,7 +69,7 @@ func (s *state[S, C, R]) apply(command []byte) []byte {
 	if err != nil {
 		return appendRefusal([]byte{refused}, err)
 	}
-	b, err := s.kind.results.Append([]byte{accepted}, &r)
+	b, err := s.resultCodec().Append([]byte{accepted}, &r)
 	if err != nil {
 		panic(fmt.Sprintf("lockstep: the result of Apply cannot be encoded: %v", err))
 	}
@@ -74,6 +77,7 @@ func (s *state[S, C, R]) apply(command []byte) []byte {
 }
 
 func (s *state[S, C, R]) upgrade(data []byte) {
+	s.exact = s.exact || bytes.Equal(data, exactEntry[1:])
 	v, _ := binary.Uvarint(data)
 	version := int(v)
 	if version > s.kind.version {
@@ -89,21 +93,23 @@ func (s *state[S, C, R]) upgrade(data []byte) {
 }
 
 // Save implements memstate.State.
-func (s *state[S, C, R]) Save(dst []byte) []byte { return s.kind.appendUser(s.saveRest(dst), s.user) }
+func (s *state[S, C, R]) Save(dst []byte) []byte {
+	return s.kind.appendUser(s.saveRest(dst), s.user, s.exact)
+}
 
 // saveRest appends everything except the user's state.
 func (s *state[S, C, R]) saveRest(dst []byte) []byte {
-	return s.once.save(binary.AppendUvarint(append(dst, saveFormat), uint64(s.rules)))
+	return s.once.save(s.appendRules(append(dst, saveFormat)))
 }
 
-func (k *Kind[S, C, R]) appendUser(dst []byte, user S) []byte {
+func (k *Kind[S, C, R]) appendUser(dst []byte, user S, exact bool) []byte {
 	var err error
 	if k.own {
 		var b []byte
 		b, err = any(user).(ownEncoding).MarshalBinary()
 		dst = append(dst, b...)
 	} else {
-		dst, err = k.states.Append(dst, &user)
+		dst, err = k.saving(user, exact).Append(dst, &user)
 	}
 	if err != nil {
 		panic(fmt.Sprintf("lockstep: the state cannot be encoded: %v", err))
@@ -125,6 +131,7 @@ func (s *state[S, C, R]) Load(b []byte) error {
 	if s.rules = int(version); s.rules > s.kind.version {
 		return fmt.Errorf("lockstep: the state follows version %d of its rules, and this program knows version %d (Config.Version); update this node", s.rules, s.kind.version)
 	}
+	s.exact = saysExact(b[1:][:n])
 	rest, err := s.once.load(b[1+n:])
 	if err != nil {
 		return err
@@ -132,7 +139,7 @@ func (s *state[S, C, R]) Load(b []byte) error {
 	if s.kind.own {
 		return any(s.user).(ownEncoding).UnmarshalBinary(rest) // it may need what the first state has
 	}
-	return s.kind.states.Decode(rest, &s.user)
+	return s.loadUser(rest)
 }
 
 // Fingerprint implements memstate.State.
@@ -141,8 +148,14 @@ func (s *state[S, C, R]) Fingerprint() uint64 {
 	if f, ok := any(s.user).(fingerprinter); ok {
 		b := binary.AppendUvarint(s.once.save(nil), uint64(s.rules))
 		_, _ = h.Write(binary.LittleEndian.AppendUint64(b, f.Fingerprint())) // writing to a hash never fails
-	} else {
+	} else if s.kind.own {
 		_, _ = h.Write(s.Save(nil)) // writing to a hash never fails
+	} else {
+		// The plain encoding leaves out the capacities of slices, which the user's method Snapshot may change.
+		_, _ = h.Write(s.saveRest(nil))
+		if _, err := s.kind.states.Write(h, &s.user); err != nil && !errors.Is(err, stable.ErrCycle) {
+			panic(fmt.Sprintf("lockstep: the state cannot be encoded: %v", err))
+		}
 	}
 	return h.Sum64()
 }

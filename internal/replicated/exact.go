@@ -1,0 +1,110 @@
+package replicated
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/stable"
+)
+
+// The first release cannot read the exact encoding of package stable, nor time zones. So a state begins with the plain
+// encoding, and all copies switch at an entry of the log, which is proposed once every node knows announce.Exact.
+
+// exactEntry is the entry of the switch. To the first release it says that version 0 of the rules applies, which does
+// nothing. So it does not stand in the way of a rollback.
+var exactEntry = []byte{newRules, 0, 1}
+
+// appendRules appends the version of the rules. After the switch, the number ends with a needless 0, which the first
+// release reads as well.
+func (s *state[S, C, R]) appendRules(dst []byte) []byte {
+	dst = binary.AppendUvarint(dst, uint64(s.rules))
+	if s.exact {
+		dst[len(dst)-1] |= 0x80
+		dst = append(dst, 0)
+	}
+	return dst
+}
+
+// saysExact reports whether appendRules has written the number after the switch.
+func saysExact(number []byte) bool { return len(number) > 1 && number[len(number)-1] == 0 }
+
+// saving returns the codec that saves a user's state. A cycle of maps needs the exact encoding even before the switch.
+// That harms no node of the first release, which cannot save such a state itself.
+func (k *Kind[S, C, R]) saving(user S, exact bool) *stable.Codec[S] {
+	c := k.states.Warning(k.Warn)
+	if exact || k.states.HasCycle(&user) {
+		return c.Exact()
+	}
+	return c
+}
+
+// loadUser replaces the first state by a saved one.
+func (s *state[S, C, R]) loadUser(b []byte) error {
+	first := s.user
+	if !s.exact { // a node that stops at once saves the first state before the switch
+		if plain, err := s.kind.states.Append(nil, &first); err == nil && bytes.Equal(plain, b) {
+			return nil
+		}
+	}
+	err := s.kind.states.Exact().Decode(b, &s.user)
+	stable.CopyLeftOut(&s.user, &first)
+	return err
+}
+
+// switchToExact proposes the switch if it is due, and reports whether commands may have time zones.
+func (k *Kind[S, C, R]) switchToExact(n *engine.Node, g env.GroupID) bool {
+	m, ok := n.Machine(g).(*Machine[S, C, R])
+	if ok = ok && m.State() != nil; ok && m.State().exact {
+		return true
+	}
+	known := n.EveryNodeKnows(announce.Exact)
+	if known && ok && !m.switching {
+		m.switching = true
+		n.Execute(g, exactEntry, switchPatience, func(engine.ProposeResponse) { m.switching = false })
+	}
+	return known
+}
+
+const switchPatience = time.Second
+
+// forAllNodes returns the entry of a command as every node can read it. It first proposes the switch if that is due,
+// so that no command of a new cluster is saved with the plain encoding.
+func (k *Kind[S, C, R]) forAllNodes(n *engine.Node, g env.GroupID, entry []byte) []byte {
+	if k.switchToExact(n, g) || !k.commands.HasTimes() {
+		return entry
+	}
+	command := entry[1:]
+	if entry[0] == commandWithID {
+		_, command = cut(command)
+	}
+	var c C
+	if k.commands.Decode(command, &c) != nil {
+		return entry
+	}
+	plain, err := k.commands.Append(slices.Clone(entry[:len(entry)-len(command)]), &c)
+	if err != nil {
+		return entry
+	}
+	if k.Warn != nil && !bytes.Equal(plain, entry) {
+		_, _ = k.commands.Warning(k.Warn).Append(nil, &c) // only names the field
+	}
+	return plain
+}
+
+// resultCodec returns the codec for the results of the next command.
+func (s *state[S, C, R]) resultCodec() *stable.Codec[R] {
+	if s.exact && s.kind.results.HasTimes() {
+		return s.kind.results.WithZones()
+	}
+	return s.kind.results
+}
+
+// Warnings names the fields of which something is lost whatever their values are.
+func (k *Kind[S, C, R]) Warnings() []string {
+	return slices.Concat(k.states.Warnings(), k.commands.Warnings(), k.results.Warnings())
+}
