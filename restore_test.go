@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
@@ -184,6 +183,7 @@ func TestABackupIsOfOneMoment(t *testing.T) {
 	keys, err := b.nodes[0].PartitionKeys(b.ctx)
 	succeeds(t, err)
 	var load sync.WaitGroup
+	progress := make(chan struct{}, 1)
 	loading, stop := context.WithCancel(b.ctx)
 	for client := range clients {
 		load.Go(func() {
@@ -192,13 +192,23 @@ func TestABackupIsOfOneMoment(t *testing.T) {
 					t.Error(err)
 					return
 				}
+				select {
+				case progress <- struct{}{}:
+				default:
+				}
 			}
 		})
 	}
 	defer load.Wait()
 	defer stop()
 	for i, total := 0, 0; i < 60 || total < 200; i++ {
-		time.Sleep(5 * time.Millisecond) // not for the result: it lets the clients run between two backups
+		for range 2 * clients {
+			select {
+			case <-progress:
+			case <-b.ctx.Done():
+				t.Fatal("the clients do not go on after a backup")
+			}
+		}
 		saved, err := backup.Read(bytes.NewReader(b.backup(i%3 + 1)))
 		succeeds(t, err)
 		total = 0
