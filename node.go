@@ -1,6 +1,7 @@
 package lockstep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,7 +63,8 @@ func Attach[S State[C, R], C, R any](kind *replicated.Kind[S, C, R], host replic
 // if there are several (see Config.Partitions).
 //
 // Propose waits until the cluster can take the command, or until ctx ends. If the error is neither from
-// Apply nor ErrOutcomeUnknown, the command was not applied.
+// Apply nor ErrOutcomeUnknown, the command was not applied. Such an error is ErrUnreadable: during an upgrade, a
+// command must not use what the program of some node lacks.
 func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (R, error) {
 	return n.propose(ctx, key, "", command)
 }
@@ -87,18 +89,29 @@ func (n *Node[S, C, R]) propose(ctx context.Context, key, id string, command C) 
 	if err != nil {
 		return result, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
 	}
+	if err := n.kind.CheckOwn(entry); err != nil {
+		return result, err
+	}
+	var unreadable refusals
 	doubt := false
 	a, err := n.ask(ctx, key, request{
 		serve: func(e *engine.Node, g env.GroupID, timeout time.Duration, done func(replicated.Answer)) {
+			if a, refused := n.kind.Unreadable(e, entry); refused {
+				done(a)
+				return
+			}
 			n.kind.Propose(e, g, entry, timeout, done)
 		},
 		again: func(a replicated.Answer) bool {
 			doubt = doubt || a.Unknown
-			return !a.Unknown || id != ""
+			return !unreadable.final(a) && (!a.Unknown || id != "")
 		},
 		text:   func() string { return fmt.Sprintf("%+v", command) },
 		result: func(a replicated.Answer) (string, bool) { return n.kind.ResultText(a.Result) },
 	})
+	if a.Code == engine.InvalidRecord && a.Err != nil || err != nil && !a.Unknown && unreadable.last != nil {
+		err = errors.Join(cmp.Or(a.Err, unreadable.last), err)
+	}
 	switch {
 	case err != nil && (doubt || a.Unknown):
 		return result, fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)

@@ -46,10 +46,14 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 	n.live = l
 	n.proposals, n.reads, c.Metrics = meters()
 	c.CannotServe = l.health.obstacle(kind.Live)
+	c.Program = kind.Schema()
+	l.peers = openPeerFile(&cfg, c.Program)
+	kind.Peers = l.peers.Peers
 	go l.run(c, cfg.logger())
 	go l.eachSecond(func(n *adapter.Node) {
 		findHanging(n, cfg.logger())
 		l.health.check(n)
+		l.peers.review(n)
 	})
 	if err := l.awaitStates(ctx); err != nil {
 		l.cancel()
@@ -125,6 +129,7 @@ type live struct {
 	ended      chan struct{}
 	err        error // why the node has ended; may be read once the channel `ended` is closed
 	health     health
+	peers      *peerFile
 
 	mu      sync.Mutex
 	current *adapter.Node
@@ -142,6 +147,9 @@ func (l *live) run(c adapter.Config, log *slog.Logger) {
 	defer close(l.ended)
 	started := false
 	defer func() {
+		if started { // otherwise the directory may be that of another process
+			l.peers.save(true)
+		}
 		if l.err != nil && started {
 			log.Error("the node has ended", "node", c.Node, "reason", l.err)
 		}

@@ -39,6 +39,10 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	kind     *replicated.Kind[S, C, R]
 	run      *Run[S, C, R]
 
+	next     version                       // nil unless the run has an upgrade
+	compare  func(S, C)                    // compares the next version with this one; may be nil
+	releases map[*cluster.Release]*release // nil if the nodes keep the program with which they were formatted
+
 	programs []*program // those that run now
 	crashed  []*program
 	started  int
@@ -85,7 +89,10 @@ func (l *load[S, C, R]) collect(who func() string) {
 func (l *load[S, C, R]) Lasts() time.Duration { return l.run.Duration }
 
 // Start begins the load.
-func (l *load[S, C, R]) Start() { l.tick() }
+func (l *load[S, C, R]) Start() {
+	l.planReleases()
+	l.tick()
+}
 
 // tick starts and ends programs with the processes of their nodes, and lets the others run.
 func (l *load[S, C, R]) tick() {
@@ -122,12 +129,12 @@ func (l *load[S, C, R]) tick() {
 		if boot == 0 || paused || l.has(node, boot) {
 			continue
 		}
-		for _, f := range l.run.programs {
+		for _, f := range l.programsOf(node) {
 			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: l.w.Kernel().Now(), seen: l.w.Kernel().Now()}
 			p.ran = func() { l.collect(func() string { return fmt.Sprint("a program on node ", node) }) }
 			l.started++
 			l.programs = append(l.programs, p)
-			p.start(l.t, func(ctx context.Context) { f(ctx, lockstep.Attach(l.kind, host[S, C, R]{p, l})) })
+			p.start(l.t, func(ctx context.Context) { f(ctx, host[S, C, R]{p, l}) })
 			p.advance(nil)
 		}
 	}
@@ -214,10 +221,17 @@ func (l *load[S, C, R]) Counts() cluster.OpCounts { return l.counts }
 
 // Judge implements cluster.Judge. It makes the final checks on each copy of the state.
 func (l *load[S, C, R]) Judge() []checker.Violation {
+	if l.next != nil {
+		return l.next.Judge()
+	}
 	l.collect(func() string { return "the state" })
 	for _, part := range l.w.Topology().Partitions {
 		for _, m := range l.w.Machines(part.Group) {
-			s := m.(*replicated.Machine[S, C, R]).User()
+			own, ok := m.(*replicated.Machine[S, C, R])
+			if !ok {
+				continue // the schedule has ended the run before the end of its upgrade
+			}
+			s := own.User()
 			l.check(s)
 			for _, f := range l.run.finally {
 				l.judge(Invariant, func() error { return f(s) })
@@ -229,7 +243,9 @@ func (l *load[S, C, R]) Judge() []checker.Violation {
 
 // End ends the goroutines of all programs.
 func (l *load[S, C, R]) End() {
-	l.over = true
+	if l.over = true; l.next != nil {
+		l.next.End()
+	}
 	for _, p := range append(l.programs, l.crashed...) {
 		p.end()
 	}
@@ -275,6 +291,9 @@ const repeatEvery = 7
 
 // before is called before a command is applied.
 func (l *load[S, C, R]) before(s S, command C) {
+	if l.compare != nil {
+		l.compare(s, command)
+	}
 	if l.applied++; l.applied%repeatEvery == 0 {
 		copied, err := l.kind.Copy(s)
 		if err != nil {

@@ -27,6 +27,8 @@ type Run[S lockstep.State[C, R], C, R any] struct {
 	// Duration is how long the programs run, in simulated time, before their contexts end. Set it if they wait
 	// for something that takes longer than a few seconds. Default: 10 s or more, depending on the seed.
 	Duration time.Duration
+	// Version is lockstep.Config.Version. In the run of Upgrade, it is at first that of the version before.
+	Version int
 
 	programs []func(context.Context, *lockstep.Node[S, C, R])
 	always   []func(S) error

@@ -53,6 +53,10 @@ type Kind[S State[C, R], C, R any] struct {
 	// StopOnDifference is lockstep.Config.StopOnDifference.
 	StopOnDifference bool
 
+	// Peers is what the node knows about the commands that other nodes can read. It is nil in a simulation with only one
+	// version of the program.
+	Peers *Peers
+
 	// Live has what needs more than an event loop. It is nil in the simulator.
 	Live *Live
 }

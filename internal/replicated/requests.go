@@ -15,11 +15,12 @@ type Answer struct {
 	Code    engine.Code
 	Unknown bool // the command may have been executed, or may still be
 	Differs bool // this node's replica has stopped, because the replicas differ
+	Unheard bool // the node that cannot read the command does not answer, and may have been updated
 	Result  []byte
 	Group   env.GroupID
 	Index   uint64 // of the entry in the log, or up to which a read has seen the log
 	Term    uint64 // in which the node leads; 0 if it does not lead
-	Err     error  // why the leader cannot send its state
+	Err     error  // why the leader cannot send its state, or why a command was not proposed
 
 	Held  bool // this node's replica holds commands back, because a read or a save uses its state
 	Stale bool // the read may have missed commands that were acknowledged before it
@@ -47,7 +48,7 @@ func (k *Kind[S, C, R]) Result(b []byte) (r R, err error) {
 	if len(b) == 0 {
 		return r, errSaved
 	}
-	return r, k.results.Decode(b[1:], &r)
+	return r, k.results.DecodeKnown(b[1:], &r) // the leader may run a program with more fields
 }
 
 // ResultText describes a result for people. It returns false if Apply has refused the command.
