@@ -25,7 +25,7 @@ type guild struct {
 	founded        time.Time
 	founder        unique.Handle[string]
 	motto          *structpb.Value
-	badge          unique.Handle[struct{ n int }]
+	badge          unique.Handle[struct{ n int }] //nolint:unused // Start finds it by reflection
 
 	lock  sync.Mutex `lockstep:"-"`
 	greet func()     `lockstep:"-"`

@@ -160,7 +160,7 @@ func TestZonesInCommands(t *testing.T) {
 	if err := errors.Join(codec[[2]time.Time](t).Decode(b, &first), codec[[2]time.Time](t).Decode(b, &second)); err != nil {
 		t.Fatal(err)
 	}
-	if first[0].String() != at.In(berlin).String() || first[1] != at.UTC() || first != second || len(b) > 2000 { //nolint:staticcheck // programs use == too
+	if first[0].String() != at.In(berlin).String() || first[1] != at.UTC() || first != second || len(b) > 2000 {
 		t.Errorf("%d bytes: %v, then %v", len(b), first, second)
 	}
 }

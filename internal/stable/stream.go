@@ -63,7 +63,7 @@ func (d *decoder) fill(n uint64) {
 	kept := copy(d.buffer, d.b)
 	read, err := io.ReadFull(d.from, d.buffer[kept:size])
 	d.b, d.unreadBytes = d.buffer[:size], d.unreadBytes-uint64(read)
-	if err == io.EOF { //nolint:errorlint // ReadFull does not wrap it
+	if err == io.EOF {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {

@@ -176,7 +176,7 @@ func (s *survey) visitEntries(p *plan, at unsafe.Pointer) {
 
 // visitOwn looks for what the own encoding of a regular expression or a message loses.
 func (s *survey) visitOwn(v reflect.Value) {
-	m, isMessage := v.Addr().Interface().(proto.Message)
+	m, isMessage := reflect.TypeAssert[proto.Message](v.Addr())
 	if !isMessage {
 		if longest := v.FieldByName("longest"); longest.IsValid() && longest.Bool() {
 			s.warn(s.field, "has a regular expression that will no longer prefer the longest match; store its text instead")

@@ -14,6 +14,7 @@ import (
 	"os/signal"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter"
@@ -24,8 +25,11 @@ type counters struct {
 	step   int // what a command adds; set by Upgrade
 }
 
-// add is a command. Its padding causes checkpoints.
-type add struct{ Key, Padding string }
+// add is a command. Its padding causes checkpoints. The release cannot read the zone of its time, so it must not get it.
+type add struct {
+	Key, Padding string
+	At           time.Time
+}
 
 func (c *counters) Apply(a add) (int, error) {
 	c.values[a.Key] += c.step
@@ -48,7 +52,7 @@ func main() {
 	http.HandleFunc("/{key}", func(w http.ResponseWriter, r *http.Request) {
 		key, value, err := r.PathValue("key"), 0, error(nil)
 		if id := r.FormValue("id"); id != "" {
-			value, err = node.ProposeOnce(r.Context(), key, id, add{key, strings.Repeat("x", 8<<10)})
+			value, err = node.ProposeOnce(r.Context(), key, id, add{key, strings.Repeat("x", 8<<10), time.Now().In(time.FixedZone("east", 3600))})
 		} else {
 			err = node.Read(r.Context(), key, func(c *counters) error { value = c.values[key]; return nil })
 		}
