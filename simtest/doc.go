@@ -46,5 +46,7 @@
 // is lost, that a read sees each command that was acknowledged before it, and that Apply gives the same result
 // when it is repeated. The last check names a clock, random numbers and the order of maps as the likely cause.
 //
+// [Upgrade] takes a run to the next version of the type, with a rollback, and checks that the change is safe.
+//
 // Programs and checks may use the methods of testing.T, and libraries that call them. Such a failure fails its seed.
 package simtest

@@ -44,6 +44,7 @@ func Upgrade[S lockstep.State[C, R], C, R any, S2 lockstep.State[C2, R2], C2, R2
 		}
 	}
 	if err := change.First(); err != nil {
+		l.compare = nil
 		l.fail(Compatible, fmt.Sprintf("the first states must be equal, but %v", err))
 	}
 }
@@ -123,11 +124,17 @@ func (l *load[S, C, R]) planReleases() {
 	if len(l.run.finally) > 0 {
 		l.fail(Program, "the run ends with the next version of the program, so call Finally in the function that you pass to simtest.Upgrade")
 	}
-	at := beforeUpgrade
+	at, unsafe := beforeUpgrade, false
+	// If the versions are known to disagree, the upgrade would only add failures that follow from that.
+	l.w.Kernel().After(at-tick, func() { unsafe = l.compare == nil })
 	roll := func(nodes []env.NodeID, v version) {
 		draw.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 		for _, node := range nodes {
-			l.w.Kernel().After(at, func() { install(node, v) })
+			l.w.Kernel().After(at, func() {
+				if !unsafe {
+					install(node, v)
+				}
+			})
 			at += upgradeStep
 		}
 	}

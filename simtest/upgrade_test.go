@@ -157,8 +157,8 @@ func TestUnsafeUpgrades(t *testing.T) {
 	for name, change := range unsafeChanges {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestUnsafeUpgrades$")
-			c.Env = append(os.Environ(), variable+"="+name, "SIM_SEEDS=1..1")
+			c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestUnsafeUpgrades$", "-test.short")
+			c.Env = append(os.Environ(), variable+"="+name, "SIM_SEEDS=")
 			if out, err := c.CombinedOutput(); err == nil || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), change.message) {
 				t.Errorf("the message does not say %q: %v\n%s", change.message, err, out)
 			}
