@@ -44,10 +44,10 @@
 //
 // # Limits
 //
-// Each node keeps the state in memory, and its encoded form once or twice more. A state that does not fit
-// needs a state machine with files of its own, and the API of package engine: see engine.StateMachine. A large
-// state in memory should have the method Snapshot (see [State]). A command has at most 1 MiB, unless you
-// change Config.Tuning.MaxBatchBytes.
+// Each node keeps the state in memory. A state that does not fit needs a state machine with files of its own,
+// and the API of package engine: see engine.StateMachine. Commands wait while their state is read or saved, so a
+// large state should have the method Snapshot (see [State]). A command has at most 1 MiB, unless you change
+// Config.Tuning.MaxBatchBytes.
 //
 // The ports of the nodes are only for the nodes and for administrators. Protect them with a firewall, or with
 // Config.TLS and its option ClientCertAuth.

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"iter"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -104,6 +105,9 @@ func (c *cutter) Write(p []byte) (int, error) {
 			return 0, errGivenUp
 		}
 		n := min(len(rest), c.limit-len(c.piece))
+		if len(c.piece)+n > pieceBytes/32 { // growing step by step would leave four times as much garbage
+			c.piece = slices.Grow(c.piece, c.limit-len(c.piece))
+		}
 		c.piece, rest = append(c.piece, rest[:n]...), rest[n:]
 	}
 	return len(p), nil

@@ -4,6 +4,7 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/lockstep-log/lockstep"
@@ -53,11 +54,9 @@ func (q *Queue) Apply(c Command) (Job, error) {
 		q.jobs = append(q.jobs, &Job{ID: q.last, Text: c.Add.Text})
 		return *q.jobs[len(q.jobs)-1], nil
 	case c.Take != nil:
-		for _, j := range q.jobs {
-			if !c.Take.Now.Before(j.Until) {
-				j.Until = c.Take.Now.Add(c.Take.For)
-				return *j, nil
-			}
+		if j := q.free(c.Take.Now); j != nil {
+			j.Until = c.Take.Now.Add(c.Take.For)
+			return *j, nil
 		}
 	case c.Done != nil:
 		for i, j := range q.jobs {
@@ -68,6 +67,16 @@ func (q *Queue) Apply(c Command) (Job, error) {
 		}
 	}
 	return Job{}, nil
+}
+
+// free returns the oldest job that no worker has at the given time, or nil.
+func (q *Queue) free(now time.Time) *Job {
+	for _, j := range q.jobs {
+		if !now.Before(j.Until) {
+			return j
+		}
+	}
+	return nil
 }
 
 // Waiting returns the texts of the jobs that are not done yet.
@@ -88,12 +97,35 @@ func Submit(ctx context.Context, node *Node, id, text string) error {
 	return err
 }
 
-// Work takes jobs and calls do for each, until ctx ends.
+// Backlog returns the number of jobs that are not done yet. It is meant for a dashboard, so it may be a little
+// behind, and works without a majority of the nodes.
+func Backlog(ctx context.Context, node *Node) (jobs int, err error) {
+	keys, err := node.PartitionKeys(ctx)
+	for _, key := range keys {
+		if err := node.ReadStale(ctx, key, func(q *Queue) error { jobs += len(q.jobs); return nil }); err != nil {
+			return 0, err
+		}
+	}
+	return jobs, err
+}
+
+// jobTime is how long a worker has for a job.
+const jobTime = 5 * time.Second
+
+// Work takes jobs and calls do for each, until ctx ends or the node cannot serve.
 func Work(ctx context.Context, node *Node, do func(Job)) {
 	for ctx.Err() == nil {
-		job, err := node.Propose(ctx, "", Command{Take: &Take{time.Now(), 5 * time.Second}})
+		// A job also becomes free when its time is over. No command says so, and so the wait has a limit.
+		limited, cancel := context.WithTimeout(ctx, jobTime)
+		err := node.WaitUntil(limited, "", func(q *Queue) bool { return q.free(time.Now()) != nil })
+		if cancel(); errors.Is(err, context.DeadlineExceeded) {
+			continue
+		}
+		if err != nil {
+			return
+		}
+		job, err := node.Propose(ctx, "", Command{Take: &Take{time.Now(), jobTime}})
 		if err != nil || job.ID == 0 { // a job whose answer is lost is given to somebody else later
-			time.Sleep(100 * time.Millisecond)
 			continue
 		}
 		do(job)

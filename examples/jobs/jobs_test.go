@@ -35,6 +35,9 @@ func TestJobs(t *testing.T) {
 					accepted[text] = true
 					world.Unlock()
 				}
+				if backlog, err := jobs.Backlog(ctx, node); err == nil && backlog > 100 {
+					time.Sleep(time.Second) // the workers do not keep up
+				}
 				time.Sleep(200 * time.Millisecond)
 			}
 		})
