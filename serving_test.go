@@ -141,7 +141,7 @@ func TestAPanicInApplyIsReported(t *testing.T) {
 // deaf is a program whose commands have nothing in common with those of sum.
 type deaf struct{ total int }
 
-func (d *deaf) Apply(struct{ Other int }) (string, error) { return "", nil }
+func (d *deaf) Apply(c struct{ Other int }) (string, error) { d.total += c.Other; return "", nil }
 
 // TestWhatANodeLearnsAfterItsStart starts programs that can read their own directory, but not what has happened since.
 func TestWhatANodeLearnsAfterItsStart(t *testing.T) {
