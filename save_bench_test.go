@@ -80,7 +80,7 @@ func benchmarkSave(b *testing.B, states int) {
 		for newestCheckpoints(cfg.Dir) < old+int64(states) {
 			proposeToAll(addition{})
 			peak = max(peak, memoryInUse())
-			time.Sleep(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond) //nolint:forbidigo // this is the pace of the caller
 		}
 	}
 	b.ReportMetric(before, "MB-before")
