@@ -27,16 +27,23 @@ func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	var b *backup.Backup
-	for hold := firstHold; b == nil; hold = min(2*hold, lastHold) {
-		if b, err = n.collect(ctx, keys, hold); err != nil {
+	for hold := firstHold; ; hold = min(2*hold, lastHold) {
+		began := time.Now()
+		b, err := n.collect(ctx, keys, hold)
+		if err != nil {
 			return err
 		}
+		if b != nil {
+			if err := b.Write(w); err != nil {
+				return fmt.Errorf("lockstep: write the backup: %w", err)
+			}
+			return nil
+		}
+		// Commands get at least half of the time, also if no attempt ever succeeds.
+		if pause(ctx, time.Since(began)+2*retryPause) != nil {
+			return endedWhile(ctx, "the states have changed during each attempt to read them at one moment")
+		}
 	}
-	if err := b.Write(w); err != nil {
-		return fmt.Errorf("lockstep: write the backup: %w", err)
-	}
-	return nil
 }
 
 // These limit how long commands wait for a backup, in its first attempt and in later ones. They only wait that long if
@@ -46,6 +53,9 @@ const (
 	lastHold  = time.Minute
 )
 
+// settleRounds limits how often an attempt renews its holds while it waits for the states to come to rest.
+const settleRounds = 16
+
 // collect returns the states of one moment, or nil if one of them has changed too early.
 //
 // If each partition has the same index in two reads, and all first reads have ended before any second one begins, all
@@ -53,7 +63,7 @@ const (
 func (n *Node[S, C, R]) collect(ctx context.Context, keys []string, hold time.Duration) (*backup.Backup, error) {
 	sameIndex := func(a, b replicated.Answer) bool { return a.Index == b.Index }
 	var held []replicated.Answer
-	for settled := len(keys) == 1; !settled; { // commands that were under way end first
+	for round, settled := 0, len(keys) == 1; !settled && round < settleRounds; round++ { // commands that were under way end first
 		again, err := n.askAll(ctx, keys, "a hold for a backup", func(e *engine.Node, g env.GroupID, done func(replicated.Answer)) {
 			e.Hold(g, hold, func(r engine.ProposeResponse) { done(replicated.Answer{Code: r.Err, Group: g, Index: r.Index}) })
 		})

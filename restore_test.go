@@ -173,9 +173,9 @@ func TestAnOldBackup(t *testing.T) {
 	b.pay(1, "restored", 2)
 }
 
-// TestABackupIsOfOneMoment makes backups while several clients each go round the partitions. So at any moment, a
+// TestBackupsUnderLoad makes backups while several clients each go round the partitions. So at any moment, a
 // client's balances differ by at most 1, and do not rise in the order of its round.
-func TestABackupIsOfOneMoment(t *testing.T) {
+func TestBackupsUnderLoad(t *testing.T) {
 	const clients, partitions = 4, 3
 	b := newBanks(t, 3, partitions)
 	b.startAll(1, 2, 3)
