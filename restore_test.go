@@ -291,3 +291,33 @@ func TestRecoverWithAnotherType(t *testing.T) {
 	b.start(1)
 	b.pay(1, "second", 2)
 }
+
+// TestRecoverAfterAnOldProgram checks that a recovery is not dropped because a program of the release 741a8ce1 was
+// started in between. That program finds no data, formats a directory, and waits for the other nodes.
+func TestRecoverAfterAnOldProgram(t *testing.T) {
+	t.Parallel()
+	b := newBanks(t, 2, 1)
+	dir, waited := b.configs[0].Dir, t.TempDir()
+	b.configs[0].Dir = waited
+	b.start(1)
+	b.stop(1)
+	b.configs[0].Dir = dir
+	b.startAll(1, 2)
+	b.pay(1, "first", 1)
+	b.awaitCopies(2)
+	b.stopAll()
+	succeeds(t, lockstep.Recover(b.ctx, b.configs[0]))
+	succeeds(t, os.Rename(filepath.Join(waited, "data"), filepath.Join(dir, "data")))
+	n, err := lockstep.Start(b.ctx, b.configs[0], newBank)
+	b.nodes[0] = n
+	refuses(t, err, "was not made by the recovery")
+	succeeds(t, os.RemoveAll(filepath.Join(dir, "data")))
+	b.start(1)
+	b.pay(1, "second", 2)
+
+	// This is what a crash before the last step of the recovery leaves.
+	b.stop(1)
+	succeeds(t, os.Rename(filepath.Join(dir, "data.before-recovery"), filepath.Join(dir, "data.recovering")))
+	b.start(1)
+	b.pay(1, "third", 3)
+}

@@ -157,6 +157,11 @@ func (c *Config) finishRecovery(ctx context.Context, log *slog.Logger) error {
 	old := *c
 	old.Data += recoveringEnding
 	id, found := identify(old.Data)
+	if made, _ := identify(c.Data); found && occupied(c.Data) && made.Cluster <= id.Cluster {
+		// The release 741a8ce1 knows no recovery, and formats the directory. Its empty states must not take the place of the real ones.
+		return inputf("recover: the states are in %s, and %s was not made by the recovery, but perhaps by an older program: "+
+			"move the second directory away to recover, or the first one to give the recovery up", old.Data, c.Data)
+	}
 	if found && !occupied(c.Data) {
 		old.Cluster = id.Cluster
 		b, lost, err := old.salvage(ctx)
