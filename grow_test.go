@@ -185,6 +185,20 @@ func TestNewNodesWithDifferentLists(t *testing.T) {
 	}
 }
 
+// TestAShorterListBeforeTheBeginning shortens the list of a node that has only waited for the others. It cannot
+// ask them any more whether it has lost its disk, so it must not vote.
+func TestAShorterListBeforeTheBeginning(t *testing.T) {
+	t.Parallel()
+	b := newBanks(t, 3, 1)
+	b.start(1)
+	b.stop(1)
+	b.list(1)
+	refuses(t, ending(b, b.configs[0]), "Config.Nodes has no node 2")
+	b.erase(1)
+	b.start(1)
+	b.pay(1, "first", 1)
+}
+
 // ending starts a node that must not run, and returns the error of Start or Wait.
 func ending(b *banks, cfg lockstep.Config) error {
 	b.t.Helper()

@@ -68,6 +68,9 @@ func (n *Node) awaitFirstNodes(ctx context.Context) error {
 		if err := n.cfg.checkBeginning(ctx); err != nil {
 			return err
 		}
+		if err := n.cfg.checkFirstListed(); err != nil {
+			return err
+		}
 		others := n.askFirstNodes(ctx)
 		if i := slices.IndexFunc(others, func(f firstNode) bool { return f.longerList }); i >= 0 {
 			return inputf("node %d is new, too, and has more addresses in Config.Nodes: the list must be the same on all nodes when a cluster begins; "+

@@ -114,6 +114,18 @@ func (c Config) checkBeginning(ctx context.Context) error {
 	return nil
 }
 
+// checkFirstListed returns an error if the list has got shorter since the directory was formatted. The node then cannot
+// ask all first nodes whether the cluster is new.
+func (c *Config) checkFirstListed() error {
+	for _, id := range c.FirstNodes {
+		if c.StateTopic != "" && c.address(id) == "" {
+			return inputf("Config.Nodes has no node %d, for which this node has waited since its first start: list all nodes again, "+
+				"or remove Config.Dir to begin an empty cluster with the shorter list", id)
+		}
+	}
+	return nil
+}
+
 // beganWith reports whether another node with these first nodes is of the same cluster, if its cluster has the same id.
 func (c *Config) beganWith(first []uint64) bool {
 	return c.StateTopic == "" || idList(first) == idList(c.FirstNodes)
