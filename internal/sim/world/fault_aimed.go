@@ -19,11 +19,24 @@ type aimed struct {
 // counts reports whether a place counts for the fault.
 func (a *aimed) counts(place string) bool {
 	if a.fault.Where != "" {
-		return strings.Contains(place, a.fault.Where)
+		return names(a.fault.Where, place)
 	}
 	seen := a.seen[place]
 	a.seen[place] = true
 	return !seen && place != ""
+}
+
+// names reports whether a place contains a text. A number at the end of the text must be whole, so "a.go:12" does not
+// name line 123.
+func names(text, place string) bool {
+	digit := func(c byte) bool { return '0' <= c && c <= '9' }
+	for {
+		i := strings.Index(place, text)
+		if end := i + len(text); i < 0 || end == len(place) || !digit(place[end]) || !digit(place[end-1]) {
+			return i >= 0
+		}
+		place = place[i+1:]
+	}
 }
 
 // Awaits reports whether a fault waits for places of a kind, which is schedule.OnCall or schedule.OnLog.
