@@ -32,8 +32,8 @@ bugs:
       - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*![ !.]*power loss of nats-\d, [^n](?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
       - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
     missed: >-
-      It takes one power loss while a replica lags, and then the absence of those that are current. In 9 minutes (659 seeds)
-      replicas had different messages only once, and that run did not have exactly one power loss of one server.
+      It takes one power loss while a replica lags, and then the absence of those that are current. The client notices it: a run of
+      the trial below shrank to one power loss of one server. But the sweep judges a story before it is shrunk, and these runs had more.
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
     promise: Damage on a minority deletes no stream
@@ -42,9 +42,6 @@ bugs:
     failure: 'a stream exists until it is deleted.*, also with damage on a minority'
     story:
       - '(?s)damage on nats-\d: (rot|end lost) in \S+/_meta_/snapshots/snap.*Snapshot corrupt.*Detected orphaned stream'
-    missed: >-
-      Damage must choose one file of many, and that server must then start again without having replaced it. No run had this
-      together with a deleted stream in 9 minutes (659 seeds), of which about one in six allows damage.
   - id: "8101"
     url: https://github.com/nats-io/nats-server/pull/8101
     promise: A killed server recovers
@@ -77,4 +74,4 @@ bugs:
       - 'pause of nats-\d.*, for ([3-9]\d(\.\d+)?s|\d{3}s|\dm\d)'
     missed: >-
       A pause of over 30 seconds must begin within the milliseconds for which a write is buffered. Few seeds last long enough for
-      such a pause, and none showed the loss in 9 minutes (659 seeds).
+      such a pause.
