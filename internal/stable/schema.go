@@ -155,7 +155,7 @@ const longestPath = 200
 func (f *fitting) checkFields(p *plan, at unsafe.Pointer, its *part, path string) error {
 	for k, one := range p.fields {
 		value := unsafe.Add(at, one.offset)
-		if one.dropped || one.plan.zero(value) {
+		if one.dropped || one.signature != "" && one.plan.zero(value) { // in the key of a map, all fields are written
 			continue
 		}
 		signature := signatureAt(p, k)

@@ -90,6 +90,16 @@ func TestFitsAgreesWithDecode(t *testing.T) {
 	judge[int64](t, time.Second, "")
 }
 
+func TestFitsWithNestedKeys(t *testing.T) {
+	type point[N any] struct{ X, Y N }
+	type key[N any] struct {
+		At   point[N]
+		Path [2]point[N]
+	}
+	judge[map[key[int8]]bool](t, map[key[int]]bool{{}: true, {At: point[int]{1, 2}}: true}, "")
+	judge[map[key[int8]]bool](t, map[key[int]]bool{{Path: [2]point[int]{1: {Y: 128}}}: true}, "Path[].Y has a smaller type")
+}
+
 func TestMalformedSchemas(t *testing.T) {
 	for _, text := range []string{"", "[]", "{}", `[{"l":"p","e":1}]`, `[{"l":"r","f":{"iN":-1}}]`, `[{"l":"i","n":-1}]`} {
 		if _, err := ParseSchema(text); err == nil {
