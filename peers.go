@@ -29,6 +29,7 @@ type peerFile struct {
 	log     *slog.Logger
 	unsaved atomic.Pointer[replicated.Schemas]
 	warn    sync.Once
+	started atomic.Bool // Start has succeeded; a program that it refuses must not be taken for that of other nodes
 
 	mu     sync.Mutex // held while the file is written
 	closed bool
@@ -67,7 +68,7 @@ func (f *peerFile) review(n *adapter.Node) {
 func (f *peerFile) save(last bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if s := f.unsaved.Load(); s != nil && !f.closed && f.write(*s) == nil { // the next call tries again
+	if s := f.unsaved.Load(); s != nil && f.started.Load() && !f.closed && f.write(*s) == nil { // the next call tries again
 		f.unsaved.CompareAndSwap(s, nil)
 	}
 	f.closed = f.closed || last

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -112,6 +115,42 @@ func TestStartRefusesAStateThatItCannotRead(t *testing.T) {
 	if got := read(limited(t), t, c.start(3)); got != 42 {
 		t.Errorf("after the rollback, the sum is %d", got)
 	}
+}
+
+// TestARefusedStartSavesNothing has a state that the wrong program cannot read, and one that it can, because all commands
+// of that state are still in the log. If the program saved it, no program could read both.
+func TestARefusedStartSavesNothing(t *testing.T) {
+	t.Parallel()
+	ctx, cfg := limited(t), lockstep.Config{Dir: t.TempDir(), Node: 1, Nodes: []string{livetest.Address(t)}, Partitions: 2}
+	watched(t)(&cfg)
+	n := startAs(t, cfg, newSum)
+	keys, err := n.PartitionKeys(ctx)
+	noErrors(t, err, errorOf(n.ProposeOnce(ctx, keys[0], "saved", add{N: 1})), n.Stop(ctx))
+	n = startAs(t, cfg, newSum)
+	for _, id := range []string{"logged", "makes the commit of the first one durable"} {
+		noErrors(t, errorOf(n.ProposeOnce(ctx, keys[1], id, add{N: 1})))
+	}
+	var crashed string
+	livetest.Eventually(func() bool { // the node may rename a file meanwhile
+		crashed = t.TempDir()
+		err = os.CopyFS(filepath.Join(crashed, "data"), os.DirFS(filepath.Join(cfg.Dir, "data")))
+		return err == nil
+	})
+	noErrors(t, err, n.Stop(ctx))
+	cfg.Dir = crashed
+	if _, err := lockstep.Start(ctx, cfg, newMisnamed); !errors.Is(err, lockstep.ErrCannotServe) {
+		t.Fatalf("Start returns %v", err)
+	}
+	// The file would say that nodes of the first release have the commands of the wrong program.
+	if _, err := os.Stat(filepath.Join(crashed, "commands.json")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the refused program has left its commands behind (%v)", err)
+	}
+	noErrors(t, startAs(t, cfg, newSum).Read(ctx, keys[1], func(s *sum) error {
+		if s.total != 2 {
+			return fmt.Errorf("after the rollback, the sum is %d", s.total)
+		}
+		return nil
+	}))
 }
 
 func TestAPanicInApplyIsReported(t *testing.T) {

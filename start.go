@@ -66,6 +66,7 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 		}
 		return nil, fmt.Errorf("lockstep: %w: %w", err, l.err)
 	}
+	l.peers.started.Store(true)
 	go func() {
 		groups, err := l.Groups(l.ctx)
 		if err != nil {

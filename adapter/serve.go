@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/buildinfo"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
@@ -70,6 +71,11 @@ func serveOnce(ctx context.Context, c Config, log *slog.Logger, started func(*No
 	}
 	log.Info("node is stopping")
 	notify(log, daemon.SdNotifyStopping)
+	if errors.Is(n.CannotServe(), memstate.ErrLoad) {
+		// A clean stop would save the other states in a form that the right program may be unable to read.
+		n.Kill()
+		return nil
+	}
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
 	defer cancel()
 	return n.Stop(limited)
