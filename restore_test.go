@@ -321,3 +321,28 @@ func TestRecoverAfterAnOldProgram(t *testing.T) {
 	b.start(1)
 	b.pay(1, "third", 3)
 }
+
+// TestAnInterruptedRestore checks that a program which starts by itself after a crash does not begin an empty cluster.
+func TestAnInterruptedRestore(t *testing.T) {
+	t.Parallel()
+	b := newBanks(t, 1, 1)
+	b.start(1)
+	b.pay(1, "saved", 1)
+	saved := b.backup(1)
+	b.stop(1)
+	b.erase(1)
+	ctx, interrupt := context.WithCancel(b.ctx)
+	defer interrupt()
+	refuses(t, lockstep.Restore(ctx, b.configs[0], bytes.NewReader(saved), func() *bank {
+		if _, err := os.Stat(b.configs[0].Dir); err == nil {
+			interrupt()
+		}
+		return newBank()
+	}), "canceled")
+	n, err := lockstep.Start(b.ctx, b.configs[0], newBank)
+	b.nodes[0] = n
+	refuses(t, err, "a restore was interrupted")
+	succeeds(t, b.restore(saved))
+	b.start(1)
+	b.pay(1, "restored", 2)
+}

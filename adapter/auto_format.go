@@ -131,7 +131,7 @@ func formatIfEmpty(ctx context.Context, c *Config) (wait string, err error) {
 	if err != nil || wait != "" {
 		return wait, err
 	}
-	return "", c.createWhole(func(made Config) error { return format(made, mode) })
+	return "", c.createWhole(newEnding, func(made Config) error { return format(made, mode) })
 }
 
 // formatMode returns how an empty directory has to be formatted, or a reason to wait.
@@ -170,11 +170,14 @@ func formatMode(ctx context.Context, c *Config) (mode engine.FormatMode, wait st
 	return engine.FormatJoin, "", nil
 }
 
+// newEnding is the usual ending of the temporary directory of createWhole.
+const newEnding = ".new"
+
 // createWhole creates the data directory completely or not at all, even if the process is killed. The function
 // `create` fills a temporary directory next to the data directory, which is renamed when it is complete.
-func (c *Config) createWhole(create func(Config) error) error {
+func (c *Config) createWhole(ending string, create func(Config) error) error {
 	made := *c
-	made.Data += ".new"
+	made.Data += ending
 	// If this directory exists, an earlier attempt was interrupted.
 	if err := os.RemoveAll(made.Data); err != nil {
 		return fmt.Errorf("format %s: %w", made.Data, err)

@@ -41,6 +41,9 @@ func (c *Config) openStates(ctx context.Context, log *slog.Logger) error {
 	if err := c.finishRecovery(ctx, log); err != nil {
 		return err
 	}
+	if err := c.checkRestored(); err != nil {
+		return err
+	}
 	n, err := c.recall(ctx)
 	switch {
 	case err != nil || n == nil:

@@ -35,7 +35,15 @@ func Restore(ctx context.Context, c Config, b *backup.Backup) error {
 	} else if p != nil {
 		return inputf("node %d runs at %s: stop all nodes of the old cluster first, or list other addresses in Config.Nodes", p.ID, p.Address)
 	}
-	return c.found(ctx, b)
+	return c.found(ctx, restoringEnding, b)
+}
+
+// checkRestored returns an error if a restore was interrupted. With empty directories, the nodes would begin an empty cluster.
+func (c *Config) checkRestored() error {
+	if _, err := os.Stat(c.Data + restoringEnding); err == nil && !occupied(c.Data) {
+		return inputf("a restore was interrupted: repeat it, or remove %s to start without the backup", c.Data+restoringEnding)
+	}
+	return nil
 }
 
 // occupied reports whether a directory exists and is not empty.
@@ -64,10 +72,10 @@ func (c *Config) runningPeer(ctx context.Context, more []engine.NodeInfo) (*peer
 }
 
 // found creates the data directory of a new cluster, completely or not at all. A partition without a state in the backup
-// gets the first state.
-func (c Config) found(ctx context.Context, b *backup.Backup) error {
+// gets the first state. The ending is that of the temporary directory.
+func (c Config) found(ctx context.Context, ending string, b *backup.Backup) error {
 	c.Cluster, c.FirstNodes = newClusterID(b.Cluster), []uint64{c.Node}
-	return c.createWhole(func(alone Config) error {
+	return c.createWhole(ending, func(alone Config) error {
 		alone.Nodes = []NodeConfig{{ID: c.Node, Address: c.address(c.Node)}}
 		if err := format(alone, engine.FormatFirst); err != nil {
 			return err
@@ -168,7 +176,7 @@ func (c *Config) finishRecovery(ctx context.Context, log *slog.Logger) error {
 		if err != nil {
 			return fmt.Errorf("recover: %w", (&Node{cfg: old}).explain(err))
 		}
-		if err := old.renamed(c.Data).found(ctx, b); err != nil {
+		if err := old.renamed(c.Data).found(ctx, newEnding, b); err != nil {
 			return fmt.Errorf("recover: %w", err)
 		}
 		log.Warn("the node continues alone, as a new cluster; other nodes join it with empty directories",
