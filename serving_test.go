@@ -175,6 +175,13 @@ func TestAPanicInApplyIsReported(t *testing.T) {
 	if _, err := c.nodes[failed].ProposeOnce(limited(t), "b", "other", add{N: 1}); err != nil {
 		t.Errorf("the other state does not go on: %v", err)
 	}
+	stopped := c.nodes[failed]
+	c.stop(failed + 1)
+	for range 30 {
+		if err := stopped.Wait(); err != nil {
+			t.Fatalf("Wait after Stop: %v", err)
+		}
+	}
 }
 
 // deaf is a program whose commands have nothing in common with those of sum.

@@ -115,8 +115,12 @@ func (n *Node[S, C, R]) Wait() error {
 	}
 	select {
 	case <-n.live.ended:
-		return n.live.err
 	case <-n.live.health.failed:
+	}
+	select {
+	case <-n.live.ended:
+		return n.live.err
+	default:
 		return n.live.health.err
 	}
 }
