@@ -130,7 +130,7 @@ func TestALongerListGrowsTheCluster(t *testing.T) {
 		},
 		"the old directory has no note": func(b *banks) { // as in the release 741a8ce1
 			b.stop(1)
-			if err := os.Remove(filepath.Join(b.configs[0].Dir, "data.yaml")); err != nil {
+			if err := os.Remove(filepath.Join(b.configs[0].Dir, "data.lockstep.yaml")); err != nil {
 				b.t.Fatal(err)
 			}
 			b.startAll(2, 1, 3)

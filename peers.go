@@ -36,7 +36,7 @@ type peerFile struct {
 }
 
 func openPeerFile(cfg *Config, schema string) *peerFile {
-	f := &peerFile{name: filepath.Join(cfg.Dir, "commands.json"), log: cfg.logger()}
+	f := &peerFile{name: filepath.Join(cfg.Dir, "lockstep-commands.json"), log: cfg.logger()}
 	var known replicated.Schemas
 	b, err := os.ReadFile(f.name)
 	if err == nil {

@@ -142,7 +142,7 @@ func TestARefusedStartSavesNothing(t *testing.T) {
 		t.Fatalf("Start returns %v", err)
 	}
 	// The file would say that nodes of the first release have the commands of the wrong program.
-	if _, err := os.Stat(filepath.Join(crashed, "commands.json")); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(crashed, "lockstep-commands.json")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the refused program has left its commands behind (%v)", err)
 	}
 	noErrors(t, startAs(t, cfg, newSum).Read(ctx, keys[1], func(s *sum) error {

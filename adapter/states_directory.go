@@ -22,7 +22,7 @@ import (
 
 // Beside its data directory, a node of package lockstep has files whose names end like this.
 const (
-	noteEnding       = ".yaml"            // the note
+	noteEnding       = ".lockstep.yaml"   // the note
 	restoringEnding  = ".restoring"       // the data directory, until Restore has completed it
 	recoveringEnding = ".recovering"      // the data directory, from the decision to recover until the next start
 	recoveredEnding  = ".before-recovery" // the same after that start; nothing reads it

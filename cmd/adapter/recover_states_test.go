@@ -58,10 +58,10 @@ func TestCommandsOnTheDirectoryOfAProgram(t *testing.T) {
 	mustMatch(t, "inspect", commandWorks(t, "", "inspect", "-q", dir), `journal.witness\nintact`)
 	for _, command := range []string{"format", "serve", "recover"} {
 		commandFails(t, "adapter recover --dir D", command, "--config", dir)
-		commandFails(t, "adapter recover --dir D", command, "--config", filepath.Join(dir, "data.yaml"))
+		commandFails(t, "adapter recover --dir D", command, "--config", filepath.Join(dir, "data.lockstep.yaml"))
 	}
 	commandFails(t, "is not the directory of a node", "recover", "--dir", t.TempDir())
-	must(os.Remove(filepath.Join(dir, "data.yaml"))) // as in the release 741a8ce1
+	must(os.Remove(filepath.Join(dir, "data.lockstep.yaml"))) // as in the release 741a8ce1
 	commandFails(t, "node 2 answers", "recover", "--dir", dir, "--accept-data-loss")
 	must(second.Stop(ctx))
 	shown := commandFails(t, "--accept-data-loss", "recover", "--dir", filepath.Join(dir, "data"))

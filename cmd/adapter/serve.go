@@ -135,8 +135,8 @@ func loadConfig(file string) (adapter.Config, error) {
 
 // ofProgram reports whether a path is the directory of a node of package lockstep, or the file that describes it.
 func ofProgram(path string) bool {
-	_, err := adapter.LoadDirectory(strings.TrimSuffix(path, ".yaml"))
-	return err == nil && (strings.HasSuffix(path, "data.yaml") || !strings.HasSuffix(path, ".yaml"))
+	_, err := adapter.LoadDirectory(strings.TrimSuffix(path, ".lockstep.yaml"))
+	return err == nil && (strings.HasSuffix(path, "data.lockstep.yaml") || !strings.HasSuffix(path, ".yaml"))
 }
 
 func devCommand() *cobra.Command {
