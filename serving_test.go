@@ -141,7 +141,7 @@ func TestARefusedStartSavesNothing(t *testing.T) {
 	if _, err := lockstep.Start(ctx, cfg, newMisnamed); !errors.Is(err, lockstep.ErrCannotServe) {
 		t.Fatalf("Start returns %v", err)
 	}
-	// The file would say that nodes of the first release have the commands of the wrong program.
+	// The file would say that nodes of release 741a8ce1 have the commands of the wrong program.
 	if _, err := os.Stat(filepath.Join(crashed, "lockstep-commands.json")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the refused program has left its commands behind (%v)", err)
 	}

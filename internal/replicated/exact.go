@@ -12,15 +12,15 @@ import (
 	"github.com/lockstep-log/lockstep/internal/stable"
 )
 
-// The first release cannot read the exact encoding of package stable, nor time zones. So a state begins with the plain
+// Release 741a8ce1 cannot read the exact encoding of package stable, nor time zones. So a state begins with the plain
 // encoding, and all copies switch at an entry of the log, which is proposed once every node knows announce.Exact.
 
-// exactEntry is the entry of the switch. To the first release it says that version 0 of the rules applies, which does
+// exactEntry is the entry of the switch. To release 741a8ce1 it says that version 0 of the rules applies, which does
 // nothing. So it does not stand in the way of a rollback.
 var exactEntry = []byte{newRules, 0, 1}
 
-// appendRules appends the version of the rules. After the switch, the number ends with a needless 0, which the first
-// release reads as well.
+// appendRules appends the version of the rules. After the switch, the number ends with a needless 0, which
+// release 741a8ce1 reads as well.
 func (s *state[S, C, R]) appendRules(dst []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(s.rules))
 	if s.exact {
@@ -34,7 +34,7 @@ func (s *state[S, C, R]) appendRules(dst []byte) []byte {
 func saysExact(number []byte) bool { return len(number) > 1 && number[len(number)-1] == 0 }
 
 // saving returns the codec that saves a user's state. A cycle of maps needs the exact encoding even before the switch.
-// That harms no node of the first release, which cannot save such a state itself.
+// That harms no node of release 741a8ce1, which cannot save such a state itself.
 func (k *Kind[S, C, R]) saving(user S, exact bool) *stable.Codec[S] {
 	c := k.states.Warning(k.Warn)
 	if exact || k.states.HasCycle(&user) {

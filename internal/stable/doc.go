@@ -13,7 +13,7 @@
 // inherits the methods from an embedded field does not, and neither does a slice of bytes that has only the
 // methods for texts, such as net.IP.
 //
-// There are two encodings. The plain one is that of the first release. It keeps a time as a moment in UTC
+// There are two encodings. The plain one is that of release 741a8ce1. It keeps a time as a moment in UTC
 // (but see [Codec.WithZones]), and makes copies of shared maps, shared slices, and of what a pointer into the
 // middle of another value refers to. [Codec.Exact] keeps all that, and the capacities of slices. What neither
 // keeps, [Codec.Warning] and [Codec.Warnings] report.

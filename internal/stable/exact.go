@@ -17,7 +17,7 @@ const (
 )
 
 // WithZones returns a Codec that also keeps the zones of times, except for time.Local, which means something else on
-// another machine. Each Codec of this package decodes its bytes; those of the first release do not.
+// another machine. Each Codec of this package decodes its bytes; those of release 741a8ce1 do not.
 func (c *Codec[T]) WithZones() *Codec[T] {
 	with := *c
 	with.keeps = keepsZones

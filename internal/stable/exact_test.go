@@ -55,7 +55,7 @@ func TestAPlainValueKeepsItsBytes(t *testing.T) {
 	a := &account{owner: "ada"}
 	v := everything{Names: map[string]int{"a": 1}, Raw: []byte{1}, first: a, second: a}
 	if b, err := codec[everything](t).Exact().Append(nil, &v); err != nil || !bytes.Equal(b, encode(t, &v)) {
-		t.Errorf("the first release cannot read %q: %v", b, err)
+		t.Errorf("release 741a8ce1 cannot read %q: %v", b, err)
 	}
 }
 

@@ -33,7 +33,7 @@ bugs:
       - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
     missed: >-
       It takes one power loss while a replica lags, and then the absence of those that are current. The client notices it: a run of
-      the trial below shrank to one power loss of one server. But the sweep judges a story before it is shrunk, and these runs had more.
+      the trial below shrank to one power loss of one server. The sweep would not count that run, because it judges the story before shrinking, when there were two.
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
     promise: Damage on a minority deletes no stream
