@@ -49,6 +49,11 @@ type Config struct {
 	// able to reach it. Default: the address in `kafka`.
 	KafkaAdvertised string `yaml:"kafkaAdvertised,omitempty"`
 
+	// AutoCreateTopics lets a Kafka client create a topic by using it, if the client allows that and has the
+	// right to create the topic. It needs a managed cluster, and should be the same on all nodes. Default: false,
+	// the node only logs the name that was asked for.
+	AutoCreateTopics bool `yaml:"autoCreateTopics,omitempty"`
+
 	// TLS secures the connections of clients and other nodes. Default: connections are not
 	// encrypted.
 	TLS TLSConfig `yaml:"tls,omitempty"`

@@ -190,6 +190,9 @@ func (c *Config) checkFirstNodes() error {
 }
 
 func (c *Config) checkTopics() error {
+	if c.AutoCreateTopics && !c.managed() {
+		return inputf("autoCreateTopics: a cluster without firstNodes is static, and has only the topics in its configuration; leave out autoCreateTopics")
+	}
 	names, partitions := map[string]bool{}, 0
 	for _, t := range c.Topics {
 		switch {

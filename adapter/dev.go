@@ -40,7 +40,7 @@ type DevConfig struct {
 	// KafkaPort is the port at which the first node of a new cluster serves Kafka clients. If this
 	// port is in use, the node uses the next free one. Each further node uses the next free port. The
 	// ports that the cluster uses for other purposes (see Port) are skipped. 0 means that Kafka clients
-	// are not served.
+	// are not served. Otherwise they may create topics by using them (Config.AutoCreateTopics).
 	KafkaPort int
 
 	// TLS makes a new cluster use TLS for clients and between nodes, with certificates of its own.
@@ -269,7 +269,7 @@ func (d *DevConfig) newConfigs() ([]Config, error) {
 			NewMachine: d.NewMachine,
 		}
 		if len(kafka) > 0 {
-			c.Kafka = loopback(kafka[i])
+			c.Kafka, c.AutoCreateTopics = loopback(kafka[i]), c.managed()
 		}
 		c.setDefaults()
 		if err := c.Validate(); err != nil {

@@ -49,6 +49,8 @@ type Config struct {
 	SuperUsers []string
 	// Meter counts what clients use, for the quotas. Default: a meter only for this listener.
 	Meter *quota.Meter
+	// AutoCreateTopics lets clients create topics by using them.
+	AutoCreateTopics bool
 	// LogDir is the name of the node's data directory, which Kafka's tools show.
 	LogDir string
 	Log    *slog.Logger
@@ -105,6 +107,7 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 	s.server.CanonicalHost = login.Host
 	s.server.LogDir, s.server.Protected, s.server.SuperUsers = cfg.LogDir, cfg.demandsLogin(), cfg.SuperUsers
 	s.server.Clock = loop
+	s.server.AutoCreateTopics, s.server.Missing = cfg.AutoCreateTopics, (&missingTopics{log: cfg.Log, now: loop.Monotonic}).add
 	if cfg.Meter != nil {
 		s.server.Meter = cfg.Meter
 	}

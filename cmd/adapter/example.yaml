@@ -40,6 +40,11 @@ data: node-1
 # Default: the address in kafka.
 #kafkaAdvertised: 127.0.0.1:9092
 
+# Lets a Kafka client create a topic by using it, if the client allows that and has the right to
+# create the topic. It needs a managed cluster, and should be the same on all nodes.
+# Default: false, the node only logs the name that was asked for.
+#autoCreateTopics: false
+
 # Secures the connections of clients and other nodes.
 # Default: connections are not encrypted.
 tls:

@@ -70,7 +70,7 @@ func (s *Server) configsOf(state *metadata.State, bad *metadata.Error, in *kmsg.
 		if in.ResourceName == "" {
 			return nil, nil // the request is for settings that apply to all nodes, and there are none
 		}
-		return brokerConfigs(state, me), nil
+		return s.brokerConfigs(state, me), nil
 	default:
 		return nil, noSuchResource(in.ResourceType)
 	}
@@ -144,9 +144,9 @@ const kafkaVersion = "4.0-IV3"
 
 // brokerConfigs returns settings of this node that Kafka's tools look at. The parameter `state` is
 // nil in a static cluster.
-func brokerConfigs(state *metadata.State, node string) (out []config) {
+func (s *Server) brokerConfigs(state *metadata.State, node string) (out []config) {
 	out = []config{
-		byDefault("auto.create.topics.enable", "false", kmsg.ConfigTypeBoolean),
+		byDefault("auto.create.topics.enable", strconv.FormatBool(s.AutoCreateTopics), kmsg.ConfigTypeBoolean),
 		byDefault("compression.type", "producer", kmsg.ConfigTypeString),
 		byDefault("delete.topic.enable", strconv.FormatBool(state != nil), kmsg.ConfigTypeBoolean),
 		byDefault("inter.broker.protocol.version", kafkaVersion, kmsg.ConfigTypeString),

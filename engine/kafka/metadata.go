@@ -54,6 +54,7 @@ func (s *Server) metadata(r *Request, done func(kmsg.Response)) {
 			}
 			out.Topics = append(out.Topics, one)
 		}
+		s.createMissing(r, out)
 		if request.IncludeClusterAuthorizedOperations {
 			out.AuthorizedOperations = clusterOperations
 		}

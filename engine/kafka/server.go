@@ -39,6 +39,7 @@ type Node interface {
 type Server struct {
 	node         Node
 	transactions Transactions // nil if the node has none
+	creator      *creator
 	// LogDir is the name of the directory with this node's logs, as Kafka's tools show it.
 	LogDir string
 	// Protected is true if the access rules of the cluster decide what a client may do. If it is
@@ -53,11 +54,18 @@ type Server struct {
 	Clock env.Clock
 	// Meter counts what clients use, for the quotas. It may be shared with clients of another protocol.
 	Meter *quota.Meter
+	// AutoCreateTopics is Kafka's auto.create.topics.enable: a metadata request may create the topics
+	// that it names.
+	AutoCreateTopics bool
+	// Missing is called, without any limit, when a client asks for a topic that does not exist and is not
+	// created. It may be nil.
+	Missing func(MissingTopic)
 }
 
 // NewServer returns a server for a node.
 func NewServer(n Node) *Server {
 	s := &Server{node: n, Meter: new(quota.Meter)}
+	s.creator = &creator{server: s, unfinished: map[string]bool{}}
 	s.transactions, _ = n.(Transactions)
 	return s
 }

@@ -1,0 +1,149 @@
+package kafka
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+)
+
+// A topic is created on first use as in Apache Kafka: the metadata request that names it gets
+// UNKNOWN_TOPIC_OR_PARTITION and does not wait for the creation. The client asks again, and finds the topic.
+
+// MissingTopic is a topic that a client has asked for, and that does not exist and is not created.
+type MissingTopic struct {
+	Name      string // as the client has sent it, so it may be long and invalid
+	Client    string // see Request
+	Host      string
+	Principal string
+	// Wanted is true if the client would have the topic created. Other clients may only want to know
+	// whether it exists.
+	Wanted bool
+	Reason string // why it is not created
+}
+
+// firstWithConsent is the first version of the metadata request in which a client says whether it allows
+// the creation of topics. Clients of earlier versions always do.
+const firstWithConsent = 4
+
+// kafkasOwnTopics are internal topics of Apache Kafka that do not exist here. Tools ask for them, and would
+// misread an ordinary topic with such a name.
+var kafkasOwnTopics = []string{"__transaction_state", "__share_group_state", "__cluster_metadata"}
+
+// createMissing looks for topics that do not exist in the response to a metadata request. It starts to
+// create them, or reports why it does not.
+func (s *Server) createMissing(r *Request, out *kmsg.MetadataResponse) {
+	request := r.Body.(*kmsg.MetadataRequest)
+	for i := range request.Topics {
+		if asksByID(&request.Topics[i]) {
+			return // a topic that was deleted during the request must not return
+		}
+	}
+	wanted := request.AllowAutoTopicCreation || r.Version < firstWithConsent
+	for i := range out.Topics {
+		t := &out.Topics[i]
+		if t.ErrorCode != metadata.UnknownTopicOrPartition && t.ErrorCode != metadata.InvalidTopic {
+			continue
+		}
+		m := MissingTopic{Name: *t.Topic, Client: r.Client, Host: r.who().Host, Principal: r.Principal, Wanted: wanted}
+		switch {
+		case s.AutoCreateTopics && wanted && !s.mayCreate(m.Name):
+			t.ErrorCode, m.Reason = topicDenied, "the access rules do not let the client create it"
+		case t.ErrorCode == metadata.InvalidTopic:
+			m.Reason = "the name is invalid"
+		case slices.Contains(kafkasOwnTopics, m.Name):
+			continue
+		case !s.AutoCreateTopics:
+			m.Reason = "autoCreateTopics is off in the configuration of this node"
+		case !wanted:
+			m.Reason = "the client does not allow topics to be created on first use"
+		default:
+			s.creator.add(m)
+			continue
+		}
+		s.creator.report(m)
+	}
+	s.creator.work()
+}
+
+func (s *Server) mayCreate(topic string) bool {
+	n, guarded := s.node.(guardedNode)
+	return !guarded || n.Caller().MayCreate(topic)
+}
+
+const (
+	// maxUnfinished limits the topics that wait for their creation or are being created. Further ones are
+	// left to the client's next request.
+	maxUnfinished = 1024
+	// createdAtOnce limits the commands in progress, so that the controller has room for other requests.
+	createdAtOnce = 32
+)
+
+// creator creates topics on first use, in the order in which clients ask for them. However many clients
+// ask for a topic, it has only one command in progress for it. Among nodes, the controller decides.
+type creator struct {
+	server     *Server         // the original; its copies have a node that is guarded for a single caller
+	unfinished map[string]bool // names of the topics that wait or are being created
+	waiting    []MissingTopic
+	working    bool // work is on the stack
+}
+
+func (c *creator) add(m MissingTopic) {
+	if !c.unfinished[m.Name] && len(c.unfinished) < maxUnfinished {
+		c.unfinished[m.Name] = true
+		c.waiting = append(c.waiting, m)
+	}
+}
+
+// work starts as many creations as the limit allows.
+func (c *creator) work() {
+	if c.working {
+		return
+	}
+	c.working = true
+	for len(c.waiting) > 0 && len(c.unfinished)-len(c.waiting) < createdAtOnce {
+		m := c.waiting[0]
+		c.waiting = c.waiting[1:]
+		c.create(m.Name, func(a engine.AdminResponse) {
+			delete(c.unfinished, m.Name)
+			if a.Err != engine.None && !c.exists(m.Name) {
+				m.Reason = cmp.Or(a.Text, a.Err.String())
+				c.report(m)
+			}
+			c.work()
+		})
+	}
+	c.working = false
+}
+
+func (c *creator) create(name string, done func(engine.AdminResponse)) {
+	node := c.server.node
+	if name == engine.GroupTopic {
+		node.FindCoordinator("", answerWithin, func(env.NodeID) { done(engine.AdminResponse{}) }) // this creates it
+		return
+	}
+	command := metadata.CreateTopic{Name: name, Partitions: usualPartitions, Configs: withKafkasRetention(nil)}
+	// A refused command takes an entry of the controller's log, too, and clients repeat their request
+	// several times a second. So the command is tried here first. AskController waits for a name that
+	// still belongs to a deleted topic.
+	if _, a := node.Rehearse(command); a.Err != engine.None && (a.Err != engine.Code(metadata.TopicAlreadyExists) || c.exists(name)) {
+		done(a)
+		return
+	}
+	node.AskController(command, answerWithin, done)
+}
+
+func (c *creator) exists(name string) bool {
+	state := c.server.node.Cluster()
+	return state != nil && state.Topic(name) != nil
+}
+
+func (c *creator) report(m MissingTopic) {
+	if c.server.Missing != nil {
+		c.server.Missing(m)
+	}
+}
