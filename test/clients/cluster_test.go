@@ -21,8 +21,8 @@ type cluster struct {
 	binary string // the adapter command
 }
 
-// startCluster starts a cluster without topics.
-func startCluster(t *testing.T) *cluster {
+// startCluster starts a cluster without topics. The functions `configure` change the configuration of each node.
+func startCluster(t *testing.T, configure ...func(*adapter.Config)) *cluster {
 	t.Helper()
 	c := &cluster{t: t, binary: command(t, "adapter")}
 	var err error
@@ -36,6 +36,9 @@ func startCluster(t *testing.T) *cluster {
 	})
 	for _, n := range c.Cluster {
 		n.Config.Tuning.MaxBatchBytes = 16 << 20 // a test of franz-go needs large batches
+		for _, f := range configure {
+			f(&n.Config)
+		}
 	}
 	if err := c.Start(t.Context()); err != nil {
 		t.Fatal(err)
