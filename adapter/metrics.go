@@ -25,7 +25,7 @@ type metrics struct {
 	dropped, sessions, refused               *prometheus.Desc
 	refusedConnections                       *prometheus.Desc
 	kafkaRequests, kafkaClosed, kafkaSeconds *prometheus.Desc
-	kafkaThrottled                           *prometheus.Desc
+	kafkaThrottled, followerBytes            *prometheus.Desc
 
 	reads, readBytes, writes, writeBytes *prometheus.Desc
 	syncs, diskFailures                  *prometheus.Desc
@@ -58,6 +58,7 @@ func newMetrics(n *Node) *metrics {
 	m.kafkaRequests = desc("kafka_requests_total", "Requests of Kafka clients, by their name in Kafka's protocol.", "request")
 	m.kafkaSeconds = desc("kafka_request_seconds", "Time from the receipt of a Kafka client's request to its answer, by the request's name. Fetch and JoinGroup wait for records and for other members.", "request")
 	m.kafkaThrottled = desc("kafka_throttled_requests_total", "Requests after which a Kafka client had to pause, because it exceeded a quota.")
+	m.followerBytes = desc("kafka_follower_fetched_bytes_total", "Bytes of record batches that this node served as a follower to Kafka clients in its rack.")
 	m.kafkaClosed = desc("kafka_closed_connections_total", "Connections of Kafka clients that this node closed: refused because too many were open, or broken because of what the client sent, or did not send or read.", "reason")
 
 	m.sent = desc("network_sent_frames_total", "Frames sent to peers, by lane.", "lane")
@@ -145,6 +146,7 @@ func (m *metrics) collectServed(out chan<- prometheus.Metric) {
 			histogram(out, m.kafkaSeconds, kafka.DurationBounds[:], d.Buckets[:], d.Count, d.Sum, request)
 		}
 		counter(out, m.kafkaThrottled, k.Throttled)
+		counter(out, m.followerBytes, k.FollowerBytes)
 		counter(out, m.kafkaClosed, k.Refused, "refused")
 		counter(out, m.kafkaClosed, k.Broken, "broken")
 	}

@@ -93,6 +93,9 @@ type FetchRequest struct {
 	// If Group is not nil, this fetch waits together with the other fetches of the group: see
 	// FetchGroup.
 	Group *FetchGroup
+	// Rack is the rack of the client, or "". A follower in this rack may serve the fetch, unless it is
+	// linearizable: see FetchResponse.ReadFrom. The gRPC service does not transmit it.
+	Rack string
 }
 
 // FetchResponse contains consecutive batches of committed records. Each batch is complete. The
@@ -115,6 +118,11 @@ type FetchResponse struct {
 	// service transmits neither.
 	LastStable int64
 	Aborted    []wal.Aborted
+	// ReadFrom is the node to which a client with a Rack should send its next fetches, or 0. Without an error,
+	// it is a follower in that rack, and there are no batches. With an error, it leads back to the leader.
+	ReadFrom env.NodeID
+	// Follower is true if the node has answered as a follower. Its offsets may be behind the leader's.
+	Follower bool
 }
 
 // ListOffsetsRequest asks for the offset of the first record whose timestamp is not lower than

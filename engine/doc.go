@@ -50,6 +50,7 @@
 //	When does a batch of a transaction wait, and for whom?       partition_transactions.go
 //	How does an operator find and abort a transaction?           partition_producers.go
 //	When do fetches wait?                                        partition_fetch.go, node_disk_reads.go
+//	When does a follower serve fetches?                          partition_follower_reads.go
 //	What happens to requests that a new leader gets too early?   partition_early.go
 //	When are records deleted, and when their files?              partition_retention.go, wal/trim.go
 //	When does leadership move to the preferred node?             partition_leadership.go
@@ -302,7 +303,8 @@
 //
 // # Limits and known gaps
 //
-//   - Only the leader of a partition answers produce requests and reads of the partition.
+//   - Only the leader of a partition answers produce requests and reads of the partition, except
+//     for fetches that name a rack (FetchRequest.Rack).
 //   - The engine does not repair the files of a state machine that is not a log. It can only
 //     replace the replica.
 //   - An unreplicated partition (package direct) that lost records is fenced until an operator

@@ -107,6 +107,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 			n.receiveControl(&frame, p, m)
 		case p != nil:
 			detach(m.Raft.GetEntries(), len(b))
+			p.noteArrears(from, m.Raft, now)
 			p.replica.Step(from, frame.Disk, m)
 		}
 	}

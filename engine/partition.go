@@ -58,6 +58,8 @@ type partition struct {
 	early      []earlyRequest // requests that wait until this node can serve as the new leader
 	awaited    awaited
 	fetches    fetches
+	referrals  []referral // the newest fetches that this leader has referred to followers
+	arrears    arrears
 	permits    permits
 	retention  retention
 	compaction compaction
@@ -101,7 +103,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 	if n.managed != nil {
 		config.Wish = p.wish
 	}
-	p.replica = replica.New(config)
+	p.replica, p.arrears = replica.New(config), arrears{}
 	n.needTicks(p)
 	p.opens++
 	p.enter(phaseOpening, nil)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -22,6 +23,8 @@ type fetch struct {
 	// confirmed is true if this node has confirmed its leadership since the request arrived.
 	confirmed bool
 	lent      [][]byte // memory of the batches that were read; FetchResponse.Release gives it back
+
+	referredTo env.NodeID // the follower that should serve the fetch instead of this leader, or 0
 }
 
 // maxWait is the longest time that a request may wait. Without this limit, the computation of a
@@ -49,7 +52,9 @@ func (n *Node) Fetch(r FetchRequest, done func(FetchResponse)) {
 func (n *Node) fetch(p *partition, code Code, r FetchRequest, done func(FetchResponse)) {
 	if code != None {
 		leader, epoch := n.leaderHint(r.Topic, r.Partition)
-		done(FetchResponse{Err: code, HighWatermark: -1, LastStable: -1, LogStart: -1, Leader: leader, LeaderEpoch: epoch})
+		response := FetchResponse{Err: code, HighWatermark: -1, LastStable: -1, LogStart: -1, Leader: leader, LeaderEpoch: epoch}
+		response.ReadFrom = n.wayBack(&r, &response)
+		done(response)
 		r.Group.End()
 		return
 	}
@@ -61,11 +66,11 @@ func (n *Node) fetch(p *partition, code Code, r FetchRequest, done func(FetchRes
 	}
 	r.MaxWait = min(r.MaxWait, maxWait)
 	f := &fetch{request: r, deadline: n.env.Clock.Monotonic() + r.MaxWait, done: done}
-	if !r.Linearizable {
+	if r.Linearizable {
+		p.confirm(f)
+	} else if !p.refer(f) {
 		p.fetch(f)
-		return
 	}
-	p.confirm(f)
 }
 
 // confirm makes sure that this node leads the partition, and has every record that was acknowledged
@@ -91,6 +96,10 @@ func (p *partition) fetch(f *fetch) {
 	p.node.reads.give(f.lent) // the batches are read again
 	f.lent = nil
 	code, end := p.checkFetch(&f.request), p.log.EndOffset()
+	if code == OffsetOutOfRange && f.request.Offset > end && p.asksFollower(&f.request) {
+		p.awaitCommit(f)
+		return
+	}
 	if code == OffsetOutOfRange && f.request.Offset > end && !f.confirmed {
 		// The requested offset is beyond the end of this node's log. Perhaps another node leads the
 		// partition now, and the client has the offset from that node. So this node first confirms that
@@ -231,7 +240,7 @@ func (p *partition) readEnd(committed bool) int64 {
 }
 
 func (p *partition) checkFetch(r *FetchRequest) Code {
-	if err := p.checkLeader(); err != nil {
+	if err := p.checkReader(r); err != nil {
 		return readCodeOf(err)
 	}
 	if code := p.epoch(r.LeaderEpoch); code != None {
@@ -281,7 +290,7 @@ func (p *partition) endWait(f *fetch) {
 // meanwhile, the answer is an error, because an answer with records would combine the epoch of the
 // new leader with an old high watermark.
 func (p *partition) answerRecords(f *fetch, batches []byte) {
-	if err := p.checkLeader(); err != nil {
+	if err := p.checkReader(&f.request); err != nil {
 		p.answerFetch(f, readCodeOf(err), nil)
 		return
 	}
@@ -295,9 +304,16 @@ func (p *partition) answerFetch(f *fetch, code Code, batches []byte) {
 	}
 	f.done = nil
 	p.unhold(f)
+	follower := p.asksFollower(&f.request)
+	if follower {
+		code = followerCode(code)
+	}
 	response := FetchResponse{
 		Err: code, HighWatermark: -1, LastStable: -1, LogStart: p.log.StartOffset(), Batches: batches,
-		Leader: p.leader(), LeaderEpoch: p.leaderEpoch(),
+		Leader: p.leader(), LeaderEpoch: p.leaderEpoch(), Follower: follower, ReadFrom: f.referredTo,
+	}
+	if code != None {
+		response.ReadFrom = p.node.wayBack(&f.request, &response)
 	}
 	if code == None || code == OffsetOutOfRange || code == ThrottlingQuotaExceeded && f.request.Offset <= p.log.EndOffset() {
 		response.HighWatermark, response.LastStable = p.log.EndOffset(), p.readEnd(true)

@@ -33,6 +33,7 @@ type Stats struct {
 	// for each partition in it.
 	Partitions                  map[Answered]uint64
 	ProducedBytes, FetchedBytes uint64 // size of the record batches of successful operations
+	FollowerBytes               uint64 // the part of FetchedBytes that this node has served as a follower
 	RequestBytes, AnswerBytes   Use
 	FieldBytes                  Use // memory for the decoded fields of requests with many fields
 }
@@ -139,6 +140,9 @@ func (n countedNode) Produce(r engine.ProduceRequest, done func(engine.ProduceRe
 func (n countedNode) Fetch(r engine.FetchRequest, done func(engine.FetchResponse)) {
 	n.Node.Fetch(r, func(a engine.FetchResponse) {
 		n.count("fetch", a.Err, 0, len(a.Batches))
+		if a.Follower {
+			n.add(func(s *Stats) { s.FollowerBytes += uint64(len(a.Batches)) })
+		}
 		done(a)
 	})
 }

@@ -51,6 +51,8 @@ const (
 	// Waits means that the program serves requests that wait for an index (wire.AwaitIndex).
 	// It also holds commands back while another node makes a backup (engine.Node.Hold).
 	Waits
+	// FollowerReads means that the program's followers serve the clients in their rack (engine.FetchRequest.Rack).
+	FollowerReads
 
 	featureCount
 )

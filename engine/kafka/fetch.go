@@ -53,7 +53,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 			s.node.Fetch(engine.FetchRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Offset: in.FetchOffset, LeaderEpoch: in.CurrentLeaderEpoch,
 				MaxBytes: int(max(1, min(in.PartitionMaxBytes, request.MaxBytes))), MinBytes: minBytes, MaxWait: maxWait,
-				Group: &r.fetches, ReadCommitted: committed,
+				Group: &r.fetches, ReadCommitted: committed, Rack: request.Rack,
 			}, func(a engine.FetchResponse) {
 				if s.transactions == nil {
 					a.LastStable = a.HighWatermark
@@ -74,6 +74,9 @@ const readCommitted = 1
 func fetched(p *kmsg.FetchResponseTopicPartition, a *engine.FetchResponse, committed bool) {
 	if a.Err == engine.ThrottlingQuotaExceeded {
 		a.Err = engine.None // after any error of a fetch, clients pause and look for another leader
+	}
+	if a.ReadFrom != 0 {
+		p.PreferredReadReplica = int32(a.ReadFrom)
 	}
 	p.ErrorCode, p.HighWatermark, p.LogStartOffset = int16(a.Err), a.HighWatermark, a.LogStart
 	p.LastStableOffset = a.LastStable
