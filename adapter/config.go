@@ -54,6 +54,10 @@ type Config struct {
 	// the node only logs the name that was asked for.
 	AutoCreateTopics bool `yaml:"autoCreateTopics,omitempty"`
 
+	// KafkaListeners are further ports for Kafka clients, each with its own advertised address, TLS and logins.
+	// Every node needs listeners with the same names. They also work without `kafka`. Default: none.
+	KafkaListeners []KafkaListenerConfig `yaml:"kafkaListeners,omitempty"`
+
 	// TLS secures the connections of clients and other nodes. Default: connections are not
 	// encrypted.
 	TLS TLSConfig `yaml:"tls,omitempty"`
@@ -334,7 +338,8 @@ func (c *Config) Engine() engine.Config {
 	e := engine.DefaultConfig()
 	e.Cluster, e.Node, e.Topology = c.Cluster, env.NodeID(c.Node), c.topology()
 	e.Program = c.Program
-	e.NewMachine, e.StateVersion, e.KafkaAddress = c.NewMachine, c.StateVersion, c.kafkaAddress()
+	e.NewMachine, e.StateVersion = c.NewMachine, c.StateVersion
+	e.KafkaAddress, e.KafkaListeners = c.announcedAddresses()
 	e.StateTopic = c.StateTopic
 	t := &c.Tuning
 	set(&e.Tick, time.Duration(t.Tick))

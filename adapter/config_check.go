@@ -1,7 +1,6 @@
 package adapter
 
 import (
-	"cmp"
 	"log/slog"
 	"reflect"
 	"regexp"
@@ -98,6 +97,12 @@ func (c *Config) Validate() error {
 	if err := c.checkSecurity(); err != nil {
 		return err
 	}
+	if err := c.checkListeners(); err != nil {
+		return err
+	}
+	if err := c.checkOpenKafka(); err != nil {
+		return err
+	}
 	if _, err := c.logLevel(); err != nil {
 		return err
 	}
@@ -106,10 +111,10 @@ func (c *Config) Validate() error {
 
 func (c *Config) checkKafka() error {
 	switch {
-	case c.Kafka == "" && c.KafkaAdvertised == "":
-		return nil
-	case c.Kafka == "":
+	case c.Kafka == "" && c.KafkaAdvertised != "":
 		return inputf("kafkaAdvertised: set kafka as well, the address at which the node listens")
+	case !c.servesKafka():
+		return nil
 	case c.NewMachine != nil:
 		return errKafkaMachine()
 	}
@@ -118,6 +123,9 @@ func (c *Config) checkKafka() error {
 		if !c.managed() && n.ID > metadata.MaxNodeID {
 			return inputf("kafka: Kafka clients can only use node ids up to %d, and a node has the id %d; leave out kafka, or create another cluster with smaller ids", metadata.MaxNodeID, n.ID)
 		}
+	}
+	if c.Kafka == "" {
+		return nil
 	}
 	if err := checkAddress("kafka", c.Kafka); err != nil {
 		return err
@@ -129,11 +137,8 @@ func (c *Config) checkKafka() error {
 }
 
 func errKafkaMachine() error {
-	return inputf("kafka: this program replicates its own state machine, and Kafka clients need logs of records; leave out kafka")
+	return inputf("kafka: this program replicates its own state machine, and Kafka clients need logs of records; leave out kafka and kafkaListeners")
 }
-
-// kafkaAddress returns the address that Kafka clients get for this node.
-func (c *Config) kafkaAddress() string { return cmp.Or(c.KafkaAdvertised, c.Kafka) }
 
 func (c *Config) checkNodes() error {
 	if len(c.Nodes) == 0 || len(c.Nodes) > maxNodes {

@@ -43,6 +43,12 @@ func LoadConfig(file string) (Config, error) {
 	if err := c.TLS.resolve(filepath.Dir(file)); err != nil {
 		return Config{}, inputf("%s: %w", file, err)
 	}
+	for i := range c.KafkaListeners {
+		t := &c.KafkaListeners[i].TLS
+		if err := resolveFiles(filepath.Dir(file), &t.Certificate, &t.Key, &t.Authority); err != nil {
+			return Config{}, inputf("%s: kafkaListeners: %w", file, err)
+		}
+	}
 	for _, secret := range []*string{&c.Security.FirstPassword, &c.Security.NodeSecret} {
 		if *secret == "" {
 			continue

@@ -82,7 +82,11 @@ func (t TLSConfig) validate() error {
 // resolve turns the names of the files into paths that can be opened. The parameter `dir` is the
 // directory of the configuration file.
 func (t *TLSConfig) resolve(dir string) error {
-	for _, file := range []*string{&t.Certificate, &t.Key, &t.Authority} {
+	return resolveFiles(dir, &t.Certificate, &t.Key, &t.Authority)
+}
+
+func resolveFiles(dir string, files ...*string) error {
+	for _, file := range files {
 		if *file == "" {
 			continue
 		}

@@ -18,6 +18,9 @@ const mergeKey = "<<"
 // that the YAML library decodes exactly. Without this, the library would truncate 1.5 to 1, read
 // 010 as 8, and refuse "7" and 8MiB. Errors contain the line number.
 func normalize(n *yaml.Node, key string, t reflect.Type) error {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
 	switch n.Kind {
 	case yaml.DocumentNode:
 		return normalize(n.Content[0], key, t)

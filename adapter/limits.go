@@ -85,7 +85,7 @@ func (w limitWarnings) due(b engine.Bound, now time.Time) bool {
 // on the event loop.
 func (n *Node) prepareGroups() {
 	s := n.engine.Cluster()
-	if n.cfg.Kafka != "" && s != nil && s.PartitionCount() > 0 && s.Topic(engine.GroupTopic) == nil {
+	if n.cfg.servesKafka() && s != nil && s.PartitionCount() > 0 && s.Topic(engine.GroupTopic) == nil {
 		n.engine.FindCoordinator("", watchEvery, func(env.NodeID) {})
 	}
 }

@@ -26,6 +26,7 @@ type metrics struct {
 	refusedConnections                       *prometheus.Desc
 	kafkaRequests, kafkaClosed, kafkaSeconds *prometheus.Desc
 	kafkaThrottled, followerBytes            *prometheus.Desc
+	kafkaOpen, kafkaRefused                  *prometheus.Desc
 
 	reads, readBytes, writes, writeBytes *prometheus.Desc
 	syncs, diskFailures                  *prometheus.Desc
@@ -59,6 +60,8 @@ func newMetrics(n *Node) *metrics {
 	m.kafkaSeconds = desc("kafka_request_seconds", "Time from the receipt of a Kafka client's request to its answer, by the request's name. Fetch and JoinGroup wait for records and for other members.", "request")
 	m.kafkaThrottled = desc("kafka_throttled_requests_total", "Requests after which a Kafka client had to pause, because it exceeded a quota.")
 	m.followerBytes = desc("kafka_follower_fetched_bytes_total", "Bytes of record batches that this node served as a follower to Kafka clients in its rack.")
+	m.kafkaOpen = desc("kafka_listener_connections", "Open connections of Kafka clients, by listener.", "listener")
+	m.kafkaRefused = desc("kafka_listener_refused_connections_total", "Connections of Kafka clients that were refused because too many were open, by listener.", "listener")
 	m.kafkaClosed = desc("kafka_closed_connections_total", "Connections of Kafka clients that this node closed: refused because too many were open, or broken because of what the client sent, or did not send or read.", "reason")
 
 	m.sent = desc("network_sent_frames_total", "Frames sent to peers, by lane.", "lane")
@@ -144,6 +147,10 @@ func (m *metrics) collectServed(out chan<- prometheus.Metric) {
 		}
 		for request, d := range k.Durations {
 			histogram(out, m.kafkaSeconds, kafka.DurationBounds[:], d.Buckets[:], d.Count, d.Sum, request)
+		}
+		for _, p := range k.Ports {
+			gauge(out, m.kafkaOpen, float64(p.Open), p.Name)
+			counter(out, m.kafkaRefused, p.Refused, p.Name)
 		}
 		counter(out, m.kafkaThrottled, k.Throttled)
 		counter(out, m.followerBytes, k.FollowerBytes)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -14,8 +15,10 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/lockstep-log/lockstep/adapter/kafka"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/adapter/rpc"
+	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -42,6 +45,9 @@ type Node struct {
 	engine  *engine.Node // its methods must only be called on the event loop
 	tracer  *tracer
 	started time.Time
+
+	kafkaPorts []kafka.Port                  // one for each of Config.listeners
+	keys       map[secure.Files]*secure.Keys // the certificates of the node and of its listeners
 
 	firstStart atomic.Uint32 // the rpc.FirstStart that the node's status reports
 	admitting  atomic.Bool   // the node has read its directory, and has never taken part in the cluster
@@ -77,7 +83,7 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 		cfg: c, log: log, loop: osenv.NewLoop(0), tracer: &tracer{log: log}, started: time.Now(),
 		recovered: make(chan struct{}), kafkaOpened: make(chan struct{}), ready: make(chan struct{}), failed: make(chan error, 1),
 	}
-	if c.NewMachine != nil && c.Kafka != "" {
+	if c.NewMachine != nil && c.servesKafka() {
 		return nil, errKafkaMachine() // LoadConfig could not know of the state machine
 	}
 	first, err := n.readSecrets()
@@ -85,6 +91,9 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 		return nil, err
 	}
 	if n.tls, err = c.TLS.open(log); err != nil {
+		return nil, err
+	}
+	if err := n.readListeners(); err != nil {
 		return nil, err
 	}
 	var ports ports
@@ -101,8 +110,8 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	if err := c.checkRacks(); err != nil {
 		n.log.Warn("the cluster does not learn in which rack a node is", "reason", err)
 	}
-	if n.tls != nil {
-		n.serves.Go(func() { n.tls.keys.Watch(n.ctx) })
+	for _, keys := range n.keys {
+		n.serves.Go(func() { keys.Watch(n.ctx) })
 	}
 	if first != "" && c.managed() {
 		n.serves.Go(func() { n.createFirstUser(first) })
@@ -115,11 +124,10 @@ type ports struct{ node, admin net.Listener } // admin is nil if it is not confi
 
 // open opens the ports, or none if one of them is in use. This includes the port for Kafka clients.
 func (p *ports) open(c *Config) (err error) {
-	var kafka net.Listener
 	for _, one := range []struct {
 		key, address string
 		to           *net.Listener
-	}{{"listen", c.Listen, &p.node}, {"admin", c.Admin, &p.admin}, {"kafka", c.Kafka, &kafka}} {
+	}{{"listen", c.Listen, &p.node}, {"admin", c.Admin, &p.admin}} {
 		if one.address == "" && one.key != "listen" {
 			continue
 		}
@@ -129,10 +137,12 @@ func (p *ports) open(c *Config) (err error) {
 			return err
 		}
 	}
-	if kafka != nil {
-		_ = kafka.Close() // the port was only opened as a check
+	sockets, err := c.listenForKafka()
+	if err != nil {
+		p.close()
 	}
-	return nil
+	closeAll(sockets) // they were only opened as a check
+	return err
 }
 
 func (p *ports) close() {
@@ -181,7 +191,7 @@ func (n *Node) run(p *ports) {
 			KnowsCluster: func(bool) { n.updateKafka() },
 		})
 	})
-	if n.cfg.Kafka != "" {
+	if n.cfg.servesKafka() {
 		connections /= 2 // the other half is for Kafka clients
 	}
 	n.budgets = rpc.NewBudgets(rpc.Limits{
@@ -201,7 +211,7 @@ func (n *Node) run(p *ports) {
 	n.service.SetSettings(n.settings(), n.engine.Begun)
 	n.service.SetFirstStart(n.progress)
 	n.service.Register(n.server)
-	if n.cfg.Kafka != "" {
+	if n.cfg.servesKafka() {
 		server := n.newKafkaServer(connections)
 		n.loop.Call(func() {
 			n.kafka = server
@@ -210,6 +220,9 @@ func (n *Node) run(p *ports) {
 	}
 	n.serves.Go(n.awaitReady)
 	n.serves.Go(n.watchLimits)
+	if n.cfg.servesKafka() {
+		n.serves.Go(n.watchListeners)
+	}
 	if n.cfg.NewMachine != nil {
 		n.serves.Go(n.watchLeaders)
 	}
@@ -270,8 +283,12 @@ func (n *Node) logDifferences(all []announce.Difference) {
 // logSharedAddress logs that other nodes announce the same address for Kafka clients as this one.
 func (n *Node) logSharedAddress(with []env.NodeID) {
 	if len(with) > 0 {
-		n.log.Warn("several nodes give Kafka clients the same address, so clients cannot reach each of them; set kafkaAdvertised to an address that leads only to this node",
-			"address", n.cfg.kafkaAddress(), "others", with)
+		var advertised []string
+		for _, p := range n.kafkaPorts {
+			advertised = append(advertised, p.Advertised)
+		}
+		n.log.Warn("several nodes give Kafka clients the same address, so clients cannot reach each of them; set kafkaAdvertised, and advertised of each listener, to an address that leads only to this node",
+			"address", strings.Join(advertised, ","), "others", with)
 	}
 }
 
@@ -319,7 +336,7 @@ func (n *Node) awaitReady() {
 	case <-n.ctx.Done():
 		return
 	}
-	if n.cfg.Kafka != "" {
+	if n.cfg.servesKafka() {
 		select {
 		case <-n.kafkaOpened:
 		case <-time.After(kafkaTime):

@@ -26,7 +26,7 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 	n.loop.Call(func() {
 		if why = n.ownObstacle(); why == "" {
 			n.engine.Readiness(quorumTime, func(why string) {
-				if why == "" && n.cfg.Kafka != "" && (n.kafka == nil || n.kafka.port == nil) {
+				if why == "" && n.cfg.servesKafka() && (n.kafka == nil || n.kafka.sockets == nil) {
 					why = "the port for Kafka clients is closed until the node knows the other nodes and the leaders"
 				}
 				answer <- why

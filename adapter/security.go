@@ -86,23 +86,41 @@ func (c *Config) checkSecurity() error {
 			return inputf("security: superUsers: %q has %d bytes; use 1 to %d", name, len(name), metadata.MaxUserName)
 		}
 	}
-	return c.checkOpenKafka()
+	return nil
 }
 
 // checkOpenKafka returns an error if Kafka clients on other machines could connect without a login,
 // unless the configuration explicitly allows this.
 func (c *Config) checkOpenKafka() error {
-	if c.Kafka == "" || c.Security.Authentication != "" || input.Loopback(c.Kafka) {
-		return nil
+	for _, l := range c.listeners() {
+		if l.authentication == "" && !input.Loopback(l.listen) {
+			return inputf("%s: %s can be reached from other machines, and everybody there could read and change everything; "+
+				"set security.authentication to required, or to none if you trust the network", l.key, l.listen)
+		}
 	}
-	return inputf("kafka: %s can be reached from other machines, and everybody there could read and change everything; "+
-		"set security.authentication to required, or to none if you trust the network", c.Kafka)
+	return nil
 }
 
-// warnIfOpen logs that everybody may use the node.
+// admitsAnonymous reports whether a listener is an exception from the logins that the node demands.
+func (c *Config) admitsAnonymous(l *listener) bool {
+	return c.demandsLogin() && l.authentication == loginNone
+}
+
+// warnIfOpen logs that everybody may use the node, or one of its listeners.
 func (n *Node) warnIfOpen() {
 	if !n.cfg.demandsLogin() && !input.Loopback(n.cfg.Listen) {
 		n.log.Warn("everybody who reaches this address may read and change everything; see security.authentication in the configuration", "listen", n.cfg.Listen)
+	}
+	for _, l := range n.cfg.listeners() {
+		switch {
+		case !n.cfg.admitsAnonymous(&l):
+		case slices.Contains(n.cfg.superUsers(), kafka.Anonymous):
+			n.log.Warn("everybody who reaches this listener may read and change everything, because it needs no login and ANONYMOUS is a super user",
+				"listener", l.shown(), "listen", l.listen)
+		default:
+			n.log.Warn("this listener needs no login: everybody who reaches it may do what the access rules allow User:ANONYMOUS or User:*",
+				"listener", l.shown(), "listen", l.listen)
+		}
 	}
 }
 

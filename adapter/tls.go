@@ -24,7 +24,7 @@ func (t TLSConfig) open(log *slog.Logger) (*security, error) {
 	if !t.used() {
 		return nil, nil
 	}
-	keys, err := secure.Open(secure.Files{Certificate: t.Certificate, Key: t.Key, Authority: t.Authority}, log)
+	keys, err := secure.Open(t.files(), log)
 	if err != nil {
 		return nil, inputf("tls: %w", err)
 	}
@@ -37,14 +37,6 @@ func (s *security) port() *rpc.TLS {
 		return nil
 	}
 	return &rpc.TLS{Keys: s.keys, Clients: s.Clients, Peers: s.Peers, ClientCertificates: s.ClientCertAuth, Log: s.log}
-}
-
-// kafkaPort returns the TLS settings for the port of Kafka clients.
-func (s *security) kafkaPort() *secure.Server {
-	if s == nil {
-		return nil
-	}
-	return s.keys.NewServer(s.Clients, s.ClientCertAuth)
 }
 
 // context returns a context for requests to the other nodes of the cluster. If this node is configured

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/journal"
@@ -106,6 +107,9 @@ type Config struct {
 	// KafkaAddress is the address (host:port) at which this node serves Kafka clients, or empty if
 	// it serves none. The node announces this address to the other nodes.
 	KafkaAddress string
+	// KafkaListeners are further addresses for Kafka clients, each with a name that is not empty. The node
+	// announces them, too.
+	KafkaListeners []announce.Listener
 
 	// MaxWaiters limits how many requests may wait for the same reason, for example for new records
 	// of one partition, or for this node to transfer leadership. Default 10,000.

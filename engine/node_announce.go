@@ -120,9 +120,9 @@ func (n *Node) announce(to env.NodeID) {
 	if n.space.out {
 		code = wire.Full
 	}
-	note := announce.Note{Wall: n.env.Clock.Wall(), Features: announce.Known, Settings: n.settings.own, Kafka: n.cfg.KafkaAddress, Program: n.cfg.Program}
-	if n.retired {
-		note.Kafka = ""
+	note := announce.Note{Wall: n.env.Clock.Wall(), Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
+	if !n.retired {
+		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}
 	n.tellOffline(&note)
 	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})
@@ -159,16 +159,4 @@ func (n *Node) StateVersion() uint64 {
 		version = min(version, its)
 	}
 	return version
-}
-
-// ClientAddress returns the address (host:port) at which a node serves Kafka clients. It returns "" if
-// the node serves none, has not announced the address yet, or is offline.
-func (n *Node) ClientAddress(node env.NodeID) string {
-	if node == n.cfg.Node {
-		return n.cfg.KafkaAddress
-	}
-	if one := n.announced.of(node); one != nil && !n.offline.has(node, n.env.Clock.Monotonic()) {
-		return one.note.Kafka
-	}
-	return ""
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"hash/fnv"
 	"slices"
-	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -102,7 +101,7 @@ func (n *Node) compareSettings() {
 func (n *Node) compareAddresses() {
 	var shares []env.NodeID
 	for _, one := range n.announced.nodes {
-		if one.note.Kafka != "" && strings.EqualFold(one.note.Kafka, n.cfg.KafkaAddress) {
+		if n.sharesAddress(&one.note) {
 			shares = append(shares, one.node)
 		}
 	}

@@ -35,6 +35,7 @@ const (
 
 type connection struct {
 	listener *Listener
+	port     *port
 	socket   net.Conn
 	reader   *bufio.Reader // only used by the goroutine that reads
 	client   secure.Identity
@@ -60,8 +61,8 @@ var errUnread = errors.New("the client does not read its answers")
 // connection ends, it asks which nodes lead the partitions now.
 var errRefused = errors.New("records that need no acknowledgement were refused")
 
-func newConnection(s *Listener, socket net.Conn) *connection {
-	c := &connection{listener: s, socket: socket, reader: bufio.NewReader(socket)}
+func newConnection(s *Listener, p *port, socket net.Conn) *connection {
+	c := &connection{listener: s, port: p, socket: socket, reader: bufio.NewReader(socket)}
 	c.changed.L = &c.mu
 	return c
 }
@@ -86,7 +87,7 @@ func (c *connection) secure() error {
 	if !c.readWithin(c.listener.cfg.IdleTime) {
 		return errEnded
 	}
-	secured, client, err := c.listener.cfg.TLS.Accept(c.socket, func() { c.readWithin(c.listener.cfg.StallTime) })
+	secured, client, err := c.port.TLS.Accept(c.socket, func() { c.readWithin(c.listener.cfg.StallTime) })
 	switch {
 	case err == nil:
 	case secure.Ended(err):
@@ -116,7 +117,7 @@ var (
 // report writes to the log why a connection is closed.
 func (c *connection) report(err error) {
 	c.listener.counters.add(func(s *Stats) { s.Broken++ })
-	c.listener.cfg.Log.Warn("the connection of a Kafka client was closed", "client", c.socket.RemoteAddr(), "reason", err)
+	c.listener.cfg.Log.Warn("the connection of a Kafka client was closed", "client", c.socket.RemoteAddr(), "listener", c.port.shown(), "reason", err)
 }
 
 // next receives a request and passes it to the node.

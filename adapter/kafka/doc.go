@@ -14,6 +14,9 @@
 // With Config.TLS, the first byte of a connection shows whether the client uses TLS, so one port
 // can serve both kinds of clients.
 //
+// A Listener may accept connections at several ports (Config.Ports). Each has its own name, TLS and limit
+// of connections, and may admit clients without a login. All other limits count for all ports together.
+//
 // # Limits
 //
 // If a client does not read its answers, or if a limit in Config is reached, requests wait in the

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/adapter/secure"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/quota"
 	"github.com/lockstep-log/lockstep/engine/record"
@@ -42,6 +43,11 @@ type Config struct {
 	// TLS makes the listener accept clients that use TLS. Default: nil, which means that
 	// connections are not encrypted.
 	TLS *secure.Server
+	// Ports are the ports that ServePort serves. They share the limits, the users and the quotas. Default: one
+	// port with the empty name and with the setting TLS, which other ports ignore.
+	Ports []Port
+	// ListenerAddress is engine.Node.ListenerAddress. Only ports with a name need it.
+	ListenerAddress func(listener string, node env.NodeID) (address string, lacks bool)
 	// Login lets clients log in. Unless Login.Optional is set, they must log in or show a
 	// certificate. If Login is nil, everybody may use the listener.
 	Login *Login
@@ -89,11 +95,11 @@ type Listener struct {
 	// this limits the memory for decompressed records.
 	openers chan *record.Opener
 
-	mu       sync.Mutex
-	closed   bool
-	open     map[*connection]struct{}
-	reported time.Time // time of the last log message about refused connections
-	serves   sync.WaitGroup
+	mu     sync.Mutex
+	closed bool
+	open   map[*connection]struct{}
+	ports  []*port
+	serves sync.WaitGroup
 }
 
 // New returns a listener that passes requests to a node on its event loop.
@@ -106,7 +112,14 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 	s.server = kafka.NewServer(counted(node, s.counters))
 	s.server.CanonicalHost = login.Host
 	s.server.LogDir, s.server.Protected, s.server.SuperUsers = cfg.LogDir, cfg.demandsLogin(), cfg.SuperUsers
-	s.server.Clock = loop
+	s.server.Clock, s.server.ListenerAddress = loop, cfg.ListenerAddress
+	for _, p := range cfg.Ports {
+		s.ports = append(s.ports, &port{Port: p})
+		s.server.Listeners = append(s.server.Listeners, p.describe(cfg.demandsLogin()))
+	}
+	if len(s.ports) == 0 {
+		s.ports = []*port{{Port: Port{TLS: cfg.TLS}}}
+	}
 	s.server.AutoCreateTopics, s.server.Missing = cfg.AutoCreateTopics, (&missingTopics{log: cfg.Log, now: loop.Monotonic}).add
 	if cfg.Meter != nil {
 		s.server.Meter = cfg.Meter
@@ -121,19 +134,23 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 // descriptors.
 const acceptPause = 100 * time.Millisecond
 
-// Serve accepts connections until the listener l is closed.
-func (s *Listener) Serve(l net.Listener) error {
+// Serve accepts connections for the first port until the listener l is closed.
+func (s *Listener) Serve(l net.Listener) error { return s.ServePort(l, 0) }
+
+// ServePort is like Serve for the port with this index in Config.Ports.
+func (s *Listener) ServePort(l net.Listener, index int) error {
+	p := s.ports[index]
 	for {
 		c, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return nil
 		}
 		if err != nil {
-			s.cfg.Log.Warn("a Kafka client could not connect", "reason", err)
+			s.cfg.Log.Warn("a Kafka client could not connect", "listener", p.shown(), "reason", err)
 			<-time.After(acceptPause)
 			continue
 		}
-		if one := s.add(c); one != nil {
+		if one := s.add(c, p); one != nil {
 			go one.serve()
 		} else {
 			_ = c.Close() // the client notices the refusal at once
@@ -141,26 +158,15 @@ func (s *Listener) Serve(l net.Listener) error {
 	}
 }
 
-// refusedEvery is how often the log repeats that connections are refused.
-const refusedEvery = 10 * time.Second
-
 // add registers a connection. It returns nil if the connection must be closed.
-func (s *Listener) add(socket net.Conn) *connection {
+func (s *Listener) add(socket net.Conn, p *port) *connection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed {
+	if s.closed || !s.hasRoom(p) {
 		return nil
 	}
-	if s.cfg.Connections > 0 && len(s.open) >= s.cfg.Connections {
-		s.counters.add(func(s *Stats) { s.Refused++ })
-		if time.Since(s.reported) > refusedEvery {
-			s.reported = time.Now()
-			s.cfg.Log.Warn("connections of Kafka clients are refused because too many are open; raise the process's limit of open files, or find the clients that do not close their connections",
-				"limit", s.cfg.Connections)
-		}
-		return nil
-	}
-	c := newConnection(s, socket)
+	c := newConnection(s, p, socket)
+	p.open++
 	s.open[c] = struct{}{}
 	s.serves.Add(1)
 	return c
@@ -170,6 +176,7 @@ func (s *Listener) remove(c *connection) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.open, c)
+	c.port.open--
 	s.serves.Done()
 }
 

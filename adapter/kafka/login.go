@@ -64,20 +64,22 @@ func isLogin(key int16) bool {
 
 // admits returns an error if the client is not allowed to send this request now. A client that has
 // shown a certificate needs no password, because `admits` takes the user's name from the
-// certificate.
+// certificate. Any other client of a port with Port.Anonymous is the user ANONYMOUS until it logs in.
 func (c *connection) admits(key int16, size int) error {
 	if !c.listener.cfg.demandsLogin() || isLogin(key) && size <= loginBytes {
 		return nil
 	}
 	s := &c.session
-	if name := c.client.Principal(); s.principal == "" && name != "" {
+	if name := c.client.Principal(); s.principal == "" && (name != "" || c.port.Anonymous) {
 		ctx, cancel := context.WithTimeout(context.Background(), loginTime)
 		defer cancel()
 		if err := c.listener.cfg.Login.Checker.Current(ctx); err != nil {
 			return err // this ends the connection, and the client tries again with a new one
 		}
-		// The client has shown a certificate instead of a password.
-		s.principal, s.former = access.UserPrefix+name, access.UserPrefix+c.client.FormerPrincipal()
+		s.principal = Anonymous
+		if name != "" { // the client has shown a certificate instead of a password
+			s.principal, s.former = access.UserPrefix+name, access.UserPrefix+c.client.FormerPrincipal()
+		}
 	}
 	switch {
 	case s.principal == "" && size > loginBytes:

@@ -90,6 +90,7 @@ func (c *connection) receive(s *share, key int16, size int) (*kafka.Request, err
 	if err == nil {
 		request.Spent = time.Since(began)
 		request.Host = "/" + login.Host(hostOf(c.socket.RemoteAddr())) // Kafka also writes a slash before the address
+		request.Listener = c.port.Name
 		request.Principal, request.Former = c.session.principal, c.session.former
 	}
 	return request, err

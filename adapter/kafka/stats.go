@@ -25,6 +25,7 @@ type Stats struct {
 	Refused         uint64            // connections that were closed because too many were open
 	Throttled       uint64            // requests after which the client had to pause, because it exceeded a quota
 	Broken          uint64            // connections that were closed because of an error of the client
+	Ports           []PortStats       // in the order of Config.Ports
 	Requests        map[string]uint64 // received requests, by their name in Kafka's protocol
 	// Durations has the times from the receipt of a request to its answer. The key is the name of the
 	// request in Kafka's protocol. Requests without an answer do not count.
@@ -94,6 +95,9 @@ func (s *Listener) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out.Open, out.OpenLimit = len(s.open), s.cfg.Connections
+	for _, p := range s.ports {
+		out.Ports = append(out.Ports, PortStats{p.shown(), p.open, p.refused})
+	}
 	out.RequestBytes, out.FieldBytes, out.AnswerBytes = Use(s.requests.Use()), Use(s.fields.Use()), Use(s.answers.Use())
 	return out
 }

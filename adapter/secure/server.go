@@ -34,6 +34,9 @@ func (k *Keys) NewServer(mode Mode, certificates bool, protocols ...string) *Ser
 	return &Server{mode, config}
 }
 
+// Requires reports whether the server refuses clients without TLS.
+func (s *Server) Requires() bool { return s != nil && s.mode == Require }
+
 // errHalf is the error of CloseWrite for a connection whose sending side cannot be closed
 // separately.
 var errHalf = errors.New("the connection has no separate sending side")

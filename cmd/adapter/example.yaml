@@ -45,6 +45,59 @@ data: node-1
 # Default: false, the node only logs the name that was asked for.
 #autoCreateTopics: false
 
+# Further ports for Kafka clients, each with its own advertised address, tls and logins. Every node
+# needs listeners with the same names. They also work without kafka.
+# Default: none.
+kafkaListeners:
+  #-
+    # Connects the listeners of different nodes: a client gets the addresses of those with the same
+    # name. It has up to 64 letters, digits, underscores and hyphens, and the letter case does not
+    # matter. The listener in the key kafka has the name "default".
+    #name: host
+
+    # The address (host:port) at which the listener accepts connections.
+    #listen: 127.0.0.1:29092
+
+    # The address (host:port) that clients of this listener get for this node. They must be able to
+    # reach it.
+    # Default: the address in listen.
+    #advertised: localhost:29092
+
+    # "required" or "none". With "none" on a node that otherwise requires logins, clients of this
+    # listener need none. They are then the user ANONYMOUS, to whom the access rules apply.
+    # Default: the value of security.authentication.
+    #authentication: none
+
+    # Limits the open connections of this listener, so that its clients cannot use up those of the
+    # others.
+    # Default: 0, only the limit for all listeners together applies.
+    #maxConnections: 0
+
+    # Has what differs from the node's section tls.
+    #tls:
+      # The file with the certificate that this listener shows, followed by those of intermediate
+      # authorities. It must be valid for the advertised host.
+      # Default: that of the node.
+      #certificate: node-1.crt
+
+      # The file with the private key of the listener's certificate.
+      # Default: that of the node.
+      #key: node-1.key
+
+      # The file with the certificates of the authorities that sign the certificates of this
+      # listener's clients. Such a certificate replaces a login, under whatever name it has.
+      # Default: that of the node.
+      #authority: ca.crt
+
+      # Says whether clients of this listener use TLS: off, accept or require.
+      # Default: require, if the listener has a certificate of its own; otherwise the value of the
+      # node.
+      #clients: require
+
+      # Requires each client that uses TLS to show a certificate.
+      # Default: the value of the node.
+      #clientCertAuth: false
+
 # Secures the connections of clients and other nodes.
 # Default: connections are not encrypted.
 tls:

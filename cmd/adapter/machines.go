@@ -79,7 +79,12 @@ func perMachine(c *adapter.Config, count int) (all []adapter.Config, err error) 
 		one := *c
 		one.Node, one.Nodes, one.FirstNodes = ids[here+i], nodes, ids
 		one.Data = fmt.Sprintf("%s%d", c.Data, one.Node)
-		for _, address := range []*string{&one.Listen, &one.Admin, &one.Kafka} {
+		one.KafkaListeners = slices.Clone(c.KafkaListeners)
+		listen, advertised := []*string{&one.Listen, &one.Admin, &one.Kafka}, []*string{&one.KafkaAdvertised}
+		for k := range one.KafkaListeners {
+			listen, advertised = append(listen, &one.KafkaListeners[k].Listen), append(advertised, &one.KafkaListeners[k].Advertised)
+		}
+		for _, address := range listen {
 			if *address, err = addPort(*address, i); err != nil {
 				return nil, err
 			}
@@ -89,8 +94,10 @@ func perMachine(c *adapter.Config, count int) (all []adapter.Config, err error) 
 			}
 			ports[port] = true
 		}
-		if one.KafkaAdvertised, err = addPort(c.KafkaAdvertised, i); err != nil {
-			return nil, err
+		for _, address := range advertised {
+			if *address, err = addPort(*address, i); err != nil {
+				return nil, err
+			}
 		}
 		if err := one.Validate(); err != nil {
 			return nil, err

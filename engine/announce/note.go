@@ -89,6 +89,8 @@ type Note struct {
 	Offline []uint64
 	// Program is what a program with its own state machine says about itself (engine.Config.Program).
 	Program string
+	// Listeners are the sender's further addresses for Kafka clients.
+	Listeners []Listener
 }
 
 // Setting returns the value of a setting, and whether the note has it.
@@ -103,12 +105,13 @@ func (n *Note) Setting(key uint64) (value uint64, ok bool) {
 
 // An encoded Note consists of fields with these keys.
 const (
-	wallField     = 1
-	featuresField = 2
-	settingsField = 3
-	kafkaField    = 4
-	offlineField  = 5
-	programField  = 6
+	wallField      = 1
+	featuresField  = 2
+	settingsField  = 3
+	kafkaField     = 4
+	offlineField   = 5
+	programField   = 6
+	listenersField = 7
 )
 
 // Append appends the note's encoding to dst.
@@ -135,6 +138,9 @@ func (n *Note) Append(dst []byte) []byte {
 	}
 	if n.Program != "" {
 		dst = appendBytes(dst, programField, []byte(n.Program))
+	}
+	if len(n.Listeners) > 0 {
+		dst = appendBytes(dst, listenersField, encodeListeners(n.Listeners))
 	}
 	return dst
 }
@@ -183,6 +189,8 @@ func (n *Note) read(key uint64, value []byte) error {
 		n.Kafka = string(value)
 	case programField:
 		n.Program = string(value)
+	case listenersField:
+		return n.readListeners(value)
 	case offlineField:
 		r := varints.Reader{B: value}
 		for n.Term = r.Uvarint(); len(r.B) > 0; {
@@ -206,5 +214,5 @@ func (n *Note) read(key uint64, value []byte) error {
 // Equal reports whether two notes are equal.
 func (n *Note) Equal(other *Note) bool {
 	return n.Wall == other.Wall && n.Features == other.Features && n.Kafka == other.Kafka && slices.Equal(n.Settings, other.Settings) &&
-		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program
+		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program && slices.Equal(n.Listeners, other.Listeners)
 }

@@ -18,6 +18,9 @@ func TestNoteRoundTrip(t *testing.T) {
 		}
 		want.Kafka = rapid.String().Draw(t, "kafka")
 		want.Program = rapid.String().Draw(t, "program")
+		for range rapid.IntRange(0, 3).Draw(t, "listeners") {
+			want.Listeners = append(want.Listeners, Listener{rapid.String().Draw(t, "name"), rapid.String().Draw(t, "address")})
+		}
 		if want.Term = rapid.Uint64().Draw(t, "term"); want.Term != 0 {
 			want.Offline = rapid.SliceOf(rapid.Uint64()).Draw(t, "offline")
 		}
@@ -60,6 +63,7 @@ func TestMalformedNotesAreRefused(t *testing.T) {
 		"a setting without value":   {3, 1, 1},
 		"settings in wrong order":   {3, 4, 2, 0, 1, 0},
 		"a controller without term": {5, 2, 0, 1},
+		"a name without address":    {7, 2, 1, 'a'},
 		"a key that is no uvarint":  {0x80},
 	} {
 		if n, err := Decode(bytes); !errors.Is(err, ErrMalformed) {

@@ -44,9 +44,9 @@ func (s *Server) describeCluster(r *Request, done func(kmsg.Response)) {
 		out.ClusterAuthorizedOperations = clusterOperations
 	}
 	m := s.node.Metadata([]string{})
-	out.ClusterID, out.ControllerID = clusterID(m.Cluster), s.controller(&m)
+	out.ClusterID, out.ControllerID = clusterID(m.Cluster), s.controller(r, &m)
 	for _, n := range m.Nodes {
-		if host, port, ok := s.address(n.ID); ok {
+		if host, port, ok := s.address(r, n.ID); ok {
 			b := kmsg.NewDescribeClusterResponseBroker()
 			b.NodeID, b.Host, b.Port, b.Rack = int32(n.ID), host, port, rack(n.Rack)
 			out.Brokers = append(out.Brokers, b)

@@ -168,6 +168,7 @@ func (s *Server) brokerConfigs(state *metadata.State, node string) (out []config
 			out = append(out, byDefault(info.NodeName, value, typeOf(info.Type)))
 		}
 	}
+	out = append(out, s.listenerConfigs()...)
 	slices.SortFunc(out, func(a, b config) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }

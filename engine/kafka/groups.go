@@ -48,7 +48,7 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 			continue
 		}
 		find(key, metadataWait, func(node env.NodeID) {
-			if host, port, ok := s.address(node); ok {
+			if host, port, ok := s.address(r, node); ok {
 				c.NodeID, c.Host, c.Port = int32(node), host, port
 				one()
 				return

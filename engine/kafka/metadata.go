@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -39,16 +38,16 @@ func (s *Server) metadata(r *Request, done func(kmsg.Response)) {
 	s.node.AskMetadata(topics, metadataWait, func(m engine.MetadataResponse) {
 		out := request.ResponseKind().(*kmsg.MetadataResponse)
 		out.ClusterID = new(clusterID(m.Cluster))
-		out.ControllerID = s.controller(&m)
+		out.ControllerID = s.controller(r, &m)
 		for _, n := range m.Nodes {
-			if host, port, ok := s.address(n.ID); ok {
+			if host, port, ok := s.address(r, n.ID); ok {
 				b := kmsg.NewMetadataResponseBroker()
 				b.NodeID, b.Host, b.Port, b.Rack = int32(n.ID), host, port, rack(n.Rack)
 				out.Brokers = append(out.Brokers, b)
 			}
 		}
 		for _, t := range byTopic(m.Partitions) {
-			one := s.describe(t)
+			one := s.describe(r, t)
 			if request.IncludeTopicAuthorizedOperations {
 				one.AuthorizedOperations = topicOperations
 			}
@@ -94,7 +93,7 @@ func byTopic(all []engine.PartitionStatus) [][]engine.PartitionStatus {
 	return out
 }
 
-func (s *Server) describe(partitions []engine.PartitionStatus) kmsg.MetadataResponseTopic {
+func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.MetadataResponseTopic {
 	t := kmsg.NewMetadataResponseTopic()
 	t.Topic, t.TopicID = new(partitions[0].Topic), s.topicID(partitions[0].Topic)
 	t.IsInternal = s.storesGroups(*t.Topic) // consumers that subscribe to all topics skip such a topic
@@ -110,13 +109,13 @@ func (s *Server) describe(partitions []engine.PartitionStatus) kmsg.MetadataResp
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
-		if _, _, up := s.address(p.Leader); up {
+		if _, _, up := s.address(r, p.Leader); up {
 			one.Leader = int32(p.Leader)
 		} else { // some clients would dial the empty address of a node that is not among the brokers
-			one.ErrorCode = int16(engine.LeaderNotAvailable)
+			one.ErrorCode = s.whyUnreachable(r, p.Leader)
 		}
 		for _, id := range p.Replicas {
-			if _, _, up := s.address(id); !up {
+			if _, _, up := s.address(r, id); !up {
 				one.OfflineReplicas = append(one.OfflineReplicas, int32(id))
 			}
 		}
@@ -129,22 +128,11 @@ func (s *Server) describe(partitions []engine.PartitionStatus) kmsg.MetadataResp
 // controller returns the node to which clients should send administrative requests. This is the
 // cluster's controller, if its address for Kafka clients is known. Otherwise it is the node that
 // answers this request, because every node passes administrative requests on.
-func (s *Server) controller(m *engine.MetadataResponse) int32 {
-	if _, _, ok := s.address(m.Controller); ok {
+func (s *Server) controller(r *Request, m *engine.MetadataResponse) int32 {
+	if _, _, ok := s.address(r, m.Controller); ok {
 		return int32(m.Controller)
 	}
 	return int32(m.Node)
-}
-
-// address returns the host and the port that Kafka clients use for a node.
-func (s *Server) address(id env.NodeID) (host string, port int32, ok bool) {
-	address := s.node.ClientAddress(id)
-	colon := strings.LastIndexByte(address, ':')
-	if colon < 1 {
-		return "", 0, false
-	}
-	n, err := strconv.ParseUint(address[colon+1:], 10, 16)
-	return strings.Trim(address[:colon], "[]"), int32(n), err == nil
 }
 
 func numbers(ids []env.NodeID) []int32 {

@@ -98,7 +98,7 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 					})
 				}
 				if r.Version >= firstWithLeader && (code == engine.NotLeaderOrFollower || code == engine.FencedLeaderEpoch) {
-					s.nameLeader(out, p, &a)
+					s.nameLeader(r, out, p, &a)
 				}
 				one()
 			})
@@ -158,8 +158,8 @@ func anyBatch(r *kmsg.ProduceRequest, has func(*record.Header) bool) bool {
 
 // nameLeader tells the client the present leader of a partition, with its address: the client may not know
 // this node yet, and kafka-python ends if it gets only the id of such a node.
-func (s *Server) nameLeader(out *kmsg.ProduceResponse, p *kmsg.ProduceResponseTopicPartition, a *engine.ProduceResponse) {
-	host, port, ok := s.address(a.Leader)
+func (s *Server) nameLeader(r *Request, out *kmsg.ProduceResponse, p *kmsg.ProduceResponseTopicPartition, a *engine.ProduceResponse) {
+	host, port, ok := s.address(r, a.Leader)
 	if !ok {
 		return
 	}

@@ -50,6 +50,10 @@ type Server struct {
 	// CanonicalHost converts an IP address to the form that it has in Request.Host. If
 	// CanonicalHost is nil, addresses in access rules are stored as they are written.
 	CanonicalHost func(string) string
+	// Listeners describes the ports of this node for Kafka's tools.
+	Listeners []Listener
+	// ListenerAddress is engine.Node.ListenerAddress. If it is nil, all nodes have only the default listener.
+	ListenerAddress func(listener string, node env.NodeID) (address string, lacks bool)
 	// Clock is needed to enforce quotas. If it is nil, the server enforces none.
 	Clock env.Clock
 	// Meter counts what clients use, for the quotas. It may be shared with clients of another protocol.

@@ -24,6 +24,7 @@ type Request struct {
 	Correlation int32
 	Client      string        // the name that the client gives itself
 	Host        string        // the address of the client, as tools show it
+	Listener    string        // the name of the listener that has received the request; empty for the default one
 	Principal   string        // who has logged in, such as "User:alice"; empty if nobody has
 	Former      string        // see access.Who
 	Size        int           // size of the request in bytes

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"regexp"
@@ -25,6 +26,7 @@ const exampleHeader = `# The configuration of a node, with all settings. It make
 var exampleValues = map[string]string{
 	"cluster": "1", "node": "1", "data": "node-1", "firstNodes": "[1]",
 	"listen": "127.0.0.1:9101", "admin": "127.0.0.1:9201", "kafka": "127.0.0.1:9092", "kafkaAdvertised": "127.0.0.1:9092",
+	"kafkaListeners.name": "host", "kafkaListeners.listen": "127.0.0.1:29092", "advertised": "localhost:29092", "clientCertAuth": "false",
 	"adminNames":  "[localhost]",
 	"certificate": "node-1.crt", "key": "node-1.key", "authority": "ca.crt",
 	"id": "1", "address": "127.0.0.1:9101", "rack": "a",
@@ -37,7 +39,7 @@ var exampleValues = map[string]string{
 var exampleSections = map[string]struct {
 	of   string
 	list bool
-}{"nodes": {"NodeConfig", true}, "topics": {"TopicConfig", true}, "tuning": {"TuningConfig", false}, "tls": {"TLSConfig", false}, "security": {"SecurityConfig", false}}
+}{"kafkaListeners": {"KafkaListenerConfig", true}, "kafkaListeners.tls": {"ListenerTLSConfig", false}, "nodes": {"NodeConfig", true}, "topics": {"TopicConfig", true}, "tuning": {"TuningConfig", false}, "tls": {"TLSConfig", false}, "security": {"SecurityConfig", false}}
 
 // exampleIsSet matches the settings that the example sets. All other settings appear as comments.
 var exampleIsSet = regexp.MustCompile(`^(cluster|node|data|nodes|id|address|firstNodes|topics|tuning|tls|security)$`)
@@ -48,7 +50,7 @@ func TestBoundsExampleHasTheCommentsOfTheFields(t *testing.T) {
 	t.Chdir(repository)
 	var b strings.Builder
 	b.WriteString(exampleHeader)
-	writeExample(t, &b, "Config", "")
+	writeExample(t, &b, "Config", "", "")
 	if *updateBounds {
 		if err := os.WriteFile(exampleFile, []byte(b.String()), 0o644); err != nil {
 			t.Fatal(err)
@@ -64,8 +66,8 @@ func TestBoundsExampleHasTheCommentsOfTheFields(t *testing.T) {
 var plainDefault = regexp.MustCompile(`^(\w+)( [KMG]iB)?(,|$)`)
 
 // writeExample adds settings to the text of the example. They are the fields of the struct type `name`
-// in package adapter.
-func writeExample(t *testing.T, b *strings.Builder, name, indent string) {
+// in package adapter, and stand below the key `section`. An entry for "section.key" takes precedence over one for "key".
+func writeExample(t *testing.T, b *strings.Builder, name, section, indent string) {
 	fields := fieldsOf(t, "adapter", name)
 	for i := range fields {
 		f := &fields[i]
@@ -81,19 +83,19 @@ func writeExample(t *testing.T, b *strings.Builder, name, indent string) {
 		if exampleIsSet.MatchString(f.key) {
 			mark = ""
 		}
-		if below, ok := exampleSections[f.key]; ok {
-			fmt.Fprintf(b, "%s%s:\n", indent, f.key)
+		if below := cmp.Or(exampleSections[section+"."+f.key], exampleSections[f.key]); below.of != "" {
+			fmt.Fprintf(b, "%s%s%s:\n", indent, map[bool]string{true: "#"}[section != ""], f.key)
 			inner := indent + "  "
 			if below.list {
-				// In the example, all settings of a topic are comments. So the "-" before them must be a
+				// In the example, all settings of a topic or a listener are comments. So the "-" before them must be a
 				// comment, too.
-				fmt.Fprintf(b, "%s%s-\n", inner, map[bool]string{true: "#"}[f.key == "topics"])
+				fmt.Fprintf(b, "%s%s-\n", inner, map[bool]string{true: "#"}[f.key != "nodes"])
 				inner += "  "
 			}
-			writeExample(t, b, below.of, inner)
+			writeExample(t, b, below.of, f.key, inner)
 			continue
 		}
-		value := exampleValues[f.key]
+		value := cmp.Or(exampleValues[section+"."+f.key], exampleValues[f.key])
 		if m := plainDefault.FindStringSubmatch(usual); value == "" && m != nil {
 			value = m[1] + strings.TrimSpace(m[2])
 		}
