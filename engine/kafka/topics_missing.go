@@ -13,6 +13,8 @@ import (
 
 // A topic is created on first use as in Apache Kafka: the metadata request that names it gets
 // UNKNOWN_TOPIC_OR_PARTITION and does not wait for the creation. The client asks again, and finds the topic.
+// If it is too early, it gets LEADER_NOT_AVAILABLE, as from Kafka with ZooKeeper. Today's Kafka repeats the
+// first code, of which franz-go tolerates only a second's worth.
 
 // MissingTopic is a topic that a client has asked for, and that does not exist and is not created.
 type MissingTopic struct {
@@ -61,6 +63,9 @@ func (s *Server) createMissing(r *Request, out *kmsg.MetadataResponse) {
 			m.Reason = "autoCreateTopics is off in the configuration of this node"
 		case !wanted:
 			m.Reason = "the client does not allow topics to be created on first use"
+		case s.creator.unfinished[m.Name]:
+			t.ErrorCode = int16(engine.LeaderNotAvailable)
+			continue
 		default:
 			s.creator.add(m)
 			continue
@@ -93,7 +98,7 @@ type creator struct {
 }
 
 func (c *creator) add(m MissingTopic) {
-	if !c.unfinished[m.Name] && len(c.unfinished) < maxUnfinished {
+	if len(c.unfinished) < maxUnfinished {
 		c.unfinished[m.Name] = true
 		c.waiting = append(c.waiting, m)
 	}

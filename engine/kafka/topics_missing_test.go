@@ -126,6 +126,16 @@ func TestWhichRequestsCreateATopic(t *testing.T) {
 	}
 }
 
+func TestClientsWaitForASlowFirstUse(t *testing.T) {
+	f := newFirstUse(t)
+	r := metadataOf(12, true, "new")
+	got := []int16{f.ask(r), f.ask(r), f.ask(r)}
+	f.finish()
+	if got, wait := append(got, f.ask(r)), int16(engine.LeaderNotAvailable); !slices.Equal(got, []int16{unknownTopic, wait, wait, 0}) {
+		t.Errorf("the errors are %v", got)
+	}
+}
+
 func TestFirstUseCreatesNoOrdinaryTopicForGroups(t *testing.T) {
 	f := newFirstUse(t)
 	if f.ask(metadataOf(12, true, engine.GroupTopic)); f.groups != 1 || f.finish() != 0 {
