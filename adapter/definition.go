@@ -54,6 +54,8 @@ func (c *Config) limits() []rpc.Setting {
 	}
 	if c.NewMachine != nil {
 		all = append(all, rpc.Setting{Key: stateRules, Value: strconv.FormatUint(c.StateVersion, 10)})
+	} else {
+		all = append(all, rpc.Setting{Key: "autoCreateTopics", Value: strconv.FormatBool(c.AutoCreateTopics)})
 	}
 	if len(c.states.givenUp) > 0 {
 		all = append(all, rpc.Setting{Key: givenUpKey, Value: strings.Join(c.states.givenUp, " ")})

@@ -95,3 +95,18 @@ func TestDevCreatesTopicsOnFirstUse(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNamesNodesThatDifferInAutoCreateTopics(t *testing.T) {
+	t.Parallel()
+	all := managed(t, 2)
+	all[0].AutoCreateTopics = true
+	formatAll(t, all)
+	start(t, all)
+	var s adapter.Status
+	if !livetest.Eventually(func() bool {
+		s, _ = adapter.AskStatus(t.Context(), []string{all[0].Listen})
+		return len(s.Differences) == 1 && s.Differences[0].Key == "autoCreateTopics"
+	}) {
+		t.Errorf("the differences are %+v", s.Differences)
+	}
+}
