@@ -16,6 +16,9 @@ type Answer struct {
 	// offset `Requested`.
 	OutOfRange bool
 	Requested  int64
+	// Follower is true if the client has chosen to read from a follower. Its log may be shorter than the leader's,
+	// or longer if the leader's disk is slow. But no node may call the offsets up to End out of range.
+	Follower bool
 }
 
 // told is what clients were told in one leader epoch.
@@ -50,6 +53,10 @@ func (m *Monitor) ObserveAnswer(a Answer) {
 		if a.Requested <= g.toldEnd && a.Requested >= m.TrimmedTo(a.Group) {
 			m.object(oRecency, e, "group %d: node %d calls offset %d out of range in epoch %d, but clients were told that the log ends at %d", g.ID, a.Node, a.Requested, a.Epoch, g.toldEnd)
 		}
+		return
+	}
+	if a.Follower {
+		g.toldEnd = max(g.toldEnd, a.End)
 		return
 	}
 	own := g.toldIn(a.Epoch)

@@ -39,6 +39,7 @@ func mixed() Scenario {
 			drawChores(&s, sim.NewRand(seed, "mixed.chores", 0))
 			mostlyManaged(&s)
 			aim(&s, sim.NewRand(seed, "mixed.aim", 0))
+			drawFollowerReads(&s, seed)
 			if withPlaces(seed) {
 				drawPlaces(&s, sim.NewRand(seed, "mixed.places", 0))
 			}

@@ -43,6 +43,7 @@ func transactions() Scenario {
 				family{name: "stalled majority", apart: true, onPPM: 150_000, draw: drawStalledMajority},
 			), seed)
 			scrubIfDamaged(&s)
+			drawFollowerReads(&s, seed)
 			return s
 		},
 	}

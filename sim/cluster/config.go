@@ -96,10 +96,14 @@ func (c *Cluster) engineConfig(node env.NodeID) engine.Config {
 // replicas of the metadata group.
 func (c *Cluster) topologyOf(node env.NodeID) engine.Topology {
 	t := c.topology
+	t.Nodes = slices.Clone(t.Nodes)
 	if !c.Schedule.Managed {
+		for i := range t.Nodes {
+			t.Nodes[i].Rack = clients.RackOf(c.Schedule, t.Nodes[i].ID)
+		}
 		return t
 	}
-	t.Partitions, t.Nodes = nil, slices.Clone(t.Nodes)
+	t.Partitions = nil
 	if int(node) > c.Schedule.Nodes {
 		t.Nodes = append(t.Nodes, engine.NodeInfo{ID: node})
 	}

@@ -2,13 +2,13 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
@@ -214,10 +214,4 @@ func (h *host) noteFull() {
 }
 
 // rack returns the name of the host's rack, or "" if it has none.
-func (h *host) rack() string {
-	racks := h.c.Schedule.Racks
-	if int(h.ID) > len(racks) || racks[h.ID-1] == 0 {
-		return ""
-	}
-	return fmt.Sprintf("rack%d", racks[h.ID-1])
-}
+func (h *host) rack() string { return clients.RackOf(h.c.Schedule, h.ID) }

@@ -123,7 +123,7 @@ func newSeat(g *consumerGroup, number int, static bool) *seat {
 	if static {
 		s.instance = fmt.Sprintf("instance-%d", number)
 	}
-	s.conn = &kafkaConn{c: c, from: number, kafkaHabits: drawKafkaHabits(s.draw)}
+	s.conn = &kafkaConn{c: c, from: number, kafkaHabits: drawKafkaHabits(s.draw), nearby: newNearby(c.Schedule(), number)}
 	cfg := client.DefaultConfig()
 	cfg.Nodes = c.Nodes()
 	cfg.AttemptTimeout = time.Second

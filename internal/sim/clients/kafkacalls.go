@@ -19,9 +19,10 @@ type target struct {
 // kafkaCall is a fetch or a produce of a single partition. The client still waits for the answer.
 type kafkaCall[Request, Response any] struct {
 	target
-	r       Request
-	done    func(Response, error)
-	attempt *Attempt
+	r        Request
+	done     func(Response, error)
+	attempt  *Attempt
+	follower bool // the node is a follower that the leader has named for fetches
 }
 
 // kafkaCalls are calls that a client makes at the same virtual time. Calls to the same node share a

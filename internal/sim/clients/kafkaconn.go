@@ -64,6 +64,7 @@ type kafkaConn struct {
 	correlation int32
 	batches     kafkaBatches
 	fetches     kafkaFetches
+	nearby      nearby
 }
 
 var _ client.Conn = (*kafkaConn)(nil)

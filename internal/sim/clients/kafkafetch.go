@@ -18,7 +18,8 @@ type (
 // Fetch reads one partition. Fetches that begin at the same virtual time and go to the same node
 // share a request. Fetch ignores r.Linearizable, because Kafka's protocol has no linearizable fetches.
 func (n *kafkaConn) Fetch(node env.NodeID, r engine.FetchRequest, done func(engine.FetchResponse, error)) {
-	n.fetches.add(n, &kafkaFetch{target: target{node, r.Topic, r.Partition}, r: r, done: done}, n.sendFetches)
+	node, follower := n.nearby.route(node, r.Topic, r.Partition)
+	n.fetches.add(n, &kafkaFetch{target: target{node, r.Topic, r.Partition}, r: r, done: done, follower: follower}, n.sendFetches)
 }
 
 // sendFetches sends several fetches, each of a different partition, in one request. The whole
@@ -28,6 +29,7 @@ func (n *kafkaConn) sendFetches(all kafkaFetches) {
 	request := kmsg.NewPtrFetchRequest()
 	request.Version, request.MinBytes, request.MaxBytes = n.fetch, 1, int32(all[0].r.MaxBytes)
 	request.MaxWaitMillis = int32(all[0].r.MaxWait.Milliseconds())
+	n.nearby.name(request)
 	for _, f := range all {
 		i := slices.IndexFunc(request.Topics, func(t kmsg.FetchRequestTopic) bool { return t.Topic == f.topic })
 		if i < 0 {
@@ -54,6 +56,7 @@ func (n *kafkaConn) fetched(f *kafkaFetch, response kmsg.Response) bool {
 			if t.Topic != f.topic || a.Partition != f.partition {
 				continue
 			}
+			n.nearby.learn(f.target, f.follower, a)
 			out := engine.FetchResponse{
 				Err: engine.Code(a.ErrorCode), HighWatermark: a.HighWatermark, LogStart: a.LogStartOffset, Batches: a.RecordBatches,
 			}

@@ -86,7 +86,7 @@ func (l *LogLoad) newClient(id int, attemptNs int64) *logClient {
 	}
 	var link client.Conn = conn{l.cluster, id}
 	if l.spec.KafkaClients > 0 && id >= l.spec.Clients-l.spec.KafkaClients {
-		c.kafka = &kafkaConn{c: l.cluster, from: id, kafkaHabits: drawKafkaHabits(k.Rand("kafka", uint64(id)))}
+		c.kafka = &kafkaConn{c: l.cluster, from: id, kafkaHabits: drawKafkaHabits(k.Rand("kafka", uint64(id))), nearby: newNearby(l.cluster.Schedule(), id)}
 		link = c.kafka
 	}
 	if l.spec.FirstSequence > 0 {

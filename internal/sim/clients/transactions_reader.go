@@ -15,6 +15,7 @@ import (
 // which records of an answer a program gets. The reader also sends the requests of Kafka's tools.
 type committedReader struct {
 	router
+	nearby    nearby
 	codec     kgo.Decompressor
 	positions []int64
 	reads     []map[int64]reading // for each partition, by offset
@@ -30,6 +31,7 @@ type reading struct {
 
 func newCommittedReader(q *Transactions, number int) *committedReader {
 	r := &committedReader{router: newRouter(q, number, "", q.c.Kernel().Rand("committed-reader", 0)), codec: kgo.DefaultDecompressor()}
+	r.nearby = newNearby(q.c.Schedule(), number)
 	for range r.leaders {
 		r.positions, r.reads = append(r.positions, 0), append(r.reads, map[int64]reading{})
 	}
@@ -58,13 +60,15 @@ func (r *committedReader) fetch(t *env.Task, partition, waitMs int32) (atEnd boo
 	request.Version, request.IsolationLevel, request.MinBytes, request.MaxWaitMillis = int16(r.draw.Between(5, 12)), 1, 1, waitMs
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = partition, r.positions[partition], 1<<r.draw.Between(7, 14)
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: TransactionTopic, Partitions: []kmsg.FetchRequestTopicPartition{part}}}
-	node := r.leader(t, partition)
+	r.nearby.name(request)
+	node, follower := r.nearby.route(r.leader(t, partition), TransactionTopic, partition)
 	response, ok := r.call(t, node, request).(*kmsg.FetchResponse)
 	if !ok {
 		r.leaders[partition] = 0
 		return false
 	}
 	a := &response.Topics[0].Partitions[0]
+	r.nearby.learn(target{node, TransactionTopic, partition}, follower, a)
 	switch engine.Code(a.ErrorCode) {
 	case engine.None:
 	case engine.OffsetOutOfRange:
@@ -142,6 +146,7 @@ func (r *committedReader) producers(t *env.Task, node env.NodeID, partition int3
 func (r *committedReader) last(t *env.Task) bool {
 	if !r.rewound {
 		r.patience, r.rewound = 10*time.Second, true
+		r.nearby = nearby{} // only the leader knows where the log ends
 		clear(r.positions)
 	}
 	var offsets []int64

@@ -147,6 +147,7 @@ func loadEdits() []explore.Edit {
 		load(func(w *schedule.WorkloadSpec) { w.InFlight = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.CleanupPolicy, w.Keys, w.TombstonePPM = "", 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.TombstonePPM = 0 }),
+		load(func(w *schedule.WorkloadSpec) { w.FollowerReads = false }),
 		load(func(w *schedule.WorkloadSpec) { w.KafkaClients = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.ConsumerGroups, w.GroupMembers, w.ConsumerProtocolGroups = 0, 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.ConsumerProtocolGroups = 0 }),

@@ -22,9 +22,12 @@ import (
 type Answers struct {
 	*Judge
 	producerIDs map[int64]env.NodeID // the producer ids that the nodes have given out
+	lacking     map[followerOf]lacking
 }
 
-func newAnswers(c *Judge) *Answers { return &Answers{Judge: c, producerIDs: map[int64]env.NodeID{}} }
+func newAnswers(c *Judge) *Answers {
+	return &Answers{Judge: c, producerIDs: map[int64]env.NodeID{}, lacking: map[followerOf]lacking{}}
+}
 
 // Produce is called for a request to append a batch.
 func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engine.ProduceResponse) {
@@ -53,6 +56,9 @@ func (c *Answers) Fetch(p *view.Process, r *engine.FetchRequest) func(*engine.Fe
 			func(m *logmodel.Partition) string {
 				return cmp.Or(q.wrongLimits(a.LogStart, a.HighWatermark), m.WrongBatches(q.asked, r.Offset, a.Batches))
 			})
+		if asked.follower = a.Follower && r.Rack != "" && (q.about == nil || p.Leading(q.about) == nil); asked.follower {
+			c.judgeFollower(&q, r, a)
+		}
 		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, r.Offset, a.HighWatermark})
 		if atOnce {
 			c.judgeWait(p, a, asked.askedNs)
@@ -148,6 +154,7 @@ type clientRequest struct {
 	askedNs       int64       // what the clock of the node showed when the request arrived
 	timeoutNs     int64       // the timeout in the request, or 0
 	transactional bool
+	follower      bool // the client has named a rack, and a node that does not lead has answered
 }
 
 func (c *Answers) arrives(p *view.Process, kind checker.OpKind, topic string, partition int32, timeout time.Duration) clientRequest {
@@ -220,7 +227,7 @@ func (c *Answers) judgeAnswer(node env.NodeID, a *clientAnswer) {
 	}
 	c.monitor.ObserveAnswer(checker.Answer{
 		AtNs: c.Now(), Group: uint64(g.ID), Node: uint64(node),
-		Epoch: a.epoch, End: a.end, Acknowledged: a.kind == checker.Produce, OutOfRange: outOfRange, Requested: a.requested,
+		Epoch: a.epoch, End: a.end, Acknowledged: a.kind == checker.Produce, OutOfRange: outOfRange, Requested: a.requested, Follower: a.follower,
 	})
 }
 

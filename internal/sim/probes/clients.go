@@ -43,6 +43,8 @@ func (p *Prober) Answered(client int, node env.NodeID, code engine.Code, leader 
 // answer took.
 func (p *Prober) Fetched(r *engine.FetchRequest, a *engine.FetchResponse, tookNs int64) {
 	p.ReachIf(r.MaxWait > 0 && tookNs > 0 && a.Err == engine.None && len(a.Batches) > 0, LongPoll)
+	p.ReachIf(a.Follower && len(a.Batches) > 0, FollowerRead)
+	p.ReachIf(a.Follower && a.Err == engine.NotLeaderOrFollower, FollowerSentBack)
 	below := a.Err == engine.OffsetOutOfRange && a.LogStart > r.Offset
 	p.ReachIf(below, FetchBelowStart)
 	p.ReachIf(below && tookNs > 0 && !r.Linearizable && r.MaxWait == 0, TrimmedInRead)

@@ -99,6 +99,8 @@ const (
 	UnknownRetried
 	ReadNotReady
 	LongPoll
+	FollowerRead
+	FollowerSentBack
 	ConnectionRefused
 	ConnectionReset
 )
@@ -354,6 +356,8 @@ var probes = [probeCount]Probe{
 	UnknownRetried:    {Name: "client/unknown-retried", About: "a produce succeeded after an attempt of unknown outcome", Required: true},
 	ReadNotReady:      {Name: "client/read-not-ready", About: "a leader refused a linearizable read because it had not committed an entry of its term yet", Required: true},
 	LongPoll:          {Name: "client/long-poll", About: "a fetch waited and was answered when new records arrived"},
+	FollowerRead:      {Name: "client/follower-read", About: "a follower served records to a client in its rack"},
+	FollowerSentBack:  {Name: "client/follower-sent-back", About: "a follower sent a client in its rack back to the leader"},
 	ConnectionRefused: {Name: "client/connection-refused", About: "a client sent a request to a machine on which no node was serving", Required: true},
 	ConnectionReset:   {Name: "client/connection-reset", About: "a client's connection broke while its request had no answer", Required: true},
 

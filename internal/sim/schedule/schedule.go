@@ -332,6 +332,9 @@ type WorkloadSpec struct {
 	// KafkaClients is the number of clients that speak Kafka's protocol. These are the clients with
 	// the highest numbers.
 	KafkaClients int `json:"kafkaClients,omitempty"`
+	// FollowerReads puts the clients that fetch with Kafka's protocol into the racks of the machines, so that they
+	// read from followers. Without Schedule.Racks, each machine is then a rack.
+	FollowerReads bool `json:"followerReads,omitempty"`
 	// ConsumerGroups is the number of consumer groups. They need a managed cluster. GroupMembers is
 	// the number of members of each group; 0 means 1. The members are clients in addition to those
 	// in Clients. They read the load's topic and commit offsets, and they come and go.
