@@ -48,6 +48,7 @@ func produce(servers []string, topic, codec string) {
 		kgo.SeedBrokers(servers...),
 		kgo.DefaultProduceTopic(topic),
 		kgo.ProducerBatchCompression(codecs[codec]),
+		kgo.AllowAutoTopicCreation(),
 		kgo.AlwaysRetryEOF(), // otherwise records fail if a node stops just after the client has connected
 	)
 	if err != nil {
