@@ -13,7 +13,10 @@
 //
 //	produce SERVERS TOPIC CODEC   sends each line of the standard input as a record, until the
 //	                              input has ended and each record is acknowledged
+//	spread SERVERS TOPIC          is like produce, but takes the partitions in turn; only franz-go
 //	consume SERVERS TOPIC         reads all partitions from the beginning, until it is killed
+//	nearby SERVERS TOPIC RACK     is like consume, but reads from the replicas in a rack; only Java,
+//	                              franz-go and kcat/nearby.sh
 //	group SERVERS TOPIC GROUP     reads as a member of a consumer group whose partitions the cluster
 //	                              assigns, until it is killed; kafka-python cannot do this
 //	pattern SERVERS PATTERN GROUP reads all topics whose names match PATTERN, which begins with ^, as a

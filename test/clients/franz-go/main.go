@@ -18,8 +18,12 @@ func main() {
 	switch os.Args[1] {
 	case "produce":
 		produce(servers, topic, os.Args[4])
+	case "spread":
+		produce(servers, topic, "none", kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 	case "consume":
 		consume(kgo.SeedBrokers(servers...), kgo.ConsumeTopics(topic), kgo.AlwaysRetryEOF())
+	case "nearby":
+		consume(kgo.SeedBrokers(servers...), kgo.ConsumeTopics(topic), kgo.AlwaysRetryEOF(), kgo.Rack(os.Args[4]))
 	case "group":
 		// The cluster assigns the partitions to the members of the group.
 		consume(kgo.SeedBrokers(servers...), kgo.ConsumeTopics(topic), kgo.AlwaysRetryEOF(),
@@ -43,14 +47,14 @@ var codecs = map[string]kgo.CompressionCodec{
 
 // produce sends each line of the standard input as a record. Producers of franz-go are idempotent
 // by default, so retries create no duplicates.
-func produce(servers []string, topic, codec string) {
-	client, err := kgo.NewClient(
+func produce(servers []string, topic, codec string, options ...kgo.Opt) {
+	client, err := kgo.NewClient(append(options,
 		kgo.SeedBrokers(servers...),
 		kgo.DefaultProduceTopic(topic),
 		kgo.ProducerBatchCompression(codecs[codec]),
 		kgo.AllowAutoTopicCreation(),
 		kgo.AlwaysRetryEOF(), // otherwise records fail if a node stops just after the client has connected
-	)
+	)...)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -20,7 +20,8 @@ public class Client {
     public static void main(String[] args) throws IOException {
         switch (args[0]) {
             case "produce" -> produce(args[1], args[2], args[3]);
-            case "consume" -> consume(args[1], args[2]);
+            case "consume" -> consume(args[1], args[2], "");
+            case "nearby" -> consume(args[1], args[2], args[3]);
             case "group" -> group(args[1], args[2], args[3]);
             case "pattern" -> pattern(args[1], args[2], args[3]);
             case "newcomers" -> newcomers(args[1], args[2]);
@@ -62,9 +63,9 @@ public class Client {
         }
     }
 
-    /** Reads all partitions from the beginning, without a consumer group. */
-    static void consume(String servers, String topic) {
-        Map<String, Object> settings = Map.of("bootstrap.servers", servers);
+    /** Reads all partitions from the beginning, without a consumer group. The rack may be empty. */
+    static void consume(String servers, String topic, String rack) {
+        Map<String, Object> settings = Map.of("bootstrap.servers", servers, "client.rack", rack);
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             var partitions = consumer.partitionsFor(topic).stream()
                 .map(p -> new TopicPartition(topic, p.partition())).toList();
