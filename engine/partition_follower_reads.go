@@ -180,7 +180,10 @@ func (n *Node) inRack(id env.NodeID, rack string) bool {
 }
 
 // reachable reports whether the client of a fetch can learn the address of a node.
-func (n *Node) reachable(id env.NodeID, _ *FetchRequest) bool { return n.ClientAddress(id) != "" }
+func (n *Node) reachable(id env.NodeID, r *FetchRequest) bool {
+	address, _ := n.ListenerAddress(r.Listener, id)
+	return address != ""
+}
 
 // heardWithin reports whether this node is connected to another one, whose last frame is not older than d.
 func (n *Node) heardWithin(id env.NodeID, d time.Duration) bool {

@@ -53,7 +53,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 			s.node.Fetch(engine.FetchRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Offset: in.FetchOffset, LeaderEpoch: in.CurrentLeaderEpoch,
 				MaxBytes: int(max(1, min(in.PartitionMaxBytes, request.MaxBytes))), MinBytes: minBytes, MaxWait: maxWait,
-				Group: &r.fetches, ReadCommitted: committed, Rack: request.Rack,
+				Group: &r.fetches, ReadCommitted: committed, Rack: request.Rack, Listener: r.Listener,
 			}, func(a engine.FetchResponse) {
 				if s.transactions == nil {
 					a.LastStable = a.HighWatermark
