@@ -13,6 +13,9 @@ import (
 // readListeners prepares the settings of the ports for Kafka clients, and reads their certificates. Ports with the
 // same files share them, so that a change is read and logged once.
 func (n *Node) readListeners() error {
+	if err := n.cfg.checkListeners(); err != nil {
+		return err // a program may not have validated its Config, and a listener must not be more open than it says
+	}
 	n.keys = map[secure.Files]*secure.Keys{}
 	if n.tls != nil {
 		n.keys[n.tls.files()] = n.tls.keys

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -126,6 +127,36 @@ func TestAListenerWithoutLoginsObeysTheAccessRules(t *testing.T) {
 		if _, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, kafkaClient(t, []string{address}).SeedBrokers()[0]); err == nil {
 			t.Errorf("%s answers without a login", address)
 		}
+	}
+}
+
+func TestAnExceptionFromSecurityIsNeverSilent(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(all []adapter.Config){
+		"User:ANONYMOUS or User:*":  func([]adapter.Config) {},
+		"ANONYMOUS is a super user": func(all []adapter.Config) { all[0].Security.SuperUsers = []string{"admin", "ANONYMOUS"} },
+		"needs no client certificate": func(all []adapter.Config) {
+			certified(t, all)
+			all[0].Security, all[0].TLS.ClientCertAuth = adapter.SecurityConfig{}, true
+		},
+	} {
+		all := secured(t, 1)
+		change(all)
+		addListener(t, &all[0], adapter.KafkaListenerConfig{Name: "open", Authentication: "none", TLS: adapter.ListenerTLSConfig{Clients: secure.Off}})
+		formatAll(t, all)
+		var log strings.Builder
+		n, err := adapter.Start(all[0], slog.New(slog.NewTextHandler(&log, nil)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n.Kill(); !strings.Contains(log.String(), want) || strings.Count(log.String(), " listener=") != 1 {
+			t.Errorf("want one warning with %q:\n%s", want, log.String())
+		}
+	}
+	c := managed(t, 1)[0]
+	addListener(t, &c, adapter.KafkaListenerConfig{Name: "closed", Authentication: "required"})
+	if _, err := adapter.Start(c, nil); err == nil || !strings.Contains(err.Error(), "would protect nothing") {
+		t.Errorf("a login that the node cannot demand: %v", err)
 	}
 }
 

@@ -113,6 +113,9 @@ func (n *Node) warnIfOpen() {
 	}
 	for _, l := range n.cfg.listeners() {
 		switch {
+		case !n.cfg.demandsLogin() && n.cfg.TLS.demandsCertificates() && !l.tls.demandsCertificates():
+			n.log.Warn("everybody who reaches this listener may read and change everything, because it needs no client certificate, unlike the node's other ports",
+				"listener", l.shown(), "listen", l.listen)
 		case !n.cfg.admitsAnonymous(&l):
 		case slices.Contains(n.cfg.superUsers(), kafka.Anonymous):
 			n.log.Warn("everybody who reaches this listener may read and change everything, because it needs no login and ANONYMOUS is a super user",
@@ -122,6 +125,11 @@ func (n *Node) warnIfOpen() {
 				"listener", l.shown(), "listen", l.listen)
 		}
 	}
+}
+
+// demandsCertificates reports whether only clients with a certificate can connect.
+func (t TLSConfig) demandsCertificates() bool {
+	return t.ClientCertAuth && t.withDefaults().Clients == secure.Require
 }
 
 // identifiesNodes reports whether nodes recognize each other by their certificates.

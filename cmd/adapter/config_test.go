@@ -45,6 +45,8 @@ func TestExampleConfigShowsTheDefaults(t *testing.T) {
 	got := parsed(t, all)
 	want := parsed(t, `{cluster: 1, node: 1, data: node-1, nodes: [{id: 1, address: "127.0.0.1:9101", rack: a}],
 		admin: "127.0.0.1:9201", adminNames: [localhost], kafka: "127.0.0.1:9092", topics: [{name: demo}], tls: {certificate: node-1.crt, key: node-1.key, authority: ca.crt},
+		kafkaListeners: [{name: host, listen: "127.0.0.1:29092", advertised: "localhost:29092", authentication: none,
+			tls: {certificate: node-1.crt, key: node-1.key, authority: ca.crt, clients: require, clientCertAuth: false}}],
 		security: {authentication: none, superUsers: [admin], firstPassword: admin.password, nodeSecret: nodes.secret}}`)
 	shown, usual := got.Engine(), want.Engine()
 	shown.Ship, usual.Ship = shown.Ship.WithDefaults(), usual.Ship.WithDefaults()
