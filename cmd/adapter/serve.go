@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -70,7 +71,7 @@ func format(cmd *cobra.Command, c adapter.Config, replace, anyway bool) error {
 
 func serveCommand() *cobra.Command {
 	var file, rack string
-	var autoFormat bool
+	var autoFormat, wait bool
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE",
 		Short: "Run a node",
@@ -85,9 +86,16 @@ The data directory must have been formatted. With --auto-format, an empty one is
 formatted first: as a new node, or as a replacement if the cluster knows the
 node. If no majority of the cluster answers, the node waits until all of
 "firstNodes" are there. Kubernetes needs this, because it starts nodes without a
-person who knows whether a disk is new or was lost.`,
+person who knows whether a disk is new or was lost.
+
+With --wait-for-config, the configuration may be written after the start.
+Testcontainers needs this, because it learns the port that the node must
+advertise only once the container runs.`,
 		Args: withUsage(cobra.NoArgs),
 		RunE: working(func(cmd *cobra.Command, _ []string) error {
+			if wait && file != "" && !awaitConfig(cmd.Context(), file, cmd.ErrOrStderr()) {
+				return nil
+			}
 			c, err := loadConfig(file)
 			if err != nil {
 				return err
@@ -109,6 +117,7 @@ person who knows whether a disk is new or was lost.`,
 	configFlag(cmd, &file)
 	cmd.Flags().StringVar(&rack, "rack", "", "`name` of the node's failure domain, such as its machine, instead of the one in the configuration")
 	cmd.Flags().BoolVar(&autoFormat, "auto-format", false, "format the data directory if it is empty, after asking the other nodes")
+	cmd.Flags().BoolVar(&wait, "wait-for-config", false, "wait until the configuration file exists and is not empty")
 	return cmd
 }
 
@@ -226,6 +235,9 @@ func printWelcome(out io.Writer, d *adapter.DevConfig, nodes []adapter.Config, t
 		kafka := ""
 		if c.Kafka != "" {
 			kafka = "  Kafka " + c.Kafka
+		}
+		for _, l := range c.KafkaListeners {
+			kafka += "  " + l.Name + " " + cmp.Or(l.Advertised, l.Listen)
 		}
 		fmt.Fprintf(out, "  node %d  %s  http://%s/%s\n", c.Node, c.Listen, c.Admin, kafka)
 	}
