@@ -34,7 +34,8 @@ var steps = []step{
 	{
 		name: "deploy",
 		own: []string{
-			"test/deploy/", "deploy/*.sh", "deploy/container/", "deploy/kubernetes/", "deploy/package/", "deploy/sweep/", "deploy/systemd/",
+			"test/deploy/", "deploy/*.sh", "deploy/compose/", "deploy/container/", "deploy/kubernetes/", "deploy/package/", "deploy/sweep/", "deploy/systemd/",
+			"docs/kafka/listeners.md", "cmd/adapter/await_config.go",
 		},
 	},
 	{
