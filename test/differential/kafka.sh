@@ -4,7 +4,8 @@
 #   kafka.sh start DIR [NODES]    starts 1 node, or 3, with empty logs, and prints their addresses
 #   kafka.sh stop DIR             stops them
 #
-# PORT is the first port to use. The nodes take one port each for clients, and one for each other.
+# PORT is the first port to use. Each node takes four: for clients, for the other nodes, and for the listeners
+# SECOND and PARTIAL. Node 3 lacks the last one. With AUTO_CREATE=true, topics are created on first use.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -15,7 +16,7 @@ stop() {
   for file in "$dir"/*.pid; do
     [ -e "$file" ] || continue
     pid=$(cat "$file")
-    kill "$pid" 2>/dev/null || true
+    kill -9 "$pid" 2>/dev/null || true # the last of three nodes would wait minutes for a quorum
     while kill -0 "$pid" 2>/dev/null; do sleep 0.1; done
     rm -f "$file" # another stop may have been faster
   done
@@ -46,17 +47,20 @@ done
 for n in $(seq "$nodes"); do
   home=$dir/node-$n
   mkdir "$home"
+  more=SECOND://127.0.0.1:$((port + 2 * nodes + n - 1))
+  [ "$n" = 3 ] || more+=,PARTIAL://127.0.0.1:$((port + 3 * nodes + n - 1))
   # The test compares what a client can see, so the defaults that differ on purpose are set to the
   # values of this project. Topics are not created by accident.
   cat >"$home/properties" <<P
 process.roles=broker,controller
 node.id=$n
 controller.quorum.voters=$voters
-listeners=PLAINTEXT://127.0.0.1:$((port + n - 1)),CONTROLLER://127.0.0.1:$((port + nodes + n - 1))
+listeners=PLAINTEXT://127.0.0.1:$((port + n - 1)),CONTROLLER://127.0.0.1:$((port + nodes + n - 1)),$more
+advertised.listeners=PLAINTEXT://127.0.0.1:$((port + n - 1)),${more//127.0.0.1/localhost}
 controller.listener.names=CONTROLLER
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECOND:PLAINTEXT,PARTIAL:PLAINTEXT
 log.dirs=$home/data
-auto.create.topics.enable=false
+auto.create.topics.enable=${AUTO_CREATE:-false}
 default.replication.factor=$nodes
 auto.leader.rebalance.enable=false
 controller.quorum.append.linger.ms=0
