@@ -167,6 +167,11 @@ func (s *Server) nameLeader(r *Request, out *kmsg.ProduceResponse, p *kmsg.Produ
 	if !slices.ContainsFunc(out.Brokers, func(b kmsg.ProduceResponseBroker) bool { return b.NodeID == int32(a.Leader) }) {
 		b := kmsg.NewProduceResponseBroker()
 		b.NodeID, b.Host, b.Port = int32(a.Leader), host, port
+		for _, n := range s.node.Metadata([]string{}).Nodes {
+			if n.ID == a.Leader {
+				b.Rack = rack(n.Rack)
+			}
+		}
 		out.Brokers = append(out.Brokers, b)
 	}
 }
