@@ -41,6 +41,9 @@ func startOurs(t *testing.T, nodes int) []string {
 	t.Helper()
 	c, err := live.New(t.TempDir(), "", nodes)
 	t.Cleanup(c.Kill)
+	for i, n := range c {
+		n.Config.Nodes[i].Rack = rackOf(i + 1) // the nodes share this list
+	}
 	if err == nil {
 		err = c.Start(t.Context())
 	}

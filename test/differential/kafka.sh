@@ -54,6 +54,8 @@ for n in $(seq "$nodes"); do
   cat >"$home/properties" <<P
 process.roles=broker,controller
 node.id=$n
+broker.rack=zone-$n
+replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
 controller.quorum.voters=$voters
 listeners=PLAINTEXT://127.0.0.1:$((port + n - 1)),CONTROLLER://127.0.0.1:$((port + nodes + n - 1)),$more
 advertised.listeners=PLAINTEXT://127.0.0.1:$((port + n - 1)),${more//127.0.0.1/localhost}

@@ -137,7 +137,7 @@ var permissions = []permission{
 	},
 	{
 		field: `Fetch\.Topics\.Partitions\.ErrorCode`, ours: "6", when: func(d *difference) bool { return d.kafka != unknownPartition }, nodes: 3,
-		reason: "consumers read from leaders only",
+		reason: "followers serve only clients that name their rack",
 	},
 	{field: `CreateTopics\.Topics\.TopicID`, kafka: "new", ours: "none", when: onlyChecked, reason: "a topic that is only checked gets no id"},
 	{
