@@ -3,6 +3,8 @@ package osenv
 import (
 	"context"
 	"errors"
+	"runtime"
+	"sync/atomic"
 )
 
 // ErrStopped means that an event loop ended before it answered. It is unknown whether the
@@ -14,17 +16,56 @@ var ErrStopped = errors.New("stopped before it answered")
 // ErrStopped. If ctx ends first, Ask returns the error of ctx. In both cases, the work that the
 // function has started may continue.
 func Ask[A any](ctx context.Context, l *Loop, ask func(done func(A))) (answer A, err error) {
-	answers := make(chan A, 1)
+	q := &question[A]{loop: l, answered: make(chan struct{})}
 	// The caller's goroutine must not run callbacks, as in RunInline: it could not return when ctx ends.
-	if !l.Submit(func() { ask(func(a A) { answers <- a }) }) {
+	if !l.Submit(func() { ask(q.done) }) {
 		return answer, ErrStopped
 	}
+	defer q.leave()
 	select {
-	case answer = <-answers:
-		return answer, nil
+	case <-q.answered:
+		return q.answer, nil
 	case <-ctx.Done():
 		return answer, ctx.Err()
 	case <-l.Done():
 		return answer, ErrStopped
+	}
+}
+
+// question is a call of Ask.
+type question[A any] struct {
+	loop     *Loop
+	answer   A
+	answered chan struct{}
+	called   bool        // done was called; only used on the event loop
+	over     atomic.Bool // the answer has come, or the caller has left
+}
+
+func (q *question[A]) done(answer A) {
+	if q.called {
+		return
+	}
+	q.answer, q.called = answer, true
+	if !q.over.Swap(true) {
+		q.loop.returning.Add(1)
+	}
+	close(q.answered)
+}
+
+func (q *question[A]) leave() {
+	if q.over.Swap(true) {
+		q.loop.returning.Add(-1)
+	}
+}
+
+// maxYields limits how often the event loop's goroutine yields before a turn.
+const maxYields = 8
+
+// gather lets the callers of Ask run that have just got their answers, because many of them ask again at once.
+// Their requests then share a turn, and so a write to the disk and a message to each peer. Otherwise the first
+// of them would get a turn of its own: Go runs a goroutine that was just woken before those that wait already.
+func (l *Loop) gather() {
+	for i := 0; i < maxYields && l.returning.Load() > 0; i++ {
+		runtime.Gosched()
 	}
 }

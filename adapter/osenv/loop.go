@@ -31,6 +31,8 @@ type Loop struct {
 	queue   []func()
 	stopped atomic.Bool // only changed while mu is held
 
+	returning atomic.Int32 // callers of Ask that have an answer, and have not returned yet
+
 	turns sync.Mutex // held by the goroutine that runs callbacks
 
 	// These fields must only be used while the mutex "turns" is held.
@@ -154,14 +156,14 @@ func (l *Loop) run() {
 		if !alive {
 			return
 		}
-		if l.hasEvents() {
-			continue
+		if !l.hasEvents() {
+			alarm.Reset(rest)
+			select {
+			case <-l.wake:
+			case <-alarm.C:
+			}
 		}
-		alarm.Reset(rest)
-		select {
-		case <-l.wake:
-		case <-alarm.C:
-		}
+		l.gather()
 	}
 }
 
@@ -219,6 +221,7 @@ func (l *Loop) runQueue(interrupted func() bool) {
 		left := len(l.posted) > 0 || len(l.timers) > 0 && l.timers[0].at < l.alarm
 		l.turns.Unlock() // not deferred: a panic must leave it locked, so that no callback runs any more
 		more := l.hasEvents()
+		over = over || l.returning.Load() > 0 // the event loop's goroutine waits for them: see gather
 		if left || over && more {
 			l.signal()
 		}

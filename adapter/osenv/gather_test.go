@@ -1,0 +1,69 @@
+package osenv
+
+import (
+	"context"
+	"runtime"
+	"sync"
+	"testing"
+)
+
+// TestCallersThatAskAgainShareATurn uses one processor, so that the order of the goroutines does not depend on
+// the load of the machine.
+func TestCallersThatAskAgainShareATurn(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	l := NewLoop(0)
+	l.Start()
+	defer l.Stop()
+	const callers, requests = 16, 200
+	var waiting []func(int)
+	turns, shared := 0, 0
+	answerAll := func() {
+		if turns++; len(waiting) == callers {
+			shared++
+		}
+		for _, done := range waiting {
+			done(0)
+		}
+		waiting = nil
+	}
+	var all sync.WaitGroup
+	for range callers {
+		all.Go(func() {
+			for range requests {
+				_, err := Ask(t.Context(), l, func(done func(int)) {
+					if waiting = append(waiting, done); len(waiting) == 1 {
+						l.Post(answerAll)
+					}
+				})
+				if err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	all.Wait()
+	if shared < requests/2 {
+		t.Errorf("only %d of %d turns had all callers", shared, turns)
+	}
+}
+
+// TestTheLoopDoesNotYieldToCallersThatHaveLeft checks the count of callers, whether they leave before or after the
+// answer.
+func TestTheLoopDoesNotYieldToCallersThatHaveLeft(t *testing.T) {
+	l := NewLoop(0)
+	l.Start()
+	defer l.Stop()
+	ctx, cancel := context.WithCancel(t.Context())
+	var late func(int)
+	if _, err := Ask(ctx, l, func(done func(int)) { late = done; cancel() }); err == nil {
+		t.Error("there was an answer")
+	}
+	l.Call(func() { late(1) })
+	if got, err := Ask(t.Context(), l, func(done func(int)) { done(1); done(2) }); got != 1 || err != nil {
+		t.Errorf("got %d, %v", got, err)
+	}
+	l.Call(func() {})
+	if n := l.returning.Load(); n != 0 {
+		t.Errorf("%d callers are counted", n)
+	}
+}
