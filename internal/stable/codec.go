@@ -63,8 +63,9 @@ func (c *Codec[T]) Append(dst []byte, v *T) ([]byte, error) {
 
 // AppendCounting is like Append. It also returns how many bytes it has replaced by checksums (see NewComparing).
 func (c *Codec[T]) AppendCounting(dst []byte, v *T) (b []byte, summedBytes int, err error) {
-	e := encoder{b: dst, limit: unlimited}
-	c.encode(&e, v)
+	e := newEncoder(dst)
+	defer e.recycle()
+	c.encode(e, v)
 	return e.b, e.summedBytes, e.err
 }
 
@@ -90,7 +91,11 @@ func (c *Codec[T]) encode(e *encoder, v *T) {
 var ErrMalformed = errors.New("malformed value")
 
 // Decode replaces the value v by the one that was encoded as b. After an error, v may be incomplete.
-func (c *Codec[T]) Decode(b []byte, v *T) error { return c.decode(&decoder{b: b}, v) }
+func (c *Codec[T]) Decode(b []byte, v *T) error {
+	d := newDecoder(b)
+	defer d.recycle()
+	return c.decode(d, v)
+}
 
 func (c *Codec[T]) decode(d *decoder, v *T) error {
 	var zero T

@@ -19,6 +19,9 @@ const (
 // WithZones returns a Codec that also keeps the zones of times, except for time.Local, which means something else on
 // another machine. Each Codec of this package decodes its bytes; those of release 741a8ce1 do not.
 func (c *Codec[T]) WithZones() *Codec[T] {
+	if !c.times && c.keeps == keepsMoments {
+		return c
+	}
 	with := *c
 	with.keeps = keepsZones
 	return &with

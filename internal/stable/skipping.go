@@ -9,7 +9,12 @@ import (
 
 // DecodeKnown is like Decode, but skips the fields that T lacks. It cannot skip a map whose keys are structs or
 // arrays, because only a checksum of their type is stored, and it does not read the exact encoding.
-func (c *Codec[T]) DecodeKnown(b []byte, v *T) error { return c.decode(&decoder{b: b, skips: true}, v) }
+func (c *Codec[T]) DecodeKnown(b []byte, v *T) error {
+	d := newDecoder(b)
+	defer d.recycle()
+	d.skips = true
+	return c.decode(d, v)
+}
 
 // skipper returns a plan that skips a value. It needs only the letters at the beginning of a signature. The plan has
 // no type, and ignores the address that it gets.
