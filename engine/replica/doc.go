@@ -61,7 +61,8 @@
 // A linearizable read waits for a ReadIndex round that began after the read arrived, or is answered
 // at once from a lease. Package lease has the rules and their proof. Raft's own leases are not
 // used, because they count ticks instead of reading a clock. The leader keeps renewing its lease
-// for a while after the last read that used it.
+// for a while after the last read that used it. During a stream of reads without a lease, the rounds
+// go only to the quickest majority (read_quorum.go).
 //
 // # Elections
 //

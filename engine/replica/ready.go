@@ -151,6 +151,7 @@ func (r *Replica) stateChanged(rd raft.Ready) {
 		r.changes.stopLeading()
 		r.sendings.stopLeading(r)
 		r.notices.stopLeading()
+		r.readQuorum.stopLeading()
 		r.abandon(ErrNotLeader)
 	}
 }
@@ -243,7 +244,7 @@ func (r *Replica) send(m *raftpb.Message) {
 	if to == 0 {
 		return // the receiver is not a member
 	}
-	if r.role == env.Leader && r.notices.drops(m, r.lastIndex, &r.insync) {
+	if r.role == env.Leader && (r.notices.drops(m, r.lastIndex, &r.insync) || r.readQuorum.holds(r, m)) {
 		return
 	}
 	switch m.GetType() {

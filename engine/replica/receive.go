@@ -75,6 +75,7 @@ func (r *Replica) step(sender env.ReplicaID, m *raftpb.Message) {
 	}
 	if r.role == env.Leader && m.GetTerm() == r.term && isResponse(m.GetType()) {
 		r.insync.heard(sender)
+		r.readQuorum.heard(r, m)
 		if m.GetType() == raftpb.MsgAppResp && !m.GetReject() {
 			r.sendings.reached(r, sender, m.GetIndex())
 		}

@@ -49,6 +49,8 @@ type Replica struct {
 	reads     reads
 	leases    leases
 
+	readQuorum readQuorum
+
 	checkpoints checkpoints
 	sendings    sendings   // snapshots that this leader sends to other members
 	unsent      []ship.Ref // snapshots that raft has asked for, and whose messages are not sent yet

@@ -10,6 +10,7 @@ func (r *Replica) Tick() {
 	}
 	r.guard(func() {
 		now := r.now()
+		r.readQuorum.tick(r)
 		r.askForDigests(now)
 		if r.quiesce(now) || r.skipsTick() {
 			return
