@@ -44,7 +44,10 @@ func (f rackFetch) seenAt(c *cluster, node int) string {
 		return fmt.Sprintf("error %d, read from %d", a.ErrorCode, a.PreferredReadReplica)
 	}
 	var batches, aborted []int64
-	for b := range record.Batches(a.RecordBatches) {
+	for b, err := range record.Batches(a.RecordBatches) {
+		if err != nil {
+			return err.Error()
+		}
 		h, _ := record.ParseHeader(b)
 		batches = append(batches, h.BaseOffset)
 	}

@@ -49,7 +49,7 @@ func (c *Answers) judgeFollower(q *question, r *engine.FetchRequest, a *engine.F
 	if !q.answerable(oracleFollowerReads) {
 		return
 	}
-	wrong := ""
+	var wrong string
 	switch a.Err {
 	case engine.None:
 		if wrong = c.wrongOffsets(q, r, a); wrong == "" {
