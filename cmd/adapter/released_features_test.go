@@ -5,5 +5,6 @@ package main
 func (k *kafkaUse) newFeatures(step int, upgraded bool) {
 	k.t.Helper()
 	k.noReplicasDiffer(step)
+	k.onlyUpgradedFollowersServe()
 	k.producersExpireByTheLeadersTime(step, upgraded)
 }

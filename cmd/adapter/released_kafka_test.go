@@ -85,6 +85,9 @@ func startKafkaUse(t *testing.T, binary string) *kafkaUse {
 	}
 	k.nodes = startNodes(t, binary, func(c *adapter.Config) {
 		c.Log, c.FirstNodes, c.Kafka = "warn", []uint64{1, 2, 3}, livetest.Address(t)
+		for i := range c.Nodes {
+			c.Nodes[i].Rack = fmt.Sprint("zone-", i+1)
+		}
 		c.Security = adapter.SecurityConfig{Authentication: "none", SuperUsers: []string{"root"}, FirstPassword: k.passwords, NodeSecret: secret}
 		c.Tuning = adapter.TuningConfig{JournalFileBytes: 4 << 20, ZeroBytes: 16 << 10, MaxBatchBytes: 32 << 10, CheckpointBytes: 64 << 10, RetentionEvery: adapter.Duration(time.Second)}
 	})
