@@ -6,9 +6,9 @@ kafkaAdvertised: ${name}:9092
 listen: ${ip}:9101
 admin: ${ip}:9201
 nodes:
-  - {id: 1, address: "node-1:9101"}
-  - {id: 2, address: "node-2:9101"}
-  - {id: 3, address: "node-3:9101"}
+  - {id: 1, address: "node-1:9101", rack: zone-1}
+  - {id: 2, address: "node-2:9101", rack: zone-2}
+  - {id: 3, address: "node-3:9101", rack: zone-3}
 firstNodes: [1, 2, 3]
 tls:
   certificate: /etc/tls/${name}.crt

@@ -71,13 +71,16 @@ func login(mechanism, user, password string) sasl.Mechanism {
 	}
 }
 
+// anyRack returns no rack, or one of those in node.yaml. Consumers then read from the follower there.
+func anyRack() string { return oneOf("", "", "zone-1", "zone-2", "zone-3") }
+
 // franzOptions returns the options of a client of the super user, followed by more.
 func franzOptions(more ...kgo.Opt) []kgo.Opt {
 	options := []kgo.Opt{
 		kgo.SeedBrokers(addresses("9092")...), kgo.AlwaysRetryEOF(), kgo.DialTLSConfig(tlsConfig(byCertificate)),
 		kgo.DialTimeout(requestTimeout), kgo.RequestTimeoutOverhead(requestTimeout), kgo.ProduceRequestTimeout(requestTimeout),
 		kgo.MetadataMinAge(250 * time.Millisecond), kgo.FetchMaxWait(requestTimeout), kgo.UnknownTopicRetries(-1),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(batchBytes),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(batchBytes), kgo.Rack(anyRack()),
 	}
 	if withPassword() {
 		options = append(options, kgo.SASL(login(mechanism, user, password)))
@@ -100,6 +103,7 @@ func newSarama(configure func(*sarama.Config)) (client sarama.Client) {
 	c.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return new(scramClient) }
 	c.Producer.Partitioner, c.Producer.Return.Successes, c.Producer.Timeout = sarama.NewManualPartitioner, true, requestTimeout
 	c.Consumer.Offsets.Initial, c.Consumer.MaxWaitTime = sarama.OffsetOldest, requestTimeout
+	c.RackID = anyRack()
 	configure(c)
 	insist("connect with sarama", func(context.Context) (err error) {
 		client, err = sarama.NewClient(addresses("9092"), c)
