@@ -41,7 +41,7 @@ type referral struct {
 // refer answers a new fetch with the follower that should serve it, and reports whether there is one.
 //
 // The leader does not know every reason why a client cannot read from a follower, such as a damaged file or a
-// firewall. So if the same fetch comes again soon, the leader serves it, and the client makes progress.
+// refused connection. So if the same fetch comes again soon, the leader serves it, and the client makes progress.
 func (p *partition) refer(f *fetch) bool {
 	r, now := &f.request, p.node.env.Clock.Monotonic()
 	if r.Rack == "" || p.replica == nil || p.node.inRack(p.node.cfg.Node, r.Rack) || p.checkFetch(r) != None {
@@ -67,8 +67,7 @@ func (p *partition) refer(f *fetch) bool {
 func (p *partition) followerFor(r *FetchRequest) env.NodeID {
 	n, lag := p.node, p.readerLag()/2
 	nodes := slices.DeleteFunc(p.replica.CloseFollowers(make([]env.NodeID, 0, 8), lag), func(id env.NodeID) bool {
-		one := n.announced.of(id)
-		return one == nil || !one.note.Features.Has(announce.FollowerReads) || !n.inRack(id, r.Rack) || !n.heardWithin(id, lag) || !n.reachable(id, r)
+		return !n.knowsFollowerReads(id) || !n.inRack(id, r.Rack) || !n.heardWithin(id, lag) || !n.reachable(id, r)
 	})
 	if len(nodes) == 0 {
 		return 0
@@ -151,9 +150,9 @@ func (n *Node) wayBack(r *FetchRequest, a *FetchResponse) env.NodeID {
 		return 0
 	}
 	// This node does not know the leader. A replica in another rack leads, or names the leader, or makes the
-	// client pause, so the client does not go round in circles.
+	// client pause, so the client does not go round in circles. An older program would name nobody, and keep it.
 	for _, id := range n.placedOn(r.Topic, r.Partition) {
-		if !n.inRack(id, r.Rack) && n.reachable(id, r) {
+		if !n.inRack(id, r.Rack) && n.knowsFollowerReads(id) && n.reachable(id, r) {
 			return id
 		}
 	}
@@ -173,6 +172,11 @@ func (n *Node) placedOn(topic string, number int32) (nodes []env.NodeID) {
 		nodes = append(nodes, one.Node)
 	}
 	return nodes
+}
+
+func (n *Node) knowsFollowerReads(id env.NodeID) bool {
+	one := n.announced.of(id)
+	return one != nil && one.note.Features.Has(announce.FollowerReads)
 }
 
 func (n *Node) inRack(id env.NodeID, rack string) bool {

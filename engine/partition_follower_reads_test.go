@@ -101,14 +101,32 @@ func TestAFollowerAnswersWaitingFetchesAtTheCommit(t *testing.T) {
 	wantRead(t, "far ahead", far.response, engine.NotLeaderOrFollower, 0, false)
 }
 
+func cutOffFollower(w *world, f *host) {
+	w.eachOther(f, func(h *host) {
+		w.net.Partition([]netmodel.Addr{netmodel.Addr(f.id)}, []netmodel.Addr{netmodel.Addr(h.id)})
+	})
+}
+
+// TestAFollowerWithoutALeaderNamesANodeThatKnowsTheWay matters to franz-go. It stays at a node that refuses a fetch
+// without naming another one, as an older program does.
+func TestAFollowerWithoutALeaderNamesANodeThatKnowsTheWay(t *testing.T) {
+	w, l, f := rackWorld(t)
+	epoch := l.statusOf("t", 0).LeaderEpoch
+	var others []env.NodeID
+	w.eachOther(f, func(h *host) { others = append(others, h.id) })
+	w.withoutFeature(others[0], announce.FollowerReads)
+	w.sleep(3 * time.Second)
+	cutOffFollower(w, f)
+	w.sleep(5 * time.Second)
+	wantRead(t, "beside an older program", f.readIn(f, 0, epoch), engine.NotLeaderOrFollower, others[1], false)
+	w.sleep(time.Minute)
+	wantRead(t, "when all others seem offline", f.readIn(f, 0, epoch), engine.NotLeaderOrFollower, others[1], false)
+}
+
 func TestAFollowerThatFallsBehindSendsItsReadersBack(t *testing.T) {
 	for name, fault := range map[string]func(w *world, l, f *host){
 		"stalled disk": func(w *world, _, f *host) { f.disk.Stall(w.k.Now() + int64(time.Minute)) },
-		"cut off": func(w *world, _, f *host) {
-			w.eachOther(f, func(h *host) {
-				w.net.Partition([]netmodel.Addr{netmodel.Addr(f.id)}, []netmodel.Addr{netmodel.Addr(h.id)})
-			})
-		},
+		"cut off":      func(w *world, _, f *host) { cutOffFollower(w, f) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, l, f := rackWorld(t)
