@@ -5,6 +5,7 @@ import (
 	"errors"
 	"runtime"
 	"sync/atomic"
+	"time"
 )
 
 // ErrStopped means that an event loop ended before it answered. It is unknown whether the
@@ -58,14 +59,23 @@ func (q *question[A]) leave() {
 	}
 }
 
-// maxYields limits how often the event loop's goroutine yields before a turn.
-const maxYields = 8
+const (
+	// maxYields limits how often the event loop's goroutine yields before a turn.
+	maxYields = 8
+	// yieldsFor is the time after which it does not yield again. One yield lets dozens of callers run, and they may
+	// compute for a long time after their answers, while heartbeats and timers wait.
+	yieldsFor = 2 * time.Millisecond
+)
 
 // gather lets the callers of Ask run that have just got their answers, because many of them ask again at once.
 // Their requests then share a turn, and so a write to the disk and a message to each peer. Otherwise the first
 // of them would get a turn of its own: Go runs a goroutine that was just woken before those that wait already.
 func (l *Loop) gather() {
-	for i := 0; i < maxYields && l.returning.Load() > 0; i++ {
+	if l.returning.Load() <= 0 {
+		return
+	}
+	until := l.Monotonic() + yieldsFor
+	for i := 0; i < maxYields && l.returning.Load() > 0 && l.Monotonic() < until; i++ {
 		runtime.Gosched()
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // TestCallersThatAskAgainShareATurn uses one processor, so that the order of the goroutines does not depend on
@@ -65,5 +67,28 @@ func TestTheLoopDoesNotYieldToCallersThatHaveLeft(t *testing.T) {
 	l.Call(func() {})
 	if n := l.returning.Load(); n != 0 {
 		t.Errorf("%d callers are counted", n)
+	}
+}
+
+// TestTheLoopDoesNotYieldAgainToBusyCallers has a goroutine in place of callers that compute for a long time after
+// their answers. While the event loop yields to them, it sends no heartbeats.
+func TestTheLoopDoesNotYieldAgainToBusyCallers(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	l := NewLoop(0)
+	l.returning.Add(1)
+	var runs atomic.Int32
+	var busy sync.WaitGroup
+	busy.Go(func() {
+		for l.returning.Load() > 0 {
+			runs.Add(1)
+			for began := time.Now(); time.Since(began) <= 3*time.Millisecond; { // keeps the processor, unlike a sleep
+			}
+			runtime.Gosched()
+		}
+	})
+	l.gather()
+	l.returning.Add(-1)
+	if busy.Wait(); runs.Load() > maxYields/2 {
+		t.Errorf("the event loop has waited for %d callers", runs.Load())
 	}
 }
