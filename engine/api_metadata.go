@@ -18,14 +18,22 @@ func (n *Node) Metadata(topics []string) MetadataResponse {
 	if n.managed != nil {
 		n.managed.describe(&m, topics)
 	}
+	named := make(map[string]bool, len(topics))
+	for _, topic := range topics {
+		named[topic] = true
+	}
 	for i := range n.cfg.Topology.Partitions {
 		p := &n.cfg.Topology.Partitions[i]
-		if topics == nil || slices.Contains(topics, p.Topic) {
+		if topics == nil || named[p.Topic] {
 			m.Partitions = append(m.Partitions, n.status(p))
 		}
 	}
+	for i := range m.Partitions {
+		delete(named, m.Partitions[i].Topic)
+	}
 	for _, topic := range topics {
-		if !slices.ContainsFunc(m.Partitions, func(s PartitionStatus) bool { return s.Topic == topic }) {
+		if named[topic] { // it has no partition
+			delete(named, topic)
 			m.Partitions = append(m.Partitions, PartitionStatus{Topic: topic, Partition: -1, Err: UnknownTopicOrPartition, HighWatermark: -1, LogStart: -1})
 		}
 	}
