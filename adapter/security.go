@@ -112,9 +112,13 @@ func (n *Node) warnIfOpen() {
 		n.log.Warn("everybody who reaches this address may read and change everything; see security.authentication in the configuration", "listen", n.cfg.Listen)
 	}
 	for _, l := range n.cfg.listeners() {
+		dropsCertificates := n.cfg.TLS.demandsCertificates() && !l.tls.demandsCertificates()
 		switch {
-		case !n.cfg.demandsLogin() && n.cfg.TLS.demandsCertificates() && !l.tls.demandsCertificates():
+		case dropsCertificates && !n.cfg.demandsLogin():
 			n.log.Warn("everybody who reaches this listener may read and change everything, because it needs no client certificate, unlike the node's other ports",
+				"listener", l.shown(), "listen", l.listen)
+		case dropsCertificates && !n.cfg.admitsAnonymous(&l):
+			n.log.Warn("a password is enough at this listener, because it needs no client certificate, unlike the node's other ports",
 				"listener", l.shown(), "listen", l.listen)
 		case !n.cfg.admitsAnonymous(&l):
 		case slices.Contains(n.cfg.superUsers(), kafka.Anonymous):
