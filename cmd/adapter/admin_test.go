@@ -57,6 +57,7 @@ func TestAdministrationFromTheShell(t *testing.T) {
 		{2, "node 7 is not an in-sync replica", "partition transfer orders 0 7"},
 		{0, "controller", "node list"},
 		{0, "node 2 may join", "node add " + joins + " --write " + file},
+		{0, "kafkaListeners, autoCreateTopics", "node add " + joins + " --write " + file + ".again"},
 		{2, "already exists", "node add " + joins + " --write " + file},
 		{2, "node 1 is already part of the cluster", "node add " + joins + " --id 1"},
 		{2, `"x" is not a node id`, "node drain x"},

@@ -77,8 +77,9 @@ func nodeAddCommand() *cobra.Command {
 With --write, the command also writes the configuration file of the new node. On
 the new machine, run "adapter format" and then "adapter serve" with this file.
 If the command connects with TLS, the file names the certificate that the new
-node needs. Copy the keys kafka,
-security and tuning from the file of another node.
+node needs. Copy the keys kafka, kafkaAdvertised, kafkaListeners,
+autoCreateTopics, security and tuning from the file of another node, and change
+the addresses.
 The node then receives replicas of new topics; "adapter partition reassign"
 moves existing ones to it. If the node was already added, the command changes
 its address and rack.`, oneAddress,
@@ -120,7 +121,7 @@ its address and rack.`, oneAddress,
 				if t := c.TLS; t.Certificate != "" {
 					fmt.Fprintf(a.out, "\nThe cluster uses TLS: put %s, %s and %s next to the configuration.\n", t.Certificate, t.Key, t.Authority)
 				}
-				fmt.Fprintf(a.out, "\nIf the other nodes have the keys kafka, security or tuning in their files, copy them to %s, and change the address.\n", n.file)
+				fmt.Fprintf(a.out, "\nIf the other nodes have the keys kafka, kafkaAdvertised, kafkaListeners, autoCreateTopics, security or tuning in their files, copy them to %s, and change the addresses.\n", n.file)
 				fmt.Fprintf(a.out, "\nOn its machine:\n\n  adapter format --config %[1]s\n  adapter serve --config %[1]s\n", shell.Quote(n.file))
 			}
 			return nil
