@@ -80,19 +80,20 @@ func perMachine(c *adapter.Config, count int) (all []adapter.Config, err error) 
 		one.Node, one.Nodes, one.FirstNodes = ids[here+i], nodes, ids
 		one.Data = fmt.Sprintf("%s%d", c.Data, one.Node)
 		one.KafkaListeners = slices.Clone(c.KafkaListeners)
-		listen, advertised := []*string{&one.Listen, &one.Admin, &one.Kafka}, []*string{&one.KafkaAdvertised}
+		kafka, advertised := []*string{&one.Kafka}, []*string{&one.KafkaAdvertised}
 		for k := range one.KafkaListeners {
-			listen, advertised = append(listen, &one.KafkaListeners[k].Listen), append(advertised, &one.KafkaListeners[k].Advertised)
+			kafka, advertised = append(kafka, &one.KafkaListeners[k].Listen), append(advertised, &one.KafkaListeners[k].Advertised)
 		}
-		for _, address := range listen {
+		ofKafka := map[string]bool{} // the listeners of one node may have the same port at different addresses
+		for _, address := range append([]*string{&one.Listen, &one.Admin}, kafka...) {
 			if *address, err = addPort(*address, i); err != nil {
 				return nil, err
 			}
 			_, port, _ := net.SplitHostPort(*address)
-			if port != "" && ports[port] {
+			if port != "" && ports[port] && !ofKafka[port] {
 				return nil, usage{fmt.Errorf("--per-machine: two nodes would use port %s; leave %d ports free after each port in the configuration", port, count-1)}
 			}
-			ports[port] = true
+			ports[port], ofKafka[port] = true, slices.Contains(kafka, address)
 		}
 		for _, address := range advertised {
 			if *address, err = addPort(*address, i); err != nil {
