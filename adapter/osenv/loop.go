@@ -221,7 +221,6 @@ func (l *Loop) runQueue(interrupted func() bool) {
 		left := len(l.posted) > 0 || len(l.timers) > 0 && l.timers[0].at < l.alarm
 		l.turns.Unlock() // not deferred: a panic must leave it locked, so that no callback runs any more
 		more := l.hasEvents()
-		over = over || l.returning.Load() > 0 // the event loop's goroutine waits for them: see gather
 		if left || over && more {
 			l.signal()
 		}
