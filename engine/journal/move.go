@@ -77,6 +77,15 @@ const fewFraction = 1024
 // to make a checkpoint (see fewFraction).
 func (j *Journal) fewBytes() int64 { return j.cfg.FileBytes / fewFraction }
 
+// hasFew returns a function that reports whether a group has few entries, and would soon have to make a checkpoint.
+func (j *Journal) hasFew() func(blocker) bool {
+	late := uint64(0)
+	if j.space.laggardFiles > 0 {
+		late, _ = j.newestToFree(j.space.laggardFiles - 1)
+	}
+	return func(b blocker) bool { return b.oldest <= late && b.bytes <= j.fewBytes() }
+}
+
 // movable returns the groups whose entries are moved into the next file. There are two reasons to
 // move the entries of a group:
 //
@@ -90,11 +99,7 @@ func (j *Journal) fewBytes() int64 { return j.cfg.FileBytes / fewFraction }
 //
 // The groups that need the oldest files come first. Together, the entries take at most half a file.
 func (j *Journal) movable() (all []blocker) {
-	late := uint64(0)
-	if j.space.laggardFiles > 0 {
-		late, _ = j.newestToFree(j.space.laggardFiles - 1)
-	}
-	few := func(b blocker) bool { return b.oldest <= late && b.bytes <= j.fewBytes() }
+	few := j.hasFew()
 	awaited := uint64(math.MaxUint64) // the oldest file that waits for a checkpoint
 	for _, g := range j.groups.ordered {
 		b, ok := g.blocker()
@@ -153,7 +158,7 @@ func (j *Journal) settleMoved(f *file, records []writtenRecord) {
 // beginning a new file, rollToMove does nothing, because the entries are moved into that file. So
 // repeated calls do not make the journal begin one file after the other.
 func (j *Journal) rollToMove() {
-	if j.writer.rollWanted || j.phase.activity == rolling || j.stopped() {
+	if j.writer.rollWanted || j.phase.activity == rolling || j.stopped() || j.awaitsCheckpoint() {
 		return
 	}
 	now := j.current().seq
@@ -161,4 +166,28 @@ func (j *Journal) rollToMove() {
 	if j.writer.rollWanted {
 		j.flushSoon()
 	}
+}
+
+// awaitsCheckpoint reports whether the oldest needed file waits for a checkpoint, so that every move would be in
+// vain. It usually looks at one group, whereas movable looks at all. That matters because a full journal with
+// thousands of groups refuses thousands of appends a second.
+func (j *Journal) awaitsCheckpoint() bool {
+	few := j.hasFew()
+	for _, f := range j.files {
+		needed := false
+		for _, g := range f.neededBy {
+			b, movable := g.blocker()
+			if b.group == nil {
+				continue
+			}
+			if b.oldest == f.seq && !g.nothingToCheckpoint() && (!movable || !few(b)) {
+				return true
+			}
+			needed = true
+		}
+		if needed {
+			break
+		}
+	}
+	return false
 }
