@@ -59,6 +59,23 @@ func (x *index) span(offset, segmentBytes int64) (from indexEntry, to int64) {
 	return x.entries[i-1], to
 }
 
+// window returns the part of a segment that has the batch which covers `offset`, and all further batches that
+// fit into maxBytes together with it. It has little else, because each batch begins less than `interval` bytes
+// after an entry.
+func (x *index) window(offset, maxBytes, segmentBytes, interval int64) (from indexEntry, to int64) {
+	from, spanEnd := x.span(offset, segmentBytes)
+	begin := from.Pos // the first batch begins here at the latest
+	if from.Offset != offset {
+		begin = min(begin+interval, spanEnd)
+	}
+	if maxBytes >= segmentBytes-begin {
+		return from, segmentBytes
+	}
+	bound := begin + maxBytes
+	last := x.entries[countBelow(x.entries, bound+1)-1]
+	return from, min(segmentBytes, max(spanEnd, min(bound, last.Pos+interval)))
+}
+
 // Format of an index file; see the package comment.
 const (
 	indexMagic       = 0x5849574c // "LWIX"

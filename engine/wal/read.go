@@ -114,6 +114,9 @@ func (l *Log) hold(s *segment) (release func()) {
 	return h.done
 }
 
+// largeSpanBytes is the distance between two index entries from which it pays to find the exact end of a read.
+const largeSpanBytes = 128 << 10
+
 // readThrough uses the index to find the batch that covers `offset`. It reads this batch and the
 // ones after it, but only within the segment. The result `next` is the offset after the last batch
 // that it returns.
@@ -125,8 +128,12 @@ func (l *Log) readThrough(t *env.Task, memory Memory, s *segment, offset, limit 
 	}
 	from, spanEnd := x.span(offset, s.issued)
 	// The batch that covers `offset` lies between two index entries. Read the bytes between them,
-	// and up to maxBytes more.
+	// and up to maxBytes more. If the batch is large, much of that would not be returned.
 	n := min(s.issued-from.Pos, spanEnd-from.Pos+int64(max(maxBytes, 0)))
+	if spanEnd-from.Pos >= largeSpanBytes {
+		_, to := x.window(offset, int64(max(maxBytes, 0)), s.issued, s.Interval)
+		n = to - from.Pos
+	}
 	repairs := s.repairs
 	window := memory(int(n))
 	if err := l.fill(t, s, window, from.Pos); err != nil {
