@@ -12,34 +12,27 @@ import (
 
 // measureConsume measures how fast records are read. The records are in the page cache.
 func (c *contest) measureConsume(ctx context.Context, round int) error {
-	var turns []turn
+	return inTurn(round, c.consumeTurns(ctx, "consume", readTopic))
+}
+
+// consumeTurns returns a turn for each cluster and client, which reads a topic from the beginning.
+func (c *contest) consumeTurns(ctx context.Context, name, topic string) (turns []turn) {
 	for _, s := range c.speakingKafka() {
-		turns = append(turns, func() error {
-			speed, err := consumeGo(ctx, s.addresses, c.records)
-			if err != nil {
-				return fmt.Errorf("%s, franz-go: %w", s.name, err)
-			}
-			c.results.add("consume, "+s.name+", franz-go, MB/s", speed)
-			return nil
-		})
-		if c.jars == "" {
-			continue
+		turns = append(turns, c.speedTurn(name+", "+s.name+", franz-go", s.servers, c.records, func() (float64, error) {
+			return consumeGo(ctx, s.addresses, topic, c.records)
+		}))
+		if c.jars != "" {
+			turns = append(turns, c.speedTurn(name+", "+s.name+", Kafka's tool", s.servers, c.records, func() (float64, error) {
+				return c.consumeTool(ctx, s.addresses, topic)
+			}))
 		}
-		turns = append(turns, func() error {
-			speed, err := c.consumeTool(ctx, s.addresses)
-			if err != nil {
-				return fmt.Errorf("%s, Kafka's tool: %w", s.name, err)
-			}
-			c.results.add("consume, "+s.name+", Kafka's tool, MB/s", speed)
-			return nil
-		})
 	}
-	return inTurn(round, turns)
+	return turns
 }
 
 // consumeGo reads all partitions and discards the records.
-func consumeGo(ctx context.Context, seeds []string, records int) (float64, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.ConsumeTopics(readTopic))
+func consumeGo(ctx context.Context, seeds []string, topic string, records int) (float64, error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.ConsumeTopics(topic))
 	if err != nil {
 		return 0, err
 	}
@@ -60,8 +53,8 @@ func consumeGo(ctx context.Context, seeds []string, records int) (float64, error
 const toolFetchSpeed = 8
 
 // consumeTool reads all partitions with Kafka's own tool, and returns the speed.
-func (c *contest) consumeTool(ctx context.Context, seeds []string) (float64, error) {
-	out, err := c.java(ctx, "org.apache.kafka.tools.ConsumerPerformance", "--topic", readTopic, "--num-records", strconv.Itoa(c.records),
+func (c *contest) consumeTool(ctx context.Context, seeds []string, topic string) (float64, error) {
+	out, err := c.java(ctx, "org.apache.kafka.tools.ConsumerPerformance", "--topic", topic, "--num-records", strconv.Itoa(c.records),
 		"--bootstrap-server", strings.Join(seeds, ","), "--hide-header")
 	if err != nil {
 		return 0, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,9 +23,9 @@ const (
 	// node, because the speed of a single node is measured.
 	readTopic, readPartitions = "read", 8
 	recordBytes               = 1 << 10
-	// shareOfKafka and shareOfNATS are fractions. When producing is measured, Kafka and NATS get
-	// only these fractions of the records, because they store records more slowly.
-	shareOfKafka, shareOfNATS = 0.25, 0.25
+	// shareOfTool and shareOfNATS are the fractions of the records that are produced with Kafka's tool, and
+	// for NATS. Both are slower.
+	shareOfTool, shareOfNATS = 0.5, 0.25
 )
 
 // contest has the running clusters and the measured values.
@@ -75,52 +76,77 @@ const patience = 2 * time.Minute
 
 // prepare creates the topics and the stream, and produces the first records.
 func (c *contest) prepare(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	for _, s := range []*servers{&c.lockstep, &c.kafka} {
-		if len(s.addresses) > 0 {
-			if err := c.prepareTopics(limited, s.addresses); err != nil {
-				return fmt.Errorf("create the topics at %s: %w", s.addresses[0], err)
-			}
+	for _, s := range c.speakingKafka() {
+		if err := c.prepareTopics(ctx, s.addresses); err != nil {
+			return fmt.Errorf("prepare the topics of %s: %w", s.name, err)
 		}
+		progress(s.name + " has its records")
+		s.settle(ctx)
+		progress(s.name + " is ready")
 	}
 	if len(c.nats.addresses) > 0 {
+		limited, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
 		if err := createStream(limited, c.nats.addresses[0]); err != nil {
 			return fmt.Errorf("create the stream: %w", err)
 		}
 	}
-	_, err := c.produceOwn(ctx, c.warm)
-	return err
+	return nil
 }
 
-// prepareTopics creates the topics and fills the one that is read, if a part reads it.
+// has reports whether one of the parts is measured.
+func (o *options) has(parts ...string) bool {
+	return slices.ContainsFunc(strings.Split(o.parts, ","), func(p string) bool { return slices.Contains(parts, p) })
+}
+
+// prepareTopics creates the topics, warms the cluster up, and fills the topics that a part reads.
 func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*patience)
+	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.AlwaysRetryEOF())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	if err := createTopics(ctx, client); err != nil || !strings.Contains(c.options.parts, "consume") {
-		return err
-	}
-	_, err = c.produceGo(ctx, seeds, readTopic, c.records)
-	return err
-}
-
-// createTopics creates the topics. It waits until three nodes are ready for replicas.
-func createTopics(ctx context.Context, client *kgo.Client) error {
-	r := kmsg.NewPtrCreateTopicsRequest()
-	r.TimeoutMillis = int32(patience.Milliseconds())
-	written := kmsg.NewCreateTopicsRequestTopic()
-	written.Topic, written.NumPartitions, written.ReplicationFactor = topic, partitions, nodes
-	read := kmsg.NewCreateTopicsRequestTopic()
-	read.Topic, read.NumPartitions, read.ReplicationFactor = readTopic, -1, -1
+	read := newTopic(readTopic, -1, -1)
 	for i := range int32(readPartitions) {
 		one := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
 		one.Partition, one.Replicas = i, []int32{1}
 		read.ReplicaAssignment = append(read.ReplicaAssignment, one)
 	}
-	r.Topics = append(r.Topics, written, read)
+	if err := createTopics(ctx, client, newTopic(topic, partitions, nodes), read); err != nil {
+		return err
+	}
+	if _, err := c.produceGo(ctx, seeds, topic, c.warm); err != nil {
+		return err
+	}
+	if c.has("consume") {
+		if _, err := c.produceGo(ctx, seeds, readTopic, c.records); err != nil {
+			return err
+		}
+	}
+	if !c.has("catch-up", "idle") {
+		return nil
+	}
+	if err := createTopics(ctx, client, newTopic(wideTopic, int32(c.wide), nodes)); err != nil {
+		return err
+	}
+	progress("the partitions are created")
+	return c.fillWide(ctx, seeds)
+}
+
+func newTopic(name string, partitions int32, replicas int16) kmsg.CreateTopicsRequestTopic {
+	t := kmsg.NewCreateTopicsRequestTopic()
+	t.Topic, t.NumPartitions, t.ReplicationFactor = name, partitions, replicas
+	return t
+}
+
+// createTopics creates topics. It waits until three nodes are ready for replicas.
+func createTopics(ctx context.Context, client *kgo.Client, topics ...kmsg.CreateTopicsRequestTopic) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	r := kmsg.NewPtrCreateTopicsRequest()
+	r.TimeoutMillis, r.Topics = int32(patience.Milliseconds()), topics
 	for {
 		answer, err := r.RequestWith(ctx, client)
 		if err == nil {
@@ -149,6 +175,8 @@ func (c *contest) parts() map[string]func(ctx context.Context, round int) error 
 		"single":       func(ctx context.Context, round int) error { return c.measureSingle(ctx, round, "") },
 		"busy":         c.measureBusy,
 		"consume":      c.measureConsume,
+		"catch-up":     c.measureCatchUp,
+		"idle":         c.measureIdle,
 		"transactions": c.measureTransactions,
 	}
 }
@@ -174,7 +202,10 @@ type turn func() error
 // inTurn runs the measurements `turns` one after the other. Each round begins with a different one.
 func inTurn(round int, turns []turn) error {
 	for i := range turns {
-		<-time.After(time.Second) // wait for the background work of the previous measurement
+		// No turn shares the disk with the unsynced records of the previous one, or the processors with its
+		// background work.
+		_ = exec.Command("sync").Run() // not every system has this program
+		<-time.After(time.Second)
 		if err := turns[(i+round)%len(turns)](); err != nil {
 			return err
 		}
@@ -182,9 +213,13 @@ func inTurn(round int, turns []turn) error {
 	return nil
 }
 
+func (c *contest) javaArgs(args ...string) []string {
+	return append([]string{"-cp", c.jars + "/*", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"}, args...)
+}
+
 // java runs a program with Kafka's classes and returns what it prints.
 func (c *contest) java(ctx context.Context, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "java", append([]string{"-cp", c.jars + "/*", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"}, args...)...)
+	cmd := exec.CommandContext(ctx, "java", c.javaArgs(args...)...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	err := cmd.Run()

@@ -14,31 +14,25 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
 // measureProduce measures how many bytes are acknowledged in a second, and the processor time that
 // this takes.
 func (c *contest) measureProduce(ctx context.Context, round int) error {
-	slow := int(float64(c.records) * shareOfKafka)
-	turns := []turn{
-		c.produceTurn("Lockstep, own client", &c.lockstep, c.records, func() (float64, error) { return c.produceOwn(ctx, c.records) }),
-		c.produceTurn("Lockstep, franz-go", &c.lockstep, c.records, func() (float64, error) {
-			return c.produceGo(ctx, c.lockstep.addresses, topic, c.records)
-		}),
+	turns := []turn{c.produceTurn("Lockstep, own client", &c.lockstep, c.records, func() (float64, error) { return c.produceOwn(ctx, c.records) })}
+	for _, s := range c.speakingKafka() {
+		turns = append(turns, c.produceTurn(s.name+", franz-go", s.servers, c.records, func() (float64, error) {
+			return c.produceGo(ctx, s.addresses, topic, c.records)
+		}))
 	}
 	if c.jars != "" {
-		turns = append(turns,
-			c.produceTurn("Lockstep, Kafka's tool", &c.lockstep, c.records, func() (float64, error) {
-				return c.produceTool(ctx, c.lockstep.addresses, c.records)
-			}),
-			// In this measurement, the nodes store nothing and run in this process. So their
-			// processor time counts as the client's.
-			c.produceTurn("nothing stored, Kafka's tool", &servers{}, c.records, func() (float64, error) {
-				return c.produceTool(ctx, c.atOnce.addresses, c.records)
-			}),
-			c.produceTurn("Kafka, Kafka's tool", &c.kafka, slow, func() (float64, error) { return c.produceTool(ctx, c.kafka.addresses, slow) }),
-			c.produceTurn("Kafka, franz-go", &c.kafka, slow, func() (float64, error) { return c.produceGo(ctx, c.kafka.addresses, topic, slow) }))
+		slow := int(float64(c.records) * shareOfTool)
+		// The nodes that store nothing run in this process. So their processor time counts as the client's.
+		for _, s := range append(c.speakingKafka(), rival{"nothing stored", &servers{addresses: c.atOnce.addresses}}) {
+			turns = append(turns, c.produceTurn(s.name+", Kafka's tool", s.servers, slow, func() (float64, error) {
+				return c.produceTool(ctx, s.addresses, slow)
+			}))
+		}
 	}
 	if len(c.nats.addresses) > 0 {
 		slow := int(float64(c.records) * shareOfNATS)
@@ -47,21 +41,17 @@ func (c *contest) measureProduce(ctx context.Context, round int) error {
 	return inTurn(round, turns)
 }
 
-// produceTurn returns a turn, which is one measurement of one cluster. The turn calls the function
-// `produce`, and adds the speed that it returns, in MB/s, to the results.
+// produceTurn is like speedTurn, and also measures how much the nodes write.
 func (c *contest) produceTurn(name string, s *servers, records int, produce func() (float64, error)) turn {
+	measure := c.speedTurn("produce, "+name, s, records, produce)
 	return func() error {
-		nodes, client := s.cpu(), processes.ProcessorTime()+c.javaCPU
-		speed, err := produce()
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+		before := s.written()
+		if err := measure(); err != nil {
+			return err
 		}
-		c.results.add("produce, "+name+", MB/s", speed)
-		perGiB := float64(1<<30) / float64(records*recordBytes)
-		if len(s.running) > 0 {
-			c.results.add("produce, "+name+", processor time of the nodes, s/GiB", (s.cpu()-nodes).Seconds()*perGiB)
+		if written := s.written() - before; written > 0 {
+			c.results.add("produce, "+name+", bytes written for each byte", written/float64(records*recordBytes))
 		}
-		c.results.add("produce, "+name+", processor time of the client, s/GiB", (processes.ProcessorTime()+c.javaCPU-client).Seconds()*perGiB)
 		return nil
 	}
 }
@@ -107,10 +97,17 @@ func (c *contest) produceOwn(ctx context.Context, records int) (float64, error) 
 
 // produceGo produces records with the library franz-go, and returns the speed.
 func (c *contest) produceGo(ctx context.Context, seeds []string, topic string, records int) (float64, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.UnknownTopicRetries(-1)) // on a busy machine, it takes a while until all nodes know a new topic
+	started := time.Now()
+	err := c.produceEach(ctx, seeds, topic, records, func(int) int32 { return 0 })
+	return speed(records, started), err
+}
+
+// produceEach produces records with franz-go. The function `partition` matters only if an option says so.
+func (c *contest) produceEach(ctx context.Context, seeds []string, topic string, records int, partition func(i int) int32, options ...kgo.Opt) error {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...), kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.UnknownTopicRetries(-1))...) // on a busy machine, it takes a while until all nodes know a new topic
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer client.Close()
 	var failed atomic.Pointer[error]
@@ -119,17 +116,16 @@ func (c *contest) produceGo(ctx context.Context, seeds []string, topic string, r
 			failed.Store(&err)
 		}
 	}
-	started := time.Now()
-	for range records {
-		client.Produce(ctx, &kgo.Record{Value: c.value}, done)
+	for i := range records {
+		client.Produce(ctx, &kgo.Record{Value: c.value, Partition: partition(i)}, done)
 	}
 	if err := client.Flush(ctx); err != nil {
-		return 0, err
+		return err
 	}
 	if err := failed.Load(); err != nil {
-		return 0, *err
+		return *err
 	}
-	return speed(records, started), nil
+	return nil
 }
 
 // toolSpeed matches the speeds in the output of ProducerPerformance. The last one is the result.

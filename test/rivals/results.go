@@ -27,7 +27,11 @@ func (r *results) add(name string, value float64) {
 		r.names = append(r.names, name)
 	}
 	r.values[name] = append(r.values[name], value)
-	fmt.Fprintf(os.Stderr, "%s  %s\n", time.Now().Format(time.TimeOnly), name+": "+short(value))
+	progress(name + ": " + short(value))
+}
+
+func progress(text string) {
+	fmt.Fprintf(os.Stderr, "%s  %s\n", time.Now().Format(time.TimeOnly), text)
 }
 
 // addTimes stores the median and the 99th percentile of the given times.
@@ -37,19 +41,45 @@ func (r *results) addTimes(name string, times []time.Duration) {
 	r.add(name+", p99, ms", l.P99/1e3)
 }
 
-// write prints the median, the smallest and the largest value of each measurement, and all values.
+// write prints the median, the smallest and the largest value of each measurement, and all values. The
+// ratios between Lockstep and Apache Kafka follow.
 func (r *results) write(to io.Writer) {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "MEASURED\tMEDIAN\tMIN\tMAX\tROUNDS")
 	for _, name := range r.names {
-		var all []string
-		for _, v := range r.values[name] {
-			all = append(all, short(v))
+		writeRow(w, name, r.values[name])
+	}
+	fmt.Fprintln(w, "\t\t\t\t\nLOCKSTEP / KAFKA\tMEDIAN\tMIN\tMAX\tROUNDS")
+	for _, name := range r.names {
+		if ratios := r.ratios(name); len(ratios) > 0 {
+			writeRow(w, strings.Replace(name, ", Lockstep", "", 1), ratios)
 		}
-		s := bench.SpreadOf(r.values[name])
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", name, short(s.Median), short(s.Min), short(s.Max), strings.Join(all, " "))
 	}
 	_ = w.Flush()
+}
+
+// ratios divides each value of Lockstep by that of Apache Kafka in the same round.
+func (r *results) ratios(name string) (ratios []float64) {
+	before, after, ok := strings.Cut(name, ", Lockstep")
+	if !ok {
+		return nil
+	}
+	ours, theirs := r.values[name], r.values[before+", Kafka"+after]
+	for i := range min(len(ours), len(theirs)) {
+		if theirs[i] > 0 {
+			ratios = append(ratios, ours[i]/theirs[i])
+		}
+	}
+	return ratios
+}
+
+func writeRow(w io.Writer, name string, values []float64) {
+	var all []string
+	for _, v := range values {
+		all = append(all, short(v))
+	}
+	s := bench.SpreadOf(values)
+	fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", name, short(s.Median), short(s.Min), short(s.Max), strings.Join(all, " "))
 }
 
 func short(v float64) string {

@@ -57,7 +57,7 @@ func startLockstep(ctx context.Context, dir, program string) (s servers, err err
 	return s, err
 }
 
-// kafkaProperties configures a node of Apache Kafka. All other settings have their defaults, so
+// kafkaProperties configures a node of Apache Kafka, whose new groups wait for no further members. All other settings have their defaults, so
 // records are not synced before they are acknowledged.
 const kafkaProperties = `process.roles=broker,controller
 node.id=%d
@@ -66,6 +66,7 @@ listeners=PLAINTEXT://%s,CONTROLLER://%s
 advertised.listeners=PLAINTEXT://%[3]s
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
+group.initial.rebalance.delay.ms=0
 offsets.topic.num.partitions=4
 transaction.state.log.num.partitions=16
 log.dirs=%[5]s
