@@ -10,6 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// fill fills one partition of a topic after the other. So the batches are full, however fast the cluster takes them.
+func (c *contest) fill(ctx context.Context, seeds []string, topic string, partitions int, options ...kgo.Opt) error {
+	return c.produceEach(ctx, seeds, topic, c.records, func(i int) int32 { return int32(i * partitions / c.records) },
+		append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+}
+
 // measureConsume measures how fast records are read. The records are in the page cache.
 func (c *contest) measureConsume(ctx context.Context, round int) error {
 	return inTurn(round, c.consumeTurns(ctx, "consume", readTopic))

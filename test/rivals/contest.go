@@ -121,7 +121,7 @@ func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
 		return err
 	}
 	if c.has("consume") {
-		if _, err := c.produceGo(ctx, seeds, readTopic, c.records); err != nil {
+		if err := c.fill(ctx, seeds, readTopic, readPartitions); err != nil {
 			return err
 		}
 	}
@@ -132,7 +132,7 @@ func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
 		return err
 	}
 	progress("the partitions are created")
-	return c.fillWide(ctx, seeds)
+	return c.fill(ctx, seeds, wideTopic, c.wide, kgo.ProducerBatchMaxBytes(16<<10))
 }
 
 func newTopic(name string, partitions int32, replicas int16) kmsg.CreateTopicsRequestTopic {

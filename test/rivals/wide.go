@@ -15,14 +15,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
-// wideTopic has thousands of partitions with three replicas. It is filled before the first round.
+// wideTopic has thousands of partitions with three replicas. It is filled before the first round, with batches of
+// the size that Java's producer makes.
 const wideTopic = "wide"
-
-// fillWide fills one partition after the other, with batches of the size that Java's producer makes.
-func (c *contest) fillWide(ctx context.Context, seeds []string) error {
-	return c.produceEach(ctx, seeds, wideTopic, c.records, func(i int) int32 { return int32(i * c.wide / c.records) },
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(16<<10))
-}
 
 // measureCatchUp measures how fast one consumer reads all partitions from the beginning.
 func (c *contest) measureCatchUp(ctx context.Context, round int) error {
