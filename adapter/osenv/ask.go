@@ -19,7 +19,7 @@ var ErrStopped = errors.New("stopped before it answered")
 func Ask[A any](ctx context.Context, l *Loop, ask func(done func(A))) (answer A, err error) {
 	q := &question[A]{loop: l, answered: make(chan struct{})}
 	// The caller's goroutine must not run callbacks, as in RunInline: it could not return when ctx ends.
-	if !l.Submit(func() { ask(q.done) }) {
+	if !l.Submit(func() { q.diskEvents = l.diskEvents; ask(q.done) }) {
 		return answer, ErrStopped
 	}
 	defer q.leave()
@@ -35,11 +35,12 @@ func Ask[A any](ctx context.Context, l *Loop, ask func(done func(A))) (answer A,
 
 // question is a call of Ask.
 type question[A any] struct {
-	loop     *Loop
-	answer   A
-	answered chan struct{}
-	called   bool        // done was called; only used on the event loop
-	over     atomic.Bool // the answer has come, or the caller has left
+	loop       *Loop
+	diskEvents uint64 // Loop.diskEvents when the request began
+	answer     A
+	answered   chan struct{}
+	called     bool        // done was called; only used on the event loop
+	over       atomic.Bool // the caller is counted in Loop.returning, or has left
 }
 
 func (q *question[A]) done(answer A) {
@@ -47,7 +48,7 @@ func (q *question[A]) done(answer A) {
 		return
 	}
 	q.answer, q.called = answer, true
-	if !q.over.Swap(true) {
+	if q.loop.diskEvents != q.diskEvents && !q.over.Swap(true) {
 		q.loop.returning.Add(1)
 	}
 	close(q.answered)
@@ -70,6 +71,9 @@ const (
 // gather lets the callers of Ask run that have just got their answers, because many of them ask again at once.
 // Their requests then share a turn, and so a write to the disk and a message to each peer. Otherwise the first
 // of them would get a turn of its own: Go runs a goroutine that was just woken before those that wait already.
+//
+// It waits only for callers during whose request the disk has done something. For the others, such as readers, a
+// turn is so cheap that it is better to let it overlap with the callers.
 func (l *Loop) gather() {
 	if l.returning.Load() <= 0 {
 		return

@@ -20,6 +20,7 @@ func TestCallersThatAskAgainShareATurn(t *testing.T) {
 	var waiting []func(int)
 	turns, shared := 0, 0
 	answerAll := func() {
+		l.diskEvents++
 		if turns++; len(waiting) == callers {
 			shared++
 		}
@@ -60,8 +61,8 @@ func TestTheLoopDoesNotYieldToCallersThatHaveLeft(t *testing.T) {
 	if _, err := Ask(ctx, l, func(done func(int)) { late = done; cancel() }); err == nil {
 		t.Error("there was an answer")
 	}
-	l.Call(func() { late(1) })
-	if got, err := Ask(t.Context(), l, func(done func(int)) { done(1); done(2) }); got != 1 || err != nil {
+	l.Call(func() { l.diskEvents++; late(1) })
+	if got, err := Ask(t.Context(), l, func(done func(int)) { l.diskEvents++; done(1); done(2) }); got != 1 || err != nil {
 		t.Errorf("got %d, %v", got, err)
 	}
 	l.Call(func() {})

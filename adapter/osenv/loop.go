@@ -31,7 +31,7 @@ type Loop struct {
 	queue   []func()
 	stopped atomic.Bool // only changed while mu is held
 
-	returning atomic.Int32 // callers of Ask that have an answer, and have not returned yet
+	returning atomic.Int32 // callers of Ask that have an answer and have not returned yet; see gather
 
 	turns sync.Mutex // held by the goroutine that runs callbacks
 
@@ -42,6 +42,8 @@ type Loop struct {
 	timers  timerHeap
 	seq     uint64
 	alarm   time.Duration // time at which the event loop's goroutine wakes up if no event arrives
+
+	diskEvents uint64 // how often the disk has reported completed operations
 }
 
 // NewLoop returns an event loop that has not been started. limit is the number of events that

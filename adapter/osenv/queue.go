@@ -229,6 +229,7 @@ func (d *Disk) drain() {
 	d.mu.Lock()
 	d.draining, d.finished = d.finished, d.draining[:0]
 	d.mu.Unlock()
+	d.loop.diskEvents++
 	for i := range d.draining {
 		if d.loop.stopped.Load() {
 			return
