@@ -42,6 +42,9 @@ type connection struct {
 	session  session
 	largest  int // size of the largest request that has arrived; only used by the goroutine that reads
 
+	fetches kafka.FetchSession // only used on the event loop
+	fetched bool               // a fetch has arrived; only used by the goroutine that reads
+
 	mu       sync.Mutex
 	changed  sync.Cond // signalled when one of the fields below has changed
 	owed     []*answer // one element for each request whose answer was not sent yet, oldest first
@@ -79,6 +82,9 @@ func (c *connection) serve() {
 	}
 	c.finish(errors.Is(err, errGone))
 	_ = c.socket.Close()
+	if s := c.listener; c.fetched {
+		s.loop.Submit(func() { s.server.EndSession(&c.fetches) })
+	}
 }
 
 // secure waits for the first byte of the client, and completes the handshake if the client uses
@@ -161,6 +167,7 @@ func (c *connection) next() error {
 func (c *connection) submit(request *kafka.Request, held *share, received time.Time) error {
 	s, a := c.listener, &answer{key: request.Key}
 	if request.Key == kmsg.Fetch.Int16() {
+		request.Session, c.fetched = &c.fetches, true
 		// With half of what is free, answers get smaller when memory gets short, and seldom have to be dropped.
 		use := s.answers.Use()
 		request.LimitRecords(max((use.Limit-use.Bytes)/2, smallBytes))

@@ -27,6 +27,11 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.FetchRequest)
 	request.MaxBytes = s.fetchLimit(r, min(request.MaxBytes, largestFetch))
 	out := request.ResponseKind().(*kmsg.FetchResponse)
+	inSession, code := s.sessions.resume(r.Session, request)
+	if out.ErrorCode = code; code != 0 {
+		done(out)
+		return
+	}
 	total := 0
 	for i := range request.Topics {
 		topic := kmsg.NewFetchResponseTopic()
@@ -36,7 +41,9 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 		out.Topics = append(out.Topics, topic)
 	}
 	one := countdown(total, func() {
-		limit(out, int(request.MaxBytes))
+		if limit(out, int(request.MaxBytes)); inSession {
+			r.Session.shorten(out)
+		}
 		done(out)
 	})
 	committed := request.IsolationLevel == readCommitted

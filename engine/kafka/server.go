@@ -40,6 +40,7 @@ type Server struct {
 	node         Node
 	transactions Transactions // nil if the node has none
 	creator      *creator
+	sessions     *fetchSessions
 	// LogDir is the name of the directory with this node's logs, as Kafka's tools show it.
 	LogDir string
 	// Protected is true if the access rules of the cluster decide what a client may do. If it is
@@ -68,7 +69,7 @@ type Server struct {
 
 // NewServer returns a server for a node.
 func NewServer(n Node) *Server {
-	s := &Server{node: n, Meter: new(quota.Meter)}
+	s := &Server{node: n, Meter: new(quota.Meter), sessions: new(fetchSessions)}
 	s.creator = &creator{server: s, unfinished: map[string]bool{}}
 	s.transactions, _ = n.(Transactions)
 	return s

@@ -32,6 +32,8 @@ type Request struct {
 	// Body is nil if the client asks for the list of supported requests (ApiVersions) in a version that
 	// the server does not support.
 	Body kmsg.Request
+	// Session is the place for the fetch session of the connection. If it is nil, the client gets no session.
+	Session *FetchSession
 
 	noTransaction bool // the access rules forbid the transactional id of a produce
 
