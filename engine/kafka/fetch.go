@@ -42,7 +42,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 	}
 	one := countdown(total, func() {
 		if limit(out, int(request.MaxBytes)); inSession {
-			r.Session.shorten(out)
+			r.omitted = r.Session.shorten(out)
 		}
 		done(out)
 	})

@@ -160,9 +160,10 @@ func (s *FetchSession) topics() (topics []kmsg.FetchRequestTopic) {
 
 // shorten removes the partitions without news from the answer to the request that resume has completed. Those
 // with records become the last ones of the next fetch, so that all get their turn if an answer has too little room.
-func (s *FetchSession) shorten(out *kmsg.FetchResponse) {
+// The result must be called if the records are dropped after all.
+func (s *FetchSession) shorten(out *kmsg.FetchResponse) (omitted func()) {
 	if out.SessionID = s.id; s.id == 0 {
-		return // the connection has ended
+		return nil // the connection has ended
 	}
 	var served []*sessionPartition
 	next, others := s.order, s.order[:0]
@@ -184,6 +185,14 @@ func (s *FetchSession) shorten(out *kmsg.FetchResponse) {
 	}
 	s.order = append(others, served...)
 	out.Topics = slices.DeleteFunc(out.Topics, func(t kmsg.FetchResponseTopic) bool { return len(t.Partitions) == 0 })
+	return func() { s.serveFirst(len(served)) }
+}
+
+// serveFirst gives the last n partitions their turn back, because their records were dropped from the answer.
+// Otherwise a quota that drops every other answer could hit the same partitions each time.
+func (s *FetchSession) serveFirst(n int) {
+	first := max(0, len(s.order)-n) // the session may have ended
+	copy(s.order, slices.Concat(s.order[first:], s.order[:first]))
 }
 
 // isNews reports whether the client must get an answer, and remembers it. The end of an error is news, too.

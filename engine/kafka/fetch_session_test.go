@@ -44,6 +44,7 @@ type sessionClient struct {
 	session   kafka.FetchSession
 	id, epoch int32
 	maxBytes  int32
+	omit      bool // the records of the next answer are dropped, as for a quota
 }
 
 func newSessionClient() *sessionClient {
@@ -76,7 +77,11 @@ func (c *sessionClient) request(offsets map[int32]int64, forgotten ...int32) *km
 // send returns the response, and what it says about each partition.
 func (c *sessionClient) send(r *kmsg.FetchRequest) (out *kmsg.FetchResponse, answers map[int32]kmsg.FetchResponseTopicPartition) {
 	c.node.asked, answers = map[int32]int64{}, map[int32]kmsg.FetchResponseTopicPartition{}
-	c.server.Handle(&kafka.Request{Key: r.Key(), Version: r.Version, Body: r, Session: &c.session}, func(r *kafka.Response) { out = r.Body.(*kmsg.FetchResponse) })
+	c.server.Handle(&kafka.Request{Key: r.Key(), Version: r.Version, Body: r, Session: &c.session}, func(r *kafka.Response) {
+		if out = r.Body.(*kmsg.FetchResponse); c.omit {
+			r.OmitRecords()
+		}
+	})
 	if c.id, c.epoch = out.SessionID, c.epoch+1; c.id == 0 {
 		c.epoch = 0
 	}
@@ -138,22 +143,24 @@ func TestASessionTellsExactlyTheNews(t *testing.T) {
 	}
 }
 
+// TestAllPartitionsOfASessionGetTheirTurn also drops the records of every other answer, as a quota may do.
 func TestAllPartitionsOfASessionGetTheirTurn(t *testing.T) {
-	c, offsets := newSessionClient(), firstPartitions(70)
-	for p := range offsets {
-		c.node.state[p] = engine.FetchResponse{HighWatermark: 1000}
-	}
-	c.maxBytes = 1 // room for the first batch only
-	served := map[int32]bool{}
-	for range 70 {
-		_, answers := c.send(c.request(offsets))
-		for p, a := range answers {
-			served[p] = served[p] || len(a.RecordBatches) > 0
+	for _, omitSome := range []bool{false, true} {
+		c, offsets := newSessionClient(), firstPartitions(70)
+		for p := range offsets {
+			c.node.state[p] = engine.FetchResponse{HighWatermark: 1000}
 		}
-		offsets = nil
-	}
-	if maps.DeleteFunc(served, func(_ int32, got bool) bool { return got }); len(served) > 0 {
-		t.Errorf("no records of %v", served)
+		c.maxBytes = 1 // room for the first batch only
+		starved := maps.Clone(offsets)
+		for i := range 2 * 70 {
+			c.omit = omitSome && i%2 == 0
+			_, answers := c.send(c.request(offsets))
+			maps.DeleteFunc(starved, func(p int32, _ int64) bool { return len(answers[p].RecordBatches) > 0 })
+			offsets = nil
+		}
+		if len(starved) > 0 {
+			t.Errorf("dropping records: %t; no records of %v", omitSome, slices.Sorted(maps.Keys(starved)))
+		}
 	}
 }
 

@@ -83,7 +83,7 @@ func (s *Server) Handle(r *Request, done func(*Response)) {
 		if body != nil {
 			replaceCodes(body)
 		}
-		out := &Response{Correlation: r.Correlation, Body: body, release: r.release, later: r.later}
+		out := &Response{Correlation: r.Correlation, Body: body, release: r.release, later: r.later, omitted: r.omitted}
 		out.Pause = s.throttle(r, out)
 		if body == nil && out.Pause == 0 {
 			done(nil)

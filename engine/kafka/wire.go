@@ -41,6 +41,7 @@ type Request struct {
 
 	release []func()        // passed on to Response.release
 	later   []func()        // passed on to Response.later
+	omitted func()          // passed on to Response.omitted
 	opened  []record.Opened // results of Open for the batches of a produce, in the order of the request
 }
 
@@ -147,6 +148,7 @@ type Response struct {
 
 	release []func() // the Release functions of the engine's fetch responses
 	later   []func() // see Finish
+	omitted func()   // tells the fetch session of OmitRecords; may be nil
 }
 
 // Unfinished reports whether Finish has something to do.
@@ -177,8 +179,13 @@ func (r *Response) RecordBytes() (sum int) {
 }
 
 // OmitRecords removes the records from the response to a fetch. The client will fetch them again.
+// If the request had a Session, OmitRecords must be called on the event loop, before the next fetch.
 func (r *Response) OmitRecords() {
 	r.eachRecords(func(b *[]byte) { *b = []byte{} })
+	if r.omitted != nil {
+		r.omitted()
+		r.omitted = nil
+	}
 }
 
 func (r *Response) eachRecords(f func(*[]byte)) {
