@@ -144,6 +144,12 @@ func (s *FetchSession) forget(all *fetchSessions, topics []kmsg.FetchRequestForg
 		all.partitions -= gone
 		s.order = slices.DeleteFunc(s.order, func(p *sessionPartition) bool { return s.byName[sessionKey{p.topic, p.asked.Partition}] == nil })
 	}
+	if len(s.order) < cap(s.order)/4 { // maps and slices do not shrink, and maxInSessions counts only what is in use
+		s.order, s.byName = slices.Concat(s.order), make(map[sessionKey]*sessionPartition, len(s.order))
+		for _, p := range s.order {
+			s.byName[sessionKey{p.topic, p.asked.Partition}] = p
+		}
+	}
 }
 
 // topics returns the partitions in their order. A topic may occur several times.

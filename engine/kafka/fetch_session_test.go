@@ -3,6 +3,7 @@ package kafka_test
 import (
 	"maps"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -201,4 +202,29 @@ func TestSessionsShareALimit(t *testing.T) {
 	if second.send(second.request(many)); second.id == 0 {
 		t.Error("forgotten partitions make no room")
 	}
+}
+
+// TestForgottenPartitionsTakeNoMemory matters because the limit of a node does not count them.
+func TestForgottenPartitionsTakeNoMemory(t *testing.T) {
+	inUse := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	many, clients := firstPartitions(20_000), make([]*sessionClient, 8)
+	forgotten, before := slices.Sorted(maps.Keys(many))[1:], inUse()
+	for i := range clients {
+		c := newSessionClient()
+		c.send(c.request(many))
+		c.send(c.request(nil, forgotten...))
+		if _, answers := c.send(c.request(map[int32]int64{0: 7})); c.id == 0 || len(answers) > 0 || !maps.Equal(c.node.asked, map[int32]int64{0: 7}) {
+			t.Fatalf("session %d has %d partitions, and %d with news", c.id, len(c.node.asked), len(answers))
+		}
+		clients[i] = c
+	}
+	if grown := inUse() - before; grown > 1<<20 {
+		t.Errorf("%d sessions with one partition each take %d bytes", len(clients), grown)
+	}
+	runtime.KeepAlive([]any{many, forgotten, clients})
 }
