@@ -217,6 +217,47 @@ func TestRefusedAppendsBeginNoUselessFile(t *testing.T) {
 	}
 }
 
+// TestARefusalMovesEntriesUnlessTheirFileAwaitsACheckpoint has entries of group 2 in the first file that are not
+// applied. Whether it is worth beginning a file to move them depends on what group 3 needs.
+func TestARefusalMovesEntriesUnlessTheirFileAwaitsACheckpoint(t *testing.T) {
+	nothing, idle := func(*node) {}, func(n *node) { n.idle(3) }
+	few := func(n *node) {
+		n.put(3, journal.HardState{Term: 1, Commit: 1}, span(1, 1, 1, ""))
+		n.j.View(3).SetApplied(1)
+	}
+	goesOn := func(n *node) {
+		n.j.Checkpointed(3, 1, 1, 1)
+		n.put(3, journal.HardState{Term: 1, Commit: 2}, span(2, 2, 1, "too long to be moved instead of a checkpoint"))
+		n.j.View(3).SetApplied(2)
+	}
+	for name, test := range map[string]struct {
+		inFirstFile, later func(*node)
+		moves              bool
+	}{
+		"a checkpoint for the same file":   {idle, nothing, false},
+		"a checkpoint for a later file":    {nothing, idle, true},
+		"a checkpoint that was made":       {idle, goesOn, true},
+		"few entries, which are moved too": {few, nothing, true},
+	} {
+		n := newNode(t, 1, smallConfig(), 3)
+		n.open()
+		n.put(2, journal.HardState{Term: 1}, span(1, 3, 1, "waits"))
+		test.inFirstFile(n)
+		for i, rolls := uint64(1), n.j.Stats().Rolls; n.j.Stats().Rolls < rolls+2; i++ {
+			n.busy(i)
+		}
+		test.later(n)
+		n.settle()
+		n.j.Laggards(1)
+		rolls := n.j.Stats().Rolls
+		n.j.Takes(1 << 40)
+		n.settle()
+		if moved := n.j.Stats().Rolls > rolls; moved != test.moves {
+			t.Errorf("%s: a file was begun: %t", name, moved)
+		}
+	}
+}
+
 // TestBatchIsCutToFitAfterMovedEntries moves so many entries into each new file that a batch of
 // MaxBatchBytes does not fit after them. The journal must write a shorter batch. It must neither begin
 // one file after the other, nor let a file grow beyond FileBytes.
