@@ -3,6 +3,7 @@ package clients_test
 import (
 	"context"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +18,7 @@ func TestEachClientWritesToATopicThatDoesNotExist(t *testing.T) {
 	for _, one := range tested {
 		t.Run(one.name, func(t *testing.T) {
 			topic := "new-" + one.name
-			command := append(one.run[:len(one.run):len(one.run)], "produce", c.servers(), topic, "none")
+			command := append(slices.Clip(one.run), "produce", c.servers(), topic, "none")
 			if one.name == "kcat" {
 				command = []string{"kcat", "-b", c.servers(), "-P", "-t", topic}
 			}
