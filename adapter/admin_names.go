@@ -23,7 +23,7 @@ func (c *Config) guardNames(at net.Addr, serve http.HandlerFunc) http.HandlerFun
 		return serve
 	}
 	own, _ := os.Hostname() // without it, the other names still work
-	known := slices.Concat(localNames, c.AdminNames, []string{own, c.Admin, c.Listen, c.address(c.Node)})
+	known := slices.Concat(localNames, c.AdminNames, []string{own, c.Admin, c.Listen, c.KafkaAdvertised, c.address(c.Node)})
 	for _, l := range c.listeners() {
 		known = append(known, l.listen, l.advertised)
 	}
