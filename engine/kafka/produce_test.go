@@ -20,6 +20,8 @@ type produceNode struct {
 
 func (n produceNode) ClientAddress(node env.NodeID) string { return fmt.Sprintf("node-%d:9092", node) }
 
+func (n produceNode) Metadata([]string) engine.MetadataResponse { return engine.MetadataResponse{} }
+
 func (n produceNode) Produce(_ engine.ProduceRequest, done func(engine.ProduceResponse)) {
 	done(n.answer)
 }
