@@ -51,7 +51,7 @@ bugs:
     failure: a lease that is renewed in time stays
     story: ['slow fdatasync', 'became leader at term (?s:.*)became leader at term']
     missed: >-
-      No lease was lost in 3.9 minutes (389 seeds). The leader's disk must stall for longer than a lease lives while that lease is
+      No lease was lost in 19 minutes (1,620 seeds). The leader's disk must stall for longer than a lease lives while that lease is
       renewed through the others, and few seeds stall one member for so long without killing it. In the trial below, the client
       noticed one lost lease, after a pause of the leader of v3.5.4.
   - id: "18089"

@@ -39,5 +39,5 @@ bugs:
     story: # a deposed leader has appended a command with the term of its successor
       - 'commands of term \d+ come from both'
     missed: >-
-      Searched for only 8 minutes (1,492 seeds, in two sweeps). No run has shown a deposed leader that appends with its successor's term. It must get the new
+      In 21 minutes (3,848 seeds), servers applied different commands twice (seeds 2129 and 3253), but no story shows a deposed leader that appends with its successor's term. It must get the new
       leader's heartbeat and then a command before its own lease ends, and no fault aims at that moment.
