@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/adapter/livetest"
 )
 
 // sessionWatch counts a client's fetches that are too small to name all partitions, and can close its connections.
@@ -67,10 +69,8 @@ func TestAConsumerOfManyPartitionsUsesASession(t *testing.T) {
 				next[r.Partition]++
 			})
 		}
-		for w.small.Store(0); w.small.Load() < 3; time.Sleep(10 * time.Millisecond) {
-			if ctx.Err() != nil {
-				t.Fatalf("round %d: the consumer is at %v, and has sent %d small fetches", round, next, w.small.Load())
-			}
+		if w.small.Store(0); ctx.Err() != nil || !livetest.Eventually(func() bool { return w.small.Load() >= 3 }) {
+			t.Fatalf("round %d: the consumer is at %v, and has sent %d small fetches", round, next, w.small.Load())
 		}
 		if round == 1 {
 			for conn := range w.conns.Range {
