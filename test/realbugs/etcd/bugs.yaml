@@ -51,9 +51,9 @@ bugs:
     failure: a lease that is renewed in time stays
     story: ['slow fdatasync', 'became leader at term (?s:.*)became leader at term']
     missed: >-
-      No lease was lost in 19 minutes (1,620 seeds). The leader's disk must stall for longer than a lease lives while that lease is
-      renewed through the others, and few seeds stall one member for so long without killing it. In the trial below, the client
-      noticed one lost lease, after a pause of the leader of v3.5.4.
+      No lease was lost. The leader's disk must stall for longer than a lease lives while that lease is renewed through the others,
+      and few seeds stall one member for so long without killing it. In the trial below, the client noticed one lost lease, after
+      a pause of the leader of v3.5.4.
   - id: "18089"
     url: https://github.com/etcd-io/etcd/issues/18089
     promise: A watch gets every event, or an error
@@ -74,9 +74,6 @@ bugs:
     fixed: v3.5.4 # first in v3.5.3
     failure: 'sees every revision that was seen|a write has one revision|a revision has the same changes|members have equal hashes|a read shows each key|reported as corrupt'
     story: ['members=3,', 'left out: .*compact, defragment', '(crash|power loss) of etcd']
-    missed: >-
-      Not found in 2.5 minutes (229 seeds). A member must be held up between two locked sections, commit meanwhile, and die before
-      its next commit. Two other bugs of this release look the same, so only the runs without compaction and defragmentation can count.
   - id: "20418"
     url: https://github.com/etcd-io/etcd/issues/20418
     promise: Reads are linearizable
@@ -85,5 +82,5 @@ bugs:
     failure: '(?s)sees every revision that was seen.*\(a (range|transaction) of [^)]*\) (follows|is refused)'
     story: [waiting for ReadIndex response took too long]
     missed: >-
-      No read was stale in 2.5 minutes (224 seeds). A retried read and the delayed answers to its first attempt must reach a leader
-      in one order just after it was deposed. No schedule is known that does this.
+      No read was stale. A retried read and the delayed answers to its first attempt must reach a leader in one order just after
+      it was deposed. No schedule is known that does this.

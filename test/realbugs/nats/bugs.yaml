@@ -32,8 +32,8 @@ bugs:
       - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*![ !.]*power loss of nats-\d, [^n](?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
       - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
     missed: >-
-      It takes one power loss while a replica lags, and then the absence of those that are current. The client notices it: a run of
-      the trial below shrank to one power loss of one server. The sweep would not count that run, because it judges the story before shrinking, when there were two.
+      It takes one power loss while a replica lags, and then the absence of those that are current. Replicas did differ (seeds 1691
+      and 1866), but with other faults than a single power loss, and the sweep judges a story before shrinking. A run of the trial below shrank to one.
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
     promise: Damage on a minority deletes no stream
@@ -60,9 +60,6 @@ bugs:
     story:
       - 'members=1,'
       - '(?s)renames \S+/msgs/\d+\.new to \S+\.blk.*loses unsynced bytes \S+ of \S+/streams/\w+/msgs/\d+\.(blk|new)'
-    missed: >-
-      It takes one server that syncs always, the largest messages, many deletions, and a power loss that keeps a rename but not
-      the data. No run lost a message so in 1.7 minutes (130 seeds) or in the likely ones of 922 further seeds.
   - id: "7594"
     url: https://github.com/nats-io/nats-server/pull/7594
     promise: No replica drops messages during a pause

@@ -20,9 +20,6 @@ bugs:
         raft-2: Candidate.*rejecting pre-vote request since we have a leader[^\n]*leader-id=raft-2|\
         raft-3: Candidate.*rejecting pre-vote request since we have a leader[^\n]*leader-id=raft-3"
       - 'Follower in term \d+ with the leader "raft-\d"'
-    missed: >-
-      Searched for only 2.5 minutes (550 seeds). By the source, the election fails for good only if heartbeats outlive the leadership, as they do
-      while a pipeline is deadlocked. That deadlock is rare by itself, and the third server must be down and the leader must step down as well.
   - id: "696"
     url: https://github.com/hashicorp/raft/issues/696
     promise: A leader accepts commands once faults end
@@ -39,5 +36,5 @@ bugs:
     story: # a deposed leader has appended a command with the term of its successor
       - 'commands of term \d+ come from both'
     missed: >-
-      In 21 minutes (3,848 seeds), servers applied different commands twice (seeds 2129 and 3253), but no story shows a deposed leader that appends with its successor's term. It must get the new
-      leader's heartbeat and then a command before its own lease ends, and no fault aims at that moment.
+      Servers applied different commands in four seeds, but by their stories through [another bug](new-bugs.md#hashicorpraft). A deposed leader must get
+      the new leader's heartbeat and then a command before its own lease ends, and no fault aims at that moment.
