@@ -5,7 +5,7 @@
 // When a leader has nothing to do and all its followers have the whole log, it gives each of them a
 // Grant and stops ticking. A follower stops ticking as well if the grant fits its own state. Grants
 // travel in beats, which are heartbeats between nodes. Each node sends one beat to each other node
-// every BeatEvery, regardless of the number of groups. Any event in a quiescent group wakes the
+// every BeatEvery, regardless of the number of groups. Any event other than a read wakes a quiescent
 // group again. Package replica sends and receives the beats, and implements Host.
 //
 // A group changes its state on each node as follows. Offer and Wake are methods of Groups, and Rest
@@ -61,10 +61,10 @@
 //
 // The caller of this package must call Wake when a quiescent replica stops, changes its role, term,
 // leader or membership, or gets a request or a raft message. It must do so in the same turn of the
-// event loop. Heartbeats of the replica's own term, and the responses to them, need no Wake. The
-// caller must also call Tick at every tick, and send Beat to every node each BeatEvery. Then the
-// following theorems hold. While more than Config.Crowd replicas are quiescent, PeerTimeout in
-// these theorems means twice the configured time.
+// event loop. Reads, heartbeats of the replica's own term, and the responses to those need no Wake,
+// because they change neither a log nor a role. The caller must also call Tick at every tick, and
+// send Beat to every node each BeatEvery. Then the following theorems hold. While more than
+// Config.Crowd replicas are quiescent, PeerTimeout in these theorems means twice the configured time.
 //
 // Theorem 1. Let a follower be quiescent at a moment t of its node's clock, with a grant (group,
 // term) of node A. Then A has stated that it hosts the leader of this term, and that the grant is

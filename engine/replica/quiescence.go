@@ -13,8 +13,8 @@ import (
 
 // The replicas of an idle group are quiescent: they do not tick. Package quiet explains why this is
 // useful, and why every group still notices the loss of its leader. The guarantees of that package
-// hold only if a replica calls noteActivity for every event other than a heartbeat, in the turn of
-// the event loop in which the event occurs.
+// hold only if a replica calls noteActivity for every event other than a heartbeat or a read, in the
+// turn of the event loop in which the event occurs.
 
 // quiescence is the state that decides whether a replica is quiescent.
 type quiescence struct {
@@ -26,6 +26,8 @@ type quiescence struct {
 	// dropAt is when a quiescent leader must remove an absent member from the in-sync set. A member
 	// is absent while its node is down. If no member of the set is absent, dropAt is 0.
 	dropAt time.Duration
+	// watchesReads is true while the timer of noteRead is running.
+	watchesReads bool
 }
 
 // activity says whether a replica is quiescent. If it is not, activity also says whether an event
@@ -45,13 +47,35 @@ func (a activity) String() string { return [...]string{"inactive", "active", "qu
 // Resting reports whether the replica is quiescent.
 func (r *Replica) Resting() bool { return r.quiescence.activity == quiescent }
 
-// noteActivity must be called for every event other than a heartbeat. It wakes a quiescent
+// noteActivity must be called for every event other than a heartbeat or a read. It wakes a quiescent
 // group.
 func (r *Replica) noteActivity() {
 	if r.Resting() {
 		r.cfg.Idle.groups.Wake(r.cfg.Group)
 	} else {
 		become(r, &r.quiescence.activity, active)
+	}
+}
+
+// noteRead must be called for every linearizable read. A ReadIndex round needs no ticks, so a quiescent group
+// stays quiescent. Otherwise a client that asks for the offsets of thousands of partitions would make them all
+// exchange heartbeats for a second.
+//
+// Only ticks repeat a lost heartbeat and end a read whose time is over. So the group wakes after all if reads
+// are pending after half an election timeout. It wakes at once for a shorter timeout, and if it uses leases.
+func (r *Replica) noteRead(timeout time.Duration) {
+	patience := time.Duration(r.cfg.ElectionTicks) * r.cfg.Tick / 2
+	switch q := &r.quiescence; {
+	case !r.Resting() || timeout < patience || r.leases.leader != nil:
+		r.noteActivity()
+	case !q.watchesReads:
+		q.watchesReads = true
+		r.readQuorum.tick(r)
+		r.env.Clock.AfterFunc(patience, func() {
+			if q.watchesReads = false; r.reads.pending() {
+				r.noteActivity()
+			}
+		})
 	}
 }
 
@@ -68,11 +92,10 @@ func (r *Replica) endQuiescence() {
 }
 
 // wakesGroup reports whether a raft message must wake the group. The result is false for heartbeats
-// of the current term and the responses to them, unless they belong to a ReadIndex round. It is
-// true for all other messages.
+// of the current term and the responses to them, and true for all other messages.
 func (r *Replica) wakesGroup(m *raftpb.Message) bool {
 	kind := m.GetType()
-	return m.GetTerm() != r.term || len(m.Context) > 0 || kind != raftpb.MsgHeartbeat && kind != raftpb.MsgHeartbeatResp
+	return m.GetTerm() != r.term || kind != raftpb.MsgHeartbeat && kind != raftpb.MsgHeartbeatResp
 }
 
 // maxVainWakes limits how often the idle time of a group can double. The idle time is the time
@@ -123,7 +146,7 @@ func (r *Replica) hasWork() bool {
 	s, c := &r.insync, &r.changes
 	return r.flushHasWork() || r.rn == nil || r.checkpoints.retryAt != 0 || r.life.stage == leaving ||
 		len(r.proposals.queued) > 0 || r.waiters.len() > 0 ||
-		len(r.reads.waiting)+len(r.reads.inflight)+len(r.reads.confirmed) > 0 || r.leases.timerArmed ||
+		r.reads.pending() || r.leases.timerArmed ||
 		len(r.sendings) > 0 || r.install.phase != noSnapshot ||
 		s.pending != 0 || c.pending > r.applied || c.markDue || len(c.reports) > 0 || c.exchange.voters != nil ||
 		!r.membersSettled() || r.comparisonDue()

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -28,7 +29,7 @@ func (c *cluster) waitQuiescent() {
 func TestIdleGroupQuiescesAndWakes(t *testing.T) {
 	for name, wake := range map[string]func(c *cluster){
 		"a write": func(c *cluster) { c.produce(1) },
-		"a read": func(c *cluster) {
+		"a read with a lease": func(c *cluster) {
 			l := c.leader()
 			answer := l.read(time.Second)
 			c.run(10 * time.Millisecond)
@@ -71,6 +72,47 @@ func TestIdleGroupQuiescesAndWakes(t *testing.T) {
 		c.waitSettled()
 		if l := c.leader(); len(l.r.InSync(nil)) != 3 {
 			t.Errorf("%s: the in-sync set is %v", name, l.r.InSync(nil))
+		}
+	}
+}
+
+func TestReadsLeaveAGroupQuiescent(t *testing.T) {
+	c := newClusterOn(t, 3, 3, 1, withQuiescence)
+	c.produce(3)
+	c.waitQuiescent()
+	c.run(time.Second)
+	before := c.ticks
+	for range 3 * openRounds {
+		answer := c.leader().read(time.Second)
+		c.run(10 * time.Millisecond)
+		if done, err := answer(); !done || err != nil {
+			t.Fatalf("a read: %v, %v", done, err)
+		}
+		c.run(time.Second)
+	}
+	if c.ticks != before || c.quiescentMembers() != 3 {
+		t.Errorf("%d ticks, and %d quiescent members", c.ticks-before, c.quiescentMembers())
+	}
+}
+
+// TestLostHeartbeatsOfAReadWakeTheGroup loses the heartbeats of one round. The nodes notice nothing, because the
+// loss is shorter than their timeout.
+func TestLostHeartbeatsOfAReadWakeTheGroup(t *testing.T) {
+	for timeout, want := range map[time.Duration]error{time.Minute: nil, time.Millisecond: ErrTimeout} {
+		c := newClusterOn(t, 3, 3, 1, withQuiescence)
+		c.produce(3)
+		c.waitQuiescent()
+		c.run(time.Second)
+		l := c.leader()
+		c.drop = func(env.NodeID, env.NodeID) bool { return true }
+		answer := l.read(timeout)
+		c.run(2 * l.r.cfg.Tick)
+		c.drop = func(env.NodeID, env.NodeID) bool { return false }
+		if want == nil {
+			c.run(time.Duration(l.r.cfg.ElectionTicks) * l.r.cfg.Tick / 2)
+		}
+		if done, err := answer(); !done || !errors.Is(err, want) {
+			t.Errorf("a read with a timeout of %v: %v, %v", timeout, done, err)
 		}
 	}
 }

@@ -33,6 +33,9 @@ type read struct {
 	done     func(error)
 }
 
+// pending reports whether any read is not answered yet.
+func (q *reads) pending() bool { return len(q.waiting)+len(q.inflight)+len(q.confirmed) > 0 }
+
 func (q *read) finish(err error) { answer(q.owner, &q.done, err) }
 
 // ReadBarrier calls done(nil) when this replica has applied every write that any replica
@@ -56,7 +59,7 @@ func (r *Replica) read(timeout time.Duration, bare bool, done func(error)) {
 		done(err)
 		return
 	}
-	r.noteActivity()
+	r.noteRead(timeout)
 	q := &r.reads
 	now := r.now()
 	if r.holdsLease(now) && r.applied >= r.commit {

@@ -63,6 +63,6 @@ func (r *Replica) needsNoTick() bool {
 	s, c := &r.insync, &r.changes
 	return r.role == env.Follower || r.role == env.Leader && r.readyTerm == r.term &&
 		r.waiters.len()+len(r.proposals.queued)+len(r.sendings)+len(c.reports)+len(c.caughtUp) == 0 &&
-		len(r.reads.waiting)+len(r.reads.inflight)+len(r.reads.confirmed) == 0 &&
+		!r.reads.pending() &&
 		s.pending == 0 && c.pending <= r.applied && !c.markDue && !r.members.Joint() && !r.transferring()
 }
