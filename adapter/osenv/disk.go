@@ -30,7 +30,8 @@ type Disk struct {
 	OnShortage func(error)
 
 	// These fields must only be used on the event loop.
-	open map[*File]struct{} // open files, until their Close has been executed
+	open   map[*File]struct{} // open files, until their Close has been executed
+	queues map[inode]*queue   // the queues of these files
 	// draining holds the operations whose callbacks are being called. It is swapped with
 	// `finished`, to reuse the memory of both.
 	draining []operation
@@ -65,7 +66,7 @@ func OpenDisk(loop *Loop, dir string) (*Disk, error) {
 	}
 	d := &Disk{
 		loop: loop, root: root, lock: lock, limit: DefaultWorkers, open: map[*File]struct{}{},
-		closing: make(chan struct{}), copyOnWrite: copiesOnWrite(lock),
+		queues: map[inode]*queue{}, closing: make(chan struct{}), copyOnWrite: copiesOnWrite(lock),
 	}
 	d.ended.L = &d.mu
 	d.drainEvent = d.drain
@@ -91,6 +92,7 @@ func (d *Disk) Close() error {
 		f.direct.close()
 	}
 	clear(d.open)
+	clear(d.queues)
 	return errors.Join(d.root.Close(), unlockDir(d.lock))
 }
 
@@ -117,21 +119,35 @@ func (d *Disk) Open(name string, mode env.OpenMode, done func(env.File, error)) 
 			done(nil, err)
 			return
 		}
-		f := &File{disk: d, os: opened, info: info, queue: d.queueOf(info), opened: name, name: name}
-		d.open[f] = struct{}{}
+		f := &File{disk: d, os: opened, inode: inodeOf(info), opened: name, name: name}
+		d.add(f)
 		done(f, nil)
 	})
 }
 
-// queueOf returns the queue of a file. All handles of a file share it, so that operations on
-// the file keep their order across handles.
-func (d *Disk) queueOf(info fs.FileInfo) *queue {
-	for f := range d.open {
-		if os.SameFile(f.info, info) {
-			return f.queue
-		}
+// inode identifies a file, whatever its name is.
+type inode struct{ device, number uint64 }
+
+// add registers a new handle and gives it its queue. All handles of a file share one queue, so that
+// operations on the file keep their order across handles.
+func (d *Disk) add(f *File) {
+	if f.queue = d.queues[f.inode]; f.queue == nil {
+		f.queue = &queue{dirty: true} // the file may have unsynced data from before it was opened
+		d.queues[f.inode] = f.queue
 	}
-	return &queue{dirty: true} // the file may have unsynced data from before it was opened
+	f.queue.handles++
+	d.open[f] = struct{}{}
+}
+
+// forget undoes add when a handle has been closed. A second call does nothing.
+func (d *Disk) forget(f *File) {
+	if _, ok := d.open[f]; !ok {
+		return
+	}
+	delete(d.open, f)
+	if f.queue.handles--; f.queue.handles == 0 {
+		delete(d.queues, f.inode)
+	}
 }
 
 // openRegular opens a file and returns an error if it is not a regular file. Without this, the

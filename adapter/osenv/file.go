@@ -1,7 +1,6 @@
 package osenv
 
 import (
-	"io/fs"
 	"os"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -13,9 +12,9 @@ var _ env.File = (*File)(nil)
 type File struct {
 	disk   *Disk
 	os     *os.File
-	info   fs.FileInfo // identifies the file, whatever its name is
-	opened string      // name under which the file was opened, for error messages
-	queue  *queue      // shared by all handles of the file; guarded by Disk.mu
+	inode  inode
+	opened string // name under which the file was opened, for error messages
+	queue  *queue // shared by all handles of the file; guarded by Disk.mu
 
 	// These fields must only be used on the event loop.
 	name     string
@@ -59,7 +58,7 @@ func (f *File) Sync(done func(error)) {
 
 // Close implements env.File.
 func (f *File) Close() {
-	f.push(operation{verb: verbClose, done: func(error) { delete(f.disk.open, f) }})
+	f.push(operation{verb: verbClose, done: func(error) { f.disk.forget(f) }})
 }
 
 func (f *File) push(op operation) {

@@ -74,14 +74,22 @@ func TestHandlesOfAFileShareItsQueue(t *testing.T) {
 		if a.queue != again.queue || a.queue == other.queue {
 			t.Errorf("queues %p and %p of one file, %p of another", a.queue, again.queue, other.queue)
 		}
-		for _, f := range []*File{a, other, again} {
-			f.Close()
-			if _, err := task.Size(f); !errors.Is(err, env.ErrClosed) {
-				t.Errorf("size of a closed file: %v", err)
+		shut := func(files ...*File) {
+			for _, f := range files {
+				f.Close()
+				if _, err := task.Size(f); !errors.Is(err, env.ErrClosed) {
+					t.Errorf("size of a closed file: %v", err)
+				}
 			}
 		}
-		if len(d.open) != 0 {
-			t.Errorf("%d files are open after all were closed", len(d.open))
+		shut(a, a)
+		third := open("b")
+		if third.queue != again.queue {
+			t.Error("a file has got a second queue after one of its handles was closed twice")
+		}
+		shut(other, again, third)
+		if len(d.open)+len(d.queues) != 0 {
+			t.Errorf("%d files and %d queues are left after all were closed", len(d.open), len(d.queues))
 		}
 	})
 }

@@ -13,6 +13,9 @@ type queue struct {
 	// meaning for the queue of directories.
 	dirty bool
 
+	// handles is the number of open handles of the file. Only the event loop uses it.
+	handles int
+
 	// hasMore reports whether pending is not empty. This function value is allocated only once for each
 	// queue. Only workers use it.
 	hasMore func() bool
