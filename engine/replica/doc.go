@@ -84,9 +84,10 @@
 // # Quiescence
 //
 // The replicas of an idle group are quiescent: they neither tick nor send messages (quiescence.go,
-// quiescence_node.go). Package quiet has the rules. A request, a raft message other than a
-// heartbeat, or any change of a replica wakes the group in the same turn. In addition, every
-// quiescent replica is checked once in 200 ticks, in case an event failed to wake it.
+// quiescence_node.go). Package quiet has the rules. A request other than a read, a raft message other
+// than a heartbeat, or any change of a replica wakes the group in the same turn. A read normally
+// costs only one round of heartbeats (see noteRead). In addition, every quiescent replica is checked
+// once in 200 ticks, in case an event failed to wake it.
 //
 // # Membership
 //

@@ -62,16 +62,16 @@ func (r *Replica) noteActivity() {
 // exchange heartbeats for a second.
 //
 // Only ticks repeat a lost heartbeat and end a read whose time is over. So the group wakes after all if reads
-// are pending after half an election timeout. It wakes at once for a shorter timeout, and if it uses leases.
+// are pending after half an election timeout. It wakes at once if it uses leases, or if the read would then have
+// less than the other half left for a second attempt.
 func (r *Replica) noteRead(timeout time.Duration) {
-	patience := time.Duration(r.cfg.ElectionTicks) * r.cfg.Tick / 2
 	switch q := &r.quiescence; {
-	case !r.Resting() || timeout < patience || r.leases.leader != nil:
+	case !r.Resting() || timeout < r.electionTimeout() || r.leases.leader != nil:
 		r.noteActivity()
 	case !q.watchesReads:
 		q.watchesReads = true
 		r.readQuorum.tick(r)
-		r.env.Clock.AfterFunc(patience, func() {
+		r.env.Clock.AfterFunc(r.electionTimeout()/2, func() {
 			if q.watchesReads = false; r.reads.pending() {
 				r.noteActivity()
 			}

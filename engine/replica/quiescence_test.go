@@ -26,6 +26,16 @@ func (c *cluster) waitQuiescent() {
 	c.until(func() bool { return c.quiescentMembers() == len(c.nodes) }, "quiescent group")
 }
 
+// postponeVisit adds other quiescent replicas to the node. Otherwise Idle.visit would check the only one at each tick,
+// and wake it for any pending read.
+func (n *node) postponeVisit() {
+	i := n.r.cfg.Idle
+	i.nextVisit = len(i.quiescent)
+	for len(i.quiescent) < visitEvery {
+		i.quiescent = append(i.quiescent, &Replica{quiescence: quiescence{place: len(i.quiescent)}})
+	}
+}
+
 func TestIdleGroupQuiescesAndWakes(t *testing.T) {
 	for name, wake := range map[string]func(c *cluster){
 		"a write": func(c *cluster) { c.produce(1) },
@@ -104,6 +114,7 @@ func TestLostHeartbeatsOfAReadWakeTheGroup(t *testing.T) {
 		c.waitQuiescent()
 		c.run(time.Second)
 		l := c.leader()
+		l.postponeVisit()
 		c.drop = func(env.NodeID, env.NodeID) bool { return true }
 		answer := l.read(timeout)
 		c.run(2 * l.r.cfg.Tick)
@@ -113,6 +124,26 @@ func TestLostHeartbeatsOfAReadWakeTheGroup(t *testing.T) {
 		}
 		if done, err := answer(); !done || !errors.Is(err, want) {
 			t.Errorf("a read with a timeout of %v: %v, %v", timeout, done, err)
+		}
+	}
+}
+
+// TestReadOfAQuiescentGroupSurvivesALostRound checks that the group wakes early enough to repeat the heartbeats before
+// the time of the read is over, whatever its timeout is.
+func TestReadOfAQuiescentGroupSurvivesALostRound(t *testing.T) {
+	for ticks := time.Duration(3); ticks <= 11; ticks++ {
+		c := newClusterOn(t, 3, 3, 1, withQuiescence)
+		c.produce(3)
+		c.waitQuiescent()
+		c.run(time.Second)
+		c.leader().postponeVisit()
+		c.drop = func(env.NodeID, env.NodeID) bool { return true }
+		answer := c.leader().read(ticks * c.tick)
+		c.run(c.tick / 2)
+		c.drop = func(env.NodeID, env.NodeID) bool { return false }
+		c.run((ticks + 2) * c.tick)
+		if done, err := answer(); !done || err != nil {
+			t.Errorf("a read with a timeout of %d ticks: %v, %v", ticks, done, err)
 		}
 	}
 }
