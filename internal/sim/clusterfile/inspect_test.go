@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/sim/cli"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 func content(t *testing.T, path string) string {
@@ -76,6 +77,27 @@ func TestInspect(t *testing.T) {
 	plain = hash.FindString(sim(t, cli.Passed, "sim run inspect/faults.yaml --seed 2", "hash="))
 	for _, at := range []string{"0s", "3ms", "2s"} {
 		sim(t, cli.Passed, "sim inspect inspect/faults.yaml --seed 2 --at "+at, plain)
+	}
+}
+
+// TestOnlyTheFailingRunIsShown has a run that fails because of a fault. The report repeats it without faults, to compare the logs.
+func TestOnlyTheFailingRunIsShown(t *testing.T) {
+	inCopy(t)
+	write(t, "inspect/once.yaml", strings.Replace(content(t, "inspect/cluster.yaml"), "args: server", "args: once", 1))
+	s := schedule.Defaults(1)
+	s.Nodes, s.Replication, s.MinISR = 1, 1, 1
+	s.Faults = []schedule.Fault{{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: 1e9, ForNs: 1e8}}
+	write(t, "crash.json", string(s.JSON()))
+	out := sim(t, cli.Violated, "sim inspect inspect/once.yaml --schedule crash.json --at 1s --cover cover.out", "file exists")
+	if n := strings.Count(out, "The run has stopped"); n != 1 {
+		t.Errorf("the command has stopped %d times:\n%s", n, out)
+	}
+	profile, err := goCommand(t.Context(), ".", alone, "tool", "cover", "-func", "cover.out")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !regexp.MustCompile(`serve\s+0.0%(?s:.*)once\s+100.0%`).Match(profile) {
+		t.Errorf("the server was killed before it served, but the profile is\n%s", profile)
 	}
 }
 

@@ -59,7 +59,7 @@ func (o *Outcome) story(recorder *story.Recorder) *story.Story {
 func (r *Registry) withoutFaults(s schedule.Schedule) *runs.Result {
 	s.Faults = nil
 	options := r.Options
-	options.Sink, options.WithoutPorcupine = nil, true
+	options.Sink, options.WithoutPorcupine, options.ForComparison = nil, true, true
 	if result, out, err := r.guarded(s, options); err == nil && out.Passed {
 		return result
 	}

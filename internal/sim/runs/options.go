@@ -39,6 +39,10 @@ type Options struct {
 
 	// Stop, unless it is nil, stops a run of whole programs for a while.
 	Stop *Stop
+
+	// ForComparison marks a run of whole programs that only helps to explain another one. It ignores
+	// Stop, and adds nothing to the coverage.
+	ForComparison bool
 }
 
 // Observer receives details of a run that can be shown to people. These details are neither in the run's

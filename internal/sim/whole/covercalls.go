@@ -63,7 +63,7 @@ func (p *process) handleCoverage(c *native.Call) bool {
 
 // count collects what the program has executed so far. It must be called before the program may end.
 func (p *process) count() {
-	if c := p.r.coverage; c != nil {
+	if c := p.r.coverage; c != nil && !p.r.uncounted {
 		p.r.err = cmp.Or(p.r.err, c.count(p.cover.binary, p.program.Counters()))
 	}
 }

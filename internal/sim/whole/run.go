@@ -36,6 +36,7 @@ type run struct {
 	slowPlaces       []string
 	deadline         sim.Time   // by which the run must settle; 0 while the faults last
 	coverage         *Coverage  // may be nil
+	uncounted        bool       // what the programs execute is not added to the coverage
 	stop             *runs.Stop // nil unless the run has yet to stop
 	err              error      // why a process could not be started
 }
@@ -60,7 +61,9 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, o))
 	defer r.close()
-	if r.coverage, r.stop = c.Coverage, o.Stop; r.stop != nil {
+	r.coverage, r.uncounted = c.Coverage, o.ForComparison
+	if o.Stop != nil && !o.ForComparison {
+		r.stop = o.Stop
 		r.w.Kernel.SetSink(stopping(r, o.Sink))
 	}
 	r.w.Run()

@@ -14,6 +14,8 @@ func main() {
 		serve()
 	case "client":
 		client()
+	case "once":
+		once()
 	default:
 		unused()
 	}
@@ -37,6 +39,13 @@ func serve() {
 		time.Sleep(time.Second)
 		count[0]++
 	}
+}
+
+// once is a server that cannot start a second time.
+func once() {
+	must(os.Mkdir("/var/lib/lock", 0o755))
+	time.Sleep(2 * time.Second)
+	serve()
 }
 
 func client() {
