@@ -1,6 +1,8 @@
 package whole
 
 import (
+	"bytes"
+	"path"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -34,6 +36,25 @@ func withoutDamage(kinds []string) []string {
 	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
 		return schedule.KindOf(kind).Damages || kind == schedule.LostDisk
 	})
+}
+
+// ownFiles is an atlas that spares the files which a server was given, until it changes them. They are mostly its
+// configuration, and no server promises to work with a damaged one.
+type ownFiles struct {
+	world.Atlas
+	servers []Machine
+}
+
+func (a ownFiles) Sectors(f *schedule.Fault, m *world.Machine, file string) []world.Sector {
+	for _, given := range a.servers[m.ID-1].Files {
+		if path.Clean("/" + given.Path)[1:] != file {
+			continue
+		}
+		if now, _ := m.Device().ReadRaw(file); bytes.Equal(now, given.Data) {
+			return nil
+		}
+	}
+	return a.Atlas.Sectors(f, m, file)
 }
 
 // fewDisks is an atlas that allows damage only on the first servers that faults choose.

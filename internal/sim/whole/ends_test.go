@@ -92,6 +92,20 @@ func TestDamageIsLimited(t *testing.T) {
 	}
 }
 
+func TestDamageSparesTheConfiguration(t *testing.T) {
+	for _, kind := range []string{schedule.Rot, schedule.BadRead, schedule.LostEnd, schedule.LostEntry} {
+		c := cluster(program(t, processCases, "append"))
+		c.Servers[0].Files = []File{{Path: "/var/lib/data", Data: []byte("old")}}
+		for i := range 9 {
+			c.Servers[0].Files = append(c.Servers[0].Files, File{Path: fmt.Sprintf("/etc/%d.conf", i), Data: []byte("given")})
+		}
+		r := simulate(t, c, 1, 2*time.Second, schedule.Fault{Kind: kind, AtNs: 1e9, ForNs: 1e8, Nodes: []uint64{1}})
+		if text := r.Strikes[0].Text; !strings.Contains(text, "var/lib/data") {
+			t.Errorf("%s has not damaged the one file that the program has written: %s", kind, text)
+		}
+	}
+}
+
 func TestAddressesOutsideOfTheHeapRepeat(t *testing.T) {
 	if a, b := runProgram(t, endCases, "table"), runProgram(t, endCases, "table"); a != b {
 		t.Errorf("%s and then %s", a, b)

@@ -120,7 +120,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Load.Names = func() timeline.Names { return names }
 	w.Load.Size = func() int64 { return busiest }
 	w.Rules.Waits = func(_ *world.Machine, waited time.Duration) bool { return waited < stopTime }
-	w.Rules.Atlas = &fewDisks{Atlas: w.Rules.Atlas, most: c.mostDamaged()}
+	w.Rules.Atlas = &fewDisks{Atlas: ownFiles{w.Rules.Atlas, c.Servers}, most: c.mostDamaged()}
 	w.Watch.Damaged = func(m *world.Machine, _, _ string, _ *timeline.Mark) { r.of(m).ends.damaged = true }
 	w.Watch.DiskLost = func(m *world.Machine, _ *schedule.Fault) { r.of(m).ends.damaged = true }
 	w.Watch.Changes, w.Watch.LosesWrites = r.changed, r.losesWrites

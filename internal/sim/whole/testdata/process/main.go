@@ -29,9 +29,18 @@ var cases = map[string]func(){
 	"update":  update,
 	"memory":  memory,
 	"abort":   abort,
+	"append":  appendData,
 }
 
 func main() { cases[os.Args[1]]() }
+
+// appendData changes a file that the machine was given.
+func appendData() {
+	if f, err := os.OpenFile("/var/lib/data", os.O_WRONLY|os.O_APPEND|os.O_SYNC, 0); err == nil {
+		_, _ = f.WriteString("new")
+	}
+	time.Sleep(time.Hour)
+}
 
 func stop() {
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
