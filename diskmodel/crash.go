@@ -1,6 +1,10 @@
 package diskmodel
 
-import "github.com/lockstep-log/lockstep/sim"
+import (
+	"slices"
+
+	"github.com/lockstep-log/lockstep/sim"
+)
 
 // Crash ends the process that has the disk mounted, but not the machine. Changes that were carried
 // out stay visible, and unsynced changes stay unsynced. Each file has a queue of operations, and
@@ -20,6 +24,36 @@ func (d *Disk) Crash() {
 	d.process.dead = true
 	d.process = nil
 	d.transferredAt = 0
+}
+
+// owedSync is a sync that the operating system makes even if the process is killed.
+type owedSync struct {
+	inode    Inode
+	withPath bool
+}
+
+// OweSync makes Kill sync the file, and its path if withPath is set, unless the result has been called by then. Linux
+// does so for a write with O_SYNC, because the write and its sync are one system call.
+func (i Inode) OweSync(withPath bool) (paid func()) {
+	m, owed := i.disk.process, &owedSync{i, withPath}
+	m.owed = append(m.owed, owed)
+	return func() { m.owed = slices.DeleteFunc(m.owed, func(o *owedSync) bool { return o == owed }) }
+}
+
+// Kill is Crash on a machine that keeps running, and so makes the syncs of OweSync.
+func (d *Disk) Kill() {
+	m := d.process
+	if d.Crash(); m == nil {
+		return
+	}
+	for _, owed := range m.owed {
+		op := m.operation(opSync, &owed.inode.node.queue)
+		op.node = owed.inode.node
+		if op.carryOut(); op.err == nil && owed.withPath {
+			owed.inode.SyncPath()
+		}
+		op.recycle()
+	}
 }
 
 // cutOff carries out a random number of operations from the beginning of a queue. If the next

@@ -23,6 +23,7 @@
 //   - Crash ends only the process. The operations that were carried out stay visible, and are still
 //     unsynced. For each file, and for all directories together, a random number of the queued
 //     operations is still carried out, in order. The last of them may write only some of its bytes.
+//     Kill also completes a program's writes with O_SYNC.
 //   - After PowerLoss, a part of the unsynced changes of a file survives: nothing, a prefix, a
 //     random subset, or a prefix that ends in a torn sector. In a random subset, a write may keep
 //     only some of its sectors. A torn sector has new bytes up to some point and old bytes after

@@ -16,6 +16,7 @@ type mount struct {
 
 	program bool // see MountProgram
 	stamp   Stamp
+	owed    []*owedSync
 }
 
 // ask adds an operation to the queue of its file, or to the queue that all directories share. If

@@ -112,17 +112,22 @@ func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64
 			next()
 			return
 		}
+		syncs, paid := d.flags&unix.O_DSYNC != 0, func() {} // O_SYNC includes this bit
+		if syncs {
+			paid = r.inode.OweSync(!r.p.StrictNames)
+		}
 		r.writeAt(data, off, func(n int, err error) {
 			defer next()
 			if advances && n > 0 {
 				r.offset = off + int64(n)
 			}
-			if n == 0 || d.flags&unix.O_DSYNC == 0 { // O_SYNC includes this bit
+			if n == 0 || !syncs {
+				paid()
 				transferred(c, n, err)
 				return
 			}
 			r.sync(off, off+int64(n), func(err error) {
-				if err != nil {
+				if paid(); err != nil {
 					n = 0
 				}
 				transferred(c, n, err)

@@ -106,6 +106,18 @@ func TestOnlyAPowerLossTakesUnsyncedWrites(t *testing.T) {
 	}
 }
 
+// A program may rely on all that it finds in a file which is only written with O_SYNC.
+func TestAKillDoesNotSeparateAWriteFromItsSync(t *testing.T) {
+	for seed := range uint64(16) {
+		r := simulate(t, cluster(program(t, fileCases, "osync")), seed, time.Second,
+			schedule.Fault{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: 3e8, ForNs: 1e8},
+			schedule.Fault{Kind: schedule.PowerLoss, Nodes: []uint64{1}, AtNs: 6e8, ForNs: 1e8, Mode: "all"})
+		if sizes := strings.Fields(printed(r, "server")); len(sizes) < 2 || sizes[0] != sizes[1] {
+			t.Errorf("seed %d: the sizes after the kill and after the power loss are %v", seed, sizes)
+		}
+	}
+}
+
 func TestFaultsOfTheDiskReachTheProgram(t *testing.T) {
 	const healthy = "room: true, write: <nil>, sync: <nil>\n"
 	const want = healthy + "room: false, write: no space left on device, sync: <nil>\n" +

@@ -86,7 +86,7 @@ func (m *Machine) Crash() {
 		return
 	}
 	m.EndProcess()
-	m.disk.Crash()
+	m.disk.Kill()
 	m.w.Net.Close(m.ID)
 	m.w.Watch.Crashed(m)
 	m.w.Watch.Changed()

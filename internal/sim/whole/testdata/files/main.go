@@ -14,6 +14,8 @@ func main() {
 		conformance()
 	case "special":
 		special()
+	case "osync":
+		syncedWrites()
 	case "faults":
 		faults()
 	case "fill":

@@ -112,6 +112,18 @@ func durability() {
 	time.Sleep(time.Hour)
 }
 
+// syncedWrites appends to a new file with O_SYNC for ever. If the file exists, it prints its size instead.
+func syncedWrites() {
+	if info, err := os.Stat("/var/lib/log"); err == nil {
+		show(fmt.Sprint(info.Size()))
+		time.Sleep(time.Hour)
+	}
+	f := must(os.OpenFile("/var/lib/log", os.O_CREATE|os.O_WRONLY|os.O_APPEND|os.O_SYNC, 0o644))
+	for {
+		must(f.WriteString("x"))
+	}
+}
+
 // faults appends to a file for ever, and prints the results whenever they change.
 func faults() {
 	f, before := must(os.Create("/var/lib/log")), ""
