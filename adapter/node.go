@@ -66,6 +66,8 @@ type Node struct {
 
 	secrets    [][]byte    // the secrets of the nodes; nil if none is configured
 	protection *protection // nil if clients need not log in
+	// firstUser is closed when clients need not wait for createFirstUser any more. It is nil if that does not run.
+	firstUser chan struct{}
 
 	serves sync.WaitGroup  // waits for the goroutines of the servers
 	ctx    context.Context // ends when the node stops; used for requests to other nodes
@@ -105,6 +107,9 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 		return nil, err
 	}
 	n.disk.OnShortage = n.logShortage
+	if first != "" && c.managed() {
+		n.firstUser = make(chan struct{})
+	}
 	n.run(&ports)
 	n.warnIfOpen()
 	if err := c.checkRacks(); err != nil {
@@ -113,7 +118,7 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	for _, keys := range n.keys {
 		n.serves.Go(func() { keys.Watch(n.ctx) })
 	}
-	if first != "" && c.managed() {
+	if n.firstUser != nil {
 		n.serves.Go(func() { n.createFirstUser(first) })
 	}
 	return n, nil

@@ -335,56 +335,6 @@ func (n *Node) users() login.Users {
 	}
 }
 
-// loginUsers wraps the function that the method `users` returns. As long as the cluster has no
-// users, the wrapper returns login.ErrNoUsers. The first user may be created in a moment, and this
-// error makes clients try again until then. After a refused login, clients would give up.
-func (n *Node) loginUsers() login.Users {
-	users := n.users()
-	return func(ctx context.Context, newest bool) (access.Users, error) {
-		all, err := users(ctx, newest)
-		if err == nil && len(all.All()) == 0 {
-			err = login.ErrNoUsers
-		}
-		return all, err
-	}
-}
-
-// firstUserPause is the pause after a failed attempt to create the first user.
-const firstUserPause = time.Second
-
-// createFirstUser creates the first of the configured super users if the cluster has no users.
-// After a failure, it tries again until the cluster has a user.
-func (n *Node) createFirstUser(password string) {
-	name := access.UserName(strings.TrimSpace(n.cfg.Security.SuperUsers[0]))
-	command := NewPassword(name, password)
-	for last := ""; ; {
-		// Ask the controller first. This node may not know yet that the user exists, and would then
-		// replace the user's present password with the one from the configuration.
-		code, err := n.askForUsers(n.ctx)
-		state := n.state()
-		current := err == nil && code == engine.None && state != nil
-		if current && len(state.Users().All()) > 0 {
-			return
-		}
-		if current {
-			r, failed := osenv.Ask(n.ctx, n.loop, func(done func(engine.AdminResponse)) { n.engine.AskController(command, usersTime, done) })
-			if failed == nil && r.Err == engine.None {
-				n.log.Info("the first user was created", "user", name)
-				return
-			}
-			if r.Text != last {
-				last = r.Text
-				n.log.Warn("the first user could not be created yet", "user", name, "reason", r.Text)
-			}
-		}
-		select {
-		case <-time.After(firstUserPause):
-		case <-n.ctx.Done():
-			return
-		}
-	}
-}
-
 // iterations is how often a password is hashed. A higher number would slow down attackers, but also
 // clients: librdkafka needs a quarter of a second for 8192 iterations, at each connection.
 const iterations = 8192
