@@ -249,6 +249,12 @@ func (s *syncBuffer) Write(p []byte) (int, error) {
 	return s.b.Write(p)
 }
 
+func (s *syncBuffer) String() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.b.String()
+}
+
 // TestSecretsStayHidden checks that the logs, the pages and the errors of a node contain no password
 // and no key, even if logins fail and everything is logged.
 func TestSecretsStayHidden(t *testing.T) {

@@ -1,53 +1,26 @@
 package adapter
 
 import (
-	"context"
-	"errors"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/access"
 )
 
-// loginUsers wraps the function that the method `users` returns. As long as the cluster has no
-// users, the wrapper returns login.ErrNoUsers. The first user may be created in a moment, and this
-// error makes clients try again until then. After a refused login, clients would give up.
-//
-// If this node is about to create that user, the wrapper waits for it. Otherwise a client that needs
-// no password could add another user first, and the configured one would never exist.
-func (n *Node) loginUsers() login.Users {
-	users := n.users()
-	return func(ctx context.Context, newest bool) (access.Users, error) {
-		all, err := users(ctx, newest)
-		if err == nil && len(all.All()) == 0 && n.firstUser != nil {
-			select {
-			case <-n.firstUser:
-				all, err = users(ctx, false)
-			case <-time.After(usersTime):
-				err = login.ErrUnavailable
-			case <-ctx.Done():
-				err = errors.Join(login.ErrUnavailable, ctx.Err())
-			}
-		}
-		if err == nil && len(all.All()) == 0 {
-			err = login.ErrNoUsers
-		}
-		return all, err
-	}
-}
+const (
+	// firstUserPause is the pause after a failed attempt to create the first user.
+	firstUserPause = time.Second
+	// firstUserTime is how long a node still creates the first user after it has seen the cluster without users.
+	// Meanwhile, a client that needs no password may have added another one. Without a limit, a node that was cut off
+	// could bring back a user who was removed on purpose.
+	firstUserTime = 15 * time.Second
+)
 
-// firstUserPause is the pause after a failed attempt to create the first user.
-const firstUserPause = time.Second
-
-// createFirstUser creates the first of the configured super users if the cluster has no users.
-// After a failure, it tries again until the cluster has a user.
+// createFirstUser creates the first of the configured super users if the cluster has no users, or had
+// none a moment ago. After a failure, it tries again.
 func (n *Node) createFirstUser(password string) {
-	settle := sync.OnceFunc(func() { close(n.firstUser) })
-	defer settle()
 	name := access.UserName(strings.TrimSpace(n.cfg.Security.SuperUsers[0]))
 	command := NewPassword(name, password)
 	ready := n.Ready()
@@ -55,22 +28,19 @@ func (n *Node) createFirstUser(password string) {
 		// Ask the controller first. This node may not know yet that the user exists, and would then
 		// replace the user's present password with the one from the configuration.
 		code, err := n.askForUsers(n.ctx)
-		state := n.state()
-		current := err == nil && code == engine.None && state != nil
-		if current && len(state.Users().All()) > 0 {
-			if users := state.Users(); users.Find(users.Stored(name)) == nil {
-				n.log.Warn("the first user is not created, because the cluster has other users; create it with adapter user add, or remove security.firstPassword", "user", name)
+		if state := n.state(); err == nil && code == engine.None && state != nil {
+			users, seen := state.Users(), n.withoutUsers.Load()
+			if users.Find(users.Stored(name)) != nil {
+				return
 			}
-			return
-		}
-		if current {
+			if len(users.All()) > 0 && (seen == nil || time.Since(*seen) > firstUserTime) {
+				n.log.Info("security.firstPassword has no effect, because the cluster has other users", "user", name)
+				return
+			}
 			r, failed := osenv.Ask(n.ctx, n.loop, func(done func(engine.AdminResponse)) { n.engine.AskController(command, usersTime, done) })
 			if failed == nil && r.Err == engine.None {
 				n.log.Info("the first user was created", "user", name)
 				return
-			}
-			if !r.Err.Transient() {
-				settle() // a lasting refusal must not lock out everybody
 			}
 			if r.Text != last {
 				last = r.Text

@@ -66,8 +66,8 @@ type Node struct {
 
 	secrets    [][]byte    // the secrets of the nodes; nil if none is configured
 	protection *protection // nil if clients need not log in
-	// firstUser is closed when clients need not wait for createFirstUser any more. It is nil if that does not run.
-	firstUser chan struct{}
+	// withoutUsers is when the controller has last confirmed that the cluster has no users. It is nil if it never has.
+	withoutUsers atomic.Pointer[time.Time]
 
 	serves sync.WaitGroup  // waits for the goroutines of the servers
 	ctx    context.Context // ends when the node stops; used for requests to other nodes
@@ -107,9 +107,6 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 		return nil, err
 	}
 	n.disk.OnShortage = n.logShortage
-	if first != "" && c.managed() {
-		n.firstUser = make(chan struct{})
-	}
 	n.run(&ports)
 	n.warnIfOpen()
 	if err := c.checkRacks(); err != nil {
@@ -118,7 +115,7 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	for _, keys := range n.keys {
 		n.serves.Go(func() { keys.Watch(n.ctx) })
 	}
-	if n.firstUser != nil {
+	if first != "" && c.managed() {
 		n.serves.Go(func() { n.createFirstUser(first) })
 	}
 	return n, nil

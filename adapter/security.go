@@ -293,7 +293,13 @@ const usersTime = 2 * time.Second
 // askForUsers returns engine.None. From then on, the method `state` returns a state with these
 // users.
 func (n *Node) askForUsers(ctx context.Context) (engine.Code, error) {
-	return osenv.Ask(ctx, n.loop, func(done func(engine.Code)) { n.engine.ClusterBarrier(usersTime, done) })
+	code, err := osenv.Ask(ctx, n.loop, func(done func(engine.Code)) { n.engine.ClusterBarrier(usersTime, done) })
+	if err == nil && code == engine.None {
+		if s := n.state(); s != nil && len(s.Users().All()) == 0 {
+			n.withoutUsers.Store(new(time.Now()))
+		}
+	}
+	return code, err
 }
 
 // state returns the newest state of the cluster that this node has, or nil if it has none.
@@ -332,6 +338,20 @@ func (n *Node) users() login.Users {
 			return access.Users{}, login.ErrUnavailable
 		}
 		return state.Users(), nil
+	}
+}
+
+// loginUsers wraps the function that the method `users` returns. As long as the cluster has no
+// users, the wrapper returns login.ErrNoUsers. The first user may be created in a moment, and this
+// error makes clients try again until then. After a refused login, clients would give up.
+func (n *Node) loginUsers() login.Users {
+	users := n.users()
+	return func(ctx context.Context, newest bool) (access.Users, error) {
+		all, err := users(ctx, newest)
+		if err == nil && len(all.All()) == 0 {
+			err = login.ErrNoUsers
+		}
+		return all, err
 	}
 }
 
