@@ -32,15 +32,15 @@ type owedSync struct {
 	withPath bool
 }
 
-// OweSync makes Kill sync the file, and its path if withPath is set, unless the result has been called by then. Linux
-// does so for a write with O_SYNC, because the write and its sync are one system call.
+// OweSync marks the beginning of a write with O_SYNC, and the caller calls paid at its end. In between, Kill syncs the
+// file, and also its path if withPath is set. On Linux, a signal cannot come between such a write and its sync.
 func (i Inode) OweSync(withPath bool) (paid func()) {
 	m, owed := i.disk.process, &owedSync{i, withPath}
 	m.owed = append(m.owed, owed)
 	return func() { m.owed = slices.DeleteFunc(m.owed, func(o *owedSync) bool { return o == owed }) }
 }
 
-// Kill is Crash on a machine that keeps running, and so makes the syncs of OweSync.
+// Kill is like Crash, but also finishes the syncs that OweSync has announced. Use Crash if the power fails.
 func (d *Disk) Kill() {
 	m := d.process
 	if d.Crash(); m == nil {
