@@ -314,7 +314,8 @@
 // not cover, the journal moves them into the next file and does not ask for a checkpoint (move.go).
 // If the caller checkpoints every group that Laggards(n) returns, groups need at most n+2 files. A
 // file that is no longer needed is released when the next file is begun. More files are kept for
-// slow followers, up to RetainBytes in all.
+// slow followers, up to RetainBytes in all. Up to n released files become additional spares, so that
+// a steady load needs no new files.
 //
 // If checkpoints are late, the journal grows. When MaxBytes leaves room for less than two more
 // files, Full reports true, and Blocking names the groups that need a checkpoint. The last two

@@ -67,6 +67,53 @@ func TestLaggardsBoundTheFiles(t *testing.T) {
 	}
 }
 
+// TestASteadyLoadNeedsNoNewFiles has checkpoints that release several files at once. All of them must be used
+// again, because filling a new file with zeros takes as much of the disk's time as filling it with entries.
+func TestASteadyLoadNeedsNoNewFiles(t *testing.T) {
+	for _, limit := range []int{1, 4, 7} {
+		n := newNode(t, 1, smallConfig(), 1)
+		n.open()
+		i := uint64(0)
+		createdUntil := func(rolls uint64) uint64 {
+			for n.j.Stats().Rolls < rolls {
+				i++
+				n.put(1, journal.HardState{Term: 1, Commit: i}, span(i, i, 1, strings.Repeat("w", 1200)))
+				n.j.View(1).SetApplied(i)
+				n.j.Retain(1, i+1)
+				if len(n.j.Laggards(limit)) > 0 {
+					n.j.Checkpointed(1, i, i, 1)
+				}
+				n.settle()
+				if names := len(n.disk.names); names > limit+3+n.cfg.Spares { // one of them is the witness
+					t.Fatalf("limit %d: %d files and spares", limit, names)
+				}
+			}
+			return n.j.Stats().Spares
+		}
+		if warm := createdUntil(20); createdUntil(60) > warm {
+			t.Errorf("limit %d: %d new files were created for 40", limit, n.j.Stats().Spares-warm)
+		}
+	}
+}
+
+// TestSparesOfABurstAreRemoved checks that the disk gets most of the room back that late checkpoints have taken.
+func TestSparesOfABurstAreRemoved(t *testing.T) {
+	const limit = 3
+	n := newNode(t, 1, smallConfig(), 2)
+	n.open()
+	n.idle(2)
+	for i := uint64(1); n.j.Stats().Rolls < 22; i++ {
+		n.busy(i)
+		if n.j.Stats().Rolls == 20 && len(n.j.Laggards(limit)) > 0 {
+			n.j.Checkpointed(2, 1, 1, 1)
+		}
+		n.settle()
+	}
+	if spares := len(n.disk.names) - n.j.Stats().Files - 1; spares > n.cfg.Spares+limit || n.j.Stats().Recycled < 20 {
+		t.Errorf("%d spares are left of %d released files", spares, n.j.Stats().Recycled)
+	}
+}
+
 // TestLaggardsBeginWithTheOldestFile checks the order of the groups that Laggards returns. The
 // groups with entries in the oldest file must come first.
 func TestLaggardsBeginWithTheOldestFile(t *testing.T) {

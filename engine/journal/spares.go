@@ -225,6 +225,17 @@ func (j *Journal) takeRetired() *file {
 	return nil
 }
 
+// sparesToKeep returns up to how many spares retired files are recycled. The checkpoints that Laggards asks for
+// release several files at once, and the journal needs as many again before the next checkpoints. Keeping them
+// does not raise the journal's largest size, because no spare is created while Config.Spares are ready. On a
+// full disk the logs need the room more.
+func (j *Journal) sparesToKeep() int {
+	if j.spares.noSpace {
+		return j.cfg.Spares
+	}
+	return j.cfg.Spares + j.space.laggardFiles
+}
+
 // recycle turns a retired file into a spare. If there are enough spares, or if the file's length is
 // not FileBytes, it removes the file instead. It also removes a damaged file, because the file may
 // have an unreadable sector. That sector stays unreadable until the journal writes to it. If the
@@ -238,7 +249,7 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	old := f.name
 	j.stats.Recycled++
 	j.env.Tracer.Trace(env.Event{Kind: env.EventRecycled, File: old})
-	if len(s.ready) >= j.cfg.Spares || f.size != j.cfg.FileBytes || f.damaged {
+	if len(s.ready) >= j.sparesToKeep() || f.size != j.cfg.FileBytes || f.damaged {
 		f.handle.Close()
 		if err := t.Remove(j.env.Disk, old); err != nil {
 			return fmt.Errorf("journal: remove %s: %w", old, err)
