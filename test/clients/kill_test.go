@@ -16,10 +16,6 @@ import (
 // each consumer must read each record exactly once.
 func TestClientsWhileLeadersAreKilled(t *testing.T) {
 	const topic, partitions = "demo", 4
-	kills := 8
-	if testing.Short() {
-		kills = 2
-	}
 	tested := slices.DeleteFunc(chosen(t), func(c client) bool { return c.onlyFeatures })
 	if len(tested) == 0 {
 		t.Skip("the chosen clients cannot do this")
@@ -33,17 +29,43 @@ func TestClientsWhileLeadersAreKilled(t *testing.T) {
 			l.producer(&tested[i], "produce", codec)
 		}
 	}
+	l.killLeaders(partitions)
+}
+
+// TestFetchSessionsWhileLeadersAreKilled has so many partitions that each node gives consumers a fetch session, which
+// takes 64. With each kill, partitions leave one session and join another.
+func TestFetchSessionsWhileLeadersAreKilled(t *testing.T) {
+	const topic, partitions = "wide", 240
+	tested := chosen(t, "franz-go", "java", "kafka-python") // librdkafka uses no sessions
+	c := startCluster(t)
+	c.adapter("topic", "create", topic, "--partitions", fmt.Sprint(partitions), "--timeout", "2m")
+	l := newLoad(t, c, topic)
+	l.spreader()
+	for i := range tested {
+		l.consumer(&tested[i], "consume", topic)
+	}
+	l.progresses(partitions)
+	l.killLeaders(partitions)
+}
+
+// killLeaders kills the leader of one partition after the other, and starts it again when all clients have gone on.
+// Then it finishes the load.
+func (l *load) killLeaders(partitions int) {
+	l.t.Helper()
+	kills := 8
+	if testing.Short() {
+		kills = 2
+	}
 	l.progresses(5 * atOnce)
 	for round := range kills {
-		n := c.leader(topic, int32(round%partitions))
+		n := l.cluster.leader(l.topic, int32(round%partitions))
 		n.Kill()
 		killed := time.Now()
 		l.progresses(5 * atOnce)
-		t.Logf("all clients went on %v after the kill of node %d", time.Since(killed).Round(100*time.Millisecond), n.Config.Node)
-		c.start(n)
+		l.t.Logf("all clients went on %v after the kill of node %d", time.Since(killed).Round(100*time.Millisecond), n.Config.Node)
+		l.cluster.start(n)
 	}
-	records := l.finish()
-	t.Logf("%d clients, %d records, %d leaders killed", len(tested), records, kills)
+	l.t.Logf("%d consumers, %d records, %d leaders killed", len(l.consumers), l.finish(), kills)
 }
 
 // logs reads the whole topic.

@@ -3,6 +3,7 @@ package clients_test
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -50,6 +51,14 @@ func (l *load) producer(c *client, task string, args ...string) {
 	}, append([]string{task, l.servers, l.topic}, args...)...)
 	l.producers = append(l.producers, p)
 	l.feeders.Go(func() { l.feed(p, id) })
+}
+
+// spreader starts a producer that takes the partitions in turn, whichever clients were chosen.
+func (l *load) spreader() {
+	l.t.Helper()
+	writer := filepath.Join(l.t.TempDir(), "writer")
+	execute(l.t, "go", "build", "-o", writer, "./franz-go")
+	l.producer(&client{name: "writer", run: []string{writer}}, "spread")
 }
 
 // Each producer gets this many records at once, and then none during the pause. It gets only

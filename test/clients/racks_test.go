@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"testing"
@@ -34,9 +33,7 @@ func TestFollowersServeWhileLeadersAreKilled(t *testing.T) {
 	})
 	c.adapter("topic", "create", topic, "--partitions", fmt.Sprint(partitions), "--timeout", "2m")
 	l := newLoad(t, c, topic)
-	writer := filepath.Join(t.TempDir(), "writer") // kcat reports no acknowledgements, so franz-go writes for all
-	execute(t, "go", "build", "-o", writer, "./franz-go")
-	l.producer(&client{name: "writer", run: []string{writer}}, "spread")
+	l.spreader() // kcat reports no acknowledgements, so franz-go writes for all
 	for i, one := range tested {
 		if one.name == "kcat" {
 			one.run = []string{"kcat/nearby.sh"}
