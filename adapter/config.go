@@ -219,7 +219,8 @@ type TuningConfig struct {
 	CheckpointBytes int64 `yaml:"checkpointBytes,omitempty"`
 
 	// CheckpointFiles is how many journal files a single partition may keep in use before it
-	// has to write a checkpoint. Default: 4.
+	// has to write a checkpoint. The journal also keeps up to this many released files for reuse, unless
+	// the disk is full. Default: 4.
 	CheckpointFiles int `yaml:"checkpointFiles,omitempty"`
 
 	// SegmentBytes is the size of a log's segment files in a static cluster. It is fixed when a

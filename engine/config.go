@@ -148,7 +148,7 @@ type Config struct {
 	// the leader cancels it. Default 10 s.
 	SnapshotTimeout time.Duration
 	// CheckpointFiles is how many journal files a single group may keep in use before it has to
-	// make a checkpoint. Default 4.
+	// make a checkpoint. The journal also keeps up to this many released files for reuse. Default 4.
 	CheckpointFiles int
 
 	// CheckpointsAtOnce limits how many checkpoints the node makes at the same time to free journal

@@ -126,6 +126,7 @@ func (n *Node) reviewSpace() {
 			}
 		}
 	}
+	n.journal.SaveSpace(out)
 	if out != s.out {
 		s.out, s.moved = out, 0
 		kind := env.EventSpace

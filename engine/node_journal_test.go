@@ -42,6 +42,26 @@ func TestAnIdlePartitionKeepsNoJournalFiles(t *testing.T) {
 	}
 }
 
+// TestAFullDiskGetsTheAdditionalSparesBack fills the disk when the journal has just recycled several files. It
+// needs no new file then, so only the log notices that the disk is full.
+func TestAFullDiskGetsTheAdditionalSparesBack(t *testing.T) {
+	w := newWorld(t, 1, func(c *engine.Config) { smallJournal(c); c.CheckpointBytes = 1 << 30 })
+	w.formatAndStart()
+	l, usual := w.leader(), w.config(1).Journal.Spares
+	for i := 0; l.countFiles("journal/spare-") < usual+3; i++ {
+		if i == 300 {
+			t.Fatal("the journal keeps no additional spares")
+		}
+		l.produce(t, batch(strings.Repeat("x", 4000)))
+		w.sleep(50 * time.Millisecond)
+	}
+	l.fillUp(t)
+	w.sleep(time.Second)
+	if n := l.countFiles("journal/spare-"); n != usual {
+		t.Errorf("the journal keeps %d spares on a full disk, want %d", n, usual)
+	}
+}
+
 // TestAPartitionWithACheckpointKeepsNoJournalFiles checks that after a checkpoint, the last entry
 // of a group keeps no journal file in use. Raft needs only the term of that entry, and the
 // checkpoint has it.

@@ -187,10 +187,12 @@ func partitions(c *engine.Config, count int) {
 }
 
 // journalFiles returns the number of journal files in use, without spare ones.
-func (h *host) journalFiles() int {
+func (h *host) journalFiles() int { return h.countFiles("journal/j-") }
+
+func (h *host) countFiles(prefix string) int {
 	n := 0
 	for _, name := range h.disk.Files() {
-		if strings.HasPrefix(name, "journal/j-") {
+		if strings.HasPrefix(name, prefix) {
 			n++
 		}
 	}

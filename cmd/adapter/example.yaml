@@ -287,6 +287,7 @@ tuning:
   #checkpointBytes: 64MiB
 
   # How many journal files a single partition may keep in use before it has to write a checkpoint.
+  # The journal also keeps up to this many released files for reuse, unless the disk is full.
   # Default: 4.
   #checkpointFiles: 4
 

@@ -41,8 +41,8 @@ type Config struct {
 	// have to read and replay all of them when it starts: docs/reference/performance.md says how long that
 	// takes. Default: 1 GiB. Simulations use this default, or the size of 8 to 16 files.
 	MaxBytes int64
-	// Spares is the number of files that are kept ready to become the next journal files. They
-	// already have their full length. Default: 2.
+	// Spares is the least number of files that are kept ready to become the next journal files. They
+	// already have their full length. Released files may become additional spares. Default: 2.
 	Spares int
 	// ReserveSpares is the number of spares that should always be ready. If the disk is full and
 	// fewer are ready, Journal.NoSpace reports true. A value above Spares counts as Spares. With 2, a

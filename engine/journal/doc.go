@@ -308,14 +308,15 @@
 // batch need more. The queue needs no limit of its own, because its entries are pinned and count
 // for Pressure.
 //
-// Disk: the journal keeps the oldest file that some group needs, all later files, and Config.Spares
-// unused files. A group needs the file with the first entry that its checkpoint does not cover. It
-// needs no file if there is no such entry. If a group has only few entries that its checkpoint does
+// Disk: the journal keeps the oldest file that some group needs, all later files, and a few unused
+// files, the spares. A group needs the file with the first entry that its checkpoint does not cover.
+// It needs no file if there is no such entry. If a group has only few entries that its checkpoint does
 // not cover, the journal moves them into the next file and does not ask for a checkpoint (move.go).
 // If the caller checkpoints every group that Laggards(n) returns, groups need at most n+2 files. A
 // file that is no longer needed is released when the next file is begun. More files are kept for
-// slow followers, up to RetainBytes in all. Up to n released files become additional spares, so that
-// a steady load needs no new files.
+// slow followers, up to RetainBytes in all. The journal creates Config.Spares spares. Up to n
+// released files become additional ones, so that a steady load needs no new files. Open and SaveSpace
+// remove these.
 //
 // If checkpoints are late, the journal grows. When MaxBytes leaves room for less than two more
 // files, Full reports true, and Blocking names the groups that need a checkpoint. The last two

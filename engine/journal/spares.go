@@ -29,6 +29,8 @@ type spares struct {
 	noSpace bool   // the last attempt failed because the disk was full
 	wanted  func() // wakes the task that waits for a spare
 	retry   env.Timer
+
+	saveSpace bool // see Journal.SaveSpace
 }
 
 // spaceRetry is the time between two attempts to create a spare file while the disk is full.
@@ -116,15 +118,23 @@ func (j *Journal) retrySpares() {
 	})
 }
 
-// fillSpares recycles all files that are no longer needed, and creates spares until Config.Spares
-// are ready. It returns env.ErrNoSpace if the disk is full. That does not stop the journal: it can
-// still write into files that have their full length, and waits for room only when it needs another
-// file.
+// fillSpares recycles all files that are no longer needed, removes the spares that SaveSpace asks for,
+// and creates spares until Config.Spares are ready. It returns env.ErrNoSpace if the disk is full. That
+// does not stop the journal: it can still write into files that have their full length, and waits for
+// room only when it needs another file.
 func (j *Journal) fillSpares(t *env.Task) error {
 	s := &j.spares
 	for j.failed == nil && !j.closed() {
 		if f := j.takeRetired(); f != nil {
 			if err := j.recycle(t, f); err != nil {
+				return err
+			}
+			continue
+		}
+		if last := len(s.ready) - 1; s.saveSpace && last >= j.cfg.Spares {
+			f := s.ready[last]
+			s.ready = s.ready[:last]
+			if err := j.remove(t, f); err != nil {
 				return err
 			}
 			continue
@@ -225,15 +235,32 @@ func (j *Journal) takeRetired() *file {
 	return nil
 }
 
-// sparesToKeep returns up to how many spares retired files are recycled. The checkpoints that Laggards asks for
-// release several files at once, and the journal needs as many again before the next checkpoints. Keeping them
-// does not raise the journal's largest size, because no spare is created while Config.Spares are ready. On a
-// full disk the logs need the room more.
+// sparesToKeep returns how many spares the journal keeps at most. The checkpoints that Laggards asks for release
+// several files at once, and the journal needs as many again before the next checkpoints. Keeping them does not
+// raise the journal's largest size, because no spare is created while Config.Spares are ready.
 func (j *Journal) sparesToKeep() int {
-	if j.spares.noSpace {
+	if j.spares.saveSpace {
 		return j.cfg.Spares
 	}
 	return j.cfg.Spares + j.space.laggardFiles
+}
+
+// SaveSpace tells the journal whether other files lack room on its disk. While they do, it removes the spares
+// beyond Config.Spares. It cannot notice this by itself, because it creates no file while it has such spares.
+func (j *Journal) SaveSpace(save bool) {
+	s := &j.spares
+	if s.saveSpace = save; save && len(s.ready) > j.cfg.Spares {
+		j.prepareSpares()
+	}
+}
+
+// remove deletes a spare or a retired file.
+func (j *Journal) remove(t *env.Task, f *file) error {
+	f.handle.Close()
+	if err := t.Remove(j.env.Disk, f.name); err != nil {
+		return fmt.Errorf("journal: remove %s: %w", f.name, err)
+	}
+	return nil
 }
 
 // recycle turns a retired file into a spare. If there are enough spares, or if the file's length is
@@ -250,11 +277,7 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	j.stats.Recycled++
 	j.env.Tracer.Trace(env.Event{Kind: env.EventRecycled, File: old})
 	if len(s.ready) >= j.sparesToKeep() || f.size != j.cfg.FileBytes || f.damaged {
-		f.handle.Close()
-		if err := t.Remove(j.env.Disk, old); err != nil {
-			return fmt.Errorf("journal: remove %s: %w", old, err)
-		}
-		return nil
+		return j.remove(t, f)
 	}
 	f.name, f.seq = spareName(j.cfg.Dir, s.next), 0
 	s.next++
