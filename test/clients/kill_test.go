@@ -8,6 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+
 	"github.com/lockstep-log/lockstep/checker"
 )
 
@@ -39,6 +43,7 @@ func TestFetchSessionsWhileLeadersAreKilled(t *testing.T) {
 	tested := chosen(t, "franz-go", "java", "kafka-python") // librdkafka uses no sessions
 	c := startCluster(t)
 	c.adapter("topic", "create", topic, "--partitions", fmt.Sprint(partitions), "--timeout", "2m")
+	c.grantsSession(topic, partitions/len(c.Cluster))
 	l := newLoad(t, c, topic)
 	l.spreader()
 	for i := range tested {
@@ -46,6 +51,22 @@ func TestFetchSessionsWhileLeadersAreKilled(t *testing.T) {
 	}
 	l.progresses(partitions)
 	l.killLeaders(partitions)
+}
+
+// grantsSession checks that a fetch of this many partitions begins a session.
+func (c *cluster) grantsSession(topic string, partitions int) {
+	c.t.Helper()
+	r := kmsg.NewPtrFetchRequest()
+	r.SessionEpoch, r.Topics = 0, []kmsg.FetchRequestTopic{{Topic: topic}}
+	for i := range int32(partitions) {
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition = i
+		r.Topics[0].Partitions = append(r.Topics[0].Partitions, p)
+	}
+	client := c.client(kgo.MaxVersions(kversion.V2_8_0())) // later versions need the topic's id
+	if answer, err := r.RequestWith(c.t.Context(), client); err != nil || answer.SessionID == 0 {
+		c.t.Fatalf("a fetch of %d partitions has got no session (error: %v)", partitions, err)
+	}
 }
 
 // killLeaders kills the leader of one partition after the other, and starts it again when all clients have gone on.
