@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
 func (h *host) readiness() string {
@@ -101,6 +102,43 @@ func TestANodeDoesNotWaitForGroupsWithoutALeader(t *testing.T) {
 	w.sleep(5 * time.Second)
 	if why := h.readiness(); why != "" {
 		t.Errorf("later: %q", why)
+	}
+}
+
+// TestANodeWaitsUntilAReplicaHasLearntOfItsRemoval moves a partition away from a node that is down, and back. The old
+// replica hears from no leader, and at first gets no answer when it asks whether it was removed. Its group works
+// nevertheless, so the node must wait for the new replica.
+func TestANodeWaitsUntilAReplicaHasLearntOfItsRemoval(t *testing.T) {
+	const lostEvery = 5 * time.Second
+	w := newManaged(t, 4, func(c *engine.Config) { c.LostEvery = lostEvery })
+	w.formatAndStart()
+	w.active(4)
+	g := w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1, 2, 4}}}).(metadata.TopicCreated).First
+	w.produce("t", 0, "first")
+	w.settled("t", 1, 2, 4)
+	h := w.nodes[3]
+	h.crash()
+	w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: []env.NodeID{1, 2, 3}}}})
+	w.sleep(4 * lostEvery)
+	w.produce("t", 0, "missed")
+	w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: []env.NodeID{1, 2, 4}}}})
+
+	began, lost := w.k.Now(), 0
+	w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
+		if m.Own == nil || m.Own.Kind != wire.ControlRemoved || m.Group != g || to != h.id || time.Duration(w.k.Now()-began) > 2*lostEvery {
+			return false
+		}
+		lost++
+		return true
+	})
+	h.start()
+	w.sleep(time.Millisecond)
+	h.caughtUp()
+	if s := h.statusOf("t", 0); s.HighWatermark != 2 || s.Learner {
+		t.Errorf("the node is ready after %v with %+v", time.Duration(w.k.Now()-began), s)
+	}
+	if lost == 0 {
+		t.Error("no answer about a removal was lost, so the test does not show that the node keeps waiting")
 	}
 }
 
