@@ -205,22 +205,39 @@ func (k *kafkaUse) readOrders(group string, opts ...kgo.Opt) {
 // readAll reads a topic with one partition.
 func (k *kafkaUse) readAll(topic string) (all []*kgo.Record) {
 	k.t.Helper()
-	ends, err := k.admin().ListEndOffsets(k.t.Context(), topic)
-	if err == nil {
-		err = ends.Error()
-	}
-	if err != nil {
-		k.t.Fatal(err)
-	}
-	end, _ := ends.Lookup(topic, 0)
+	end := k.endOffset(topic)
 	c := k.client(kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer c.Close()
-	for next := int64(0); next < end.Offset && k.t.Context().Err() == nil; {
+	for next := int64(0); next < end && k.t.Context().Err() == nil; {
 		c.PollFetches(k.t.Context()).EachRecord(func(r *kgo.Record) {
 			all, next = append(all, r), r.Offset+1
 		})
 	}
 	return all
+}
+
+// endOffset returns the end of a topic's first partition. Leaders move back a few seconds after a restart, and kadm
+// does not repeat a request that is refused meanwhile.
+func (k *kafkaUse) endOffset(topic string) int64 {
+	k.t.Helper()
+	a := k.admin()
+	defer a.Close()
+	var ends kadm.ListedOffsets
+	var err error
+	livetest.Eventually(func() bool {
+		if ends, err = a.ListEndOffsets(k.t.Context(), topic); err == nil {
+			err = ends.Error()
+		}
+		if shards, ok := errors.AsType[*kadm.ShardErrors](err); ok {
+			err = shards.Errs[0].Err
+		}
+		return !kerr.IsRetriable(err)
+	})
+	end, ok := ends.Lookup(topic, 0)
+	if err != nil || !ok {
+		k.t.Fatalf("the end of the topic %s is unknown: %v", topic, err)
+	}
+	return end.Offset
 }
 
 // readKeyed reads the compacted topic. It returns the number of records, and the newest value of each
