@@ -54,8 +54,8 @@ func (k *kafkaUse) upgradeInSteps(binary string, use func(step int, upgraded boo
 	}
 	o := &operator{t: t, nodes: k.nodes}
 	for step, oldControls := range []bool{true, false} {
-		for (k.controller() == old) != oldControls {
-			k.restart(k.controller(), k.controller().Program)
+		for n := k.controller(); (n == old) != oldControls; n = k.controller() {
+			k.restart(n, n.Program)
 		}
 		changeTopics(o, binary, step)
 		k.work()
@@ -122,6 +122,7 @@ func (k *kafkaUse) restart(n *live.Node, binary string) {
 	n.Program = binary
 	startAgain(k.t, n)
 	awaitStatus(k.t, n.Config.Listen, "whole", live.Whole)
+	k.awaitKafka()
 }
 
 // controller returns the node that leads the cluster's metadata.

@@ -46,8 +46,8 @@ func TestReleasedNodeBesideFeaturesThatAreOn(t *testing.T) {
 		k.upgradedFollowersServeTheirRacks()
 	}
 	for step, oldControls := range []bool{true, false} {
-		for (k.controller() == old) != oldControls {
-			k.restart(k.controller(), k.controller().Program)
+		for n := k.controller(); (n == old) != oldControls; n = k.controller() {
+			k.restart(n, n.Program)
 		}
 		use(step)
 	}
@@ -71,7 +71,6 @@ func isUpgraded(n *live.Node) bool { return n.Program == "" }
 // topicsAreCreatedOnFirstUse asks each node for another new topic. All nodes, also that of the release, get replicas.
 func (k *kafkaUse) topicsAreCreatedOnFirstUse(step int) {
 	k.t.Helper()
-	k.awaitKafka()
 	c := k.client(kgo.UnknownTopicRetries(-1))
 	defer c.Close()
 	for _, n := range k.nodes {
@@ -149,7 +148,7 @@ func (s servedBy) OnFetchBatchRead(node kgo.BrokerMetadata, _ string, _ int32, _
 // if it and the leader are upgraded, and otherwise the leader must.
 func (k *kafkaUse) upgradedFollowersServeTheirRacks() {
 	k.t.Helper()
-	p := k.client(kgo.DefaultProduceTopic("spread"))
+	p := k.client(kgo.DefaultProduceTopic("spread"), kgo.UnknownTopicRetries(-1))
 	defer p.Close()
 	if err := p.ProduceSync(k.t.Context(), &kgo.Record{}, &kgo.Record{}, &kgo.Record{}).FirstErr(); err != nil {
 		k.t.Fatal(err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"sync"
@@ -140,12 +141,15 @@ func (l *load) finish(ctx context.Context) error {
 
 // compare reads the whole topic, and compares it with the acknowledged records.
 func (l *load) compare(ctx context.Context) error {
-	ends, err := l.admin.ListEndOffsets(ctx, topic)
-	if err == nil {
-		err = ends.Error()
-	}
-	if err != nil {
-		return err
+	var ends kadm.ListedOffsets
+	var refused error
+	if err := await(ctx, "the end offsets", func() bool { // leaders may still move
+		if ends, refused = l.admin.ListEndOffsets(ctx, topic); refused == nil {
+			refused = ends.Error()
+		}
+		return refused == nil
+	}); err != nil {
+		return errors.Join(err, refused)
 	}
 	reader, err := l.c.client(kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if err != nil {
