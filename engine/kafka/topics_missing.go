@@ -14,7 +14,8 @@ import (
 // A topic is created on first use as in Apache Kafka: the metadata request that names it gets
 // UNKNOWN_TOPIC_OR_PARTITION and does not wait for the creation. The client asks again, and finds the topic.
 // If it is too early, it gets LEADER_NOT_AVAILABLE, as from Kafka with ZooKeeper. Today's Kafka repeats the
-// first code, of which franz-go tolerates only a second's worth.
+// first code, of which franz-go tolerates only a second's worth. For the same reason, even the first answer is
+// LEADER_NOT_AVAILABLE if the creation cannot begin at once: the client may ask one node after the other.
 
 // MissingTopic is a topic that a client has asked for, and that does not exist and is not created.
 type MissingTopic struct {
@@ -46,6 +47,7 @@ func (s *Server) createMissing(r *Request, out *kmsg.MetadataResponse) {
 		}
 	}
 	wanted := request.AllowAutoTopicCreation || r.Version < firstWithConsent
+	s.creator.postponed = 0
 	for i := range out.Topics {
 		t := &out.Topics[i]
 		if t.ErrorCode != metadata.UnknownTopicOrPartition && t.ErrorCode != metadata.InvalidTopic {
@@ -61,18 +63,19 @@ func (s *Server) createMissing(r *Request, out *kmsg.MetadataResponse) {
 			continue
 		case !s.AutoCreateTopics:
 			m.Reason = "autoCreateTopics is off in the configuration of this node"
-		case !wanted:
-			m.Reason = "the client does not allow topics to be created on first use"
 		case s.creator.unfinished[m.Name]:
 			t.ErrorCode = int16(engine.LeaderNotAvailable)
 			continue
+		case !wanted:
+			m.Reason = "the client does not allow topics to be created on first use"
 		default:
-			s.creator.add(m)
+			if s.creator.add(m) {
+				t.ErrorCode = int16(engine.LeaderNotAvailable)
+			}
 			continue
 		}
 		s.creator.report(m)
 	}
-	s.creator.work()
 }
 
 func (s *Server) mayCreate(topic string) bool {
@@ -86,6 +89,9 @@ const (
 	maxUnfinished = 1024
 	// createdAtOnce limits the commands in progress, so that the controller has room for other requests.
 	createdAtOnce = 32
+	// checkedPostponed is how many of the topics that are left to the next request are checked for a refusal
+	// nevertheless. Checking all of them would hold up the event loop at each request.
+	checkedPostponed = 32
 )
 
 // creator creates topics on first use, in the order in which clients ask for them. However many clients
@@ -95,13 +101,32 @@ type creator struct {
 	unfinished map[string]bool // names of the topics that wait or are being created
 	waiting    []MissingTopic
 	working    bool // work is on the stack
+	late       bool // the last command has ended without an answer of the controller
+	postponed  int  // topics of the present request for which there was no room
 }
 
-func (c *creator) add(m MissingTopic) {
-	if len(c.unfinished) < maxUnfinished {
-		c.unfinished[m.Name] = true
-		c.waiting = append(c.waiting, m)
+// add begins to create a topic, queues it, or leaves it to the client's next request. It reports whether the client
+// has to be told to wait. A topic that the cluster refuses takes no place in the queue, and its client does not wait.
+func (c *creator) add(m MissingTopic) (wait bool) {
+	if c.postponed >= checkedPostponed {
+		return true
 	}
+	if a := c.rehearse(m.Name); a.Err != engine.None {
+		c.failed(m, a)
+		return false
+	}
+	if len(c.unfinished) >= maxUnfinished {
+		c.postponed++
+		return true
+	}
+	wait = len(c.unfinished) >= createdAtOnce
+	if c.late {
+		wait = c.server.fullDisks() == nil // a controller with a full disk does not answer either
+	}
+	c.unfinished[m.Name] = true
+	c.waiting = append(c.waiting, m)
+	c.work()
+	return wait
 }
 
 // work starts as many creations as the limit allows.
@@ -115,9 +140,9 @@ func (c *creator) work() {
 		c.waiting = c.waiting[1:]
 		c.create(m.Name, func(a engine.AdminResponse) {
 			delete(c.unfinished, m.Name)
-			if a.Err != engine.None && !c.exists(m.Name) {
-				m.Reason = cmp.Or(a.Text, a.Err.String())
-				c.report(m)
+			c.late = a.Err.Transient() || a.Unknown
+			if a.Err != engine.None {
+				c.failed(m, a)
 			}
 			c.work()
 		})
@@ -131,15 +156,36 @@ func (c *creator) create(name string, done func(engine.AdminResponse)) {
 		node.FindCoordinator("", answerWithin, func(env.NodeID) { done(engine.AdminResponse{}) }) // this creates it
 		return
 	}
-	command := metadata.CreateTopic{Name: name, Partitions: usualPartitions, Configs: withKafkasRetention(nil)}
-	// A refused command takes an entry of the controller's log, too, and clients repeat their request
-	// several times a second. So the command is tried here first. AskController waits for a name that
-	// still belongs to a deleted topic.
-	if _, a := node.Rehearse(command); a.Err != engine.None && (a.Err != engine.Code(metadata.TopicAlreadyExists) || c.exists(name)) {
+	if a := c.rehearse(name); a.Err != engine.None { // the cluster may have changed while the topic waited
 		done(a)
 		return
 	}
-	node.AskController(command, answerWithin, done)
+	node.AskController(firstUseCommand(name), answerWithin, done)
+}
+
+func firstUseCommand(name string) metadata.CreateTopic {
+	return metadata.CreateTopic{Name: name, Partitions: usualPartitions, Configs: withKafkasRetention(nil)}
+}
+
+// rehearse returns the controller's likely refusal of a topic, or no error. A refused command takes an entry of the
+// controller's log, too, and clients repeat their request several times a second.
+func (c *creator) rehearse(name string) engine.AdminResponse {
+	if name == engine.GroupTopic {
+		return engine.AdminResponse{}
+	}
+	_, a := c.server.node.Rehearse(firstUseCommand(name))
+	if a.Err == engine.Code(metadata.TopicAlreadyExists) && !c.exists(name) {
+		return engine.AdminResponse{} // AskController waits for a name that still belongs to a deleted topic
+	}
+	return a
+}
+
+// failed reports why a topic was not created, unless another node has created it.
+func (c *creator) failed(m MissingTopic, a engine.AdminResponse) {
+	if !c.exists(m.Name) {
+		m.Reason = cmp.Or(a.Text, a.Err.String())
+		c.report(m)
+	}
 }
 
 func (c *creator) exists(name string) bool {

@@ -206,3 +206,94 @@ func TestFirstUseReportsOnlyRealFailures(t *testing.T) {
 		t.Errorf("reported is %+v", f.missing)
 	}
 }
+
+// codes returns the error codes of the topics, in the order of their names.
+func (f *firstUse) codes(allow bool, names ...string) []int16 {
+	r, of := metadataOf(12, allow, names...), map[string]int16{}
+	f.server.Handle(&kafka.Request{Key: r.Key(), Version: r.Version, Body: r}, func(a *kafka.Response) {
+		for _, t := range a.Body.(*kmsg.MetadataResponse).Topics {
+			of[*t.Topic] = t.ErrorCode
+		}
+	})
+	all := make([]int16, len(names))
+	for i, name := range names {
+		all[i] = of[name]
+	}
+	return all
+}
+
+func numberedNames(prefix string, count int) []string {
+	names := make([]string, count)
+	for i := range names {
+		names[i] = fmt.Sprint(prefix, i)
+	}
+	return names
+}
+
+const waitForTopic = int16(engine.LeaderNotAvailable)
+
+// TestClientsWaitForAnyNumberOfTopics checks that a topic is called unknown only when its creation begins. A client
+// that asks several nodes in turn would otherwise hear that from each of them.
+func TestClientsWaitForAnyNumberOfTopics(t *testing.T) {
+	f, names := newFirstUse(t), numberedNames("t", 2500)
+	for _, begun := range []int{32, 0} {
+		for i, code := range f.codes(true, names...) {
+			if want := i < begun; (code == unknownTopic) != want || !want && code != waitForTopic {
+				t.Fatalf("%s has the error %d", names[i], code)
+			}
+		}
+	}
+	if got := f.codes(false, "t100", "other"); !slices.Equal(got, []int16{waitForTopic, unknownTopic}) {
+		t.Errorf("a client that creates no topics gets %v", got)
+	}
+	f.missing = nil
+	got := f.codes(true, "another", "x/y", "__transaction_state")
+	if !slices.Equal(got, []int16{waitForTopic, metadata.InvalidTopic, unknownTopic}) || len(f.missing) != 1 {
+		t.Errorf("another client gets %v, and reported is %v", got, f.missing)
+	}
+}
+
+// TestRefusedTopicsDoNotWait checks that topics which the cluster refuses neither wait behind others, nor take their
+// places.
+func TestRefusedTopicsDoNotWait(t *testing.T) {
+	f, refused := newFirstUse(t), numberedNames("x_", 1100)
+	for _, name := range numberedNames("x.", len(refused)) {
+		f.do(t, metadata.CreateTopic{Name: name, Partitions: 1, Factor: 1})
+	}
+	got := f.codes(true, append(refused, "good")...)
+	if f.finish(); slices.Contains(got, waitForTopic) || f.state.Topic("good") == nil {
+		t.Errorf("the errors are %v, and the topic behind them is %v", slices.Compact(got), f.state.Topic("good"))
+	}
+	f.codes(true, numberedNames("t", 1100)...)
+	f.missing = nil
+	if got := f.codes(true, "x_1"); got[0] != unknownTopic || len(f.missing) != 1 || !strings.Contains(f.missing[0].Reason, "collides") {
+		t.Errorf("beside a full queue, the error is %v, and reported is %+v", got, f.missing)
+	}
+}
+
+// silentController is a node whose commands time out.
+type silentController struct {
+	*firstUse
+	full string
+}
+
+func (s *silentController) FullDisks() string { return s.full }
+
+func (s *silentController) AskController(_ metadata.Command, _ time.Duration, done func(engine.AdminResponse)) {
+	s.commands = append(s.commands, func() { done(engine.AdminResponse{Err: engine.RequestTimedOut, Unknown: true}) })
+}
+
+// TestClientsWaitForAControllerThatIsLate also checks that they do not wait for one whose disk is full.
+func TestClientsWaitForAControllerThatIsLate(t *testing.T) {
+	for full, want := range map[string]int16{"": waitForTopic, "the disk of node 1 is full": unknownTopic} {
+		f := newFirstUse(t)
+		f.server = kafka.NewServer(&silentController{f, full})
+		f.server.AutoCreateTopics = true
+		f.codes(true, "new")
+		for range 3 {
+			if commands, got := f.finish(), f.codes(true, "new"); commands != 1 || got[0] != want {
+				t.Errorf("%q: %d commands, and then the error %d", full, commands, got[0])
+			}
+		}
+	}
+}
