@@ -37,7 +37,7 @@
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
 //	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go
-//	When should clients use a node that has started?             node_readiness.go, node_catch_up.go
+//	When should clients use a node that has started?             node_readiness.go, node_catch_up*.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
 //	How does one node go on after a majority is lost?            node_takeover.go, node_salvage.go

@@ -37,6 +37,7 @@ type catchUp struct {
 	behind  []*laggard
 	turn    int // index in `behind` of the replica for which the node asks first
 	indexes int // number of requests without an answer
+	stall   stall
 }
 
 // laggard is a replica that has not caught up since the start of its node.
@@ -48,6 +49,7 @@ type laggard struct {
 	index    uint64        // its result; 0 if it has failed
 	keepsUp  time.Duration // since when the replica reaches each index in time; 0 if it does not
 
+	progress   progress
 	applied    uint64
 	alive      time.Duration // when the group last gave a sign of a leader
 	leaderless bool          // a request has failed after a long time without such a sign
@@ -61,6 +63,8 @@ func (n *Node) CatchingUp() string {
 	switch {
 	case c.ended:
 		return ""
+	case !c.listed && n.metadataLags(n.env.Clock.Monotonic()-leaderlessAfter):
+		return n.waitsFor(n.describeMetadata())
 	case !c.listed:
 		return "the node does not know yet which replicas it should have"
 	}
@@ -70,7 +74,7 @@ func (n *Node) CatchingUp() string {
 			names = append(names, n.describeLaggard(l))
 		}
 	}
-	return "the node waits until its replicas have caught up: " + metadata.Enumerate(names)
+	return n.waitsFor(metadata.Enumerate(names))
 }
 
 func (n *Node) describeLaggard(l *laggard) string {
@@ -100,7 +104,11 @@ func (n *Node) describeLaggard(l *laggard) string {
 // reviewCatchUp is called at each tick.
 func (n *Node) reviewCatchUp() {
 	c, now := &n.knows.catchUp, n.env.Clock.Monotonic()
-	if c.ended || !n.Ready() || !c.listed && !n.listLaggards(now) {
+	if c.ended || !n.Ready() {
+		return
+	}
+	n.reviewStall(now)
+	if !c.listed && !n.listLaggards(now) {
 		return
 	}
 	c.behind = slices.DeleteFunc(c.behind, func(l *laggard) bool { return !n.needsReplica(l.group) || n.hasCaughtUp(l, now) })
@@ -141,7 +149,7 @@ func (n *Node) listLaggards(now time.Duration) bool {
 	for _, g := range groups {
 		c.behind = append(c.behind, &laggard{group: g, alive: now})
 	}
-	c.listed = true
+	c.listed, c.stall.since = true, now
 	return true
 }
 

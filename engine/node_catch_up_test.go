@@ -193,3 +193,52 @@ func TestANodeDoesNotWaitForALogThatHasStopped(t *testing.T) {
 		}
 	}
 }
+
+// TestANodeSaysThatAReplicaIsStuck loses all entries on their way to a node that has started, while heartbeats and
+// read indexes arrive. The node must not become ready, and must say what to do.
+func TestANodeSaysThatAReplicaIsStuck(t *testing.T) {
+	for _, name := range []string{"t/0", "the metadata"} {
+		w := slowToCatchUp(t)
+		h := w.nodes[2]
+		w.produce("t", 0, "first")
+		g := h.node.Cluster().Topic("t").Group(0)
+		h.crash()
+		w.produce("t", 0, "missed")
+		w.administer(metadata.CreateTopic{Name: "missed", Placement: [][]env.NodeID{{1}}})
+		w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
+			return to == h.id && (m.Group == g) == (name == "t/0") && m.Raft != nil && len(m.Raft.GetEntries()) > 0
+		})
+		h.start()
+		w.sleep(10 * time.Second)
+		if why := h.readiness(); !strings.Contains(why, name+" (at entry ") || strings.Contains(why, "restart") {
+			t.Errorf("at first: %q", why)
+		}
+		w.sleep(40 * time.Second)
+		if why := h.readiness(); !strings.Contains(why, name+" (at entry ") || !strings.Contains(why, "no progress") || !strings.Contains(why, "restart") {
+			t.Errorf("later: %q", why)
+		}
+		w.rewrite = nil
+		h.caughtUp()
+	}
+}
+
+// TestASlowCopyIsNotCalledStuck copies a snapshot for a minute, during which the replica applies nothing.
+func TestASlowCopyIsNotCalledStuck(t *testing.T) {
+	w := slowToCatchUp(t)
+	h := w.nodes[2]
+	h.crash()
+	for range 250 {
+		w.produce("t", 0, strings.Repeat("x", 10_000))
+	}
+	began := w.k.Now()
+	h.start()
+	w.sleep(time.Millisecond)
+	for range 50 {
+		if w.sleep(time.Second); strings.Contains(h.node.CatchingUp(), "no progress") {
+			t.Fatalf("after %v: %s", time.Duration(w.k.Now()-began), h.node.CatchingUp())
+		}
+	}
+	if h.node.CatchingUp() == "" {
+		t.Error("the copy has ended too soon to show anything")
+	}
+}

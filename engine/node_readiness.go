@@ -21,9 +21,13 @@ func (n *Node) Readiness(timeout time.Duration, done func(why string)) {
 		done("the disk is full")
 		return
 	}
+	asked := n.env.Clock.Monotonic()
 	n.ClusterBarrier(timeout, func(c Code) {
+		failed := c != None && !n.electsController()
 		switch {
-		case c != None && !n.electsController():
+		case failed && n.Ready() && n.metadataLags(asked):
+			done(n.waitsFor(n.describeMetadata()))
+		case failed:
 			done("the metadata group has no quorum, or this node cannot reach it")
 		case n.space.out:
 			// All disks are full, so replicas cannot catch up. But clients need a node to read and to delete.
