@@ -27,9 +27,7 @@ func (w *World) newGuest(s *world.World) world.Guest {
 	w.asserted.Begin()
 	bubble.OnPanic(w.panicked)
 	bubble.OnCall(w.called)
-	if w.slow.SlowPPM > 0 {
-		bubble.OnLock(w.locks)
-	}
+	bubble.OnLock(w.locks)
 	w.mu.Lock()
 	log.SetOutput(output{w})
 	g, l := guest{w}, &s.Load

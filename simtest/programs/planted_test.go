@@ -28,6 +28,8 @@ var planted = map[string]struct {
 	"shown-early":            {store{cached: true}.prepare, "is gone"},
 	"shown-early-power-loss": {store{cached: true, faults: []string{"power-loss"}}.prepare, "is gone"},
 	"no-o-sync":              {store{cached: true, flag: os.O_SYNC}.prepare, "is gone"},
+	"atomic-method":          {counter(atomicMethods), "before the operation at atomics_test.go"},
+	"atomic-function":        {counter(atomicFunctions), "before the operation at atomics_test.go"},
 }
 
 // plantedWorld is the environment variable that chooses the world of TestPlanted.

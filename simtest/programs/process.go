@@ -18,6 +18,7 @@ type process struct {
 	m      *Machine
 	key    uint64 // its random numbers depend on this, and on how often it has run
 	turns  uint64
+	steps  int // the operations of this turn for which no time has passed yet
 	bubble *bubble.Bubble
 	clock  env.Clock
 	began  time.Duration // what the clock of the bubble showed at the monotonic time 0
@@ -64,6 +65,7 @@ func (p *process) turn() {
 	}
 	p.planned = false
 	p.turns++
+	p.steps = 0
 	woken := p.woken
 	p.woken = nil
 	p.w.running = p

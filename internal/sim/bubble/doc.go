@@ -21,8 +21,8 @@
 //   - A sync.Pool has its own items for each bubble, because they may contain channels and timers.
 //   - Real time does not decide which goroutine runs next. After ten seconds without a pause, a goroutine is
 //     interrupted all the same, so that an endless loop can be reported.
-//   - The owner is asked before a goroutine locks a mutex (OnLock), and before it uses the real network, real files,
-//     signals or os.Exit (OnCall).
+//   - The owner is asked before a goroutine locks a mutex or polls something, such as an atomic value (OnLock), and
+//     before it uses the real network, real files, signals or os.Exit (OnCall).
 //
 // Outside of bubbles, too, each process draws the same random numbers, and the order of a map does not depend on the
 // addresses in its keys.

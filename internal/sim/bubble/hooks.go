@@ -39,11 +39,13 @@ func OnPanic(f func(value any))
 //go:linkname OnCall runtime.lockstepOnCall
 func OnCall(f func(call Call, name string, args []any) (taken bool, err error))
 
-// OnLock sets the function that a goroutine of a bubble calls before it locks a mutex. The function gets the place of
-// the lock in the code, and whether the goroutine holds another mutex.
+// OnLock sets the function that a goroutine of a bubble calls before it locks a mutex, and before an operation that it
+// could spin on: an atomic one, TryLock, a method of sync.Map, a select with a default, len and cap of a channel, and Err
+// of a context. The function gets the place in the code, which is 0 for Err, whether the operation is a lock, and whether
+// the goroutine holds a mutex already.
 //
 //go:linkname OnLock runtime.lockstepOnLock
-func OnLock(f func(pc uintptr, holding bool))
+func OnLock(f func(pc uintptr, locking, holding bool))
 
 // OnDevice sets the function that gives package simtest/expect the io.ReadWriter of the calling process. It is also
 // called outside of bubbles.

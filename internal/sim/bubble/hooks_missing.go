@@ -21,7 +21,7 @@ func OnPanic(func(any)) { panic(missing) }
 func OnCall(func(call Call, name string, args []any) (taken bool, err error)) { panic(missing) }
 
 // OnLock needs the overlay.
-func OnLock(func(pc uintptr, holding bool)) { panic(missing) }
+func OnLock(func(pc uintptr, locking, holding bool)) { panic(missing) }
 
 // OnDevice does nothing without the overlay.
 func OnDevice(func() any) {}

@@ -13,9 +13,9 @@ type edit struct{ file, old, new string }
 var edits = slices.Concat(schedulerEdits, mapEdits, lockEdits, callEdits())
 
 // Overlay writes changed copies of some files of the Go installation goroot to the folder dir, and returns the file
-// for the option -overlay of the go command.
+// for the option -overlay of the go command. The build also needs overlay.CompilerFlags.
 func Overlay(goroot, dir string) (string, error) {
-	var all []overlay.Edit
+	all := overlay.Atomics(step)
 	for i, e := range slices.Concat(edits, laterEdits) {
 		all = append(all, overlay.Edit{File: e.file, Old: e.old, New: e.new, Optional: i >= len(edits)})
 	}

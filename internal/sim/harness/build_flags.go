@@ -9,25 +9,30 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/overlay"
 )
 
 // buildSettings returns the flags and the environment variables with which this test was built, as far as they matter
 // for the second build.
 func buildSettings() (flags, env []string) {
 	tags := []string{bubble.Tag}
+	gcflags := ""
 	flags = flagsOfGo(parentArgs())
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			switch {
 			case s.Key == "-tags":
 				tags = append(tags, s.Value)
-			case slices.Contains([]string{"-race", "-asan", "-msan", "-trimpath", "-ldflags", "-gcflags", "-asmflags"}, s.Key):
+			case s.Key == "-gcflags":
+				gcflags = s.Value
+			case slices.Contains([]string{"-race", "-asan", "-msan", "-trimpath", "-ldflags", "-asmflags"}, s.Key):
 				flags = append(flags, s.Key+"="+s.Value)
 			case strings.HasPrefix(s.Key, "CGO_") && s.Value != "", s.Key == "GOEXPERIMENT":
 				env = append(env, s.Key+"="+s.Value)
 			}
 		}
 	}
+	flags = append(flags, overlay.CompilerFlags(gcflags)...)
 	return append(flags, "-tags="+strings.Join(tags, ",")), env
 }
 

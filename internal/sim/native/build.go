@@ -49,7 +49,7 @@ func (b Build) Run(ctx context.Context) error {
 		return err
 	}
 	args := []string{"build", "-trimpath", "-buildvcs=false", "-overlay", changes, "-o", output, "-tags", strings.Join(slices.Concat(b.Tags, []string{"faketime"}), ",")}
-	c := exec.CommandContext(ctx, command, slices.Concat(args, b.Flags, []string{b.Package})...)
+	c := exec.CommandContext(ctx, command, slices.Concat(args, overlay.CompilerFlags(""), b.Flags, []string{b.Package})...)
 	c.Env = append(os.Environ(), "CGO_ENABLED=0", "GOROOT="+goroot, "GOTOOLCHAIN=local")
 	var out bytes.Buffer
 	c.Dir, c.Stdout = b.Dir, &out

@@ -88,8 +88,8 @@ func turnEdits() []overlay.Edit {
 
 // workEdits make work take time, and some places slow.
 func workEdits() []overlay.Edit {
-	const step, place = "lockstepRuntime.LockstepStep()", "lockstepRuntime.LockstepPlace()"
-	all := []overlay.Edit{
+	const place = "lockstepRuntime.LockstepPlace()"
+	return append(overlay.Atomics(place),
 		first("runtime/proc.go", "Gosched()", "faketime += simYieldCost"),
 		first("runtime/time.go", "time_runtimeNano() int64", "LockstepStep()"),
 		first("runtime/chan.go", "chansend1(c *hchan, elem unsafe.Pointer)", "LockstepPlace()"),
@@ -97,18 +97,15 @@ func workEdits() []overlay.Edit {
 		first("runtime/chan.go", "chanrecv2(c *hchan, elem unsafe.Pointer) (received bool)", "LockstepPlace()"),
 		first("runtime/chan.go", "selectnbsend(c *hchan, elem unsafe.Pointer) (selected bool)", "LockstepPlace()"),
 		first("runtime/chan.go", "selectnbrecv(elem unsafe.Pointer, c *hchan) (selected, received bool)", "LockstepPlace()"),
+		first("runtime/chan.go", "closechan(c *hchan)", "LockstepPlace()"),
+		first("runtime/chan.go", "chanlen(c *hchan) int", "LockstepPlace()"),
+		first("runtime/chan.go", "chancap(c *hchan) int", "LockstepPlace()"),
 		first("runtime/select.go", "selectgo(cas0 *scase, order0 *uint16, pc0 *uintptr, nsends, nrecvs int, block bool) (int, bool)", "LockstepPlace()"),
 		first("sync/mutex.go", "(m *Mutex) Lock()", place),
-		first("sync/mutex.go", "(m *Mutex) TryLock() bool", step),
+		first("sync/mutex.go", "(m *Mutex) TryLock() bool", place),
 		first("sync/rwmutex.go", "(rw *RWMutex) RLock()", place),
-	}
-	all = append(all, first("sync/atomic/value.go", "(v *Value) Load() (val any)", step))
-	for _, t := range []string{"Bool", "Int32", "Int64", "Uint32", "Uint64", "Pointer[T]"} {
-		value := strings.Replace(strings.ToLower(t), "pointer[t]", "*T", 1)
-		all = append(all, first("sync/atomic/type.go", "(x *"+t+") Load() "+value, step),
-			first("sync/atomic/type.go", "(x *"+t+") CompareAndSwap(old, new "+value+") (swapped bool)", step))
-	}
-	return all
+		first("sync/rwmutex.go", "(rw *RWMutex) TryRLock() bool", place),
+	)
 }
 
 // callEdits send system calls to the simulator.

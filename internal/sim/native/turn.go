@@ -135,7 +135,7 @@ func (p *Process) show(what, goroutine uint64) string {
 	return string(m.report[:m.reportBytes])
 }
 
-// Slow says at which locks and channels goroutines are sometimes delayed.
+// Slow says at which locks, channels and atomic operations goroutines are sometimes delayed.
 type Slow struct {
 	Longest time.Duration // 0 means nowhere
 	Salt    uint64        // chooses the share

@@ -30,7 +30,7 @@ const (
 	// Suspend is Pause and Freeze together: nothing executes, and the clocks are behind afterwards.
 	Suspend = "suspend"
 	// SlowPlaces delays the goroutines of the targets by up to LatencyNs when they reach certain places at which they
-	// use a lock or a channel. Places names these places, or the seed chooses a share SlowPPM of all.
+	// use a lock, a channel or an atomic value. Places names these places, or the seed chooses a share SlowPPM of all.
 	SlowPlaces = "slow-places"
 	// Upgrade stops the targets cleanly. When the fault ends, they start with the build Version, and keep it for good.
 	// A rollback is an upgrade to an older version.

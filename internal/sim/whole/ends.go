@@ -105,7 +105,7 @@ func (p *process) how() (how, details string) {
 	line, stacks := p.crash()
 	switch {
 	case p.last.Hang != "":
-		return fmt.Sprintf("hangs: it has computed for %v without a lock, a channel, a system call or a look at the clock", native.HangLimit), p.last.Hang
+		return fmt.Sprintf("hangs: it has computed for %v without a lock, a channel, an atomic operation, a system call or a look at the clock", native.HangLimit), p.last.Hang
 	case p.last.Overflows:
 		return fmt.Sprintf("has run out of memory: it uses more than %d GiB of its own mappings", native.MemoryBytes>>30), ""
 	case line != "":

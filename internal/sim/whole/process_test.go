@@ -118,3 +118,31 @@ func TestSlowPlaces(t *testing.T) {
 		t.Errorf("of %q, %q matter; want only %s", all.SlowPlaces, matter, line)
 	}
 }
+
+func TestOperationsThatDoNotWaitTakeTime(t *testing.T) {
+	if got := runProgram(t, processCases, "poll"); got != "1 3 1\n" {
+		t.Error(got)
+	}
+}
+
+func TestOperationsThatDoNotWaitAreSlowPlaces(t *testing.T) {
+	r := simulate(t, cluster(program(t, processCases, "atomics")), 1, 2*time.Second, schedule.Fault{
+		Kind: schedule.SlowPlaces, ForNs: 2e9, Nodes: []uint64{1}, LatencyNs: 1e6, SlowPPM: 1_000_000,
+	})
+	source, err := os.ReadFile(processCases + "/atomics.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	places, operations := strings.Join(r.SlowPlaces, " ")+" ", 0
+	for i, line := range strings.Split(string(source), "\n") {
+		if strings.HasPrefix(line, "\t\tfunc() {") {
+			operations++
+			if !strings.Contains(places, fmt.Sprintf("/atomics.go:%d ", i+1)) {
+				t.Errorf("this line is no slow place: %s", line)
+			}
+		}
+	}
+	if got := printed(r, "server"); got != fmt.Sprintln(operations) {
+		t.Errorf("the test has found %d operations, but the program has %s", operations, got)
+	}
+}

@@ -30,6 +30,8 @@ var cases = map[string]func(){
 	"memory":  memory,
 	"abort":   abort,
 	"append":  appendData,
+	"atomics": atomics,
+	"poll":    poll,
 }
 
 func main() { cases[os.Args[1]]() }
