@@ -54,6 +54,10 @@ type Config struct {
 	// batch, every request of such a producer would have to wait for a seal. With 0, a seal is
 	// written at once. Default: 2 ms.
 	SealAfter time.Duration
+	// PurgeAfter is how long after a deletion, or after a start, the journal begins to erase the entries that
+	// it has written so far. Slow followers can delay this by three times as long. The beginnings of two purges are
+	// at least four times as long apart. 0 means the default. Default: 5 min.
+	PurgeAfter time.Duration
 }
 
 // DefaultConfig returns the defaults of a production node.
@@ -69,6 +73,7 @@ func DefaultConfig() Config {
 		RetainBytes:   512 << 20,
 		MaxBytes:      1 << 30,
 		SealAfter:     2 * time.Millisecond,
+		PurgeAfter:    defaultPurgeAfter,
 	}
 }
 
@@ -97,6 +102,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%w: RetainBytes %d; need 0 to MaxBytes (%d) less two files", ErrConfig, c.RetainBytes, c.MaxBytes)
 	case c.SealAfter < 0:
 		return fmt.Errorf("%w: SealAfter %v; need 0 or more", ErrConfig, c.SealAfter)
+	case c.PurgeAfter < 0:
+		return fmt.Errorf("%w: PurgeAfter %v; need 0 or more", ErrConfig, c.PurgeAfter)
 	}
 	return nil
 }

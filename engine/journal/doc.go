@@ -15,6 +15,8 @@
 //	mark       how far a process has durably written the journal. Other nodes remember it
 //	history    where the journal's earlier processes have ended. A journal that was restored
 //	           from a snapshot has a history that lacks later marks
+//	purge      erasing everything that was written before some time, except entries that are not applied
+//	stale      a file that may hold bytes which the running purge has to erase
 //	fenced     a replica that may have lost an entry or a vote. It must not take part in
 //	           its group until it is replaced
 //	unread     fenced only until the process ends, because the disk could not read some
@@ -40,6 +42,7 @@
 //	spares.go      prepares the next files: new or recycled ones
 //	move.go        copies entries into the next file, so that older files can be released
 //	reclaim.go     decides which files are kept, and when the journal is full
+//	purge.go       erases old entries from all files after a deletion
 //	replace.go     Restart, Adopt and Fence: a snapshot replaces the log, a new replica
 //	               replaces one that lost data, a replica is fenced
 //	regroup.go     adds and removes groups
@@ -253,6 +256,9 @@
 //     everything that was written after the copy (Lacks). Oracles: crash, old-copy-refused.
 //   - The first index is at most one above the durable checkpoint. A follower that needs older
 //     entries can therefore always be given a snapshot.
+//   - After a group has ended, and after PlanPurge, its applied entries leave all files, including the
+//     spares, within about eight times Config.PurgeAfter. This needs a process that lives so long, calls
+//     ContinuePurge and makes the checkpoints that Laggards asks for, and a disk that has room for two spares.
 //   - A full disk does not make the journal fail. Batches are written into files that have their
 //     full length already. When the next file is needed, the journal waits for room and tries again
 //     every 250 ms. Nothing is acknowledged meanwhile.
@@ -314,7 +320,7 @@
 // not cover, the journal moves them into the next file and does not ask for a checkpoint (move.go).
 // If the caller checkpoints every group that Laggards(n) returns, groups need at most n+2 files. A
 // file that is no longer needed is released when the next file is begun. More files are kept for
-// slow followers, up to RetainBytes in all. The journal creates Config.Spares spares. Up to n
+// slow followers, up to RetainBytes in all, until a purge releases them. The journal creates Config.Spares spares. Up to n
 // released files become additional ones, so that a steady load needs no new files. Open and SaveSpace
 // remove these.
 //

@@ -32,7 +32,15 @@ type file struct {
 	damage       []damagedRange
 	neededBy     []*group // groups that need this file and no older one; see Journal.listNeeds
 	readers      int      // number of tasks that are reading the file; must be 0 to recycle it
+
+	// firstUse is the sequence number of the oldest journal file whose bytes this file may hold. It is 0
+	// for the files that Open finds.
+	firstUse  uint64
+	zeroBytes int64 // length of the beginning of a spare that is known to hold only zeros
 }
+
+// zeroed reports whether f is a spare that holds only zeros.
+func (f *file) zeroed() bool { return f.zeroBytes > 0 && f.zeroBytes == f.size }
 
 func fileName(dir string, seq uint64) string {
 	return fmt.Sprintf("%s/%s%016x", dir, filePrefix, seq)

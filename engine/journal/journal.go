@@ -40,6 +40,7 @@ type Journal struct {
 	spares   spares
 	witness  witness
 	repair   repair
+	purge    purge
 	space    space
 	memory   memory
 	stats    Stats

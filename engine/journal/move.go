@@ -78,15 +78,16 @@ const fewFraction = 1024
 func (j *Journal) fewBytes() int64 { return j.cfg.FileBytes / fewFraction }
 
 // hasFew returns a function that reports whether a group has few entries, and would soon have to make a checkpoint.
+// That function returns false for entries in stale files, because moving them could save deleted data from a purge.
 func (j *Journal) hasFew() func(blocker) bool {
-	late := uint64(0)
+	late, stale := uint64(0), j.newestStale()
 	if j.space.laggardFiles > 0 {
 		late, _ = j.newestToFree(j.space.laggardFiles - 1)
 	}
-	return func(b blocker) bool { return b.oldest <= late && b.bytes <= j.fewBytes() }
+	return func(b blocker) bool { return b.oldest > stale && b.oldest <= late && b.bytes <= j.fewBytes() }
 }
 
-// movable returns the groups whose entries are moved into the next file. There are two reasons to
+// movable returns the groups whose entries are moved into the next file. There are three reasons to
 // move the entries of a group:
 //
 //  1. The group keeps old files that no checkpoint can release, and the journal needs the room. The
@@ -96,15 +97,18 @@ func (j *Journal) hasFew() func(blocker) bool {
 //     release nothing, and take the room of appends that were accepted already.
 //  2. The group has few entries (fewBytes), and would soon have to make a checkpoint (see
 //     Laggards).
+//  3. The group keeps stale files that no checkpoint can release (see purge.go).
 //
 // The groups that need the oldest files come first. Together, the entries take at most half a file.
 func (j *Journal) movable() (all []blocker) {
-	few := j.hasFew()
+	few, stale := j.hasFew(), j.newestStale()
 	awaited := uint64(math.MaxUint64) // the oldest file that waits for a checkpoint
 	for _, g := range j.groups.ordered {
 		b, ok := g.blocker()
 		switch {
 		case ok && (few(b) || g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2)):
+			all = append(all, b)
+		case ok && g.nothingToCheckpoint() && b.oldest <= stale:
 			all = append(all, b)
 		case b.group != nil && !g.nothingToCheckpoint():
 			awaited = min(awaited, b.oldest)

@@ -13,8 +13,8 @@ import (
 //   - The file has entries that no checkpoint covers. It must be kept. When the total size of such
 //     files comes close to MaxBytes, Full reports true, and the node accepts no more records.
 //   - Slow followers need entries of the file. The journal keeps the file until the file and all
-//     newer files together take more than RetainBytes. A follower that needs a deleted entry gets a
-//     snapshot.
+//     newer files together take more than RetainBytes, or until a purge ends the wait (purge.go).
+//     A follower that needs a deleted entry gets a snapshot.
 
 // neededFrom returns the first index that no checkpoint covers.
 func (g *group) neededFrom() uint64 { return g.checkpoint.index + 1 }
@@ -99,6 +99,7 @@ func (j *Journal) oldestKept(f *file) uint64 {
 			soft = min(soft, x.seq)
 		}
 	}
+	soft = max(soft, j.newestOverdue()+1)
 	bytes := f.size
 	for n := len(j.files) - 1; n >= 0 && j.files[n].seq >= soft; n-- {
 		if bytes += j.files[n].size; bytes > j.cfg.RetainBytes || j.files[n].damaged {
@@ -204,7 +205,7 @@ func (j *Journal) Takes(bytes int64) bool {
 // Laggards returns the groups that should make a checkpoint, so that the journal can release files.
 // The parameter `files` says how many of the newest files the groups may still need. Laggards
 // returns a group if it needs an older file. It also returns a group that needs a damaged file, or
-// a file that is older than a damaged one. Two rules can lower `files`:
+// a file that is older than a damaged one, and a group that a purge waits for. Two rules can lower `files`:
 //
 //   - `files` is at most half of the number of files that MaxBytes allows.
 //   - After the method Takes has refused an append, `files` is 1 until there is room for that
@@ -224,13 +225,20 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 		j.space.refused = 0
 	}
 	j.space.laggardFiles = files
-	latest, some := j.newestToFree(files)
-	if !some {
-		return nil
-	}
 	var behind []env.GroupID
-	for _, g := range j.groupsNeeding(latest) {
-		if g.view.applied > g.view.checkpoint.index {
+	if latest, some := j.newestToFree(files); some {
+		for _, g := range j.groupsNeeding(latest) {
+			if g.view.applied > g.view.checkpoint.index {
+				behind = append(behind, g.id)
+			}
+		}
+	}
+	if len(j.purge.behind) == 0 {
+		return behind
+	}
+	listed := slices.Sorted(slices.Values(behind))
+	for _, g := range j.behindPurge() {
+		if _, twice := slices.BinarySearch(listed, g.id); !twice {
 			behind = append(behind, g.id)
 		}
 	}
@@ -239,10 +247,13 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 
 // newestToFree returns the sequence number of the newest file that has to be released. All older
 // files have to be released too. The parameter `files` says how many files may stay. A damaged file
-// must not stay. The result `some` is false if no file has to be released.
+// must not stay, nor one that is overdue in a purge. The result `some` is false if no file has to be released.
 func (j *Journal) newestToFree(files int) (seq uint64, some bool) {
 	if len(j.files) > files {
 		seq, some = j.files[len(j.files)-1-files].seq, true
+	}
+	if overdue := j.newestOverdue(); overdue > 0 {
+		seq, some = max(seq, overdue), true
 	}
 	for _, f := range j.files {
 		if f.damaged {

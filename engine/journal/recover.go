@@ -42,6 +42,7 @@ func Open(t *env.Task, e env.Env, cfg Config, id Identity, expect []Genesis, tas
 		if err == nil {
 			j.enterStage(stageOpen)
 			j.repairSoon()
+			j.PlanPurge()
 			return j, nil
 		}
 		j.abandon(r.opened)

@@ -150,6 +150,7 @@ func (j *Journal) dropGroup(g *group) {
 	j.queue.remove(g)
 	g.pendingResets = 0
 	g.view.end()
+	j.PlanPurge()
 }
 
 // dropUnnamed removes the groups that are not in the table. The table is from the head of a file

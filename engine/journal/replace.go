@@ -123,6 +123,7 @@ func (j *Journal) pushSpecial(r request) {
 func (j *Journal) putSpecial(r *request) {
 	g, c := r.group, r.checkpoint
 	g.pendingResets--
+	j.PlanPurge()
 	written := writtenRecord{group: g, truncations: r.truncations}
 	rec := record{kind: r.special, group: g.id, index: c.index, term: c.term, id: c.id}
 	switch r.special {

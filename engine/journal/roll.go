@@ -57,6 +57,10 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 	if err != nil {
 		return nil, nil, fmt.Errorf("journal: no file to continue in: %w", err)
 	}
+	if f.zeroed() {
+		f.firstUse = seq
+	}
+	f.zeroBytes = 0
 	spare := f.name
 	name := fileName(j.cfg.Dir, seq)
 	f.seq, f.incarnation = seq, j.env.Entropy.Uint64()

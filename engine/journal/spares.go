@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -31,6 +32,7 @@ type spares struct {
 	retry   env.Timer
 
 	saveSpace bool // see Journal.SaveSpace
+	yielding  bool // an additional spare is being removed
 }
 
 // spaceRetry is the time between two attempts to create a spare file while the disk is full.
@@ -119,7 +121,7 @@ func (j *Journal) retrySpares() {
 }
 
 // fillSpares recycles all files that are no longer needed, removes the spares that SaveSpace asks for,
-// and creates spares until Config.Spares are ready. It returns env.ErrNoSpace if the disk is full. That
+// erases the stale ones, and creates spares until Config.Spares are ready. It returns env.ErrNoSpace if the disk is full. That
 // does not stop the journal: it can still write into files that have their full length, and waits for
 // room only when it needs another file.
 func (j *Journal) fillSpares(t *env.Task) error {
@@ -133,8 +135,16 @@ func (j *Journal) fillSpares(t *env.Task) error {
 		}
 		if last := len(s.ready) - 1; s.saveSpace && last >= j.cfg.Spares {
 			f := s.ready[last]
-			s.ready = s.ready[:last]
-			if err := j.remove(t, f); err != nil {
+			s.ready, s.yielding = s.ready[:last], true
+			err := j.remove(t, f)
+			s.yielding = false
+			if err != nil {
+				return err
+			}
+			continue
+		}
+		if n := slices.IndexFunc(s.ready, j.stale); n >= 0 {
+			if err := j.erasePiece(t, s.ready[n]); err != nil {
 				return err
 			}
 			continue
@@ -183,8 +193,10 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 		}
 	}
 	j.stats.RollsWaiting = 0
-	f := s.ready[0]
-	s.ready = append(s.ready[:0], s.ready[1:]...)
+	// A stale spare would delay the running purge, so it is the last choice.
+	n := max(0, slices.IndexFunc(s.ready, func(f *file) bool { return !j.stale(f) }))
+	f := s.ready[n]
+	s.ready = slices.Delete(s.ready, n, n+1)
 	return f, nil
 }
 
@@ -207,7 +219,7 @@ func (j *Journal) makeSpare(t *env.Task) (*file, error) {
 		return nil, fmt.Errorf("journal: sync directory %s: %w", j.cfg.Dir, err)
 	}
 	j.stats.Spares++
-	return &file{name: name, handle: handle, size: j.cfg.FileBytes}, nil
+	return &file{name: name, handle: handle, size: j.cfg.FileBytes, zeroBytes: j.cfg.FileBytes}, nil
 }
 
 func (j *Journal) fillWithZeros(t *env.Task, handle env.File) error {
@@ -252,6 +264,11 @@ func (j *Journal) SaveSpace(save bool) {
 	if s.saveSpace = save; save && len(s.ready) > j.cfg.Spares {
 		j.prepareSpares()
 	}
+}
+
+// HasAdditionalSpares reports whether SaveSpace can make room on the disk, or is making some.
+func (j *Journal) HasAdditionalSpares() bool {
+	return !j.stopped() && (len(j.spares.ready) > j.cfg.Spares || j.spares.yielding)
 }
 
 // remove deletes a spare or a retired file.

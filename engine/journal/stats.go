@@ -12,6 +12,7 @@ type Stats struct {
 	Recycled  uint64 // files that were no longer needed and became spares or were removed
 	Spares    uint64 // spares that were created and filled with zeros
 	ReadBacks uint64
+	Purges    uint64 // purges that have ended, see Config.PurgeAfter
 
 	RollsWaiting int // 1 while the journal needs its next file and no spare is ready; otherwise 0
 

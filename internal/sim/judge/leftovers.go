@@ -58,7 +58,7 @@ var inProgress = map[string]string{
 	"journal.queue":            "bytes",
 	"journal.sealing":          "timer",
 	"journal.space":            "expected refused",
-	"journal.spares":           "filling noSpace retired retry saveSpace wanted",
+	"journal.spares":           "filling noSpace retired retry saveSpace wanted yielding",
 	"journal.writer":           "flushPosted rollWanted",
 	"memstate.Machine":         "busy",
 	"quiet.Groups":             "offers",

@@ -23,6 +23,7 @@ var limits = []Limit{
 	{"Idle.BeatEvery", times(20*time.Millisecond, 100*time.Millisecond)},
 	{"Idle.MaxChanges", []int64{2, 8}},
 	{"Journal.PendingBytes", []int64{64 << 10, 1 << 20}},
+	{"Journal.PurgeAfter", times(200*time.Millisecond, time.Second, 3*time.Second)},
 	{"Journal.ReadBackBytes", []int64{16 << 10, 128 << 10}},
 	{"Journal.SealAfter", times(time.Millisecond, 100*time.Millisecond, 2*time.Second)},
 	{"LeadersAtOnce", []int64{1, 2}},
