@@ -36,7 +36,7 @@
 //	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go, node_marks.go
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
-//	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go
+//	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go, node_full_disk_spares.go
 //	When should clients use a node that has started?             node_readiness.go, node_catch_up*.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go

@@ -150,6 +150,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 		byName: map[topicPartition]*Partition{},
 	}
 	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
+	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom}
 	n.settings = newSettings(&n.cfg)
 	n.wallTime.own = wallOffset(e.Clock)
 	n.turn.end, n.ticked, n.release.next = n.endTurn, n.onTick, n.onReleased

@@ -23,6 +23,8 @@ type space struct {
 	backlog int64 // bytes that the logs had applied, but not written, at the last tick
 	moved   due   // when the node next tries to transfer its leadership
 
+	yieldUntil time.Duration // until when the journal keeps no additional spares; see Node.lackedRoom
+
 	// full has the nodes that have reported a full disk, each with the time until which its report
 	// counts.
 	full map[env.NodeID]time.Duration
@@ -126,7 +128,7 @@ func (n *Node) reviewSpace() {
 			}
 		}
 	}
-	n.journal.SaveSpace(out)
+	n.journal.SaveSpace(out || now < s.yieldUntil)
 	if out != s.out {
 		s.out, s.moved = out, 0
 		kind := env.EventSpace

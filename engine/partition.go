@@ -118,7 +118,7 @@ func (p *partition) buildMachine(self env.ReplicaID) {
 	}, wal.Config{
 		Replica: uint64(self), Pool: n.pool, Tails: n.tails,
 		OnDamage: p.foundDamage, OnRepaired: p.traceRepaired, OnTrim: p.traceTrim,
-		OnCompact: p.traceCompaction, OnRewritten: p.compactSoon, Rewrites: &n.rewrites,
+		OnCompact: p.traceCompaction, OnRewritten: p.compactSoon, Rewrites: &n.rewrites, MakeRoom: n.makeRoom,
 	})
 	p.log, _ = p.machine.(log)
 	p.keeper, _ = p.machine.(Keeper)

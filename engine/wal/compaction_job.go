@@ -457,7 +457,14 @@ func (c *compactor) write() error {
 		return errObsolete // do not write, because another log may use the directory now
 	}
 	s := c.newestFile()
-	err := c.t.AwaitError(func(done func(error)) { c.l.writePiece(s, piece{p: c.pending, off: s.issued}, done) })
+	write := func(done func(error)) { c.l.writePiece(s, piece{p: c.pending, off: s.issued}, done) }
+	err := c.t.AwaitError(write)
+	for errors.Is(err, env.ErrNoSpace) && c.l.cfg.MakeRoom != nil && c.l.cfg.MakeRoom(c.t) {
+		if c.l.obsolete(c.job) {
+			return errObsolete
+		}
+		err = c.t.AwaitError(write)
+	}
 	s.issued += int64(len(c.pending))
 	c.pending = c.pending[:0]
 	return c.failUnlessFull(err)

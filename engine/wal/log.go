@@ -64,6 +64,9 @@ type Config struct {
 	// OnRewritten is called when an attempt to compact segments has ended, and when a damaged or
 	// missing segment was repaired. The leader can then call NextCompaction.
 	OnRewritten func()
+	// MakeRoom is called when the disk has no room for a compaction. If it returns true, it has freed some,
+	// and the compaction goes on. Otherwise the compaction fails, and the next one waits for minutes.
+	MakeRoom func(*env.Task) bool
 }
 
 // DefaultTailBytes is how many bytes at the end of the log are kept in memory if Config.TailBytes
