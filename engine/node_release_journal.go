@@ -19,6 +19,7 @@ type journalRelease struct {
 // with little traffic applies too few bytes to start a checkpoint by itself. Only a few checkpoints
 // run at a time, because their syncs slow down those of the journal.
 func (n *Node) releaseJournal() {
+	n.journal.ContinuePurge()
 	if now := n.env.Clock.Monotonic(); len(n.release.groups) == 0 || now >= n.release.relistAt {
 		n.release.groups, n.release.relistAt = n.journal.Laggards(n.cfg.CheckpointFiles), now+laggardsFor
 	}
@@ -52,5 +53,12 @@ func (n *Node) releaseNext() {
 func (n *Node) onReleased() {
 	if n.Ready() {
 		n.releaseNext()
+	}
+}
+
+// purgeJournal is called when the log has deleted records, of which the journal may still have copies.
+func (p *partition) purgeJournal() {
+	if !p.spec.Unreplicated {
+		p.node.journal.PlanPurge()
 	}
 }

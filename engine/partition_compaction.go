@@ -118,6 +118,7 @@ func (p *partition) retryCompaction(err error) {
 // traceCompaction is called when a log has replaced segments by compacted ones.
 func (p *partition) traceCompaction(index uint64, end, saved int64) {
 	p.trace(env.Event{Kind: env.EventCompacted, Index: index, Offset: end, Length: saved})
+	p.purgeJournal()
 	p.freeSegmentsSoon()
 }
 

@@ -37,6 +37,7 @@ func (n *Node) retain() {
 // would not make that checkpoint soon, so traceTrim starts it.
 func (p *partition) traceTrim(index uint64, start int64) {
 	p.trace(env.Event{Kind: env.EventTrim, Index: index, Offset: start})
+	p.purgeJournal()
 	p.freeSegmentsSoon()
 }
 
