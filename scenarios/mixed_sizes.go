@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -43,8 +44,9 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 	if !draw.Chance(1, 2) {
 		return
 	}
+	limits := slices.DeleteFunc(schedule.Limits(), isPurgeAfter)
 	for range 1 << draw.Pick(5) {
-		l := pick(draw, schedule.Limits()...)
+		l := pick(draw, limits...)
 		if value := pick(draw, l.Values...); suits(l.Name, &s.Workload) {
 			if s.Limits == nil {
 				s.Limits = map[string]int64{}
@@ -56,6 +58,22 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 		s.Limits["Ship.PeerQueue"] = all // one peer cannot have more than the whole queue
 	}
 }
+
+// drawPurges lets the journals of some clusters erase old entries within seconds. With the default time, a run would end
+// before the first purge.
+func drawPurges(s *cluster.Schedule, draw *sim.Rand) {
+	if !draw.Chance(1, 6) {
+		return
+	}
+	limits := schedule.Limits()
+	l := limits[slices.IndexFunc(limits, isPurgeAfter)]
+	if s.Limits == nil {
+		s.Limits = map[string]int64{}
+	}
+	s.Limits[l.Name] = pick(draw, l.Values...)
+}
+
+func isPurgeAfter(l schedule.Limit) bool { return l.Name == "Journal.PurgeAfter" }
 
 // suits reports whether nodes can take a load in spite of a low limit. They rightly refuse large batches if they may hold
 // only a few bytes, and the snapshot of a long log if it is larger than they may fetch.
