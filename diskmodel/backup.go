@@ -1,7 +1,10 @@
 package diskmodel
 
 // Backup is a copy of all files and directories of a disk.
-type Backup struct{ nodes []copiedNode }
+type Backup struct {
+	nodes []copiedNode
+	root  Stamp
+}
 
 type copiedNode struct {
 	name  string
@@ -26,6 +29,7 @@ func (d *Disk) Backup() *Backup {
 		}
 	}
 	if !d.lost {
+		b.root = d.root.stamp
 		visit(d.root)
 	}
 	return b
@@ -44,4 +48,5 @@ func (d *Disk) Restore(b *Backup) {
 		d.see(entryChange{node: n, to: entry{dir, base}})
 		d.syncEntries(dir, false)
 	}
+	d.root.stamp = b.root
 }

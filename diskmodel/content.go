@@ -5,7 +5,7 @@ package diskmodel
 // Invariants:
 //  1. Unless `diverged` is true, `cache` is the result of applying `changes` to `durable` in order.
 //  2. `cache` and `durable` may share pages. A shared page is copied before it is changed.
-//  3. `held` is the concatenation of the bytes of all changes, except writes of zeros.
+//  3. `held` has the bytes of all changes in order, except writes of zeros.
 type content struct {
 	cache   image
 	durable image
@@ -32,6 +32,7 @@ type change struct {
 	at       int   // index in `held` of the first written byte
 	madeAt   int64 // when a process made the change
 	opening  int   // see node.opening
+	sequence uint64
 }
 
 // keptHeldBytes limits the memory that a file keeps for later changes. If the buffer content.held
@@ -101,16 +102,6 @@ func (c *content) writeSectors(off, end int64, pages *pool) {
 		n := c.cache.read(sector[:], off)
 		c.durable.write(sector[:n], off, &c.cache, pages)
 	}
-}
-
-// failSync models a failed sync: the unsynced bytes stay in the cache, but later syncs write them
-// only if their sector is changed again.
-func (c *content) failSync() {
-	if len(c.changes) > 0 {
-		c.diverged = true
-		c.lostUnwritten()
-	}
-	c.forget()
 }
 
 func (c *content) truncated() bool {

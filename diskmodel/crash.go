@@ -16,8 +16,10 @@ func (d *Disk) Crash() {
 	}
 	d.stats.Crashes++
 	d.kernel.Record(sim.KindDisk, d.entity, uint64(opCrash)<<traceKindShift, 0, nil)
+	d.cutOff(&d.dirSyncs, 0)
 	d.cutOff(&d.entries, 0)
-	for _, n := range d.files {
+	for _, n := range slices.Clone(d.files) { // a sync may remove other files from the list
+		d.cutOff(&n.syncs, n.id)
 		d.cutOff(&n.queue, n.id)
 		n.handles = 0
 	}
@@ -29,13 +31,23 @@ func (d *Disk) Crash() {
 // owedSync is a sync that the operating system makes even if the process is killed.
 type owedSync struct {
 	inode    Inode
+	cover    cover
 	withPath bool
 }
 
 // OweSync marks the beginning of a write with O_SYNC, and the caller calls paid at its end. In between, Kill syncs the
 // file, and also its path if withPath is set. On Linux, a signal cannot come between such a write and its sync.
 func (i Inode) OweSync(withPath bool) (paid func()) {
-	m, owed := i.disk.process, &owedSync{i, withPath}
+	return i.owe(&owedSync{i, pagesOf(0, forever), withPath})
+}
+
+// OweSyncRange is like OweSync for the bytes [off, end), which Kill syncs as SyncRange does.
+func (i Inode) OweSyncRange(off, end int64) (paid func()) {
+	return i.owe(&owedSync{inode: i, cover: pagesOf(off, end)})
+}
+
+func (i Inode) owe(owed *owedSync) (paid func()) {
+	m := i.disk.process
 	m.owed = append(m.owed, owed)
 	return func() { m.owed = slices.DeleteFunc(m.owed, func(o *owedSync) bool { return o == owed }) }
 }
@@ -48,7 +60,7 @@ func (d *Disk) Kill() {
 	}
 	for _, owed := range m.owed {
 		op := m.operation(opSync, &owed.inode.node.queue)
-		op.node = owed.inode.node
+		op.node, op.cover = owed.inode.node, owed.cover
 		if op.carryOut(); op.err == nil && owed.withPath {
 			owed.inode.SyncPath()
 		}

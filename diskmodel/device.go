@@ -28,6 +28,7 @@ func (d *Disk) Replace() {
 	d.files, d.removed = d.files[:0], false
 	clear(d.entryChanges)
 	d.entryChanges = d.entryChanges[:0]
+	d.truncated = nil
 	d.lost = false
 	d.switchOff()
 }

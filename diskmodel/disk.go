@@ -13,6 +13,11 @@ type Disk struct {
 	entity uint64
 	config Config
 
+	fileSystem FileSystem
+	sequence   uint64  // the sequence number of the newest change of a file or a directory
+	settledTo  uint64  // see settleUpTo
+	truncated  []*node // the files that may have truncations in the journal
+
 	root     *node
 	files    []*node // all files, ordered by id
 	lastNode uint64
@@ -21,6 +26,8 @@ type Disk struct {
 
 	entryChanges []entryChange
 	covered      []int // buffer that syncEntries reuses
+
+	dirSyncs queue // the syncs of directories that a program waits for
 
 	process *mount // the process that has the disk mounted, or nil
 	stamp   Stamp  // of the operation that is being carried out

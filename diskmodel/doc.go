@@ -17,6 +17,12 @@
 //   - Operations on one file are carried out in order. Files are independent of each other. All
 //     directory operations and opens are carried out in order, too.
 //
+// The disk of an ordinary program (MountProgram) is closer to Linux:
+//
+//   - A sync begins after the operations that were asked for before it, and covers only these. Later
+//     operations do not wait for it. SyncRange covers only some pages of a file.
+//   - A failed sync is told to each descriptor of the file (SyncWatch).
+//
 // When a process or the power fails (Crash and PowerLoss; with Observe, a test can choose the
 // operation at which they happen):
 //
@@ -31,6 +37,8 @@
 //   - Unsynced directory changes survive or are lost in the same way. A change that depends on a
 //     lost one is lost, too. After a rename, the file has either the old or the new name, and never
 //     both. A file whose name does not survive is lost, even if its bytes were synced.
+//   - SetFileSystem rules out some of these outcomes: with a journal, names and lengths survive in
+//     order, and with atomic sectors, a sector keeps a prefix of the writes to it.
 //
 // When the disk refuses or delays:
 //

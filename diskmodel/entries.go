@@ -9,6 +9,8 @@ type entryChange struct {
 	from   entry // the entry that is removed; `dir` is nil if none is removed
 	to     entry // the entry that is added; `dir` is nil if none is added
 	madeAt int64
+
+	sequence uint64
 }
 
 // entry is a name in a directory.
@@ -48,7 +50,15 @@ func (d *Disk) see(c entryChange) {
 		c.to.dir.dir.names = nil
 		c.node.renamed(join(c.to.dir, c.to.base))
 	}
-	c.madeAt = d.kernel.Now()
+	c.madeAt, c.sequence = d.kernel.Now(), d.nextSequence()
+	if c.from.set() {
+		c.from.dir.journaled = c.sequence
+	} else {
+		c.node.journaled = c.sequence
+	}
+	if c.to.set() {
+		c.to.dir.journaled = c.sequence
+	}
 	d.entryChanges = append(d.entryChanges, c)
 }
 
@@ -76,10 +86,16 @@ func (n *node) nameless() bool { return !n.at.set() && !n.durableAt.set() }
 // change of another directory, syncEntries makes the other change durable, too. If `lost` is true,
 // syncEntries models a failed sync: the changes do not become durable, but they no longer count as
 // unsynced.
-func (d *Disk) syncEntries(dir *node, lost bool) {
+func (d *Disk) syncEntries(dir *node, lost bool) { d.syncEntriesUpTo(dir, d.sequence, lost) }
+
+// syncEntriesUpTo is syncEntries for the changes up to a sequence number.
+func (d *Disk) syncEntriesUpTo(dir *node, upTo uint64, lost bool) {
 	covered := d.covered[:0] // indexes of the changes that become durable, the newest first
 	for i := len(d.entryChanges) - 1; i >= 0; i-- {
 		c := &d.entryChanges[i]
+		if c.sequence > upTo {
+			continue
+		}
 		if c.from.dir == dir || c.to.dir == dir || slices.ContainsFunc(covered, func(later int) bool { return d.entryChanges[later].follows(c) }) {
 			covered = append(covered, i)
 		}
@@ -109,7 +125,7 @@ func (d *Disk) sweep() {
 	d.removed = false
 	kept := d.files[:0]
 	for _, n := range d.files {
-		if n.nameless() && n.handles == 0 && n.queue.empty() {
+		if n.nameless() && n.handles == 0 && n.queue.empty() && n.syncs.empty() {
 			n.release(&d.pages)
 		} else {
 			d.removed = d.removed || n.nameless()

@@ -12,6 +12,7 @@ type file struct {
 	node    *node
 	opening int // see node.opening
 	closed  bool
+	watch   SyncWatch
 }
 
 func (f *file) Name() string { return f.node.name }
@@ -52,10 +53,15 @@ func (f *file) Size(done func(size int64, err error)) {
 	f.process.ask(op)
 }
 
-func (f *file) Sync(done func(error)) {
+func (f *file) Sync(done func(error)) { f.process.ask(f.syncOperation(done)) }
+
+func (f *file) syncOperation(done func(error)) *operation {
 	op := f.operation(opSync, nil, 0)
 	op.doneError = done
-	f.process.ask(op)
+	if f.process.program {
+		op.watch = &f.watch
+	}
+	return op
 }
 
 func (f *file) Close() {

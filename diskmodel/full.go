@@ -41,10 +41,29 @@ func (d *Disk) space(grow int64) int64 {
 	}
 	for _, n := range d.files {
 		if n.at.set() || n.handles > 0 {
-			free -= n.cache.size
+			free -= n.allocated()
 		}
 	}
 	return max(min(free, grow), 0)
+}
+
+// allocated returns how much of the disk's space a file has.
+func (n *node) allocated() int64 { return max(n.cache.size, n.reserved) }
+
+// Allocated returns the length of the file, or the room that Reserve has given it if that is more.
+func (i Inode) Allocated() int64 { return i.node.allocated() }
+
+// Reserve gives a file the room to grow to a length even on a full disk, and reports whether there was enough. The
+// file keeps this room until a truncation that does not make it longer.
+func (i Inode) Reserve(size int64) bool {
+	d, n := i.disk, i.node
+	if grow := size - n.allocated(); grow > 0 && d.space(grow) < grow {
+		d.stats.NoSpace++
+		d.stats.Errors++
+		return false
+	}
+	n.reserved = max(n.reserved, size)
+	return true
 }
 
 // limited reports whether the space on the disk is bounded.
@@ -55,7 +74,7 @@ func (d *Disk) limited() bool { return d.full || d.bound() > 0 }
 // prefix is random, and never more than what fits.
 func (op *operation) fits(bytes int) int {
 	d, n := op.disk, op.node
-	grow := op.off + int64(bytes) - n.cache.size
+	grow := op.off + int64(bytes) - n.allocated()
 	if grow <= 0 || !d.limited() {
 		return bytes
 	}
@@ -64,14 +83,14 @@ func (op *operation) fits(bytes int) int {
 		return bytes
 	}
 	op.refuseSpace()
-	fit := max(n.cache.size+room-op.off, 0)
+	fit := max(n.allocated()+room-op.off, 0)
 	return int(d.keyed("disk.full", n.id).Between(0, fit))
 }
 
 // extends checks whether Truncate can make the file longer. If the disk has no room for that, the
 // method makes the operation fail and returns false.
 func (op *operation) extends() bool {
-	grow := op.off - op.node.cache.size
+	grow := op.off - op.node.allocated()
 	if grow > 0 && op.disk.limited() && op.disk.space(grow) < grow {
 		op.refuseSpace()
 		return false

@@ -1,7 +1,6 @@
 package diskmodel
 
 import (
-	"cmp"
 	"io/fs"
 	"iter"
 	"path"
@@ -38,8 +37,8 @@ func (i Inode) Info() Info { return i.node.info("") }
 // Restamp replaces the stamp.
 func (i Inode) Restamp(s Stamp) { i.node.stamp = s }
 
-// SyncPath makes the name of the inode durable, and those of its parents, as the journals of ext4 and XFS do when a new
-// file is synced. Other changes of these directories become durable with them.
+// SyncPath makes the name of the inode durable, and those of its parents. Other changes of these directories become
+// durable with them. That is more than a sync does on Linux, which FileSystem.Journaling models.
 func (i Inode) SyncPath() {
 	for n := i.node; n.at.set() && len(i.disk.entryChanges) > 0; n = n.at.dir {
 		if n.at != n.durableAt {
@@ -132,9 +131,6 @@ func (d *Disk) Occupied() int64 { return (d.pages.made - int64(len(d.pages.free)
 // Reclaim makes all changes of names durable, so that removed files no longer occupy pages. A file system does the same
 // before it reports that it is full.
 func (d *Disk) Reclaim() {
-	for len(d.entryChanges) > 0 {
-		c := d.entryChanges[len(d.entryChanges)-1]
-		d.syncEntries(cmp.Or(c.from.dir, c.to.dir), false)
-	}
+	d.settleUpTo(d.sequence)
 	d.sweep()
 }

@@ -152,14 +152,6 @@ func (ch *change) covers() (off, end int64) {
 	return ch.off, ch.off + ch.n
 }
 
-// lostUnwritten adds the ranges of all unsynced changes to c.unwritten. It is called after a failed
-// sync, because later syncs will write these bytes only if their sector is changed again.
-func (c *content) lostUnwritten() {
-	for i := range c.changes {
-		c.unwritten = c.unwritten.with(c.changes[i].covers())
-	}
-}
-
 // damages appends the damage of the file to out.
 func (n *node) damages(out []Damage) []Damage {
 	for _, p := range n.overlay.patches {

@@ -84,7 +84,6 @@ func (op *operation) carryOutEntry() {
 }
 
 func (op *operation) changeEntry() {
-	d := op.disk
 	switch op.kind {
 	case opOpen:
 		op.open()
@@ -103,13 +102,7 @@ func (op *operation) changeEntry() {
 			op.names = n.dir.seen()
 		}
 	case opSyncDir:
-		if n := op.find(op.name, true); n != nil {
-			lost := d.syncFails()
-			d.syncEntries(n, lost)
-			if lost {
-				op.inject(env.ErrIO)
-			}
-		}
+		op.syncDir()
 	default:
 		panic("diskmodel: no directory operation: " + op.kind.String())
 	}
@@ -170,7 +163,7 @@ func (op *operation) open() {
 		n.opening = d.openings
 	}
 	n.handles++
-	op.file = &file{process: op.process, node: n, opening: n.opening}
+	op.file = &file{process: op.process, node: n, opening: n.opening, watch: n.watchSyncs()}
 }
 
 func (op *operation) rename() {
@@ -185,7 +178,10 @@ func (op *operation) rename() {
 	switch {
 	case n == old && (n.dir == nil || !op.process.program): // package os never renames to a directory
 		return
-	case old != nil && (old.dir != nil || n.dir != nil):
+	case op.replaces && old != nil && old.dir != nil && len(old.dir.entries) > 0:
+		op.fail(ErrNotEmpty)
+		return
+	case !op.replaces && old != nil && (old.dir != nil || n.dir != nil):
 		op.fail(env.ErrExist)
 		return
 	case n.dir != nil && n.holds(toDir):

@@ -13,6 +13,7 @@ type node struct {
 	content        // the bytes, if it is a file
 	dir     *directory
 	queue   queue // the waiting operations of a file; unused for a directory
+	syncs   queue // the syncs of a file that a program waits for
 	handles int
 	opening int   // value of Disk.openings when the file last got a handle while it had none
 	stamp   Stamp // only programs have stamps. A power loss does not undo them
@@ -21,6 +22,10 @@ type node struct {
 	// The directory entry of this node, as processes see it (at) and on the medium (durableAt).
 	// Either may be unset. There are no hard links, so a node never has two names.
 	at, durableAt entry
+
+	journaled uint64 // up to which change a sync of this node commits the journal
+	failures  syncFailures
+	reserved  int64 // the file has room to grow up to this length; see Inode.Reserve
 }
 
 // A directory has two maps from names to nodes: `entries` is what processes see, and `durable` is

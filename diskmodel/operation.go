@@ -79,6 +79,15 @@ type operation struct {
 	stamp   Stamp
 	opening int // see node.opening
 
+	// These fields are for syncs.
+	cover    cover
+	aside    bool       // see stepsAside
+	dir      *node      // what the name of a directory referred to when its sync began
+	syncsAll bool       // see SyncAll
+	watch    *SyncWatch // of a program's descriptor
+
+	replaces bool // whether this rename may replace an empty directory
+
 	// readyAt and transferredAt are set while a throttled operation is being carried out. At
 	// readyAt its latency has passed, and at transferredAt its bytes are transferred.
 	readyAt, transferredAt sim.Time
@@ -123,6 +132,7 @@ func (m *mount) operation(kind opKind, q *queue) *operation {
 		op.report = op.reported
 	}
 	op.process, op.queue, op.kind, op.requestedAt, op.stamp = m, q, kind, d.kernel.Now(), m.stamp
+	op.cover.end = forever
 	return op
 }
 
@@ -134,6 +144,9 @@ func (op *operation) recycle() {
 
 // begin starts the timer of an operation that is the first in its queue.
 func (op *operation) begin() {
+	if op.stepsAside() {
+		return
+	}
 	d := op.disk
 	op.begunAt = d.kernel.Now()
 	slow := d.slow
@@ -150,6 +163,9 @@ func (op *operation) begin() {
 	case opSync:
 		l = &d.config.Sync
 		bytes = op.node.dirty
+		if op.aside {
+			bytes = op.node.dirtyIn(op.cover)
+		}
 	case opSyncDir:
 		l = &d.config.SyncDir
 	default: // the other directory operations have the latency of Config.Entry
@@ -193,6 +209,9 @@ func (op *operation) closed() bool { return errors.Is(op.err, env.ErrClosed) }
 
 // reported calls the callback, unless the process is dead.
 func (op *operation) reported() {
+	if op.watch != nil && !op.process.dead {
+		op.tellFailures()
+	}
 	done := *op
 	op.recycle()
 	if done.process.dead {
@@ -238,7 +257,6 @@ func (op *operation) carryOut() {
 }
 
 func (op *operation) carryOutFile() {
-	d, n := op.disk, op.node
 	p := op.p
 	switch {
 	case op.err != nil: // the device is lost, so the operation has failed already
@@ -248,15 +266,9 @@ func (op *operation) carryOutFile() {
 	case op.kind == opWrite:
 		op.write(len(op.p))
 	case op.kind == opTruncate:
-		if op.off > d.config.MaxFileBytes {
-			op.err = env.ErrNoSpace
-		} else if op.extends() {
-			n.truncate(op.off, &d.pages)
-			d.dateChange(n)
-			d.touch(n)
-		}
+		op.truncate()
 	case op.kind == opSize:
-		op.n = n.cache.size
+		op.n = op.node.cache.size
 	case op.kind == opSync:
 		op.sync()
 	default:
@@ -300,10 +312,17 @@ func (op *operation) write(bytes int) {
 		bytes = op.fits(bytes)
 	}
 	op.n = int64(bytes)
+	size := n.cache.size
 	n.write(op.p[:bytes], op.off, &d.pages)
 	if bytes > 0 {
 		d.dateChange(n)
 		n.changes[len(n.changes)-1].opening = op.opening
+		if n.diverged && d.process != nil && d.process.program {
+			n.widenLastWrite()
+		}
+	}
+	if n.cache.size > size {
+		n.journaled = d.sequence
 	}
 	d.touch(n)
 	if len(d.orders) > 0 && op.err == nil {
@@ -312,21 +331,28 @@ func (op *operation) write(bytes int) {
 	d.stats.Writes++
 	d.stats.BytesWritten += uint64(bytes)
 	if n.dirty > d.config.DirtyBytes {
+		d.commit(n.journaled)
 		n.sync(&d.pages)
 		d.stats.WrittenBack++
 	}
 }
 
-func (op *operation) sync() {
+func (op *operation) truncate() {
 	d, n := op.disk, op.node
-	d.stats.Syncs++
-	op.n, op.reopened = n.dirty, op.coversClosedWrites()
-	if d.syncFails() {
-		n.failSync()
-		op.inject(env.ErrIO)
-	} else {
-		n.sync(&d.pages)
+	if op.off > d.config.MaxFileBytes {
+		op.err = env.ErrNoSpace
+		return
 	}
+	if !op.extends() {
+		return
+	}
+	if op.off <= n.cache.size {
+		n.reserved = 0
+	}
+	n.truncate(op.off, &d.pages)
+	d.dateChange(n)
+	d.journalTruncation(n)
+	d.touch(n)
 }
 
 // inject makes the operation fail with an error that a fault has caused.

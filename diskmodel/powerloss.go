@@ -43,10 +43,19 @@ func (d *Disk) PowerLoss(mode LossMode) LossReport {
 	d.Crash()
 	d.kernel.Record(sim.KindDisk, d.entity, uint64(opPowerLoss)<<traceKindShift, uint64(mode), nil)
 	var report LossReport
-	d.loseEntries(mode, &report)
+	var firstLost uint64
+	if d.fileSystem.Journaling {
+		firstLost = d.loseJournal(mode, &report)
+	} else {
+		d.loseEntries(mode, &report)
+	}
 	d.keepReachable(&report)
 	for _, n := range d.files {
-		loss{d, n, d.keyed("disk.loss", n.id), &report}.strike(mode)
+		l := loss{d, n, d.keyed("disk.loss", n.id), &report}
+		if d.fileSystem.Journaling {
+			l.loseAfterJournal(firstLost)
+		}
+		l.strike(mode)
 	}
 	d.stats.PowerLosses++
 	d.stats.LostWrites += uint64(report.LostWrites)
@@ -75,7 +84,11 @@ func (l loss) strike(mode LossMode) {
 			l.report.LostWrites += len(n.changes)
 			l.tell(n.changes...)
 		case KeepSubset:
-			l.keepSubset()
+			if l.disk.fileSystem.AtomicSectors {
+				l.keepSectorsInOrder()
+			} else {
+				l.keepSubset()
+			}
 		case TornSector:
 			l.keepPrefix(true)
 		default:
@@ -83,7 +96,7 @@ func (l loss) strike(mode LossMode) {
 		}
 	}
 	n.forget()
-	n.diverged, n.unwritten = false, nil
+	n.diverged, n.unwritten, n.failures = false, nil, syncFailures{}
 	n.cache.become(&n.durable, &l.disk.pages)
 }
 
@@ -113,9 +126,18 @@ func (l loss) keepPrefix(torn bool) {
 	l.report.LostWrites += len(changes) - kept
 }
 
-// tear carries out only the beginning of a write, up to a random byte.
+// tear carries out only the beginning of a write, up to a random byte, or up to the beginning of its sector if sectors
+// are atomic.
 func (l loss) tear(ch change) {
 	keep := l.rand.Between(1, max(ch.n-1, 1))
+	if l.disk.fileSystem.AtomicSectors {
+		sector := (ch.off + min(keep, ch.n-1)) &^ (sectorBytes - 1)
+		keep = max(sector-ch.off, 0)
+	}
+	if keep == 0 {
+		l.tell(ch)
+		return
+	}
 	if (ch.off+keep)%sectorBytes != 0 && keep < ch.n {
 		l.report.TornSectors++
 	}
@@ -157,6 +179,37 @@ func (l loss) keepSectors(ch change) bool {
 		from = to
 	}
 	return all
+}
+
+// keepSectorsInOrder is keepSubset for atomic sectors: a sector that loses a change also loses the later ones.
+func (l loss) keepSectorsInOrder() {
+	n := l.node
+	behind := map[int64]bool{} // by the offsets of the sectors
+	var uncut extents          // what lost truncations should have removed
+	for _, ch := range n.changes {
+		const keepsAll, keepsNone = 0, 1
+		keeps, all := l.rand.Below(3), true
+		switch {
+		case ch.truncate && keeps == keepsAll:
+			n.apply(ch, 0, 0, &l.disk.pages)
+		case ch.truncate:
+			all, uncut = false, uncut.with(ch.off, n.durable.size)
+			l.tell(ch)
+		}
+		for sector := ch.off &^ (sectorBytes - 1); !ch.truncate && sector < ch.off+ch.n; sector += sectorBytes {
+			part := ch.within(sector, sector+sectorBytes)
+			lost := keeps == keepsNone || keeps != keepsAll && l.rand.Chance(1, 2)
+			if lost || behind[sector] || uncut.overlaps(sector, sector+sectorBytes) {
+				all, behind[sector] = false, true
+				l.tell(part)
+			} else {
+				n.apply(part, 0, part.n, &l.disk.pages)
+			}
+		}
+		if !all {
+			l.report.LostWrites++
+		}
+	}
 }
 
 // loseEntries decides which unsynced changes of directory entries survive the power loss.

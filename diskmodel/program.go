@@ -19,7 +19,7 @@ var (
 )
 
 // ProgramDisk is a disk as the system calls of an ordinary program show it. During a shortage, operations fail instead
-// of waiting. The files are ProgramFiles.
+// of waiting. Operations do not wait for a running sync, and it does not cover them. The files are ProgramFiles.
 type ProgramDisk interface {
 	env.Disk
 	Stat(name string, done func(Info, error))
@@ -56,7 +56,7 @@ func (d *Disk) HoldSyncs(until sim.Time) { d.syncsHeldTo = max(d.syncsHeldTo, un
 // holds reports whether the operation has to wait because of HoldSyncs. If so, it is asked for again later.
 func (m *mount) holds(op *operation) bool {
 	d := m.disk
-	if !m.program || d.kernel.Now() >= d.syncsHeldTo || op.kind != opSync && op.kind != opSyncDir {
+	if !op.aside || d.kernel.Now() >= d.syncsHeldTo {
 		return false
 	}
 	var open env.File // the program may close and remove the file meanwhile
@@ -101,6 +101,14 @@ func (m *mount) Stat(name string, done func(Info, error)) {
 		}
 		done(infos[0], nil)
 	}
+	m.ask(op)
+}
+
+// ReplaceDirectory renames a directory. Unlike Rename, it replaces an empty directory that has the new name.
+func ReplaceDirectory(d ProgramDisk, from, to string, done func(error)) {
+	m := d.(*mount)
+	op := m.entryOperation(opRename, from)
+	op.to, op.replaces, op.doneError = checkName(to), true, done
 	m.ask(op)
 }
 

@@ -78,11 +78,12 @@ func (d *Disk) Keeps(name string, n int64) bool {
 // and nothing may have been renamed from or to a path without it.
 func (d *Disk) Fork(k *sim.Kernel, prefix string) *Disk {
 	f := fork{Disk: New(k, d.entity, d.config), copies: map[*node]*node{}}
+	f.sequence = d.sequence
 	f.lastNode, f.copies[d.root] = d.lastNode, f.root
 	f.copyEntries(d.root, prefix)
 	for _, c := range d.entryChanges {
 		if strings.HasPrefix(c.node.name, prefix) {
-			f.entryChanges = append(f.entryChanges, entryChange{f.copyOf(c.node), f.entryOf(c.from), f.entryOf(c.to), c.madeAt})
+			f.entryChanges = append(f.entryChanges, entryChange{f.copyOf(c.node), f.entryOf(c.from), f.entryOf(c.to), c.madeAt, c.sequence})
 		}
 	}
 	slices.SortFunc(f.files, func(a, b *node) int { return cmp.Compare(a.id, b.id) })

@@ -65,8 +65,10 @@ func (d *Disk) underWay(want func(op *operation) bool) []*operation {
 		}
 	}
 	look(&d.entries)
+	look(&d.dirSyncs)
 	for _, n := range d.files {
 		look(&n.queue)
+		look(&n.syncs)
 	}
 	return out
 }
