@@ -38,6 +38,9 @@ type Conn struct {
 	timerAt sim.Time
 	since   sim.Time // when the other end last confirmed new data or, if it had all, was last heard; or when data was sent after a pause
 	tries   int      // how often something was sent again since then
+
+	patience  Patience
+	waitsFrom sim.Time // like since, but sending again does not change it
 }
 
 // These values are similar to those of Linux and of Go's package net.
@@ -48,8 +51,6 @@ const (
 	resendMost   = 2 * time.Minute
 	resendTries  = 15
 	ackAfter     = 40 * time.Millisecond // in the hope that an answer of the program carries it
-	probeEvery   = 15 * time.Second
-	probeTries   = 9
 )
 
 // SetNotify sets the function that is called when Read or Write can do more, or when the connection has broken.
@@ -126,6 +127,7 @@ func (c *Conn) Write(b []byte) (int, error) {
 	}
 	n := min(len(b), bufferBytes-len(c.out))
 	if n > 0 {
+		c.beginWaiting()
 		c.add(b[:n])
 		c.pushLater()
 	}
@@ -135,6 +137,7 @@ func (c *Conn) Write(b []byte) (int, error) {
 // CloseWrite tells the other end that no more data follows.
 func (c *Conn) CloseWrite() {
 	if !c.fin && c.err == nil {
+		c.beginWaiting()
 		c.fin = true
 		c.pushLater()
 	}
@@ -152,6 +155,9 @@ func (c *Conn) Close() {
 		c.CloseWrite()
 		c.closed = true
 		c.finish()
+		if c.patience.Idle == 0 { // the operating system does not keep a closed connection for ever
+			c.SetPatience(goPatience)
+		}
 	}
 }
 
@@ -200,48 +206,4 @@ func (c *Conn) finish() {
 	if c.closed && c.ended && c.fin && c.acked == c.end() {
 		c.forget()
 	}
-}
-
-// deadline returns when something must be sent again if the other end is not heard.
-func (c *Conn) deadline() sim.Time {
-	if c.acked == c.end() {
-		return c.since + sim.Time(probeEvery)
-	}
-	after := sim.Time(resendAfter + 2*c.delay)
-	for range c.tries {
-		after = min(2*after, sim.Time(resendMost))
-	}
-	return c.since + after
-}
-
-// await sets the timer, unless it fires early enough.
-func (c *Conn) await() {
-	if at := c.deadline(); !c.timer.Pending() || at < c.timerAt {
-		c.timer.Stop()
-		c.timer, c.timerAt = c.net.kernel.At(at, c.late), at
-	}
-}
-
-// late sends again what the other end has not answered.
-func (c *Conn) late() {
-	now := c.net.kernel.Now()
-	if now < c.deadline() {
-		c.await()
-		return
-	}
-	most := resendTries
-	if c.acked == c.end() {
-		most = probeTries
-	}
-	if c.tries++; c.tries > most {
-		c.fail(ErrTimedOut)
-		return
-	}
-	c.since = now
-	if c.sent = c.acked; c.canSend() {
-		c.push()
-	} else {
-		c.segment(c.sent, nil, false) // the other end answers it
-	}
-	c.await()
 }

@@ -124,6 +124,9 @@ func (c *Conn) acknowledged(upTo, limit int64, gap bool) {
 	if progress || c.sent == c.acked { // other packets do not mean that what was sent has arrived
 		c.since, c.tries = now, 0
 	}
+	if progress || c.idle() {
+		c.waitsFrom = now
+	}
 	switch {
 	case progress:
 		c.drop(upTo)

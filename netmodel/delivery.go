@@ -76,7 +76,7 @@ func (d *delivery) carry() sim.Time {
 		d.frame = l.damage(d.frame)
 	case Duplicated:
 		again := n.delivery(l, d.lane)
-		again.to, again.frame, again.bytes, again.sum = d.to, d.frame, d.bytes, d.sum
+		again.to, again.frame, again.bytes, again.sum, again.deliver = d.to, d.frame, d.bytes, d.sum, d.deliver
 		n.kernel.At(at+l.late(), again.expire)
 	case Reordered:
 		at += l.late()

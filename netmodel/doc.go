@@ -59,7 +59,7 @@
 // # TCP and UDP
 //
 // Programs that are no nodes (see package simtest/programs) use Listen, Dial and OpenSocket. Their packets are transfers, so
-// latency, loss, cuts, bandwidth and clogs apply to them.
+// latency, loss, cuts, bandwidth and clogs apply to them. Datagrams are also duplicated and reordered.
 //
 //   - Bytes arrive in order, once, or not at all. What the link loses is sent again after 200 ms, and then ever later,
 //     or at once if later packets arrive. After 15 attempts, the connection has timed out.
@@ -70,7 +70,8 @@
 //   - Each direction has a buffer of 256 KiB at both ends. If nobody reads, Write takes nothing more. Either direction
 //     can be closed alone.
 //   - After the crash of a process, its machine closes the connections. After a power loss, nobody is told: the other
-//     end notices when it sends something, and gets a reset once the machine is back.
+//     end notices when it sends something, and gets a reset once the machine is back. An end that has nothing to send
+//     asks every 15 seconds whether the other one exists, unless Conn.SetPatience says otherwise.
 //   - Reset breaks the connections of two machines at both ends. Silence lets them hang for good.
 //   - Conn and Listener never wait. Their owner is notified when it can go on.
 //

@@ -285,7 +285,7 @@ func (c *Conn) accepted() {
 // open is called when the connection exists, from the view of this end.
 func (c *Conn) open() {
 	c.timer.Stop()
-	c.tries, c.since = 0, c.net.kernel.Now()
+	c.tries, c.since, c.waitsFrom = 0, c.net.kernel.Now(), c.net.kernel.Now()
 	c.await()
 	c.push()
 }
@@ -303,7 +303,7 @@ func (c *Conn) transmit(bytes int, sum uint64, arrived func()) {
 }
 
 func (n *Net) newConn(m *stack, local, remote Endpoint) *Conn {
-	c := &Conn{net: n, local: local, remote: remote, notify: func() {}}
+	c := &Conn{net: n, local: local, remote: remote, notify: func() {}, patience: goPatience}
 	c.limit, c.offered = bufferBytes, bufferBytes
 	m.conns = append(m.conns, c)
 	return c

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 	"testing"
 	"time"
 
@@ -318,5 +319,33 @@ func TestPiecesKeepEveryByte(t *testing.T) {
 		if !bytes.Equal(got, sent) || !ended || shorter != c.shorter || longer != c.longer {
 			t.Errorf("%s: %d of %d bytes, ended %v, shorter reads %v, longer reads %v", name, len(got), len(sent), ended, shorter, longer)
 		}
+	}
+}
+
+func TestDatagramsAreReorderedAndDuplicated(t *testing.T) {
+	k, link := sim.New(1), DefaultLink()
+	link.ReorderPPM, link.DuplicatePPM = 100_000, 100_000
+	n := New(k, Config{Default: link})
+	var got []byte
+	_, err := n.OpenSocket(Endpoint{2, 53}, func(_ Endpoint, data []byte) {
+		got = append(got, data[0])
+		data[0] = 0 // the copy of a duplicate must not change
+	})
+	from, other := n.OpenSocket(Endpoint{1, 53}, nil)
+	if err != nil || other != nil {
+		t.Fatal(err, other)
+	}
+	for i := range byte(100) {
+		from.Send(Endpoint{2, 53}, []byte{1 + i})
+	}
+	k.Run(int64(time.Second))
+	var firsts []byte
+	for _, b := range got {
+		if !slices.Contains(firsts, b) {
+			firsts = append(firsts, b)
+		}
+	}
+	if len(firsts) != 100 || len(got) == 100 || slices.IsSorted(firsts) {
+		t.Errorf("the datagrams 1 to 100 arrive as %v", got)
 	}
 }

@@ -15,14 +15,34 @@ func (n *Net) Transfer(from, to Addr, bytes int, deliver func()) bool {
 // transfer also records a digest of the message.
 func (n *Net) transfer(from, to Addr, bytes int, sum uint64, deliver func()) bool {
 	l := n.link(from, to)
-	n.stats.Sent++
-	if fate := l.transferFate(n); fate != Arrives {
+	return l.transfer(l.transferFate(n), bytes, sum, deliver)
+}
+
+// transfer sends a message whose fate is decided.
+func (l *link) transfer(fate Fate, bytes int, sum uint64, deliver func()) bool {
+	l.net.stats.Sent++
+	if !fate.Delivers() {
 		l.record(env.Append, fate, 0, bytes, sum)
 		return false
 	}
-	d := n.delivery(l, env.Append)
-	d.bytes, d.sum, d.deliver = bytes, sum, deliver
+	d := l.net.delivery(l, env.Append)
+	d.bytes, d.sum, d.fate, d.deliver = bytes, sum, fate, deliver
 	return d.dispatch()
+}
+
+// datagramFate is transferFate for UDP, where no protocol hides that packets are duplicated or reordered.
+func (l *link) datagramFate(n *Net) Fate {
+	switch fate := l.transferFate(n); {
+	case fate != Arrives:
+		return fate
+	case l.rand.PPM(l.knobs.DuplicatePPM):
+		n.stats.Duplicated++
+		return Duplicated
+	case l.rand.PPM(l.knobs.ReorderPPM):
+		n.stats.Reordered++
+		return Reordered
+	}
+	return Arrives
 }
 
 func (l *link) transferFate(n *Net) Fate {

@@ -6,7 +6,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Socket sends and receives datagrams. They may get lost, and one that is damaged counts as lost.
+// Socket sends and receives datagrams. They may get lost, arrive twice or overtake each other. One that is damaged counts
+// as lost.
 type Socket struct {
 	net  *Net
 	addr Addr
@@ -55,7 +56,13 @@ func (s *Socket) Send(to Endpoint, data []byte) { s.SendDatagram(Datagram{To: to
 // answers as ICMP does, and refused is called when this answer arrives.
 func (s *Socket) SendDatagram(d Datagram, refused func()) {
 	d.From, d.Data = s.Endpoint(), slices.Clone(d.Data)
-	s.net.transfer(s.addr, d.To.Addr, headBytes+len(d.Data), sim.Sum(d.Data), func() {
+	l := s.net.link(s.addr, d.To.Addr)
+	fate := l.datagramFate(s.net)
+	l.transfer(fate, headBytes+len(d.Data), sim.Sum(d.Data), func() {
+		d := d
+		if fate == Duplicated {
+			d.Data = slices.Clone(d.Data) // the receiver may keep each copy
+		}
 		m := s.net.stack(d.To.Addr)
 		if m.off {
 			return

@@ -121,4 +121,10 @@ func (s *Schedule) drawHardware() {
 	// These values take turns, so that even a few seeds have all of them.
 	s.Network.SplitPPM = []uint64{0, 1_000_000, 30_000, 300_000}[s.Seed%4]
 	s.Network.JoinPPM = []uint64{20_000, 0, 200_000}[s.Seed%3]
+	// Programs see these only with UDP.
+	s.Network.ReorderPPM = []uint64{0, 10_000, 100_000}[draw.Pick(3)]
+	s.Network.DuplicatePPM = []uint64{0, 5_000, 50_000}[draw.Pick(3)]
+	if s.Network.ReorderPPM+s.Network.DuplicatePPM > 0 {
+		s.Network.ReorderNs = int64(time.Millisecond) << draw.Below(9)
+	}
 }
