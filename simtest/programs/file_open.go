@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"sync"
@@ -93,7 +94,7 @@ func (f *file) write(b []byte, off int64) (at int64, n int, err error) {
 		})
 	})
 	if n > 0 && f.flag&syncFlags != 0 {
-		if err := f.sync("write"); err != nil {
+		if err := f.sync("write", at, at+int64(n)); err != nil {
 			return at, 0, err
 		}
 	}
@@ -186,10 +187,11 @@ func (f *file) Stat() (fs.FileInfo, error) {
 	return info{i}, nil
 }
 
-func (f *file) Sync() error { return f.sync("sync") }
+func (f *file) Sync() error { return f.sync("sync", 0, math.MaxInt64) }
 
-func (f *file) sync(op string) error {
-	err := f.do(op, f.name, f.f.Sync)
+// sync makes the bytes [off, end) durable.
+func (f *file) sync(op string, off, end int64) error {
+	err := f.do(op, f.name, func(done func(error)) { diskmodel.SyncRange(f.f, nil, off, end, done) })
 	if err == nil {
 		f.m.w.mu.Lock()
 		f.m.w.counts.OK++

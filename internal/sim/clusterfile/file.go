@@ -83,7 +83,7 @@ func parse(path string, text []byte) (*file, error) {
 	f.Trial.Faults = r.faults(keys["faults"], &f.Trial.Cluster, mostServers)
 	f.Trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
 	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
-	f.Trial.AtomicSectors = r.atomicSectors(keys["sectors"])
+	f.Trial.Cluster.AtomicSectors = r.atomicSectors(keys["sectors"])
 	f.Trial.NoRollback = r.noRollback(keys["rollback"])
 	f.Trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
 	if f.Trial.Warmup+f.Trial.Duration > longestTime {

@@ -121,16 +121,32 @@ func buffersOf(vectors []byte) (all buffers) {
 	return all
 }
 
-// mostBytes limits what one call reads.
-const mostBytes = 16 << 20
+const (
+	mostBytes  = 0x7ffff000 // that one call transfers on Linux
+	pieceBytes = 16 << 20   // that a program gets in one turn
+	mostIOVecs = 1024
+)
 
-// size returns how many bytes fit.
-func (all buffers) size() int {
+// total returns how many bytes one call can put into the buffers.
+func (all buffers) total() int {
 	total := uint64(0)
 	for _, b := range all {
 		total += min(b.bytes, mostBytes)
 	}
 	return int(min(total, mostBytes))
+}
+
+// size returns how many bytes can be put into the buffers at once.
+func (all buffers) size() int { return min(all.total(), pieceBytes) }
+
+// after returns the buffers without their first n bytes.
+func (all buffers) after(n int) (rest buffers) {
+	for _, b := range all {
+		skipped := min(uint64(n), b.bytes)
+		n -= int(skipped)
+		rest = append(rest, buffer{b.address + skipped, b.bytes - skipped})
+	}
+	return rest
 }
 
 // put copies data to the buffers, and returns how much has fitted.
@@ -152,16 +168,38 @@ func onDescriptor(h func(*Process, *native.Call, *description)) handler {
 	}
 }
 
+// onFile is onDescriptor for a call that refuses a descriptor with O_PATH.
+func onFile(h func(*Process, *native.Call, *description)) handler {
+	return onDescriptor(func(p *Process, c *native.Call, d *description) {
+		if d.flags&unix.O_PATH != 0 {
+			c.Fail(unix.EBADF)
+			return
+		}
+		h(p, c, d)
+	})
+}
+
+// vectored returns the handler of a call whose third argument is a number of iovecs.
+func vectored(h handler) handler {
+	return func(p *Process, c *native.Call) {
+		if c.Args[2] > mostIOVecs {
+			c.Fail(unix.EINVAL)
+			return
+		}
+		h(p, c)
+	}
+}
+
 func init() {
 	write := onDescriptor(func(_ *Process, c *native.Call, d *description) { d.object.write(c, d, c.In[1]) })
 	define(unix.SYS_WRITE, write, native.None, native.Bytes)
-	define(unix.SYS_WRITEV, write, native.None, native.Content)
+	define(unix.SYS_WRITEV, vectored(write), native.None, native.Content)
 	define(unix.SYS_READ, onDescriptor(func(_ *Process, c *native.Call, d *description) {
 		d.object.read(c, d, buffers{{c.Args[1], c.Args[2]}})
 	}))
-	define(unix.SYS_READV, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_READV, vectored(onDescriptor(func(_ *Process, c *native.Call, d *description) {
 		d.object.read(c, d, buffersOf(c.In[1]))
-	}), native.None, native.Vectors)
+	})), native.None, native.Vectors)
 	define(unix.SYS_CLOSE, onDescriptor(func(p *Process, c *native.Call, _ *description) {
 		p.release(c.Int(0))
 		c.Return(0)
@@ -178,8 +216,12 @@ func init() {
 
 func (p *Process) dup3(c *native.Call, d *description) {
 	to := c.Int(1)
-	if to == c.Int(0) {
+	if to == c.Int(0) || c.Int(2)&^unix.O_CLOEXEC != 0 {
 		c.Fail(unix.EINVAL)
+		return
+	}
+	if to < 0 || to >= native.Descriptors {
+		c.Fail(unix.EBADF)
 		return
 	}
 	if p.descriptors.get(to) != nil {
@@ -192,6 +234,10 @@ func (p *Process) dup3(c *native.Call, d *description) {
 func (p *Process) fcntl(c *native.Call, d *description) {
 	switch c.Int(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
+		if c.Int(2) < 0 || c.Int(2) >= native.Descriptors {
+			c.Fail(unix.EINVAL)
+			return
+		}
 		c.Return(p.duplicate(d, c.Int(2)))
 	case unix.F_GETFD:
 		c.Return(unix.FD_CLOEXEC)

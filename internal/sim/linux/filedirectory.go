@@ -3,12 +3,14 @@
 package linux
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // directory is the object of an open directory, and of anything that was opened with O_PATH.
@@ -50,10 +52,7 @@ func (dir *directory) sync(c *native.Call, d *description) {
 	}
 	dir.p.files.naming.add(func(next func()) {
 		if name, named := dir.present(); named && dir.onDisk {
-			dir.p.files.disk.SyncDir(name, func(err error) {
-				dir.p.synced(dir.inode, err)
-				ending(c)(err)
-			})
+			dir.p.files.disk.SyncDir(name, ending(c))
 		} else {
 			c.Return(0)
 		}
@@ -79,9 +78,7 @@ func (p *Process) getdents(c *native.Call, d *description) {
 					c.Fail(diskErrno(err))
 					return
 				}
-				names = slices.Concat(names, p.specialNames(name))
-				slices.Sort(names)
-				dir.names = append([]string{".", ".."}, slices.Compact(names)...)
+				dir.names = p.listed(slices.Concat([]string{".", ".."}, names, p.specialNames(name)))
 				dir.putEntries(c)
 			}
 			switch {
@@ -94,6 +91,14 @@ func (p *Process) getdents(c *native.Call, d *description) {
 			}
 		})
 	}
+}
+
+// listed puts the names of a directory into the order in which a program gets them, and removes duplicates. As with
+// ext4, that is the order of a hash which differs between machines. Here, it also depends on the seed.
+func (p *Process) listed(names []string) []string {
+	hash := func(name string) uint64 { return sim.Mix(p.Kernel.Seed(), uint64(p.Addr), sim.Sum([]byte(name))) }
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(hash(a), hash(b)), cmp.Compare(a, b)) })
+	return slices.Compact(names)
 }
 
 // putEntries ends getdents64 with the next names that still exist.

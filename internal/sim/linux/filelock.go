@@ -73,4 +73,4 @@ func (r *regular) control(c *native.Call, _ *description) {
 	}
 }
 
-func init() { define(unix.SYS_FLOCK, onDescriptor((*Process).flock)) }
+func init() { define(unix.SYS_FLOCK, onFile((*Process).flock)) }

@@ -96,8 +96,10 @@ func (f *openFile) resize(size int64, mayCut bool, done func(error)) {
 	}
 	f.inTurn(func(next func()) {
 		old := f.size()
-		if !mayCut {
-			size = max(size, old)
+		if !mayCut && size <= old {
+			done(nil)
+			next()
+			return
 		}
 		f.handle.Truncate(size, func(err error) {
 			if err == nil && f.mirror != nil {
@@ -109,24 +111,16 @@ func (f *openFile) resize(size int64, mayCut bool, done func(error)) {
 	})
 }
 
-// sync makes the file durable, with what was stored in mappings of the bytes [from, to). Later calls do not wait for it
-// here, because they may overtake a sync that a fault holds back.
-func (f *openFile) sync(from, to int64, done func(error)) {
+// sync makes the bytes [from, to) durable, with what was stored in their mappings, for the descriptor that has the watch.
+// Later calls do not wait for it.
+func (f *openFile) sync(watch *diskmodel.SyncWatch, from, to int64, done func(error)) {
 	f.inTurn(func(next func()) {
 		f.collect(from, to)
 		f.users++
-		f.handle.Sync(func(err error) {
-			f.p.synced(f.inode, err)
+		diskmodel.SyncRange(f.handle, watch, from, to, func(err error) {
 			done(err)
 			f.drop()
 		})
 		next()
 	})
-}
-
-// synced is called after the sync of a file or a directory.
-func (p *Process) synced(inode diskmodel.Inode, err error) {
-	if err == nil && !p.StrictNames {
-		inode.SyncPath()
-	}
 }

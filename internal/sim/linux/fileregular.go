@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 )
 
@@ -16,6 +17,7 @@ type regular struct {
 	*openFile
 
 	offset int64
+	watch  *diskmodel.SyncWatch
 }
 
 // positioned is an object with an offset. Its transfers use and advance this offset if theirs is atOffset.
@@ -74,16 +76,44 @@ func (r *regular) readFrom(c *native.Call, d *description, into buffers, off int
 			next()
 			return
 		}
-		data := make([]byte, max(min(int64(into.size()), r.size()-off), 0))
-		r.collect(off, off+int64(len(data)))
-		r.handle.ReadAt(data, off, func(n int, err error) {
+		end := off + max(min(int64(into.total()), r.size()-off), 0)
+		r.readPieces(c, into, off, end, func(reached int64, err error) {
 			if advances {
-				r.offset = off + int64(n)
+				r.offset = reached
 			}
-			transferred(c, into.put(c, data[:n]), err)
+			transferred(c, int(reached-off), err)
 			next()
 		})
 	})
+}
+
+// readPieces copies the bytes [off, end) to the buffers, in the file's turn. It passes how far it has got.
+func (r *regular) readPieces(c *native.Call, into buffers, off, end int64, done func(reached int64, err error)) {
+	data := make([]byte, min(end-off, pieceBytes))
+	r.collect(off, off+int64(len(data)))
+	r.handle.ReadAt(data, off, func(n int, err error) {
+		into.put(c, data[:n])
+		if off += int64(n); off == end || err != nil {
+			done(off, err)
+			return
+		}
+		r.readPieces(c, into.after(n), off, end, done)
+	})
+}
+
+// writeFlags returns the flags of open that hold for one write. Those of pwritev2 are added to the description's.
+func writeFlags(c *native.Call, d *description) int {
+	flags := d.flags
+	if c.Number != unix.SYS_PWRITEV2 {
+		return flags
+	}
+	if c.Int(5)&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0 {
+		flags |= unix.O_DSYNC
+	}
+	if c.Int(5)&unix.RWF_APPEND != 0 {
+		flags |= unix.O_APPEND
+	}
+	return flags
 }
 
 func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64) {
@@ -96,13 +126,14 @@ func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64
 		return
 	}
 	memory := buffer{c.Args[1], uint64(len(data))}
-	if c.Number == unix.SYS_WRITEV || c.Number == unix.SYS_PWRITEV {
+	if c.Number != unix.SYS_WRITE && c.Number != unix.SYS_PWRITE64 {
 		memory.address = 0 // the addresses in the vectors are not known here
 	}
 	data = bytes.Clone(data)
 	r.inTurn(func(next func()) {
 		advances := off == atOffset
-		if d.flags&unix.O_APPEND != 0 {
+		flags := writeFlags(c, d)
+		if flags&unix.O_APPEND != 0 {
 			off = r.size()
 		} else if advances {
 			off = r.offset
@@ -112,9 +143,9 @@ func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64
 			next()
 			return
 		}
-		syncs, paid := d.flags&unix.O_DSYNC != 0, func() {} // O_SYNC includes this bit
+		syncs, paid := flags&unix.O_DSYNC != 0, func() {} // O_SYNC includes this bit
 		if syncs {
-			paid = r.inode.OweSync(!r.p.StrictNames)
+			paid = r.inode.OweSyncRange(off, off+int64(len(data)))
 		}
 		r.writeAt(data, off, func(n int, err error) {
 			defer next()
@@ -126,7 +157,7 @@ func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64
 				transferred(c, n, err)
 				return
 			}
-			r.sync(off, off+int64(n), func(err error) {
+			r.sync(r.watch, off, off+int64(n), func(err error) {
 				if paid(); err != nil {
 					n = 0
 				}
@@ -165,64 +196,6 @@ func moveOffset(offset *int64, size, off int64, whence int) (int64, unix.Errno) 
 	return off, 0
 }
 
-func (p *Process) fallocate(c *native.Call, d *description) {
-	r, is := d.object.(*regular)
-	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
-	switch {
-	case off < 0 || length <= 0:
-		c.Fail(unix.EINVAL)
-	case !d.writable():
-		c.Fail(unix.EBADF)
-	case !is:
-		c.Fail(unix.ENODEV)
-	case length > FileBytes-off:
-		c.Fail(unix.EFBIG)
-	case mode == 0:
-		r.resize(off+length, false, ending(c))
-	case mode == unix.FALLOC_FL_KEEP_SIZE: // the disk reserves nothing after the end of a file
-		if grow := off + length - r.size(); grow > 0 && p.Disk.Room(grow) < grow {
-			c.Fail(unix.ENOSPC)
-		} else {
-			c.Return(0)
-		}
-	case mode == unix.FALLOC_FL_KEEP_SIZE|unix.FALLOC_FL_PUNCH_HOLE:
-		r.inTurn(func(next func()) {
-			r.zero(off, min(off+length, r.size()), func(err error) {
-				c.Fail(diskErrno(err))
-				next()
-			})
-		})
-	default:
-		p.refuse(c, "this mode of fallocate", unix.EOPNOTSUPP)
-	}
-}
-
-// zero overwrites the bytes [from, to), in the file's turn.
-func (r *regular) zero(from, to int64, done func(error)) {
-	if from >= to {
-		done(nil)
-		return
-	}
-	r.writeAt(make([]byte, min(to-from, 1<<20)), from, func(n int, err error) {
-		if err != nil {
-			done(err)
-			return
-		}
-		r.zero(from+int64(n), to, done)
-	})
-}
-
-func (p *Process) fsync(c *native.Call, d *description) {
-	switch o := d.object.(type) {
-	case *regular:
-		o.sync(0, FileBytes, ending(c))
-	case *directory:
-		o.sync(c, d)
-	default:
-		c.Fail(unix.EINVAL)
-	}
-}
-
 // atPosition returns the handler of a call whose fourth argument is an offset.
 func atPosition(h func(o positioned, c *native.Call, d *description, off int64)) handler {
 	return onDescriptor(func(_ *Process, c *native.Call, d *description) {
@@ -236,17 +209,35 @@ func atPosition(h func(o positioned, c *native.Call, d *description, off int64))
 	})
 }
 
+// withFlags returns the handler of preadv2 or pwritev2. With the offset -1, these are like another call.
+func withFlags(positioned handler, without uintptr) handler {
+	const known = unix.RWF_HIPRI | unix.RWF_DSYNC | unix.RWF_SYNC | unix.RWF_APPEND
+	return func(p *Process, c *native.Call) {
+		switch {
+		case c.Int(5)&^known != 0:
+			p.refuse(c, "preadv2 or pwritev2 with RWF_NOWAIT or a newer flag", unix.EOPNOTSUPP)
+		case int64(c.Args[3]) == -1:
+			handlers[without](p, c)
+		default:
+			positioned(p, c)
+		}
+	}
+}
+
 func init() {
 	write := atPosition(func(o positioned, c *native.Call, d *description, off int64) { o.writeTo(c, d, c.In[1], off) })
 	define(unix.SYS_PWRITE64, write, native.None, native.Bytes)
-	define(unix.SYS_PWRITEV, write, native.None, native.Content)
+	define(unix.SYS_PWRITEV, vectored(write), native.None, native.Content)
+	define(unix.SYS_PWRITEV2, withFlags(vectored(write), unix.SYS_WRITEV), native.None, native.Content)
 	define(unix.SYS_PREAD64, atPosition(func(o positioned, c *native.Call, d *description, off int64) {
 		o.readFrom(c, d, buffers{{c.Args[1], c.Args[2]}}, off)
 	}))
-	define(unix.SYS_PREADV, atPosition(func(o positioned, c *native.Call, d *description, off int64) {
+	read := vectored(atPosition(func(o positioned, c *native.Call, d *description, off int64) {
 		o.readFrom(c, d, buffersOf(c.In[1]), off)
-	}), native.None, native.Vectors)
-	define(unix.SYS_LSEEK, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	}))
+	define(unix.SYS_PREADV, read, native.None, native.Vectors)
+	define(unix.SYS_PREADV2, withFlags(read, unix.SYS_READV), native.None, native.Vectors)
+	define(unix.SYS_LSEEK, onFile(func(_ *Process, c *native.Call, d *description) {
 		if o, is := d.object.(positioned); !is {
 			c.Fail(unix.ESPIPE)
 		} else if off, err := o.seek(int64(c.Args[1]), c.Int(2)); err != 0 {
@@ -255,7 +246,7 @@ func init() {
 			c.Return(off)
 		}
 	}))
-	define(unix.SYS_FTRUNCATE, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_FTRUNCATE, onFile(func(_ *Process, c *native.Call, d *description) {
 		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
 			r.resize(int64(c.Args[1]), true, ending(c))
 		} else if v, is := d.object.(*device); is && !v.ended { // one of Machine.Devices, which programs may take for a file
@@ -264,11 +255,4 @@ func init() {
 			c.Fail(unix.EINVAL)
 		}
 	}))
-	define(unix.SYS_FALLOCATE, onDescriptor((*Process).fallocate))
-	define(unix.SYS_FSYNC, onDescriptor((*Process).fsync))
-	define(unix.SYS_FDATASYNC, onDescriptor((*Process).fsync))
-	// These are hints. Linux does not promise that sync_file_range makes anything durable.
-	for _, number := range []uintptr{unix.SYS_SYNC_FILE_RANGE, unix.SYS_FADVISE64, unix.SYS_READAHEAD} {
-		define(number, onDescriptor(func(_ *Process, c *native.Call, _ *description) { c.Return(0) }))
-	}
 }

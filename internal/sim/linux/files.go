@@ -54,8 +54,11 @@ type File struct {
 	Perm fs.FileMode // 0 means 0644
 }
 
-// Furnish puts the usual directories and the files on a disk, unless they exist. They are durable at once.
+// Furnish puts the usual directories and the files on a disk that no process has used yet. They are durable at once.
 func Furnish(d *diskmodel.Disk, files []File) {
+	if root, _ := d.Lookup(""); !root.Info().Stamp.Time.IsZero() { // mount has stamped it
+		return
+	}
 	d.Place("tmp", nil, fs.ModeDir|fs.ModeSticky|0o777)
 	for _, dir := range []string{"etc", "home", "root", "run", "var/lib", "var/log"} {
 		d.Place(dir, nil, fs.ModeDir|0o755)
@@ -79,8 +82,8 @@ func (p *Process) mount() {
 	p.files.cwd = p.find("")
 }
 
-// unmount passes what the program has stored in mapped files on to the page cache, which outlives a process.
-func (p *Process) unmount() {
+// collectAll passes what the program has stored in mapped files on to the page cache.
+func (p *Process) collectAll() {
 	byNumber := func(a, b diskmodel.Inode) int { return int(a.Number()) - int(b.Number()) }
 	for _, inode := range slices.SortedFunc(maps.Keys(p.files.open), byNumber) {
 		p.files.open[inode].collect(0, FileBytes)
@@ -90,7 +93,7 @@ func (p *Process) unmount() {
 // changes reports whether a call may change the disk.
 func (p *Process) changes(c *native.Call) bool {
 	switch c.Number {
-	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV:
+	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
 		d := p.descriptors.get(c.Int(0))
 		if d == nil {
 			return false
@@ -100,7 +103,7 @@ func (p *Process) changes(c *native.Call) bool {
 	case unix.SYS_OPENAT:
 		return c.Int(2)&(unix.O_CREAT|unix.O_TRUNC) != 0
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE,
-		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2:
+		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_SYNC, unix.SYS_SYNCFS:
 		return true
 	}
 	return false

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 )
 
@@ -27,7 +28,8 @@ type mapping struct {
 	private        bool // whether it is a copy of a file, whose stores do not reach that file
 	readOnly       bool // whether the file was opened only for reading
 	mirror         *mirror
-	file           *openFile // nil for anonymous memory
+	file           *openFile            // nil for anonymous memory
+	syncs          *diskmodel.SyncWatch // of the descriptor that was mapped
 }
 
 func (m mapping) end() uint64      { return m.address + m.bytes }
@@ -183,7 +185,7 @@ func (p *Process) mapFile(c *native.Call, m mapping) {
 			if err := r.load(); err != 0 {
 				c.Fail(err)
 			} else {
-				m.file, m.mirror = r.openFile, r.mirror
+				m.file, m.mirror, m.syncs = r.openFile, r.mirror, r.watch
 				c.Return(p.addMapping(m))
 			}
 			next()
@@ -239,8 +241,13 @@ func (p *Process) mprotect(c *native.Call, address, bytes uint64) {
 	}
 }
 
-// msync syncs the mapped files. Without MS_SYNC it does nothing, as on Linux.
+// msync syncs the mapped ranges of files. Without MS_SYNC it does nothing, as on Linux.
 func (p *Process) msync(c *native.Call, address, bytes uint64) {
+	const both = unix.MS_SYNC | unix.MS_ASYNC
+	if flags := c.Int(2); flags&^(both|unix.MS_INVALIDATE) != 0 || flags&both == both {
+		c.Fail(unix.EINVAL)
+		return
+	}
 	parts, covered := p.files.memory.within(address, bytes)
 	waiting, failure := 1, unix.Errno(0)
 	if !covered {
@@ -255,7 +262,7 @@ func (p *Process) msync(c *native.Call, address, bytes uint64) {
 	for _, m := range parts {
 		if c.Int(2)&unix.MS_SYNC != 0 && m.file != nil && !m.private {
 			waiting++
-			m.file.sync(m.offset, m.endOffset(), done)
+			m.file.sync(m.syncs, m.offset, m.endOffset(), done)
 		}
 	}
 	done(nil)

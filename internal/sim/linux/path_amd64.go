@@ -23,7 +23,8 @@ func defineOld(number uintptr, paths int, successor uintptr, args ...any) {
 				c.Args[i] = uint64(arg.(int))
 			}
 		}
-		handlers[successor](p, c)
+		c.Number = successor
+		p.Handle(c)
 	}, []native.Input{native.String, native.String}[:paths]...)
 }
 
@@ -37,8 +38,14 @@ func init() {
 			c.Return(int64(c.Int(1)))
 			return
 		}
+		c.Args[2] = 0 // it has no flags
 		p.dup3(c, d)
 	}))
+	define(unix.SYS_TIME, func(p *Process, c *native.Call) {
+		now := p.fileTime().Unix()
+		c.Put(c.Args[0], native.BytesOf(&now))
+		c.Return(now)
+	})
 	defineOld(unix.SYS_OPEN, 1, unix.SYS_OPENAT, cwd, a, b, c)
 	defineOld(unix.SYS_CREAT, 1, unix.SYS_OPENAT, cwd, a, unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC, b)
 	defineOld(unix.SYS_STAT, 1, unix.SYS_NEWFSTATAT, cwd, a, b, 0)

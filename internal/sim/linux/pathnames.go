@@ -102,7 +102,7 @@ func (p *Process) openRegular(c *native.Call, e entry, flags int, next func()) {
 				c.Fail(diskErrno(err))
 				return
 			}
-			c.Return(p.install(&regular{openFile: f}, flags&^(unix.O_CREAT|unix.O_EXCL|unix.O_TRUNC)))
+			c.Return(p.install(&regular{openFile: f, watch: f.inode.WatchSyncs()}, flags&^(unix.O_CREAT|unix.O_EXCL|unix.O_TRUNC)))
 		}
 		if flags&unix.O_TRUNC != 0 && e.exists() {
 			f.resize(0, true, opened)
@@ -191,6 +191,10 @@ func (p *Process) findSocketFile(path string) (uint64, unix.Errno) {
 
 func (p *Process) unlinkat(c *native.Call) {
 	path, wantsDirectory := p.pathAt(c, 1), c.Int(2)&unix.AT_REMOVEDIR != 0
+	if c.Int(2)&^unix.AT_REMOVEDIR != 0 {
+		c.Fail(unix.EINVAL)
+		return
+	}
 	p.changeNames(c, func(done func(error)) unix.Errno {
 		switch e, err := p.resolve(path, false); {
 		case err != 0 || !e.exists():
@@ -245,14 +249,10 @@ func (p *Process) renameat(c *native.Call, flags int) {
 			return unix.ENOTDIR
 		case to.isDirectory() && !from.isDirectory():
 			return unix.EISDIR
-		case to.isDirectory(): // the disk does not replace a directory in one step
-			p.files.disk.Remove(to.name, func(err error) {
-				if err != nil {
-					done(err)
-					return
-				}
-				p.files.disk.Rename(from.name, to.name, done)
-			})
+		case to.isDirectory() && !to.onDisk:
+			return unix.EBUSY
+		case to.isDirectory():
+			diskmodel.ReplaceDirectory(p.files.disk, from.name, to.name, done)
 		default:
 			p.files.disk.Rename(from.name, to.name, done)
 		}

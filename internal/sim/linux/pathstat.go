@@ -46,7 +46,7 @@ func (e entry) stat() unix.Stat_t {
 	if s.Size = info.Bytes + int64(len(info.Stamp.Link)); info.Directory {
 		s.Size = pageBytes
 	}
-	s.Blocks = (s.Size + pageBytes - 1) / pageBytes * (pageBytes / sectorBytes)
+	s.Blocks = (max(s.Size, e.inode.Allocated()) + pageBytes - 1) / pageBytes * (pageBytes / sectorBytes)
 	if t := info.Stamp.Time; !t.IsZero() {
 		s.Mtim = unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())}
 	}
@@ -84,6 +84,9 @@ func fstatat(_ *Process, c *native.Call, e entry) unix.Errno {
 
 // faccessat answers as for root, who may do everything but execute a file that nobody may execute.
 func faccessat(_ *Process, c *native.Call, e entry) unix.Errno {
+	if c.Int(2)&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 {
+		return unix.EINVAL
+	}
 	if c.Int(2)&unix.X_OK != 0 && !e.isDirectory() && e.stat().Mode&0o111 == 0 {
 		return unix.EACCES
 	}
@@ -152,8 +155,8 @@ func init() {
 	define(unix.SYS_FCHMODAT2, entryCall(fchmodat).atPath(3), none, text)
 	define(unix.SYS_UTIMENSAT, entryCall(utimensat).atPath(3), none, text, native.Fixed(32))
 	define(unix.SYS_FCHOWNAT, entryCall(func(*Process, *native.Call, entry) unix.Errno { return 0 }).atPath(4), none, text)
-	define(unix.SYS_FCHOWN, onDescriptor(func(_ *Process, c *native.Call, _ *description) { c.Return(0) }))
-	define(unix.SYS_FCHMOD, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_FCHOWN, onFile(func(_ *Process, c *native.Call, _ *description) { c.Return(0) }))
+	define(unix.SYS_FCHMOD, onFile(func(_ *Process, c *native.Call, d *description) {
 		entryOf(d).chmod(c.Args[1])
 		c.Return(0)
 	}))

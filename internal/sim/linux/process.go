@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -32,12 +33,11 @@ type Machine struct {
 	Net    *netmodel.Net
 	Disk   *diskmodel.Disk
 	Clock  env.Clock
+	// Started is how long the machine had been up when Clock.Monotonic showed 0.
+	Started time.Duration
 	// Do runs a function as part of the process: later if that is paused, and never if it has ended. It must only be
 	// called from an event of the kernel, and not from a system call.
 	Do func(func())
-
-	// StrictNames means that only the sync of its directory makes a name durable, and not that of its file.
-	StrictNames bool
 
 	// Devices has special files by their paths. The function is called when one is opened. What the program writes
 	// comes to write, and reply makes bytes readable.
@@ -51,6 +51,8 @@ type Machine struct {
 	Changing func(place string)
 	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.
 	Refused func(what string, caller func() string)
+	// Ignored is like Refused, for an option that is accepted and has no effect.
+	Ignored func(what string, caller func() string)
 }
 
 // Process answers the system calls of one program.
@@ -59,6 +61,7 @@ type Process struct {
 
 	program     *native.Process
 	args, env   []string
+	born        time.Duration // what Clock.Monotonic showed when the process began
 	descriptors descriptors
 	files       fileSystem
 	network     network
@@ -69,7 +72,7 @@ const ProcessID = 100
 
 // New returns the process for a program that has not had a turn yet. It mounts the disk.
 func New(m Machine, program *native.Process, args, environment []string) *Process {
-	p := &Process{Machine: m, program: program, args: args, env: environment}
+	p := &Process{Machine: m, program: program, args: args, env: environment, born: m.Clock.Monotonic()}
 	p.openStandard()
 	p.mount()
 	p.connect()
@@ -88,7 +91,7 @@ func (p *Process) End() {
 			s.conn.SetUnread(func() bool { return resets })
 		}
 	}
-	p.unmount()
+	p.collectAll() // the page cache outlives the process
 }
 
 // handler carries out a system call. It must see to it that the call ends, now or later.
@@ -126,6 +129,22 @@ func (p *Process) Handle(c *native.Call) {
 func (p *Process) refuse(c *native.Call, what string, err unix.Errno) {
 	p.Refused(what, func() string { return caller(c.Stack()) })
 	c.Fail(err)
+}
+
+// ignore reports an option that Linux would obey. The call must not have ended.
+func (p *Process) ignore(c *native.Call, what string) {
+	p.Ignored(what, func() string { return caller(c.Stack()) })
+}
+
+// Escaped carries out a call that the program has made in assembly and cannot wait for. It returns false if that is
+// not possible.
+func (p *Process) Escaped(number uintptr) bool {
+	if number != unix.SYS_SYNC { // this is how golang.org/x/sys makes it
+		return false
+	}
+	p.collectAll()
+	diskmodel.SyncAllNow(p.files.disk)
+	return true
 }
 
 // caller returns the first function of a stack that does more than to pass a system call on, with its file and line.

@@ -139,6 +139,9 @@ func (p *Process) installPair(c *native.Call, address uint64, objects [2]object,
 	c.Return(0)
 }
 
+// mostWaiting is how many connections may wait for accept.
+const mostWaiting = 4096
+
 func (p *Process) listen(c *native.Call, s socket) {
 	a, can := s.(acceptor)
 	if !can {
@@ -146,6 +149,9 @@ func (p *Process) listen(c *native.Call, s socket) {
 		return
 	}
 	err := a.listen()
+	if backlog := c.Int(1); err == 0 && backlog >= 0 && backlog < mostWaiting {
+		p.ignore(c, fmt.Sprint("a backlog of listen below ", mostWaiting))
+	}
 	s.options().listens = err == 0
 	c.Fail(err)
 }
@@ -189,11 +195,14 @@ func (p *Process) getpeername(c *native.Call, s socket) {
 	c.Return(0)
 }
 
-// sendmsg ignores the control messages of TCP and UDP.
 func (p *Process) sendmsg(c *native.Call, s socket) {
-	if native.ValueOf[messageHeader](c.In[1]).controlBytes > 0 && s.options().family == unix.AF_UNIX {
+	switch {
+	case native.ValueOf[messageHeader](c.In[1]).controlBytes == 0:
+	case s.options().family == unix.AF_UNIX:
 		p.refuse(c, "sending descriptors or credentials over a Unix socket", unix.EOPNOTSUPP)
 		return
+	default:
+		p.ignore(c, "the control messages of sendmsg")
 	}
 	s.send(c, c.In[4], c.In[2], c.Int(2))
 }

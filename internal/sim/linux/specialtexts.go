@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 )
@@ -25,7 +26,7 @@ func (p *Process) specialTexts() map[string]func() string {
 	if len(p.args) > 0 {
 		command = fmt.Sprintf("%.15s", path.Base(p.args[0]))
 	}
-	booted := p.fileTime().Add(-p.Clock.Monotonic()).Unix()
+	booted := p.fileTime().Add(-p.Uptime()).Unix()
 	texts := map[string]func() string{
 		"etc/hosts": func() string {
 			var hosts strings.Builder
@@ -35,7 +36,7 @@ func (p *Process) specialTexts() map[string]func() string {
 			}
 			return hosts.String()
 		},
-		"proc/uptime": func() string { return fmt.Sprintf("%d.00 0.00\n", p.Clock.Monotonic().Milliseconds()/1000) },
+		"proc/uptime": func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },
 	}
 	for name, text := range map[string]string{ //lockstep:unordered fills a map
 		"etc/hostname":      p.Name + "\n",

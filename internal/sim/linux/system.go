@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 )
 
-// init defines the calls about the process, its machine and the time.
+// init defines the calls about the process and its machine.
 func init() {
 	for _, number := range []uintptr{unix.SYS_GETPID, unix.SYS_GETTID, unix.SYS_GETPGID, unix.SYS_GETSID, unix.SYS_SETSID} {
 		calls.Constants[number] = ProcessID
@@ -32,31 +32,19 @@ func init() {
 	}, native.String)
 	define(unix.SYS_KILL, func(p *Process, c *native.Call) { p.kill(c, c.Int(1)) })
 	define(unix.SYS_TGKILL, func(p *Process, c *native.Call) { p.kill(c, c.Int(2)) })
-	define(unix.SYS_PRLIMIT64, func(_ *Process, c *native.Call) { answer(c, 3, limit(c.Int(1))) })
+	define(unix.SYS_PRLIMIT64, (*Process).prlimit, native.None, native.None, native.Fixed(16))
 	define(unix.SYS_GETRLIMIT, func(_ *Process, c *native.Call) { answer(c, 1, limit(c.Int(0))) })
 	define(unix.SYS_GETRUSAGE, func(_ *Process, c *native.Call) { answer(c, 1, unix.Rusage{}) })
 	define(unix.SYS_UNAME, (*Process).uname)
 	define(unix.SYS_SYSINFO, func(p *Process, c *native.Call) {
 		answer(c, 0, unix.Sysinfo_t{
-			Uptime: int64(p.Clock.Monotonic() / time.Second), Totalram: native.MemoryBytes, Freeram: native.MemoryBytes / 2, Procs: 1, Unit: 1,
+			Uptime: int64(p.Uptime() / time.Second), Totalram: native.MemoryBytes, Freeram: native.MemoryBytes / 2, Procs: 1, Unit: 1,
 		})
 	})
 	define(unix.SYS_SCHED_GETAFFINITY, func(_ *Process, c *native.Call) {
 		c.Put(c.Args[2], []byte{1, 0, 0, 0, 0, 0, 0, 0}[:min(c.Args[1], 8)])
 		c.Return(8)
 	})
-	define(unix.SYS_GETTIMEOFDAY, func(p *Process, c *native.Call) { answer(c, 0, unix.NsecToTimeval(p.Clock.Wall())) })
-	define(unix.SYS_CLOCK_GETTIME, func(p *Process, c *native.Call) {
-		now := int64(p.Clock.Monotonic())
-		if id := c.Int(0); id == unix.CLOCK_REALTIME || id == unix.CLOCK_REALTIME_COARSE || id == unix.CLOCK_TAI {
-			now = p.Clock.Wall()
-		}
-		answer(c, 1, unix.NsecToTimespec(now))
-	})
-	define(unix.SYS_NANOSLEEP, func(p *Process, c *native.Call) {
-		lasts := native.ValueOf[unix.Timespec](c.In[0])
-		p.Clock.AfterFunc(time.Duration(lasts.Nano()), func() { c.Return(0) })
-	}, native.Fixed(16))
 }
 
 // answer ends a call whose result is a structure to which an argument points.
@@ -70,6 +58,15 @@ func limit(resource int) unix.Rlimit {
 		return unix.Rlimit{Cur: native.Descriptors, Max: native.Descriptors}
 	}
 	return unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+}
+
+// prlimit keeps the limits as they are.
+func (p *Process) prlimit(c *native.Call) {
+	old := limit(c.Int(1))
+	if c.Args[2] != 0 && native.ValueOf[unix.Rlimit](c.In[2]).Cur < old.Cur && c.Int(1) != unix.RLIMIT_CORE {
+		p.ignore(c, fmt.Sprint("a lower limit of the resource ", c.Int(1), " (setrlimit)"))
+	}
+	answer(c, 3, old)
 }
 
 // kill can only reach the process itself.

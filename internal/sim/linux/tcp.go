@@ -89,6 +89,7 @@ func (s *tcpSocket) attach(conn *netmodel.Conn) {
 	s.conn, s.link = conn, conn
 	conn.SetNotify(s.update)
 	conn.SetUnread(s.unread)
+	conn.SetPatience(s.patience())
 }
 
 func (s *tcpSocket) connect(c *native.Call, address []byte) {

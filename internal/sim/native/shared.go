@@ -15,7 +15,7 @@ const (
 	simDescriptors = 8192
 	simNumbers     = 512 // system calls have lower numbers
 	simBufferBytes = 64 << 10
-	simCallBytes   = 16 << 20  // the most that one argument of a call passes; longer writes are short
+	simCallBytes   = 16 << 20  // the most that one argument of a call passes; a longer write takes several calls
 	simBoxBytes    = 512 << 20 // only the part that is used takes memory
 	simReportBytes = 64 << 20
 	simSlowPlaces  = 4096

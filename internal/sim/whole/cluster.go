@@ -10,8 +10,9 @@ type Cluster struct {
 	Servers []Machine `json:"-"` // the world's machines, which faults strike
 	Clients []Machine `json:"-"` // these never fail, and their programs end by themselves
 
-	StrictNames bool // see linux.Machine
-	Damage      Damage
+	StrictNames   bool // the file systems have no journal, and promise no more than POSIX does
+	AtomicSectors bool // no power loss tears a sector
+	Damage        Damage
 
 	// Coverage, unless it is nil, collects what the programs execute.
 	Coverage *Coverage `json:"-"`
@@ -31,7 +32,7 @@ type Program struct {
 	Args, Env []string // Args begins with the program's name
 }
 
-// File is a file that a machine has when its program starts.
+// File is a file that a machine has on a new disk.
 type File struct {
 	Path string
 	Data []byte

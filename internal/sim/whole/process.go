@@ -40,8 +40,6 @@ type process struct {
 }
 
 const (
-	// uptime is what the monotonic clock of a new process shows.
-	uptime = time.Second
 	// startTime is the longest that it takes to start a process. Some programs take their random numbers from the clock.
 	startTime = 5 * time.Millisecond
 	// farthest limits how far a program runs ahead, because the phases of a run change without an event.
@@ -58,6 +56,7 @@ const (
 func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
 	v := &m.Versions[m.version]
 	seed := sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.ends.starts)
+	started := r.uptime(m) - clock.Monotonic()
 	m.ends.starts++
 	p := &process{r: r, m: m, began: r.w.Now(), engaged: true}
 	p.beginTurn, p.endTurn, p.wakeUp, p.planned = p.begin, p.end, p.wake, func() { do(p.beginTurn) }
@@ -78,8 +77,8 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	}
 	linux.Furnish(disk, files)
 	p.Process = linux.New(linux.Machine{
-		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, StrictNames: r.strictNames,
-		Output: p.output, Connection: p.connection, Refused: p.refuse, Changing: p.changing,
+		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, Started: started,
+		Output: p.output, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: map[string]func(func([]byte)) func([]byte){
 			expected.Device: func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply) },
 		},
@@ -112,7 +111,7 @@ func (p *process) begin() {
 	if p.timer != nil {
 		p.timer.Stop()
 	}
-	now, before := uptime+p.Clock.Monotonic(), p.last.Now
+	now, before := p.Uptime(), p.last.Now
 	p.last = p.program.Run(native.Clocks{Now: now, Wall: p.Clock.Wall(), Horizon: now + p.undisturbed()})
 	if s := p.m.server; s != nil && s.Clock().Still() { // work takes time all the same
 		p.Kernel.After(p.last.Now-max(now, before), func() { p.Do(p.endTurn) })
@@ -150,7 +149,7 @@ func (p *process) end() {
 	case p.program.Waits() || next != 0 && next <= p.last.Now:
 		p.wake()
 	case next != 0:
-		p.timer = p.Clock.AfterFunc(next-uptime-p.Clock.Monotonic(), p.wakeUp)
+		p.timer = p.Clock.AfterFunc(next-p.Uptime(), p.wakeUp)
 	}
 }
 
@@ -181,6 +180,9 @@ func (p *process) connection(text string) {
 
 // Escaped implements native.Receiver.
 func (p *process) Escaped(number uintptr, function string) {
+	if p.Process.Escaped(number) {
+		return
+	}
 	p.refuse(fmt.Sprint("system call ", number, " in assembly"), func() string { return function })
 }
 

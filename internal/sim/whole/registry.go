@@ -21,8 +21,7 @@ type Trial struct {
 	Duration time.Duration // how long faults strike
 	Settle   time.Duration // how long the clients may take to end after that
 
-	AtomicSectors bool // no seed draws a power loss that tears a sector
-	NoRollback    bool // no seed takes an upgrade back
+	NoRollback bool // no seed takes an upgrade back
 
 	// Settings are drawn by each seed. Cluster has the machines for their first values, and Machines makes those for others.
 	Settings []Setting

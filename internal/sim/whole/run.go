@@ -30,7 +30,6 @@ type run struct {
 	hosts            []linux.Host
 	processes        []*process // also those that have ended
 	checks           *expected.Checks
-	strictNames      bool
 	connections      int
 	refused          map[string]bool
 	slowPlaces       []string
@@ -49,6 +48,7 @@ type machine struct {
 	server  *world.Machine  // nil for a client
 	disk    *diskmodel.Disk // of a client
 	version int
+	boot    boot
 	process *process // nil while none runs
 	ends    ends
 }
@@ -102,10 +102,11 @@ func (m *Machine) find(version string) int {
 const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
-	r := &run{w: w, refused: map[string]bool{}, strictNames: c.StrictNames}
+	r := &run{w: w, refused: map[string]bool{}}
 	var names timeline.Names
 	for i := range c.Servers {
 		m := &machine{Machine: &c.Servers[i], server: w.Machines[i]}
+		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, AtomicSectors: c.AtomicSectors})
 		m.host = linux.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: m.server.Addr()}
 		r.servers, r.hosts, names.Machines = append(r.servers, m), append(r.hosts, m.host), append(names.Machines, m.Name)
 	}
@@ -124,6 +125,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Watch.Damaged = func(m *world.Machine, _, _ string, _ *timeline.Mark) { r.of(m).ends.damaged = true }
 	w.Watch.DiskLost = func(m *world.Machine, _ *schedule.Fault) { r.of(m).ends.damaged = true }
 	w.Watch.Changes, w.Watch.LosesWrites = r.changed, r.losesWrites
+	w.Watch.LosesPower = func(m *world.Machine) { r.of(m).boot.running = false }
 	r.defineFaults()
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
 	r.checks.Holds = r.says

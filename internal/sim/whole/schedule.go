@@ -49,7 +49,7 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		}
 	}
 	s.Faults = slices.Concat(t.slowPlaces(seed), s.Faults, t.upgrades(seed))
-	if t.AtomicSectors {
+	if t.Cluster.AtomicSectors {
 		keepSectorsWhole(seed, s.Faults)
 	}
 	s.DurationNs += int64(t.Warmup)
@@ -60,7 +60,8 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	return s
 }
 
-// keepSectorsWhole chooses what each power loss destroys, among the ways that tear no sector.
+// keepSectorsWhole chooses what each power loss destroys, among the ways that tear no sector, so that the story names
+// it. The disks tear none anyway.
 func keepSectorsWhole(seed uint64, faults []schedule.Fault) {
 	draw, modes := sim.NewRand(seed, "atomic sectors", 0), []string{"all", "prefix", "subset"}
 	cutPower := []string{schedule.PowerLoss, schedule.LostEntry, schedule.LostEnd, schedule.SwapDisks}

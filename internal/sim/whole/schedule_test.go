@@ -86,7 +86,7 @@ func TestWarmupDelaysAllFaults(t *testing.T) {
 
 func TestAtomicSectorsLeaveTheOtherLosses(t *testing.T) {
 	for _, kind := range []string{schedule.PowerLoss, schedule.LostEntry, schedule.LostEnd, schedule.SwapDisks} {
-		trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Faults: []string{kind}, Duration: 15 * time.Second, AtomicSectors: true}
+		trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3), AtomicSectors: true}, Faults: []string{kind}, Duration: 15 * time.Second}
 		var modes []string
 		for seed := range uint64(20) {
 			for _, f := range trial.Schedule(seed).Faults {

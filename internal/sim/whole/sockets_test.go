@@ -105,3 +105,30 @@ func TestSocketsKeepTheirBytesOnALossyLink(t *testing.T) {
 		}
 	}
 }
+
+func TestSocketOptionsDecideWhenAConnectionTimesOut(t *testing.T) {
+	cut := schedule.Fault{Kind: schedule.ClientCut, Nodes: []uint64{1}, AtNs: int64(time.Second), ForNs: int64(6 * time.Minute)}
+	for _, test := range []struct{ how, want string }{
+		{"default", "2m30s connection timed out"},
+		{"off", "5m0s i/o timeout"},
+		{"short", "11s connection timed out"},
+		{"timeout", "23s connection timed out"},
+		{"short with timeout", "21s connection timed out"},
+	} {
+		r := simulate(t, cluster(program(t, socketsProgram, "serve"), program(t, socketsProgram, "patience", test.how)), 1, 7*time.Minute, cut)
+		if got := printed(r, "client-1"); got != "after: "+test.want+"\n" {
+			t.Errorf("%s: got %q, want %q", test.how, got, test.want)
+		}
+	}
+}
+
+func TestSocketOptionsWithoutEffectAreReported(t *testing.T) {
+	var got []string
+	for line := range strings.Lines(runProgram(t, socketsProgram, "options")) {
+		what, _, _ := strings.Cut(line, "; the caller is main.options")
+		got = append(got, strings.TrimPrefix(what, "the simulator ignores the socket option "))
+	}
+	if want := []string{"SO_REUSEPORT", "12 of the level 6"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -3,11 +3,14 @@
 package main
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +28,7 @@ func conformance() {
 	}{
 		{"content", content}, {"paths", paths}, {"renames", renames}, {"directories", directories},
 		{"attributes", attributes}, {"locks", locks}, {"mappings", mappings}, {"races", races},
+		{"vectors", vectors}, {"arguments", arguments}, {"room", room}, {"large", large}, {"clocks", clocks},
 	} {
 		show("#", part.name)
 		check(os.Mkdir("conformance-"+part.name, 0o777))
@@ -55,6 +59,9 @@ func opening(name string, flags int) error {
 	}
 	return err
 }
+
+// descriptor opens or creates a file, without an os.File whose finalizer could close it.
+func descriptor(name string) int { return must(unix.Open(name, unix.O_RDWR|unix.O_CREAT, 0o666)) }
 
 func content() {
 	_, second, _ := unix.Syscall(unix.SYS_GETPID, 1, 2, 3)
@@ -249,4 +256,81 @@ func races() {
 	}
 	all.Wait()
 	show(directories.Load(), files.Load(), text("log"))
+}
+
+func vectors() {
+	f := must(os.Create("f"))
+	defer f.Close()
+	fd, ab, buffer := int(f.Fd()), [][]byte{[]byte("a"), []byte("b")}, make([]byte, 4)
+	show(unix.Pwritev2(fd, ab, 3, unix.RWF_DSYNC))
+	show(unix.Pwritev2(fd, ab, -1, unix.RWF_SYNC))
+	show(unix.Pwritev2(fd, ab, 0, unix.RWF_APPEND))
+	show(unix.Pwritev2(fd, ab, -2, 0))
+	show(text("f"), must(f.Seek(0, io.SeekCurrent)))
+	show(unix.Preadv2(fd, [][]byte{buffer[:1], buffer[2:]}, -1, 0))
+	show(buffer, must(f.Seek(0, io.SeekCurrent)))
+	show(unix.Preadv2(fd, [][]byte{buffer}, 5, 0))
+	show(buffer, must(f.Seek(0, io.SeekCurrent)))
+	show(unix.Writev(fd, slices.Repeat(ab, 513)))
+	show(unix.Readv(fd, slices.Repeat([][]byte{buffer}, 1025)))
+}
+
+// arguments makes calls that the manual pages declare wrong.
+func arguments() {
+	write("f", "file")
+	fd, path := descriptor("f"), must(unix.Open("f", unix.O_PATH, 0))
+	show(unix.Fsync(path), unix.Fchmod(path, 0o600), unix.Flock(path, unix.LOCK_SH), unix.Ftruncate(path, 0), unix.Syncfs(path), unix.Syncfs(-1))
+	show(unix.Seek(path, 0, 0))
+	var pipe [2]int
+	check(unix.Pipe(pipe[:]))
+	show(unix.Fsync(pipe[1]), unix.Fadvise(pipe[0], 0, 0, 0), unix.SyncFileRange(pipe[1], 0, 0, 0), unix.Syncfs(pipe[0]))
+	show(unix.Fadvise(fd, 0, 0, 99), unix.Fadvise(fd, 0, -1, 0), unix.SyncFileRange(fd, -1, 0, 0), unix.SyncFileRange(fd, 0, 0, 99))
+	show(unix.Unlinkat(unix.AT_FDCWD, "f", 1), unix.Access("f", 8), unix.Dup3(fd, 99, 1), unix.Dup3(fd, 1<<30, 0))
+	show(unix.FcntlInt(uintptr(fd), unix.F_DUPFD, 1<<30))
+	memory := must(unix.Mmap(fd, 0, 4, unix.PROT_READ, unix.MAP_SHARED))
+	show(unix.Msync(memory, unix.MS_SYNC|unix.MS_ASYNC), unix.Msync(memory, 64), unix.Msync(memory, unix.MS_ASYNC), unix.Munmap(memory))
+}
+
+func room() {
+	f := must(os.Create("f"))
+	state := func() string {
+		var stat unix.Stat_t
+		check(unix.Fstat(int(f.Fd()), &stat))
+		return fmt.Sprint(stat.Size, " ", stat.Blocks*512 >= 1<<20)
+	}
+	show(unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, 1<<20), state())
+	must(f.WriteString("data"))
+	show(unix.Fallocate(int(f.Fd()), 0, 0, 2), state(), f.Truncate(1), state())
+}
+
+// large transfers more in one call than the simulator passes at once.
+func large() {
+	fd, data := descriptor("f"), bytes.Repeat([]byte("0123456789!"), 3<<20)
+	buffer := make([]byte, len(data)+100)
+	show(must(unix.Write(fd, data)), must(unix.Pwrite(fd, data, 7)))
+	show(must(unix.Pread(fd, buffer, 0)), bytes.Equal(buffer[7:][:len(data)], data))
+	clear(buffer)
+	show(must(unix.Preadv(fd, [][]byte{buffer[:20<<20], buffer[20<<20:]}, 7)), bytes.Equal(buffer[:len(data)], data))
+	check(unix.Close(fd))
+}
+
+func clocks() {
+	read := func(clock int32) time.Duration {
+		var t unix.Timespec
+		check(unix.ClockGettime(clock, &t))
+		return time.Duration(t.Nano())
+	}
+	var t unix.Timespec
+	show(unix.ClockGettime(99, &t), unix.ClockGetres(99, &t), unix.ClockGetres(unix.CLOCK_MONOTONIC, &t), t.Sec)
+	show(unix.Nanosleep(&unix.Timespec{Nsec: 1e9}, nil), unix.Nanosleep(&unix.Timespec{Sec: -1}, nil))
+	show(read(unix.CLOCK_MONOTONIC) <= read(unix.CLOCK_BOOTTIME), read(unix.CLOCK_MONOTONIC) > time.Second)
+	for _, clock := range []int32{unix.CLOCK_MONOTONIC, unix.CLOCK_REALTIME} {
+		until := read(clock) + 5*time.Millisecond
+		err := error(unix.EINTR)
+		for errors.Is(err, unix.EINTR) {
+			err = unix.ClockNanosleep(clock, unix.TIMER_ABSTIME, new(unix.NsecToTimespec(int64(until))), nil)
+		}
+		late := read(clock) - until
+		show(err, late >= 0 && late < time.Minute)
+	}
 }

@@ -24,6 +24,16 @@ func main() {
 		remove(os.Args[2])
 	case "durability":
 		durability()
+	case "survives":
+		survives(os.Args[2])
+	case "failed-sync":
+		failedSync()
+	case "reserved":
+		reserved()
+	case "starts":
+		starts()
+	case "order":
+		order()
 	default:
 		panic("no such case: " + os.Args[1])
 	}

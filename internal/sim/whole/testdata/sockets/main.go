@@ -32,6 +32,10 @@ func main() {
 		ask(os.Args[2])
 	case "echo":
 		echo(os.Args[2])
+	case "patience":
+		patience(os.Args[2])
+	case "options":
+		options()
 	case "nettest":
 		folder = must(os.MkdirTemp("", "s"))
 		os.Args = os.Args[:1]
@@ -42,7 +46,7 @@ func main() {
 			fmt.Println("#", network)
 			streams(network)
 		}
-		for _, part := range []func(){tcp, udp, unixNames, unixDatagrams, pipes, blocking} {
+		for _, part := range []func(){tcp, udp, unixNames, unixDatagrams, pipes, blocking, timeoutOptions} {
 			part()
 		}
 		check(os.RemoveAll(folder))

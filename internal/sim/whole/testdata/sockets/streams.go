@@ -154,7 +154,7 @@ func blocking() {
 	fmt.Println("# blocking")
 	l := must(syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0))
 	check(syscall.Bind(l, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
-	check(syscall.Listen(l, 1))
+	check(syscall.Listen(l, 4096))
 	c := must(syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0))
 	connected := make(chan error)
 	time.AfterFunc(10*time.Millisecond, func() { connected <- syscall.Connect(c, must(syscall.Getsockname(l))) })
