@@ -9,6 +9,7 @@
 //	measure.go   the commands measure and confirm
 //	compare.go   the command compare
 //	replay.go    the command replay
+//	stale.go     the list of the schedules that no longer show their bugs
 //	results.go   the file results.json of a system, and what counts as found
 //	page.go      the tables of the manual
 package main
@@ -36,7 +37,7 @@ Run it in the root of the repository. Without a system, it takes all. All times 
   measure   the default: sweeps each bad release until its bugs are found, and then confirms them
   confirm   shrinks the saved schedule of each bug, and makes sure that the fixed release does not have the bug
   compare   only sweeps, with several ranges of seeds, and prints the median time to find; it saves nothing
-  replay    checks that each saved schedule still shows its bug
+  replay    checks that each saved schedule still shows its bug, unless it is marked as stale
   copy      makes the copies with the bad and fixed releases, and prints their cluster files for the commands of sim
   page      writes the saved results into ` + pagePath + `
 
@@ -51,6 +52,7 @@ type bench struct {
 	shrinkRuns int
 	control    time.Duration // negative if it depends on the time to find
 	ranges     int
+	mark       bool
 }
 
 func main() {
@@ -94,6 +96,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out")
 	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget)")
 	flags.IntVar(&b.ranges, "ranges", 5, "how many ranges of seeds compare sweeps; they begin a million apart")
+	flags.BoolVar(&b.mark, "mark", false, "replay marks each schedule as stale that does not show its bug, instead of failing")
 	flags.Usage = func() { fmt.Fprint(out, usage, flags.FlagUsages()) }
 	if err := flags.Parse(args); errors.Is(err, pflag.ErrHelp) {
 		return nil

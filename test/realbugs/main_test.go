@@ -120,6 +120,14 @@ func TestFromASweepToThePage(t *testing.T) {
 	write(t, home+"/db/bugs.yaml", strings.Replace(bugs, "[crash]", "[a flood]", 1))
 	expect(t, command(t, "replay db/real"), "error: .*does not show its bug")
 	expect(t, command(t, "confirm db/real"), "does not count: not measured")
+
+	expect(t, command(t, "replay db/real --mark"), "real.json: marked as stale: .*a flood.*\n$")
+	expect(t, command(t, "replay db/real"), "real.json: stale\n$")
+	write(t, home+"/db/bugs.yaml", bugs)
+	_, page, _ = pages()
+	expect(t, page, "For 1 of the bugs, only an earlier simulator", `real.*\*\*stale:\*\* \[1 server`)
+	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
+	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
 }
 
 func TestACopyHasAnotherReleaseAndTheSameClient(t *testing.T) {

@@ -41,7 +41,11 @@ func (b *bench) missed(one *bug, before *result, e effort) error {
 	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
 	if before != nil && e.time() < fullBudget && (before.Search.Found || before.Search.time() > e.time()) {
 		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
-		return nil
+		if !before.Search.Found || e.time() < quick {
+			return nil
+		}
+		before.MissedSince = &e
+		return one.save(before)
 	}
 	return one.save(newResult(one, e))
 }
@@ -149,6 +153,9 @@ func (b *bug) saveWith(run schedule.Schedule, r *result) error {
 		return err
 	}
 	if err := explore.WriteBytes(b.schedulePath(), run.JSON()); err != nil {
+		return err
+	}
+	if err := setStale(b.schedulePath(), false); err != nil {
 		return err
 	}
 	return b.save(r)

@@ -63,10 +63,10 @@ func pages() (saved, fresh string, err error) {
 
 // tally collects what the page says about all bugs together.
 type tally struct {
-	bugs, quick int
-	count       map[standing]int
-	machines    map[string]bool
-	lost        []string
+	bugs, quick, stale int
+	count              map[standing]int
+	machines           map[string]bool
+	lost               []string
 }
 
 // row returns the row of a bug, and adds it to the tally.
@@ -87,6 +87,8 @@ func (t *tally) row(b *bug) (string, error) {
 		}
 		if s != counted {
 			took = fmt.Sprintf("**%s** (%s)", why, took)
+		} else if r.MissedSince != nil {
+			took = fmt.Sprintf("earlier: %s; now not in %v", took, r.MissedSince)
 		} else if r.Search.time() <= quick {
 			t.quick++
 		}
@@ -97,6 +99,14 @@ func (t *tally) row(b *bug) (string, error) {
 			return "", err
 		}
 		shrunk, control = fmt.Sprintf("[%s](../../%s)", faultsText(&run), filepath.ToSlash(b.schedulePath())), controlText(b, r.Control)
+		stale, err := isStale(b.schedulePath())
+		if err != nil {
+			return "", err
+		}
+		if stale {
+			shrunk = "**stale:** " + shrunk
+			t.stale++
+		}
 	}
 	if s != counted && b.Missed != "" {
 		t.lost = append(t.lost, fmt.Sprintf("- **%s %s.** %s\n", b.system.name, b.ID, oneLine(b.Missed)))
@@ -152,6 +162,9 @@ func (t *tally) score() string {
 	}
 	if len(others) > 0 {
 		text += " The others: " + strings.Join(others, "; ") + "."
+	}
+	if t.stale > 0 {
+		text += fmt.Sprintf("\nFor %d of the bugs, only an earlier simulator has shown that: their schedules are [stale](#stale-schedules).", t.stale)
 	}
 	if len(t.machines) > 0 {
 		text += "\nMeasured on " + strings.Join(slices.Sorted(maps.Keys(t.machines)), " and on ") + "."

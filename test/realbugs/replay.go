@@ -38,15 +38,27 @@ func (b *bench) replay(ctx context.Context, s *system) error {
 	return err
 }
 
-// replayOne returns an error unless the schedule in a file shows a bug.
+// replayOne returns an error unless the schedule in a file shows a bug, or is stale.
 func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug) error {
+	stale, err := isStale(path)
+	if err != nil {
+		return err
+	}
+	if stale {
+		fmt.Fprintf(b.out, "%s: stale\n", path)
+		return nil
+	}
 	_, failures, err := r.tellSaved(ctx, path)
 	if err != nil {
 		return err
 	}
 	shown, why := one.among(failures)
+	if shown == nil && b.mark {
+		fmt.Fprintf(b.out, "%s: marked as stale: %s\n", path, why)
+		return setStale(path, true)
+	}
 	if shown == nil {
-		return fmt.Errorf("%s does not show its bug: %s\n  see: sim explain %s %s --all\n  after a change of the programs, of Go or of the simulator, measure the bug again", path, why, r.File, path)
+		return fmt.Errorf("%s does not show its bug: %s\n  see: sim explain %s %s --all\n  after a change of the programs, of Go or of the simulator, measure the bug again, or add --mark", path, why, r.File, path)
 	}
 	fmt.Fprintf(b.out, "%s: %s\n", path, firstLine(failureText(shown.Oracle, shown.Message)))
 	return nil

@@ -28,6 +28,9 @@ type result struct {
 	Search  effort   `json:"search"`
 	Shrunk  bool     `json:"shrunk,omitempty"`
 	Control *control `json:"control,omitempty"`
+
+	// MissedSince is a later sweep that has not found the bug. It was long enough to show that the bug is not found quickly.
+	MissedSince *effort `json:"missedSince,omitempty"`
 }
 
 // control is what the fixed release has done.
