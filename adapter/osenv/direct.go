@@ -31,7 +31,8 @@ var errNoDirect = errors.New("direct writes are not possible")
 // false, the caller still has to execute both.
 func (f *File) writeThrough(write, sync *operation) bool {
 	whole := len(write.p) > 0 && len(write.p)%sector == 0 && write.off%sector == 0 && write.off >= 0
-	if !whole || f.closed || f.failed != nil || f.queue.dirty || f.direct.refused {
+	// A sync through another handle has its own result: that handle may be closed, or may have failed.
+	if !whole || sync.file != f || f.closed || f.failed != nil || f.queue.dirty || f.direct.refused {
 		return false
 	}
 	err := f.direct.write(f.os, write.p, write.off)

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -22,6 +23,7 @@ type Disk struct {
 	drainEvent  func() // the method `drain`, stored as a func value so that it is allocated only once
 	tally       tally
 	closing     chan struct{} // closed by Close to end the pauses of waiting operations
+	abandoned   atomic.Bool   // Close has ended such a pause, so no further operation may run
 	copyOnWrite bool          // the data directory is on Btrfs: overwriting needs new space unless an attribute of the file prevents it
 
 	// OnShortage is called with the reason when an operation has to wait because the system

@@ -24,8 +24,13 @@
 // of all files are collected and passed to the event loop as a single event. A file is made durable
 // with fdatasync on Linux and File.Sync elsewhere, a directory with fsync.
 //
-// On Linux, a write of whole sectors that is followed by a sync becomes a single direct write if
-// the file system supports it (see direct.go). The journal writes from memory that is physically
+// Linux lets a write run beside a sync of its file, and that sync need not cover it. Here a worker begins
+// an operation only when the one before it in the queue has returned. So a sync covers all
+// operations that were requested before it, through any handle, as in package diskmodel. The queues of
+// files and that of directories are independent of each other, and only SyncDir makes a name durable.
+//
+// On Linux, a write of whole sectors that is followed by a sync through the same handle becomes
+// a single direct write if the file system supports it (see direct.go). The journal writes from memory that is physically
 // contiguous (MakeBuffer), which makes direct writes faster. At a checkpoint, the sync of a log may
 // have to write much data. This data is written to the disk in parts before the sync, so that the
 // journal's syncs do not have to wait for all of it.

@@ -1,6 +1,10 @@
 package osenv
 
-import "time"
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
 
 // queue holds the operations on one file, or those on directories, in order. At most one worker
 // at a time executes its operations. It is guarded by Disk.mu, unless noted otherwise.
@@ -120,6 +124,9 @@ func (d *Disk) work(q *queue) {
 // earlier operation.
 func (d *Disk) execute(ops []operation, i int) {
 	op := &ops[i]
+	if d.abandoned.Load() && !op.executed {
+		op.executed, op.err = true, mapError(op.verb, op.name, env.ErrClosed)
+	}
 	if op.verb == verbSyncDir && !op.executed {
 		d.syncDirs(ops[i:])
 	}

@@ -63,12 +63,14 @@ func (d *Disk) retry(op *operation, name string, execute func() error) {
 }
 
 // pause waits before an operation is repeated. It returns false if the disk is being closed. The
-// operation is then not repeated, because nobody waits for it any more.
+// operation is then not repeated, because nobody waits for it any more. Nor are the operations
+// behind it executed, because they would overtake it.
 func (d *Disk) pause() bool {
 	select {
 	case <-time.After(shortagePause):
 		return true
 	case <-d.closing:
+		d.abandoned.Store(true)
 		return false
 	}
 }

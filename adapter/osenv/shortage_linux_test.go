@@ -148,3 +148,26 @@ func TestCloseEndsAWait(t *testing.T) {
 		t.Errorf("closed after %v: %v", time.Since(at), err)
 	}
 }
+
+// TestNothingOvertakesAnAbandonedOperation checks that Close drops the operations behind one that waits.
+func TestNothingOvertakesAnAbandonedOperation(t *testing.T) {
+	d, err := OpenDisk(NewLoop(0), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	started := make(chan struct{}, 1000)
+	d.directory(verbRename, "a", func() error {
+		started <- struct{}{}
+		return syscall.ENOSPC
+	}, func(error) {})
+	for _, v := range []verb{verbRemove, verbSyncDir, verbSyncDir} {
+		d.directory(v, "b", func() error {
+			t.Errorf("%s ran although the rename before it did not", v)
+			return nil
+		}, func(error) {})
+	}
+	<-started
+	if err := d.Close(); err != nil {
+		t.Error(err)
+	}
+}

@@ -83,7 +83,7 @@ type File interface {
 	Size(done func(size int64, err error))
 
 	// Sync makes all earlier operations on this file durable: data and length, as fdatasync
-	// does.
+	// does. That includes operations through other handles, but not the file's name.
 	Sync(done func(error))
 
 	// Close releases the file after all earlier operations have completed. It does not sync. Later

@@ -15,6 +15,7 @@ var diskNames = []diskPart{
 	{"a file's operations continue during a Rename", diskRenameBusy},
 	{"a Rename onto itself changes nothing", diskRenameSelf},
 	{"a renamed directory keeps its content", diskRenameDir},
+	{"Rename replaces no directory, and a directory replaces nothing", diskRenameOntoDir},
 	{"Remove removes the name", diskRemove},
 	{"an open file can be used after its name was removed", diskNameless},
 	{"only an empty directory can be removed", diskRemoveDir},
@@ -114,6 +115,16 @@ func diskRenameDir(s *diskScript) {
 	s.lists(".", "de", "x", "y")
 	s.lists("x")
 	s.lists("y", "f")
+}
+
+func diskRenameOntoDir(s *diskScript) {
+	s.must(s.Mkdir(s.disk, "d/e"))
+	s.must(s.Mkdir(s.disk, "empty"))
+	s.open("f", env.OpenNew).Close()
+	for _, c := range [][2]string{{"d", "empty"}, {"empty", "d"}, {"f", "empty"}, {"d", "f"}} {
+		s.check(s.Rename(s.disk, c[0], c[1]) != nil, "%s has replaced %s", c[0], c[1])
+		s.lists(".", "d", "empty", "f")
+	}
 }
 
 func diskRemove(s *diskScript) {

@@ -21,6 +21,10 @@ var diskOrder = []diskPart{
 	{"no callback runs inside the call", diskNotInside},
 	{"Close completes earlier operations and refuses later ones", diskClose},
 	{"refused operations complete in order, too", diskCloseOrder},
+	{"nothing overtakes a Sync", diskAroundSyncs},
+	{"a Sync through a closed handle fails after a write through an open one", diskSyncOfClosed},
+	{"a file keeps its order when it is closed, renamed and opened again", diskReopenBusy},
+	{"nothing overtakes a SyncDir", diskAroundSyncDirs},
 }
 
 func diskFileOrder(s *diskScript) {
@@ -226,4 +230,101 @@ func diskCloseOrder(s *diskScript) {
 		s.fails(err, env.ErrClosed)
 	}
 	s.contains(s.open("a", env.OpenExisting), bytes.Repeat([]byte("a"), 1<<20))
+}
+
+// sectorOf returns a sector that is filled with b. A real disk may carry out the write of whole sectors and the
+// sync after it in one step.
+func sectorOf(b byte) []byte { return bytes.Repeat([]byte{b}, 512) }
+
+// diskAroundSyncs requests writes, truncations and reads while syncs are queued or running. None may overtake a sync,
+// or take effect before the operations that precede the sync.
+func diskAroundSyncs(s *diskScript) {
+	f, g := s.open("a", env.OpenNew), s.open("a", env.OpenExisting)
+	s.must(s.Sync(f))
+	for round := range byte(20) {
+		first, second := make([]byte, 1024), make([]byte, 512)
+		s.inOrder(12, func(note func(int, error)) {
+			at := func(i int) func(error) { return func(err error) { note(i, err) } }
+			f.WriteAt(bytes.Repeat([]byte{round}, 1<<20), 0, at(0))
+			f.Sync(at(1))
+			g.WriteAt([]byte("small"), 510, at(2))
+			f.WriteAt(sectorOf('a'), 512, at(3))
+			g.Sync(at(4))
+			g.ReadAt(first, 0, func(_ int, err error) { note(5, err) })
+			f.WriteAt(sectorOf('b'), 0, at(6))
+			f.Sync(at(7))
+			g.ReadAt(second, 0, func(_ int, err error) { note(8, err) })
+			g.Truncate(100, at(9))
+			f.WriteAt(sectorOf('c'), 1024, at(10))
+			f.Sync(at(11))
+		})
+		s.check(bytes.Equal(first, slices.Concat(sectorOf(round)[:510], []byte("sm"), sectorOf('a'))), "round %d: the first read gave %q", round, first)
+		s.check(bytes.Equal(second, sectorOf('b')), "round %d: the second read gave %q", round, second)
+		s.contains(g, slices.Concat(sectorOf('b')[:100], make([]byte, 924), sectorOf('c')))
+	}
+}
+
+// diskSyncOfClosed checks that a sync through a closed handle fails, even directly after a write through an open one.
+func diskSyncOfClosed(s *diskScript) {
+	f, closed := s.open("a", env.OpenNew), s.open("a", env.OpenExisting)
+	closed.Close()
+	for round := range byte(20) {
+		var refused error
+		s.inOrder(3, func(note func(int, error)) {
+			f.Sync(func(err error) { note(0, err) })
+			f.WriteAt(sectorOf(round), 0, func(err error) { note(1, err) })
+			closed.Sync(func(err error) { refused = err; note(2, nil) })
+		})
+		s.fails(refused, env.ErrClosed)
+		s.contains(f, sectorOf(round))
+	}
+}
+
+// diskReopenBusy closes a file whose operations have not completed, and opens it again under a new name.
+func diskReopenBusy(s *diskScript) {
+	for round := range byte(20) {
+		name := fmt.Sprint("f", round)
+		f := s.open(name, env.OpenNew)
+		s.inOrder(4, func(note func(int, error)) {
+			f.WriteAt(bytes.Repeat([]byte("o"), 1<<20), 0, func(err error) { note(0, err) })
+			f.Sync(func(err error) { note(1, err) })
+			f.Truncate(6, func(err error) { note(2, err) })
+			f.Close()
+			s.disk.Rename(name, "a", s.expect)
+			s.disk.Open("a", env.OpenExisting, func(g env.File, err error) {
+				if err != nil {
+					note(3, err)
+					return
+				}
+				g.WriteAt([]byte("new"), 5, func(err error) { note(3, err) })
+				g.Close()
+			})
+		})
+		g := s.open("a", env.OpenExisting)
+		s.holds(g, "ooooonew")
+		g.Close()
+	}
+}
+
+// diskAroundSyncDirs checks that neighbouring syncs of directories, which may run at the same time, neither overtake
+// an earlier change nor are overtaken by a later one. A sync of a directory that does not exist yet, or not any more,
+// would fail.
+func diskAroundSyncDirs(s *diskScript) {
+	for range 20 {
+		s.inOrder(11, func(note func(int, error)) {
+			at := func(i int) func(error) { return func(err error) { note(i, err) } }
+			s.disk.Mkdir("d/e", at(0))
+			s.disk.SyncDir("d/e", at(1))
+			s.disk.SyncDir("d", at(2))
+			s.disk.SyncDir("d/e", at(3))
+			s.disk.Rename("d", "x", at(4))
+			s.disk.SyncDir("x/e", at(5))
+			s.disk.SyncDir(".", at(6))
+			s.disk.Remove("x/e", at(7))
+			s.disk.SyncDir("x", at(8))
+			s.disk.SyncDir(".", at(9))
+			s.disk.Remove("x", at(10))
+		})
+		s.lists(".")
+	}
 }
