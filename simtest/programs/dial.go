@@ -95,6 +95,7 @@ func (m *Machine) dialTCP(ctx context.Context, n networkName, to netip.AddrPort)
 	c.local = netip.AddrPortFrom(source(m.addr, to.Addr()), c.tcp.Local().Port)
 	m.dialled(to, nil)
 	m.w.counts.OK++
+	m.w.sim.Contact.Heard(c.tcp.Remote().Addr, m.addr)
 	c.tcp.SetNotify(c.wake)
 	return c, nil
 }

@@ -39,6 +39,7 @@ func (w *World) newGuest(s *world.World) world.Guest {
 			g.on(on.ID, func(m *Machine) { m.process.tick() })
 		}
 	}
+	s.Contact.Wanted, l.End = w.serves, g.end
 	w.watchExpectations()
 	return g
 }
@@ -119,6 +120,13 @@ func (g guest) close() {
 		}
 	}
 	g.finals()
+}
+
+// end is called when the run is over.
+func (g guest) end() {
+	if g.checks.Succeeded() { // clients may reach servers through shared variables, which the simulator does not see
+		g.sim.Contact.Made = true
+	}
 }
 
 // finals begins the next final check when all clients have ended.

@@ -116,6 +116,7 @@ func (p *packets) receive(call string, b []byte) (int, net.Addr, error) {
 			first := &p.waiting[0]
 			p.waiting = p.waiting[1:]
 			p.p.w.counts.OK++
+			p.p.w.sim.Contact.Heard(p.p.m.addr, first.From.Addr)
 			return copy(b, first.Data), p.network.addr(sender(first)), nil
 		}
 		p.cond.Wait()

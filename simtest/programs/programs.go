@@ -50,6 +50,7 @@ func simulate(c harness.Call, prepare func(*World)) {
 	if err := errors.Join(w.mistakes...); err != nil {
 		t.Fatal(err)
 	}
+	w.serves = len(w.machines) > 0 && len(w.clients) > 0
 	if len(w.machines) == 0 {
 		w.Machine("idle", idle)
 	}

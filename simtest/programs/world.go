@@ -37,6 +37,7 @@ type World struct {
 	sim      *world.World
 	running  *process // the one that runs now
 	reported map[string]bool
+	serves   bool // the test has added both machines and clients
 	closing  bool
 	counts   runs.OpCounts
 	garbage  *bubble.Garbage

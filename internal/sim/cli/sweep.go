@@ -183,11 +183,16 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 	return ExitWith(code)
 }
 
-// missed says what a sweep should have tested but did not: rare situations (see runs.Probe.Required), and oracles that
-// could rarely have failed. If the registry says that probes are optional, only those of the programs count.
+// missed says what a sweep should have tested but did not: the servers, rare situations (see runs.Probe.Required), and
+// oracles that could rarely have failed. If the registry says that probes are optional, only those of the programs count.
 func (f *sweepOutput) missed(r *explore.Registry, report *explore.Report) (problems []string) {
+	if never := report.NeverReached(); never != "" {
+		problems = append(problems, never)
+	} else if report.Programs && report.Ops.OK == 0 {
+		problems = append(problems, "nothing is proven, because no operation succeeded in any run")
+	}
 	if f.probes != probesOn {
-		return nil
+		return problems
 	}
 	if never := report.NeverHeld(); never != "" {
 		problems = append(problems, never)

@@ -62,6 +62,9 @@ func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	return c
 }
 
+// Succeeded reports whether a recorded operation has succeeded.
+func (c *Checks) Succeeded() bool { return c.history.counts.OK > 0 }
+
 // fail reports a failure, once for each title. Failures with the same title are of one kind, for sweeps and for
 // shrinking, so what differs between runs belongs into the text.
 func (c *Checks) fail(oracle, title, text string) {

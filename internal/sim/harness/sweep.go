@@ -61,10 +61,13 @@ func runApart(t *testing.T, r *Tool) {
 	case len(report.Failures) > 0:
 		t.Error(smallest(t, r, dir, &report.Failures[0]))
 		return
+	case report.NeverReached() != "":
+		t.Error(report.NeverReached())
 	case report.Ops.OK == 0:
 		t.Error("no program has connected another one or synced a file, or no recorded operation has succeeded, so the test has proven nothing")
-	case report.NeverHeld() != "":
-		t.Errorf("%s; if it is only rare, SIM_SEEDS=1..1000 runs more than these %d seeds", report.NeverHeld(), report.Seeds)
+	}
+	if never := report.NeverHeld(); never != "" {
+		t.Errorf("%s; if it is only rare, SIM_SEEDS=1..1000 runs more than these %d seeds", never, report.Seeds)
 	}
 	_ = os.RemoveAll(dir) // it has nothing of interest
 	t.Logf("%d seeds passed; SIM_SEEDS=1..1000 runs more", report.Seeds)

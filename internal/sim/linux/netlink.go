@@ -56,7 +56,7 @@ func (s *netlinkSocket) send(c *native.Call, data, _ []byte, _ int) {
 			all = slices.Concat(all, native.BytesOf(&h), body)
 		}
 		if len(all) > 0 {
-			s.deliver(datagram{s.peer(), all})
+			s.deliver(datagram{from: s.peer(), data: all})
 		}
 	}
 	switch lists := request.Flags&unix.NLM_F_DUMP != 0; {

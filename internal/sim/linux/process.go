@@ -47,6 +47,8 @@ type Machine struct {
 	Output func([]byte)
 	// Connection is told what happens to connections, as the rest of a sentence that begins with the machine.
 	Connection func(text string)
+	// Heard is told from whom the program has accepted a connection or read a datagram.
+	Heard func(from netmodel.Addr)
 	// Changing is told the place of each call that may change the disk, before it is carried out.
 	Changing func(place string)
 	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.

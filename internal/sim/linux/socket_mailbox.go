@@ -6,6 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/internal/sim/native"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 // mailbox has the datagrams that a socket has got.
@@ -19,7 +20,10 @@ type mailbox struct {
 	senders  []*poller // that wait for room
 }
 
-type datagram struct{ from, data []byte }
+type datagram struct {
+	from, data []byte
+	sender     netmodel.Addr // 0 for a Unix socket
+}
 
 // datagramOverhead is about what Linux counts for a datagram besides its data.
 const datagramOverhead = 768
@@ -61,6 +65,9 @@ func (m *mailbox) receive(r receipt) {
 
 func (m *mailbox) take(r receipt) {
 	d := m.queue[0]
+	if d.sender != 0 {
+		m.p.Heard(d.sender)
+	}
 	if r.flags&unix.MSG_PEEK == 0 {
 		m.queue, m.bytes = m.queue[1:], m.bytes-len(d.data)-datagramOverhead
 	}

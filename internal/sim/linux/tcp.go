@@ -76,6 +76,7 @@ func (s *tcpSocket) accept(c *native.Call, got func(socket)) {
 		if conn == nil {
 			return false
 		}
+		s.p.Heard(conn.Remote().Addr)
 		t := s.p.newTCP(s.family)
 		t.values = maps.Clone(s.values)
 		t.local, t.remote = addressOf(conn.IP(), conn.Local()), addressOf(conn.FromIP(), conn.Remote())

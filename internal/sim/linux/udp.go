@@ -54,7 +54,7 @@ func (s *udpSocket) arrived(d netmodel.Datagram) (taken bool) {
 		return false
 	}
 	if !s.full() {
-		s.deliver(datagram{s.format(from), d.Data})
+		s.deliver(datagram{from: s.format(from), data: d.Data, sender: d.From.Addr})
 	}
 	return true
 }

@@ -38,6 +38,12 @@ type Metrics struct {
 	ISRAccuracyPct *Thousandths `json:"isrAccuracyPct"` // share of the reported in-sync states that are true, in percent
 }
 
+// The names in Result.Counters that say whether the clients of simulated programs have reached a server.
+const (
+	WithClients = "runsWithClients"
+	WithContact = "runsThatReachedAServer"
+)
+
 // Result is the outcome of a run. Everything in it depends only on the schedule, with two
 // exceptions: WallNs, and the Details of Violations, which differ between builds.
 type Result struct {

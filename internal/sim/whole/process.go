@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/linux"
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -82,6 +83,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		Devices: map[string]func(func([]byte)) func([]byte){
 			expected.Device: func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply) },
 		},
+		Heard: func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
 	}, p.program, v.Args, environment)
 	r.w.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
 }

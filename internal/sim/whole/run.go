@@ -117,6 +117,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 		r.clients, r.hosts, names.Clients = append(r.clients, m), append(r.hosts, m.host), append(names.Clients, m.Name)
 	}
 	w.Guest, w.Rules.Clients = r, len(r.clients)
+	w.Contact.Wanted = len(r.clients) > 0
 	w.Load.Begin, w.Load.Recover, w.Load.Counts = r.startClients, r.recover, r.counts
 	w.Load.Names = func() timeline.Names { return names }
 	w.Load.Size = func() int64 { return busiest }

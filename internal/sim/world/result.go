@@ -88,6 +88,7 @@ func (w *World) counters() map[string]uint64 {
 		"framesSent": net.Sent, "framesLost": net.Lost, "framesDuplicated": net.Duplicated,
 		"framesReordered": net.Reordered, "framesCorrupted": net.Corrupted, "framesCut": net.Cut,
 	}
+	w.Contact.count(all)
 	for _, m := range w.Machines {
 		s := m.disk.Stats()
 		all["syncs"] += s.Syncs

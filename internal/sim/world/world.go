@@ -23,6 +23,7 @@ type World struct {
 	Machines []*Machine     // the index is the node id - 1
 	Found    *runs.Findings // what the oracles of the world and of its guest have checked and found
 	Livelock Livelock
+	Contact  Contact
 	Probes   map[string]uint64 // becomes runs.Result.Probes
 
 	// Guest must be set before Run. The guest may change the other three until then.

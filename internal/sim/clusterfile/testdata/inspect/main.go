@@ -3,6 +3,7 @@ package main
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"syscall"
 	"time"
@@ -35,6 +36,9 @@ func serve() {
 	must(f.Sync())
 	count, err := syscall.Mmap(int(f.Fd()), 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 	must(err)
+	l, err := net.Listen("tcp", ":80")
+	must(err)
+	go func() { _, _ = l.Accept() }()
 	for {
 		time.Sleep(time.Second)
 		count[0]++
@@ -51,6 +55,7 @@ func once() {
 func client() {
 	must(os.WriteFile("/tmp/note", []byte("hello"), 0o644))
 	time.Sleep(4 * time.Second)
+	_, _ = net.Dial("tcp", "server:80") // otherwise a sweep proves nothing
 	ready := make(chan int)
 	close(ready)
 	for range 32 { // the hash of the run depends on the runtime's random numbers
