@@ -48,6 +48,7 @@ type Node[S State[C, R], C, R any] struct {
 	host   replicated.Host
 	groups atomic.Pointer[[]env.GroupID]
 	copies copies[S]
+	doubts doubts
 	live   *live // nil if the node is simulated
 
 	proposals, reads *meter
@@ -65,46 +66,79 @@ func Attach[S State[C, R], C, R any](kind *replicated.Kind[S, C, R], host replic
 // Propose waits until the cluster can take the command, or until ctx ends. If the error is neither from
 // Apply nor ErrOutcomeUnknown, the command was not applied. Such an error is ErrUnreadable: during an upgrade, a
 // command must not use what the program of some node lacks.
-func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (R, error) {
-	return n.propose(ctx, key, "", command)
+func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (result R, err error) {
+	began := n.proposals.begin()
+	defer func() { n.proposals.end(began, err) }()
+	entry, err := n.encode("", command)
+	if err != nil {
+		return result, err
+	}
+	return n.propose(ctx, key, command, entry, nil)
 }
 
 // ProposeOnce is like Propose, but applies a command with the same id only once. A repeated call gets the
 // first result, also from another process or after a restart. So ProposeOnce repeats the command by itself
 // until it is certain that it was applied, or until ctx ends.
 //
-// Each state remembers its last 65,536 ids, or fewer if they and their results are larger than 16 MiB
-// together.
+// Each state remembers the last 65,536 ids that were used. It keeps results of up to 256 bytes for as long, and the
+// last 16 MiB of larger ones. If a repetition comes too late for its result, or cannot be told from a new command,
+// it is not applied, and the error matches ErrOutcomeUnknown and ErrForgotten. This covers the repetitions within
+// a call, and calls on the same node after ErrOutcomeUnknown. Any other call with a forgotten id is a new command.
+//
+// If the id was used for another command, this one is dropped, and gets the result of the other one. The nodes
+// count and log that. docs/replicate/once.md has the details.
 func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command C) (result R, err error) {
 	if id == "" {
 		return result, errors.New("lockstep: the id of a command is empty")
 	}
-	return n.propose(ctx, key, id, command)
-}
-
-func (n *Node[S, C, R]) propose(ctx context.Context, key, id string, command C) (result R, err error) {
 	began := n.proposals.begin()
 	defer func() { n.proposals.end(began, err) }()
-	entry, err := n.kind.Command(id, command)
+	entry, err := n.encode(id, command)
 	if err != nil {
-		return result, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
-	}
-	if err := n.kind.CheckOwn(entry); err != nil {
 		return result, err
 	}
+	group, err := n.group(ctx, key)
+	if err != nil {
+		return result, err
+	}
+	doubted := doubtID{group, replicated.KeyOf(id)}
+	tries := n.doubts.attempts(doubted)
+	result, err = n.propose(ctx, key, command, entry, tries)
+	if o := outcomeOf(err); o == succeeded || o == rejected {
+		n.doubts.settle(doubted)
+	} else if o == unknown {
+		n.doubts.keep(doubted, tries)
+	}
+	return result, err
+}
+
+// encode returns the log entry for a command. The id is empty if the command has none.
+func (n *Node[S, C, R]) encode(id string, command C) ([]byte, error) {
+	entry, err := n.kind.Command(id, command)
+	if err != nil {
+		return nil, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
+	}
+	return entry, n.kind.CheckOwn(entry)
+}
+
+// propose replicates the entry of a command. If the command has no id, tries is nil, and an attempt that may have been
+// applied is the last one.
+func (n *Node[S, C, R]) propose(ctx context.Context, key string, command C, entry []byte, tries *replicated.Attempts) (result R, err error) {
 	var unreadable refusals
 	doubt := false
 	a, err := n.ask(ctx, key, request{
 		serve: func(e *engine.Node, g env.GroupID, timeout time.Duration, done func(replicated.Answer)) {
 			if a, refused := n.kind.Unreadable(e, entry); refused {
 				done(a)
-				return
+			} else if tries != nil {
+				n.kind.ProposeOnce(e, g, entry, tries, timeout, done)
+			} else {
+				n.kind.Propose(e, g, entry, timeout, done)
 			}
-			n.kind.Propose(e, g, entry, timeout, done)
 		},
 		again: func(a replicated.Answer) bool {
 			doubt = doubt || a.Unknown
-			return !unreadable.final(a) && (!a.Unknown || id != "")
+			return !unreadable.final(a) && (!a.Unknown || tries != nil)
 		},
 		text:   func() string { return fmt.Sprintf("%+v", command) },
 		result: func(a replicated.Answer) (string, bool) { return n.kind.ResultText(a.Result) },
@@ -121,10 +155,13 @@ func (n *Node[S, C, R]) propose(ctx context.Context, key, id string, command C) 
 		return result, ErrOutcomeUnknown
 	}
 	result, err = n.kind.Result(a.Result)
-	if _, refused := errors.AsType[*replicated.Refusal](err); err != nil && !refused {
-		return result, fmt.Errorf("%w: its result cannot be read: %w", ErrOutcomeUnknown, err)
+	switch _, refused := errors.AsType[*replicated.Refusal](err); {
+	case err == nil, refused:
+		return result, err
+	case errors.Is(err, ErrForgotten):
+		return result, fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 	}
-	return result, err
+	return result, fmt.Errorf("%w: its result cannot be read: %w", ErrOutcomeUnknown, err)
 }
 
 // Read calls f with the state, and returns the error of f. The state has every command whose result was

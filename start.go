@@ -45,6 +45,8 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 	n := Attach(kind, l)
 	n.live = l
 	n.proposals, n.reads, c.Metrics = meters()
+	ids := newIDMeter(cfg.logger())
+	kind.Live.Reused, c.Metrics = ids.reuse, append(c.Metrics, ids.collectors()...)
 	c.CannotServe = l.health.obstacle(kind.Live)
 	c.Program = kind.Schema()
 	l.peers = openPeerFile(&cfg, c.Program)
@@ -67,23 +69,29 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 		return nil, fmt.Errorf("lockstep: %w: %w", err, l.err)
 	}
 	l.peers.started.Store(true)
-	go func() {
-		groups, err := l.Groups(l.ctx)
-		if err != nil {
-			if l.ctx.Err() == nil && !errors.Is(err, ErrStopped) {
-				l.health.misfit.Store(&err)
-			}
-			return
-		}
-		l.eachSecond(func(n *adapter.Node) {
-			n.Do(func(e *engine.Node) {
-				for _, g := range groups {
-					kind.Upgrade(e, g)
-				}
-			})
-		})
-	}()
+	go n.tend(ids)
 	return n, nil
+}
+
+// tend lets new rules begin in each state, and updates the metrics of its ids, until the node ends.
+func (n *Node[S, C, R]) tend(meter *idMeter) {
+	l := n.live
+	groups, err := l.Groups(l.ctx)
+	if err != nil {
+		if l.ctx.Err() == nil && !errors.Is(err, ErrStopped) {
+			l.health.misfit.Store(&err)
+		}
+		return
+	}
+	l.eachSecond(func(running *adapter.Node) {
+		running.Do(func(e *engine.Node) {
+			for partition, g := range groups {
+				n.kind.Upgrade(e, g)
+				ids, reach, hasCopy := n.kind.Remembered(e, g)
+				meter.show(partition, ids, reach, hasCopy)
+			}
+		})
+	})
 }
 
 // Stop ends the node cleanly. If ctx ends first, Stop returns, and the node ends in the background. Nothing

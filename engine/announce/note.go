@@ -53,6 +53,9 @@ const (
 	Waits
 	// FollowerReads means that the program's followers serve the clients in their rack (engine.FetchRequest.Rack).
 	FollowerReads
+	// Stamps means that the program knows commands of a user's state that say since when they are being
+	// repeated (package internal/replicated).
+	Stamps
 
 	featureCount
 )

@@ -106,8 +106,8 @@ func (m *Machine[S, C, R]) Fingerprint() uint64 {
 		return m.Machine.Fingerprint()
 	}
 	var ids []byte
-	for _, id := range s.once.order {
-		ids = appendText(ids, id)
+	for u := range s.once.all {
+		ids = appendText(ids, u.key)
 	}
 	return stable.Sum(ids) + s.kind.digest(new(digester), s.user, s.rules).Sum
 }

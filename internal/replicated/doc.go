@@ -5,14 +5,16 @@
 // # Reading order
 //
 // kind.go has what belongs to a user's type: how its values are encoded, and its state machine. state.go
-// applies the entries of the log, and once.go remembers the results of commands with an id. machine.go is the
+// applies the entries of the log. once.go remembers the results of commands with an id, stamp.go decides whether
+// such a command is applied, and attempts.go proposes and repeats it. machine.go is the
 // state machine of a replica, and access.go decides when commands, reads and saves (save.go) use its state.
 // requests.go and reads.go serve requests, and refusal.go carries errors of the user's code from one node to
 // another. digest.go sums up a state, so that its copies can be compared.
 //
 // # Entries of the log
 //
-//	1 byte  kind: 1 command, 2 command with an id, 3 new version of the rules
+//	1 byte  kind: 1 command, 2 command with an id, 3 new version of the rules, 4 command with a stamp and an id
+//	        with a stamp: 1 byte, which is 1 if an earlier attempt may have been applied; uvarint index (stamp.go)
 //	        with an id: uvarint length of the id, id
 //	        new version: uvarint version; 0 and then 1 is the switch to the exact encoding (exact.go)
 //	rest    the command, as package stable encodes it
@@ -22,11 +24,17 @@
 //	1 byte  0: the result of Apply follows, as package stable encodes it
 //	        1: Apply has returned an error. Its text and those of the errors that it wraps follow, each
 //	        with its length as a uvarint
+//	        2: the command was applied, and its result is not kept any more
+//	        3: the command is a repetition, and its id may have been forgotten
+//
+// An empty result means that a command with an id has had no effect, because its stamp is too old or missing.
 //
 // # Saved state
 //
-//	1 byte   format, 1
+//	1 byte   format: 1, or 2 after the first command with a stamp
 //	uvarint  version of the rules; after the switch to the exact encoding, it ends with a needless 0
+//	         in format 2: 1 byte, which is 1 if an id may have been forgotten; uvarint index of the id that was forgotten last
 //	uvarint  number of remembered ids; for each: the id and the result, each with its length as a uvarint
+//	         in format 2, long ids are hashed, and two uvarints follow each result: a checksum of the command, and its index
 //	rest     the user's state, as package stable or its own method MarshalBinary encodes it
 package replicated

@@ -32,7 +32,7 @@ func TestTheEncodingSwitchesAtItsEntry(t *testing.T) {
 	command, _ := k.Command("", 1)
 	s.Apply(machine.Entry{Data: command})
 	plain, _ := k.states.Append(nil, &s.user)
-	if !bytes.Equal(s.Save(nil), append([]byte{saveFormat, 0, 0}, plain...)) || !strings.Contains(warned, "twins.b shares a map") {
+	if !bytes.Equal(s.Save(nil), append([]byte{plainFormat, 0, 0}, plain...)) || !strings.Contains(warned, "twins.b shares a map") {
 		t.Errorf("before the switch: %q, warning %q", s.Save(nil), warned)
 	}
 

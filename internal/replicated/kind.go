@@ -71,6 +71,8 @@ type Live struct {
 	Submit func(loop env.Clock, f func())
 	// Slow is called on the event loop when commands have waited for SlowUse. It may be nil.
 	Slow func()
+	// Reused is called on the event loop when a command is dropped because another one had its id. It may be nil.
+	Reused func(id string)
 
 	refused refusedSnapshot // the last one
 }

@@ -1,77 +1,153 @@
 package replicated
 
-import "encoding/binary"
-
-// A partition remembers the results of its last commands with an id, up to these limits.
-const (
-	RememberedIDs   = 1 << 16
-	RememberedBytes = 16 << 20 // of ids and results together
+import (
+	"container/list"
+	"crypto/sha512"
+	"time"
 )
 
-// once has the results of commands with an id, so that a repeated command gets the first result. The
-// limits do not depend on time or configuration, because all replicas must forget the same ids.
+// The limits of what a partition remembers. They do not depend on time or configuration, because all replicas must
+// forget the same ids.
+const (
+	RememberedIDs = 1 << 16
+	// RememberedBytes limits the large results. Before the switch to stamps, it limits all ids and results together.
+	RememberedBytes = 16 << 20
+	// smallResultBytes is the size up to which a result is kept for as long as its id.
+	smallResultBytes = 256
+)
+
+// once remembers the commands with an id, so that a repeated command gets the first result.
+//
+// It begins with the rules of release 74781e88, and switches to those for stamps (stamp.go) at the first entry that
+// has one. Under both, the ids that it has are the newest ones, and each has a log entry of its own.
 type once struct {
-	results map[string][]byte
-	order   []string // the ids, the oldest first
-	bytes   int
+	byKey map[string]*used
+	order list.List // of *used, the oldest first
+	large list.List // the same for those with a large result; empty before the switch
+	bytes int       // what counts towards RememberedBytes
+
+	stamped   bool   // the switch has happened
+	lossy     bool   // an id may have been forgotten
+	forgotten uint64 // used.index of the id that was forgotten last
+
+	loadedAt time.Duration // stands in for a missing used.at; not replicated
 }
 
-func (o *once) result(id []byte) ([]byte, bool) {
-	r, known := o.results[string(id)]
-	return r, known
+// used is what a partition remembers of an id.
+type used struct {
+	key     string // see KeyOf; before the switch, the id itself
+	result  []byte
+	command uint64        // checksum of the command, or 0 if it is not known; not replicated before the switch
+	index   uint64        // of the last entry with the id; 0 if that was before the switch
+	at      time.Duration // when this replica has applied that entry; 0 if it has loaded the id; not replicated
+
+	inOrder, inLarge *list.Element
 }
 
-func (o *once) remember(id, result []byte) {
-	if o.results == nil {
-		o.results = map[string][]byte{}
+// KeyOf returns at most 64 bytes that identify an id, so that long ids need no more memory than short ones.
+func KeyOf(id string) string {
+	if len(id) < sha512.Size {
+		return id
 	}
-	name := string(id)
-	o.results[name], o.order = result, append(o.order, name)
-	o.bytes += len(id) + len(result)
-	for len(o.order) > RememberedIDs || o.bytes > RememberedBytes && len(o.order) > 1 {
-		oldest := o.order[0]
-		o.bytes -= len(oldest) + len(o.results[oldest])
-		delete(o.results, oldest)
-		o.order[0], o.order = "", o.order[1:]
-	}
+	sum := sha512.Sum512([]byte(id))
+	return string(sum[:])
 }
 
-func (o *once) save(dst []byte) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(o.order)))
-	for _, id := range o.order {
-		dst = appendText(appendText(dst, id), o.results[id])
+// find returns what is remembered of an id, or nil.
+func (o *once) find(id []byte) *used {
+	if o.stamped && len(id) >= sha512.Size {
+		return o.byKey[KeyOf(string(id))]
 	}
-	return dst
+	return o.byKey[string(id)]
 }
 
-// load reads what save has written, and returns the rest of b.
-func (o *once) load(b []byte) (rest []byte, err error) {
-	count, n := binary.Uvarint(b)
-	if n <= 0 {
-		return nil, errSaved
-	}
-	b = b[n:]
-	for range count {
-		if len(b) == 0 {
-			return nil, errSaved
+// all yields the ids, the oldest first.
+func (o *once) all(yield func(*used) bool) {
+	for e := o.order.Front(); e != nil; e = e.Next() {
+		if !yield(e.Value.(*used)) {
+			return
 		}
-		var id, result []byte
-		id, b = cut(b)
-		result, b = cut(b)
-		o.remember(id, append([]byte(nil), result...))
 	}
-	return b, nil
 }
 
-func appendText[T ~string | ~[]byte](dst []byte, text T) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
+// remember adds an id, and makes room for it.
+func (o *once) remember(u *used) {
+	if o.byKey == nil {
+		o.byKey = map[string]*used{}
+	}
+	o.byKey[u.key], u.inOrder = u, o.order.PushBack(u)
+	switch {
+	case !o.stamped:
+		o.bytes += len(u.key) + len(u.result)
+	case len(u.result) > smallResultBytes:
+		o.bytes += len(u.result)
+		u.inLarge = o.large.PushBack(u)
+	}
+	for o.order.Len() > RememberedIDs || !o.stamped && o.bytes > RememberedBytes && o.order.Len() > 1 {
+		o.forgetOldest()
+	}
+	for o.bytes > RememberedBytes && o.large.Len() > 1 {
+		o.dropResult(o.large.Front().Value.(*used))
+	}
 }
 
-// cut returns the text at the beginning of b, and what follows it. Both are empty if b is malformed.
-func cut(b []byte) (text, rest []byte) {
-	size, n := binary.Uvarint(b)
-	if n <= 0 || size > uint64(len(b)-n) {
-		return nil, nil
+func (o *once) forgetOldest() {
+	u := o.order.Remove(o.order.Front()).(*used)
+	delete(o.byKey, u.key)
+	o.lossy, o.forgotten = true, u.index
+	switch {
+	case !o.stamped:
+		o.bytes -= len(u.key) + len(u.result)
+	case u.inLarge != nil:
+		o.dropResult(u)
 	}
-	return b[n:][:size:size], b[n:][size:]
+}
+
+// dropResult frees a large result, and keeps its id.
+func (o *once) dropResult(u *used) {
+	o.bytes -= len(u.result)
+	o.large.Remove(u.inLarge)
+	u.result, u.inLarge = []byte{resultDropped}, nil
+}
+
+// renew makes an id the newest one. If the answer to this use is lost, too, the next repetition finds the id, or
+// learns that something newer than its stamp was forgotten.
+func (o *once) renew(u *used, index uint64, at time.Duration) {
+	u.index, u.at = index, at
+	o.order.MoveToBack(u.inOrder)
+	if u.inLarge != nil {
+		o.large.MoveToBack(u.inLarge)
+	}
+}
+
+// switchToStamps begins the new rules, and keeps all ids and results.
+func (o *once) switchToStamps() {
+	var kept []*used
+	for u := range o.all {
+		kept = append(kept, &used{key: KeyOf(u.key), result: u.result, at: u.at})
+	}
+	*o = once{stamped: true, lossy: o.isLossy(), loadedAt: o.loadedAt}
+	for _, u := range kept {
+		o.remember(u)
+	}
+}
+
+// isLossy reports whether an id may have been forgotten. A state that was saved before the switch does not say so. But
+// after it has forgotten an id, it stays at least half full, unless the result of that id was larger than the other half.
+func (o *once) isLossy() bool {
+	return o.lossy || !o.stamped && (o.order.Len() == RememberedIDs || o.bytes > RememberedBytes/2)
+}
+
+// reach returns for how long this replica has had its oldest id.
+func (o *once) reach(now time.Duration) time.Duration {
+	if o.loadedAt == 0 {
+		o.loadedAt = now
+	}
+	for oldest := range o.all {
+		if oldest.at == 0 {
+			return now - o.loadedAt
+		}
+		return now - oldest.at
+	}
+	return 0
 }

@@ -6,6 +6,8 @@ import "slices"
 const (
 	accepted byte = iota
 	refused
+	resultDropped // the command was applied, and its result was too large to be kept this long
+	idForgotten   // a repetition cannot be told from a new command
 )
 
 // Refusal is an error that Apply has returned, perhaps on another node. It has the texts of the error and

@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"time"
 
@@ -40,13 +41,22 @@ func (k *Kind[S, C, R]) Command(id string, c C) ([]byte, error) {
 	return k.commands.WithZones().Append(entry, &c)
 }
 
-// Result decodes the result of a command, or returns the error of Apply.
+// ErrForgotten is lockstep.ErrForgotten.
+var ErrForgotten = errors.New("the state has forgotten the command")
+
+// Result decodes the result of a command. The error is that of Apply, or ErrForgotten, or says why the result
+// cannot be read.
 func (k *Kind[S, C, R]) Result(b []byte) (r R, err error) {
-	if len(b) > 0 && b[0] == refused {
-		return r, readRefusal(b[1:])
-	}
 	if len(b) == 0 {
 		return r, errSaved
+	}
+	switch b[0] {
+	case refused:
+		return r, readRefusal(b[1:])
+	case resultDropped:
+		return r, fmt.Errorf("%w: Apply was called for it once, but newer large results have replaced its result; read the state to find out what it did", ErrForgotten)
+	case idForgotten:
+		return r, fmt.Errorf("%w, or has never got it: its ids do not reach back to the first attempt; read the state to find out, and use a new id if the command is missing", ErrForgotten)
 	}
 	return r, k.results.DecodeKnown(b[1:], &r) // the leader may run a program with more fields
 }
@@ -60,9 +70,13 @@ func (k *Kind[S, C, R]) ResultText(b []byte) (text string, accepted bool) {
 	return fmt.Sprintf("%+v", r), true
 }
 
-// Propose replicates an entry. It must be called on the node's event loop.
+// Propose replicates the entry of a command without an id. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Propose(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {
-	n.Execute(g, k.forAllNodes(n, g, entry), timeout, func(r engine.ProposeResponse) {
+	execute(n, g, k.forAllNodes(n, g, entry), timeout, done)
+}
+
+func execute(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {
+	n.Execute(g, entry, timeout, func(r engine.ProposeResponse) {
 		done(Answer{Code: r.Err, Unknown: r.Unknown, Differs: differs(n, g), Result: r.Result.Data, Group: g, Index: r.Index})
 	})
 }

@@ -16,10 +16,8 @@ const (
 	plainCommand byte = iota + 1
 	commandWithID
 	newRules
+	stampedCommand
 )
-
-// saveFormat is the first byte of a saved state.
-const saveFormat = 1
 
 // state is a user's state with what belongs to it on every replica. It implements memstate.State.
 type state[S State[C, R], C, R any] struct {
@@ -39,13 +37,9 @@ func (s *state[S, C, R]) Apply(e machine.Entry) machine.Result {
 	case plainCommand:
 		return machine.Result{Data: s.apply(data)}
 	case commandWithID:
-		id, command := cut(data)
-		result, known := s.once.result(id)
-		if !known {
-			result = s.apply(command)
-			s.once.remember(id, result)
-		}
-		return machine.Result{Data: result}
+		return machine.Result{Data: s.applyUnstamped(data)}
+	case stampedCommand:
+		return machine.Result{Data: s.applyStamped(e.Index, data)}
 	case newRules:
 		s.upgrade(data)
 		return machine.Result{}
@@ -99,7 +93,7 @@ func (s *state[S, C, R]) Save(dst []byte) []byte {
 
 // saveRest appends everything except the user's state.
 func (s *state[S, C, R]) saveRest(dst []byte) []byte {
-	return s.once.save(s.appendRules(append(dst, saveFormat)))
+	return s.once.save(s.appendRules(append(dst, s.once.format())))
 }
 
 func (k *Kind[S, C, R]) appendUser(dst []byte, user S, exact bool) []byte {
@@ -121,21 +115,15 @@ var errSaved = errors.New("lockstep: the saved state has another format")
 
 // Load implements memstate.State.
 func (s *state[S, C, R]) Load(b []byte) error {
-	if len(b) == 0 || b[0] != saveFormat {
-		return errSaved
-	}
-	version, n := binary.Uvarint(b[1:])
-	if n <= 0 {
-		return errSaved
-	}
-	if s.rules = int(version); s.rules > s.kind.version {
-		return fmt.Errorf("lockstep: the state follows version %d of its rules, and this program knows version %d (Config.Version); update this node", s.rules, s.kind.version)
-	}
-	s.exact = saysExact(b[1:][:n])
-	rest, err := s.once.load(b[1+n:])
+	rules, rest, err := s.once.load(b)
 	if err != nil {
 		return err
 	}
+	version, _ := binary.Uvarint(rules)
+	if s.rules = int(version); s.rules > s.kind.version {
+		return fmt.Errorf("lockstep: the state follows version %d of its rules, and this program knows version %d (Config.Version); update this node", s.rules, s.kind.version)
+	}
+	s.exact = saysExact(rules)
 	if s.kind.own {
 		return any(s.user).(ownEncoding).UnmarshalBinary(rest) // it may need what the first state has
 	}

@@ -59,8 +59,8 @@ func (r replica) restarted(version int) (replica, error) {
 	return next, next.Load(r.Save(nil))
 }
 
-// TestACommandWithAnIDIsAppliedOnce repeats commands, also after a restart. Of many ids, the newest are
-// remembered.
+// TestACommandWithAnIDIsAppliedOnce repeats commands without stamps, also after a restart. Exactly the ids must be
+// forgotten that release 74781e88 forgets.
 func TestACommandWithAnIDIsAppliedOnce(t *testing.T) {
 	r := newReplica(t, 0)
 	check := func(id, want string) {
@@ -83,8 +83,8 @@ func TestACommandWithAnIDIsAppliedOnce(t *testing.T) {
 	}
 	check("a", fmt.Sprint(2+RememberedIDs)) // it was forgotten
 	check("0", fmt.Sprint(4))
-	if r.once.remember([]byte("large"), make([]byte, RememberedBytes)); len(r.once.results) != 1 || len(r.once.order) != 1 {
-		t.Errorf("%d results are remembered beside a very large one", len(r.once.results)-1)
+	if r.once.remember(&used{key: "large", result: make([]byte, RememberedBytes)}); len(r.once.byKey) != 1 || r.once.order.Len() != 1 {
+		t.Errorf("%d results are remembered beside a very large one", len(r.once.byKey)-1)
 	}
 }
 

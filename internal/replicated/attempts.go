@@ -1,0 +1,146 @@
+package replicated
+
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// Attempts is what a node knows about its attempts to propose one command with an id. Only the event loop may use it.
+type Attempts struct {
+	since     uint64 // see stamp; it stays the same while an attempt is open
+	open      int    // attempts that may have been applied, or may still be
+	unstamped int    // those of them that had no stamp
+	turned    uint64 // index of the last attempt that the state has turned away for its stamp; 0 if there was none
+}
+
+// ProposeOnce makes one more attempt to replicate the entry of a command with an id. If Answer.Code is an error, the
+// caller may try again with the same Attempts. It must be called on the node's event loop.
+func (k *Kind[S, C, R]) ProposeOnce(n *engine.Node, g env.GroupID, entry []byte, tries *Attempts, timeout time.Duration, done func(Answer)) {
+	send := func() { k.attempt(n, g, entry, tries, timeout, done) }
+	sendSince := func(index uint64) {
+		if tries.open == 0 {
+			tries.since = max(index, tries.turned)
+		}
+		send()
+	}
+	switch m := k.serving(n, g); {
+	case tries.unstamped > 0:
+		k.lookUp(n, g, entry, tries.since, timeout, send, done)
+	case tries.open > 0:
+		send()
+	case m != nil:
+		sendSince(m.AppliedIndex())
+	default:
+		n.ReadIndex(g, timeout, func(r engine.ProposeResponse) {
+			if r.Err != engine.None {
+				done(Answer{Code: r.Err, Differs: differs(n, g), Group: g})
+				return
+			}
+			sendSince(r.Index)
+		})
+	}
+}
+
+// serving returns the state machine of this node's replica, or nil if it has none in service.
+func (k *Kind[S, C, R]) serving(n *engine.Node, g env.GroupID) *Machine[S, C, R] {
+	if m, ok := n.Machine(g).(*Machine[S, C, R]); ok && n.Serves(g) && m.State() != nil {
+		return m
+	}
+	return nil
+}
+
+// attempt proposes the entry, with a stamp if all nodes can read one.
+func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, entry []byte, tries *Attempts, timeout time.Duration, done func(Answer)) {
+	entry = k.forAllNodes(n, g, entry)
+	m := k.serving(n, g)
+	stamped := m != nil && m.State().once.stamped || tries.turned > 0 || n.EveryNodeKnows(announce.Stamps)
+	if stamped {
+		entry = stamp{since: tries.since, repeated: tries.open > 0}.onto(entry)
+	}
+	tries.count(stamped, 1)
+	execute(n, g, entry, timeout, func(a Answer) {
+		if a.Code == engine.None && len(a.Result) == 0 {
+			tries.turned, a.Code = a.Index, engine.ThrottlingQuotaExceeded
+		}
+		if a.Code != engine.None && !a.Unknown {
+			tries.count(stamped, -1)
+		}
+		done(a)
+	})
+}
+
+func (tries *Attempts) count(stamped bool, by int) {
+	tries.open += by
+	if !stamped {
+		tries.unstamped += by
+	}
+}
+
+// lookUp does on this node what a stamp would do in the state, after an attempt without one has got no answer. It calls
+// `repeat` if the command was certainly not applied so far, and otherwise `done`.
+func (k *Kind[S, C, R]) lookUp(n *engine.Node, g env.GroupID, entry []byte, since uint64, timeout time.Duration, repeat func(), done func(Answer)) {
+	k.readOnce(n, g, timeout, func(o *once, a Answer) {
+		if o == nil {
+			done(a)
+			return
+		}
+		id, _ := cut(entry[1:])
+		switch u := o.find(id); {
+		case u != nil:
+			a.Result = u.result
+		case o.isLossy() && a.Index > since+uint64(o.order.Len()):
+			a.Result = []byte{idForgotten}
+		default:
+			repeat()
+			return
+		}
+		done(a)
+	})
+}
+
+// readOnce finds the ids at Answer.Index, with those of all commands that were committed before the call. If it
+// cannot, they are nil, and Answer.Code says why.
+func (k *Kind[S, C, R]) readOnce(n *engine.Node, g env.GroupID, timeout time.Duration, done func(*once, Answer)) {
+	fail := func(c engine.Code) { done(nil, Answer{Code: c, Differs: differs(n, g), Group: g}) }
+	if !hasCopy(n, g) {
+		k.Fetch(n, g, timeout, func(a Answer) {
+			o := new(once)
+			if a.Code != engine.None {
+				fail(a.Code)
+			} else if _, _, err := o.load(a.Result); err != nil {
+				fail(engine.KafkaStorageError)
+			} else {
+				done(o, Answer{Group: g, Index: a.Index})
+			}
+		})
+		return
+	}
+	n.ReadIndex(g, timeout, func(r engine.ProposeResponse) {
+		if r.Err != engine.None {
+			fail(r.Err)
+			return
+		}
+		n.AwaitIndex(g, r.Index, timeout, func(engine.ProposeResponse) {
+			m := k.serving(n, g)
+			if m == nil || m.AppliedIndex() < r.Index {
+				fail(engine.RequestTimedOut)
+				return
+			}
+			done(&m.State().once, Answer{Group: g, Index: m.AppliedIndex()})
+		})
+	})
+}
+
+// Remembered returns how many ids this node's replica has, and for how long it has had the oldest one. It returns false
+// if the node has no replica in service. It must be called on the node's event loop.
+func (k *Kind[S, C, R]) Remembered(n *engine.Node, g env.GroupID) (ids int, reach time.Duration, ok bool) {
+	m := k.serving(n, g)
+	if m == nil {
+		return 0, 0, false
+	}
+	s := m.State()
+	return s.once.order.Len(), s.once.reach(s.now()), true
+}

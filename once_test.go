@@ -1,0 +1,201 @@
+package lockstep_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/lockstep-log/lockstep"
+	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/internal/replicated"
+)
+
+// payroll counts how often each person was paid. A receipt has as many bytes as the payment asks for.
+type payroll struct{ paid map[string]int }
+
+type payment struct {
+	To           string
+	ReceiptBytes int
+}
+
+type payrollNode = lockstep.Node[*payroll, payment, string]
+
+func newPayroll() *payroll { return &payroll{paid: map[string]int{}} }
+
+func (p *payroll) Apply(one payment) (string, error) {
+	p.paid[one.To]++
+	return strings.Repeat("x", one.ReceiptBytes), nil
+}
+
+// startPayroll starts a cluster of one node.
+func startPayroll(t *testing.T, log io.Writer) (*payrollNode, lockstep.Config) {
+	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg.Nodes, cfg.Admin, cfg.Log = []string{livetest.Address(t)}, livetest.Address(t), slog.New(slog.NewTextHandler(log, nil))
+	return startAs(t, cfg, newPayroll), cfg
+}
+
+// startWithoutStamps returns four nodes of a cluster of five. They have not heard the fifth since they started, so they
+// do not know its program, and keep the rules of a cluster that is being upgraded. Some have no copy of the state.
+func startWithoutStamps(t *testing.T) []*payrollNode {
+	var addresses []string
+	for range 5 {
+		addresses = append(addresses, livetest.Address(t))
+	}
+	c := newCluster(t, newPayroll, func(cfg *lockstep.Config) {
+		cfg.Nodes, cfg.Address, cfg.Log = addresses, "", slog.New(slog.DiscardHandler)
+	})
+	c.start(4)
+	c.start(5)
+	for _, n := range c.nodes {
+		succeeds(t, n.Read(limited(t), "", func(*payroll) error { return nil }))
+	}
+	c.stop(5)
+	for number := 1; number <= 4; number++ {
+		c.stop(number)
+		c.start(number)
+	}
+	return c.nodes[:4]
+}
+
+// losing returns a node that loses the first answer to a command that was applied. It calls `meanwhile` before it notices.
+func losing(n *payrollNode, meanwhile func()) *payrollNode {
+	lost := false
+	return n.Through(meddler{meddle: func(ask func() replicated.Answer) replicated.Answer {
+		a := ask()
+		if lost || a.Code != engine.None {
+			return a
+		}
+		lost = true
+		meanwhile()
+		return replicated.Answer{Code: engine.RequestTimedOut, Unknown: true}
+	}}.around)
+}
+
+// payOthers makes payments with new ids.
+func payOthers(t *testing.T, n *payrollNode, prefix string, count int64, receiptBytes int) {
+	ctx := limited(t)
+	var next atomic.Int64
+	var callers sync.WaitGroup
+	for range min(count, 512) {
+		callers.Go(func() {
+			for i := next.Add(1); i <= count; i = next.Add(1) {
+				if _, err := n.ProposeOnce(ctx, "", fmt.Sprint(prefix, i), payment{ReceiptBytes: receiptBytes}); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	callers.Wait()
+}
+
+// paysOnce calls ProposeOnce, and checks its error and that the person has been paid exactly once.
+func paysOnce(ctx context.Context, t *testing.T, n *payrollNode, one payment, want error) {
+	t.Helper()
+	_, err := n.ProposeOnce(ctx, "", one.To, one)
+	if !errors.Is(err, want) || err != nil && !errors.Is(err, lockstep.ErrOutcomeUnknown) {
+		t.Errorf("%s: the error is %v instead of %v", one.To, err, want)
+	}
+	succeeds(t, n.Read(limited(t), "", func(p *payroll) error {
+		if p.paid[one.To] != 1 {
+			t.Errorf("%s was paid %d times", one.To, p.paid[one.To])
+		}
+		return nil
+	}))
+}
+
+// TestARepetitionAfterTooManyIDs has a call that repeats its command by itself, and one that ends and is made again.
+func TestARepetitionAfterTooManyIDs(t *testing.T) {
+	t.Parallel()
+	n, _ := startPayroll(t, io.Discard)
+	ctx := limited(t)
+	short, cancel := context.WithCancel(ctx)
+	defer cancel()
+	impatient := losing(n, cancel)
+	paysOnce(short, t, impatient, payment{To: "bob"}, context.Canceled)
+	paysOnce(ctx, t, losing(n, func() { payOthers(t, n, "other", replicated.RememberedIDs, 0) }), payment{To: "ada"}, lockstep.ErrForgotten)
+	paysOnce(ctx, t, n, payment{To: "ada"}, lockstep.ErrForgotten)
+	paysOnce(ctx, t, impatient, payment{To: "bob"}, lockstep.ErrForgotten)
+}
+
+func TestARepetitionAfterLargeResults(t *testing.T) {
+	t.Parallel()
+	n, _ := startPayroll(t, io.Discard)
+	ctx := limited(t)
+	paysOnce(ctx, t, losing(n, func() { payOthers(t, n, "first", 17, 1<<20) }), payment{To: "ada"}, nil)
+	paysOnce(ctx, t, losing(n, func() { payOthers(t, n, "second", 17, 1<<20) }), payment{To: "bob", ReceiptBytes: 1 << 20}, lockstep.ErrForgotten)
+}
+
+// TestARepetitionWithoutStamps has the earlier rules, under which large results push ids out.
+func TestARepetitionWithoutStamps(t *testing.T) {
+	t.Parallel()
+	nodes, ctx := startWithoutStamps(t), limited(t)
+	for i, n := range nodes {
+		paysOnce(ctx, t, losing(n, func() {}), payment{To: fmt.Sprint("ada", i)}, nil)
+	}
+	if t.Failed() {
+		return // the next calls might never lose an answer
+	}
+	var lost, calls sync.WaitGroup
+	forgotten := make(chan struct{})
+	for i, n := range nodes {
+		lost.Add(1)
+		calls.Go(func() {
+			one, late := payment{To: fmt.Sprint("bob", i)}, losing(n, func() { lost.Done(); <-forgotten })
+			paysOnce(ctx, t, late, one, lockstep.ErrForgotten)
+			paysOnce(ctx, t, late, one, lockstep.ErrForgotten)
+		})
+	}
+	lost.Wait()
+	for i := range 17 { // one at a time, so that these calls can always tell what became of their commands
+		payOthers(t, nodes[0], fmt.Sprint("other", i), 1, 1<<20)
+	}
+	close(forgotten)
+	calls.Wait()
+}
+
+// lines collects what a logger writes.
+type lines struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *lines) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+func (l *lines) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+func TestMetricsOfIDs(t *testing.T) {
+	t.Parallel()
+	var log lines
+	n, cfg := startPayroll(t, &log)
+	for _, receiptBytes := range []int{1, 1, 2, 3} {
+		if got, err := n.ProposeOnce(limited(t), "", "invoice-7", payment{"ada", receiptBytes}); got != "x" || err != nil {
+			t.Errorf("%q, %v instead of the first result", got, err)
+		}
+	}
+	for _, line := range []string{`reused_ids_total 2`, `remembered_ids\{partition="0"\} 1`, `remembered_ids_reach_seconds\{partition="0"\} [1-9][0-9.]*`} {
+		wanted := regexp.MustCompile("\nlockstep_" + line + "\n")
+		if !livetest.Eventually(func() bool { return wanted.MatchString(page(t, cfg, "/metrics")) }) {
+			t.Errorf("the metrics lack %s", line)
+		}
+	}
+	if !livetest.Eventually(func() bool { return strings.Contains(log.String(), "id=invoice-7") }) {
+		t.Errorf("the log does not name the id:\n%s", log.String())
+	}
+}
