@@ -1,6 +1,9 @@
 package diskmodel
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // The methods in this file sync only some changes of a file: those before a sync began, or those in a range.
 
@@ -41,13 +44,29 @@ func (c *content) syncPart(by cover, pages *pool) {
 }
 
 // failPart models a failed sync: the covered bytes stay in the cache, but later syncs write them only if their sector is
-// changed again.
+// changed again. That may already have happened while the sync ran.
 func (c *content) failPart(by cover, withTruncations bool) {
-	for _, ch := range c.take(by, withTruncations) {
+	taken := c.take(by, withTruncations)
+	changedAgain := c.sectorsWrittenAfter(by.upTo)
+	for _, ch := range taken {
 		c.diverged = true
 		c.unwritten = c.unwritten.with(ch.covers())
+		for _, e := range changedAgain {
+			c.changes = appendWrite(c.changes, ch.within(e.off, e.end))
+		}
 	}
+	slices.SortStableFunc(c.changes, func(a, b change) int { return cmp.Compare(a.sequence, b.sequence) })
 	c.tidy()
+}
+
+// sectorsWrittenAfter returns the sectors of the unsynced writes that are newer than a change.
+func (c *content) sectorsWrittenAfter(sequence uint64) (sectors extents) {
+	for _, ch := range c.changes {
+		if ch.sequence > sequence && !ch.truncate {
+			sectors = sectors.with(ch.off&^(sectorBytes-1), (ch.off+ch.n+sectorBytes-1)&^(sectorBytes-1))
+		}
+	}
+	return sectors
 }
 
 // take removes the covered changes, or their covered parts, and returns them in order. The caller must call tidy when

@@ -41,7 +41,7 @@ func (v versions) note(s *story) {
 	}
 }
 
-// Random writes, with syncs of ranges that run beside them and may fail, and then a power loss: each sector must be as
+// Random writes and truncations, with syncs of ranges that run beside them and may fail, and then a power loss: each sector must be as
 // the cache has had it since the last sync that covers it. And without a power loss, nothing that was written changes.
 func TestAtomicSectorsHaveAStateOfTheCache(t *testing.T) {
 	for seed := range uint64(3000) {
@@ -63,6 +63,13 @@ func TestAtomicSectorsHaveAStateOfTheCache(t *testing.T) {
 		}
 		fails := seed%5 == 0
 		for i := range byte(12) {
+			if draw.Chance(1, 10) {
+				size := draw.Between(0, 2*pageBytes/sectorBytes) * sectorBytes
+				f.Truncate(size, s.must)
+				s.settle()
+				cache = append(cache, make([]byte, max(int(size)-len(cache), 0))...)[:size]
+				v.note(s)
+			}
 			if draw.Chance(2, 3) {
 				write(i)
 				continue
@@ -80,9 +87,7 @@ func TestAtomicSectorsHaveAStateOfTheCache(t *testing.T) {
 					}
 				}
 			})
-			if !fails {
-				write(100 + i)
-			}
+			write(100 + i)
 			s.settle()
 		}
 		s.holds("f", string(cache))
@@ -154,4 +159,35 @@ func TestAJournalSkipsNothingWhenASyncFails(t *testing.T) {
 	s.durableFile("c", "later")
 	s.PowerLoss(LoseAll)
 	s.holds("b", "data")
+}
+
+func TestWithoutAJournalAnAtomicSectorSurvivesWithoutItsTruncation(t *testing.T) {
+	old := string(bytes.Repeat([]byte{'o'}, 2*sectorBytes))
+	want := "new" + string(make([]byte, sectorBytes-3)) + old[sectorBytes:]
+	for seed := range uint64(50) {
+		s := newProgram(t, seed, FileSystem{AtomicSectors: true})
+		f := s.durableFile("f", old)
+		f.Truncate(0, s.must)
+		s.write(f, "new", 0)
+		s.PowerLoss(KeepSubset)
+		if got, _ := s.ReadRaw("f"); string(got) == want {
+			return
+		}
+	}
+	t.Error("no seed keeps the write and loses the truncation")
+}
+
+func TestAWriteBesideAFailedSyncTakesItsSectorAlong(t *testing.T) {
+	for seed := range uint64(20) {
+		s := newProgram(t, seed, FileSystem{Journaling: true, AtomicSectors: true})
+		f := s.durableFile("f", "oo")
+		s.write(f, "1", 0)
+		s.FailNextSync(1)
+		f.Sync(func(error) {})
+		s.write(f, "2", 1)
+		s.PowerLoss(KeepPrefix)
+		if got, _ := s.ReadRaw("f"); string(got) == "o2" {
+			t.Fatalf("seed %d leaves %q, which the cache has never had", seed, got)
+		}
+	}
 }

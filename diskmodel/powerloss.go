@@ -199,10 +199,11 @@ func (l loss) keepSectorsInOrder() {
 		for sector := ch.off &^ (sectorBytes - 1); !ch.truncate && sector < ch.off+ch.n; sector += sectorBytes {
 			part := ch.within(sector, sector+sectorBytes)
 			lost := keeps == keepsNone || keeps != keepsAll && l.rand.Chance(1, 2)
-			if lost || behind[sector] || uncut.overlaps(sector, sector+sectorBytes) {
+			if lost || behind[sector] {
 				all, behind[sector] = false, true
 				l.tell(part)
 			} else {
+				uncut = l.cutSector(uncut, sector)
 				n.apply(part, 0, part.n, &l.disk.pages)
 			}
 		}
@@ -210,6 +211,19 @@ func (l loss) keepSectorsInOrder() {
 			l.report.LostWrites++
 		}
 	}
+}
+
+// cutSector clears what lost truncations have left in a sector, because the cache has zeros there. It returns what they
+// have left elsewhere.
+func (l loss) cutSector(uncut extents, sector int64) extents {
+	end := min(sector+sectorBytes, l.node.durable.size)
+	for _, e := range uncut {
+		cut := change{zeros: true, off: e.off, n: e.end - e.off}
+		if part := cut.within(sector, end); part.n > 0 {
+			l.node.apply(part, 0, part.n, &l.disk.pages)
+		}
+	}
+	return uncut.without(sector, sector+sectorBytes)
 }
 
 // loseEntries decides which unsynced changes of directory entries survive the power loss.

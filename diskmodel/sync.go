@@ -52,7 +52,7 @@ func (op *operation) sync() {
 	d.stats.Syncs++
 	op.n, op.reopened = n.dirtyIn(op.cover), op.coversClosedWrites()
 	if d.syncFails() {
-		d.failFlush(n, op.cover)
+		op.failFlush(n)
 		op.inject(env.ErrIO)
 		return
 	}
@@ -65,9 +65,10 @@ func (d *Disk) flush(n *node, c cover) {
 	n.syncPart(c, &d.pages)
 }
 
-// failFlush is flush for a sync that fails. A journal keeps its truncations, because it never skips a change.
-func (d *Disk) failFlush(n *node, c cover) {
-	n.failPart(c, !d.fileSystem.Journaling)
+// failFlush is flush for a sync that fails. A journal keeps its truncations, because it never skips a change. So does a
+// program's disk, where a later sync of a part of the file must still save the length.
+func (op *operation) failFlush(n *node) {
+	n.failPart(op.cover, !op.disk.fileSystem.Journaling && !op.process.program)
 	n.failures.count++
 	n.failures.told = false
 }
@@ -89,7 +90,7 @@ func (op *operation) syncDir() {
 	fails := d.syncFails()
 	switch {
 	case op.syncsAll:
-		d.flushAll(op.cover, fails)
+		op.flushAll(fails)
 	case !d.fileSystem.Journaling:
 		d.syncEntriesUpTo(op.dir, op.cover.upTo, fails)
 	case !fails:
@@ -101,7 +102,8 @@ func (op *operation) syncDir() {
 }
 
 // flushAll makes the covered changes of all files and directories durable. If it fails, the names stay unsynced.
-func (d *Disk) flushAll(c cover, fails bool) {
+func (op *operation) flushAll(fails bool) {
+	d, c := op.disk, op.cover
 	d.stats.Syncs++
 	if !fails {
 		d.settleUpTo(c.upTo)
@@ -110,7 +112,7 @@ func (d *Disk) flushAll(c cover, fails bool) {
 		switch {
 		case len(n.changes) == 0:
 		case fails:
-			d.failFlush(n, c)
+			op.failFlush(n)
 		default:
 			n.syncPart(c, &d.pages)
 		}
