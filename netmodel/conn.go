@@ -156,7 +156,9 @@ func (c *Conn) Close() {
 		c.closed = true
 		c.finish()
 		if c.patience.Idle == 0 { // the operating system does not keep a closed connection for ever
-			c.SetPatience(goPatience)
+			p := goPatience
+			p.Timeout = c.patience.Timeout
+			c.SetPatience(p)
 		}
 	}
 }

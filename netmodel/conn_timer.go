@@ -37,8 +37,12 @@ func (c *Conn) idle() bool { return c.acked == c.end() }
 
 // beginWaiting must be called before something is added to what this end sends.
 func (c *Conn) beginWaiting() {
-	if c.idle() {
-		c.waitsFrom = c.net.kernel.Now()
+	if !c.idle() {
+		return
+	}
+	c.waitsFrom = c.net.kernel.Now()
+	if c.dialled == nil && c.listener == nil {
+		c.tries = 0 // unanswered questions of keep-alive do not count against data
 	}
 }
 

@@ -349,3 +349,38 @@ func TestDatagramsAreReorderedAndDuplicated(t *testing.T) {
 		t.Errorf("the datagrams 1 to 100 arrive as %v", got)
 	}
 }
+
+func TestUnansweredKeepAliveDoesNotCountAgainstData(t *testing.T) {
+	k := sim.New(1)
+	n := New(k, Config{Default: DefaultLink()})
+	client, server := connect(t, k, n, 1, 2)
+	client.SetPatience(Patience{Idle: time.Second, Interval: time.Second, Probes: 100})
+	server.SetPatience(Patience{})
+	n.Cut(1, 2)
+	k.Run(k.Now() + int64(20500*time.Millisecond))
+	if _, err := client.Write([]byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	k.After(100*time.Millisecond, func() { n.Heal(1, 2) })
+	k.Run(k.Now() + int64(2*time.Second))
+	if server.Available() != 1 {
+		t.Error("a lost packet was not sent again within two seconds")
+	}
+}
+
+func TestTheTimeoutHoldsAfterClose(t *testing.T) {
+	k := sim.New(1)
+	n := New(k, Config{Default: DefaultLink()})
+	client, server := connect(t, k, n, 1, 2)
+	client.SetPatience(Patience{Timeout: time.Second})
+	n.Cut(1, 2)
+	if _, err := client.Write([]byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	client.Close()
+	k.After(5*time.Second, func() { n.Heal(1, 2) })
+	k.Run(k.Now() + int64(time.Minute))
+	if server.Available() != 0 {
+		t.Error("data has arrived long after its timeout")
+	}
+}
