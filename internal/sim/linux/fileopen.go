@@ -80,6 +80,7 @@ func (f *openFile) writeAt(data []byte, off int64, done func(int, error)) {
 		done(0, unix.ENOSPC)
 		return
 	}
+	f.collect(off, off+int64(len(data))) // earlier stores to these pages cannot reach the medium later than the write
 	f.handle.Write(data, off, func(_ int64, n int, err error) {
 		if f.mirror != nil {
 			f.mirror.write(data[:n], off)

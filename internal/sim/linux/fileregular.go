@@ -149,19 +149,25 @@ func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64
 		}
 		r.writeAt(data, off, func(n int, err error) {
 			defer next()
+			before, after := r.offset, off+int64(n)
 			if advances && n > 0 {
-				r.offset = off + int64(n)
+				r.offset = after
 			}
 			if n == 0 || !syncs {
 				paid()
 				transferred(c, n, err)
 				return
 			}
-			r.sync(r.watch, off, off+int64(n), func(err error) {
-				if paid(); err != nil {
-					n = 0
+			r.sync(r.watch, off, after, func(err error) {
+				paid()
+				if err == nil {
+					c.Return(int64(n))
+					return
 				}
-				transferred(c, n, err)
+				if advances && r.offset == after { // on Linux, a write that fails does not move the offset
+					r.offset = before
+				}
+				c.Fail(diskErrno(err))
 			})
 		})
 	})

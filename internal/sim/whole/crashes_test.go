@@ -96,6 +96,22 @@ func TestAFailedSyncIsToldToEachDescriptorOnce(t *testing.T) {
 	}
 }
 
+func TestAWriteWhoseSyncFailsKeepsTheOffset(t *testing.T) {
+	failure := briefly(schedule.FailSync, 950*time.Millisecond)
+	r := simulate(t, cluster(program(t, fileCases, "failed-write")), 1, 2*time.Second, failure)
+	if got, want := printed(r, "server"), "-1 input/output error\n4 <nil>\n4 <nil>\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAWriteTakesEarlierStoresToItsPageAlong(t *testing.T) {
+	for seed := range uint64(12) {
+		if got := afterPowerLoss(t, "store, write", false, seed, "prefix"); got == "a=noo d/f=ooo" {
+			t.Fatalf("seed %d keeps a write, but not the store to the next byte before it", seed)
+		}
+	}
+}
+
 func TestReservedRoomStaysOnAFullDisk(t *testing.T) {
 	const want = "4096 <nil>\n-1 no space left on device\nno space left on device\n<nil> \"\\x01\\x00\n"
 	r := simulate(t, cluster(program(t, fileCases, "reserved")), 1, 2*time.Second, briefly(schedule.FullDisk, 950*time.Millisecond))

@@ -61,6 +61,11 @@ var changes = map[string]func(){
 		check(os.Rename("a", "b"))
 		put(open("d/f", 0), 3*page, "n")
 	},
+	"store, write": func() {
+		f := open("a", 0)
+		must(unix.Mmap(int(f.Fd()), 0, page, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED))[1] = 's'
+		put(f, 0, "n")
+	},
 	"truncate, write": func() { put(open("a", os.O_TRUNC), 0, "n") },
 	"replace directory": func() {
 		check(os.Mkdir("e", 0o777))
@@ -116,6 +121,9 @@ func survives(change string) {
 			for off := 0; off < len(data); off += page {
 				name += string(data[off])
 			}
+			if bytes.HasPrefix(data[min(1, len(data)):], []byte("s")) {
+				name += "+stored"
+			}
 			left = append(left, name)
 		}
 	}
@@ -134,6 +142,16 @@ func failedSync() {
 	time.Sleep(time.Second)
 	sync := func(f *os.File) error { return unix.Fsync(int(f.Fd())) }
 	show(sync(first), unix.Fsync(duplicate), sync(open("/var/lib/f", 0)), sync(second), sync(second))
+	time.Sleep(time.Hour)
+}
+
+// failedWrite repeats a write with O_DSYNC whose sync fails, a second after its start.
+func failedWrite() {
+	fd := must(unix.Open("/var/lib/f", unix.O_CREAT|unix.O_WRONLY|unix.O_DSYNC, 0o666))
+	time.Sleep(time.Second)
+	show(unix.Write(fd, []byte("data")))
+	show(unix.Write(fd, []byte("data")))
+	show(unix.Seek(fd, 0, unix.SEEK_CUR))
 	time.Sleep(time.Hour)
 }
 

@@ -28,6 +28,8 @@ func main() {
 		survives(os.Args[2])
 	case "failed-sync":
 		failedSync()
+	case "failed-write":
+		failedWrite()
 	case "reserved":
 		reserved()
 	case "starts":
