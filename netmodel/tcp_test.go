@@ -384,3 +384,21 @@ func TestTheTimeoutHoldsAfterClose(t *testing.T) {
 		t.Error("data has arrived long after its timeout")
 	}
 }
+
+func TestDatagramsWithinAMachineArriveOnceAndInOrder(t *testing.T) {
+	k, link := sim.New(1), DefaultLink()
+	link.ReorderPPM, link.DuplicatePPM = 100_000, 100_000
+	n := New(k, Config{Default: link})
+	var got []byte
+	s, err := n.OpenSocket(Endpoint{1, 53}, func(_ Endpoint, data []byte) { got = append(got, data[0]) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range byte(100) {
+		s.Send(s.Endpoint(), []byte{i})
+	}
+	k.Run(int64(time.Second))
+	if len(got) != 100 || !slices.IsSorted(got) {
+		t.Errorf("the datagrams 0 to 99 arrive as %v", got)
+	}
+}

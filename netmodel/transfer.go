@@ -33,7 +33,7 @@ func (l *link) transfer(fate Fate, bytes int, sum uint64, deliver func()) bool {
 // datagramFate is transferFate for UDP, where no protocol hides that packets are duplicated or reordered.
 func (l *link) datagramFate(n *Net) Fate {
 	switch fate := l.transferFate(n); {
-	case fate != Arrives:
+	case fate != Arrives || l.from == l.to: // a loopback does neither
 		return fate
 	case l.rand.PPM(l.knobs.DuplicatePPM):
 		n.stats.Duplicated++
