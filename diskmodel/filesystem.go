@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// FileSystem says what a disk promises beyond POSIX. With the zero value, it promises nothing more.
+// FileSystem changes what a power loss may leave on a disk. The zero value is what the package comment describes.
 type FileSystem struct {
 	// Journaling makes the changes of names and of the lengths of files durable in the order in which they were made, as
 	// the journals of ext4 and XFS do. The sync of a directory commits this journal up to the directory's creation or
@@ -14,6 +14,9 @@ type FileSystem struct {
 	Journaling bool
 	// AtomicSectors means that a power loss leaves each sector as the page cache has had it at some time.
 	AtomicSectors bool
+	// ZeroTails lets a power loss keep the length that appends have given a file, and lose their bytes. The file then ends
+	// with zeros. POSIX allows that.
+	ZeroTails bool
 }
 
 // SetFileSystem must be called before the disk is used. The setting also holds for devices that replace this one.

@@ -89,6 +89,9 @@ func (l loss) strike(mode LossMode) {
 			} else {
 				l.keepSubset()
 			}
+			if l.disk.fileSystem.ZeroTails && !n.truncated() && l.rand.Chance(1, 2) {
+				n.durable.grow(n.cache.size)
+			}
 		case TornSector:
 			l.keepPrefix(true)
 		default:

@@ -270,6 +270,10 @@ func (p *Process) msync(c *native.Call, address, bytes uint64) {
 
 // madvise follows only the advice that changes what a program reads.
 func (p *Process) madvise(c *native.Call, address, bytes uint64) {
+	if c.Int(2) == unix.MADV_REMOVE {
+		p.refuse(c, "MADV_REMOVE", unix.EOPNOTSUPP)
+		return
+	}
 	if c.Int(2) == unix.MADV_DONTNEED {
 		parts, _ := p.files.memory.within(address, bytes)
 		for _, m := range parts {

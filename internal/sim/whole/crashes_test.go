@@ -67,6 +67,7 @@ func TestAJournalKeepsItsOrder(t *testing.T) {
 		{"rename, remove", []string{"a=ooo d/f=ooo", "b=ooo", "b=ooo d/f=ooo"}, "a=ooo"},
 		{"rename, append", []string{"a=ooo d/f=ooo", "b=ooo d/f=ooo", "b=ooo d/f=ooon"}, "a=ooo d/f=ooon"},
 		{"truncate, write", []string{"a= d/f=ooo", "a=n d/f=ooo", "a=ooo d/f=ooo"}, "a=noo d/f=ooo"},
+		{"append", []string{"a=ooo d/f=ooo", "a=ooon d/f=ooo"}, "a=ooo\x00 d/f=ooo"},
 		{"replace directory", []string{"a=ooo d/f=ooo e/", "a=ooo e/f=ooo"}, ""},
 	} {
 		outcomes := func(posix bool) []string {

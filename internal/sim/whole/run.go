@@ -106,7 +106,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	var names timeline.Names
 	for i := range c.Servers {
 		m := &machine{Machine: &c.Servers[i], server: w.Machines[i]}
-		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, AtomicSectors: c.AtomicSectors})
+		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
 		m.host = linux.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: m.server.Addr()}
 		r.servers, r.hosts, names.Machines = append(r.servers, m), append(r.hosts, m.host), append(names.Machines, m.Name)
 	}

@@ -67,6 +67,7 @@ var changes = map[string]func(){
 		put(f, 0, "n")
 	},
 	"truncate, write": func() { put(open("a", os.O_TRUNC), 0, "n") },
+	"append":          func() { put(open("a", 0), 3*page, "n") },
 	"replace directory": func() {
 		check(os.Mkdir("e", 0o777))
 		syscall.Sync()
