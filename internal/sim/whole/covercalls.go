@@ -28,7 +28,7 @@ type covering struct {
 // Handle implements native.Receiver.
 func (p *process) Handle(c *native.Call) {
 	if p.r.coverage == nil || !p.handleCoverage(c) {
-		p.Process.Handle(c)
+		p.system.Handle(c)
 	}
 }
 

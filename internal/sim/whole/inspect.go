@@ -51,7 +51,7 @@ func (m *machine) save(folder string) error {
 	}
 	var running *linux.Process
 	if p := m.process; p != nil {
-		running = p.Process
+		running = p.system
 		if err := os.WriteFile(filepath.Join(folder, "goroutines.txt"), []byte(p.program.Stacks()), 0o644); err != nil {
 			return err
 		}

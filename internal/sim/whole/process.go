@@ -23,8 +23,9 @@ import (
 // process gives a program its turns. A turn is computed at once, but takes virtual time: what the program has done in
 // it has its effects only when this time is over. If the process is killed before, it has none.
 type process struct {
-	*linux.Process
+	*linux.Machine
 
+	system  *linux.Process // answers the program's calls
 	r       *run
 	m       *machine
 	program *native.Process
@@ -77,7 +78,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		files[i] = linux.File(f)
 	}
 	linux.Furnish(disk, files)
-	p.Process = linux.New(linux.Machine{
+	p.system = linux.New(linux.Machine{
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, Started: started,
 		Output: p.output, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: map[string]func(func([]byte)) func([]byte){
@@ -85,6 +86,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		},
 		Heard: func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
 	}, p.program, v.Args, environment)
+	p.Machine = &p.system.Machine
 	r.w.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
 }
 
@@ -113,7 +115,7 @@ func (p *process) begin() {
 	if p.timer != nil {
 		p.timer.Stop()
 	}
-	now, before := p.Uptime(), p.last.Now
+	now, before := p.system.Uptime(), p.last.Now
 	p.last = p.program.Run(native.Clocks{Now: now, Wall: p.Clock.Wall(), Horizon: now + p.undisturbed()})
 	if s := p.m.server; s != nil && s.Clock().Still() { // work takes time all the same
 		p.Kernel.After(p.last.Now-max(now, before), func() { p.Do(p.endTurn) })
@@ -151,7 +153,7 @@ func (p *process) end() {
 	case p.program.Waits() || next != 0 && next <= p.last.Now:
 		p.wake()
 	case next != 0:
-		p.timer = p.Clock.AfterFunc(next-p.Uptime(), p.wakeUp)
+		p.timer = p.Clock.AfterFunc(next-p.system.Uptime(), p.wakeUp)
 	}
 }
 
@@ -168,7 +170,7 @@ func (m *machine) kill() {
 		p.count()
 		p.program.Kill()
 		p.flush()
-		p.End()
+		p.system.End()
 		p.program.Release()
 	}
 }
@@ -182,7 +184,7 @@ func (p *process) connection(text string) {
 
 // Escaped implements native.Receiver.
 func (p *process) Escaped(number uintptr, function string) {
-	if p.Process.Escaped(number) {
+	if p.system.Escaped(number) {
 		return
 	}
 	p.refuse(fmt.Sprint("system call ", number, " in assembly"), func() string { return function })
