@@ -26,13 +26,17 @@ func (n *Node) serveAdmin(l net.Listener) {
 	mux.HandleFunc("GET /healthz", n.health)
 	mux.HandleFunc("GET /readyz", n.readiness)
 	mux.HandleFunc("GET /status", n.cfg.guardNames(l.Addr(), n.statusPage))
-	n.admin = &http.Server{
-		Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
-		ConnState: new(httpConnections).changed,
-		ErrorLog:  slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
-	}
+	n.admin = newAdminServer(mux, n.log)
 	// The error of Serve does not matter, because it only says that the server was closed.
 	n.serves.Go(func() { _ = n.admin.Serve(l) })
+}
+
+func newAdminServer(h http.Handler, log *slog.Logger) *http.Server {
+	return &http.Server{
+		Handler: h, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
+		ConnState: new(httpConnections).changed,
+		ErrorLog:  slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
 }
 
 func (n *Node) statusPage(w http.ResponseWriter, r *http.Request) {

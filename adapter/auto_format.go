@@ -98,13 +98,16 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 }
 
 // formatted formats the data directory if it is empty. If this is not possible yet, it waits and
-// tries again.
+// tries again. Meanwhile the log and the admin port give the reason.
 func formatted(ctx context.Context, c *Config, log *slog.Logger) error {
+	var admin waitingAdmin
+	defer admin.close()
 	for logged := ""; ; {
 		why, err := formatIfEmpty(ctx, c)
 		if err != nil || why == "" {
 			return err
 		}
+		admin.say(c, log, why)
 		if why != logged {
 			log.Warn("the node waits before it formats its data directory", "node", c.Node, "data", c.Data, "reason", why)
 			logged = why
@@ -156,7 +159,7 @@ func formatMode(ctx context.Context, c *Config) (mode engine.FormatMode, wait st
 			return 0, "another process of this node answers", nil
 		}
 		if only != "" {
-			return 0, "the lost disk had the only copy that is left of " + only + ": start the nodes that have other copies, or delete these topics", nil
+			return 0, "the lost disk had the only copy that is left of " + only + ": " + c.adviceForOnlyCopies(), nil
 		}
 		return engine.FormatReplace, "", nil
 	case c.isFirstNode():
@@ -168,6 +171,15 @@ func formatMode(ctx context.Context, c *Config) (mode engine.FormatMode, wait st
 		return 0, fmt.Sprintf("the cluster does not expect the node: announce it with \"adapter node add --id %d %s\"", c.Node, c.address(c.Node)), nil
 	}
 	return engine.FormatJoin, "", nil
+}
+
+// adviceForOnlyCopies says how the wait of a node ends whose lost disk had the only copies of partitions.
+func (c *Config) adviceForOnlyCopies() string {
+	const keep = "bring that disk back, or start the nodes that have other copies; if neither is possible, "
+	if c.StateTopic != "" {
+		return keep + "restore a backup"
+	}
+	return keep + `delete these topics with "adapter topic delete", and the node starts by itself`
 }
 
 // newEnding is the usual ending of the temporary directory of createWhole.

@@ -57,6 +57,7 @@ func (n *Node) progress() rpc.FirstStart {
 // rpc.AllWaiting, or one of them already takes part.
 func (n *Node) awaitFirstNodes(ctx context.Context) error {
 	defer n.firstStart.Store(uint32(rpc.NotWaiting))
+	defer n.firstNodes.Store(nil)
 	n.firstStart.Store(uint32(rpc.Waiting))
 	for logged := ""; ; {
 		if s := clusterOf(ctx, &n.cfg, true); s != nil {
@@ -85,6 +86,7 @@ func (n *Node) awaitFirstNodes(ctx context.Context) error {
 		}
 		if why := describeFirst(others); why != logged {
 			n.log.Info("the node has an empty directory and waits for the other first nodes", "node", n.cfg.Node, "reason", why)
+			n.firstNodes.Store(&why)
 			logged = why
 		}
 		if !pause(ctx) {

@@ -36,10 +36,11 @@ var beyondLimit = map[string]string{
 	"Quotas":               "new quotas are refused; use the defaults for users and clients",
 }
 
-// watchLimits looks at the free space and at the limits until the node stops.
+// watchLimits looks at the free space, at the limits and at the progress of a start until the node stops.
 func (n *Node) watchLimits() {
 	every, warnings := time.NewTicker(watchEvery), limitWarnings{}
 	defer every.Stop()
+	var stallLogged time.Time
 	for {
 		select {
 		case <-every.C:
@@ -51,6 +52,10 @@ func (n *Node) watchLimits() {
 		n.loop.Call(func() {
 			if all = n.engine.Bounds(); known && free < lowDiskBytes {
 				n.prepareGroups()
+			}
+			if n.engine.Stalled() && time.Since(stallLogged) >= warnEvery {
+				stallLogged = time.Now()
+				n.log.Warn("the node does not become ready", "reason", n.engine.CatchingUp())
 			}
 		})
 		for _, b := range append(all, n.bounds()...) {

@@ -51,6 +51,8 @@ type Node struct {
 
 	firstStart atomic.Uint32 // the rpc.FirstStart that the node's status reports
 	admitting  atomic.Bool   // the node has read its directory, and has never taken part in the cluster
+	// firstNodes describes the other first nodes while this one waits for them, and is nil otherwise.
+	firstNodes atomic.Pointer[string]
 
 	recovered   chan struct{} // closed once the node has recovered
 	kafkaOpened chan struct{} // closed once Kafka clients can connect

@@ -33,6 +33,7 @@ func (s *Status) Sections() []Section {
 	if t := s.replicaTable(); len(t.Rows) > 0 {
 		all = append(all, t)
 	}
+	all = append(all, messages(s.strandedProblems())...)
 	all = append(all, messages(s.hangingProblems())...)
 	all = append(all, messages(s.differenceProblems())...)
 	all = append(all, messages(s.servingProblems())...)

@@ -28,7 +28,7 @@ const (
 // problems returns all problems of the cluster, the severe ones first. The tables of "adapter status" show
 // some of them by themselves; Sections describes the others in the same words.
 func (s *Status) problems() []problem {
-	outages := s.outages()
+	outages := append(s.strandedProblems(), s.outages()...)
 	all := slices.Concat(s.differenceProblems(), s.servingProblems(), outages, s.diskProblems(), s.silentNodes(len(outages) == 0), s.replicaProblems(), s.hangingProblems(), s.nodeProblems(), s.panics())
 	for _, d := range s.Differences {
 		if d.Key == stateRules {
@@ -62,7 +62,7 @@ func (s *Status) outages() (all []problem) {
 		name := fmt.Sprintf("%s/%d", p.Topic, p.Partition)
 		silent := slices.DeleteFunc(slices.Clone(p.Replicas), s.up)
 		switch {
-		case s.differs(p):
+		case s.differs(p), s.stranded(p):
 		case !s.up(p.Leader):
 			leaderless = append(leaderless, name)
 			if 2*len(silent) >= len(p.Replicas) { // otherwise the others elect a leader
@@ -237,7 +237,7 @@ func (s *Status) replicaProblems() (all []problem) {
 		for _, r := range slices.Concat(p.Held, s.missing(p)) {
 			name := fmt.Sprintf("%s/%d on node %d", p.Topic, p.Partition, r.Node)
 			switch {
-			case slices.Contains(starting, r.Node), s.differs(p):
+			case slices.Contains(starting, r.Node), s.differs(p), s.stranded(p):
 			case !r.Whole():
 				broken = append(broken, name+" ("+r.state()+")")
 			case slices.Contains(p.Replicas, r.Node) && !slices.Contains(p.ISR, r.Node):

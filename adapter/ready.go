@@ -2,9 +2,12 @@ package adapter
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
+	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -14,6 +17,9 @@ import (
 // reason why the node is not ready.
 const quorumTime = 800 * time.Millisecond
 
+// hangsAfter is how long /readyz waits for the event loop.
+const hangsAfter = 10 * time.Second
+
 // readiness returns status 200 if clients should use this node. Otherwise, it returns status 503 and
 // the reason.
 func (n *Node) readiness(w http.ResponseWriter, r *http.Request) {
@@ -22,28 +28,29 @@ func (n *Node) readiness(w http.ResponseWriter, r *http.Request) {
 
 // whyNotReady returns the reason why clients should use other nodes, or "" if there is none.
 func (n *Node) whyNotReady(ctx context.Context) string {
-	why, answer := "the node has stopped", make(chan string, 1)
-	n.loop.Call(func() {
-		if why = n.ownObstacle(); why == "" {
-			n.engine.Readiness(quorumTime, func(why string) {
-				if why == "" && n.cfg.servesKafka() && (n.kafka == nil || n.kafka.sockets == nil) {
-					why = "the port for Kafka clients is closed until the node knows the other nodes and the leaders"
-				}
-				answer <- why
-			})
+	limited, cancel := context.WithTimeout(ctx, hangsAfter)
+	defer cancel()
+	why, err := osenv.Ask(limited, n.loop, func(done func(string)) {
+		if why := n.ownObstacle(); why != "" {
+			done(why)
+			return
 		}
+		n.engine.Readiness(quorumTime, func(why string) {
+			if why == "" && n.cfg.servesKafka() && (n.kafka == nil || n.kafka.sockets == nil) {
+				why = "the port for Kafka clients is closed until the node knows the other nodes and the leaders"
+			}
+			done(why)
+		})
 	})
-	if why != "" {
-		return why
-	}
-	select {
-	case why = <-answer:
-		return why
-	case <-n.loop.Done():
+	switch {
+	case errors.Is(err, osenv.ErrStopped):
 		return "the node has stopped"
-	case <-ctx.Done():
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Sprintf("the node has not reacted for %v: it is overloaded, or hangs, perhaps in the program's state machine; look at its log, and restart it if this lasts", hangsAfter)
+	case err != nil:
 		return "the request was cancelled"
 	}
+	return why
 }
 
 // ownObstacle returns the reason why clients should not use this node, or "" if there is none. It
@@ -55,6 +62,9 @@ func (n *Node) ownObstacle() string {
 	case !n.engine.Ready():
 		if n.disk.NoRoom() != nil {
 			return "the disk has no room for the files that the node needs to start"
+		}
+		if others := n.firstNodes.Load(); others != nil {
+			return "the node has an empty directory, and waits for the other first nodes or for a majority of its cluster: " + *others + "; start the nodes that do not answer"
 		}
 		return "the node is still recovering from its directory"
 	case n.wasRemoved():

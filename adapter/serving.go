@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // CannotServe returns why a node with a program's own state machine cannot serve until it is started again, or
@@ -39,37 +36,6 @@ func (n *Node) stateObstacle() string {
 		return `the copies of a state differ, and it has stopped; "adapter status" says what to do`
 	}
 	return n.leaderless
-}
-
-// leaderlessChecks is how many checks in a row, one a second, must find a state without a leader until the node is not
-// ready. An election takes less time.
-const leaderlessChecks = 5
-
-// watchLeaders makes the node unready while one of its states has no leader. The other nodes may all run and answer,
-// although their copies are out of service.
-func (n *Node) watchLeaders() {
-	every := time.NewTicker(time.Second)
-	defer every.Stop()
-	checks := map[env.GroupID]int{}
-	for {
-		select {
-		case <-every.C:
-		case <-n.ctx.Done():
-			return
-		}
-		n.loop.Call(func() {
-			before := checks
-			checks, n.leaderless = map[env.GroupID]int{}, ""
-			for _, p := range n.engine.Metadata(nil).Partitions {
-				if p.State != engine.StateServing || p.Leader != 0 {
-					continue
-				}
-				if checks[p.Group] = before[p.Group] + 1; checks[p.Group] >= leaderlessChecks {
-					n.leaderless = fmt.Sprintf(`%s/%d has no leader; "adapter status" shows its other copies`, p.Topic, p.Partition)
-				}
-			}
-		})
-	}
 }
 
 // AwaitRecovery waits until the node has read its data directory. It returns earlier if ctx ends, if the node stops,

@@ -132,7 +132,8 @@ type PartitionStatus struct {
 	// Held lists the partition's replicas on the nodes that answered.
 	Held []ReplicaStatus `json:"held"`
 
-	applied uint64
+	applied    uint64
+	lostInSync int // how many nodes forgetLost has removed from ISR
 }
 
 // AskStatus requests the list of nodes from the servers (host:port), and then the status of all
@@ -259,6 +260,7 @@ func combine(cluster uint64, nodes []engine.NodeInfo, answers map[env.NodeID]rpc
 	for _, group := range slices.Sorted(maps.Keys(best)) {
 		p := best[group]
 		p.Held = held[group]
+		s.forgetLost(&p)
 		s.Partitions = append(s.Partitions, p)
 	}
 	s.addDetails(answers)
