@@ -241,7 +241,8 @@ type TuningConfig struct {
 	// clients of this package until they are acknowledged, and each request of a Kafka client as its
 	// bytes arrive. Beyond it, requests wait until there is room, except for small ones of Kafka clients.
 	// Those that cannot wait are refused with THROTTLING_QUOTA_EXCEEDED. Kafka requests with many fields
-	// need additional memory, which has a limit of its own with the same size (KafkaFieldBytes).
+	// need additional memory, which has a limit of its own with the same size (KafkaFieldBytes). So have gRPC
+	// messages while they arrive (IncomingBytes, at least 16 MiB).
 	// Default: 256 MiB.
 	RequestBytes int64 `yaml:"requestBytes,omitempty"`
 	// AnswerBytes limits the fetched records that clients have not received yet, over all clients.

@@ -26,6 +26,7 @@ var beyondLimit = map[string]string{
 	"Journal.PendingBytes": "records are refused; look for slow followers, or raise tuning.journalMaxBytes",
 	"BacklogBytes":         "records are refused; the disk is slower than the producers",
 	"RequestBytes":         "large requests wait; raise tuning.requestBytes",
+	"IncomingBytes":        "large gRPC requests wait, and those that hardly advance are canceled; look for slow clients, or raise tuning.requestBytes",
 	"AnswerBytes":          "consumers get less; look for slow ones, or raise tuning.answerBytes",
 	"Connections":          "new clients are refused; raise the limit of open files of the process",
 	"KafkaConnections":     "new clients are refused; raise the limit of open files of the process",

@@ -115,10 +115,11 @@ func (m *storageMetrics) collectBounds(out chan<- prometheus.Metric, all []engin
 
 // bounds returns the limits that are not part of the engine, and how much of each is in use.
 func (n *Node) bounds() []engine.Bound {
-	requests, answers := n.budgets.Requests(), n.budgets.Answers()
+	requests, incoming, answers := n.budgets.Requests(), n.budgets.Incoming(), n.budgets.Answers()
 	connections, limit := n.budgets.Connections()
 	all := []engine.Bound{
 		{Name: "RequestBytes", Unit: "bytes", Used: requests.Bytes, Limit: requests.Limit},
+		{Name: "IncomingBytes", Unit: "bytes", Used: incoming.Bytes, Limit: incoming.Limit},
 		{Name: "AnswerBytes", Unit: "bytes", Used: answers.Bytes, Limit: answers.Limit},
 		{Name: "Connections", Unit: "connections", Used: int64(connections), Limit: int64(limit)},
 	}

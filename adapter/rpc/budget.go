@@ -15,7 +15,8 @@ import (
 // Without it, a client that sends too many requests, or does not read the answers, could harm
 // others. A zero value selects the default.
 type Limits struct {
-	// RequestBytes limits the produced batches that are not acknowledged yet. Default: 256 MiB.
+	// RequestBytes limits the produced batches that are not acknowledged yet. Messages that are still
+	// arriving have a limit of their own with the same size, but at least 16 MiB. Default: 256 MiB.
 	RequestBytes int64
 	// AnswerBytes limits the fetched batches that are not written to a socket yet. Default: 256
 	// MiB.
@@ -28,10 +29,15 @@ type Limits struct {
 // not read its answers leaves room for other clients.
 const answerShare = 4
 
+// leastIncomingBytes is the smallest limit of the messages that are arriving. They do not share the budget of
+// requests, because a request must be able to arrive in order to be refused with an error that clients understand.
+const leastIncomingBytes = 16 << 20
+
 // Budgets counts how much of the Limits is in use. The gRPC server and the ClientService of a node
 // must use the same Budgets.
 type Budgets struct {
 	requests, answers *memory.Budget
+	incoming          *memory.Budget
 	connections       connections
 	arrivalTime       time.Duration
 
@@ -43,7 +49,7 @@ type Budgets struct {
 // NewBudgets returns Budgets for these limits, with nothing in use.
 func NewBudgets(l Limits) *Budgets {
 	b := &Budgets{requests: memory.NewBudget(l.RequestBytes), answers: memory.NewBudget(l.AnswerBytes), peers: map[string]map[*answer]bool{}, pending: map[*clientpb.FetchResponse]*answer{}}
-	b.arrivalTime = arrivalTime
+	b.incoming, b.arrivalTime = memory.NewBudget(max(b.requests.Use().Limit, leastIncomingBytes)), arrivalTime
 	b.connections.limit, b.connections.open = l.Connections, map[string]*accepted{}
 	return b
 }
@@ -53,6 +59,9 @@ type Use struct{ Bytes, Limit int64 }
 
 // Requests returns the current use of Limits.RequestBytes.
 func (b *Budgets) Requests() Use { return Use(b.requests.Use()) }
+
+// Incoming returns the memory of messages that are incomplete, or that no handler has read yet.
+func (b *Budgets) Incoming() Use { return Use(b.incoming.Use()) }
 
 // Answers returns the current use of Limits.AnswerBytes.
 func (b *Budgets) Answers() Use { return Use(b.answers.Use()) }

@@ -227,7 +227,7 @@ func (a *connections) stream(service any, s grpc.ServerStream, info *grpc.Stream
 	if a.guard != nil {
 		s = guardedStream{s, ctx}
 	}
-	return handle(service, s)
+	return handle(service, countedStream{s})
 }
 
 // Connections returns the number of open client connections and their limit, which is

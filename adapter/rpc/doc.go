@@ -30,6 +30,8 @@
 //   - A frame larger than Config.FrameBytes is dropped.
 //   - Received frames wait for the event loop in a common inbox of Config.InboxBytes. While it is
 //     full, the streams are not read, and flow control slows down the senders.
+//   - The messages of clients are counted as their bytes arrive (incoming.go). While that budget is used
+//     up, connections with large messages are not read. The streams of peers are not counted.
 //
 // All dropped frames are counted by reason (see Stats). Frames that wait for the same stream are
 // sent together, in gRPC messages of up to 256 KiB.

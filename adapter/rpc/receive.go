@@ -49,6 +49,7 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	if err != nil {
 		return err
 	}
+	arrivesFromPeer(stream.Context())
 	var direct *directReceiver
 	if n.cfg.TLS == nil && hasDirect(lane) {
 		var header metadata.MD

@@ -12,6 +12,9 @@ import (
 // of the client wait.
 const maxStreams = 4096
 
+// headerBytes limits the headers of a request, which no budget counts. gRPC's default is 16 MiB.
+const headerBytes = 64 << 10
+
 // handshakeTime is how long a new connection may take to complete the HTTP/2 handshake.
 const handshakeTime = 20 * time.Second
 
@@ -34,13 +37,18 @@ func NewServer(frameBytes int, b *Budgets) *grpc.Server { return NewServerTLS(fr
 // NewServerTLS is like NewServer, for a port that is secured with TLS.
 func NewServerTLS(frameBytes int, b *Budgets, t *TLS) *grpc.Server {
 	frameBytes = Config{FrameBytes: frameBytes}.WithDefaults().FrameBytes
-	return grpc.NewServer(append(t.serverOptions(),
-		grpc.MaxRecvMsgSize(frameBytes+messageBytes+envelopeSlack),
+	largest := frameBytes + messageBytes + envelopeSlack
+	creds, options := t.serverOptions()
+	return grpc.NewServer(append(options,
+		grpc.Creds(countingCredentials{creds, b.incoming, largest}),
+		grpc.ReadBufferSize(0), // the type incoming has the buffer
+		grpc.MaxRecvMsgSize(largest),
+		grpc.MaxHeaderListSize(headerBytes),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.StaticStreamWindowSize(windowBytes),
 		grpc.StaticConnWindowSize(windowBytes),
 		grpc.ConnectionTimeout(handshakeTime),
-		grpc.InTapHandle(b.limitArrival),
+		grpc.InTapHandle(b.beginArrival),
 		grpc.ChainUnaryInterceptor(b.connections.unary),
 		grpc.ChainStreamInterceptor(b.connections.stream),
 		grpc.ForceServerCodecV2(newCodec(b)),

@@ -40,21 +40,20 @@ func (t *TLS) nodeClient() *secure.Client {
 	return t.Keys.NewClient(t.Peers)
 }
 
-// serverOptions returns the options of a server. The first byte of a connection does not show
+// serverOptions returns the credentials and the other options of a server. The first byte of a connection does not show
 // whether it comes from a client or from a node. So if clients and nodes have different TLS modes,
 // the port accepts connections with and without TLS, and the method `admit` refuses the requests
 // that should have used TLS.
-func (t *TLS) serverOptions() []grpc.ServerOption {
+func (t *TLS) serverOptions() (credentials.TransportCredentials, []grpc.ServerOption) {
 	if t == nil {
-		return []grpc.ServerOption{grpc.Creds(newPlainCredentials())}
+		return newPlainCredentials(), nil
 	}
 	log := t.Log
 	if log == nil {
 		log = slog.Default()
 	}
 	server := t.Keys.NewServer(secure.Both(t.Clients, t.Peers), t.ClientCertificates, http2)
-	return []grpc.ServerOption{
-		grpc.Creds(&serverCredentials{insecure.NewCredentials(), server, secure.NewRefusals(log)}),
+	return &serverCredentials{insecure.NewCredentials(), server, secure.NewRefusals(log)}, []grpc.ServerOption{
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, r any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 			if err := t.admit(ctx, info.FullMethod); err != nil {
 				return nil, err
@@ -106,7 +105,10 @@ func IdentityOf(ctx context.Context) secure.Identity {
 }
 
 // authInfo implements credentials.AuthInfo.
-type authInfo struct{ secure.Identity }
+type authInfo struct {
+	secure.Identity
+	incoming *incoming // the connection, on the side of the server
+}
 
 // AuthType implements credentials.AuthInfo.
 func (i authInfo) AuthType() string {
@@ -133,7 +135,7 @@ func (c *serverCredentials) ServerHandshake(conn net.Conn) (net.Conn, credential
 		c.refusals.Add(conn.RemoteAddr(), err)
 		return nil, nil, err
 	}
-	return secured, authInfo{from}, nil
+	return secured, authInfo{Identity: from}, nil
 }
 
 // Clone implements credentials.TransportCredentials.
@@ -156,7 +158,7 @@ func (c *clientCredentials) ClientHandshake(ctx context.Context, address string,
 	if err != nil {
 		return nil, nil, err
 	}
-	return secured, authInfo{secure.Identity{Encrypted: c.client.Encrypts()}}, nil
+	return secured, authInfo{Identity: secure.Identity{Encrypted: c.client.Encrypts()}}, nil
 }
 
 // Info implements credentials.TransportCredentials.

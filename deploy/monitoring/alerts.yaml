@@ -153,7 +153,7 @@ groups:
 
       - alert: LockstepLimitAlmostReached
         expr: |
-          lockstep_bound_used_bytes{bound=~"Journal.MaxBytes|Journal.PendingBytes|BacklogBytes|RequestBytes|AnswerBytes|GroupBytes"} / lockstep_bound_limit_bytes > 0.8
+          lockstep_bound_used_bytes{bound=~"Journal.MaxBytes|Journal.PendingBytes|BacklogBytes|RequestBytes|IncomingBytes|AnswerBytes|GroupBytes"} / lockstep_bound_limit_bytes > 0.8
           or lockstep_bound_used_items{bound=~"Partitions|Users|AccessRules|Quotas"} / lockstep_bound_limit_items > 0.8
         for: 5m
         labels: {severity: warning}
