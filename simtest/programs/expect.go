@@ -31,7 +31,7 @@ func (w *World) device() any {
 	d := &p.device
 	if d.w == nil {
 		d.w, d.p, d.arrived = w, p, make(chan struct{}, 1)
-		d.write = w.checks.Open(p.m.addr, d.reply)
+		d.write = w.checks.Open(p.m.addr, d.reply, expected.ThisBuild)
 	}
 	return d
 }
@@ -39,7 +39,7 @@ func (w *World) device() any {
 // watchExpectations begins the checks of a run, with what was declared while the world was prepared.
 func (w *World) watchExpectations() {
 	w.checks = expected.Watch(w.sim, (*schedule.Kind).ForPrograms)
-	w.outside.write = w.checks.Open(expected.Test, func([]byte) {})
+	w.outside.write = w.checks.Open(expected.Test, func([]byte) {}, expected.ThisBuild)
 	w.outside.write(w.outside.early)
 }
 

@@ -81,6 +81,8 @@ func TestPrograms(t *testing.T) {
 	}
 	tell(t, "TestProgramsStory", "prepared", true, []string{`held in no run: "nobody looks"`})
 	tell(t, "TestProgramsStory", "impatient", true, []string{"only a program can wait"})
+	t.Setenv("ANTITHESIS_OUTPUT_DIR", t.TempDir())
+	tell(t, "TestProgramsStory", "sdk-always", true, stories["sdk-always"])
 }
 
 func TestSometimesIsDecidedByAllShards(t *testing.T) {

@@ -3,6 +3,8 @@
 package expect
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,4 +41,36 @@ func TestWhole(t *testing.T) {
 			tell(t, "TestWholeStory", story, want != nil, want)
 		})
 	}
+}
+
+// TestAssertionsOfTheSDKAreNotLost runs a server with the variables of Antithesis, and one from a module of its own.
+func TestAssertionsOfTheSDKAreNotLost(t *testing.T) {
+	here, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("CLUSTER", filepath.Join(dir, "cluster.yaml"))
+	const cluster = "servers:\n  server: {build: %[1]s, args: server %[2]s, env: {%[3]s}}\nclients:\n  client: {build: %[1]s, args: client %[2]s}\nfaults: none\nduration: 2s"
+	for _, env := range []string{"SDK_LOCAL_OUTPUT: /tmp/out", "SDK_LOCAL_OUTPUT: ''", "OUTPUT_DIR: /tmp", "OUTPUT_DIR: new/folder/", "OUTPUT_DIR: /dev/null"} {
+		write("cluster.yaml", fmt.Sprintf(cluster, filepath.Join(here, "testdata", "teller"), "sdk-always", "ANTITHESIS_"+env))
+		tell(t, "TestWholeStory", "sdk-always", true, stories["sdk-always"], "run", "--seed", "1")
+	}
+
+	mod, errMod := os.ReadFile("go.mod")
+	sum, errSum := os.ReadFile("go.sum")
+	if err := errors.Join(errMod, errSum); err != nil {
+		t.Fatal(err)
+	}
+	const module = "github.com/lockstep-log/lockstep/test/expect"
+	outer := strings.NewReplacer("module "+module, "module outer", "=> ../..", "=> "+filepath.Join(here, "..", "..")).Replace(string(mod))
+	write("go.mod", fmt.Sprintf("%s\nrequire %s v0.0.0\nreplace %[2]s => %s\n", outer, module, here))
+	write("go.sum", string(sum))
+	write("cluster.yaml", fmt.Sprintf(cluster, module+"/testdata/teller", "sdk-sometimes", ""))
+	tell(t, "TestWholeStory", "sdk-sometimes", true, stories["sdk-sometimes"])
 }

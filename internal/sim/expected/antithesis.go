@@ -4,11 +4,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
-	"strings"
+	"regexp"
+	"runtime/debug"
+	"slices"
 )
 
 // AntithesisVariable is the environment variable with the file to which Antithesis's SDK writes its assertions.
 const AntithesisVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
+
+// AntithesisFolderVariable is the environment variable with a folder of Antithesis. If it is set, the SDK writes to
+// AntithesisFile in that folder instead.
+const (
+	AntithesisFolderVariable = "ANTITHESIS_OUTPUT_DIR"
+	AntithesisFile           = "sdk.jsonl"
+)
 
 // AntithesisPrefix is how a line with an assertion begins.
 const AntithesisPrefix = `{"antithesis_assert":`
@@ -55,10 +64,31 @@ func (d *device) antithesis(line []byte) error {
 		d.broken("reached, although it must not be: "+a.Message, place, details)
 	}
 	// What a dependency hopes to reach was written for its own tests, and a user can neither reach nor remove all of it.
-	// The go command puts a version into the paths of such files.
-	holds, dependency := a.Hit && (a.Condition || a.Type != "sometimes"), strings.Contains(a.Location.File, "@v")
-	if a.MustHit && (holds || !dependency) {
+	holds := a.Hit && (a.Condition || a.Type != "sometimes")
+	if a.MustHit && (holds || !d.inDependency(a.Location.File)) {
 		d.sometimes(a.Message, holds)
 	}
 	return nil
+}
+
+// versioned matches the path of a file in a module with a version, up to the end of that version.
+var versioned = regexp.MustCompile(`^(.*?)@v\d+\.\d+\.\d+[^/]*/`)
+
+// inDependency reports whether a source file belongs to a released module. With -trimpath, the go command also puts a
+// version into the paths of a module that is replaced by a folder, but that is the user's own.
+func (d *device) inDependency(file string) bool {
+	match := versioned.FindStringSubmatch(file)
+	if match == nil {
+		return false
+	}
+	info := d.built()
+	return info == nil || !slices.ContainsFunc(append([]*debug.Module{&info.Main}, info.Deps...), func(m *debug.Module) bool {
+		return m.Path == match[1] && m.Replace != nil && (m.Replace.Version == "" || m.Replace.Version == "(devel)")
+	})
+}
+
+// ThisBuild says how this process was built, or returns nil.
+func ThisBuild() *debug.BuildInfo {
+	info, _ := debug.ReadBuildInfo()
+	return info
 }

@@ -2,6 +2,7 @@ package expected
 
 import (
 	"maps"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +34,11 @@ func simulate(t *testing.T, lines ...string) (result *runs.Result, answers strin
 		w.Load.Unsettled = func() string { return map[bool]string{true: "lines are left"}[w.Now() < int64(len(lines))*1e8] }
 		write := Watch(w, (*schedule.Kind).ForPrograms).Open(world.ClientAddr(0), func(b []byte) {
 			answers += time.Duration(w.Now()).String() + ":" + string(b)
+		}, func() *debug.BuildInfo {
+			return &debug.BuildInfo{Deps: []*debug.Module{
+				{Path: "example.com/own", Replace: &debug.Module{Path: "../own", Version: "(devel)"}},
+				{Path: "example.com/server", Replace: &debug.Module{Path: "example.com/fork", Version: "v1.0.1"}},
+			}}
 		})
 		for i, line := range lines {
 			if verb, words, _ := strings.Cut(line, " "); !strings.HasPrefix(line, "{") {
@@ -123,6 +129,9 @@ func TestSometimesBecomesAProbe(t *testing.T) {
 		{[]string{sdk("always", must+"false", "a.go")}, map[string]uint64{"sometimes/m": 0}},
 		{[]string{sdk("reachability", must+`true,"condition":true`, "a.go")}, map[string]uint64{"sometimes/m": 1}},
 		{[]string{sdk("sometimes", must+"true", dependency)}, nil},
+		{[]string{sdk("sometimes", must+"true", "example.com/own/nested@v1.0.0/a.go")}, nil},
+		{[]string{sdk("sometimes", must+"true", "example.com/own@v0.0.0/a.go")}, map[string]uint64{"sometimes/m": 0}},
+		{[]string{sdk("sometimes", must+"true", "/home/me@vpn/a.go")}, map[string]uint64{"sometimes/m": 0}},
 		{[]string{sdk("sometimes", must+`true,"condition":true`, dependency)}, map[string]uint64{"sometimes/m": 1}},
 	} {
 		if r, _ := simulate(t, c.lines...); !r.Passed || !maps.Equal(r.Probes, c.want) {

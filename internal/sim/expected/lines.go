@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,14 +28,16 @@ type device struct {
 	*Checks
 	addr    netmodel.Addr
 	reply   func([]byte)
+	built   func() *debug.BuildInfo
 	partial []byte         // the beginning of the next line
 	open    map[string]*op // the operations that have not ended, by their ids
 }
 
 // Open connects a process of the machine at addr. It returns the function for what the process writes, which may be any
-// part of its lines. Answers go to reply, at once or later, also if the process has ended.
-func (c *Checks) Open(addr netmodel.Addr, reply func([]byte)) (write func([]byte)) {
-	d := &device{Checks: c, addr: addr, reply: reply, open: map[string]*op{}}
+// part of its lines. Answers go to reply, at once or later, also if the process has ended. The function built
+// says how the program was built, or returns nil.
+func (c *Checks) Open(addr netmodel.Addr, reply func([]byte), built func() *debug.BuildInfo) (write func([]byte)) {
+	d := &device{Checks: c, addr: addr, reply: reply, built: built, open: map[string]*op{}}
 	return d.write
 }
 

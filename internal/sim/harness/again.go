@@ -23,7 +23,7 @@ var startDir, _ = os.Getwd()
 const reachedVariable = "SIM_REACHED"
 
 // antithesis makes Antithesis's SDK write its assertions. Package programs sees them on their way to the file.
-const antithesis = expected.AntithesisVariable + "=" + os.DevNull
+var antithesis = []string{expected.AntithesisVariable + "=" + os.DevNull, expected.AntithesisFolderVariable + "="}
 
 // Again builds the test once more, so that programs repeat exactly, and makes the call there.
 func (c Call) Again() {
@@ -63,7 +63,7 @@ func (c Call) RunBuilt(env ...string) {
 	go keep(ctx, binary, keptFor/4)
 	child := exec.CommandContext(ctx, binary, slices.Concat(c.args(), []string{"-test.v=" + fmt.Sprint(testing.Verbose())}, flag.Args())...)
 	// Each seed has a process of its own, and with the race detector, each would wait for a second when it ends.
-	child.Env = slices.Concat(os.Environ(), bubble.Environment, env, []string{antithesis, "GORACE=atexit_sleep_ms=0 " + os.Getenv("GORACE")})
+	child.Env = slices.Concat(os.Environ(), bubble.Environment, env, antithesis, []string{"GORACE=atexit_sleep_ms=0 " + os.Getenv("GORACE")})
 	child.Dir, child.Stdin, child.Stdout, child.Stderr = startDir, os.Stdin, os.Stdout, os.Stderr
 	if err := runBound(child); ctx.Err() != nil {
 		t.Fatal("the time of go test -timeout is over, and the simulation has not ended: give it more time, or fewer seeds")

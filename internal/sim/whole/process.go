@@ -12,7 +12,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/linux"
 	"github.com/lockstep-log/lockstep/internal/sim/native"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -73,33 +72,24 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		return
 	}
 	m.process, r.processes = p, append(r.processes, p)
-	files := make([]linux.File, len(m.Files))
-	for i, f := range m.Files {
-		files[i] = linux.File(f)
+	paths, folders := checkDevices(environment)
+	devices := map[string]func(func([]byte)) func([]byte){}
+	for _, path := range paths {
+		devices[path] = func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply, built(v.Binary)) }
+	}
+	var files []linux.File
+	for _, f := range slices.Concat(folders, m.Files) {
+		files = append(files, linux.File(f))
 	}
 	linux.Furnish(disk, files)
 	p.system = linux.New(linux.Machine{
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, Started: started,
 		Output: p.output, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
-		Devices: map[string]func(func([]byte)) func([]byte){
-			expected.Device: func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply) },
-		},
-		Heard: func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
+		Devices: devices,
+		Heard:   func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
 	}, p.program, v.Args, environment)
 	p.Machine = &p.system.Machine
 	r.w.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
-}
-
-// environment adds the usual variables to those of a program, unless it has them.
-func (m *machine) environment(own []string) []string {
-	all := slices.Clone(own)
-	for _, usual := range []string{"HOME=/root", "USER=root", "HOSTNAME=" + m.Name, "PATH=/usr/bin:/bin", expected.AntithesisVariable + "=" + expected.Device} {
-		name, _, _ := strings.Cut(usual, "=")
-		if !slices.ContainsFunc(own, func(v string) bool { return strings.HasPrefix(v, name+"=") }) {
-			all = append(all, usual)
-		}
-	}
-	return all
 }
 
 // wake plans a turn, after all else that happens at this moment.
