@@ -38,6 +38,7 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	w        cluster.World
 	kind     *replicated.Kind[S, C, R]
 	run      *Run[S, C, R]
+	cleanups func() []func() // takes what the run has passed to t.Cleanup; nil for the next version
 
 	next     version                       // nil unless the run has an upgrade
 	compare  func(S, C)                    // compares the next version with this one; may be nil
@@ -241,13 +242,22 @@ func (l *load[S, C, R]) Judge() []checker.Violation {
 	return nil
 }
 
-// End ends the goroutines of all programs.
+// End ends the goroutines of all programs, and then calls the cleanups of the run.
 func (l *load[S, C, R]) End() {
 	if l.over = true; l.next != nil {
 		l.next.End()
 	}
 	for _, p := range append(l.programs, l.crashed...) {
 		p.end()
+	}
+	if l.cleanups == nil {
+		return
+	}
+	if functions := l.cleanups(); len(functions) > 0 {
+		l.asserted.Take() // what programs report while they are ended does not count
+		for _, err := range l.asserted.CleanUp(functions) {
+			l.w.Violate(Program, err.Error(), l.wrongClocks())
+		}
 	}
 }
 

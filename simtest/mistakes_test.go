@@ -59,7 +59,19 @@ func TestFlawed(t *testing.T) {
 	if os.Getenv(flaw) == "parallel" {
 		t.Parallel()
 	}
+	ran := false
+	t.Cleanup(func() {
+		if os.Getenv(flaw) == "early-cleanup" && ran {
+			t.Error("my assertion")
+		}
+	})
 	simtest.Replicated(t, func() *counter { return &counter{last: map[string]int64{}} }, func(run *simtest.Run[*counter, int64, int64]) {
+		ran = true
+		t.Cleanup(func() {
+			if os.Getenv(flaw) == "cleanup" {
+				t.Fatal("my assertion")
+			}
+		})
 		run.Program(func(ctx context.Context, node *lockstep.Node[*counter, int64, int64]) {
 			if os.Getenv(flaw) == "mutex" {
 				var mu sync.Mutex
@@ -134,5 +146,15 @@ func TestAssertionsFailASweep(t *testing.T) {
 	c.Env = append(os.Environ(), flaw+"=errorf")
 	if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), "FAIL seed=1") || !strings.Contains(string(out), "my assertion") {
 		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func TestCleanupsFailASweep(t *testing.T) {
+	for name, want := range map[string]string{"cleanup": "FAIL seed=1", "early-cleanup": "after the runs of a worker process"} {
+		c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFlawed$", "sweep", "--seeds", "1..1", "--artefacts", t.TempDir())
+		c.Env = append(os.Environ(), flaw+"="+name)
+		if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), want) || !strings.Contains(string(out), "my assertion") {
+			t.Errorf("%s: %v\n%s", name, err, out)
+		}
 	}
 }

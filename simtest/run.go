@@ -92,6 +92,7 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 	startSignals()
 	asserted, stop := harness.Watch(t)
 	defer stop()
+	cleanups := harness.CleanupsOf(t)
 	r := explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
 		NewMachine: kind.NewMachine,
 		NewWorkload: func(w cluster.World) cluster.Workload {
@@ -102,6 +103,8 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 			asserted.Begin()
 			current = newLoad(t, asserted, w, kind, run)
 			run.load = current
+			before := cleanups.Count()
+			current.cleanups = func() []func() { return cleanups.TakeAfter(before) }
 			current.judge(Program, func() error {
 				prepare(run)
 				return nil

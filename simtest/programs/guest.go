@@ -25,6 +25,7 @@ func (w *World) newGuest(s *world.World) world.Guest {
 	w.said, w.real.seen, w.real.logs = map[netmodel.Addr]string{}, map[string]bool{}, map[string]string{}
 	w.slow = &slowPlaces{Locks: s.Schedule.Locks, seed: s.Kernel.Seed()}
 	w.asserted.Begin()
+	w.cleanups.before = w.cleanups.Count()
 	bubble.OnPanic(w.panicked)
 	bubble.OnCall(w.called)
 	bubble.OnLock(w.locks)
@@ -124,6 +125,7 @@ func (g guest) close() {
 
 // end is called when the run is over.
 func (g guest) end() {
+	g.cleanUp()
 	if g.checks.Succeeded() { // clients may reach servers through shared variables, which the simulator does not see
 		g.sim.Contact.Made = true
 	}

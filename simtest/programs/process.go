@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -25,11 +26,13 @@ type process struct {
 	do     func(f func())
 	ended  func(error) // to be called once, when the program has returned or panicked
 
-	woken   []func() // to be called in the bubble
-	planned bool     // the next turn is planned
-	timer   env.Timer
-	next    time.Duration // when the timer fires, by the clock of the bubble; negative if it does not
-	dead    bool
+	woken    []func() // to be called in the bubble
+	planned  bool     // the next turn is planned
+	timer    env.Timer
+	next     time.Duration // when the timer fires, by the clock of the bubble; negative if it does not
+	now      time.Duration // what that clock showed in the last turn
+	dead     bool
+	returned bool // the program has ended by itself
 
 	device  device
 	signals subscriptions
@@ -69,7 +72,8 @@ func (p *process) turn() {
 	woken := p.woken
 	p.woken = nil
 	p.w.running = p
-	next := p.bubble.Run(p.began+p.clock.Monotonic(), sim.Mix(p.key, p.turns), func() {
+	p.now = p.began + p.clock.Monotonic()
+	next := p.bubble.Run(p.now, sim.Mix(p.key, p.turns), func() {
 		for _, f := range woken {
 			f()
 		}
@@ -112,6 +116,7 @@ func (p *process) kill() (ahead time.Duration) {
 // end tells the simulator that the program has returned or panicked.
 func (p *process) end(err error) {
 	ended := p.ended
+	p.returned = !errors.Is(err, errPanic)
 	p.ended = func(error) {} // a panic may let the program return
 	p.w.sim.Kernel.After(0, func() {
 		if !p.dead {

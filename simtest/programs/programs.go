@@ -43,6 +43,8 @@ func simulate(c harness.Call, prepare func(*World)) {
 	bubble.Seed(uint64(c.Number))
 	bubble.OnDevice(w.device)
 	defer bubble.OnDevice(nil)
+	w.cleanups.Cleanups = harness.CleanupsOf(t)
+	before := w.cleanups.Count()
 	prepare(w)
 	if len(w.machines)+len(w.clients) == 0 {
 		w.mistake("there are no programs: add them with World.Machine and World.Client")
@@ -57,6 +59,8 @@ func simulate(c harness.Call, prepare func(*World)) {
 	var stop func()
 	w.asserted, stop = harness.Watch(t)
 	defer stop()
+	w.cleanups.prepared = w.cleanups.TakeAfter(before)
+	defer w.cleanUpUnused()
 	draw := func(seed uint64) schedule.Schedule {
 		s := w.schedule(seed)
 		s.Locks = drawLocks(seed)

@@ -32,6 +32,7 @@ type World struct {
 
 	t        *testing.T
 	asserted *harness.Assertions
+	cleanups cleanups
 	slow     *slowPlaces
 	said     map[netmodel.Addr]string // the last line in the log of each machine
 	sim      *world.World
@@ -157,6 +158,7 @@ func (w *World) failWith(oracle, message, details string) {
 // ran is called whenever a program has run, and all programs wait.
 func (w *World) ran(p *process) {
 	w.garbage.Collect()
+	w.cleanups.collect(p)
 	w.t.Failed() // lets package testing report a data race
 	if text, failed := w.asserted.Take(); failed {
 		w.fail(harness.Program, p.m.name+": "+text)

@@ -52,3 +52,9 @@ func OnLock(f func(pc uintptr, locking, holding bool))
 //
 //go:linkname OnDevice runtime.lockstepOnDevice
 func OnDevice(f func() any)
+
+// Freeze lets code outside of bubbles use their channels and timers while frozen is true. A goroutine of a bubble that
+// this would wake waits for ever instead. So it is for the time after the last turn.
+//
+//go:linkname Freeze runtime.lockstepFreeze
+func Freeze(frozen bool)

@@ -25,3 +25,6 @@ func OnLock(func(pc uintptr, locking, holding bool)) { panic(missing) }
 
 // OnDevice does nothing without the overlay.
 func OnDevice(func() any) {}
+
+// Freeze needs the overlay.
+func Freeze(bool) { panic(missing) }

@@ -10,7 +10,7 @@ import (
 type edit struct{ file, old, new string }
 
 // edits are the changes. They fit Go 1.26 and 1.27.
-var edits = slices.Concat(schedulerEdits, mapEdits, lockEdits, callEdits())
+var edits = slices.Concat(schedulerEdits, mapEdits, lockEdits, freezeEdits, callEdits())
 
 // Overlay writes changed copies of some files of the Go installation goroot to the folder dir, and returns the file
 // for the option -overlay of the go command. The build also needs overlay.CompilerFlags.

@@ -55,6 +55,9 @@ func NewCall(t *testing.T) (c Call, chosen bool) {
 
 // forgetCalls is called when a test has ended. It fails if neither it nor a subtest has made the call that was wanted.
 func forgetCalls(top testing.TB, wanted string) {
+	if cleanedEarly.Load() { // the call was made, and later ones must keep their numbers
+		return
+	}
 	calls.Lock()
 	defer calls.Unlock()
 	var all []string

@@ -49,6 +49,10 @@ func (c Call) Simulate(r *Tool) {
 	defer setenv(callVariable, c.String())()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // with more than one processor, the order of goroutines would be chance
 	*explore.SelfArgs, *cli.Program = c.args(), c.command()
+	if flag.Arg(0) == explore.WorkerCommand {
+		work(t, r)
+	}
+	defer hearFailedCleanups(t)()
 	args := flag.Args()
 	switch {
 	case len(args) == 0 && os.Getenv("SIM_SEEDS") != "":
@@ -57,8 +61,6 @@ func (c Call) Simulate(r *Tool) {
 		runApart(t, r)
 	case len(args) == 0:
 		runUsual(t, r)
-	case args[0] == explore.WorkerCommand:
-		work(r)
 	default:
 		if code := r.Command(t.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != cli.Passed {
 			t.Fatalf("%s ended with exit code %d", strings.Join(args, " "), code)

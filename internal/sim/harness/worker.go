@@ -22,9 +22,15 @@ func takeStdout() *os.File {
 	return &out
 }
 
-// work makes runs for a sweep, and ends the process.
-func work(r *Tool) {
-	if err := r.Worker(os.Stdin, answers); err != nil {
+// work makes runs for a sweep, calls the cleanups of the test, and ends the process.
+func work(t *testing.T, r *Tool) {
+	t.Helper()
+	err := r.Worker(os.Stdin, answers)
+	// Whole programs cannot reach the mocks of the test, so its cleanups say nothing about them.
+	if failure := cleanUpWorker(t); failure != nil && err == nil && r.Kind != explore.Whole {
+		err = tellFailedCleanups(failure)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1) //nolint:forbidigo // the rest of the test must not run in a worker
 	}

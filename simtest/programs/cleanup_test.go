@@ -1,0 +1,89 @@
+package programs_test
+
+import (
+	"context"
+	"os"
+	"regexp"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/simtest/programs"
+)
+
+// TestMockInACleanup only runs for TestCleanupsFailARun. The environment says where the mock is made.
+func TestMockInACleanup(t *testing.T) {
+	where := os.Getenv(flaw)
+	if where == "" {
+		t.Skip("this test has a mistake on purpose")
+	}
+	calls := 0
+	mock := func(t *testing.T, place string) {
+		t.Cleanup(func() {
+			if place == where && calls > 0 {
+				t.Fatal("my assertion")
+			}
+		})
+	}
+	mock(t, "parent")
+	t.Run("row", func(t *testing.T) {
+		mock(t, "test")
+		programs.Run(t, func(w *programs.World) {
+			mock(t, "world")
+			w.Faults("slow-disk")
+			visit(w, func() { calls++ })
+			later(w, func() { mock(t, "machine") })
+			w.Client("client", func(*programs.Machine) error { mock(t, "client"); return nil })
+		})
+	})
+}
+
+func TestCleanupsFailARun(t *testing.T) {
+	if !programs.Simulated(t) {
+		return
+	}
+	want := regexp.MustCompile(`seed \d+ fails:\s+(\w+: )?t.Cleanup: cleanup_test.go:\d+: my assertion`)
+	for _, where := range []string{"parent", "test", "world", "machine", "client"} {
+		out, err := rerun(t, []string{flaw + "=" + where}, "-test.run=^TestMockInACleanup$", "-test.short")
+		if err == nil || !want.MatchString(out) {
+			t.Errorf("%s: %v\n%s", where, err, out)
+		}
+	}
+}
+
+// TestUsualCleanupsDoNoHarm has a mock that wants calls, and cleanups that stop what programs use.
+func TestUsualCleanupsDoNoHarm(t *testing.T) {
+	programs.Run(t, func(w *programs.World) {
+		calls, stop := 0, make(chan struct{})
+		ctx, cancel := context.WithCancel(context.Background())
+		t.Cleanup(cancel)
+		t.Cleanup(func() {
+			if close(stop); calls == 0 {
+				t.Error("the mock has got no call")
+			}
+		})
+		visit(w, func() { calls++ })
+		w.Machine("waiter", func(m *programs.Machine) error {
+			var wg sync.WaitGroup
+			l := must(m.Listen("tcp", ":80"))
+			wg.Go(func() { _, _ = l.Accept() })
+			t.Cleanup(func() { _ = l.Close(); wg.Wait() })
+			<-stop
+			panic("a cleanup has woken a program")
+		})
+		w.Client("user", func(m *programs.Machine) error {
+			if c, err := m.Dial("tcp", "server:80"); err == nil {
+				t.Cleanup(func() { _ = c.Close() })
+			}
+			f := must(m.FS().OpenFile("file", os.O_CREATE|os.O_RDWR, 0o600))
+			t.Cleanup(func() { _ = f.Close() })
+			go func() {
+				limited, end := context.WithTimeout(ctx, time.Hour)
+				defer end()
+				<-limited.Done()
+			}()
+			time.Sleep(time.Second)
+			return nil
+		})
+	})
+}
