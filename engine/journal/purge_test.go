@@ -123,3 +123,28 @@ func TestTheWriterTakesASpareThatIsBeingErased(t *testing.T) {
 	n.open()
 	n.expect(2, want)
 }
+
+// TestAPurgeOutlastsAFasterWriter lets the writer need its next file before a spare is erased, again and again.
+func TestAPurgeOutlastsAFasterWriter(t *testing.T) {
+	cfg := testConfig()
+	cfg.FileBytes, cfg.MaxBatchBytes, cfg.Spares, cfg.RetainBytes = 8<<20, 1<<20, 2, 0
+	n := newNode(t, 1, cfg, 2)
+	n.open()
+	n.j.Laggards(4)
+	for first := uint64(1); first < 300; first += 10 {
+		n.put(1, journal.HardState{Term: 1}, span(first, first+9, 1, strings.Repeat(secret, 5000)))
+	}
+	n.endGroups(1)
+	n.settle()
+	if !n.secretIsDurable() {
+		t.Fatal("no spare has the secret")
+	}
+	n.now += 5 * time.Minute
+	n.j.ContinuePurge()
+	for range 60 {
+		n.endGroups()
+	}
+	if n.secretIsDurable() {
+		t.Errorf("the secret is still on the disk: %+v", n.j.Stats())
+	}
+}

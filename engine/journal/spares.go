@@ -193,8 +193,12 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 		}
 	}
 	j.stats.RollsWaiting = 0
-	// A stale spare would delay the running purge, so it is the last choice.
-	n := max(0, slices.IndexFunc(s.ready, func(f *file) bool { return !j.stale(f) }))
+	// A stale spare would delay the running purge, so it is the last choice. The first one is being erased: a
+	// writer that is faster than that would take each spare before it is clean, and the purge would never end.
+	n := slices.IndexFunc(s.ready, func(f *file) bool { return !j.stale(f) })
+	if n < 0 {
+		n = len(s.ready) - 1
+	}
 	f := s.ready[n]
 	s.ready = slices.Delete(s.ready, n, n+1)
 	return f, nil
