@@ -286,3 +286,13 @@ func main() {
 		t.Errorf("the exits are listed as probes, too:\n%s", out)
 	}
 }
+
+func TestCommandsPrintWarnings(t *testing.T) {
+	inCopy(t)
+	write(t, "c.yaml", least+"    files: {/etc/db.conf: ./db.conf}")
+	var out, errs strings.Builder
+	code := tool().Run(t.Context(), []string{"list", "c.yaml"}, strings.NewReader(""), &out, &errs)
+	if code != cli.Passed || !strings.Contains(errs.String(), "c.yaml:4: warning: ") || strings.Contains(out.String(), "warning") {
+		t.Errorf("exit code %d\n%s\n%s", code, &out, &errs)
+	}
+}

@@ -9,6 +9,8 @@
 //	files.go      the files that a machine has at first
 //	variables.go  ${name} and the like, and the words of a command line
 //	yaml.go       values of the right shape, and errors with a line
+//	warnings.go   what is valid, but probably a slip
+//	budget.go     limits for memory and time
 //	build.go      builds a program; module.go fetches one that has a version
 //	cache.go      keeps what was built; lock_*.go lets processes share it
 package clusterfile

@@ -35,7 +35,8 @@ type file struct {
 	Servers, Clients []*group  // their programs have the key of a build where the path of a binary belongs
 	Duration, Damage *template // nil if the file lacks the key
 
-	builds map[string]*build // by key
+	builds   map[string]*build // by key
+	warnings []string
 }
 
 // read reads and checks a cluster file.
@@ -65,7 +66,7 @@ func readAtMost(path string, limit int) ([]byte, error) {
 
 // parse checks the text of the cluster file at path, and reads the files that it names.
 func parse(path string, text []byte) (*file, error) {
-	r := &reader{path: path, used: map[string]bool{}}
+	r := &reader{path: path, used: map[string]bool{}, searched: map[*yaml.Node]bool{}}
 	top, err := r.document(text)
 	if err != nil {
 		return nil, err
@@ -92,6 +93,7 @@ func parse(path string, text []byte) (*file, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
+	f.warnings = r.warnings
 	return f, nil
 }
 

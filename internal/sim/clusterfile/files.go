@@ -23,6 +23,9 @@ const (
 	folderPerm = 0o700 | fs.ModeDir
 )
 
+// fileBytes is what a file counts for besides its path and its data.
+const fileBytes = 256
+
 // source is a file of all machines of a group.
 type source struct {
 	whole.File
@@ -45,10 +48,17 @@ func (r *reader) files(n *yaml.Node) (all []source) {
 		case e.value.Kind == yaml.ScalarNode && strings.HasSuffix(e.name, "/"):
 			r.fail(e.key, "%s is a folder and cannot have a text; remove the last / or the text", e.name)
 		case e.value.Kind == yaml.ScalarNode:
-			s.Data, s.Expanded = []byte(e.value.Value), true
+			s.Data, s.Expanded = []byte(r.text(e.value, "a file")), true
+			r.warnOfPath(e.value)
+			if e.value.Style&yaml.FoldedStyle != 0 { // below |, a comment is one of the file
+				r.warnOfComments(e.value, "the file, whose lines > joins")
+			}
 			all = append(all, s)
 		default:
 			all = append(all, r.fromBeside(s)...)
+		}
+		if r.err != nil {
+			return nil
 		}
 	}
 	return all
@@ -68,13 +78,16 @@ func (r *reader) fromBeside(s source) (all []source) {
 		}
 		all = []source{s}
 	default:
-		left := mostBytes
+		left := mostBytes - r.taken
 		all, err = copied(s, r.beside(keys["copy"], r.word(keys["copy"], "copy")), &left)
 	}
 	if failed, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrNotExist) {
 		r.fail(s.at, "there is no file %s; give its path as seen from this file", failed.Path)
 	} else if err != nil {
 		r.fail(s.at, "%s cannot be read: %w", s.Path, err)
+	}
+	for _, f := range all {
+		r.take(s.at, fileBytes+len(f.Path)+len(f.Data))
 	}
 	return all
 }
@@ -86,8 +99,8 @@ func copied(s source, from string, left *int) ([]source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if *left -= entryBytes; *left < 0 || info.Size() > int64(*left) {
-		return nil, fmt.Errorf("with %s it has more than %d MiB; copy only what the program needs", from, mostBytes>>20)
+	if *left -= entryBytes + len(s.Path); *left < 0 || info.Size() > int64(*left) {
+		return nil, fmt.Errorf("with %s the files have more than %d MiB; copy only what the program needs", from, mostBytes>>20)
 	}
 	if info.Mode().IsRegular() {
 		s.Data, err = readAtMost(from, mostBytes)
@@ -120,6 +133,9 @@ func (r *reader) filesOf(sources []source, s scope) (files []whole.File) {
 	folders := map[string]bool{"/": true} // false for a path that is a file
 	for _, from := range sources {
 		f := from.File
+		if !r.spend(from.at, fileBytes, 0) {
+			return nil
+		}
 		f.Path = path.Clean(r.expand(template{f.Path, lineOf(from.at, 0)}, s))
 		switch {
 		case from.template != "":
@@ -128,16 +144,15 @@ func (r *reader) filesOf(sources []source, s scope) (files []whole.File) {
 				r.fail(from.at, "%s:%d: %w", from.template, 1+strings.Count(string(f.Data[:len(f.Data)-len(rest)]), "\n"), err)
 			}
 			f.Data = []byte(text)
-			r.count(from.at, len(f.Data))
 		case from.Expanded:
 			f.Data = []byte(r.expand(template{string(f.Data), from.at}, s))
 		default:
-			r.count(from.at, len(f.Data))
+			r.spend(from.at, len(f.Data), -len(f.Data)) // the machines share it, so it is no work
 		}
 		if r.err != nil {
 			return nil
 		}
-		for at, folder := f.Path, f.Perm.IsDir(); ; at, folder = path.Dir(at), true {
+		for at, folder := f.Path, f.Perm.IsDir(); r.spend(from.at, 0, len(at)); at, folder = path.Dir(at), true {
 			if was, taken := folders[at]; taken {
 				if !was || !folder {
 					r.fail(from.at, "%s is there twice, as a file or as a folder; choose another path", at)

@@ -57,6 +57,9 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 			g.Count = new(r.template(n, "count"))
 		}
 		for _, v := range r.versions(g, keys) {
+			if r.err != nil {
+				return nil
+			}
 			b := r.build(v)
 			p := program{Version: v.name, Binary: b.key(), Env: r.env(v.keys["env"])}
 			builds[p.Binary] = cmp.Or(builds[p.Binary], b)
@@ -103,6 +106,7 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 // build reads what is built for a version, and how.
 func (r *reader) build(v version) *build {
 	for _, key := range []string{"build", "tags", "ldflags"} {
+		r.warnOfComments(v.keys[key], key)
 		if n := v.keys[key]; slices.ContainsFunc(r.words(n, key), func(w entry) bool { return strings.Contains(w.name, "${") }) {
 			r.fail(n, "%s cannot have variables, because all machines and seeds share a build; pass the value in args or env", key)
 		}
@@ -153,10 +157,15 @@ func (r *reader) args(n *yaml.Node) (line *template, list []template) {
 		return nil, nil
 	}
 	if n.Kind != yaml.SequenceNode {
+		r.warnOfComments(n, "args")
 		return new(r.template(n, "args")), nil
 	}
 	for _, item := range n.Content {
-		list = append(list, r.template(target(item), "an argument"))
+		if list = append(list, r.template(target(item), "an argument")); r.err != nil {
+			return nil, nil
+		}
+		r.warnOfComments(target(item), "an argument")
+		r.warnOfJoinedFlag(target(item))
 	}
 	return nil, list
 }
@@ -172,16 +181,23 @@ func (r *reader) env(n *yaml.Node) (env []template) {
 			if !ok {
 				r.fail(item, "%s has no value, and nothing is taken from the real environment; write %[1]s=value", name)
 			}
+			if r.err != nil {
+				return nil
+			}
+			r.warnOfComments(target(item), "an environment variable")
 			all = append(all, entry{name, item, &yaml.Node{Kind: yaml.ScalarNode, Value: value, Line: item.Line}})
 		}
 	}
-	for i, e := range all {
-		if slices.ContainsFunc(all[:i], func(other entry) bool { return other.name == e.name }) {
+	seen := map[string]bool{}
+	for _, e := range all {
+		if seen[e.name] {
 			r.fail(e.key, "%q stands twice in env; remove one", e.name)
 		} else if e.name == "" || strings.ContainsAny(e.name, "= \x00") || strings.Contains(e.name, "${") {
 			r.fail(e.key, "%q cannot be the name of an environment variable; write NAME: value", e.name)
 		}
+		seen[e.name] = true
 		env = append(env, template{e.name + "=" + r.text(e.value, "the value of "+e.name), e.value})
+		r.warnOfComments(e.value, "an environment variable")
 	}
 	return env
 }

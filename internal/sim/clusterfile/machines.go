@@ -24,8 +24,7 @@ type crowd struct {
 
 // machines returns the machines of a run that has a value for each setting.
 func (r *reader) machines(f *file, settings map[string]string) (servers, clients []whole.Machine) {
-	r.bytes = 0
-	s := scope{settings: settings, used: r.used}
+	s := scope{settings: settings, used: r.used, budget: &r.budget}
 	s.groups = append(r.crowds(f.Servers, "servers", whole.ServerIP, schedule.MaxMachines, s),
 		r.crowds(f.Clients, "clients", whole.ClientIP, mostClients, s)...)
 	r.distinctNames(s.groups)
@@ -85,17 +84,19 @@ func (r *reader) distinctNames(all []crowd) {
 	}
 }
 
+// machineWork is what it counts for to make a machine with one version, besides its arguments and files.
+const machineWork = 1 << 10
+
 // machine returns the member of a group that the scope is for.
 func (r *reader) machine(g *group, s scope) whole.Machine {
 	m := whole.Machine{Name: s.name}
 	for _, v := range g.Versions {
+		if !r.spend(g.key, itemBytes*(1+len(v.Args)+len(v.Env)), machineWork) {
+			return m
+		}
 		p := whole.Program{Version: v.Version, Binary: v.Binary, Args: []string{g.Name}}
 		if v.Line != nil {
-			words, err := split(r.argument(*v.Line, "args", s))
-			if err != nil {
-				r.fail(v.Line.at, "args: %w", err)
-			}
-			p.Args = append(p.Args, words...)
+			p.Args = append(p.Args, r.commandLine(*v.Line, s)...)
 		}
 		for _, arg := range v.Args {
 			p.Args = append(p.Args, r.argument(arg, "an argument", s))
@@ -107,6 +108,22 @@ func (r *reader) machine(g *group, s scope) whole.Machine {
 	}
 	m.Files = r.filesOf(g.Files, s)
 	return m
+}
+
+// commandLine returns the arguments in a text.
+func (r *reader) commandLine(t template, s scope) []string {
+	line, most := r.argument(t, "args", s), 0
+	for range strings.FieldsSeq(line) {
+		most++
+	}
+	if !r.spend(t.at, most*itemBytes, len(line)) {
+		return nil
+	}
+	words, err := split(line)
+	if err != nil {
+		r.fail(t.at, "args: %w", err)
+	}
+	return words
 }
 
 // argument returns a value for a command line or an environment, with its variables replaced.

@@ -37,6 +37,9 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, warning := range f.warnings {
+		fmt.Fprintln(log, "sim:", warning)
+	}
 	if err := whole.Supported(); err != nil {
 		return nil, nil, err
 	}

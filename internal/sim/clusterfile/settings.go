@@ -2,7 +2,6 @@ package clusterfile
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/whole"
 )
 
@@ -26,14 +26,18 @@ func (r *reader) settings(entries []entry) (all []whole.Setting) {
 		case e.value.Kind != yaml.SequenceNode || len(e.value.Content) == 0:
 			r.fail(e.key, "a setting needs a list of values with the most ordinary one first, as in %s: [1000, 10]", e.name)
 		}
-		s := whole.Setting{Name: e.name}
+		s, what := whole.Setting{Name: e.name}, "a value of "+e.name
 		for i, item := range e.value.Content {
 			if absent(item) && item.Value != "" {
 				r.fail(item, `%s means no value in YAML; write "" for an empty value, or "%[1]s" for this text`, item.Value)
 			} else if i > 0 && thousands(e.value.Content[i-1], item) {
 				r.fail(item, "a comma separates values, so %s would be a value of its own; write numbers without commas", item.Value)
 			}
-			s.Values = append(s.Values, r.text(target(item), "a value of "+e.name))
+			s.Values = append(s.Values, r.text(target(item), what))
+			if r.err != nil {
+				return nil
+			}
+			r.warnOfComments(target(item), "a setting")
 		}
 		all = append(all, s)
 	}
@@ -53,26 +57,33 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 	if r.err != nil {
 		return 0
 	}
-	first := f.Trial.FirstSettings()
-	f.Trial.Cluster.Servers, f.Trial.Cluster.Clients = r.machines(f, first)
-	f.Trial.Duration, f.Trial.Cluster.Damage = r.limits(f, first)
+	chosen := f.Trial.FirstSettings()
+	f.Trial.Cluster.Servers, f.Trial.Cluster.Clients = r.machines(f, chosen)
+	f.Trial.Duration, f.Trial.Cluster.Damage = r.limits(f, chosen)
 	mostServers = len(f.Trial.Cluster.Servers)
 	for i, s := range f.Trial.Settings {
 		if !r.used[s.Name] {
 			r.fail(entries[i].key, "nothing uses this setting; write ${%s} where its value belongs, such as in args, or remove it", s.Name)
 		}
+	}
+	work := 0
+	for i, s := range f.Trial.Settings {
 		for _, value := range s.Values[1:] {
 			if r.err != nil {
 				return 0
 			}
-			chosen := maps.Clone(first)
-			chosen[s.Name] = value
+			if work += r.budget.work + len(s.Name); work > mostBytes {
+				r.warn(entries[i].key, "there is too much to check the values from here on; a wrong one fails the seeds that draw it")
+				return schedule.MaxMachines
+			}
+			chosen[s.Name], r.budget = value, budget{}
 			r.limits(f, chosen)
 			servers, _ := r.machines(f, chosen)
 			if mostServers = max(mostServers, len(servers)); r.err != nil {
 				r.err = fmt.Errorf("%w (when %s is %q)", r.err, s.Name, value)
 			}
 		}
+		chosen[s.Name] = s.Values[0]
 	}
 	return mostServers
 }
@@ -95,7 +106,7 @@ var damages = map[string]whole.Damage{"any": whole.DamageAny, "minority": whole.
 
 // limits returns for how long faults strike, and how many disks they may damage.
 func (r *reader) limits(f *file, settings map[string]string) (duration time.Duration, damage whole.Damage) {
-	s := scope{settings: settings, used: r.used}
+	s := scope{settings: settings, used: r.used, budget: &r.budget}
 	duration = usualDuration
 	if t := f.Duration; t != nil {
 		duration = r.durationOf(strings.TrimSpace(r.expand(*t, s)), t.at, "duration", usualDuration)

@@ -12,9 +12,6 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// mostBytes limits the arguments, variables and files of all machines together. Each worker has them in memory.
-const mostBytes = 128 << 20
-
 // template is a text with variables. It stands at a node, or in a file that the node names.
 type template struct {
 	Text string
@@ -37,6 +34,8 @@ type scope struct {
 	groups   []crowd           // nil inside ${each}
 	settings map[string]string // nil inside the value of a setting
 	used     map[string]bool   // gets the names of the settings that are replaced
+	budget   *budget
+	out      *strings.Builder // nil while a text is only measured
 }
 
 // expand replaces the variables of a template.
@@ -52,41 +51,51 @@ func (r *reader) expand(t template, s scope) string {
 		}
 		r.fail(at, "%w", err)
 	}
-	r.count(t.at, len(out))
 	return out
 }
 
-// count adds to the bytes that the machines get.
-func (r *reader) count(n *yaml.Node, bytes int) {
-	if r.bytes += bytes; r.bytes > mostBytes {
-		r.fail(n, "the machines get more than %d MiB of files and arguments; let a client write large data", mostBytes>>20)
+// expand replaces the variables in a text. It measures the result before it makes it. After an error, rest begins with
+// the variable that is wrong.
+func (s scope) expand(text string) (out, rest string, err error) {
+	before := s.budget.bytes
+	if rest, err = s.replace(text); err != nil {
+		return "", rest, err
 	}
+	if !strings.Contains(text, "${") {
+		return text, "", nil
+	}
+	s.out = new(strings.Builder)
+	s.out.Grow(s.budget.bytes - before)
+	s.budget = new(budget) // all is paid for
+	rest, err = s.replace(text)
+	return s.out.String(), rest, err
 }
 
-// expand replaces the variables in a text. After an error, rest begins with the variable that is wrong.
-func (s scope) expand(text string) (out, rest string, err error) {
-	var b strings.Builder
+// write adds to the result.
+func (s scope) write(text string) error {
+	if s.out != nil {
+		s.out.WriteString(text)
+	}
+	return s.budget.spend(len(text), itemBytes)
+}
+
+// replace writes a text with its variables replaced. After an error, rest begins with the variable that is wrong.
+func (s scope) replace(text string) (rest string, err error) {
 	for {
 		before, after, found := strings.Cut(text, "${")
-		b.WriteString(before)
-		if !found {
-			return b.String(), "", nil
+		if err := s.write(before); err != nil || !found {
+			return text, err
 		}
 		if strings.HasSuffix(before, "$") {
-			b.WriteString("{")
-			text = after
-			continue
+			text, err = after, s.write("{")
+		} else if end := closing(after); end < 0 {
+			err = errors.New("a ${ has no }; add it, or write $${ for the characters themselves")
+		} else {
+			text, err = after[end+1:], s.value(after[:end])
 		}
-		end := closing(after)
-		if end < 0 {
-			return "", after, errors.New("a ${ has no }; add it, or write $${ for the characters themselves")
-		}
-		value, err := s.value(after[:end])
 		if err != nil {
-			return "", after, err
+			return after, err
 		}
-		b.WriteString(value)
-		text = after[end+1:]
 	}
 }
 
@@ -106,55 +115,63 @@ func closing(text string) int {
 	return -1
 }
 
-// value returns what stands for ${inside}.
-func (s scope) value(inside string) (string, error) {
+// value writes what stands for ${inside}.
+func (s scope) value(inside string) error {
+	if err := s.budget.spend(0, itemBytes+len(inside)); err != nil {
+		return err
+	}
 	word, rest := cutWord(inside)
 	if value, ok := s.settings[word]; ok && rest == "" {
 		s.used[word], s.settings = true, nil
-		value, _, err := s.expand(value)
-		if err != nil {
-			return "", fmt.Errorf("in the setting %s: %w", word, err)
+		if _, err := s.replace(value); err != nil {
+			return fmt.Errorf("in the setting %s: %w", word, err)
 		}
-		return value, nil
+		return nil
 	}
 	switch {
 	case s.name == "":
-		return "", fmt.Errorf("there is no setting %q; only the names below the key settings can stand here", inside)
+		return fmt.Errorf("there is no setting %q; only the names below the key settings can stand here", inside)
 	case word == "each":
 		return s.each(cutWord(rest))
 	case rest != "":
 	case word == "name":
-		return s.name, nil
+		return s.write(s.name)
 	case word == "index":
-		return strconv.Itoa(s.index), nil
+		return s.write(strconv.Itoa(s.index))
 	case word == "ip":
-		return s.ip, nil
+		return s.write(s.ip)
 	}
 	var known strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(s.settings)) {
 		known.WriteString("${" + name + "}, ")
 	}
-	return "", fmt.Errorf("there is no variable %q; write %s${name}, ${index}, ${ip} or ${each GROUP TEXT}, or $${ for the characters themselves", "${"+inside+"}", known.String())
+	return fmt.Errorf("there is no variable %q; write %s${name}, ${index}, ${ip} or ${each GROUP TEXT}, or $${ for the characters themselves", "${"+inside+"}", known.String())
 }
 
 // each repeats a text for the machines of a group.
-func (s scope) each(name, text string) (string, error) {
+func (s scope) each(name, text string) error {
 	if s.groups == nil {
-		return "", errors.New("${each} stands inside another one; write the inner list out")
+		return errors.New("${each} stands inside another one; write the inner list out")
 	}
 	i := slices.IndexFunc(s.groups, func(g crowd) bool { return g.Name == name })
 	if i < 0 || text == "" {
-		return "", fmt.Errorf("${each} needs the name of a group and a text, as in ${each %s ${name}:80}, but has %q and %q", s.groups[0].Name, name, text)
+		return fmt.Errorf("${each} needs the name of a group and a text, as in ${each %s ${name}:80}, but has %q and %q", s.groups[0].Name, name, text)
 	}
-	var items []string
-	for _, m := range s.groups[i].members {
-		item, _, err := scope{member: m, settings: s.settings, used: s.used}.expand(text)
-		if err != nil {
-			return "", err
+	if err := s.budget.spend(0, i*itemBytes); err != nil { // for the search
+		return err
+	}
+	inner, separator := s, ""
+	inner.groups = nil
+	for _, inner.member = range s.groups[i].members {
+		if err := s.write(separator); err != nil {
+			return err
 		}
-		items = append(items, item)
+		if _, err := inner.replace(text); err != nil {
+			return err
+		}
+		separator = ","
 	}
-	return strings.Join(items, ","), nil
+	return nil
 }
 
 // cutWord returns the first word of a text and the rest, without the white space around them.

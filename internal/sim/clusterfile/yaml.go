@@ -21,7 +21,12 @@ type reader struct {
 	err    error
 	merges int             // how often << was followed
 	used   map[string]bool // the settings that variables have named
-	bytes  int             // size of the arguments, variables and files of all machines so far
+	taken  int             // size of the values that were read
+	budget budget
+
+	warnings []string
+	lines    []string            // of the file, without the white space around them
+	searched map[*yaml.Node]bool // for slips; aliases lead to a node many times
 }
 
 // mostMerges ends the walk through a mapping that includes itself.
@@ -64,6 +69,9 @@ func (r *reader) document(b []byte) (*yaml.Node, error) {
 	b, err := input.Text(b)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.path, err)
+	}
+	for line := range strings.Lines(string(b)) {
+		r.lines = append(r.lines, strings.TrimSpace(line))
 	}
 	var document, second yaml.Node
 	d := yaml.NewDecoder(bytes.NewReader(b))
@@ -122,7 +130,7 @@ type entry struct {
 // entries returns the entries of a mapping in order, followed by those that it includes with << and does not replace.
 // The example is for the message if n is no mapping.
 func (r *reader) entries(n *yaml.Node, what, example string) (all []entry) {
-	if absent(n) {
+	if absent(n) || r.err != nil {
 		return nil
 	}
 	if n.Kind != yaml.MappingNode {
@@ -150,7 +158,7 @@ func (r *reader) entries(n *yaml.Node, what, example string) (all []entry) {
 			return nil
 		}
 		for _, e := range r.entries(target(other), "<<", example) {
-			if !seen[e.name] {
+			if r.take(other, len(e.name)) && !seen[e.name] {
 				seen[e.name], all = true, append(all, e)
 			}
 		}
@@ -180,6 +188,9 @@ func (r *reader) text(n *yaml.Node, what string) string {
 		r.fail(n, "%s must be a single value; if it has a colon or begins with [ or {, put it in quotes", what)
 		return ""
 	}
+	if !r.take(n, len(n.Value)) {
+		return ""
+	}
 	return n.Value
 }
 
@@ -197,6 +208,9 @@ func (r *reader) words(n *yaml.Node, what string) (all []entry) {
 	}
 	for _, item := range items {
 		for word := range strings.FieldsSeq(strings.ReplaceAll(r.text(target(item), what), ",", " ")) {
+			if !r.take(item, 0) {
+				return nil
+			}
 			all = append(all, entry{name: word, key: item})
 		}
 	}
