@@ -7,8 +7,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/stable"
 )
 
-// A state forgets ids, so an id that it lacks may be new or forgotten. A stamp tells the two apart. Every attempt has
-// one, also the first, which may arrive after its own repetition.
+// stamp lets a state tell a new id from one that it may have forgotten. Every attempt has one, also the first,
+// which may arrive after its own repetition.
 //
 // Release 74781e88 knows no stamps, and stops its replica at the first entry that has one. So that entry is also the
 // switch to the rules for stamps, and it is proposed only once every node knows announce.Stamps.
