@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Finds what the released version offered and today's does not: the Go packages
 # for programs (see test/released), commands and flags, keys of configuration and schedule files.
-# It also finds new packages that should be internal.
+# It runs the release's schedules and cluster files with today's simulator, and finds
+# new packages that should be internal.
 #
 #   scripts/promises.sh
+#   LOCKSTEP_LONG=1 scripts/promises.sh   also builds the large servers of cluster files, such as etcd
 #
 # It prints one line for each difference. If a difference is right, because the
 # released version gave a wrong result, write the line into scripts/corrected.txt,
@@ -73,18 +75,60 @@ keys() {
   comm -23 "$new/keys.old" "$new/keys.new" | sed 's/^/key: /'
 }
 
-# schedules has today's simulator read a schedule of each released scenario.
-schedules() {
-  local name code
-  for name in $("$old/bin/sim" list | section "$("$old/bin/sim" list | head -1)" | awk '{ sub(/\+$/, "", $1); print $1 }'); do
-    "$old/bin/sim" run --seed 1 --scenario "$name" --schedule-out "$new/$name.json" >/dev/null 2>&1 || true # the run's verdict does not matter
-    code=0
-    "$new/sim" run --schedule "$new/$name.json" >"$new/run" 2>&1 || code=$?
-    [ "$code" != 2 ] || echo "schedule: $name: $(tail -n 1 "$new/run")"
-  done
+# runs prints a line that begins with $1 unless today's simulator makes the run that the other arguments describe. The
+# verdict does not matter (exit codes 0, 1 and 4), because a corrected model may give another one.
+runs() {
+  local code=0
+  "$new/sim" run "${@:2}" >"$new/run" 2>&1 </dev/null || code=$?
+  case $code in 0 | 1 | 4) ;; *) echo "$1: exit code $code: $(tail -n 1 "$new/run")" ;; esac
 }
 
-for part in api packages flags keys schedules; do
+# schedules runs a schedule of each released scenario, and the schedules that the release has saved for the engine.
+schedules() {
+  local name
+  for name in $("$old/bin/sim" list | section "$("$old/bin/sim" list | head -1)" | awk '{ sub(/\+$/, "", $1); print $1 }'); do
+    "$old/bin/sim" run --seed 1 --scenario "$name" --schedule-out "$new/$name.json" >/dev/null 2>&1 || true # the run's verdict does not matter
+    runs "schedule: $name" --schedule "$new/$name.json"
+  done
+  (cd "$old/src" && find scenarios docs/simulate -name '*.json') | sort >"$new/saved" && [ -s "$new/saved" ] || return 2
+  while read -r name; do
+    runs "schedule: $name" --schedule "$old/src/$name"
+  done <"$new/saved"
+}
+
+# is_built reports whether the programs of a cluster file are built. Most take minutes, and those of test/whole need
+# a clone of the release.
+is_built() {
+  case $1 in
+    examples/bbolt/* | test/expect/* | test/realbugs/raft/* | */testdata/*) ;;
+    test/whole/*) return 1 ;;
+    *) [ -n "${LOCKSTEP_LONG:-}" ] ;;
+  esac
+}
+
+# clusters runs each cluster file of the release, with a seed and with the schedules that are saved for it. If its programs
+# are not built, one that does nothing takes their place, on the same machines with the same settings, files and faults.
+clusters() {
+  local src=$new/src name file saved
+  cp -R "$old/src" "$src" && cp -R test/released/testdata/idle "$src" || return 2
+  mkdir -p "$src/out/_whole/tls" && sed 's/${index}/3/' "$src/test/whole/node.yaml" >"$src/out/_whole/node-3.yaml" || return 2
+  # all.yaml shows every key to the parser, and names programs that do not exist.
+  (cd "$src" && grep -rl --include='*.yaml' --exclude=all.yaml '^servers:' -- *) | sort >"$new/clusters" && [ -s "$new/clusters" ] || return 2
+  while read -r name; do
+    file=$old/src/$name # its programs stay in the simulator's cache
+    if ! is_built "$name"; then
+      file=$src/$name
+      sed -E "s#^( +(build|released|today): ).*#\1$src/idle#" "$old/src/$name" >"$file"
+    fi
+    runs "cluster file: $name" "$file" --seed 1
+    [ "${name##*/}" = cluster.yaml ] || continue
+    for saved in "$old/src/${name%/*}"/{found,testdata}/*.json; do
+      [ ! -e "$saved" ] || runs "schedule: ${saved#"$old/src/"}" "$file" --schedule "$saved"
+    done
+  done <"$new/clusters"
+}
+
+for part in api packages flags keys schedules clusters; do
   "$part" >"$new/part" || { echo "promises.sh: the $part cannot be compared" >&2; exit 2; }
   cat "$new/part" >>"$new/all"
 done
