@@ -92,10 +92,15 @@ func TestTheLastOfThreeNodesIsRecovered(t *testing.T) {
 }
 
 // TestReleasedDataIsRecovered checks that "adapter recover" also works with a data directory of
-// the released version, in both kinds of cluster.
+// the last two releases, in both kinds of cluster.
 func TestReleasedDataIsRecovered(t *testing.T) {
 	onlyLive(t)
-	binary := released(t, newestRelease)
+	for _, release := range []string{thirdRelease, newestRelease} {
+		t.Run(release, func(t *testing.T) { recoverReleasedData(t, released(t, release)) })
+	}
+}
+
+func recoverReleasedData(t *testing.T, binary string) {
 	for kind, managed := range map[string]bool{"static": false, "managed": true} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()

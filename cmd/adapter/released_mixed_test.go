@@ -27,18 +27,23 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 		k.releasedToolsWork(binary, markerValue)
 		k.releaseCannotReturn(binary)
 	})
-	t.Run(newestRelease, func(t *testing.T) {
-		t.Parallel()
-		binary := released(t, newestRelease)
-		k := startKafkaUse(t, binary)
-		l := k.startLedger()
-		k.upgradeInSteps(binary, func(step int, upgraded bool) {
-			l.work()
-			k.newFeatures(step, upgraded)
+	for release, features := range map[string]func(*kafkaUse, int, bool){
+		thirdRelease:  (*kafkaUse).featuresAfterThirdRelease,
+		newestRelease: (*kafkaUse).newFeatures,
+	} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			binary := released(t, release)
+			k := startKafkaUse(t, binary)
+			l := k.startLedger()
+			k.upgradeInSteps(binary, func(step int, upgraded bool) {
+				l.work()
+				features(k, step, upgraded)
+			})
+			k.transactionsWork()
+			k.releasedToolsWork(binary, "")
 		})
-		k.transactionsWork()
-		k.releasedToolsWork(binary, "")
-	})
+	}
 }
 
 // upgradeInSteps upgrades all nodes but one, and later the last one. It calls `use` in each step.

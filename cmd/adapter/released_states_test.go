@@ -17,10 +17,21 @@ import (
 )
 
 // TestReleasedStatesAreOpenedWhole checks that a program for package lockstep keeps its states, its
-// version and the ids of its commands when it is built with today's version instead of the newest release.
+// version and the ids of its commands when it is built with today's version instead of a release.
 func TestReleasedStatesAreOpenedWhole(t *testing.T) {
 	onlyLive(t)
-	old, today := buildCounters(t, filepath.Join(released(t, newestRelease), "../../src")), buildCounters(t, "../..")
+	fromEachRelease(t, openReleasedStates)
+}
+
+// fromEachRelease runs a test with testdata/counters, for each release that has package lockstep.
+func fromEachRelease(t *testing.T, test func(t *testing.T, old, today string)) {
+	today := buildProgram(t, "counters", "../..")
+	for _, release := range []string{thirdRelease, newestRelease} {
+		t.Run(release, func(t *testing.T) { test(t, buildProgram(t, "counters", releasedSource(t, release)), today) })
+	}
+}
+
+func openReleasedStates(t *testing.T, old, today string) {
 	for _, upgrade := range []string{"killed", "stopped", "node by node"} {
 		t.Run(upgrade, func(t *testing.T) {
 			t.Parallel()
@@ -45,11 +56,14 @@ func TestReleasedStatesAreOpenedWhole(t *testing.T) {
 	}
 }
 
-// TestReleasedStatesAreRecovered continues with the directory of a killed node of the newest release, which has
+// TestReleasedStatesAreRecovered continues with the directory of a killed node of a release, which has
 // commands in its journal.
 func TestReleasedStatesAreRecovered(t *testing.T) {
 	onlyLive(t)
-	old, today := buildCounters(t, filepath.Join(released(t, newestRelease), "../../src")), buildCounters(t, "../..")
+	fromEachRelease(t, recoverReleasedStates)
+}
+
+func recoverReleasedStates(t *testing.T, old, today string) {
 	c := startCounters(t, old)
 	c.work()
 	c.end(1, os.Interrupt)
@@ -78,41 +92,40 @@ func TestReleasedStatesAreRecovered(t *testing.T) {
 	}
 }
 
-// buildCounters builds testdata/counters with the version whose source is in the directory `module`.
-func buildCounters(t *testing.T, module string) string {
+// buildProgram builds a program of testdata with the version whose source is in the directory `module`.
+func buildProgram(t *testing.T, name, module string) string {
 	t.Helper()
 	dir := t.TempDir()
-	source, err := filepath.Abs("testdata/counters/main.go")
+	source, err := filepath.Abs(filepath.Join("testdata", name, "main.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{"counters/main.go": source}})
+	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{name + "/main.go": source}})
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	build := exec.Command("go", "build", "-trimpath", "-overlay", filepath.Join(dir, "overlay.json"), "-o", dir, "./counters")
+	build := exec.Command("go", "build", "-trimpath", "-overlay", filepath.Join(dir, "overlay.json"), "-o", dir, "./"+name)
 	build.Dir = module
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	return filepath.Join(dir, "counters")
+	return filepath.Join(dir, name)
 }
 
-// counters is a cluster of the program testdata/counters.
-type counters struct {
+// programs is a cluster of a program of testdata.
+type programs struct {
 	t          *testing.T
 	dir        string
 	nodes, web []string // addresses
 	processes  [3]*live.Process
-	added      int // to each counter
 }
 
-func startCounters(t *testing.T, binary string) *counters {
+func startPrograms(t *testing.T, binary string) *programs {
 	t.Helper()
-	c := &counters{t: t, dir: t.TempDir()}
+	c := &programs{t: t, dir: t.TempDir()}
 	for range c.processes {
 		c.nodes, c.web = append(c.nodes, livetest.Address(t)), append(c.web, livetest.Address(t))
 	}
@@ -125,6 +138,18 @@ func startCounters(t *testing.T, binary string) *counters {
 	for i := range c.processes {
 		c.start(i, binary)
 	}
+	return c
+}
+
+// counters is a cluster of the program testdata/counters.
+type counters struct {
+	*programs
+	added int // to each counter
+}
+
+func startCounters(t *testing.T, binary string) *counters {
+	t.Helper()
+	c := &counters{programs: startPrograms(t, binary)}
 	// The counters stand still until the first version of the rules applies.
 	for _, key := range counterKeys {
 		probes := 0
@@ -139,7 +164,7 @@ func startCounters(t *testing.T, binary string) *counters {
 // counterKeys has enough keys for both partitions.
 var counterKeys = []string{"a", "b", "c", "d"}
 
-func (c *counters) start(i int, binary string) {
+func (c *programs) start(i int, binary string) {
 	c.t.Helper()
 	args := append([]string{filepath.Join(c.dir, fmt.Sprint("node-", i+1)), strconv.Itoa(i + 1), c.web[i]}, c.nodes...)
 	p, err := live.StartProcess(filepath.Join(c.dir, "log"), binary, args...)
@@ -150,7 +175,7 @@ func (c *counters) start(i int, binary string) {
 	c.processes[i] = p
 }
 
-func (c *counters) end(i int, signal os.Signal) {
+func (c *programs) end(i int, signal os.Signal) {
 	c.t.Helper()
 	if err := c.processes[i].Signal(signal); err != nil {
 		c.t.Fatal(err)
@@ -182,7 +207,7 @@ func (c *counters) work() {
 }
 
 // ask repeats a request until it succeeds.
-func (c *counters) ask(node int, path string) (value int) {
+func (c *programs) ask(node int, path string) (value int) {
 	c.t.Helper()
 	var body []byte
 	var err error

@@ -18,13 +18,13 @@ import (
 	"github.com/lockstep-log/lockstep/internal/live"
 )
 
-// TestReleasedNodeBesideFeaturesThatAreOn upgrades two of three nodes, which then create topics on first use, have a
-// second listener, and serve consumers in their racks. Each feature must work among the upgraded nodes, whichever
-// node is the controller, and leave the node of the release out. A producer writes all the time.
+// TestReleasedNodeBesideFeaturesThatAreOn upgrades two of three nodes of the third release, which then create topics on
+// first use, have a second listener, and serve consumers in their racks. Each feature must work among the upgraded nodes,
+// whichever node is the controller, and leave the node of the release out. A producer writes all the time.
 func TestReleasedNodeBesideFeaturesThatAreOn(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	binary := released(t, newestRelease)
+	binary := released(t, thirdRelease)
 	k := &kafkaUse{t: t, nodes: startNodes(t, binary, func(c *adapter.Config) {
 		c.FirstNodes, c.Kafka = []uint64{1, 2, 3}, livetest.Address(t)
 		for i := range c.Nodes {

@@ -23,10 +23,11 @@ import (
 const (
 	firstRelease  = "1e04403"
 	secondRelease = "8fbb8ade"
-	newestRelease = "741a8ce1"
+	thirdRelease  = "741a8ce1"
+	newestRelease = "74781e88"
 )
 
-var releases = []string{firstRelease, secondRelease, newestRelease}
+var releases = []string{firstRelease, secondRelease, thirdRelease, newestRelease}
 
 // released builds a released version, and returns the path of its adapter command.
 func released(t *testing.T, commit string) string {
@@ -39,6 +40,12 @@ func released(t *testing.T, commit string) string {
 		t.Fatal(err)
 	}
 	return filepath.Join(strings.TrimSpace(string(out)), "bin", "adapter")
+}
+
+// releasedSource returns the directory with the source of a released version.
+func releasedSource(t *testing.T, commit string) string {
+	t.Helper()
+	return filepath.Join(released(t, commit), "../../src")
 }
 
 // releasedCluster formats and starts three nodes with the released version. A managed cluster

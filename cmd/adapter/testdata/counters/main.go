@@ -25,7 +25,7 @@ type counters struct {
 	step   int // what a command adds; set by Upgrade
 }
 
-// add is a command. Its padding causes checkpoints. The release cannot read the zone of its time, so it must not get it.
+// add is a command. Its padding causes checkpoints. Release 741a8ce1 cannot read the zone of its time, so it must not get it.
 type add struct {
 	Key, Padding string
 	At           time.Time

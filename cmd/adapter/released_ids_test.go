@@ -1,0 +1,111 @@
+package main
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/adapter/livetest"
+)
+
+// TestReleasedIDsAreForgottenAlike repeats commands of ProposeOnce after loads that push their ids out. While a node
+// runs the newest release, and after a rollback, all copies must forget what that release forgets. After the upgrade,
+// they have its ids and follow the new rules, and a node that returns to the release must stop instead of differing.
+func TestReleasedIDsAreForgottenAlike(t *testing.T) {
+	onlyLive(t)
+	t.Parallel()
+	old, today := buildProgram(t, "payments", releasedSource(t, newestRelease)), buildProgram(t, "payments", "../..")
+	c := payments{startPrograms(t, old)}
+	c.pay(0, "released", 1)
+
+	c.replace(today, os.Interrupt, 0, 1)
+	c.pay(1, "released", 1)
+	c.followTheRelease("mixed")
+
+	c.pay(0, "before the rollback", 1)
+	c.replace(old, os.Interrupt, 0) // it reads the state that today's version has saved
+	c.replace(old, os.Kill, 1)      // it applies the entries of its journal
+	c.pay(1, "before the rollback", 1)
+	c.followTheRelease("rolled back")
+
+	c.pay(2, "before the upgrade", 1)
+	c.replace(today, os.Interrupt, 0, 1, 2)
+	for node := range c.processes { // the leader has heard all others, so its call begins the new rules
+		c.pay(node, "upgraded", 1)
+	}
+	c.largeResults(1, "upgraded")
+	c.pay(0, "before the upgrade", 1)
+	c.pay(2, "upgraded", 1)
+	c.awaitEqualCopies()
+
+	c.end(2, os.Interrupt)
+	c.start(2, old)
+	if !livetest.Eventually(func() bool { return !c.processes[2].Running() }) {
+		t.Fatal("the release runs on a state with the new rules")
+	}
+	if log, err := os.ReadFile(filepath.Join(c.dir, "log")); !strings.Contains(string(log), "the node cannot serve") {
+		t.Errorf("the release has ended for another reason: %v", err)
+	}
+	c.start(2, today)
+	c.pay(2, "upgraded", 1)
+	c.awaitEqualCopies()
+}
+
+// payments is a cluster of the program testdata/payments.
+type payments struct{ *programs }
+
+// replace restarts nodes with another program, one after the other.
+func (c payments) replace(binary string, signal os.Signal, nodes ...int) {
+	c.t.Helper()
+	for _, i := range nodes {
+		c.end(i, signal)
+		c.start(i, binary)
+		c.awaitEqualCopies()
+	}
+}
+
+// pay proposes the payment with an id. Its result must say that it has been applied so many times.
+func (c payments) pay(node int, id string, times int) {
+	c.t.Helper()
+	if got := c.ask(node, "pay?id="+url.QueryEscape(id)); got != times {
+		c.t.Fatalf("on node %d, the payment %q has been applied %d times, want %d", node+1, id, got, times)
+	}
+}
+
+// largeResults has more results than the release keeps together with older ids.
+func (c payments) largeResults(node int, prefix string) {
+	c.t.Helper()
+	for i := range 17 {
+		c.ask(node, fmt.Sprintf("load?id=%s-large-%d&count=1&bytes=%d", url.QueryEscape(prefix), i, 1<<20))
+	}
+}
+
+// followTheRelease lets large results push an id out, and then 70,000 other ids. A new call with such an id must be
+// applied again on every copy, whichever node proposes it.
+func (c payments) followTheRelease(phase string) {
+	c.t.Helper()
+	c.pay(0, phase, 1)
+	c.largeResults(1, phase)
+	c.pay(0, phase, 2)
+	c.awaitEqualCopies()
+	for i := range 35 {
+		c.ask(i%len(c.processes), fmt.Sprintf("load?id=%s-%d&count=2000", url.QueryEscape(phase), i))
+	}
+	c.pay(2, phase, 3)
+	c.pay(1, phase, 3)
+	c.awaitEqualCopies()
+}
+
+// awaitEqualCopies waits until the copy on each node has as many payments as the cluster.
+func (c payments) awaitEqualCopies() {
+	c.t.Helper()
+	for node := range c.processes {
+		var all, own int
+		if !livetest.Eventually(func() bool { all, own = c.ask(0, "all"), c.ask(node, "own"); return own == all }) {
+			c.t.Fatalf("the copy on node %d has %d payments, and that on node 1 has %d", node+1, own, all)
+		}
+	}
+}
