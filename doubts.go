@@ -8,12 +8,13 @@ import (
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
-// doubts has the attempts of the last calls of ProposeOnce that have ended with ErrOutcomeUnknown. A later call with
-// the same id continues them, so it counts as a repetition even if the state has forgotten the id meanwhile.
+// doubts has the attempts of the running calls of ProposeOnce, and of the last ones that have ended with
+// ErrOutcomeUnknown. Another call with the same id continues them, so it counts as a repetition even if the state has
+// forgotten the id meanwhile.
 type doubts struct {
 	mu    sync.Mutex
-	byID  map[doubtID]*list.Element
-	order list.List // of doubt, the oldest first
+	byID  map[doubtID]*doubt
+	order list.List // of the doubtIDs whose outcome is unknown, the oldest first
 }
 
 type doubtID struct {
@@ -22,43 +23,54 @@ type doubtID struct {
 }
 
 type doubt struct {
-	id    doubtID
-	tries *replicated.Attempts
+	tries   replicated.Attempts
+	calls   int           // that are running
+	inOrder *list.Element // nil unless the outcome is unknown
 }
 
-// attempts returns the attempts that a call with the id begins with.
-func (d *doubts) attempts(id doubtID) *replicated.Attempts {
+// begin returns the attempts that a call with the id continues. The call must then call end.
+func (d *doubts) begin(id doubtID) *replicated.Attempts {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if e := d.byID[id]; e != nil {
-		return e.Value.(doubt).tries
-	}
-	return new(replicated.Attempts)
-}
-
-// keep notes that the outcome of a call is unknown.
-func (d *doubts) keep(id doubtID, tries *replicated.Attempts) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if e := d.byID[id]; e != nil {
-		d.order.MoveToBack(e)
-		return
-	}
 	if d.byID == nil {
-		d.byID = map[doubtID]*list.Element{}
+		d.byID = map[doubtID]*doubt{}
 	}
-	d.byID[id] = d.order.PushBack(doubt{id, tries})
+	one := d.byID[id]
+	if one == nil {
+		one = new(doubt)
+		d.byID[id] = one
+	}
+	one.calls++
+	return &one.tries
+}
+
+// end notes how a call has ended.
+func (d *doubts) end(id doubtID, o outcome) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	one := d.byID[id]
+	one.calls--
+	switch {
+	case o == unknown && one.inOrder == nil:
+		one.inOrder = d.order.PushBack(id)
+	case o == unknown:
+		d.order.MoveToBack(one.inOrder)
+	case o == succeeded || o == rejected || one.inOrder == nil:
+		d.forget(id)
+	}
 	if d.order.Len() > replicated.RememberedIDs {
-		delete(d.byID, d.order.Remove(d.order.Front()).(doubt).id)
+		d.forget(d.order.Front().Value.(doubtID))
 	}
 }
 
-// settle notes that a call has got the result of Apply.
-func (d *doubts) settle(id doubtID) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if e := d.byID[id]; e != nil {
-		d.order.Remove(e)
+// forget keeps the attempts of an id only for as long as calls use them.
+func (d *doubts) forget(id doubtID) {
+	one := d.byID[id]
+	if one.inOrder != nil {
+		d.order.Remove(one.inOrder)
+		one.inOrder = nil
+	}
+	if one.calls == 0 {
 		delete(d.byID, id)
 	}
 }

@@ -15,7 +15,7 @@ var (
 	ErrOutcomeUnknown = errors.New("lockstep: it is unknown whether the command was applied")
 
 	// ErrForgotten means that ProposeOnce has repeated a command whose id or result the state does not remember. The
-	// repetition was not applied, and further ones will get the same error. It always comes with ErrOutcomeUnknown.
+	// repetition was not applied, and another call does not help: read the state instead. It always comes with ErrOutcomeUnknown.
 	ErrForgotten = replicated.ErrForgotten
 
 	// ErrStopped means that the node was stopped. The request has had no effect, unless the error is also

@@ -102,13 +102,8 @@ func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command
 		return result, err
 	}
 	doubted := doubtID{group, replicated.KeyOf(id)}
-	tries := n.doubts.attempts(doubted)
-	result, err = n.propose(ctx, key, command, entry, tries)
-	if o := outcomeOf(err); o == succeeded || o == rejected {
-		n.doubts.settle(doubted)
-	} else if o == unknown {
-		n.doubts.keep(doubted, tries)
-	}
+	result, err = n.propose(ctx, key, command, entry, n.doubts.begin(doubted))
+	n.doubts.end(doubted, outcomeOf(err))
 	return result, err
 }
 

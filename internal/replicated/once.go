@@ -120,23 +120,25 @@ func (o *once) renew(u *used, index uint64, at time.Duration) {
 	}
 }
 
-// switchToStamps begins the new rules, and keeps all ids and results.
+// switchToStamps begins the new rules, and keeps all ids and results. It uses only what a saved state has, so that it
+// makes no difference whether a replica has restarted.
 func (o *once) switchToStamps() {
 	var kept []*used
 	for u := range o.all {
 		kept = append(kept, &used{key: KeyOf(u.key), result: u.result, at: u.at})
 	}
-	*o = once{stamped: true, lossy: o.isLossy(), loadedAt: o.loadedAt}
+	*o = once{stamped: true, lossy: o.isFull(), loadedAt: o.loadedAt}
 	for _, u := range kept {
 		o.remember(u)
 	}
 }
 
-// isLossy reports whether an id may have been forgotten. A state that was saved before the switch does not say so. But
-// after it has forgotten an id, it stays at least half full, unless the result of that id was larger than the other half.
-func (o *once) isLossy() bool {
-	return o.lossy || !o.stamped && (o.order.Len() == RememberedIDs || o.bytes > RememberedBytes/2)
-}
+// isLossy reports whether an id may have been forgotten.
+func (o *once) isLossy() bool { return o.lossy || !o.stamped && o.isFull() }
+
+// isFull stands in for lossy in a state that was saved before the switch. After such a state has forgotten an id, it
+// stays at least half full, unless the result of that id was larger than the other half.
+func (o *once) isFull() bool { return o.order.Len() == RememberedIDs || o.bytes > RememberedBytes/2 }
 
 // reach returns for how long this replica has had its oldest id.
 func (o *once) reach(now time.Duration) time.Duration {

@@ -193,6 +193,24 @@ func TestTheSwitchToStamps(t *testing.T) {
 	}
 }
 
+// TestTheSwitchAfterAHugeResult has an id that only the replica without a restart knows to be forgotten.
+func TestTheSwitchAfterAHugeResult(t *testing.T) {
+	var saved [2][]byte
+	for i := range saved {
+		l := newTillLog(t)
+		l.send(nil, "forgotten", sale{ResultBytes: 9 << 20})
+		l.send(nil, "kept", sale{ResultBytes: 7<<20 + 1000})
+		if i == 1 {
+			l.restart()
+		}
+		l.expect(l.fresh(), "stamped", accepted, 1)
+		saved[i] = l.Save(nil)
+	}
+	if !bytes.Equal(saved[0], saved[1]) {
+		t.Error("the replicas differ")
+	}
+}
+
 func TestReusedIDsAreReported(t *testing.T) {
 	l := newTillLog(t)
 	var reused []string
