@@ -26,6 +26,9 @@ const (
 	pieceBytes = 128
 	// spareBytes is how much a message may take for its pieces, in addition to its own length once more.
 	spareBytes = 32 << 10
+	// blockingTime is how long messages may wait for memory while they hold up others of their connection. It is
+	// less than memory.Patience, after which those would lose their memory.
+	blockingTime = time.Second
 )
 
 // singleRequests has the full names of the client methods that are no streams.
@@ -40,7 +43,7 @@ var singleRequests = func() map[string]bool {
 // arrival counts the messages of one stream from their first bytes until a handler has read them.
 type arrival struct {
 	conn     *incoming
-	done     <-chan struct{} // closed when the stream has ended or was canceled
+	ctx      context.Context // ends when the stream has ended or was canceled
 	cancel   context.CancelFunc
 	timer    *time.Timer // cancels a single request after arrivalTime; nil for a stream
 	fromPeer atomic.Bool // the stream is not counted
@@ -65,6 +68,9 @@ type message struct {
 	held    int           // what the claim has
 }
 
+// incomplete reports whether a message has memory of the budget, and needs more bytes from its connection.
+func (m *message) incomplete() bool { return m.claim != nil && m.missing > 0 }
+
 // arrivalKey is the key of the *arrival in the context of a stream.
 type arrivalKey struct{}
 
@@ -73,7 +79,7 @@ func (b *Budgets) beginArrival(ctx context.Context, info *tap.Info) (context.Con
 	from, _ := grpcpeer.FromContext(ctx) // gRPC always sets it, with the result of countingCredentials
 	c := from.AuthInfo.(authInfo).incoming
 	ctx, cancel := context.WithCancel(ctx) // it also ends with its parent, when the request is answered
-	a, id := &arrival{conn: c, done: ctx.Done(), cancel: cancel}, c.opening
+	a, id := &arrival{conn: c, ctx: ctx, cancel: cancel}, c.opening
 	if singleRequests[info.FullMethodName] {
 		a.timer = time.AfterFunc(b.arrivalTime, cancel)
 	}
@@ -114,7 +120,9 @@ func (a *arrival) add(n, padding int) bool {
 	if !ok || grow == 0 {
 		return ok
 	}
-	m.claim.Grow(grow, a.done) // it fails only if the stream has ended
+	if !a.grow(m, grow) {
+		a.cancel()
+	}
 	if a.ended() {
 		m.claim.Release() // the method end may have come first
 		return false
@@ -123,15 +131,34 @@ func (a *arrival) add(n, padding int) bool {
 	return true
 }
 
+// grow waits until the claim of a message holds the given bytes. It returns false if the stream has to end.
+//
+// Meanwhile the connection is not read, so its other incomplete messages cannot finish, and they may have the very
+// memory that is missing. Then the wait is short, and until one of them is complete there is no further one.
+func (a *arrival) grow(m *message, bytes int) bool {
+	c := a.conn
+	c.mu.Lock()
+	others := c.incomplete
+	if m.incomplete() {
+		others--
+	}
+	c.mu.Unlock()
+	if others == 0 {
+		c.blocked = 0
+		return m.claim.Grow(bytes, a.ctx.Done())
+	}
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(a.ctx, blockingTime-c.blocked)
+	defer cancel()
+	ok := m.claim.Grow(bytes, ctx.Done())
+	c.blocked += time.Since(began)
+	return ok
+}
+
 // ended reports whether the stream has ended or was canceled. Only then may a frame be dropped, and all later ones
 // are dropped, too. So a handler never gets a message with a gap.
 func (a *arrival) ended() bool {
-	select {
-	case <-a.done:
-		return true
-	default:
-		return false
-	}
+	return a.ctx.Err() != nil
 }
 
 // note adds a piece to a message. It returns what the message's claim has to hold now, or 0 if it has enough.
@@ -146,12 +173,20 @@ func (a *arrival) note(m *message, n, bytes int) (grow int, ok bool) {
 	if m.bytes == 0 {
 		a.messages = append(a.messages, m)
 	}
+	if m.incomplete() {
+		c.incomplete--
+	}
 	if m.claim == nil && c.beyond+bytes > smallBytes {
 		c.beyond -= m.bytes
 		m.claim = c.budget.Claim(m.most)
 	}
 	m.missing -= n
 	m.bytes += bytes
+	if m.incomplete() {
+		c.incomplete++
+	} else if m.claim != nil {
+		c.blocked = 0
+	}
 	switch {
 	case m.claim == nil:
 		c.beyond += bytes
@@ -187,6 +222,9 @@ func (a *arrival) awaitClient(m *message) {
 func (c *incoming) release(m *message) {
 	if m.claim == nil {
 		c.beyond -= m.bytes
+	}
+	if m.incomplete() {
+		c.incomplete--
 	}
 	m.claim.Release()
 }

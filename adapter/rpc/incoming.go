@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"net"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc/credentials"
 
@@ -62,12 +63,14 @@ type incoming struct {
 	// Only gRPC's reading goroutine uses these fields. It also calls beginArrival, after it has read the headers of
 	// a stream and before it reads on.
 	reader  *bufio.Reader
-	left    int    // what gRPC has not read yet of the present frame
-	opening uint32 // the stream of the last headers
+	left    int           // what gRPC has not read yet of the present frame
+	opening uint32        // the stream of the last headers
+	blocked time.Duration // how much of blockingTime is used up
 
-	mu      sync.Mutex
-	streams map[uint32]*arrival
-	beyond  int // bytes of messages that have no claim; at most smallBytes
+	mu         sync.Mutex
+	streams    map[uint32]*arrival
+	beyond     int // bytes of messages that have no claim; at most smallBytes
+	incomplete int // how many messages have a claim and lack bytes
 }
 
 // Read implements net.Conn. It never reads past the end of a frame.

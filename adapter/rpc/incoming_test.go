@@ -6,9 +6,11 @@ import (
 	"io"
 	"net"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -253,4 +255,32 @@ func TestPeersAndSmallRequestsNeedNoRoom(t *testing.T) {
 	c := newRawClient(t, peers[2], 1<<16)
 	c.send(c.open(raftpb.Raft_InstallSnapshot_FullMethodName), begun(2<<20, 1<<20), 16<<10)
 	within(t, "the stranger is counted", func() bool { return budgets.Incoming().Bytes >= 1<<20 })
+}
+
+// TestRequestsOfOneConnectionDoNotWaitForEachOther sends four times the limit on one connection, which interleaves
+// the requests. Not all of them can be kept, but those that fit must not be stuck behind the others.
+func TestRequestsOfOneConnectionDoNotWaitForEachOther(t *testing.T) {
+	budgets := rpc.NewBudgets(rpc.Limits{RequestBytes: 16 << 20})
+	s := serveWithin(t, &fakeNode{ready: true}, budgets)
+	c := newRawClient(t, s.address, 1<<16)
+	streams := make([]uint32, 64)
+	for i := range streams {
+		streams[i] = c.open(clientpb.Client_Produce_FullMethodName)
+	}
+	began := time.Now()
+	go func() {
+		for piece := range slices.Chunk(encodedProduce(1<<20), 16<<10) {
+			for _, stream := range streams {
+				c.frame(0, 0, stream, piece)
+			}
+		}
+		for _, stream := range streams {
+			c.frame(0, 1, stream, nil)
+		}
+	}()
+	within(t, "the requests that fit have arrived", func() bool { return s.requests() >= 8 && budgets.Incoming().Bytes == 0 })
+	// One wait of a second is needed. If only the budget's patience ends each wait, there are a dozen of three seconds.
+	if took := time.Since(began); took > 30*time.Second {
+		t.Errorf("the requests took %v", took)
+	}
 }
