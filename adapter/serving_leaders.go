@@ -17,7 +17,8 @@ const (
 )
 
 // leaderWatch finds states without a leader. A copy with a vote notices the loss of its leader. Without one, the node
-// remembers the last leader for ever, so it asks that one for a read index. It must only be used on the event loop.
+// remembers the last leader for ever, or in a static cluster never hears of it. So it asks for a read index. It must
+// only be used on the event loop.
 type leaderWatch struct {
 	engine *engine.Node
 	checks map[env.GroupID]int  // how many checks in a row have found no leader
@@ -47,12 +48,13 @@ func (w *leaderWatch) check() (why string) {
 	w.checks = map[env.GroupID]int{}
 	var remote []env.GroupID
 	for _, p := range w.engine.Metadata(nil).Partitions {
-		if p.Leader != 0 && (p.State == "" || p.Learner) {
+		asks := p.State == "" || p.Leader != 0 && p.Learner
+		if asks {
 			remote = append(remote, p.Group)
 		} else {
 			delete(w.failed, p.Group)
 		}
-		if p.Leader != 0 && !w.failed[p.Group] {
+		if (asks || p.Leader != 0) && !w.failed[p.Group] {
 			continue
 		}
 		if w.checks[p.Group] = before[p.Group] + 1; w.checks[p.Group] >= leaderlessChecks {

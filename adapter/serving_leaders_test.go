@@ -1,0 +1,26 @@
+package adapter_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/adapter"
+	"github.com/lockstep-log/lockstep/examples/kv/store"
+)
+
+// TestANodeOfAStaticClusterIsReadyWithoutACopy has a state on nodes that never report its leader to the first node.
+func TestANodeOfAStaticClusterIsReadyWithoutACopy(t *testing.T) {
+	t.Parallel()
+	all := configs(t, 3)
+	for i := range all {
+		all[i].NewMachine = store.NewMachine
+		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}} // on 1, 2 and on 2, 3
+	}
+	formatAll(t, all)
+	nodes, _ := start(t, all)
+	awaitReadiness(t, &all[0], 200, "ok")
+	<-time.After(7 * time.Second) // the node misses a leader after five seconds
+	awaitReadiness(t, &all[0], 200, "ok")
+	nodes[2].Kill()
+	awaitReadiness(t, &all[0], 503, "demo/1 has no leader")
+}
