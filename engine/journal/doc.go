@@ -43,6 +43,7 @@
 //	move.go        copies entries into the next file, so that older files can be released
 //	reclaim.go     decides which files are kept, and when the journal is full
 //	purge.go       erases old entries from all files after a deletion
+//	purge_room.go  keeps a purge from filling the disk
 //	replace.go     Restart, Adopt and Fence: a snapshot replaces the log, a new replica
 //	               replaces one that lost data, a replica is fenced
 //	regroup.go     adds and removes groups
@@ -259,6 +260,7 @@
 //   - After a group has ended, and after PlanPurge, its applied entries leave all files, including the
 //     spares, within about eight times Config.PurgeAfter. This needs a process that lives so long, calls
 //     ContinuePurge and makes the checkpoints that Laggards asks for, and a disk that has room for two spares.
+//     A purge begins a file only if it has an additional spare, or if that releases another file.
 //   - A full disk does not make the journal fail. Batches are written into files that have their
 //     full length already. When the next file is needed, the journal waits for room and tries again
 //     every 250 ms. Nothing is acknowledged meanwhile.

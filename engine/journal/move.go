@@ -87,7 +87,7 @@ func (j *Journal) hasFew() func(blocker) bool {
 	return func(b blocker) bool { return b.oldest > stale && b.oldest <= late && b.bytes <= j.fewBytes() }
 }
 
-// movable returns the groups whose entries are moved into the next file. There are three reasons to
+// movable returns the groups whose entries are moved into the next file. There are four reasons to
 // move the entries of a group:
 //
 //  1. The group keeps old files that no checkpoint can release, and the journal needs the room. The
@@ -98,17 +98,18 @@ func (j *Journal) hasFew() func(blocker) bool {
 //  2. The group has few entries (fewBytes), and would soon have to make a checkpoint (see
 //     Laggards).
 //  3. The group keeps stale files that no checkpoint can release (see purge.go).
+//  4. A purge has no room for a further file, and the group has made its checkpoint (see purge_room.go).
 //
 // The groups that need the oldest files come first. Together, the entries take at most half a file.
 func (j *Journal) movable() (all []blocker) {
-	few, stale := j.hasFew(), j.newestStale()
+	few, stale, inPlace := j.hasFew(), j.newestStale(), j.purgesInPlace()
 	awaited := uint64(math.MaxUint64) // the oldest file that waits for a checkpoint
 	for _, g := range j.groups.ordered {
 		b, ok := g.blocker()
 		switch {
 		case ok && (few(b) || g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2)):
 			all = append(all, b)
-		case ok && g.nothingToCheckpoint() && b.oldest <= stale:
+		case ok && g.nothingToCheckpoint() && b.oldest <= stale, ok && inPlace && g.coversPurge(g.checkpoint):
 			all = append(all, b)
 		case b.group != nil && !g.nothingToCheckpoint():
 			awaited = min(awaited, b.oldest)
@@ -117,7 +118,7 @@ func (j *Journal) movable() (all []blocker) {
 	for i := range all {
 		all[i].vain = all[i].oldest >= awaited
 	}
-	if len(all) > 0 && (j.space.refused > 0 || j.Room() < j.cfg.FileBytes/2) {
+	if len(all) > 0 && (inPlace || j.space.refused > 0 || j.Room() < j.cfg.FileBytes/2) {
 		all = slices.DeleteFunc(all, func(b blocker) bool { return b.vain && !few(b) })
 	}
 	slices.SortStableFunc(all, func(a, b blocker) int { return cmp.Compare(a.oldest, b.oldest) })

@@ -19,7 +19,7 @@ import (
 //     followers can delay this only for a while. After that, they get snapshots.
 //
 // A purge never releases a file that a group needs. Nothing about it is stored on the disk, so every
-// Open plans one.
+// Open plans one. purge_room.go keeps it from filling the disk.
 
 const defaultPurgeAfter = 5 * time.Minute
 
@@ -44,6 +44,11 @@ type purge struct {
 	releaseAt time.Duration // when the stale files are no longer kept for followers
 	overdue   bool          // releaseAt has passed
 	stepAt    time.Duration // when ContinuePurge next looks for work
+
+	rollWanted  bool          // the writer should begin a file, if that leaves enough spares
+	spareWanted bool          // fillSpares should create one spare more than Config.Spares
+	spareAt     time.Duration // no such spare is asked for before this time
+	cramped     bool          // the disk has lacked room during this purge
 }
 
 func (j *Journal) purgeAfter() time.Duration { return cmp.Or(j.cfg.PurgeAfter, defaultPurgeAfter) }
@@ -76,18 +81,21 @@ func (j *Journal) ContinuePurge() {
 	if inUse {
 		p.releaseAt = now + purgeKeepsForFollowers*j.purgeAfter()
 	}
-	p.overdue = now >= p.releaseAt
-	if now >= p.rollAt {
+	if j.spares.saveSpace && !p.cramped {
+		j.crampPurge()
+	}
+	p.overdue = now >= p.releaseAt || p.cramped
+	if now >= p.rollAt && !p.cramped {
 		p.behind = nil
 	}
 	switch {
 	case j.spares.filling || slices.ContainsFunc(j.spares.ready, j.stale):
 	case j.newestStale() == 0 && !slices.ContainsFunc(j.spares.retired, j.stale):
-		p.before, p.behind, p.overdue = 0, nil, false
+		*p = purge{planned: p.planned, beginAt: p.beginAt, earliest: p.earliest, stepAt: p.stepAt}
 		j.stats.Purges++
 	case !j.mayRollToPurge():
 	case inUse && len(j.behindPurge()) == 0 && j.roomForAFile(), p.overdue && j.rollFreesStale():
-		j.writer.rollWanted = true
+		p.rollWanted = true
 		j.flushSoon()
 	}
 }
@@ -98,13 +106,19 @@ func (j *Journal) beginPurge(now time.Duration) {
 		earliest: now + purgeEvery*j.purgeAfter(), before: j.current().seq + 1,
 		rollAt: now + j.purgeAfter(), stepAt: j.purge.stepAt,
 	}
+	j.askForCheckpoints()
+	j.prepareSpares()
+}
+
+// askForCheckpoints makes Laggards return each group until a checkpoint covers what it has applied by now.
+func (j *Journal) askForCheckpoints() {
+	j.purge.behind = nil
 	for _, g := range j.groups.ordered {
 		if !g.nothingToCheckpoint() {
 			g.purgeThrough = g.view.applied
 			j.purge.behind = append(j.purge.behind, g)
 		}
 	}
-	j.prepareSpares()
 }
 
 // stale reports whether f may hold bytes that were written before the running purge began.
@@ -133,10 +147,13 @@ func (j *Journal) newestOverdue() uint64 {
 // checkpoints, that file usually releases the older ones, so that the purge needs no room on the disk.
 func (j *Journal) behindPurge() []*group {
 	j.purge.behind = slices.DeleteFunc(j.purge.behind, func(g *group) bool {
-		return g.view.fenced || g.view.checkpoint.index >= min(g.purgeThrough, g.view.applied)
+		return g.view.fenced || g.coversPurge(g.view.checkpoint)
 	})
 	return j.purge.behind
 }
+
+// coversPurge reports whether c covers all entries of the group that the running purge has to erase.
+func (g *group) coversPurge(c checkpoint) bool { return c.index >= min(g.purgeThrough, g.view.applied) }
 
 // mayRollToPurge reports whether a purge may begin a file. It leaves the spare that the next Open needs. It
 // also waits while a group has unreadable bytes: all files are kept then, and each new one brings the

@@ -34,7 +34,7 @@ func (n *node) endGroups(ids ...env.GroupID) {
 
 // purgeFor calls ContinuePurge once a second. It makes no checkpoints.
 func (n *node) purgeFor(d time.Duration) {
-	for end := n.now + d; n.now < end; {
+	for end := n.now + d; n.now < end && !n.crashed; {
 		passed := false
 		n.env().Clock.AfterFunc(time.Second, func() { passed = true })
 		n.run(func() bool { return passed })
@@ -90,6 +90,52 @@ func TestAPurgeLeavesTheLastSpare(t *testing.T) {
 	n.purgeFor(time.Hour)
 	if rolls := n.j.Stats().Rolls - before; rolls > 0 || !n.j.Cramped() {
 		t.Errorf("the journal began %d files; Cramped is %v", rolls, n.j.Cramped())
+	}
+}
+
+// refuseNewFiles lets the disk be too full for another file.
+func (n *node) refuseNewFiles() {
+	n.fault = func(op, name string) error {
+		if op == "open" && n.disk.names[name] == nil {
+			return env.ErrNoSpace
+		}
+		return nil
+	}
+}
+
+// TestThePowerFailsDuringAPurgeWithoutRoom cuts the power at each step of a purge for which no further file fits.
+// A group has applied an entry since its checkpoint, so the purge can release the current file only by moving that.
+func TestThePowerFailsDuringAPurgeWithoutRoom(t *testing.T) {
+	for at, crashed := 0, true; crashed; at++ {
+		n := newPurging(t)
+		n.endGroups(1)
+		n.put(2, journal.HardState{Term: 1, Commit: 3}, span(1, 3, 1, secret))
+		n.j.View(2).SetApplied(3)
+		n.j.SaveSpace(true)
+		n.settle()
+		n.j.SaveSpace(false)
+		n.refuseNewFiles()
+		n.purgeFor(11 * time.Minute) // the purge has tried to create a spare
+		n.j.Checkpointed(2, 1, 3, 1)
+		later := span(4, 4, 1, "later")
+		n.put(2, journal.HardState{Term: 1, Commit: 4}, later)
+		n.j.View(2).SetApplied(4)
+		n.crashAt = n.steps + at
+		for range 60 {
+			n.purgeFor(time.Second)
+			if n.j.NoSpace() {
+				t.Fatal("the purge has used up a spare")
+			}
+		}
+		if crashed = n.crashed; !crashed && (n.secretIsDurable() || n.j.Stats().Purges != 1) {
+			t.Fatalf("secret on the disk %v, %d purges", n.secretIsDurable(), n.j.Stats().Purges)
+		}
+		n.powerLoss(loseAll)
+		n.refuseNewFiles()
+		n.open()
+		if got := n.all(2); len(got) == 0 || !same(got[len(got)-1], later[0]) {
+			t.Fatalf("after step %d, group 2 has the entries %v", at, got)
+		}
 	}
 }
 

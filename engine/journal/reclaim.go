@@ -100,6 +100,9 @@ func (j *Journal) oldestKept(f *file) uint64 {
 		}
 	}
 	soft = max(soft, j.newestOverdue()+1)
+	if j.purgesInPlace() {
+		soft = f.seq
+	}
 	bytes := f.size
 	for n := len(j.files) - 1; n >= 0 && j.files[n].seq >= soft; n-- {
 		if bytes += j.files[n].size; bytes > j.cfg.RetainBytes || j.files[n].damaged {

@@ -10,6 +10,7 @@ import (
 // old file is durable and the end of the old file is known.
 func (j *Journal) roll() {
 	j.enterActivity(rolling)
+	j.purge.rollWanted = false
 	j.writer.began = j.env.Clock.Monotonic()
 	j.tasks.Go("journal roll", func(t *env.Task) {
 		old := j.current()

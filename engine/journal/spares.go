@@ -150,7 +150,13 @@ func (j *Journal) fillSpares(t *env.Task) error {
 			continue
 		}
 		if len(s.ready) >= j.cfg.Spares {
-			return nil
+			if !j.purge.spareWanted {
+				return nil
+			}
+			if err := j.makeSpareForPurge(t); err != nil {
+				return err
+			}
+			continue
 		}
 		f, err := j.makeSpare(t)
 		if err != nil {

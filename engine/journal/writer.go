@@ -77,7 +77,7 @@ func (j *Journal) flushSoon() {
 // flush writes the next batch or begins the next file. It does nothing if the writer is busy.
 func (j *Journal) flush() {
 	for !j.busy() && j.failed == nil && !j.closed() {
-		if (j.writer.rollWanted || len(j.groups.changes) > 0) && !j.closing() {
+		if !j.closing() && (j.writer.rollWanted || len(j.groups.changes) > 0 || j.rollsToPurge()) {
 			j.writer.rollWanted = false
 			j.roll()
 			return
