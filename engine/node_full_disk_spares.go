@@ -7,9 +7,12 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// After a heavy load, the journal keeps additional spare files. They give way to everything else that
-// needs room: logs, checkpoints, compactions, snapshots, repairs, new replicas and the files of a user's
+// After a heavy load, the journal keeps additional spare files. They give way to other files that
+// need room: logs, checkpoints, compactions, snapshots, repairs, new replicas and the files of a user's
 // state machine. All of these write through a watchedDisk, and try again after a failure.
+//
+// The spares do not give way to a rename or an overwrite that lacks room. The disk repeats such an
+// operation by itself (see env.Shortage), so the node never sees it fail.
 
 // yieldFor is how long the journal keeps no additional spares after the disk has refused something.
 const yieldFor = time.Second
