@@ -47,15 +47,16 @@ func Atomics(statement string) []Edit {
 		return Edit{File: file, Old: "\nfunc " + signature + " {", New: "\n//go:noinline\nfunc " + signature + " { " + statement + ";"}
 	}
 	var all []Edit
-	functions := "package atomic\n\nimport \"unsafe\"\n"
+	var functions strings.Builder
+	functions.WriteString("package atomic\n\nimport \"unsafe\"\n")
 	for _, t := range []string{"Int32", "Int64", "Uint32", "Uint64", "Uintptr"} {
 		for _, op := range slices.Concat(exchanges, arithmetic) {
-			functions += op.function(t, strings.ToLower(t), statement)
+			functions.WriteString(op.function(t, strings.ToLower(t), statement))
 			all = append(all, before("sync/atomic/type.go", op.method(t, strings.ToLower(t))))
 		}
 	}
 	for _, op := range exchanges {
-		functions += op.function("Pointer", "unsafe.Pointer", statement)
+		functions.WriteString(op.function("Pointer", "unsafe.Pointer", statement))
 		all = append(all, before("sync/atomic/type.go", op.method("Bool", "bool")), before("sync/atomic/type.go", op.method("Pointer[T]", "*T")))
 	}
 	for _, method := range []string{"Load() (val any)", "Store(val any)", "Swap(new any) (old any)", "CompareAndSwap(old, new any) (swapped bool)"} {
@@ -69,7 +70,7 @@ func Atomics(statement string) []Edit {
 		all = append(all, before("sync/map.go", "(m *Map) "+method))
 	}
 	return append(all,
-		Edit{File: "sync/atomic/doc.go", New: functions, Whole: true},
+		Edit{File: "sync/atomic/doc.go", New: functions.String(), Whole: true},
 		Edit{File: "sync/atomic/doc_32.go", New: "package atomic\n", Whole: true},
 		Edit{File: "sync/atomic/doc_64.go", New: "package atomic\n", Whole: true},
 		// The methods have run the statement already.
