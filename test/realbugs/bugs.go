@@ -23,6 +23,9 @@ const home = "test/realbugs"
 type system struct {
 	Module string // whose release is exchanged
 	Bugs   []*bug
+	// New has the bugs that were found in the newest release: for each schedule found/new-NAME.json, a regular expression
+	// like bug.Failure.
+	New map[string]string
 
 	name   string
 	chosen bool // the command line has named some of its bugs, and Bugs has only these

@@ -12,8 +12,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 func TestMain(m *testing.M) {
@@ -128,6 +130,17 @@ func TestFromASweepToThePage(t *testing.T) {
 	expect(t, page, "For 1 of the bugs, only an earlier simulator", `real.*\*\*stale:\*\* \[1 server`)
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
+}
+
+func TestANewBugMustFailInItsOwnWay(t *testing.T) {
+	inRepository(t)
+	write(t, home+"/db/server/main.go", "package main\n\nfunc main() { panic(`a comet`) }\n")
+	write(t, home+"/db/found/new-comet.json", string(new(schedule.Draw(1, 1, 1, time.Second, nil)).JSON()))
+	expect(t, command(t, "replay"), "error: .*write how it fails into bugs.yaml, as comet")
+	write(t, home+"/db/bugs.yaml", bugs+"new: {comet: a flood}\n")
+	expect(t, command(t, "replay"), "error: .*the run fails otherwise: .*a comet")
+	write(t, home+"/db/bugs.yaml", bugs+"new: {comet: a comet}\n")
+	expect(t, command(t, "replay"), `new-comet.json: crash: .*a comet.*\n$`)
 }
 
 func TestACopyHasAnotherReleaseAndTheSameClient(t *testing.T) {

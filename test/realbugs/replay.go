@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // replay is the command of that name.
@@ -22,7 +23,7 @@ func (b *bench) replay(ctx context.Context, s *system) error {
 		}
 		return err
 	})
-	// These are the bugs that were found in the newest release. Any failure will do for them.
+	// These are the bugs that were found in the newest release.
 	paths, _ := filepath.Glob(s.path("found", "new-*.json")) // the pattern is valid
 	if len(paths) == 0 || s.chosen {
 		return err
@@ -33,9 +34,26 @@ func (b *bench) replay(ctx context.Context, s *system) error {
 	}
 	defer r.close()
 	for _, path := range paths {
-		err = errors.Join(err, b.replayOne(ctx, r, path, &bug{failure: regexp.MustCompile("")}))
+		one, failed := s.newBug(path)
+		if failed == nil {
+			failed = b.replayOne(ctx, r, path, one)
+		}
+		err = errors.Join(err, failed)
 	}
 	return err
+}
+
+// newBug returns the bug that a schedule found/new-NAME.json must show.
+func (s *system) newBug(path string) (*bug, error) {
+	name := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(path), "new-"), ".json")
+	if s.New[name] == "" {
+		return nil, fmt.Errorf("%s: write how it fails into bugs.yaml, as %s below the key new", path, name)
+	}
+	failure, err := regexp.Compile(s.New[name])
+	if err != nil {
+		return nil, fmt.Errorf("bugs.yaml: new: %s: %w", name, err)
+	}
+	return &bug{failure: failure}, nil
 }
 
 // replayOne returns an error unless the schedule in a file shows a bug, or is stale.

@@ -84,3 +84,11 @@ bugs:
     missed: >-
       No read was stale. A retried read and the delayed answers to its first attempt must reach a leader in one order just after
       it was deposed. No schedule is known that does this.
+new: # the failure of each schedule found/new-NAME.json
+  canceled-watch: 'not true: an event has the previous value, unless that is compacted'
+  false-alarm: 'not true: no member is reported as corrupt'
+  first-start: 'not true: every member serves reads and writes when the faults are over'
+  previous-value: 'not true: an event has the previous value, unless that is compacted'
+  revoked-lease: 'not true: a revoked lease has no keys, and cannot be renewed'
+  silent-snapshot: 'not true: every member serves reads and writes when the faults are over'
+  time-to-live: 'not true: no member calls a lease expired while it is renewed in time and has its key'

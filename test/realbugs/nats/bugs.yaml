@@ -72,3 +72,23 @@ bugs:
     missed: >-
       A pause of over 30 seconds must begin within the milliseconds for which a write is buffered. Few seeds last long enough for
       such a pause.
+new: # the failure of each schedule found/new-NAME.json
+  deleted-consumer: 'not true: a deleted consumer does not return'
+  deleted-stream: 'not true: a deleted stream does not return'
+  early-stop: 'panic: .*nil pointer dereference'
+  empty-key: 'panic: .*(slice bounds out of range|boundsError)'
+  endless-limit: 'client has not ended'
+  expiry: 'not true: a stream never reuses a sequence number'
+  interest: 'not true: (no replica lacks a message|an acknowledged message stays in its stream)'
+  keyless-block: 'not true: a stream exists until it is deleted'
+  lagging-limits: 'not true: all replicas remove the same messages when limits change'
+  lifted-limit: 'not true: a consumer gets every message'
+  meta-sum: 'not true: a stream exists until it is deleted'
+  mirror: 'not true: all readers get the same message for a sequence number'
+  mirror-gap: 'not true: a mirror gets every message of its stream'
+  no-leader: 'not true: a stream accepts messages after the faults'
+  purge: 'not true: a deleted or purged message does not return'
+  purged-key: 'not true: a deleted or purged message does not return'
+  removals: 'not true: all replicas remove the same messages'
+  replayed-limits: 'not true: all replicas remove the same messages when limits change'
+  scale-up: 'not true: a stream accepts messages after the faults'

@@ -12,3 +12,8 @@ bugs:
       - "(?s)to /var/lib/nsq/topic-0:channel-0.diskqueue.meta.dat\n.*crash of nsqd.*\
         writeOne.. opened /var/lib/nsq/topic-0:channel-0.diskqueue.000000.dat.*\
         topic-0:channel-0.diskqueue.000000.dat - invalid message read size"
+new: # the failure of each schedule found/new-NAME.json
+  consumer-stop: 'panic: send on closed channel'
+  first-metadata: 'not true: a running nsqd delivers every message'
+  second-kill: 'not true: a running nsqd delivers every message'
+  topic-pump: 'not true: a message on disk survives a restart'

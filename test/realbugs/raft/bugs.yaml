@@ -38,3 +38,11 @@ bugs:
     missed: >-
       Servers applied different commands in four seeds, but by their stories through [another bug](new-bugs.md#hashicorpraft). A deposed leader must get
       the new leader's heartbeat and then a command before its own lease ends, and no fault aims at that moment.
+new: # the failure of each schedule found/new-NAME.json
+  compacted-prefix: 'not true: every follower catches up'
+  emptied-log: 'panic: log not found'
+  empty-append: 'not true: all servers apply the same commands'
+  self-removal: 'not true: a connected majority elects a leader'
+  stale-commit: 'not true: all servers apply the same commands'
+  stale-voters: 'not true: a connected majority elects a leader'
+  unstored-configuration: 'not true: each server can take over'
