@@ -119,6 +119,9 @@ func (m *Model) Applied(node env.NodeID, partition int32, index, term uint64) {
 		// may add the static member that a waiting request names by its instance id.
 		c.eachWaiting(h, c.markLeaving)
 	}
+	if c := h.inTerm(term); c == nil || c.node != node {
+		m.catchUp(node, h)
+	}
 	if s == nil || index < h.index {
 		return
 	}
@@ -137,6 +140,16 @@ func (m *Model) Applied(node env.NodeID, partition int32, index, term uint64) {
 			m.rule(checker.GroupState, id, fmt.Sprintf("node %d has applied the same entries as another node, and has another state", node))
 		default:
 			m.changed(h, c, id, was, now)
+		}
+	}
+}
+
+// catchUp is called when a node has applied an entry that it has not proposed as a coordinator. The requests that
+// wait at the node are served after this entry, so they must not be judged by the state in which they arrived.
+func (m *Model) catchUp(node env.NodeID, h *home) {
+	for _, r := range m.pending {
+		if r.node == node && !r.ended && r.group != "" && m.homeOf(r.group) == h {
+			r.before = m.stored(node, r.group)
 		}
 	}
 }
@@ -244,8 +257,8 @@ type request struct {
 	trueAt time.Duration
 	group  string // empty if the request names several groups
 	body   kmsg.Request
-	before *groups.Group            // what the node had of the group when the request arrived
-	doomed map[string]*groups.Group // the same for each group that the request deletes
+	before *groups.Group            // what the node had of the group when the request arrived, or after catchUp
+	doomed map[string]*groups.Group // what it had at the arrival of each group that the request deletes
 	newest int32                    // the newest generation that was announced at that time
 	waited bool                     // only for commits: the member waited for the end of a rebalance at that time
 	ended  bool                     // nobody waits for the answer any more, but the request may still take effect
