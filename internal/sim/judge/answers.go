@@ -23,6 +23,7 @@ type Answers struct {
 	*Judge
 	producerIDs map[int64]env.NodeID // the producer ids that the nodes have given out
 	lacking     map[followerOf]lacking
+	missed      perProcess[map[env.GroupID]missedAppends]
 }
 
 func newAnswers(c *Judge) *Answers {

@@ -4,9 +4,14 @@ import (
 	"fmt"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/sim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
@@ -30,6 +35,48 @@ const (
 	// servesEvery is the longest pause between the answers of a follower that goes on serving.
 	servesEvery = 2 * time.Second
 )
+
+// Only appends tell a follower of commits beyond its log. docs/kafka/kafka.md names this limit.
+var appendTooLarge = excuse.Declare(excuse.Excuse{
+	Name: "append-too-large", Oracles: []string{oracleFollowerReads},
+	When: "an append was too large for a follower, and no other one has told the follower that it is behind", For: behindFor,
+})
+
+// missedAppends is what a replica could learn of its leader's commits since an append was first too large for it.
+type missedAppends struct {
+	told      uint64 // the highest commit index in the appends that have arrived
+	refusedNs int64  // by its clock, when it last missed an append while it had applied all that it was told of
+}
+
+// appendRefused is called for an append that is too large for the process.
+func (c *Answers) appendRefused(p *view.Process, group env.GroupID) {
+	if p == nil || p.Node == nil {
+		return
+	}
+	all := c.missed.of(p)
+	if log, open := p.Node.Log(group); open && (*all)[group].told <= log.AppliedIndex() {
+		if *all == nil {
+			*all = map[env.GroupID]missedAppends{}
+		}
+		(*all)[group] = missedAppends{refusedNs: p.Host.Local()}
+	}
+}
+
+// appendsArrive is called for each frame that a process gets in the lane of appends.
+func (c *Answers) appendsArrive(p *view.Process, frame []byte) {
+	all := *c.missed.of(p)
+	if len(all) == 0 {
+		return
+	}
+	for _, m := range messagesOf(frame) {
+		if missed, ok := all[m.Group]; ok && isAppend(m) {
+			missed.told = max(missed.told, m.Raft.GetCommit())
+			all[m.Group] = missed
+		}
+	}
+}
+
+func isAppend(m wire.Message) bool { return m.Raft.GetType() == raftpb.MsgApp }
 
 // followerOf is a replica on a node.
 type followerOf struct {
@@ -102,8 +149,10 @@ func (c *Answers) staysBehind(q *question, end int64) string {
 	}
 	l.lastNs = now
 	c.lacking[key] = l
-	if took := time.Duration(now - l.sinceNs); took > behindFor {
-		return fmt.Sprintf("its log ends at offset %d, although the records up to %d have been committed for %v", end, l.end, took)
+	took := time.Duration(now - l.sinceNs)
+	missed, refused := (*c.missed.of(q.p))[q.g.ID]
+	if took <= behindFor || refused && c.found.Allows(oracleFollowerReads, appendTooLarge, now-missed.refusedNs, 0) {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf("its log ends at offset %d, although the records up to %d have been committed for %v", end, l.end, took)
 }

@@ -102,6 +102,9 @@ func (c *Limits) JudgeRefused(h *view.Host, frame []byte) {
 	if o := f.Messages[0].Own; o != nil && o.IsIncarnationReminder() {
 		f.Messages = f.Messages[1:] // it only accompanies the others
 	}
+	if slices.ContainsFunc(f.Messages, isAppend) {
+		c.Answers.appendRefused(h.Process, f.Messages[0].Group)
+	}
 	for i := range f.Messages {
 		if g := f.Messages[i].Group; g != f.Messages[0].Group {
 			c.found.Violate(oracleSharedLink, fmt.Sprintf("node %d sent a frame of %d bytes, which is too large for node %d, with messages of groups %d and %d", f.From, len(frame), h.ID, f.Messages[0].Group, g))

@@ -50,6 +50,9 @@ func (w *watchedNetwork) Receive(from env.NodeID, lane env.Lane, frame []byte) {
 			}
 		}
 	}
+	if lane == env.Append {
+		w.judge.Answers.appendsArrive(w.process, frame)
+	}
 	w.Receiver.Receive(from, lane, frame)
 }
 
