@@ -41,6 +41,7 @@ func TestSmallFilesStaySmall(t *testing.T) {
 		"copies":          {db + "    files:\n" + numbered(10_000, "      /%d: {copy: large}\n"), tooMuch},
 		"templates":       {db + "    files:\n" + numbered(10_000, "      /%d: {template: large}\n"), tooMuch},
 		"deep path":       {db + "    files: {'/${s}': a}\nsettings: {s: [" + many("a/", 500_000) + "]}", tooMuch},
+		"faults":          {db + "faults: [&a " + many("usual ", 10_000) + many(", *a", 330) + "]\nsectors: wrong", "sectors cannot be"},
 		"variables":       {db + "    env:\n" + numbered(200_000, "      A%d: a\n") + "sectors: wrong", "sectors cannot be"},
 		"values":          {db + "    count: 64\n    args: ${s} " + long + "\nsettings: {s: [" + numbered(50_000, "a%d,") + "]}", `c.yaml:6: warning: there is too much`},
 		"settings":        {db + "    args: " + numbered(50_000, "${s%d}") + "\nsettings:\n" + numbered(50_000, "  s%d: [a, b]\n"), `c.yaml:\d+: warning: there is too much`},

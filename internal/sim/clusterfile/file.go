@@ -147,11 +147,14 @@ func (r *reader) faults(n *yaml.Node, c *whole.Cluster, mostServers int) (kinds 
 	words := r.words(n, "a kind of fault")
 	for _, w := range words {
 		switch {
+		case r.err != nil:
+			return nil
+		case slices.Contains(chosen, w.name): // aliases can repeat a word millions of times
 		case w.name == "none" && len(words) > 1:
 			r.fail(w.key, "faults has none beside other kinds; remove either")
 		case w.name == "none":
 		case w.name == "usual":
-			chosen = append(chosen, c.UsualFaults()...)
+			chosen = slices.Concat(chosen, []string{w.name}, c.UsualFaults())
 		case !slices.Contains(possible, w.name):
 			r.fail(w.key, "there is no kind of fault %q for whole programs; write usual, none, or some of %s", w.name, strings.Join(possible, ", "))
 		case w.name == schedule.Upgrade && !slices.Contains(c.UsualFaults(), w.name):
