@@ -167,6 +167,7 @@ func (r *reader) args(n *yaml.Node) (line *template, list []template) {
 		r.warnOfComments(target(item), "an argument")
 		r.warnOfJoinedFlag(target(item))
 	}
+	r.warnOfSplitArguments(n)
 	return nil, list
 }
 
@@ -175,6 +176,7 @@ func (r *reader) env(n *yaml.Node) (env []template) {
 	var all []entry
 	if n == nil || n.Kind != yaml.SequenceNode {
 		all = r.entries(n, "env", "LOG_LEVEL: debug")
+		r.warnOfSplitVariables(n)
 	} else {
 		for _, item := range n.Content {
 			name, value, ok := strings.Cut(r.text(target(item), "an item of env"), "=")

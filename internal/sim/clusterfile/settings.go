@@ -48,7 +48,7 @@ var threeDigits = regexp.MustCompile(`^0\d\d$`)
 
 // thousands reports whether two items of a list look like parts of one number, as in 100,000.
 func thousands(before, n *yaml.Node) bool {
-	return n.Style == 0 && threeDigits.MatchString(n.Value) && n.Line == before.Line && n.Column == before.Column+len(before.Value)+1
+	return n.Style == 0 && threeDigits.MatchString(n.Value) && adjacent(before, n)
 }
 
 // trySettings makes the machines with the first values, and with each other value. It returns the greatest number of

@@ -7,6 +7,7 @@ import (
 )
 
 func TestSlipsGetAWarningWithTheirLine(t *testing.T) {
+	const comma = ": warning: inside [ ] and { }, a comma ends a value"
 	const comment, path = ": warning: # begins no comment", ": warning: the file gets the text"
 	for text, want := range map[string]string{
 		"args: >\n  --a\n  # --b\n  --c":                   "6" + comment,
@@ -26,7 +27,16 @@ func TestSlipsGetAWarningWithTheirLine(t *testing.T) {
 		"files: {/a: db.conf}":                             "4" + path,
 		"files:\n  /a: '../missing.conf'":                  "5" + path,
 		"files: {/a: certs}":                               "4" + path,
+		"args: [--peers=a,b]":                              "4" + comma,
+		"args: [--peers, a:1,b:2,c:3]":                     "4" + comma,
+		"env: {PEERS: a:1,b:2}":                            "4" + comma,
+		"env: {PORT:80}":                                   `4: warning: "PORT:80" becomes the name`,
 
+		"args: [--a,1,--b=2,--c]":    "",
+		"args: [--a, '1,2', b]":      "",
+		"env: {A: 1,B: 2, C}":        "",
+		"env: {A: '#'}\n# a comment": "",
+		"files: {/role: talk}":       "",
 		"args: >\n  --a '1 # 2' --room #general\n# a comment\ncount: 1": "",
 		"args: '--a # b'\n# a comment":                                  "",
 		"args: --a # b\n# c":                                            "",
