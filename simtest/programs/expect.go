@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/bubble"
 	"github.com/lockstep-log/lockstep/internal/sim/expected"
+	"github.com/lockstep-log/lockstep/internal/sim/harness"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -31,7 +32,7 @@ func (w *World) device() any {
 	d := &p.device
 	if d.w == nil {
 		d.w, d.p, d.arrived = w, p, make(chan struct{}, 1)
-		d.write = w.checks.Open(p.m.addr, d.reply, expected.ThisBuild)
+		d.write = w.checks.Open(p.m.addr, d.reply, harness.Replacements)
 	}
 	return d
 }
@@ -39,7 +40,7 @@ func (w *World) device() any {
 // watchExpectations begins the checks of a run, with what was declared while the world was prepared.
 func (w *World) watchExpectations() {
 	w.checks = expected.Watch(w.sim, (*schedule.Kind).ForPrograms)
-	w.outside.write = w.checks.Open(expected.Test, func([]byte) {}, expected.ThisBuild)
+	w.outside.write = w.checks.Open(expected.Test, func([]byte) {}, harness.Replacements)
 	w.outside.write(w.outside.early)
 }
 

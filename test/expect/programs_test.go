@@ -1,6 +1,8 @@
 package expect
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -102,4 +104,55 @@ func TestSometimesIsDecidedByAllShards(t *testing.T) {
 	}
 	sim(true, "NOTHING PROVEN", "sweep", "--seeds", "3..3")
 	sim(false, "NEVER", "sweep", "--seeds", "3..3", "--probes", "off")
+}
+
+const module = "github.com/lockstep-log/lockstep/test/expect"
+
+// writeOuterModule makes a module in dir that replaces this one by its folder.
+func writeOuterModule(t *testing.T, dir string) {
+	t.Helper()
+	here, errHere := os.Getwd()
+	mod, errMod := os.ReadFile("go.mod")
+	sum, errSum := os.ReadFile("go.sum")
+	outer := strings.NewReplacer("module "+module, "module outer", "=> ../..", "=> "+filepath.Join(here, "..", "..")).Replace(string(mod))
+	outer += fmt.Sprintf("\nrequire %s v0.0.0\nreplace %[1]s => %s\n", module, here)
+	if err := errors.Join(errHere, errMod, errSum,
+		os.WriteFile(filepath.Join(dir, "go.mod"), []byte(outer), 0o600), os.WriteFile(filepath.Join(dir, "go.sum"), sum, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestASometimesInAReplacedModuleIsDemanded(t *testing.T) {
+	dir := t.TempDir()
+	writeOuterModule(t, dir)
+	const test = `package outer
+
+import (
+	"testing"
+
+	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/expect"
+)
+
+func Test(t *testing.T) {
+	programs.Run(t, func(w *programs.World) {
+		w.Faults("slow-disk")
+		w.Machine("server", func(m *programs.Machine) error {
+			l, _ := m.Listen("tcp", ":80")
+			return expect.Serve(l, "sdk-sometimes")
+		})
+		w.Client("client", func(m *programs.Machine) error {
+			expect.Visit(m.Dial, "sdk-sometimes")
+			return nil
+		})
+	})
+}`
+	if err := os.WriteFile(filepath.Join(dir, "outer_test.go"), []byte(test), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := exec.CommandContext(t.Context(), "go", "test", "-trimpath", "-vet=off", "-short", ".")
+	c.Dir, c.Env = dir, append(os.Environ(), "SIM_SEEDS=1..1", "TMPDIR="+t.TempDir())
+	if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), stories["sdk-sometimes"][0]) {
+		t.Errorf("%v\n%s", err, out)
+	}
 }

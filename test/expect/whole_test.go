@@ -3,7 +3,6 @@
 package expect
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -62,15 +61,7 @@ func TestAssertionsOfTheSDKAreNotLost(t *testing.T) {
 		tell(t, "TestWholeStory", "sdk-always", true, stories["sdk-always"], "run", "--seed", "1")
 	}
 
-	mod, errMod := os.ReadFile("go.mod")
-	sum, errSum := os.ReadFile("go.sum")
-	if err := errors.Join(errMod, errSum); err != nil {
-		t.Fatal(err)
-	}
-	const module = "github.com/lockstep-log/lockstep/test/expect"
-	outer := strings.NewReplacer("module "+module, "module outer", "=> ../..", "=> "+filepath.Join(here, "..", "..")).Replace(string(mod))
-	write("go.mod", fmt.Sprintf("%s\nrequire %s v0.0.0\nreplace %[2]s => %s\n", outer, module, here))
-	write("go.sum", string(sum))
+	writeOuterModule(t, dir)
 	write("cluster.yaml", fmt.Sprintf(cluster, module+"/testdata/teller", "sdk-sometimes", ""))
 	tell(t, "TestWholeStory", "sdk-sometimes", true, stories["sdk-sometimes"])
 }

@@ -86,9 +86,3 @@ func (d *device) inDependency(file string) bool {
 		return m.Path == match[1] && m.Replace != nil && (m.Replace.Version == "" || m.Replace.Version == "(devel)")
 	})
 }
-
-// ThisBuild says how this process was built, or returns nil.
-func ThisBuild() *debug.BuildInfo {
-	info, _ := debug.ReadBuildInfo()
-	return info
-}

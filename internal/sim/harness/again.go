@@ -64,6 +64,7 @@ func (c Call) RunBuilt(env ...string) {
 	child := exec.CommandContext(ctx, binary, slices.Concat(c.args(), []string{"-test.v=" + fmt.Sprint(testing.Verbose())}, flag.Args())...)
 	// Each seed has a process of its own, and with the race detector, each would wait for a second when it ends.
 	child.Env = slices.Concat(os.Environ(), bubble.Environment, env, antithesis, []string{"GORACE=atexit_sleep_ms=0 " + os.Getenv("GORACE")})
+	child.Env = append(child.Env, replacedVariable+"="+replacedModules())
 	child.Dir, child.Stdin, child.Stdout, child.Stderr = startDir, os.Stdin, os.Stdout, os.Stderr
 	if err := runBound(child); ctx.Err() != nil {
 		t.Fatal("the time of go test -timeout is over, and the simulation has not ended: give it more time, or fewer seeds")
