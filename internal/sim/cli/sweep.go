@@ -104,7 +104,8 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
 			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
 			"shows which ones are required. It is also 4 if a Sometimes of a simulated program held\n" +
-			"in no run; for shards, merge decides that.\n\n" +
+			"in no run; for shards, merge decides that. And it is 4 if there are clients, but none\n" +
+			"reached a server in any run.\n\n" +
 			"Oracles: the report says for each oracle in how many of the runs with its subject it\n" +
 			"could have failed, and which excuses cost most. If that is clearly less than half in\n" +
 			"200 or more seeds of mixed, the exit code is 4, too.",

@@ -46,6 +46,10 @@ func (r *Report) headline() string {
 		return thousands(r.Failed) + " of " + thousands(r.Seeds) + " runs failed"
 	case !r.Complete:
 		return fmt.Sprintf("%s of %s runs, then stopped", thousands(r.Seeds), thousands(r.total()))
+	case r.NeverReached() != "":
+		return thousands(r.Seeds) + " runs, but nothing is proven: no client reached a server"
+	case r.Programs && r.Ops.OK == 0:
+		return thousands(r.Seeds) + " runs, but nothing is proven: no operation succeeded"
 	default:
 		return thousands(r.Seeds) + " runs, all passed"
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
 func written(t *testing.T, r *Report) string {
@@ -95,5 +97,18 @@ func TestMergedOriginHasAllCommands(t *testing.T) {
 	}
 	if len(a.Commands) != 1 {
 		t.Errorf("the first one has become %+v", a)
+	}
+}
+
+func TestTheHeadlineSaysThatNothingIsProven(t *testing.T) {
+	for want, r := range map[string]Report{
+		"no client reached a server": {Ops: Ops{OK: 1}, Counters: map[string]uint64{runs.WithClients: 1}},
+		"no operation succeeded":     {},
+		"all passed":                 {Ops: Ops{OK: 1}, Counters: map[string]uint64{runs.WithClients: 1, runs.WithContact: 1}},
+	} {
+		r.Programs, r.Complete = true, true
+		if got := r.headline(); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
