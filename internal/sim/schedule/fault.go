@@ -127,9 +127,9 @@ type Fault struct {
 	// without raft.
 	Unreplicated bool `json:"unreplicated,omitempty"`
 
-	// SlowPPM is the share of the places at locks and channels that the seed makes slow. Places names the slow places
-	// instead, each as "file:line" or as "file:line from file:line", where the second place is that of a caller.
-	// For the slow disk of a node, SlowPPM is the share of the kinds of operations that are slow; 0 means all.
+	// SlowPPM is the share of the places at locks, channels and atomic operations that the seed makes slow. Places names
+	// the slow places instead, each as "file:line" or as "file:line from file:line", where the second place is that of
+	// a caller. For the slow disk of a node, SlowPPM is the share of the kinds of operations that are slow; 0 means all.
 	SlowPPM uint64   `json:"slowPPM,omitempty"`
 	Places  []string `json:"places,omitempty"`
 

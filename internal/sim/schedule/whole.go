@@ -58,9 +58,9 @@ func placesText(f *Fault) string {
 	where := strings.Join(f.Places, " and at ")
 	switch {
 	case len(f.Places) == 0:
-		where = Percent(f.SlowPPM) + " of the locks and channels"
+		where = Percent(f.SlowPPM) + " of the locks, channels and atomic operations"
 	case len(f.Places) > 3:
-		where = fmt.Sprintf("%d locks and channels", len(f.Places))
+		where = fmt.Sprintf("%d locks, channels and atomic operations", len(f.Places))
 	}
 	return fmt.Sprintf(", up to %v at %s", Rounded(f.LatencyNs), where)
 }
