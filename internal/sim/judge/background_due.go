@@ -106,9 +106,10 @@ func (c *Jobs) keptTombstone(g *view.Group) (index int, found bool) {
 	return 0, false
 }
 
-// tombstoneEarly returns for how much longer the oldest tombstone may stay. The file tombstones.go says why.
+// tombstoneEarly returns for how much longer the oldest tombstone may stay. It may have to wait twice (see
+// Compactions.Tombstones), and wrong clocks prolong each wait.
 func (c *Jobs) tombstoneEarly(g *view.Group) int64 {
 	i, _ := c.keptTombstone(g)
-	stays := 2*c.Schedule.Engine.DeleteRetentionNs + c.compactionLag()*million + c.Clocks.lateNs() + c.Clocks.slackNs()
+	stays := 2*(c.Schedule.Engine.DeleteRetentionNs+c.Clocks.lateNs()) + c.compactionLag()*million + c.Clocks.slackNs()
 	return c.Logs.groups.of(g).compactionEnds[i].At + stays - c.Now()
 }
