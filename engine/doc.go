@@ -236,6 +236,7 @@
 //
 //   - A copy is not detected by nodes that have not seen the original further ahead. Together with
 //     them, it can form a majority that lacks acknowledged entries.
+//   - A process says how far its journal is only after its first write. Until then, its frames show only its incarnation.
 //   - A node that crashes forgets what it saw in its last 50 ms, and after a power loss in its last second.
 //   - The registration does not reveal a copy from an earlier life of the disk (journal.Journal.Life).
 //   - Unreplicated logs continue from the state of the copy.

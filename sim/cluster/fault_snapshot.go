@@ -13,18 +13,19 @@ import (
 )
 
 // An old copy with Fault.Running is a snapshot. A node must recognize it if it got a frame that the original sent
-// after a later write to its journal. This file finds out which nodes these are. It uses the events of the
-// original, and not the positions that the engine reports.
+// after a later write to its journal, in the process that made this write. This file finds out which nodes these
+// are. It uses the events of the original, and not the positions that the engine reports.
 
 // rememberWithin is how long a node on a sound machine may take to make durable what it has seen.
 const rememberWithin = 2 * time.Second
 
 // snapshot is what has happened since a snapshot was taken.
 type snapshot struct {
-	written []world.Extent  // writes to the journal that began after the snapshot
-	ahead   bool            // one of them is durable
-	frames  map[string]bool // the checksums and lengths of the frames that were sent since
-	seenBy  []*process      // processes that got such a frame
+	written []world.Extent  // writes to the journal that began after the snapshot, and after aheadIn was set
+	aheadIn *process        // the latest process that has made such a write durable
+	frames  map[string]bool // by checksum and length, the frames that were sent since; true if the sender had written
+	seenBy  []*process      // processes that got a frame whose sender had written
+	metBy   []*host         // hosts that got one whose sender had restarted, and not written yet
 	keptBy  []*host         // hosts that must remember that after a restart
 	damages uint64          // how often disks had been damaged when the snapshot was restored
 	fenced  bool            // a process on the snapshot has fenced a replica, so it may have given up its history
@@ -35,21 +36,23 @@ func frameKey(frame []byte) string { return string(frame[:8]) }
 // followSnapshotted notes when the original has durably written something that its snapshot lacks.
 func (p *process) followSnapshotted(e *env.Event) {
 	s := p.host.old.snapshot
-	if s == nil || s.ahead || p.host.old.backup == nil || !p.Ready() || !strings.HasPrefix(e.File, view.JournalDir+"/") {
+	if s == nil || s.aheadIn == p || p.host.old.backup == nil || !p.Ready() || !strings.HasPrefix(e.File, view.JournalDir+"/") {
 		return
 	}
 	switch write := (world.Extent{File: e.File, Off: e.Offset, N: e.Length}); e.Kind {
 	case env.EventWritten:
 		s.written = append(s.written, write)
 	case env.EventPersisted:
-		s.ahead = slices.Contains(s.written, write)
+		if slices.Contains(s.written, write) {
+			s.aheadIn, s.written = p, nil
+		}
 	default:
 	}
 }
 
 func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
-	if own := &w.p.host.old; own.backup != nil && own.snapshot != nil && own.snapshot.ahead {
-		own.snapshot.frames[frameKey(frame)] = true
+	if own := &w.p.host.old; own.backup != nil && own.snapshot != nil && own.snapshot.aheadIn != nil {
+		own.snapshot.frames[frameKey(frame)] = own.snapshot.aheadIn == w.p
 	}
 	if f, err := wire.Decode(frame); err == nil {
 		w.accepted[to] = f.Stamp.Seen
@@ -65,12 +68,17 @@ func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
 // drop them: they are late, or they come from a process that has not introduced itself to this one.
 func (w *witness) noteAhead(sender *host, f *wire.Frame, frame []byte) {
 	s := sender.old.snapshot
-	if s == nil || sender.old.backup == nil || !s.frames[frameKey(frame)] || slices.Contains(s.seenBy, w.p) ||
+	if s == nil || sender.old.backup == nil || slices.Contains(s.seenBy, w.p) ||
 		f.Incarnation < w.heard[f.From] || w.accepted[f.From] != f.Incarnation {
 		return
 	}
-	s.seenBy = append(s.seenBy, w.p)
-	w.awaitKept(s, rememberWithin)
+	switch written, ahead := s.frames[frameKey(frame)]; {
+	case written:
+		s.seenBy = append(s.seenBy, w.p)
+		w.awaitKept(s, rememberWithin)
+	case ahead && !slices.Contains(s.metBy, w.p.host):
+		s.metBy = append(s.metBy, w.p.host)
+	}
 }
 
 // awaitKept notes that the host remembers what it has seen, once it was sound for the time `left`.
@@ -97,8 +105,11 @@ func (w *witness) sawAhead(h *host) bool {
 // there is no such snapshot, or if no process on this machine has seen the host further ahead.
 func (w *witness) recognition(h *host) (r judge.Recognition, saw bool) {
 	s, own := h.old.snapshot, w.p.host
-	if s == nil || !h.Unaware || !slices.ContainsFunc(s.seenBy, func(p *process) bool { return p.host == own }) {
+	if s == nil || !h.Unaware {
 		return r, false
+	}
+	if !slices.ContainsFunc(s.seenBy, func(p *process) bool { return p.host == own }) {
+		return judge.Recognition{Unreported: true}, slices.Contains(s.metBy, own)
 	}
 	return judge.Recognition{
 		Forgotten: !slices.Contains(s.seenBy, w.p) && (!slices.Contains(s.keptBy, own) || own.Damage.Any()),

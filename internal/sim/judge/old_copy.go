@@ -26,6 +26,11 @@ var (
 		Name: "progress-forgotten", Oracles: []string{oracleOldCopy},
 		When: "the node has restarted, and had less than two seconds or no sound disk to store what it had seen", Until: excuse.EndOfRun,
 	})
+	progressUnreported = excuse.Declare(excuse.Excuse{
+		Name: "progress-unreported", Oracles: []string{oracleOldCopy},
+		When:  "the node has seen the other one ahead only between a restart and its first write, when it reports no position of its journal",
+		Until: excuse.EndOfRun,
+	})
 	snapshotBlurred = excuse.Declare(excuse.Excuse{
 		Name: "snapshot-blurred", Oracles: []string{oracleOldCopy},
 		When: "damage or a fenced replica may hide where the snapshot ends, or its node leaves the cluster and is forgotten", Until: excuse.EndOfRun,
@@ -33,16 +38,18 @@ var (
 )
 
 // Recognition says whether a node that has seen another one further ahead must recognize its restored snapshot. It must
-// if both fields are false.
+// if all fields are false.
 type Recognition struct {
-	Forgotten bool // see the excuse progress-forgotten
-	Blurred   bool // see the excuse snapshot-blurred
+	Unreported bool // see the excuse progress-unreported
+	Forgotten  bool // see the excuse progress-forgotten
+	Blurred    bool // see the excuse snapshot-blurred
 }
 
 // Accepts is called for each frame that a node sends to a restored snapshot of a node that it has seen further ahead. If
 // the frame names a process on that snapshot as the one that the node accepts, `accepts` is true.
 func (c *Differences) Accepts(node, other env.NodeID, r Recognition, accepts bool) {
-	if c.found.Excuses(oracleOldCopy, snapshotBlurred, r.Blurred) || c.found.Excuses(oracleOldCopy, progressForgotten, r.Forgotten) {
+	if c.found.Excuses(oracleOldCopy, snapshotBlurred, r.Blurred) || c.found.Excuses(oracleOldCopy, progressForgotten, r.Forgotten) ||
+		c.found.Excuses(oracleOldCopy, progressUnreported, r.Unreported) {
 		return
 	}
 	problem := ""
