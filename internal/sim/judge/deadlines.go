@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -43,7 +42,7 @@ var (
 var (
 	stepTime = excuse.Declare(excuse.Excuse{
 		Name: "step-time", Oracles: dutyOracles, When: "the task has only just made its last step", For: 5 * time.Second,
-		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, or 40 s for the return of a leader",
+		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, the round trips and syncs for the snapshots that replicas fetch, or 40 s for the return of a leader",
 	})
 	clusterDisturbed = excuse.Declare(excuse.Excuse{
 		Name: "cluster-disturbed", Oracles: dutyOracles, When: "a fault is in force, or a node does not work", Until: "all nodes work again",
@@ -75,6 +74,8 @@ type Deadlines struct {
 	steadySince sim.Time
 	// outrun has the index of the newest snapshot whose records were deleted while a replica fetched it.
 	outrun perMember[uint64]
+	// fetchedNs is when a replica of a group was last seen to fetch a snapshot.
+	fetchedNs perGroup[sim.Time]
 	// strayed says that a partition has been led by another node than its preferred one.
 	strayed bool
 }
@@ -116,6 +117,7 @@ type watchedDuty struct {
 // Look compares the unfinished duties with those of the last call. It objects to one that has made
 // no progress for longer than a step can take. It is called regularly, and when an operator has given the cluster work.
 func (c *Deadlines) Look() {
+	c.noteFetches()
 	disturbed := c.disturbed()
 	if c.steadySince = cmp.Or(c.steadySince, c.Now()); disturbed {
 		c.steadySince = 0
@@ -171,7 +173,9 @@ func (c *Deadlines) stepTime(n *dutyName) time.Duration {
 	case n.oracle == oraclePreferred:
 		return firstReturns
 	case n.group != nil:
-		return step + c.copyTime(n.group)
+		return step + c.copyTime(n.group) + c.fetchWaits(c.steadySince)
+	case n.what == draining:
+		return step + c.fetchWaits(c.steadySince)
 	}
 	return step
 }
@@ -309,16 +313,6 @@ func (c *Deadlines) listChanges() {
 	}
 }
 
-// throttledCopies returns how long a node needs to fetch all logs if the schedule limits the speed of that, and otherwise 0.
-func (c *Deadlines) throttledCopies() (all sim.Time) {
-	for _, g := range c.Groups {
-		if c.Schedule.Engine.ShipBytesPerSecond > 0 && !g.Deleted {
-			all += sim.Time(c.copyTime(g))
-		}
-	}
-	return all
-}
-
 // movesAtOnce returns how many partitions the controller moves at a time.
 func (c *Deadlines) movesAtOnce() int64 {
 	return cmp.Or(c.Schedule.Limits["MovesAtOnce"], int64(engine.DefaultConfig().MovesAtOnce))
@@ -331,21 +325,4 @@ func (c *Deadlines) slowMoves() sim.Time {
 	atOnce := c.movesAtOnce()
 	rounds := (int64(len(c.Groups)) + atOnce - 1) / atOnce
 	return rounds * sim.Time(max(c.Jobs.lostEvery()-usual.LostEvery, 0))
-}
-
-// copyTime returns how long it may take to send the files of a group to another node. During an election,
-// the files of the last leader count.
-func (c *Deadlines) copyTime(g *view.Group) time.Duration {
-	bytes, h := int64(0), g.LeaderHost()
-	if h == nil && g.Leader != nil {
-		h = g.Leader.Host
-	}
-	if h != nil {
-		bytes = h.Disk().SizeOf("groups/" + strconv.FormatUint(uint64(g.ID), 10))
-	}
-	rate := int64(1 << 20)
-	for _, one := range []int64{c.Schedule.Engine.ShipBytesPerSecond, c.Schedule.Network.BytesPerSecond} {
-		rate = min(rate, cmp.Or(one, rate))
-	}
-	return 4 * time.Duration(bytes/max(rate/1000, 1)) * time.Millisecond
 }

@@ -71,11 +71,13 @@ func (c *Recovery) Unfinished() string {
 	return c.UnusedFile()
 }
 
-// SettledBy is like RecoveredBy, but adds the time for copies if the schedule limits their speed.
+// SettledBy is like RecoveredBy, but adds the time for copies if the schedule limits their speed, and for the
+// round trips and syncs of the snapshots that replicas have fetched since.
 func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
-		deadline = begun + recoveryTime.Limit(deadline-begun+c.Deadlines.throttledCopies())
+		copies := c.Deadlines.throttledCopies() + sim.Time(c.Deadlines.fetchWaits(begun))
+		deadline = begun + recoveryTime.Limit(deadline-begun+copies)
 	}
 	return deadline
 }
