@@ -39,9 +39,9 @@ func (n *Node) Stage(r *replica.Replica, ref ship.Ref, from env.NodeID, done fun
 const cleanAtOnce = 16
 
 // cleanStaged removes snapshots that were received but are not needed any more, because the replica
-// has caught up from the log. A snapshot that is still being received stays. A snapshot that is
-// newer than the applied state stays as well: another leader may offer the same snapshot, or one
-// that shares files with it.
+// has caught up from the log. If such a snapshot is still being received, its transfer ends first. A
+// snapshot that is newer than the applied state stays: another leader may offer the same snapshot, or
+// one that shares files with it.
 //
 // cleanStaged also ends repairs that are not needed any more. A later call removes their files.
 func (n *Node) cleanStaged() {

@@ -318,11 +318,19 @@ func (s *Ship) Progress(g env.GroupID) int64 {
 //   - Two earlier calls have not ended yet: one is removing files in dir, and the other waits for
 //     the end of that removal.
 //
+// If a snapshot that is not newer than `applied` is being staged, Clean ends the transfer with
+// ErrCanceled, and a later call removes its files.
+//
 // Clean never removes the files of repairs that are running or staged. The function `done` is
 // called once, on the event loop, never inside Clean.
 func (s *Ship) Clean(dir string, applied uint64, done func(kept bool, err error)) {
 	at := stagePlace(dir)
 	at.all = true
+	for _, x := range s.transfers {
+		if x.at.same(at) && !x.clearOnly && x.ref.Index <= applied {
+			x.stop(ErrCanceled)
+		}
+	}
 	if s.stages(at) {
 		s.env.Clock.Post(func() {
 			if !s.closed {

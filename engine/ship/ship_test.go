@@ -568,6 +568,23 @@ func TestCleanKeepsNewerSnapshot(t *testing.T) {
 	}
 }
 
+// TestCleanEndsNeedlessTransfer lets the log reach the index of a snapshot whose only source is down.
+func TestCleanEndsNeedlessTransfer(t *testing.T) {
+	w := newWorld(t, 42, 2, small)
+	w.replicate(randomFiles(42, 9000, 4000))
+	o := w.stage(w.offer(10), nil)
+	w.until(func() bool { return w.host(1).p.ship.Progress(group) > 0 })
+	w.host(2).crash(true, diskmodel.LossAny)
+	w.clean(10)
+	w.until(func() bool { return o.done > 0 })
+	if !errors.Is(o.err, ship.ErrCanceled) {
+		t.Errorf("the transfer ended with %v, want %v", o.err, ship.ErrCanceled)
+	}
+	if kept := w.clean(10); kept || len(w.leftovers()) > 0 {
+		t.Errorf("kept %v, left: %v", kept, w.leftovers())
+	}
+}
+
 // TestLeaveDuringClean calls Clean while another Clean of the same directory runs. Both must report
 // that they have kept a snapshot that is newer than the applied index. Then the test calls Leave while
 // a Clean runs. Leave must remove the snapshot, although the Clean keeps it.
