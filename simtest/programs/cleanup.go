@@ -47,7 +47,9 @@ func (w *World) cleanUp() {
 	}
 	w.mu.Unlock()
 	bubble.Freeze(true)
-	failures := w.asserted.CleanUp(slices.Concat(w.cleanups.prepared, w.cleanups.TakeAll()))
+	ofTest := w.cleanups.TakeAll()
+	failures := w.asserted.CleanUp(w.cleanups.prepared)
+	failures = append(failures, w.asserted.CleanUpTest(ofTest)...)
 	bubble.Freeze(false)
 	w.mu.Lock()
 	for _, err := range failures {

@@ -87,3 +87,21 @@ func TestUsualCleanupsDoNoHarm(t *testing.T) {
 		})
 	})
 }
+
+// TestCleanupsMayWait has one for the goroutines of a program that has ended, and one for a deferred call of the test.
+func TestCleanupsMayWait(t *testing.T) {
+	t.Setenv("SIM_SEEDS", "1..2")
+	stop := make(chan struct{})
+	defer close(stop)
+	t.Cleanup(func() { <-stop })
+	programs.Run(t, func(w *programs.World) {
+		var wg sync.WaitGroup
+		t.Cleanup(wg.Wait)
+		visit(w, func() {})
+		w.Client("worker", func(*programs.Machine) error {
+			wg.Go(func() { time.Sleep(time.Millisecond) })
+			time.Sleep(time.Second)
+			return nil
+		})
+	})
+}

@@ -77,30 +77,59 @@ func (c *Cleanups) TakeAll() (all []func()) {
 	return all
 }
 
-// cleanupTime is how long a function of t.Cleanup may take in real time.
-const cleanupTime = 10 * time.Second
+const (
+	// cleanupTime is how long a function of t.Cleanup that belongs to a run may take in real time.
+	cleanupTime = 10 * time.Second
+	// testCleanupTime is how long a run waits for a function that belongs to the test around it.
+	testCleanupTime = time.Second
+)
 
 // ErrCleanupWaits is the error for a function of t.Cleanup that does not return.
 var ErrCleanupWaits = fmt.Errorf("a function of t.Cleanup has not returned within %v; it must not wait for a program, or for a deferred call of the test", cleanupTime)
 
 // CleanUp calls functions of t.Cleanup, and returns their failures. It stops at one that does not return.
 func (a *Assertions) CleanUp(functions []func()) (failures []error) {
-	if dir, err := os.Getwd(); err == nil { // the run has yet to write its files, also after t.Chdir
-		defer func() { _ = os.Chdir(dir) }()
-	}
 	for _, f := range functions {
-		done := make(chan error, 1)
-		go func() { done <- a.Check(func() error { f(); return nil }) }()
-		select {
-		case err := <-done:
-			if err != nil {
-				failures = append(failures, fmt.Errorf("t.Cleanup: %w", err))
-			}
-		case <-time.After(cleanupTime):
-			return append(failures, ErrCleanupWaits)
+		err := a.cleanUp(f, cleanupTime)
+		if err != nil {
+			failures = append(failures, err)
+		}
+		if errors.Is(err, ErrCleanupWaits) {
+			break
 		}
 	}
 	return failures
+}
+
+// CleanUpTest is CleanUp for the functions of the test around a run. One that does not return is left behind without a
+// failure, because it may rightly wait for a deferred call of the test, which has not ended.
+func (a *Assertions) CleanUpTest(functions []func()) (failures []error) {
+	for _, f := range functions {
+		switch err := a.cleanUp(f, testCleanupTime); {
+		case errors.Is(err, ErrCleanupWaits):
+			fmt.Fprintf(os.Stderr, "a function of t.Cleanup has not returned within %v, so it has checked nothing of this run\n", testCleanupTime)
+		case err != nil:
+			failures = append(failures, err)
+		}
+	}
+	return failures
+}
+
+func (a *Assertions) cleanUp(f func(), limit time.Duration) error {
+	if dir, err := os.Getwd(); err == nil { // the run has yet to write its files, also after t.Chdir
+		defer func() { _ = os.Chdir(dir) }()
+	}
+	done := make(chan error, 1)
+	go func() { done <- a.Check(func() error { f(); return nil }) }()
+	select {
+	case err := <-done:
+		if err != nil {
+			return fmt.Errorf("t.Cleanup: %w", err)
+		}
+		return nil
+	case <-time.After(limit):
+		return ErrCleanupWaits
+	}
 }
 
 // cleanupsVariable is an environment variable with a folder. A worker leaves a file there if a cleanup fails that
@@ -112,7 +141,7 @@ func cleanUpWorker(t *testing.T) error {
 	t.Helper()
 	a, _ := Watch(t) // the process ends, so there is nothing to undo
 	a.Begin()
-	return errors.Join(a.CleanUp(CleanupsOf(t).TakeAll())...)
+	return errors.Join(a.CleanUpTest(CleanupsOf(t).TakeAll())...)
 }
 
 // tellFailedCleanups passes an error of cleanUpWorker on to the test that has started this worker.
