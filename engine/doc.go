@@ -266,7 +266,8 @@
 //   - Consumer groups go on and transactions end, until they have used up a reserve in the journal
 //     (StorageStatus.ReserveBytes). Oracle: reserve.
 //
-// A node whose journal is close to Journal.MaxBytes refuses entries in the same way. But it keeps
+// A node whose journal is close to Journal.MaxBytes refuses entries in the same way, except that a
+// follower lets records in small appends use half of the reserved room. The node keeps
 // its leadership, because checkpoints will soon make room in the journal. The uncommitted entries
 // of all leaders together are limited so that they fit into each journal (Config.journalConfig).
 // Otherwise two leaders could wait for ever for room in each other's journal.

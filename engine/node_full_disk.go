@@ -64,7 +64,7 @@ func (n *Node) accepts(bytes int64) (room int64, records bool) {
 	case full:
 		return replica.SmallAppendBytes, false
 	case bytes <= replica.SmallAppendBytes:
-		return bytes, true
+		return bytes, !n.journal.Overdrawn()
 	}
 	// There is no room now, but there will be soon. Either a checkpoint will free space in the
 	// journal, or the disk will finish the writes that wait.

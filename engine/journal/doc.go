@@ -329,10 +329,10 @@
 // If checkpoints are late, the journal grows. When MaxBytes leaves room for less than two more
 // files, Full reports true, and Blocking names the groups that need a checkpoint. The last two
 // files are for small appends. Appends that wait in the queue, and those announced by Expect, count
-// as written. The caller must ask Takes before every append that is not small. Then the journal
-// stays within MaxBytes, unless there are very many small appends. After Takes has refused an
-// append, Laggards names every group that keeps a file, so that their checkpoints make room for the
-// append.
+// as written. The caller must ask Takes before every append that is not small, and Overdrawn before
+// a small one with records. Then the journal stays within MaxBytes, unless there are very many other
+// small appends. After Takes has refused an append, Laggards names every group that keeps a file, so
+// that their checkpoints make room for the append.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
 // again and again before the journal is sealed, the copy may grow to a whole file.

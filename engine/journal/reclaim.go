@@ -165,6 +165,10 @@ func (j *Journal) Needed() int64 { return j.space.needed }
 // them nothing would be committed, and no new checkpoint could release files.
 func (j *Journal) Full() bool { return j.Room() <= 0 }
 
+// Overdrawn reports whether small appends have used up the first of the two files that are reserved for them.
+// The caller must then refuse records in small appends, too, because there may be any number of these.
+func (j *Journal) Overdrawn() bool { return j.Room() <= -j.fileEntryBytes() }
+
 // Room returns approximately how many bytes of entries can still be appended before Full reports
 // true. Entries that wait to be written, or that Expect has announced, count as if they were in the
 // files already.
