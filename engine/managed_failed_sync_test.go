@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
@@ -94,6 +95,38 @@ func createWithFailedSync(t *testing.T, topic metadata.CreateTopic, n int) bool 
 		}
 	}
 	return true
+}
+
+// TestASyncFailsAfterAnotherNewLogLackedRoom lets one log of a new topic find the disk full. After that, a sync of
+// another one fails. The node must stop, although this is not the first error.
+func TestASyncFailsAfterAnotherNewLogLackedRoom(t *testing.T) {
+	w := newManaged(t, 1, nil)
+	w.formatAndStart()
+	w.active(1)
+	h := w.nodes[0]
+	var lackedRoom, syncFailed bool
+	h.disk.Observe(func(s diskmodel.Step) {
+		switch {
+		case !strings.HasPrefix(s.Name, "groups/") || strings.HasPrefix(s.Name, "groups/1/") || syncFailed:
+		case errors.Is(s.Err, env.ErrNoSpace):
+			lackedRoom = true
+			h.disk.SetFull(false)
+		case errors.Is(s.Err, env.ErrIO):
+			syncFailed = true
+		case s.Kind == diskmodel.StepWrite && !lackedRoom:
+			h.disk.SetFull(true)
+		case s.Kind == diskmodel.StepRename:
+			h.disk.FailNextSync(1)
+		}
+	})
+	h.do(func() {
+		h.node.Administer(metadata.CreateTopic{Name: "a", Partitions: 2, Factor: 1}, 0, func(engine.AdminResponse) {})
+	})
+	w.until(func() bool { return syncFailed }, "failed sync")
+	w.until(func() bool { return h.failed != nil }, "stop of the node")
+	if !errors.Is(h.failed, env.ErrIO) {
+		t.Errorf("the node has stopped with %v, want the error of the sync", h.failed)
+	}
 }
 
 // TestASyncFailsWhileTheJournalIsReplaced removes the journal of a node, and lets each sync of the

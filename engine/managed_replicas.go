@@ -43,13 +43,29 @@ func (m *managed) updateReplicas() {
 		m.updating = false
 		m.changed = m.changed || len(plan.Begin)+len(plan.End) > 0
 		switch {
-		case errors.Is(err, env.ErrNoSpace), errors.Is(err, journal.ErrClosed):
-			// The disk is full, or the journal is closed. Another attempt now would also fail, so
-			// repeatLost starts one later.
-			m.changed = false
+		case mustWait(err):
+			m.changed = false // repeatLost starts another attempt later
 		case err != nil:
 			n.fail(err)
 		}
+	})
+}
+
+// mustWait reports whether an update of the replicas has failed only because the disk is full or the
+// journal is closed. Another attempt now would also fail. Any other error stops the node.
+func mustWait(err error) bool {
+	return errors.Is(err, env.ErrNoSpace) || errors.Is(err, journal.ErrClosed)
+}
+
+// eachNewLog is Task.Each for logs that are created while the node serves. An error that stops the node
+// does so at once, because Each waits for the other logs, and then returns only the first error.
+func (n *Node) eachNewLog(t *env.Task, count int, body func(t *env.Task, i int) error) error {
+	return t.Each(count, atOnce, func(t *env.Task, i int) error {
+		err := body(t, i)
+		if err != nil && !mustWait(err) {
+			n.fail(err)
+		}
+		return err
 	})
 }
 
@@ -119,7 +135,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	if err := makeMachineDirs(t, n.env.Disk, genesis); err != nil {
 		return err
 	}
-	err := t.Each(len(fresh), atOnce, func(t *env.Task, i int) error { return fresh[i].format(t, genesis[i].Replica) })
+	err := n.eachNewLog(t, len(fresh), func(t *env.Task, i int) error { return fresh[i].format(t, genesis[i].Replica) })
 	if err != nil {
 		return err
 	}
@@ -133,7 +149,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 		p.build(genesis[i].Replica)
 	}
 	n.host(fresh...)
-	return t.Each(len(fresh), atOnce, func(t *env.Task, i int) error {
+	return n.eachNewLog(t, len(fresh), func(t *env.Task, i int) error {
 		if !n.Ready() || n.outdated {
 			return journal.ErrClosed
 		}
