@@ -66,7 +66,7 @@
 //     replica starts. If it is 0, there is no checkpoint or its index is not known. Otherwise the
 //     first EventApply is for the entry after the checkpoint.
 //   - A second EventRecovered in the same process means that the replica has started again, and
-//     that everything that it had written is durable.
+//     that everything that it had written is durable. The journal may still be moving such entries.
 //   - After EventRecovered, the replica has the initial configuration (Group.Members) until the
 //     next EventMembers. If the configuration belongs to a checkpoint, EventMembers comes right
 //     after the EventRecovered or EventSnapshot. If it belongs to an entry, EventMembers comes

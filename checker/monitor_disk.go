@@ -17,6 +17,7 @@ type written struct {
 	file        string
 	verified    bool     // whether the record is known to be durable
 	old         bool     // whether the record is from before the last restart
+	moved       bool     // whether it was only a copy of persisted entries when the replica stopped
 	lost        bool     // whether a power loss has damaged the record
 	copies      []extent // other places with the same record, written by recoveries that did not finish
 }
@@ -275,7 +276,7 @@ func (m *Monitor) unverified(r *replica, op uint64) *written {
 	}
 	for i := range r.queue {
 		w := &r.queue[i]
-		if w.first != 0 && w.op > l.verified && w.op <= op && !m.isDurable(r, w) {
+		if w.first != 0 && !w.moved && w.op > l.verified && w.op <= op && !m.isDurable(r, w) {
 			return w
 		}
 	}

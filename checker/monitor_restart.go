@@ -25,6 +25,7 @@ func (m *Monitor) crashed(e *Event) {
 	}
 	for _, r := range m.node(e.Node).replicas {
 		m.stop(r)
+		r.forgetMoves()
 		r.down = true
 		if r.silence == fencedNow {
 			r.silence = speaking // the replica may work again after the restart
@@ -40,22 +41,26 @@ func (m *Monitor) stop(r *replica) {
 	if m.excused(oStateMachineSafety, commitAtStop, r.owed.Kind != EventNone) {
 		r.owed.Kind = EventNone
 	}
-	r.forgetMoves()
 	for i := range r.queue {
-		r.queue[i].old = true
+		w := &r.queue[i]
+		w.moved = w.moved || !w.old && w.op != 0 && w.op <= r.log.persisted
+		w.old = true
 	}
 	r.keepCopies()
 }
 
-// forgetMoves is called when a replica has stopped, usually because its process has ended. The
-// queue contains records that were written and not persisted. Some of these records are only
-// copies: when the journal moves durable entries to a newer file, it writes them again. forgetMoves
-// removes the copies from the queue, because the older file still has the entries if a copy is
-// lost. Records that were written before an earlier restart stay in the queue. They may exist only
-// in the page cache, so a power loss can still destroy them.
+// forgetMoves is called when the process of a replica has ended. The queue contains records that
+// were written and not persisted. Some of these records are only copies: when the journal moves
+// durable entries to a newer file, it writes them again. forgetMoves removes the copies from the
+// queue, because the older file still has the entries if a copy is lost. Other records that were
+// written before an earlier restart stay in the queue. They may exist only in the page cache, so a
+// power loss can still destroy them.
+//
+// If a replica starts again within its process, the copies stay, because the journal goes on and
+// will report them as persisted.
 func (r *replica) forgetMoves() {
 	for i := range r.queue {
-		if w := &r.queue[i]; !w.old && w.op != 0 && w.op <= r.log.persisted {
+		if w := &r.queue[i]; w.moved {
 			w.first, w.last, w.op = 0, 0, 0
 		}
 	}
