@@ -123,6 +123,7 @@ func (h *host) failed(p *process, err error) {
 // kill is called when the process has ended. It ends what the process runs, and reports that to the oracles.
 func (h *host) kill() {
 	c, p := h.c, h.process
+	c.judge.Events.Ends(h.Host)
 	h.process, h.Process, h.killed = nil, nil, p
 	c.judge.Coordinators.Killed(h.ID)
 	for _, m := range p.Members {

@@ -24,6 +24,7 @@ type Events struct {
 	reported perProcess[Reported]
 	invalid  perProcess[bool]       // a violation was reported because a partition of the node is in an invalid state
 	shown    perMember[SharedState] // the state that observeState has reported last
+	dropped  perGroup[bool]         // a process that has ended knew that the partition is deleted
 }
 
 // judgeEvent passes an event to the oracle complete-events.
@@ -82,13 +83,27 @@ func (c *Events) Serves(h *view.Host) {
 	c.monitor.ObserveHosted(hosted)
 }
 
+// Ends is called just before the process of a host ends. It notes the deletions that the node knows of. The node may
+// have removed these replicas already, and the first node to serve again may have older metadata.
+func (c *Events) Ends(h *view.Host) {
+	if !h.RunsNode() || !h.Process.Ready() {
+		return
+	}
+	s := h.Process.Node.Cluster()
+	for _, g := range c.Groups {
+		if s != nil && s.Verdict(g.ID) == metadata.Drop {
+			*c.dropped.of(g) = true
+		}
+	}
+}
+
 // judgeReopened checks that a node of a managed cluster has opened each voter that has entries on its disk. It learns of
 // other replicas only later.
 func (c *Events) judgeReopened(h *view.Host) {
 	f, newest := c.found, c.Latest()
 	for _, g := range c.Groups {
 		stored := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h && r.Truth.Durable > 0 })
-		if !stored || g.IsMetadata || g.Unreplicated != nil || g.Deleted || newest != nil && placed(newest, g) == nil {
+		if !stored || g.IsMetadata || g.Unreplicated != nil || g.Deleted || *c.dropped.of(g) || newest != nil && placed(newest, g) == nil {
 			continue
 		}
 		if f.Excuses(checker.TopicExists, dataDamaged, h.Damage.Affects(g.ID)) || f.Excuses(checker.TopicExists, membersChange, g.Joint) ||
