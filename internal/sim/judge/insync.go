@@ -21,7 +21,7 @@ var (
 	})
 	followerReturns = excuse.Declare(excuse.Excuse{
 		Name: "isr-follower-returns", Oracles: []string{checker.ISRAccuracy},
-		When: "the follower has only just caught up, or the leader could not commit its return", For: toleranceBase, Plus: roundTrips,
+		When: "the follower has only just caught up, or the leader could not commit its return, or write it to its own disk", For: toleranceBase, Plus: roundTrips,
 	})
 	followerLags = excuse.Declare(excuse.Excuse{
 		Name: "isr-follower-lags", Oracles: []string{checker.ISRAccuracy}, When: "the follower has only just fallen behind",
@@ -89,6 +89,7 @@ type Tenure struct {
 	// stuck is true if the leader has had an uncommitted entry for a long time, and cannot commit it,
 	// because too few members have it. For example, this happens if one follower is paused and the
 	// other one refuses the entry because of its size, or if the disks still write earlier entries.
+	// It is also true if the leader's own disk lacks such an entry, because it applies only durable ones.
 	stuck bool
 }
 
@@ -107,7 +108,7 @@ func (t *Tenure) Look(s *Sight) {
 	if s.Disturbed {
 		t.badAt = now
 	}
-	appended, _ := s.Log.CaughtUpAt(s.Now, s.committable()) // of the oldest entry that cannot be committed yet
+	appended, _ := s.Log.CaughtUpAt(s.Now, min(s.committable(), s.Log.Durable)) // of the oldest entry that cannot be applied yet
 	t.stuck = now-appended.True > s.ToleranceNs/2
 	for i := range s.Members {
 		if m := &s.Members[i]; m.Node != s.Leader.Node {
