@@ -50,9 +50,13 @@ func (c *Coordinators) newGroupModel() *groupmodel.Model {
 }
 
 // congested reports whether a node may refuse a proposal for a partition of __consumer_offsets at once: there is no
-// room on the disks, or the partition has uncommitted entries and a low limit for them.
+// room on the disks, or the partition has uncommitted entries and a low limit for them, or the entries that wait in
+// all partitions of the node exceed the limit of its journal.
 func (c *Coordinators) congested(node env.NodeID, partition int32) bool {
 	p := c.Hosts[node-1].Process
+	if j := p.Node.Storage().Journal; j.PendingBytes > j.PendingLimit {
+		return true
+	}
 	return slices.ContainsFunc(c.Groups, func(g *view.Group) bool {
 		if !g.Coordinates || g.Deleted || g.Part.Partition != partition {
 			return false

@@ -28,8 +28,8 @@ type World struct {
 	Cluster func() *metadata.State
 	// ClusterOn returns the metadata that a node has.
 	ClusterOn func(env.NodeID) *metadata.State
-	// Congested reports whether a node may refuse proposals for a partition, because too many are not committed yet,
-	// or because disks are full.
+	// Congested reports whether a node may refuse proposals for a partition, because too many are not committed yet
+	// in this partition or on the whole node, or because disks are full.
 	Congested func(n env.NodeID, partition int32) bool
 	// ClockErrors returns how much too early an offset may expire because the clocks of a majority are or were
 	// wrong, and how much too late because any clock is or was.
