@@ -318,11 +318,17 @@ func (c *Deadlines) movesAtOnce() int64 {
 	return cmp.Or(c.Schedule.Limits["MovesAtOnce"], int64(engine.DefaultConfig().MovesAtOnce))
 }
 
+// usualMove is about how long the move of a small partition takes with the default settings. Most of it is spent
+// waiting for requests that are repeated every second.
+const usualMove = 3 * time.Second
+
 // slowMoves returns how much longer than usual the controller needs to move all partitions if the schedule raises
-// LostEvery. A new replica learns its id only when it repeats its request, and only MovesAtOnce partitions move at a time.
+// LostEvery or lowers MovesAtOnce. A new replica learns its id only when it repeats its request, and only MovesAtOnce
+// partitions move at a time.
 func (c *Deadlines) slowMoves() sim.Time {
 	usual := engine.DefaultConfig()
-	atOnce := c.movesAtOnce()
-	rounds := (int64(len(c.Groups)) + atOnce - 1) / atOnce
-	return rounds * sim.Time(max(c.Jobs.lostEvery()-usual.LostEvery, 0))
+	roundsOf := func(atOnce int64) int64 { return (int64(len(c.Groups)) + atOnce - 1) / atOnce }
+	rounds := roundsOf(c.movesAtOnce())
+	additional := max(rounds-roundsOf(int64(usual.MovesAtOnce)), 0)
+	return rounds*sim.Time(max(c.Jobs.lostEvery()-usual.LostEvery, 0)) + additional*sim.Time(usualMove)
 }
