@@ -82,6 +82,12 @@ func (p *partition) fills(command []byte) bool {
 	return p.spec.Group != metadataGroup
 }
 
+// onlySlow reports whether the disks have room, but this node's disk is more than BacklogBytes behind the logs.
+func (p *partition) onlySlow() bool {
+	n := p.node
+	return n.space.backlog > n.cfg.BacklogBytes && !n.space.out && !n.journal.NoSpace() && !p.mostFull()
+}
+
 // mostFull reports whether the voters that still have disk space are too few for a majority.
 func (p *partition) mostFull() bool {
 	voters, full := 0, 0

@@ -144,6 +144,29 @@ func TestUnwrittenBytesAreBounded(t *testing.T) {
 	}
 }
 
+// A disk that is more than BacklogBytes behind is slow and not full, so KAFKA_STORAGE_ERROR would be wrong.
+func TestBacklogOfTheNodeThrottles(t *testing.T) {
+	const limit = 1 << 10
+	var backlog int64
+	w := newWorld(t, 1, func(c *engine.Config) {
+		c.BacklogBytes = limit
+		made := *c
+		c.NewMachine = func(s engine.MachineSpec) machine.StateMachine { return behind{newLog(&made, s), &backlog} }
+	})
+	w.formatAndStart()
+	l := w.leader()
+	for _, c := range []struct {
+		backlog int64
+		want    engine.Code
+	}{{limit, engine.None}, {limit + 1, engine.ThrottlingQuotaExceeded}, {0, engine.None}} {
+		backlog = c.backlog
+		w.until(func() bool { return l.node.Storage().BacklogBytes == backlog }, "a tick that measures the backlog")
+		if r := l.produce(t, batch("x")); r.Err != c.want || r.Unknown {
+			t.Errorf("%d bytes behind, limit %d: %v, unknown %v", c.backlog, limit, r.Err, r.Unknown)
+		}
+	}
+}
+
 // TestFetchesFromTheDiskAreBounded checks that the fetches of all partitions together read at most
 // FetchBytes from the disk at the same time.
 func TestFetchesFromTheDiskAreBounded(t *testing.T) {

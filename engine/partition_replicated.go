@@ -161,6 +161,8 @@ func (p *partition) proposeBatch(command []byte, batchBytes int, header record.H
 	}
 	p.replica.Propose(command, timeout, func(o replica.Outcome) {
 		switch {
+		case errors.Is(o.Err, replica.ErrStorage) && p.onlySlow():
+			answer(ThrottlingQuotaExceeded, o.Unknown, -1)
 		case o.Err != nil:
 			answer(codeOf(o.Err), o.Unknown, -1)
 		case o.Result.Err != nil: // all replicas refused the batch, so nothing was written

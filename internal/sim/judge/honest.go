@@ -106,7 +106,7 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 	case engine.UnknownTopicOrPartition:
 		return "the partition exists", true
 	case engine.ThrottlingQuotaExceeded:
-		if usesHalf(p, limitFor(a.kind)) {
+		if usesHalf(p, limitFor(a.kind)) || a.kind == checker.Produce && backlogged(p) {
 			return "", true
 		}
 		if !c.mayErr(lowPartitionLimits, c.limitsPartitions(a.kind)) {
@@ -165,8 +165,7 @@ func took(p *view.Process, a *clientAnswer) int64 {
 // limitFor returns the name of a limit in engine.Node.Bounds. This limit can make a node answer
 // this kind of request with THROTTLING_QUOTA_EXCEEDED.
 //
-// Other limits can cause the same error, but do not matter here. BacklogBytes causes the error only
-// in partitions without a raft group, and limitFor is not used for these partitions. Each partition
+// Other limits can cause the same error. For BacklogBytes there is backlogged. Each partition
 // also has the limits MaxWaiters and MaxUncommitted (see engine.Config), for which there is
 // limitsPartitions.
 func limitFor(kind checker.OpKind) string {
@@ -174,6 +173,11 @@ func limitFor(kind checker.OpKind) string {
 		return "FetchBytes"
 	}
 	return "Journal.PendingBytes"
+}
+
+// backlogged reports whether the logs of a node have more than BacklogBytes that its disk has not written yet.
+func backlogged(p *view.Process) bool {
+	return slices.ContainsFunc(p.Node.Bounds(), func(b engine.Bound) bool { return b.Name == "BacklogBytes" && b.Used > b.Limit })
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the
