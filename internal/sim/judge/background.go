@@ -89,6 +89,11 @@ var (
 		Name: "compaction-paused", Oracles: []string{OracleBackground, oracleTombstones},
 		When: "the leader's process has found its own disk full, or those of half of the voters", For: 10 * time.Minute,
 	})
+	compactionsRepeated = excuse.Declare(excuse.Excuse{
+		Name: "compactions-repeated", Oracles: []string{OracleBackground, oracleTombstones},
+		When: "the leader has applied several compactions without having written their files, as a new replica does, and still lacks some",
+		Plus: "0.5 s for each of them, because that is how often each one looks for the files of the one before it",
+	})
 )
 
 // Jobs is the state of the oracles for background jobs and checkpoints.
@@ -110,6 +115,9 @@ type leaderWork struct {
 type memberWork struct {
 	checkpoints
 	fullNs int64 // when the process last had a reason to pause compactions, by its clock; 0 if it never had
+
+	unwritten   int64 // how many compactions the replica has applied since it last had all their files
+	compactedNs int64 // when it applied the last one, by its clock
 }
 
 // forget is called when the jobs of a group begin anew.
@@ -145,6 +153,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 	compacts, work := c.Schedule.Workload.Compacted(), c.groups.of(g)
 	if compacts {
 		eachMember(g, c.noteFullDisks)
+		eachMember(g, c.noteWritten)
 	}
 	if c.hindered(g) {
 		c.forget(g)
@@ -167,8 +176,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		return
 	}
 	c.judgeJob(g, segmentJob, c.segmentTask(g, log, segments, limit))
-	if fullNs := c.members.of(g.Leader.Current()).fullNs; fullNs != 0 && c.found.Allows(OracleBackground, compactionPaused, h.Local()-fullNs, 0) {
-		c.found.Allows(oracleTombstones, compactionPaused, h.Local()-fullNs, 0)
+	if c.compactionWaits(g.Leader.Current()) {
 		work.jobs[compactionJob].Reset()
 		work.jobs[tombstoneJob].Reset()
 		work.done[compactionJob] = false

@@ -79,3 +79,31 @@ func (c *Jobs) noteFullDisks(m *view.Member) {
 		work.fullNs = max(h.Local(), 1)
 	}
 }
+
+// noteCompacted is called when a replica has applied the command that ends a compaction.
+func (c *Jobs) noteCompacted(m *view.Member) {
+	work := c.members.of(m)
+	work.unwritten++
+	work.compactedNs = m.Host.Local()
+}
+
+// noteWritten records that a replica has the files of all its compactions, if that is so.
+func (c *Jobs) noteWritten(m *view.Member) {
+	if !m.Host.Serves() {
+		return
+	}
+	if log, ok := m.Host.Process.Node.Log(m.Group.ID); ok && !log.Compacting() {
+		c.members.of(m).unwritten = 0
+	}
+}
+
+// compactionWaits reports whether a leader need not begin a compaction yet.
+func (c *Jobs) compactionWaits(m *view.Member) bool {
+	const looksEvery = int64(500 * time.Millisecond)
+	work, now := c.members.of(m), m.Host.Local()
+	allows := func(e *excuse.Excuse, sinceNs, plusNs int64) bool {
+		return c.found.Allows(OracleBackground, e, sinceNs, plusNs) && c.found.Allows(oracleTombstones, e, sinceNs, plusNs)
+	}
+	return work.fullNs != 0 && allows(compactionPaused, now-work.fullNs, 0) ||
+		work.unwritten > 1 && allows(compactionsRepeated, now-work.compactedNs, work.unwritten*looksEvery)
+}

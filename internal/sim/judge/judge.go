@@ -110,6 +110,8 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Messages.leaseUsed(p, m)
 	case e.Kind == env.EventVoteSent, e.Kind == env.EventAckSent:
 		c.Messages.noteAnswer(m, e)
+	case e.Kind == env.EventCompacted:
+		c.Jobs.noteCompacted(m)
 	case e.Kind == env.EventSnapshotFailed:
 		c.Deadlines.noteOutrun(m, e)
 	default:
