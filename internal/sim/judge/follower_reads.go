@@ -36,7 +36,8 @@ const (
 	servesEvery = 2 * time.Second
 )
 
-// Only appends tell a follower of commits beyond its log. docs/kafka/kafka.md names this limit.
+// appendTooLarge is needed because only appends tell a follower of commits beyond its log. docs/kafka/kafka.md names
+// this limit.
 var appendTooLarge = excuse.Declare(excuse.Excuse{
 	Name: "append-too-large", Oracles: []string{oracleFollowerReads},
 	When: "an append was too large for a follower, and no other one has told the follower that it is behind", For: behindFor,
