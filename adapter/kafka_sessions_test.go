@@ -58,7 +58,13 @@ func TestAConsumerOfManyPartitionsUsesASession(t *testing.T) {
 	}
 	write()
 	w := new(sessionWatch)
-	consumer := kafkaClient(t, seeds, kgo.ConsumeTopics("wide"), kgo.FetchMaxWait(20*time.Millisecond), kgo.WithHooks(w))
+	// A consumer that has to look its offsets up may begin with a fetch of too few partitions, and then gets no session.
+	offsets := map[int32]kgo.Offset{}
+	for p := range int32(partitions) {
+		offsets[p] = kgo.NewOffset().At(0)
+	}
+	wide := kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"wide": offsets})
+	consumer := kafkaClient(t, seeds, wide, kgo.FetchMaxWait(20*time.Millisecond), kgo.WithHooks(w))
 	next := make([]int64, partitions)
 	for round := range 3 {
 		for read := 0; read < partitions && ctx.Err() == nil; {
