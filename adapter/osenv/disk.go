@@ -34,6 +34,7 @@ type Disk struct {
 	// These fields must only be used on the event loop.
 	open   map[*File]struct{} // open files, until their Close has been executed
 	queues map[inode]*queue   // the queues of these files
+	names  names
 	// draining holds the operations whose callbacks are being called. It is swapped with
 	// `finished`, to reuse the memory of both.
 	draining []operation
@@ -67,7 +68,7 @@ func OpenDisk(loop *Loop, dir string) (*Disk, error) {
 		return nil, fmt.Errorf("open data directory: %w", err)
 	}
 	d := &Disk{
-		loop: loop, root: root, lock: lock, limit: DefaultWorkers, open: map[*File]struct{}{},
+		loop: loop, root: root, lock: lock, limit: DefaultWorkers, open: map[*File]struct{}{}, names: newNames(),
 		queues: map[inode]*queue{}, closing: make(chan struct{}), copyOnWrite: copiesOnWrite(lock),
 	}
 	d.ended.L = &d.mu
@@ -139,6 +140,7 @@ func (d *Disk) add(f *File) {
 	}
 	f.queue.handles++
 	d.open[f] = struct{}{}
+	d.names.add(f)
 }
 
 // forget undoes add when a handle has been closed. A second call does nothing.
@@ -147,6 +149,7 @@ func (d *Disk) forget(f *File) {
 		return
 	}
 	delete(d.open, f)
+	d.names.forget(f)
 	if f.queue.handles--; f.queue.handles == 0 {
 		delete(d.queues, f.inode)
 	}

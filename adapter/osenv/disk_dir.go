@@ -5,48 +5,30 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 )
 
 // Rename implements env.Disk.
 func (d *Disk) Rename(from, to string, done func(error)) {
 	act := func() error {
-		if !fs.ValidPath(to) {
+		if !fs.ValidPath(from) || !fs.ValidPath(to) {
 			return errName
 		}
 		return d.root.Rename(from, to)
 	}
-	d.directory(verbRename, from, act, func(err error) {
+	d.push(&d.dirs, operation{verb: verbRename, name: from, to: to, act: act, done: func(err error) {
 		if err == nil {
-			d.renamed(from, to)
+			d.names.rename(from, to)
 		}
 		done(err)
-	})
-}
-
-// renamed updates the names of open files, including those below a renamed directory. If another
-// open file had the name `to` before, the method marks that file as unlinked.
-func (d *Disk) renamed(from, to string) {
-	for f := range d.open {
-		rest, under := strings.CutPrefix(f.name, from)
-		switch {
-		case f.unlinked:
-		case under && (rest == "" || rest[0] == '/'):
-			f.name = to + rest
-		case f.name == to:
-			f.unlinked = true
-		}
-	}
+	}})
 }
 
 // Remove implements env.Disk. A directory must be empty.
 func (d *Disk) Remove(name string, done func(error)) {
 	d.directory(verbRemove, name, func() error { return d.root.Remove(name) }, func(err error) {
 		if err == nil {
-			for f := range d.open {
-				f.unlinked = f.unlinked || f.name == name
-			}
+			d.names.take(name)
 		}
 		done(err)
 	})

@@ -20,7 +20,7 @@
 // A Disk owns one data directory, which is locked against other processes while it is open. Every
 // file has a queue of operations, which all its handles share. A file with pending operations is
 // assigned a worker goroutine; the number of workers is limited. Operations on directories share
-// one queue. Directory syncs that follow each other in this queue run concurrently. The completions
+// one queue. Those that cannot affect each other run concurrently (dirs_at_once.go). The completions
 // of all files are collected and passed to the event loop as a single event. A file is made durable
 // with fdatasync on Linux and File.Sync elsewhere, a directory with fsync.
 //

@@ -16,9 +16,7 @@ type File struct {
 	opened string // name under which the file was opened, for error messages
 	queue  *queue // shared by all handles of the file; guarded by Disk.mu
 
-	// These fields must only be used on the event loop.
-	name     string
-	unlinked bool // the file was removed, or replaced by a renamed file
+	name string // must only be used on the event loop
 
 	// Only workers, the goroutines for disk operations, may use these fields.
 	closed   bool

@@ -1,6 +1,7 @@
 package osenv
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -12,6 +13,10 @@ type queue struct {
 	pending []operation
 	spare   []operation // empty slice that the last worker left for reuse
 	busy    bool        // whether a worker uses the queue, or the queue waits for a worker
+
+	// urgent means that the file has had a direct write, as those of the journal have. It does not wait for a
+	// worker behind thousands of logs.
+	urgent bool
 
 	// dirty means that the file may have unsynced data. Only workers use this field. It has no
 	// meaning for the queue of directories.
@@ -50,6 +55,7 @@ type operation struct {
 	verb verb
 	file *File
 	name string // name of the file or directory, if file is nil
+	to   string // new name in a rename
 	act  func() error
 
 	p   []byte
@@ -93,7 +99,19 @@ func (d *Disk) push(q *queue, op operation) {
 		go d.work(q)
 		return
 	}
-	d.waiting = append(d.waiting, q)
+	d.await(q)
+}
+
+// await lets a queue wait for a worker. An urgent one goes behind the first that is not, so that
+// the others still advance. The caller must hold mu.
+func (d *Disk) await(q *queue) {
+	at := len(d.waiting)
+	if q.urgent {
+		if first := slices.IndexFunc(d.waiting, func(other *queue) bool { return !other.urgent }); first >= 0 {
+			at = first + 1
+		}
+	}
+	d.waiting = slices.Insert(d.waiting, at, q)
 }
 
 // work executes the operations of q, then those of queues that wait for a worker, and then ends.
@@ -105,6 +123,9 @@ func (d *Disk) work(q *queue) {
 		ops := d.begin(q)
 		held := 0 // the operations ops[held:i] have been executed but not reported
 		for i := range ops {
+			if q == &d.dirs && !ops[i].executed && i < len(ops)-1 {
+				d.executeInDirs(ops[i:])
+			}
 			d.execute(ops, i)
 			if ops[i].verb != verbWrite && i < len(ops)-1 {
 				if d.finish(ops[held : i+1]) {
@@ -126,9 +147,6 @@ func (d *Disk) execute(ops []operation, i int) {
 	op := &ops[i]
 	if d.abandoned.Load() && !op.executed {
 		op.executed, op.err = true, mapError(op.verb, op.name, env.ErrClosed)
-	}
-	if op.verb == verbSyncDir && !op.executed {
-		d.syncDirs(ops[i:])
 	}
 	if op.executed {
 		return
@@ -171,10 +189,13 @@ func (d *Disk) begin(q *queue) []operation {
 func (d *Disk) next(q *queue, ops []operation) *queue {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if f := ops[0].file; f != nil {
+		q.urgent = f.direct.file != nil
+	}
 	clear(ops)
 	q.spare = ops[:0]
 	if len(q.pending) > 0 {
-		d.waiting = append(d.waiting, q)
+		d.await(q)
 	} else {
 		q.busy = false
 	}
