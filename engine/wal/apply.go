@@ -114,7 +114,7 @@ func (l *Log) extend(batch []byte, h *record.Header, term uint64) (int64, error)
 	if s == nil || l.rollNext || l.state.compaction.sealed || !l.salvaging && s.Bytes > 0 && s.Bytes+int64(len(batch)) > l.state.settings.SegmentBytes {
 		s = l.roll()
 	}
-	if !l.tail.fits(len(batch)) {
+	if !l.tail.fits(len(batch)) && !l.tail.enlarge(len(batch)) {
 		l.flush()
 		l.tail.grow(len(batch), base)
 	}

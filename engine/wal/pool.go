@@ -1,7 +1,7 @@
 package wal
 
 import (
-	"slices"
+	"container/list"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -12,20 +12,18 @@ import (
 type Pool struct {
 	limit     int
 	idleClose time.Duration
-	open      []*handle // open files, in no order
+	open      list.List // the *handle of each file that is open or being opened, least recently used first
 	count     int       // number of files that are open or being opened
 	waiting   []*handle
-	uses      uint64
 	evicting  bool
 }
 
 // place has the data that a pool keeps about one file.
 type place struct {
-	used   uint64        // number of the last use; a later use has a larger number
 	fresh  bool          // used since the last Sweep
 	since  time.Duration // when Sweep last noticed that the file had been used
 	syncs  bool          // the file is being synced and will be closed after that
-	member bool          // the file is included in Pool.count
+	member *list.Element // in Pool.open; nil if the file is not included in Pool.count
 }
 
 // NewPool returns a pool that allows `limit` open files. If `limit` is below 1, it allows one. The
@@ -38,8 +36,9 @@ func NewPool(limit int, idleClose time.Duration) *Pool {
 func (p *Pool) Open() int { return p.count }
 
 func (p *Pool) touch(h *handle) {
-	p.uses++
-	h.place.used = p.uses
+	if h.place.member != nil {
+		p.open.MoveToBack(h.place.member)
+	}
 	h.place.fresh = true
 }
 
@@ -60,8 +59,7 @@ func (p *Pool) serve() {
 			continue
 		}
 		p.count++
-		h.place.member = true
-		p.open = append(p.open, h)
+		h.place.member = p.open.PushBack(h)
 		h.open()
 	}
 	if len(p.waiting) > 0 {
@@ -71,12 +69,12 @@ func (p *Pool) serve() {
 
 // remove is called when a file was closed.
 func (p *Pool) remove(h *handle) {
-	if !h.place.member {
+	if h.place.member == nil {
 		return
 	}
-	h.place.member = false
+	p.open.Remove(h.place.member)
+	h.place.member = nil
 	p.count--
-	p.open = slices.DeleteFunc(p.open, func(o *handle) bool { return o == h })
 	if len(p.waiting) > 0 {
 		p.serve()
 	}
@@ -96,8 +94,8 @@ func (p *Pool) evict() {
 		return
 	}
 	var oldest *handle
-	for _, h := range p.open {
-		if h.idle() && !h.place.syncs && (oldest == nil || h.place.used < oldest.place.used) {
+	for e := p.open.Front(); e != nil && oldest == nil; e = e.Next() {
+		if h := e.Value.(*handle); h.idle() && !h.place.syncs {
 			oldest = h
 		}
 	}
@@ -135,7 +133,11 @@ func (p *Pool) shut(h *handle, done func()) {
 // Sweep closes files that were not used for the pool's idle time. A file with unsynced writes is
 // synced first, but a call syncs at most `syncs` files. The parameter `now` is monotonic time.
 func (p *Pool) Sweep(now time.Duration, syncs int) {
-	for _, h := range slices.Clone(p.open) {
+	open := make([]*handle, 0, p.count) // closing a file changes the list
+	for e := p.open.Front(); e != nil; e = e.Next() {
+		open = append(open, e.Value.(*handle))
+	}
+	for _, h := range open {
 		if h.place.fresh {
 			h.place.fresh = false
 			h.place.since = now

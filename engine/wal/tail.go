@@ -16,6 +16,9 @@ const (
 	leastChunkBytes = 4 << 10
 	mostChunkBytes  = 1 << 20
 	tailShare       = 4 // a chunk has at most 1/tailShare of the tail's limit
+	// A write costs about as much as copying leastWriteBytes. So if the tail may keep that much, a full chunk
+	// below this size is enlarged and not written.
+	leastWriteBytes = 32 << 10
 )
 
 // tail keeps the end of the log in memory. Readers and writes to the disk use this memory directly,
@@ -69,19 +72,47 @@ func (t *tail) fits(n int) bool {
 	return c != nil && n <= cap(c.buf)-len(c.buf)
 }
 
+// share returns how much memory the tail may keep. If busy logs took more than equal shares of the node's
+// limit, they would drop each other's tails all the time, and could reuse no memory.
+func (t *tail) share() int {
+	if t.tails == nil || t.tails.bytes < t.tails.limit/2 {
+		return t.limit
+	}
+	equal := t.tails.limit / int64(t.tails.used.Len()+1)
+	return int(min(int64(t.limit), max(equal, leastWriteBytes)))
+}
+
+// enlarge makes room for n more bytes in a small newest chunk, and reports whether it did.
+func (t *tail) enlarge(n int) bool {
+	c := t.newest()
+	if c == nil || len(c.buf)+n > leastWriteBytes || t.limit < tailShare*leastWriteBytes || t.bytes+leastWriteBytes > t.limit {
+		return false
+	}
+	t.bytes += leastWriteBytes - cap(c.buf)
+	c.buf, c.holders = append(make([]byte, 0, leastWriteBytes), c.buf...), &holders{}
+	t.grown()
+	return true
+}
+
 // grow adds a chunk with room for at least n bytes. The caller must already have passed all bytes
 // of the older chunks to the disk.
 func (t *tail) grow(n int, base int64) {
 	size := leastChunkBytes
 	if c := t.newest(); c != nil {
 		size = min(2*cap(c.buf), max(leastChunkBytes, min(mostChunkBytes, t.limit/tailShare)))
+		size = min(size, max(leastWriteBytes, t.share()/tailShare))
 	}
 	size = max(size, n)
 	c := t.shrink(size)
 	c.base, c.end = base, base
 	t.chunks = append(t.chunks, c)
-	t.bytes += size
+	t.bytes += cap(c.buf)
 	t.unwritten = 0
+	t.grown()
+}
+
+// grown counts the memory that the tail has just taken, and makes other tails give way.
+func (t *tail) grown() {
 	t.account()
 	if t.tails != nil {
 		t.touch()
@@ -93,11 +124,11 @@ func (t *tail) grow(n int, base int64) {
 // the new chunk.
 func (t *tail) shrink(size int) (fresh chunk) {
 	drop := 0
-	for ; t.bytes+size > t.limit && drop < len(t.chunks); drop++ {
+	for limit := t.share(); t.bytes+size > limit && drop < len(t.chunks); drop++ {
 		old := &t.chunks[drop]
 		t.bytes -= cap(old.buf)
 		fresh.marks = old.marks[:0]
-		if cap(old.buf) == size && *old.holders == (holders{}) {
+		if cap(old.buf) >= size && cap(old.buf) <= size+size/4 && t.bytes+cap(old.buf) <= t.limit && *old.holders == (holders{}) {
 			fresh.buf, fresh.holders = old.buf[:0], old.holders
 		}
 	}
