@@ -265,6 +265,11 @@ type TuningConfig struct {
 	// whole journal. Default: 1 GiB.
 	JournalMaxBytes int64 `yaml:"journalMaxBytes,omitempty"`
 
+	// ProduceWindowBytes limits the record batches that the node's leaders replicate at the same time. Each
+	// batch counts for 4 KiB more than its size, and each of their partitions for 16 KiB. Beyond it, batches
+	// wait, and their topics take turns. Raise it if round trips between nodes are long. Default: 4 MiB.
+	ProduceWindowBytes int64 `yaml:"produceWindowBytes,omitempty"`
+
 	// BacklogBytes limits how many bytes may be applied but not yet written to the disk. Beyond it,
 	// produce requests are refused. Default: 256 MiB.
 	BacklogBytes int64 `yaml:"backlogBytes,omitempty"`
@@ -279,8 +284,8 @@ type TuningConfig struct {
 	OutboxBytes int `yaml:"outboxBytes,omitempty"`
 
 	// MaxOpenFiles is the number of log files that may be open at once. Beyond it, the least
-	// recently used one is closed. If the operating system allows the process too few open files,
-	// the node lowers this number. Default: 512.
+	// recently used one is closed. It is never more than about half of the open files that the operating system
+	// allows the process. Default: 32,768.
 	MaxOpenFiles int `yaml:"maxOpenFiles,omitempty"`
 
 	// IdleClose is how long an unused log file stays open. Default: 10s.
@@ -377,6 +382,7 @@ func (t *TuningConfig) setStorage(e *engine.Config) {
 	set(&e.Journal.MaxBytes, t.JournalMaxBytes)
 	e.Journal.RetainBytes = min(e.Journal.RetainBytes, e.Journal.MaxBytes/2)
 	set(&e.Journal.RetainBytes, t.JournalRetainBytes)
+	set(&e.ProduceWindowBytes, t.ProduceWindowBytes)
 	set(&e.BacklogBytes, t.BacklogBytes)
 	set(&e.FetchBytes, t.FetchBytes)
 	set(&e.OutboxBytes, t.OutboxBytes)

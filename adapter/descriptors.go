@@ -10,7 +10,7 @@ import (
 
 // The files and the connections of a node share the file descriptors of its process. The journal's
 // descriptors are reserved first. The rest is divided between the logs' files and the connections
-// of clients. With the usual limits on open files, clients get most of the rest.
+// of clients. The logs get at most half of it.
 
 const (
 	// otherDescriptors is the number of descriptors that are reserved for listeners, directories,
@@ -22,6 +22,8 @@ const (
 	// for clients' connections. It applies even if the process is not allowed to open that many
 	// files.
 	leastOfEach = 16
+	// mostOpenFiles limits the logs' files if tuning.maxOpenFiles is not set.
+	mostOpenFiles = 32 << 10
 )
 
 // shareDescriptors returns how many of the process's file descriptors are for log files, and how

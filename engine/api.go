@@ -42,6 +42,9 @@ type ProduceRequest struct {
 	// AddsPartition is true if the batch adds the partition to its transaction (KIP-890). Otherwise the
 	// client must have done that.
 	AddsPartition bool
+	// ManyTopics is true if the client has sent the batch together with those for many other topics. When
+	// topics take turns on an overloaded node, all such batches count as one topic.
+	ManyTopics bool
 }
 
 // ProduceResponse answers a ProduceRequest. If Err is None, the batch is committed, applied, and

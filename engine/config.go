@@ -141,6 +141,10 @@ type Config struct {
 	// MaxUncommitted limits the bytes of the uncommitted entries of one partition. In an unreplicated
 	// partition, it limits the bytes that are not durable yet. Default 64 MiB.
 	MaxUncommitted uint64
+	// ProduceWindowBytes limits the record batches that all leaders of the node replicate at the same time. Each
+	// batch counts for 4 KiB more than its size, and each partition with such batches for 16 KiB. Further batches
+	// wait, and their topics take turns. 0 means no limit. Default 4 MiB.
+	ProduceWindowBytes int64
 
 	// CheckpointBytes is how many bytes a replica applies between two checkpoints. Default 64 MiB.
 	CheckpointBytes int64
@@ -152,10 +156,10 @@ type Config struct {
 	CheckpointFiles int
 
 	// CheckpointsAtOnce limits how many checkpoints the node makes at the same time to free journal
-	// files. Default 4.
+	// files. While many groups wait and the journal fills, the node makes up to 32 times as many. Default 4.
 	CheckpointsAtOnce int
 	// FrameBytes is the size at which a frame to another node is closed and a new one begins. A
-	// message of that size or more gets a frame of its own. 0 means the default. Default 1 MiB; the
+	// message of that size, or of 64 KiB, gets a frame of its own. 0 means the default. Default 1 MiB; the
 	// simulator uses 256 B to 1 MiB.
 	FrameBytes int
 	// OutboxBytes limits the size of all messages to one peer in one turn of the event loop. Beyond
@@ -269,7 +273,7 @@ func DefaultConfig() Config {
 		MaxBatchBytes: 1 << 20, MaxAhead: time.Hour, MaxFetchBytes: 4 << 20, MaxWaiters: 10_000,
 		ProduceTimeout: 30 * time.Second, ConsumerSession: defaultConsumerSession,
 		MaxTransactionTimeout: 15 * time.Minute, TransactionalIDExpiry: 7 * 24 * time.Hour,
-		MaxInflight: 256, MaxInflightByte: 8 << 20, MaxUncommitted: 64 << 20,
+		MaxInflight: 256, MaxInflightByte: 8 << 20, MaxUncommitted: 64 << 20, ProduceWindowBytes: 4 << 20,
 		CheckpointBytes: 64 << 20, CheckpointFiles: 4, SnapshotTimeout: 10 * time.Second,
 		CheckpointsAtOnce: 4, FrameBytes: defaultFrameBytes, OutboxBytes: 64 << 20, FetchBytes: 64 << 20, BacklogBytes: 256 << 20,
 		MaxOpenFiles: 512, IdleClose: 10 * time.Second,
@@ -348,6 +352,8 @@ func (c *Config) validateStorage() error {
 		return fmt.Errorf("%w: MovesAtOnce %d, LeadersAtOnce %d; need 0 or more", ErrConfig, c.MovesAtOnce, c.LeadersAtOnce)
 	case c.VoterSilence < 0:
 		return fmt.Errorf("%w: VoterSilence %v; need 0 or more", ErrConfig, c.VoterSilence)
+	case c.ProduceWindowBytes < 0:
+		return fmt.Errorf("%w: ProduceWindowBytes %d; need 0 or more", ErrConfig, c.ProduceWindowBytes)
 	case c.ZeroBytes < 0:
 		return fmt.Errorf("%w: ZeroBytes %d; need 0 or more", ErrConfig, c.ZeroBytes)
 	case c.ScrubBytes < 0 || c.ScrubBytes > 0 && c.ScrubEvery <= 0:

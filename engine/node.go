@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/membership"
@@ -84,6 +85,7 @@ type Node struct {
 	// The node uses these fields in each turn of the event loop, or at each tick.
 	turn    turn
 	outbox  outbox
+	sums    crc.Entries // of the entries that were received or proposed in this turn
 	tick    env.Timer
 	ticked  func() // Node.onTick as a function value, allocated once
 	release journalRelease
@@ -93,6 +95,7 @@ type Node struct {
 	scrub   scrub
 
 	// These fields are for requests of clients.
+	window    produceWindow
 	commands  commands
 	reads     readBuffers
 	opener    record.Opener // opens the batches of requests without record.Opened
@@ -151,6 +154,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	}
 	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
 	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom}
+	n.window.byTopic = map[string]*topicQueue{}
 	n.settings = newSettings(&n.cfg)
 	n.wallTime.own = wallOffset(e.Clock)
 	n.turn.end, n.ticked, n.release.next = n.endTurn, n.onTick, n.onReleased

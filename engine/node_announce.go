@@ -160,3 +160,9 @@ func (n *Node) StateVersion() uint64 {
 	}
 	return version
 }
+
+// hasFeature reports whether another node has announced its features, and whether f is among them.
+func (n *Node) hasFeature(node env.NodeID, f announce.Feature) (has, announced bool) {
+	one := n.announced.of(node)
+	return one != nil && one.note.Features.Has(f), one != nil
+}

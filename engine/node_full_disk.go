@@ -118,6 +118,19 @@ func (c *Config) journalConfig() journal.Config {
 // Full reports whether the node's disk was full at the last tick.
 func (n *Node) Full() bool { return n.space.out }
 
+// diskUsage is what a log has reported at its last tick.
+type diskUsage struct {
+	noSpace bool
+	backlog int64
+}
+
+func (p *partition) diskUsage() diskUsage {
+	if p.keeper == nil || !p.serves() {
+		return diskUsage{}
+	}
+	return diskUsage{noSpace: p.keeper.NoSpace(), backlog: p.keeper.Backlog()}
+}
+
 // reviewSpace is called at each tick. It checks whether the disk is full, and tells the other nodes
 // if that has changed. While the disk is full, it transfers leadership to other nodes.
 func (n *Node) reviewSpace() {
@@ -128,10 +141,11 @@ func (n *Node) reviewSpace() {
 	// everything to the disk.
 	for _, of := range [...][]*partition{n.ticking, n.unreplicated} {
 		for _, p := range of {
-			if p.keeper != nil && p.serves() {
-				out = out || p.keeper.NoSpace()
-				s.backlog += p.keeper.Backlog()
+			if !p.skipped {
+				p.usage = p.diskUsage()
 			}
+			out = out || p.usage.noSpace
+			s.backlog += p.usage.backlog
 		}
 	}
 	n.journal.SaveSpace(out || now < s.yieldUntil)

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
@@ -66,7 +67,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 	if !n.Ready() {
 		return
 	}
-	frame, err := wire.Decode(b)
+	frame, err := wire.DecodeSums(b, &n.sums)
 	if err != nil || frame.Cluster != n.cfg.Cluster || frame.To != n.cfg.Node || frame.From != from {
 		return
 	}
@@ -149,6 +150,9 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		return
 	case wire.ControlNodeStatus:
 		n.receiveStatus(f.From, o)
+		return
+	case wire.ControlHeartbeats, wire.ControlHeard:
+		replica.ReceiveHeartbeats(n, n.replicaOf, f, o, n.env.Clock.Monotonic())
 		return
 	case wire.ControlBeat:
 		if n.idle != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
@@ -23,8 +24,10 @@ func (n *Node) recover(t *env.Task) error {
 	n.loadMarks(t)
 	n.ship = ship.New(n.env, &n.tasks, n.cfg.Ship, shipping{n})
 	j.OnDamage(n.damaged)
+	j.ShareSums(&n.sums)
 	if n.cfg.Idle.IdleAfter != 0 {
 		n.idle = replica.NewIdle(n.env, n.cfg.idle(replica.Life(j.Disk(), j.Incarnation())), n.replicaOf, n.Send)
+		n.idle.ShareHeartbeats(n.cfg.ElectionTicks, func(node env.NodeID) (bool, bool) { return n.hasFeature(node, announce.SharedHeartbeats) })
 	}
 	groups := j.Groups()
 	if err := n.open(t, groups); err != nil {

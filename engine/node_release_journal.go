@@ -12,6 +12,7 @@ type journalRelease struct {
 	groups   []env.GroupID // groups that have to make a checkpoint, in this order
 	relistAt time.Duration // time from which `groups` is outdated, and a new list is made
 	running  int           // number of checkpoints that releaseNext has started and that still run
+	allowed  int           // the limit under which they were started
 	next     func()        // Node.onReleased as a function value, allocated once
 }
 
@@ -30,8 +31,28 @@ func (n *Node) releaseJournal() {
 // very many groups it takes long to make the list.
 const laggardsFor = 250 * time.Millisecond
 
+const (
+	// laggardsForEach is the number of waiting groups for which Config.CheckpointsAtOnce is meant.
+	laggardsForEach = 16
+	// mostHurry is the largest multiple of Config.CheckpointsAtOnce.
+	mostHurry = 32
+)
+
+// checkpointsAtOnce returns how many checkpoints may run. If many groups wait, their checkpoints are small, and
+// mostly wait for one disk operation after the other. More of them then run together, but only as the journal
+// fills from three eighths to three quarters: the later a group makes its checkpoint, the fewer it needs.
+func (n *Node) checkpointsAtOnce() int {
+	begin := n.cfg.Journal.MaxBytes / 8 * 3
+	hurry := int((n.journal.Needed() - begin) * mostHurry / begin)
+	return n.cfg.CheckpointsAtOnce * max(1, min(hurry, len(n.release.groups)/laggardsForEach, mostHurry))
+}
+
 func (n *Node) releaseNext() {
-	for len(n.release.groups) > 0 && n.release.running < n.cfg.CheckpointsAtOnce {
+	atOnce := n.checkpointsAtOnce()
+	if n.release.running <= atOnce {
+		n.release.allowed = atOnce
+	}
+	for len(n.release.groups) > 0 && n.release.running < atOnce {
 		g := n.release.groups[0]
 		n.release.groups = n.release.groups[1:]
 		// While a group is being created or removed, it has no partition.

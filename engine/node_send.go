@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -79,26 +80,44 @@ func (o *outbox) flush(n *Node) {
 	}
 }
 
+// aloneBytes is the size from which a message shares no frame, so that the receiver can keep its entries without
+// copying them (see detach).
+const aloneBytes = 64 << 10
+
 // sendFrames packs the messages of many groups into as few frames as possible.
 func (n *Node) sendFrames(to env.NodeID, lane env.Lane, messages []wire.Message) {
 	for len(messages) > 0 {
 		count, size := 0, 0
 		for count < len(messages) && size < n.cfg.FrameBytes {
 			next := wire.SizeHint(messages[count])
-			if count > 0 && next >= n.cfg.FrameBytes {
+			if count > 0 && next >= min(n.cfg.FrameBytes, aloneBytes) {
 				// A large message gets a frame of its own. If the receiver refuses the frame, no
 				// other message is lost.
 				break
 			}
 			size += next
 			count++
+			if next >= aloneBytes {
+				break
+			}
 		}
 		frame := wire.Frame{
 			Cluster: n.cfg.Cluster, From: n.cfg.Node, To: to,
 			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: n.withReminder(to, messages[:count]),
 		}
 		frame.Stamp = n.stamp(to)
-		n.env.Network.Send(to, lane, wire.AppendFrame(make([]byte, 0, size+96+len(frame.Stamp.History)), &frame))
+		n.sendPieces(to, lane, wire.Pieces(&frame, &n.sums))
 		messages = messages[count:]
+	}
+}
+
+// sendPieces sends a frame that consists of pieces.
+func (n *Node) sendPieces(to env.NodeID, lane env.Lane, pieces [][]byte) {
+	if len(pieces) == 1 {
+		n.env.Network.Send(to, lane, pieces[0])
+	} else if network, ok := n.env.Network.(env.PieceSender); ok {
+		network.SendPieces(to, lane, pieces)
+	} else {
+		n.env.Network.Send(to, lane, bytes.Join(pieces, nil))
 	}
 }

@@ -92,6 +92,7 @@ func (n *Node) retire() {
 	for p := range n.hosted() {
 		p.retire()
 		p.failFetches(NotLeaderOrFollower)
+		p.failWaitingBatches(NotLeaderOrFollower)
 		if p.coordinator != nil {
 			p.coordinator.Close()
 		}

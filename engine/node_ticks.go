@@ -26,6 +26,9 @@ func (n *Node) onTick() {
 	}
 	n.releaseJournal()
 	n.reviewSpace()
+	if !n.turn.posted {
+		n.sums.Forget() // frames that were dropped have begun no turn
+	}
 	now := n.env.Clock.Monotonic()
 	if n.announced.next.passed(now, announceEvery) {
 		n.announceToAll()
@@ -93,13 +96,19 @@ func (n *Node) tickPartitions() {
 	}
 	now := n.env.Clock.Monotonic()
 	// Partitions that are added during the loop wait for the next tick.
+	between := n.idle != nil && n.idle.BetweenRounds()
 	for _, p := range n.ticking {
-		p.tick(now)
+		p.skipped = between && p.shares
+		if !p.skipped {
+			p.tick(now)
+			p.tickAdmission(now)
+			p.shares = p.replica.SharesHeartbeats()
+		}
 		p.expireFetches()
 		p.serveEarly()
 	}
 	n.ticking = slices.DeleteFunc(n.ticking, func(p *partition) bool {
-		p.ticking = p.needsTicks()
+		p.ticking = p.skipped || p.needsTicks()
 		return !p.ticking
 	})
 }
@@ -109,6 +118,8 @@ func (p *partition) needsTicks() bool {
 	case p.ended:
 		return false
 	case !p.replica.Resting() || len(p.fetches.waiting)+len(p.early) > 0:
+		return true
+	case p.admission.cost > 0 || len(p.admission.waiting) > 0:
 		return true
 	default:
 		return p.keeper != nil && (p.keeper.Backlog() > 0 || p.keeper.NoSpace())

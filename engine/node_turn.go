@@ -42,4 +42,5 @@ func (n *Node) endTurn() {
 	if !n.stopped { // a callback may have ended the node
 		n.outbox.flush(n)
 	}
+	n.sums.Forget()
 }

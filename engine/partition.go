@@ -56,6 +56,7 @@ type partition struct {
 
 	placement
 	early      []earlyRequest // requests that wait until this node can serve as the new leader
+	admission  admission
 	awaited    awaited
 	fetches    fetches
 	referrals  []referral // the newest fetches that this leader has referred to followers
@@ -79,6 +80,9 @@ type partition struct {
 	recovering bool // the replica and its log are being opened, and must not be closed meanwhile
 	choosing   bool // an operator has chosen the replica, and the choice is not durable yet
 	ticking    bool // each tick of the node includes the partition
+	shares     bool // the replica shared heartbeats at its last tick, so it needs only some of the ticks
+	skipped    bool // it did not need the last one
+	usage      diskUsage
 
 	tellingTime bool // the time was proposed for the log's producers, and has no result yet
 }

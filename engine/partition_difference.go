@@ -44,8 +44,7 @@ func (n *Node) Differences() (all []Difference) {
 
 // compares reports whether a node has announced its features, and whether it compares replicas.
 func (n *Node) compares(node env.NodeID) (knows, announced bool) {
-	one := n.announced.of(node)
-	return one != nil && one.note.Features.Has(announce.Comparison), one != nil
+	return n.hasFeature(node, announce.Comparison)
 }
 
 // digestTime returns how long the last digests of all replicas on this node took together.

@@ -360,6 +360,9 @@ func (p *partition) retryFetches(due func(*fetch) bool) {
 }
 
 func (p *partition) expireFetches() {
+	if len(p.fetches.waiting) == 0 {
+		return
+	}
 	now := p.node.env.Clock.Monotonic()
 	p.retryFetches(func(f *fetch) bool { return now >= f.deadline })
 }

@@ -14,11 +14,12 @@ import (
 // node is killed. If the request is refused, `done` is usually called at once. But if this node
 // does not know the partition, it first tries to get the newest metadata. And if it was just elected
 // as the leader, it first waits until it can serve. Each of these attempts takes at most learnTime.
-// The first batch of a transaction waits for the transaction's coordinator.
+// The first batch of a transaction waits for the transaction's coordinator. On an overloaded node, a
+// batch waits for its turn (Config.ProduceWindowBytes).
 // If the request is accepted, `done` is called when the batch is acknowledged, when this node loses
 // the leadership, or at the deadline.
 func (n *Node) Produce(r ProduceRequest, done func(ProduceResponse)) {
-	locate(n, r.Topic, r.Partition, r.Timeout, r, done, (*Node).produce)
+	locate(n, r.Topic, r.Partition, r.Timeout, r, done, (*Node).admitBatch)
 }
 
 func (n *Node) produce(p *partition, code Code, r ProduceRequest, done func(ProduceResponse)) {

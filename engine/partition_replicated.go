@@ -54,6 +54,7 @@ func (r replicated) end(t *env.Task) error {
 	p.replica.Retire()
 	p.coordinate() // ends the coordinator of consumer groups, if there is one
 	p.failFetches(UnknownTopicOrPartition)
+	p.failWaitingBatches(NotLeaderOrFollower)
 	n.ship.Cancel(p.spec.Group)
 	if p.replacement.request != nil {
 		p.replacement.request.wake()

@@ -26,7 +26,7 @@ type permit struct {
 	users   int             // number of proposed batches that carry the permit
 }
 
-// parked is a produce request that waits for a permit.
+// parked is a produce request that waits for a permit, or for room in the produceWindow.
 type parked struct {
 	request  ProduceRequest
 	epoch    int16

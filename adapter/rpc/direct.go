@@ -216,24 +216,30 @@ func (n *Network) openDirect(ctx context.Context, address string, s stream) *dir
 
 // sendNow writes a small frame without blocking. It returns how many bytes of the frame and its length were
 // written.
-func (d *directSender) sendNow(frame []byte) int {
-	d.buffer = binary.LittleEndian.AppendUint32(d.buffer[:0], uint32(len(frame)))
-	d.buffer = append(d.buffer, frame...)
+func (d *directSender) sendNow(frame outgoing) int {
+	d.buffer = binary.LittleEndian.AppendUint32(d.buffer[:0], uint32(frame.size))
+	d.buffer = append(d.buffer, frame.first...)
+	for _, piece := range frame.rest {
+		d.buffer = append(d.buffer, piece...)
+	}
 	return writeNow(d.raw, d.buffer)
 }
 
 // writeDirect sends the frames that the event loop has left in the queue of a lane, until the session ends.
 func (n *Network) writeDirect(ctx context.Context, q *laneQueue, d *directSender) error {
-	var frames [][]byte
+	var frames []outgoing
 	for {
 		var sent int // bytes of the first frame that are sent already
 		if frames, sent = q.take(ctx, frames[:0]); len(frames) == 0 {
 			return ctx.Err()
 		}
 		heads, buffers := make([]byte, 0, 4*len(frames)), make(net.Buffers, 0, 2*len(frames))
+		size := 0
 		for _, f := range frames {
-			heads = binary.LittleEndian.AppendUint32(heads, uint32(len(f)))
-			buffers = append(buffers, heads[len(heads)-4:], f)
+			heads = binary.LittleEndian.AppendUint32(heads, uint32(f.size))
+			buffers = append(buffers, heads[len(heads)-4:], f.first)
+			buffers = append(buffers, f.rest...)
+			size += f.size
 		}
 		for i := 0; sent > 0; i++ {
 			cut := min(sent, len(buffers[i]))
@@ -246,7 +252,7 @@ func (n *Network) writeDirect(ctx context.Context, q *laneQueue, d *directSender
 			return err
 		}
 		n.counters.sent[q.lane].Add(uint64(len(frames)))
-		n.counters.sentBytes[q.lane].Add(frameBytes(frames))
+		n.counters.sentBytes[q.lane].Add(uint64(size))
 		clear(frames)
 	}
 }

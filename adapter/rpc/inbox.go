@@ -30,6 +30,10 @@ const (
 	noticeOutDown                   // the session that this node had opened has ended
 )
 
+// turnBytes is the size of the waiting frames from which only urgent ones are added. It keeps the turns of the event
+// loop short on a node that lags, so that heartbeats are answered in time.
+const turnBytes = 2 << 20
+
 // inbox collects the notices of all streams in order, and passes them to the event loop, which
 // takes all waiting notices at once.
 type inbox struct {
@@ -57,7 +61,11 @@ func (b *inbox) put(n notice) bool {
 // add is like put, but does not inform the event loop. The caller must do this if first is true.
 func (b *inbox) add(n notice) (first, ok bool) {
 	b.mu.Lock()
-	for n.bytes > 0 && b.bytes >= b.limit && !b.closed {
+	limit := b.limit
+	if n.lane != env.Urgent {
+		limit = min(limit, turnBytes)
+	}
+	for n.bytes > 0 && b.bytes >= limit && !b.closed {
 		b.room.Wait()
 	}
 	defer b.mu.Unlock()
@@ -76,7 +84,7 @@ func (b *inbox) take() []notice {
 	defer b.mu.Unlock()
 	clear(b.taken)
 	b.taken, b.waiting = b.waiting, b.taken[:0]
-	if b.bytes >= b.limit {
+	if b.bytes >= min(b.limit, turnBytes) {
 		b.room.Broadcast()
 	}
 	b.bytes = 0

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"bytes"
 	"context"
 	"sync"
 
@@ -12,9 +13,24 @@ import (
 // limit would only delay the first frame.
 const messageBytes = 256 << 10
 
+// outgoing is a frame that is to be sent.
+type outgoing struct {
+	first []byte
+	rest  [][]byte // further pieces, if it has several
+	size  int
+}
+
+// whole returns the frame in one piece.
+func (f outgoing) whole() []byte {
+	if len(f.rest) == 0 {
+		return f.first
+	}
+	return bytes.Join(append([][]byte{f.first}, f.rest...), nil)
+}
+
 // cost returns how much a frame counts towards the limits. It includes a constant, so that the
 // number of tiny frames is limited, too.
-func cost(frame []byte) int { return len(frame) + 32 }
+func cost(frame outgoing) int { return frame.size + 32 }
 
 // laneQueue holds the frames of one lane while they wait to be sent to a peer. Each lane carries
 // one kind of frames, and has its own stream (see env.Lane). The event loop adds frames to the
@@ -28,7 +44,7 @@ type laneQueue struct {
 
 	mu     sync.Mutex
 	open   bool
-	frames [][]byte
+	frames []outgoing
 	head   int // frames[:head] have been taken
 	bytes  int // size of frames[head:]
 
@@ -46,18 +62,18 @@ func newLaneQueue(lane env.Lane, limit int, count *counters) *laneQueue {
 
 // push adds a frame. If the queue is closed, it drops the frame. If the queue is full, it drops
 // this frame or older ones, as described in the package comment.
-func (q *laneQueue) push(frame []byte) {
+func (q *laneQueue) push(frame outgoing) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !q.open {
 		q.count.down.Add(1)
 		return
 	}
-	if q.direct != nil && q.idle && len(frame) <= inlineBytes {
-		if q.partial = q.direct.sendNow(frame); q.partial == 4+len(frame) {
+	if q.direct != nil && q.idle && frame.size <= inlineBytes {
+		if q.partial = q.direct.sendNow(frame); q.partial == 4+frame.size {
 			q.partial = 0
 			q.count.sent[q.lane].Add(1)
-			q.count.sentBytes[q.lane].Add(uint64(len(frame)))
+			q.count.sentBytes[q.lane].Add(uint64(frame.size))
 			return
 		}
 	}
@@ -81,9 +97,9 @@ func (q *laneQueue) push(frame []byte) {
 }
 
 // pop removes the oldest frame. The caller must hold mu, and the queue must not be empty.
-func (q *laneQueue) pop() []byte {
+func (q *laneQueue) pop() outgoing {
 	frame := q.frames[q.head]
-	q.frames[q.head] = nil
+	q.frames[q.head] = outgoing{}
 	q.head++
 	q.bytes -= cost(frame)
 	return frame
@@ -91,7 +107,7 @@ func (q *laneQueue) pop() []byte {
 
 // take waits until the queue has frames, and appends the oldest ones to dst, up to about messageBytes.
 // It appends at least one frame, unless ctx has ended. partial is how much of the first one was sent already.
-func (q *laneQueue) take(ctx context.Context, dst [][]byte) (frames [][]byte, partial int) {
+func (q *laneQueue) take(ctx context.Context, dst []outgoing) (frames []outgoing, partial int) {
 	for {
 		if dst, partial = q.takeNow(dst); len(dst) > 0 {
 			return dst, partial
@@ -104,7 +120,7 @@ func (q *laneQueue) take(ctx context.Context, dst [][]byte) (frames [][]byte, pa
 	}
 }
 
-func (q *laneQueue) takeNow(dst [][]byte) (frames [][]byte, partial int) {
+func (q *laneQueue) takeNow(dst []outgoing) (frames []outgoing, partial int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.idle = q.head == len(q.frames)

@@ -132,12 +132,21 @@ func (n *Network) Attach(r env.Receiver) {
 
 // Send implements env.Network.
 func (n *Network) Send(to env.NodeID, lane env.Lane, frame []byte) {
+	n.send(to, lane, outgoing{first: frame, size: len(frame)})
+}
+
+// SendPieces implements env.PieceSender.
+func (n *Network) SendPieces(to env.NodeID, lane env.Lane, pieces [][]byte) {
+	n.send(to, lane, outgoing{rest: pieces, size: int(frameBytes(pieces))})
+}
+
+func (n *Network) send(to env.NodeID, lane env.Lane, frame outgoing) {
 	p := (*n.peers.Load())[to]
 	switch {
 	case p == nil:
 		n.counters.unknown.Add(1)
-	case len(frame) > n.cfg.FrameBytes || !p.limit.accepts(len(frame)):
-		n.tooLarge(p, len(frame))
+	case frame.size > n.cfg.FrameBytes || !p.limit.accepts(frame.size):
+		n.tooLarge(p, frame.size)
 	default:
 		p.lanes[lane].push(frame)
 	}

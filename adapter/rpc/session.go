@@ -224,10 +224,16 @@ func refusal(err error) error {
 // write sends the frames from a lane's queue until the session ends.
 func (n *Network) write(ctx context.Context, q *laneQueue, s stream) error {
 	var e raftpb.Envelope
+	var frames []outgoing
 	for {
-		if e.Frames, _ = q.take(ctx, e.Frames[:0]); len(e.Frames) == 0 {
+		if frames, _ = q.take(ctx, frames[:0]); len(frames) == 0 {
 			return ctx.Err()
 		}
+		e.Frames = e.Frames[:0]
+		for _, f := range frames {
+			e.Frames = append(e.Frames, f.whole())
+		}
+		clear(frames)
 		if err := s.Send(&e); err != nil {
 			n.counters.down.Add(uint64(len(e.Frames)))
 			// The error of Send does not say why the stream has ended, but the error of the function

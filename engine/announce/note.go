@@ -56,6 +56,8 @@ const (
 	// Stamps means that the program knows commands of a user's state that say since when they are being
 	// repeated (package internal/replicated).
 	Stamps
+	// SharedHeartbeats means that the program answers lists of heartbeats (wire.ControlHeartbeats).
+	SharedHeartbeats
 
 	featureCount
 )

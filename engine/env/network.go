@@ -43,6 +43,13 @@ type Network interface {
 	Send(to NodeID, lane Lane, frame []byte)
 }
 
+// PieceSender is a Network that can send a frame without copying its pieces together first.
+type PieceSender interface {
+	// SendPieces is like Network.Send for the frame that consists of the pieces. Neither they nor their list may
+	// change afterwards.
+	SendPieces(to NodeID, lane Lane, pieces [][]byte)
+}
+
 // Receiver has the callbacks of the network. They run on the event loop, one at a time, and never
 // inside Attach or Send.
 type Receiver interface {

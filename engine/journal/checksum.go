@@ -1,6 +1,12 @@
 package journal
 
-import "hash/crc32"
+import (
+	"hash/crc32"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
+)
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -37,3 +43,37 @@ func (p place) plus(n int) place {
 
 // dataSum returns the checksum of an entry's data for trace events.
 func dataSum(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
+
+// ShareSums makes Append take the checksums of large entries from `known`, and add those that it computes.
+func (j *Journal) ShareSums(known *crc.Entries) { j.sums = known }
+
+// sumsOf returns the value for request.sums.
+func (j *Journal) sumsOf(entries []*raftpb.Entry) (sums []uint32) {
+	for i, e := range entries {
+		if j.sums == nil || !crc.Large(e) {
+			continue
+		}
+		if sums == nil {
+			sums = make([]uint32, len(entries))
+		}
+		sums[i] = j.sums.Of(e)
+	}
+	return sums
+}
+
+// payloadSum returns at.sum(payload) for a payload that consists of the entries. Unless `sums` is nil, it does not
+// read the data of the large ones.
+func payloadSum(at place, payload []byte, entries []*raftpb.Entry, sums []uint32) uint32 {
+	if sums == nil {
+		return at.sum(payload)
+	}
+	sum, from, end := at.sum(nil), 0, 0
+	for i, e := range entries {
+		end += entryBytes(e)
+		if crc.Large(e) {
+			sum = crc32.Update(sum, castagnoli, payload[from:end-len(e.Data)])
+			sum, from = crc.Join(sum, sums[i], int64(len(e.Data))), end
+		}
+	}
+	return crc32.Update(sum, castagnoli, payload[from:])
+}

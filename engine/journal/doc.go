@@ -313,8 +313,8 @@
 // that is more. Entries that are durable on all members of their group (Retain) leave memory
 // immediately, except for the few that may have to move into the next file. A batch has at most
 // MaxBatchBytes, or holds one bigger entry. A file has at most FileBytes, unless its head and one
-// batch need more. The queue needs no limit of its own, because its entries are pinned and count
-// for Pressure.
+// batch need more. The entries in the queue are pinned, and count for Pressure. Followers ask
+// Congested before they add to it.
 //
 // Disk: the journal keeps the oldest file that some group needs, all later files, and a few unused
 // files, the spares. A group needs the file with the first entry that its checkpoint does not cover.

@@ -6,6 +6,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 )
 
 // Journal is a node's raft log: the entries and hard states of all its groups in
@@ -15,7 +16,8 @@ type Journal struct {
 	cfg       Config
 	id        Identity
 	tasks     *env.Tasks
-	traceSums bool // the tracer wants the checksums of entries
+	traceSums bool         // the tracer wants the checksums of entries
+	sums      *crc.Entries // see ShareSums
 
 	phase    phase
 	failed   error                    // the first failure; it ends all writing
@@ -157,7 +159,7 @@ func (j *Journal) Append(id env.GroupID, hs HardState, entries []*raftpb.Entry, 
 	if len(entries) == 0 && !changed && done == nil {
 		return
 	}
-	j.queue.push(request{group: g, hs: hs, changed: changed, entries: entries, truncations: g.view.truncations, done: done})
+	j.queue.push(request{group: g, hs: hs, changed: changed, entries: entries, sums: j.sumsOf(entries), truncations: g.view.truncations, done: done})
 	j.flushSoon()
 }
 
@@ -197,6 +199,21 @@ func (j *Journal) Pressure() bool {
 	used, limit := j.pending()
 	return used > limit
 }
+
+// requestOverheadBytes is the memory that a waiting append takes beside its entries, with raft's responses.
+const requestOverheadBytes = 1 << 10
+
+// Congested reports whether the appends that wait for the disk take more than half of PendingBytes, and more than
+// two writes. A follower must then ignore appends, even empty ones. Its leaders do not wait for it while they have
+// a majority, so nothing else limits the memory of thousands of groups.
+func (j *Journal) Congested() bool {
+	_, limit := j.pending()
+	waiting := j.queue.bytes + int64(j.queue.len())*requestOverheadBytes
+	return waiting > max(limit/2, 2*int64(j.cfg.MaxBatchBytes), leastCongestedBytes)
+}
+
+// leastCongestedBytes leaves room for a few hundred appends even if the limits are tiny.
+const leastCongestedBytes = 256 << 10
 
 // pending returns the two numbers that Pressure compares: the bytes in use and the limit.
 func (j *Journal) pending() (used, limit int64) {

@@ -73,9 +73,15 @@ func (g *group) blocker() (b blocker, ok bool) {
 // file. Moving these entries into each new file is cheaper than making a checkpoint.
 const fewFraction = 1024
 
+// mostFewBytes limits the entries that are moved into one file because they are few. All appends wait for the move.
+const mostFewBytes = 4 << 20
+
 // fewBytes returns the total length up to which it is cheaper to move the entries of a group than
-// to make a checkpoint (see fewFraction).
-func (j *Journal) fewBytes() int64 { return j.cfg.FileBytes / fewFraction }
+// to make a checkpoint (see fewFraction). These entries stay in memory, so those of all groups may take only
+// half a file.
+func (j *Journal) fewBytes() int64 {
+	return j.cfg.FileBytes / max(fewFraction, 2*int64(len(j.groups.ordered)))
+}
 
 // hasFew returns a function that reports whether a group has few entries, and would soon have to make a checkpoint.
 // That function returns false for entries in stale files, because moving them could save deleted data from a purge.
@@ -104,10 +110,14 @@ func (j *Journal) hasFew() func(blocker) bool {
 func (j *Journal) movable() (all []blocker) {
 	few, stale, inPlace := j.hasFew(), j.newestStale(), j.purgesInPlace()
 	awaited := uint64(math.MaxUint64) // the oldest file that waits for a checkpoint
+	fewLeft := int64(mostFewBytes)
 	for _, g := range j.groups.ordered {
 		b, ok := g.blocker()
 		switch {
-		case ok && (few(b) || g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2)):
+		case ok && few(b) && b.bytes <= fewLeft:
+			fewLeft -= b.bytes
+			all = append(all, b)
+		case ok && g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2):
 			all = append(all, b)
 		case ok && g.nothingToCheckpoint() && b.oldest <= stale, ok && inPlace && g.coversPurge(g.checkpoint):
 			all = append(all, b)

@@ -14,7 +14,8 @@ type request struct {
 	hs          HardState
 	changed     bool // term or vote differ from the previous ones
 	entries     []*raftpb.Entry
-	taken       int // number of entries that are in an earlier batch already
+	sums        []uint32 // for each entry, the checksum of its data if that is large; nil if there is none
+	taken       int      // number of entries that are in an earlier batch already
 	truncations uint64
 	special     recordKind // kind of record for a Restart, Adopt or Fence; otherwise 0
 	checkpoint  checkpoint
@@ -51,8 +52,8 @@ func (r *request) bytes() int64 {
 	return int64(n)
 }
 
-// queue is a first-in, first-out list that reuses its memory. It needs no limit of its own: raft
-// limits the number of requests, and Journal.Pressure limits their bytes.
+// queue is a first-in, first-out list that reuses its memory. Journal.Pressure and
+// Journal.Congested limit it.
 type queue struct {
 	items []request
 	head  int

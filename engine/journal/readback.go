@@ -14,6 +14,9 @@ import (
 // gapBytes is the largest gap between two records that are read together.
 const gapBytes = 16 << 10
 
+// scatteredReads limits the reads of one read-back.
+const scatteredReads = 32
+
 // readAhead starts a task that reads entries from the files into the cache v.cold. The task begins at
 // index lo, or after the last cached entry if the entry at lo is in the cache already. If lo is in the
 // first half of the cache, there are enough entries for now, and readAhead does nothing.
@@ -38,7 +41,7 @@ func (v *View) readAhead(lo uint64) {
 }
 
 func (v *View) readBack(t *env.Task, from uint64) {
-	entries, err := v.read(t, from, v.window.first-1)
+	entries, err := v.readScattered(t, from)
 	v.cold.reading = false
 	v.journal.memory.readBacks--
 	if v.journal.failed != nil || v.journal.closed() || v.ended() || errors.Is(err, errGone) {
@@ -58,6 +61,27 @@ func (v *View) readBack(t *env.Task, from uint64) {
 	v.journal.env.Tracer.Trace(e)
 	v.journal.stats.ReadBacks++
 	v.journal.evict(v)
+}
+
+// readScattered reads about ReadBackBytes of the entries that are not in memory, from the index `from` on. Among
+// thousands of groups, each record of a group needs a read of its own. After an error it returns the entries that
+// it has, and the error only if there are none.
+func (v *View) readScattered(t *env.Task, from uint64) (entries []*raftpb.Entry, err error) {
+	size := int64(0)
+	for range scatteredReads {
+		more, err := v.read(t, from, v.window.first-1)
+		if err != nil && len(entries) == 0 {
+			return nil, err
+		}
+		for _, e := range more {
+			size += entryCost(e)
+		}
+		entries, from = append(entries, more...), from+uint64(len(more))
+		if len(more) == 0 || from >= v.window.first || size >= int64(v.journal.cfg.ReadBackBytes)/2 || v.journal.stopped() || v.ended() {
+			break
+		}
+	}
+	return entries, nil
 }
 
 // stillCurrent returns the entries before the first one that is no longer in the log. raft may have
@@ -166,9 +190,17 @@ func (v *View) read(t *env.Task, from, to uint64) ([]*raftpb.Entry, error) {
 	if err != nil {
 		return nil, &DamageError{File: f.name, Offset: span[0].offset, What: fmt.Sprintf("group %d: read: %v", v.group.id, err), unread: true}
 	}
+	own := 0
+	for _, x := range span {
+		own += x.length
+	}
+	sparse := own < len(buf)*3/4
 	var entries []*raftpb.Entry
 	for _, x := range span {
 		part := buf[x.offset-span[0].offset:][:x.length]
+		if sparse {
+			part = slices.Clone(part) // the entries must not keep the records of other groups in memory
+		}
 		rec, err := parseRecord(part, place{f.incarnation, x.offset})
 		if err == nil && (rec.group != v.group.id || rec.index > x.first || rec.last() < x.last) {
 			err = errPlace

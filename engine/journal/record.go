@@ -29,6 +29,8 @@ const restartBytes = 16
 
 // record is a decoded record. The payload shares memory with the bytes it was read from.
 type record struct {
+	sums []uint32 // only for writing: the checksums of the data of its entries (see request.sums)
+
 	kind    recordKind
 	group   env.GroupID
 	replica env.ReplicaID
@@ -81,7 +83,7 @@ func appendRecord(b []byte, at place, r *record, entries []*raftpb.Entry) []byte
 	le.PutUint64(h[40:], vote)
 	le.PutUint64(h[48:], commit)
 	le.PutUint32(h[56:], uint32(len(payload)))
-	le.PutUint32(h[60:], at.plus(recordHeaderBytes).sum(payload))
+	le.PutUint32(h[60:], payloadSum(at.plus(recordHeaderBytes), payload, entries, r.sums))
 	le.PutUint32(h[68:], at.sum(h[:68]))
 	return b
 }

@@ -91,10 +91,11 @@ func (v *View) shrink() {
 
 // forget frees the memory of entries that no follower needs: those before the index `from`. It does
 // so even if the memory budget has room, because a small heap fits into the processor's caches. It
-// keeps the newest entries, up to fewBytes in total, because they may have to be moved into the
-// next file.
+// keeps the entries after the checkpoint while it has all of them and they are few (fewBytes), because
+// they may have to be moved into the next file.
 func (v *View) forget(from uint64) {
-	for v.window.first < from && v.window.bytes > v.journal.fewBytes() && v.window.drop(&v.journal.memory) {
+	w := &v.window
+	for w.first < from && (w.bytes > v.journal.fewBytes() || w.first != v.group.neededFrom()) && w.drop(&v.journal.memory) {
 	}
 }
 

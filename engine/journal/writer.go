@@ -235,6 +235,9 @@ func (j *Journal) put(r *request, n int) {
 		entries = entries[:n]
 	}
 	rec := record{kind: recordAppend, group: g.id, replica: g.replica}
+	if r.sums != nil {
+		rec.sums = r.sums[r.taken:]
+	}
 	written := writtenRecord{group: g, traceState: r.changed && r.taken == 0, truncations: r.truncations}
 	if len(entries) > 0 {
 		rec.index = entries[0].GetIndex()

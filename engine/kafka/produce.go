@@ -28,6 +28,9 @@ const (
 	firstWithLeader    = 10
 )
 
+// fewTopics is the largest number of topics in a request without engine.ProduceRequest.ManyTopics.
+const fewTopics = 8
+
 // withoutLogStart has the errors after which Apache Kafka does not say where the log begins.
 var withoutLogStart = []engine.Code{
 	engine.UnknownTopicOrPartition, engine.NotLeaderOrFollower, engine.MessageTooLarge, engine.CorruptMessage, engine.KafkaStorageError,
@@ -69,6 +72,7 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Batch: in.Records, LeaderEpoch: -1,
 				Timeout: milliseconds(request.TimeoutMillis), Opened: r.openedAt(batch),
 				TransactionalID: value(request.TransactionID), AddsPartition: r.Version >= firstAddingProduce,
+				ManyTopics: len(request.Topics) > fewTopics,
 			}, func(a engine.ProduceResponse) {
 				code := produceError(&a)
 				p.ErrorCode = int16(code)

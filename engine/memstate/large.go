@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/checkpoints"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 	"github.com/lockstep-log/lockstep/engine/machine"
 )
 
@@ -202,19 +203,7 @@ func (s *store) holdsLarge(t *env.Task, name string, r *record, pace func(*env.T
 		}
 		sum = crc32.Update(sum, castagnoli, piece[:n])
 	}
-	return sum == joinSums(crc32.Checksum(r.whole, castagnoli), r.stateSum, r.leftOut)
-}
-
-// joinSums returns the CRC32C of two texts, one after the other, from their own and the length of the second. A
-// CRC is the remainder of a polynomial, and each byte that follows multiplies it by x^8.
-func joinSums(first, second uint32, secondBytes int64) uint32 {
-	const x8 = 1 << (31 - 8) // the highest bit stands for x^0
-	for factor := uint32(x8); secondBytes > 0; secondBytes, factor = secondBytes/2, times(factor, factor) {
-		if secondBytes%2 == 1 {
-			first = times(first, factor)
-		}
-	}
-	return first ^ second
+	return sum == crc.Join(crc32.Checksum(r.whole, castagnoli), r.stateSum, r.leftOut)
 }
 
 // times multiplies two polynomials modulo that of CRC32C.

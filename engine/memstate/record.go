@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 	"github.com/lockstep-log/lockstep/engine/machine"
 )
 
@@ -76,7 +77,7 @@ func sealHead(p []byte, h header, stateBytes int64, stateSum uint32) *record {
 	u64(p[48:], uint64(stateBytes))
 	u32(p[56:], uint32(metaBytes))
 	u32(p[60:], 0)
-	u32(p[sumAt:], joinSums(checksum(p, recordVersion), stateSum, stateBytes))
+	u32(p[sumAt:], crc.Join(checksum(p, recordVersion), stateSum, stateBytes))
 	return &record{header: h, metaBytes: metaBytes, whole: p, stateSum: stateSum, leftOut: stateBytes}
 }
 

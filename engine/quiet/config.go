@@ -47,13 +47,17 @@ type Config struct {
 	// in every third tick. If Crowd is 0, they take part in every tick. Default 1,000. The
 	// simulator uses 1 to 6, or the default.
 	Crowd int
+	// ShareFrom is the number of awake replicas from which the leaders of a node's logs send their heartbeats
+	// in one list, and leave it to that list to tell followers of commits (package replica). 0 means never.
+	// Default 128.
+	ShareFrom int
 }
 
 // DefaultConfig returns a configuration with all defaults. The caller must set Key and Life.
 func DefaultConfig() Config {
 	return Config{
 		BeatEvery: 100 * time.Millisecond, PeerTimeout: time.Second, SettleTimeout: 300 * time.Millisecond,
-		IdleAfter: time.Second, MaxChanges: 1 << 14, Crowd: 1000,
+		IdleAfter: time.Second, MaxChanges: 1 << 14, Crowd: 1000, ShareFrom: 128,
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 )
 
 func TestJoinSums(t *testing.T) {
@@ -17,7 +19,7 @@ func TestJoinSums(t *testing.T) {
 			b[i] = byte(i*len(b)>>3) ^ byte(len(a))
 		}
 		want := crc32.Checksum(append(slices.Clip(a), b...), castagnoli)
-		if got := joinSums(crc32.Checksum(a, castagnoli), crc32.Checksum(b, castagnoli), len(b)); got != want {
+		if got := crc.Join(crc32.Checksum(a, castagnoli), crc32.Checksum(b, castagnoli), int64(len(b))); got != want {
 			t.Fatalf("%d and %d bytes: %08x, want %08x", len(a), len(b), got, want)
 		}
 	})

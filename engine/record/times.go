@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"math"
+
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 )
 
 // NoTimestamp is the timestamp of a record whose client did not set one (Kafka's NO_TIMESTAMP).
@@ -83,7 +85,7 @@ func changeHeader(batch []byte, change func()) {
 	header := batch[attributesAt:HeaderBytes]
 	before := crc32.Checksum(header, castagnoli)
 	change()
-	difference := joinSums(before^crc32.Checksum(header, castagnoli), 0, len(batch)-HeaderBytes)
+	difference := crc.Join(before^crc32.Checksum(header, castagnoli), 0, int64(len(batch)-HeaderBytes))
 	sum := binary.BigEndian.Uint32(batch[checksumAt:])
 	binary.BigEndian.PutUint32(batch[checksumAt:], sum^difference)
 }

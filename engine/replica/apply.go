@@ -79,6 +79,7 @@ func (r *Replica) applyEntry(e *raftpb.Entry) error {
 	r.traceApply(e, end)
 	r.waiters.apply(e.GetTerm(), e.GetIndex(), result, end)
 	r.digestIfDue()
+	r.entryBytes = (3*r.entryBytes + uint64(len(data))) / 4
 	return nil
 }
 

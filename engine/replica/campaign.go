@@ -80,7 +80,7 @@ func (r *Replica) tickSuspect() {
 	}
 	s.ticksLeft--
 	s.silentTicks++
-	if lost := s.leader; r.leader == lost && s.silentTicks > maxSilentTicks+max(r.pace(), r.elections.every())-1 {
+	if lost := s.leader; r.leader == lost && s.silentTicks > maxSilentTicks+max(r.pace(), r.elections.every(), r.sharedPace())-1 {
 		*s = suspect{}
 		r.leaderGone(lost)
 	}

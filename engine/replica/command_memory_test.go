@@ -29,13 +29,16 @@ func TestGroupOfOneDoesNotCopyCommands(t *testing.T) {
 	}
 	sent := map[*byte]bool{}
 	for i := range 301 {
-		// Use large and small commands in turn, because small ones stay in the journal's memory for
-		// longer.
 		data := AppendCommand(nil, make([]byte, 8+i%2*300))
 		sent[unsafe.SliceData(data)] = true
 		acked := false
 		n.do(func() { n.r.Propose(data, time.Second, func(o Outcome) { acked = o.Err == nil }) })
 		c.until(func() bool { return acked }, "acknowledgement")
+		if i == 0 { // the journal keeps the first entries of a group while they are few
+			if n.r.setMembers(n.r.members); len(n.r.lent.queue) != 1 || n.r.lent.queue[0].data != nil {
+				t.Error("a command may be recycled although it may be sent to a new member")
+			}
+		}
 		if held := n.r.lent.bytes; held != 0 {
 			t.Fatalf("%d bytes count as not applied", held)
 		}
@@ -45,11 +48,8 @@ func TestGroupOfOneDoesNotCopyCommands(t *testing.T) {
 			t.Errorf("a buffer was recycled %d times; it was proposed: %v", times, sent[p])
 		}
 	}
-	if len(back) < 290 || len(n.r.lent.queue) == 0 {
+	if len(back) < 290 {
 		t.Errorf("%d of 301 buffers were recycled, %d are still shared", len(back), len(n.r.lent.queue))
-	}
-	if n.r.setMembers(n.r.members); n.r.lent.queue[0].data != nil {
-		t.Error("a command may be recycled although it may be sent to a new member")
 	}
 }
 

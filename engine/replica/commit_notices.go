@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"math"
+
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -14,6 +16,9 @@ import (
 // notice. When these entries are committed, raft sends another notice, with a higher index. So a
 // follower learns of the last commit without a delay. If these entries are never committed, the
 // follower learns the commit index from the next heartbeat.
+//
+// On a node with many busy logs, each has few entries, so nearly every commit is the last one. There, all
+// notices are dropped, and followers learn of a commit from the next append or heartbeat.
 type commitNotices struct{ told []toldCommit }
 
 // toldCommit has the highest commit index of all messages to one follower, including the messages
@@ -21,6 +26,14 @@ type commitNotices struct{ told []toldCommit }
 type toldCommit struct {
 	to     env.ReplicaID
 	commit uint64
+}
+
+// dropsNotice reports whether a leader's message is a notice that need not be sent.
+func (r *Replica) dropsNotice(m *raftpb.Message) bool {
+	if r.amongMany() {
+		return r.notices.drops(m, math.MaxUint64, &r.insync)
+	}
+	return r.notices.drops(m, r.lastIndex, &r.insync)
 }
 
 // drops reports whether the message can be dropped. The parameter `last` is the index of the

@@ -146,6 +146,9 @@ func (r *Replica) askForDigests(now time.Duration) {
 		return
 	}
 	c.nextAt = now + r.electionTimeout()
+	if r.sharing.on {
+		c.nextAt = now + busyRounds*r.electionTimeout() // among many logs, a busy one also pauses for seconds
+	}
 	r.reviewDiffering()
 	free := c.at == 0 && c.taking == 0 && now >= c.restEnd
 	c.rounds++

@@ -55,6 +55,7 @@ func (r *Replica) TransferTo(node env.NodeID) error {
 
 func (r *Replica) handOver(to env.ReplicaID, why string) {
 	r.noteActivity()
+	r.sharing.on, r.sharing.handsOver = false, true
 	r.guard(func() {
 		r.trace(env.Event{Kind: env.EventTransfer, Term: r.term, Peer: to, Text: why})
 		r.rn.TransferLeader(uint64(to))

@@ -37,6 +37,8 @@ type Idle struct {
 	awakeReplicas int // number of replicas that were awake at the present tick of the node
 	nodeTicks     int // number of ticks since the node started
 	pace          int // a replica without work takes part in every pace-th tick (tick_pace.go)
+
+	shared sharedLists
 }
 
 // Life returns the number that identifies a process in the heartbeats between nodes
@@ -59,6 +61,7 @@ func (i *Idle) Resting() int { return len(i.quiescent) }
 // replicas. These earlier calls count the replicas that are awake.
 func (i *Idle) Tick() {
 	now := i.env.Clock.Monotonic()
+	i.sendShared(now)
 	i.setPace()
 	i.groups.Tick(now)
 	if now >= i.beatAt {
@@ -160,6 +163,7 @@ func (i *Idle) PeerDown(node env.NodeID) { i.groups.PeerDown(i.env.Clock.Monoton
 func (i *Idle) Forget(node env.NodeID) {
 	i.groups.Forget(node)
 	i.nodes = slices.DeleteFunc(i.nodes, func(n env.NodeID) bool { return n == node })
+	i.shared.peers = slices.DeleteFunc(i.shared.peers, func(p *sharedPeer) bool { return p.node == node })
 }
 
 func (i *Idle) addNode(node env.NodeID) {

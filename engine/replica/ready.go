@@ -132,6 +132,7 @@ func (r *Replica) stateChanged(rd raft.Ready) {
 		return
 	}
 	r.noteActivity()
+	r.sharing = sharing{}
 	if term != r.term {
 		r.termEnds()
 	}
@@ -244,7 +245,7 @@ func (r *Replica) send(m *raftpb.Message) {
 	if to == 0 {
 		return // the receiver is not a member
 	}
-	if r.role == env.Leader && (r.notices.drops(m, r.lastIndex, &r.insync) || r.readQuorum.holds(r, m)) {
+	if answersShared(m) || r.role == env.Leader && (r.dropsNotice(m) || r.sharing.dropsAppend(m) || r.readQuorum.holds(r, m)) {
 		return
 	}
 	switch m.GetType() {

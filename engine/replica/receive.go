@@ -42,6 +42,9 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 	if r.rn == nil || m.GetTo() != uint64(r.cfg.Self) || from == 0 || !acceptable(m.GetType()) || r.acknowledgesNothing(m) || !r.admitsSender(from, disk, sender) {
 		return
 	}
+	// Raft puts this pointer into its response, which may wait for the disk. The decoded one would keep all
+	// messages of the frame in memory.
+	m.From = new(uint64(sender))
 	if r.wakesGroup(m) {
 		r.noteActivity()
 	}
@@ -51,6 +54,8 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 		}
 		switch {
 		case !r.mayReachRaft(from, disk, w), r.lacksAcknowledged(m), r.contradictsCommitted(m), r.isAhead(m):
+			return
+		case r.postponesRejection(m), m.GetType() == raftpb.MsgApp && r.cfg.Journal.Congested():
 			return
 		case m.GetType() == raftpb.MsgSnap:
 			r.handleSnapshot(from, m)
@@ -75,6 +80,7 @@ func (r *Replica) step(sender env.ReplicaID, m *raftpb.Message) {
 	}
 	if r.role == env.Leader && m.GetTerm() == r.term && isResponse(m.GetType()) {
 		r.insync.heard(sender)
+		r.sharing.heard(sender)
 		r.readQuorum.heard(r, m)
 		if m.GetType() == raftpb.MsgAppResp && !m.GetReject() {
 			r.sendings.reached(r, sender, m.GetIndex())

@@ -179,6 +179,8 @@ func (r *Replica) startRaft() error {
 	become(r, &r.life.stage, serving)
 	r.startLeases()
 	r.campaignAsFirstVoter()
+	// The replay may have applied enough for a checkpoint, and perhaps no entry follows.
+	r.checkpoints.due = r.checkpoints.due || r.checkpoints.appliedBytes >= r.cfg.CheckpointBytes
 	return nil
 }
 

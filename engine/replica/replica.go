@@ -33,6 +33,8 @@ type Replica struct {
 
 	life lifecycle
 	raftState
+	sharing    sharing
+	entryBytes uint64 // moving average of the sizes of entries
 	reported   reported
 	flushAsked bool
 	expected   int64 // bytes of received entries for which the journal keeps room until the next Flush

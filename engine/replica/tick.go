@@ -8,15 +8,21 @@ func (r *Replica) Tick() {
 	if r.Resting() {
 		return
 	}
+	shares := r.rn != nil && r.sharesTick()
+	if shares && !r.choresDue() {
+		return
+	}
 	r.guard(func() {
 		now := r.now()
 		r.readQuorum.tick(r)
 		r.askForDigests(now)
-		if r.quiesce(now) || r.skipsTick() {
+		if r.quiesce(now) || !shares && r.skipsTick() {
 			return
 		}
-		r.tickRaft()
-		r.tickSuspect()
+		if !shares {
+			r.tickRaft()
+			r.tickSuspect()
+		}
 		if r.role == env.Leader {
 			r.insync.reviewDue, r.changes.reviewDue = true, true
 			r.sendings.expire(r, now)

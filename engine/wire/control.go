@@ -29,6 +29,8 @@ const (
 	ControlBeat                              // a heartbeat between two nodes, for all groups that are quiescent
 	ControlStart                             // a node reports the log start offset of a group
 	ControlCompare                           // replicas compare their content; see package replica
+	ControlHeartbeats                        // the heartbeats of many groups
+	ControlHeard                             // the answer to ControlHeartbeats
 	controlKinds                             // one more than the last kind
 )
 
@@ -37,7 +39,7 @@ func (k ControlKind) String() string {
 	if k == 0 || k >= controlKinds {
 		return "control?"
 	}
-	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start", "compare"}[k-1]
+	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard"}[k-1]
 }
 
 // Code is the outcome that a control message reports.

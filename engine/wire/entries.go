@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 )
 
 // Flags of an entry.
@@ -30,7 +32,7 @@ type entryBlock struct {
 	at    position
 }
 
-func appendEntries(dst []byte, entries []*raftpb.Entry, previous position) []byte {
+func appendEntries(dst []byte, entries []*raftpb.Entry, previous position, large *[]largeEntry) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(entries)))
 	for _, e := range entries {
 		flags := byte(e.GetType())
@@ -51,7 +53,12 @@ func appendEntries(dst []byte, entries []*raftpb.Entry, previous position) []byt
 		if flags&entryIndexBit != 0 {
 			dst = binary.AppendUvarint(dst, at.index)
 		}
-		dst = appendBytes(dst, e.GetData())
+		if large != nil && crc.Large(e) {
+			dst = binary.AppendUvarint(dst, uint64(len(e.Data)))
+			*large = append(*large, largeEntry{e, len(dst)})
+		} else {
+			dst = appendBytes(dst, e.GetData())
+		}
 		previous = at
 	}
 	return dst
@@ -96,5 +103,8 @@ func (r *reader) entry(k *entryBlock, previous position) position {
 	}
 	k.entry.Type, k.entry.Term, k.entry.Index = &k.kind, &k.at.term, &k.at.index
 	k.entry.Data = r.bytes()
+	if r.listsLarge && crc.Large(&k.entry) {
+		r.large = append(r.large, largeEntry{&k.entry, r.at - len(k.entry.Data)})
+	}
 	return k.at
 }

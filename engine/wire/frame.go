@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/crc"
 )
 
 // HeaderBytes is the size of a frame without messages.
@@ -53,20 +54,34 @@ type Frame struct {
 // AppendFrame appends the encoding of f to dst. It allocates only if dst is too small.
 func AppendFrame(dst []byte, f *Frame) []byte {
 	start := len(dst)
+	dst = appendUnsummed(dst, f, nil)
+	b := dst[start:]
+	putLength(b, len(b))
+	binary.LittleEndian.PutUint32(b, checksum(b, nil, nil))
+	return dst
+}
+
+func putLength(header []byte, length int) {
+	if uint64(length) > math.MaxUint32 {
+		panic("wire: a frame cannot exceed 4 GiB")
+	}
+	binary.LittleEndian.PutUint32(header[lengthAt:], uint32(length))
+}
+
+// appendUnsummed appends a frame without its length and checksum. Unless `large` is nil, it leaves out the data of
+// large entries, and lists them there.
+func appendUnsummed(dst []byte, f *Frame, large *[]largeEntry) []byte {
+	start := len(dst)
 	dst = append(dst, make([]byte, HeaderBytes)...)
 	count := len(f.Messages)
 	if f.Stamp.Present {
 		dst, count = f.Stamp.append(dst), count+1
 	}
 	for i := range f.Messages {
-		dst = appendMessage(dst, &f.Messages[i])
+		dst = appendMessage(dst, &f.Messages[i], large)
 	}
 	b := dst[start:]
-	if uint64(len(b)) > math.MaxUint32 {
-		panic("wire: a frame cannot exceed 4 GiB")
-	}
 	le := binary.LittleEndian
-	le.PutUint32(b[lengthAt:], uint32(len(b)))
 	le.PutUint32(b[versionAt:], version)
 	le.PutUint32(b[countAt:], uint32(count))
 	le.PutUint64(b[clusterAt:], f.Cluster)
@@ -74,16 +89,32 @@ func AppendFrame(dst []byte, f *Frame) []byte {
 	le.PutUint64(b[toAt:], uint64(f.To))
 	le.PutUint64(b[incarnationAt:], f.Incarnation)
 	le.PutUint64(b[diskAt:], f.Disk)
-	le.PutUint32(b, crc32.Checksum(b[lengthAt:], castagnoli))
 	return dst
 }
 
 // Decode reads a frame. The result shares memory with b.
-func Decode(b []byte) (Frame, error) {
-	if err := checkEnvelope(b); err != nil {
+func Decode(b []byte) (Frame, error) { return DecodeSums(b, nil) }
+
+// DecodeSums is like Decode, and also adds the checksums of large entries to `known`, which may be nil.
+func DecodeSums(b []byte, known *crc.Entries) (Frame, error) {
+	if err := checkLength(b); err != nil {
 		return Frame{}, err
 	}
-	le := binary.LittleEndian
+	r := reader{b: b, at: HeaderBytes, listsLarge: known != nil}
+	f, err := r.frame()
+	// Damaged bytes may look like any other error, so that of the checksum comes first.
+	if got, want := checksum(b, r.large, known), binary.LittleEndian.Uint32(b); got != want {
+		return Frame{}, fmt.Errorf("%w: bytes give %08x, header says %08x", ErrChecksum, got, want)
+	}
+	return f, err
+}
+
+// frame reads a frame whose checksum is not verified yet.
+func (r *reader) frame() (Frame, error) {
+	b, le := r.b, binary.LittleEndian
+	if v := le.Uint32(b[versionAt:]); v != version {
+		return Frame{}, fmt.Errorf("%w: %d, this is %d", ErrVersion, v, version)
+	}
 	f := Frame{
 		Cluster:     le.Uint64(b[clusterAt:]),
 		From:        env.NodeID(le.Uint64(b[fromAt:])),
@@ -95,7 +126,6 @@ func Decode(b []byte) (Frame, error) {
 	if int64(count)*minMessageBytes > int64(len(b)-HeaderBytes) {
 		return Frame{}, fmt.Errorf("%w: %d messages in %d bytes", ErrMalformed, count, len(b)-HeaderBytes)
 	}
-	r := reader{b: b, at: HeaderBytes}
 	if count > 0 {
 		if f.Stamp = r.stamp(); f.Stamp.Present {
 			count--
@@ -128,9 +158,7 @@ func memoryFor(count uint32) ([]Message, []block) {
 	return make([]Message, count), make([]block, count)
 }
 
-// checkEnvelope checks length, checksum and version. It checks the version last, because damaged
-// bytes may show a wrong version.
-func checkEnvelope(b []byte) error {
+func checkLength(b []byte) error {
 	if len(b) < HeaderBytes {
 		return fmt.Errorf("%w: %d bytes, a header has %d", ErrTruncated, len(b), HeaderBytes)
 	}
@@ -140,13 +168,6 @@ func checkEnvelope(b []byte) error {
 		return fmt.Errorf("%w: %d of %d bytes", ErrTruncated, len(b), length)
 	case uint64(len(b)) > length:
 		return fmt.Errorf("%w: %d bytes, its length says %d", ErrMalformed, len(b), length)
-	}
-	want := le.Uint32(b)
-	if got := crc32.Checksum(b[lengthAt:], castagnoli); got != want {
-		return fmt.Errorf("%w: bytes give %08x, header says %08x", ErrChecksum, got, want)
-	}
-	if v := le.Uint32(b[versionAt:]); v != version {
-		return fmt.Errorf("%w: %d, this is %d", ErrVersion, v, version)
 	}
 	return nil
 }

@@ -54,12 +54,12 @@ func SizeHint(m Message) int {
 	return n
 }
 
-func appendMessage(dst []byte, m *Message) []byte {
+func appendMessage(dst []byte, m *Message, large *[]largeEntry) []byte {
 	dst = binary.AppendUvarint(dst, uint64(m.Group))
 	dst = binary.AppendUvarint(dst, m.RetainFrom)
 	switch {
 	case m.Own == nil:
-		return appendRaft(dst, m.Raft)
+		return appendRaft(dst, m.Raft, large)
 	case m.Raft != nil:
 		panic("wire: a message has both Raft and Own")
 	default:
@@ -67,7 +67,7 @@ func appendMessage(dst []byte, m *Message) []byte {
 	}
 }
 
-func appendRaft(dst []byte, raft *raftpb.Message) []byte {
+func appendRaft(dst []byte, raft *raftpb.Message, large *[]largeEntry) []byte {
 	if !leavesNode(raft.GetType()) {
 		panic("wire: message type " + raft.GetType().String() + " does not leave a node")
 	}
@@ -91,7 +91,7 @@ func appendRaft(dst []byte, raft *raftpb.Message) []byte {
 	}
 	if entries := raft.GetEntries(); len(entries) > 0 {
 		mask |= entriesBit
-		dst = appendEntries(dst, entries, position{term: raft.GetLogTerm(), index: raft.GetIndex()})
+		dst = appendEntries(dst, entries, position{term: raft.GetLogTerm(), index: raft.GetIndex()}, large)
 	}
 	if s := raft.GetSnapshot(); s != nil {
 		mask |= snapshotBit

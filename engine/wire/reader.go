@@ -8,6 +8,9 @@ type reader struct {
 	b   []byte
 	at  int
 	bad string // description of the first error; empty if there was none
+
+	listsLarge bool
+	large      []largeEntry
 }
 
 func (r *reader) fail(what string) {

@@ -20,23 +20,24 @@ const module = "github.com/lockstep-log/lockstep"
 // stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
 // Test files may import any package.
 const floors = `
-	0: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
-	1: internal/sim/bubble internal/sim/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
-	2: internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
-	3: internal/sim/linux buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
-	4: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
-	5: engine internal/sim/expected internal/sim/page internal/sim/perfetto
-	6: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/sim/view internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
-	7: internal/sim/rehearsal internal/sim/whole internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
-	8: internal/sim/clusterfile internal/sim/harness adapter internal/sim/judge
-	9: simtest/whole simtest/programs . sim/cluster
-	10: internal/sim/options sim/requests
-	11: internal/live scenarios sim/story
-	12: adapter/bench internal/sim/enginetools sim/page sim/perfetto
-	13: sim/explore
-	14: sim/cli
-	15: simtest
-	16: cmd/... examples/... files/... scripts test/...
+	0: engine/internal/crc
+	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
+	2: internal/sim/bubble internal/sim/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
+	3: internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
+	4: internal/sim/linux buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
+	5: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
+	6: engine internal/sim/expected internal/sim/page internal/sim/perfetto
+	7: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/sim/view internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
+	8: internal/sim/rehearsal internal/sim/whole internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
+	9: internal/sim/clusterfile internal/sim/harness adapter internal/sim/judge
+	10: simtest/whole simtest/programs . sim/cluster
+	11: internal/sim/options sim/requests
+	12: internal/live scenarios sim/story
+	13: adapter/bench internal/sim/enginetools sim/page sim/perfetto
+	14: sim/explore
+	15: sim/cli
+	16: simtest
+	17: cmd/... examples/... files/... scripts test/...
 
 	# The engine never learns that a simulator exists, nor does the real world.
 	engine/...  !> sim/... netmodel diskmodel checker scenarios

@@ -1,0 +1,94 @@
+package replica
+
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// sharedLists is a node's part in shared heartbeats (shared_heartbeats.go).
+type sharedLists struct {
+	knows             func(env.NodeID) (knows, announced bool) // nil if the node shares no heartbeats
+	crowded           bool                                     // enough replicas were awake at the last tick
+	tickedAt          time.Duration                            // time of that tick; it saves each replica a look at the clock
+	roundTicks        int                                      // ticks from one round of heartbeats to the next
+	replicas, sharing int                                      // replicas that have shared in this round so far, and in the last one
+	peers             []*sharedPeer
+}
+
+// sharedPeer collects the heartbeats of one tick for another node.
+type sharedPeer struct {
+	node       env.NodeID
+	older      bool // its program does not know shared heartbeats
+	heartbeats []byte
+	catchUps   catchUpBudget
+}
+
+// ShareHeartbeats lets the leaders of this node share their heartbeats while many replicas are awake. The
+// function reports whether a node has announced its features, and whether it knows wire.ControlHeartbeats.
+func (i *Idle) ShareHeartbeats(electionTicks int, knows func(env.NodeID) (knows, announced bool)) {
+	i.shared.knows, i.shared.roundTicks = knows, min(max(electionTicks/3, 1), maxPace)
+}
+
+// BetweenRounds reports whether the next tick of the replicas is one without shared heartbeats.
+func (i *Idle) BetweenRounds() bool {
+	return i.shared.knows != nil && i.nodeTicks%i.shared.roundTicks != 0
+}
+
+func (s *sharedLists) peer(node env.NodeID) *sharedPeer {
+	for _, p := range s.peers {
+		if p.node == node {
+			return p
+		}
+	}
+	p := &sharedPeer{node: node}
+	s.peers = append(s.peers, p)
+	return p
+}
+
+// sendShared sends the heartbeats of this tick, and decides whether those of the next one are shared.
+func (i *Idle) sendShared(now time.Duration) {
+	s := &i.shared
+	s.tickedAt = now
+	if !i.BetweenRounds() {
+		s.sharing, s.replicas = s.replicas, 0
+	}
+	i.awakeReplicas += s.sharing
+	s.crowded = s.knows != nil && i.cfg.ShareFrom > 0 && i.awakeReplicas >= i.cfg.ShareFrom
+	for _, p := range s.peers {
+		// A node that has announced nothing is probably down. It gets no list, and hinders no sharing.
+		knows, announced := s.knows(p.node)
+		p.older = announced && !knows
+		if len(p.heartbeats) == 0 {
+			continue
+		}
+		if knows {
+			i.send(p.node, wire.Message{Own: &wire.Control{Kind: wire.ControlHeartbeats, Data: p.heartbeats}})
+		}
+		p.heartbeats = make([]byte, 0, len(p.heartbeats))
+		p.catchUps.endRound()
+	}
+}
+
+// ReceiveHeartbeats handles a message of the kind wire.ControlHeartbeats or wire.ControlHeard. The function `find`
+// returns this node's replica of a group, or nil.
+func ReceiveHeartbeats(host Host, find func(env.GroupID) *Replica, f *wire.Frame, o *wire.Control, now time.Duration) {
+	if o.Kind == wire.ControlHeard {
+		for h := range wire.Heartbeats(o.Data) {
+			if r := find(h.Group); r != nil {
+				r.sharedAnswer(f.From, f.Disk, h, now)
+			}
+		}
+		return
+	}
+	heard := make([]byte, 0, len(o.Data))
+	for h := range wire.Heartbeats(o.Data) {
+		if r := find(h.Group); r != nil && r.sharedHeartbeat(f.From, f.Disk, h) {
+			heard = h.Append(heard)
+		}
+	}
+	if len(heard) > 0 {
+		host.Send(f.From, wire.Message{Own: &wire.Control{Kind: wire.ControlHeard, Data: heard}})
+	}
+}
