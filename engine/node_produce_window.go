@@ -45,10 +45,10 @@ const (
 	narrowest = 128
 )
 
-// windowLimit returns the size of the window. It shrinks in the last eighth of the journal, so that the checkpoints
-// catch up before records have to be refused.
+// windowLimit returns the size of the window. It shrinks before the journal has to refuse or delay the records
+// of all topics.
 func (n *Node) windowLimit() int64 {
-	parts := min(max(n.journal.Room()*narrowest/(n.cfg.Journal.MaxBytes/8), 1), narrowest)
+	parts := max(n.journal.Headroom(narrowest), 1)
 	return max(n.cfg.ProduceWindowBytes/narrowest*parts, 1)
 }
 

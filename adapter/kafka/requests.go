@@ -126,7 +126,7 @@ func (c *connection) read(claim *memory.Claim, size int) (b []byte, err error) {
 			return b, nil
 		}
 		limit.extend(time.Since(began))
-		larger := make([]byte, next)
+		larger := memory.Uncleared(next)
 		copy(larger, b)
 		b = larger
 		if n, err = c.fill(b, n, claim, &limit); err != nil {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
 // A message through gRPC passes four goroutines on each side, which takes several times as long as sending it
@@ -156,7 +157,7 @@ func readFrames(r *bufio.Reader, maxBytes int) (frames [][]byte, bytes int, err 
 			return nil, 0, errLargeFrame
 		}
 		_, _ = r.Discard(len(head))
-		frame := make([]byte, size)
+		frame := memory.Uncleared(size)
 		if _, err := io.ReadFull(r, frame); err != nil {
 			return nil, 0, err
 		}

@@ -57,6 +57,17 @@ func (j *Journal) Reserve() int64 {
 	return max(0, rest+int64(len(j.spares.ready)-1)*j.cfg.FileBytes-j.cfg.FileBytes/16)
 }
 
+// Headroom returns a number from 0 to `most`, which falls as the journal comes close to a halt: in the last eighth
+// of MaxBytes, and in a file that no spare follows yet. A caller that appends less then leaves the disk to
+// checkpoints and spares.
+func (j *Journal) Headroom(most int64) int64 {
+	parts := min(j.Room()*most/(j.cfg.MaxBytes/8), most)
+	if len(j.spares.ready) == 0 {
+		parts = min(parts, (j.capacity()-j.writer.offset)*most/(2*j.cfg.FileBytes))
+	}
+	return max(parts, 0)
+}
+
 // Squeezes reports whether the journal can still take an append of this many bytes while the disk
 // is full. This append and those in the queue may together use half of the remaining room in the
 // current file. The other half is for small appends. If no prepared file (a spare) is left, the
