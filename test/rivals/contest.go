@@ -125,6 +125,14 @@ func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
 			return err
 		}
 	}
+	if c.has("spread") {
+		if err := createTopics(ctx, client, newTopic(spreadTopic, int32(c.wide), nodes)); err != nil {
+			return err
+		}
+		if err := c.produceSpread(ctx, seeds, max(c.warm/2, c.wide)); err != nil {
+			return err
+		}
+	}
 	if !c.has("catch-up", "idle") {
 		return nil
 	}
@@ -175,6 +183,7 @@ func (c *contest) parts() map[string]func(ctx context.Context, round int) error 
 		"single":       func(ctx context.Context, round int) error { return c.measureSingle(ctx, round, "") },
 		"busy":         c.measureBusy,
 		"consume":      c.measureConsume,
+		"spread":       c.measureSpread,
 		"catch-up":     c.measureCatchUp,
 		"idle":         c.measureIdle,
 		"transactions": c.measureTransactions,

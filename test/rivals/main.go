@@ -22,7 +22,7 @@ type options struct {
 	dir, adapter, jars, nats string
 	rounds, records, singles int
 	warm, wide               int
-	idleTime                 time.Duration
+	idleTime, sustainTime    time.Duration
 	parts                    string
 }
 
@@ -36,9 +36,10 @@ func main() {
 	flag.IntVar(&o.records, "records", 600_000, "`number` of records of 1 KiB that a turn produces or consumes; rivals that are slower get fewer. With fewer records, Java compiles for most of the time")
 	flag.IntVar(&o.singles, "singles", 1000, "`number` of records that a turn sends one after the other")
 	flag.IntVar(&o.warm, "warm", 3<<19, "`number` of records that Lockstep and Kafka get before the first round, so that no round measures nodes that have only just started")
-	flag.StringVar(&o.parts, "parts", "produce,single,busy,consume", "what to measure; there are also the parts transactions, catch-up and idle")
-	flag.IntVar(&o.wide, "wide", 3000, "`number` of partitions in the parts catch-up and idle")
+	flag.StringVar(&o.parts, "parts", "produce,single,busy,consume", "what to measure; there are also the parts transactions, spread, catch-up and idle")
+	flag.IntVar(&o.wide, "wide", 3000, "`number` of partitions in the parts spread, catch-up and idle")
 	flag.DurationVar(&o.idleTime, "idle", 10*time.Second, "how long a turn of the part idle watches a consumer that gets no records")
+	flag.DurationVar(&o.sustainTime, "sustain", time.Minute, "how long a turn of the part spread measures a producer")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

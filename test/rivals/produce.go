@@ -20,18 +20,18 @@ import (
 // this takes.
 func (c *contest) measureProduce(ctx context.Context, round int) error {
 	turns := []turn{c.produceTurn("Lockstep, own client", &c.lockstep, c.records, func() (float64, error) { return c.produceOwn(ctx, c.records) })}
-	for _, s := range c.speakingKafka() {
-		turns = append(turns, c.produceTurn(s.name+", franz-go", s.servers, c.records, func() (float64, error) {
+	for _, s := range c.producedTo() {
+		turns = append(turns, s.configured(ctx, c.produceTurn(s.name+", franz-go", s.servers, c.records, func() (float64, error) {
 			return c.produceGo(ctx, s.addresses, topic, c.records)
-		}))
+		})))
 	}
 	if c.jars != "" {
 		slow := int(float64(c.records) * shareOfTool)
 		// The nodes that store nothing run in this process. So their processor time counts as the client's.
-		for _, s := range append(c.speakingKafka(), rival{"nothing stored", &servers{addresses: c.atOnce.addresses}}) {
-			turns = append(turns, c.produceTurn(s.name+", Kafka's tool", s.servers, slow, func() (float64, error) {
-				return c.produceTool(ctx, s.addresses, slow)
-			}))
+		for _, s := range append(c.producedTo(), rival{"nothing stored", &servers{addresses: c.atOnce.addresses}}) {
+			turns = append(turns, s.configured(ctx, c.produceTurn(s.name+", Kafka's tool", s.servers, slow, func() (float64, error) {
+				return c.produceTool(ctx, s.addresses, topic, slow)
+			})))
 		}
 	}
 	if len(c.nats.addresses) > 0 {
@@ -116,7 +116,7 @@ func (c *contest) produceEach(ctx context.Context, seeds []string, topic string,
 			failed.Store(&err)
 		}
 	}
-	for i := range records {
+	for i := 0; i < records && ctx.Err() == nil && failed.Load() == nil; i++ {
 		client.Produce(ctx, &kgo.Record{Value: c.value, Partition: partition(i)}, done)
 	}
 	if err := client.Flush(ctx); err != nil {
@@ -134,7 +134,7 @@ var toolSpeed = regexp.MustCompile(`\(([0-9.]+) MB/sec\)`)
 // produceTool produces records with Kafka's own tool, and returns the speed. The unit MB in the tool's
 // output means MiB. The first half of the records is not counted, because Java is still compiling the
 // program then.
-func (c *contest) produceTool(ctx context.Context, seeds []string, records int) (float64, error) {
+func (c *contest) produceTool(ctx context.Context, seeds []string, topic string, records int) (float64, error) {
 	out, err := c.java(ctx, "org.apache.kafka.tools.ProducerPerformance", "--topic", topic, "--num-records", strconv.Itoa(records), "--warmup-records", strconv.Itoa(records/2),
 		"--record-size", strconv.Itoa(recordBytes), "--throughput", "-1", "--bootstrap-server", strings.Join(seeds, ","), "--command-property", "acks=all")
 	if err != nil {

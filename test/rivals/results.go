@@ -49,22 +49,24 @@ func (r *results) write(to io.Writer) {
 	for _, name := range r.names {
 		writeRow(w, name, r.values[name])
 	}
-	fmt.Fprintln(w, "\t\t\t\t\nLOCKSTEP / KAFKA\tMEDIAN\tMIN\tMAX\tROUNDS")
-	for _, name := range r.names {
-		if ratios := r.ratios(name); len(ratios) > 0 {
-			writeRow(w, strings.Replace(name, ", Lockstep", "", 1), ratios)
+	for _, other := range []string{"Kafka", syncedKafka} {
+		fmt.Fprintf(w, "\t\t\t\t\nLOCKSTEP / %s\tMEDIAN\tMIN\tMAX\tROUNDS\n", strings.ToUpper(other))
+		for _, name := range r.names {
+			if ratios := r.ratios(name, other); len(ratios) > 0 {
+				writeRow(w, strings.Replace(name, ", Lockstep", "", 1), ratios)
+			}
 		}
 	}
 	_ = w.Flush()
 }
 
-// ratios divides each value of Lockstep by that of Apache Kafka in the same round.
-func (r *results) ratios(name string) (ratios []float64) {
+// ratios divides each value of Lockstep by that of another cluster in the same round.
+func (r *results) ratios(name, other string) (ratios []float64) {
 	before, after, ok := strings.Cut(name, ", Lockstep")
 	if !ok {
 		return nil
 	}
-	ours, theirs := r.values[name], r.values[before+", Kafka"+after]
+	ours, theirs := r.values[name], r.values[before+", "+other+after]
 	for i := range min(len(ours), len(theirs)) {
 		if theirs[i] > 0 {
 			ratios = append(ratios, ours[i]/theirs[i])
