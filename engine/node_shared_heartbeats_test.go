@@ -1,0 +1,87 @@
+package engine_test
+
+import (
+	"testing"
+	"time"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/quiet"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+const awakeGroups = 60
+
+// awake returns a cluster whose groups never quiesce. It is not started yet.
+func awake(t *testing.T, shareFrom int) *world {
+	return newWorld(t, 3, func(c *engine.Config) {
+		partitions(c, awakeGroups)
+		c.Idle = quiet.DefaultConfig()
+		c.Idle.IdleAfter, c.Idle.ShareFrom = time.Hour, shareFrom
+	})
+}
+
+// traffic counts the messages to node 3 while each partition gets a record, and for some seconds after that.
+func (w *world) traffic() (heartbeats, lists int) {
+	w.formatAndStart()
+	w.sleep(5 * time.Second)
+	roles := w.nodes[2].traced(env.EventRole)
+	w.watch = func(_, to env.NodeID, _ env.Lane, b []byte) {
+		frame, _ := wire.Decode(b)
+		for _, m := range frame.Messages {
+			switch {
+			case to != 3:
+			case m.Raft.GetType() == raftpb.MsgHeartbeat:
+				heartbeats++
+			case m.Own != nil && m.Own.Kind == wire.ControlHeartbeats:
+				lists++
+			}
+		}
+	}
+	for i := range int32(awakeGroups) {
+		w.produce("t", i, "x")
+	}
+	w.sleep(200 * time.Millisecond)
+	for i := range int32(awakeGroups) {
+		if s := w.nodes[2].statusOf("t", i); s.HighWatermark != 1 || len(s.ISR) != 3 {
+			w.t.Errorf("partition %d on node 3: %+v", i, s)
+		}
+	}
+	w.sleep(5 * time.Second)
+	if changes := w.nodes[2].traced(env.EventRole) - roles; changes != 0 {
+		w.t.Errorf("%d changes of a role", changes)
+	}
+	return heartbeats, lists
+}
+
+func TestManyAwakeGroupsShareTheirHeartbeats(t *testing.T) {
+	if heartbeats, lists := awake(t, awakeGroups).traffic(); heartbeats != 0 || lists == 0 {
+		t.Errorf("%d heartbeats and %d lists", heartbeats, lists)
+	}
+	if heartbeats, lists := awake(t, awakeGroups+1).traffic(); heartbeats == 0 || lists != 0 {
+		t.Errorf("with too few groups: %d heartbeats and %d lists", heartbeats, lists)
+	}
+	w := awake(t, 1)
+	w.withoutFeature(3, announce.SharedHeartbeats)
+	if heartbeats, lists := w.traffic(); heartbeats == 0 || lists != 0 {
+		t.Errorf("to an older node: %d heartbeats and %d lists", heartbeats, lists)
+	}
+}
+
+func TestSharedHeartbeatsDoNotDelayAFailover(t *testing.T) {
+	median := func(shareFrom int) time.Duration {
+		w := awake(t, shareFrom)
+		w.formatAndStart()
+		w.sleep(5 * time.Second)
+		paused, began := len(w.nodes[0].led()), w.k.Now()
+		w.nodes[0].loop.Pause()
+		w.until(func() bool { return len(w.nodes[1].led())+len(w.nodes[2].led()) >= awakeGroups-paused/2 }, "new leaders")
+		return time.Duration(w.k.Now() - began)
+	}
+	if own, shared := median(0), median(1); own == 0 || shared > own+100*time.Millisecond {
+		t.Errorf("half of the groups have a new leader after %v, and after %v without sharing", shared, own)
+	}
+}
