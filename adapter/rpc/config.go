@@ -22,7 +22,8 @@ type Config struct {
 	QueueBytes int
 	// FrameBytes is the maximum size of a frame. Default: 8 MiB.
 	FrameBytes int
-	// InboxBytes limits the received frames that wait for the event loop. Default: 64 MiB.
+	// InboxBytes limits the received frames that wait for the event loop. Beyond 2 MiB, only urgent ones
+	// such as heartbeats are read. Default: 64 MiB.
 	InboxBytes int
 
 	// Backoff is the pause after the first failed attempt to connect to a peer. Each further

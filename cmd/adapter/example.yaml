@@ -340,6 +340,12 @@ tuning:
   # Default: 1 GiB.
   #journalMaxBytes: 1GiB
 
+  # Limits the record batches that the node's leaders replicate at the same time. Each batch counts
+  # for 4 KiB more than its size, and each of their partitions for 16 KiB. Beyond it, batches wait,
+  # and their topics take turns. Raise it if round trips between nodes are long.
+  # Default: 4 MiB.
+  #produceWindowBytes: 4MiB
+
   # Limits how many bytes may be applied but not yet written to the disk. Beyond it, produce
   # requests are refused.
   # Default: 256 MiB.
@@ -357,10 +363,10 @@ tuning:
   #outboxBytes: 64MiB
 
   # The number of log files that may be open at once. Beyond it, the least recently used one is
-  # closed. If the operating system allows the process too few open files, the node lowers this
-  # number.
-  # Default: 512.
-  #maxOpenFiles: 512
+  # closed. It is never more than about half of the open files that the operating system allows the
+  # process.
+  # Default: 32,768.
+  #maxOpenFiles: 32
 
   # How long an unused log file stays open.
   # Default: 10s.

@@ -16,6 +16,8 @@
 //	leadership_transfer.go         when a leader hands over leadership
 //	quiescence.go, quiescence_node.go, tick_pace.go
 //	                               idle groups, and ticks that are skipped
+//	shared_heartbeats.go, shared_heartbeats_node.go, catch_up.go
+//	                               heartbeats and missed entries of thousands of busy groups
 //	membership.go, membership_steps.go
 //	                               how a leader changes the members
 //	removal.go                     how a removed replica ends
