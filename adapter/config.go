@@ -285,7 +285,7 @@ type TuningConfig struct {
 
 	// MaxOpenFiles is the number of log files that may be open at once. Beyond it, the least
 	// recently used one is closed. It is never more than about half of the open files that the operating system
-	// allows the process. Default: 32,768.
+	// allows the process. Default: 32768.
 	MaxOpenFiles int `yaml:"maxOpenFiles,omitempty"`
 
 	// IdleClose is how long an unused log file stays open. Default: 10s.

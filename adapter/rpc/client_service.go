@@ -97,10 +97,14 @@ func (s *ClientService) Produce(ctx context.Context, r *clientpb.ProduceRequest)
 		s.counts.count("produce", refused.Err, 0, 0)
 		return produceResponseToProto(&refused), nil
 	}
-	defer claim.Release()
 	request := s.openers.request(r)
 	from := senderOf(ctx)
-	resp, err := call(ctx, s.loop, func(done func(engine.ProduceResponse)) { s.produce(ctx, &from, s.as(ctx), &request, done) })
+	resp, err := call(ctx, s.loop, func(done func(engine.ProduceResponse)) {
+		s.produce(ctx, &from, s.as(ctx), &request, func(a engine.ProduceResponse) {
+			claim.Release() // not when the client gives up, because the batch may still wait in the node
+			done(a)
+		})
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -365,8 +365,8 @@ tuning:
   # The number of log files that may be open at once. Beyond it, the least recently used one is
   # closed. It is never more than about half of the open files that the operating system allows the
   # process.
-  # Default: 32,768.
-  #maxOpenFiles: 32
+  # Default: 32768.
+  #maxOpenFiles: 32768
 
   # How long an unused log file stays open.
   # Default: 10s.

@@ -205,12 +205,3 @@ func (s *store) holdsLarge(t *env.Task, name string, r *record, pace func(*env.T
 	}
 	return sum == crc.Join(crc32.Checksum(r.whole, castagnoli), r.stateSum, r.leftOut)
 }
-
-// times multiplies two polynomials modulo that of CRC32C.
-func times(a, b uint32) (product uint32) {
-	for ; a != 0; a <<= 1 {
-		product ^= b * (a >> 31)
-		b = b>>1 ^ crc32.Castagnoli*(b&1)
-	}
-	return product
-}

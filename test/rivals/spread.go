@@ -47,7 +47,7 @@ func (c *contest) measureSpread(ctx context.Context, round int) error {
 }
 
 // sustain runs a producer without end, and measures by how much the partitions grow. The producer first runs for a
-// sixth of the measured time, in which it starts.
+// quarter of the measured time, in which it starts.
 func (c *contest) sustain(ctx context.Context, name string, s *servers, produce func(context.Context) error) error {
 	admin, err := kadm.NewOptClient(kgo.SeedBrokers(s.addresses...), kgo.RequestTimeoutOverhead(patience))
 	if err != nil {
@@ -65,7 +65,7 @@ func (c *contest) sustain(ctx context.Context, name string, s *servers, produce 
 		stop(nil)
 		<-ended
 	}()
-	s.watchMemory(running, c.sustainTime/6)
+	s.watchMemory(running, c.sustainTime/4)
 	before, errBefore := committed(running, admin)
 	began, cpu := time.Now(), s.cpu()
 	memory := s.watchMemory(running, c.sustainTime)
