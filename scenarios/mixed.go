@@ -32,7 +32,7 @@ func mixed() Scenario {
 			drawTempo(&s, sim.NewRand(seed, "mixed.tempo", 0))
 			drawBursts(&s, sim.NewRand(seed, "mixed.bursts", 0))
 			drawLimits(&s, sim.NewRand(seed, "mixed.limits", 0))
-			drawPurges(&s, sim.NewRand(seed, "mixed.purges", 0))
+			drawFrequentLimits(&s, seed)
 			drawPlacement(&s, seed)
 			drawTopicSettings(&s, sim.NewRand(seed, "mixed.topic-settings", 0))
 			drawAmbushes(&s, sim.NewRand(seed, "mixed.ambushes", 0))

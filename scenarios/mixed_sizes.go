@@ -44,7 +44,7 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 	if !draw.Chance(1, 2) {
 		return
 	}
-	limits := slices.DeleteFunc(schedule.Limits(), isPurgeAfter)
+	limits := slices.DeleteFunc(schedule.Limits(), isFrequent)
 	for range 1 << draw.Pick(5) {
 		l := pick(draw, limits...)
 		if value := pick(draw, l.Values...); suits(l.Name, &s.Workload) {
@@ -59,21 +59,37 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 	}
 }
 
-// drawPurges lets the journals of some clusters erase old entries within seconds. With the default time, a run would end
-// before the first purge.
-func drawPurges(s *cluster.Schedule, draw *sim.Rand) {
-	if !draw.Chance(1, 6) {
-		return
-	}
-	limits := schedule.Limits()
-	l := limits[slices.IndexFunc(limits, isPurgeAfter)]
-	if s.Limits == nil {
-		s.Limits = map[string]int64{}
-	}
-	s.Limits[l.Name] = pick(draw, l.Values...)
+// frequentLimits are drawn more often than the others, each from its own random stream. With their defaults, no run
+// would purge a journal, share heartbeats or fill the produce window.
+var frequentLimits = []frequentLimit{
+	{"Journal.PurgeAfter", "mixed.purges", 6},
+	{"Idle.ShareFrom", "mixed.shared-heartbeats", 3},
+	{"ProduceWindowBytes", "mixed.produce-window", 4},
 }
 
-func isPurgeAfter(l schedule.Limit) bool { return l.Name == "Journal.PurgeAfter" }
+type frequentLimit struct {
+	name, stream string
+	oneIn        uint64
+}
+
+func drawFrequentLimits(s *cluster.Schedule, seed uint64) {
+	limits := schedule.Limits()
+	for _, f := range frequentLimits {
+		draw := sim.NewRand(seed, f.stream, 0)
+		if !draw.Chance(1, f.oneIn) {
+			continue
+		}
+		if s.Limits == nil {
+			s.Limits = map[string]int64{}
+		}
+		i := slices.IndexFunc(limits, func(l schedule.Limit) bool { return l.Name == f.name })
+		s.Limits[f.name] = pick(draw, limits[i].Values...)
+	}
+}
+
+func isFrequent(l schedule.Limit) bool {
+	return slices.ContainsFunc(frequentLimits, func(f frequentLimit) bool { return f.name == l.Name })
+}
 
 // suits reports whether nodes can take a load in spite of a low limit. They rightly refuse large batches if they may hold
 // only a few bytes, and the snapshot of a long log if it is larger than they may fetch.

@@ -23,7 +23,7 @@ func DescribeFrame(b []byte) string {
 	beats := 0
 	for i := range f.Messages {
 		m := &f.Messages[i]
-		if k := m.Raft.GetType(); m.Raft != nil && (k == raftpb.MsgHeartbeat || k == raftpb.MsgHeartbeatResp) {
+		if isHeartbeat(m) {
 			beats++
 			continue
 		}
@@ -36,6 +36,14 @@ func DescribeFrame(b []byte) string {
 		parts = append(parts[:shownMessages], fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(parts, "; ")
+}
+
+// isHeartbeat reports whether a message is a leader's heartbeat, a list of them, or the answer to either.
+func isHeartbeat(m *wire.Message) bool {
+	if m.Own != nil {
+		return m.Own.Kind == wire.ControlHeartbeats || m.Own.Kind == wire.ControlHeard
+	}
+	return m.Raft.GetType() == raftpb.MsgHeartbeat || m.Raft.GetType() == raftpb.MsgHeartbeatResp
 }
 
 func describeMessage(m *wire.Message) string {
