@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -125,10 +126,19 @@ func (r *Replica) shareHeartbeats() bool {
 			voters++
 			if answers {
 				answering++
+				r.noticeReturn(m.ID)
 			}
 		}
 	}
 	return answering > voters/2
+}
+
+// noticeReturn makes this tick review the in-sync set if a voter outside of it has caught up.
+func (r *Replica) noticeReturn(id env.ReplicaID) {
+	s := &r.insync
+	if len(s.inForce) < len(r.members.Members) && !slices.Contains(s.inForce, id) && s.matchOf(id) >= r.commit {
+		r.sharing.choresAt = 0
+	}
 }
 
 func (r *Replica) heartbeatTo(id env.ReplicaID) wire.Heartbeat {
