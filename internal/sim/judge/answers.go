@@ -24,6 +24,7 @@ type Answers struct {
 	producerIDs map[int64]env.NodeID // the producer ids that the nodes have given out
 	lacking     map[followerOf]lacking
 	missed      perProcess[map[env.GroupID]missedAppends]
+	producing   perProcess[int] // number of produces without an answer
 }
 
 func newAnswers(c *Judge) *Answers {
@@ -34,7 +35,11 @@ func newAnswers(c *Judge) *Answers {
 func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engine.ProduceResponse) {
 	asked := c.arrives(p, checker.Produce, r.Topic, r.Partition, r.Timeout)
 	asked.transactional = r.TransactionalID != ""
+	producing := c.producing.of(p)
+	asked.behindOthers = *producing > 0
+	*producing++
 	return func(a *engine.ProduceResponse) {
+		*producing--
 		c.Retention.judgeAppendTime(a)
 		c.Logs.judgeRefusal(p, r, a.Err)
 		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, -1, endOfBatch(r.Batch, a)})
@@ -155,6 +160,7 @@ type clientRequest struct {
 	askedNs       int64       // what the clock of the node showed when the request arrived
 	timeoutNs     int64       // the timeout in the request, or 0
 	transactional bool
+	behindOthers  bool // a produce that arrived while the node had not answered an earlier one
 	follower      bool // the client has named a rack, and a node that does not lead has answered
 }
 

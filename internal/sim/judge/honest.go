@@ -26,7 +26,8 @@ import (
 //     OFFSET_NOT_AVAILABLE can also mean that a leader could not confirm its leadership in the time
 //     that the request allows.
 //   - UNKNOWN_TOPIC_OR_PARTITION: there is no such partition.
-//   - THROTTLING_QUOTA_EXCEEDED: the node has used at least half of the limit for such requests.
+//   - THROTTLING_QUOTA_EXCEEDED: the node has used at least half of the limit for such requests, or a
+//     batch has waited behind others for all the time that its request allows.
 //   - NOT_ENOUGH_REPLICAS: fewer than min ISR replicas are in sync.
 //   - OFFSET_OUT_OF_RANGE: the answer also says where the log ends, so that a consumer can go on.
 //   - NOT_ENOUGH_REPLICAS_AFTER_APPEND and REQUEST_TIMED_OUT: the time that the request allows is
@@ -106,7 +107,7 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 	case engine.UnknownTopicOrPartition:
 		return "the partition exists", true
 	case engine.ThrottlingQuotaExceeded:
-		if usesHalf(p, limitFor(a.kind)) || a.kind == checker.Produce && backlogged(p) {
+		if usesHalf(p, limitFor(a.kind)) || a.kind == checker.Produce && (backlogged(p) || missedTurn(p, a)) {
 			return "", true
 		}
 		if !c.mayErr(lowPartitionLimits, c.limitsPartitions(a.kind)) {
@@ -178,6 +179,12 @@ func limitFor(kind checker.OpKind) string {
 // backlogged reports whether the logs of a node have more than BacklogBytes that its disk has not written yet.
 func backlogged(p *view.Process) bool {
 	return slices.ContainsFunc(p.Node.Bounds(), func(b engine.Bound) bool { return b.Name == "BacklogBytes" && b.Used > b.Limit })
+}
+
+// missedTurn reports whether the time of a batch has run out while it may have waited for room in the produce window.
+// The window need not be full: it shrinks with the room in the journal, and a stuck partition gets no turn.
+func missedTurn(p *view.Process, a *clientAnswer) bool {
+	return took(p, a) >= a.timeoutNs && (a.behindOthers || usesHalf(p, "ProduceWindowBytes"))
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the
