@@ -25,7 +25,7 @@ func All() []Scenario {
 		leaderElection(), networkPartition(), crashRecovery(), slowFollower(), followerReads(), loadWithFailover(),
 		killRestartAck(), powerLossAll(), partKill(), rotPartKill(), pausedLeader(), suspendedLeader(), suspendedLeaderWithLeases(), wrongClock(),
 		leasesUnderDrift(), leasesBeyondDrift(), delayedTransfer(), idleGroups(), stalledLeader(), retries(), lonelyCandidate(), lateAnswers(), unprovenLeader(), hastyChanges(), absentVoters(), oneReplica(), growingCluster(), givenUp(), lastCopy(), oldCopy(), diskSnapshot(), unnoticedSnapshot(), differingReplicas(),
-		damaged(), beyond(), largeBatches(), overload(),
+		damaged(), beyond(), largeBatches(), overload(), busyPartitions(),
 	}, storage(), crashPointScenarios())
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/replica"
+	"github.com/lockstep-log/lockstep/internal/sim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
@@ -34,6 +35,9 @@ func (t *tracker) addGroup(i int) {
 	g := t.newGroup(id)
 	g.LagNs = c.Schedule.Engine.ISRLagNs
 	p := engine.Partition{Group: id, Topic: Topic, Partition: int32(i), MinISR: c.Schedule.MinISR}
+	if c.Schedule.Workload.QuietTopic && i == c.Schedule.Partitions-1 {
+		p.Topic, p.Partition = clients.QuietTopic, 0
+	}
 	p.RetentionBytes, p.RetentionMs = c.Schedule.Engine.RetentionBytes, c.Schedule.Engine.RetentionNs/million
 	for k := range c.Schedule.Replication {
 		h := c.Hosts[(i+k)%len(c.Hosts)]

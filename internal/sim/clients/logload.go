@@ -153,11 +153,10 @@ func (l *LogLoad) rate() int64 {
 	return w.ProducesPerMinute + w.FetchesPerMinute + w.ListsPerMinute + w.SearchesPerMinute + w.DeletesPerMinute
 }
 
-// operation begins a random operation on a random partition, and calls then() when the operation
-// has ended.
+// operation begins a random operation, and calls then() when it has ended.
 func (c *logClient) operation(then func()) {
 	l := c.load
-	part := l.live[c.draw.Pick(len(l.live))]
+	part := c.partition()
 	dice := int64(c.draw.Below(uint64(l.rate())))
 	switch {
 	case dice < l.spec.ProducesPerMinute && l.spec.MaxBurst > 0 && c.draw.Chance(1, burstEvery):

@@ -17,6 +17,7 @@
 //	readiness.go      when a node says that it has caught up
 //	differences.go    replicas that differ; old_copy.go has what old copies of disks excuse
 //	limits.go         nodes whose size limits differ
+//	backpressure.go   memory, leaders and a quiet topic under overload
 //
 //	files*.go         each operation that changes a disk; rehearsal.go judges copies of journals after a power loss
 //	messages.go       what raft sends; reads.go has the rounds that confirm reads

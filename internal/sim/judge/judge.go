@@ -20,6 +20,7 @@ type Judge struct {
 	*view.Cluster
 
 	Answers      *Answers
+	Backpressure *Backpressure
 	Clocks       *Clocks
 	Coordinators *Coordinators
 	Deadlines    *Deadlines
@@ -67,6 +68,7 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Readiness, c.Recovery, c.Reserve, c.Retention = &Readiness{Judge: c}, &Recovery{c}, &Reserve{Judge: c}, &Retention{c}
 	c.Saved, c.Searches, c.Voters = &Saved{Judge: c}, newSearches(c), newVoters(c)
 	c.Files, c.Messages, c.Published, c.Rehearsals = &Files{Judge: c}, &Messages{Judge: c}, &Published{Judge: c}, newRehearsals(c)
+	c.Backpressure = &Backpressure{Judge: c}
 	c.monitor = checker.NewMonitor(checker.Config{Groups: c.CheckedGroups()}, func(node uint64, file string, off, n int64) bool {
 		return c.Hosts[node-1].Disk().Durable(file, off, n)
 	})
@@ -216,6 +218,7 @@ func (c *Judge) Produced(op *checker.Op, g *view.Group, bytes int) {
 	c.Retention.judgeTimestamp(op)
 	c.Searches.judgeSearch(op, g)
 	c.Limits.judgeBatch(op, g, bytes)
+	c.Backpressure.judgeQuiet(op, g)
 }
 
 // SampleEvery is the interval at which Sample must be called.
@@ -249,6 +252,7 @@ func (c *Judge) Sample() {
 		c.Files.judgeFailedSync(h)
 		c.Published.judgePublished(h.Process, jobs)
 	}
+	c.Backpressure.sample()
 	c.Reserve.judgeReserve()
 	c.Deadlines.Look()
 }

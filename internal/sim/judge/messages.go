@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/sim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/view"
 )
 
@@ -34,6 +35,7 @@ func (w *watchedNetwork) Attach(r env.Receiver) {
 func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, frame []byte) {
 	if lane == env.Urgent || lane == env.Append && len(frame) <= smallFrame {
 		for _, m := range messagesOf(frame) {
+			w.judge.probes.ReachIf(m.Own != nil && m.Own.Kind == wire.ControlHeard, probes.HeartbeatsShared)
 			if m.Raft != nil && int(m.Group) <= len(w.process.Members) && w.process.Members[m.Group-1] != nil {
 				w.judge.sends(w.process.Members[m.Group-1], m.Raft)
 			}

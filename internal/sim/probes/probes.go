@@ -248,6 +248,8 @@ const (
 	RetryAnswered
 	GroupQuiet
 	GroupWoken
+	HeartbeatsShared
+	ProduceWindowFull
 	SmallerLimitKnown
 	FrameRefused
 )
@@ -483,7 +485,9 @@ var probes = [probeCount]Probe{
 	RetryAnswered:        {Name: "client/retry-answered-from-window", About: "a repeated produce of an idempotent producer was answered with the offset of the original", Required: true},
 	GroupQuiet:           {Name: "idle/group-quiet", About: "a replica of an idle group quiesced", Required: true},
 	GroupWoken:           {Name: "idle/group-woken", About: "a quiescent replica woke", Required: true},
+	HeartbeatsShared:     {Name: "idle/heartbeats-shared", About: "a node answered a list of shared heartbeats", Required: true},
 
+	ProduceWindowFull: {Name: "limits/produce-window-full", About: "the produce window of a node was full in a run with a quiet topic"},
 	FrameRefused:      {Name: "limits/frame-refused", About: "a node refused a frame because of its size"},
 	SmallerLimitKnown: {Name: "limits/smaller-one-known", About: "a leader that knew of a member with a smaller batch limit than its own acknowledged a batch", Required: true},
 

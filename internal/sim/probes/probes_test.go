@@ -354,7 +354,7 @@ func acks(indexes ...uint64) (steps []step) {
 var elsewhere = []ID{
 	ConnectionRefused, ConnectionReset, NameTaken, DiskLost, OldCopyRestored, OldCopyRefused, OldCopyBelieved, ReplicasDiffer, ReplicaChosen, DamageWithheld, CoreSettled, JournalFullRefused,
 	TopicCreated, TopicGrown, TopicLeaderless, TopicDeletedWhileDown, Reassigned, ReassignmentCancelled, NodeDrained, NodeRemoved, NodeGivenUp, LostNodeRemoved, TakenOver, TakeOverInterrupted, LostNodeRefused, LearnerPromoted, SmallerLimitKnown, FrameRefused,
-	CompactedUnderLoad, CompactedLate, CompactedAcrossRestart, CompactedAcrossLeaders, StandInRead, ProducerForgotten, JournalStrayed, PromiseOutlived,
+	CompactedUnderLoad, CompactedLate, CompactedAcrossRestart, CompactedAcrossLeaders, StandInRead, ProducerForgotten, JournalStrayed, PromiseOutlived, HeartbeatsShared, ProduceWindowFull,
 }
 
 func stoppedSelf(node uint64) step {

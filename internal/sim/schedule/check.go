@@ -113,6 +113,9 @@ func (s *Schedule) Validate() error {
 	s.checkLimits(&c)
 	s.checkTopicSettings(&c)
 	s.Workload.check(&c)
+	if c.err == nil && s.Workload.QuietTopic && (s.Managed || s.Partitions < 2 || s.Unreplicated > 0) {
+		c.err = &fieldError{"workload.quietTopic", "needs a static cluster with at least two partitions, all of them replicated"}
+	}
 	if c.err == nil && !s.Managed && s.Workload.Compacted() {
 		c.err = &fieldError{"workload.cleanupPolicy", "only the topics of a managed cluster can be compacted"}
 	}

@@ -378,6 +378,9 @@ type WorkloadSpec struct {
 	// value, whose size is LargeBytes. Idempotent producers send no large batches.
 	LargePPM   uint64 `json:"largePPM,omitempty"`
 	LargeBytes int    `json:"largeBytes,omitempty"`
+	// QuietTopic makes the last partition a topic of its own for client 0, and gives each other client one of the
+	// other partitions. It turns on the oracle backpressure.
+	QuietTopic bool `json:"quietTopic,omitempty"`
 }
 
 // largestBatch returns the usual batch size limit. SmallNodes and the fault BatchLimit can give
