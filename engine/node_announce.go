@@ -166,3 +166,11 @@ func (n *Node) hasFeature(node env.NodeID, f announce.Feature) (has, announced b
 	one := n.announced.of(node)
 	return one != nil && one.note.Features.Has(f), one != nil
 }
+
+// answersSharedHeartbeats is the argument of replica.Idle.ShareHeartbeats. A node that runs and announces nothing
+// has the first release.
+func (n *Node) answersSharedHeartbeats(node env.NodeID) (knows, announced bool) {
+	knows, announced = n.hasFeature(node, announce.SharedHeartbeats)
+	p := n.peers[node]
+	return knows, announced || p != nil && n.env.Clock.Monotonic()-p.heard < announceEvery
+}

@@ -28,7 +28,7 @@ type admission struct {
 	waiting []parked
 	queued  bool  // the partition is in a topicQueue
 	cost    int64 // of the batches that were admitted and are not answered
-	// A partition is stuck if none of these batches was answered for stuckAfter, as when it lacks a majority. It
+	// A partition is stuck if none of these batches was acknowledged for stuckAfter, as when it lacks a majority. It
 	// then takes no room from the others, and its waiting batches get no turn.
 	stuck   bool
 	movedAt time.Duration
@@ -78,17 +78,22 @@ func (p *partition) produceInWindow(r ProduceRequest, done func(ProduceResponse)
 	if a.cost == 0 {
 		a.movedAt = n.env.Clock.Monotonic()
 	}
-	cost, pending := int64(len(r.Batch))+batchCostBytes, false
+	cost, withoutPermit := int64(len(r.Batch))+batchCostBytes, p.permits.waiting
 	n.window.update(a, cost, a.stuck)
 	n.produce(p, None, r, func(response ProduceResponse) {
-		if pending { // a refusal is no progress
+		if response.Err == None {
 			a.movedAt = n.env.Clock.Monotonic()
 		}
-		n.window.update(a, -cost, a.stuck && !pending)
+		n.window.update(a, -cost, a.stuck && response.Err != None)
+		cost = 0
 		p.queueForTurn()
 		done(response)
 	})
-	pending = true
+	if p.permits.waiting > withoutPermit {
+		// The batch waits for the coordinator of its transaction, which must not hold up other producers.
+		n.window.update(a, -cost, a.stuck)
+		cost = 0
+	}
 	if a.cost > 0 {
 		n.needTicks(p)
 	}
@@ -98,7 +103,7 @@ func (p *partition) produceInWindow(r ProduceRequest, done func(ProduceResponse)
 func (w *produceWindow) update(a *admission, change int64, stuck bool) {
 	w.used -= a.counted()
 	a.cost += change
-	a.stuck = stuck
+	a.stuck = stuck && a.cost > 0
 	w.used += a.counted()
 }
 

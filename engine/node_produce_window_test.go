@@ -1,7 +1,6 @@
 package engine_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,6 +21,11 @@ func narrowWindow(t *testing.T) *host {
 		last.Topic, last.Partition = "quiet", 0
 		c.ProduceWindowBytes, c.ISRLag = 1, time.Minute
 	})
+	return w.startWithOneLeader()
+}
+
+// startWithOneLeader starts a static cluster, and returns node 1 once it leads all partitions.
+func (w *world) startWithOneLeader() *host {
 	w.formatAndStart()
 	w.sleep(3 * time.Second)
 	for _, p := range w.config(1).Topology.Partitions {
@@ -39,11 +43,7 @@ func (h *host) send(topic string, partition int, timeout time.Duration, done fun
 
 // withoutEntries makes the network lose the entries of a group, but not its heartbeats.
 func (w *world) withoutEntries(g env.GroupID) {
-	w.rewrite = func(_ env.NodeID, b []byte) []byte {
-		frame, _ := wire.Decode(b)
-		frame.Messages = slices.DeleteFunc(frame.Messages, func(m wire.Message) bool { return m.Group == g && len(m.Raft.GetEntries()) > 0 })
-		return wire.AppendFrame(nil, &frame)
-	}
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Group == g && len(m.Raft.GetEntries()) > 0 })
 }
 
 func TestTopicsTakeTurnsAndPartitionsKeepTheirOrder(t *testing.T) {
@@ -103,5 +103,32 @@ func TestWaitingBatchesAreRefusedWhenTheLeadershipEnds(t *testing.T) {
 		if len(answers) != 1 || answers[0].Err != engine.NotLeaderOrFollower || answers[0].Unknown {
 			t.Errorf("%s: %+v", name, answers)
 		}
+	}
+}
+
+func TestTimeoutsOfAStuckPartitionAreNoProgress(t *testing.T) {
+	h := narrowWindow(t)
+	h.w.withoutEntries(1)
+	h.send("t", 0, 3*time.Second, func(engine.ProduceResponse) {})
+	h.w.sleep(1500 * time.Millisecond)
+	for i := range 60 {
+		h.send("t", 0, 3*time.Second, func(engine.ProduceResponse) {})
+		answered := false
+		h.send("quiet", 0, time.Minute, func(engine.ProduceResponse) { answered = true })
+		h.w.sleep(100 * time.Millisecond)
+		if !answered {
+			t.Fatalf("record %d of the quiet topic waits", i)
+		}
+	}
+}
+
+func TestABatchThatWaitsForItsCoordinatorTakesNoRoom(t *testing.T) {
+	w, x := withTransactor(t, func(c *engine.Config) { c.ProduceWindowBytes = 1 })
+	h := w.leaderOfTopic("t")
+	own := h.statusOf("t", 0).Group
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return len(m.Raft.GetEntries()) > 0 && m.Group != own })
+	h.do(func() { h.node.Produce(x.request("t", "a"), func(engine.ProduceResponse) {}) })
+	if got := h.produce(t, batch("plain")); got.Err != engine.None || got.BaseOffset != 0 {
+		t.Errorf("another producer got %+v", got)
 	}
 }

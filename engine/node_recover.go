@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
@@ -27,7 +26,7 @@ func (n *Node) recover(t *env.Task) error {
 	j.ShareSums(&n.sums)
 	if n.cfg.Idle.IdleAfter != 0 {
 		n.idle = replica.NewIdle(n.env, n.cfg.idle(replica.Life(j.Disk(), j.Incarnation())), n.replicaOf, n.Send)
-		n.idle.ShareHeartbeats(n.cfg.ElectionTicks, func(node env.NodeID) (bool, bool) { return n.hasFeature(node, announce.SharedHeartbeats) })
+		n.idle.ShareHeartbeats(n.cfg.ElectionTicks, n.answersSharedHeartbeats)
 	}
 	groups := j.Groups()
 	if err := n.open(t, groups); err != nil {

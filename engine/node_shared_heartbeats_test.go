@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -83,5 +84,49 @@ func TestSharedHeartbeatsDoNotDelayAFailover(t *testing.T) {
 	}
 	if own, shared := median(0), median(1); own == 0 || shared > own+100*time.Millisecond {
 		t.Errorf("half of the groups have a new leader after %v, and after %v without sharing", shared, own)
+	}
+}
+
+func TestALeaderThatGetsNoSharedAnswersStepsDown(t *testing.T) {
+	w := awake(t, 1)
+	h := w.startWithOneLeader()
+	w.loseIf(func(_, to env.NodeID, _ wire.Message) bool { return to == h.id })
+	w.sleep(1150 * time.Millisecond) // two election timeouts, and a round of heartbeats
+	if led := h.led(); len(led) != 0 {
+		t.Errorf("it still leads %d groups", len(led))
+	}
+}
+
+func TestANodeThatAnnouncesNothingGetsRaftsHeartbeats(t *testing.T) {
+	w := awake(t, 1)
+	w.startWithOneLeader()
+	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
+		return from == 3 && m.Own != nil && m.Own.Kind == wire.ControlNodeStatus
+	})
+	w.nodes[2].crash()
+	w.produce("t", 0, "x")
+	w.nodes[2].start()
+	w.sleep(5 * time.Second)
+	if s := w.nodes[2].statusOf("t", 0); s.HighWatermark != 1 {
+		t.Errorf("the node has not caught up: %+v", s)
+	}
+}
+
+func TestAStuckFollowerDoesNotKeepTheTurnToCatchUp(t *testing.T) {
+	w := awake(t, 1)
+	w.startWithOneLeader()
+	lostUpTo := env.GroupID(1)
+	w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
+		return to == 3 && len(m.Raft.GetEntries()) > 0 && m.Group <= lostUpTo
+	})
+	for range 160 { // more than all turns together may have
+		w.produce("t", 0, strings.Repeat("x", 60_000))
+	}
+	lostUpTo = 2
+	w.produce("t", 1, "x")
+	lostUpTo = 1
+	w.sleep(4 * time.Second)
+	if s := w.nodes[2].statusOf("t", 1); s.HighWatermark != 1 {
+		t.Errorf("the other partition has not caught up: %+v", s)
 	}
 }

@@ -26,7 +26,6 @@ func busyPartitions() Scenario {
 			s.Network.TailPPM, s.Disk.TailPPM = 0, 0 // a rare delay could take as long as a fault
 			e := &s.Engine
 			e.MaxBatchBytes, e.JournalFileBytes, e.SegmentBytes, e.CheckpointBytes = 4<<10, 1<<20, 1<<20, 1<<20
-			e.FrameBytes = 64 << 10 // far below Journal.PendingBytes, as on real nodes
 			e.IdleNs, e.ISRLagNs = int64(time.Second), int64(10*time.Second)
 			s.Limits = map[string]int64{"Idle.ShareFrom": 16, "ProduceWindowBytes": 128 << 10, "Journal.PendingBytes": 1 << 20}
 			w := &s.Workload

@@ -208,7 +208,7 @@ const requestOverheadBytes = 1 << 10
 // a majority, so nothing else limits the memory of thousands of groups.
 func (j *Journal) Congested() bool {
 	_, limit := j.pending()
-	waiting := j.queue.bytes + int64(j.queue.len())*requestOverheadBytes
+	waiting := j.queue.bytes + j.space.expected + int64(j.queue.len())*requestOverheadBytes
 	return waiting > max(limit/2, 2*int64(j.cfg.MaxBatchBytes), leastCongestedBytes)
 }
 

@@ -44,14 +44,14 @@ func (b *catchUpBudget) endRound() {
 	b.oldest, b.nextOldest = b.nextOldest, 0
 }
 
-// grant reports whether a turn may begin. Only as many followers may overtake the oldest one as could have a turn
+// grant reports whether a turn may begin. Only as many followers of this cost may overtake the oldest one as could have a turn
 // together, so none waits for ever.
 func (b *catchUpBudget) grant(c *catchUp, cost uint64) bool {
 	if c.ticket == 0 {
 		b.tickets++
 		c.ticket = b.tickets
 	}
-	if b.bytes < catchUpBytes && (b.oldest == 0 || c.ticket < b.oldest+catchUpBytes/turnBytes) {
+	if b.bytes < catchUpBytes && (b.oldest == 0 || c.ticket < b.oldest+max(catchUpBytes/cost, 1)) {
 		b.bytes += cost
 		return true
 	}

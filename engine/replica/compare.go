@@ -147,7 +147,9 @@ func (r *Replica) askForDigests(now time.Duration) {
 	}
 	c.nextAt = now + r.electionTimeout()
 	if r.sharing.on {
-		c.nextAt = now + busyRounds*r.electionTimeout() // among many logs, a busy one also pauses for seconds
+		// Among many logs, a busy one also pauses between its entries, so the rounds in between are left out.
+		c.nextAt = now + busyRounds*r.electionTimeout()
+		c.rounds += busyRounds
 	}
 	r.reviewDiffering()
 	free := c.at == 0 && c.taking == 0 && now >= c.restEnd

@@ -26,6 +26,7 @@ import (
 // sharing is a replica's state for shared heartbeats. It ends with its term, role or leader.
 type sharing struct {
 	on        bool          // raft's clock stands still, because the replica sends or gets shared heartbeats
+	listed    bool          // this follower has got a shared heartbeat from its leader
 	choresAt  time.Duration // when the next tick does more than the heartbeats
 	handsOver bool          // a transfer of leadership has begun, which only raft's clock gives up
 	retained  uint64        // on a follower, the newest wire.Heartbeat.RetainFrom
@@ -130,6 +131,12 @@ func (r *Replica) shareHeartbeats() bool {
 			}
 		}
 	}
+	if s.on && answering <= voters/2 {
+		// Raft gets the election timeout that has passed, so the leader steps down after one more.
+		for range r.cfg.ElectionTicks {
+			r.rn.TickQuiesced() //nolint:staticcheck // Tick would send heartbeats each time
+		}
+	}
 	return answering > voters/2
 }
 
@@ -199,7 +206,7 @@ func (r *Replica) sharedHeartbeat(from env.NodeID, disk uint64, h wire.Heartbeat
 	m.Context = sharedContext
 	r.Step(from, disk, wire.Message{Group: h.Group, RetainFrom: h.RetainFrom, Raft: m})
 	if follows {
-		r.sharing.on = true
+		r.sharing.on, r.sharing.listed = true, true
 	}
 	return follows
 }
@@ -215,7 +222,7 @@ func (r *Replica) sharedAnswer(from env.NodeID, disk uint64, h wire.Heartbeat, n
 
 // sharedPace returns the number of ticks between two heartbeats that this follower has to expect.
 func (r *Replica) sharedPace() int {
-	if r.amongMany() {
+	if r.sharing.listed && r.cfg.Idle != nil {
 		return r.roundTicks()
 	}
 	return 1

@@ -1,5 +1,3 @@
-// Package crc computes CRC32C checksums from those of their parts, so that data which has a checksum need not
-// be read again.
 package crc
 
 import "hash/crc32"
