@@ -92,3 +92,10 @@ func (f *watchedFile) WriteAt(p []byte, off int64, done func(error)) {
 func (f *watchedFile) Truncate(size int64, done func(error)) {
 	f.File.Truncate(size, f.disk.watch(done))
 }
+
+// DropCache implements env.CacheDropper.
+func (f *watchedFile) DropCache(n int64) {
+	if d, ok := f.File.(env.CacheDropper); ok {
+		d.DropCache(n)
+	}
+}

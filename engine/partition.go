@@ -123,9 +123,15 @@ func (p *partition) buildMachine(self env.ReplicaID) {
 		Replica: uint64(self), Pool: n.pool, Tails: n.tails,
 		OnDamage: p.foundDamage, OnRepaired: p.traceRepaired, OnTrim: p.traceTrim,
 		OnCompact: p.traceCompaction, OnRewritten: p.compactSoon, Rewrites: &n.rewrites, MakeRoom: n.makeRoom,
+		Standby: p.standsBy,
 	})
 	p.log, _ = p.machine.(log)
 	p.keeper, _ = p.machine.(Keeper)
+}
+
+// standsBy reports whether another node leads the partition, and no compaction will read its records here.
+func (p *partition) standsBy() bool {
+	return p.replica != nil && p.leader() != 0 && p.leader() != p.node.cfg.Node && !p.configs.Compaction().Compact
 }
 
 // task starts f as a task. The partition counts as in use until f returns.

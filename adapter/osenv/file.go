@@ -54,6 +54,14 @@ func (f *File) Sync(done func(error)) {
 	f.push(operation{verb: verbSync, done: done})
 }
 
+// DropCache implements env.CacheDropper. It keeps the last bytes, because an append to a page that is not in the
+// cache has to read it first.
+func (f *File) DropCache(n int64) {
+	if n -= n % writeOutBytes; n > 0 {
+		f.push(operation{verb: verbDrop, off: n})
+	}
+}
+
 // Close implements env.File.
 func (f *File) Close() {
 	f.push(operation{verb: verbClose, done: func(error) { f.disk.forget(f) }})
@@ -89,6 +97,8 @@ func (f *File) execute(op *operation) (err error) {
 		}
 	case verbSync:
 		err = f.sync()
+	case verbDrop:
+		adviseDrop(f.os, op.off)
 	case verbClose:
 		f.closed = true
 		f.direct.close()

@@ -39,6 +39,7 @@ const (
 	verbTruncate verb = "truncate"
 	verbSize     verb = "stat"
 	verbSync     verb = "sync"
+	verbDrop     verb = "drop cache"
 	verbClose    verb = "close"
 	verbOpen     verb = "open"
 	verbRename   verb = "rename"

@@ -36,6 +36,11 @@ func adviseRead(f *os.File, off, n int64) {
 	_ = unix.Fadvise(int(f.Fd()), off, n, unix.FADV_WILLNEED)
 }
 
+// adviseDrop asks the system to remove the first n bytes from the page cache. This is only an optimization.
+func adviseDrop(f *os.File, n int64) {
+	_ = unix.Fadvise(int(f.Fd()), 0, n, unix.FADV_DONTNEED)
+}
+
 // writerOut returns a function that writes a range of the file from the page cache to the disk and
 // waits until this is done. It returns nil if the file system or a sandbox does not allow this. The
 // function does not make the data durable. An error means that data is lost, and the next sync of

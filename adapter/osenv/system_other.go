@@ -14,6 +14,9 @@ func Forget(*os.File) error { return nil }
 // adviseRead does nothing. The system decides by itself how far it reads ahead.
 func adviseRead(*os.File, int64, int64) {}
 
+// adviseDrop does nothing. The system decides by itself what it keeps in its cache.
+func adviseDrop(*os.File, int64) {}
+
 // writerOut returns nil, because on this system the program can only flush whole files to the disk.
 // The next sync flushes all data of the file.
 func writerOut(*os.File) func(off, n int64) error { return nil }

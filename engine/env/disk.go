@@ -90,3 +90,10 @@ type File interface {
 	// operations fail with ErrClosed.
 	Close()
 }
+
+// CacheDropper is a File that takes advice about the operating system's cache.
+type CacheDropper interface {
+	// DropCache says that the first n bytes, which are durable, will probably not be read soon. It changes the
+	// result of no operation.
+	DropCache(n int64)
+}

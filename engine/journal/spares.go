@@ -18,7 +18,11 @@ import (
 // small, so that the syncs of appends are not delayed for long.
 const zeroChunkBytes = 1 << 20
 
-var zeros [zeroChunkBytes]byte
+// hurriedChunkBytes applies instead while no spare is ready. On a busy disk, small chunks fall behind the appends,
+// which then all wait for the next file.
+const hurriedChunkBytes = 4 * zeroChunkBytes
+
+var zeros [hurriedChunkBytes]byte
 
 // spares holds files that are ready for use, and files that may be recycled.
 type spares struct {
@@ -244,14 +248,18 @@ func (j *Journal) makeSpare(t *env.Task) (*file, error) {
 }
 
 func (j *Journal) fillWithZeros(t *env.Task, handle env.File) error {
-	for off := int64(0); off < j.cfg.FileBytes; off += zeroChunkBytes {
+	for off := int64(0); off < j.cfg.FileBytes; {
 		n := min(zeroChunkBytes, j.cfg.FileBytes-off)
+		if len(j.spares.ready) == 0 {
+			n = min(hurriedChunkBytes, j.cfg.FileBytes-off)
+		}
 		if err := t.WriteAt(handle, zeros[:n], off); err != nil {
 			return err
 		}
 		if err := t.Sync(handle); err != nil {
 			return err
 		}
+		off += n
 	}
 	return nil
 }

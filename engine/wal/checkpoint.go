@@ -42,6 +42,7 @@ func (l *Log) finishCheckpoint(c checkpoint, segments []*segment, done func(mach
 			done(machine.Checkpoint{}, full)
 			return
 		}
+		l.dropCache(c, segments)
 		l.releaseIdle()
 		done(c.public(), nil)
 	})
@@ -210,6 +211,18 @@ func (l *Log) releaseIdle() {
 	for _, s := range l.segments {
 		if !slices.Contains(l.readable, s) {
 			l.releaseFile(s)
+		}
+	}
+}
+
+// dropCache is called when the checkpoint c, which names these segments, is durable. See Config.Standby.
+func (l *Log) dropCache(c checkpoint, segments []*segment) {
+	if l.wasRead || l.cfg.Standby == nil || !l.cfg.Standby() {
+		return
+	}
+	for i, s := range segments {
+		if f, open := s.file.file.(env.CacheDropper); open {
+			f.DropCache(c.segments[i].Bytes)
 		}
 	}
 }

@@ -64,6 +64,10 @@ type Config struct {
 	// OnRewritten is called when an attempt to compact segments has ended, and when a damaged or
 	// missing segment was repaired. The leader can then call NextCompaction.
 	OnRewritten func()
+	// Standby reports whether readers usually use another replica. If none has used this one either, a checkpoint
+	// drops the synced bytes from the operating system's cache. That leaves the cache to the logs that are read,
+	// and lets the next writes reuse its pages.
+	Standby func() bool
 	// MakeRoom is called when the disk has no room for a compaction. If it returns true, it has freed some,
 	// and the compaction goes on. Otherwise the compaction fails, and the next one waits for minutes.
 	MakeRoom func(*env.Task) bool
@@ -132,6 +136,7 @@ type Log struct {
 	replayEnd uint64 // index of the last entry that the journal had when the log was opened
 
 	readable []*segment // segments with an open file and a loaded index; least recently read first
+	wasRead  bool       // the log has had a reader since it was opened
 	backlog  int64      // number of bytes that were given to the disk and are not written yet
 
 	filesMade  uint64 // number of segment files that this process has created

@@ -28,6 +28,7 @@ func allocate(n int) []byte { return make([]byte, n) }
 // ReadInto is like Read, but reads from the disk into buffers that the function `memory` returns.
 // Once it has called done, it does not use these buffers any more.
 func (l *Log) ReadInto(memory Memory, offset, limit int64, maxBytes int, done func(batches []byte, err error)) {
+	l.wasRead = true
 	switch {
 	case l.dead || !l.opened:
 		done(nil, ErrStopped)
