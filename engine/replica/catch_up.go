@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -9,8 +11,8 @@ import (
 // A node that was paused lacks entries in all of its groups. Raft limits the bytes in flight for each group, but
 // thousands of groups together would send far more than the connection holds, lose most of it, and send it
 // again. So the leaders that share their heartbeats (shared_heartbeats.go) take turns. A follower that rejects an
-// append, or acknowledges nothing for an election timeout, waits until its node has room in a budget. It then gets
-// one of raft's own heartbeats, whose response makes raft send what is missing.
+// append, is out of sync, or acknowledges nothing for an election timeout, waits until its node has room in a
+// budget. It then gets one of raft's own heartbeats, whose response makes raft send what is missing.
 
 const (
 	// catchUpBytes is the budget of one node: the missing entries of the followers whose turn it is.
@@ -78,7 +80,7 @@ func (r *Replica) reviewCatchUp(f *sharedFollower, peer *sharedPeer) {
 		c.target = 0
 	}
 	if c.target == 0 {
-		needsTurn := c.rejected || c.stalledTicks > r.cfg.ElectionTicks
+		needsTurn := c.rejected || c.stalledTicks > r.cfg.ElectionTicks || !slices.Contains(r.insync.inForce, f.id)
 		if !needsTurn || !peer.catchUps.grant(c, cost) {
 			return
 		}

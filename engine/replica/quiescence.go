@@ -122,7 +122,11 @@ func (r *Replica) quiesce(now time.Duration) bool {
 			i.addNode(m.Node)
 		}
 	}
-	return !r.hasWork() && i.offer(now, r)
+	if r.hasWork() {
+		return false
+	}
+	r.sharing.choresAt = min(r.sharing.choresAt, r.quiescence.offerAt)
+	return i.offer(now, r)
 }
 
 // leaderState returns the state of a leader for package quiet. It builds the list of followers in
