@@ -35,7 +35,7 @@ type admission struct {
 }
 
 const (
-	// A batch, and a partition that has any, count for these bytes in addition to the records.
+	// batchCostBytes and partitionCostBytes are added to the records for each batch, and each partition that has any.
 	batchCostBytes     = 4 << 10
 	partitionCostBytes = 16 << 10
 	// turnBytes ends a partition's turn.

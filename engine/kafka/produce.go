@@ -46,8 +46,7 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 		topic.Topic = request.Topics[i].Topic
 		for k := range request.Topics[i].Partitions {
 			p := kmsg.NewProduceResponseTopicPartition()
-			p.Partition, p.BaseOffset = request.Topics[i].Partitions[k].Partition, -1
-			p.ErrorCode = refusal
+			p.Partition, p.BaseOffset, p.ErrorCode = request.Topics[i].Partitions[k].Partition, -1, refusal
 			topic.Partitions = append(topic.Partitions, p)
 			total++
 		}

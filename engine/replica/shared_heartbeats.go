@@ -134,7 +134,7 @@ func (r *Replica) shareHeartbeats() bool {
 	if s.on && answering <= voters/2 {
 		// Raft gets the election timeout that has passed, so the leader steps down after one more.
 		for range r.cfg.ElectionTicks {
-			r.rn.TickQuiesced() //nolint:staticcheck // Tick would send heartbeats each time
+			r.rn.TickQuiesced() // Tick would send heartbeats each time
 		}
 	}
 	return answering > voters/2

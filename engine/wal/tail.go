@@ -16,7 +16,7 @@ const (
 	leastChunkBytes = 4 << 10
 	mostChunkBytes  = 1 << 20
 	tailShare       = 4 // a chunk has at most 1/tailShare of the tail's limit
-	// A write costs about as much as copying leastWriteBytes. So if the tail may keep that much, a full chunk
+	// leastWriteBytes take about as long to copy as one write. So if the tail may keep that much, a full chunk
 	// below this size is enlarged and not written.
 	leastWriteBytes = 32 << 10
 )

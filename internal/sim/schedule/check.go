@@ -112,7 +112,20 @@ func (s *Schedule) Validate() error {
 	}
 	s.checkLimits(&c)
 	s.checkTopicSettings(&c)
-	s.Workload.check(&c)
+	s.checkWorkload(&c)
+	c.between("faults", int64(len(s.Faults)), 0, maxFaults)
+	for i := range s.Faults {
+		s.Faults[i].check(&c, fmt.Sprintf("faults[%d]", i), s)
+	}
+	if c.err != nil {
+		return fmt.Errorf("schedule: %w", c.err)
+	}
+	return nil
+}
+
+// checkWorkload checks the workload, and that the cluster can serve it.
+func (s *Schedule) checkWorkload(c *fieldCheck) {
+	s.Workload.check(c)
 	if c.err == nil && s.Workload.QuietTopic && (s.Managed || s.Partitions < 2 || s.Unreplicated > 0) {
 		c.err = &fieldError{"workload.quietTopic", "needs a static cluster with at least two partitions, all of them replicated"}
 	}
@@ -131,14 +144,6 @@ func (s *Schedule) Validate() error {
 	if c.err == nil && !s.Managed && s.Workload.AdminRequestsPerMinute > 0 {
 		c.err = &fieldError{"managed", "only a managed cluster has an administrator"}
 	}
-	c.between("faults", int64(len(s.Faults)), 0, maxFaults)
-	for i := range s.Faults {
-		s.Faults[i].check(&c, fmt.Sprintf("faults[%d]", i), s)
-	}
-	if c.err != nil {
-		return fmt.Errorf("schedule: %w", c.err)
-	}
-	return nil
 }
 
 // groups returns how many groups a fault can select: one for each partition that exists when the
