@@ -386,7 +386,7 @@ func (t *TuningConfig) setStorage(e *engine.Config) {
 	set(&e.BacklogBytes, t.BacklogBytes)
 	set(&e.FetchBytes, t.FetchBytes)
 	set(&e.OutboxBytes, t.OutboxBytes)
-	set(&e.MaxOpenFiles, t.MaxOpenFiles)
+	e.MaxOpenFiles = cmp.Or(t.MaxOpenFiles, mostOpenFiles) // shareDescriptors lowers it
 	set(&e.IdleClose, time.Duration(t.IdleClose))
 	set(&e.Ship.SendBytes, t.ShipSendBytes)
 	set(&e.Ship.ReceiveBytes, t.ShipReceiveBytes)

@@ -1,10 +1,6 @@
 package adapter
 
-import (
-	"testing"
-
-	"github.com/lockstep-log/lockstep/engine"
-)
+import "testing"
 
 // TestDescriptorsAreShared checks that logs and clients leave enough file descriptors for the
 // journal and for connections to other nodes.
@@ -23,7 +19,7 @@ func TestDescriptorsAreShared(t *testing.T) {
 		e := c.Engine()
 		e.Journal.FileBytes = int64(test.fileBytes)
 		files, connections := shareDescriptors(test.all, &e)
-		if files < leastOfEach || files > engine.DefaultConfig().MaxOpenFiles || connections < test.minConnections {
+		if files < leastOfEach || files > mostOpenFiles || files < min(test.all/8, mostOpenFiles) || connections < test.minConnections {
 			t.Errorf("%d descriptors: %d files and %d connections", test.all, files, connections)
 		}
 		if test.all > otherDescriptors+2*leastOfEach && files+connections > test.all-otherDescriptors {

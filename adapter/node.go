@@ -179,9 +179,6 @@ func (n *Node) run(p *ports) {
 	}
 	n.ctx, n.cancel = context.WithCancel(n.tls.context(rpc.WithNodeSecret(context.Background(), sentSecret(n.secrets))))
 	cfg := n.cfg.Engine()
-	if n.cfg.Tuning.MaxOpenFiles == 0 {
-		cfg.MaxOpenFiles = mostOpenFiles
-	}
 	files, connections := shareDescriptors(osenv.Descriptors()/max(n.cfg.otherNodes+1, 1), &cfg)
 	cfg.MaxOpenFiles = files
 	n.loop.Start()
