@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -34,7 +35,9 @@ func Recover(ctx context.Context, c Config, confirm func(engine.Remains) error) 
 		return confirm(r)
 	}
 	err = onDisk(c.Data, func(e env.Env, done func(error)) {
-		engine.TakeOver(e, c.Engine(), check, func(_ engine.Remains, err error) { done(err) })
+		cfg := c.Engine()
+		cfg.MaxOpenFiles, _ = shareDescriptors(osenv.Descriptors(), &cfg)
+		engine.TakeOver(e, cfg, check, func(_ engine.Remains, err error) { done(err) })
 	})
 	return c.explainRecovery(err)
 }
