@@ -58,13 +58,17 @@ func TestAConsumerOfManyPartitionsUsesASession(t *testing.T) {
 	}
 	write()
 	w := new(sessionWatch)
-	// A consumer that has to look its offsets up may begin with a fetch of too few partitions, and then gets no session.
-	offsets := map[int32]kgo.Offset{}
-	for p := range int32(partitions) {
-		offsets[p] = kgo.NewOffset().At(0)
+	// The consumer's first fetch has one partition. franz-go never asks again if it gets no session then.
+	first := kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"wide": {0: kgo.NewOffset().At(0)}})
+	consumer := kafkaClient(t, seeds, first, kgo.FetchMaxWait(20*time.Millisecond), kgo.WithHooks(w))
+	if !livetest.Eventually(func() bool { return consumer.BufferedFetchRecords() > 0 }) {
+		t.Fatal("the consumer has fetched nothing")
 	}
-	wide := kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"wide": offsets})
-	consumer := kafkaClient(t, seeds, wide, kgo.FetchMaxWait(20*time.Millisecond), kgo.WithHooks(w))
+	others := map[int32]kgo.Offset{}
+	for p := int32(1); p < partitions; p++ {
+		others[p] = kgo.NewOffset().At(0)
+	}
+	consumer.AddConsumePartitions(map[string]map[int32]kgo.Offset{"wide": others})
 	next := make([]int64, partitions)
 	for round := range 3 {
 		for read := 0; read < partitions && ctx.Err() == nil; {

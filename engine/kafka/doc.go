@@ -32,7 +32,7 @@
 //
 //   - Some of Kafka's settings have a fixed value here, which describes what the engine does. Other
 //     values are refused (settings.go).
-//   - A fetch session ends with its connection, and only consumers of many partitions get one (fetch_session.go).
+//   - A fetch session ends with its connection (fetch_session.go).
 //   - WriteTxnMarkers only aborts transactions, for operators. Coordinators do not use it, nor the versions
 //     of AddPartitionsToTxn that Kafka's brokers send to each other.
 //   - A record batch must have Kafka's current format (version 2), which all clients since 2017

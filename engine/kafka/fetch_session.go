@@ -13,10 +13,11 @@ import (
 // A session belongs to a connection, and ends with it. A client that connects again is told that its session is
 // not found, as after an eviction from Kafka's cache, and begins a new one. A session remembers no rights: the
 // node checks each partition in each fetch.
+//
+// A fetch of few partitions gets a session, too. A consumer often begins with some of its partitions, and franz-go
+// never asks a node again that has given it none.
 
 const (
-	// sessionFrom is the least number of partitions for which a client gets a session. Clients do without one.
-	sessionFrom = 64
 	// maxInSessions limits the partitions in all sessions of a node.
 	maxInSessions = 200_000
 	// longestTopic is the length of the longest valid name of a topic.
@@ -81,7 +82,7 @@ func (all *fetchSessions) resume(s *FetchSession, r *kmsg.FetchRequest) (inSessi
 		if own || r.SessionEpoch == 0 {
 			all.end(s)
 		}
-		if s == nil || r.SessionEpoch == -1 || partitionsIn(r) < sessionFrom || !all.update(s, r) {
+		if s == nil || r.SessionEpoch == -1 || !all.update(s, r) {
 			return false, 0
 		}
 		all.lastID = after(all.lastID)
@@ -102,13 +103,6 @@ func (all *fetchSessions) resume(s *FetchSession, r *kmsg.FetchRequest) (inSessi
 
 // after returns the next id or epoch. Both are positive.
 func after(n int32) int32 { return n%math.MaxInt32 + 1 }
-
-func partitionsIn(r *kmsg.FetchRequest) (n int) {
-	for i := range r.Topics {
-		n += len(r.Topics[i].Partitions)
-	}
-	return n
-}
 
 // update stores the partitions of a request. If there is no room for them, it ends the session and returns false.
 func (all *fetchSessions) update(s *FetchSession, r *kmsg.FetchRequest) bool {

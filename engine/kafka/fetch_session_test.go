@@ -178,7 +178,7 @@ func TestHowSessionsBeginAndEnd(t *testing.T) {
 		"a new connection": {func(c *sessionClient, _ *kmsg.FetchRequest) { c.server.EndSession(&c.session) }, notFound, false},
 		"a new session":    {func(_ *sessionClient, r *kmsg.FetchRequest) { r.SessionEpoch = 0 }, 0, true},
 		"the last fetch":   {func(_ *sessionClient, r *kmsg.FetchRequest) { r.SessionEpoch = -1 }, 0, false},
-		"few partitions":   {func(_ *sessionClient, r *kmsg.FetchRequest) { r.SessionEpoch, r.Topics = 0, r.Topics[:1] }, 0, false},
+		"few partitions":   {func(_ *sessionClient, r *kmsg.FetchRequest) { r.SessionEpoch, r.Topics = 0, r.Topics[:1] }, 0, true},
 		"a long name":      {func(_ *sessionClient, r *kmsg.FetchRequest) { r.Topics[0].Topic = strings.Repeat("x", 250) }, notFound, false},
 	} {
 		c := newSessionClient()

@@ -36,8 +36,8 @@ func TestClientsWhileLeadersAreKilled(t *testing.T) {
 	l.killLeaders(partitions)
 }
 
-// TestFetchSessionsWhileLeadersAreKilled has so many partitions that each node gives consumers a fetch session, which
-// takes 64. With each kill, partitions leave one session and join another.
+// TestFetchSessionsWhileLeadersAreKilled has many partitions, so that with each kill some leave the fetch session of
+// one node and join that of another.
 func TestFetchSessionsWhileLeadersAreKilled(t *testing.T) {
 	const topic, partitions = "wide", 240
 	tested := chosen(t, "franz-go", "java", "kafka-python") // librdkafka uses no sessions

@@ -80,7 +80,7 @@ var permissions = []permission{
 		reason: "if a request has several faults, another one may be reported",
 	},
 
-	{field: `Fetch\.SessionID`, ours: "0", reason: "only a fetch of many partitions gets a session; clients do without one"},
+	{field: `Fetch\.SessionID`, reason: "Kafka draws the id of a session, and Lockstep counts"},
 	{
 		field: `Fetch\.Topics\.Partitions\.(HighWatermark|LastStableOffset|LogStartOffset)`, kafka: "-1",
 		reason: "after OFFSET_OUT_OF_RANGE, the response also says where the log begins and ends",

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// sessionPartitions is enough for Lockstep to grant a fetch session.
 const sessionPartitions = 64
 
 // fetchSession is a consumer of one topic at node 1.
