@@ -141,7 +141,11 @@ func Whole(s *adapter.Status) bool {
 // Admin waits until all nodes of a managed cluster are active, so that topics can use them. It returns a client that
 // administers the cluster.
 func (c Cluster) Admin(ctx context.Context) (*adapter.Admin, error) {
-	admin, err := adapter.NewAdmin(ctx, c.Servers())
+	var admin *adapter.Admin
+	err := c.await(ctx, "a node answers", func(ctx context.Context) (answers bool, err error) {
+		admin, err = adapter.NewAdmin(ctx, c.Servers()) // a node in its own process may not listen yet
+		return err == nil, err
+	})
 	if err != nil {
 		return nil, err
 	}
