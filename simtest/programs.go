@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/buildinfo"
-	corecli "github.com/lockstep-log/lockstep/internal/sim/cli"
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	corecli "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 	"github.com/lockstep-log/lockstep/simtest/programs"

@@ -20,7 +20,7 @@ func InEvent(dump, root string) string {
 			simulation = g
 		case !g.switched && strings.HasPrefix(g.creator, "iter.Pull"):
 			coroutine = g
-		case strings.HasPrefix(g.creator, module+"internal/sim/harness.apart"): // the event waits for a check of a test
+		case strings.HasPrefix(g.creator, module+"internal/sim/tools/harness.apart"): // the event waits for a check of a test
 			return text(relevant(g.calls))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/input/flags"
-	core "github.com/lockstep-log/lockstep/internal/sim/cli"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 

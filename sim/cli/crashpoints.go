@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/cli"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )

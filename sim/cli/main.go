@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/buildinfo"
-	core "github.com/lockstep-log/lockstep/internal/sim/cli"
-	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/enginetools"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/input/waiting"
 	"github.com/lockstep-log/lockstep/internal/shell"
-	core "github.com/lockstep-log/lockstep/internal/sim/cli"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 

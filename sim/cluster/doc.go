@@ -3,7 +3,7 @@
 //
 // The machines, their faults and the phases of a run are in package internal/sim/world. This package makes the
 // engine's node a guest of that world, and plays its operators. It writes what it learns about the nodes into
-// internal/sim/view, which the oracles in internal/sim/judge read.
+// internal/sim/enginesim/view, which the oracles in internal/sim/enginesim/judge read.
 //
 // # Reading order
 //
@@ -15,7 +15,7 @@
 //	tracer.go               passes the events of nodes to everybody who wants to know them
 //	tracker*.go             follows groups and replicas; groupphase.go names their protocol phases
 //	call.go, watched.go     requests of clients over simulated links, and the answers of nodes
-//	workload.go             the interface of a workload; client_view.go is for those of internal/sim/clients
+//	workload.go             the interface of a workload; client_view.go is for those of internal/sim/enginesim/clients
 //
 //	fault.go, fault_*.go    the kinds of faults that only the engine has, and whom faults strike
 //	atlas.go, damage.go     how much damage is allowed, and where; lost.go has what a power loss destroys

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/sim/judge"
-	"github.com/lockstep-log/lockstep/internal/sim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 )
 
 // TestLiesOfAManagedNodeAreFound gives the oracles answers and events that the nodes of a healthy managed cluster would

@@ -7,9 +7,9 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
-	"github.com/lockstep-log/lockstep/internal/sim/judge"
-	"github.com/lockstep-log/lockstep/internal/sim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 

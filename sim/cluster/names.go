@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"github.com/lockstep-log/lockstep/internal/sim/judge"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"

@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/sim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/judge"
-	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/internal/sim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 

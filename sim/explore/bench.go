@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/processes"
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 )
 

@@ -4,11 +4,11 @@
 //
 // # Reading order
 //
-// Runs, sweeps, reports and shrinking work for any guest of the simulator, and their code is in internal/sim/explore.
+// Runs, sweeps, reports and shrinking work for any guest of the simulator, and their code is in internal/sim/tools/explore.
 // This package offers them for the engine, and has the tools that only the engine needs. Many of its types are aliases;
-// `go doc ./internal/sim/explore Report` shows the fields and methods of one.
+// `go doc ./internal/sim/tools/explore Report` shows the fields and methods of one.
 //
-//   - What it offers of internal/sim/explore: registry.go, sweep.go, types.go, functions.go.
+//   - What it offers of internal/sim/tools/explore: registry.go, sweep.go, types.go, functions.go.
 //   - Planted bugs: patch.go, mutant.go and hunt.go.
 //   - Random changes of the source: mutate_find.go (which changes), mutate_program.go (one program
 //     with all of them), mutate.go (the runs), mutate_file.go and mutate_page.go (their results).

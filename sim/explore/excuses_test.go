@@ -12,8 +12,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	_ "github.com/lockstep-log/lockstep/internal/sim/programs/whole" // has an oracle and excuses, too
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	_ "github.com/lockstep-log/lockstep/internal/sim/whole" // has an oracle and excuses, too
 )
 
 // simulatorSource returns the code of each package that may have oracles, without tests and comments.

@@ -4,7 +4,7 @@ import (
 	"io"
 	"os/exec"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // Hunt runs seeds with a planted bug until the expected oracle finds it.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // mutantsHead is the head of the table that MutantsPage writes.

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // MutationHunt makes many small changes to the source, one at a time, and runs seeds until a run

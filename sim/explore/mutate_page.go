@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // SurvivorGroup is a group of mutations that no run has noticed.

@@ -10,7 +10,7 @@ import (
 	"text/template"
 	"unicode"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )

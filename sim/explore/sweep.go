@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/enginetools"
-	core "github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 

@@ -1,6 +1,6 @@
 package explore
 
-import core "github.com/lockstep-log/lockstep/internal/sim/explore"
+import core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 
 // AtomicFile is a file that appears under its name only when it is complete.
 type AtomicFile = core.AtomicFile

@@ -3,14 +3,14 @@
 //
 //	err := page.Write(file, &page.Page{Title: "mixed, seed 7", Story: story, Text: explanation})
 //
-// The code is in internal/sim/page, whose documentation says what a page promises.
+// The code is in internal/sim/tools/page, whose documentation says what a page promises.
 package page
 
 import (
 	"io"
 
-	_ "github.com/lockstep-log/lockstep/internal/sim/enginestory" // the words for the engine's events
-	core "github.com/lockstep-log/lockstep/internal/sim/page"
+	_ "github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory" // the words for the engine's events
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/page"
 )
 
 // Page is the content of a page.

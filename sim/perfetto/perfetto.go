@@ -1,11 +1,11 @@
 // Package perfetto writes the story of a run in the Trace Event format. Perfetto (ui.perfetto.dev)
-// and chrome://tracing open such files. The code is in internal/sim/perfetto, whose documentation says what a file shows.
+// and chrome://tracing open such files. The code is in internal/sim/tools/perfetto, whose documentation says what a file shows.
 package perfetto
 
 import (
 	"io"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/perfetto"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/perfetto"
 	"github.com/lockstep-log/lockstep/sim/story"
 )
 

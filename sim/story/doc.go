@@ -5,7 +5,7 @@
 //	result, err := cluster.Run(schedule, r.Observe(cluster.Options{}))
 //	s := r.Story(result)
 //
-// The code is in internal/sim/story, which works for any guest, and in internal/sim/enginestory, which has the words for
+// The code is in internal/sim/tools/story, which works for any guest, and in internal/sim/enginesim/enginestory, which has the words for
 // the engine's nodes.
 //
 // # Promises

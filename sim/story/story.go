@@ -2,9 +2,9 @@ package story
 
 import (
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginestory"
-	"github.com/lockstep-log/lockstep/internal/sim/options"
-	core "github.com/lockstep-log/lockstep/internal/sim/story"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/options"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 

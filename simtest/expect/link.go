@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 )
 
-// link is the connection of one process with the simulator. Package internal/sim/expected describes the protocol.
+// link is the connection of one process with the simulator. Package internal/sim/programs/expected describes the protocol.
 type link struct {
 	device io.ReadWriter
 	lastID atomic.Uint64

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/internal/sim/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 )
 
 // cleanups has the functions of t.Cleanup. They are checks at the end of the run.

@@ -5,11 +5,11 @@ import (
 	"testing"
 	"testing/cryptotest"
 
-	"github.com/lockstep-log/lockstep/internal/sim/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/expected"
-	"github.com/lockstep-log/lockstep/internal/sim/harness"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 

@@ -3,8 +3,8 @@ package programs
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/harness"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 )
 
 // UsualFaults returns the kinds of faults that happen unless World.Faults chooses others. A correct program survives

@@ -9,10 +9,10 @@ import (
 	"os"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/harness"
-	"github.com/lockstep-log/lockstep/internal/sim/whole"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 )
 
 // Run builds the programs of a cluster file, and runs them with ten seeds, or three with -short. If one fails, Run

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/whole"
+	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
 

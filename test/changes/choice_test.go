@@ -13,18 +13,18 @@ var repository = os.DirFS("../..")
 
 func TestStepsOfAChange(t *testing.T) {
 	for file, want := range map[string]string{
-		"README.md":                      "",
-		"sim/cluster/cluster.go":         "regressions",
-		"sim/cluster/cluster_test.go":    "",
-		"scenarios/regressions/new.json": "regressions",
-		"go.mod":                         "race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
-		"deploy/package/postinst":        "deploy",
-		"deploy/monitoring/alerts.yaml":  "monitoring",
-		"deploy/packaged":                "",
-		"test/rivals/page_test.go":       "performance",
-		"engine/kafka/fetch.go":          "clients upgrades regressions",
-		"engine/kafka/fetch_test.go":     "",
-		"internal/sim/bubble/patch.go":   "examples newest-go",
+		"README.md":                             "",
+		"sim/cluster/cluster.go":                "regressions",
+		"sim/cluster/cluster_test.go":           "",
+		"scenarios/regressions/new.json":        "regressions",
+		"go.mod":                                "race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
+		"deploy/package/postinst":               "deploy",
+		"deploy/monitoring/alerts.yaml":         "monitoring",
+		"deploy/packaged":                       "",
+		"test/rivals/page_test.go":              "performance",
+		"engine/kafka/fetch.go":                 "clients upgrades regressions",
+		"engine/kafka/fetch_test.go":            "",
+		"internal/sim/programs/bubble/patch.go": "examples newest-go",
 	} {
 		var got []string
 		for _, s := range steps {

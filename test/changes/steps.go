@@ -46,7 +46,7 @@ var steps = []step{
 	{
 		name: "examples",
 		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
-		code: []string{"simtest/programs/", "internal/sim/harness/", "internal/sim/bubble/", "internal/sim/world/"},
+		code: []string{"simtest/programs/", "internal/sim/tools/harness/", "internal/sim/programs/bubble/", "internal/sim/world/"},
 	},
 	{
 		name: "own-programs",
@@ -62,13 +62,13 @@ var steps = []step{
 		name: "programs",
 		own:  []string{"files/", "simtest/expect/", "test/expect/", "go.mod"},
 		code: []string{
-			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "internal/sim/expected/", "internal/sim/explore/probes.go",
+			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "internal/sim/programs/expected/", "internal/sim/tools/explore/probes.go",
 		},
 	},
 	{
 		name: "newest-go",
-		own:  []string{"internal/sim/bubble/", "internal/sim/native/", "internal/sim/overlay/", "go.mod"},
-		code: []string{"internal/sim/harness/build*.go"},
+		own:  []string{"internal/sim/programs/bubble/", "internal/sim/driver/native/", "internal/sim/driver/overlay/", "go.mod"},
+		code: []string{"internal/sim/tools/harness/build*.go"},
 	},
 	{
 		name: "upgrades",
@@ -78,7 +78,7 @@ var steps = []step{
 	{
 		name: "regressions",
 		own:  []string{"scenarios/regressions/", "scenarios/regressions*.go"},
-		code: []string{"engine/", "sim/cluster/", "internal/sim/world/", "internal/sim/view/", "internal/sim/judge/", "internal/sim/rehearsal/", "internal/sim/clients/", "checker/"},
+		code: []string{"engine/", "sim/cluster/", "internal/sim/world/", "internal/sim/enginesim/view/", "internal/sim/enginesim/judge/", "internal/sim/enginesim/rehearsal/", "internal/sim/enginesim/clients/", "checker/"},
 	},
 	{
 		name: "mutate",
@@ -91,8 +91,8 @@ var steps = []step{
 	},
 	{
 		name: "page",
-		own:  []string{"internal/sim/page/", "adapter/console*", "internal/browser/"},
-		code: []string{"adapter/overview.go", "adapter/problems.go", "internal/sim/story/"},
+		own:  []string{"internal/sim/tools/page/", "adapter/console*", "internal/browser/"},
+		code: []string{"adapter/overview.go", "adapter/problems.go", "internal/sim/tools/story/"},
 	},
 }
 

@@ -26,8 +26,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 const usage = `usage: go run ./test/realbugs [COMMAND] [SYSTEM | SYSTEM/BUG]... [FLAGS]

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // measure is the command of that name. It saves each result at once, so that an interruption loses little.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // copiesHome is as deep in the repository as home, so that the relative paths in a copy of go.mod stay right.

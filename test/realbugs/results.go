@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // The limits of the benchmark, in processor time.

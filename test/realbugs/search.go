@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // effort is what a sweep has cost until it found a bug, or until it gave up.

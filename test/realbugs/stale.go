@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // staleName is the file that lists the stale schedules of its folder, one on a line. A stale schedule has shown its bug

@@ -21,19 +21,19 @@ const module = "github.com/lockstep-log/lockstep"
 // Test files may import any package.
 const floors = `
 	0: engine/internal/crc
-	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
-	2: internal/sim/bubble internal/sim/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
-	3: internal/sim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
-	4: internal/sim/linux buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
-	5: internal/sim/judge/accessmodel engine/replica internal/sim/story internal/sim/world
-	6: engine internal/sim/expected internal/sim/page internal/sim/perfetto
-	7: internal/sim/enginestory internal/sim/explore engine/client engine/kafka internal/sim/judge/groupmodel internal/sim/view internal/sim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
-	8: internal/sim/rehearsal internal/sim/whole internal/sim/cli adapter/rpc adapter/kafka internal/sim/clients
-	9: internal/sim/clusterfile internal/sim/harness adapter internal/sim/judge
+	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/driver/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
+	2: internal/sim/programs/bubble internal/sim/driver/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
+	3: internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
+	4: internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
+	5: internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
+	6: engine internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
+	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
+	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
+	9: internal/sim/programs/clusterfile internal/sim/tools/harness adapter internal/sim/enginesim/judge
 	10: simtest/whole simtest/programs . sim/cluster
-	11: internal/sim/options sim/requests
+	11: internal/sim/enginesim/options sim/requests
 	12: internal/live scenarios sim/story
-	13: adapter/bench internal/sim/enginetools sim/page sim/perfetto
+	13: adapter/bench internal/sim/enginesim/enginetools sim/page sim/perfetto
 	14: sim/explore
 	15: sim/cli
 	16: simtest

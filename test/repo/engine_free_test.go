@@ -1,24 +1,20 @@
 package repo_test
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
-
-// engineFree has the packages that work for any guest of the simulator. A program that uses only these must not
-// have to compile the engine. They are all in internal/sim, like the world, which is checked with all packages below it.
-var engineFree = []string{"bubble", "cli", "explore", "harness", "linux", "native", "page", "perfetto", "runs", "schedule", "story", "timeline", "whole"}
 
 // ofTheEngine reports whether a package belongs to the engine, or to the libraries for Raft and for Kafka's protocol.
 // The interfaces in engine/env are for all guests.
 func ofTheEngine(pkg string) bool {
 	return covers(module+"/engine/...", pkg) && pkg != module+"/engine/env" ||
 		covers("go.etcd.io/raft/...", pkg) || covers("github.com/twmb/franz-go/...", pkg) ||
-		slices.ContainsFunc([]string{"clients", "judge", "probes"}, func(name string) bool {
-			return covers(module+"/internal/sim/"+name+"/...", pkg)
-		})
+		covers(module+"/internal/sim/enginesim/...", pkg)
 }
 
 // engineImports returns the imports that lead from these packages, directly or through others, into the engine.
@@ -42,13 +38,21 @@ func engineImports(t *testing.T, packages ...string) (found []string) {
 	return found
 }
 
-func TestWorldAndToolsAreFreeOfTheEngine(t *testing.T) {
-	packages := []string{module + "/internal/sim/world/..."}
-	for _, name := range engineFree {
-		packages = append(packages, "./internal/sim/"+name)
+// TestOnlyEnginesimDependsOnTheEngine checks all of internal/sim, so that a program which simulates its own servers
+// need not compile the engine.
+func TestOnlyEnginesimDependsOnTheEngine(t *testing.T) {
+	folders, err := os.ReadDir(filepath.Join(repository, "internal/sim"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var packages []string
+	for _, folder := range folders {
+		if folder.IsDir() && folder.Name() != "enginesim" {
+			packages = append(packages, "./internal/sim/"+folder.Name()+"/...")
+		}
 	}
 	for _, found := range engineImports(t, packages...) {
-		t.Errorf("the world or a tool depends on the engine: %s", found)
+		t.Errorf("a package outside internal/sim/enginesim depends on the engine: %s", found)
 	}
 }
 
@@ -61,7 +65,7 @@ func TestATestOfProgramsDoesNotCompileTheEngine(t *testing.T) {
 // TestIndirectImportsOfTheEngineAreFound uses sim/cli, which imports no package of the engine itself.
 func TestIndirectImportsOfTheEngineAreFound(t *testing.T) {
 	found := engineImports(t, "./sim/cli")
-	for _, want := range []string{"buildinfo imports engine/wal", "internal/sim/enginestory imports go.etcd.io/raft/v3/raftpb"} {
+	for _, want := range []string{"buildinfo imports engine/wal", "internal/sim/enginesim/enginestory imports go.etcd.io/raft/v3/raftpb"} {
 		if !slices.Contains(found, want) {
 			t.Errorf("%q is not among %q", want, found)
 		}

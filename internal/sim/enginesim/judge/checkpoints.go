@@ -1,0 +1,91 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// oracleCheckpoints is the oracle for checkpoints. Without them, the journal could not reuse its files.
+var oracleCheckpoints = runs.Declare(runs.Subject{Runs: "runs with frequent checkpoints", In: func(s *schedule.Schedule) bool {
+	return s.Engine.CheckpointBytes > 0
+}}, checker.Oracle{
+	Name: "timely-checkpoints", About: "a replica makes a checkpoint soon after it has applied enough entries, and journals give up the files that they do not need",
+	Meaning: "A node has stopped saving its replicas or releasing journal files, so its disk would become full.",
+})
+
+var (
+	cannotSave = excuse.Declare(excuse.Excuse{
+		Name: "replica-cannot-save", Oracles: []string{oracleCheckpoints}, When: "the replica is fenced, or its node or disk does not work",
+		Until: "it works again",
+	})
+	// spareFiles is well above the four files from which on a node forces checkpoints.
+	spareFiles = excuse.Declare(excuse.Excuse{
+		Name: "spare-journal-files", Oracles: []string{oracleCheckpoints},
+		When: "a journal has few files in addition to those that it keeps for slow followers", UpTo: 20, Unit: "files", Plus: "its spare files",
+	})
+)
+
+// checkpoints is what the oracle knows about the checkpoints of a replica.
+type checkpoints struct {
+	saved uint64 // index of the newest checkpoint
+	from  uint64 // index of the checkpoint whose successor the oracle waits for
+	saves timer
+}
+
+// judgeCheckpoints checks that a replica makes a checkpoint soon after it has applied enough entries.
+func (c *Jobs) judgeCheckpoints(g *view.Group, r *view.Replica) {
+	m := r.Current()
+	if m == nil {
+		return
+	}
+	h, own := r.Host, c.members.of(m)
+	if c.found.Excuses(oracleCheckpoints, cannotSave, !h.Fit() || m.Fenced) ||
+		c.found.Excuses(oracleCheckpoints, jobLacksStorage, lacksStorageNow(r) || len(h.Under(schedule.Shortage)) > 0) {
+		own.saves.Reset()
+		return
+	}
+	bytes := c.model(g).Bytes(own.from, m.Applied)
+	task := excuse.Task{NowNs: h.Local(), Due: bytes > 2*c.checkpointBytes(), Progress: own.saved}
+	if task.Due {
+		task.PlusNs, own.from = int64(c.jobRounds()+c.Leaders.electionTime(g)+retryTime(r)), own.saved
+	}
+	if c.late(&own.saves, oracleCheckpoints, jobTime, task) {
+		c.found.Violate(oracleCheckpoints, fmt.Sprintf("group %d: a checkpoint has been due on node %d for %v: %d bytes were applied since the last one",
+			g.ID, h.ID, own.saves.allowed().Round(time.Second), bytes))
+	}
+}
+
+// keepsFiles reports whether a host's journal has more files than it can need.
+func (c *Jobs) keepsFiles(h *view.Host) bool {
+	cfg := &c.Journals
+	return h.Disk().SizeOf(view.JournalDir) > cfg.RetainBytes+spareFiles.Limit(int64(cfg.Spares))*cfg.FileBytes
+}
+
+// checkpointBytes returns after how many bytes of entries a replica makes a checkpoint.
+func (c *Jobs) checkpointBytes() int64 {
+	if b := c.Schedule.Engine.CheckpointBytes; b > 0 {
+		return b
+	}
+	return engine.DefaultConfig().CheckpointBytes
+}
+
+// noteSaved is called when a replica has made a checkpoint, or has started from one.
+func (c *Jobs) noteSaved(m *view.Member, e *env.Event) {
+	switch own := c.members.of(m); e.Kind {
+	case env.EventCheckpoint:
+		own.saved = e.Index
+	case env.EventSnapshot:
+		own.saved, own.from = e.Index, e.Index
+	case env.EventRecovered:
+		own.saved, own.from = e.CheckpointIndex(), e.CheckpointIndex()
+	default:
+	}
+}

@@ -1,0 +1,36 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+)
+
+// TestReturnWaitsForTheDisks gives a leader 100 entries at once, of which it commits few. It has to take its followers
+// back only if the disks have all of them, because the entry for the return comes last.
+func TestReturnWaitsForTheDisks(t *testing.T) {
+	for _, c := range []struct {
+		durable uint64
+		want    checker.MemberState
+	}{{10, checker.Undecided}, {50, checker.Undecided}, {100, checker.InSync}} {
+		var l view.Entries
+		l.Recovered(view.Instant{}, 0)
+		l.Entry(view.Instant{True: int64(time.Second)}, 100)
+		l.Persisted(c.durable)
+		s := &Sight{Leader: Leader{Node: 1}, Log: &l, Commit: 10, LagNs: int64(10 * time.Second), ToleranceNs: int64(time.Second)}
+		for node := range env.NodeID(3) {
+			s.Members = append(s.Members, Member{Node: node + 1, Log: &l, Heard: true, Healthy: true})
+		}
+		var tenure Tenure
+		for now := time.Second; now < 3*time.Second; now += 150 * time.Millisecond {
+			s.Now = view.Instant{True: int64(now), Local: int64(now)}
+			tenure.Look(s)
+		}
+		if got := tenure.Truth(nil, s)[1].State; got != c.want {
+			t.Errorf("with %d durable entries, the state of a follower is %v, want %v", c.durable, got, c.want)
+		}
+	}
+}

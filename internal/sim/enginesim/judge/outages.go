@@ -1,0 +1,285 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// Outages measures how long elections and failovers take. Package sim/cluster defines both under "Metrics".
+type Outages struct {
+	*Judge
+	ElectionNs, FailoverNs []int64
+	// These are the durations of failovers: DisconnectedNs has those that began when the leader's
+	// process ended, and SilencedNs has those that began when the leader became unreachable.
+	DisconnectedNs, SilencedNs []int64
+
+	groups []*outage // the index is the group id - 1
+}
+
+func (c *Outages) of(g *view.Group) *outage {
+	for len(c.groups) < int(g.ID) {
+		c.groups = append(c.groups, &outage{election: stopwatch{on: true, since: -1}})
+	}
+	return c.groups[g.ID-1]
+}
+
+// outage measures how long a group has no working leader.
+type outage struct {
+	leading  bool          // whether ReassessGroup found a working leader when it was last called
+	term     uint64        // term of the last working leader
+	loss     loss          // how the last working leader was lost
+	hindered uint64        // how many elections had begun when a fault last made them impossible
+	slowed   uint64        // how often the replicas may have doubled their timeouts before the last leader was elected
+	ended    sim.Time      // when the last leader began to work
+	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
+	timed    sim.Time      // start of the last outage that the timer has got
+	budget   time.Duration // how long the present outage may last; see leadershipBudget
+	timer    timer
+	election stopwatch
+	failover stopwatch // time from the loss of a leader until clients are served again
+}
+
+// stopwatch measures how long a group needs for an election or a failover. While faults make the
+// election or the failover impossible, the stopwatch does not run. It starts from 0 when the election
+// or the failover becomes possible.
+type stopwatch struct {
+	on    bool
+	since sim.Time // when the measured event became possible; -1 if it is not possible now
+}
+
+// look starts the stopwatch if the measured event, such as an election, has become possible. It
+// resets the stopwatch if the event is not possible at present.
+func (w *stopwatch) look(now sim.Time, possible func() bool) {
+	switch {
+	case !w.on:
+	case !possible():
+		w.since = -1
+	case w.since < 0:
+		w.since = now
+	}
+}
+
+// sample stops the stopwatch and returns the measured time. It reports false if the stopwatch was
+// not running.
+func (w *stopwatch) sample(now sim.Time) (ns int64, ok bool) {
+	ns, ok = now-w.since, w.on && w.since >= 0
+	w.on = false
+	return ns, ok
+}
+
+// loss is the way in which a group lost its leader. It determines how soon followers and clients
+// notice the loss.
+type loss uint8
+
+const (
+	deposed      loss = iota // the node was deposed as leader or asked to stop
+	disconnected             // the leader's process ended, so its connections were closed
+	silenced                 // the leader has no power, or is paused or cut off
+)
+
+// Reassess updates the outages of all groups after a change that affects
+// leadership: a fault, a restart or a new role.
+func (c *Outages) Reassess() {
+	for _, g := range c.Groups {
+		c.ReassessGroup(g)
+		c.Quiescence.judgeQuiescence(g) // its replicas may wake before the next regular look
+	}
+}
+
+// ReassessGroup starts and stops the stopwatches for a group's election and failover.
+func (c *Outages) ReassessGroup(g *view.Group) {
+	if g.Unreplicated != nil || g.Deleted {
+		return // the group has no elections
+	}
+	o := c.of(g)
+	working := c.Working(g)
+	switch {
+	case working && !o.leading:
+		c.electionOver(g)
+		o.slowed, o.ended = c.Leaders.doublings(g), c.Now()
+		o.leading, o.term = true, g.Term
+	case !working && o.leading:
+		o.slowed = doublingsLeft(o.slowed, time.Duration(c.Now()-o.ended))
+		o.leading, o.loss = false, c.lossOf(g)
+		o.election, o.failover = stopwatch{on: true, since: -1}, stopwatch{on: true, since: -1}
+	}
+	if !working {
+		o.election.look(c.Now(), func() bool { return c.electable(g) })
+	}
+	o.failover.look(c.Now(), func() bool { return c.servable(g, working) })
+}
+
+// lossOf returns how the group has lost its last leader.
+func (c *Outages) lossOf(g *view.Group) loss {
+	switch h := g.Leader.Host; {
+	case h.Process == nil && !h.Unpowered():
+		return disconnected
+	case h.Process == nil, g.LeaderHost() != nil && !h.Process.Stopping():
+		return silenced
+	default:
+		return deposed
+	}
+}
+
+// electionOver is called when a group has a working leader again, and records how long the
+// election took. If the old leader was only unreachable and has kept its term, there was no
+// election.
+func (c *Outages) electionOver(g *view.Group) {
+	o := c.of(g)
+	if ns, ok := o.election.sample(c.Now()); ok && g.Term > o.term {
+		c.ElectionNs = append(c.ElectionNs, ns)
+	}
+	if g.Term == o.term {
+		o.failover.on = false
+	}
+}
+
+// Acknowledged is called when a client receives an acknowledgement. An acknowledgement from the new
+// leader ends a failover. One from the old leader does not, because it may have been sent before
+// the failover began.
+func (c *Outages) Acknowledged(g *view.Group, node env.NodeID, ops func() []checker.Op) {
+	o := c.of(g)
+	if !o.leading || g.Leader == nil || node != g.Leader.Host.ID {
+		return
+	}
+	now := c.Now()
+	if ns, ok := o.failover.sample(now); ok {
+		ns = waitedNs(ops(), &g.Part, now-ns, now)
+		c.FailoverNs = append(c.FailoverNs, ns)
+		c.classify(o.loss, ns)
+	}
+}
+
+// classify adds the duration of a failover to one of two lists: one is for disconnected leaders,
+// the other for silenced leaders. There is no list for deposed leaders. If the clients wait longer
+// for an answer than they do by default, the duration is not comparable with those of other runs,
+// so classify adds nothing.
+func (c *Outages) classify(l loss, ns int64) {
+	switch {
+	case c.Schedule.Workload.AttemptTimeoutNs > schedule.Defaults(0).Workload.AttemptTimeoutNs:
+	case l == disconnected:
+		c.DisconnectedNs = append(c.DisconnectedNs, ns)
+	case l == silenced:
+		c.SilencedNs = append(c.SilencedNs, ns)
+	}
+}
+
+// waitedNs returns how long, between the times `from` and `to`, at least one client was waiting for
+// the partition to acknowledge a batch. Time in which no client waits does not count, for example
+// after the only waiting client has given up. The operations must be sorted by the time at which
+// clients sent them.
+func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int64) {
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind != checker.Produce || op.Partition != p.Partition || op.Topic != p.Topic {
+			continue
+		}
+		end := to
+		if op.Return != 0 {
+			end = min(to, op.ReturnNs)
+		}
+		if begin := max(from, op.CallNs); begin < end {
+			ns += end - begin
+			from = end
+		}
+	}
+	return ns
+}
+
+// electable reports whether the group can elect a leader. For this, working replicas that are
+// connected with each other must have enough votes. While the members change, these replicas may
+// have different configurations. The votes must then be enough in each configuration.
+func (c *Outages) electable(g *view.Group) bool {
+	return c.electorate(slices.Concat(g.Members, g.Others), nil)
+}
+
+// electorate reports whether the replicas in `chosen` can elect a leader, alone or together with
+// some of the replicas in `left`.
+func (c *Outages) electorate(left, chosen []*view.Replica) bool {
+	if len(chosen) > 0 && !slices.ContainsFunc(chosen, func(r *view.Replica) bool { return !wins(r, chosen) }) {
+		return true
+	}
+	for i, r := range left {
+		apart := func(o *view.Replica) bool { return !c.Connected(r.Host, o.Host) }
+		if r.Host.Fit() && !r.Damaged() && !r.Fenced() && !slices.ContainsFunc(chosen, apart) && c.electorate(left[i+1:], append(chosen, r)) {
+			return true
+		}
+	}
+	return false
+}
+
+// wins reports whether the replica has enough votes to become the leader if the replicas in `votes`
+// vote for it.
+func wins(r *view.Replica, votes []*view.Replica) bool {
+	for _, half := range r.Group.VotersKnownTo(r.Current()) {
+		given := 0
+		for _, v := range votes {
+			if slices.Contains(half, v.ID) {
+				given++
+			}
+		}
+		if len(half) > 0 && given <= len(half)/2 {
+			return false
+		}
+	}
+	return true
+}
+
+// servable reports whether a client can get an acknowledgement. For this, enough members must be
+// fit, connected with each other, and reachable by clients. If there is a leader, it must be one of
+// them.
+func (c *Outages) servable(g *view.Group, led bool) bool {
+	able := func(h *view.Host) bool { return h.Fit() && c.reachable(h) }
+	need := max(g.Quorum(), g.Part.MinISR)
+	if !led {
+		return c.clique(g, nil, 0, need, able)
+	}
+	leader := g.Leader.Host
+	return able(leader) && c.clique(g, []*view.Host{leader}, 0, need, able)
+}
+
+// reachable reports whether no fault separates a host from the clients.
+func (c *Outages) reachable(h *view.Host) bool {
+	for n := range c.Schedule.Workload.Clients {
+		if c.Link(world.ClientAddr(n), h.Addr()).Cut() || c.Link(h.Addr(), world.ClientAddr(n)).Cut() {
+			return false
+		}
+	}
+	return true
+}
+
+// clique reports whether `chosen` can be extended to `need` hosts of the group that are all
+// connected with each other. The function `able` must return true for each added host. Groups are
+// small, so all subsets are tried.
+func (c *Outages) clique(g *view.Group, chosen []*view.Host, next, need int, able func(*view.Host) bool) bool {
+	if len(chosen) == need {
+		return true
+	}
+	for i := next; i < len(g.Members); i++ {
+		h := g.Members[i].Host
+		if g.Members[i].Damaged() || g.Members[i].Fenced() || slices.Contains(chosen, h) || !able(h) || !c.connectedToAll(h, chosen) {
+			continue
+		}
+		if c.clique(g, append(chosen, h), i+1, need, able) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Outages) connectedToAll(h *view.Host, others []*view.Host) bool {
+	for _, o := range others {
+		if !c.Connected(h, o) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,137 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// directory is the object of an open directory, and of anything that was opened with O_PATH.
+type directory struct {
+	entry
+
+	p      *Process
+	names  []string // as they were when the program began to read; nil before
+	offset int64    // an index of names
+}
+
+func (dir *directory) read(c *native.Call, d *description, into buffers) {
+	dir.readFrom(c, d, into, atOffset)
+}
+
+func (dir *directory) readFrom(c *native.Call, d *description, _ buffers, _ int64) {
+	if d.readable() {
+		c.Fail(unix.EISDIR)
+	} else {
+		c.Fail(unix.EBADF)
+	}
+}
+
+func (*directory) write(c *native.Call, _ *description, _ []byte)            { c.Fail(unix.EBADF) }
+func (*directory) writeTo(c *native.Call, _ *description, _ []byte, _ int64) { c.Fail(unix.EBADF) }
+func (dir *directory) close(d *description)                                  { dir.p.unlock(dir.entry, d) }
+
+func (dir *directory) seek(off int64, whence int) (int64, unix.Errno) {
+	if off == 0 && whence == unix.SEEK_SET {
+		dir.names = nil
+	}
+	return moveOffset(&dir.offset, int64(len(dir.names)), off, whence)
+}
+
+func (dir *directory) sync(c *native.Call, d *description) {
+	if !d.readable() {
+		c.Fail(unix.EBADF)
+		return
+	}
+	dir.p.files.naming.add(func(next func()) {
+		if name, named := dir.present(); named && dir.onDisk {
+			dir.p.files.disk.SyncDir(name, ending(c))
+		} else {
+			c.Return(0)
+		}
+		next()
+	})
+}
+
+func (p *Process) getdents(c *native.Call, d *description) {
+	dir, is := d.object.(*directory)
+	switch {
+	case !d.readable():
+		c.Fail(unix.EBADF)
+	case !is:
+		c.Fail(unix.ENOTDIR)
+	case dir.names != nil:
+		dir.putEntries(c)
+	default:
+		p.files.naming.add(func(next func()) {
+			name, named := dir.present()
+			listed := func(names []string, err error) {
+				defer next()
+				if err != nil {
+					c.Fail(diskErrno(err))
+					return
+				}
+				dir.names = p.listed(slices.Concat([]string{".", ".."}, names, p.specialNames(name)))
+				dir.putEntries(c)
+			}
+			switch {
+			case !named:
+				listed(nil, unix.ENOENT)
+			case dir.onDisk:
+				p.files.disk.List(name, listed)
+			default:
+				listed(nil, nil)
+			}
+		})
+	}
+}
+
+// listed puts the names of a directory into the order in which a program gets them, and removes duplicates. As with
+// ext4, that is the order of a hash which differs between machines. Here, it also depends on the seed.
+func (p *Process) listed(names []string) []string {
+	hash := func(name string) uint64 { return sim.Mix(p.Kernel.Seed(), uint64(p.Addr), sim.Sum([]byte(name))) }
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(hash(a), hash(b)), cmp.Compare(a, b)) })
+	return slices.Compact(names)
+}
+
+// putEntries ends getdents64 with the next names that still exist.
+func (dir *directory) putEntries(c *native.Call) {
+	const headerBytes = 19 // of linux_dirent64
+	var out []byte
+	name, _ := dir.present()
+	for ; dir.offset < int64(len(dir.names)); dir.offset++ {
+		base, e := dir.names[dir.offset], dir.entry
+		if base == ".." {
+			e = dir.p.find(parentName(name))
+		} else if base != "." {
+			e = dir.p.find(childName(name, base))
+		}
+		if !e.exists() {
+			continue
+		}
+		length := (headerBytes + len(base) + 8) &^ 7
+		if uint64(len(out)+length) > c.Args[2] {
+			if out == nil {
+				c.Fail(unix.EINVAL)
+				return
+			}
+			break
+		}
+		out = binary.NativeEndian.AppendUint64(out, e.stat().Ino)
+		out = binary.NativeEndian.AppendUint64(out, uint64(dir.offset+1))
+		out = binary.NativeEndian.AppendUint16(out, uint16(length))
+		out = append(append(out, byte(e.kind()>>12)), base...)
+		out = append(out, make([]byte, length-headerBytes-len(base))...)
+	}
+	c.Put(c.Args[1], out)
+	c.Return(int64(len(out)))
+}
+
+func init() { define(unix.SYS_GETDENTS64, onDescriptor((*Process).getdents)) }

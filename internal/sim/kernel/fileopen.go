@@ -1,0 +1,127 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+)
+
+// openFile is a file of the disk that the process has open or mapped. All of its descriptions and mappings share it.
+type openFile struct {
+	entry
+
+	p      *Process
+	handle diskmodel.ProgramFile
+	users  int
+	jobs   jobs
+	mirror *mirror // nil until the file is mapped
+}
+
+// adopt returns the openFile for a handle that the disk has just opened. The caller must drop it.
+func (p *Process) adopt(handle diskmodel.ProgramFile) *openFile {
+	inode := diskmodel.InodeOf(handle)
+	f := p.files.open[inode]
+	if f == nil {
+		f = &openFile{entry: entry{onDisk: true, inode: inode}, p: p, handle: handle}
+		p.files.open[inode] = f
+	} else {
+		handle.Close()
+	}
+	f.users++
+	return f
+}
+
+func (f *openFile) drop() {
+	if f.users--; f.users > 0 {
+		return
+	}
+	if f.mirror != nil {
+		f.collect(0, FileBytes)
+		f.mirror.free()
+	}
+	f.handle.Close()
+	delete(f.p.files.open, f.inode)
+}
+
+// inTurn runs a job after the earlier ones of the file, and keeps the file open until the job has called next.
+func (f *openFile) inTurn(job func(next func())) {
+	f.users++
+	f.jobs.add(func(next func()) {
+		f.p.stamp(0, "")
+		job(func() {
+			next()
+			f.drop()
+		})
+	})
+}
+
+func (f *openFile) size() int64 { return f.inode.Info().Bytes }
+
+// collect passes what the program has stored in mappings of the bytes [from, to) on to the page cache.
+func (f *openFile) collect(from, to int64) {
+	if f.mirror != nil {
+		f.mirror.changes(from, min(to, f.size()), func(page []byte, off int64) { f.inode.Store(page, off, f.p.fileTime()) })
+	}
+}
+
+// writeAt must be called in the file's turn.
+func (f *openFile) writeAt(data []byte, off int64, done func(int, error)) {
+	if off > FileBytes-int64(len(data)) {
+		done(0, unix.EFBIG)
+		return
+	}
+	if f.p.diskAtLimit() {
+		name, _ := f.present()
+		f.p.Refused(fmt.Sprintf("more than %d MiB on a disk", DiskBytes>>20), func() string { return "a write to /" + name })
+		done(0, unix.ENOSPC)
+		return
+	}
+	f.collect(off, off+int64(len(data))) // earlier stores to these pages cannot reach the medium later than the write
+	f.handle.Write(data, off, func(_ int64, n int, err error) {
+		if f.mirror != nil {
+			f.mirror.write(data[:n], off)
+		}
+		done(n, err)
+	})
+}
+
+// resize sets the length of the file. It cuts the file only if it may.
+func (f *openFile) resize(size int64, mayCut bool, done func(error)) {
+	if size > FileBytes {
+		done(unix.EFBIG)
+		return
+	}
+	f.inTurn(func(next func()) {
+		old := f.size()
+		if !mayCut && size <= old {
+			done(nil)
+			next()
+			return
+		}
+		f.handle.Truncate(size, func(err error) {
+			if err == nil && f.mirror != nil {
+				f.mirror.erase(min(old, size), slotBytes)
+			}
+			done(err)
+			next()
+		})
+	})
+}
+
+// sync makes the bytes [from, to) durable, with what was stored in their mappings, for the descriptor that has the watch.
+// Later calls do not wait for it.
+func (f *openFile) sync(watch *diskmodel.SyncWatch, from, to int64, done func(error)) {
+	f.inTurn(func(next func()) {
+		f.collect(from, to)
+		f.users++
+		diskmodel.SyncRange(f.handle, watch, from, to, func(err error) {
+			done(err)
+			f.drop()
+		})
+		next()
+	})
+}

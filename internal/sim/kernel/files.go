@@ -1,0 +1,193 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// The limits of a machine's disk.
+const (
+	// DiskBytes limits the data on a disk. Holes and pages of zeros do not count.
+	DiskBytes = 1 << 30
+	// FileBytes limits the length of a file.
+	FileBytes = 16 << 30
+)
+
+const (
+	pageBytes   = 4096
+	sectorBytes = 512
+)
+
+// umask is fixed, because golang.org/x/sys changes it in assembly, and such calls can only have constant results.
+const umask = 0o022
+
+// fileSystem is what a process has of its machine's files.
+type fileSystem struct {
+	disk     diskmodel.ProgramDisk
+	cwd      entry
+	naming   jobs // the calls that use the disk's operations on names
+	open     map[diskmodel.Inode]*openFile
+	locks    map[uint64]*fileLock // by inode number
+	specials map[string]*special
+	random   *sim.Rand
+	memory   mappedMemory
+}
+
+// File is a file that a machine has at first.
+type File struct {
+	Path string
+	Data []byte
+	Perm fs.FileMode // 0 means 0644
+}
+
+// Furnish puts the usual directories and the files on a disk that no process has used yet. They are durable at once.
+func Furnish(d *diskmodel.Disk, files []File) {
+	if root, _ := d.Lookup(""); !root.Info().Stamp.Time.IsZero() { // mount has stamped it
+		return
+	}
+	d.Place("tmp", nil, fs.ModeDir|fs.ModeSticky|0o777)
+	for _, dir := range []string{"etc", "home", "root", "run", "var/lib", "var/log"} {
+		d.Place(dir, nil, fs.ModeDir|0o755)
+	}
+	for _, f := range files {
+		if f.Perm == 0 {
+			f.Perm = 0o644
+		}
+		d.Place(path.Clean("/" + f.Path)[1:], f.Data, f.Perm)
+	}
+}
+
+func (p *Process) mount() {
+	p.Disk.SetMaxFileBytes(FileBytes)
+	p.files = fileSystem{
+		disk: p.Disk.MountProgram(p.Do),
+		open: map[diskmodel.Inode]*openFile{}, locks: map[uint64]*fileLock{},
+	}
+	p.files.specials = p.specialFiles()
+	p.stamp(0, "")
+	p.files.cwd = p.find("")
+}
+
+// collectAll passes what the program has stored in mapped files on to the page cache.
+func (p *Process) collectAll() {
+	byNumber := func(a, b diskmodel.Inode) int { return int(a.Number()) - int(b.Number()) }
+	for _, inode := range slices.SortedFunc(maps.Keys(p.files.open), byNumber) {
+		p.files.open[inode].collect(0, FileBytes)
+	}
+}
+
+// changes reports whether a call may change the disk.
+func (p *Process) changes(c *native.Call) bool {
+	switch c.Number {
+	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
+		d := p.descriptors.get(c.Int(0))
+		if d == nil {
+			return false
+		}
+		_, is := d.object.(*regular)
+		return is
+	case unix.SYS_OPENAT:
+		return c.Int(2)&(unix.O_CREAT|unix.O_TRUNC) != 0
+	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE,
+		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_SYNC, unix.SYS_SYNCFS:
+		return true
+	}
+	return false
+}
+
+// diskAtLimit reports whether the disk has DiskBytes, even without the files that were removed.
+func (p *Process) diskAtLimit() bool {
+	if p.Disk.Occupied() >= DiskBytes {
+		p.Disk.Reclaim()
+	}
+	return p.Disk.Occupied() >= DiskBytes
+}
+
+func (p *Process) fileTime() time.Time { return time.Unix(0, p.Clock.Wall()).UTC() }
+
+// stamp must be called before an operation that changes the disk. The arguments are for what the operation makes.
+func (p *Process) stamp(mode uint32, link string) {
+	diskmodel.SetStamp(p.files.disk, diskmodel.Stamp{Time: p.fileTime(), Perm: permissions(mode), Link: link})
+}
+
+// jobs runs system calls one after the other, like a lock of the kernel. So what a call has checked still holds when
+// the disk carries it out.
+type jobs struct {
+	waiting       []func(next func())
+	busy, running bool
+}
+
+// add runs a job when the earlier ones have called next.
+func (j *jobs) add(job func(next func())) {
+	j.waiting = append(j.waiting, job)
+	j.run()
+}
+
+func (j *jobs) run() {
+	if j.running {
+		return
+	}
+	for j.running = true; !j.busy && len(j.waiting) > 0; {
+		job := j.waiting[0]
+		j.waiting, j.busy = slices.Delete(j.waiting, 0, 1), true
+		job(func() {
+			j.busy = false
+			j.run()
+		})
+	}
+	j.running = false
+}
+
+var diskErrors = []struct {
+	err   error
+	errno unix.Errno
+}{
+	{io.EOF, 0},
+	{diskmodel.ErrIsDirectory, unix.EISDIR},
+	{diskmodel.ErrNotDirectory, unix.ENOTDIR},
+	{diskmodel.ErrNotEmpty, unix.ENOTEMPTY},
+	{diskmodel.ErrIntoItself, unix.EINVAL},
+	{diskmodel.ErrNoDescriptors, unix.EMFILE},
+	{env.ErrNotExist, unix.ENOENT},
+	{env.ErrExist, unix.EEXIST},
+	{env.ErrNoSpace, unix.ENOSPC},
+}
+
+// diskErrno translates an error of the disk, or of a check that comes before the disk's operation.
+func diskErrno(err error) unix.Errno {
+	if errno, is := errors.AsType[unix.Errno](err); is || err == nil {
+		return errno
+	}
+	for _, e := range diskErrors {
+		if errors.Is(err, e.err) {
+			return e.errno
+		}
+	}
+	return unix.EIO
+}
+
+// ending returns a function that ends a call whose only result is its error.
+func ending(c *native.Call) func(error) { return func(err error) { c.Fail(diskErrno(err)) } }
+
+func init() {
+	// Go falls back to other calls if these are missing.
+	for _, number := range []uintptr{unix.SYS_SENDFILE, unix.SYS_COPY_FILE_RANGE, unix.SYS_STATX} {
+		define(number, func(_ *Process, c *native.Call) { c.Fail(unix.ENOSYS) })
+	}
+	define(unix.SYS_SPLICE, func(_ *Process, c *native.Call) { c.Fail(unix.EINVAL) })
+	calls.Constants[unix.SYS_UMASK] = umask
+}

@@ -1,0 +1,151 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+)
+
+// slotBytes is the part of native.Process.Mappings that one mirror has.
+const slotBytes = 1 << 39
+
+// mirror is real memory that the program maps: a copy of a file, or anonymous memory. Nothing tells the simulator when
+// the program stores to it. So it compares the mirror with a shadow whenever the difference could matter.
+type mirror struct {
+	space *mappedMemory
+	fd    int
+	base  int64
+	users int // the mappings of anonymous memory; a file frees its mirror itself
+	// shadow has the pages as the page cache knows them, by their offsets. A missing page has zeros. The map is nil as
+	// long as no mapping can write to the file.
+	shadow map[int64]*[pageBytes]byte
+}
+
+var pageOfZeros [pageBytes]byte
+
+// newMirror returns a mirror of zeros, or nil if there are too many.
+func (p *Process) newMirror() *mirror {
+	s := &p.files.memory
+	m := &mirror{space: s, fd: p.program.Mappings(), base: s.slots * slotBytes}
+	switch last := len(s.freeSlots) - 1; {
+	case last >= 0:
+		m.base, s.freeSlots = s.freeSlots[last], s.freeSlots[:last]
+	case m.base < native.MappingsBytes:
+		s.slots++
+	default:
+		return nil
+	}
+	return m
+}
+
+func (m *mirror) free() {
+	m.shadow = nil
+	m.erase(0, slotBytes)
+	m.space.freeSlots = append(m.space.freeSlots, m.base)
+}
+
+// mustMirror stops the simulator if the real machine fails it, because the run would no longer be that of its seed.
+func mustMirror(err error) {
+	if err != nil {
+		panic(fmt.Sprint("kernel: the memory for the mapped files of a program cannot be used: ", err))
+	}
+}
+
+// write changes bytes that the page cache has, too.
+func (m *mirror) write(data []byte, off int64) {
+	for done := 0; done < len(data); {
+		n, err := unix.Pwrite(m.fd, data[done:], m.base+off+int64(done))
+		mustMirror(err)
+		done += n
+	}
+	for m.shadow != nil && len(data) > 0 {
+		n := copy(m.shadowPage(off &^ (pageBytes - 1))[off%pageBytes:], data)
+		data, off = data[n:], off+int64(n)
+	}
+}
+
+func (m *mirror) shadowPage(off int64) *[pageBytes]byte {
+	if m.shadow[off] == nil {
+		m.shadow[off] = new([pageBytes]byte)
+	}
+	return m.shadow[off]
+}
+
+// erase sets the bytes [from, to) to zero.
+func (m *mirror) erase(from, to int64) {
+	mustMirror(unix.Fallocate(m.fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, m.base+from, to-from))
+	for off, page := range m.shadow { //lockstep:unordered each page by itself
+		if off >= from && off+pageBytes <= to {
+			delete(m.shadow, off)
+		} else if off+pageBytes > from && off < to {
+			clear(page[max(from-off, 0):min(to-off, pageBytes)])
+		}
+	}
+}
+
+// watch must be called before a mapping can write to the file.
+func (m *mirror) watch() {
+	if m.shadow == nil {
+		m.shadow = map[int64]*[pageBytes]byte{}
+		m.changes(0, FileBytes, func([]byte, int64) {})
+	}
+}
+
+// changes passes the pages in [from, to) that differ from their shadows, and updates these.
+func (m *mirror) changes(from, to int64, changed func(page []byte, off int64)) {
+	if m.shadow == nil || from >= to {
+		return
+	}
+	if m.space.scratch == nil {
+		m.space.scratch = make([]byte, 32*pageBytes)
+	}
+	to = (to + pageBytes - 1) &^ (pageBytes - 1)
+	for off := from &^ (pageBytes - 1); off < to; {
+		data, err := unix.Seek(m.fd, m.base+off, unix.SEEK_DATA)
+		if off = (data - m.base) &^ (pageBytes - 1); errors.Is(err, unix.ENXIO) || off >= to {
+			return
+		}
+		mustMirror(err)
+		chunk := m.space.scratch[:min(int64(len(m.space.scratch)), to-off)]
+		_, err = unix.Pread(m.fd, chunk, m.base+off)
+		mustMirror(err)
+		for ; len(chunk) > 0; chunk, off = chunk[pageBytes:], off+pageBytes {
+			known := m.shadow[off]
+			if known == nil {
+				known = &pageOfZeros
+			}
+			if page := chunk[:pageBytes]; !bytes.Equal(page, known[:]) {
+				copy(m.shadowPage(off)[:], page)
+				changed(page, off)
+			}
+		}
+	}
+}
+
+// load gives the file its mirror. It must be called in the file's turn.
+func (f *openFile) load() unix.Errno {
+	if f.mirror != nil {
+		return 0
+	}
+	m := f.p.newMirror()
+	if m == nil {
+		return unix.ENOMEM
+	}
+	var page [pageBytes]byte
+	for off := range f.inode.Stored() {
+		n, readable := f.inode.Load(page[:], off)
+		if !readable {
+			m.free()
+			return unix.EIO
+		}
+		m.write(page[:n], off)
+	}
+	f.mirror = m
+	return 0
+}

@@ -1,0 +1,273 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"cmp"
+	"io/fs"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+)
+
+// changeNames runs a job that makes, moves or removes a name. The job either returns an error, or sees to it that done
+// is called. Both end the call.
+func (p *Process) changeNames(c *native.Call, job func(done func(error)) unix.Errno) {
+	p.files.naming.add(func(next func()) {
+		done := func(err error) {
+			c.Fail(diskErrno(err))
+			next()
+		}
+		p.stamp(0, "")
+		if err := job(done); err != 0 {
+			done(err)
+		}
+	})
+}
+
+func (p *Process) openat(c *native.Call) {
+	path, flags := p.pathAt(c, 1), c.Int(2)
+	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
+		p.refuse(c, "a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
+		return
+	}
+	p.files.naming.add(func(next func()) {
+		e, err := p.openable(path, flags)
+		switch {
+		case err != 0:
+			c.Fail(err)
+		case flags&unix.O_PATH != 0:
+			c.Return(p.install(&directory{p: p, entry: e}, unix.O_PATH))
+		case e.isDirectory():
+			c.Return(p.install(&directory{p: p, entry: e}, flags))
+		case e.special != nil:
+			p.openSpecial(c, e, flags)
+		default:
+			p.openRegular(c, e, flags, next)
+			return
+		}
+		next()
+	})
+}
+
+// openable resolves the path of an open, and checks that the flags fit what is there.
+func (p *Process) openable(path filePath, flags int) (entry, unix.Errno) {
+	creates := flags&unix.O_CREAT != 0
+	exclusive := creates && flags&unix.O_EXCL != 0
+	e, err := p.resolve(path, flags&unix.O_NOFOLLOW == 0 && !exclusive || strings.HasSuffix(path.text, "/"))
+	switch kind := e.kind(); {
+	case err != 0:
+	case creates && e.slash:
+		err = unix.EISDIR
+	case kind == 0 && !creates:
+		err = unix.ENOENT
+	case kind == 0 && !p.find(parentName(e.name)).onDisk:
+		err = unix.EROFS
+	case kind == 0:
+	case exclusive:
+		err = unix.EEXIST
+	case kind != unix.S_IFDIR && (e.slash || flags&unix.O_DIRECTORY != 0):
+		err = unix.ENOTDIR
+	case flags&unix.O_PATH != 0:
+	case kind == unix.S_IFLNK:
+		err = unix.ELOOP
+	case kind == unix.S_IFSOCK:
+		err = unix.ENXIO
+	case kind == unix.S_IFDIR && flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) != 0:
+		err = unix.EISDIR
+	}
+	return e, err
+}
+
+func (p *Process) openRegular(c *native.Call, e entry, flags int, next func()) {
+	mode := env.OpenExisting
+	if !e.exists() {
+		mode = env.OpenNew
+	}
+	p.stamp(uint32(c.Args[3])&^umask&0o7777, "")
+	p.files.disk.Open(e.name, mode, func(handle env.File, err error) {
+		defer next()
+		if err != nil {
+			c.Fail(diskErrno(err))
+			return
+		}
+		f := p.adopt(handle.(diskmodel.ProgramFile))
+		opened := func(err error) {
+			if err != nil {
+				f.drop()
+				c.Fail(diskErrno(err))
+				return
+			}
+			c.Return(p.install(&regular{openFile: f, watch: f.inode.WatchSyncs()}, flags&^(unix.O_CREAT|unix.O_EXCL|unix.O_TRUNC)))
+		}
+		if flags&unix.O_TRUNC != 0 && e.exists() {
+			f.resize(0, true, opened)
+		} else {
+			opened(nil)
+		}
+	})
+}
+
+func (p *Process) truncate(c *native.Call) {
+	path, size := p.pathOf(c.In[0]), int64(c.Args[1])
+	p.changeNames(c, func(done func(error)) unix.Errno {
+		switch e, err := p.existing(path, 0); {
+		case err != 0:
+			return err
+		case e.isDirectory():
+			return unix.EISDIR
+		case size < 0 || e.kind() != unix.S_IFREG || !e.onDisk:
+			return unix.EINVAL
+		default:
+			p.files.disk.Open(e.name, env.OpenExisting, func(handle env.File, err error) {
+				if err != nil {
+					done(err)
+					return
+				}
+				f := p.adopt(handle.(diskmodel.ProgramFile))
+				f.resize(size, true, done)
+				f.drop()
+			})
+			return 0
+		}
+	})
+}
+
+func (p *Process) mkdirat(c *native.Call) {
+	path := p.pathAt(c, 1)
+	p.changeNames(c, func(done func(error)) unix.Errno {
+		e, err := p.vacant(path)
+		if err == 0 {
+			p.stamp(uint32(c.Args[2])&^umask&0o1777, "")
+			p.files.disk.Mkdir(e.name, done)
+		}
+		return err
+	})
+}
+
+// symlinkat makes an empty file whose stamp has the target, so that a link is as durable as its name.
+func (p *Process) symlinkat(c *native.Call) {
+	target, path := string(c.In[0]), p.pathAt(c, 2)
+	p.changeNames(c, func(done func(error)) unix.Errno {
+		e, err := p.vacant(path)
+		if err != 0 || target == "" || e.slash {
+			return cmp.Or(err, unix.ENOENT)
+		}
+		p.stamp(0o777, target)
+		p.files.disk.Open(e.name, env.OpenNew, func(handle env.File, err error) {
+			if err == nil {
+				handle.Close()
+			}
+			done(err)
+		})
+		return 0
+	})
+}
+
+// makeSocketFile makes the file to which a Unix socket is bound, and returns the number of its inode.
+func (p *Process) makeSocketFile(path string) (uint64, unix.Errno) {
+	e, err := p.vacant(p.pathOf([]byte(path)))
+	if err == unix.EEXIST {
+		return 0, unix.EADDRINUSE
+	} else if err != 0 || e.slash {
+		return 0, cmp.Or(err, unix.ENOENT)
+	}
+	inode, _ := p.Disk.Make(e.name, diskmodel.Stamp{Time: p.fileTime(), Perm: fs.ModeSocket | permissions(0o777&^umask)})
+	return inode.Number(), 0
+}
+
+// findSocketFile returns the number of the inode of a Unix socket's file.
+func (p *Process) findSocketFile(path string) (uint64, unix.Errno) {
+	e, err := p.existing(p.pathOf([]byte(path)), 0)
+	if err != 0 || e.kind() != unix.S_IFSOCK {
+		return 0, cmp.Or(err, unix.ECONNREFUSED)
+	}
+	return e.inode.Number(), 0
+}
+
+func (p *Process) unlinkat(c *native.Call) {
+	path, wantsDirectory := p.pathAt(c, 1), c.Int(2)&unix.AT_REMOVEDIR != 0
+	if c.Int(2)&^unix.AT_REMOVEDIR != 0 {
+		c.Fail(unix.EINVAL)
+		return
+	}
+	p.changeNames(c, func(done func(error)) unix.Errno {
+		switch e, err := p.resolve(path, false); {
+		case err != 0 || !e.exists():
+			return cmp.Or(err, unix.ENOENT)
+		case !e.isDirectory() && (wantsDirectory || e.slash):
+			return unix.ENOTDIR
+		case e.isDirectory() && !wantsDirectory:
+			return unix.EISDIR
+		case path.lastPart() == ".":
+			return unix.EINVAL
+		case path.lastPart() == "..":
+			return unix.ENOTEMPTY
+		case e.name == "":
+			return unix.EBUSY
+		case !e.onDisk:
+			return unix.EROFS
+		default:
+			p.files.disk.Remove(e.name, done)
+			return 0
+		}
+	})
+}
+
+func (p *Process) renameat(c *native.Call, flags int) {
+	if flags&^unix.RENAME_NOREPLACE != 0 {
+		p.refuse(c, "renameat2 with other flags than RENAME_NOREPLACE", unix.EINVAL)
+		return
+	}
+	fromPath, toPath := p.pathAt(c, 1), p.pathAt(c, 3)
+	p.changeNames(c, func(done func(error)) unix.Errno {
+		from, fromErr := p.resolve(fromPath, false)
+		to, toErr := p.resolve(toPath, false)
+		dotted := func(path filePath) bool { return len(path.lastPart()) <= 2 && strings.Trim(path.lastPart(), ".") == "" }
+		switch err := cmp.Or(fromErr, toErr); {
+		case err != 0 || !from.exists():
+			return cmp.Or(err, unix.ENOENT)
+		case dotted(fromPath) || dotted(toPath):
+			return unix.EBUSY
+		case flags != 0 && to.exists():
+			return unix.EEXIST
+		case !from.isDirectory() && (from.slash || to.slash):
+			return unix.ENOTDIR
+		case !from.onDisk || !p.find(parentName(to.name)).onDisk:
+			return unix.EXDEV
+		case from.name == to.name:
+			done(nil)
+		case strings.HasPrefix(to.name, from.name+"/"):
+			return unix.EINVAL
+		case strings.HasPrefix(from.name, to.name+"/"):
+			return unix.ENOTEMPTY
+		case to.exists() && from.isDirectory() && !to.isDirectory():
+			return unix.ENOTDIR
+		case to.isDirectory() && !from.isDirectory():
+			return unix.EISDIR
+		case to.isDirectory() && !to.onDisk:
+			return unix.EBUSY
+		case to.isDirectory():
+			diskmodel.ReplaceDirectory(p.files.disk, from.name, to.name, done)
+		default:
+			p.files.disk.Rename(from.name, to.name, done)
+		}
+		return 0
+	})
+}
+
+func init() {
+	none, text := native.None, native.String
+	define(unix.SYS_OPENAT, (*Process).openat, none, text)
+	define(unix.SYS_TRUNCATE, (*Process).truncate, text)
+	define(unix.SYS_MKDIRAT, (*Process).mkdirat, none, text)
+	define(unix.SYS_SYMLINKAT, (*Process).symlinkat, text, none, text)
+	define(unix.SYS_UNLINKAT, (*Process).unlinkat, none, text)
+	define(unix.SYS_RENAMEAT, func(p *Process, c *native.Call) { p.renameat(c, 0) }, none, text, none, text)
+	define(unix.SYS_RENAMEAT2, func(p *Process, c *native.Call) { p.renameat(c, c.Int(4)) }, none, text, none, text)
+	define(unix.SYS_LINKAT, func(p *Process, c *native.Call) { p.refuse(c, "a hard link", unix.EPERM) })
+}

@@ -1,0 +1,171 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"io/fs"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+)
+
+var modeBits = []struct {
+	linux uint32
+	mode  fs.FileMode
+}{{unix.S_ISUID, fs.ModeSetuid}, {unix.S_ISGID, fs.ModeSetgid}, {unix.S_ISVTX, fs.ModeSticky}}
+
+// permissions translates the lowest twelve bits of a mode of Linux.
+func permissions(mode uint32) fs.FileMode {
+	perm := fs.FileMode(mode).Perm()
+	for _, bit := range modeBits {
+		if mode&bit.linux != 0 {
+			perm |= bit.mode
+		}
+	}
+	return perm
+}
+
+// stat describes an entry that exists. Everything belongs to root, and has one time: that of its last change.
+func (e entry) stat() unix.Stat_t {
+	if e.special != nil {
+		return unix.Stat_t{Dev: 2, Ino: e.special.number, Nlink: 1, Mode: e.special.mode, Blksize: pageBytes}
+	}
+	info := e.inode.Info()
+	s := unix.Stat_t{Dev: 1, Ino: e.inode.Number(), Mode: e.kind() | uint32(info.Stamp.Perm.Perm()), Blksize: pageBytes}
+	for _, bit := range modeBits {
+		if info.Stamp.Perm&bit.mode != 0 {
+			s.Mode |= bit.linux
+		}
+	}
+	if _, named := e.present(); named {
+		s.Nlink = 1
+	}
+	if s.Size = info.Bytes + int64(len(info.Stamp.Link)); info.Directory {
+		s.Size = pageBytes
+	}
+	s.Blocks = (max(s.Size, e.inode.Allocated()) + pageBytes - 1) / pageBytes * (pageBytes / sectorBytes)
+	if t := info.Stamp.Time; !t.IsZero() {
+		s.Mtim = unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())}
+	}
+	s.Atim, s.Ctim = s.Mtim, s.Mtim
+	return s
+}
+
+// entryCall is a call that looks at an entry, or changes its attributes. It takes no time.
+type entryCall func(p *Process, c *native.Call, e entry) unix.Errno
+
+// atPath returns the handler of a call that begins with a directory and a path. Its flags are in an argument, or it
+// has none if that is 0.
+func (call entryCall) atPath(flagsArg int) handler {
+	return func(p *Process, c *native.Call) {
+		flags := 0
+		if flagsArg > 0 {
+			flags = c.Int(flagsArg)
+		}
+		if c.Args[1] == 0 { // this is how utimensat is given a descriptor
+			flags |= unix.AT_EMPTY_PATH
+		}
+		e, err := p.existing(p.pathAt(c, 1), flags)
+		if err == 0 {
+			err = call(p, c, e)
+		}
+		c.Fail(err)
+	}
+}
+
+func fstatat(_ *Process, c *native.Call, e entry) unix.Errno {
+	stat := e.stat()
+	c.Put(c.Args[2], native.BytesOf(&stat))
+	return 0
+}
+
+// faccessat answers as for root, who may do everything but execute a file that nobody may execute.
+func faccessat(_ *Process, c *native.Call, e entry) unix.Errno {
+	if c.Int(2)&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 {
+		return unix.EINVAL
+	}
+	if c.Int(2)&unix.X_OK != 0 && !e.isDirectory() && e.stat().Mode&0o111 == 0 {
+		return unix.EACCES
+	}
+	return 0
+}
+
+func (e entry) restamp(change func(*diskmodel.Stamp)) {
+	if e.onDisk {
+		stamp := e.inode.Info().Stamp
+		change(&stamp)
+		e.inode.Restamp(stamp)
+	}
+}
+
+func (e entry) chmod(mode uint64) {
+	e.restamp(func(s *diskmodel.Stamp) { s.Perm = s.Perm.Type() | permissions(uint32(mode)) })
+}
+
+func fchmodat(_ *Process, c *native.Call, e entry) unix.Errno {
+	if e.kind() == unix.S_IFLNK {
+		return unix.EOPNOTSUPP
+	}
+	e.chmod(c.Args[2])
+	return 0
+}
+
+func utimensat(p *Process, c *native.Call, e entry) unix.Errno {
+	switch changed := native.ValueOf[[2]unix.Timespec](c.In[2])[1]; {
+	case c.Args[2] == 0 || changed.Nsec == unix.UTIME_NOW:
+		e.restamp(func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
+	case changed.Nsec == unix.UTIME_OMIT:
+	case changed.Nsec < 0 || changed.Nsec >= int64(time.Second):
+		return unix.EINVAL
+	default:
+		e.restamp(func(s *diskmodel.Stamp) { s.Time = time.Unix(changed.Unix()).UTC() })
+	}
+	return 0
+}
+
+// shownBytes is the size that a disk claims. It is more than DiskBytes, because servers plan for more than they write
+// in a simulation, and do not start on a small disk.
+const shownBytes = 64 << 30
+
+func (p *Process) statfs(c *native.Call, e entry) {
+	free := p.Disk.Room(shownBytes - p.Disk.Occupied())
+	if p.diskAtLimit() {
+		free = 0
+	}
+	s := unix.Statfs_t{
+		Type: unix.EXT4_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX, Files: 1 << 22, Ffree: 1 << 22,
+		Blocks: shownBytes / pageBytes, Bfree: uint64(free / pageBytes), Bavail: uint64(free / pageBytes),
+	}
+	if e.special != nil {
+		s = unix.Statfs_t{Type: unix.PROC_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX}
+	}
+	c.Put(c.Args[1], native.BytesOf(&s))
+	c.Return(0)
+}
+
+func init() {
+	none, text := native.None, native.String
+	define(unix.SYS_NEWFSTATAT, entryCall(fstatat).atPath(3), none, text)
+	define(unix.SYS_FACCESSAT, entryCall(faccessat).atPath(0), none, text)
+	define(unix.SYS_FACCESSAT2, entryCall(faccessat).atPath(3), none, text)
+	define(unix.SYS_FCHMODAT, entryCall(fchmodat).atPath(0), none, text)
+	define(unix.SYS_FCHMODAT2, entryCall(fchmodat).atPath(3), none, text)
+	define(unix.SYS_UTIMENSAT, entryCall(utimensat).atPath(3), none, text, native.Fixed(32))
+	define(unix.SYS_FCHOWNAT, entryCall(func(*Process, *native.Call, entry) unix.Errno { return 0 }).atPath(4), none, text)
+	define(unix.SYS_FCHOWN, onFile(func(_ *Process, c *native.Call, _ *description) { c.Return(0) }))
+	define(unix.SYS_FCHMOD, onFile(func(_ *Process, c *native.Call, d *description) {
+		entryOf(d).chmod(c.Args[1])
+		c.Return(0)
+	}))
+	define(unix.SYS_FSTATFS, onDescriptor(func(p *Process, c *native.Call, d *description) { p.statfs(c, entryOf(d)) }))
+	define(unix.SYS_STATFS, func(p *Process, c *native.Call) {
+		if e, err := p.existing(p.pathOf(c.In[0]), 0); err != 0 {
+			c.Fail(err)
+		} else {
+			p.statfs(c, e)
+		}
+	}, text)
+}

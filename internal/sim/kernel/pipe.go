@@ -1,0 +1,147 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"io"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/netmodel"
+)
+
+// localEnd is the transport of a pipe or a Unix socket.
+type localEnd struct {
+	other  *localEnd
+	notify func()
+	limit  int // for in
+
+	in    []byte
+	ended bool  // nothing is added to in any more
+	err   error // for the next Read that finds no bytes
+}
+
+const pipeBytes = 64 << 10
+
+// joinStreams connects two streams of a process. Each direction holds so many bytes.
+func joinStreams(a, b *byteStream, limit int) (ofA, ofB *localEnd) {
+	end := func(s *byteStream) *localEnd {
+		e := &localEnd{limit: limit, notify: func() { s.p.network.later(s.update) }}
+		s.link = e
+		return e
+	}
+	ofA, ofB = end(a), end(b)
+	ofA.other, ofB.other = ofB, ofA
+	return ofA, ofB
+}
+
+func (e *localEnd) Available() int { return len(e.in) }
+
+func (e *localEnd) Ended() bool { return e.ended }
+
+func (e *localEnd) Room() (bytes int, open bool) {
+	if e.other.ended {
+		return 0, false
+	}
+	return e.limit - len(e.other.in), true
+}
+
+func (e *localEnd) Read(b []byte) (int, error) {
+	switch {
+	case len(e.in) > 0:
+		n := copy(b, e.in)
+		e.in = e.in[n:]
+		e.other.notify()
+		return n, nil
+	case e.err != nil:
+		return 0, e.takeError()
+	case e.ended:
+		return 0, io.EOF
+	}
+	return 0, nil
+}
+
+func (e *localEnd) takeError() (err error) {
+	err, e.err = e.err, nil
+	return err
+}
+
+func (e *localEnd) Write(b []byte) (int, error) {
+	room, open := e.Room()
+	if !open {
+		return 0, netmodel.ErrPipe
+	}
+	n := min(len(b), room)
+	if n > 0 {
+		e.other.in = append(e.other.in, b[:n]...)
+		e.other.notify()
+	}
+	return n, nil
+}
+
+func (e *localEnd) CloseWrite() {
+	e.other.ended = true
+	e.other.notify()
+}
+
+// closeRead makes the writes of the other end fail.
+func (e *localEnd) closeRead() {
+	e.ended = true
+	e.other.notify()
+}
+
+func (e *localEnd) close() {
+	e.in = nil
+	e.closeRead()
+	e.CloseWrite()
+}
+
+// pipeEnd is the end of a pipe for reading or that for writing.
+type pipeEnd struct {
+	byteStream
+
+	end    *localEnd
+	writes bool
+}
+
+func (p *Process) pipe2(c *native.Call) {
+	flags := c.Int(1)
+	if flags&^(unix.O_NONBLOCK|unix.O_CLOEXEC) != 0 {
+		p.refuse(c, "a pipe with other flags than O_NONBLOCK and O_CLOEXEC", unix.EINVAL)
+		return
+	}
+	both := p.newPoller()
+	r, w := &pipeEnd{byteStream: byteStream{poller: both}}, &pipeEnd{byteStream: byteStream{poller: both}, writes: true}
+	r.end, w.end = joinStreams(&r.byteStream, &w.byteStream, pipeBytes)
+	r.end.CloseWrite() // so each read of the wrong end arrives as a call
+	p.installPair(c, c.Args[0], [2]object{r, w}, [2]int{flags | unix.O_RDONLY, flags | unix.O_WRONLY})
+}
+
+func (e *pipeEnd) read(c *native.Call, d *description, into buffers) {
+	if e.writes {
+		c.Fail(unix.EBADF)
+		return
+	}
+	e.byteStream.read(c, d, into)
+}
+
+func (e *pipeEnd) write(c *native.Call, d *description, data []byte) {
+	if !e.writes {
+		c.Fail(unix.EBADF)
+		return
+	}
+	e.byteStream.write(c, d, data)
+}
+
+func (e *pipeEnd) stat() unix.Stat_t {
+	stat := e.poller.stat()
+	stat.Mode = unix.S_IFIFO | 0o600
+	return stat
+}
+
+func (e *pipeEnd) close(*description) {
+	e.end.close()
+	e.abandon()
+	e.p.network.settle()
+}

@@ -1,0 +1,180 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// special is a file, link or directory that is not on the disk. Faults do not affect it.
+type special struct {
+	mode   uint32
+	number uint64
+	text   func() string // the content of a file, or the target of a link
+	fill   func([]byte)  // makes the bytes of a device that never ends
+	output bool          // whether it is the standard output
+	device func(reply func([]byte)) (write func([]byte))
+}
+
+var (
+	ownDirectory  = "proc/" + strconv.Itoa(ProcessID)
+	ownDescriptor = ownDirectory + "/fd"
+)
+
+// specialFiles returns the special files by their names, with the directories that they are in.
+func (p *Process) specialFiles() map[string]*special {
+	const device = unix.S_IFCHR | 0o666
+	link := func(target func() string) *special { return &special{mode: unix.S_IFLNK | 0o777, text: target} }
+	executable := "bin/program"
+	if len(p.args) > 0 && strings.Trim(path.Base(p.args[0]), "./") != "" {
+		executable = "bin/" + path.Base(p.args[0])
+	}
+	all := map[string]*special{
+		"dev/null":    {mode: device},
+		"dev/stdin":   {mode: device},
+		"dev/zero":    {mode: device, fill: func([]byte) {}},
+		"dev/random":  {mode: device, fill: p.fillRandomly},
+		"dev/urandom": {mode: device, fill: p.fillRandomly},
+		"dev/stdout":  {mode: device, output: true},
+		"dev/stderr":  {mode: device, output: true},
+		executable:    {mode: unix.S_IFREG | 0o555},
+		ownDescriptor: {mode: unix.S_IFDIR | 0o555},
+
+		"proc/self":           link(fixedText(strconv.Itoa(ProcessID))),
+		ownDirectory + "/exe": link(fixedText("/" + executable)),
+		ownDirectory + "/cwd": link(func() string {
+			name, _ := p.files.cwd.present()
+			return "/" + name
+		}),
+	}
+	for name, text := range p.specialTexts() { //lockstep:unordered fills a map
+		all[name] = &special{mode: unix.S_IFREG | 0o444, text: text}
+	}
+	for name, open := range p.Devices { //lockstep:unordered fills a map
+		all[path.Clean("/" + name)[1:]] = &special{mode: device, device: open}
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		for dir := parentName(name); dir != "" && all[dir] == nil; dir = parentName(dir) {
+			all[dir] = &special{mode: unix.S_IFDIR | 0o555}
+		}
+	}
+	for i, name := range slices.Sorted(maps.Keys(all)) {
+		all[name].number = uint64(native.Descriptors + 1 + i)
+	}
+	return all
+}
+
+func (p *Process) fillRandomly(data []byte) {
+	if p.files.random == nil { // each process of each machine has a stream of its own
+		ip := p.IP.As16()
+		p.files.random = p.Kernel.Rand("linux.urandom", sim.Mix(native.ValueOf[uint64](ip[8:]), uint64(p.Kernel.Now())))
+	}
+	_, _ = p.files.random.Read(data) // it never fails
+}
+
+// specialFile returns the special file with a name, or nil.
+func (p *Process) specialFile(name string) *special {
+	if parentName(name) != ownDescriptor {
+		return p.files.specials[name]
+	}
+	fd, err := strconv.Atoi(path.Base(name))
+	d := p.descriptors.get(fd)
+	if err != nil || d == nil {
+		return nil
+	}
+	target := "socket:[" + strconv.Itoa(fd) + "]"
+	if e := entryOf(d); e.exists() {
+		name, _ := e.present()
+		target = "/" + name
+	} else if fd <= 2 {
+		target = "/dev/" + []string{"stdin", "stdout", "stderr"}[fd]
+	}
+	return &special{mode: unix.S_IFLNK | 0o700, number: uint64(1 + fd), text: fixedText(target)}
+}
+
+// specialNames returns the names of the special files in a directory, in any order.
+func (p *Process) specialNames(dir string) (names []string) {
+	for fd, d := range p.descriptors {
+		if d != nil && dir == ownDescriptor {
+			names = append(names, strconv.Itoa(fd))
+		}
+	}
+	for name := range p.files.specials { //lockstep:unordered the caller sorts
+		if parentName(name) == dir {
+			names = append(names, path.Base(name))
+		}
+	}
+	return names
+}
+
+func (p *Process) openSpecial(c *native.Call, e entry, flags int) {
+	flags &^= unix.O_CREAT | unix.O_TRUNC
+	switch s := e.special; {
+	case s.device != nil:
+		p.openDevice(c, flags, s.device)
+	case s.output:
+		c.Return(p.install(p.standardOutput(), flags))
+	case e.kind() == unix.S_IFREG && flags&unix.O_ACCMODE != unix.O_RDONLY:
+		c.Fail(unix.EROFS)
+	case s.text != nil:
+		c.Return(p.install(&openSpecial{entry: e, content: []byte(s.text())}, flags))
+	default:
+		c.Return(p.install(&openSpecial{entry: e}, flags))
+	}
+}
+
+// openSpecial is the object of a special file. It drops what is written to it.
+type openSpecial struct {
+	entry
+
+	content []byte // as it was when the file was opened
+	offset  int64
+}
+
+func (o *openSpecial) read(c *native.Call, d *description, into buffers) {
+	o.readFrom(c, d, into, atOffset)
+}
+
+func (o *openSpecial) write(c *native.Call, d *description, data []byte) {
+	o.writeTo(c, d, data, atOffset)
+}
+
+func (*openSpecial) close(*description) {}
+
+func (o *openSpecial) readFrom(c *native.Call, d *description, into buffers, off int64) {
+	switch size := int64(len(o.content)); {
+	case !d.readable():
+		c.Fail(unix.EBADF)
+	case o.special.fill != nil:
+		data := make([]byte, into.size())
+		o.special.fill(data)
+		c.Return(int64(into.put(c, data)))
+	case off == atOffset:
+		n := int64(into.put(c, o.content[min(o.offset, size):]))
+		o.offset += n
+		c.Return(n)
+	default:
+		c.Return(int64(into.put(c, o.content[min(off, size):])))
+	}
+}
+
+func (*openSpecial) writeTo(c *native.Call, d *description, data []byte, _ int64) {
+	if d.writable() {
+		c.Return(int64(len(data)))
+	} else {
+		c.Fail(unix.EBADF)
+	}
+}
+
+func (o *openSpecial) seek(off int64, whence int) (int64, unix.Errno) {
+	return moveOffset(&o.offset, int64(len(o.content)), off, whence)
+}

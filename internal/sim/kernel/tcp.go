@@ -1,0 +1,226 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/netmodel"
+)
+
+// tcpSocket is a listener, one end of a connection, or not yet either.
+type tcpSocket struct {
+	byteStream
+	inet
+
+	listener *netmodel.Listener
+	conn     *netmodel.Conn
+	dialling bool
+	untold   bool // connect has not returned how the dialling has ended
+}
+
+func (p *Process) newTCP(family int) *tcpSocket {
+	s := &tcpSocket{byteStream: byteStream{poller: p.newPoller(), posts: true}}
+	s.socketOptions = socketOptions{family: family, kind: unix.SOCK_STREAM, protocol: unix.IPPROTO_TCP}
+	s.failed = s.tellLoss
+	return s
+}
+
+// bind does not reserve the port. So, as on Linux with SO_REUSEADDR, it is listen that fails for the second socket.
+func (s *tcpSocket) bind(address []byte) unix.Errno {
+	at, err := s.bindable(s.p, address)
+	if err == 0 {
+		err = s.listenAt(at)
+	}
+	if err == 0 {
+		s.listener.Close()
+		s.listener = nil
+	}
+	return err
+}
+
+func (s *tcpSocket) listenAt(at netip.AddrPort) unix.Errno {
+	l, err := s.p.Net.ListenAt(netmodel.Endpoint{Addr: s.p.Addr, Port: at.Port()}, s.covered(at.Addr()), s.readable)
+	if err == nil {
+		s.listener, s.local = l, netip.AddrPortFrom(at.Addr(), l.Endpoint().Port)
+	}
+	return errnoOfNet(err)
+}
+
+func (s *tcpSocket) listen() unix.Errno {
+	switch {
+	case s.conn != nil:
+		return unix.EINVAL
+	case s.listener != nil:
+		return 0
+	case s.local.IsValid():
+		return s.listenAt(s.local)
+	}
+	return s.listenAt(s.anywhere())
+}
+
+func (s *tcpSocket) accept(c *native.Call, got func(socket)) {
+	s.attempt(&s.reading, c, 0, func() bool {
+		if s.listener == nil {
+			c.Fail(unix.EINVAL)
+			return true
+		}
+		conn := s.listener.Accept()
+		if conn == nil {
+			return false
+		}
+		s.p.Heard(conn.Remote().Addr)
+		t := s.p.newTCP(s.family)
+		t.values = maps.Clone(s.values)
+		t.local, t.remote = addressOf(conn.IP(), conn.Local()), addressOf(conn.FromIP(), conn.Remote())
+		t.attach(conn)
+		got(t)
+		return true
+	})
+}
+
+func (s *tcpSocket) attach(conn *netmodel.Conn) {
+	s.conn, s.link = conn, conn
+	conn.SetNotify(s.update)
+	conn.SetUnread(s.unread)
+	conn.SetPatience(s.patience())
+}
+
+func (s *tcpSocket) connect(c *native.Call, address []byte) {
+	to, err := s.parse(address)
+	switch {
+	case s.dialling:
+		err = unix.EALREADY
+	case s.untold:
+		s.untold, err = false, s.takeError()
+		if err == 0 && s.conn.Broken() {
+			err = unix.ECONNABORTED
+		}
+	case s.conn != nil || s.listener != nil:
+		err = unix.EISCONN
+	case err == 0:
+		s.dial(c, to)
+		return
+	}
+	c.Fail(err)
+}
+
+func (s *tcpSocket) dial(c *native.Call, to netip.AddrPort) {
+	way, err := s.pathTo(s.p, to)
+	if err != 0 {
+		s.tellDialled(to, err)
+		c.Fail(err)
+		return
+	}
+	from := netmodel.Endpoint{Addr: s.p.Addr, Port: s.local.Port()}
+	s.attach(s.p.Net.DialFrom(from, netmodel.IP(way.from.String()), way.end, netmodel.IP(way.to.Addr().String()), func(err error) {
+		s.dialling = false
+		s.tellDialled(way.to, errnoOfNet(err))
+		s.update()
+	}))
+	s.link = &dialledConn{s.conn, &s.dialling}
+	s.dialling, s.local, s.remote = true, netip.AddrPortFrom(way.from, s.conn.Local().Port), way.to
+	if !s.d.blocks() {
+		s.untold, s.writing.starved = true, true
+		c.Fail(unix.EINPROGRESS)
+		return
+	}
+	s.attempt(&s.writing, c, 0, func() bool {
+		if !s.dialling {
+			c.Fail(s.takeError())
+		}
+		return !s.dialling
+	})
+}
+
+// dialledConn takes no data before the connection exists.
+type dialledConn struct {
+	*netmodel.Conn
+
+	dialling *bool
+}
+
+func (c *dialledConn) Room() (bytes int, open bool) {
+	if *c.dialling {
+		return 0, true
+	}
+	return c.Conn.Room()
+}
+
+func (c *dialledConn) Write(b []byte) (int, error) {
+	if *c.dialling {
+		return 0, nil
+	}
+	return c.Conn.Write(b)
+}
+
+func (s *tcpSocket) tellDialled(to netip.AddrPort, err unix.Errno) {
+	if err != 0 {
+		s.failed = nil // there was no connection to lose
+		s.p.Connection(fmt.Sprintf("cannot connect to %s: %v", s.p.nameOf(to), err))
+		return
+	}
+	s.failed = s.tellLoss
+	s.p.Connection(timeline.ConnectsTo + s.p.nameOf(to))
+}
+
+// tellLoss tells that the connection was reset or has timed out. Other errors are the program's own doing.
+func (s *tcpSocket) tellLoss(err error) {
+	if errors.Is(err, netmodel.ErrReset) || errors.Is(err, netmodel.ErrTimedOut) {
+		host, _ := s.p.route(s.remote.Addr())
+		s.p.Connection(fmt.Sprintf("loses a connection with %s: %v", host.Name, errnoOfNet(err)))
+	}
+}
+
+func (s *tcpSocket) peer() []byte {
+	if s.conn == nil || s.dialling || s.conn.Broken() {
+		return nil
+	}
+	return s.format(s.remote)
+}
+
+func (s *tcpSocket) takeError() unix.Errno {
+	if s.conn == nil {
+		return 0
+	}
+	err := s.conn.TakeError()
+	if s.failed != nil {
+		s.failed(err)
+	}
+	return errnoOfNet(err)
+}
+
+func (s *tcpSocket) shutdown(reading, writing bool) unix.Errno {
+	switch {
+	case s.listener != nil:
+		if reading {
+			s.listener.Close()
+			s.listener, s.listens = nil, false
+			s.readable()
+		}
+		return 0
+	case s.peer() == nil:
+		return unix.ENOTCONN
+	}
+	return s.byteStream.shutdown(reading, writing)
+}
+
+func (s *tcpSocket) close(*description) {
+	switch {
+	case s.listener != nil:
+		s.listener.Close()
+	case s.conn != nil:
+		if s.resets() {
+			s.conn.SetUnread(func() bool { return true }) // unlike Abort, Close first sends what was written
+		}
+		s.conn.Close()
+	}
+	s.abandon()
+}

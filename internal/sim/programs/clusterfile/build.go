@@ -1,0 +1,152 @@
+package clusterfile
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+)
+
+// build is a program that must be built.
+type build struct {
+	name  string // as the cluster file writes it
+	place string // file and line of that name
+
+	dir     string // where the go command runs; empty if the package has a version
+	pkg     string
+	version string
+	tags    []string
+	ldflags string
+	cover   bool
+}
+
+// key names the folder of the build in the cache.
+func (b *build) key() string {
+	return "build-" + digest(fmt.Appendf(nil, "%q %q %q %q %q %t", b.dir, b.pkg, b.version, b.tags, b.ldflags, b.cover))
+}
+
+func digest(b []byte) string {
+	sum := sha256.Sum256(b)
+	return fmt.Sprintf("%x", sum[:12])
+}
+
+// patience is how long the go command may take for a program that is in the cache, before the user is told of it.
+const patience = 5 * time.Second
+
+// announce tells log that the program is built. If it is in the cache, there is mostly nothing to do, so announce only
+// speaks if done is not called soon.
+func (b *build) announce(log io.Writer, cached bool) (done func()) {
+	if !cached {
+		fmt.Fprintf(log, "sim: building %s\n", b.name)
+		return func() {}
+	}
+	told := make(chan struct{})
+	late := time.AfterFunc(patience, func() {
+		fmt.Fprintf(log, "sim: bringing %s up to date\n", b.name)
+		close(told)
+	})
+	return func() {
+		if !late.Stop() {
+			<-told
+		}
+	}
+}
+
+// run builds the program in its folder of the cache, which the caller has locked. The go command decides whether the
+// binary that is there is up to date. The result changes whenever the binary does.
+func (b *build) run(ctx context.Context, folder string) (sum string, err error) {
+	job := native.Build{Dir: b.dir, Package: b.pkg, Output: filepath.Join(folder, binaryName), Tags: b.tags}
+	if b.ldflags != "" {
+		job.Flags = []string{"-ldflags=" + b.ldflags}
+	}
+	if b.version != "" {
+		job.Dir, job.Flags = filepath.Join(folder, "module"), append(job.Flags, "-mod=readonly")
+		if err := b.fetch(ctx, job.Dir); err != nil {
+			return "", fmt.Errorf("%s: %s cannot be fetched; check the package and its version: %w", b.place, b.name, err)
+		}
+	}
+	if b.cover {
+		job.Flags = append(job.Flags, b.coverFlags(ctx, job.Dir)...)
+	}
+	if err := job.Run(ctx); err != nil {
+		return "", fmt.Errorf("%s: %s: %w", b.place, b.name, b.explain(ctx, job.Dir, err))
+	}
+	binary, err := os.ReadFile(job.Output)
+	if err != nil {
+		return "", err
+	}
+	if !bytes.HasPrefix(binary, []byte("\x7fELF")) {
+		return "", fmt.Errorf("%s: %s is not a main package; name the one that has func main, which is often below cmd", b.place, b.name)
+	}
+	sum = digest(binary)
+	return sum, os.WriteFile(filepath.Join(folder, sumName), []byte(sum), 0o644)
+}
+
+// The files in the folder of a build.
+const (
+	binaryName = "program"
+	sumName    = "digest" // of the binary
+)
+
+// intact returns the digest of the binary in the folder of a build, or "" if there is none. It removes one that an
+// interrupted build has left, because the go command reads only its beginning and would take it to be up to date.
+func intact(folder string) string {
+	path := filepath.Join(folder, binaryName)
+	binary, _ := os.ReadFile(path) // without it, the digests differ
+	if sum, err := os.ReadFile(filepath.Join(folder, sumName)); err == nil && string(sum) == digest(binary) {
+		return string(sum)
+	}
+	_ = os.Remove(path)
+	return ""
+}
+
+// explain adds the likely cause and a remedy to the error of a build.
+func (b *build) explain(ctx context.Context, dir string, failed error) error {
+	cgo, _ := b.list(ctx, dir, "1", "{{if and .CgoFiles (not .Standard)}}{{.ImportPath}}{{end}}") // without an answer, the cause is unknown
+	switch text := failed.Error(); {
+	case len(cgo) > 0:
+		return fmt.Errorf("%s uses cgo. C code cannot be simulated, so choose a pure Go variant, often with tags: %w",
+			strings.Join(cgo, " and "), failed)
+	case b.pkg != "." && b.version == "" && (strings.Contains(text, "go.mod file not found") || strings.Contains(text, "no required module provides package "+b.pkg)):
+		return fmt.Errorf("no module around this file requires it; add a version, as in %s@v1.2.0: %w", b.name, failed)
+	default:
+		return failed
+	}
+}
+
+// list returns the lines that a template of go list prints for the package and all that it imports.
+func (b *build) list(ctx context.Context, dir, cgo, template string) ([]string, error) {
+	out, err := goCommand(ctx, dir, "CGO_ENABLED="+cgo, "list", "-e", "-deps", "-tags="+strings.Join(b.tags, ","), "-f", template, b.pkg)
+	return strings.FieldsFunc(string(out), func(c rune) bool { return c == '\n' }), err
+}
+
+// sources returns the folders and files that the program is built from, except those that never change.
+func (b *build) sources(ctx context.Context) ([]string, error) {
+	if b.version != "" {
+		return nil, nil
+	}
+	return b.list(ctx, b.dir, "0", `{{with .Module}}{{if or .Main .Replace}}{{.GoMod}}
+{{$.Dir}}{{range $.EmbedFiles}}
+{{$.Dir}}/{{.}}{{end}}{{end}}{{end}}`)
+}
+
+// goCommand runs the go command with one more environment variable. It returns the output also if the command fails.
+func goCommand(ctx context.Context, dir, variable string, args ...string) ([]byte, error) {
+	c := exec.CommandContext(ctx, "go", args...)
+	c.Dir = dir
+	c.Env = append(c.Environ(), variable)
+	out, err := c.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
+		err = errors.New(string(bytes.TrimSpace(exit.Stderr)))
+	}
+	return out, err
+}

@@ -1,0 +1,165 @@
+package clusterfile
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// builtVariable is the environment variable that tells a worker the folder of its cluster in the cache. The folder has
+// the binaries and the file trialName, so a worker needs neither the go command nor the cluster file, and changes to
+// the sources do not reach a sweep that has begun.
+const (
+	builtVariable = "SIM_BUILT_CLUSTER"
+	trialName     = "cluster.json"
+)
+
+// Open reads a cluster file, builds its programs, and returns what the tools need to run them. It tells log what it
+// does. The programs stay in the cache at least until release is called.
+func Open(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error) {
+	return open(ctx, path, "", log)
+}
+
+// open is Open. Unless coverage is empty, it is the folder of a whole.Coverage.
+func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore.Registry, release func(), err error) {
+	f, err := read(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, warning := range f.warnings {
+		fmt.Fprintln(log, "sim:", warning)
+	}
+	if err := whole.Supported(); err != nil {
+		return nil, nil, err
+	}
+	c, err := openCache()
+	if err != nil {
+		return nil, nil, err
+	}
+	began := time.Now()
+	folder, changed, err := f.build(ctx, c, coverage != "", log)
+	if err != nil {
+		return nil, nil, err
+	}
+	release = func() { _ = folder.Close() }
+	c.trim(cacheBytes)
+	fmt.Fprintf(log, "sim: %s is ready after %.1f s; %d of %d programs came from the cache\n", path, time.Since(began).Seconds(), len(f.builds)-changed, len(f.builds))
+	if r, err = load(folder.Name(), coverage); err != nil {
+		release()
+		return nil, nil, err
+	}
+	return r, release, nil
+}
+
+// Inherited returns the cluster that another process has opened for this worker, or nil if there is none.
+func Inherited() (*explore.Registry, error) {
+	if dir := os.Getenv(builtVariable); dir != "" {
+		return load(dir, os.Getenv(coverVariable))
+	}
+	return nil, nil
+}
+
+// Sources returns the folders and files that the programs of a cluster file are built from, except those of Go and
+// of released modules.
+func Sources(ctx context.Context, path string) (paths []string, err error) {
+	f, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range f.builds {
+		more, err := b.sources(ctx)
+		if err != nil {
+			return nil, err
+		}
+		paths = append(paths, more...)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths), nil
+}
+
+// build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
+// have changed. The name of the folder depends only on its contents.
+func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (folder *os.File, changed int, err error) {
+	sums, binaries := map[string]string{}, map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
+		b := f.builds[key]
+		b.cover = cover
+		locked, err := c.enter(ctx, b.key(), true, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
+		if err != nil {
+			return nil, 0, err
+		}
+		defer func() { _ = locked.Close() }()
+		before := intact(locked.Name())
+		done := b.announce(log, before != "")
+		sums[key], err = b.run(ctx, locked.Name())
+		if done(); err != nil {
+			return nil, 0, err
+		}
+		if binaries[sums[key]] = filepath.Join(locked.Name(), binaryName); before != sums[key] {
+			changed++
+		}
+	}
+	f.renameBinaries(func(key string) string { return sums[key] })
+	text, err := json.Marshal(f)
+	if err != nil {
+		return nil, 0, err
+	}
+	if folder, err = c.enter(ctx, "cluster-"+digest(text), false, func() {}); err != nil {
+		return nil, 0, err
+	}
+	err = explore.WriteBytes(filepath.Join(folder.Name(), trialName), text)
+	for sum, binary := range binaries {
+		// The go command replaces a binary by a new file, so the next build does not change this one.
+		if failed := os.Link(binary, filepath.Join(folder.Name(), sum)); !errors.Is(failed, fs.ErrExist) {
+			err = errors.Join(err, failed)
+		}
+	}
+	if err != nil {
+		_ = folder.Close()
+		return nil, 0, err
+	}
+	return folder, changed, nil
+}
+
+// load returns the registry of a cluster's folder in the cache.
+func load(dir, coverage string) (*explore.Registry, error) {
+	text, err := os.ReadFile(filepath.Join(dir, trialName))
+	if err != nil {
+		return nil, err
+	}
+	var f file
+	if err := json.Unmarshal(text, &f); err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	f.renameBinaries(func(sum string) string { return filepath.Join(dir, sum) })
+	t := &f.Trial
+	t.Machines, t.Limits = f.machines, f.limits
+	if t.Cluster.Servers, t.Cluster.Clients, err = f.machines(t.FirstSettings()); err != nil {
+		return nil, err
+	}
+	if coverage != "" {
+		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}
+	}
+	r := t.Registry()
+	r.Digest, r.WorkerEnv = digest(text), []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
+	return r, nil
+}
+
+func (f *file) renameBinaries(rename func(string) string) {
+	for _, g := range slices.Concat(f.Servers, f.Clients) {
+		for i := range g.Versions {
+			g.Versions[i].Binary = rename(g.Versions[i].Binary)
+		}
+	}
+}

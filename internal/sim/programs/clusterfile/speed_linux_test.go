@@ -1,0 +1,50 @@
+//go:build amd64 || arm64
+
+package clusterfile
+
+import (
+	"io"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+)
+
+// processorTime returns the processor time of this process, or of its children that have ended.
+func processorTime(b *testing.B, who int) time.Duration {
+	b.Helper()
+	var used syscall.Rusage
+	if err := syscall.Getrusage(who, &used); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// BenchmarkExamples reports how much faster than real time the seeds from 1 on are simulated, by the processor time of
+// all processes together, and the simulator's share of that time.
+func BenchmarkExamples(b *testing.B) {
+	for _, file := range []string{"etcd/cluster.yaml", "etcd/idle.yaml", "nats/cluster.yaml"} {
+		b.Run(file, func(b *testing.B) {
+			r, release, err := Open(b.Context(), filepath.Join("../../../../examples", file), io.Discard)
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer release()
+			host, programs := -processorTime(b, syscall.RUSAGE_SELF), -processorTime(b, syscall.RUSAGE_CHILDREN)
+			var virtualNs int64
+			for seed := uint64(1); b.Loop(); seed++ {
+				result, err := r.Guest(r.Scenarios[0].Schedule(seed), runs.Options{})
+				if err != nil {
+					b.Fatal(err)
+				}
+				virtualNs += result.VirtualNs
+			}
+			host += processorTime(b, syscall.RUSAGE_SELF)
+			programs += processorTime(b, syscall.RUSAGE_CHILDREN)
+			b.ReportMetric(float64(virtualNs)/float64(host+programs), "x-real-time")
+			b.ReportMetric(100*float64(host)/float64(host+programs), "%-host")
+		})
+	}
+}

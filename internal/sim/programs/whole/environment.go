@@ -1,0 +1,56 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"debug/buildinfo"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
+)
+
+// environment adds the usual variables to those of a program, unless it has them. The variable for Antithesis's SDK
+// replaces the program's own, because its assertions would otherwise be lost.
+func (m *Machine) environment(own []string) []string {
+	all := slices.DeleteFunc(slices.Clone(own), sets(expected.AntithesisVariable))
+	for _, usual := range []string{"HOME=/root", "USER=root", "HOSTNAME=" + m.Name, "PATH=/usr/bin:/bin", expected.AntithesisVariable + "=" + expected.Device} {
+		name, _, _ := strings.Cut(usual, "=")
+		if !slices.ContainsFunc(all, sets(name)) {
+			all = append(all, usual)
+		}
+	}
+	return all
+}
+
+// sets returns a function that reports whether an entry of an environment has the name.
+func sets(name string) func(string) bool {
+	return func(entry string) bool { return strings.HasPrefix(entry, name+"=") }
+}
+
+// checkDevices returns the paths at which a program reaches the checks, and the folders that its disk needs for them.
+// If the environment names a folder for Antithesis, the SDK prefers a file there. The program may use that folder, too.
+func checkDevices(environment []string) (paths []string, folders []File) {
+	paths = []string{expected.Device}
+	i := slices.IndexFunc(environment, sets(expected.AntithesisFolderVariable))
+	if i < 0 {
+		return paths, nil
+	}
+	_, value, _ := strings.Cut(environment[i], "=")
+	folder := path.Join("/", value)
+	if top, _, _ := strings.Cut(folder[1:], "/"); !slices.Contains([]string{"", "dev", "proc"}, top) { // the others are not on the disk
+		folders = []File{{Path: folder, Perm: fs.ModeDir | fs.ModeSticky | 0o777}}
+	}
+	return append(paths, path.Join(folder, expected.AntithesisFile)), folders
+}
+
+// built returns a function that says how a binary was built, or returns nil. Few runs need it, so it reads on demand.
+func built(binary string) func() *buildinfo.BuildInfo {
+	return sync.OnceValue(func() *buildinfo.BuildInfo {
+		info, _ := buildinfo.ReadFile(binary) // a program that runs is readable
+		return info
+	})
+}

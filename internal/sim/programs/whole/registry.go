@@ -1,0 +1,96 @@
+package whole
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// Trial is a cluster together with what happens to it. A cluster file describes one.
+type Trial struct {
+	Cluster  Cluster
+	Faults   []string      // the kinds of faults that seeds draw from
+	Warmup   time.Duration // how long the cluster runs before the first fault
+	Duration time.Duration // how long faults strike
+	Settle   time.Duration // how long the clients may take to end after that
+
+	NoRollback bool // no seed takes an upgrade back
+
+	// Settings are drawn by each seed. Cluster has the machines for their first values, and Machines makes those for others.
+	Settings []Setting
+	Machines func(settings map[string]string) (servers, clients []Machine, err error) `json:"-"`
+	// Limits returns Duration and Cluster.Damage for other values.
+	Limits func(settings map[string]string) (time.Duration, Damage, error) `json:"-"`
+}
+
+// standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.
+const standstill = time.Minute
+
+// checks has the oracles of whole programs. Where the engine has one of the same name, these are the words for programs.
+var checks = []checker.Oracle{
+	{Name: expected.Always, About: "each assertion of a program holds (package expect)"},
+	{Name: checker.Linearizability, About: "the operations that programs have recorded are linearizable"},
+	{Name: expected.Misuse, About: "programs use package expect correctly"},
+	{Name: OracleExit, About: "each client exits with code 0, and no server keeps ending after the faults"},
+	{Name: explore.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
+	{Name: checker.Convergence, About: "after the faults, all clients end and all servers keep running, within the time that settle gives"},
+}
+
+// Registry returns what the tools need to run the trial.
+func (t *Trial) Registry() *explore.Registry {
+	var last atomic.Pointer[Cluster] // of the run that has begun last
+	last.Store(&t.Cluster)
+	return &explore.Registry{
+		Scenarios: []runs.Scenario{{Name: schedule.WholeScenario, About: "whole programs on machines that fail", Schedule: t.draw}},
+		Guest: func(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
+			chosen, err := t.with(s.Settings)
+			if err != nil {
+				return nil, fmt.Errorf("schedule: settings: %w", err)
+			}
+			last.Store(&chosen.Cluster)
+			result, err := chosen.run(s, o)
+			if err == nil {
+				result.Settings = t.describe(s.Settings)
+			}
+			return result, err
+		},
+		Kind:       explore.Whole,
+		Checks:     checks,
+		Standstill: standstill,
+		Difference: func(d *explore.Divergence) string { return last.Load().difference(d) },
+		Edits:      explore.Edits{Settings: t.settingEdits()},
+	}
+}
+
+// run runs a schedule, which may have been saved for another cluster, or written by hand.
+func (t *Trial) run(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
+	servers := t.Cluster.Servers
+	if s.Nodes != len(servers) {
+		return nil, fmt.Errorf("schedule: nodes: it is for %d servers, but the cluster file has %d", s.Nodes, len(servers))
+	}
+	for i, f := range s.Faults {
+		if f.Kind == schedule.Upgrade && !t.Cluster.mayUpgrade(&f) {
+			return nil, fmt.Errorf("schedule: faults[%d].version: the cluster file has no version %q for its targets", i, f.Version)
+		}
+	}
+	s.Workload.Clients = len(t.Cluster.Clients)
+	return t.Cluster.Run(s, o)
+}
+
+// mayUpgrade reports whether a target of an upgrade has its version.
+func (c *Cluster) mayUpgrade(f *schedule.Fault) bool {
+	for i, m := range c.Servers {
+		struck := len(f.Nodes) == 0 || slices.Contains(f.Nodes, uint64(i+1))
+		if struck && slices.ContainsFunc(m.Versions, func(p Program) bool { return p.Version == f.Version }) {
+			return true
+		}
+	}
+	return false
+}

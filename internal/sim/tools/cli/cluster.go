@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// Clusters has the functions of package clusterfile. This package does not import it, because every simulated test
+// would then have to compile it.
+type Clusters struct {
+	Open        func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error)
+	OpenCovered func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, profile func(io.Writer) error, release func(), err error)
+	Inherited   func() (*explore.Registry, error)
+}
+
+const clusterHelp = "Whole programs: an argument that ends in .yaml or .yml is a cluster file. Its programs\n" +
+	"are built and run instead of the engine, as in: sim sweep cluster.yaml --seeds 1..100"
+
+// isClusterFile tells a cluster file from the other arguments: schedules, traces, reports and folders.
+func isClusterFile(arg string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(arg)))
+}
+
+// withCluster lets a command take a cluster file among its arguments. It builds the programs, and replaces the
+// registry by theirs.
+func (t *Tool) withCluster(c *cobra.Command) *cobra.Command {
+	var covered cover
+	if t.Clusters != nil && c.Name() != "list" { // which makes no runs
+		covered.declare(c, t.Registry)
+	}
+	return t.takeCluster(c, func(c *cobra.Command, file string) (func(), error) {
+		ctx := c.Context()
+		stop := Interruptible(c) // so that the go command ends, too
+		r, release, err := covered.open(c, t.Clusters, file)
+		interrupted := c.Context().Err() != nil
+		stop()
+		c.SetContext(ctx)
+		switch {
+		case err != nil && interrupted:
+			return nil, ExitWith(Interrupted)
+		case err != nil:
+			code := BadInput
+			if bisect, _ := c.Flags().GetBool("bisect"); bisect { // only one command has this flag
+				code = bisectSkip
+			}
+			return nil, &exit{code, err}
+		}
+		*t.Registry = *r
+		return release, nil
+	})
+}
+
+// withClusterName is withCluster for a command that makes no runs. It only needs the file to print other commands.
+func (t *Tool) withClusterName(c *cobra.Command) *cobra.Command {
+	return t.takeCluster(c, func(*cobra.Command, string) (func(), error) { return func() {}, nil })
+}
+
+// takeCluster hides a cluster file from the checks and the work of a command, and calls open for it in between.
+func (t *Tool) takeCluster(c *cobra.Command, open func(c *cobra.Command, file string) (release func(), err error)) *cobra.Command {
+	if t.Clusters == nil {
+		return c
+	}
+	c.Use = strings.Replace(c.Use, c.Name(), c.Name()+" [CLUSTER.yaml]", 1)
+	others := func(args []string) []string { return slices.DeleteFunc(slices.Clone(args), isClusterFile) }
+	check, run := c.Args, c.RunE
+	c.Args = func(c *cobra.Command, args []string) error {
+		if n := len(args) - len(others(args)); n > 1 {
+			return BadInputf("%s takes one cluster file; got %d", c.CommandPath(), n)
+		}
+		if check == nil {
+			return nil
+		}
+		return check(c, others(args))
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if i := slices.IndexFunc(args, isClusterFile); i >= 0 {
+			release, err := open(c, args[i])
+			if err != nil {
+				return err
+			}
+			defer release()
+			t.Registry.File = args[i]
+		}
+		return run(c, others(args))
+	}
+	return c
+}
+
+// inherited returns what a worker runs: the cluster that its sweep has built, if there is one.
+func (t *Tool) inherited() (*explore.Registry, error) {
+	if t.Clusters == nil {
+		return t.Registry, nil
+	}
+	r, err := t.Clusters.Inherited()
+	return cmp.Or(r, t.Registry), err
+}
+
+// needsCluster returns an error for a schedule of whole programs if there are none. The engine could often run it, and
+// would pass.
+func needsCluster(r *explore.Registry, path string, s *schedule.Schedule) error {
+	if _, err := r.Lookup(s.Scenario); err != nil && s.Scenario == schedule.WholeScenario {
+		return BadInputf("%s is from a run of whole programs; add their cluster file to the command, such as cluster.yaml", path)
+	}
+	return nil
+}

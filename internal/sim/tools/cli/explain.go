@@ -1,0 +1,227 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
+)
+
+// shownEvents is how many events the command "sim explain" prints without --all.
+const shownEvents = 20
+
+type explainFlags struct {
+	from     runFlags // the options that choose the schedule
+	oracle   string
+	all      bool
+	pivot    bool
+	pictures pictureFlags
+}
+
+func newExplain(r *explore.Registry) *cobra.Command {
+	var f explainFlags
+	c := &cobra.Command{
+		Use:   "explain --seed N | FILE | FOLDER",
+		Short: "Show why a run failed",
+		Long: "Show why a run failed: what was violated, the point of no return, the events that led\n" +
+			"there, and the state of the replicas at that moment.\n\n" +
+			"The run is made again, from a seed, from a schedule, from a trace that sim run --trace\n" +
+			"wrote, or from a folder that a sweep left behind.\n\n" +
+			"The point of no return is the earliest moment after which the run fails even if all\n" +
+			"faults end. It is found by running the schedule up to 40 more times.\n\n" +
+			"A short schedule gives a short explanation: use sim shrink first.",
+		Example: "  sim explain --seed 1 --scenario suspended-leader-leases\n" +
+			"  sim explain out/artefacts/mixed-3\n" +
+			"  sim shrink --seed 3 -o small.json && sim explain small.json --html why.html",
+		Args: atMostOneArg("a schedule, a trace, or the folder of a failed run"),
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, r, args) },
+	}
+	flags := c.Flags()
+	flags.Uint64Var(&f.from.seed, "seed", 0, "seed of the run that fails")
+	f.from.scenarioChoice.flags(c, r, fmt.Sprintf("scenario `NAME` that makes the schedule of --seed (default %q)", r.Names()[0]))
+	flags.StringVar(&f.from.schedule, "schedule", "", "explain the run of the schedule in this `FILE`")
+	flags.StringVar(&f.oracle, "oracle", "", "explain the first violation that the oracle `NAME` reports (default the first violation)")
+	flags.BoolVar(&f.all, "all", false, "show all events that can matter, not only the most important ones")
+	flags.BoolVar(&f.pivot, "pivot", true, "search for the point of no return")
+	f.pictures.flags(flags)
+	return c
+}
+
+func (f *explainFlags) run(c *cobra.Command, r *explore.Registry, args []string) error {
+	source := f.from.schedule
+	if len(args) > 0 {
+		source = args[0]
+	}
+	if err := Distinct("the run", source, "--html", f.pictures.html, "--perfetto", f.pictures.perfetto); err != nil {
+		return err
+	}
+	s, err := f.read(c, r, args)
+	if err != nil {
+		return err
+	}
+	defer Interruptible(c)()
+	told, out, differs, err := watchTwice(r, s)
+	if err != nil {
+		return BadInputf("explain: %w", err)
+	}
+	if differs != "" {
+		return f.unsteady(c, told, out, differs)
+	}
+	if told == nil { // the simulator panicked, so only the outcome is known
+		if err := explore.Text(c.OutOrStdout(), s, out, true); err != nil {
+			return err
+		}
+		return ExitWith(Violated)
+	}
+	v, others, found := f.choose(told)
+	if !found {
+		return f.nothing(c, told, out)
+	}
+	x := &story.Explanation{Story: told, Violation: v, Others: others, Lines: shownEvents, Commands: f.commands(r, &s, v.Oracle, args)}
+	if out.Passed {
+		x.Commands = x.Commands[:1] // the scenario expects the violation, and sim shrink needs a run that fails
+	}
+	if f.all {
+		x.Lines = 0
+	}
+	if f.pivot {
+		x.Pivot = r.Pivot(c.Context(), s, told, v)
+	}
+	if c.Context().Err() != nil {
+		return ExitWith(Interrupted)
+	}
+	var text strings.Builder
+	_ = x.Write(&text) // writing to memory cannot fail
+	if _, err := io.WriteString(c.OutOrStdout(), text.String()); err != nil {
+		return err
+	}
+	if err := f.pictures.write(told, text.String()); err != nil || out.Passed {
+		return err
+	}
+	return ExitWith(Violated)
+}
+
+// watchTwice makes a run and repeats it. The text `differs` is the first difference between the two. It is
+// empty if they are equal, or if the run did not end.
+func watchTwice(r *explore.Registry, s schedule.Schedule) (told *story.Story, out *explore.Outcome, differs string, err error) {
+	dir, err := os.MkdirTemp("", "sim-explain-")
+	if err != nil {
+		return nil, nil, "", err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	trace := filepath.Join(dir, "trace.bin")
+	if told, out, err = r.Watch(s, explore.Recording{Trace: trace}); told != nil && err == nil {
+		differs, err = r.Repeat(s, trace, out)
+	}
+	return told, out, differs, err
+}
+
+// unsteady explains a run that differs when it is repeated. An explanation of its violations would not hold
+// for the next run, but their messages may name the cause.
+func (f *explainFlags) unsteady(c *cobra.Command, told *story.Story, out *explore.Outcome, differs string) error {
+	var b strings.Builder
+	fmt.Fprintf(&b, "The run is not deterministic: it differs when it is repeated. (%s)\n  %s\n", explore.Nondeterminism, strings.ReplaceAll(differs, "\n", "\n  "))
+	if !out.Programs || out.OwnGuest { // for the programs of a test, the difference names its cause
+		b.WriteString("\nSomething outside of the simulation has an effect on it. The usual causes are a clock (time.Now), random numbers,\n" +
+			"the order in which a map is read, goroutines, and variables that outlive a run.\n")
+	}
+	for _, v := range told.Violations {
+		fmt.Fprintf(&b, "\nThe first time, it had this violation of %s:\n  %s\n", v.Oracle, v.Message)
+	}
+	text := b.String()
+	if _, err := io.WriteString(c.OutOrStdout(), text); err != nil {
+		return err
+	}
+	told.Violations = append([]checker.Violation{{Oracle: explore.Nondeterminism, Message: differs}}, told.Violations...)
+	if err := f.pictures.write(told, text); err != nil {
+		return err
+	}
+	return ExitWith(Nondeterministic)
+}
+
+// nothing prints why there is nothing to explain. Either the run has no violation, or the oracle
+// that is given with --oracle has not reported any.
+func (f *explainFlags) nothing(c *cobra.Command, told *story.Story, out *explore.Outcome) error {
+	why := "the run passes with this build"
+	if others := told.ToExplain(); len(others) > 0 {
+		why = fmt.Sprintf("%s reports no violation of this run, but %s does", f.oracle, others[0].Oracle)
+	}
+	fmt.Fprintf(c.OutOrStdout(), "%s\nThere is nothing to explain: %s.\n", explore.VerdictLine(out), why)
+	if err := f.pictures.write(told, ""); err != nil || out.Passed {
+		return err
+	}
+	return ExitWith(Violated)
+}
+
+// choose returns the violation to explain, and the number of further violations. It considers the
+// violations that made the run fail. If there are none, it considers those that the scenario
+// expected.
+func (f *explainFlags) choose(s *story.Story) (v checker.Violation, others int, found bool) {
+	all := s.ToExplain()
+	i := slices.IndexFunc(all, func(v checker.Violation) bool { return f.oracle == "" || v.Oracle == f.oracle })
+	if i < 0 {
+		return v, 0, false
+	}
+	return all[i], len(all) - 1, true
+}
+
+func (f *explainFlags) read(c *cobra.Command, r *explore.Registry, args []string) (schedule.Schedule, error) {
+	f.from.oracle = f.oracle
+	if err := f.from.knownOracle(r); err != nil {
+		return schedule.Schedule{}, err
+	}
+	if len(args) == 0 {
+		return f.from.makeSchedule(c, r)
+	}
+	if c.Flags().Changed("seed") || f.from.schedule != "" {
+		return schedule.Schedule{}, BadInputf("%s has a schedule with its own seed; leave out --seed and --schedule", args[0])
+	}
+	return readAnySchedule(r, args[0])
+}
+
+// readAnySchedule reads the schedule from a schedule file, from a trace, or from the folder in
+// which a sweep has saved a failed run.
+func readAnySchedule(r *explore.Registry, path string) (schedule.Schedule, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return readSchedule(r, "explain", filepath.Join(path, explore.ScheduleName))
+	}
+	if !explore.IsTrace(path) {
+		return readSchedule(r, "explain", path)
+	}
+	trace, err := explore.OpenTrace(path)
+	if err != nil {
+		return schedule.Schedule{}, BadInputf("explain: %s: %w", path, err)
+	}
+	return trace.Schedule, needsCluster(r, path, &trace.Schedule)
+}
+
+// commands returns shell commands that repeat and shrink the run.
+func (f *explainFlags) commands(r *explore.Registry, s *schedule.Schedule, oracle string, args []string) []string {
+	source := strings.TrimSpace(seedOptions(r, s.Seed, s.Scenario))
+	file := f.from.schedule
+	if len(args) > 0 {
+		file = args[0]
+		if info, err := os.Stat(file); err == nil && info.IsDir() {
+			file = filepath.Join(file, explore.ScheduleName)
+		} else if explore.IsTrace(file) {
+			file = ""
+		}
+	}
+	shrink := source
+	if file != "" {
+		source, shrink = "--schedule "+quote(file), quote(file)
+	}
+	return []string{
+		command(r, "run") + " " + source,
+		command(r, "shrink") + " " + shrink + " --oracle " + oracle + " -o small.json",
+	}
+}

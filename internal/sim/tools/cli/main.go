@@ -1,0 +1,194 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/lockstep-log/lockstep/input/flags"
+	"github.com/lockstep-log/lockstep/input/waiting"
+	"github.com/lockstep-log/lockstep/internal/shell"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/version"
+)
+
+// Exit codes; see the comment of package sim/cli.
+const (
+	Passed           = 0
+	Violated         = 1
+	BadInput         = 2
+	Nondeterministic = 3
+	NothingProven    = 4
+	Interrupted      = 130
+
+	bisectSkip = 125
+)
+
+// exit is an error that carries an exit code. If it has no cause, no error message is printed,
+// because the command has already printed its result.
+type exit struct {
+	code  int
+	cause error
+}
+
+func (e *exit) Error() string {
+	if e.cause == nil {
+		return fmt.Sprintf("exit code %d", e.code)
+	}
+	return e.cause.Error()
+}
+
+func (e *exit) Unwrap() error { return e.cause }
+
+// ExitWith returns the error that ends a command with this exit code and without a
+// message. It is nil for Passed.
+func ExitWith(code int) error {
+	if code == Passed {
+		return nil
+	}
+	return &exit{code: code}
+}
+
+// BadInputf returns an error that ends the command with the exit code BadInput.
+func BadInputf(format string, args ...any) error {
+	return &exit{BadInput, fmt.Errorf(format, args...)}
+}
+
+// Interruptible cancels the command's context on the first SIGINT or SIGTERM, so that the command
+// can save its results. The second signal ends the process at once.
+func Interruptible(c *cobra.Command) (stop func()) {
+	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	c.SetContext(ctx)
+	return stop
+}
+
+// Run runs a command line and returns its exit code.
+func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, out, errs io.Writer) int {
+	return (&Tool{Registry: &r, Version: version.Text()}).Run(ctx, args, in, out, errs)
+}
+
+// Tool is the command sim for one guest, with what this guest adds to the commands that all guests have.
+type Tool struct {
+	Registry *explore.Registry
+	Version  string           // what --version prints
+	Commands []*cobra.Command // further commands
+	// References has the reference workloads, for the command list.
+	References []Listed
+	// Regression returns a Go test for shrink --go-test. If it is nil, the command does not have this option.
+	Regression func(pkg string, found *explore.Shrunk) ([]byte, error)
+	// Clusters lets the commands take a cluster file, whose programs then run instead of Registry. It may be nil.
+	Clusters *Clusters
+}
+
+// Run runs a command line and returns its exit code.
+func (t *Tool) Run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
+	root := t.newRoot()
+	root.SetArgs(args)
+	root.SetIn(in)
+	root.SetOut(out)
+	root.SetErr(errs)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return Passed
+	}
+	e, coded := errors.AsType[*exit](err)
+	if !coded {
+		// Cobra has returned the error because a flag or a command is unknown.
+		e = &exit{BadInput, err}
+	}
+	if e.cause != nil {
+		fmt.Fprintf(errs, "sim: %v\n", e.cause)
+	}
+	return e.code
+}
+
+func (t *Tool) newRoot() *cobra.Command {
+	r, short := t.Registry, "Run the engine in the deterministic simulator"
+	if r.Kind == explore.OwnGuest {
+		short = "Run a program in the deterministic simulator"
+	}
+	root := &cobra.Command{
+		Use:     "sim",
+		Version: t.Version,
+		Short:   short,
+		Long: short + ".\n\n" +
+			"A seed expands to a schedule: the size of the cluster, its load and its faults.\n" +
+			"The same schedule always gives exactly the same run. After each run all oracles\n" +
+			"check what clients were answered and what the disks held.\n\n" +
+			"Exit codes: 0 passed, 1 an oracle failed or the run hangs, 2 bad usage or unreadable input,\n" +
+			"3 not deterministic, 4 nothing was proven, 130 interrupted.",
+		SilenceUsage:  true,
+		SilenceErrors: true,
+	}
+	if t.Clusters != nil {
+		root.Long += "\n\n" + clusterHelp
+	}
+	root.SetVersionTemplate("{{.Version}}")
+	root.SetFlagErrorFunc(badFlag)
+	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(t)), t.withCluster(newList(t)), newWorker(t))
+	root.AddCommand(t.Commands...)
+	if t.Clusters != nil {
+		root.AddCommand(t.withCluster(newInspect(r)))
+	}
+	for _, c := range []*cobra.Command{newRun(r), newReplay(r), newExplain(r)} {
+		root.AddCommand(t.withCluster(ShowingWork(c)))
+	}
+	flags.Spell(root)
+	return root
+}
+
+// ShowingWork makes a command print a status line while it works without any output.
+func ShowingWork(c *cobra.Command) *cobra.Command {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		defer waiting.Show(c, nil)()
+		return run(c, args)
+	}
+	return c
+}
+
+// Program points to the beginning of the shell commands that the output shows, if it is not this binary. Package
+// simtest sets it, because its users run a test. Package sim/cli points it to its own variable.
+var Program = new(string)
+
+// program returns the shell command that starts this binary again.
+func program() string {
+	if *Program != "" {
+		return *Program
+	}
+	return shell.Program()
+}
+
+// command returns the beginning of the shell command with this name that makes the runs of r.
+func command(r *explore.Registry, name string) string {
+	return explore.Command(program(), name, r.File)
+}
+
+// commandLine returns the shell command that runs c again with the same flags. It
+// adds no positional arguments but the cluster file.
+func commandLine(c *cobra.Command, r *explore.Registry) string {
+	words := []string{command(r, c.Name())}
+	c.Flags().Visit(func(flag *pflag.Flag) {
+		switch {
+		case flag.Value.Type() != "bool":
+			words = append(words, "--"+flag.Name, quote(flag.Value.String()))
+		case flag.Value.String() == "true":
+			words = append(words, "--"+flag.Name)
+		default:
+			words = append(words, "--"+flag.Name+"=false")
+		}
+	})
+	return strings.Join(words, " ")
+}
+
+// quote returns s as a single word of a shell command line.
+func quote(s string) string { return shell.Quote(s) }

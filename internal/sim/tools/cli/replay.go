@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// replayed is the output of "sim replay --json".
+type replayed struct {
+	Trace      string           `json:"trace"`
+	Equal      bool             `json:"equal"`      // false if the replay differed, panicked or hung
+	Events     uint64           `json:"events"`     // number of recorded events
+	Build      string           `json:"build"`      // digest of the binary that recorded the trace
+	OtherBuild bool             `json:"otherBuild"` // whether another binary recorded the trace
+	Divergence *divergence      `json:"divergence,omitempty"`
+	Outcome    *explore.Outcome `json:"outcome,omitempty"`
+}
+
+type divergence struct {
+	Seq    uint64   `json:"seq"`
+	Before []string `json:"before"`
+	// Recorded describes the first event that differs, as it was recorded. It is empty if the
+	// recording had no more events.
+	Recorded string `json:"recorded"`
+	// Replayed describes the event of the replay that differs from the recorded one. It is empty if
+	// the replay had no more events.
+	Replayed string `json:"replayed"`
+}
+
+func newReplay(r *explore.Registry) *cobra.Command {
+	var asJSON bool
+	c := &cobra.Command{
+		Use:   "replay TRACE",
+		Short: "Repeat a recorded run and compare every event",
+		Long: "Repeat a recorded run and compare every event. If one differs, the first such event\n" +
+			"is printed as recorded and as replayed, and the exit code is 3. If the replay panics\n" +
+			"or hangs, it prints where, and the exit code is 1.",
+		Example: "  sim run --seed 42 --trace t.bin && sim replay t.bin",
+		Args:    OneArg("the trace file that sim run --trace wrote"),
+		RunE: func(c *cobra.Command, args []string) error {
+			trace, err := explore.OpenTrace(args[0])
+			if err != nil {
+				return Unreadable("replay", args[0], "sim run --seed N --trace FILE", err)
+			}
+			if err := needsCluster(r, args[0], &trace.Schedule); err != nil {
+				return err
+			}
+			out, diverged, err := r.Replay(trace)
+			if err != nil {
+				return BadInputf("replay: %w", err)
+			}
+			answer := replayOf(r, args[0], trace, out, diverged)
+			if asJSON {
+				err = PrintJSON(c.OutOrStdout(), answer)
+			} else {
+				if diverged != nil && r.Difference != nil {
+					fmt.Fprintf(c.OutOrStdout(), "%s\n\n", r.Difference(diverged))
+				}
+				err = printReplay(c.OutOrStdout(), trace, answer)
+			}
+			if err != nil {
+				return err
+			}
+			return ExitWith(replayCode(answer))
+		},
+	}
+	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	return c
+}
+
+func replayCode(a *replayed) int {
+	switch {
+	case a.Divergence != nil:
+		return Nondeterministic
+	case !a.Outcome.Passed:
+		return Violated
+	default:
+		return Passed
+	}
+}
+
+func replayOf(r *explore.Registry, path string, trace *explore.Recorded, out *explore.Outcome, d *explore.Divergence) *replayed {
+	a := &replayed{Trace: path, Events: trace.Events, Build: trace.Build, Outcome: out, Equal: d == nil && out.Events > 0}
+	if build, err := r.Build(); err == nil {
+		a.OtherBuild = build != trace.Build
+	}
+	if d == nil {
+		return a
+	}
+	a.Divergence = &divergence{Seq: d.Seq, Recorded: side(d.Recorded), Replayed: side(d.Replayed), Before: []string{}}
+	for _, e := range d.Before {
+		a.Divergence.Before = append(a.Divergence.Before, explore.Describe(e))
+	}
+	return a
+}
+
+func side(e *sim.Event) string {
+	if e == nil {
+		return ""
+	}
+	return explore.Describe(*e)
+}
+
+func printReplay(w io.Writer, trace *explore.Recorded, a *replayed) error {
+	s := &trace.Schedule
+	if a.Equal {
+		fmt.Fprintf(w, "%d events, all equal to the recording\n", a.Events)
+		fmt.Fprintln(w, explore.VerdictLine(a.Outcome))
+		return nil
+	}
+	d := a.Divergence
+	if d == nil {
+		return explore.Text(w, *s, a.Outcome, false)
+	}
+	fmt.Fprintln(w, "Equal up to here")
+	for _, line := range d.Before {
+		fmt.Fprintf(w, "  %s\n", line)
+	}
+	if len(d.Before) == 0 {
+		fmt.Fprintln(w, "  (the first event differs)")
+	}
+	fmt.Fprintf(w, "\nrecorded  %s\nreplayed  %s\n\n", orEnded(d.Recorded), orEnded(d.Replayed))
+	if a.OtherBuild {
+		fmt.Fprintf(w, "The trace was recorded by another build, %s. Different code can make a different run.\n", a.Build)
+	}
+	fmt.Fprintf(w, "DIVERGED seed=%d scenario=%s event=%d of %d\n", s.Seed, s.Scenario, d.Seq, a.Events)
+	return nil
+}
+
+func orEnded(side string) string {
+	if side == "" {
+		return "(no further event)"
+	}
+	return side
+}

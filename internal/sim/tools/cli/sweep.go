@@ -1,0 +1,335 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+type sweepFlags struct {
+	seeds       string
+	time        time.Duration
+	shard       string
+	shardCount  uint64
+	audit       string
+	workers     int
+	report      string
+	resume      bool
+	artefacts   string
+	keep        int
+	maxFailures int
+	timeout     time.Duration
+	memory      int64
+	scenarioChoice
+	sweepOutput
+}
+
+// sweepOutput holds the options for the output at the end of a sweep. The commands `merge` and
+// `report` have the same options.
+type sweepOutput struct {
+	junit    string
+	markdown string
+	html     string
+	probes   string
+	json     bool
+	verbose  bool
+	whole    bool // an incomplete report gives an error code, too
+}
+
+func (f *sweepOutput) flags(c *cobra.Command) {
+	flags := c.Flags()
+	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this `FILE` at the end")
+	flags.StringVar(&f.markdown, "markdown", "", "write the report as a Markdown page to this `FILE` at the end")
+	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
+	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
+	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
+	flags.BoolVar(&f.verbose, "verbose", false, "also list the probes, faults, counters and oracles that did not occur")
+}
+
+func (f *sweepOutput) check() error {
+	if f.probes != probesOn && f.probes != probesOff {
+		return BadInputf("--probes %q: give on or off", f.probes)
+	}
+	return nil
+}
+
+const (
+	allScenarios = "all"
+
+	probesOn  = "on"
+	probesOff = "off"
+)
+
+func newSweep(r *explore.Registry) *cobra.Command {
+	var f sweepFlags
+	c := &cobra.Command{
+		Use:   "sweep --seeds A..B [--time 10m] [--shard I/N]",
+		Short: "Run a range of seeds in worker processes",
+		Long: "Run a range of seeds in worker processes.\n\n" +
+			"For each failing run the sweep saves the schedule and a report in a folder of\n" +
+			"--artefacts, and for the first ones (--keep) also the trace and the history. If a\n" +
+			"run crashes, hangs or uses too much memory, its seed counts as failed and the sweep\n" +
+			"continues. Ctrl-C saves the report and stops; --resume continues from that report.\n\n" +
+			"Time limit: with --time the sweep starts new seeds until the time is up, and then\n" +
+			"waits for the runs that have started. The range may have no end, as in --seeds 100..,\n" +
+			"and the report says which seeds were run. A resumed sweep has the whole time again.\n\n" +
+			"Several machines: with --shard I/N the sweep runs only the seeds whose remainder,\n" +
+			"divided by N, is I (0 to N-1). Give each machine the same range, the same N and\n" +
+			"another I, and combine the reports with sim merge.\n\n" +
+			"Job arrays: without --shard, the shard is taken from the environment, if it has\n" +
+			"  - BUILDKITE_PARALLEL_JOB and BUILDKITE_PARALLEL_JOB_COUNT,\n" +
+			"  - SLURM_ARRAY_TASK_ID, with _COUNT, _MIN, _MAX and _STEP, or\n" +
+			"  - JOB_COMPLETION_INDEX of a Kubernetes indexed job. It does not contain the number\n" +
+			"    of shards, so give that with --shard-count N or in SIM_SHARD_COUNT.\n" +
+			"--shard 0/1 runs all seeds in such a job, too. To be able to repeat a single task of\n" +
+			"a Slurm array later, number the tasks from 0 and give --shard-count: start with\n" +
+			"sbatch --array=0-9 ... --shard-count 10, and repeat task 3 with --array=3 and the\n" +
+			"same --shard-count.\n\n" +
+			"Determinism: a share of the runs (--audit) and every failed run are repeated. If the\n" +
+			"second run has another hash, the seed fails as nondeterminism, and the exit code is 3.\n\n" +
+			"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
+			"struck, such as during an election, and how likely the next run is to show behaviour\n" +
+			"that no run has shown yet. A sweep of 200 or more runs prints the whole table, and\n" +
+			"--html draws it. sim list explains the phases.\n\n" +
+			"Probes: a sweep of 200 or more runs lists the probes it reached, those it reached in\n" +
+			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
+			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
+			"shows which ones are required. It is also 4 if a Sometimes of a simulated program held\n" +
+			"in no run; for shards, merge decides that. And it is 4 if there are clients, but none\n" +
+			"reached a server in any run.\n\n" +
+			"Oracles: the report says for each oracle in how many of the runs with its subject it\n" +
+			"could have failed, and which excuses cost most. If that is clearly less than half in\n" +
+			"200 or more seeds of mixed, the exit code is 4, too.",
+		Example: "  sim sweep --seeds 1..2000 --report out/sweep.json\n" +
+			"  sim sweep --seeds 1..200 --scenario all --junit out/junit.xml\n" +
+			"  sim sweep --time 10m --shard 0/4 --report out/shard-0.json",
+		Args: NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c, r) },
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.seeds, "seeds", "", "run the seeds `A..B`, both included; with --time also A.. without an end (default 1..)")
+	flags.DurationVar(&f.time, "time", 0, "start no new seed after this time, such as 10m; 0 means no limit")
+	flags.StringVar(&f.shard, "shard", "", "run only shard `I/N`: the seeds whose remainder, divided by N, is I")
+	flags.StringVar(&f.audit, "audit", "2%", "repeat this `SHARE` of the passing runs and compare the hashes")
+	flags.Uint64Var(&f.shardCount, "shard-count", 0, "in a job array: the number `N` of shards, instead of the size of the array")
+	f.scenarioChoice.flags(c, r, fmt.Sprintf("run the scenario `NAME`; %q runs every seed with each scenario that sim list shows without + (default %q)", allScenarios, r.Names()[0]), allScenarios)
+	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
+	flags.StringVar(&f.report, "report", "", "save the JSON report in this `FILE`, repeatedly while the sweep runs")
+	flags.BoolVar(&f.resume, "resume", false, "continue from the file of --report, if it exists")
+	flags.StringVar(&f.artefacts, "artefacts", "out/artefacts", "save the files of failing runs in this `FOLDER`")
+	flags.IntVar(&f.keep, "keep", 20, "save the traces and histories of the first `N` failures; schedules are saved of all")
+	flags.IntVar(&f.maxFailures, "max-failures", 0, "stop after `N` failures; 0 means never")
+	flags.DurationVar(&f.timeout, "seed-timeout", explore.DefaultBudget().Wall, "real time after which a run counts as hanging")
+	flags.Int64Var(&f.memory, "worker-memory", explore.DefaultBudget().MemoryBytes>>20, "memory limit of a worker process, in `MiB`")
+	f.sweepOutput.flags(c)
+	return c
+}
+
+func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
+	sweep, err := f.sweep(r)
+	if err != nil {
+		return err
+	}
+	sweep.Command = commandLine(c, r)
+	defer Interruptible(c)()
+	progress := NewProgress(c.ErrOrStderr(), sweep.Resume, f.time)
+	sweep.Progress = progress.Sweep
+	report, err := sweep.Run(c.Context())
+	progress.End()
+	if err != nil {
+		return BadInputf("sweep: %w", err)
+	}
+	return f.end(c, r, report)
+}
+
+// end writes and prints the report as the options demand, and returns the exit code as an error.
+func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore.Report) error {
+	if f.junit != "" {
+		if err := explore.WriteFile(f.junit, report.WriteJUnit); err != nil {
+			return BadInputf("--junit: %w", err)
+		}
+	}
+	if f.markdown != "" {
+		if err := explore.WriteFile(f.markdown, report.WriteMarkdown); err != nil {
+			return BadInputf("--markdown: %w", err)
+		}
+	}
+	if f.html != "" {
+		if err := explore.WriteFile(f.html, report.WriteHTML); err != nil {
+			return BadInputf("--html: %w", err)
+		}
+	}
+	report.File = cmp.Or(r.File, report.File) // here, the file may have another path than for the sweep
+	missed := f.missed(r, report)
+	if f.json {
+		if err := PrintJSON(c.OutOrStdout(), report); err != nil {
+			return err
+		}
+	} else {
+		printSweep(c.OutOrStdout(), report, f, missed)
+	}
+	code := sweepCode(report, missed, f.whole || c.Context().Err() != nil)
+	if code == NothingProven && len(missed) > 0 {
+		return &exit{code, fmt.Errorf("%s: %s", c.Name(), strings.Join(missed, "; "))}
+	}
+	return ExitWith(code)
+}
+
+// missed says what a sweep should have tested but did not: the servers, rare situations (see runs.Probe.Required), and
+// oracles that could rarely have failed. If the registry says that probes are optional, only those of the programs count.
+func (f *sweepOutput) missed(r *explore.Registry, report *explore.Report) (problems []string) {
+	if never := report.NeverReached(); never != "" {
+		problems = append(problems, never)
+	} else if report.Programs && report.Ops.OK == 0 {
+		problems = append(problems, "nothing is proven, because no operation succeeded in any run")
+	}
+	if f.probes != probesOn {
+		return problems
+	}
+	if never := report.NeverHeld(); never != "" {
+		problems = append(problems, never)
+	}
+	if r.ProbesOptional {
+		return problems
+	}
+	if probes := report.Missed(); len(probes) > 0 {
+		problems = append(problems, "required probes never reached: "+strings.Join(probes, ", "))
+	}
+	if weak := report.Weak(); len(weak) > 0 {
+		problems = append(problems, "oracles that could fail in fewer than half of the runs with their subject: "+strings.Join(weak, ", "))
+	}
+	return problems
+}
+
+// sweepCode returns the exit code for a report. If the parameter `whole` is true, an incomplete
+// report gives an error code, too.
+func sweepCode(r *explore.Report, missed []string, whole bool) int {
+	switch {
+	case r.Nondeterministic() > 0:
+		return Nondeterministic
+	case r.Failed > 0:
+		return Violated
+	case whole && !r.Complete:
+		return Interrupted
+	case r.Ops.OK == 0, len(missed) > 0:
+		return NothingProven
+	default:
+		return Passed
+	}
+}
+
+// sweep checks the flags and returns the sweep that they describe.
+func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
+	from, to, shard, err := f.seedRange()
+	if err != nil {
+		return nil, err
+	}
+	if err := f.check(); err != nil {
+		return nil, err
+	}
+	audit, err := parseShare(f.audit)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case f.workers < 1 || f.workers > 1024:
+		return nil, BadInputf("--workers %d: it must be from 1 to 1024", f.workers)
+	case f.keep < 0 || f.maxFailures < 0:
+		return nil, BadInputf("--keep and --max-failures must not be negative")
+	case f.timeout <= 0 || f.memory < 64 || f.memory > 1<<20:
+		return nil, BadInputf("--seed-timeout %v, --worker-memory %d: the time must be more than 0 and the memory from 64 to %d MiB", f.timeout, f.memory, 1<<20)
+	case f.resume && f.report == "":
+		return nil, BadInputf("--resume needs --report FILE, the report to continue from")
+	}
+	if err := f.choose(r); err != nil {
+		return nil, err
+	}
+	names := r.Usual()
+	if f.scenario != allScenarios {
+		s, err := r.Lookup(f.scenario)
+		if err != nil {
+			return nil, BadInputf("--scenario: %w, %s", err, allScenarios)
+		}
+		names = []string{s.Name}
+	}
+	sweep := &explore.Sweep{
+		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit,
+		Pool:       explore.Pool{Command: r.SelfCommand, Workers: f.workers, Budget: explore.Budget{Wall: f.timeout, MemoryBytes: f.memory << 20}},
+		ReportPath: f.report, SaveEvery: 2 * time.Second,
+		Artefacts: f.artefacts, Keep: f.keep, MaxFailures: f.maxFailures,
+	}
+	if f.resume {
+		sweep.Resume, err = readReport(f.report)
+	} else {
+		err = mayReplace("--report", f.report)
+	}
+	return sweep, err
+}
+
+// seedRange returns the range of seeds and this machine's shard of it.
+func (f *sweepFlags) seedRange() (from, to uint64, shard explore.Shard, err error) {
+	seeds := f.seeds
+	switch {
+	case f.time < 0:
+		return 0, 0, shard, BadInputf("--time %v: it must not be negative", f.time)
+	case seeds == "" && f.time == 0:
+		return 0, 0, shard, BadInputf("no seeds: give --seeds A..B, such as --seeds 1..2000, or --time")
+	case seeds == "":
+		seeds = "1.."
+	}
+	if from, to, err = parseSeeds(seeds, f.time > 0); err != nil {
+		return 0, 0, shard, err
+	}
+	if shard, err = findShard(f.shard, f.shardCount, os.Getenv); err != nil {
+		return 0, 0, shard, err
+	}
+	if shard.Count(from, to) == 0 {
+		return 0, 0, shard, BadInputf("--seeds %d..%d contains no seed of shard %v", from, to, shard)
+	}
+	return from, to, shard, nil
+}
+
+// mayReplace returns an error if the path is a non-empty file that is not the report of a sweep.
+// This protects other files if the user gives a wrong name.
+func mayReplace(option, path string) error {
+	there, err := os.Stat(path)
+	if err != nil || !there.Mode().IsRegular() || there.Size() == 0 {
+		// The path can be used, because there is nothing to destroy. If the file cannot be written,
+		// the first save reports an error.
+		return nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return BadInputf("%s: %w", option, err)
+	}
+	defer func() { _ = file.Close() }()
+	if !explore.IsReport(file) {
+		return BadInputf("%s: %s exists and is not the report of a sweep; choose another name or remove the file", option, path)
+	}
+	return nil
+}
+
+// readReport reads the report to resume. It returns nil if the file does not exist.
+func readReport(path string) (*explore.Report, error) {
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, BadInputf("--resume: %w", err)
+	}
+	report, err := explore.ParseReport(b)
+	if err != nil {
+		return nil, BadInputf("--resume: %s: %w; leave --resume out to start from the beginning", path, err)
+	}
+	return report, nil
+}

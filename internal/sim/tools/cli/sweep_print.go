@@ -1,0 +1,317 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// Limits of what is printed. The report contains everything.
+const (
+	shownFailures = 20  // maximum number of kinds of failures
+	shownMessage  = 120 // maximum length of a message, in characters
+)
+
+// printSweep prints a report. The parameter "missed" says what the sweep should have tested but did not.
+func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string) {
+	t := NewTable(w, "Sweep")
+	t.Row("runs", r.RunsText())
+	if r.Shard.Of > 0 {
+		t.Row("shard", fmt.Sprintf("%v: the seeds whose remainder, divided by %d, is %d", r.Shard, r.Shard.Of, r.Shard.Index))
+	}
+	for _, p := range r.Parts {
+		t.Row("part", p.String())
+	}
+	elapsed := time.Duration(r.ElapsedNs).Round(10 * time.Millisecond)
+	t.Row("time", fmt.Sprintf("%v, %.1f seeds/s, %.0f virtual seconds per second", elapsed, r.SeedsPerSecond, r.VirtualPerReal))
+	if !r.Programs || r.OwnGuest {
+		t.Row("operations", explore.OpsText(r.Ops))
+	}
+	if !r.Programs {
+		t.Row("elections", fmt.Sprintf("%d; %s", r.Elections, explore.DistributionText(r.Metrics.ElectionMs)))
+		t.Row("failover", explore.DistributionText(r.Metrics.FailoverMs))
+		t.Row("data loss", fmt.Sprintf("%d records", r.Metrics.DataLoss))
+	}
+	if r.Audited > 0 {
+		t.Row("audit", fmt.Sprintf("%d runs repeated, %d of them with another hash", r.Audited, r.Nondeterministic()))
+	}
+	if r.PeakWorkerBytes > 0 {
+		t.Row("memory", fmt.Sprintf("at most %d MiB in a worker process", r.PeakWorkerBytes>>20))
+	}
+	t.End()
+	switch {
+	case r.OwnGuest:
+		printCounts(w, "Faults", r.Faults, f.verbose)
+		printCounts(w, "Counters", r.Counters, f.verbose)
+		if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits()) {
+			printProbes(w, r)
+		}
+		if len(r.Oracles) > 0 {
+			printOracles(w, r, f.verbose)
+		}
+	case r.Programs:
+		printCounts(w, "Faults", r.Faults, f.verbose)
+	default:
+		printEngine(w, r, f)
+	}
+	printSometimes(w, r)
+	printExits(w, r, f.verbose)
+	if r.Failed == 0 {
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", sweepWord(r, missed), seedsText(r), r.Seeds, r.Hashes)
+		return
+	}
+	printFailures(w, r)
+	first := r.Failures[0]
+	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle)
+	fmt.Fprintln(w, repeatFailure(&first, r.File))
+}
+
+// printEngine prints what a sweep says about the engine.
+func printEngine(w io.Writer, r *explore.Report, f *sweepOutput) {
+	printTargets(w, r)
+	printCounts(w, "Faults", r.Faults, f.verbose)
+	printCounts(w, "Counters", r.Counters, f.verbose)
+	printExplored(w, r, f.verbose || r.Seeds >= probesSeeds)
+	switch {
+	case f.probes != probesOn:
+	case f.verbose || r.Seeds >= probesSeeds:
+		printProbes(w, r)
+	default:
+		fmt.Fprintf(w, "Probes: %d of %d reached; --verbose lists them\n\n", reachedProbes(r), len(r.Probes))
+	}
+	printOracles(w, r, f.verbose)
+	printExcuses(w, "Unrecoverable: the disks prove that no correct system could have recovered", &r.Unrecoverable)
+	printExcuses(w, explore.NothingDuringFaults, &r.Unproven)
+}
+
+// printTargets prints the metrics of a sweep, such as the time of a failover, beside the values
+// that they should reach. Reports of older versions lack this comparison, so nothing is printed for
+// them.
+func printTargets(w io.Writer, r *explore.Report) {
+	if len(r.Targets) == 0 {
+		return
+	}
+	t := NewTable(w, "Targets")
+	t.Row(explore.TargetColumns()...)
+	for i := range r.Targets {
+		t.Row(r.Targets[i].Cells()...)
+	}
+	t.End()
+}
+
+func seedsText(r *explore.Report) string {
+	text := fmt.Sprintf("%d..%d", r.From, r.To)
+	if r.Shard.Of > 0 {
+		text += " shard=" + r.Shard.String()
+	}
+	return text
+}
+
+func sweepWord(r *explore.Report, missed []string) string {
+	switch {
+	case !r.Complete:
+		return "STOPPED"
+	case r.Ops.OK == 0, len(missed) > 0:
+		return "NOTHING PROVEN"
+	default:
+		return "PASS"
+	}
+}
+
+// probesSeeds is the minimum number of runs for printing two parts of a report. The first part
+// lists all rare situations (runs.Probe), including those that never occurred. The second part
+// is the table of faults by protocol phase. In a smaller sweep, many situations are missing only by
+// chance. With --verbose, a report of any size has both parts.
+const probesSeeds = 200
+
+func reachedProbes(r *explore.Report) (n int) {
+	for _, p := range r.Probes {
+		if p.Runs > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// countsInARow is how many counts are printed on a line.
+const countsInARow = 4
+
+// printCounts prints counts by name. Unless `all` is true, it leaves out counts of 0.
+func printCounts[N int | uint64](w io.Writer, title string, counts map[string]N, all bool) {
+	var cells []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		if n := counts[name]; n != 0 || all {
+			cells = append(cells, fmt.Sprintf("%d %s", n, name))
+		}
+	}
+	if len(cells) == 0 {
+		return
+	}
+	t := NewTable(w, title)
+	for line := range slices.Chunk(cells, countsInARow) {
+		t.Row(line...)
+	}
+	t.End()
+}
+
+// printOracles prints the verdicts of the oracles. Unless `all` is true, oracles that had nothing to
+// check and no run with their subject are only listed by name, on a separate line.
+func printOracles(w io.Writer, r *explore.Report, all bool) {
+	t := NewTable(w, "Oracles")
+	var idle []string
+	for _, v := range r.Oracles {
+		if v.Checked == 0 && v.Violations == 0 && r.ChancesOf(v.Name).Runs == 0 && !all {
+			idle = append(idle, v.Name)
+			continue
+		}
+		if share := r.ShareText(v.Name); share != "" {
+			t.Row(v.Name, v.Text(), "could have failed in "+share, v.CheckedText())
+		} else {
+			t.Row(v.Name, v.Text(), v.CheckedText())
+		}
+	}
+	t.End()
+	if len(idle) > 0 {
+		fmt.Fprintf(w, "Not exercised: %s\n\n", strings.Join(idle, ", "))
+	}
+	if head, rows := r.Costliest(); len(rows) > 0 {
+		t = NewTable(w, explore.CostliestTitle)
+		t.Row(head...)
+		for _, row := range rows {
+			t.Row(row...)
+		}
+		t.End()
+	}
+}
+
+func printFailures(w io.Writer, r *explore.Report) {
+	by := map[string]int{}
+	for _, f := range r.Failures {
+		by[f.Oracle]++
+	}
+	t := NewTable(w, "Failures: "+explore.Counts(by))
+	kept := map[explore.Job]string{}
+	for _, f := range r.Failures {
+		kept[f.Job] = f.Artefacts
+	}
+	kinds := r.KindsByCount()
+	for i, k := range kinds {
+		if i == shownFailures {
+			t.Row(fmt.Sprintf("and %d more kinds", len(kinds)-i))
+			break
+		}
+		where := cmp.Or(kept[k.First[0]], "no files saved")
+		t.Row(fmt.Sprintf("%d times", k.Count), k.Oracle, firstSeeds(k), where)
+		t.Row("", explore.Clip(k.Message, shownMessage))
+	}
+	t.End()
+}
+
+// printExcuses prints the first runs that passed with an excuse.
+func printExcuses(w io.Writer, title string, u *explore.Excuses) {
+	if u.Count == 0 {
+		return
+	}
+	t := NewTable(w, title)
+	for _, e := range u.First {
+		proof, _, _ := strings.Cut(e.Proof, "\n")
+		t.Row(fmt.Sprintf("%s %d", e.Scenario, e.Seed), explore.Clip(proof, shownMessage))
+	}
+	if more := u.Count - uint64(len(u.First)); more > 0 {
+		t.Row(fmt.Sprintf("and %d more", more))
+	}
+	t.End()
+}
+
+// firstSeeds lists the seeds of the first runs with this kind of failure. It names the scenario of
+// a run only if the run before it has a different one.
+func firstSeeds(k explore.FailureKind) string {
+	words := make([]string, len(k.First))
+	for i, job := range k.First {
+		words[i] = fmt.Sprintf("%s %d", job.Scenario, job.Seed)
+		if i > 0 && job.Scenario == k.First[i-1].Scenario {
+			words[i] = fmt.Sprint(job.Seed)
+		}
+	}
+	text := strings.Join(words, ", ")
+	if k.Count > uint64(len(k.First)) {
+		text += ", ..."
+	}
+	return text
+}
+
+// printProbes lists the situations that a sweep counts (runs.Probe): first those that never
+// occurred, then the rare ones, then the frequent ones.
+func printProbes(w io.Writer, r *explore.Report) {
+	var reached, rare, never []runs.Probe
+	for _, p := range explore.DeclaredProbes() {
+		if _, declared := r.Probes[p.Name]; !declared {
+			continue // the build that made the report did not count this situation
+		}
+		switch {
+		case r.Probes[p.Name].Runs == 0:
+			never = append(never, p)
+		case r.Rare(p.Name):
+			rare = append(rare, p)
+		default:
+			reached = append(reached, p)
+		}
+	}
+	t := NewTable(w, fmt.Sprintf("Probes: %d reached, %d rare, %d never", len(reached), len(rare), len(never)))
+	for _, p := range never {
+		t.Row("never", p.Name, p.About)
+	}
+	for _, p := range rare {
+		t.Row("rare", p.Name, fmt.Sprintf("in %d runs: %s", r.Probes[p.Name].Runs, p.About))
+	}
+	for _, p := range reached {
+		n := r.Probes[p.Name]
+		t.Row("reached", p.Name, fmt.Sprintf("in %d runs, %d times", n.Runs, n.Times))
+	}
+	t.End()
+}
+
+// printSometimes lists the conditions that the programs want to hold in some run.
+func printSometimes(w io.Writer, r *explore.Report) {
+	names := r.Sometimes()
+	if len(names) == 0 {
+		return
+	}
+	t := NewTable(w, "Sometimes")
+	for _, name := range names {
+		if n := r.Probes[runs.Sometimes+name]; n.Runs == 0 {
+			t.Row(name, "NEVER")
+		} else {
+			t.Row(name, fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed))
+		}
+	}
+	t.End()
+}
+
+// shownExits is how many ways in which servers have ended are printed without --verbose.
+const shownExits = 5
+
+// printExits lists why servers have ended by themselves. A run passes if they come back, so nothing else would show it.
+func printExits(w io.Writer, r *explore.Report, all bool) {
+	names := r.Exits()
+	if len(names) == 0 {
+		return
+	}
+	t := NewTable(w, "Servers that ended by themselves (# stands for a number)")
+	for i, name := range names {
+		if i == shownExits && !all {
+			t.Row(fmt.Sprintf("and %d more", len(names)-i), "--verbose lists them")
+			break
+		}
+		n := r.Probes[runs.Exit+name]
+		t.Row(fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed), name)
+	}
+	t.End()
+}

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// newWorker returns the hidden command with which a sweep starts its worker processes.
+func newWorker(t *Tool) *cobra.Command {
+	return &cobra.Command{
+		Use:    explore.WorkerCommand,
+		Short:  "Serve runs to a sweep over stdin and stdout",
+		Hidden: true,
+		Args:   NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			// Ctrl-C reaches the whole process group, and a batch system such as Slurm sends SIGTERM to
+			// every process of a job. A worker ignores both, because the sweep decides when its workers
+			// end. Otherwise the run that was interrupted would count as a crash.
+			signal.Ignore(os.Interrupt, syscall.SIGTERM)
+			out := c.OutOrStdout()
+			// The worker answers the sweep on stdout. The output of the code under test goes to
+			// stderr, because on stdout it would garble the answers.
+			os.Stdout = os.Stderr
+			r, err := t.inherited()
+			if err != nil {
+				return err
+			}
+			return r.Worker(c.InOrStdin(), out)
+		},
+	}
+}

@@ -1,0 +1,135 @@
+package harness
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/version"
+)
+
+// usualSeeds is how many seeds a test runs if the environment does not choose them. With -short, it runs
+// shortSeeds.
+const (
+	usualSeeds = 10
+	shortSeeds = 3
+)
+
+// Tool has the runs of a simulation, and its command line.
+type Tool struct {
+	*explore.Registry
+
+	// Command runs a command of the simulator, and returns its exit code.
+	Command func(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int
+}
+
+// ProgramsTool returns the tool for a simulation of programs. Package simtest replaces it by a function that adds the
+// commands of the engine, because a test that imports that package compiles them anyway.
+var ProgramsTool = func(r *explore.Registry) *Tool {
+	return &Tool{r, (&cli.Tool{Registry: r, Version: version.Text()}).Run}
+}
+
+// Simulate runs the seeds, or the command of the simulator that follows -args.
+func (c Call) Simulate(r *Tool) {
+	t := c.T
+	t.Helper()
+	beAlone(t)
+	inputs, done := collectInputs(t)
+	defer done()
+	defer setenv(inputsVariable, inputs)() // for the workers
+	defer setenv(callVariable, c.String())()
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // with more than one processor, the order of goroutines would be chance
+	*explore.SelfArgs, *cli.Program = c.args(), c.command()
+	if flag.Arg(0) == explore.WorkerCommand {
+		work(t, r)
+	}
+	defer hearFailedCleanups(t)()
+	args := flag.Args()
+	switch {
+	case len(args) == 0 && os.Getenv("SIM_SEEDS") != "":
+		sweep(t, r, os.Getenv("SIM_SEEDS"))
+	case len(args) == 0 && (r.Alone || r.Kind == explore.Whole):
+		runApart(t, r)
+	case len(args) == 0:
+		runUsual(t, r)
+	default:
+		if code := r.Command(t.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != cli.Passed {
+			t.Fatalf("%s ended with exit code %d", strings.Join(args, " "), code)
+		}
+	}
+}
+
+// setenv sets an environment variable until `restore` is called. With t.Setenv, it would stay for the next call of the test.
+func setenv(name, value string) (restore func()) {
+	old := os.Getenv(name)
+	_ = os.Setenv(name, value) // the name is valid
+	return func() { _ = os.Setenv(name, old) }
+}
+
+// beAlone ends the test if it may run together with others. They would draw random numbers from the simulation,
+// which replaces crypto/rand.Reader, and a second simulation cannot begin.
+func beAlone(t *testing.T) {
+	t.Helper()
+	defer func() {
+		if recover() != nil {
+			t.Fatal("a simulated test cannot run together with others: remove t.Parallel")
+		}
+	}()
+	t.Setenv("SIM_TEST", t.Name()) // panics after t.Parallel, and makes a later call of it panic
+}
+
+// runUsual runs a few seeds in this process, so that the output of the programs is seen, and coverage is
+// measured.
+func runUsual(t *testing.T, r *Tool) {
+	t.Helper()
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	seeds, succeeded := usualSeeds, 0
+	if testing.Short() {
+		seeds = shortSeeds
+	}
+	for seed := uint64(1); seed <= uint64(seeds); seed++ {
+		s, err := r.Schedule(explore.Job{Seed: seed})
+		if err != nil {
+			t.Fatal(err)
+		}
+		out, err := r.Run(s, explore.Recording{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !out.Passed {
+			t.Errorf("seed %d fails:\n%s", seed, explain(t, r, s, out))
+			return
+		}
+		succeeded += out.Ops.OK
+	}
+	if succeeded == 0 {
+		t.Error("no request succeeded, so the test has proven nothing: add programs with Run.Program")
+	}
+	t.Logf("%d seeds passed, with %d requests that were carried out; SIM_SEEDS=1..1000 runs more", seeds, succeeded)
+}
+
+// explain says why a seed has failed, and how to repeat it.
+func explain(t *testing.T, r *Tool, s schedule.Schedule, out *explore.Outcome) string {
+	t.Helper()
+	var text, errs strings.Builder
+	if out.Found(explore.Hang) || strings.HasPrefix(out.Violations[0].Message, "panic: ") {
+		// The run has ended in the middle, so there is nothing more to tell than the outcome.
+		if err := explore.Text(&text, s, out, false); err != nil {
+			t.Error(err)
+		}
+		return text.String()
+	}
+	if r.Command(context.WithoutCancel(t.Context()), []string{"explain", "--seed", fmt.Sprint(s.Seed)}, strings.NewReader(""), &text, &errs) != cli.Violated {
+		return fmt.Sprintf("%s\nIt does not always fail in the same way.\n%s%s", out.Violations[0].Message, text.String(), errs.String())
+	}
+	return text.String() + errs.String()
+}

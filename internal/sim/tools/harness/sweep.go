@@ -1,0 +1,110 @@
+package harness
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// sweep runs the seeds that the environment has chosen, on all processors.
+func sweep(t *testing.T, r *Tool, seeds string) {
+	t.Helper()
+	dir, report := outputs(t)
+	code := r.Command(t.Context(), []string{"sweep", "--seeds", seeds, "--artefacts", dir, "--report", report}, os.Stdin, os.Stdout, os.Stderr)
+	if code == cli.Passed {
+		return
+	}
+	t.Errorf("the sweep ended with exit code %d", code)
+	b, err := os.ReadFile(report)
+	if err != nil {
+		return // the sweep has said why it could not begin
+	}
+	if found, err := explore.ParseReport(b); err == nil && len(found.Failures) > 0 {
+		t.Error(smallest(t, r, dir, &found.Failures[0]))
+	}
+}
+
+// outputs returns a new folder for the files of a sweep, and the file for its report. They stay, because messages name
+// them.
+func outputs(t *testing.T) (dir, report string) {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "simtest-") //nolint:usetesting // see above
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir, filepath.Join(dir, "report.json")
+}
+
+// runApart runs a few seeds, in other processes.
+func runApart(t *testing.T, r *Tool) {
+	t.Helper()
+	dir, _ := outputs(t)
+	s := explore.Sweep{
+		Registry: r.Registry, Scenarios: r.Names()[:1], From: 1, To: usualSeeds, Artefacts: dir, MaxFailures: 1, Keep: usualSeeds, Audit: explore.AuditAll / 5,
+		Pool: explore.Pool{Command: r.SelfCommand, Workers: runtime.NumCPU(), Budget: explore.DefaultBudget()},
+	}
+	if testing.Short() {
+		s.To = shortSeeds
+	}
+	report, err := s.Run(t.Context())
+	switch {
+	case err != nil:
+		t.Fatal(err)
+	case len(report.Failures) > 0:
+		t.Error(smallest(t, r, dir, &report.Failures[0]))
+		return
+	case report.NeverReached() != "":
+		t.Error(report.NeverReached())
+	case report.Ops.OK == 0:
+		t.Error("no program has connected another one or synced a file, or no recorded operation has succeeded, so the test has proven nothing")
+	}
+	if never := report.NeverHeld(); never != "" {
+		t.Errorf("%s; if it is only rare, SIM_SEEDS=1..1000 runs more than these %d seeds", never, report.Seeds)
+	}
+	_ = os.RemoveAll(dir) // it has nothing of interest
+	t.Logf("%d seeds passed; SIM_SEEDS=1..1000 runs more", report.Seeds)
+}
+
+// smallest looks for the smallest schedule that fails in the same way, and returns why it fails.
+func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
+	t.Helper()
+	if f.Oracle == explore.Nondeterminism {
+		text := fmt.Sprintf("seed %d differs when it is repeated (nondeterminism): %s", f.Seed, f.Message)
+		if r.Difference == nil {
+			text += "\nThe usual causes are a clock (time.Now) in Apply, random numbers, the order of a map, a select with several ready cases, and variables that outlive a run."
+		}
+		return text
+	}
+	if slices.Contains([]string{explore.Crash, explore.Hang, explore.Memory}, f.Oracle) {
+		// Each run of a search would end its process or take long. The report has the stack.
+		b, err := os.ReadFile(filepath.Join(filepath.Dir(f.Schedule), "report.txt"))
+		if err != nil {
+			return fmt.Sprintf("seed %d fails: %s", f.Seed, f.Message)
+		}
+		return fmt.Sprintf("seed %d fails: %s\n%s", f.Seed, f.Message, b)
+	}
+	var text, errs bytes.Buffer
+	file := filepath.Join(dir, fmt.Sprintf("smallest-%d.json", f.Seed))
+	args := []string{"explain", file}
+	limit := "10s"
+	if r.Kind == explore.Whole { // their runs take longer
+		limit = "1m"
+	}
+	if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", limit, "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {
+		args = []string{"explain", "--seed", fmt.Sprint(f.Seed)}
+	}
+	text.Reset()
+	errs.Reset()
+	if r.Command(t.Context(), args, strings.NewReader(""), &text, &errs) != cli.Violated {
+		return fmt.Sprintf("seed %d fails, but not always in the same way: %s\n%s%s", f.Seed, f.Message, text.String(), errs.String())
+	}
+	return fmt.Sprintf("seed %d fails:\n%s%s", f.Seed, text.String(), errs.String())
+}
