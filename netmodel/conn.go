@@ -89,9 +89,12 @@ func (c *Conn) Room() (bytes int, open bool) {
 // Broken reports whether the connection was refused or reset, or has timed out.
 func (c *Conn) Broken() bool { return c.err != nil }
 
+// HasError reports whether TakeError would return an error.
+func (c *Conn) HasError() bool { return c.err != nil && !c.told }
+
 // TakeError returns why the connection has broken, unless it, Read or Write has already done so.
 func (c *Conn) TakeError() error {
-	if c.err == nil || c.told {
+	if !c.HasError() {
 		return nil
 	}
 	_, err := c.Write(nil)

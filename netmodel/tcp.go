@@ -155,6 +155,9 @@ func (n *Net) ListenAt(at Endpoint, ip IP, notify func()) (*Listener, error) {
 // Endpoint returns where the listener listens.
 func (l *Listener) Endpoint() Endpoint { return Endpoint{l.addr, l.port} }
 
+// Waiting returns how many connections wait for Accept.
+func (l *Listener) Waiting() int { return len(l.waiting) }
+
 // Accept returns the next connection, or nil if none waits.
 func (l *Listener) Accept() *Conn {
 	if len(l.waiting) == 0 {

@@ -18,14 +18,14 @@ const module = "github.com/lockstep-log/lockstep"
 
 // floors is the policy for imports. A package may only import packages of lower floors. "x/..."
 // stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
-// Test files may import any package.
+// Test files may import any package. engine_free_test.go keeps all of internal/sim but enginesim free of the engine.
 const floors = `
 	0: engine/internal/crc
 	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/driver/overlay internal/durable internal/freeport internal/sim/excuse internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
-	2: internal/sim/programs/bubble internal/sim/driver/native adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
+	2: internal/sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
 	3: internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	4: internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
-	5: internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
+	5: internal/sim/driver/native internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
 	6: engine internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
 	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
@@ -44,6 +44,9 @@ const floors = `
 	adapter/... !> sim/... netmodel diskmodel scenarios
 	cmd/adapter !> sim/... netmodel diskmodel scenarios
 	.           !> sim/... netmodel diskmodel scenarios
+
+	# The kernel knows drivers only through its interfaces.
+	internal/sim/kernel !> internal/sim/driver/...
 `
 
 func TestFloors(t *testing.T) {

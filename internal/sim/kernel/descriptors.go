@@ -6,56 +6,69 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // object is what a descriptor refers to, such as a file or a socket. Calls that only some objects have use type assertions.
 type object interface {
 	// read ends a call of read or readv. It fills the buffers with put.
-	read(c *native.Call, d *description, into buffers)
+	read(c *Call, d *description, into buffers)
 	// write ends a call of write or writev. It must copy the data if it keeps it.
-	write(c *native.Call, d *description, data []byte)
+	write(c *Call, d *description, data []byte)
 	stat() unix.Stat_t
+	// poll returns which calls would not wait. When that may have changed, the object calls description.notify.
+	poll() events
 	// close is called when the last descriptor is closed, while its stream still exists.
 	close(d *description)
 }
 
-// watcher is an object that uses the streams of its descriptors. Go's poller accepts such objects.
-type watcher interface {
+// waitable is an object for which calls may have to wait, unlike for a file. The poller of a runtime accepts it.
+type waitable interface {
 	// changed is called when the description has got or lost a descriptor, or has other flags.
 	changed(d *description)
-	// leaving is called before a descriptor is closed, if others remain. Its stream may have unread bytes.
-	leaving(d *description, fd int)
 }
 
 // controller is an object that has commands of fcntl beyond descriptors and flags, such as locks.
 type controller interface {
-	control(c *native.Call, d *description)
+	control(c *Call, d *description)
 }
 
-// description is an open file description, which duplicates of a descriptor share.
+// Descriptors is the number of descriptors that a process can have.
+const Descriptors = 8192
+
+// description is an open file description, which the duplicates of a descriptor share, also in other processes.
 type description struct {
-	object object
-	flags  int // of open
-	fds    []int
+	object  object
+	flags   int // of open
+	fds     []*descriptor
+	watches []*watch
+
+	streamed bool   // watchForStreams has been called
+	starved  events // the directions in which a call may have failed with EAGAIN since the streams were last told
 }
 
 func (d *description) blocks() bool { return d.flags&unix.O_NONBLOCK == 0 }
 
-// descriptors has the description of each descriptor, or nil.
-type descriptors []*description
+// descriptor is a number under which a process has a description.
+type descriptor struct {
+	*description
+
+	closeOnExec bool
+	stream      Stream // nil unless the process has a Streamer
+}
+
+// descriptors has each descriptor of a process, or nil.
+type descriptors []*descriptor
 
 // get returns the description of a descriptor, or nil.
 func (all descriptors) get(fd int) *description {
-	if fd < 0 || fd >= len(all) {
+	if fd < 0 || fd >= len(all) || all[fd] == nil {
 		return nil
 	}
-	return all[fd]
+	return all[fd].description
 }
 
 // described returns the description of the descriptor in an argument. If there is none, the call fails.
-func (p *Process) described(c *native.Call, arg int) *description {
+func (p *Process) described(c *Call, arg int) *description {
 	d := p.descriptors.get(c.Int(arg))
 	if d == nil {
 		c.Fail(unix.EBADF)
@@ -67,7 +80,7 @@ func (p *Process) described(c *native.Call, arg int) *description {
 // the result is that of a call.
 func (p *Process) install(o object, flags int) int64 {
 	d := &description{object: o, flags: flags &^ unix.O_CLOEXEC}
-	fd := p.duplicate(d, 0)
+	fd := p.duplicate(d, 0, flags&unix.O_CLOEXEC != 0)
 	if fd < 0 {
 		o.close(d)
 	}
@@ -75,35 +88,47 @@ func (p *Process) install(o object, flags int) int64 {
 }
 
 // duplicate gives a description the lowest free descriptor from a number on.
-func (p *Process) duplicate(d *description, fd int) int64 {
-	for p.descriptors.get(fd) != nil {
-		fd++
+func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 {
+	for p.descriptors.get(number) != nil {
+		number++
 	}
-	if fd < 0 || fd >= native.Descriptors {
+	if number < 0 || number >= Descriptors || p.ended { // the process may have been killed while the disk opened a file
 		return -int64(unix.EMFILE)
 	}
-	for len(p.descriptors) <= fd {
+	for len(p.descriptors) <= number {
 		p.descriptors = append(p.descriptors, nil)
 	}
-	p.descriptors[fd], d.fds = d, append(d.fds, fd)
-	w, pollable := d.object.(watcher)
-	if p.program.Stream(fd).Reset(pollable); pollable {
+	fd := &descriptor{description: d, closeOnExec: closeOnExec}
+	p.descriptors[number] = fd
+	d.fds = append(d.fds, fd)
+	w, waits := d.object.(waitable)
+	if streamer, has := p.task.(Streamer); has {
+		fd.stream = streamer.Stream(number)
+		fd.stream.Reset(waits)
+		if waits && !d.streamed {
+			d.watchForStreams()
+		}
+	}
+	if waits {
 		w.changed(d)
 	}
-	return int64(fd)
+	return int64(number)
 }
 
 // release closes a descriptor that is open.
-func (p *Process) release(fd int) {
-	d := p.descriptors[fd]
-	w, watches := d.object.(watcher)
+func (p *Process) release(number int) {
+	fd := p.descriptors[number]
+	d := fd.description
+	p.unlockProcess(entryOf(d))
 	if len(d.fds) == 1 {
 		d.object.close(d)
-	} else if watches {
-		w.leaving(d, fd)
 	}
-	p.descriptors[fd], d.fds = nil, slices.DeleteFunc(d.fds, func(other int) bool { return other == fd })
-	if p.program.Stream(fd).Reset(false); watches && len(d.fds) > 0 {
+	p.descriptors[number] = nil
+	d.fds = slices.DeleteFunc(d.fds, func(other *descriptor) bool { return other == fd })
+	if fd.stream != nil {
+		fd.stream.Reset(false) // it has no bytes if other descriptors remain
+	}
+	if w, waits := d.object.(waitable); waits && len(d.fds) > 0 {
 		w.changed(d)
 	}
 }
@@ -113,10 +138,10 @@ type buffers []buffer
 
 type buffer struct{ address, bytes uint64 }
 
-// buffersOf returns the buffers in an input of the kind native.Vectors.
+// buffersOf returns the buffers in an input of the kind Vectors.
 func buffersOf(vectors []byte) (all buffers) {
-	for one := range slices.Chunk(vectors, len(native.BytesOf(new(buffer)))) {
-		all = append(all, native.ValueOf[buffer](one))
+	for one := range slices.Chunk(vectors, len(BytesOf(new(buffer)))) {
+		all = append(all, ValueOf[buffer](one))
 	}
 	return all
 }
@@ -150,7 +175,7 @@ func (all buffers) after(n int) (rest buffers) {
 }
 
 // put copies data to the buffers, and returns how much has fitted.
-func (all buffers) put(c *native.Call, data []byte) (n int) {
+func (all buffers) put(c *Call, data []byte) (n int) {
 	for _, b := range all {
 		part := data[n:][:min(uint64(len(data)-n), b.bytes)]
 		c.Put(b.address, part)
@@ -160,8 +185,8 @@ func (all buffers) put(c *native.Call, data []byte) (n int) {
 }
 
 // onDescriptor returns the handler of a call whose first argument is a descriptor.
-func onDescriptor(h func(*Process, *native.Call, *description)) handler {
-	return func(p *Process, c *native.Call) {
+func onDescriptor(h func(*Process, *Call, *description)) handler {
+	return func(p *Process, c *Call) {
 		if d := p.described(c, 0); d != nil {
 			h(p, c, d)
 		}
@@ -169,8 +194,8 @@ func onDescriptor(h func(*Process, *native.Call, *description)) handler {
 }
 
 // onFile is onDescriptor for a call that refuses a descriptor with O_PATH.
-func onFile(h func(*Process, *native.Call, *description)) handler {
-	return onDescriptor(func(p *Process, c *native.Call, d *description) {
+func onFile(h func(*Process, *Call, *description)) handler {
+	return onDescriptor(func(p *Process, c *Call, d *description) {
 		if d.flags&unix.O_PATH != 0 {
 			c.Fail(unix.EBADF)
 			return
@@ -181,7 +206,7 @@ func onFile(h func(*Process, *native.Call, *description)) handler {
 
 // vectored returns the handler of a call whose third argument is a number of iovecs.
 func vectored(h handler) handler {
-	return func(p *Process, c *native.Call) {
+	return func(p *Process, c *Call) {
 		if c.Args[2] > mostIOVecs {
 			c.Fail(unix.EINVAL)
 			return
@@ -191,64 +216,68 @@ func vectored(h handler) handler {
 }
 
 func init() {
-	write := onDescriptor(func(_ *Process, c *native.Call, d *description) { d.object.write(c, d, c.In[1]) })
-	define(unix.SYS_WRITE, write, native.None, native.Bytes)
-	define(unix.SYS_WRITEV, vectored(write), native.None, native.Content)
-	define(unix.SYS_READ, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	write := onDescriptor(func(_ *Process, c *Call, d *description) { d.object.write(c, d, c.In[1]) })
+	define(unix.SYS_WRITE, write, None, Bytes)
+	define(unix.SYS_WRITEV, vectored(write), None, Content)
+	define(unix.SYS_READ, onDescriptor(func(_ *Process, c *Call, d *description) {
 		d.object.read(c, d, buffers{{c.Args[1], c.Args[2]}})
 	}))
-	define(unix.SYS_READV, vectored(onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_READV, vectored(onDescriptor(func(_ *Process, c *Call, d *description) {
 		d.object.read(c, d, buffersOf(c.In[1]))
-	})), native.None, native.Vectors)
-	define(unix.SYS_CLOSE, onDescriptor(func(p *Process, c *native.Call, _ *description) {
+	})), None, Vectors)
+	define(unix.SYS_CLOSE, onDescriptor(func(p *Process, c *Call, _ *description) {
 		p.release(c.Int(0))
 		c.Return(0)
 	}))
-	define(unix.SYS_FSTAT, onDescriptor(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_FSTAT, onDescriptor(func(_ *Process, c *Call, d *description) {
 		stat := d.object.stat()
-		c.Put(c.Args[1], native.BytesOf(&stat))
+		c.Put(c.Args[1], BytesOf(&stat))
 		c.Return(0)
 	}))
-	define(unix.SYS_DUP, onDescriptor(func(p *Process, c *native.Call, d *description) { c.Return(p.duplicate(d, 0)) }))
+	define(unix.SYS_DUP, onDescriptor(func(p *Process, c *Call, d *description) { c.Return(p.duplicate(d, 0, false)) }))
 	define(unix.SYS_DUP3, onDescriptor((*Process).dup3))
 	define(unix.SYS_FCNTL, onDescriptor((*Process).fcntl))
 }
 
-func (p *Process) dup3(c *native.Call, d *description) {
+func (p *Process) dup3(c *Call, d *description) {
 	to := c.Int(1)
 	if to == c.Int(0) || c.Int(2)&^unix.O_CLOEXEC != 0 {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	if to < 0 || to >= native.Descriptors {
+	if to < 0 || to >= Descriptors {
 		c.Fail(unix.EBADF)
 		return
 	}
 	if p.descriptors.get(to) != nil {
 		p.release(to)
 	}
-	c.Return(p.duplicate(d, to))
+	c.Return(p.duplicate(d, to, c.Int(2) != 0))
 }
 
-// fcntl does not get what its third argument points to. A lock needs none of it, because a machine has one process.
-func (p *Process) fcntl(c *native.Call, d *description) {
+func (p *Process) fcntl(c *Call, d *description) {
 	switch c.Int(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
-		if c.Int(2) < 0 || c.Int(2) >= native.Descriptors {
+		if c.Int(2) < 0 || c.Int(2) >= Descriptors {
 			c.Fail(unix.EINVAL)
 			return
 		}
-		c.Return(p.duplicate(d, c.Int(2)))
+		c.Return(p.duplicate(d, c.Int(2), c.Int(1) == unix.F_DUPFD_CLOEXEC))
 	case unix.F_GETFD:
-		c.Return(unix.FD_CLOEXEC)
+		var flags int64
+		if p.descriptors[c.Int(0)].closeOnExec {
+			flags = unix.FD_CLOEXEC
+		}
+		c.Return(flags)
 	case unix.F_SETFD:
+		p.descriptors[c.Int(0)].closeOnExec = c.Int(2)&unix.FD_CLOEXEC != 0
 		c.Return(0)
 	case unix.F_GETFL:
 		c.Return(int64(d.flags))
 	case unix.F_SETFL:
 		const changeable = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
 		d.flags = d.flags&^changeable | c.Int(2)&changeable
-		if w, watches := d.object.(watcher); watches {
+		if w, waits := d.object.(waitable); waits {
 			w.changed(d)
 		}
 		c.Return(0)

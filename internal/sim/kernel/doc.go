@@ -1,7 +1,18 @@
-// Package kernel answers the system calls of a simulated program as Linux would, from a diskmodel.Disk and a
+// Package kernel answers the system calls of simulated programs as Linux would, from a diskmodel.Disk and a
 // netmodel.Net. No call reaches the real machine. One that the package does not know is refused and reported.
 // docs/simulate/linux.md says what programs get.
 //
-// Each file adds its calls with define. A handler need not end its call at once: the goroutine that has made it waits,
-// and the program's other goroutines go on.
+// A Machine has what its processes share: the files, the network and the clocks. A Process has descriptors, mappings
+// and signal handlers. A Thread executes in turns, and makes calls. The code itself is executed by a Driver, which this
+// package only knows through the interfaces in driver.go. driver_test.go has the smallest one.
+//
+// Each file adds its calls with define. A handler need not end its call at once: the call may wait for the disk, or,
+// as in wait.go, until something happens, a timeout ends or a signal arrives.
+//
+//	machine.go, process.go, thread.go   the three things; clone.go makes further processes and threads
+//	call.go, wait.go, signal.go         a call, how it waits, and what interrupts it
+//	descriptors.go, poll.go, stream.go  descriptors, who waits until they are ready, and a driver's shortcut for them
+//	file*.go, path*.go, special*.go     files on the disk, their names, and /proc, /dev and /etc
+//	mapping*.go                         mapped files
+//	socket*.go and the protocols        TCP, UDP, Unix sockets and pipes
 package kernel

@@ -4,11 +4,9 @@ package kernel
 
 import (
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
-func (p *Process) fallocate(c *native.Call, d *description) {
+func (p *Process) fallocate(c *Call, d *description) {
 	r, is := d.object.(*regular)
 	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
 	keepsSize, how := mode&unix.FALLOC_FL_KEEP_SIZE != 0, mode&^unix.FALLOC_FL_KEEP_SIZE
@@ -34,7 +32,7 @@ func (p *Process) fallocate(c *native.Call, d *description) {
 			r.allocate(off+length, keepsSize, ending(c))
 		})
 	default:
-		p.refuse(c, "this mode of fallocate", unix.EOPNOTSUPP)
+		c.refuse("this mode of fallocate", unix.EOPNOTSUPP)
 	}
 }
 

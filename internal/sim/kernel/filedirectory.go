@@ -9,24 +9,24 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // directory is the object of an open directory, and of anything that was opened with O_PATH.
 type directory struct {
 	entry
+	alwaysReady
 
-	p      *Process
+	m      *Machine
 	names  []string // as they were when the program began to read; nil before
 	offset int64    // an index of names
 }
 
-func (dir *directory) read(c *native.Call, d *description, into buffers) {
+func (dir *directory) read(c *Call, d *description, into buffers) {
 	dir.readFrom(c, d, into, atOffset)
 }
 
-func (dir *directory) readFrom(c *native.Call, d *description, _ buffers, _ int64) {
+func (dir *directory) readFrom(c *Call, d *description, _ buffers, _ int64) {
 	if d.readable() {
 		c.Fail(unix.EISDIR)
 	} else {
@@ -34,9 +34,9 @@ func (dir *directory) readFrom(c *native.Call, d *description, _ buffers, _ int6
 	}
 }
 
-func (*directory) write(c *native.Call, _ *description, _ []byte)            { c.Fail(unix.EBADF) }
-func (*directory) writeTo(c *native.Call, _ *description, _ []byte, _ int64) { c.Fail(unix.EBADF) }
-func (dir *directory) close(d *description)                                  { dir.p.unlock(dir.entry, d) }
+func (*directory) write(c *Call, _ *description, _ []byte)            { c.Fail(unix.EBADF) }
+func (*directory) writeTo(c *Call, _ *description, _ []byte, _ int64) { c.Fail(unix.EBADF) }
+func (dir *directory) close(d *description)                           { dir.m.unlockDescription(dir.entry, d) }
 
 func (dir *directory) seek(off int64, whence int) (int64, unix.Errno) {
 	if off == 0 && whence == unix.SEEK_SET {
@@ -45,14 +45,14 @@ func (dir *directory) seek(off int64, whence int) (int64, unix.Errno) {
 	return moveOffset(&dir.offset, int64(len(dir.names)), off, whence)
 }
 
-func (dir *directory) sync(c *native.Call, d *description) {
+func (dir *directory) sync(c *Call, d *description) {
 	if !d.readable() {
 		c.Fail(unix.EBADF)
 		return
 	}
-	dir.p.files.naming.add(func(next func()) {
+	dir.m.files.naming.add(func(next func()) {
 		if name, named := dir.present(); named && dir.onDisk {
-			dir.p.files.disk.SyncDir(name, ending(c))
+			dir.m.files.disk.SyncDir(name, ending(c))
 		} else {
 			c.Return(0)
 		}
@@ -60,7 +60,7 @@ func (dir *directory) sync(c *native.Call, d *description) {
 	})
 }
 
-func (p *Process) getdents(c *native.Call, d *description) {
+func (p *Process) getdents(c *Call, d *description) {
 	dir, is := d.object.(*directory)
 	switch {
 	case !d.readable():
@@ -95,23 +95,23 @@ func (p *Process) getdents(c *native.Call, d *description) {
 
 // listed puts the names of a directory into the order in which a program gets them, and removes duplicates. As with
 // ext4, that is the order of a hash which differs between machines. Here, it also depends on the seed.
-func (p *Process) listed(names []string) []string {
-	hash := func(name string) uint64 { return sim.Mix(p.Kernel.Seed(), uint64(p.Addr), sim.Sum([]byte(name))) }
+func (m *Machine) listed(names []string) []string {
+	hash := func(name string) uint64 { return sim.Mix(m.Kernel.Seed(), uint64(m.Addr), sim.Sum([]byte(name))) }
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(hash(a), hash(b)), cmp.Compare(a, b)) })
 	return slices.Compact(names)
 }
 
 // putEntries ends getdents64 with the next names that still exist.
-func (dir *directory) putEntries(c *native.Call) {
+func (dir *directory) putEntries(c *Call) {
 	const headerBytes = 19 // of linux_dirent64
 	var out []byte
 	name, _ := dir.present()
 	for ; dir.offset < int64(len(dir.names)); dir.offset++ {
 		base, e := dir.names[dir.offset], dir.entry
 		if base == ".." {
-			e = dir.p.find(parentName(name))
+			e = c.process().find(parentName(name))
 		} else if base != "." {
-			e = dir.p.find(childName(name, base))
+			e = c.process().find(childName(name, base))
 		}
 		if !e.exists() {
 			continue

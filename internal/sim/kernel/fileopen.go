@@ -10,11 +10,11 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 )
 
-// openFile is a file of the disk that the process has open or mapped. All of its descriptions and mappings share it.
+// openFile is a file of the disk that a process has open or mapped. All of its descriptions and mappings share it.
 type openFile struct {
 	entry
 
-	p      *Process
+	m      *Machine
 	handle diskmodel.ProgramFile
 	users  int
 	jobs   jobs
@@ -22,12 +22,12 @@ type openFile struct {
 }
 
 // adopt returns the openFile for a handle that the disk has just opened. The caller must drop it.
-func (p *Process) adopt(handle diskmodel.ProgramFile) *openFile {
+func (m *Machine) adopt(handle diskmodel.ProgramFile) *openFile {
 	inode := diskmodel.InodeOf(handle)
-	f := p.files.open[inode]
+	f := m.files.open[inode]
 	if f == nil {
-		f = &openFile{entry: entry{onDisk: true, inode: inode}, p: p, handle: handle}
-		p.files.open[inode] = f
+		f = &openFile{entry: entry{onDisk: true, inode: inode}, m: m, handle: handle}
+		m.files.open[inode] = f
 	} else {
 		handle.Close()
 	}
@@ -44,14 +44,14 @@ func (f *openFile) drop() {
 		f.mirror.free()
 	}
 	f.handle.Close()
-	delete(f.p.files.open, f.inode)
+	delete(f.m.files.open, f.inode)
 }
 
 // inTurn runs a job after the earlier ones of the file, and keeps the file open until the job has called next.
 func (f *openFile) inTurn(job func(next func())) {
 	f.users++
 	f.jobs.add(func(next func()) {
-		f.p.stamp(0, "")
+		f.m.stamp(0, "")
 		job(func() {
 			next()
 			f.drop()
@@ -64,7 +64,7 @@ func (f *openFile) size() int64 { return f.inode.Info().Bytes }
 // collect passes what the program has stored in mappings of the bytes [from, to) on to the page cache.
 func (f *openFile) collect(from, to int64) {
 	if f.mirror != nil {
-		f.mirror.changes(from, min(to, f.size()), func(page []byte, off int64) { f.inode.Store(page, off, f.p.fileTime()) })
+		f.mirror.changes(from, min(to, f.size()), func(page []byte, off int64) { f.inode.Store(page, off, f.m.fileTime()) })
 	}
 }
 
@@ -74,9 +74,9 @@ func (f *openFile) writeAt(data []byte, off int64, done func(int, error)) {
 		done(0, unix.EFBIG)
 		return
 	}
-	if f.p.diskAtLimit() {
+	if f.m.diskAtLimit() {
 		name, _ := f.present()
-		f.p.Refused(fmt.Sprintf("more than %d MiB on a disk", DiskBytes>>20), func() string { return "a write to /" + name })
+		f.m.Refused(fmt.Sprintf("more than %d MiB on a disk", DiskBytes>>20), func() string { return "a write to /" + name })
 		done(0, unix.ENOSPC)
 		return
 	}

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // regular is the object of an open file of the disk.
 type regular struct {
 	*openFile
+	alwaysReady
 
 	offset int64
 	watch  *diskmodel.SyncWatch
@@ -22,8 +22,8 @@ type regular struct {
 
 // positioned is an object with an offset. Its transfers use and advance this offset if theirs is atOffset.
 type positioned interface {
-	readFrom(c *native.Call, d *description, into buffers, off int64)
-	writeTo(c *native.Call, d *description, data []byte, off int64)
+	readFrom(c *Call, d *description, into buffers, off int64)
+	writeTo(c *Call, d *description, data []byte, off int64)
 	seek(off int64, whence int) (int64, unix.Errno)
 }
 
@@ -39,21 +39,21 @@ func (d *description) misaligned(off int64, memory buffers) bool {
 	})
 }
 
-func (r *regular) read(c *native.Call, d *description, into buffers) {
+func (r *regular) read(c *Call, d *description, into buffers) {
 	r.readFrom(c, d, into, atOffset)
 }
 
-func (r *regular) write(c *native.Call, d *description, data []byte) {
+func (r *regular) write(c *Call, d *description, data []byte) {
 	r.writeTo(c, d, data, atOffset)
 }
 
 func (r *regular) close(d *description) {
-	r.p.unlock(r.entry, d)
+	r.m.unlockDescription(r.entry, d)
 	r.drop()
 }
 
 // transferred ends a read or a write. As on Linux, an error only counts if no byte was transferred.
-func transferred(c *native.Call, n int, err error) {
+func transferred(c *Call, n int, err error) {
 	if n > 0 {
 		c.Return(int64(n))
 	} else {
@@ -61,7 +61,7 @@ func transferred(c *native.Call, n int, err error) {
 	}
 }
 
-func (r *regular) readFrom(c *native.Call, d *description, into buffers, off int64) {
+func (r *regular) readFrom(c *Call, d *description, into buffers, off int64) {
 	if !d.readable() {
 		c.Fail(unix.EBADF)
 		return
@@ -88,7 +88,7 @@ func (r *regular) readFrom(c *native.Call, d *description, into buffers, off int
 }
 
 // readPieces copies the bytes [off, end) to the buffers, in the file's turn. It passes how far it has got.
-func (r *regular) readPieces(c *native.Call, into buffers, off, end int64, done func(reached int64, err error)) {
+func (r *regular) readPieces(c *Call, into buffers, off, end int64, done func(reached int64, err error)) {
 	data := make([]byte, min(end-off, pieceBytes))
 	r.collect(off, off+int64(len(data)))
 	r.handle.ReadAt(data, off, func(n int, err error) {
@@ -102,7 +102,7 @@ func (r *regular) readPieces(c *native.Call, into buffers, off, end int64, done 
 }
 
 // writeFlags returns the flags of open that hold for one write. Those of pwritev2 are added to the description's.
-func writeFlags(c *native.Call, d *description) int {
+func writeFlags(c *Call, d *description) int {
 	flags := d.flags
 	if c.Number != unix.SYS_PWRITEV2 {
 		return flags
@@ -116,7 +116,7 @@ func writeFlags(c *native.Call, d *description) int {
 	return flags
 }
 
-func (r *regular) writeTo(c *native.Call, d *description, data []byte, off int64) {
+func (r *regular) writeTo(c *Call, d *description, data []byte, off int64) {
 	if !d.writable() {
 		c.Fail(unix.EBADF)
 		return
@@ -203,8 +203,8 @@ func moveOffset(offset *int64, size, off int64, whence int) (int64, unix.Errno) 
 }
 
 // atPosition returns the handler of a call whose fourth argument is an offset.
-func atPosition(h func(o positioned, c *native.Call, d *description, off int64)) handler {
-	return onDescriptor(func(_ *Process, c *native.Call, d *description) {
+func atPosition(h func(o positioned, c *Call, d *description, off int64)) handler {
+	return onDescriptor(func(_ *Process, c *Call, d *description) {
 		if o, is := d.object.(positioned); !is {
 			c.Fail(unix.ESPIPE)
 		} else if off := int64(c.Args[3]); off < 0 {
@@ -218,10 +218,10 @@ func atPosition(h func(o positioned, c *native.Call, d *description, off int64))
 // withFlags returns the handler of preadv2 or pwritev2. With the offset -1, these are like another call.
 func withFlags(positioned handler, without uintptr) handler {
 	const known = unix.RWF_HIPRI | unix.RWF_DSYNC | unix.RWF_SYNC | unix.RWF_APPEND
-	return func(p *Process, c *native.Call) {
+	return func(p *Process, c *Call) {
 		switch {
 		case c.Int(5)&^known != 0:
-			p.refuse(c, "preadv2 or pwritev2 with RWF_NOWAIT or a newer flag", unix.EOPNOTSUPP)
+			c.refuse("preadv2 or pwritev2 with RWF_NOWAIT or a newer flag", unix.EOPNOTSUPP)
 		case int64(c.Args[3]) == -1:
 			handlers[without](p, c)
 		default:
@@ -231,19 +231,19 @@ func withFlags(positioned handler, without uintptr) handler {
 }
 
 func init() {
-	write := atPosition(func(o positioned, c *native.Call, d *description, off int64) { o.writeTo(c, d, c.In[1], off) })
-	define(unix.SYS_PWRITE64, write, native.None, native.Bytes)
-	define(unix.SYS_PWRITEV, vectored(write), native.None, native.Content)
-	define(unix.SYS_PWRITEV2, withFlags(vectored(write), unix.SYS_WRITEV), native.None, native.Content)
-	define(unix.SYS_PREAD64, atPosition(func(o positioned, c *native.Call, d *description, off int64) {
+	write := atPosition(func(o positioned, c *Call, d *description, off int64) { o.writeTo(c, d, c.In[1], off) })
+	define(unix.SYS_PWRITE64, write, None, Bytes)
+	define(unix.SYS_PWRITEV, vectored(write), None, Content)
+	define(unix.SYS_PWRITEV2, withFlags(vectored(write), unix.SYS_WRITEV), None, Content)
+	define(unix.SYS_PREAD64, atPosition(func(o positioned, c *Call, d *description, off int64) {
 		o.readFrom(c, d, buffers{{c.Args[1], c.Args[2]}}, off)
 	}))
-	read := vectored(atPosition(func(o positioned, c *native.Call, d *description, off int64) {
+	read := vectored(atPosition(func(o positioned, c *Call, d *description, off int64) {
 		o.readFrom(c, d, buffersOf(c.In[1]), off)
 	}))
-	define(unix.SYS_PREADV, read, native.None, native.Vectors)
-	define(unix.SYS_PREADV2, withFlags(read, unix.SYS_READV), native.None, native.Vectors)
-	define(unix.SYS_LSEEK, onFile(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_PREADV, read, None, Vectors)
+	define(unix.SYS_PREADV2, withFlags(read, unix.SYS_READV), None, Vectors)
+	define(unix.SYS_LSEEK, onFile(func(_ *Process, c *Call, d *description) {
 		if o, is := d.object.(positioned); !is {
 			c.Fail(unix.ESPIPE)
 		} else if off, err := o.seek(int64(c.Args[1]), c.Int(2)); err != 0 {
@@ -252,10 +252,10 @@ func init() {
 			c.Return(off)
 		}
 	}))
-	define(unix.SYS_FTRUNCATE, onFile(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_FTRUNCATE, onFile(func(_ *Process, c *Call, d *description) {
 		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
 			r.resize(int64(c.Args[1]), true, ending(c))
-		} else if v, is := d.object.(*device); is && !v.ended { // one of Machine.Devices, which programs may take for a file
+		} else if v, is := d.object.(*device); is && !v.ended { // one of Config.Devices, which programs may take for a file
 			c.Return(0)
 		} else {
 			c.Fail(unix.EINVAL)

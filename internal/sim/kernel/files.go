@@ -15,7 +15,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -35,16 +34,13 @@ const (
 // umask is fixed, because golang.org/x/sys changes it in assembly, and such calls can only have constant results.
 const umask = 0o022
 
-// fileSystem is what a process has of its machine's files.
+// fileSystem is what the processes of a machine share of its files.
 type fileSystem struct {
-	disk     diskmodel.ProgramDisk
-	cwd      entry
-	naming   jobs // the calls that use the disk's operations on names
-	open     map[diskmodel.Inode]*openFile
-	locks    map[uint64]*fileLock // by inode number
-	specials map[string]*special
-	random   *sim.Rand
-	memory   mappedMemory
+	disk   diskmodel.ProgramDisk
+	naming jobs // the calls that use the disk's operations on names
+	open   map[diskmodel.Inode]*openFile
+	locks  fileLocks
+	random *sim.Rand
 }
 
 // File is a file that a machine has at first.
@@ -71,27 +67,22 @@ func Furnish(d *diskmodel.Disk, files []File) {
 	}
 }
 
-func (p *Process) mount() {
-	p.Disk.SetMaxFileBytes(FileBytes)
-	p.files = fileSystem{
-		disk: p.Disk.MountProgram(p.Do),
-		open: map[diskmodel.Inode]*openFile{}, locks: map[uint64]*fileLock{},
-	}
-	p.files.specials = p.specialFiles()
-	p.stamp(0, "")
-	p.files.cwd = p.find("")
+func (m *Machine) mount() {
+	m.Disk.SetMaxFileBytes(FileBytes)
+	m.files = fileSystem{disk: m.Disk.MountProgram(m.Do), open: map[diskmodel.Inode]*openFile{}}
+	m.stamp(0, "")
 }
 
-// collectAll passes what the program has stored in mapped files on to the page cache.
-func (p *Process) collectAll() {
+// collectAll passes what programs have stored in mapped files on to the page cache.
+func (m *Machine) collectAll() {
 	byNumber := func(a, b diskmodel.Inode) int { return int(a.Number()) - int(b.Number()) }
-	for _, inode := range slices.SortedFunc(maps.Keys(p.files.open), byNumber) {
-		p.files.open[inode].collect(0, FileBytes)
+	for _, inode := range slices.SortedFunc(maps.Keys(m.files.open), byNumber) {
+		m.files.open[inode].collect(0, FileBytes)
 	}
 }
 
 // changes reports whether a call may change the disk.
-func (p *Process) changes(c *native.Call) bool {
+func (p *Process) changes(c *Call) bool {
 	switch c.Number {
 	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
 		d := p.descriptors.get(c.Int(0))
@@ -110,18 +101,18 @@ func (p *Process) changes(c *native.Call) bool {
 }
 
 // diskAtLimit reports whether the disk has DiskBytes, even without the files that were removed.
-func (p *Process) diskAtLimit() bool {
-	if p.Disk.Occupied() >= DiskBytes {
-		p.Disk.Reclaim()
+func (m *Machine) diskAtLimit() bool {
+	if m.Disk.Occupied() >= DiskBytes {
+		m.Disk.Reclaim()
 	}
-	return p.Disk.Occupied() >= DiskBytes
+	return m.Disk.Occupied() >= DiskBytes
 }
 
-func (p *Process) fileTime() time.Time { return time.Unix(0, p.Clock.Wall()).UTC() }
+func (m *Machine) fileTime() time.Time { return time.Unix(0, m.Clock.Wall()).UTC() }
 
 // stamp must be called before an operation that changes the disk. The arguments are for what the operation makes.
-func (p *Process) stamp(mode uint32, link string) {
-	diskmodel.SetStamp(p.files.disk, diskmodel.Stamp{Time: p.fileTime(), Perm: permissions(mode), Link: link})
+func (m *Machine) stamp(mode uint32, link string) {
+	diskmodel.SetStamp(m.files.disk, diskmodel.Stamp{Time: m.fileTime(), Perm: permissions(mode), Link: link})
 }
 
 // jobs runs system calls one after the other, like a lock of the kernel. So what a call has checked still holds when
@@ -181,13 +172,13 @@ func diskErrno(err error) unix.Errno {
 }
 
 // ending returns a function that ends a call whose only result is its error.
-func ending(c *native.Call) func(error) { return func(err error) { c.Fail(diskErrno(err)) } }
+func ending(c *Call) func(error) { return func(err error) { c.Fail(diskErrno(err)) } }
 
 func init() {
 	// Go falls back to other calls if these are missing.
 	for _, number := range []uintptr{unix.SYS_SENDFILE, unix.SYS_COPY_FILE_RANGE, unix.SYS_STATX} {
-		define(number, func(_ *Process, c *native.Call) { c.Fail(unix.ENOSYS) })
+		define(number, func(_ *Process, c *Call) { c.Fail(unix.ENOSYS) })
 	}
-	define(unix.SYS_SPLICE, func(_ *Process, c *native.Call) { c.Fail(unix.EINVAL) })
-	calls.Constants[unix.SYS_UMASK] = umask
+	define(unix.SYS_SPLICE, func(_ *Process, c *Call) { c.Fail(unix.EINVAL) })
+	constants[unix.SYS_UMASK] = umask
 }

@@ -8,10 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
-func (p *Process) fsync(c *native.Call, d *description) {
+func (p *Process) fsync(c *Call, d *description) {
 	switch o := d.object.(type) {
 	case *regular:
 		o.sync(o.watch, 0, math.MaxInt64, ending(c))
@@ -23,12 +22,12 @@ func (p *Process) fsync(c *native.Call, d *description) {
 }
 
 // syncDisk makes all files and names durable.
-func (p *Process) syncDisk(done func(error)) {
-	p.collectAll()
-	diskmodel.SyncAll(p.files.disk, done)
+func (m *Machine) syncDisk(done func(error)) {
+	m.collectAll()
+	diskmodel.SyncAll(m.files.disk, done)
 }
 
-func (p *Process) syncfs(c *native.Call, d *description) {
+func (p *Process) syncfs(c *Call, d *description) {
 	if !entryOf(d).onDisk {
 		c.Return(0)
 		return
@@ -37,8 +36,8 @@ func (p *Process) syncfs(c *native.Call, d *description) {
 }
 
 // hint returns the handler of a call that has no effect on what a program reads, or on what is durable.
-func hint(valid func(c *native.Call) bool) handler {
-	return onFile(func(_ *Process, c *native.Call, d *description) {
+func hint(valid func(c *Call) bool) handler {
+	return onFile(func(_ *Process, c *Call, d *description) {
 		switch {
 		case d.object.stat().Mode&unix.S_IFMT == unix.S_IFIFO:
 			c.Fail(unix.ESPIPE)
@@ -54,15 +53,15 @@ func init() {
 	define(unix.SYS_FSYNC, onFile((*Process).fsync))
 	define(unix.SYS_FDATASYNC, onFile((*Process).fsync))
 	define(unix.SYS_SYNCFS, onFile((*Process).syncfs))
-	define(unix.SYS_SYNC, func(p *Process, c *native.Call) {
+	define(unix.SYS_SYNC, func(p *Process, c *Call) {
 		p.syncDisk(func(error) { c.Return(0) }) // only the next sync of each file tells of a failure
 	})
 	// Linux does not promise that sync_file_range makes anything durable.
-	define(unix.SYS_SYNC_FILE_RANGE, hint(func(c *native.Call) bool {
+	define(unix.SYS_SYNC_FILE_RANGE, hint(func(c *Call) bool {
 		return int64(c.Args[1]) >= 0 && int64(c.Args[2]) >= 0 && c.Int(3)&^unix.SYNC_FILE_RANGE_WRITE_AND_WAIT == 0
 	}))
-	define(unix.SYS_FADVISE64, hint(func(c *native.Call) bool {
+	define(unix.SYS_FADVISE64, hint(func(c *Call) bool {
 		return int64(c.Args[2]) >= 0 && c.Int(3) >= unix.FADV_NORMAL && c.Int(3) <= unix.FADV_NOREUSE
 	}))
-	define(unix.SYS_READAHEAD, hint(func(*native.Call) bool { return true }))
+	define(unix.SYS_READAHEAD, hint(func(*Call) bool { return true }))
 }

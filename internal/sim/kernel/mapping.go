@@ -9,16 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
-// mappedMemory has what the program has mapped itself. The memory of Go's runtime is not part of it.
-type mappedMemory struct {
-	mappings  []mapping // sorted, and without overlaps
-	slots     int64
-	freeSlots []int64
-	scratch   []byte
-}
+// FirstAddress is where the addresses begin at which the kernel maps files and shared memory. They end at twice this value.
+const FirstAddress = 1 << 45
+
+// addressSpace has the mappings of a process, sorted and without overlaps. The memory of its runtime is not part of it.
+type addressSpace []mapping
 
 // mapping shows a part of a mirror at an address.
 type mapping struct {
@@ -71,39 +68,40 @@ func wholePages(bytes uint64) uint64 { return (bytes + pageBytes - 1) &^ (pageBy
 
 // vacancy returns the lowest address with room for a mapping and a free page after it, or 0. Addresses are multiples
 // of 64 KiB, which is the largest size that real pages have.
-func (s *mappedMemory) vacancy(bytes uint64) uint64 {
+func (s addressSpace) vacancy(bytes uint64) uint64 {
 	const alignment = 64 << 10
-	address := uint64(native.FirstAddress)
-	for _, m := range s.mappings {
+	address := uint64(FirstAddress)
+	for _, m := range s {
 		if address+bytes < m.address {
 			break
 		}
 		address = (m.end() + alignment) &^ (alignment - 1)
 	}
-	if address+bytes > 2*native.FirstAddress {
+	if address+bytes > 2*FirstAddress {
 		return 0
 	}
 	return address
 }
 
 // split sees to it that no mapping crosses an address, and returns the index of the first one after it.
-func (s *mappedMemory) split(address uint64) int {
-	i, _ := slices.BinarySearchFunc(s.mappings, address, func(m mapping, a uint64) int { return cmp.Compare(m.address, a) })
-	if i > 0 && s.mappings[i-1].end() > address {
-		rest := s.mappings[i-1]
+func (s *addressSpace) split(address uint64) int {
+	all := *s
+	i, _ := slices.BinarySearchFunc(all, address, func(m mapping, a uint64) int { return cmp.Compare(m.address, a) })
+	if i > 0 && all[i-1].end() > address {
+		rest := all[i-1]
 		kept := address - rest.address
-		s.mappings[i-1].bytes = kept
+		all[i-1].bytes = kept
 		rest.address, rest.bytes, rest.offset = address, rest.bytes-kept, rest.offset+int64(kept)
 		rest.retain()
-		s.mappings = slices.Insert(s.mappings, i, rest)
+		*s = slices.Insert(all, i, rest)
 	}
 	return i
 }
 
 // within returns copies of the mappings in a range, cut to it, and whether they cover it.
-func (s *mappedMemory) within(address, bytes uint64) (parts []mapping, covered bool) {
+func (s addressSpace) within(address, bytes uint64) (parts []mapping, covered bool) {
 	missing := bytes
-	for _, m := range s.mappings {
+	for _, m := range s {
 		if from, to := max(m.address, address), min(m.end(), address+bytes); from < to {
 			m.address, m.bytes, m.offset = from, to-from, m.offset+int64(from-m.address)
 			parts, missing = append(parts, m), missing-m.bytes
@@ -114,10 +112,9 @@ func (s *mappedMemory) within(address, bytes uint64) (parts []mapping, covered b
 
 // addMapping maps at the mapping's address, or at a free one if that is 0. The result is that of a call.
 func (p *Process) addMapping(m mapping) int64 {
-	s := &p.files.memory
 	if m.retain(); m.address != 0 {
 		p.removeMappings(m.address, m.bytes)
-	} else if m.address = s.vacancy(m.bytes); m.address == 0 {
+	} else if m.address = p.mappings.vacancy(m.bytes); m.address == 0 {
 		m.release()
 		return -int64(unix.ENOMEM)
 	}
@@ -126,42 +123,44 @@ func (p *Process) addMapping(m mapping) int64 {
 		flags = unix.MAP_PRIVATE | unix.MAP_NORESERVE
 	}
 	m.watch()
-	p.program.Map(m.address, m.bytes, m.protection, flags, m.mirror.base+m.offset)
-	i := s.split(m.address)
-	s.mappings = slices.Insert(s.mappings, i, m)
+	p.task.(Mapper).Map(m.address, m.bytes, m.protection, flags, m.mirror.base+m.offset)
+	i := p.mappings.split(m.address)
+	p.mappings = slices.Insert(p.mappings, i, m)
 	return int64(m.address)
 }
 
 func (p *Process) removeMappings(address, bytes uint64) {
-	s := &p.files.memory
-	from, to := s.split(address), s.split(address+bytes)
-	gone := slices.Clone(s.mappings[from:to])
-	s.mappings = slices.Delete(s.mappings, from, to)
+	from, to := p.mappings.split(address), p.mappings.split(address+bytes)
+	gone := slices.Clone(p.mappings[from:to])
+	p.mappings = slices.Delete(p.mappings, from, to)
 	for _, m := range gone {
-		p.program.Unmap(m.address, m.bytes)
+		p.task.(Mapper).Unmap(m.address, m.bytes)
 		m.release()
 	}
 }
 
-func (p *Process) mmap(c *native.Call) {
+func (p *Process) mmap(c *Call) {
 	flags := c.Int(3)
 	m := mapping{bytes: wholePages(c.Args[1]), protection: c.Int(2)}
 	fixed := flags&unix.MAP_FIXED != 0
 	if fixed {
 		m.address = c.Args[0]
 	}
+	_, maps := p.task.(Mapper)
 	switch {
+	case !maps:
+		c.unknown()
 	case c.Args[1] == 0 || (m.address|c.Args[5])%pageBytes != 0 || flags&(unix.MAP_SHARED|unix.MAP_PRIVATE) == 0:
 		c.Fail(unix.EINVAL)
 	case c.Args[1] > slotBytes || c.Args[5] > slotBytes-m.bytes:
 		c.Fail(unix.ENOMEM)
-	case flags&unix.MAP_FIXED_NOREPLACE != 0 || fixed && (m.address < native.FirstAddress || m.address > 2*native.FirstAddress-m.bytes):
-		p.refuse(c, "a mapping at an address that the program has chosen", unix.ENOMEM)
+	case flags&unix.MAP_FIXED_NOREPLACE != 0 || fixed && (m.address < FirstAddress || m.address > 2*FirstAddress-m.bytes):
+		c.refuse("a mapping at an address that the program has chosen", unix.ENOMEM)
 	case flags&unix.MAP_ANONYMOUS == 0:
 		m.offset, m.private = int64(c.Args[5]), flags&unix.MAP_SHARED == 0
 		p.mapFile(c, m)
 	default:
-		if m.mirror = p.newMirror(); m.mirror == nil {
+		if m.mirror = p.memory.newMirror(); m.mirror == nil {
 			c.Fail(unix.ENOMEM)
 		} else {
 			c.Return(p.addMapping(m))
@@ -169,7 +168,7 @@ func (p *Process) mmap(c *native.Call) {
 	}
 }
 
-func (p *Process) mapFile(c *native.Call, m mapping) {
+func (p *Process) mapFile(c *Call, m mapping) {
 	d := p.described(c, 4)
 	if d == nil {
 		return
@@ -182,7 +181,9 @@ func (p *Process) mapFile(c *native.Call, m mapping) {
 		c.Fail(unix.EACCES)
 	default:
 		r.inTurn(func(next func()) {
-			if err := r.load(); err != 0 {
+			if p.ended { // it was killed while the call waited
+				c.Return(0)
+			} else if err := r.load(); err != 0 {
 				c.Fail(err)
 			} else {
 				m.file, m.mirror, m.syncs = r.openFile, r.mirror, r.watch
@@ -193,8 +194,8 @@ func (p *Process) mapFile(c *native.Call, m mapping) {
 	}
 }
 
-func (p *Process) mremap(c *native.Call, address, bytes uint64) {
-	parts, covered := p.files.memory.within(address, bytes)
+func (p *Process) mremap(c *Call, address, bytes uint64) {
+	parts, covered := p.mappings.within(address, bytes)
 	wanted := wholePages(c.Args[2])
 	switch {
 	case wanted == 0 || bytes == 0:
@@ -202,7 +203,7 @@ func (p *Process) mremap(c *native.Call, address, bytes uint64) {
 	case !covered:
 		c.Fail(unix.EFAULT)
 	case c.Int(3)&^unix.MREMAP_MAYMOVE != 0 || wanted > bytes && (len(parts) > 1 || parts[0].private):
-		p.refuse(c, "this use of mremap", unix.EINVAL)
+		c.refuse("this use of mremap", unix.EINVAL)
 	case wanted <= bytes:
 		p.removeMappings(address+wanted, bytes-wanted)
 		c.Return(int64(address))
@@ -222,33 +223,35 @@ func (p *Process) mremap(c *native.Call, address, bytes uint64) {
 	}
 }
 
-func (p *Process) mprotect(c *native.Call, address, bytes uint64) {
-	s, protection := &p.files.memory, c.Int(2)
-	switch parts, covered := s.within(address, bytes); {
+func (p *Process) mprotect(c *Call, address, bytes uint64) {
+	protection := c.Int(2)
+	switch parts, covered := p.mappings.within(address, bytes); {
 	case protection&^(unix.PROT_READ|unix.PROT_WRITE|unix.PROT_EXEC) != 0: // the program would die of the real call
 		c.Fail(unix.EINVAL)
 	case !covered:
-		p.refuse(c, "mprotect of memory that does not come from mmap", unix.ENOMEM)
+		c.refuse("mprotect of memory that does not come from mmap", unix.ENOMEM)
 	case slices.ContainsFunc(parts, func(m mapping) bool { return m.forbids(protection) }):
 		c.Fail(unix.EACCES)
 	default:
-		for i, to := s.split(address), s.split(address+bytes); i < to; i++ {
-			s.mappings[i].protection = protection
-			s.mappings[i].watch()
+		for i, to := p.mappings.split(address), p.mappings.split(address+bytes); i < to; i++ {
+			p.mappings[i].protection = protection
+			p.mappings[i].watch()
 		}
-		p.program.Protect(address, bytes, protection)
+		if bytes > 0 {
+			p.task.(Mapper).Protect(address, bytes, protection)
+		}
 		c.Return(0)
 	}
 }
 
 // msync syncs the mapped ranges of files. Without MS_SYNC it does nothing, as on Linux.
-func (p *Process) msync(c *native.Call, address, bytes uint64) {
+func (p *Process) msync(c *Call, address, bytes uint64) {
 	const both = unix.MS_SYNC | unix.MS_ASYNC
 	if flags := c.Int(2); flags&^(both|unix.MS_INVALIDATE) != 0 || flags&both == both {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	parts, covered := p.files.memory.within(address, bytes)
+	parts, covered := p.mappings.within(address, bytes)
 	waiting, failure := 1, unix.Errno(0)
 	if !covered {
 		failure = unix.ENOMEM
@@ -269,13 +272,13 @@ func (p *Process) msync(c *native.Call, address, bytes uint64) {
 }
 
 // madvise follows only the advice that changes what a program reads.
-func (p *Process) madvise(c *native.Call, address, bytes uint64) {
+func (p *Process) madvise(c *Call, address, bytes uint64) {
 	if c.Int(2) == unix.MADV_REMOVE {
-		p.refuse(c, "MADV_REMOVE", unix.EOPNOTSUPP)
+		c.refuse("MADV_REMOVE", unix.EOPNOTSUPP)
 		return
 	}
 	if c.Int(2) == unix.MADV_DONTNEED {
-		parts, _ := p.files.memory.within(address, bytes)
+		parts, _ := p.mappings.within(address, bytes)
 		for _, m := range parts {
 			if m.file == nil {
 				m.mirror.erase(m.offset, m.endOffset())
@@ -288,8 +291,8 @@ func (p *Process) madvise(c *native.Call, address, bytes uint64) {
 }
 
 // onPages returns the handler of a call that begins with an address and a length.
-func onPages(h func(p *Process, c *native.Call, address, bytes uint64)) handler {
-	return func(p *Process, c *native.Call) {
+func onPages(h func(p *Process, c *Call, address, bytes uint64)) handler {
+	return func(p *Process, c *Call) {
 		if c.Args[0]%pageBytes != 0 || max(c.Args[0], c.Args[1]) >= 1<<62 {
 			c.Fail(unix.EINVAL)
 			return
@@ -304,12 +307,12 @@ func init() {
 	define(unix.SYS_MPROTECT, onPages((*Process).mprotect))
 	define(unix.SYS_MSYNC, onPages((*Process).msync))
 	define(unix.SYS_MADVISE, onPages((*Process).madvise))
-	define(unix.SYS_MUNMAP, onPages(func(p *Process, c *native.Call, address, bytes uint64) {
+	define(unix.SYS_MUNMAP, onPages(func(p *Process, c *Call, address, bytes uint64) {
 		p.removeMappings(address, bytes)
 		c.Return(0)
 	}))
 	// A simulated machine has no swap space.
 	for _, number := range []uintptr{unix.SYS_MLOCK, unix.SYS_MLOCK2, unix.SYS_MUNLOCK, unix.SYS_MLOCKALL, unix.SYS_MUNLOCKALL} {
-		define(number, func(_ *Process, c *native.Call) { c.Return(0) })
+		define(number, func(_ *Process, c *Call) { c.Return(0) })
 	}
 }

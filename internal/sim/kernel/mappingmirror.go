@@ -8,18 +8,45 @@ import (
 	"fmt"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
-// slotBytes is the part of native.Process.Mappings that one mirror has.
-const slotBytes = 1 << 39
+// memoryFile is a sparse file in real memory. It has a slot for each mirror of a machine.
+type memoryFile struct {
+	fd        int // -1 once it is closed
+	slots     int64
+	freeSlots []int64
+	scratch   []byte
+}
 
-// mirror is real memory that the program maps: a copy of a file, or anonymous memory. Nothing tells the simulator when
+const (
+	memoryFileBytes = 1 << 56
+	slotBytes       = 1 << 39
+)
+
+func (f *memoryFile) open() (err error) {
+	if f.fd, err = unix.MemfdCreate("lockstep", unix.MFD_CLOEXEC); err != nil {
+		return err
+	}
+	if err = unix.Ftruncate(f.fd, memoryFileBytes); err != nil {
+		f.close()
+	}
+	return err
+}
+
+func (f *memoryFile) close() {
+	if f.fd >= 0 {
+		_ = unix.Close(f.fd) // no data can be lost
+		f.fd = -1
+	}
+}
+
+// Memory returns the descriptor of the real file that Mapper.Map maps. It is valid until the machine ends.
+func (m *Machine) Memory() int { return m.memory.fd }
+
+// mirror is real memory that programs map: a copy of a file, or anonymous memory. Nothing tells the simulator when
 // the program stores to it. So it compares the mirror with a shadow whenever the difference could matter.
 type mirror struct {
-	space *mappedMemory
-	fd    int
+	file  *memoryFile
 	base  int64
 	users int // the mappings of anonymous memory; a file frees its mirror itself
 	// shadow has the pages as the page cache knows them, by their offsets. A missing page has zeros. The map is nil as
@@ -30,14 +57,13 @@ type mirror struct {
 var pageOfZeros [pageBytes]byte
 
 // newMirror returns a mirror of zeros, or nil if there are too many.
-func (p *Process) newMirror() *mirror {
-	s := &p.files.memory
-	m := &mirror{space: s, fd: p.program.Mappings(), base: s.slots * slotBytes}
-	switch last := len(s.freeSlots) - 1; {
+func (f *memoryFile) newMirror() *mirror {
+	m := &mirror{file: f, base: f.slots * slotBytes}
+	switch last := len(f.freeSlots) - 1; {
 	case last >= 0:
-		m.base, s.freeSlots = s.freeSlots[last], s.freeSlots[:last]
-	case m.base < native.MappingsBytes:
-		s.slots++
+		m.base, f.freeSlots = f.freeSlots[last], f.freeSlots[:last]
+	case m.base < memoryFileBytes:
+		f.slots++
 	default:
 		return nil
 	}
@@ -47,7 +73,7 @@ func (p *Process) newMirror() *mirror {
 func (m *mirror) free() {
 	m.shadow = nil
 	m.erase(0, slotBytes)
-	m.space.freeSlots = append(m.space.freeSlots, m.base)
+	m.file.freeSlots = append(m.file.freeSlots, m.base)
 }
 
 // mustMirror stops the simulator if the real machine fails it, because the run would no longer be that of its seed.
@@ -60,7 +86,7 @@ func mustMirror(err error) {
 // write changes bytes that the page cache has, too.
 func (m *mirror) write(data []byte, off int64) {
 	for done := 0; done < len(data); {
-		n, err := unix.Pwrite(m.fd, data[done:], m.base+off+int64(done))
+		n, err := unix.Pwrite(m.file.fd, data[done:], m.base+off+int64(done))
 		mustMirror(err)
 		done += n
 	}
@@ -79,7 +105,7 @@ func (m *mirror) shadowPage(off int64) *[pageBytes]byte {
 
 // erase sets the bytes [from, to) to zero.
 func (m *mirror) erase(from, to int64) {
-	mustMirror(unix.Fallocate(m.fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, m.base+from, to-from))
+	mustMirror(unix.Fallocate(m.file.fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, m.base+from, to-from))
 	for off, page := range m.shadow { //lockstep:unordered each page by itself
 		if off >= from && off+pageBytes <= to {
 			delete(m.shadow, off)
@@ -102,18 +128,18 @@ func (m *mirror) changes(from, to int64, changed func(page []byte, off int64)) {
 	if m.shadow == nil || from >= to {
 		return
 	}
-	if m.space.scratch == nil {
-		m.space.scratch = make([]byte, 32*pageBytes)
+	if m.file.scratch == nil {
+		m.file.scratch = make([]byte, 32*pageBytes)
 	}
 	to = (to + pageBytes - 1) &^ (pageBytes - 1)
 	for off := from &^ (pageBytes - 1); off < to; {
-		data, err := unix.Seek(m.fd, m.base+off, unix.SEEK_DATA)
+		data, err := unix.Seek(m.file.fd, m.base+off, unix.SEEK_DATA)
 		if off = (data - m.base) &^ (pageBytes - 1); errors.Is(err, unix.ENXIO) || off >= to {
 			return
 		}
 		mustMirror(err)
-		chunk := m.space.scratch[:min(int64(len(m.space.scratch)), to-off)]
-		_, err = unix.Pread(m.fd, chunk, m.base+off)
+		chunk := m.file.scratch[:min(int64(len(m.file.scratch)), to-off)]
+		_, err = unix.Pread(m.file.fd, chunk, m.base+off)
 		mustMirror(err)
 		for ; len(chunk) > 0; chunk, off = chunk[pageBytes:], off+pageBytes {
 			known := m.shadow[off]
@@ -133,7 +159,7 @@ func (f *openFile) load() unix.Errno {
 	if f.mirror != nil {
 		return 0
 	}
-	m := f.p.newMirror()
+	m := f.m.memory.newMirror()
 	if m == nil {
 		return unix.ENOMEM
 	}

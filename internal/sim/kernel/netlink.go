@@ -9,8 +9,6 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // netlinkSocket lists the interfaces of the machine, their addresses and its routes.
@@ -25,35 +23,35 @@ const (
 	ethernetIndex = 2
 )
 
-func (s *netlinkSocket) bind([]byte) unix.Errno { return 0 }
+func (s *netlinkSocket) bind(*Process, []byte) unix.Errno { return 0 }
 
-func (s *netlinkSocket) connect(c *native.Call, _ []byte) { c.Return(0) }
+func (s *netlinkSocket) connect(c *Call, _ []byte) { c.Return(0) }
 
 func (s *netlinkSocket) name() []byte {
-	return native.BytesOf(&unix.RawSockaddrNetlink{Family: unix.AF_NETLINK, Pid: ProcessID})
+	return BytesOf(&unix.RawSockaddrNetlink{Family: unix.AF_NETLINK, Pid: FirstID})
 }
 
 func (s *netlinkSocket) peer() []byte {
-	return native.BytesOf(&unix.RawSockaddrNetlink{Family: unix.AF_NETLINK})
+	return BytesOf(&unix.RawSockaddrNetlink{Family: unix.AF_NETLINK})
 }
 
 func (s *netlinkSocket) shutdown(_, _ bool) unix.Errno { return unix.EOPNOTSUPP }
 
 func (s *netlinkSocket) close(*description) { s.abandon() }
 
-func (s *netlinkSocket) write(c *native.Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
+func (s *netlinkSocket) write(c *Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
 
-func (s *netlinkSocket) send(c *native.Call, data, _ []byte, _ int) {
+func (s *netlinkSocket) send(c *Call, data, _ []byte, _ int) {
 	if len(data) <= unix.SizeofNlMsghdr {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	request := native.ValueOf[unix.NlMsghdr](data)
+	request := ValueOf[unix.NlMsghdr](data)
 	answer := func(kind uint16, bodies ...[]byte) {
 		var all []byte
 		for _, body := range bodies {
-			h := unix.NlMsghdr{Len: uint32(unix.SizeofNlMsghdr + len(body)), Type: kind, Flags: unix.NLM_F_MULTI, Seq: request.Seq, Pid: ProcessID}
-			all = slices.Concat(all, native.BytesOf(&h), body)
+			h := unix.NlMsghdr{Len: uint32(unix.SizeofNlMsghdr + len(body)), Type: kind, Flags: unix.NLM_F_MULTI, Seq: request.Seq, Pid: FirstID}
+			all = slices.Concat(all, BytesOf(&h), body)
 		}
 		if len(all) > 0 {
 			s.deliver(datagram{from: s.peer(), data: all})
@@ -61,13 +59,13 @@ func (s *netlinkSocket) send(c *native.Call, data, _ []byte, _ int) {
 	}
 	switch lists := request.Flags&unix.NLM_F_DUMP != 0; {
 	case lists && request.Type == unix.RTM_GETLINK:
-		answer(unix.RTM_NEWLINK, netlinkInterfaces(s.p.IP)...)
+		answer(unix.RTM_NEWLINK, netlinkInterfaces(s.m.IP)...)
 	case lists && request.Type == unix.RTM_GETADDR:
-		answer(unix.RTM_NEWADDR, netlinkAddresses(s.p.IP, data[unix.SizeofNlMsghdr])...)
+		answer(unix.RTM_NEWADDR, netlinkAddresses(s.m.IP, data[unix.SizeofNlMsghdr])...)
 	case lists && request.Type == unix.RTM_GETROUTE:
-		answer(unix.RTM_NEWROUTE, netlinkRoutes(s.p.IP, data[unix.SizeofNlMsghdr])...)
+		answer(unix.RTM_NEWROUTE, netlinkRoutes(s.m.IP, data[unix.SizeofNlMsghdr])...)
 	default:
-		s.p.refuse(c, fmt.Sprint("a netlink request of type ", request.Type), unix.EOPNOTSUPP)
+		c.refuse(fmt.Sprint("a netlink request of type ", request.Type), unix.EOPNOTSUPP)
 		return
 	}
 	answer(unix.NLMSG_DONE, make([]byte, 4))
@@ -77,8 +75,8 @@ func (s *netlinkSocket) send(c *native.Call, data, _ []byte, _ int) {
 func netlinkInterfaces(ip netip.Addr) [][]byte {
 	describe := func(info unix.IfInfomsg, name string, mtu uint32, hardware []byte) []byte {
 		info.Flags |= unix.IFF_UP | unix.IFF_RUNNING
-		return slices.Concat(native.BytesOf(&info), netlinkAttribute(unix.IFLA_IFNAME, []byte(name+"\x00")),
-			netlinkAttribute(unix.IFLA_MTU, native.BytesOf(&mtu)), netlinkAttribute(unix.IFLA_ADDRESS, hardware))
+		return slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFLA_IFNAME, []byte(name+"\x00")),
+			netlinkAttribute(unix.IFLA_MTU, BytesOf(&mtu)), netlinkAttribute(unix.IFLA_ADDRESS, hardware))
 	}
 	loopback := unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: loopbackIndex, Flags: unix.IFF_LOOPBACK}
 	ethernet := unix.IfInfomsg{Type: unix.ARPHRD_ETHER, Index: ethernetIndex, Flags: unix.IFF_BROADCAST}
@@ -92,7 +90,7 @@ func netlinkInterfaces(ip netip.Addr) [][]byte {
 func netlinkAddresses(ip netip.Addr, family uint8) (all [][]byte) {
 	add := func(info unix.IfAddrmsg, ip netip.Addr) {
 		if family == unix.AF_UNSPEC || family == info.Family {
-			all = append(all, slices.Concat(native.BytesOf(&info), netlinkAttribute(unix.IFA_ADDRESS, ip.AsSlice())))
+			all = append(all, slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFA_ADDRESS, ip.AsSlice())))
 		}
 	}
 	add(unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 8, Scope: unix.RT_SCOPE_HOST, Index: loopbackIndex}, loopback4)
@@ -109,7 +107,7 @@ func netlinkRoutes(ip netip.Addr, family uint8) [][]byte {
 	route := unix.RtMsg{
 		Family: unix.AF_INET, Dst_len: 16, Table: unix.RT_TABLE_MAIN, Protocol: unix.RTPROT_KERNEL, Scope: unix.RT_SCOPE_LINK, Type: unix.RTN_UNICAST,
 	}
-	return [][]byte{slices.Concat(native.BytesOf(&route), netlinkAttribute(unix.RTA_DST, netip.PrefixFrom(ip, 16).Masked().Addr().AsSlice()),
+	return [][]byte{slices.Concat(BytesOf(&route), netlinkAttribute(unix.RTA_DST, netip.PrefixFrom(ip, 16).Masked().Addr().AsSlice()),
 		netlinkAttribute(unix.RTA_OIF, binary.NativeEndian.AppendUint32(nil, ethernetIndex)))}
 }
 

@@ -11,11 +11,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
-// network is what the sockets and pipes of a process share.
+// network is what the sockets and pipes of a machine share.
 type network struct {
 	named map[unixName]socket // the Unix sockets that are bound
 	stale []func()            // see settle
@@ -25,10 +24,10 @@ type network struct {
 // loopbackDelay is how long a packet takes that does not leave its machine.
 const loopbackDelay = 10 * time.Microsecond
 
-// connect prepares the network of a new process. The faults of links do not apply to its loopback.
-func (p *Process) connect() {
-	p.network.named = map[unixName]socket{}
-	p.Net.SetLink(p.Addr, p.Addr, netmodel.Link{Base: loopbackDelay})
+// connect prepares the network of a new machine. The faults of links do not apply to its loopback.
+func (m *Machine) connect() {
+	m.network.named = map[unixName]socket{}
+	m.Net.SetLink(m.Addr, m.Addr, netmodel.Link{Base: loopbackDelay})
 }
 
 // later notes that one end of a pipe or a Unix socket has changed what the other end can do.
@@ -46,11 +45,11 @@ func (n *network) settle() {
 var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 // route returns the machine to which an address leads from this one.
-func (p *Process) route(ip netip.Addr) (_ Host, exists bool) {
+func (m *Machine) route(ip netip.Addr) (_ Host, exists bool) {
 	if ip.IsLoopback() {
-		return p.Host, true
+		return m.Host, true
 	}
-	for _, h := range p.Hosts {
+	for _, h := range m.Hosts {
 		if h.IP == ip {
 			return h, true
 		}
@@ -59,8 +58,8 @@ func (p *Process) route(ip netip.Addr) (_ Host, exists bool) {
 }
 
 // nameOf returns an address as the story shows it.
-func (p *Process) nameOf(a netip.AddrPort) string {
-	if h, exists := p.route(a.Addr()); exists && !a.Addr().IsLoopback() {
+func (m *Machine) nameOf(a netip.AddrPort) string {
+	if h, exists := m.route(a.Addr()); exists && !a.Addr().IsLoopback() {
 		return fmt.Sprintf("%s:%d", h.Name, a.Port())
 	}
 	return a.String()
@@ -126,16 +125,16 @@ func (s *inet) format(a netip.AddrPort) []byte {
 func (s *inet) name() []byte { return s.format(s.local) }
 
 func (s *inet) onlyIPv6() bool {
-	return native.ValueOf[int32](s.values[socketOption{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}]) != 0
+	return ValueOf[int32](s.values[socketOption{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}]) != 0
 }
 
 // bindable returns the address in a sockaddr, if the socket may be bound to it.
-func (s *inet) bindable(p *Process, raw []byte) (a netip.AddrPort, err unix.Errno) {
+func (s *inet) bindable(m *Machine, raw []byte) (a netip.AddrPort, err unix.Errno) {
 	a, err = s.parse(raw)
 	switch ip := a.Addr(); {
 	case err == unix.ENETUNREACH || s.local.IsValid():
 		return a, unix.EINVAL
-	case err == 0 && !ip.IsUnspecified() && !ip.IsLoopback() && ip != p.IP:
+	case err == 0 && !ip.IsUnspecified() && !ip.IsLoopback() && ip != m.IP:
 		return a, unix.EADDRNOTAVAIL
 	}
 	return a, err
@@ -165,19 +164,19 @@ type netPath struct {
 }
 
 // pathTo returns the way from the socket to an address.
-func (s *inet) pathTo(p *Process, to netip.AddrPort) (netPath, unix.Errno) {
+func (s *inet) pathTo(m *Machine, to netip.AddrPort) (netPath, unix.Errno) {
 	switch to.Addr() {
 	case netip.IPv4Unspecified():
 		to = netip.AddrPortFrom(loopback4, to.Port())
 	case netip.IPv6Unspecified():
 		to = netip.AddrPortFrom(netip.IPv6Loopback(), to.Port())
 	}
-	host, exists := p.route(to.Addr())
+	host, exists := m.route(to.Addr())
 	way := netPath{s.local.Addr(), to, netmodel.Endpoint{Addr: host.Addr, Port: to.Port()}}
 	switch bound := way.from.IsValid() && !way.from.IsUnspecified(); {
 	case !exists || bound && way.from.Is4() != to.Addr().Is4():
 		return way, unix.ENETUNREACH
-	case bound && way.from.IsLoopback() && host.Addr != p.Addr:
+	case bound && way.from.IsLoopback() && host.Addr != m.Addr:
 		return way, unix.EINVAL
 	case bound:
 	case to.Addr().Is6():
@@ -185,7 +184,7 @@ func (s *inet) pathTo(p *Process, to netip.AddrPort) (netPath, unix.Errno) {
 	case to.Addr().IsLoopback():
 		way.from = loopback4
 	default:
-		way.from = p.IP
+		way.from = m.IP
 	}
 	return way, 0
 }
@@ -196,4 +195,4 @@ func addressOf(ip netmodel.IP, at netmodel.Endpoint) netip.AddrPort {
 }
 
 // familyOf returns the family of a sockaddr.
-func familyOf(raw []byte) int { return int(native.ValueOf[uint16](raw)) }
+func familyOf(raw []byte) int { return int(ValueOf[uint16](raw)) }

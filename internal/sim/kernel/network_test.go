@@ -11,7 +11,7 @@ import (
 
 func TestPacketsOnlyHaveAWayToMachines(t *testing.T) {
 	hosts := []Host{{"a", netip.MustParseAddr("10.0.0.1"), 1}, {"b", netip.MustParseAddr("10.0.0.2"), 2}}
-	p := &Process{Machine: Machine{Host: hosts[0], Hosts: hosts}}
+	m := &Machine{Config: Config{Host: hosts[0], Hosts: hosts}}
 	for _, c := range []struct {
 		bound, to, from string
 		err             unix.Errno
@@ -24,7 +24,7 @@ func TestPacketsOnlyHaveAWayToMachines(t *testing.T) {
 		{bound: "[::]:1", to: "[2001:db8::1]:1", err: unix.ENETUNREACH},
 	} {
 		s := inet{local: netip.MustParseAddrPort(c.bound)}
-		if way, err := s.pathTo(p, netip.MustParseAddrPort(c.to)); err != c.err || err == 0 && way.from.String() != c.from {
+		if way, err := s.pathTo(m, netip.MustParseAddrPort(c.to)); err != c.err || err == 0 && way.from.String() != c.from {
 			t.Errorf("%+v: got the source %v and the error %d", c, way.from, err)
 		}
 	}

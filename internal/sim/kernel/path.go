@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // entry is what a path leads to: something on the disk, a special file, or a free name in a directory that exists.
@@ -91,8 +90,8 @@ type filePath struct {
 }
 
 // pathAt returns the path in an argument. The argument before it has the descriptor of the directory.
-func (p *Process) pathAt(c *native.Call, arg int) filePath {
-	path := filePath{from: p.files.cwd, text: string(c.In[arg])}
+func (p *Process) pathAt(c *Call, arg int) filePath {
+	path := filePath{from: p.cwd, text: string(c.In[arg])}
 	if fd := c.Int(arg - 1); fd != unix.AT_FDCWD && !strings.HasPrefix(path.text, "/") {
 		if d := p.descriptors.get(fd); d == nil {
 			path.err = unix.EBADF
@@ -107,7 +106,7 @@ func (p *Process) pathAt(c *native.Call, arg int) filePath {
 
 // pathOf returns a path that begins at the working directory.
 func (p *Process) pathOf(text []byte) filePath {
-	return filePath{from: p.files.cwd, text: string(text)}
+	return filePath{from: p.cwd, text: string(text)}
 }
 
 // resolve follows a path, and a link at its end only if follow is true. The last part need not exist. The parent of
@@ -196,18 +195,18 @@ func (path filePath) lastPart() string {
 	return text[strings.LastIndexByte(text, '/')+1:]
 }
 
-func (p *Process) changeDirectory(c *native.Call, to entry, err unix.Errno) {
+func (p *Process) changeDirectory(c *Call, to entry, err unix.Errno) {
 	if err == 0 && !to.isDirectory() {
 		err = unix.ENOTDIR
 	}
 	if err == 0 {
-		p.files.cwd = to
+		p.cwd = to
 	}
 	c.Fail(err)
 }
 
-func (p *Process) getcwd(c *native.Call) {
-	switch name, named := p.files.cwd.present(); {
+func (p *Process) getcwd(c *Call) {
+	switch name, named := p.cwd.present(); {
 	case !named:
 		c.Fail(unix.ENOENT)
 	case uint64(len(name)+2) > c.Args[1]:
@@ -218,7 +217,7 @@ func (p *Process) getcwd(c *native.Call) {
 	}
 }
 
-func (p *Process) readlinkat(c *native.Call) {
+func (p *Process) readlinkat(c *Call) {
 	switch e, err := p.existing(p.pathAt(c, 1), unix.AT_SYMLINK_NOFOLLOW); {
 	case err != 0:
 		c.Fail(err)
@@ -239,12 +238,12 @@ func entryOf(d *description) entry {
 
 func init() {
 	define(unix.SYS_GETCWD, (*Process).getcwd)
-	define(unix.SYS_READLINKAT, (*Process).readlinkat, native.None, native.String)
-	define(unix.SYS_CHDIR, func(p *Process, c *native.Call) {
+	define(unix.SYS_READLINKAT, (*Process).readlinkat, None, String)
+	define(unix.SYS_CHDIR, func(p *Process, c *Call) {
 		to, err := p.existing(p.pathOf(c.In[0]), 0)
 		p.changeDirectory(c, to, err)
-	}, native.String)
-	define(unix.SYS_FCHDIR, onDescriptor(func(p *Process, c *native.Call, d *description) {
+	}, String)
+	define(unix.SYS_FCHDIR, onDescriptor(func(p *Process, c *Call, d *description) {
 		p.changeDirectory(c, entryOf(d), 0)
 	}))
 }

@@ -3,9 +3,9 @@
 package kernel
 
 import (
-	"golang.org/x/sys/unix"
+	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"golang.org/x/sys/unix"
 )
 
 // oldArgument is an argument of the old call, counted from 0.
@@ -14,7 +14,7 @@ type oldArgument int
 // defineOld adds a call that arm64 does not have, in terms of its successor. Each argument of that is an oldArgument
 // or an int. Go's standard library does not use these calls, but C code that was translated to Go does.
 func defineOld(number uintptr, paths int, successor uintptr, args ...any) {
-	define(number, func(p *Process, c *native.Call) {
+	define(number, func(p *Process, c *Call) {
 		oldArgs, oldIn := c.Args, c.In
 		for i, arg := range args {
 			if from, is := arg.(oldArgument); is {
@@ -24,8 +24,8 @@ func defineOld(number uintptr, paths int, successor uintptr, args ...any) {
 			}
 		}
 		c.Number = successor
-		p.Handle(c)
-	}, []native.Input{native.String, native.String}[:paths]...)
+		p.handle(c)
+	}, []Input{String, String}[:paths]...)
 }
 
 func init() {
@@ -33,7 +33,7 @@ func init() {
 		a, b, c oldArgument = 0, 1, 2
 		cwd                 = unix.AT_FDCWD
 	)
-	define(unix.SYS_DUP2, onDescriptor(func(p *Process, c *native.Call, d *description) {
+	define(unix.SYS_DUP2, onDescriptor(func(p *Process, c *Call, d *description) {
 		if c.Int(0) == c.Int(1) {
 			c.Return(int64(c.Int(1)))
 			return
@@ -41,11 +41,12 @@ func init() {
 		c.Args[2] = 0 // it has no flags
 		p.dup3(c, d)
 	}))
-	define(unix.SYS_TIME, func(p *Process, c *native.Call) {
+	define(unix.SYS_TIME, func(p *Process, c *Call) {
 		now := p.fileTime().Unix()
-		c.Put(c.Args[0], native.BytesOf(&now))
+		c.Put(c.Args[0], BytesOf(&now))
 		c.Return(now)
 	})
+	define(unix.SYS_POLL, func(p *Process, c *Call) { p.poll(c, max(time.Duration(c.Int(2))*time.Millisecond, forever)) })
 	defineOld(unix.SYS_OPEN, 1, unix.SYS_OPENAT, cwd, a, b, c)
 	defineOld(unix.SYS_CREAT, 1, unix.SYS_OPENAT, cwd, a, unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC, b)
 	defineOld(unix.SYS_STAT, 1, unix.SYS_NEWFSTATAT, cwd, a, b, 0)

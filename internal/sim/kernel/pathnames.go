@@ -11,12 +11,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // changeNames runs a job that makes, moves or removes a name. The job either returns an error, or sees to it that done
 // is called. Both end the call.
-func (p *Process) changeNames(c *native.Call, job func(done func(error)) unix.Errno) {
+func (p *Process) changeNames(c *Call, job func(done func(error)) unix.Errno) {
 	p.files.naming.add(func(next func()) {
 		done := func(err error) {
 			c.Fail(diskErrno(err))
@@ -29,10 +28,10 @@ func (p *Process) changeNames(c *native.Call, job func(done func(error)) unix.Er
 	})
 }
 
-func (p *Process) openat(c *native.Call) {
+func (p *Process) openat(c *Call) {
 	path, flags := p.pathAt(c, 1), c.Int(2)
 	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
-		p.refuse(c, "a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
+		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
 	}
 	p.files.naming.add(func(next func()) {
@@ -41,9 +40,9 @@ func (p *Process) openat(c *native.Call) {
 		case err != 0:
 			c.Fail(err)
 		case flags&unix.O_PATH != 0:
-			c.Return(p.install(&directory{p: p, entry: e}, unix.O_PATH))
+			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags&(unix.O_PATH|unix.O_CLOEXEC)))
 		case e.isDirectory():
-			c.Return(p.install(&directory{p: p, entry: e}, flags))
+			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags))
 		case e.special != nil:
 			p.openSpecial(c, e, flags)
 		default:
@@ -83,7 +82,7 @@ func (p *Process) openable(path filePath, flags int) (entry, unix.Errno) {
 	return e, err
 }
 
-func (p *Process) openRegular(c *native.Call, e entry, flags int, next func()) {
+func (p *Process) openRegular(c *Call, e entry, flags int, next func()) {
 	mode := env.OpenExisting
 	if !e.exists() {
 		mode = env.OpenNew
@@ -112,7 +111,7 @@ func (p *Process) openRegular(c *native.Call, e entry, flags int, next func()) {
 	})
 }
 
-func (p *Process) truncate(c *native.Call) {
+func (p *Process) truncate(c *Call) {
 	path, size := p.pathOf(c.In[0]), int64(c.Args[1])
 	p.changeNames(c, func(done func(error)) unix.Errno {
 		switch e, err := p.existing(path, 0); {
@@ -137,7 +136,7 @@ func (p *Process) truncate(c *native.Call) {
 	})
 }
 
-func (p *Process) mkdirat(c *native.Call) {
+func (p *Process) mkdirat(c *Call) {
 	path := p.pathAt(c, 1)
 	p.changeNames(c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
@@ -150,7 +149,7 @@ func (p *Process) mkdirat(c *native.Call) {
 }
 
 // symlinkat makes an empty file whose stamp has the target, so that a link is as durable as its name.
-func (p *Process) symlinkat(c *native.Call) {
+func (p *Process) symlinkat(c *Call) {
 	target, path := string(c.In[0]), p.pathAt(c, 2)
 	p.changeNames(c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
@@ -189,7 +188,7 @@ func (p *Process) findSocketFile(path string) (uint64, unix.Errno) {
 	return e.inode.Number(), 0
 }
 
-func (p *Process) unlinkat(c *native.Call) {
+func (p *Process) unlinkat(c *Call) {
 	path, wantsDirectory := p.pathAt(c, 1), c.Int(2)&unix.AT_REMOVEDIR != 0
 	if c.Int(2)&^unix.AT_REMOVEDIR != 0 {
 		c.Fail(unix.EINVAL)
@@ -218,9 +217,9 @@ func (p *Process) unlinkat(c *native.Call) {
 	})
 }
 
-func (p *Process) renameat(c *native.Call, flags int) {
+func (p *Process) renameat(c *Call, flags int) {
 	if flags&^unix.RENAME_NOREPLACE != 0 {
-		p.refuse(c, "renameat2 with other flags than RENAME_NOREPLACE", unix.EINVAL)
+		c.refuse("renameat2 with other flags than RENAME_NOREPLACE", unix.EINVAL)
 		return
 	}
 	fromPath, toPath := p.pathAt(c, 1), p.pathAt(c, 3)
@@ -261,13 +260,13 @@ func (p *Process) renameat(c *native.Call, flags int) {
 }
 
 func init() {
-	none, text := native.None, native.String
+	none, text := None, String
 	define(unix.SYS_OPENAT, (*Process).openat, none, text)
 	define(unix.SYS_TRUNCATE, (*Process).truncate, text)
 	define(unix.SYS_MKDIRAT, (*Process).mkdirat, none, text)
 	define(unix.SYS_SYMLINKAT, (*Process).symlinkat, text, none, text)
 	define(unix.SYS_UNLINKAT, (*Process).unlinkat, none, text)
-	define(unix.SYS_RENAMEAT, func(p *Process, c *native.Call) { p.renameat(c, 0) }, none, text, none, text)
-	define(unix.SYS_RENAMEAT2, func(p *Process, c *native.Call) { p.renameat(c, c.Int(4)) }, none, text, none, text)
-	define(unix.SYS_LINKAT, func(p *Process, c *native.Call) { p.refuse(c, "a hard link", unix.EPERM) })
+	define(unix.SYS_RENAMEAT, func(p *Process, c *Call) { p.renameat(c, 0) }, none, text, none, text)
+	define(unix.SYS_RENAMEAT2, func(p *Process, c *Call) { p.renameat(c, c.Int(4)) }, none, text, none, text)
+	define(unix.SYS_LINKAT, func(p *Process, c *Call) { c.refuse("a hard link", unix.EPERM) })
 }

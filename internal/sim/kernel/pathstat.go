@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 var modeBits = []struct {
@@ -55,12 +54,12 @@ func (e entry) stat() unix.Stat_t {
 }
 
 // entryCall is a call that looks at an entry, or changes its attributes. It takes no time.
-type entryCall func(p *Process, c *native.Call, e entry) unix.Errno
+type entryCall func(p *Process, c *Call, e entry) unix.Errno
 
 // atPath returns the handler of a call that begins with a directory and a path. Its flags are in an argument, or it
 // has none if that is 0.
 func (call entryCall) atPath(flagsArg int) handler {
-	return func(p *Process, c *native.Call) {
+	return func(p *Process, c *Call) {
 		flags := 0
 		if flagsArg > 0 {
 			flags = c.Int(flagsArg)
@@ -76,14 +75,14 @@ func (call entryCall) atPath(flagsArg int) handler {
 	}
 }
 
-func fstatat(_ *Process, c *native.Call, e entry) unix.Errno {
+func fstatat(_ *Process, c *Call, e entry) unix.Errno {
 	stat := e.stat()
-	c.Put(c.Args[2], native.BytesOf(&stat))
+	c.Put(c.Args[2], BytesOf(&stat))
 	return 0
 }
 
 // faccessat answers as for root, who may do everything but execute a file that nobody may execute.
-func faccessat(_ *Process, c *native.Call, e entry) unix.Errno {
+func faccessat(_ *Process, c *Call, e entry) unix.Errno {
 	if c.Int(2)&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 {
 		return unix.EINVAL
 	}
@@ -105,7 +104,7 @@ func (e entry) chmod(mode uint64) {
 	e.restamp(func(s *diskmodel.Stamp) { s.Perm = s.Perm.Type() | permissions(uint32(mode)) })
 }
 
-func fchmodat(_ *Process, c *native.Call, e entry) unix.Errno {
+func fchmodat(_ *Process, c *Call, e entry) unix.Errno {
 	if e.kind() == unix.S_IFLNK {
 		return unix.EOPNOTSUPP
 	}
@@ -113,8 +112,8 @@ func fchmodat(_ *Process, c *native.Call, e entry) unix.Errno {
 	return 0
 }
 
-func utimensat(p *Process, c *native.Call, e entry) unix.Errno {
-	switch changed := native.ValueOf[[2]unix.Timespec](c.In[2])[1]; {
+func utimensat(p *Process, c *Call, e entry) unix.Errno {
+	switch changed := ValueOf[[2]unix.Timespec](c.In[2])[1]; {
 	case c.Args[2] == 0 || changed.Nsec == unix.UTIME_NOW:
 		e.restamp(func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
 	case changed.Nsec == unix.UTIME_OMIT:
@@ -130,7 +129,7 @@ func utimensat(p *Process, c *native.Call, e entry) unix.Errno {
 // in a simulation, and do not start on a small disk.
 const shownBytes = 64 << 30
 
-func (p *Process) statfs(c *native.Call, e entry) {
+func (p *Process) statfs(c *Call, e entry) {
 	free := p.Disk.Room(shownBytes - p.Disk.Occupied())
 	if p.diskAtLimit() {
 		free = 0
@@ -142,26 +141,26 @@ func (p *Process) statfs(c *native.Call, e entry) {
 	if e.special != nil {
 		s = unix.Statfs_t{Type: unix.PROC_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX}
 	}
-	c.Put(c.Args[1], native.BytesOf(&s))
+	c.Put(c.Args[1], BytesOf(&s))
 	c.Return(0)
 }
 
 func init() {
-	none, text := native.None, native.String
+	none, text := None, String
 	define(unix.SYS_NEWFSTATAT, entryCall(fstatat).atPath(3), none, text)
 	define(unix.SYS_FACCESSAT, entryCall(faccessat).atPath(0), none, text)
 	define(unix.SYS_FACCESSAT2, entryCall(faccessat).atPath(3), none, text)
 	define(unix.SYS_FCHMODAT, entryCall(fchmodat).atPath(0), none, text)
 	define(unix.SYS_FCHMODAT2, entryCall(fchmodat).atPath(3), none, text)
-	define(unix.SYS_UTIMENSAT, entryCall(utimensat).atPath(3), none, text, native.Fixed(32))
-	define(unix.SYS_FCHOWNAT, entryCall(func(*Process, *native.Call, entry) unix.Errno { return 0 }).atPath(4), none, text)
-	define(unix.SYS_FCHOWN, onFile(func(_ *Process, c *native.Call, _ *description) { c.Return(0) }))
-	define(unix.SYS_FCHMOD, onFile(func(_ *Process, c *native.Call, d *description) {
+	define(unix.SYS_UTIMENSAT, entryCall(utimensat).atPath(3), none, text, Fixed(32))
+	define(unix.SYS_FCHOWNAT, entryCall(func(*Process, *Call, entry) unix.Errno { return 0 }).atPath(4), none, text)
+	define(unix.SYS_FCHOWN, onFile(func(_ *Process, c *Call, _ *description) { c.Return(0) }))
+	define(unix.SYS_FCHMOD, onFile(func(_ *Process, c *Call, d *description) {
 		entryOf(d).chmod(c.Args[1])
 		c.Return(0)
 	}))
-	define(unix.SYS_FSTATFS, onDescriptor(func(p *Process, c *native.Call, d *description) { p.statfs(c, entryOf(d)) }))
-	define(unix.SYS_STATFS, func(p *Process, c *native.Call) {
+	define(unix.SYS_FSTATFS, onDescriptor(func(p *Process, c *Call, d *description) { p.statfs(c, entryOf(d)) }))
+	define(unix.SYS_STATFS, func(p *Process, c *Call) {
 		if e, err := p.existing(p.pathOf(c.In[0]), 0); err != 0 {
 			c.Fail(err)
 		} else {

@@ -7,7 +7,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -24,10 +23,10 @@ type localEnd struct {
 
 const pipeBytes = 64 << 10
 
-// joinStreams connects two streams of a process. Each direction holds so many bytes.
+// joinStreams connects two streams of a machine. Each direction holds so many bytes.
 func joinStreams(a, b *byteStream, limit int) (ofA, ofB *localEnd) {
 	end := func(s *byteStream) *localEnd {
-		e := &localEnd{limit: limit, notify: func() { s.p.network.later(s.update) }}
+		e := &localEnd{limit: limit, notify: func() { s.m.network.later(s.update) }}
 		s.link = e
 		return e
 	}
@@ -105,10 +104,10 @@ type pipeEnd struct {
 	writes bool
 }
 
-func (p *Process) pipe2(c *native.Call) {
+func (p *Process) pipe2(c *Call) {
 	flags := c.Int(1)
 	if flags&^(unix.O_NONBLOCK|unix.O_CLOEXEC) != 0 {
-		p.refuse(c, "a pipe with other flags than O_NONBLOCK and O_CLOEXEC", unix.EINVAL)
+		c.refuse("a pipe with other flags than O_NONBLOCK and O_CLOEXEC", unix.EINVAL)
 		return
 	}
 	both := p.newPoller()
@@ -118,7 +117,7 @@ func (p *Process) pipe2(c *native.Call) {
 	p.installPair(c, c.Args[0], [2]object{r, w}, [2]int{flags | unix.O_RDONLY, flags | unix.O_WRONLY})
 }
 
-func (e *pipeEnd) read(c *native.Call, d *description, into buffers) {
+func (e *pipeEnd) read(c *Call, d *description, into buffers) {
 	if e.writes {
 		c.Fail(unix.EBADF)
 		return
@@ -126,12 +125,32 @@ func (e *pipeEnd) read(c *native.Call, d *description, into buffers) {
 	e.byteStream.read(c, d, into)
 }
 
-func (e *pipeEnd) write(c *native.Call, d *description, data []byte) {
+func (e *pipeEnd) write(c *Call, d *description, data []byte) {
 	if !e.writes {
 		c.Fail(unix.EBADF)
 		return
 	}
 	e.byteStream.write(c, d, data)
+}
+
+func (e *pipeEnd) poll() (has events) {
+	if e.writes {
+		room, open := e.end.Room()
+		if !open {
+			return canWrite | inError
+		}
+		if room > 0 {
+			has |= canWrite
+		}
+		return has
+	}
+	if e.unread() || e.end.Available() > 0 {
+		has |= canRead
+	}
+	if e.ended() {
+		has |= hungUp
+	}
+	return has
 }
 
 func (e *pipeEnd) stat() unix.Stat_t {
@@ -143,5 +162,5 @@ func (e *pipeEnd) stat() unix.Stat_t {
 func (e *pipeEnd) close(*description) {
 	e.end.close()
 	e.abandon()
-	e.p.network.settle()
+	e.m.network.settle()
 }

@@ -3,164 +3,185 @@
 package kernel
 
 import (
-	"fmt"
-	"net/netip"
-	"strings"
+	"path"
+	"slices"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
-	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Host is a machine as the network knows it.
-type Host struct {
-	Name string
-	IP   netip.Addr
-	Addr netmodel.Addr
-}
-
-// Machine is what a process runs on.
-type Machine struct {
-	Host
-	Hosts []Host // all machines, including this one
-
-	Kernel *sim.Kernel
-	Net    *netmodel.Net
-	Disk   *diskmodel.Disk
-	Clock  env.Clock
-	// Started is how long the machine had been up when Clock.Monotonic showed 0.
-	Started time.Duration
-	// Do runs a function as part of the process: later if that is paused, and never if it has ended. It must only be
-	// called from an event of the kernel, and not from a system call.
-	Do func(func())
-
-	// Devices has special files by their paths. The function is called when one is opened. What the program writes
-	// comes to write, and reply makes bytes readable.
-	Devices map[string]func(reply func([]byte)) (write func([]byte))
-
-	// Output gets what the program writes to standard output and standard error.
-	Output func([]byte)
-	// Connection is told what happens to connections, as the rest of a sentence that begins with the machine.
-	Connection func(text string)
-	// Heard is told from whom the program has accepted a connection or read a datagram.
-	Heard func(from netmodel.Addr)
-	// Changing is told the place of each call that may change the disk, before it is carried out.
-	Changing func(place string)
-	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.
-	Refused func(what string, caller func() string)
-	// Ignored is like Refused, for an option that is accepted and has no effect.
-	Ignored func(what string, caller func() string)
-}
-
-// Process answers the system calls of one program.
+// Process has what the threads of a process share.
 type Process struct {
-	Machine
+	*Machine
 
-	program     *native.Process
-	args, env   []string
-	born        time.Duration // what Clock.Monotonic showed when the process began
+	ID int
+
+	program Program
+	task    Task
+	threads []*Thread // that have not called exit; never empty
+	parent  *Process  // nil if there is none, or if it has ended
+	group   int
+	born    time.Duration // what Clock.Monotonic showed when the process began
+
 	descriptors descriptors
-	files       fileSystem
-	network     network
+	cwd         entry
+	specials    map[string]*special // nil until they are needed
+	mappings    addressSpace
+	signals     processSignals
+
+	ended    bool
+	status   unix.WaitStatus
+	children waiters // the calls that wait for a child to end
 }
 
-// ProcessID is the id of each process.
-const ProcessID = 100
-
-// New returns the process for a program that has not had a turn yet. It mounts the disk.
-func New(m Machine, program *native.Process, args, environment []string) *Process {
-	p := &Process{Machine: m, program: program, args: args, env: environment, born: m.Clock.Monotonic()}
-	p.openStandard()
-	p.mount()
-	p.connect()
+func (m *Machine) newProcess(program Program) *Process {
+	id := m.newID()
+	p := &Process{Machine: m, ID: id, group: id, program: program, born: m.Clock.Monotonic()}
+	m.processes = append(m.processes, p)
 	return p
 }
 
-// End must be called when the program has ended or was killed, before the disk crashes and the network closes its
-// connections.
-func (p *Process) End() {
-	for _, d := range p.descriptors {
-		if d == nil {
-			continue
-		}
-		if s, is := d.object.(*tcpSocket); is && s.conn != nil { // the network asks when the streams are gone
-			resets := s.unread() || s.resets()
-			s.conn.SetUnread(func() bool { return resets })
-		}
+// Name returns the name of the program, without its folder.
+func (p *Process) Name() string {
+	if len(p.program.Args) == 0 {
+		return "program"
 	}
-	p.collectAll() // the page cache outlives the process
+	return path.Base(p.program.Args[0])
 }
 
-// handler carries out a system call. It must see to it that the call ends, now or later.
-type handler func(*Process, *native.Call)
+// Task returns the driver's side of the process.
+func (p *Process) Task() Task { return p.task }
 
-var (
-	handlers = map[uintptr]handler{}
-	calls    = native.Calls{Inputs: map[uintptr][]native.Input{}, Constants: map[uintptr]int32{}}
-)
-
-// Calls returns what a program has to know about the system calls.
-func Calls() native.Calls { return calls }
-
-// define adds a system call, and says what its arguments point to.
-func define(number uintptr, h handler, inputs ...native.Input) {
-	if handlers[number] != nil {
-		panic(fmt.Sprint("kernel: system call ", number, " is defined twice"))
+// stop ends the execution of the process, and leaves all else as it is.
+func (p *Process) stop() {
+	p.ended = true
+	for _, t := range p.threads {
+		t.ended = true
 	}
-	handlers[number], calls.Inputs[number] = h, inputs
+	p.task.Kill()
 }
 
-// Handle carries out a system call.
-func (p *Process) Handle(c *native.Call) {
-	if p.changes(c) {
-		p.Changing(c.Place())
-	}
-	if h := handlers[c.Number]; h != nil {
-		h(p, c)
+// exit ends the process while its machine goes on, unless it is the first one.
+func (p *Process) exit(how Exit) {
+	if p.threads[0].ended {
 		return
 	}
-	p.refuse(c, fmt.Sprint("system call ", c.Number), unix.ENOSYS)
-}
-
-// refuse fails a call that Linux would carry out, and reports it.
-func (p *Process) refuse(c *native.Call, what string, err unix.Errno) {
-	p.Refused(what, func() string { return caller(c.Stack()) })
-	c.Fail(err)
-}
-
-// ignore reports an option that Linux would obey. The call must not have ended.
-func (p *Process) ignore(c *native.Call, what string) {
-	p.Ignored(what, func() string { return caller(c.Stack()) })
-}
-
-// Escaped carries out a call that the program has made in assembly and cannot wait for. It returns false if that is
-// not possible.
-func (p *Process) Escaped(number uintptr) bool {
-	if number != unix.SYS_SYNC { // this is how golang.org/x/sys makes it
-		return false
+	for _, t := range p.threads {
+		t.stop()
 	}
-	p.collectAll()
-	diskmodel.SyncAllNow(p.files.disk)
-	return true
-}
-
-// caller returns the first function of a stack that does more than to pass a system call on, with its file and line.
-func caller(stack string) string {
-	lines := strings.Split(stack, "\n")
-	for i := 0; i+1 < len(lines); i += 2 {
-		function := lines[i][:max(strings.LastIndexByte(lines[i], '('), 0)]
-		passesOn := false
-		for _, prefix := range []string{"runtime.", "syscall.", "internal/", "os.", "os/exec.", "net.", "golang.org/x/sys/"} {
-			passesOn = passesOn || strings.HasPrefix(function, prefix)
-		}
-		if place, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " "); !passesOn && function != "" {
-			return function + " at " + place
+	if p.ID == FirstID {
+		p.Exited(p, how)
+		return
+	}
+	for fd := range p.descriptors {
+		if p.descriptors[fd] != nil {
+			p.release(fd)
 		}
 	}
-	return "the standard library"
+	p.stop()
+	p.removeMappings(FirstAddress, FirstAddress)
+	p.status = unix.WaitStatus(how.Status)
+	p.Exited(p, how)
+	p.leaveChildren()
+	p.tellParent()
+}
+
+// leaveChildren makes the children orphans, for which nobody waits.
+func (p *Process) leaveChildren() {
+	for _, child := range slices.Clone(p.processes) {
+		if child.parent != p {
+			continue
+		}
+		child.parent = nil
+		if child.ended {
+			child.reap()
+		}
+	}
+}
+
+// The codes of SIGCHLD.
+const (
+	childExited = 1
+	childKilled = 2
+)
+
+// tellParent is called when the process has ended.
+func (p *Process) tellParent() {
+	parent := p.parent
+	if parent == nil {
+		p.reap()
+		return
+	}
+	info := SignalInfo{Signal: int32(unix.SIGCHLD), Code: childExited, PID: int32(p.ID), Status: int32(p.status.ExitStatus())}
+	if p.status.Signaled() {
+		info.Code, info.Status = childKilled, int32(p.status.Signal())
+	}
+	if parent.signals.actions[unix.SIGCHLD].Handler == ignoreSignal {
+		p.reap()
+	}
+	parent.children.retry()
+	parent.signal(info, nil)
+}
+
+// reap forgets a process that has ended.
+func (p *Process) reap() {
+	p.processes = slices.DeleteFunc(p.processes, func(other *Process) bool { return other == p })
+	p.tasks = slices.DeleteFunc(p.tasks, func(task Task) bool { return task == p.task })
+	p.task.Close()
+}
+
+// chosenBy reports whether the first argument of kill or wait4 means this process.
+func (p *Process) chosenBy(caller *Process, id int) bool {
+	switch {
+	case id > 0:
+		return p.ID == id
+	case id == 0:
+		return p.group == caller.group
+	case id == -1:
+		return p != caller
+	}
+	return p.group == -id
+}
+
+func (p *Process) wait4(c *Call) {
+	p.children.attempt(c, func() bool {
+		exists := false
+		for _, child := range p.processes {
+			if child.parent != p || !child.chosenBy(p, c.Int(0)) {
+				continue
+			}
+			exists = true
+			if child.ended {
+				child.reap()
+				c.Put(c.Args[1], BytesOf(&child.status))
+				c.Put(c.Args[3], BytesOf(&unix.Rusage{}))
+				c.Return(int64(child.ID))
+				return true
+			}
+		}
+		if !exists {
+			c.Fail(unix.ECHILD)
+		} else if c.Int(2)&unix.WNOHANG != 0 {
+			c.Return(0)
+		}
+		return c.ended
+	})
+}
+
+// exitWith returns the end of a process that has called exit.
+func exitWith(code int) Exit { return Exit{Status: 0xff00 & (syscall.WaitStatus(code) << 8)} }
+
+func init() {
+	define(unix.SYS_WAIT4, (*Process).wait4)
+	define(unix.SYS_EXIT_GROUP, func(p *Process, c *Call) { p.exit(exitWith(c.Int(0))) })
+	define(unix.SYS_GETPID, func(p *Process, c *Call) { c.Return(int64(p.ID)) })
+	define(unix.SYS_GETTID, func(_ *Process, c *Call) { c.Return(int64(c.thread.ID)) })
+	define(unix.SYS_GETPPID, func(p *Process, c *Call) {
+		if p.parent == nil {
+			c.Return(1)
+			return
+		}
+		c.Return(int64(p.parent.ID))
+	})
 }

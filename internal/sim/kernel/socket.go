@@ -7,8 +7,6 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // socket is an object of any family of sockets. Addresses are the bytes of a sockaddr. A method that gets a call must
@@ -16,14 +14,15 @@ import (
 type socket interface {
 	object
 	options() *socketOptions
-	bind(address []byte) unix.Errno
-	connect(c *native.Call, address []byte)
+	sides() (reading, writing *side)
+	bind(p *Process, address []byte) unix.Errno
+	connect(c *Call, address []byte)
 	name() []byte
 	// peer returns nil if the socket is not connected.
 	peer() []byte
 	receive(r receipt)
 	// send gets no address if the data is for the peer.
-	send(c *native.Call, data, address []byte, flags int)
+	send(c *Call, data, address []byte, flags int)
 	shutdown(reading, writing bool) unix.Errno
 	// takeError returns the error that the next call would get otherwise.
 	takeError() unix.Errno
@@ -33,12 +32,12 @@ type socket interface {
 type acceptor interface {
 	listen() unix.Errno
 	// accept calls got with the next connection, or fails the call.
-	accept(c *native.Call, got func(socket))
+	accept(c *Call, got func(socket))
 }
 
 // receipt is a call that receives.
 type receipt struct {
-	call  *native.Call
+	call  *Call
 	into  buffers
 	flags int
 	// describe, unless it is nil, tells the program the sender and the flags of what it has received.
@@ -57,8 +56,8 @@ func (r receipt) end(bytes int, from []byte, flags int32) {
 const socketFlags = unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC
 
 // onSocket returns the handler of a call whose first argument is a socket.
-func onSocket(h func(*Process, *native.Call, socket)) handler {
-	return onDescriptor(func(p *Process, c *native.Call, d *description) {
+func onSocket(h func(*Process, *Call, socket)) handler {
+	return onDescriptor(func(p *Process, c *Call, d *description) {
 		s, is := d.object.(socket)
 		if !is {
 			c.Fail(unix.ENOTSOCK)
@@ -69,35 +68,35 @@ func onSocket(h func(*Process, *native.Call, socket)) handler {
 }
 
 func init() {
-	const none, bytes = native.None, native.Bytes
-	length := native.Fixed(4)
+	const none, bytes = None, Bytes
+	length := Fixed(4)
 	define(unix.SYS_SOCKET, (*Process).socket)
 	define(unix.SYS_SOCKETPAIR, (*Process).socketpair)
 	define(unix.SYS_PIPE2, (*Process).pipe2)
-	define(unix.SYS_BIND, onSocket(func(_ *Process, c *native.Call, s socket) { c.Fail(s.bind(c.In[1])) }), none, bytes)
-	define(unix.SYS_CONNECT, onSocket(func(_ *Process, c *native.Call, s socket) { s.connect(c, c.In[1]) }), none, bytes)
+	define(unix.SYS_BIND, onSocket(func(p *Process, c *Call, s socket) { c.Fail(s.bind(p, c.In[1])) }), none, bytes)
+	define(unix.SYS_CONNECT, onSocket(func(_ *Process, c *Call, s socket) { s.connect(c, c.In[1]) }), none, bytes)
 	define(unix.SYS_LISTEN, onSocket((*Process).listen))
 	define(unix.SYS_ACCEPT4, onSocket((*Process).accept4), none, none, length)
 	define(unix.SYS_SHUTDOWN, onSocket((*Process).shutdown))
 	define(unix.SYS_SETSOCKOPT, onSocket((*Process).setsockopt), none, none, none, bytes)
 	define(unix.SYS_GETSOCKOPT, onSocket((*Process).getsockopt), none, none, none, none, length)
-	define(unix.SYS_GETSOCKNAME, onSocket(func(_ *Process, c *native.Call, s socket) {
+	define(unix.SYS_GETSOCKNAME, onSocket(func(_ *Process, c *Call, s socket) {
 		addressIn(c, 1).put(c, s.name())
 		c.Return(0)
 	}), none, none, length)
 	define(unix.SYS_GETPEERNAME, onSocket((*Process).getpeername), none, none, length)
-	define(unix.SYS_SENDTO, onSocket(func(_ *Process, c *native.Call, s socket) {
+	define(unix.SYS_SENDTO, onSocket(func(_ *Process, c *Call, s socket) {
 		s.send(c, c.In[1], c.In[4], c.Int(3))
 	}), none, bytes, none, none, bytes)
-	define(unix.SYS_RECVFROM, onSocket(func(_ *Process, c *native.Call, s socket) {
+	define(unix.SYS_RECVFROM, onSocket(func(_ *Process, c *Call, s socket) {
 		sender := addressIn(c, 4)
 		s.receive(receipt{c, buffers{{c.Args[1], c.Args[2]}}, c.Int(3), func(from []byte, _ int32) { sender.put(c, from) }})
 	}), none, none, none, none, none, length)
-	define(unix.SYS_SENDMSG, onSocket((*Process).sendmsg), none, native.Message)
-	define(unix.SYS_RECVMSG, onSocket((*Process).recvmsg), none, native.Header)
+	define(unix.SYS_SENDMSG, onSocket((*Process).sendmsg), none, Message)
+	define(unix.SYS_RECVMSG, onSocket((*Process).recvmsg), none, Header)
 }
 
-func (p *Process) socket(c *native.Call) {
+func (p *Process) socket(c *Call) {
 	o := socketOptions{family: c.Int(0), kind: c.Int(1) &^ socketFlags, protocol: c.Int(2)}
 	internet := o.family == unix.AF_INET || o.family == unix.AF_INET6
 	var s socket
@@ -116,14 +115,14 @@ func (p *Process) socket(c *native.Call) {
 	case o.family == unix.AF_NETLINK && o.protocol == unix.NETLINK_ROUTE:
 		s = &netlinkSocket{mailbox: mailbox{poller: p.newPoller()}, socketOptions: o}
 	default:
-		p.refuse(c, fmt.Sprintf("a socket of family %d, type %d and protocol %d", o.family, o.kind, o.protocol), unix.EPROTONOSUPPORT)
+		c.refuse(fmt.Sprintf("a socket of family %d, type %d and protocol %d", o.family, o.kind, o.protocol), unix.EPROTONOSUPPORT)
 		return
 	}
 	c.Return(p.install(s, unix.O_RDWR|c.Int(1)&socketFlags))
 }
 
 // installPair ends a call that returns two descriptors at an address.
-func (p *Process) installPair(c *native.Call, address uint64, objects [2]object, flags [2]int) {
+func (p *Process) installPair(c *Call, address uint64, objects [2]object, flags [2]int) {
 	var fds [2]int32
 	for i, o := range objects {
 		fds[i] = int32(p.install(o, flags[i]))
@@ -135,14 +134,14 @@ func (p *Process) installPair(c *native.Call, address uint64, objects [2]object,
 		c.Return(int64(fds[1]))
 		return
 	}
-	c.Put(address, native.BytesOf(&fds))
+	c.Put(address, BytesOf(&fds))
 	c.Return(0)
 }
 
 // mostWaiting is how many connections may wait for accept.
 const mostWaiting = 4096
 
-func (p *Process) listen(c *native.Call, s socket) {
+func (p *Process) listen(c *Call, s socket) {
 	a, can := s.(acceptor)
 	if !can {
 		c.Fail(unix.EOPNOTSUPP)
@@ -150,13 +149,13 @@ func (p *Process) listen(c *native.Call, s socket) {
 	}
 	err := a.listen()
 	if backlog := c.Int(1); err == 0 && backlog >= 0 && backlog < mostWaiting {
-		p.ignore(c, fmt.Sprint("a backlog of listen below ", mostWaiting))
+		c.ignore(fmt.Sprint("a backlog of listen below ", mostWaiting))
 	}
 	s.options().listens = err == 0
 	c.Fail(err)
 }
 
-func (p *Process) accept4(c *native.Call, s socket) {
+func (p *Process) accept4(c *Call, s socket) {
 	a, can := s.(acceptor)
 	switch {
 	case !can:
@@ -176,7 +175,7 @@ func (p *Process) accept4(c *native.Call, s socket) {
 	}
 }
 
-func (p *Process) shutdown(c *native.Call, s socket) {
+func (p *Process) shutdown(c *Call, s socket) {
 	how := c.Int(1)
 	if how < unix.SHUT_RD || how > unix.SHUT_RDWR {
 		c.Fail(unix.EINVAL)
@@ -185,7 +184,7 @@ func (p *Process) shutdown(c *native.Call, s socket) {
 	c.Fail(s.shutdown(how != unix.SHUT_WR, how != unix.SHUT_RD))
 }
 
-func (p *Process) getpeername(c *native.Call, s socket) {
+func (p *Process) getpeername(c *Call, s socket) {
 	peer := s.peer()
 	if peer == nil {
 		c.Fail(unix.ENOTCONN)
@@ -195,25 +194,25 @@ func (p *Process) getpeername(c *native.Call, s socket) {
 	c.Return(0)
 }
 
-func (p *Process) sendmsg(c *native.Call, s socket) {
+func (p *Process) sendmsg(c *Call, s socket) {
 	switch {
-	case native.ValueOf[messageHeader](c.In[1]).controlBytes == 0:
+	case ValueOf[messageHeader](c.In[1]).controlBytes == 0:
 	case s.options().family == unix.AF_UNIX:
-		p.refuse(c, "sending descriptors or credentials over a Unix socket", unix.EOPNOTSUPP)
+		c.refuse("sending descriptors or credentials over a Unix socket", unix.EOPNOTSUPP)
 		return
 	default:
-		p.ignore(c, "the control messages of sendmsg")
+		c.ignore("the control messages of sendmsg")
 	}
 	s.send(c, c.In[4], c.In[2], c.Int(2))
 }
 
-func (p *Process) recvmsg(c *native.Call, s socket) {
-	h, at := native.ValueOf[messageHeader](c.In[1]), c.Args[1]
-	sender := addressSpace{h.name, at + uint64(unsafe.Offsetof(h.nameBytes)), h.nameBytes}
+func (p *Process) recvmsg(c *Call, s socket) {
+	h, at := ValueOf[messageHeader](c.In[1]), c.Args[1]
+	sender := nameSpace{h.name, at + uint64(unsafe.Offsetof(h.nameBytes)), h.nameBytes}
 	s.receive(receipt{c, buffersOf(c.In[3]), c.Int(2), func(from []byte, flags int32) {
 		sender.put(c, from)
-		c.Put(at+uint64(unsafe.Offsetof(h.controlBytes)), native.BytesOf(new(uint64)))
-		c.Put(at+uint64(unsafe.Offsetof(h.flags)), native.BytesOf(&flags))
+		c.Put(at+uint64(unsafe.Offsetof(h.controlBytes)), BytesOf(new(uint64)))
+		c.Put(at+uint64(unsafe.Offsetof(h.flags)), BytesOf(&flags))
 	}})
 }
 
@@ -226,20 +225,20 @@ type messageHeader struct {
 	flags        int32
 }
 
-// addressSpace is where the program wants a sockaddr and its length.
-type addressSpace struct {
+// nameSpace is where the program wants a sockaddr and its length.
+type nameSpace struct {
 	at, lengthAt uint64
 	bytes        uint32
 }
 
 // addressIn returns the space that an argument and the next one describe.
-func addressIn(c *native.Call, arg int) addressSpace {
-	return addressSpace{c.Args[arg], c.Args[arg+1], native.ValueOf[uint32](c.In[arg+1])}
+func addressIn(c *Call, arg int) nameSpace {
+	return nameSpace{c.Args[arg], c.Args[arg+1], ValueOf[uint32](c.In[arg+1])}
 }
 
-func (s addressSpace) put(c *native.Call, address []byte) {
+func (s nameSpace) put(c *Call, address []byte) {
 	if length := uint32(len(address)); s.at != 0 {
 		c.Put(s.at, address[:min(length, s.bytes)])
-		c.Put(s.lengthAt, native.BytesOf(&length))
+		c.Put(s.lengthAt, BytesOf(&length))
 	}
 }

@@ -3,9 +3,10 @@
 package kernel
 
 import (
+	"slices"
+
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -28,48 +29,62 @@ type datagram struct {
 // datagramOverhead is about what Linux counts for a datagram besides its data.
 const datagramOverhead = 768
 
-func (m *mailbox) full() bool { return m.bytes >= socketBufferBytes }
+func (b *mailbox) full() bool { return b.bytes >= socketBufferBytes }
 
 // deliver adds a datagram, and keeps its memory.
-func (m *mailbox) deliver(d datagram) {
-	m.queue = append(m.queue, d)
-	m.bytes += len(d.data) + datagramOverhead
-	m.readable()
+func (b *mailbox) deliver(d datagram) {
+	b.queue = append(b.queue, d)
+	b.bytes += len(d.data) + datagramOverhead
+	b.readable()
 }
 
-func (m *mailbox) takeError() (err unix.Errno) {
-	err, m.err = m.err, 0
+func (b *mailbox) poll() events {
+	has := canWrite
+	if len(b.queue) > 0 {
+		has |= canRead
+	}
+	if b.readShut {
+		has |= canRead | peerDone
+	}
+	if b.err != 0 {
+		has |= inError
+	}
+	return has
+}
+
+func (b *mailbox) takeError() (err unix.Errno) {
+	err, b.err = b.err, 0
 	return err
 }
 
-func (m *mailbox) read(c *native.Call, _ *description, into buffers) {
-	m.receive(receipt{call: c, into: into})
+func (b *mailbox) read(c *Call, _ *description, into buffers) {
+	b.receive(receipt{call: c, into: into})
 }
 
-func (m *mailbox) receive(r receipt) {
-	m.attempt(&m.reading, r.call, r.flags, func() bool {
+func (b *mailbox) receive(r receipt) {
+	b.attempt(&b.reading, r.call, r.flags, func() bool {
 		switch {
-		case m.err != 0:
-			r.call.Fail(m.takeError())
-		case len(m.queue) > 0:
-			m.take(r)
-		case m.readShut && m.blocks(r.flags):
+		case b.err != 0:
+			r.call.Fail(b.takeError())
+		case len(b.queue) > 0:
+			b.take(r)
+		case b.readShut && b.blocks(r.flags):
 			r.end(0, nil, 0)
 		default:
 			return false
 		}
 		return true
 	})
-	m.wakeSenders()
+	b.wakeSenders()
 }
 
-func (m *mailbox) take(r receipt) {
-	d := m.queue[0]
+func (b *mailbox) take(r receipt) {
+	d := b.queue[0]
 	if d.sender != 0 {
-		m.p.Heard(d.sender)
+		b.m.Heard(d.sender)
 	}
 	if r.flags&unix.MSG_PEEK == 0 {
-		m.queue, m.bytes = m.queue[1:], m.bytes-len(d.data)-datagramOverhead
+		b.queue, b.bytes = b.queue[1:], b.bytes-len(d.data)-datagramOverhead
 	}
 	n, flags := r.into.put(r.call, d.data), int32(0)
 	if n < len(d.data) {
@@ -81,15 +96,22 @@ func (m *mailbox) take(r receipt) {
 	r.end(n, d.from, flags)
 }
 
-func (m *mailbox) wakeSenders() {
-	senders := m.senders
-	m.senders = nil
+// awaitRoom lets the next call of wakeSenders wake a sender.
+func (b *mailbox) awaitRoom(sender *poller) {
+	if !slices.Contains(b.senders, sender) {
+		b.senders = append(b.senders, sender)
+	}
+}
+
+func (b *mailbox) wakeSenders() {
+	senders := b.senders
+	b.senders = nil
 	for _, s := range senders {
 		s.writable()
 	}
 }
 
-func (m *mailbox) stopReading() {
-	m.readShut = true
-	m.readable()
+func (b *mailbox) stopReading() {
+	b.readShut = true
+	b.readable()
 }

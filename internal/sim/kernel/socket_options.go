@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -31,7 +30,7 @@ func (o *socketOptions) options() *socketOptions { return o }
 
 // resets reports whether closing resets the connection.
 func (o *socketOptions) resets() bool {
-	linger := native.ValueOf[unix.Linger](o.values[socketOption{unix.SOL_SOCKET, unix.SO_LINGER}])
+	linger := ValueOf[unix.Linger](o.values[socketOption{unix.SOL_SOCKET, unix.SO_LINGER}])
 	return linger.Onoff != 0 && linger.Linger == 0
 }
 
@@ -44,6 +43,23 @@ var (
 	userTimeout  = socketOption{unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT}
 )
 
+// The options that limit how long a call waits.
+var (
+	receiveTimeout = socketOption{unix.SOL_SOCKET, unix.SO_RCVTIMEO}
+	sendTimeout    = socketOption{unix.SOL_SOCKET, unix.SO_SNDTIMEO}
+)
+
+// applyTimeouts must be called when the socket has got other options.
+func applyTimeouts(s socket) {
+	timeout := func(option socketOption) time.Duration {
+		t := ValueOf[unix.Timeval](s.options().values[option])
+		limit, _ := timeoutOf(unix.Timespec{Sec: t.Sec, Nsec: t.Usec * 1000}) // 0 if it is not valid
+		return limit
+	}
+	reading, writing := s.sides()
+	reading.timeout, writing.timeout = timeout(receiveTimeout), timeout(sendTimeout)
+}
+
 // tcpNumbers has the defaults and the limits of Linux for these options.
 var tcpNumbers = map[socketOption]struct{ usual, least, most int32 }{
 	keepIdle:     {usual: 7200, least: 1, most: 32767},
@@ -55,7 +71,7 @@ var tcpNumbers = map[socketOption]struct{ usual, least, most int32 }{
 // number returns the value of an option that is an int.
 func (o *socketOptions) number(option socketOption) int32 {
 	if set := o.values[option]; set != nil {
-		return native.ValueOf[int32](set)
+		return ValueOf[int32](set)
 	}
 	return tcpNumbers[option].usual
 }
@@ -74,7 +90,7 @@ func (o *socketOptions) patience() netmodel.Patience {
 // check returns the error for a value that Linux refuses.
 func (option socketOption) check(value []byte) unix.Errno {
 	limits, limited := tcpNumbers[option]
-	if n := native.ValueOf[int32](value); limited && (n < limits.least || n > limits.most) {
+	if n := ValueOf[int32](value); limited && (n < limits.least || n > limits.most) {
 		return unix.EINVAL
 	}
 	return 0
@@ -84,7 +100,7 @@ func (option socketOption) check(value []byte) unix.Errno {
 func (o *socketOptions) obeys(option socketOption, value []byte) bool {
 	off := !slices.ContainsFunc(value, func(b byte) bool { return b != 0 })
 	switch option {
-	case keepAlive, keepIdle, keepInterval, keepCount, userTimeout, socketOption{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:
+	case keepAlive, keepIdle, keepInterval, keepCount, userTimeout, receiveTimeout, sendTimeout, socketOption{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:
 		return true
 	case socketOption{unix.SOL_SOCKET, unix.SO_BROADCAST}: // Go sets it for UDP; a broadcast fails when it is sent
 		return true
@@ -93,7 +109,7 @@ func (o *socketOptions) obeys(option socketOption, value []byte) bool {
 	case socketOption{unix.IPPROTO_TCP, unix.TCP_NODELAY}: // nothing waits for Nagle's algorithm
 		return !off
 	case socketOption{unix.SOL_SOCKET, unix.SO_LINGER}:
-		linger := native.ValueOf[unix.Linger](value)
+		linger := ValueOf[unix.Linger](value)
 		return linger.Onoff == 0 || linger.Linger == 0
 	case socketOption{unix.SOL_SOCKET, unix.SO_RCVBUF}, socketOption{unix.SOL_SOCKET, unix.SO_SNDBUF}:
 		return false
@@ -108,8 +124,6 @@ var socketOptionNames = map[socketOption]string{
 	{unix.SOL_SOCKET, unix.SO_LINGER}:    "SO_LINGER with a time",
 	{unix.SOL_SOCKET, unix.SO_RCVBUF}:    "SO_RCVBUF",
 	{unix.SOL_SOCKET, unix.SO_SNDBUF}:    "SO_SNDBUF",
-	{unix.SOL_SOCKET, unix.SO_RCVTIMEO}:  "SO_RCVTIMEO",
-	{unix.SOL_SOCKET, unix.SO_SNDTIMEO}:  "SO_SNDTIMEO",
 	{unix.IPPROTO_TCP, unix.TCP_NODELAY}: "TCP_NODELAY set to 0",
 	{unix.IPPROTO_TCP, unix.TCP_CORK}:    "TCP_CORK",
 	{unix.IPPROTO_IP, unix.IP_TOS}:       "IP_TOS",
@@ -121,7 +135,7 @@ func (option socketOption) String() string {
 	return cmp.Or(socketOptionNames[option], fmt.Sprintf("%d of the level %d", option.name, option.level))
 }
 
-func (p *Process) setsockopt(c *native.Call, s socket) {
+func (p *Process) setsockopt(c *Call, s socket) {
 	if c.Int(1) == unix.IPPROTO_UDP { // programs ask whether Linux splits and joins datagrams for them
 		c.Fail(unix.ENOPROTOOPT)
 		return
@@ -132,19 +146,20 @@ func (p *Process) setsockopt(c *native.Call, s socket) {
 		return
 	}
 	if !o.obeys(option, c.In[3]) {
-		p.ignore(c, "the socket option "+option.String())
+		c.ignore("the socket option " + option.String())
 	}
 	if o.values == nil {
 		o.values = map[socketOption][]byte{}
 	}
 	o.values[option] = slices.Clone(c.In[3])
+	applyTimeouts(s)
 	if t, is := s.(*tcpSocket); is && t.conn != nil {
 		t.conn.SetPatience(o.patience())
 	}
 	c.Return(0)
 }
 
-func (p *Process) getsockopt(c *native.Call, s socket) {
+func (p *Process) getsockopt(c *Call, s socket) {
 	if c.Int(1) == unix.IPPROTO_UDP {
 		c.Fail(unix.ENOPROTOOPT)
 		return
@@ -152,7 +167,7 @@ func (p *Process) getsockopt(c *native.Call, s socket) {
 	option := socketOption{c.Int(1), c.Int(2)}
 	value := s.options().values[option]
 	if _, is := tcpNumbers[option]; is {
-		value = native.BytesOf(new(s.options().number(option)))
+		value = BytesOf(new(s.options().number(option)))
 	}
 	if c.Int(1) == unix.SOL_SOCKET {
 		value = socketLevelValue(s, c.Int(2), value)
@@ -183,12 +198,12 @@ func socketLevelValue(s socket, name int, set []byte) []byte {
 		}
 	case unix.SO_RCVBUF, unix.SO_SNDBUF:
 		if number = socketBufferBytes; set != nil {
-			number = 2 * min(native.ValueOf[int32](set), 1<<29) // Linux doubles it
+			number = 2 * min(ValueOf[int32](set), 1<<29) // Linux doubles it
 		}
 	case unix.SO_PEERCRED:
-		return native.BytesOf(&unix.Ucred{Pid: ProcessID})
+		return BytesOf(&unix.Ucred{Pid: FirstID})
 	default:
 		return set
 	}
-	return native.BytesOf(&number)
+	return BytesOf(&number)
 }

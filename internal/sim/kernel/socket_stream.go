@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // transport is one end of a stream of bytes. Its methods are those of netmodel.Conn, and never wait.
@@ -21,9 +19,9 @@ type transport interface {
 }
 
 // byteStream reads and writes a connection or a pipe. While the description has one descriptor, it reads ahead into
-// that descriptor's native.Stream.
+// that descriptor's Stream.
 //
-// The bytes that the program has not read are, in this order, in the native.Stream, in held and in the transport.
+// The bytes that the program has not read are, in this order, in the Stream, in held and in the transport.
 type byteStream struct {
 	poller
 
@@ -33,22 +31,24 @@ type byteStream struct {
 	readShut bool
 
 	fast  bool // ahead is in use
-	ahead native.Stream
+	ahead Stream
 	again bool // what ahead was last told
 	held  []byte
 }
 
 func (s *byteStream) changed(d *description) {
-	if s.d = d; s.fast && len(d.fds) > 1 {
+	s.d = d
+	if s.fast && len(d.fds) > 1 {
 		s.held = slices.Concat(s.ahead.Buffered(), s.held)
-		s.reading.starved = true
+		s.d.starved |= canRead
 		s.ahead.Reset(true)
 	}
-	s.fast, s.ahead = len(d.fds) == 1, s.p.program.Stream(d.fds[0])
+	s.ahead = d.fds[0].stream
+	s.fast = len(d.fds) == 1 && s.ahead != nil
 	s.update()
 }
 
-// buffered returns the unread bytes in the native.Stream.
+// buffered returns the unread bytes in the Stream.
 func (s *byteStream) buffered() []byte {
 	if !s.fast {
 		return nil
@@ -65,16 +65,17 @@ func (s *byteStream) update() {
 		return
 	}
 	if s.again && len(s.buffered()) == 0 {
-		s.reading.starved = true // the program has not needed a call to get EAGAIN
+		s.d.starved |= canRead // the program has not needed a call to get EAGAIN
 	}
-	s.reading.retry()
-	s.writing.retry()
+	s.reading.blocked.retryInOrder()
+	s.writing.blocked.retryInOrder()
 	if s.fast {
 		s.readAhead()
 	}
 	waits := len(s.held) > 0 || s.link.Available() > 0 || s.ended()
 	room, open := s.link.Room()
-	if s.again = s.fast && !waits && !s.d.blocks(); s.fast {
+	s.again = s.fast && !waits && !s.d.blocks()
+	if s.fast {
 		s.ahead.SetAgain(s.again)
 		if s.posts {
 			s.ahead.SetRoom(room)
@@ -91,10 +92,31 @@ func (s *byteStream) update() {
 // updateAll is update for the end of a call, which may also have changed the other end.
 func (s *byteStream) updateAll() {
 	s.update()
-	s.p.network.settle()
+	s.m.network.settle()
 }
 
 func (s *byteStream) ended() bool { return s.readShut || s.link.Ended() }
+
+// poll answers as Linux does for a socket.
+func (s *byteStream) poll() (has events) {
+	if s.link == nil {
+		return canWrite | hungUp
+	}
+	room, open := s.link.Room()
+	if s.unread() || s.link.Available() > 0 {
+		has |= canRead
+	}
+	if s.ended() {
+		has |= canRead | peerDone
+	}
+	if room > 0 || !open {
+		has |= canWrite
+	}
+	if s.ended() && !open {
+		has |= hungUp
+	}
+	return has
+}
 
 func (s *byteStream) readAhead() {
 	if len(s.reading.blocked) > 0 || len(s.held)+s.link.Available() == 0 {
@@ -109,7 +131,7 @@ func (s *byteStream) readAhead() {
 	s.ahead.Filled(n)
 }
 
-func (s *byteStream) read(c *native.Call, _ *description, into buffers) {
+func (s *byteStream) read(c *Call, _ *description, into buffers) {
 	s.receive(receipt{call: c, into: into})
 }
 
@@ -156,39 +178,40 @@ func (s *byteStream) take(r receipt) bool {
 	return true
 }
 
-func (s *byteStream) fail(c *native.Call, err error) {
+func (s *byteStream) fail(c *Call, err error) {
 	if s.failed != nil {
 		s.failed(err)
 	}
 	c.Fail(errnoOfNet(err))
 }
 
-func (s *byteStream) write(c *native.Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
+func (s *byteStream) write(c *Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
 
-func (s *byteStream) send(c *native.Call, data, _ []byte, flags int) {
+func (s *byteStream) send(c *Call, data, _ []byte, flags int) {
 	switch {
 	case s.link == nil:
 		c.Fail(unix.EPIPE)
 		return
 	case flags&unix.MSG_OOB != 0:
-		s.p.refuse(c, "sending urgent data", unix.EOPNOTSUPP)
+		c.refuse("sending urgent data", unix.EOPNOTSUPP)
 		return
 	}
-	written, whole := 0, s.blocks(flags) || c.Posted()
+	whole := s.blocks(flags) || c.Posted
 	if room, _ := s.link.Room(); whole && (len(data) > room || len(s.writing.blocked) > 0) {
 		data = slices.Clone(data)
 	}
 	s.attempt(&s.writing, c, flags, func() bool {
-		if _, open := s.link.Room(); !open && (written > 0 || c.Posted()) {
-			c.Return(int64(written)) // the next call gets the error
+		if _, open := s.link.Room(); !open && (c.done > 0 || c.Posted) {
+			c.Return(int64(c.done)) // the next call gets the error
 			return true
 		}
-		n, err := s.link.Write(data[written:])
-		switch written += n; {
+		n, err := s.link.Write(data[c.done:])
+		c.done += n
+		switch {
 		case err != nil:
 			s.fail(c, err)
-		case written == len(data) || written > 0 && !whole:
-			c.Return(int64(written))
+		case c.done == len(data) || c.done > 0 && !whole:
+			c.Return(int64(c.done))
 		default:
 			return false
 		}
@@ -208,7 +231,7 @@ func (s *byteStream) shutdown(reading, writing bool) unix.Errno {
 	return 0
 }
 
-// abandon forgets the native.Stream, which the next descriptor with this number gets.
+// abandon forgets the Stream, which the next descriptor with this number gets.
 func (s *byteStream) abandon() {
 	s.poller.abandon()
 	s.fast, s.held = false, nil

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -25,34 +24,43 @@ type special struct {
 	device func(reply func([]byte)) (write func([]byte))
 }
 
-var (
-	ownDirectory  = "proc/" + strconv.Itoa(ProcessID)
-	ownDescriptor = ownDirectory + "/fd"
-)
+// ownDirectory returns the folder of the process in /proc.
+func (p *Process) ownDirectory() string { return "proc/" + strconv.Itoa(p.ID) }
+
+// ownDescriptors returns the folder that lists the descriptors of the process.
+func (p *Process) ownDescriptors() string { return p.ownDirectory() + "/fd" }
 
 // specialFiles returns the special files by their names, with the directories that they are in.
 func (p *Process) specialFiles() map[string]*special {
+	if p.specials == nil {
+		p.specials = p.makeSpecialFiles()
+	}
+	return p.specials
+}
+
+func (p *Process) makeSpecialFiles() map[string]*special {
+	ownDirectory := p.ownDirectory()
 	const device = unix.S_IFCHR | 0o666
 	link := func(target func() string) *special { return &special{mode: unix.S_IFLNK | 0o777, text: target} }
 	executable := "bin/program"
-	if len(p.args) > 0 && strings.Trim(path.Base(p.args[0]), "./") != "" {
-		executable = "bin/" + path.Base(p.args[0])
+	if strings.Trim(p.Name(), "./") != "" {
+		executable = "bin/" + p.Name()
 	}
 	all := map[string]*special{
-		"dev/null":    {mode: device},
-		"dev/stdin":   {mode: device},
-		"dev/zero":    {mode: device, fill: func([]byte) {}},
-		"dev/random":  {mode: device, fill: p.fillRandomly},
-		"dev/urandom": {mode: device, fill: p.fillRandomly},
-		"dev/stdout":  {mode: device, output: true},
-		"dev/stderr":  {mode: device, output: true},
-		executable:    {mode: unix.S_IFREG | 0o555},
-		ownDescriptor: {mode: unix.S_IFDIR | 0o555},
+		"dev/null":         {mode: device},
+		"dev/stdin":        {mode: device},
+		"dev/zero":         {mode: device, fill: func([]byte) {}},
+		"dev/random":       {mode: device, fill: p.fillRandomly},
+		"dev/urandom":      {mode: device, fill: p.fillRandomly},
+		"dev/stdout":       {mode: device, output: true},
+		"dev/stderr":       {mode: device, output: true},
+		executable:         {mode: unix.S_IFREG | 0o555},
+		p.ownDescriptors(): {mode: unix.S_IFDIR | 0o555},
 
-		"proc/self":           link(fixedText(strconv.Itoa(ProcessID))),
+		"proc/self":           link(fixedText(strconv.Itoa(p.ID))),
 		ownDirectory + "/exe": link(fixedText("/" + executable)),
 		ownDirectory + "/cwd": link(func() string {
-			name, _ := p.files.cwd.present()
+			name, _ := p.cwd.present()
 			return "/" + name
 		}),
 	}
@@ -68,23 +76,23 @@ func (p *Process) specialFiles() map[string]*special {
 		}
 	}
 	for i, name := range slices.Sorted(maps.Keys(all)) {
-		all[name].number = uint64(native.Descriptors + 1 + i)
+		all[name].number = uint64(Descriptors + 1 + i)
 	}
 	return all
 }
 
-func (p *Process) fillRandomly(data []byte) {
-	if p.files.random == nil { // each process of each machine has a stream of its own
-		ip := p.IP.As16()
-		p.files.random = p.Kernel.Rand("linux.urandom", sim.Mix(native.ValueOf[uint64](ip[8:]), uint64(p.Kernel.Now())))
+func (m *Machine) fillRandomly(data []byte) {
+	if m.files.random == nil { // each start of each machine has a stream of its own
+		ip := m.IP.As16()
+		m.files.random = m.Kernel.Rand("linux.urandom", sim.Mix(ValueOf[uint64](ip[8:]), uint64(m.Kernel.Now())))
 	}
-	_, _ = p.files.random.Read(data) // it never fails
+	_, _ = m.files.random.Read(data) // it never fails
 }
 
 // specialFile returns the special file with a name, or nil.
 func (p *Process) specialFile(name string) *special {
-	if parentName(name) != ownDescriptor {
-		return p.files.specials[name]
+	if !strings.HasPrefix(name, "proc/") || parentName(name) != p.ownDescriptors() {
+		return p.specialFiles()[name]
 	}
 	fd, err := strconv.Atoi(path.Base(name))
 	d := p.descriptors.get(fd)
@@ -103,12 +111,14 @@ func (p *Process) specialFile(name string) *special {
 
 // specialNames returns the names of the special files in a directory, in any order.
 func (p *Process) specialNames(dir string) (names []string) {
-	for fd, d := range p.descriptors {
-		if d != nil && dir == ownDescriptor {
-			names = append(names, strconv.Itoa(fd))
+	if dir == p.ownDescriptors() {
+		for number, fd := range p.descriptors {
+			if fd != nil {
+				names = append(names, strconv.Itoa(number))
+			}
 		}
 	}
-	for name := range p.files.specials { //lockstep:unordered the caller sorts
+	for name := range p.specialFiles() { //lockstep:unordered the caller sorts
 		if parentName(name) == dir {
 			names = append(names, path.Base(name))
 		}
@@ -116,7 +126,7 @@ func (p *Process) specialNames(dir string) (names []string) {
 	return names
 }
 
-func (p *Process) openSpecial(c *native.Call, e entry, flags int) {
+func (p *Process) openSpecial(c *Call, e entry, flags int) {
 	flags &^= unix.O_CREAT | unix.O_TRUNC
 	switch s := e.special; {
 	case s.device != nil:
@@ -135,22 +145,23 @@ func (p *Process) openSpecial(c *native.Call, e entry, flags int) {
 // openSpecial is the object of a special file. It drops what is written to it.
 type openSpecial struct {
 	entry
+	alwaysReady
 
 	content []byte // as it was when the file was opened
 	offset  int64
 }
 
-func (o *openSpecial) read(c *native.Call, d *description, into buffers) {
+func (o *openSpecial) read(c *Call, d *description, into buffers) {
 	o.readFrom(c, d, into, atOffset)
 }
 
-func (o *openSpecial) write(c *native.Call, d *description, data []byte) {
+func (o *openSpecial) write(c *Call, d *description, data []byte) {
 	o.writeTo(c, d, data, atOffset)
 }
 
 func (*openSpecial) close(*description) {}
 
-func (o *openSpecial) readFrom(c *native.Call, d *description, into buffers, off int64) {
+func (o *openSpecial) readFrom(c *Call, d *description, into buffers, off int64) {
 	switch size := int64(len(o.content)); {
 	case !d.readable():
 		c.Fail(unix.EBADF)
@@ -167,7 +178,7 @@ func (o *openSpecial) readFrom(c *native.Call, d *description, into buffers, off
 	}
 }
 
-func (*openSpecial) writeTo(c *native.Call, d *description, data []byte, _ int64) {
+func (*openSpecial) writeTo(c *Call, d *description, data []byte, _ int64) {
 	if d.writable() {
 		c.Return(int64(len(data)))
 	} else {

@@ -4,18 +4,15 @@ package kernel
 
 import (
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 )
 
 // device passes what a program writes to a function, without making it wait. Standard output is one.
 type device struct {
-	p       *Process
 	d       *description // nil while it has no descriptor
-	written func([]byte)
+	written func(*Process, []byte)
 	unread  []byte
-	ended   bool     // reading finds the end
-	readers []func() // calls that wait for bytes
+	ended   bool // reading finds the end
+	readers waiters
 }
 
 // deviceRoom is how much a program can write to a device in one turn without waiting.
@@ -23,17 +20,18 @@ const deviceRoom = 1 << 20
 
 // openStandard opens the descriptors 0 to 2.
 func (p *Process) openStandard() {
-	p.install(&device{p: p, written: func([]byte) {}, ended: true}, unix.O_RDONLY)
+	p.install(&device{written: func(*Process, []byte) {}, ended: true}, unix.O_RDONLY)
 	p.install(p.standardOutput(), unix.O_WRONLY)
 	p.install(p.standardOutput(), unix.O_WRONLY)
 }
 
-func (p *Process) standardOutput() object { return &device{p: p, written: p.Output, ended: true} }
+func (p *Process) standardOutput() object { return &device{written: p.Output, ended: true} }
 
-// openDevice ends a call that opens one of Machine.Devices.
-func (p *Process) openDevice(c *native.Call, flags int, open func(reply func([]byte)) (write func([]byte))) {
-	v := &device{p: p}
-	v.written = open(v.reply)
+// openDevice ends a call that opens one of Config.Devices.
+func (p *Process) openDevice(c *Call, flags int, open func(reply func([]byte)) (write func([]byte))) {
+	v := &device{}
+	write := open(v.reply)
+	v.written = func(_ *Process, data []byte) { write(data) }
 	c.Return(p.install(v, flags))
 }
 
@@ -42,46 +40,51 @@ func (v *device) reply(data []byte) {
 	if v.d == nil {
 		return
 	}
-	readers := v.readers
-	v.readers = nil
-	for _, again := range readers {
-		again()
-	}
-	for _, fd := range v.d.fds {
-		v.p.program.Stream(fd).Readable()
-	}
+	v.readers.retry()
+	v.d.starved |= canRead
+	v.d.notify(canRead)
 }
 
-func (v *device) read(c *native.Call, d *description, into buffers) {
-	switch {
-	case len(v.unread) > 0 || v.ended:
-		n := into.put(c, v.unread)
-		v.unread = v.unread[n:]
-		c.Return(int64(n))
-	case d.blocks():
-		v.readers = append(v.readers, func() { v.read(c, d, into) })
-	default:
-		c.Fail(unix.EAGAIN)
-	}
+func (v *device) read(c *Call, d *description, into buffers) {
+	v.readers.attempt(c, func() bool {
+		switch {
+		case len(v.unread) > 0 || v.ended:
+			n := into.put(c, v.unread)
+			v.unread = v.unread[n:]
+			c.Return(int64(n))
+		case d.blocks():
+			return false
+		default:
+			c.Fail(unix.EAGAIN)
+		}
+		return true
+	})
 }
 
-func (v *device) write(c *native.Call, d *description, data []byte) {
-	v.written(data)
+func (v *device) write(c *Call, d *description, data []byte) {
+	v.written(c.process(), data)
 	v.changed(d)
 	c.Return(int64(len(data)))
+}
+
+func (v *device) poll() events {
+	if len(v.unread) > 0 || v.ended {
+		return canRead | canWrite
+	}
+	return canWrite
 }
 
 func (v *device) changed(d *description) {
 	v.d = d
 	for _, fd := range d.fds {
-		v.p.program.Stream(fd).SetRoom(deviceRoom)
+		if fd.stream != nil {
+			fd.stream.SetRoom(deviceRoom)
+		}
 	}
 }
 
 func (v *device) stat() unix.Stat_t {
 	return unix.Stat_t{Mode: unix.S_IFIFO | 0o600, Nlink: 1, Blksize: 4096}
 }
-
-func (v *device) leaving(*description, int) {}
 
 func (v *device) close(*description) { v.d = nil }

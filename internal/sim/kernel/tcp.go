@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
@@ -26,16 +25,16 @@ type tcpSocket struct {
 	untold   bool // connect has not returned how the dialling has ended
 }
 
-func (p *Process) newTCP(family int) *tcpSocket {
-	s := &tcpSocket{byteStream: byteStream{poller: p.newPoller(), posts: true}}
+func (m *Machine) newTCP(family int) *tcpSocket {
+	s := &tcpSocket{byteStream: byteStream{poller: m.newPoller(), posts: true}}
 	s.socketOptions = socketOptions{family: family, kind: unix.SOCK_STREAM, protocol: unix.IPPROTO_TCP}
 	s.failed = s.tellLoss
 	return s
 }
 
 // bind does not reserve the port. So, as on Linux with SO_REUSEADDR, it is listen that fails for the second socket.
-func (s *tcpSocket) bind(address []byte) unix.Errno {
-	at, err := s.bindable(s.p, address)
+func (s *tcpSocket) bind(_ *Process, address []byte) unix.Errno {
+	at, err := s.bindable(s.m, address)
 	if err == 0 {
 		err = s.listenAt(at)
 	}
@@ -47,7 +46,7 @@ func (s *tcpSocket) bind(address []byte) unix.Errno {
 }
 
 func (s *tcpSocket) listenAt(at netip.AddrPort) unix.Errno {
-	l, err := s.p.Net.ListenAt(netmodel.Endpoint{Addr: s.p.Addr, Port: at.Port()}, s.covered(at.Addr()), s.readable)
+	l, err := s.m.Net.ListenAt(netmodel.Endpoint{Addr: s.m.Addr, Port: at.Port()}, s.covered(at.Addr()), s.readable)
 	if err == nil {
 		s.listener, s.local = l, netip.AddrPortFrom(at.Addr(), l.Endpoint().Port)
 	}
@@ -66,7 +65,7 @@ func (s *tcpSocket) listen() unix.Errno {
 	return s.listenAt(s.anywhere())
 }
 
-func (s *tcpSocket) accept(c *native.Call, got func(socket)) {
+func (s *tcpSocket) accept(c *Call, got func(socket)) {
 	s.attempt(&s.reading, c, 0, func() bool {
 		if s.listener == nil {
 			c.Fail(unix.EINVAL)
@@ -76,9 +75,10 @@ func (s *tcpSocket) accept(c *native.Call, got func(socket)) {
 		if conn == nil {
 			return false
 		}
-		s.p.Heard(conn.Remote().Addr)
-		t := s.p.newTCP(s.family)
+		s.m.Heard(conn.Remote().Addr)
+		t := s.m.newTCP(s.family)
 		t.values = maps.Clone(s.values)
+		applyTimeouts(t)
 		t.local, t.remote = addressOf(conn.IP(), conn.Local()), addressOf(conn.FromIP(), conn.Remote())
 		t.attach(conn)
 		got(t)
@@ -93,7 +93,7 @@ func (s *tcpSocket) attach(conn *netmodel.Conn) {
 	conn.SetPatience(s.patience())
 }
 
-func (s *tcpSocket) connect(c *native.Call, address []byte) {
+func (s *tcpSocket) connect(c *Call, address []byte) {
 	to, err := s.parse(address)
 	switch {
 	case s.dialling:
@@ -112,15 +112,15 @@ func (s *tcpSocket) connect(c *native.Call, address []byte) {
 	c.Fail(err)
 }
 
-func (s *tcpSocket) dial(c *native.Call, to netip.AddrPort) {
-	way, err := s.pathTo(s.p, to)
+func (s *tcpSocket) dial(c *Call, to netip.AddrPort) {
+	way, err := s.pathTo(s.m, to)
 	if err != 0 {
 		s.tellDialled(to, err)
 		c.Fail(err)
 		return
 	}
-	from := netmodel.Endpoint{Addr: s.p.Addr, Port: s.local.Port()}
-	s.attach(s.p.Net.DialFrom(from, netmodel.IP(way.from.String()), way.end, netmodel.IP(way.to.Addr().String()), func(err error) {
+	from := netmodel.Endpoint{Addr: s.m.Addr, Port: s.local.Port()}
+	s.attach(s.m.Net.DialFrom(from, netmodel.IP(way.from.String()), way.end, netmodel.IP(way.to.Addr().String()), func(err error) {
 		s.dialling = false
 		s.tellDialled(way.to, errnoOfNet(err))
 		s.update()
@@ -128,7 +128,8 @@ func (s *tcpSocket) dial(c *native.Call, to netip.AddrPort) {
 	s.link = &dialledConn{s.conn, &s.dialling}
 	s.dialling, s.local, s.remote = true, netip.AddrPortFrom(way.from, s.conn.Local().Port), way.to
 	if !s.d.blocks() {
-		s.untold, s.writing.starved = true, true
+		s.untold = true
+		s.d.starved |= canWrite
 		c.Fail(unix.EINPROGRESS)
 		return
 	}
@@ -164,19 +165,31 @@ func (c *dialledConn) Write(b []byte) (int, error) {
 func (s *tcpSocket) tellDialled(to netip.AddrPort, err unix.Errno) {
 	if err != 0 {
 		s.failed = nil // there was no connection to lose
-		s.p.Connection(fmt.Sprintf("cannot connect to %s: %v", s.p.nameOf(to), err))
+		s.m.Connection(fmt.Sprintf("cannot connect to %s: %v", s.m.nameOf(to), err))
 		return
 	}
 	s.failed = s.tellLoss
-	s.p.Connection(timeline.ConnectsTo + s.p.nameOf(to))
+	s.m.Connection(timeline.ConnectsTo + s.m.nameOf(to))
 }
 
 // tellLoss tells that the connection was reset or has timed out. Other errors are the program's own doing.
 func (s *tcpSocket) tellLoss(err error) {
 	if errors.Is(err, netmodel.ErrReset) || errors.Is(err, netmodel.ErrTimedOut) {
-		host, _ := s.p.route(s.remote.Addr())
-		s.p.Connection(fmt.Sprintf("loses a connection with %s: %v", host.Name, errnoOfNet(err)))
+		host, _ := s.m.route(s.remote.Addr())
+		s.m.Connection(fmt.Sprintf("loses a connection with %s: %v", host.Name, errnoOfNet(err)))
 	}
+}
+
+func (s *tcpSocket) poll() events {
+	switch {
+	case s.listener != nil && s.listener.Waiting() > 0:
+		return canRead
+	case s.listener != nil || s.dialling:
+		return 0
+	case s.conn != nil && s.conn.HasError():
+		return s.byteStream.poll() | inError
+	}
+	return s.byteStream.poll()
 }
 
 func (s *tcpSocket) peer() []byte {

@@ -7,7 +7,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -26,14 +25,14 @@ const (
 	udpBytes6 = 65527
 )
 
-func (p *Process) newUDP(family int) *udpSocket {
-	s := &udpSocket{mailbox: mailbox{poller: p.newPoller()}}
+func (m *Machine) newUDP(family int) *udpSocket {
+	s := &udpSocket{mailbox: mailbox{poller: m.newPoller()}}
 	s.socketOptions = socketOptions{family: family, kind: unix.SOCK_DGRAM, protocol: unix.IPPROTO_UDP}
 	return s
 }
 
-func (s *udpSocket) bind(address []byte) unix.Errno {
-	at, err := s.bindable(s.p, address)
+func (s *udpSocket) bind(_ *Process, address []byte) unix.Errno {
+	at, err := s.bindable(s.m, address)
 	if err != 0 {
 		return err
 	}
@@ -41,7 +40,7 @@ func (s *udpSocket) bind(address []byte) unix.Errno {
 }
 
 func (s *udpSocket) open(at netip.AddrPort) unix.Errno {
-	port, err := s.p.Net.OpenSocketAt(netmodel.Endpoint{Addr: s.p.Addr, Port: at.Port()}, s.covered(at.Addr()), s.arrived)
+	port, err := s.m.Net.OpenSocketAt(netmodel.Endpoint{Addr: s.m.Addr, Port: at.Port()}, s.covered(at.Addr()), s.arrived)
 	if err == nil {
 		s.port, s.local = port, netip.AddrPortFrom(at.Addr(), port.Endpoint().Port)
 	}
@@ -73,10 +72,10 @@ func (s *udpSocket) prepare(address []byte) (way netPath, err unix.Errno) {
 	if err != 0 {
 		return way, err
 	}
-	return s.pathTo(s.p, to)
+	return s.pathTo(s.m, to)
 }
 
-func (s *udpSocket) connect(c *native.Call, address []byte) {
+func (s *udpSocket) connect(c *Call, address []byte) {
 	if familyOf(address) == unix.AF_UNSPEC {
 		s.remote = netip.AddrPort{}
 		c.Return(0)
@@ -96,9 +95,9 @@ func (s *udpSocket) peer() []byte {
 	return s.format(s.remote)
 }
 
-func (s *udpSocket) write(c *native.Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
+func (s *udpSocket) write(c *Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
 
-func (s *udpSocket) send(c *native.Call, data, address []byte, _ int) {
+func (s *udpSocket) send(c *Call, data, address []byte, _ int) {
 	switch way, err := s.prepare(address); {
 	case err != 0:
 		c.Fail(err)

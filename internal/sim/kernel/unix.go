@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -71,7 +70,7 @@ func (b *unixBinding) register(p *Process, s socket, address []byte) unix.Errno 
 	return 0
 }
 
-func (b *unixBinding) unregister(p *Process) { delete(p.network.named, b.bound) }
+func (b *unixBinding) unregister(m *Machine) { delete(m.network.named, b.bound) }
 
 // findUnix returns the socket that is bound to an address.
 func findUnix[S socket](p *Process, address []byte) (found S, err unix.Errno) {
@@ -97,7 +96,7 @@ func findUnix[S socket](p *Process, address []byte) (found S, err unix.Errno) {
 	return found, unix.EPROTOTYPE
 }
 
-func (p *Process) socketpair(c *native.Call) {
+func (p *Process) socketpair(c *Call) {
 	var pair [2]object
 	switch kind := c.Int(1) &^ socketFlags; {
 	case c.Int(0) != unix.AF_UNIX:
@@ -112,7 +111,7 @@ func (p *Process) socketpair(c *native.Call) {
 		a.other, b.other = b, a
 		pair = [2]object{a, b}
 	default:
-		p.refuse(c, fmt.Sprint("a pair of sockets of type ", kind), unix.EPROTONOSUPPORT)
+		c.refuse(fmt.Sprint("a pair of sockets of type ", kind), unix.EPROTONOSUPPORT)
 		return
 	}
 	flags := unix.O_RDWR | c.Int(1)&socketFlags
@@ -131,8 +130,8 @@ type unixStream struct {
 
 const unixBacklog = 4096
 
-func (p *Process) newUnixStream() *unixStream {
-	s := &unixStream{byteStream: byteStream{poller: p.newPoller()}}
+func (m *Machine) newUnixStream() *unixStream {
+	s := &unixStream{byteStream: byteStream{poller: m.newPoller()}}
 	s.family, s.kind = unix.AF_UNIX, unix.SOCK_STREAM
 	return s
 }
@@ -142,7 +141,7 @@ func (s *unixStream) join(other *unixStream) {
 	s.other, other.other = other, s
 }
 
-func (s *unixStream) bind(address []byte) unix.Errno { return s.register(s.p, s, address) }
+func (s *unixStream) bind(p *Process, address []byte) unix.Errno { return s.register(p, s, address) }
 
 func (s *unixStream) listen() unix.Errno {
 	if s.path == "" || s.end != nil {
@@ -151,7 +150,7 @@ func (s *unixStream) listen() unix.Errno {
 	return 0
 }
 
-func (s *unixStream) accept(c *native.Call, got func(socket)) {
+func (s *unixStream) accept(c *Call, got func(socket)) {
 	s.attempt(&s.reading, c, 0, func() bool {
 		if len(s.waiting) == 0 {
 			return false
@@ -161,11 +160,11 @@ func (s *unixStream) accept(c *native.Call, got func(socket)) {
 		got(next)
 		return true
 	})
-	s.p.network.settle()
+	s.m.network.settle()
 }
 
-func (s *unixStream) connect(c *native.Call, address []byte) {
-	listener, err := findUnix[*unixStream](s.p, address)
+func (s *unixStream) connect(c *Call, address []byte) {
+	listener, err := findUnix[*unixStream](c.process(), address)
 	switch {
 	case err != 0:
 	case !listener.listens:
@@ -177,7 +176,7 @@ func (s *unixStream) connect(c *native.Call, address []byte) {
 	case len(listener.waiting) > unixBacklog:
 		err = unix.EAGAIN
 	default:
-		accepted := s.p.newUnixStream()
+		accepted := s.m.newUnixStream()
 		accepted.path = listener.path
 		s.join(accepted)
 		listener.waiting = append(listener.waiting, accepted)
@@ -185,6 +184,18 @@ func (s *unixStream) connect(c *native.Call, address []byte) {
 		s.updateAll()
 	}
 	c.Fail(err)
+}
+
+func (s *unixStream) poll() events {
+	switch {
+	case len(s.waiting) > 0:
+		return canRead
+	case s.listens:
+		return 0
+	case s.end != nil && s.end.err != nil:
+		return s.byteStream.poll() | inError
+	}
+	return s.byteStream.poll()
 }
 
 func (s *unixStream) peer() []byte {
@@ -209,7 +220,7 @@ func (s *unixStream) shutdown(reading, writing bool) unix.Errno {
 }
 
 func (s *unixStream) close(*description) {
-	s.unregister(s.p)
+	s.unregister(s.m)
 	for _, unaccepted := range s.waiting {
 		unaccepted.other.end.err = netmodel.ErrReset
 		unaccepted.end.close()
@@ -221,7 +232,7 @@ func (s *unixStream) close(*description) {
 		s.end.close()
 	}
 	s.abandon()
-	s.p.network.settle()
+	s.m.network.settle()
 }
 
 // unixDatagrams is a Unix socket of the type SOCK_DGRAM. Its senders wait while its mailbox is full.
@@ -233,16 +244,16 @@ type unixDatagrams struct {
 	writeShut bool
 }
 
-func (p *Process) newUnixDatagrams() *unixDatagrams {
-	s := &unixDatagrams{mailbox: mailbox{poller: p.newPoller()}}
+func (m *Machine) newUnixDatagrams() *unixDatagrams {
+	s := &unixDatagrams{mailbox: mailbox{poller: m.newPoller()}}
 	s.family, s.kind = unix.AF_UNIX, unix.SOCK_DGRAM
 	return s
 }
 
-func (s *unixDatagrams) bind(address []byte) unix.Errno { return s.register(s.p, s, address) }
+func (s *unixDatagrams) bind(p *Process, address []byte) unix.Errno { return s.register(p, s, address) }
 
-func (s *unixDatagrams) connect(c *native.Call, address []byte) {
-	other, err := findUnix[*unixDatagrams](s.p, address)
+func (s *unixDatagrams) connect(c *Call, address []byte) {
+	other, err := findUnix[*unixDatagrams](c.process(), address)
 	if err == 0 {
 		s.other = other
 	}
@@ -256,15 +267,23 @@ func (s *unixDatagrams) peer() []byte {
 	return s.other.name()
 }
 
-func (s *unixDatagrams) write(c *native.Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
+func (s *unixDatagrams) poll() events {
+	if to := s.other; to != nil && to.d != nil && to.full() {
+		to.awaitRoom(&s.poller)
+		return s.mailbox.poll() &^ canWrite
+	}
+	return s.mailbox.poll()
+}
 
-func (s *unixDatagrams) send(c *native.Call, data, address []byte, flags int) {
+func (s *unixDatagrams) write(c *Call, _ *description, data []byte) { s.send(c, data, nil, 0) }
+
+func (s *unixDatagrams) send(c *Call, data, address []byte, flags int) {
 	to, err := s.other, unix.Errno(0)
 	switch {
 	case len(data) > socketBufferBytes:
 		err = unix.EMSGSIZE
 	case len(address) > 0:
-		to, err = findUnix[*unixDatagrams](s.p, address)
+		to, err = findUnix[*unixDatagrams](c.process(), address)
 	case to == nil:
 		err = unix.ENOTCONN
 	}
@@ -285,9 +304,7 @@ func (s *unixDatagrams) send(c *native.Call, data, address []byte, flags int) {
 		case to.other != nil && to.other != s:
 			c.Fail(unix.EPERM)
 		case to.full():
-			if !slices.Contains(to.senders, &s.poller) {
-				to.senders = append(to.senders, &s.poller)
-			}
+			to.awaitRoom(&s.poller)
 			return false
 		default:
 			to.deliver(d)
@@ -305,7 +322,7 @@ func (s *unixDatagrams) shutdown(reading, writing bool) unix.Errno {
 }
 
 func (s *unixDatagrams) close(*description) {
-	s.unregister(s.p)
+	s.unregister(s.m)
 	s.abandon()
 	s.wakeSenders()
 }

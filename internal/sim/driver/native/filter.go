@@ -2,7 +2,11 @@
 
 package native
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+)
 
 // permitted has the real system calls that Go's runtime needs with one thread. None of them can open anything.
 var permitted = []uint32{
@@ -15,7 +19,7 @@ var permitted = []uint32{
 // filter returns the seccomp program that traps all other calls.
 func filter() []uint64 {
 	instruction := func(code uint16, skipIfEqual int, value uint32) uint64 {
-		return ValueOf[uint64](BytesOf(&unix.SockFilter{Code: code, Jt: uint8(skipIfEqual), K: value}))
+		return kernel.ValueOf[uint64](kernel.BytesOf(&unix.SockFilter{Code: code, Jt: uint8(skipIfEqual), K: value}))
 	}
 	program := []uint64{instruction(unix.BPF_LD|unix.BPF_W|unix.BPF_ABS, 0, 0)} // the number of the call
 	for i, number := range permitted {

@@ -6,16 +6,37 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 )
 
-// Place says where in its code the program has made the call, as "a.go:1 from b.go:2". It is empty for a posted call.
-func (c *Call) Place() string {
-	p := c.process.places[c.callers]
-	if p.callers != "" {
-		p = place{name: placeOf(p.callers)}
-		c.process.places[c.callers] = p
+// Place implements kernel.Debugger. It is empty for a posted call.
+func (p *process) Place(c *kernel.Call) string {
+	known := p.places[c.Tag[callersTag]]
+	if known.callers != "" {
+		known = place{name: placeOf(known.callers)}
+		p.places[c.Tag[callersTag]] = known
 	}
-	return p.name
+	return known.name
+}
+
+// Caller implements kernel.Debugger. It names the first function that does more than to pass the call on.
+func (p *process) Caller(c *kernel.Call) string {
+	var lines []string
+	if !c.Posted {
+		lines = strings.Split(p.show(simShowStack, c.Tag[goroutineTag]), "\n")
+	}
+	for i := 0; i+1 < len(lines); i += 2 {
+		function := lines[i][:max(strings.LastIndexByte(lines[i], '('), 0)]
+		passesOn := false
+		for _, prefix := range []string{"runtime.", "syscall.", "internal/", "os.", "os/exec.", "net.", "golang.org/x/sys/"} {
+			passesOn = passesOn || strings.HasPrefix(function, prefix)
+		}
+		if place, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " "); !passesOn && function != "" {
+			return function + " at " + place
+		}
+	}
+	return "the standard library"
 }
 
 // place has the callers of a system call until its name is needed, which for most calls is never.

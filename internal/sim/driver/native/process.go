@@ -12,53 +12,68 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 )
 
-// Calls is what a program has to know about system calls, by their numbers.
-type Calls struct {
-	Inputs    map[uintptr][]Input
-	Constants map[uintptr]int32 // results that are always the same, and not negative
+// Driver implements kernel.Driver for the programs that Build makes.
+type Driver struct {
+	Seed uint64
+	// Printed gets what Go's runtime prints, such as a panic.
+	Printed func([]byte)
+	// Delayed gets a slow place that has delayed a goroutine for the first time.
+	Delayed func(place string)
+	// Cover must be set for a program that was built with -cover, and is nil otherwise.
+	Cover *Cover
 }
 
-// Options describe a process.
-type Options struct {
-	Binary    string // made by Build
-	Args, Env []string
-	Seed      uint64
-	Calls     Calls
-	// Waiting is called when something begins to wait for the next turn.
-	Waiting func()
-}
-
-// MemoryBytes limits the memory that Go's runtime has in a process, and also the pages that the program has touched in
-// its own mappings. Beyond it, the program ends.
-const MemoryBytes = simMemoryBytes
+// These fail to compile if the shared memory and the kernel disagree.
+var (
+	_ = [1]struct{}{}[simDescriptors-kernel.Descriptors]
+	_ = [1]struct{}{}[simNumbers-kernel.Numbers]
+	_ = [1]struct{}{}[simMemoryBytes-kernel.MemoryBytes]
+	_ = [1]struct{}{}[simString-kernel.String]
+	_ = [1]struct{}{}[simMessage-kernel.Message]
+)
 
 // HangLimit is for how much processor time a program may compute without doing anything that takes virtual time.
 const HangLimit = simHangSeconds * time.Second
 
-// Process is a real process that runs in turns.
-type Process struct {
+// process is a real process that runs in turns. It implements kernel.Task, and all its optional interfaces but Cloner.
+type process struct {
+	Driver
+
+	thread *kernel.Thread // the only one
 	memory *simMemory
 	mapped []byte
 
-	pid                  int // 0 once the process is gone
-	wake, done, mappings int
-	bell                 [1]byte
-	waiting              func()
-	status               syscall.WaitStatus
-	places               map[uint64]place // by the hashes of the callers
+	pid        int // 0 once the process is gone
+	wake, done int
+	bell       [1]byte
+	status     syscall.WaitStatus
+	places     map[uint64]place // by the hashes of the callers
+	cover      covering
 }
 
-// Start starts a process, which does nothing before its first turn.
-func Start(o Options) (_ *Process, err error) {
-	p := &Process{wake: -1, done: -1, mappings: -1, waiting: o.Waiting, places: map[uint64]place{}}
+var _ interface {
+	kernel.Mapper
+	kernel.Streamer
+	kernel.Debugger
+	kernel.Coverer
+	kernel.Delayer
+} = (*process)(nil)
+
+// Start implements kernel.Driver.
+func (d Driver) Start(t *kernel.Thread, program kernel.Program) (_ kernel.Task, err error) {
+	p := &process{Driver: d, thread: t, wake: -1, done: -1, places: map[uint64]place{}}
+	t.Process.PassSignals()
 	var theirs []int
 	defer func() {
 		closeAll(theirs...)
 		if err != nil {
+			p.Kill()
 			p.Close()
-			err = fmt.Errorf("%s cannot be started: %w", o.Binary, err)
+			err = fmt.Errorf("%s cannot be started: %w", program.Path, err)
 		}
 	}()
 	memory, err := memoryFile(int64(unsafe.Sizeof(*p.memory)))
@@ -69,10 +84,7 @@ func Start(o Options) (_ *Process, err error) {
 		return nil, err
 	}
 	p.memory = (*simMemory)(unsafe.Pointer(&p.mapped[0]))
-	p.describe(o)
-	if p.mappings, err = memoryFile(MappingsBytes); err != nil {
-		return nil, err
-	}
+	p.describe()
 	wake, done := [2]int{-1, -1}, [2]int{-1, -1}
 	null, err := unix.Open("/dev/null", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	err = errors.Join(err, unix.Pipe2(wake[:], unix.O_CLOEXEC), unix.Pipe2(done[:], unix.O_CLOEXEC))
@@ -81,11 +93,11 @@ func Start(o Options) (_ *Process, err error) {
 	}
 	files := []uintptr{
 		uintptr(null), uintptr(null), uintptr(null),
-		simMemoryFD: uintptr(memory), simMappingsFD: uintptr(p.mappings), simWakeFD: uintptr(wake[0]), simDoneFD: uintptr(done[1]),
+		simMemoryFD: uintptr(memory), simMappingsFD: uintptr(t.Process.Memory()), simWakeFD: uintptr(wake[0]), simDoneFD: uintptr(done[1]),
 	}
 	onLastingThread(func() {
-		p.pid, err = syscall.ForkExec(o.Binary, o.Args, &syscall.ProcAttr{
-			Env: o.Env, Files: files, Sys: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
+		p.pid, err = syscall.ForkExec(program.Path, program.Args, &syscall.ProcAttr{
+			Env: program.Env, Files: files, Sys: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
 		})
 	})
 	if err != nil {
@@ -93,21 +105,22 @@ func Start(o Options) (_ *Process, err error) {
 	}
 	shareCores(p.pid)
 	// These fail if the user has lower limits already.
-	_ = unix.Prlimit(p.pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: MemoryBytes, Max: MemoryBytes}, nil)
+	_ = unix.Prlimit(p.pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: simMemoryBytes, Max: simMemoryBytes}, nil)
 	_ = unix.Prlimit(p.pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil)
 	return p, nil
 }
 
-func (p *Process) describe(o Options) {
+// describe tells the program what it has to know about system calls.
+func (p *process) describe() {
 	m := p.memory
-	m.seed, m.filterLength = o.Seed, uint64(copy(m.filter[:], filter()))
-	for number, inputs := range o.Calls.Inputs {
-		for i, input := range inputs {
+	m.seed, m.filterLength = p.Seed, uint64(copy(m.filter[:], filter()))
+	for number := range uintptr(simNumbers) {
+		for i, input := range kernel.Inputs(number) {
 			m.inputs[number][i] = uint16(input)
 		}
-	}
-	for number, result := range o.Calls.Constants {
-		m.constants[number] = result + 1
+		if result, is := kernel.Constant(number); is {
+			m.constants[number] = result + 1
+		}
 	}
 }
 
@@ -152,18 +165,10 @@ func onLastingThread(f func()) {
 	<-done
 }
 
-// ID returns the id of the process on the real machine, or 0 if it is gone.
-func (p *Process) ID() int { return p.pid }
+// RealID implements kernel.Task.
+func (p *process) RealID() int { return p.pid }
 
-// Kill ends the process. Its streams and Mappings can still be used, without any effect on it.
-func (p *Process) Kill() {
-	if p.pid != 0 {
-		_ = unix.Kill(p.pid, unix.SIGKILL) // it may have ended by itself
-		p.reap()
-	}
-}
-
-func (p *Process) reap() {
+func (p *process) reap() {
 	for {
 		if _, err := syscall.Wait4(p.pid, &p.status, 0, nil); !errors.Is(err, syscall.EINTR) {
 			break
@@ -172,20 +177,26 @@ func (p *Process) reap() {
 	p.pid = 0
 }
 
-// Release kills the process and frees its files and nearly all its memory. Streams and calls can still be used,
-// without any effect, until Close.
-func (p *Process) Release() {
-	p.Kill()
-	closeAll(p.wake, p.done, p.mappings)
-	p.wake, p.done, p.mappings = -1, -1, -1
+// Kill implements kernel.Task. It also frees the files of the process and nearly all its memory.
+func (p *process) Kill() {
+	p.killNow()
+	closeAll(p.wake, p.done)
+	p.wake, p.done = -1, -1
 	if p.mapped != nil {
 		_ = unix.Madvise(p.mapped, unix.MADV_REMOVE) // otherwise Close frees it
 	}
 }
 
-// Close is Release, after which nothing of the process may be used.
-func (p *Process) Close() {
-	if p.Release(); p.mapped != nil {
+func (p *process) killNow() {
+	if p.pid != 0 {
+		_ = unix.Kill(p.pid, unix.SIGKILL) // it may have ended by itself
+		p.reap()
+	}
+}
+
+// Close implements kernel.Task.
+func (p *process) Close() {
+	if p.mapped != nil {
 		_ = unix.Munmap(p.mapped) // fails only for a wrong address
 		p.mapped, p.memory = nil, nil
 	}

@@ -3,7 +3,7 @@
 //
 //	cluster.go   the machines and their programs
 //	run.go       a run and its phases
-//	process.go   when a process gets its turns
+//	process.go   starts a program on a machine of package kernel
 //	log.go       what it prints
 //	files.go     what the timeline says about its files
 //	ends.go      which ends of a process fail a run
@@ -12,6 +12,6 @@
 //	registry.go  what the tools need
 //	oracles.go   the oracle for exits, and the excuses
 //	inspect.go   stops a run to look at it
-//	cover*.go    what the programs have executed
+//	cover.go     what the programs have executed
 //	difference.go  where a repeated run differs
 package whole

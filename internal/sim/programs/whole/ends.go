@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
@@ -107,7 +108,7 @@ func (p *process) how() (how, details string) {
 	case p.last.Hang != "":
 		return fmt.Sprintf("hangs: it has computed for %v without a lock, a channel, an atomic operation, a system call or a look at the clock", native.HangLimit), p.last.Hang
 	case p.last.Overflows:
-		return fmt.Sprintf("has run out of memory: it uses more than %d GiB of its own mappings", native.MemoryBytes>>30), ""
+		return fmt.Sprintf("has run out of memory: it uses more than %d GiB of its own mappings", kernel.MemoryBytes>>30), ""
 	case line != "":
 		return "has crashed: " + line, stacks
 	case status.Signaled():

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
@@ -42,12 +42,12 @@ func (r *run) applySlowPlaces(m *machine) {
 	if m.process == nil {
 		return
 	}
-	slow := native.Slow{Salt: r.w.Schedule.Seed}
+	slow := kernel.Slow{Salt: r.w.Schedule.Seed}
 	for _, f := range m.server.Under(schedule.SlowPlaces) {
 		slow.Longest, slow.PPM = max(slow.Longest, time.Duration(f.LatencyNs)), max(slow.PPM, f.SlowPPM)
 		slow.Places = append(slow.Places, f.Places...)
 	}
-	m.process.program.SetSlow(slow)
+	m.process.setSlow(slow)
 }
 
 // changing lets faults strike at a call that changes a server's disk.

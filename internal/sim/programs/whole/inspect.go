@@ -36,7 +36,7 @@ func mayStop(r *run) {
 	for _, m := range slices.Concat(r.servers, r.clients) {
 		s := runs.Stopped{Name: m.Name, Save: m.save}
 		if m.process != nil {
-			s.ProcessID = m.process.program.ID()
+			s.ProcessID = m.process.first.Task().RealID()
 		}
 		machines = append(machines, s)
 	}
@@ -49,10 +49,10 @@ func (m *machine) save(folder string) error {
 	if err := os.MkdirAll(files, 0o755); err != nil {
 		return err
 	}
-	var running *kernel.Process
+	var running *kernel.Machine
 	if p := m.process; p != nil {
 		running = p.system
-		if err := os.WriteFile(filepath.Join(folder, "goroutines.txt"), []byte(p.program.Stacks()), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(folder, "goroutines.txt"), []byte(p.stacks()), 0o644); err != nil {
 			return err
 		}
 	}
@@ -73,7 +73,7 @@ func (m *machine) save(folder string) error {
 }
 
 // saveFile copies a file and keeps its holes. A symbolic link becomes a text, because it would lead to a real file.
-func saveFile(root *os.Root, name string, inode diskmodel.Inode, running *kernel.Process) error {
+func saveFile(root *os.Root, name string, inode diskmodel.Inode, running *kernel.Machine) error {
 	if err := root.MkdirAll(path.Dir(name), 0o755); err != nil {
 		return err
 	}

@@ -52,9 +52,9 @@ func (p *process) flush() {
 	l.partial = l.partial[:0]
 }
 
-// Printed implements native.Receiver. The stacks of a panic do not go to the log, because they have addresses that
+// printed gets what Go's runtime prints. The stacks of a panic do not go to the log, because they have addresses that
 // differ between runs.
-func (p *process) Printed(text []byte) {
+func (p *process) printed(text []byte) {
 	before := p.log.runtime
 	if crashAt(before) < 0 && crashAt(text) != 0 {
 		p.output(text)

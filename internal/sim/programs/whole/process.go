@@ -4,7 +4,6 @@ package whole
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,25 +18,16 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// process gives a program its turns. A turn is computed at once, but takes virtual time: what the program has done in
-// it has its effects only when this time is over. If the process is killed before, it has none.
+// process is one start of a machine's program.
 type process struct {
-	*kernel.Machine
-
-	system  *kernel.Process // answers the program's calls
-	r       *run
-	m       *machine
-	program *native.Process
-	log     log
-	cover   covering
-	began   sim.Time
-
-	last    native.Turn
-	engaged bool      // a turn is planned, or has not had its effects yet
-	timer   env.Timer // for the next turn; may be nil
-
-	// These are methods as values, allocated once.
-	beginTurn, endTurn, wakeUp, planned func()
+	r      *run
+	m      *machine
+	system *kernel.Machine // answers the program's calls
+	first  *kernel.Process
+	binary string
+	log    log
+	began  sim.Time
+	last   kernel.Exit // once the program has ended
 }
 
 const (
@@ -47,11 +37,8 @@ const (
 	farthest = 100 * time.Millisecond
 )
 
-// The numbers of the events that this package adds to the trace.
-const (
-	logged = timeline.TraceLogged
-	ran    = timeline.TraceRan
-)
+// logged is the number of the event that this package adds to the trace.
+const logged = timeline.TraceLogged
 
 // start starts the present version of a machine's program.
 func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
@@ -59,19 +46,13 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	seed := sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.ends.starts)
 	started := r.uptime(m) - clock.Monotonic()
 	m.ends.starts++
-	p := &process{r: r, m: m, began: r.w.Now(), engaged: true}
-	p.beginTurn, p.endTurn, p.wakeUp, p.planned = p.begin, p.end, p.wake, func() { do(p.beginTurn) }
+	p := &process{r: r, m: m, binary: v.Binary, began: r.w.Now()}
+	driver := native.Driver{Seed: seed, Printed: p.printed, Delayed: r.delayed}
 	environment := m.environment(v.Env)
 	if r.coverage != nil {
-		p.cover.binary, environment = v.Binary, slices.Insert(environment, 0, "GOCOVERDIR="+coverFolder)
+		driver.Cover = &native.Cover{Described: p.described, Written: p.count}
+		environment = slices.Insert(environment, 0, "GOCOVERDIR="+native.CoverFolder)
 	}
-	var err error
-	p.program, err = native.Start(native.Options{Binary: v.Binary, Args: v.Args, Env: environment, Seed: seed, Calls: kernel.Calls(), Waiting: p.wakeUp})
-	if err != nil {
-		r.err = cmp.Or(r.err, err)
-		return
-	}
-	m.process, r.processes = p, append(r.processes, p)
 	paths, folders := checkDevices(environment)
 	devices := map[string]func(func([]byte)) func([]byte){}
 	for _, path := range paths {
@@ -82,43 +63,38 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		files = append(files, kernel.File(f))
 	}
 	kernel.Furnish(disk, files)
-	p.system = kernel.New(kernel.Machine{
+	var err error
+	p.system, err = kernel.NewMachine(kernel.Config{
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, Started: started,
-		Output: p.output, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
+		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices,
+		Output:  func(_ *kernel.Process, text []byte) { p.output(text) },
 		Heard:   func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
-	}, p.program, v.Args, environment)
-	p.Machine = &p.system.Machine
-	r.w.Kernel.After(time.Duration(seed%uint64(startTime)), p.planned)
-}
-
-// wake plans a turn, after all else that happens at this moment.
-func (p *process) wake() {
-	if !p.engaged {
-		p.engaged = true
-		p.Kernel.After(0, p.planned)
-	}
-}
-
-func (p *process) begin() {
-	mayStop(p.r)
-	if p.timer != nil {
-		p.timer.Stop()
-	}
-	now, before := p.system.Uptime(), p.last.Now
-	p.last = p.program.Run(native.Clocks{Now: now, Wall: p.Clock.Wall(), Horizon: now + p.undisturbed()})
-	if s := p.m.server; s != nil && s.Clock().Still() { // work takes time all the same
-		p.Kernel.After(p.last.Now-max(now, before), func() { p.Do(p.endTurn) })
+	})
+	if err != nil {
+		r.err = cmp.Or(r.err, err)
 		return
 	}
-	p.Clock.AfterFunc(p.last.Now-now, p.endTurn)
+	p.first, err = p.system.Start(driver, kernel.Program{Path: v.Binary, Args: v.Args, Env: environment}, time.Duration(seed%uint64(startTime)))
+	if err != nil {
+		p.system.Close()
+		r.err = cmp.Or(r.err, err)
+		return
+	}
+	m.process, r.processes = p, append(r.processes, p)
+}
+
+// turn is called before each turn of a thread.
+func (p *process) turn() (undisturbed time.Duration, still bool) {
+	mayStop(p.r)
+	return p.undisturbed(), p.m.server != nil && p.m.server.Clock().Still()
 }
 
 // undisturbed returns for how long nothing else happens in the run, by the clock of the machine.
 func (p *process) undisturbed() time.Duration {
-	now := p.Kernel.Now()
+	now := p.r.w.Kernel.Now()
 	until := now + sim.Time(farthest)
-	if next, exists := p.Kernel.Next(); exists {
+	if next, exists := p.r.w.Kernel.Next(); exists {
 		until = min(until, next)
 	}
 	if s := p.m.server; s != nil {
@@ -127,30 +103,18 @@ func (p *process) undisturbed() time.Duration {
 	return time.Duration(until - now)
 }
 
-// end carries out what the program has done in its turn, and plans the next one.
-func (p *process) end() {
-	p.Kernel.Record(sim.KindTrace, uint64(p.Addr)<<8, uint64(p.last.Next), ran, nil)
-	p.program.Deliver(p)
-	if p.m.process != p {
-		return
-	}
-	if p.last.Ended {
+// exited is called when a process of the machine has ended.
+func (p *process) exited(which *kernel.Process, how kernel.Exit) {
+	if which == p.first {
+		p.last = how
 		p.r.ended(p)
-		return
-	}
-	p.engaged, p.timer = false, nil
-	switch next := p.last.Next; {
-	case p.program.Waits() || next != 0 && next <= p.last.Now:
-		p.wake()
-	case next != 0:
-		p.timer = p.Clock.AfterFunc(next-p.system.Uptime(), p.wakeUp)
 	}
 }
 
 // terminate asks the program to end.
 func (p *process) terminate() {
 	p.count()
-	p.program.Signal(syscall.SIGTERM)
+	p.first.Signal(syscall.SIGTERM)
 }
 
 // kill ends the machine's process, if it has one.
@@ -158,10 +122,8 @@ func (m *machine) kill() {
 	if p := m.process; p != nil {
 		m.process = nil
 		p.count()
-		p.program.Kill()
 		p.flush()
 		p.system.End()
-		p.program.Release()
 	}
 }
 
@@ -172,17 +134,36 @@ func (p *process) connection(text string) {
 	p.r.tell(p.m, timeline.MarkConnection, text)
 }
 
-// Escaped implements native.Receiver.
-func (p *process) Escaped(number uintptr, function string) {
-	if p.system.Escaped(number) {
-		return
+// stacks says where the program's goroutines are.
+func (p *process) stacks() string {
+	if d, can := p.first.Task().(kernel.Debugger); can {
+		return d.Stacks()
 	}
-	p.refuse(fmt.Sprint("system call ", number, " in assembly"), func() string { return function })
+	return ""
 }
 
-// Delayed implements native.Receiver.
-func (p *process) Delayed(place string) {
-	if !slices.Contains(p.r.slowPlaces, place) {
-		p.r.slowPlaces = append(p.r.slowPlaces, place)
+// setSlow sets the slow places of the program.
+func (p *process) setSlow(slow kernel.Slow) {
+	if d, can := p.first.Task().(kernel.Delayer); can {
+		d.SetSlow(slow)
+	}
+}
+
+// delayed gets a slow place that has delayed a program for the first time.
+func (r *run) delayed(place string) {
+	if !slices.Contains(r.slowPlaces, place) {
+		r.slowPlaces = append(r.slowPlaces, place)
+	}
+}
+
+// described gets the description of a program's counters of coverage.
+func (p *process) described(meta []byte) {
+	p.r.err = cmp.Or(p.r.err, p.r.coverage.describe(p.binary, meta))
+}
+
+// count collects what the program has executed so far. It must be called before the program may end.
+func (p *process) count() {
+	if counters, can := p.first.Task().(kernel.Coverer); can && p.r.coverage != nil && !p.r.uncounted {
+		p.r.err = cmp.Or(p.r.err, p.r.coverage.count(p.binary, counters.Counters()))
 	}
 }

@@ -219,7 +219,7 @@ func (r *run) unsettled() string {
 func (r *run) stacks() (all string) {
 	for _, m := range r.clients {
 		if m.process != nil {
-			all += fmt.Sprintf("The goroutines of %s:\n%s\n", m.Name, m.process.program.Stacks())
+			all += fmt.Sprintf("The goroutines of %s:\n%s\n", m.Name, m.process.stacks())
 		}
 	}
 	return all
@@ -228,6 +228,6 @@ func (r *run) stacks() (all string) {
 func (r *run) close() {
 	for _, p := range r.processes {
 		p.count()
-		p.program.Close()
+		p.system.Close()
 	}
 }

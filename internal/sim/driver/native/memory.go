@@ -1,0 +1,42 @@
+//go:build linux && (amd64 || arm64)
+
+package native
+
+import (
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// Write implements kernel.Task. The program copies the data itself, at the beginning of its next turn.
+func (p *process) Write(address uint64, data []byte) bool {
+	p.send(simRecord{kind: simPuts, args: [6]uint64{address}}, data)
+	return true
+}
+
+// Read implements kernel.Task. Few calls need it, because the program sends their inputs along.
+func (p *process) Read(address uint64, into []byte) bool {
+	if len(into) == 0 {
+		return true
+	}
+	local := []unix.Iovec{{Base: &into[0], Len: uint64(len(into))}}
+	n, err := unix.ProcessVMReadv(p.pid, local, []unix.RemoteIovec{{Base: uintptr(address), Len: len(into)}}, 0)
+	return err == nil && n == len(into)
+}
+
+// Map implements kernel.Mapper, like Unmap and Protect.
+func (p *process) Map(address, bytes uint64, protection, flags int, offset int64) {
+	p.maps(syscall.SYS_MMAP, address, bytes, uint64(protection), uint64(flags|syscall.MAP_FIXED), simMappingsFD, uint64(offset))
+}
+
+func (p *process) Unmap(address, bytes uint64) { p.maps(syscall.SYS_MUNMAP, address, bytes) }
+
+func (p *process) Protect(address, bytes uint64, protection int) {
+	p.maps(syscall.SYS_MPROTECT, address, bytes, uint64(protection))
+}
+
+func (p *process) maps(number uint32, args ...uint64) {
+	r := simRecord{kind: simMaps, number: number}
+	copy(r.args[:], args)
+	p.send(r, nil)
+}

@@ -1,0 +1,92 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+// The flags of clone for a thread, and those that a new process may have.
+const (
+	threadFlags  = unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_THREAD
+	furtherFlags = unix.CSIGNAL | unix.CLONE_SYSVSEM | unix.CLONE_SETTLS | unix.CLONE_DETACHED |
+		unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID
+)
+
+func (p *Process) clone(c *Call) {
+	how := Clone{Flags: c.Args[0], Stack: c.Args[1], TLS: c.Args[4]}
+	parentID, childID := c.Args[2], c.Args[3]
+	if runtime.GOARCH == "arm64" {
+		how.TLS, childID = childID, how.TLS
+	}
+	cloner, can := p.task.(Cloner)
+	if !can {
+		c.unknown()
+		return
+	}
+	var child *Thread
+	switch how.Flags &^ furtherFlags {
+	case threadFlags:
+		child = p.newThread(p.newID())
+	case 0:
+		forked := p.newProcess(p.program)
+		child = forked.newThread(forked.ID)
+	default:
+		c.refuse(fmt.Sprintf("clone with the flags %#x", how.Flags), unix.EINVAL)
+		return
+	}
+	task, err := cloner.Clone(c, child, how)
+	if err != nil {
+		panic(fmt.Sprint("kernel: the real machine cannot make a process or a thread: ", err)) // the run would not be that of its seed
+	}
+	if child.Process != p {
+		child.Process.inherit(p, task)
+	}
+	child.signals.mask = c.thread.signals.mask
+	id := BytesOf(new(int32(child.ID)))
+	if how.Flags&unix.CLONE_PARENT_SETTID != 0 {
+		c.Put(parentID, id)
+	}
+	if how.Flags&unix.CLONE_CHILD_SETTID != 0 {
+		task.Write(childID, id)
+	}
+	c.Return(int64(child.ID))
+	child.planTurn(0)
+}
+
+// inherit makes a new process the child of another.
+func (p *Process) inherit(parent *Process, task Task) {
+	p.task, p.tasks = task, append(p.tasks, task)
+	p.parent, p.group, p.cwd = parent, parent.group, parent.cwd
+	p.signals.actions = parent.signals.actions
+	for number, fd := range parent.descriptors {
+		if fd != nil {
+			p.duplicate(fd.description, number, fd.closeOnExec)
+		}
+	}
+	p.mappings = slices.Clone(parent.mappings)
+	for _, m := range p.mappings {
+		m.retain()
+	}
+}
+
+// exitThread carries out exit, which ends the process only with its last thread.
+func (p *Process) exitThread(c *Call) {
+	t := c.thread
+	if len(p.threads) == 1 {
+		p.exit(exitWith(c.Int(0)))
+		return
+	}
+	t.stop()
+	p.threads = slices.DeleteFunc(p.threads, func(other *Thread) bool { return other == t })
+	p.task.(Cloner).EndThread(t)
+}
+
+func init() {
+	define(unix.SYS_CLONE, (*Process).clone)
+	define(unix.SYS_EXIT, (*Process).exitThread)
+}

@@ -1,0 +1,315 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"slices"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// SignalInfo is a siginfo_t.
+type SignalInfo struct {
+	Signal, Errno, Code, _ int32
+	PID, UID, Status       int32
+	_                      [100]byte
+}
+
+// Action is the sigaction of the system call.
+type Action struct {
+	Handler, Flags, Restorer uint64
+	Mask                     SignalSet
+}
+
+// Delivery is a signal for which a thread runs a handler.
+type Delivery struct {
+	Info   SignalInfo
+	Action Action
+	Mask   SignalSet // which the thread has again when the handler returns
+}
+
+// SignalSet has bit n-1 for signal n.
+type SignalSet uint64
+
+func setOf(signals ...unix.Signal) (set SignalSet) {
+	for _, s := range signals {
+		set |= 1 << (s - 1)
+	}
+	return set
+}
+
+func (set SignalSet) has(signal int32) bool { return set>>(signal-1)&1 != 0 }
+
+const (
+	lastSignal    = 64
+	firstRealTime = 32 // from here on, signals are queued
+
+	// The values of Action.Handler that are no functions.
+	defaultSignal = 0
+	ignoreSignal  = 1
+
+	// The bits of Action.Flags.
+	restartCalls = 0x10000000
+	noDefer      = 0x40000000
+	resetHandler = 0x80000000
+
+	// The codes of signals that a process has sent.
+	sentByKill   = 0
+	sentByTgkill = -6
+)
+
+var (
+	unblockable = setOf(unix.SIGKILL, unix.SIGSTOP)
+	stopping    = setOf(unix.SIGSTOP, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU) // no process is ever stopped
+	harmless    = setOf(unix.SIGCHLD, unix.SIGURG, unix.SIGWINCH, unix.SIGCONT) | stopping
+)
+
+// processSignals is what the threads of a process share.
+type processSignals struct {
+	actions [lastSignal + 1]Action
+	pending []SignalInfo
+	passed  bool // see PassSignals
+}
+
+// threadSignals is what each thread has for itself.
+type threadSignals struct {
+	mask    SignalSet
+	pending []SignalInfo
+	saved   *SignalSet // the usual mask, while a call such as ppoll has set another one
+}
+
+// PassSignals is for a driver whose programs keep their signal handlers themselves. The kernel then passes each signal
+// to Task.Signal at once, with nothing but its number, and interrupts no call.
+func (p *Process) PassSignals() { p.signals.passed = true }
+
+// Signal sends a signal from outside the machine.
+func (p *Process) Signal(s syscall.Signal) { p.signal(SignalInfo{Signal: int32(s)}, nil) }
+
+// signal sends a signal to one thread of the process, or to any if that is nil.
+func (p *Process) signal(info SignalInfo, to *Thread) {
+	if p.ended || info.Signal == 0 {
+		return
+	}
+	if p.signals.passed {
+		p.task.Signal(p.threads[0], Delivery{Info: info})
+		return
+	}
+	queue, threads := &p.signals.pending, p.threads
+	if to != nil {
+		queue, threads = &to.signals.pending, []*Thread{to}
+	}
+	if info.Signal < firstRealTime && slices.ContainsFunc(*queue, func(other SignalInfo) bool { return other.Signal == info.Signal }) {
+		return
+	}
+	*queue = append(*queue, info)
+	if i := slices.IndexFunc(threads, func(t *Thread) bool { return !t.signals.mask.has(info.Signal) }); i >= 0 {
+		threads[i].noticeSignals()
+	}
+}
+
+// nextSignal returns the queue that has the first pending signal of a set, and its index there.
+func (t *Thread) nextSignal(set SignalSet) (queue *[]SignalInfo, i int) {
+	for _, queue := range [...]*[]SignalInfo{&t.signals.pending, &t.Process.signals.pending} {
+		for i := range *queue {
+			if set.has((*queue)[i].Signal) {
+				return queue, i
+			}
+		}
+	}
+	return nil, 0
+}
+
+// dueSignal returns the next signal for which the thread has to run a handler, like nextSignal. On its way, it discards
+// those that are ignored, and ends the process for one that is fatal.
+func (t *Thread) dueSignal() (queue *[]SignalInfo, i int) {
+	for !t.ended {
+		queue, i = t.nextSignal(^t.signals.mask)
+		if queue == nil {
+			break
+		}
+		signal := (*queue)[i].Signal
+		handler := t.Process.signals.actions[signal].Handler
+		if handler > ignoreSignal {
+			return queue, i
+		}
+		*queue = slices.Delete(*queue, i, i+1)
+		if handler == defaultSignal && !harmless.has(signal) {
+			t.Process.exit(Exit{Status: syscall.WaitStatus(signal)})
+		}
+	}
+	return nil, 0
+}
+
+// noticeSignals interrupts the thread's waiting calls if a handler is due. A thread that runs finds it in its next turn.
+func (t *Thread) noticeSignals() {
+	queue, i := t.dueSignal()
+	if queue == nil || len(t.waiting) == 0 {
+		return
+	}
+	info := (*queue)[i]
+	*queue = slices.Delete(*queue, i, i+1)
+	t.signals.pending = slices.Insert(t.signals.pending, 0, info) // no other thread may take it now
+	for _, c := range slices.Clone(t.waiting) {
+		c.interrupt(t.Process.signals.actions[info.Signal].Flags&restartCalls != 0)
+	}
+}
+
+// takeSignals begins the handlers that are due, before a turn.
+func (t *Thread) takeSignals() {
+	for t.takeSignal() {
+	}
+	if s := &t.signals; s.saved != nil {
+		s.mask, s.saved = *s.saved, nil
+		t.takeSignals()
+	}
+}
+
+func (t *Thread) takeSignal() (taken bool) {
+	queue, i := t.dueSignal()
+	if queue == nil {
+		return false
+	}
+	info := (*queue)[i]
+	*queue = slices.Delete(*queue, i, i+1)
+	t.runHandler(info)
+	return true
+}
+
+// runHandler lets the thread go on in the handler of a signal.
+func (t *Thread) runHandler(info SignalInfo) {
+	s, action := &t.signals, &t.Process.signals.actions[info.Signal]
+	d := Delivery{Info: info, Action: *action, Mask: s.mask}
+	if s.saved != nil {
+		d.Mask, s.saved = *s.saved, nil
+	}
+	s.mask |= action.Mask
+	if action.Flags&noDefer == 0 {
+		s.mask |= setOf(unix.Signal(info.Signal))
+	}
+	if action.Flags&resetHandler != 0 {
+		action.Handler = defaultSignal
+	}
+	t.Process.task.Signal(t, d)
+}
+
+// SetMask sets the signals that the thread blocks. A driver calls it when a handler has returned.
+func (t *Thread) SetMask(mask SignalSet) { t.signals.mask = mask &^ unblockable }
+
+// maskDuring gives the thread the mask at an address until the call has ended, unless the address is 0. If the mask
+// cannot be read, the call fails.
+func (c *Call) maskDuring(address uint64) (ok bool) {
+	if address == 0 || c.process().signals.passed {
+		return true
+	}
+	mask, ok := load[SignalSet](c, address)
+	if t := c.thread; ok {
+		t.signals.saved = new(t.signals.mask)
+		t.SetMask(mask)
+	}
+	return ok
+}
+
+func (p *Process) sigaction(c *Call) {
+	signal := int32(c.Args[0])
+	if signal < 1 || signal > lastSignal || c.Args[1] != 0 && unblockable.has(signal) {
+		c.Fail(unix.EINVAL)
+		return
+	}
+	old := p.signals.actions[signal]
+	if c.Args[1] != 0 {
+		action, ok := load[Action](c, c.Args[1])
+		if !ok {
+			return
+		}
+		action.Mask &^= unblockable
+		p.signals.actions[signal] = action
+	}
+	answer(c, 2, old)
+}
+
+func (p *Process) sigprocmask(c *Call) {
+	t := c.thread
+	old := t.signals.mask
+	if c.Args[1] == 0 {
+		answer(c, 2, old)
+		return
+	}
+	set, ok := load[SignalSet](c, c.Args[1])
+	if !ok {
+		return
+	}
+	switch c.Int(0) {
+	case unix.SIG_BLOCK:
+		t.SetMask(old | set)
+	case unix.SIG_UNBLOCK:
+		t.SetMask(old &^ set)
+	case unix.SIG_SETMASK:
+		t.SetMask(set)
+	default:
+		c.Fail(unix.EINVAL)
+		return
+	}
+	answer(c, 2, old)
+}
+
+// sent returns the signal in an argument of a call. If there is no such signal, the call fails.
+func (c *Call) sent(arg int, code int32) (info SignalInfo, ok bool) {
+	signal := int32(c.Args[arg])
+	if signal < 0 || signal > lastSignal {
+		c.Fail(unix.EINVAL)
+		return info, false
+	}
+	if signal != 0 && stopping.has(signal) && !c.process().signals.passed {
+		c.ignore("a signal that stops a process")
+	}
+	return SignalInfo{Signal: signal, Code: code, PID: int32(c.process().ID)}, true
+}
+
+func (p *Process) kill(c *Call) {
+	info, ok := c.sent(1, sentByKill)
+	if !ok {
+		return
+	}
+	err := unix.ESRCH
+	for _, other := range slices.Clone(p.processes) {
+		if other.chosenBy(p, c.Int(0)) {
+			other.signal(info, nil)
+			err = 0
+		}
+	}
+	c.Fail(err)
+}
+
+func (p *Process) tgkill(c *Call) {
+	info, ok := c.sent(2, sentByTgkill)
+	if !ok {
+		return
+	}
+	t := p.threadWith(c.Int(1))
+	if t == nil || t.Process.ID != c.Int(0) {
+		c.Fail(unix.ESRCH)
+		return
+	}
+	t.Process.signal(info, t)
+	c.Return(0)
+}
+
+// threadWith returns the thread that has an id, or nil.
+func (m *Machine) threadWith(id int) *Thread {
+	for _, p := range m.processes {
+		for _, t := range p.threads {
+			if t.ID == id && !t.ended {
+				return t
+			}
+		}
+	}
+	return nil
+}
+
+func init() {
+	define(unix.SYS_RT_SIGACTION, (*Process).sigaction)
+	define(unix.SYS_RT_SIGPROCMASK, (*Process).sigprocmask)
+	define(unix.SYS_KILL, (*Process).kill)
+	define(unix.SYS_TGKILL, (*Process).tgkill)
+}
