@@ -90,7 +90,7 @@ schedules() {
     "$old/bin/sim" run --seed 1 --scenario "$name" --schedule-out "$new/$name.json" >/dev/null 2>&1 || true # the run's verdict does not matter
     runs "schedule: $name" --schedule "$new/$name.json"
   done
-  (cd "$old/src" && find scenarios docs/simulate -name '*.json') | sort >"$new/saved" && [ -s "$new/saved" ] || return 2
+  (cd "$old/src" && find scenarios docs -name '*.json' -not -path '*/ledger/*') | sort >"$new/saved" && [ -s "$new/saved" ] || return 2
   while read -r name; do
     runs "schedule: $name" --schedule "$old/src/$name"
   done <"$new/saved"

@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/internals/mutants.md and docs/reference/oracles.md")
+var update = flag.Bool("update", false, "write the tables of scenarios/mutants/README.md and docs/reference/oracles.md")
 
-// TestTheMutantsPageListsAllPatches checks that the table in docs/internals/mutants.md matches
+// TestTheMutantsPageListsAllPatches checks that the table in scenarios/mutants/README.md matches
 // scenarios/mutants. To update the table: go test ./sim/explore -run MutantsPage -update
 func TestTheMutantsPageListsAllPatches(t *testing.T) {
-	const file = "../../docs/internals/mutants.md"
+	const file = "../../scenarios/mutants/README.md"
 	mutants, err := LoadMutants("../../scenarios/mutants")
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestTheMutantsPageListsAllPatches(t *testing.T) {
 		err = os.WriteFile(file, want, 0o644)
 	}
 	if err != nil || !*update && !bytes.Equal(page, want) {
-		t.Errorf("docs/internals/mutants.md is out of date (%v): run go test ./sim/explore -run MutantsPage -update", err)
+		t.Errorf("scenarios/mutants/README.md is out of date (%v): run go test ./sim/explore -run MutantsPage -update", err)
 	}
 }
 

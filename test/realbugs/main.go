@@ -1,5 +1,5 @@
 // Realbugs measures how fast the simulator finds known bugs in releases of other people's programs. Each system has a
-// folder beside this file. docs/simulate/real-bugs.md has the rules and the results, and "go run ./test/realbugs --help"
+// folder beside this file. README.md has the rules and the results, and "go run ./test/realbugs --help"
 // the commands.
 //
 //	bugs.go      the file bugs.yaml of a system

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	pagePath = "docs/simulate/real-bugs.md"
+	pagePath = "test/realbugs/README.md"
 
 	// pageBegin and pageEnd enclose what the command page replaces.
 	pageBegin = "<!-- go run ./test/realbugs page writes what follows -->\n"
@@ -48,7 +48,7 @@ func pages() (saved, fresh string, err error) {
 	var tables strings.Builder
 	for _, s := range systems {
 		if len(s.Bugs) > 0 {
-			fmt.Fprintf(&tables, "\n### [%s](../../%s/%[1]s)\n\n| bug | broken promise | bad release | time to find | shrunk schedule | control |\n|---|---|---|---|---|---|\n", s.name, home)
+			fmt.Fprintf(&tables, "\n### [%s](%[1]s)\n\n| bug | broken promise | bad release | time to find | shrunk schedule | control |\n|---|---|---|---|---|---|\n", s.name)
 		}
 		for _, b := range s.Bugs {
 			row, err := t.row(b)
@@ -98,7 +98,7 @@ func (t *tally) row(b *bug) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		shrunk, control = fmt.Sprintf("[%s](../../%s)", faultsText(&run), filepath.ToSlash(b.schedulePath())), controlText(b, r.Control)
+		shrunk, control = fmt.Sprintf("[%s](%s)", faultsText(&run), strings.TrimPrefix(filepath.ToSlash(b.schedulePath()), home+"/")), controlText(b, r.Control)
 		stale, err := isStale(b.schedulePath())
 		if err != nil {
 			return "", err
@@ -176,5 +176,5 @@ func (t *tally) misses() string {
 	if len(t.lost) == 0 {
 		return ""
 	}
-	return "\n### Where the others get lost\n\n" + strings.Join(t.lost, "")
+	return "\n### Why the others are missed\n\n" + strings.Join(t.lost, "")
 }

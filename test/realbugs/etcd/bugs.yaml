@@ -52,8 +52,7 @@ bugs:
     story: ['slow fdatasync', 'became leader at term (?s:.*)became leader at term']
     missed: >-
       No lease was lost. The leader's disk must stall for longer than a lease lives while that lease is renewed through the others,
-      and few seeds stall one member for so long without killing it. In the trial below, the client noticed one lost lease, after
-      a pause of the leader of v3.5.4.
+      and few seeds stall one member for so long without killing it. The client can notice a lost lease.
   - id: "18089"
     url: https://github.com/etcd-io/etcd/issues/18089
     promise: A watch gets every event, or an error

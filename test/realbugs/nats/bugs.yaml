@@ -14,7 +14,7 @@ bugs:
       - 'got number 1, after'
       - '! +crash of nats-1.*\n(?:.*\n){0,60}.*nats-1 removes \S+/__msgs__.*\n(?:.*\n){0,20}.*Restored 0 messages'
     # The saved time is that of the seeds 1 to 483, 2001 and 2002. It leaves out some chosen seeds up to 944, which missed it, too.
-    missed: Few crashes strike between the calls of a complete purge that matter.
+    missed: Few crashes fall between the calls of a complete purge that matter.
   - id: "7564"
     url: https://github.com/nats-io/nats-server/issues/7564
     promise: Acknowledged messages survive a power loss of all servers
@@ -32,8 +32,8 @@ bugs:
       - '\A(?:[^!]|![ !.]*(?:[^ !.p]|pa))*![ !.]*power loss of nats-\d, [^n](?:[^!]|![ !.]*(?:[^ !.p]|pa))*\z'
       - 'loses .*/_js_/S-R[35]F-\w+/msgs/\d+\.blk'
     missed: >-
-      It takes one power loss while a replica lags, and then the absence of those that are current. Replicas did differ (seeds 1691
-      and 1866), but with other faults than a single power loss, and the sweep judges a story before shrinking. A run of the trial below shrank to one.
+      It takes one power loss while a replica lags, and then the absence of those that are current. Replicas do differ in some
+      runs, but these have other faults too, and the sweep judges an explanation before shrinking.
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
     promise: Damage on a minority deletes no stream

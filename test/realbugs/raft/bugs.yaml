@@ -36,7 +36,7 @@ bugs:
     story: # a deposed leader has appended a command with the term of its successor
       - 'commands of term \d+ come from both'
     missed: >-
-      Servers applied different commands in four seeds, but by their stories through [another bug](new-bugs.md#hashicorpraft). A deposed leader must get
+      Servers applied different commands in a few runs, but by their explanations through [another bug](new-bugs.md#hashicorpraft). A deposed leader must get
       the new leader's heartbeat and then a command before its own lease ends, and no fault aims at that moment.
 new: # the failure of each schedule found/new-NAME.json
   compacted-prefix: 'not true: every follower catches up'

@@ -11,7 +11,7 @@
 //     signature), excuse.go (runs in which recovery was impossible), explored.go (what the runs
 //     have shown, and what is probably missing).
 //   - Sweeps on several machines: shard.go, merge.go.
-//   - Pages for docs/internals/ledger: origin.go, markdown.go.
+//   - Pages for scenarios/ledger: origin.go, markdown.go.
 //   - Shrinking: shrink.go, signature.go (which failure to keep), crew.go (the workers), reduce.go
 //     and reduce_*.go (the changes to try).
 //   - Replays: replay.go, difference.go (where the run of programs differs).

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// WriteMarkdown writes the report as a page for docs/internals/ledger. All numbers on the page come from the
+// WriteMarkdown writes the report as a page for scenarios/ledger. All numbers on the page come from the
 // report. So it does not matter which build of the simulator writes the page, with one exception:
 // in the table of faults by protocol phase, the build decides the columns and the order of the rows
 // (see Report.Matrix).

@@ -56,10 +56,10 @@ func TestTheMarkdownPage(t *testing.T) {
 	}
 }
 
-// TestLedgerPagesMatchTheirReports checks that the pages of docs/internals/ledger are generated from the
+// TestLedgerPagesMatchTheirReports checks that the pages of scenarios/ledger are generated from the
 // reports beside them, and were not edited by hand.
 func TestLedgerPagesMatchTheirReports(t *testing.T) {
-	reports, err := filepath.Glob("../../../../docs/internals/ledger/*.json")
+	reports, err := filepath.Glob("../../../../scenarios/ledger/*.json")
 	if err != nil {
 		t.Fatal(err)
 	}
