@@ -1,0 +1,151 @@
+// Package tutorial_test follows the manual's tutorial as a new user does.
+//
+// It reads the code blocks of the page in order. A block of Go or YAML is a file, and names it in a comment on its first
+// line. A diff changes a file. A console block has commands after "$ ", each followed by a part of its output.
+package tutorial_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+)
+
+var (
+	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	prompt    = regexp.MustCompile(`(?m)^\$ `)
+
+	// stable matches the lines of output that the text relies on. The others change with each detail of the simulator.
+	stable = regexp.MustCompile(`^(PASS|FAIL|ok|runs|faults #|client at) |not true: |was not synced|crash of server, for`)
+	// varying matches numbers, times and hashes.
+	varying = regexp.MustCompile(`\b[0-9a-f]{16}\b|\d+(\.\d+)?([mµ]?s\b)?`)
+)
+
+func TestTutorial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the simulator and a module")
+	}
+	if err := whole.Supported(); err != nil {
+		t.Skip(err)
+	}
+	r := newReader(t)
+	for _, block := range codeBlock.FindAllStringSubmatch(read(t, "../../docs/simulate/tutorial.md"), -1) {
+		language, text := block[1], block[2]
+		first, rest, _ := strings.Cut(text, "\n")
+		_, file, _ := strings.Cut(first, " ")
+		switch language {
+		case "go", "yaml":
+			r.write(file, text)
+		case "diff":
+			r.patch(file, rest)
+		case "console":
+			for _, step := range prompt.Split(text, -1)[1:] {
+				command, shown, _ := strings.Cut(step, "\n")
+				r.run(command, shown)
+			}
+		default:
+			t.Fatalf("cannot follow a block of %q:\n%s", language, text)
+		}
+	}
+	if r.compared == 0 {
+		t.Error("no output was compared")
+	}
+}
+
+// reader has the folder and the environment of somebody who follows the page.
+type reader struct {
+	t        *testing.T
+	dir      string
+	env      []string
+	compared int // lines of output
+}
+
+func newReader(t *testing.T) *reader {
+	t.Helper()
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bin := t.TempDir()
+	return &reader{t: t, dir: t.TempDir(), env: append(os.Environ(),
+		"LOCKSTEP="+root, "GOBIN="+bin, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"),
+		"SIM_CACHE="+t.TempDir(), "TMPDIR="+t.TempDir(), "SIM_SEEDS=", "GOWORK=off",
+		"GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // links faster
+	)}
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	b, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.ReplaceAll(string(b), "\r\n", "\n")
+}
+
+func (r *reader) write(file, text string) {
+	r.t.Helper()
+	if err := os.WriteFile(filepath.Join(r.dir, file), []byte(text), 0o600); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// patch replaces the lines that begin with "-" in the diff by those that begin with "+".
+func (r *reader) patch(file, diff string) {
+	r.t.Helper()
+	var removed, added strings.Builder
+	for line := range strings.Lines(diff) {
+		if line[0] != '+' {
+			removed.WriteString(line[1:])
+		}
+		if line[0] != '-' {
+			added.WriteString(line[1:])
+		}
+	}
+	text := read(r.t, filepath.Join(r.dir, file))
+	if n := strings.Count(text, removed.String()); n != 1 {
+		r.t.Fatalf("%s has these lines %d times, want once:\n%s", file, n, &removed)
+	}
+	r.write(file, strings.Replace(text, removed.String(), added.String(), 1))
+}
+
+// run runs a command. It must fail if the page shows a failure, and print the stable lines that are shown, in order.
+func (r *reader) run(command, shown string) {
+	r.t.Helper()
+	if command == "go mod tidy" {
+		// That would download modules for other systems and for the tests of dependencies. This needs no network.
+		r.write("go.sum", read(r.t, "../../go.sum"))
+		command = "GOPROXY=off go list -mod=mod -test ./..."
+	}
+	c := exec.CommandContext(r.t.Context(), "sh", "-c", command)
+	c.Dir, c.Env = r.dir, r.env
+	out, err := c.CombinedOutput()
+	fails := strings.Contains(shown, "not true: ") && !strings.HasPrefix(command, "sim shrink")
+	if (err != nil) != fails {
+		r.t.Fatalf("%s: got the error %v, but the page shows\n%s\nThe output:\n%s", command, err, shown, out)
+	}
+	got := stableLines(string(out))
+	for _, want := range stableLines(shown) {
+		i := slices.Index(got, want)
+		if i < 0 {
+			r.t.Fatalf("%s does not print %q, so update the page. The output:\n%s", command, want, out)
+		}
+		got = got[i+1:]
+		r.compared++
+	}
+}
+
+// stableLines returns the stable lines of an output, with single spaces, and with # for what varies.
+func stableLines(output string) (lines []string) {
+	for line := range strings.Lines(varying.ReplaceAllString(output, "#")) {
+		if line = strings.Join(strings.Fields(line), " "); stable.MatchString(line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
