@@ -55,7 +55,7 @@ func TestExitCodesForGitBisect(t *testing.T) {
 	}
 }
 
-// TestGitBisectFindsTheCommit checks the command line for git bisect in docs/simulate/simulator.md. In a git
+// TestGitBisectFindsTheCommit checks the command line for git bisect in docs/internals/simulation.md. In a git
 // history with a commit that adds a bug, git bisect must find this commit. The test runs only with
 // LOCKSTEP_LONG=1, because it builds several programs.
 func TestGitBisectFindsTheCommit(t *testing.T) {

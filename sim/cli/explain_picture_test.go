@@ -12,12 +12,12 @@ import (
 
 var updatePicture = flag.Bool("update", false, "draw the picture of the manual anew")
 
-// TestThePictureOfTheManual explains the run of docs/simulate/stale-read.json, draws what sim explain prints, and
-// compares the result with the picture in docs/simulate/explaining.md. If the text has changed, run:
+// TestThePictureOfTheManual explains the run of docs/internals/stale-read.json, draws what sim explain prints, and
+// compares the result with the picture in docs/internals/simulation.md. If the text has changed, run:
 // go test ./sim/cli -run PictureOfTheManual -update
 func TestThePictureOfTheManual(t *testing.T) {
 	t.Parallel()
-	const schedule, file = "docs/simulate/stale-read.json", "../../docs/simulate/stale-read.svg"
+	const schedule, file = "docs/internals/stale-read.json", "../../docs/internals/stale-read.svg"
 	r := run(t, "../..", "explain", schedule)
 	if r.code != 1 {
 		t.Fatalf("exit %d, %s%s", r.code, r.out, r.errors)

@@ -181,5 +181,5 @@ const (
 // Signature identifies a kind of failure.
 type Signature = core.Signature
 
-// Target is a metric with its goals and the value that a sweep measured. docs/simulate/simulator.md explains the metrics.
+// Target is a metric with its goals and the value that a sweep measured. docs/internals/simulation.md explains the metrics.
 type Target = core.Target

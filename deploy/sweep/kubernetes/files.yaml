@@ -1,4 +1,4 @@
-# A pod to copy files from the volume of the sweeps. docs/simulate/simulator.md has the commands.
+# A pod to copy files from the volume of the sweeps. deploy/sweep/README.md has the commands.
 apiVersion: v1
 kind: Pod
 metadata:

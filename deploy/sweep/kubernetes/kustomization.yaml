@@ -1,5 +1,5 @@
 # A sweep of many seeds on many machines: kubectl apply -k deploy/sweep/kubernetes
-# sweep.env has its settings, and docs/simulate/simulator.md explains it.
+# sweep.env has its settings, and deploy/sweep/README.md explains it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: lockstep-sweep

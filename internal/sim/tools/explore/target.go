@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
-// Target is a metric with its goals and the value that a sweep measured. docs/simulate/simulator.md explains
+// Target is a metric with its goals and the value that a sweep measured. docs/internals/simulation.md explains
 // the metrics.
 type Target struct {
 	Metric string `json:"metric"`
