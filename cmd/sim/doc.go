@@ -1,4 +1,6 @@
-// Command sim runs the engine in the deterministic simulator:
+// Command sim tests programs in a deterministic simulator that injects faults. With a cluster file, as in
+// sim sweep cluster.yaml --seeds 1..100, it builds and runs your programs: see docs/simulate/cluster-file.md. Without
+// one, it runs Lockstep's own engine.
 //
 //	sim run --seed 42              run one seed, and print the timeline and the result of all oracles
 //	sim explain --seed N           show why a run failed
@@ -13,9 +15,6 @@
 //	sim crashpoints                crash at every disk operation of short workloads
 //	sim list                       list scenarios, oracles, probes and reference workloads
 //	sim bench                      measure the cost of the reference workloads
-//
-// With a cluster file, as in sim sweep cluster.yaml --seeds 1..100, it runs whole programs instead: see
-// docs/simulate/cluster-file.md.
 //
 // It consists of package sim/cli with the scenarios of package scenarios. The documentation of
 // sim/cli describes guarantees, exit codes and known gaps. A program with its own scenarios can use

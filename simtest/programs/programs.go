@@ -72,7 +72,6 @@ func simulate(c harness.Call, prepare func(*World)) {
 			cryptotest.SetGlobalRandom(t, s.Kernel.Seed())
 			return w.newGuest(s)
 		}),
-		Kind:       explore.Programs,
 		Alone:      true,
 		Difference: w.difference,
 	}))

@@ -26,13 +26,9 @@ var probes = explore.DeclareProbes(cluster.Probes()...)
 
 // Core returns the registry for the tools.
 func (r Registry) Core() *explore.Registry {
-	kind := explore.Engine
-	if r.Options.NewGuests != nil {
-		kind = explore.Programs
-	}
 	return &explore.Registry{
 		Scenarios: r.Scenarios, Unlisted: scenarios.References(),
-		Guest: options.Func(r.Options), Kind: kind, Options: options.OfTools(r.Options),
+		Guest: options.Func(r.Options), Partitions: r.Options.NewGuests == nil, Options: options.OfTools(r.Options),
 		Standstill: r.Standstill, Alone: r.Alone, Difference: r.Difference,
 		Frame: enginestory.DescribeFrame, Checks: checker.AllOracles(), Edits: Edits(),
 		Probes: probes, ProbesOptional: r.Options.NewWorkload != nil || r.Options.NewMachine != nil,

@@ -61,11 +61,12 @@ func (t *Trial) Registry() *explore.Registry {
 			}
 			return result, err
 		},
-		Kind:       explore.Whole,
-		Checks:     checks,
-		Standstill: standstill,
-		Difference: func(d *explore.Divergence) string { return last.Load().difference(d) },
-		Edits:      explore.Edits{Settings: t.settingEdits()},
+		OwnProcesses: true,
+		Inspectable:  true,
+		Checks:       checks,
+		Standstill:   standstill,
+		Difference:   func(d *explore.Divergence) string { return last.Load().difference(d) },
+		Edits:        explore.Edits{Settings: t.settingEdits()},
 	}
 }
 

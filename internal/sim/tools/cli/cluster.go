@@ -22,8 +22,16 @@ type Clusters struct {
 	Inherited   func() (*explore.Registry, error)
 }
 
-const clusterHelp = "Whole programs: an argument that ends in .yaml or .yml is a cluster file. Its programs\n" +
-	"are built and run instead of the engine, as in: sim sweep cluster.yaml --seeds 1..100"
+// whatRuns returns the paragraph of the help that tells a cluster file from the engine, if the commands take one.
+func (t *Tool) whatRuns() string {
+	if t.Clusters == nil {
+		return ""
+	}
+	return "With a cluster file, sim builds your programs and runs them on simulated machines:\n\n" +
+		"  sim sweep cluster.yaml --seeds 1..100\n\n" +
+		"Any argument that ends in .yaml or .yml is a cluster file. Without one, sim runs\n" +
+		"Lockstep's own engine.\n\n"
+}
 
 // isClusterFile tells a cluster file from the other arguments: schedules, traces, reports and folders.
 func isClusterFile(arg string) bool {

@@ -74,7 +74,7 @@ func (f *explainFlags) run(c *cobra.Command, r *explore.Registry, args []string)
 		return BadInputf("explain: %w", err)
 	}
 	if differs != "" {
-		return f.unsteady(c, told, out, differs)
+		return f.unsteady(c, r, told, differs)
 	}
 	if told == nil { // the simulator panicked, so only the outcome is known
 		if err := explore.Text(c.OutOrStdout(), s, out, true); err != nil {
@@ -127,10 +127,10 @@ func watchTwice(r *explore.Registry, s schedule.Schedule) (told *story.Story, ou
 
 // unsteady explains a run that differs when it is repeated. An explanation of its violations would not hold
 // for the next run, but their messages may name the cause.
-func (f *explainFlags) unsteady(c *cobra.Command, told *story.Story, out *explore.Outcome, differs string) error {
+func (f *explainFlags) unsteady(c *cobra.Command, r *explore.Registry, told *story.Story, differs string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "The run is not deterministic: it differs when it is repeated. (%s)\n  %s\n", explore.Nondeterminism, strings.ReplaceAll(differs, "\n", "\n  "))
-	if !out.Programs || out.OwnGuest { // for the programs of a test, the difference names its cause
+	if r.Difference == nil { // otherwise the difference names its cause
 		b.WriteString("\nSomething outside of the simulation has an effect on it. The usual causes are a clock (time.Now), random numbers,\n" +
 			"the order in which a map is read, goroutines, and variables that outlive a run.\n")
 	}

@@ -69,7 +69,7 @@ var registry = explore.Registry{
 	Scenarios: []runs.Scenario{{Name: "none", Schedule: schedule.Defaults}, {Name: "crashes", Schedule: crashInEvenSeeds}},
 	Guest:     counter,
 	Probes:    explore.DeclareProbes(runs.Probe{Name: "counter/restart"}, runs.Probe{Name: "counter/overflow", About: "the number wraps"}),
-	Edits:     explore.Edits{Machines: []explore.Edit{func(s *schedule.Schedule) { s.Nodes, s.Replication, s.MinISR = 1, 1, 1 }}},
+	Edits:     explore.Edits{Settings: []explore.Edit{func(s *schedule.Schedule) { s.Nodes, s.Replication, s.MinISR = 1, 1, 1 }}},
 }
 
 func TestMain(m *testing.M) {

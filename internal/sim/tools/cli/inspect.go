@@ -48,7 +48,7 @@ func newInspect(r *explore.Registry) *cobra.Command {
 
 func (f *inspectFlags) run(c *cobra.Command, r *explore.Registry) error {
 	switch {
-	case r.Kind != explore.Whole:
+	case !r.Inspectable:
 		return BadInputf("inspect needs a cluster file, as in: sim inspect cluster.yaml --seed 7 --at 3.2s")
 	case !c.Flags().Changed("at") || f.at < 0:
 		return BadInputf("give the virtual time at which the run stops, such as --at 3.2s")

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
@@ -33,7 +32,7 @@ func newList(t *Tool) *cobra.Command {
 				scenarios = append(scenarios, Listed{Name: s.Name, About: s.About, Extra: s.Extra})
 			}
 			for _, o := range r.Oracles() {
-				if r.Kind != explore.Engine && o.Name == world.OracleCrash {
+				if !r.Partitions && o.Name == world.OracleCrash {
 					o.Unless = "" // if the program contains the engine, these are the excuses of its nodes
 				}
 				oracles = append(oracles, Listed{Name: o.Name, About: o.Promise()})
@@ -41,9 +40,10 @@ func newList(t *Tool) *cobra.Command {
 			for _, p := range r.Probes {
 				probes = append(probes, Listed{Name: p.Name, About: p.About, Required: p.Required})
 			}
-			if r.Kind == explore.Whole {
+			if len(r.Unlisted) == 0 { // the reference workloads are among these
 				references = nil
-			} else if r.Kind != explore.OwnGuest {
+			}
+			if r.Partitions {
 				for _, p := range runs.GroupPhases() {
 					phases = append(phases, Listed{Name: p.Name, About: p.About})
 				}

@@ -112,15 +112,13 @@ func (t *Tool) Run(ctx context.Context, args []string, in io.Reader, out, errs i
 }
 
 func (t *Tool) newRoot() *cobra.Command {
-	r, short := t.Registry, "Run the engine in the deterministic simulator"
-	if r.Kind == explore.OwnGuest {
-		short = "Run a program in the deterministic simulator"
-	}
+	const short = "Test programs in a deterministic simulator that injects faults"
+	r := t.Registry
 	root := &cobra.Command{
 		Use:     "sim",
 		Version: t.Version,
 		Short:   short,
-		Long: short + ".\n\n" +
+		Long: short + ".\n\n" + t.whatRuns() +
 			"A seed expands to a schedule: the size of the cluster, its load and its faults.\n" +
 			"The same schedule always gives exactly the same run. After each run all oracles\n" +
 			"check what clients were answered and what the disks held.\n\n" +
@@ -128,9 +126,6 @@ func (t *Tool) newRoot() *cobra.Command {
 			"3 not deterministic, 4 nothing was proven, 130 interrupted.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
-	}
-	if t.Clusters != nil {
-		root.Long += "\n\n" + clusterHelp
 	}
 	root.SetVersionTemplate("{{.Version}}")
 	root.SetFlagErrorFunc(badFlag)

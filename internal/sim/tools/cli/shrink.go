@@ -78,7 +78,7 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 	if err != nil {
 		return err
 	}
-	if r.Kind == explore.Whole { // each run takes about as long as a hundred of the engine
+	if r.OwnProcesses { // each run takes long
 		if !c.Flags().Changed("time") {
 			f.time = 5 * time.Minute
 		}
@@ -128,7 +128,7 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	case len(args) > 0 && c.Flags().Changed("seed"):
 		return schedule.Schedule{}, BadInputf("--seed %d and %s: a schedule has its own seed; leave one of the two out", f.from.seed, args[0])
 	}
-	if f.goTest != "" && r.Kind == explore.Whole {
+	if f.goTest != "" && r.OwnProcesses {
 		return schedule.Schedule{}, BadInputf("--go-test: such a test is for the engine; for whole programs, save the schedule with -o FILE")
 	}
 	if f.goTest != "" && f.oracle == explore.Unrecoverable {
@@ -179,14 +179,14 @@ func (f *shrinkFlags) write(c *cobra.Command, r *explore.Registry, found *explor
 		}
 		summary = c.ErrOrStderr()
 	}
-	printShrunk(summary, r.Kind, found)
+	printShrunk(summary, r, found)
 	if f.out != "" {
 		fmt.Fprintf(summary, "%s --schedule %s\n", command(r, "run"), quote(f.out))
 	}
 	return nil
 }
 
-func printShrunk(w io.Writer, kind explore.Kind, found *explore.Shrunk) {
+func printShrunk(w io.Writer, r *explore.Registry, found *explore.Shrunk) {
 	b, a := found.Before, found.After
 	columns := [][]string{
 		{"", "before", "after"},
@@ -199,7 +199,7 @@ func printShrunk(w io.Writer, kind explore.Kind, found *explore.Shrunk) {
 		{"events", fmt.Sprint(b.Events), fmt.Sprint(a.Events)},
 	}
 	for _, row := range columns {
-		if (kind == explore.OwnGuest || kind == explore.Whole) && row[0] == "partitions" {
+		if !r.Partitions && row[0] == "partitions" {
 			continue
 		}
 		fmt.Fprintf(w, "%-10s  %10s  %10s\n", row[0], row[1], row[2])

@@ -31,9 +31,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	}
 	elapsed := time.Duration(r.ElapsedNs).Round(10 * time.Millisecond)
 	t.Row("time", fmt.Sprintf("%v, %.1f seeds/s, %.0f virtual seconds per second", elapsed, r.SeedsPerSecond, r.VirtualPerReal))
-	if !r.Programs || r.OwnGuest {
-		t.Row("operations", explore.OpsText(r.Ops))
-	}
+	t.Row("operations", explore.OpsText(r.Ops))
 	if !r.Programs {
 		t.Row("elections", fmt.Sprintf("%d; %s", r.Elections, explore.DistributionText(r.Metrics.ElectionMs)))
 		t.Row("failover", explore.DistributionText(r.Metrics.FailoverMs))
@@ -46,19 +44,9 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 		t.Row("memory", fmt.Sprintf("at most %d MiB in a worker process", r.PeakWorkerBytes>>20))
 	}
 	t.End()
-	switch {
-	case r.OwnGuest:
-		printCounts(w, "Faults", r.Faults, f.verbose)
-		printCounts(w, "Counters", r.Counters, f.verbose)
-		if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits()) {
-			printProbes(w, r)
-		}
-		if len(r.Oracles) > 0 {
-			printOracles(w, r, f.verbose)
-		}
-	case r.Programs:
-		printCounts(w, "Faults", r.Faults, f.verbose)
-	default:
+	if r.Programs {
+		printPrograms(w, r, f)
+	} else {
 		printEngine(w, r, f)
 	}
 	printSometimes(w, r)
@@ -71,6 +59,18 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	first := r.Failures[0]
 	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle)
 	fmt.Fprintln(w, repeatFailure(&first, r.File))
+}
+
+// printPrograms prints what a sweep says about programs.
+func printPrograms(w io.Writer, r *explore.Report, f *sweepOutput) {
+	printCounts(w, "Faults", r.Faults, f.verbose)
+	printCounts(w, "Counters", r.Counters, f.verbose)
+	if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits()) {
+		printProbes(w, r)
+	}
+	if len(r.Oracles) > 0 {
+		printOracles(w, r, f.verbose)
+	}
 }
 
 // printEngine prints what a sweep says about the engine.

@@ -14,7 +14,7 @@ import (
 // leakyWorker is a real worker in which each run leaves 30 MiB behind. A run fails if four others have done so.
 func leakyWorker() {
 	var kept [][]byte
-	r := Registry{Kind: Engine, Guest: options.Func(cluster.Options{}), Scenarios: []scenarios.Scenario{{
+	r := Registry{Partitions: true, Guest: options.Func(cluster.Options{}), Scenarios: []scenarios.Scenario{{
 		Name: "leaky",
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)

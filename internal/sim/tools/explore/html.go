@@ -22,12 +22,12 @@ var sweepPage = template.Must(template.New("sweep").Parse(sweepHTML))
 // older versions do not say what was explored, so their pages are shorter.
 func (r *Report) WriteHTML(w io.Writer) error {
 	p := &sweepView{
-		Title: r.headline(), Failed: r.Failed > 0, OwnGuest: r.OwnGuest, Several: len(r.Scenarios) > 1, About: r.about(),
+		Title: r.headline(), Failed: r.Failed > 0, Programs: r.Programs, Several: len(r.Scenarios) > 1, About: r.about(),
 		Tiles: r.tiles(), Kinds: r.failedKinds(), MoreKinds: max(len(r.Kinds)-shownKinds, 0),
 		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend,
 	}
-	for i := range r.Targets {
-		cells := r.Targets[i].Cells()
+	for _, target := range r.shownTargets() {
+		cells := target.Cells()
 		p.Targets = append(p.Targets, append(cells, make([]string, len(p.TargetColumns)-len(cells))...))
 	}
 	if r.Explored != nil {
@@ -48,7 +48,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 type sweepView struct {
 	Title     string
 	Failed    bool
-	OwnGuest  bool
+	Programs  bool
 	Several   bool // the sweep has several scenarios
 	About     string
 	Tiles     []tile
@@ -106,7 +106,7 @@ func (r *Report) tiles() []tile {
 		}
 		all = append(all, tile{thousands(e.Behaviours), fmt.Sprintf("behaviours seen, and probably at least %s not seen yet", thousands(e.missing()))})
 	}
-	if r.OwnGuest {
+	if r.Programs {
 		return append(all, tile{lifetime(r.VirtualNs), fmt.Sprintf("of virtual time, with %s operations", thousands(uint64(max(r.Ops.Total(), 0))))})
 	}
 	return append(all,

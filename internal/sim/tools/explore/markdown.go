@@ -108,7 +108,7 @@ func (p *Markdown) figures(r *Report) {
 	p.Row("real time", fmt.Sprintf("%v: %.1f runs and %.0f virtual seconds per second",
 		time.Duration(r.ElapsedNs).Round(time.Second), r.SeedsPerSecond, r.VirtualPerReal))
 	p.Row("operations", OpsText(r.Ops))
-	if !r.OwnGuest {
+	if !r.Programs {
 		p.Row("elections", fmt.Sprintf("%d; %s", r.Elections, DistributionText(r.Metrics.ElectionMs)))
 		p.Row("failover", DistributionText(r.Metrics.FailoverMs))
 		p.Row("data loss", fmt.Sprintf("%d acknowledged records", r.Metrics.DataLoss))
@@ -122,8 +122,8 @@ func (p *Markdown) figures(r *Report) {
 
 func (p *Markdown) targets(r *Report) {
 	var rows [][]string
-	for i := range r.Targets {
-		rows = append(rows, r.Targets[i].Cells())
+	for _, target := range r.shownTargets() {
+		rows = append(rows, target.Cells())
 	}
 	p.table("Targets", TargetColumns(), rows)
 }

@@ -89,7 +89,7 @@ type Outcome struct {
 
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
-	// OwnGuest says that these programs were not those of package simtest/programs, but a guest of another kind.
+	// OwnGuest is never set. It remains because package sim/explore has released it.
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	// ran is the result of such a run if it took place in this process, and otherwise nil.
 	ran *runs.Result

@@ -35,7 +35,7 @@ func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Sto
 		}
 	}()
 	p, events, precision := &story.Pivot{}, uint64(0), pivotPrecision
-	if r.Alone || r.Kind == Whole {
+	if r.StartsProcesses() {
 		precision = alonePrecision
 	}
 	fails := func(liftNs int64) bool {

@@ -26,9 +26,9 @@ type Edit func(s *schedule.Schedule)
 // Edits are the simplifications that only a guest knows to be possible. Without them, shrinking changes the faults, the
 // times, and the behaviour of networks, disks and clocks.
 type Edits struct {
-	Machines []Edit // make the cluster smaller
-	Load     []Edit // make the clients' operations fewer and simpler
-	Settings []Edit // replace settings by their defaults
+	Machines []Edit // make the cluster smaller; only for runs with partitions
+	Load     []Edit // make the clients' operations fewer and simpler; only for runs with partitions
+	Settings []Edit // replace settings by their defaults, which may also remove machines
 
 	noAreas bool // the disks have other files than those of the engine, so Fault.Area means nothing
 }

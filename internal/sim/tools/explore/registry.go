@@ -22,9 +22,17 @@ type Registry struct {
 
 	// Guest makes the runs.
 	Guest runs.Func
-	Kind  Kind
 	// Options apply to every run, except that Replay does not call Options.Sink.
 	Options runs.Options
+
+	// Partitions is set if the runs have the engine's partitions, with their elections and failovers. Otherwise the
+	// tools speak of programs on machines.
+	Partitions bool
+	// OwnProcesses is set if each program runs in a real process of its own. A run then takes about a hundred times as
+	// long as one of the engine, has long logs, and cannot reach the variables of this binary.
+	OwnProcesses bool
+	// Inspectable is set if the runs obey Options.Stop.
+	Inspectable bool
 
 	// Standstill is a limit in real time: if a run has no event for this long, the run counts as
 	// hanging. 0 means 10 seconds.
@@ -55,19 +63,8 @@ type Registry struct {
 	File string
 }
 
-// Kind says what runs on the machines, and thereby what the tools say about a run.
-type Kind uint8
-
-// The kinds of guests.
-const (
-	OwnGuest Kind = iota // any guest of which the tools know nothing
-	Programs             // the goroutines of a test, see package simtest/programs
-	Engine               // the engine's nodes, whose runs have partitions, elections and failovers
-	Whole                // unchanged programs, each in a process of its own, see package whole
-)
-
-// describe notes in an outcome what kind of guest has run.
-func (k Kind) describe(o *Outcome) { o.Programs, o.OwnGuest = k != Engine, k == OwnGuest }
+// StartsProcesses reports whether each run needs new processes, which takes time.
+func (r *Registry) StartsProcesses() bool { return r.Alone || r.OwnProcesses }
 
 // ErrScenario means that there is no scenario with the given name. The error of Lookup wraps it.
 var ErrScenario = errors.New("unknown scenario")

@@ -33,7 +33,7 @@ type Report struct {
 	File string `json:"file,omitempty"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
-	// OwnGuest says that these programs were not those of package simtest/programs, but whole ones or another guest.
+	// OwnGuest says that these were whole programs, each in a process of its own. Such a report has no Targets.
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	Complete bool `json:"complete"`
 
@@ -172,7 +172,7 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 		r.addKind(&failure)
 	}
 	r.addCounts(&Report{
-		Programs: o.Programs, OwnGuest: o.OwnGuest, VirtualNs: o.VirtualNs, Events: o.Events, Elections: o.Elections, Ops: o.Ops,
+		Programs: o.Programs, VirtualNs: o.VirtualNs, Events: o.Events, Elections: o.Elections, Ops: o.Ops,
 		Faults: o.Faults, Counters: o.Counters, Oracles: o.Oracles, Shares: sharesOf(job, o),
 	})
 	r.addProbes(job, o.Probes)

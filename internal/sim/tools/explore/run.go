@@ -67,9 +67,10 @@ func (r *Registry) recorded(s schedule.Schedule, rec Recording, options runs.Opt
 	if err != nil {
 		return nil, nil, err
 	}
-	if r.Kind.describe(outcome); outcome.Programs {
+	outcome.Programs = !r.Partitions
+	if outcome.Programs {
 		outcome.ran = result
-		if r.Kind == Whole && !outcome.Passed && len(s.Faults) > 0 {
+		if r.OwnProcesses && !outcome.Passed && len(s.Faults) > 0 {
 			outcome.withoutFaults = sync.OnceValue(func() *runs.Result { return r.withoutFaults(s) })
 		}
 	}
@@ -97,7 +98,7 @@ func (r *Registry) run(s schedule.Schedule, options runs.Options) (*runs.Result,
 		scenario = runs.Scenario{}
 	}
 	result, err := runs.RunScenario(scenario, r.Guest, s, options)
-	if err == nil && r.Kind == OwnGuest && len(result.Names.Machines) == 0 {
+	if err == nil && !r.Partitions && len(result.Names.Machines) == 0 {
 		// A story without names is one of the engine's nodes.
 		for i := range s.Nodes {
 			result.Names.Machines = append(result.Names.Machines, netmodel.Addr(i+1).String())
@@ -123,7 +124,7 @@ func (r *Registry) Record(s schedule.Schedule, dir string) (*Outcome, error) {
 	}
 	if told != nil {
 		p := &html.Page{Title: fmt.Sprintf("%s, seed %d", s.Scenario, s.Seed), Story: told}
-		if r.Kind == Whole && len(told.Violations) > 0 {
+		if out.Programs && len(told.Violations) > 0 {
 			p.Text = explanation(told)
 		}
 		if err := WriteFile(path("page.html"), func(w io.Writer) error { return html.Write(w, p) }); err != nil {

@@ -105,7 +105,7 @@ func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, 
 	}
 	search.found.Ended = EndedSmallest
 	own := s.Edits
-	if search.fixed {
+	if search.programs { // a test or a cluster file has decided which machines and clients there are
 		own.Machines, own.Load, own.noAreas = nil, nil, true
 	}
 	begin := func(pass string) { search.progress.Pass = pass }
@@ -128,7 +128,7 @@ type search struct {
 	crew     *crew
 	began    time.Time
 	found    Shrunk
-	fixed    bool           // a test or a cluster file has decided which machines and clients there are
+	programs bool           // see Outcome.Programs
 	places   []string       // the slow places that have delayed the original run
 	wheres   map[int]string // of the original run; see Outcome.Wheres
 	progress ShrinkProgress
@@ -166,7 +166,7 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 	if s.found.Signature.Oracle != Hang {
 		s.crew.limitWall(max(candidateFactor*time.Since(began), leastCandidateLimit))
 	}
-	s.fixed, s.places, s.wheres = o.Programs && !o.OwnGuest, o.SlowPlaces, o.Wheres
+	s.programs, s.places, s.wheres = o.Programs, o.SlowPlaces, o.Wheres
 	s.found.Before = sizeOf(&original, o)
 	s.progress.Before, s.progress.Now = s.found.Before, s.found.Before
 	return nil

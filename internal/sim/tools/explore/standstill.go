@@ -117,7 +117,8 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 		if where := stack.InEvent(goroutines(), simulation); where != "" && p.recorded.Load() == recorded {
 			blocked.Store(true)
 			out := hung(Job{s.Scenario, s.Seed}, limit, &p.last, where)
-			if busy := stack.Busy(goroutines()); r.Kind == Programs && busy != "" {
+			programsRunHere := !r.Partitions && !r.OwnProcesses
+			if busy := stack.Busy(goroutines()); programsRunHere && busy != "" {
 				v := &out.Violations[0]
 				v.Message, v.Details = fmt.Sprintf("a program has neither ended nor waited for something for %v of real time", limit), "It is in this code:\n"+busy
 			}

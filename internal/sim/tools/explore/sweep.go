@@ -111,7 +111,8 @@ func (s *Sweep) begin() (*Report, error) {
 		return s.Resume, err
 	}
 	report := newReport(build, s.From, s.To, s.Shard, s.Scenarios)
-	report.Origin, report.OwnGuest = originOf(s.Command), s.Registry.Kind == OwnGuest || s.Registry.Kind == Whole
+	report.Origin = originOf(s.Command)
+	report.Programs, report.OwnGuest = !s.Registry.Partitions, s.Registry.OwnProcesses
 	report.File = s.Registry.File
 	report.expect(s.Registry.Probes)
 	if s.Time > 0 {
@@ -195,7 +196,7 @@ func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) 
 // contains the worker's output. The result is the text of the error, or "" if both files were
 // saved.
 func (s *Sweep) keepSchedule(dir string, f *finished) string {
-	s.Registry.Kind.describe(f.out) // a worker that has died could not say so
+	f.out.Programs = !s.Registry.Partitions // a worker that has died could not say so
 	schedule, err := s.Registry.Schedule(f.job)
 	if err == nil {
 		err = os.MkdirAll(dir, 0o755)

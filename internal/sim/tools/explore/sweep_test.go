@@ -122,7 +122,7 @@ func scriptedCommand(script string) func() (*exec.Cmd, error) {
 
 func scriptedSweep(t *testing.T, to uint64, names ...string) *Sweep {
 	dir := t.TempDir()
-	registry := &Registry{Kind: Engine, Probes: engineProbes}
+	registry := &Registry{Partitions: true, Probes: engineProbes}
 	for _, name := range names {
 		registry.Scenarios = append(registry.Scenarios, scenarios.Scenario{Name: name, Schedule: cluster.Defaults})
 	}

@@ -48,6 +48,14 @@ func (r *Report) judgeTargets() []Target {
 	}
 }
 
+// shownTargets returns the targets for a page. Programs have no elections and failovers, so their pages show none.
+func (r *Report) shownTargets() []Target {
+	if r.Programs {
+		return nil
+	}
+	return r.Targets
+}
+
 // checkTargets returns an error if a target that was read from a file has a measured value, but no
 // verdict on that value.
 func (r *Report) checkTargets() error {

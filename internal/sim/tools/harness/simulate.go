@@ -57,7 +57,7 @@ func (c Call) Simulate(r *Tool) {
 	switch {
 	case len(args) == 0 && os.Getenv("SIM_SEEDS") != "":
 		sweep(t, r, os.Getenv("SIM_SEEDS"))
-	case len(args) == 0 && (r.Alone || r.Kind == explore.Whole):
+	case len(args) == 0 && r.StartsProcesses():
 		runApart(t, r)
 	case len(args) == 0:
 		runUsual(t, r)

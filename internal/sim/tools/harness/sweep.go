@@ -95,7 +95,7 @@ func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 	file := filepath.Join(dir, fmt.Sprintf("smallest-%d.json", f.Seed))
 	args := []string{"explain", file}
 	limit := "10s"
-	if r.Kind == explore.Whole { // their runs take longer
+	if r.OwnProcesses { // each run takes long
 		limit = "1m"
 	}
 	if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", limit, "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {

@@ -26,8 +26,8 @@ func takeStdout() *os.File {
 func work(t *testing.T, r *Tool) {
 	t.Helper()
 	err := r.Worker(os.Stdin, answers)
-	// Whole programs cannot reach the mocks of the test, so its cleanups say nothing about them.
-	if failure := cleanUpWorker(t); failure != nil && err == nil && r.Kind != explore.Whole {
+	// Programs in other processes cannot reach the mocks of the test, so its cleanups say nothing about them.
+	if failure := cleanUpWorker(t); failure != nil && err == nil && !r.OwnProcesses {
 		err = tellFailedCleanups(failure)
 	}
 	if err != nil {
