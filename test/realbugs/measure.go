@@ -176,6 +176,7 @@ func readSchedule(path string) (schedule.Schedule, error) {
 // tellSaved is tell for the schedule in a file.
 func (r *release) tellSaved(ctx context.Context, path string) (s schedule.Schedule, failures []told, err error) {
 	if s, err = readSchedule(path); err == nil {
+		s = r.Trimmed(s)
 		failures, err = r.tell(ctx, s)
 	}
 	return s, failures, err

@@ -76,9 +76,7 @@ func (s *Schedule) Validate() error {
 	var c fieldCheck
 	c.between("version", int64(s.Version), Version, Version)
 	c.between("nodes", int64(s.Nodes), 1, MaxMachines)
-	c.between("partitions", int64(s.Partitions), 1, maxPartitions)
-	c.between("replication", int64(s.Replication), 1, int64(s.Nodes))
-	c.between("minISR", int64(s.MinISR), 1, int64(s.Replication))
+	s.checkRequiredByEngine(&c)
 	c.between("unreplicated", int64(s.Unreplicated), 0, maxUnreplicated)
 	c.between("joiners", int64(s.Joiners), 0, maxNodes)
 	c.between("racks", int64(len(s.Racks)), 0, 2*maxNodes)
@@ -121,6 +119,19 @@ func (s *Schedule) Validate() error {
 		return fmt.Errorf("schedule: %w", c.err)
 	}
 	return nil
+}
+
+// checkRequiredByEngine checks the fields that only a schedule of programs may leave out.
+func (s *Schedule) checkRequiredByEngine(c *fieldCheck) {
+	between := func(path string, v, lo, hi int) {
+		if v != 0 || !s.Programs {
+			c.between(path, int64(v), int64(lo), int64(hi))
+		}
+	}
+	between("partitions", s.Partitions, 1, maxPartitions)
+	between("replication", s.Replication, 1, s.Nodes)
+	between("minISR", s.MinISR, 1, s.Replication)
+	between("workload.valueBytes", s.Workload.ValueBytes, 16, maxValueBytes)
 }
 
 // checkWorkload checks the workload, and that the cluster can serve it.
@@ -246,7 +257,6 @@ func (w *WorkloadSpec) check(c *fieldCheck) {
 	c.between("workload.commandsPerMinute", w.CommandsPerMinute, 0, most)
 	c.ppm("workload.linearizablePPM", w.LinearizablePPM)
 	c.ppm("workload.fromStartPPM", w.FromStartPPM)
-	c.between("workload.valueBytes", int64(w.ValueBytes), 16, maxValueBytes)
 	c.between("workload.maxBurst", int64(w.MaxBurst), 0, 100_000)
 	c.between("workload.maxRecords", int64(w.MaxRecords), 0, 1000)
 	c.between("workload.fetchBytes", int64(w.FetchBytes), 0, 1<<30)

@@ -22,9 +22,8 @@ func UsualKinds() (names []string) {
 // it. Users keep seeds that have failed, so a change here must not give a seed another schedule.
 func Draw(seed uint64, machines, clients int, duration time.Duration, kinds []string) Schedule {
 	draw := sim.NewRand(seed, "programs", 0)
-	s := Defaults(seed)
+	s := Defaults(seed).ForPrograms()
 	s.Nodes, s.Workload.Clients = machines, clients
-	s.Replication, s.MinISR = 1, 1
 	s.DurationNs = draw.Between(int64(5*time.Second), int64(15*time.Second))
 	if duration > 0 {
 		s.DurationNs = int64(duration)

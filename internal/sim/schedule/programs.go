@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -10,6 +11,20 @@ const MaxMachines = 64
 
 // TriggersOfPrograms has the values of Fault.On whose events occur in any program.
 var TriggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
+
+// ForPrograms returns the schedule without the fields that only the engine uses. It gives programs the same run.
+func (s Schedule) ForPrograms() Schedule {
+	engine := Engine{TurnNs: s.Engine.TurnNs} // the world uses TurnNs and RestartNs for any guest
+	if s.Engine.RestartNs != Defaults(0).Engine.RestartNs {
+		engine.RestartNs = s.Engine.RestartNs
+	}
+	return Schedule{
+		Version: s.Version, Seed: s.Seed, Scenario: s.Scenario, Programs: true,
+		Nodes: s.Nodes, DurationNs: s.DurationNs, HealNs: s.HealNs, MaxEvents: s.MaxEvents, Settings: s.Settings,
+		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks,
+		Engine: engine, Workload: WorkloadSpec{Clients: s.Workload.Clients}, Faults: s.Faults,
+	}
+}
 
 // prepareForPrograms returns an error for a fault that cannot strike programs. It removes what only a cluster of the
 // engine has.
@@ -35,6 +50,9 @@ func (s *Schedule) prepareForPrograms(possible func(*Kind) bool) error {
 
 // refuseWhatIsForPrograms returns an error if a run of the engine's nodes cannot do what the schedule says.
 func (s *Schedule) refuseWhatIsForPrograms() error {
+	if s.Programs {
+		return errors.New("schedule: programs: the engine cannot run a schedule of programs; give it to their test, or add their cluster file to the command")
+	}
 	if s.Nodes > maxNodes {
 		return fmt.Errorf("schedule: nodes: %d is not within 1 to %d; only programs can have more, see docs/simulate/simulating.md", s.Nodes, maxNodes)
 	}

@@ -35,10 +35,14 @@ type Schedule struct {
 	Seed     uint64 `json:"seed"` // seed of all random choices in the run
 	Scenario string `json:"scenario"`
 
-	Nodes       int `json:"nodes"`       // number of nodes, 1 to 9, or of machines for programs, 1 to 64
-	Partitions  int `json:"partitions"`  // number of partitions of the load's topic, 1 to 1000
-	Replication int `json:"replication"` // replicas of each partition, 1 to Nodes
-	MinISR      int `json:"minISR"`      // min ISR of the topic, 1 to Replication
+	// Programs marks a schedule of users' programs. It needs none of the engine's fields, such as Partitions, and the
+	// engine cannot run it. Programs also run schedules without this mark.
+	Programs bool `json:"programs,omitempty"`
+
+	Nodes       int `json:"nodes"`                 // number of nodes, 1 to 9, or of machines for programs, 1 to 64
+	Partitions  int `json:"partitions,omitempty"`  // number of partitions of the load's topic, 1 to 1000
+	Replication int `json:"replication,omitempty"` // replicas of each partition, 1 to Nodes
+	MinISR      int `json:"minISR,omitempty"`      // min ISR of the topic, 1 to Replication
 
 	// Unreplicated is the number of additional partitions with one copy and no
 	// raft group: 0 to 100. The first is on node 1, the second on node 2, and
@@ -56,7 +60,7 @@ type Schedule struct {
 	// and those that the list does not reach, have no rack.
 	Racks []int `json:"racks,omitempty"`
 
-	DurationNs int64 `json:"durationNs"` // length of the phase in which faults strike
+	DurationNs int64 `json:"durationNs"` // length of the phase in which faults are injected
 	HealNs     int64 `json:"healNs"`     // time limit for the recovery after the faults
 
 	// MaxEvents ends the phase with faults before DurationNs, soon after the trace has so many events. It limits the
@@ -97,8 +101,8 @@ type Schedule struct {
 	Disk     Disk         `json:"disk"`
 	Clock    Clock        `json:"clock"`
 	Locks    Locks        `json:"locks,omitzero"`
-	Engine   Engine       `json:"engine"`
-	Workload WorkloadSpec `json:"workload"`
+	Engine   Engine       `json:"engine,omitzero"`
+	Workload WorkloadSpec `json:"workload,omitzero"`
 	Faults   []Fault      `json:"faults"`
 }
 
@@ -289,9 +293,9 @@ type Engine struct {
 // WorkloadSpec describes the load. Rates are for all clients together.
 type WorkloadSpec struct {
 	Clients           int   `json:"clients"`
-	ProducesPerMinute int64 `json:"producesPerMinute"`
-	FetchesPerMinute  int64 `json:"fetchesPerMinute"`
-	ListsPerMinute    int64 `json:"listsPerMinute"`
+	ProducesPerMinute int64 `json:"producesPerMinute,omitempty"`
+	FetchesPerMinute  int64 `json:"fetchesPerMinute,omitempty"`
+	ListsPerMinute    int64 `json:"listsPerMinute,omitempty"`
 	// DeletesPerMinute is the rate of requests to delete the oldest records of
 	// a log.
 	DeletesPerMinute int64 `json:"deletesPerMinute,omitempty"`
@@ -305,7 +309,7 @@ type WorkloadSpec struct {
 	LinearizablePPM uint64 `json:"linearizablePPM,omitempty"`
 	// FromStartPPM is the share of fetches that begin again at the start of the log.
 	FromStartPPM uint64 `json:"fromStartPPM,omitempty"`
-	ValueBytes   int    `json:"valueBytes"`           // size of a record's value, from 16 B to 64 KiB
+	ValueBytes   int    `json:"valueBytes,omitempty"` // size of a record's value, from 16 B to 64 KiB
 	MaxRecords   int    `json:"maxRecords,omitempty"` // largest number of records in a batch; default 1
 	MaxBurst     int    `json:"maxBurst,omitempty"`   // most batches that a client sometimes sends without a pause
 	FetchBytes   int    `json:"fetchBytes,omitempty"` // largest size of an answer to a fetch; default 16 KiB
@@ -447,6 +451,9 @@ func (s Schedule) JSON() []byte {
 // fill sets the fields that are 0 and have a default.
 func (s *Schedule) fill() {
 	d := Defaults(s.Seed)
+	fill(&s.Partitions, 1) // these three are 0 only in a schedule of programs
+	fill(&s.Replication, 1)
+	fill(&s.MinISR, 1)
 	fill(&s.Engine.ISRLagNs, d.Engine.ISRLagNs)
 	fill(&s.Engine.RestartNs, d.Engine.RestartNs)
 	fill(&s.Engine.MaxBatchBytes, d.Engine.MaxBatchBytes)

@@ -204,7 +204,7 @@ func readSchedule(r *explore.Registry, what, path string) (s schedule.Schedule, 
 	if err != nil {
 		return s, Unreadable(what, path, "sim run --seed N --schedule-out FILE", err)
 	}
-	return s, needsCluster(r, path, &s)
+	return r.Trimmed(s), needsCluster(r, path, &s)
 }
 
 // judge repeats the run as often as --repeat demands, and returns the exit code.

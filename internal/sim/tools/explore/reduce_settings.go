@@ -19,7 +19,12 @@ func defaultEdits() []Edit {
 		s.Disk = schedule.Disk{WriteNs: usual.Disk.WriteNs, SyncNs: usual.Disk.SyncNs}
 	}
 	clock := func(s *schedule.Schedule) { s.Clock = schedule.Clock{} }
-	engine := func(s *schedule.Schedule) { s.Engine = usual.Engine }
+	engine := func(s *schedule.Schedule) {
+		s.Engine = usual.Engine
+		if s.Programs {
+			s.Engine = schedule.Engine{}
+		}
+	}
 	return []Edit{
 		func(s *schedule.Schedule) { s.Heal, s.Beyond = "", false },
 		func(s *schedule.Schedule) { s.Heal = "" },

@@ -120,6 +120,19 @@ func (r *Registry) Oracles() []checker.Oracle {
 	return all
 }
 
+// Trimmed returns a schedule in the form in which this guest's own schedules are written. For programs, it removes the
+// engine's fields, which older files have. If a fault needs one of these fields, the schedule stays as it is.
+func (r *Registry) Trimmed(s schedule.Schedule) schedule.Schedule {
+	if r.Partitions || !r.Scenarios[0].Schedule(s.Seed).Programs {
+		return s
+	}
+	trimmed := s.ForPrograms()
+	if trimmed.Validate() != nil {
+		return s
+	}
+	return trimmed
+}
+
 // Job identifies a run of a sweep.
 type Job struct {
 	Scenario string `json:"scenario"`
