@@ -36,10 +36,10 @@ func init() { harness.ProgramsTool = withEngine }
 // engineCommands are the commands that only package sim/cli has. None of them runs the programs of a test.
 var engineCommands = []string{"bench", "check", "crashpoints", "mutants", "mutate"}
 
-// withEngine returns a tool for programs that also has the commands and options of the engine.
+// withEngine returns a tool for programs that also has the commands of the engine.
 func withEngine(r *core.Registry) *harness.Tool {
 	engine := explore.Registry{Scenarios: r.Scenarios}
-	own := corecli.Tool{Registry: r, Version: buildinfo.Text(), Regression: engine.Regression}
+	own := corecli.Tool{Registry: r, Version: buildinfo.Text()}
 	return &harness.Tool{Registry: r, Command: func(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
 		if slices.Contains(engineCommands, args[0]) {
 			return cli.Run(ctx, engine, args, in, out, errs)

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -44,8 +45,10 @@ func Main(r explore.Registry) int {
 
 // Run runs a command line and returns its exit code.
 func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, out, errs io.Writer) int {
+	registry := enginetools.Registry(r).Core()
+	registry.GoTest = func(test coreexplore.GoTest) ([]byte, error) { return r.Regression(test.Package, test.Found) }
 	tool := core.Tool{
-		Registry: enginetools.Registry(r).Core(), Version: buildinfo.Text(), Regression: r.Regression,
+		Registry: registry, Version: buildinfo.Text(),
 		Clusters: &core.Clusters{Open: clusterfile.Open, OpenCovered: clusterfile.OpenCovered, Inherited: clusterfile.Inherited},
 		Commands: []*cobra.Command{
 			newCrashPoints(&r), newMutants(&r), newMutate(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),

@@ -1,5 +1,5 @@
 // Package whole tests unchanged Go programs in the simulator, from go test. A cluster file says which programs run on
-// which machines, and which faults strike them: see docs/simulate/cluster-file.md.
+// which machines, and which faults are injected: see docs/simulate/cluster-file.md.
 //
 //	func TestCluster(t *testing.T) { whole.Run(t, "cluster.yaml") }
 package whole
@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 )
@@ -22,10 +23,31 @@ import (
 // On a system that cannot run whole programs, the test is skipped.
 func Run(t *testing.T, file string) {
 	t.Helper()
+	simulate(t, file, nil)
+}
+
+// RunSchedule is like Run, but makes only the run of one schedule, which is given as JSON. SIM_SEEDS has no effect on
+// it. The command sim shrink --go-test writes a test that calls it.
+//
+// A fault may wait for a call site, which the schedule names by file and line. If that code has moved, the fault is
+// not injected, and the test logs a warning.
+func RunSchedule(t *testing.T, file, scheduleJSON string) {
+	t.Helper()
+	s, err := schedule.Parse([]byte(scheduleJSON))
+	if err != nil {
+		t.Fatal(err)
+	}
+	simulate(t, file, &s)
+}
+
+// simulate runs the schedule, or the seeds if it is nil.
+func simulate(t *testing.T, file string, s *schedule.Schedule) {
+	t.Helper()
 	c, chosen := harness.NewCall(t)
 	if !chosen {
 		return
 	}
+	c.Schedule = s
 	if err := whole.Supported(); err != nil {
 		t.Skip(err)
 	}

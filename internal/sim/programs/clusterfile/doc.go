@@ -2,6 +2,7 @@
 // docs/simulate/cluster-file.md describes the file for users.
 //
 //	open.go       what the tools call: from a path to a registry, also in worker processes
+//	gotest.go     the test that shrink --go-test writes
 //	file.go       the keys of the whole file
 //	group.go      groups of machines, and their programs
 //	machines.go   the machines that the groups have in one run

@@ -59,6 +59,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 		release()
 		return nil, nil, err
 	}
+	r.GoTest = func(test explore.GoTest) ([]byte, error) { return goTest(path, test) }
 	return r, release, nil
 }
 

@@ -83,8 +83,6 @@ type Tool struct {
 	Commands []*cobra.Command // further commands
 	// References has the reference workloads, for the command list.
 	References []Listed
-	// Regression returns a Go test for shrink --go-test. If it is nil, the command does not have this option.
-	Regression func(pkg string, found *explore.Shrunk) ([]byte, error)
 	// Clusters lets the commands take a cluster file, whose programs then run instead of Registry. It may be nil.
 	Clusters *Clusters
 }
@@ -129,7 +127,7 @@ func (t *Tool) newRoot() *cobra.Command {
 	}
 	root.SetVersionTemplate("{{.Version}}")
 	root.SetFlagErrorFunc(badFlag)
-	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(t)), t.withCluster(newList(t)), newWorker(t))
+	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(r)), t.withCluster(newList(t)), newWorker(t))
 	root.AddCommand(t.Commands...)
 	if t.Clusters != nil {
 		root.AddCommand(t.withCluster(newInspect(r)))

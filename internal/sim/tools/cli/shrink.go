@@ -24,12 +24,10 @@ type shrinkFlags struct {
 	runs    int
 	workers int
 	json    bool
-
-	regression func(pkg string, found *explore.Shrunk) ([]byte, error) // see Tool
 }
 
-func newShrink(t *Tool) *cobra.Command {
-	r, f := t.Registry, shrinkFlags{regression: t.Regression}
+func newShrink(r *explore.Registry) *cobra.Command {
+	var f shrinkFlags
 	c := &cobra.Command{
 		Use:   "shrink --seed N | FILE",
 		Short: "Find the smallest schedule that still fails in the same way",
@@ -40,20 +38,19 @@ func newShrink(t *Tool) *cobra.Command {
 			"from numbers. The result is run twice more and must give the same hash both times.\n" +
 			"It is written to stdout or, with -o, to a file. When a limit of time or runs is\n" +
 			"reached, or on Ctrl-C, the smallest schedule so far is the result.",
-		Example: "  sim shrink --seed 3 -o small.json && sim run --schedule small.json",
-		Args:    atMostOneArg("the schedule's file"),
-		RunE:    func(c *cobra.Command, args []string) error { return f.run(c, r, args) },
+		Example: "  sim shrink --seed 3 -o small.json && sim run --schedule small.json\n" +
+			"  sim shrink cluster.yaml --seed 3 --go-test regressions/lost_write_test.go\n" +
+			"  sim shrink out/artefacts/mixed-3/schedule.json --go-test regressions/lost_write_test.go",
+		Args: atMostOneArg("the schedule's file"),
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, r, args) },
 	}
 	flags := c.Flags()
 	flags.Uint64Var(&f.from.seed, "seed", 0, "seed of the run that fails")
 	f.from.scenarioChoice.flags(c, r, fmt.Sprintf("scenario `NAME` that makes the schedule of --seed (default %q)", r.Names()[0]))
 	flags.StringVar(&f.oracle, "oracle", "", "keep the failure that the oracle `NAME` reports (default the first failure); \"unrecoverable\" keeps the proof of a run that passes because recovery was impossible")
 	flags.StringVarP(&f.out, "out", "o", "", "write the schedule to this `FILE`")
-	if f.regression != nil {
-		c.Example += "\n  sim shrink out/artefacts/mixed-3/schedule.json --go-test regressions/lost_write_test.go"
-		flags.StringVar(&f.goTest, "go-test", "", "write a Go test that runs the schedule to this `FILE`")
-		flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
-	}
+	flags.StringVar(&f.goTest, "go-test", "", "write a Go test that runs the schedule to this `FILE`")
+	flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
 	flags.DurationVar(&f.time, "time", time.Minute, "time limit of the search, 5m with a cluster file; 0 means none")
 	flags.IntVar(&f.runs, "runs", 0, "make at most `N` runs; 0 means no limit")
 	flags.DurationVar(&f.runTime, "run-timeout", 20*time.Second, "real time after which a run counts as hanging, 2m with a cluster file; runs after the first get at most 20 times what that took")
@@ -128,14 +125,14 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	case len(args) > 0 && c.Flags().Changed("seed"):
 		return schedule.Schedule{}, BadInputf("--seed %d and %s: a schedule has its own seed; leave one of the two out", f.from.seed, args[0])
 	}
-	if f.goTest != "" && r.OwnProcesses {
-		return schedule.Schedule{}, BadInputf("--go-test: such a test is for the engine; for whole programs, save the schedule with -o FILE")
+	if f.goTest != "" && r.GoTest == nil {
+		return schedule.Schedule{}, BadInputf("--go-test: only their own test can run these programs; save the schedule with -o FILE, and run it with run --schedule FILE")
 	}
 	if f.goTest != "" && f.oracle == explore.Unrecoverable {
 		return schedule.Schedule{}, BadInputf("--go-test: a run that is %s passes, so a test could not fail", f.oracle)
 	}
 	if f.goTest != "" { // check the package name now, because the search takes a minute
-		if _, err := f.regression(f.pkg, &explore.Shrunk{Schedule: schedule.Defaults(0)}); err != nil {
+		if _, err := f.test(r, &explore.Shrunk{Schedule: schedule.Defaults(0)}); err != nil {
 			return schedule.Schedule{}, BadInputf("--package: %w", err)
 		}
 	}
@@ -152,11 +149,16 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	return s, err
 }
 
+// test returns the source of the test for --go-test.
+func (f *shrinkFlags) test(r *explore.Registry, found *explore.Shrunk) ([]byte, error) {
+	return r.GoTest(explore.GoTest{File: f.goTest, Package: f.pkg, Found: found})
+}
+
 // write saves the results in the files that the options name, and prints a summary. If the
 // schedule itself goes to stdout, the summary goes to stderr.
 func (f *shrinkFlags) write(c *cobra.Command, r *explore.Registry, found *explore.Shrunk) error {
 	if f.goTest != "" {
-		b, err := f.regression(f.pkg, found)
+		b, err := f.test(r, found)
 		if err == nil {
 			err = explore.WriteBytes(f.goTest, b)
 		}

@@ -53,6 +53,8 @@ type Registry struct {
 	ProbesOptional bool
 	// Edits has the guest's own ways to make a schedule smaller.
 	Edits Edits
+	// GoTest returns the source of a test for shrink --go-test. It is nil if no test can be written for this guest.
+	GoTest func(GoTest) ([]byte, error)
 
 	// Digest identifies what runs, as far as that is not part of this binary. Reports with different digests cannot be
 	// merged or resumed.

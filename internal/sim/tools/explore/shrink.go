@@ -259,6 +259,3 @@ func (s *search) verify(ctx context.Context, best schedule.Schedule) (*Shrunk, e
 	s.found.WallNs = time.Since(s.began).Nanoseconds()
 	return &s.found, nil
 }
-
-// RegressionPackage is the default package of a generated test.
-const RegressionPackage = "regressions_test"

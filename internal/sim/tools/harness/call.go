@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shell"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // callVariable is an environment variable that chooses one simulation of a test, such as TestX:2. The other processes
@@ -22,6 +23,9 @@ type Call struct {
 	T      *testing.T
 	Number int  // among the calls of this test, from 1
 	later  bool // the test or a parent of it has simulated before
+
+	// Schedule, unless it is nil, is run in place of any seeds.
+	Schedule *schedule.Schedule
 }
 
 // calls counts the calls of the tests that run: by the name of the test, and then by that of the test or its subtest.

@@ -3,6 +3,7 @@
 //
 //	call.go        the simulations of a test, and how another process chooses one
 //	simulate.go    runs the usual seeds, or a command of the simulator
+//	schedule.go    runs one saved schedule instead
 //	sweep.go       runs seeds in other processes, and shrinks a failure; worker.go is the other side
 //	assertions.go  turns t.Errorf into a failure of the run; failures.go has the names of failures
 //	cleanup.go     calls the functions of t.Cleanup at the end of a run

@@ -38,7 +38,7 @@ var ProgramsTool = func(r *explore.Registry) *Tool {
 	return &Tool{r, (&cli.Tool{Registry: r, Version: version.Text()}).Run}
 }
 
-// Simulate runs the seeds, or the command of the simulator that follows -args.
+// Simulate runs the seeds or Call.Schedule, or the command of the simulator that follows -args.
 func (c Call) Simulate(r *Tool) {
 	t := c.T
 	t.Helper()
@@ -55,6 +55,8 @@ func (c Call) Simulate(r *Tool) {
 	defer hearFailedCleanups(t)()
 	args := flag.Args()
 	switch {
+	case len(args) == 0 && c.Schedule != nil:
+		runSchedule(t, r, *c.Schedule)
 	case len(args) == 0 && os.Getenv("SIM_SEEDS") != "":
 		sweep(t, r, os.Getenv("SIM_SEEDS"))
 	case len(args) == 0 && r.StartsProcesses():

@@ -1,0 +1,40 @@
+package harness
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shell"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+// runSchedule makes one run in this process. If it fails, the schedule is saved for the commands of the simulator.
+func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
+	t.Helper()
+	out, err := r.Run(s, explore.Recording{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, missed := range out.Missed {
+		t.Log("warning:", missed)
+	}
+	if out.Passed {
+		if out.Ops.OK == 0 {
+			t.Log("warning: no operation has succeeded") // shrinking may have made the run too short for one
+		}
+		return
+	}
+	var text strings.Builder
+	_ = explore.Text(&text, s, out, false) // writing to memory cannot fail
+	t.Errorf("the schedule fails:\n%s", &text)
+
+	dir, _ := outputs(t)
+	file := filepath.Join(dir, explore.ScheduleName)
+	if err := explore.WriteBytes(file, s.JSON()); err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%s explain %s", *cli.Program, shell.Quote(file))
+}
