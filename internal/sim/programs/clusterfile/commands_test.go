@@ -136,6 +136,35 @@ settings: {members: [1, 3], colour: [red, blue], flags: ["", "--fail now"]}`)
 	sim(t, cli.BadInput, "sim run c.yaml --schedule s.json", `the cluster file has no setting "size"`)
 }
 
+// TestAScheduleLosesTheFieldsOfTheEngine begins with a schedule in the form that older versions wrote.
+func TestAScheduleLosesTheFieldsOfTheEngine(t *testing.T) {
+	inCopy(t)
+	s := schedule.Defaults(1)
+	s.Scenario, s.Nodes, s.Replication, s.MinISR, s.DurationNs = schedule.WholeScenario, 1, 1, 1, int64(2*time.Second)
+	s.Engine.TurnNs = int64(time.Millisecond)
+	s.Faults = []schedule.Fault{{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: int64(time.Second / 2), ForNs: int64(time.Second / 10)}}
+	write(t, "old.json", string(s.JSON()))
+	r, release, err := Open(t.Context(), "forgets.yaml", io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	old, err := r.Run(s, explore.Recording{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	sim(t, cli.Violated, "sim run forgets.yaml --schedule old.json --json --schedule-out new.json", old.Hash.String())
+	sim(t, cli.Violated, "sim run forgets.yaml --schedule new.json --json", old.Hash.String())
+	sim(t, cli.Passed, "sim shrink forgets.yaml old.json --workers 1 --runs 20 -o small.json")
+	for _, name := range []string{"new.json", "small.json"} {
+		got := saved(t, name)
+		if got.MinISR != 0 || got.Engine.SegmentBytes != 0 || got.Workload.ValueBytes != 0 {
+			t.Errorf("%s:\n%s", name, got.JSON())
+		}
+	}
+}
+
 func TestARaceShrinksToItsPlace(t *testing.T) {
 	inCopy(t)
 	s := schedule.Draw(1, 1, 1, 2*time.Second, nil)
