@@ -50,8 +50,8 @@ func newCrashPoints(r *explore.Registry) *cobra.Command {
 			"snapshot is installed, a log is trimmed, or a damaged segment is fetched again. The\n" +
 			"command counts the operations that change node 1's disk from then on: writes, syncs,\n" +
 			"renames and others. It then makes one run for each operation and each kind of crash.\n" +
-			"The disk carries the operation out, and the process ends before it learns the result.\n\n" +
-			"Either only the process ends, or the power fails. A power failure loses unsynced\n" +
+			"The disk carries the operation out, and the process crashes before it learns the result.\n\n" +
+			"Either only the process crashes, or the power fails. A power failure loses unsynced\n" +
 			"bytes: all of them, all from some point on, random ones, or parts of writes. In some\n" +
 			"runs the recovery crashes too and starts again. Afterwards the two other nodes are\n" +
 			"stopped one after the other, so that the quorum needs node 1 and the data it kept.\n" +

@@ -344,7 +344,7 @@ func (f *Fault) nonsense(k *Kind, s *Schedule) (field, problem string) {
 	case len(slices.Compact(nodes)) < len(f.Nodes):
 		return ".nodes", "a node is listed twice"
 	case f.On != "" && f.On != OnTime && k.Together:
-		return ".on", "a fault of this kind strikes all targets at once and cannot wait for an event"
+		return ".on", "a fault of this kind is injected into all targets at once and cannot wait for an event"
 	case f.Where != "" && f.On != OnCall && f.On != OnLog:
 		return ".where", `this needs "on" with "call" or "log"`
 	case f.Area == AreaTail && f.Kind != BadRead:

@@ -334,5 +334,5 @@ var kinds = []Kind{
 	{Name: Decommission, Family: operators, Title: "decommissioning of", Span: Momentary, Runs: Managed},
 	{Name: GiveUp, Family: operators, Title: "removal by force of", Span: Returns, Runs: Managed},
 	{Name: TakeOver, Family: operators, Title: "loss of all nodes, and takeover by", Span: Returns, Runs: Managed},
-	{Name: LoseNode, Family: operators, Title: "loss for good of", Span: Returns, Runs: Managed},
+	{Name: LoseNode, Family: operators, Title: "permanent loss of", Span: Returns, Runs: Managed},
 }

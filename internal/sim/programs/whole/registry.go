@@ -18,8 +18,8 @@ type Trial struct {
 	Cluster  Cluster
 	Faults   []string      // the kinds of faults that seeds draw from
 	Warmup   time.Duration // how long the cluster runs before the first fault
-	Duration time.Duration // how long faults strike
-	Settle   time.Duration // how long the clients may take to end after that
+	Duration time.Duration // for how long faults are injected
+	Settle   time.Duration // how long the clients may take to exit after that
 
 	NoRollback bool // no seed takes an upgrade back
 
@@ -38,9 +38,9 @@ var checks = []checker.Oracle{
 	{Name: expected.Always, About: "each assertion of a program holds (package expect)"},
 	{Name: checker.Linearizability, About: "the operations that programs have recorded are linearizable"},
 	{Name: expected.Misuse, About: "programs use package expect correctly"},
-	{Name: OracleExit, About: "each client exits with code 0, and no server keeps ending after the faults"},
+	{Name: OracleExit, About: "each client exits with code 0, and no server keeps exiting after the faults"},
 	{Name: explore.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
-	{Name: checker.Convergence, About: "after the faults, all clients end and all servers keep running, within the time that settle gives"},
+	{Name: checker.Convergence, About: "after the faults, all clients exit and all servers keep running, within the time that settle gives"},
 }
 
 // Registry returns what the tools need to run the trial.

@@ -56,7 +56,7 @@ func newList(t *Tool) *cobra.Command {
 			printList(c, "Scenarios (for --scenario; the first is the default; sweep --scenario all leaves out those with +)", scenarios)
 			printList(c, "Oracles (the checks after each run)", oracles)
 			printList(c, "Probes (situations that a sweep should reach; a sweep over mixed must reach those with *)", probes)
-			printList(c, "Protocol phases (what a group was doing when a fault struck it, in the report of a sweep)", phases)
+			printList(c, "Protocol phases (what a group was doing when a fault was injected, in the report of a sweep)", phases)
 			printList(c, "Reference workloads (for sim bench; sim run --scenario bench-r2 runs a seed of R2)", references)
 			return nil
 		},

@@ -97,9 +97,9 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"Determinism: a share of the runs (--audit) and every failed run are repeated. If the\n" +
 			"second run has another hash, the seed fails as nondeterminism, and the exit code is 3.\n\n" +
 			"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
-			"struck, such as during an election, and how likely the next run is to show behaviour\n" +
-			"that no run has shown yet. A sweep of 200 or more runs prints the whole table, and\n" +
-			"--html draws it. sim list explains the phases.\n\n" +
+			"was injected, such as during an election, and how likely the next run is to show\n" +
+			"behaviour that no run has shown yet. A sweep of 200 or more runs prints the whole\n" +
+			"table, and --html draws it. sim list explains the phases.\n\n" +
 			"Probes: a sweep of 200 or more runs lists the probes it reached, those it reached in\n" +
 			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
 			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +

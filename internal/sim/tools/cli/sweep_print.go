@@ -295,16 +295,16 @@ func printSometimes(w io.Writer, r *explore.Report) {
 	t.End()
 }
 
-// shownExits is how many ways in which servers have ended are printed without --verbose.
+// shownExits is how many ways in which servers have exited are printed without --verbose.
 const shownExits = 5
 
-// printExits lists why servers have ended by themselves. A run passes if they come back, so nothing else would show it.
+// printExits lists why servers have exited on their own. A run passes if they come back, so nothing else would show it.
 func printExits(w io.Writer, r *explore.Report, all bool) {
 	names := r.Exits()
 	if len(names) == 0 {
 		return
 	}
-	t := NewTable(w, "Servers that ended by themselves (# stands for a number)")
+	t := NewTable(w, "Servers that exited on their own (# stands for a number)")
 	for i, name := range names {
 		if i == shownExits && !all {
 			t.Row(fmt.Sprintf("and %d more", len(names)-i), "--verbose lists them")

@@ -109,7 +109,7 @@ func (r *Report) Missed() []string {
 // Sometimes returns the sorted names of the conditions that the programs want to hold in some run: see runs.Sometimes.
 func (r *Report) Sometimes() []string { return r.probesAfter(runs.Sometimes) }
 
-// Exits returns the ways in which servers have ended by themselves, beginning with the one that the most runs have: see
+// Exits returns the ways in which servers have exited on their own, beginning with the one that the most runs have: see
 // runs.Exit.
 func (r *Report) Exits() []string {
 	names := r.probesAfter(runs.Exit)

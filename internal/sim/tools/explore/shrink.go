@@ -188,7 +188,7 @@ func (s *search) namePlaces(ctx context.Context, original schedule.Schedule) sch
 			}
 		}
 	})
-	s.progress.Pass = "name the places"
+	s.progress.Pass = "name the call sites"
 	if fails, ok := s.try(ctx, []schedule.Schedule{named}); ok && fails[0] {
 		return named
 	}

@@ -120,7 +120,7 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 			programsRunHere := !r.Partitions && !r.OwnProcesses
 			if busy := stack.Busy(goroutines()); programsRunHere && busy != "" {
 				v := &out.Violations[0]
-				v.Message, v.Details = fmt.Sprintf("a program has neither ended nor waited for something for %v of real time", limit), "It is in this code:\n"+busy
+				v.Message, v.Details = fmt.Sprintf("a program has neither exited nor waited for something for %v of real time", limit), "It is in this code:\n"+busy
 			}
 			return nil, out, nil
 		}

@@ -23,7 +23,7 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 			optional(row, "settings", x.Story.Settings)
 		}
 		p.hardware(s, row)
-		row("time", fmt.Sprintf("%v with faults, then up to %v until all clients and final checks have ended", schedule.Rounded(s.DurationNs), schedule.Rounded(s.HealNs)))
+		row("time", fmt.Sprintf("%v with faults, then up to %v for the clients to exit and the final checks to finish", schedule.Rounded(s.DurationNs), schedule.Rounded(s.HealNs)))
 	})
 	p.failures(o, all)
 	if x.Story == nil {

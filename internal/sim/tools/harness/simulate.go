@@ -65,7 +65,7 @@ func (c Call) Simulate(r *Tool) {
 		runUsual(t, r)
 	default:
 		if code := r.Command(t.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != cli.Passed {
-			t.Fatalf("%s ended with exit code %d", strings.Join(args, " "), code)
+			t.Fatalf("%s exited with code %d", strings.Join(args, " "), code)
 		}
 	}
 }

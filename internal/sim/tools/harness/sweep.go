@@ -22,7 +22,7 @@ func sweep(t *testing.T, r *Tool, seeds string) {
 	if code == cli.Passed {
 		return
 	}
-	t.Errorf("the sweep ended with exit code %d", code)
+	t.Errorf("the sweep exited with code %d", code)
 	b, err := os.ReadFile(report)
 	if err != nil {
 		return // the sweep has said why it could not begin
