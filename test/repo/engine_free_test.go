@@ -65,7 +65,7 @@ func TestATestOfProgramsDoesNotCompileTheEngine(t *testing.T) {
 // TestIndirectImportsOfTheEngineAreFound uses sim/cli, which imports no package of the engine itself.
 func TestIndirectImportsOfTheEngineAreFound(t *testing.T) {
 	found := engineImports(t, "./sim/cli")
-	for _, want := range []string{"buildinfo imports engine/wal", "internal/sim/enginesim/enginestory imports go.etcd.io/raft/v3/raftpb"} {
+	for _, want := range []string{"buildinfo imports engine/wal", "sim/cluster imports internal/sim/enginesim/judge"} {
 		if !slices.Contains(found, want) {
 			t.Errorf("%q is not among %q", want, found)
 		}

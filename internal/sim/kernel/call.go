@@ -142,7 +142,7 @@ func define(number uintptr, h handler, in ...Input) {
 
 // handle carries out a system call.
 func (p *Process) handle(c *Call) {
-	if p.changes(c) {
+	if changesDisk(p, c) {
 		p.Changing(p.place(c))
 	}
 	if c.Number < Numbers && handlers[c.Number] != nil {

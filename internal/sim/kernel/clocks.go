@@ -39,7 +39,7 @@ func onClock(h func(p *Process, c *Call, nowNs int64)) handler {
 
 // sleep ends a call after the time in one of its arguments, less what has passed. If a signal interrupts it, the rest of a
 // relative time goes to the address in the next argument.
-func (p *Process) sleep(c *Call, arg int, passedNs int64) {
+func sleep(p *Process, c *Call, arg int, passedNs int64) {
 	if c.Args[arg] == 0 {
 		c.Fail(unix.EFAULT)
 		return
@@ -71,11 +71,11 @@ func init() {
 	})
 	define(unix.SYS_CLOCK_GETTIME, onClock(func(_ *Process, c *Call, now int64) { answer(c, 1, unix.NsecToTimespec(now)) }))
 	define(unix.SYS_CLOCK_GETRES, onClock(func(_ *Process, c *Call, _ int64) { answer(c, 1, unix.Timespec{Nsec: 1}) }))
-	define(unix.SYS_NANOSLEEP, func(p *Process, c *Call) { p.sleep(c, 0, 0) }, timespec)
+	define(unix.SYS_NANOSLEEP, func(p *Process, c *Call) { sleep(p, c, 0, 0) }, timespec)
 	define(unix.SYS_CLOCK_NANOSLEEP, onClock(func(p *Process, c *Call, now int64) {
 		if c.Int(1)&unix.TIMER_ABSTIME == 0 {
 			now = 0
 		}
-		p.sleep(c, 2, now)
+		sleep(p, c, 2, now)
 	}), None, None, timespec)
 }

@@ -17,7 +17,7 @@ const (
 		unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID
 )
 
-func (p *Process) clone(c *Call) {
+func sysClone(p *Process, c *Call) {
 	how := Clone{Flags: c.Args[0], Stack: c.Args[1], TLS: c.Args[4]}
 	parentID, childID := c.Args[2], c.Args[3]
 	if runtime.GOARCH == "arm64" {
@@ -74,8 +74,8 @@ func (p *Process) inherit(parent *Process, task Task) {
 	}
 }
 
-// exitThread carries out exit, which ends the process only with its last thread.
-func (p *Process) exitThread(c *Call) {
+// sysExit carries out exit, which ends the process only with its last thread.
+func sysExit(p *Process, c *Call) {
 	t := c.thread
 	if len(p.threads) == 1 {
 		p.exit(exitWith(c.Int(0)))
@@ -87,6 +87,6 @@ func (p *Process) exitThread(c *Call) {
 }
 
 func init() {
-	define(unix.SYS_CLONE, (*Process).clone)
-	define(unix.SYS_EXIT, (*Process).exitThread)
+	define(unix.SYS_CLONE, sysClone)
+	define(unix.SYS_EXIT, sysExit)
 }

@@ -68,7 +68,7 @@ func (all descriptors) get(fd int) *description {
 }
 
 // described returns the description of the descriptor in an argument. If there is none, the call fails.
-func (p *Process) described(c *Call, arg int) *description {
+func described(p *Process, c *Call, arg int) *description {
 	d := p.descriptors.get(c.Int(arg))
 	if d == nil {
 		c.Fail(unix.EBADF)
@@ -187,7 +187,7 @@ func (all buffers) put(c *Call, data []byte) (n int) {
 // onDescriptor returns the handler of a call whose first argument is a descriptor.
 func onDescriptor(h func(*Process, *Call, *description)) handler {
 	return func(p *Process, c *Call) {
-		if d := p.described(c, 0); d != nil {
+		if d := described(p, c, 0); d != nil {
 			h(p, c, d)
 		}
 	}
@@ -235,11 +235,11 @@ func init() {
 		c.Return(0)
 	}))
 	define(unix.SYS_DUP, onDescriptor(func(p *Process, c *Call, d *description) { c.Return(p.duplicate(d, 0, false)) }))
-	define(unix.SYS_DUP3, onDescriptor((*Process).dup3))
-	define(unix.SYS_FCNTL, onDescriptor((*Process).fcntl))
+	define(unix.SYS_DUP3, onDescriptor(sysDup3))
+	define(unix.SYS_FCNTL, onDescriptor(sysFcntl))
 }
 
-func (p *Process) dup3(c *Call, d *description) {
+func sysDup3(p *Process, c *Call, d *description) {
 	to := c.Int(1)
 	if to == c.Int(0) || c.Int(2)&^unix.O_CLOEXEC != 0 {
 		c.Fail(unix.EINVAL)
@@ -255,7 +255,7 @@ func (p *Process) dup3(c *Call, d *description) {
 	c.Return(p.duplicate(d, to, c.Int(2) != 0))
 }
 
-func (p *Process) fcntl(c *Call, d *description) {
+func sysFcntl(p *Process, c *Call, d *description) {
 	switch c.Int(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
 		if c.Int(2) < 0 || c.Int(2) >= Descriptors {

@@ -6,7 +6,7 @@
 // and signal handlers. A Thread executes in turns, and makes calls. The code itself is executed by a Driver, which this
 // package only knows through the interfaces in driver.go. driver_test.go has the smallest one.
 //
-// Each file adds its calls with define. A handler need not end its call at once: the call may wait for the disk, or,
+// Each file adds its calls with define. A handler is a function such as sysOpenat. It need not end its call at once: the call may wait for the disk, or,
 // as in wait.go, until something happens, a timeout ends or a signal arrives.
 //
 //	machine.go, process.go, thread.go   the three things; clone.go makes further processes and threads

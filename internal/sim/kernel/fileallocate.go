@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func (p *Process) fallocate(c *Call, d *description) {
+func sysFallocate(p *Process, c *Call, d *description) {
 	r, is := d.object.(*regular)
 	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
 	keepsSize, how := mode&unix.FALLOC_FL_KEEP_SIZE != 0, mode&^unix.FALLOC_FL_KEEP_SIZE
@@ -77,4 +77,4 @@ func (r *regular) zero(from, to int64, done func(error)) {
 	})
 }
 
-func init() { define(unix.SYS_FALLOCATE, onFile((*Process).fallocate)) }
+func init() { define(unix.SYS_FALLOCATE, onFile(sysFallocate)) }

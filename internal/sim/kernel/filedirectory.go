@@ -60,7 +60,7 @@ func (dir *directory) sync(c *Call, d *description) {
 	})
 }
 
-func (p *Process) getdents(c *Call, d *description) {
+func sysGetdents(p *Process, c *Call, d *description) {
 	dir, is := d.object.(*directory)
 	switch {
 	case !d.readable():
@@ -134,4 +134,4 @@ func (dir *directory) putEntries(c *Call) {
 	c.Return(int64(len(out)))
 }
 
-func init() { define(unix.SYS_GETDENTS64, onDescriptor((*Process).getdents)) }
+func init() { define(unix.SYS_GETDENTS64, onDescriptor(sysGetdents)) }

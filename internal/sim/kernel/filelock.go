@@ -118,7 +118,7 @@ func (p *Process) unlockProcess(e entry) {
 	}
 }
 
-func (p *Process) flock(c *Call, d *description) {
+func sysFlock(p *Process, c *Call, d *description) {
 	e, how := entryOf(d), c.Int(1)&^unix.LOCK_NB
 	if how != unix.LOCK_SH && how != unix.LOCK_EX && how != unix.LOCK_UN {
 		c.Fail(unix.EINVAL)
@@ -209,4 +209,4 @@ func (all *fileLocks) describe(wanted fileLock, asked unix.Flock_t) unix.Flock_t
 	return found
 }
 
-func init() { define(unix.SYS_FLOCK, onFile((*Process).flock)) }
+func init() { define(unix.SYS_FLOCK, onFile(sysFlock)) }

@@ -81,8 +81,8 @@ func (m *Machine) collectAll() {
 	}
 }
 
-// changes reports whether a call may change the disk.
-func (p *Process) changes(c *Call) bool {
+// changesDisk reports whether a call may change the disk.
+func changesDisk(p *Process, c *Call) bool {
 	switch c.Number {
 	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
 		d := p.descriptors.get(c.Int(0))

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 )
 
-func (p *Process) fsync(c *Call, d *description) {
+func sysFsync(p *Process, c *Call, d *description) {
 	switch o := d.object.(type) {
 	case *regular:
 		o.sync(o.watch, 0, math.MaxInt64, ending(c))
@@ -27,7 +27,7 @@ func (m *Machine) syncDisk(done func(error)) {
 	diskmodel.SyncAll(m.files.disk, done)
 }
 
-func (p *Process) syncfs(c *Call, d *description) {
+func sysSyncfs(p *Process, c *Call, d *description) {
 	if !entryOf(d).onDisk {
 		c.Return(0)
 		return
@@ -50,9 +50,9 @@ func hint(valid func(c *Call) bool) handler {
 }
 
 func init() {
-	define(unix.SYS_FSYNC, onFile((*Process).fsync))
-	define(unix.SYS_FDATASYNC, onFile((*Process).fsync))
-	define(unix.SYS_SYNCFS, onFile((*Process).syncfs))
+	define(unix.SYS_FSYNC, onFile(sysFsync))
+	define(unix.SYS_FDATASYNC, onFile(sysFsync))
+	define(unix.SYS_SYNCFS, onFile(sysSyncfs))
 	define(unix.SYS_SYNC, func(p *Process, c *Call) {
 		p.syncDisk(func(error) { c.Return(0) }) // only the next sync of each file tells of a failure
 	})

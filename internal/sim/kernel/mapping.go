@@ -139,7 +139,7 @@ func (p *Process) removeMappings(address, bytes uint64) {
 	}
 }
 
-func (p *Process) mmap(c *Call) {
+func sysMmap(p *Process, c *Call) {
 	flags := c.Int(3)
 	m := mapping{bytes: wholePages(c.Args[1]), protection: c.Int(2)}
 	fixed := flags&unix.MAP_FIXED != 0
@@ -158,7 +158,7 @@ func (p *Process) mmap(c *Call) {
 		c.refuse("a mapping at an address that the program has chosen", unix.ENOMEM)
 	case flags&unix.MAP_ANONYMOUS == 0:
 		m.offset, m.private = int64(c.Args[5]), flags&unix.MAP_SHARED == 0
-		p.mapFile(c, m)
+		mapFile(p, c, m)
 	default:
 		if m.mirror = p.memory.newMirror(); m.mirror == nil {
 			c.Fail(unix.ENOMEM)
@@ -168,8 +168,8 @@ func (p *Process) mmap(c *Call) {
 	}
 }
 
-func (p *Process) mapFile(c *Call, m mapping) {
-	d := p.described(c, 4)
+func mapFile(p *Process, c *Call, m mapping) {
+	d := described(p, c, 4)
 	if d == nil {
 		return
 	}
@@ -194,7 +194,7 @@ func (p *Process) mapFile(c *Call, m mapping) {
 	}
 }
 
-func (p *Process) mremap(c *Call, address, bytes uint64) {
+func sysMremap(p *Process, c *Call, address, bytes uint64) {
 	parts, covered := p.mappings.within(address, bytes)
 	wanted := wholePages(c.Args[2])
 	switch {
@@ -223,7 +223,7 @@ func (p *Process) mremap(c *Call, address, bytes uint64) {
 	}
 }
 
-func (p *Process) mprotect(c *Call, address, bytes uint64) {
+func sysMprotect(p *Process, c *Call, address, bytes uint64) {
 	protection := c.Int(2)
 	switch parts, covered := p.mappings.within(address, bytes); {
 	case protection&^(unix.PROT_READ|unix.PROT_WRITE|unix.PROT_EXEC) != 0: // the program would die of the real call
@@ -244,8 +244,8 @@ func (p *Process) mprotect(c *Call, address, bytes uint64) {
 	}
 }
 
-// msync syncs the mapped ranges of files. Without MS_SYNC it does nothing, as on Linux.
-func (p *Process) msync(c *Call, address, bytes uint64) {
+// sysMsync syncs the mapped ranges of files. Without MS_SYNC it does nothing, as on Linux.
+func sysMsync(p *Process, c *Call, address, bytes uint64) {
 	const both = unix.MS_SYNC | unix.MS_ASYNC
 	if flags := c.Int(2); flags&^(both|unix.MS_INVALIDATE) != 0 || flags&both == both {
 		c.Fail(unix.EINVAL)
@@ -271,8 +271,8 @@ func (p *Process) msync(c *Call, address, bytes uint64) {
 	done(nil)
 }
 
-// madvise follows only the advice that changes what a program reads.
-func (p *Process) madvise(c *Call, address, bytes uint64) {
+// sysMadvise follows only the advice that changes what a program reads.
+func sysMadvise(p *Process, c *Call, address, bytes uint64) {
 	if c.Int(2) == unix.MADV_REMOVE {
 		c.refuse("MADV_REMOVE", unix.EOPNOTSUPP)
 		return
@@ -302,11 +302,11 @@ func onPages(h func(p *Process, c *Call, address, bytes uint64)) handler {
 }
 
 func init() {
-	define(unix.SYS_MMAP, (*Process).mmap)
-	define(unix.SYS_MREMAP, onPages((*Process).mremap))
-	define(unix.SYS_MPROTECT, onPages((*Process).mprotect))
-	define(unix.SYS_MSYNC, onPages((*Process).msync))
-	define(unix.SYS_MADVISE, onPages((*Process).madvise))
+	define(unix.SYS_MMAP, sysMmap)
+	define(unix.SYS_MREMAP, onPages(sysMremap))
+	define(unix.SYS_MPROTECT, onPages(sysMprotect))
+	define(unix.SYS_MSYNC, onPages(sysMsync))
+	define(unix.SYS_MADVISE, onPages(sysMadvise))
 	define(unix.SYS_MUNMAP, onPages(func(p *Process, c *Call, address, bytes uint64) {
 		p.removeMappings(address, bytes)
 		c.Return(0)

@@ -90,7 +90,7 @@ type filePath struct {
 }
 
 // pathAt returns the path in an argument. The argument before it has the descriptor of the directory.
-func (p *Process) pathAt(c *Call, arg int) filePath {
+func pathAt(p *Process, c *Call, arg int) filePath {
 	path := filePath{from: p.cwd, text: string(c.In[arg])}
 	if fd := c.Int(arg - 1); fd != unix.AT_FDCWD && !strings.HasPrefix(path.text, "/") {
 		if d := p.descriptors.get(fd); d == nil {
@@ -195,7 +195,7 @@ func (path filePath) lastPart() string {
 	return text[strings.LastIndexByte(text, '/')+1:]
 }
 
-func (p *Process) changeDirectory(c *Call, to entry, err unix.Errno) {
+func changeDirectory(p *Process, c *Call, to entry, err unix.Errno) {
 	if err == 0 && !to.isDirectory() {
 		err = unix.ENOTDIR
 	}
@@ -205,7 +205,7 @@ func (p *Process) changeDirectory(c *Call, to entry, err unix.Errno) {
 	c.Fail(err)
 }
 
-func (p *Process) getcwd(c *Call) {
+func sysGetcwd(p *Process, c *Call) {
 	switch name, named := p.cwd.present(); {
 	case !named:
 		c.Fail(unix.ENOENT)
@@ -217,8 +217,8 @@ func (p *Process) getcwd(c *Call) {
 	}
 }
 
-func (p *Process) readlinkat(c *Call) {
-	switch e, err := p.existing(p.pathAt(c, 1), unix.AT_SYMLINK_NOFOLLOW); {
+func sysReadlinkat(p *Process, c *Call) {
+	switch e, err := p.existing(pathAt(p, c, 1), unix.AT_SYMLINK_NOFOLLOW); {
 	case err != 0:
 		c.Fail(err)
 	case e.kind() != unix.S_IFLNK || c.Int(3) <= 0:
@@ -237,13 +237,13 @@ func entryOf(d *description) entry {
 }
 
 func init() {
-	define(unix.SYS_GETCWD, (*Process).getcwd)
-	define(unix.SYS_READLINKAT, (*Process).readlinkat, None, String)
+	define(unix.SYS_GETCWD, sysGetcwd)
+	define(unix.SYS_READLINKAT, sysReadlinkat, None, String)
 	define(unix.SYS_CHDIR, func(p *Process, c *Call) {
 		to, err := p.existing(p.pathOf(c.In[0]), 0)
-		p.changeDirectory(c, to, err)
+		changeDirectory(p, c, to, err)
 	}, String)
 	define(unix.SYS_FCHDIR, onDescriptor(func(p *Process, c *Call, d *description) {
-		p.changeDirectory(c, entryOf(d), 0)
+		changeDirectory(p, c, entryOf(d), 0)
 	}))
 }

@@ -39,14 +39,16 @@ func init() {
 			return
 		}
 		c.Args[2] = 0 // it has no flags
-		p.dup3(c, d)
+		sysDup3(p, c, d)
 	}))
 	define(unix.SYS_TIME, func(p *Process, c *Call) {
 		now := p.fileTime().Unix()
 		c.Put(c.Args[0], BytesOf(&now))
 		c.Return(now)
 	})
-	define(unix.SYS_POLL, func(p *Process, c *Call) { p.poll(c, max(time.Duration(c.Int(2))*time.Millisecond, forever)) })
+	define(unix.SYS_POLL, func(p *Process, c *Call) {
+		pollDescriptors(p, c, max(time.Duration(c.Int(2))*time.Millisecond, forever))
+	})
 	defineOld(unix.SYS_OPEN, 1, unix.SYS_OPENAT, cwd, a, b, c)
 	defineOld(unix.SYS_CREAT, 1, unix.SYS_OPENAT, cwd, a, unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC, b)
 	defineOld(unix.SYS_STAT, 1, unix.SYS_NEWFSTATAT, cwd, a, b, 0)

@@ -15,7 +15,7 @@ import (
 
 // changeNames runs a job that makes, moves or removes a name. The job either returns an error, or sees to it that done
 // is called. Both end the call.
-func (p *Process) changeNames(c *Call, job func(done func(error)) unix.Errno) {
+func changeNames(p *Process, c *Call, job func(done func(error)) unix.Errno) {
 	p.files.naming.add(func(next func()) {
 		done := func(err error) {
 			c.Fail(diskErrno(err))
@@ -28,8 +28,8 @@ func (p *Process) changeNames(c *Call, job func(done func(error)) unix.Errno) {
 	})
 }
 
-func (p *Process) openat(c *Call) {
-	path, flags := p.pathAt(c, 1), c.Int(2)
+func sysOpenat(p *Process, c *Call) {
+	path, flags := pathAt(p, c, 1), c.Int(2)
 	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
 		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
@@ -44,9 +44,9 @@ func (p *Process) openat(c *Call) {
 		case e.isDirectory():
 			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags))
 		case e.special != nil:
-			p.openSpecial(c, e, flags)
+			openSpecialFile(p, c, e, flags)
 		default:
-			p.openRegular(c, e, flags, next)
+			openRegular(p, c, e, flags, next)
 			return
 		}
 		next()
@@ -82,7 +82,7 @@ func (p *Process) openable(path filePath, flags int) (entry, unix.Errno) {
 	return e, err
 }
 
-func (p *Process) openRegular(c *Call, e entry, flags int, next func()) {
+func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
 	mode := env.OpenExisting
 	if !e.exists() {
 		mode = env.OpenNew
@@ -111,9 +111,9 @@ func (p *Process) openRegular(c *Call, e entry, flags int, next func()) {
 	})
 }
 
-func (p *Process) truncate(c *Call) {
+func sysTruncate(p *Process, c *Call) {
 	path, size := p.pathOf(c.In[0]), int64(c.Args[1])
-	p.changeNames(c, func(done func(error)) unix.Errno {
+	changeNames(p, c, func(done func(error)) unix.Errno {
 		switch e, err := p.existing(path, 0); {
 		case err != 0:
 			return err
@@ -136,9 +136,9 @@ func (p *Process) truncate(c *Call) {
 	})
 }
 
-func (p *Process) mkdirat(c *Call) {
-	path := p.pathAt(c, 1)
-	p.changeNames(c, func(done func(error)) unix.Errno {
+func sysMkdirat(p *Process, c *Call) {
+	path := pathAt(p, c, 1)
+	changeNames(p, c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err == 0 {
 			p.stamp(uint32(c.Args[2])&^umask&0o1777, "")
@@ -148,10 +148,10 @@ func (p *Process) mkdirat(c *Call) {
 	})
 }
 
-// symlinkat makes an empty file whose stamp has the target, so that a link is as durable as its name.
-func (p *Process) symlinkat(c *Call) {
-	target, path := string(c.In[0]), p.pathAt(c, 2)
-	p.changeNames(c, func(done func(error)) unix.Errno {
+// sysSymlinkat makes an empty file whose stamp has the target, so that a link is as durable as its name.
+func sysSymlinkat(p *Process, c *Call) {
+	target, path := string(c.In[0]), pathAt(p, c, 2)
+	changeNames(p, c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err != 0 || target == "" || e.slash {
 			return cmp.Or(err, unix.ENOENT)
@@ -188,13 +188,13 @@ func (p *Process) findSocketFile(path string) (uint64, unix.Errno) {
 	return e.inode.Number(), 0
 }
 
-func (p *Process) unlinkat(c *Call) {
-	path, wantsDirectory := p.pathAt(c, 1), c.Int(2)&unix.AT_REMOVEDIR != 0
+func sysUnlinkat(p *Process, c *Call) {
+	path, wantsDirectory := pathAt(p, c, 1), c.Int(2)&unix.AT_REMOVEDIR != 0
 	if c.Int(2)&^unix.AT_REMOVEDIR != 0 {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	p.changeNames(c, func(done func(error)) unix.Errno {
+	changeNames(p, c, func(done func(error)) unix.Errno {
 		switch e, err := p.resolve(path, false); {
 		case err != 0 || !e.exists():
 			return cmp.Or(err, unix.ENOENT)
@@ -217,13 +217,13 @@ func (p *Process) unlinkat(c *Call) {
 	})
 }
 
-func (p *Process) renameat(c *Call, flags int) {
+func sysRenameat(p *Process, c *Call, flags int) {
 	if flags&^unix.RENAME_NOREPLACE != 0 {
 		c.refuse("renameat2 with other flags than RENAME_NOREPLACE", unix.EINVAL)
 		return
 	}
-	fromPath, toPath := p.pathAt(c, 1), p.pathAt(c, 3)
-	p.changeNames(c, func(done func(error)) unix.Errno {
+	fromPath, toPath := pathAt(p, c, 1), pathAt(p, c, 3)
+	changeNames(p, c, func(done func(error)) unix.Errno {
 		from, fromErr := p.resolve(fromPath, false)
 		to, toErr := p.resolve(toPath, false)
 		dotted := func(path filePath) bool { return len(path.lastPart()) <= 2 && strings.Trim(path.lastPart(), ".") == "" }
@@ -261,12 +261,12 @@ func (p *Process) renameat(c *Call, flags int) {
 
 func init() {
 	none, text := None, String
-	define(unix.SYS_OPENAT, (*Process).openat, none, text)
-	define(unix.SYS_TRUNCATE, (*Process).truncate, text)
-	define(unix.SYS_MKDIRAT, (*Process).mkdirat, none, text)
-	define(unix.SYS_SYMLINKAT, (*Process).symlinkat, text, none, text)
-	define(unix.SYS_UNLINKAT, (*Process).unlinkat, none, text)
-	define(unix.SYS_RENAMEAT, func(p *Process, c *Call) { p.renameat(c, 0) }, none, text, none, text)
-	define(unix.SYS_RENAMEAT2, func(p *Process, c *Call) { p.renameat(c, c.Int(4)) }, none, text, none, text)
+	define(unix.SYS_OPENAT, sysOpenat, none, text)
+	define(unix.SYS_TRUNCATE, sysTruncate, text)
+	define(unix.SYS_MKDIRAT, sysMkdirat, none, text)
+	define(unix.SYS_SYMLINKAT, sysSymlinkat, text, none, text)
+	define(unix.SYS_UNLINKAT, sysUnlinkat, none, text)
+	define(unix.SYS_RENAMEAT, func(p *Process, c *Call) { sysRenameat(p, c, 0) }, none, text, none, text)
+	define(unix.SYS_RENAMEAT2, func(p *Process, c *Call) { sysRenameat(p, c, c.Int(4)) }, none, text, none, text)
 	define(unix.SYS_LINKAT, func(p *Process, c *Call) { c.refuse("a hard link", unix.EPERM) })
 }

@@ -67,7 +67,7 @@ func (call entryCall) atPath(flagsArg int) handler {
 		if c.Args[1] == 0 { // this is how utimensat is given a descriptor
 			flags |= unix.AT_EMPTY_PATH
 		}
-		e, err := p.existing(p.pathAt(c, 1), flags)
+		e, err := p.existing(pathAt(p, c, 1), flags)
 		if err == 0 {
 			err = call(p, c, e)
 		}
@@ -129,7 +129,7 @@ func utimensat(p *Process, c *Call, e entry) unix.Errno {
 // in a simulation, and do not start on a small disk.
 const shownBytes = 64 << 30
 
-func (p *Process) statfs(c *Call, e entry) {
+func sysStatfs(p *Process, c *Call, e entry) {
 	free := p.Disk.Room(shownBytes - p.Disk.Occupied())
 	if p.diskAtLimit() {
 		free = 0
@@ -159,12 +159,12 @@ func init() {
 		entryOf(d).chmod(c.Args[1])
 		c.Return(0)
 	}))
-	define(unix.SYS_FSTATFS, onDescriptor(func(p *Process, c *Call, d *description) { p.statfs(c, entryOf(d)) }))
+	define(unix.SYS_FSTATFS, onDescriptor(func(p *Process, c *Call, d *description) { sysStatfs(p, c, entryOf(d)) }))
 	define(unix.SYS_STATFS, func(p *Process, c *Call) {
 		if e, err := p.existing(p.pathOf(c.In[0]), 0); err != 0 {
 			c.Fail(err)
 		} else {
-			p.statfs(c, e)
+			sysStatfs(p, c, e)
 		}
 	}, text)
 }

@@ -104,7 +104,7 @@ type pipeEnd struct {
 	writes bool
 }
 
-func (p *Process) pipe2(c *Call) {
+func sysPipe2(p *Process, c *Call) {
 	flags := c.Int(1)
 	if flags&^(unix.O_NONBLOCK|unix.O_CLOEXEC) != 0 {
 		c.refuse("a pipe with other flags than O_NONBLOCK and O_CLOEXEC", unix.EINVAL)
@@ -114,7 +114,7 @@ func (p *Process) pipe2(c *Call) {
 	r, w := &pipeEnd{byteStream: byteStream{poller: both}}, &pipeEnd{byteStream: byteStream{poller: both}, writes: true}
 	r.end, w.end = joinStreams(&r.byteStream, &w.byteStream, pipeBytes)
 	r.end.CloseWrite() // so each read of the wrong end arrives as a call
-	p.installPair(c, c.Args[0], [2]object{r, w}, [2]int{flags | unix.O_RDONLY, flags | unix.O_WRONLY})
+	installPair(p, c, c.Args[0], [2]object{r, w}, [2]int{flags | unix.O_RDONLY, flags | unix.O_WRONLY})
 }
 
 func (e *pipeEnd) read(c *Call, d *description, into buffers) {

@@ -74,8 +74,8 @@ func (c *Call) awaitReady(all []*description, timeout time.Duration, check func(
 	}
 }
 
-// poll carries out poll or ppoll.
-func (p *Process) poll(c *Call, timeout time.Duration) {
+// pollDescriptors carries out poll or ppoll.
+func pollDescriptors(p *Process, c *Call, timeout time.Duration) {
 	if c.Args[1] > Descriptors {
 		c.Fail(unix.EINVAL)
 		return
@@ -139,7 +139,7 @@ func (d *description) ready(wanted events) events {
 func init() {
 	define(unix.SYS_PPOLL, func(p *Process, c *Call) {
 		if timeout, ok := c.timeoutAt(2); ok && c.maskDuring(c.Args[3]) {
-			p.poll(c, timeout)
+			pollDescriptors(p, c, timeout)
 		}
 	})
 }

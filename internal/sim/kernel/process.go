@@ -144,7 +144,7 @@ func (p *Process) chosenBy(caller *Process, id int) bool {
 	return p.group == -id
 }
 
-func (p *Process) wait4(c *Call) {
+func sysWait4(p *Process, c *Call) {
 	p.children.attempt(c, func() bool {
 		exists := false
 		for _, child := range p.processes {
@@ -173,7 +173,7 @@ func (p *Process) wait4(c *Call) {
 func exitWith(code int) Exit { return Exit{Status: 0xff00 & (syscall.WaitStatus(code) << 8)} }
 
 func init() {
-	define(unix.SYS_WAIT4, (*Process).wait4)
+	define(unix.SYS_WAIT4, sysWait4)
 	define(unix.SYS_EXIT_GROUP, func(p *Process, c *Call) { p.exit(exitWith(c.Int(0))) })
 	define(unix.SYS_GETPID, func(p *Process, c *Call) { c.Return(int64(p.ID)) })
 	define(unix.SYS_GETTID, func(_ *Process, c *Call) { c.Return(int64(c.thread.ID)) })

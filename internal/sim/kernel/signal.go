@@ -210,7 +210,7 @@ func (c *Call) maskDuring(address uint64) (ok bool) {
 	return ok
 }
 
-func (p *Process) sigaction(c *Call) {
+func sysSigaction(p *Process, c *Call) {
 	signal := int32(c.Args[0])
 	if signal < 1 || signal > lastSignal || c.Args[1] != 0 && unblockable.has(signal) {
 		c.Fail(unix.EINVAL)
@@ -228,7 +228,7 @@ func (p *Process) sigaction(c *Call) {
 	answer(c, 2, old)
 }
 
-func (p *Process) sigprocmask(c *Call) {
+func sysSigprocmask(p *Process, c *Call) {
 	t := c.thread
 	old := t.signals.mask
 	if c.Args[1] == 0 {
@@ -266,7 +266,7 @@ func (c *Call) sent(arg int, code int32) (info SignalInfo, ok bool) {
 	return SignalInfo{Signal: signal, Code: code, PID: int32(c.process().ID)}, true
 }
 
-func (p *Process) kill(c *Call) {
+func sysKill(p *Process, c *Call) {
 	info, ok := c.sent(1, sentByKill)
 	if !ok {
 		return
@@ -281,7 +281,7 @@ func (p *Process) kill(c *Call) {
 	c.Fail(err)
 }
 
-func (p *Process) tgkill(c *Call) {
+func sysTgkill(p *Process, c *Call) {
 	info, ok := c.sent(2, sentByTgkill)
 	if !ok {
 		return
@@ -308,8 +308,8 @@ func (m *Machine) threadWith(id int) *Thread {
 }
 
 func init() {
-	define(unix.SYS_RT_SIGACTION, (*Process).sigaction)
-	define(unix.SYS_RT_SIGPROCMASK, (*Process).sigprocmask)
-	define(unix.SYS_KILL, (*Process).kill)
-	define(unix.SYS_TGKILL, (*Process).tgkill)
+	define(unix.SYS_RT_SIGACTION, sysSigaction)
+	define(unix.SYS_RT_SIGPROCMASK, sysSigprocmask)
+	define(unix.SYS_KILL, sysKill)
+	define(unix.SYS_TGKILL, sysTgkill)
 }

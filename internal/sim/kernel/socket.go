@@ -70,21 +70,21 @@ func onSocket(h func(*Process, *Call, socket)) handler {
 func init() {
 	const none, bytes = None, Bytes
 	length := Fixed(4)
-	define(unix.SYS_SOCKET, (*Process).socket)
-	define(unix.SYS_SOCKETPAIR, (*Process).socketpair)
-	define(unix.SYS_PIPE2, (*Process).pipe2)
+	define(unix.SYS_SOCKET, sysSocket)
+	define(unix.SYS_SOCKETPAIR, sysSocketpair)
+	define(unix.SYS_PIPE2, sysPipe2)
 	define(unix.SYS_BIND, onSocket(func(p *Process, c *Call, s socket) { c.Fail(s.bind(p, c.In[1])) }), none, bytes)
 	define(unix.SYS_CONNECT, onSocket(func(_ *Process, c *Call, s socket) { s.connect(c, c.In[1]) }), none, bytes)
-	define(unix.SYS_LISTEN, onSocket((*Process).listen))
-	define(unix.SYS_ACCEPT4, onSocket((*Process).accept4), none, none, length)
-	define(unix.SYS_SHUTDOWN, onSocket((*Process).shutdown))
-	define(unix.SYS_SETSOCKOPT, onSocket((*Process).setsockopt), none, none, none, bytes)
-	define(unix.SYS_GETSOCKOPT, onSocket((*Process).getsockopt), none, none, none, none, length)
+	define(unix.SYS_LISTEN, onSocket(sysListen))
+	define(unix.SYS_ACCEPT4, onSocket(sysAccept4), none, none, length)
+	define(unix.SYS_SHUTDOWN, onSocket(sysShutdown))
+	define(unix.SYS_SETSOCKOPT, onSocket(sysSetsockopt), none, none, none, bytes)
+	define(unix.SYS_GETSOCKOPT, onSocket(sysGetsockopt), none, none, none, none, length)
 	define(unix.SYS_GETSOCKNAME, onSocket(func(_ *Process, c *Call, s socket) {
 		addressIn(c, 1).put(c, s.name())
 		c.Return(0)
 	}), none, none, length)
-	define(unix.SYS_GETPEERNAME, onSocket((*Process).getpeername), none, none, length)
+	define(unix.SYS_GETPEERNAME, onSocket(sysGetpeername), none, none, length)
 	define(unix.SYS_SENDTO, onSocket(func(_ *Process, c *Call, s socket) {
 		s.send(c, c.In[1], c.In[4], c.Int(3))
 	}), none, bytes, none, none, bytes)
@@ -92,11 +92,11 @@ func init() {
 		sender := addressIn(c, 4)
 		s.receive(receipt{c, buffers{{c.Args[1], c.Args[2]}}, c.Int(3), func(from []byte, _ int32) { sender.put(c, from) }})
 	}), none, none, none, none, none, length)
-	define(unix.SYS_SENDMSG, onSocket((*Process).sendmsg), none, Message)
-	define(unix.SYS_RECVMSG, onSocket((*Process).recvmsg), none, Header)
+	define(unix.SYS_SENDMSG, onSocket(sysSendmsg), none, Message)
+	define(unix.SYS_RECVMSG, onSocket(sysRecvmsg), none, Header)
 }
 
-func (p *Process) socket(c *Call) {
+func sysSocket(p *Process, c *Call) {
 	o := socketOptions{family: c.Int(0), kind: c.Int(1) &^ socketFlags, protocol: c.Int(2)}
 	internet := o.family == unix.AF_INET || o.family == unix.AF_INET6
 	var s socket
@@ -122,7 +122,7 @@ func (p *Process) socket(c *Call) {
 }
 
 // installPair ends a call that returns two descriptors at an address.
-func (p *Process) installPair(c *Call, address uint64, objects [2]object, flags [2]int) {
+func installPair(p *Process, c *Call, address uint64, objects [2]object, flags [2]int) {
 	var fds [2]int32
 	for i, o := range objects {
 		fds[i] = int32(p.install(o, flags[i]))
@@ -141,7 +141,7 @@ func (p *Process) installPair(c *Call, address uint64, objects [2]object, flags 
 // mostWaiting is how many connections may wait for accept.
 const mostWaiting = 4096
 
-func (p *Process) listen(c *Call, s socket) {
+func sysListen(p *Process, c *Call, s socket) {
 	a, can := s.(acceptor)
 	if !can {
 		c.Fail(unix.EOPNOTSUPP)
@@ -155,7 +155,7 @@ func (p *Process) listen(c *Call, s socket) {
 	c.Fail(err)
 }
 
-func (p *Process) accept4(c *Call, s socket) {
+func sysAccept4(p *Process, c *Call, s socket) {
 	a, can := s.(acceptor)
 	switch {
 	case !can:
@@ -175,7 +175,7 @@ func (p *Process) accept4(c *Call, s socket) {
 	}
 }
 
-func (p *Process) shutdown(c *Call, s socket) {
+func sysShutdown(p *Process, c *Call, s socket) {
 	how := c.Int(1)
 	if how < unix.SHUT_RD || how > unix.SHUT_RDWR {
 		c.Fail(unix.EINVAL)
@@ -184,7 +184,7 @@ func (p *Process) shutdown(c *Call, s socket) {
 	c.Fail(s.shutdown(how != unix.SHUT_WR, how != unix.SHUT_RD))
 }
 
-func (p *Process) getpeername(c *Call, s socket) {
+func sysGetpeername(p *Process, c *Call, s socket) {
 	peer := s.peer()
 	if peer == nil {
 		c.Fail(unix.ENOTCONN)
@@ -194,7 +194,7 @@ func (p *Process) getpeername(c *Call, s socket) {
 	c.Return(0)
 }
 
-func (p *Process) sendmsg(c *Call, s socket) {
+func sysSendmsg(p *Process, c *Call, s socket) {
 	switch {
 	case ValueOf[messageHeader](c.In[1]).controlBytes == 0:
 	case s.options().family == unix.AF_UNIX:
@@ -206,7 +206,7 @@ func (p *Process) sendmsg(c *Call, s socket) {
 	s.send(c, c.In[4], c.In[2], c.Int(2))
 }
 
-func (p *Process) recvmsg(c *Call, s socket) {
+func sysRecvmsg(p *Process, c *Call, s socket) {
 	h, at := ValueOf[messageHeader](c.In[1]), c.Args[1]
 	sender := nameSpace{h.name, at + uint64(unsafe.Offsetof(h.nameBytes)), h.nameBytes}
 	s.receive(receipt{c, buffersOf(c.In[3]), c.Int(2), func(from []byte, flags int32) {

@@ -135,7 +135,7 @@ func (option socketOption) String() string {
 	return cmp.Or(socketOptionNames[option], fmt.Sprintf("%d of the level %d", option.name, option.level))
 }
 
-func (p *Process) setsockopt(c *Call, s socket) {
+func sysSetsockopt(p *Process, c *Call, s socket) {
 	if c.Int(1) == unix.IPPROTO_UDP { // programs ask whether Linux splits and joins datagrams for them
 		c.Fail(unix.ENOPROTOOPT)
 		return
@@ -159,7 +159,7 @@ func (p *Process) setsockopt(c *Call, s socket) {
 	c.Return(0)
 }
 
-func (p *Process) getsockopt(c *Call, s socket) {
+func sysGetsockopt(p *Process, c *Call, s socket) {
 	if c.Int(1) == unix.IPPROTO_UDP {
 		c.Fail(unix.ENOPROTOOPT)
 		return

@@ -126,11 +126,11 @@ func (p *Process) specialNames(dir string) (names []string) {
 	return names
 }
 
-func (p *Process) openSpecial(c *Call, e entry, flags int) {
+func openSpecialFile(p *Process, c *Call, e entry, flags int) {
 	flags &^= unix.O_CREAT | unix.O_TRUNC
 	switch s := e.special; {
 	case s.device != nil:
-		p.openDevice(c, flags, s.device)
+		openDevice(p, c, flags, s.device)
 	case s.output:
 		c.Return(p.install(p.standardOutput(), flags))
 	case e.kind() == unix.S_IFREG && flags&unix.O_ACCMODE != unix.O_RDONLY:

@@ -28,7 +28,7 @@ func (p *Process) openStandard() {
 func (p *Process) standardOutput() object { return &device{written: p.Output, ended: true} }
 
 // openDevice ends a call that opens one of Config.Devices.
-func (p *Process) openDevice(c *Call, flags int, open func(reply func([]byte)) (write func([]byte))) {
+func openDevice(p *Process, c *Call, flags int, open func(reply func([]byte)) (write func([]byte))) {
 	v := &device{}
 	write := open(v.reply)
 	v.written = func(_ *Process, data []byte) { write(data) }

@@ -28,10 +28,10 @@ func init() {
 	define(unix.SYS_EXECVE, func(p *Process, c *Call) {
 		c.refuse(fmt.Sprintf("starting the program %s (a simulated machine has one process)", c.In[0]), unix.ENOSYS)
 	}, String)
-	define(unix.SYS_PRLIMIT64, (*Process).prlimit, None, None, Fixed(16))
+	define(unix.SYS_PRLIMIT64, sysPrlimit, None, None, Fixed(16))
 	define(unix.SYS_GETRLIMIT, func(_ *Process, c *Call) { answer(c, 1, limit(c.Int(0))) })
 	define(unix.SYS_GETRUSAGE, func(_ *Process, c *Call) { answer(c, 1, unix.Rusage{}) })
-	define(unix.SYS_UNAME, (*Process).uname)
+	define(unix.SYS_UNAME, sysUname)
 	define(unix.SYS_SYSINFO, func(p *Process, c *Call) {
 		answer(c, 0, unix.Sysinfo_t{
 			Uptime: int64(p.Uptime() / time.Second), Totalram: MemoryBytes, Freeram: MemoryBytes / 2, Procs: 1, Unit: 1,
@@ -50,8 +50,8 @@ func limit(resource int) unix.Rlimit {
 	return unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 }
 
-// prlimit keeps the limits as they are.
-func (p *Process) prlimit(c *Call) {
+// sysPrlimit keeps the limits as they are.
+func sysPrlimit(p *Process, c *Call) {
 	old := limit(c.Int(1))
 	if c.Args[2] != 0 && ValueOf[unix.Rlimit](c.In[2]).Cur < old.Cur && c.Int(1) != unix.RLIMIT_CORE {
 		c.ignore(fmt.Sprint("a lower limit of the resource ", c.Int(1), " (setrlimit)"))
@@ -59,7 +59,7 @@ func (p *Process) prlimit(c *Call) {
 	answer(c, 3, old)
 }
 
-func (p *Process) uname(c *Call) {
+func sysUname(p *Process, c *Call) {
 	var u unix.Utsname
 	copy(u.Sysname[:], "Linux")
 	copy(u.Nodename[:len(u.Nodename)-1], p.Host.Name)

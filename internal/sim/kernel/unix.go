@@ -96,7 +96,7 @@ func findUnix[S socket](p *Process, address []byte) (found S, err unix.Errno) {
 	return found, unix.EPROTOTYPE
 }
 
-func (p *Process) socketpair(c *Call) {
+func sysSocketpair(p *Process, c *Call) {
 	var pair [2]object
 	switch kind := c.Int(1) &^ socketFlags; {
 	case c.Int(0) != unix.AF_UNIX:
@@ -115,7 +115,7 @@ func (p *Process) socketpair(c *Call) {
 		return
 	}
 	flags := unix.O_RDWR | c.Int(1)&socketFlags
-	p.installPair(c, c.Args[3], pair, [2]int{flags, flags})
+	installPair(p, c, c.Args[3], pair, [2]int{flags, flags})
 }
 
 // unixStream is a Unix socket of the type SOCK_STREAM.
