@@ -15,7 +15,7 @@ func TestTheSecondBuildEndsInTime(t *testing.T) {
 		t.Skip("needs /proc")
 	}
 	cache := t.TempDir()
-	out, err := rerun(t, []string{"XDG_CACHE_HOME=" + cache, "GOCACHE=" + cache}, "-test.run=^TestExitEndsOneProcess$", "-test.timeout=6s")
+	out, err := rerun(t, []string{"SIM_CACHE=" + cache, "GOCACHE=" + cache}, "-test.run=^TestExitEndsOneProcess$", "-test.timeout=6s")
 	if err == nil || !strings.Contains(out, "the time of go test -timeout is over while the test is compiled") {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -3,7 +3,6 @@ package clusterfile
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 )
 
 // build is a program that must be built.
@@ -31,12 +31,7 @@ type build struct {
 
 // key names the folder of the build in the cache.
 func (b *build) key() string {
-	return "build-" + digest(fmt.Appendf(nil, "%q %q %q %q %q %t", b.dir, b.pkg, b.version, b.tags, b.ldflags, b.cover))
-}
-
-func digest(b []byte) string {
-	sum := sha256.Sum256(b)
-	return fmt.Sprintf("%x", sum[:12])
+	return buildcache.Build + buildcache.Digest(fmt.Appendf(nil, "%q %q %q %q %q %t", b.dir, b.pkg, b.version, b.tags, b.ldflags, b.cover))
 }
 
 // patience is how long the go command may take for a program that is in the cache, before the user is told of it.
@@ -87,7 +82,7 @@ func (b *build) run(ctx context.Context, folder string) (sum string, err error) 
 	if !bytes.HasPrefix(binary, []byte("\x7fELF")) {
 		return "", fmt.Errorf("%s: %s is not a main package; name the one that has func main, which is often below cmd", b.place, b.name)
 	}
-	sum = digest(binary)
+	sum = buildcache.Digest(binary)
 	return sum, os.WriteFile(filepath.Join(folder, sumName), []byte(sum), 0o644)
 }
 
@@ -102,7 +97,7 @@ const (
 func intact(folder string) string {
 	path := filepath.Join(folder, binaryName)
 	binary, _ := os.ReadFile(path) // without it, the digests differ
-	if sum, err := os.ReadFile(filepath.Join(folder, sumName)); err == nil && string(sum) == digest(binary) {
+	if sum, err := os.ReadFile(filepath.Join(folder, sumName)); err == nil && string(sum) == buildcache.Digest(binary) {
 		return string(sum)
 	}
 	_ = os.Remove(path)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
@@ -46,7 +47,7 @@ func inCopy(t *testing.T) {
 	}
 	t.Chdir(dir)
 	write(t, "go.mod", "module example.com/test\ngo 1.26\n")
-	t.Setenv(cacheVariable, "cache")
+	t.Setenv(buildcache.Variable, "cache")
 }
 
 // sim runs a command line that must end with the code and print the texts, and returns its output.
@@ -245,7 +246,7 @@ func TestBuildsShareTheCacheAndLeaveRunningClustersAlone(t *testing.T) {
 	if open() == first {
 		t.Error("a new source file has changed nothing")
 	}
-	if kept, err := os.ReadFile(filepath.Join("cache", "cluster-"+first, digest(binary))); err != nil || digest(kept) != digest(binary) {
+	if kept, err := os.ReadFile(filepath.Join("cache", "cluster-"+first, buildcache.Digest(binary))); err != nil || buildcache.Digest(kept) != buildcache.Digest(binary) {
 		t.Errorf("the binary of the first cluster has changed: %v", err)
 	}
 }

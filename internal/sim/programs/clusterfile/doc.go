@@ -1,5 +1,5 @@
-// Package clusterfile reads the YAML file that describes a cluster of whole programs, and builds these programs.
-// docs/simulate/cluster-file.md describes the file for users.
+// Package clusterfile reads the YAML file that describes a cluster of whole programs, and builds these programs in
+// the cache of package buildcache. docs/simulate/cluster-file.md describes the file for users.
 //
 //	open.go       what the tools call: from a path to a registry, also in worker processes
 //	gotest.go     the test that shrink --go-test writes
@@ -13,5 +13,4 @@
 //	warnings.go   what is valid, but probably a slip
 //	budget.go     limits for memory and time
 //	build.go      builds a program; module.go fetches one that has a version
-//	cache.go      keeps what was built; lock_*.go lets processes share it
 package clusterfile

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
@@ -43,7 +44,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 	if err := whole.Supported(); err != nil {
 		return nil, nil, err
 	}
-	c, err := openCache()
+	c, err := buildcache.Open()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -52,10 +53,10 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 	if err != nil {
 		return nil, nil, err
 	}
-	release = func() { _ = folder.Close() }
-	c.trim(cacheBytes)
+	release = folder.Leave
+	c.Trim()
 	fmt.Fprintf(log, "sim: %s is ready after %.1f s; %d of %d programs came from the cache\n", path, time.Since(began).Seconds(), len(f.builds)-changed, len(f.builds))
-	if r, err = load(folder.Name(), coverage); err != nil {
+	if r, err = load(folder.Path, coverage); err != nil {
 		release()
 		return nil, nil, err
 	}
@@ -91,23 +92,23 @@ func Sources(ctx context.Context, path string) (paths []string, err error) {
 
 // build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
 // have changed. The name of the folder depends only on its contents.
-func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (folder *os.File, changed int, err error) {
+func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io.Writer) (folder *buildcache.Folder, changed int, err error) {
 	sums, binaries := map[string]string{}, map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
 		b := f.builds[key]
 		b.cover = cover
-		locked, err := c.enter(ctx, b.key(), true, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
+		locked, err := c.Enter(ctx, b.key(), buildcache.Exclusive, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
 		if err != nil {
 			return nil, 0, err
 		}
-		defer func() { _ = locked.Close() }()
-		before := intact(locked.Name())
+		defer locked.Leave()
+		before := intact(locked.Path)
 		done := b.announce(log, before != "")
-		sums[key], err = b.run(ctx, locked.Name())
+		sums[key], err = b.run(ctx, locked.Path)
 		if done(); err != nil {
 			return nil, 0, err
 		}
-		if binaries[sums[key]] = filepath.Join(locked.Name(), binaryName); before != sums[key] {
+		if binaries[sums[key]] = filepath.Join(locked.Path, binaryName); before != sums[key] {
 			changed++
 		}
 	}
@@ -116,18 +117,18 @@ func (f *file) build(ctx context.Context, c cache, cover bool, log io.Writer) (f
 	if err != nil {
 		return nil, 0, err
 	}
-	if folder, err = c.enter(ctx, "cluster-"+digest(text), false, func() {}); err != nil {
+	if folder, err = c.Enter(ctx, buildcache.Cluster+buildcache.Digest(text), buildcache.Shared, func() {}); err != nil {
 		return nil, 0, err
 	}
-	err = explore.WriteBytes(filepath.Join(folder.Name(), trialName), text)
+	err = explore.WriteBytes(filepath.Join(folder.Path, trialName), text)
 	for sum, binary := range binaries {
 		// The go command replaces a binary by a new file, so the next build does not change this one.
-		if failed := os.Link(binary, filepath.Join(folder.Name(), sum)); !errors.Is(failed, fs.ErrExist) {
+		if failed := os.Link(binary, filepath.Join(folder.Path, sum)); !errors.Is(failed, fs.ErrExist) {
 			err = errors.Join(err, failed)
 		}
 	}
 	if err != nil {
-		_ = folder.Close()
+		folder.Leave()
 		return nil, 0, err
 	}
 	return folder, changed, nil
@@ -153,7 +154,7 @@ func load(dir, coverage string) (*explore.Registry, error) {
 		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}
 	}
 	r := t.Registry()
-	r.Digest, r.WorkerEnv = digest(text), []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
+	r.Digest, r.WorkerEnv = buildcache.Digest(text), []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
 	return r, nil
 }
 

@@ -53,14 +53,14 @@ func (c Call) RunBuilt(env ...string) {
 	t.Helper()
 	ctx, cancel := beforeTimeout(t)
 	defer cancel()
-	binary, err := built(ctx)
+	binary, release, err := built(ctx)
 	if err != nil && ctx.Err() != nil {
 		t.Fatal("the time of go test -timeout is over while the test is compiled for the simulation, together with Go's standard library. " +
 			"That takes some minutes the first time. What is compiled so far is kept: run the test again, or give it more time")
 	} else if err != nil {
 		t.Fatal(err)
 	}
-	go keep(ctx, binary, keptFor/4)
+	defer release()
 	child := exec.CommandContext(ctx, binary, slices.Concat(c.args(), []string{"-test.v=" + fmt.Sprint(testing.Verbose())}, flag.Args())...)
 	// Each seed has a process of its own, and with the race detector, each would wait for a second when it ends.
 	child.Env = slices.Concat(os.Environ(), bubble.Environment, env, antithesis, []string{"GORACE=atexit_sleep_ms=0 " + os.Getenv("GORACE")})

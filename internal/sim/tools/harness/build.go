@@ -3,11 +3,7 @@ package harness
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,81 +13,71 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/overlay"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 )
 
-// built returns the test of this process, built with the overlay of package bubble. It is kept for the next time.
-func built(ctx context.Context) (string, error) {
+// built returns the test of this process, built with the overlay of package bubble. It stays in the cache at least until
+// release is called: the binary must not vanish while it runs, because it starts a process for each seed.
+func built(ctx context.Context) (binary string, release func(), err error) {
 	this, err := digest()
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	cache, err := os.UserCacheDir()
+	cache, err := buildcache.Open()
+	if err != nil && os.Getenv(buildcache.Variable) == "" { // tests also run for users without a home
+		cache = buildcache.Cache(filepath.Join(os.TempDir(), "lockstep-programs"))
+	} else if err != nil {
+		return "", nil, err
+	}
+	folder, err := cache.Enter(ctx, buildcache.Test+this, buildcache.Shared, func() {})
 	if err != nil {
-		cache = os.TempDir()
+		return "", nil, err
 	}
-	cache = filepath.Join(cache, "lockstep-simtest")
-	binary := filepath.Join(cache, this+".test")
-	now := time.Now()
-	if os.Chtimes(binary, now, now) == nil {
-		return binary, nil
+	binary = filepath.Join(folder.Path, "simulation.test")
+	if !exists(binary) {
+		if err := buildInTurn(ctx, cache, binary); err != nil {
+			folder.Leave()
+			return "", nil, err
+		}
+		cache.Trim()
 	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return "", err
-	}
+	return binary, folder.Leave, nil
+}
+
+// workshop is the folder of the cache in which tests are built.
+const workshop = "lockstep-simtest"
+
+// buildInTurn builds the test when no other one is being built. Tests that were built at the same time would all compile
+// Go's standard library.
+func buildInTurn(ctx context.Context, cache buildcache.Cache, binary string) error {
 	waits := tellAfter(slowBuild, "another test is being compiled; this one is next")
-	end, err := turn(ctx, filepath.Join(cache, "building"))
+	turn, err := cache.Enter(ctx, workshop, buildcache.Exclusive, func() {})
 	waits.Stop()
 	if err != nil {
-		return "", err
+		return err
 	}
-	defer end()
-	if os.Chtimes(binary, now, now) == nil { // another test of this binary has built it meanwhile
-		return binary, nil
+	defer turn.Leave()
+	if exists(binary) { // another test of this binary has built it meanwhile
+		return nil
 	}
-	leftovers, _ := filepath.Glob(filepath.Join(cache, "build-*")) // of tests that were killed
+	leftovers, _ := filepath.Glob(filepath.Join(turn.Path, "build-*")) // of tests that were killed
 	for _, old := range leftovers {
-		if info, err := os.Stat(old); err == nil && time.Since(info.ModTime()) > time.Hour {
-			_ = os.RemoveAll(old)
-		}
+		_ = os.RemoveAll(old)
 	}
-	dir, err := os.MkdirTemp(cache, "build-")
+	dir, err := os.MkdirTemp(turn.Path, "build-")
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	if err := build(ctx, dir, filepath.Join(dir, "test")); err != nil {
-		return "", err
+		return err
 	}
-	trim(cache)
-	return binary, os.Rename(filepath.Join(dir, "test"), binary)
+	return os.Rename(filepath.Join(dir, "test"), binary)
 }
 
-// turn waits until no other test is being built. Tests that were built at the same time would all compile Go's standard
-// library. A file tells others that this process builds. If nobody has touched it for a minute, its process has died.
-func turn(ctx context.Context, file string) (end func(), err error) {
-	for look := time.Tick(200 * time.Millisecond); ; {
-		f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-		if err == nil {
-			_ = f.Close() // nothing was written
-			building, ended := context.WithCancel(ctx)
-			go keep(building, file, 5*time.Second)
-			return func() {
-				ended()
-				_ = os.Remove(file)
-			}, nil
-		}
-		if !errors.Is(err, fs.ErrExist) {
-			return nil, err
-		}
-		if info, err := os.Stat(file); err == nil && time.Since(info.ModTime()) > time.Minute {
-			_ = os.Remove(file)
-		}
-		select {
-		case <-look:
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
+func exists(file string) bool {
+	_, err := os.Stat(file)
+	return err == nil
 }
 
 // digest identifies this binary, and so the sources, the options and the release of Go that it was built from.
@@ -100,57 +86,8 @@ func digest() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = f.Close() }()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, f); err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("%x", sum.Sum(nil)[:16]), nil
-}
-
-// Of the tests that were built, the keptBinaries newest ones remain, and those that were in use less than keptFor ago.
-// Each takes about 50 MB.
-const (
-	keptBinaries = 8
-	keptFor      = 10 * time.Minute
-)
-
-// keep marks a file as used until the context ends. The binary of a test must not vanish while it runs, because it
-// starts a process for each seed.
-func keep(ctx context.Context, file string, every time.Duration) {
-	for ticks := time.Tick(every); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-ticks:
-			_ = os.Chtimes(file, now, now)
-		}
-	}
-}
-
-// trim removes the binaries that were not used for longest.
-func trim(cache string) {
-	all, err := filepath.Glob(filepath.Join(cache, "*.test"))
-	if err != nil || len(all) < keptBinaries {
-		return
-	}
-	used := func(path string) time.Time {
-		info, err := os.Stat(path)
-		if err != nil {
-			return time.Time{} // another process has removed it
-		}
-		return info.ModTime()
-	}
-	slices.SortFunc(all, func(a, b string) int { return used(a).Compare(used(b)) })
-	for _, old := range all[:len(all)-keptBinaries+1] {
-		if time.Since(used(old)) > keptFor {
-			_ = os.Remove(old)
-		}
-	}
+	binary, err := os.ReadFile(path)
+	return buildcache.Digest(binary), err
 }
 
 // slowBuild is after which time a message says what takes so long.

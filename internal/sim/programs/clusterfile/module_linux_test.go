@@ -3,47 +3,18 @@ package clusterfile
 import (
 	"archive/zip"
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 func write(t *testing.T, path, text string) {
 	t.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestTheCacheKeepsWhatIsNewOrInUse(t *testing.T) {
-	c := cache(t.TempDir())
-	names := []string{"notes", "build-" + digest([]byte("held")), "build-" + digest([]byte("old")), "cluster-" + digest([]byte("new"))}
-	held, err := c.enter(t.Context(), names[1], false, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer held.Close()
-	for i, name := range names {
-		dir, used := filepath.Join(string(c), name), time.Now().Add(time.Duration(i-10)*time.Hour)
-		write(t, filepath.Join(dir, "file"), strings.Repeat("x", 100_000))
-		if err := os.Chtimes(dir, used, used); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c.trim(150_000)
-	for i, name := range names {
-		if _, err := os.Stat(filepath.Join(string(c), name)); (err != nil) != (i == 2) {
-			t.Errorf("folder %d: %v", i, err)
-		}
-	}
-	ctx, giveUp := context.WithCancel(t.Context())
-	if _, err := c.enter(ctx, names[1], true, giveUp); !errors.Is(err, context.Canceled) {
-		t.Errorf("a builder has not waited for the lock: %v", err)
 	}
 }
 

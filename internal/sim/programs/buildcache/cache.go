@@ -1,0 +1,118 @@
+// Package buildcache keeps what was built for the simulator: whole programs, and the second builds of tests. Several
+// processes can use it at once.
+package buildcache
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// Variable is the environment variable that chooses another folder for the cache.
+const Variable = "SIM_CACHE"
+
+// mostBytes is the size to which the cache is trimmed. The binary of a large server or of a test has about 50 MB.
+const mostBytes = 2 << 30
+
+// Cache is a folder with a folder for each thing that was built. A process locks the folders that it uses, and only
+// folders without a lock are removed.
+type Cache string
+
+// Open returns the user's cache.
+func Open() (Cache, error) {
+	dir := os.Getenv(Variable)
+	if dir == "" {
+		all, err := os.UserCacheDir()
+		if err != nil {
+			return "", errors.New("there is no folder for the built programs; set HOME or " + Variable)
+		}
+		dir = filepath.Join(all, "lockstep-programs")
+	}
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	return Cache(dir), os.MkdirAll(dir, 0o755)
+}
+
+// The beginnings of the names of folders. A Digest follows.
+const (
+	Build   = "build-"   // a whole program
+	Cluster = "cluster-" // a cluster of them that is ready to run
+	Test    = "test-"    // the second build of a test
+)
+
+// ownFolder matches these names. Other folders are never removed, because a user may choose a folder that has some.
+var ownFolder = regexp.MustCompile(`^(` + Build + `|` + Cluster + `|` + Test + `)[0-9a-f]{24}$`)
+
+// Digest returns a short name for a content.
+func Digest(b []byte) string {
+	sum := sha256.Sum256(b)
+	return fmt.Sprintf("%x", sum[:12])
+}
+
+// Enter creates a folder of the cache if necessary, and locks it. If it has to wait for another process, it calls
+// waits once.
+func (c Cache) Enter(ctx context.Context, name string, access Access, waits func()) (*Folder, error) {
+	dir := filepath.Join(string(c), name)
+	for look := time.Tick(100 * time.Millisecond); ; waits = func() {} {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return nil, err
+		}
+		if f, err := lock(dir, access); err == nil {
+			now := time.Now()
+			_ = os.Chtimes(dir, now, now) // at worst, the folder is removed earlier
+			return f, nil
+		} else if !errors.Is(err, errLocked) && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		waits()
+		select {
+		case <-look:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// Trim removes the folders that were not used for longest, until the others have at most 2 GiB. What it cannot read or
+// remove stays for the next time.
+func (c Cache) Trim() { c.trim(mostBytes) }
+
+func (c Cache) trim(limit int64) {
+	entries, _ := os.ReadDir(string(c))
+	var folders []fs.FileInfo
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && ownFolder.MatchString(e.Name()) {
+			folders = append(folders, info)
+		}
+	}
+	slices.SortFunc(folders, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	var counted []fs.FileInfo
+	for _, info := range folders {
+		dir := filepath.Join(string(c), info.Name())
+		_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
+			// Builds and clusters share their binaries by hard links.
+			if file, err := os.Lstat(path); err == nil && !slices.ContainsFunc(counted, func(o fs.FileInfo) bool { return os.SameFile(o, file) }) {
+				if limit -= file.Size(); file.Size() > 1<<20 {
+					counted = append(counted, file)
+				}
+			}
+			return nil
+		})
+		if limit >= 0 {
+			continue
+		}
+		if f, err := lock(dir, Exclusive); err == nil {
+			_ = os.RemoveAll(dir)
+			f.Leave()
+		}
+	}
+}
