@@ -18,7 +18,7 @@ const (
 // difference says where a repeated run has left its recording, and why it may have. The run stands still at this event.
 func (w *World) difference(d *explore.Divergence) string {
 	var b strings.Builder
-	text, line := explore.DifferenceOfPrograms(d, w.names(), w.said)
+	text, line := explore.DifferenceOfPrograms(d, w.rules.Names(), w.said)
 	b.WriteString(text)
 	for _, use := range w.real.used {
 		fmt.Fprintf(&b, "\nA likely cause: %s.", use)

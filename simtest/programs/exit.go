@@ -6,10 +6,9 @@ import (
 	"os"
 	"slices"
 	"syscall"
-	"time"
 
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/sim"
 )
 
 // signalled carries out a call of os.Exit or of package signal, within this process alone.
@@ -115,43 +114,16 @@ func (p *process) quit(err error) {
 	select {}
 }
 
-// exits judges the processes of a machine that end with an exit code. A server may give up because of a fault. But when
-// the faults are over, the run goes on until a process has lived longer than the last one that gave up.
-type exits struct {
-	last  *exitError    // nil if there is nothing to wait for
-	lived time.Duration // how long that process ran
-	began sim.Time      // when the present process began; negative if there is none
-	late  int           // how many have given up after the faults
-}
-
-const (
-	mostLateExits = 3
-	exitMargin    = 2 * time.Second
-	longestProof  = 20 * time.Second // the run has only so much time to end
-)
-
-// ended notes the end of a process, and reports whether the machine keeps failing without a fault.
-func (e *exits) ended(err error, now sim.Time, healed bool) (keepsFailing bool) {
-	began := e.began
-	e.began = -1
-	exit, ok := errors.AsType[*exitError](err)
-	if !ok {
-		if err == nil {
-			e.last = nil
-		}
-		return false
+// endOf tells the rules what it means that a program has ended with an error, or with nil.
+func endOf(err error) rules.End {
+	if err == nil {
+		return rules.End{Kind: rules.Succeeded}
 	}
-	e.last, e.lived = exit, time.Duration(now-began)
-	if healed {
-		e.late++
+	e := rules.End{Kind: rules.Returned, How: "has failed: " + err.Error(), Reason: err.Error()}
+	if _, exited := errors.AsType[*exitError](err); exited {
+		e.Kind = rules.Failed
+	} else if errors.Is(err, errPanic) {
+		e.Kind = rules.Aborted
 	}
-	return e.late >= mostLateExits
-}
-
-// unproven reports whether the run has to wait for the machine.
-func (e *exits) unproven(now sim.Time) bool {
-	if e.last != nil && e.began >= 0 && time.Duration(now-e.began) > min(e.lived+exitMargin, longestProof) {
-		e.last = nil
-	}
-	return e.last != nil && e.late < mostLateExits
+	return e
 }

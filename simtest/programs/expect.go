@@ -39,7 +39,8 @@ func (w *World) device() any {
 
 // watchExpectations begins the checks of a run, with what was declared while the world was prepared.
 func (w *World) watchExpectations() {
-	w.checks = expected.Watch(w.sim, (*schedule.Kind).ForPrograms)
+	w.checks = expected.Watch(w.sim, (*schedule.Kind).ForTests)
+	w.checks.Holds = w.rules.Says
 	w.outside.write = w.checks.Open(expected.Test, func([]byte) {}, harness.Replacements)
 	w.outside.write(w.outside.early)
 }

@@ -4,14 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -23,7 +21,8 @@ type guest struct{ *World }
 func (w *World) newGuest(s *world.World) world.Guest {
 	w.sim, w.reported, w.garbage = s, map[string]bool{}, bubble.NewGarbage()
 	w.said, w.real.seen, w.real.logs = map[netmodel.Addr]string{}, map[string]bool{}, map[string]string{}
-	w.slow = &slowPlaces{Locks: s.Schedule.Locks, seed: s.Kernel.Seed()}
+	w.slow = &slowPlaces{seed: s.Kernel.Seed()}
+	w.applyRules()
 	w.asserted.Begin()
 	w.cleanups.before = w.cleanups.Count()
 	bubble.OnPanic(w.panicked)
@@ -32,7 +31,7 @@ func (w *World) newGuest(s *world.World) world.Guest {
 	w.mu.Lock()
 	log.SetOutput(output{w})
 	g, l := guest{w}, &s.Load
-	l.Begin, l.Close, l.Unsettled, l.Names, l.Stacks = g.startClients, g.close, g.unsettled, w.names, w.goroutines
+	l.Begin, l.Close, l.Stacks = g.startClients, g.close, w.goroutines
 	l.Lasts = func() time.Duration { return w.lasts }
 	l.Counts = func() runs.OpCounts { return w.counts }
 	s.Watch.ClockChanged = func(on *world.Machine) {
@@ -43,6 +42,21 @@ func (w *World) newGuest(s *world.World) world.Guest {
 	s.Contact.Wanted, l.End = w.serves, g.end
 	w.watchExpectations()
 	return g
+}
+
+// applyRules gives the run the rules for users' programs. Each setting keeps something that the manual promises, or
+// that released tests rely on.
+func (w *World) applyRules() {
+	w.rules = rules.New(w.sim, w.names(), rules.Settings{
+		StopTime: 2 * time.Second, ServersMayFinish: true, DisksExcuseNothing: true, LongestProof: 20 * time.Second,
+		GoesOnAfterFailure: true, SlowEverywhere: true, Oracle: harness.Program, Violate: w.failWith,
+	})
+	for i := range min(len(w.machines), len(w.rules.Servers)) {
+		w.machines[i].rules = w.rules.Servers[i]
+	}
+	for i, m := range w.clients {
+		m.rules = w.rules.Clients[i]
+	}
 }
 
 // on calls f for a machine. A schedule may have more machines than the world, because it has at least one.
@@ -58,13 +72,7 @@ func (g guest) Start(p *world.Process) {
 	e := env.Env{Clock: p.Clock(), Disk: p.Machine.Device().MountProgram(p.Loop.Do)}
 	g.on(p.Machine.ID, func(m *Machine) {
 		m.boots++
-		m.exits.began = g.sim.Now()
-		m.start(e, p.Loop.Do, func(err error) {
-			if m.exits.ended(err, g.sim.Now(), g.closing) {
-				g.fail(harness.Program, fmt.Sprintf("%s ends again and again, although the faults are over: %v", m.name, err))
-			}
-			p.Exit(err)
-		})
+		m.start(e, p.Loop.Do, func(err error) { g.exit(m, err) })
 	})
 }
 
@@ -73,35 +81,34 @@ func (g guest) Stop(p *world.Process) { g.on(p.Machine.ID, (*Machine).stop) }
 
 // Kill ends the program of a machine in the middle of whatever it does.
 func (g guest) Kill(p *world.Process) {
-	g.on(p.Machine.ID, func(m *Machine) { m.ahead, m.exits.began = m.process.kill(), -1 })
+	g.on(p.Machine.ID, func(m *Machine) { m.ahead = m.process.kill() })
 }
 
 // startClients begins the clients.
 func (g guest) startClients() {
 	for _, m := range g.clients {
-		g.startClient(m, func(err error) {
-			if !g.told(err) {
-				g.fail(harness.Program, fmt.Sprintf("%s has failed: %v", m.name, err))
-			}
-		})
+		g.startClient(m, func(err error) { g.exit(m, err) })
 	}
 }
 
-// told reports whether there is nothing more to say about the end of a client or a final check.
+// exit ends the process of a program that has returned, exited or panicked.
+func (g guest) exit(m *Machine, err error) {
+	e := endOf(err)
+	if err == nil || !g.told(err) {
+		m.rules.Judge(e)
+	}
+	m.rules.Exit(e)
+}
+
+// told reports whether there is nothing more to say about the end of a program or a final check.
 func (g guest) told(err error) bool {
 	return err == nil || errors.Is(err, errPanic) || errors.Is(err, harness.ErrGoexit) && len(g.reported) > 0
 }
 
 func (g guest) startClient(m *Machine, ended func(error)) {
-	m.running = true
-	m.tell(timeline.MarkServes, "")
-	do := func(f func()) { f() }
-	disk := diskmodel.New(g.sim.Kernel, uint64(m.addr), diskmodel.DefaultConfig()).MountProgram(do)
-	m.start(env.Env{Clock: g.sim.TrueClock(), Disk: disk}, do, func(err error) {
-		m.running = false
-		m.process.kill() // with the goroutines that it has left behind
-		g.sim.Net.Close(env.NodeID(m.addr))
-		m.tell(timeline.MarkStopped, errorText(err))
+	c := m.rules.Client
+	c.Start(func() { m.process.kill() }) // with the goroutines that it has left behind
+	m.start(env.Env{Clock: c.Clock(), Disk: c.Device().MountProgram(c.Do)}, c.Do, func(err error) {
 		ended(err)
 		if g.closing {
 			g.finals()
@@ -114,9 +121,9 @@ func (g guest) close() {
 	if g.closing {
 		return
 	}
-	g.closing, g.slow.over = true, true
+	g.closing = true
 	for _, m := range g.clients {
-		if m.running {
+		if m.rules.Client.Runs() {
 			m.stop()
 		}
 	}
@@ -125,6 +132,7 @@ func (g guest) close() {
 
 // end is called when the run is over.
 func (g guest) end() {
+	g.slow.end(g.rules)
 	g.cleanUp()
 	if g.checks.Succeeded() { // clients may reach servers through shared variables, which the simulator does not see
 		g.sim.Contact.Made = true
@@ -133,12 +141,13 @@ func (g guest) end() {
 
 // finals begins the next final check when all clients have ended.
 func (g guest) finals() {
-	if len(g.finally) == 0 || slices.ContainsFunc(g.clients, func(m *Machine) bool { return m.running }) {
+	if len(g.finally) == 0 || g.rules.RunningClient() != nil {
 		return
 	}
 	f := g.finally[0]
 	g.World.finally = g.finally[1:]
-	m := &Machine{w: g.World, name: "final check", addr: netmodel.ClientBase + netmodel.Addr(len(g.clients))}
+	client := g.rules.AddClient("final check")
+	m := &Machine{w: g.World, name: client.Name, addr: client.Addr(), rules: client}
 	m.program = func(m *Machine) error {
 		for until := time.Now().Add(finalTime); ; time.Sleep(finalPause) { //nolint:forbidigo // simulated time
 			if err := f.f(m); err == nil || time.Now().After(until) {
@@ -148,6 +157,7 @@ func (g guest) finals() {
 	}
 	g.World.clients = append(g.clients, m)
 	g.startClient(m, func(err error) {
+		client.Exit(endOf(err))
 		if !g.told(err) {
 			g.failWith(harness.Invariant, fmt.Sprintf("%s, %v after the faults: %v", f.name, finalTime, err), g.goroutines())
 		}
@@ -158,37 +168,3 @@ const (
 	finalTime  = 30 * time.Second
 	finalPause = 100 * time.Millisecond
 )
-
-// pending returns the number of things for which the run has to wait.
-func (g guest) pending() int {
-	n := len(g.finally)
-	for _, m := range g.clients {
-		if m.running {
-			n++
-		}
-	}
-	for _, m := range g.machines {
-		if m.exits.unproven(g.sim.Kernel.Now()) {
-			n++
-		}
-	}
-	return n
-}
-
-// unsettled returns the first reason why the run cannot end yet, or "".
-func (g guest) unsettled() string {
-	if g.pending() == 0 {
-		return ""
-	}
-	for _, m := range g.clients {
-		if m.running {
-			return m.name + " has not ended, although its context has"
-		}
-	}
-	for _, m := range g.machines {
-		if m.exits.last != nil {
-			return fmt.Sprintf("%s does not keep running: %v", m.name, m.exits.last)
-		}
-	}
-	return "a final check has not begun"
-}

@@ -7,35 +7,33 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// drawLocks returns how a seed delays programs at their mutexes. Every third seed does not.
-func drawLocks(seed uint64) schedule.Locks {
-	if seed%3 == 0 {
-		return schedule.Locks{}
-	}
-	draw := sim.NewRand(seed, "locks", 0)
-	return schedule.Locks{SlowPPM: 1_000_000 >> draw.Below(3), DelayNs: int64(time.Millisecond) << draw.Between(1, 5)}
-}
-
 // slowPlaces lets other goroutines overtake one that is about to lock a mutex or to use an atomic value. Otherwise a
 // goroutine would only be interrupted where it waits, and nothing could come between two such operations.
 type slowPlaces struct {
-	schedule.Locks
-	seed   uint64
-	over   bool
-	places [8191]place // a cache
-	recent []delay     // the last delays
+	now     rules.Slow // of the process that runs
+	seed    uint64
+	places  [8191]place // a cache
+	recent  []delay     // the last delays
+	reached *reached    // the slow places so far, the latest first
 }
 
 // place is a line of code for which the function of bubble.OnLock is called.
 type place struct {
-	pc   uintptr
-	name string // empty unless the code is the user's
-	slow bool
+	pc      uintptr
+	name    string // empty unless the code is the user's
+	rank    uint64 // the place is slow if the share in ppm is larger
+	reached bool   // it is in slowPlaces.reached
+}
+
+// reached is an element of a list. The race detector would see two programs append to a slice.
+type reached struct {
+	name   string
+	before *reached
 }
 
 type delay struct {
@@ -49,16 +47,57 @@ const shownDelays = 3
 // build. Only one goroutine runs at a time, and a lock here would hide the data races of programs.
 //
 //go:norace
-func (s *slowPlaces) at(pc uintptr) (name string, slow bool) {
+func (s *slowPlaces) at(pc uintptr) (name string, slow bool, longest time.Duration) {
 	if pc == 0 {
-		return "", false
+		return "", false, 0
 	}
 	p := &s.places[pc%uintptr(len(s.places))]
 	if p.pc != pc {
 		name := stack.Place(pc)
-		*p = place{pc: pc, name: name, slow: name != "" && sim.Mix(s.seed, sim.Sum([]byte(name)))%1_000_000 < s.SlowPPM}
+		*p = place{pc: pc, name: name, rank: sim.Mix(s.seed, sim.Sum([]byte(name))) % 1_000_000}
 	}
-	return p.name, p.slow && !s.over
+	if p.name == "" || p.rank >= s.now.PPM && !s.named(p.name) {
+		return p.name, false, 0
+	}
+	if !p.reached {
+		p.reached = true
+		s.reach(p.name)
+	}
+	return p.name, true, s.now.Longest
+}
+
+// named reports whether a fault names a place.
+//
+//go:norace
+func (s *slowPlaces) named(name string) bool {
+	for _, named := range s.now.Places { //nolint:modernize // the race detector would look into slices.Contains
+		if named == name {
+			return true
+		}
+	}
+	return false
+}
+
+// reach notes a slow place, also if it delays nothing: it may let others overtake, and it draws random numbers.
+//
+//go:norace
+func (s *slowPlaces) reach(name string) {
+	for r := s.reached; r != nil; r = r.before {
+		if r.name == name {
+			return
+		}
+	}
+	s.reached = &reached{name: name, before: s.reached}
+}
+
+// end tells the rules which slow places the run has reached. No place is slow afterwards.
+//
+//go:norace
+func (s *slowPlaces) end(run *rules.Run) {
+	s.now = rules.Slow{}
+	for r := s.reached; r != nil; r = r.before {
+		run.Delayed(r.name)
+	}
 }
 
 // Operations take stepCost each, as in whole programs, so that a loop that spins until something happens comes to an end.
@@ -93,8 +132,7 @@ func (w *World) step(holding bool) {
 // it, a crash would leave it locked for ever. The operations of the standard library are not counted, because some of
 // them depend on the garbage collector.
 func (w *World) locks(pc uintptr, locking, holding bool) {
-	s := w.slow
-	place, slow := s.at(pc)
+	place, slow, longest := w.slow.at(pc)
 	if place != "" || pc == 0 {
 		w.step(holding)
 	}
@@ -102,9 +140,9 @@ func (w *World) locks(pc uintptr, locking, holding bool) {
 		return
 	}
 	switch draw := rand.N(4); {
-	case draw == 0 && !holding && s.DelayNs > 0:
+	case draw == 0 && !holding && longest > 0:
 		// Short delays are more frequent than long ones.
-		if lasts := 1 + rand.N(time.Duration(s.DelayNs))>>rand.N(6); w.delays(place, locking, lasts) {
+		if lasts := 1 + rand.N(longest)>>rand.N(6); w.delays(place, locking, lasts) {
 			time.Sleep(lasts) //nolint:forbidigo // simulated time
 		}
 	case draw <= 1:

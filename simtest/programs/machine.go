@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
@@ -18,15 +19,14 @@ type Machine struct {
 	addr    netmodel.Addr
 	program func(*Machine) error
 	boots   uint64
-	exits   exits
-	ahead   time.Duration // the drift of its clock until the present process began
+	rules   *rules.Machine // nil until the run begins
+	ahead   time.Duration  // the drift of its clock until the present process began
 
 	// These fields belong to the present process.
 	process *process
 	ctx     context.Context
 	cancel  context.CancelFunc
 	disk    diskmodel.ProgramDisk
-	running bool // only for a client
 }
 
 // Name returns the name of the machine.
@@ -45,7 +45,7 @@ var errPanic = errors.New("it panicked")
 
 // start begins a process. The function ended is called when its program has returned or panicked.
 func (m *Machine) start(e env.Env, do func(func()), ended func(error)) {
-	this := &Machine{w: m.w, name: m.name, addr: m.addr, ahead: m.ahead, disk: e.Disk.(diskmodel.ProgramDisk)} // a goroutine of an earlier process keeps its own
+	this := &Machine{w: m.w, name: m.name, addr: m.addr, rules: m.rules, ahead: m.ahead, disk: e.Disk.(diskmodel.ProgramDisk)} // a goroutine of an earlier process keeps its own
 	p := m.w.newProcess(this, m.boots, e.Clock, do)
 	p.ended = ended
 	this.process, m.process = p, p

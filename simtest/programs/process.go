@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -72,6 +72,7 @@ func (p *process) turn() {
 	woken := p.woken
 	p.woken = nil
 	p.w.running = p
+	p.w.slow.now = p.m.rules.Slow()
 	p.now = p.began + p.clock.Monotonic()
 	next := p.bubble.Run(p.now, sim.Mix(p.key, p.turns), func() {
 		for _, f := range woken {
@@ -130,7 +131,7 @@ func (p *process) panicked(value any) {
 	where := stack.Of(stack.Recovered(value))
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	p.w.failWith(harness.Program, fmt.Sprintf("%s panicked: %v", p.m.name, value), where)
+	p.m.rules.Judge(rules.End{Kind: rules.Aborted, How: fmt.Sprint("panicked: ", value), Details: where}) // now, because a fault may kill it before its end is due
 	p.end(errPanic)
 }
 

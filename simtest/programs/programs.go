@@ -61,14 +61,9 @@ func simulate(c harness.Call, prepare func(*World)) {
 	defer stop()
 	w.cleanups.prepared = w.cleanups.TakeAfter(before)
 	defer w.cleanUpUnused()
-	draw := func(seed uint64) schedule.Schedule {
-		s := w.schedule(seed)
-		s.Locks = drawLocks(seed)
-		return s
-	}
 	c.Simulate(harness.ProgramsTool(&explore.Registry{
-		Scenarios: []runs.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: draw}},
-		Guest: world.Func(func(s *world.World) world.Guest {
+		Scenarios: []runs.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: w.schedule}},
+		Guest: world.FuncWith((*schedule.Kind).ForTests, func(s *world.World) world.Guest {
 			cryptotest.SetGlobalRandom(t, s.Kernel.Seed())
 			return w.newGuest(s)
 		}),

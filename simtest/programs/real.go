@@ -228,5 +228,6 @@ func (p *process) says(text string) {
 	if line := strings.TrimSpace(text); line != "" {
 		p.w.said[p.m.addr], p.saidIn = line, p.turns
 		p.m.tell(timeline.MarkLogged, text)
+		p.w.rules.Says(p.m.addr, line)
 	}
 }

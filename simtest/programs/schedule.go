@@ -3,6 +3,7 @@ package programs
 import (
 	"time"
 
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 )
@@ -14,7 +15,7 @@ func UsualFaults() (names []string) { return schedule.UsualKinds() }
 // possibleFaults returns the kinds of faults that can strike programs.
 func possibleFaults() (names []string) {
 	for _, k := range schedule.Kinds() {
-		if k.ForPrograms() {
+		if k.ForTests() {
 			names = append(names, k.Name)
 		}
 	}
@@ -27,8 +28,12 @@ func (w *World) schedule(seed uint64) schedule.Schedule {
 	if len(kinds) == 0 {
 		kinds = UsualFaults()
 	}
-	s := schedule.Draw(seed, len(w.machines), len(w.clients), w.lasts, kinds)
+	search := rules.Search{
+		Servers: len(w.machines), Clients: len(w.clients), Kinds: kinds, Duration: w.lasts,
+		Settle:     harness.EndTime + time.Duration(len(w.finally)+1)*finalTime, // a final check that fails ends before, and says why
+		ManyPieces: true, NoCallSites: true, DenseSlowPlaces: true,
+	}
+	s := search.Schedule(seed)
 	s.Scenario = "faults"
-	s.HealNs = int64(harness.EndTime + time.Duration(len(w.finally)+1)*finalTime) // a final check that fails ends before, and says why
 	return s
 }

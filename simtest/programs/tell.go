@@ -16,18 +16,11 @@ func (m *Machine) tell(kind timeline.MarkKind, text string) {
 	m.w.sim.Log(timeline.Mark{Kind: kind, Node: uint64(m.addr), Text: text})
 }
 
-func errorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
-}
-
 // dialled tells how the machine has tried to connect another one.
 func (m *Machine) dialled(to netip.AddrPort, err error) {
 	name := to.String()
 	if owner, exists := m.owner(to.Addr()); exists && !to.Addr().IsLoopback() {
-		name = fmt.Sprintf("%s:%d", m.w.names().Of(owner), to.Port())
+		name = fmt.Sprintf("%s:%d", m.w.rules.Names().Of(owner), to.Port())
 	}
 	if err != nil {
 		m.tell(timeline.MarkConnection, fmt.Sprintf("cannot connect to %s: %v", name, cause(err)))
@@ -41,7 +34,7 @@ func (c *conn) broken(err error) {
 	if !errors.Is(err, netmodel.ErrReset) && !errors.Is(err, netmodel.ErrTimedOut) {
 		return
 	}
-	c.p.m.tell(timeline.MarkConnection, fmt.Sprintf("loses a connection with %s: %v", c.p.w.names().Of(c.tcp.Remote().Addr), errno(err)))
+	c.p.m.tell(timeline.MarkConnection, fmt.Sprintf("loses a connection with %s: %v", c.p.w.rules.Names().Of(c.tcp.Remote().Addr), errno(err)))
 }
 
 // cause returns the innermost error, such as "connection refused".

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -36,6 +37,7 @@ type World struct {
 	slow     *slowPlaces
 	said     map[netmodel.Addr]string // the last line in the log of each machine
 	sim      *world.World
+	rules    *rules.Run
 	running  *process // the one that runs now
 	reported map[string]bool
 	serves   bool // the test has added both machines and clients

@@ -46,7 +46,7 @@ var steps = []step{
 	{
 		name: "examples",
 		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
-		code: []string{"simtest/programs/", "internal/sim/tools/harness/", "internal/sim/programs/bubble/", "internal/sim/world/"},
+		code: []string{"simtest/programs/", "internal/sim/tools/harness/", "internal/sim/programs/*.go", "internal/sim/programs/bubble/", "internal/sim/programs/buildcache/", "internal/sim/world/"},
 	},
 	{
 		name: "own-programs",

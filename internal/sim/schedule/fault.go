@@ -64,7 +64,7 @@ type Fault struct {
 	Direction string `json:"direction,omitempty"`
 
 	// Clients says whether a partition or a reset also affects the links between the targets and
-	// the clients.
+	// the clients. In simtest/programs, it also says whether slow places delay the clients.
 	Clients bool `json:"clients,omitempty"`
 
 	// LatencyNs is added to each message of a degraded link or to each

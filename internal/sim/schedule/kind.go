@@ -71,6 +71,7 @@ const (
 	Programs                 // runs of other programs (see package simtest/programs), also whole ones
 	Whole                    // runs of whole programs, each in a process of its own (see package whole)
 	NodesOrWhole             // runs of the engine's nodes, and runs of whole programs
+	TestsOrWhole             // runs of package simtest/programs and of whole programs, but not of other guests
 )
 
 // Excuses is a set of things that nodes need not do.
@@ -109,11 +110,16 @@ func KindOf(name string) *Kind {
 // the engine's nodes.
 func (k *Kind) ForPrograms() bool { return k.Runs == All || k.Runs == Programs }
 
+// ForTests reports whether faults of this kind can strike the machines of package simtest/programs.
+func (k *Kind) ForTests() bool { return k.ForPrograms() || k.Runs == TestsOrWhole }
+
 // ForWhole reports whether faults of this kind can strike machines that run whole programs.
-func (k *Kind) ForWhole() bool { return k.ForPrograms() || k.Runs == Whole || k.Runs == NodesOrWhole }
+func (k *Kind) ForWhole() bool { return k.ForTests() || k.Runs == Whole || k.Runs == NodesOrWhole }
 
 // ForNodes reports whether faults of this kind can strike the engine's nodes, at least those of a managed cluster.
-func (k *Kind) ForNodes() bool { return k.Runs != Programs && k.Runs != Whole }
+func (k *Kind) ForNodes() bool {
+	return k.Runs != Programs && k.Runs != Whole && k.Runs != TestsOrWhole
+}
 
 // Idle reports whether the fault has no effect because it ends at once.
 func Idle(f *Fault) bool {

@@ -162,7 +162,7 @@ var kinds = []Kind{
 		},
 	},
 	{Name: Suspend, Family: processes, Title: "suspension of", Excuses: Elections | KeepingUp, Weaker: Pause},
-	{Name: SlowPlaces, Family: processes, Title: "slow places in", Runs: Whole, Details: placesText, Draw: drawSlowPlaces, Check: checkSlowPlaces},
+	{Name: SlowPlaces, Family: processes, Title: "slow places in", Runs: TestsOrWhole, Details: placesText, Draw: drawSlowPlaces, Check: checkSlowPlaces},
 	{
 		Name: Upgrade, Family: processes, Title: "clean stop of", Span: Returns, Runs: Whole, Weaker: Stop,
 		Details: func(f *Fault) string { return ", to come back as version " + f.Version },

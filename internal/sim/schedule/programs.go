@@ -35,7 +35,7 @@ func (s *Schedule) prepareForPrograms(possible func(*Kind) bool) error {
 	s.Workload = load
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
-		case !possible(KindOf(f.Kind)) && KindOf(f.Kind).Runs == Whole:
+		case !possible(KindOf(f.Kind)) && KindOf(f.Kind).mostlyWhole():
 			return onlyForWhole(i, f)
 		case !possible(KindOf(f.Kind)):
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the nodes of a Lockstep cluster", i, f.Kind)
@@ -60,7 +60,7 @@ func (s *Schedule) refuseWhatIsForPrograms() error {
 		switch f := &s.Faults[i]; {
 		case KindOf(f.Kind).Runs == Programs:
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulate/simulating.md", i, f.Kind)
-		case KindOf(f.Kind).Runs == Whole:
+		case KindOf(f.Kind).mostlyWhole():
 			return onlyForWhole(i, f)
 		case f.On == OnLog:
 			return fmt.Errorf("schedule: faults[%d].on: %q is only for whole programs, so the command needs their cluster file", i, f.On)

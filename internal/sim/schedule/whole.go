@@ -14,16 +14,25 @@ const WholeScenario = "whole"
 
 // PrepareWhole is Prepare for a run of whole programs. They can have the faults of other programs, and a few more: see
 // Kind.ForWhole.
-func PrepareWhole(s *Schedule) error {
+func PrepareWhole(s *Schedule) error { return PrepareFor(s, (*Kind).ForWhole) }
+
+// PrepareFor is Prepare for programs that can have the given kinds of faults.
+func PrepareFor(s *Schedule, possible func(*Kind) bool) error {
 	if err := s.Validate(); err != nil {
 		return err
 	}
 	s.fill()
-	return s.prepareForPrograms((*Kind).ForWhole)
+	return s.prepareForPrograms(possible)
 }
+
+// mostlyWhole reports whether a fault of this kind suggests that its schedule is meant for a cluster file.
+func (k *Kind) mostlyWhole() bool { return k.Runs == Whole || k.Runs == TestsOrWhole }
 
 // onlyForWhole returns the error for the fault with the index i in a run that has no whole programs.
 func onlyForWhole(i int, f *Fault) error {
+	if KindOf(f.Kind).Runs == TestsOrWhole {
+		return fmt.Errorf("schedule: faults[%d].kind: %q is only for whole programs and simtest/programs, so the command needs their cluster file or their test", i, f.Kind)
+	}
 	return fmt.Errorf("schedule: faults[%d].kind: %q is only for whole programs, so the command needs their cluster file", i, f.Kind)
 }
 

@@ -28,6 +28,7 @@
 //	guest.go              what a guest must and may provide
 //	world.go, state.go    the world, and what can be read of it
 //	machine.go            a machine; machine_state.go has what can be read of it
+//	client.go             a machine that never fails
 //	process.go            a process; its event loop is in package sim/eventloop
 //	clock.go, entropy.go  the clocks of a machine, and crypto/rand
 //	link.go               the links between machines and clients

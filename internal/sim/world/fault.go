@@ -15,6 +15,8 @@ type Kind struct {
 	Healed bool
 	// May reports whether a fault may strike this target now. If May is nil, it always may.
 	May func(target *Machine) bool
+	// Incidental means that what succeeds during such faults proves nothing about faults: see runs.Result.Unproven.
+	Incidental bool
 
 	// apply is set for the kinds that stacked returns. It gives a machine the effects of all faults of the
 	// kind that are in force on it, and is nil for other kinds.

@@ -93,7 +93,9 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 	w.Mark(timeline.Mark{Kind: timeline.MarkFault, Text: strike.Text, Nodes: strike.Nodes})
 	w.Watch.Changing()
 	w.Watch.FaultBegins(f, targets, w.kinds[f.Kind].End != nil, strike)
-	w.underFaults.begin(w.Now(), w.Load.Counts().OK)
+	if !w.kinds[f.Kind].Incidental {
+		w.underFaults.begin(w.Now(), w.Load.Counts().OK)
+	}
 	w.Inflict(f, targets)
 	w.Watch.Changed()
 	if w.kinds[f.Kind].End == nil {
@@ -110,7 +112,9 @@ func (w *World) undo(a *activeFault) {
 		return
 	}
 	a.over, a.strike.EndNs = true, w.Now()
-	w.underFaults.end(w.Now(), w.Load.Counts().OK)
+	if !w.kinds[a.fault.Kind].Incidental {
+		w.underFaults.end(w.Now(), w.Load.Counts().OK)
+	}
 	w.Watch.Changing()
 	w.recordFault(a.fault, a.targets, 1)
 	w.Watch.FaultEnds(a.fault, a.targets)

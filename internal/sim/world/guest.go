@@ -17,7 +17,7 @@ type Guest interface {
 	// Start begins the guest's program in a new process. The program calls Process.Serve when it works.
 	Start(p *Process)
 	// Stop asks the program to end cleanly, and to call Process.Exit then. If it takes longer than two seconds, it is
-	// killed.
+	// killed, unless Rules.Waits gives it more.
 	Stop(p *Process)
 	// Kill is called when the process is gone. Nothing in it may run any more.
 	Kill(p *Process)
@@ -27,8 +27,13 @@ type Guest interface {
 // machines boot. It refuses the kinds of faults that are not schedule.Kind.ForPrograms, among them jumps of the wall
 // clock and swapped disks, and all roles but "all". A guest that needs these calls New and Run itself, as sim/cluster does.
 func Func(newGuest func(*World) Guest) runs.Func {
+	return FuncWith((*schedule.Kind).ForPrograms, newGuest)
+}
+
+// FuncWith is Func for a guest that defines further kinds of faults.
+func FuncWith(possible func(*schedule.Kind) bool, newGuest func(*World) Guest) runs.Func {
 	return func(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
-		if err := schedule.Prepare(&s, true); err != nil {
+		if err := schedule.PrepareFor(&s, possible); err != nil {
 			return nil, err
 		}
 		w := New(s, o)

@@ -27,7 +27,8 @@ var (
 
 // ProcessState is what can be read of a process. None of its methods changes the run.
 type ProcessState struct {
-	Incarnation uint64 // how many processes the machine had before
+	Incarnation uint64   // how many processes the machine had before
+	BeganNs     sim.Time // by the true clock
 
 	machine  *MachineState
 	origin   int64 // time that the machine's clock showed when the process began
@@ -70,7 +71,7 @@ type Process struct {
 
 func (m *Machine) newProcess() *Process {
 	w := m.w
-	p := &Process{ProcessState: ProcessState{Incarnation: m.boots, machine: &m.MachineState, origin: m.Local()}, Machine: m, w: w}
+	p := &Process{ProcessState: ProcessState{Incarnation: m.boots, BeganNs: w.Now(), machine: &m.MachineState, origin: m.Local()}, Machine: m, w: w}
 	p.key = sim.Mix(w.Kernel.Seed(), uint64(m.ID), m.boots)
 	p.Loop = eventloop.New(w.Kernel)
 	p.Loop.Gather = time.Duration(w.Schedule.Engine.TurnNs)

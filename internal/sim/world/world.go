@@ -21,10 +21,13 @@ type World struct {
 	Kernel   *sim.Kernel
 	Net      *netmodel.Net
 	Machines []*Machine     // the index is the node id - 1
+	Clients  []*Client      // see AddClient
 	Found    *runs.Findings // what the oracles of the world and of its guest have checked and found
 	Livelock Livelock
 	Contact  Contact
 	Probes   map[string]uint64 // becomes runs.Result.Probes
+
+	SlowPlaces []string // becomes runs.Result.SlowPlaces
 
 	// Guest must be set before Run. The guest may change the other three until then.
 	Guest Guest

@@ -17,16 +17,13 @@ type boot struct {
 // uptime returns how long a machine has been up when it starts a process. The seed decides how long it had been up
 // before the run, and how long it takes to boot, so that programs cannot compare the monotonic clocks of two machines.
 func (r *run) uptime(m *machine) time.Duration {
-	now := r.w.Now()
-	if m.server != nil {
-		now = m.server.Local()
-	}
+	now := m.rules.Local()
 	if !m.boot.running {
 		longest := 30 * time.Second
-		if m.ends.starts == 0 {
+		if m.starts == 0 {
 			longest = 30 * 24 * time.Hour
 		}
-		draw := sim.NewRand(r.w.Schedule.Seed, "boot", sim.Mix(uint64(m.host.Addr), m.ends.starts))
+		draw := sim.NewRand(r.w.Schedule.Seed, "boot", sim.Mix(uint64(m.host.Addr), m.starts))
 		m.boot = boot{running: true, atNs: now - int64(draw.Duration(time.Second, longest))}
 	}
 	return time.Duration(now - m.boot.atNs)

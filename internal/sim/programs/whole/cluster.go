@@ -3,11 +3,13 @@ package whole
 import (
 	"io/fs"
 	"net/netip"
+
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
 // Cluster has the machines of a run.
 type Cluster struct {
-	Servers []Machine `json:"-"` // the world's machines, which faults strike
+	Servers []Machine `json:"-"` // faults strike these
 	Clients []Machine `json:"-"` // these never fail, and their programs end by themselves
 
 	StrictNames   bool // the file systems have no journal, and promise no more than POSIX does
@@ -16,6 +18,17 @@ type Cluster struct {
 
 	// Coverage, unless it is nil, collects what the programs execute.
 	Coverage *Coverage `json:"-"`
+}
+
+func (c *Cluster) names() timeline.Names {
+	var names timeline.Names
+	for _, m := range c.Servers {
+		names.Machines = append(names.Machines, m.Name)
+	}
+	for _, m := range c.Clients {
+		names.Clients = append(names.Clients, m.Name)
+	}
+	return names
 }
 
 // Machine is a machine with one program.

@@ -1,20 +1,12 @@
 package whole
 
 import (
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // difference says where a repeated run has left its recording, and why it may have.
 func (c *Cluster) difference(d *explore.Divergence) string {
-	var names timeline.Names
-	for _, m := range c.Servers {
-		names.Machines = append(names.Machines, m.Name)
-	}
-	for _, m := range c.Clients {
-		names.Clients = append(names.Clients, m.Name)
-	}
-	text, _ := explore.DifferenceOfPrograms(d, names, nil)
+	text, _ := explore.DifferenceOfPrograms(d, c.names(), nil)
 	return text + "\nThe usual causes are a program or a cluster file that has changed since the first run, and assembly code that reads " +
 		"the processor's clock or its random numbers. If it is neither, please report this as a bug of the simulator."
 }

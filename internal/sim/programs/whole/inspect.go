@@ -60,10 +60,7 @@ func (m *machine) save(folder string) error {
 	if err != nil {
 		return err
 	}
-	disk := m.disk
-	if m.server != nil {
-		disk = m.server.Device()
-	}
+	disk := m.rules.Device()
 	for _, name := range disk.Files() {
 		if inode, exists := disk.Lookup(name); exists {
 			err = errors.Join(err, saveFile(root, name, inode, running))

@@ -46,7 +46,7 @@ func (p *process) flush() {
 	if line := strings.TrimSpace(strings.ToValidUTF8(string(l.partial), "\uFFFD")); line != "" {
 		p.r.w.Record(p.m.host.Addr, logged, l.partial)
 		p.r.tell(p.m, timeline.MarkLogged, line)
-		p.r.says(p.m.host.Addr, line)
+		p.r.rules.Says(p.m.host.Addr, line)
 		l.recent = append(l.recent[max(0, len(l.recent)+1-recentLines):], line)
 	}
 	l.partial = l.partial[:0]

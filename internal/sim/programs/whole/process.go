@@ -26,7 +26,6 @@ type process struct {
 	first  *kernel.Process
 	binary string
 	log    log
-	began  sim.Time
 	last   kernel.Exit // once the program has ended
 }
 
@@ -43,11 +42,11 @@ const logged = timeline.TraceLogged
 // start starts the present version of a machine's program.
 func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
 	v := &m.Versions[m.version]
-	seed := sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.ends.starts)
+	seed := sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.starts)
 	started := r.uptime(m) - clock.Monotonic()
-	m.ends.starts++
-	p := &process{r: r, m: m, binary: v.Binary, began: r.w.Now()}
-	driver := native.Driver{Seed: seed, Printed: p.printed, Delayed: r.delayed}
+	m.starts++
+	p := &process{r: r, m: m, binary: v.Binary}
+	driver := native.Driver{Seed: seed, Printed: p.printed, Delayed: r.rules.Delayed}
 	environment := m.environment(v.Env)
 	if r.coverage != nil {
 		driver.Cover = &native.Cover{Described: p.described, Written: p.count}
@@ -146,13 +145,6 @@ func (p *process) stacks() string {
 func (p *process) setSlow(slow kernel.Slow) {
 	if d, can := p.first.Task().(kernel.Delayer); can {
 		d.SetSlow(slow)
-	}
-}
-
-// delayed gets a slow place that has delayed a program for the first time.
-func (r *run) delayed(place string) {
-	if !slices.Contains(r.slowPlaces, place) {
-		r.slowPlaces = append(r.slowPlaces, place)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -38,7 +39,7 @@ var checks = []checker.Oracle{
 	{Name: expected.Always, About: "each assertion of a program holds (package expect)"},
 	{Name: checker.Linearizability, About: "the operations that programs have recorded are linearizable"},
 	{Name: expected.Misuse, About: "programs use package expect correctly"},
-	{Name: OracleExit, About: "each client exits with code 0, and no server keeps exiting after the faults"},
+	{Name: programs.OracleExit, About: "each client exits with code 0, and no server keeps exiting after the faults"},
 	{Name: explore.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
 	{Name: checker.Convergence, About: "after the faults, all clients exit and all servers keep running, within the time that settle gives"},
 }

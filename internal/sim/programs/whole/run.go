@@ -5,18 +5,16 @@ package whole
 import (
 	"fmt"
 	"slices"
-	"time"
 
-	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
-	"github.com/lockstep-log/lockstep/sim"
 )
 
 // Supported returns an error if whole programs cannot be simulated on this system.
@@ -24,7 +22,8 @@ func Supported() error { return nil }
 
 // run is one run of a cluster. It implements world.Guest.
 type run struct {
-	w *world.World
+	w     *world.World
+	rules *programs.Run
 
 	servers, clients []*machine
 	hosts            []kernel.Host
@@ -32,8 +31,6 @@ type run struct {
 	checks           *expected.Checks
 	connections      int
 	refused          map[string]bool
-	slowPlaces       []string
-	deadline         sim.Time   // by which the run must settle; 0 while the faults last
 	coverage         *Coverage  // may be nil
 	uncounted        bool       // what the programs execute is not added to the coverage
 	stop             *runs.Stop // nil unless the run has yet to stop
@@ -45,12 +42,12 @@ type machine struct {
 	*Machine
 
 	host    kernel.Host
-	server  *world.Machine  // nil for a client
-	disk    *diskmodel.Disk // of a client
+	server  *world.Machine // nil for a client
+	rules   *programs.Machine
 	version int
 	boot    boot
 	process *process // nil while none runs
-	ends    ends
+	starts  uint64   // how many processes it has had
 }
 
 // Run runs a schedule. It is a runs.Func.
@@ -70,9 +67,7 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	if r.err != nil {
 		return nil, r.err
 	}
-	result := r.w.Result(r.w.ProgramsReport())
-	result.SlowPlaces = r.slowPlaces
-	return result, nil
+	return r.w.Result(r.w.ProgramsReport()), nil
 }
 
 // prepare returns an error if the schedule is not possible with these machines.
@@ -102,40 +97,39 @@ func (m *Machine) find(version string) int {
 const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
-	r := &run{w: w, refused: map[string]bool{}}
-	var names timeline.Names
-	for i := range c.Servers {
-		m := &machine{Machine: &c.Servers[i], server: w.Machines[i]}
+	r := &run{w: w, rules: programs.New(w, c.names(), programs.Settings{}), refused: map[string]bool{}}
+	for i, rules := range r.rules.Servers {
+		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}
 		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
-		m.host = kernel.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: m.server.Addr()}
-		r.servers, r.hosts, names.Machines = append(r.servers, m), append(r.hosts, m.host), append(names.Machines, m.Name)
+		m.host = kernel.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: rules.Addr()}
+		r.servers, r.hosts = append(r.servers, m), append(r.hosts, m.host)
 	}
-	for i := range c.Clients {
-		m := &machine{Machine: &c.Clients[i]}
-		m.host = kernel.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: world.ClientAddr(i)}
-		m.disk = diskmodel.New(w.Kernel, uint64(m.host.Addr), diskmodel.DefaultConfig())
-		r.clients, r.hosts, names.Clients = append(r.clients, m), append(r.hosts, m.host), append(names.Clients, m.Name)
+	for i, rules := range r.rules.Clients {
+		m := &machine{Machine: &c.Clients[i], rules: rules}
+		m.host = kernel.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: rules.Addr()}
+		r.clients, r.hosts = append(r.clients, m), append(r.hosts, m.host)
 	}
-	w.Guest, w.Rules.Clients = r, len(r.clients)
+	w.Guest = r
 	w.Contact.Wanted = len(r.clients) > 0
-	w.Load.Begin, w.Load.Recover, w.Load.Counts = r.startClients, r.recover, r.counts
-	w.Load.Names = func() timeline.Names { return names }
+	w.Load.Begin, w.Load.Counts, w.Load.Stacks = r.startClients, r.counts, r.stacks
+	unsettled := w.Load.Unsettled
+	w.Load.Unsettled = func() string {
+		if r.err != nil { // the run has no result
+			return ""
+		}
+		return unsettled()
+	}
 	w.Load.Size = func() int64 { return busiest }
-	w.Rules.Waits = func(_ *world.Machine, waited time.Duration) bool { return waited < stopTime }
 	w.Rules.Atlas = &fewDisks{Atlas: ownFiles{w.Rules.Atlas, c.Servers}, most: c.mostDamaged()}
-	w.Watch.Damaged = func(m *world.Machine, _, _ string, _ *timeline.Mark) { r.of(m).ends.damaged = true }
-	w.Watch.DiskLost = func(m *world.Machine, _ *schedule.Fault) { r.of(m).ends.damaged = true }
 	w.Watch.Changes, w.Watch.LosesWrites = r.changed, r.losesWrites
 	w.Watch.LosesPower = func(m *world.Machine) { r.of(m).boot.running = false }
+	r.rules.SlowChanged = func(m *programs.Machine) { r.applySlowPlaces(r.of(m.Server)) }
 	r.defineFaults()
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
-	r.checks.Holds = r.says
-	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall, schedule.OnLog})
+	r.checks.Holds = r.rules.Says
+	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall})
 	return r
 }
-
-// stopTime is how long a server may take to end after SIGTERM, before it is killed.
-const stopTime = 10 * time.Second
 
 func (r *run) of(m *world.Machine) *machine { return r.servers[m.ID-1] }
 
@@ -159,12 +153,9 @@ func (r *run) Kill(p *world.Process) { r.of(p.Machine).kill() }
 
 func (r *run) startClients() {
 	for _, m := range r.clients {
-		r.tell(m, timeline.MarkServes, "")
-		r.start(m, r.w.TrueClock(), func(f func()) {
-			if m.process != nil {
-				f()
-			}
-		}, m.disk)
+		c := m.rules.Client
+		c.Start(m.kill)
+		r.start(m, c.Clock(), c.Do, c.Device())
 	}
 }
 
@@ -180,39 +171,6 @@ func (r *run) counts() runs.OpCounts {
 		n += int(stats.Syncs - min(stats.FailedSyncs, stats.Syncs))
 	}
 	return runs.OpCounts{OK: n}
-}
-
-// recover ends the faults, and waits until the clients have ended and the servers keep running.
-func (r *run) recover() {
-	r.w.Heal(r.w.Present())
-	r.w.Load.Close()
-	limit := r.w.Schedule.HealNs
-	r.deadline = r.w.Now() + limit
-	problem, settled := r.w.Settle(r.unsettled, func(sim.Time) sim.Time { return r.deadline })
-	switch {
-	case !settled:
-		r.w.Found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(limit)), r.stacks())
-	case !r.w.Found.Failed():
-		r.w.Mark(timeline.Mark{Kind: timeline.MarkConverged})
-	}
-}
-
-// unsettled returns the first reason why the run cannot end yet, or "".
-func (r *run) unsettled() string {
-	if r.w.Found.Failed() || r.err != nil {
-		return ""
-	}
-	for _, m := range r.clients {
-		if m.process != nil {
-			return m.Name + " has not ended"
-		}
-	}
-	for _, m := range r.servers {
-		if !m.ends.givenUp && !r.keepsRunning(m) {
-			return m.Name + " does not keep running" + m.server.Because()
-		}
-	}
-	return ""
 }
 
 // stacks returns the goroutines of the clients that still run.

@@ -1,6 +1,9 @@
 package whole
 
 import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -110,5 +113,26 @@ func TestSeedsDrawOnlyTheChosenKinds(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// TestSeedsKeepTheirSchedules guards the seeds that users have noted. It leaves out the fields that no search draws.
+func TestSeedsKeepTheirSchedules(t *testing.T) {
+	versions := []Program{{Version: "1"}, {Version: "2"}, {Version: "3"}}
+	trial := Trial{Cluster: Cluster{Servers: []Machine{{Versions: versions}, {Versions: versions}, {Versions: versions[:1]}}}, Duration: 15 * time.Second, Settle: time.Minute}
+	trial.Faults = trial.Cluster.UsualFaults()
+	other := trial
+	other.Faults = append(trial.Cluster.UsualFaults(), schedule.SwapDisks, schedule.FullDisk, schedule.WallJump, schedule.Rot)
+	other.Warmup, other.NoRollback, other.Cluster.AtomicSectors = time.Second, true, true
+	sum := sha256.New()
+	for seed := range uint64(500) {
+		for _, s := range []schedule.Schedule{trial.Schedule(seed), other.Schedule(seed)} {
+			if err := json.NewEncoder(sum).Encode([]any{s.DurationNs, s.HealNs, s.Network, s.Disk, s.Faults}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if got, want := fmt.Sprintf("%.8x", sum.Sum(nil)), "95bb051c302a1de1"; got != want {
+		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
 }

@@ -1,4 +1,4 @@
-package whole
+package programs
 
 import (
 	"math/bits"
@@ -11,7 +11,7 @@ import (
 
 // swarm draws the faults of a seed that has few kinds of them. With all kinds at once, a cluster seldom stays in one
 // difficulty for long enough to reach its timeouts, or meets the same one twice.
-func (t *Trial) swarm(seed uint64, plain []string) (faults []schedule.Fault) {
+func (t *Search) swarm(seed uint64, plain []string) (faults []schedule.Fault) {
 	draw, duration := sim.NewRand(seed, "swarm", 0), int64(t.Duration)
 	kinds := slices.Clone(plain)
 	draw.Shuffle(len(kinds), func(i, k int) { kinds[i], kinds[k] = kinds[k], kinds[i] })
@@ -33,8 +33,8 @@ func (t *Trial) swarm(seed uint64, plain []string) (faults []schedule.Fault) {
 }
 
 // someServers draws one server, or less often any number of them.
-func (t *Trial) someServers(draw *sim.Rand) []uint64 {
-	all := make([]uint64, len(t.Cluster.Servers))
+func (t *Search) someServers(draw *sim.Rand) []uint64 {
+	all := make([]uint64, t.Servers)
 	for i := range all {
 		all[i] = uint64(i + 1)
 	}
@@ -53,7 +53,7 @@ var atCalls = []string{
 }
 
 // atPlaces draws faults that wait until a server has reached a number of different places of one kind.
-func (t *Trial) atPlaces(seed uint64, on string, plain []string) (faults []schedule.Fault) {
+func (t *Search) atPlaces(seed uint64, on string, plain []string) (faults []schedule.Fault) {
 	draw, duration := sim.NewRand(seed, on, 0), int64(t.Duration)
 	kinds := slices.DeleteFunc(slices.Clone(plain), func(kind string) bool {
 		return schedule.KindOf(kind).Together || on == schedule.OnCall && !slices.Contains(atCalls, kind)

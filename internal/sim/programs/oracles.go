@@ -1,4 +1,4 @@
-package whole
+package programs
 
 import (
 	"github.com/lockstep-log/lockstep/checker"

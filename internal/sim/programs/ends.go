@@ -1,0 +1,170 @@
+package programs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// End is how a process has ended that no fault has killed.
+type End struct {
+	Kind EndKind
+	// How continues a sentence that begins with the machine's name, such as "exits with code 1".
+	How string
+	// Reason, unless it is empty, is an error's text that takes the place of How where no sentence is needed.
+	Reason string
+	// Details has the stack or the last lines of the log.
+	Details string
+}
+
+// EndKind is what the rules need to know about an End. The guest tells it from exit codes, signals and what the
+// program's runtime has printed.
+type EndKind int
+
+// The kinds of ends.
+const (
+	Succeeded EndKind = iota // with exit code 0, or without an error
+	Returned                 // a program that is a function has returned an error
+	Failed                   // with another exit code
+	Aborted                  // in a way that a program may choose, such as a panic or abort()
+	Broke                    // in a way that no program chooses, such as by following a nil pointer
+	Killed                   // by the real machine, or because it has used too much memory
+	Hung                     // the simulator has ended a computation without end
+)
+
+// ends is what is known about the ends of a server's processes.
+type ends struct {
+	late    int      // how often the server has given up after the faults
+	lasted  sim.Time // how long the last process ran that has given up on a sound disk
+	gaveUp  bool     // a process has given up, and none has succeeded since
+	damaged bool     // a fault has damaged or replaced the disk
+	held    bool     // the server has given up too often, and is not started again
+}
+
+const (
+	// provingTime is how long the last process of a server must have run when the run ends.
+	provingTime = 3 * time.Second
+	// mostLateEnds is how often a server may give up after the faults. The first end may still be due to them.
+	mostLateEnds = 2
+)
+
+// Judge reports an end that fails the run by itself: any but a success of a client, and a crash of a server. The guest
+// calls it as soon as it knows of the end, and then calls Exit.
+func (m *Machine) Judge(e End) {
+	found := m.run.w.Found
+	if m.Client != nil {
+		found.Count(m.run.oracle(OracleExit), 1)
+	}
+	switch {
+	case e.Kind == Hung:
+		m.violate(world.OracleHang, e.How, e)
+	case m.Client != nil:
+		if e.Kind != Succeeded {
+			m.violate(OracleExit, e.How, e)
+		}
+	case e.Kind == Killed:
+		m.violate(world.OracleCrash, e.How, e)
+	case e.Kind == Aborted || e.Kind == Broke:
+		excused := m.diskDamaged() || e.Kind == Aborted && m.diskFailed()
+		if !found.Excuses(world.OracleCrash, diskFailed, excused) {
+			m.violate(world.OracleCrash, e.How, e)
+		}
+	}
+}
+
+// Exit ends the machine's process. A server starts again, unless it has given up too often after the faults.
+func (m *Machine) Exit(e End) {
+	text := cmp.Or(e.Reason, e.How)
+	if m.Client != nil {
+		if e.Kind == Succeeded {
+			text = ""
+		}
+		m.Client.Exit(text)
+		return
+	}
+	if m.GivesUp(e) {
+		m.gaveUp(e)
+	} else if e.Kind == Succeeded {
+		m.ends.gaveUp = false
+	}
+	var err error
+	if text != "" {
+		err = errors.New(text)
+	}
+	m.Server.Process().Exit(err)
+}
+
+// GivesUp reports whether an end is that of a server which should have gone on. It must be called before Exit.
+func (m *Machine) GivesUp(e End) bool {
+	if m.Server == nil || m.Server.Process().Stopping() {
+		return false
+	}
+	finished := e.Kind == Succeeded || e.Kind == Returned
+	return !finished || !m.run.settings.ServersMayFinish
+}
+
+// gaveUp counts such an end. A server may give up because of a fault, but not again and again afterwards.
+func (m *Machine) gaveUp(e End) {
+	w := m.run.w
+	m.ends.gaveUp = true
+	if !m.diskDamaged() && !m.diskFailed() {
+		m.ends.lasted = w.Now() - m.Server.Process().BeganNs
+	}
+	if !w.Healed() {
+		return
+	}
+	m.ends.late++
+	if m.ends.late <= mostLateEnds {
+		return
+	}
+	if !w.Found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
+		m.violate(OracleExit, "ends again and again, although the faults are over: "+cmp.Or(e.Reason, "it "+e.How), e)
+	}
+	m.ends.held = true
+	m.Server.Hold()
+}
+
+// keepsRunning reports whether a server's process has run for long enough. While the run has time, it must also outlast
+// the last one that gave up, because a program may do so only after a timeout.
+func (m *Machine) keepsRunning() bool {
+	r, p := m.run, m.Server.Process()
+	if p == nil {
+		return false
+	}
+	if r.settings.ServersMayFinish {
+		if !m.Server.Serves() {
+			return false
+		}
+		if !m.ends.gaveUp {
+			return true
+		}
+	}
+	enough := sim.Time(provingTime) + m.ends.lasted
+	if r.w.Now() >= r.deadline {
+		enough = min(enough, sim.Time(max(provingTime, r.settings.LongestProof)))
+	}
+	return r.w.Now()-p.BeganNs >= enough
+}
+
+// diskDamaged reports whether lasting damage to its disk excuses a server.
+func (m *Machine) diskDamaged() bool { return m.ends.damaged && !m.run.settings.DisksExcuseNothing }
+
+// diskFailed reports whether an error of its disk excuses a server's present process.
+func (m *Machine) diskFailed() bool {
+	if m.run.settings.DisksExcuseNothing {
+		return false
+	}
+	s := m.Server
+	return s.Foreign() || s.Refused() || s.RefusedRoom() || s.Short()
+}
+
+func (m *Machine) violate(oracle, what string, e End) {
+	m.run.settings.Violate(m.run.oracle(oracle), fmt.Sprintf("%s %s", m.Name, what), e.Details)
+}
+
+// oracle returns the name under which this run reports an oracle.
+func (r *Run) oracle(usual string) string { return cmp.Or(r.settings.Oracle, usual) }

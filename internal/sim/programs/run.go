@@ -1,0 +1,121 @@
+package programs
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// Run applies the rules to one run of a world.
+type Run struct {
+	Servers, Clients []*Machine // in the order of the world's Machines and Clients
+
+	// SlowChanged is called when a fault has changed what Machine.Slow returns for a server. The guest may set it.
+	SlowChanged func(server *Machine)
+
+	w        *world.World
+	settings Settings
+	names    timeline.Names
+	deadline sim.Time // by which the run must settle; 0 while the faults last
+}
+
+// Machine is a server or a client.
+type Machine struct {
+	world.Host
+
+	Name   string
+	Server *world.Machine // nil for a client
+	Client *world.Client  // nil for a server
+
+	run  *Run
+	ends ends
+}
+
+// New gives a world its clients and the rules for users' programs. It sets Load.Names, Load.Recover, Load.Unsettled,
+// Watch.Damaged and Watch.DiskLost, so a guest that needs one of these wraps it afterwards.
+func New(w *world.World, names timeline.Names, s Settings) *Run {
+	s.StopTime = cmp.Or(s.StopTime, usualStopTime)
+	if s.Violate == nil {
+		s.Violate = w.Found.ViolateWith
+	}
+	r := &Run{w: w, settings: s, SlowChanged: func(*Machine) {}}
+	r.names.Machines = names.Machines
+	for _, m := range w.Machines {
+		r.Servers = append(r.Servers, &Machine{Host: m, Name: names.Of(m.Addr()), Server: m, run: r})
+	}
+	w.Rules.Clients = 0
+	for _, name := range names.Clients {
+		r.AddClient(name)
+	}
+	w.Load.Names, w.Load.Recover, w.Load.Unsettled = r.Names, r.recover, r.unsettled
+	w.Watch.Damaged = func(m *world.Machine, _, _ string, _ *timeline.Mark) { r.Of(m).ends.damaged = true }
+	w.Watch.DiskLost = func(m *world.Machine, _ *schedule.Fault) { r.Of(m).ends.damaged = true }
+	w.Rules.Waits = func(_ *world.Machine, waited time.Duration) bool { return waited < s.StopTime }
+	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnLog})
+	r.defineSlowPlaces()
+	return r
+}
+
+// AddClient adds a client, also while the run goes on.
+func (r *Run) AddClient(name string) *Machine {
+	c := r.w.AddClient()
+	m := &Machine{Host: c, Name: name, Client: c, run: r}
+	r.Clients = append(r.Clients, m)
+	r.names.Clients = append(r.names.Clients, name)
+	return m
+}
+
+// Of returns the server that is a machine of the world.
+func (r *Run) Of(m *world.Machine) *Machine { return r.Servers[m.ID-1] }
+
+// Names returns the names of the machines so far.
+func (r *Run) Names() timeline.Names { return r.names }
+
+// RunningClient returns the first client whose process runs, or nil.
+func (r *Run) RunningClient() *Machine {
+	for _, m := range r.Clients {
+		if m.Client.Runs() {
+			return m
+		}
+	}
+	return nil
+}
+
+// recover ends the faults, and waits until the clients have ended and the servers keep running.
+func (r *Run) recover() {
+	w := r.w
+	w.Heal(w.Present())
+	w.Load.Close()
+	limit := w.Schedule.HealNs
+	r.deadline = w.Now() + limit
+	problem, settled := w.Settle(w.Load.Unsettled, func(sim.Time) sim.Time { return r.deadline })
+	switch {
+	case !settled:
+		w.Found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(limit)), w.Load.Stacks())
+	case !w.Found.Failed():
+		w.Mark(timeline.Mark{Kind: timeline.MarkConverged})
+	}
+}
+
+// unsettled returns the first reason why the run cannot end yet, or "".
+func (r *Run) unsettled() string {
+	if r.w.Found.Failed() && !r.settings.GoesOnAfterFailure {
+		return ""
+	}
+	if m := r.RunningClient(); m != nil {
+		return m.Name + " has not ended"
+	}
+	for _, m := range r.Servers {
+		if !m.ends.held && !m.keepsRunning() {
+			return m.Name + " does not keep running" + m.Server.Because()
+		}
+	}
+	return ""
+}
