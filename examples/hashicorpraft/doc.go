@@ -7,7 +7,7 @@
 //
 //	PIPELINING=yes SIM_SEEDS=1..200 go test -run TestReplication
 //
-// Few seeds fail; the first one is 99. Shrinking it leaves two faults: a server crashes, and a second later its disk is
+// Few seeds fail. Shrinking leaves faults such as these two: a server crashes, and a second later its disk is
 // full for 10 ms. The explanation of the run shows two goroutines of the leader that wait for each other, one in
 // netPipeline.AppendEntries and one in decodeResponses. The follower's disk has room again, but gets no entry before
 // the leader changes.
