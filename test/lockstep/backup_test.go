@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/internal/backup"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
@@ -34,9 +36,17 @@ func (m meddler) Ask(ctx context.Context, r replicated.Request) (a replicated.An
 	return a, err
 }
 
-func (m meddler) around(h replicated.Host) replicated.Host {
-	m.Host = h
-	return m
+// through returns a node whose requests reach n through m.
+func through[S lockstep.State[C, R], C, R any](n *lockstep.Node[S, C, R], m meddler) *lockstep.Node[S, C, R] {
+	m.Host = private[replicated.Host](n, "host")
+	return lockstep.Attach(private[*replicated.Kind[S, C, R]](n, "kind"), m)
+}
+
+// private returns an unexported field of a node. A method for that would become a part of the released API.
+func private[T any](node any, name string) T {
+	field := reflect.ValueOf(node).Elem().FieldByName(name)
+	readable := reflect.NewAt(field.Type(), field.Addr().UnsafePointer())
+	return *readable.Interface().(*T)
 }
 
 // TestABackupIsOfOneMoment lets a client pay into two states in turn, after a backup has read one of them and before it
@@ -81,7 +91,7 @@ func TestABackupIsOfOneMoment(t *testing.T) {
 		return a
 	}}
 	var written bytes.Buffer
-	succeeds(t, b.nodes[0].Through(between.around).Backup(ctx, &written))
+	succeeds(t, through(b.nodes[0], between).Backup(ctx, &written))
 	saved, err := backup.Read(&written)
 	succeeds(t, err)
 	if first, second := balanceIn(t, saved.States[0], "ada"), balanceIn(t, saved.States[1], "ada"); first < second || first > second+1 || paid < 4 {
@@ -110,7 +120,7 @@ func TestCommandsGoOnWhileABackupFindsNoMoment(t *testing.T) {
 	defer backingUp.Wait()
 	defer cancel()
 	backingUp.Go(func() {
-		if err := b.nodes[0].Through(restless.around).Backup(ctx, io.Discard); ctx.Err() == nil {
+		if err := through(b.nodes[0], restless).Backup(ctx, io.Discard); ctx.Err() == nil {
 			t.Errorf("the backup ends: %v", err)
 			cancel()
 		}

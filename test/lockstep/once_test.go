@@ -68,7 +68,7 @@ func startWithoutStamps(t *testing.T) []*payrollNode {
 // losing returns a node that loses the first answer to a command that was applied. It calls `meanwhile` before it notices.
 func losing(n *payrollNode, meanwhile func()) *payrollNode {
 	lost := false
-	return n.Through(meddler{meddle: func(ask func() replicated.Answer) replicated.Answer {
+	return through(n, meddler{meddle: func(ask func() replicated.Answer) replicated.Answer {
 		a := ask()
 		if lost || a.Code != engine.None {
 			return a
@@ -76,7 +76,7 @@ func losing(n *payrollNode, meanwhile func()) *payrollNode {
 		lost = true
 		meanwhile()
 		return replicated.Answer{Code: engine.RequestTimedOut, Unknown: true}
-	}}.around)
+	}})
 }
 
 // payOthers makes payments with new ids.

@@ -165,7 +165,7 @@ func TestRestoreKeepsTheRules(t *testing.T) {
 // TestAnOldBackup restores a backup of format 1, which every later version has to read.
 func TestAnOldBackup(t *testing.T) {
 	b := newBanks(t, 1, 2)
-	saved, err := os.ReadFile(filepath.Join("internal", "backup", "testdata", "bank-1.backup"))
+	saved, err := os.ReadFile(filepath.Join("..", "..", "internal", "backup", "testdata", "bank-1.backup"))
 	succeeds(t, err)
 	succeeds(t, b.restore(saved))
 	b.start(1)
