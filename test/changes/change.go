@@ -20,6 +20,8 @@ type change struct {
 	files   []string // a renamed file has both of its names here
 	unknown bool     // the files cannot be found out, so all of them count as changed
 	source  string   // how the base was found, or why it was not
+
+	onlyAdditions bool // go.mod has changed, but it has at most gained requirements
 }
 
 func (c change) String() string {
@@ -30,6 +32,18 @@ func (c change) String() string {
 }
 
 func (c change) touches(file string) bool { return c.unknown || slices.Contains(c.files, file) }
+
+// onlyMarkdown reports whether the change has files, and all of them are Markdown.
+func (c change) onlyMarkdown() bool {
+	for _, file := range c.files {
+		if !isMarkdown(file) {
+			return false
+		}
+	}
+	return len(c.files) > 0
+}
+
+func isMarkdown(file string) bool { return strings.HasSuffix(file, ".md") }
 
 // findChange uses the first of these that knows a base: CI_BASE, the CI service, the upstream branch, uncommitted
 // files, and the times of the commits.
@@ -120,7 +134,11 @@ func (r clone) since(base, source string) (change, error) {
 	changed, err2 := r.git("diff", "--name-only", "--no-renames", "-z", base, "--")
 	added, err3 := r.git("ls-files", "--others", "--exclude-standard", "-z")
 	files := strings.FieldsFunc(changed+added, func(r rune) bool { return r == 0 })
-	return change{head: head, files: files, source: fmt.Sprintf("since %.8s (%s)", base, source)}, errors.Join(err1, err2, err3)
+	c := change{head: head, files: files, source: fmt.Sprintf("since %.8s (%s)", base, source)}
+	if c.touches("go.mod") {
+		c.onlyAdditions = r.onlyAddsRequirements(base)
+	}
+	return c, errors.Join(err1, err2, err3)
 }
 
 // recent returns the change of the last recentHours before the commit head. It does not depend on the present time,

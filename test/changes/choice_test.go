@@ -14,10 +14,13 @@ var repository = os.DirFS("../..")
 func TestStepsOfAChange(t *testing.T) {
 	for file, want := range map[string]string{
 		"README.md":                             "",
+		"docs/reference/performance.md":         "",
+		"docs/kafka/clients.md":                 "clients",
+		"scenarios/regressions/README.md":       "",
 		"sim/cluster/cluster.go":                "regressions",
 		"sim/cluster/cluster_test.go":           "",
 		"scenarios/regressions/new.json":        "regressions",
-		"go.mod":                                "race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
+		"go.mod":                                "tidy race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
 		"deploy/package/postinst":               "deploy",
 		"deploy/monitoring/alerts.yaml":         "monitoring",
 		"deploy/packaged":                       "",

@@ -47,6 +47,10 @@ func plan(w io.Writer, root string, getenv func(string) string) error {
 		}
 		fmt.Fprintln(w, verb, s.name, reason)
 	}
+	if c.onlyMarkdown() {
+		fmt.Fprintln(w, "omit mutants the change touches only Markdown")
+		return nil
+	}
 	ids, reason := chooseBugs(bugs, c)
 	fmt.Fprintln(w, "bugs", strings.Join(ids, ","), reason)
 	return nil

@@ -7,16 +7,24 @@ import (
 )
 
 // step is a step of .ci/run that only runs if a change touches certain files. A pattern that ends with a slash
-// matches all files below that folder, and the others are patterns of path.Match.
+// matches all files below that folder but Markdown, and the others are patterns of path.Match.
 type step struct {
 	name string
 	own  []string // the step's own tests and data
 	code []string // code that is likely to break it; tests among these files do not count
+	// additions makes the pattern go.mod match if the file has only gained requirements. Other steps list go.mod
+	// because an upgraded library may break them.
+	additions bool
 }
 
 // steps lists what is most likely to break each step, and not all that it depends on, which is nearly everything.
 // .ci/run --long finds the rest.
 var steps = []step{
+	{
+		name:      "tidy",
+		own:       []string{"go.mod"},
+		additions: true,
+	},
 	{
 		name: "race",
 		own:  []string{"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/", "go.mod"},
@@ -28,7 +36,7 @@ var steps = []step{
 	},
 	{
 		name: "performance",
-		own:  []string{"test/rivals/", "test/embedding/", "docs/reference/performance.md", "go.mod"},
+		own:  []string{"test/rivals/", "test/embedding/", "go.mod"},
 		code: []string{"adapter/bench/", "cmd/adapter/bench*.go"},
 	},
 	{
@@ -102,16 +110,24 @@ func (s step) neededBy(c change) (needed bool, reason string) {
 		return true, "the change is not known"
 	}
 	for _, file := range c.files {
+		if file == "go.mod" && c.onlyAdditions && !s.additions {
+			continue
+		}
 		if matches(s.own, file) || matches(s.code, file) && !strings.HasSuffix(file, "_test.go") {
 			return true, "the change touches " + file
 		}
 	}
-	return false, "the change does not touch " + strings.Join(slices.Concat(s.own, s.code), " ")
+	reason = "the change does not touch " + strings.Join(slices.Concat(s.own, s.code), " ")
+	if c.onlyAdditions && slices.Contains(s.own, "go.mod") {
+		reason += ", except for new requirements in go.mod"
+	}
+	return false, reason
 }
 
 func matches(patterns []string, file string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		matched, _ := path.Match(pattern, file) // a test checks that each pattern matches a file
-		return matched || strings.HasSuffix(pattern, "/") && strings.HasPrefix(file, pattern)
+		inFolder := strings.HasSuffix(pattern, "/") && strings.HasPrefix(file, pattern)
+		return matched || inFolder && !isMarkdown(file)
 	})
 }
