@@ -29,6 +29,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // as returns a Kafka client that logs in at one node as the given user.
@@ -78,6 +79,7 @@ func prepared(t *testing.T, nodes int) ([]adapter.Config, context.Context, *kadm
 // TestKafkaClientsNeedRules checks that a user of a Kafka client can do only what the access rules
 // allow.
 func TestKafkaClientsNeedRules(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all, ctx, a := prepared(t, 3)
 	alice := as(t, all[2], "alice", "alices-Password", kgo.ConsumerGroup("g-1"), kgo.ConsumeTopics("own"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
@@ -340,6 +342,7 @@ func TestStuckConsumersBehindLogins(t *testing.T) {
 // TestSessionsEnd checks that clients log in again when their session ends, and that the node
 // disconnects them if their password has changed since.
 func TestSessionsEnd(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := secured(t, 1)
 	all[0].Security.SessionLifetime = adapter.Duration(3 * time.Second)

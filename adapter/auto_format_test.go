@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // pod is a node that an orchestrator runs. It formats its data directory itself.
@@ -119,6 +120,7 @@ func haveReplicas(t *testing.T, pods []*pod) {
 // TestNodesFormatThemselves checks that nodes without data directories create a cluster, and that a node
 // which loses its disk gets its replicas from the other nodes.
 func TestNodesFormatThemselves(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	pods := startPods(t)
 	haveReplicas(t, pods)
@@ -172,6 +174,7 @@ func TestAnInterruptedFirstStartGoesOn(t *testing.T) {
 // TestALostDiskIsNotANewNode checks that a node that has lost its disk does not start as a new node.
 // Only the other nodes know that it is not new, so it must wait for them before it votes.
 func TestALostDiskIsNotANewNode(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	pods := startPods(t)
 	haveReplicas(t, pods)

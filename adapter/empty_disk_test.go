@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // answers waits until a page of the pod has this status code and all these texts. The port may be closed meanwhile.
@@ -61,6 +62,7 @@ func podsWithTopic(t *testing.T, nodes ...env.NodeID) (pods []*pod) {
 }
 
 func TestANodeThatHasLostAnOnlyCopySaysSo(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	pods := podsWithTopic(t, 2)
 	pods[1].stop()
@@ -76,6 +78,7 @@ func TestANodeThatHasLostAnOnlyCopySaysSo(t *testing.T) {
 }
 
 func TestStatusNamesAPartitionThatCannotElectALeader(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		nodes  []env.NodeID

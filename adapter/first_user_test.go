@@ -10,11 +10,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestFirstUser lets a super user with a certificate add a user between two attempts of the first node to create
 // the configured one. The first attempt fails, because the last node has not started yet.
 func TestFirstUser(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := secured(t, 3)
 	_, client := certified(t, all)

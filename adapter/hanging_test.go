@@ -11,10 +11,12 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestOperatorsSeeAHangingTransaction deletes the coordinator of an open transaction, and then aborts it as the manual says.
 func TestOperatorsSeeAHangingTransaction(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const timeout = 3 * time.Second
 	all := managed(t, 1)

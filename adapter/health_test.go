@@ -10,11 +10,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestARemovedNodeIsNotHealthy checks that /healthz reports a removed node as not healthy, even
 // if the node was down when it was removed.
 func TestARemovedNodeIsNotHealthy(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 4)
 	for i := range all {
@@ -69,6 +71,7 @@ func awaitReadiness(t *testing.T, c *adapter.Config, wantCode int, want string) 
 // TestReadiness checks that /readyz reports a node as not ready while the metadata group has no
 // quorum, after the node was drained, and after it was removed. /healthz must only report the removal.
 func TestReadiness(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 3)
 	for i := range all {

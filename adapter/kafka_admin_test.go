@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // kafkaAdmin starts a cluster of three nodes and returns a Kafka client that administers it.
@@ -104,6 +105,7 @@ func TestAKafkaClientManagesTopics(t *testing.T) {
 // TestEveryNodeChangesSettings checks that each node accepts changes of settings, because Kafka's
 // clients may send them to any node.
 func TestEveryNodeChangesSettings(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	_, a, c := kafkaAdmin(t)
 	ctx := t.Context()
@@ -194,6 +196,7 @@ func TestEveryNodeChangesSettings(t *testing.T) {
 // TestAKafkaClientUsesACompactedTopic checks the settings that a client sees of a compacted topic. It
 // also checks that a client can neither write records without a key, nor delete records.
 func TestAKafkaClientUsesACompactedTopic(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	_, a, c := kafkaAdmin(t)
 	ctx := t.Context()
@@ -256,6 +259,7 @@ func TestAKafkaClientUsesACompactedTopic(t *testing.T) {
 // TestAKafkaClientMovesPartitions checks that a Kafka client can move partitions and elect leaders. It
 // must also be able to cancel a move that cannot end because a node is down.
 func TestAKafkaClientMovesPartitions(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes, a, c := kafkaAdmin(t)
 	ctx := t.Context()
@@ -346,6 +350,7 @@ func TestAKafkaClientMovesPartitions(t *testing.T) {
 // TestAKafkaClientDeletesRecords checks that a Kafka client can delete records, and that it gets the
 // sizes of the logs.
 func TestAKafkaClientDeletesRecords(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	_, a, c := kafkaAdmin(t)
 	ctx := t.Context()

@@ -12,10 +12,12 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestAnswersToKafkaClients checks details of answers that some client libraries pass on to programs.
 func TestAnswersToKafkaClients(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 1)
 	seeds := kafkaAddresses(t, all)

@@ -13,10 +13,12 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestTopicsAreCreatedOnFirstUse lets a client of each node write to the same new topics at once.
 func TestTopicsAreCreatedOnFirstUse(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const nodes, topics = 3, 5
 	all := managed(t, nodes)

@@ -13,11 +13,13 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestAConsumerGroupContinuesOnAnotherNode lets a group read some records, and then kills the node that
 // coordinates the group. A new consumer of the group must begin where the last one has ended.
 func TestAConsumerGroupContinuesOnAnotherNode(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 3)
 	seeds := kafkaAddresses(t, all)
@@ -75,6 +77,7 @@ func TestAConsumerGroupContinuesOnAnotherNode(t *testing.T) {
 // can add partitions and ask for offsets, but cannot create the topic or write to it. It also
 // checks that the offsets committed for a topic disappear when that topic is deleted.
 func TestTheTopicOfConsumerGroups(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	_, a, c := kafkaAdmin(t)
 	ctx := t.Context()

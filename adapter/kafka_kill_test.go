@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestKafkaClientsWhileLeadersAreKilled checks that no record is lost or repeated when leaders are
@@ -24,6 +25,7 @@ import (
 // The consumer must read each record exactly once, and the records of each producer in the order in
 // which they were sent.
 func TestKafkaClientsWhileLeadersAreKilled(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const partitions = 6
 	all := managed(t, 3)
@@ -167,6 +169,7 @@ func leaderOf(t *testing.T, a *adapter.Admin, partition int32) (index int) {
 // TestKafkaWithoutAMajority checks a node that cannot reach any other node. It does not know the
 // cluster, so Kafka clients must not be able to connect until the others have started.
 func TestKafkaWithoutAMajority(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 3)
 	seeds := kafkaAddresses(t, all)

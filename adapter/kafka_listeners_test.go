@@ -23,6 +23,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // addListener gives a node a listener on a free port, and returns its address.
@@ -52,6 +53,7 @@ func awaitBrokers(t *testing.T, c *kgo.Client, want ...string) {
 
 // TestClientsStayOnTheirListener has a listener on all nodes, and one that the third node gets only with a restart.
 func TestClientsStayOnTheirListener(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 3)
 	usual := kafkaAddresses(t, all)

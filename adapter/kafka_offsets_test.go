@@ -10,11 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestKafkaClientsSearchByTimestamp checks that a Kafka client can find and read the records since a
 // given time, and can ask where a leader epoch ends.
 func TestKafkaClientsSearchByTimestamp(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	seeds, all := kafkaCluster(t, 3)
 	if err := admin(t, all[0]).CreateTopic(t.Context(), metadata.CreateTopic{Name: "demo", Partitions: 1, Factor: 3}); err != nil {

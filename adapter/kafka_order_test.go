@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // pipeline is a connection of a client that sends requests without waiting for the answers to its
@@ -69,6 +70,7 @@ func (p *pipeline) ask(all ...kmsg.Request) (answers []kmsg.Response) {
 // TestChangesAreVisibleToTheNextRequest changes a cluster through each of its nodes, and asks the same node
 // for the result without waiting for the answer.
 func TestChangesAreVisibleToTheNextRequest(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	seeds, _ := kafkaCluster(t, 3)
 	for i, seed := range seeds {
@@ -120,6 +122,7 @@ func TestChangesAreVisibleToTheNextRequest(t *testing.T) {
 // second answer must show what the first request has done, as it does with Apache Kafka. A Java
 // consumer, for example, sends OffsetCommit and OffsetFetch like this.
 func TestRequestsTakeEffectInTheirOrder(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	seeds, _ := kafkaCluster(t, 1)
 	p := pipelineTo(t, seeds[0])

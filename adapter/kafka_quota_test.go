@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // pauses has the longest pause that a node has demanded of a client.
@@ -20,6 +22,7 @@ func (p *pauses) OnBrokerThrottle(_ kgo.BrokerMetadata, d time.Duration, _ bool)
 // TestAQuotaSlowsAClientDown lets a client produce more than its quota. The node must tell it to
 // pause, and must handle its next request only after the pause.
 func TestAQuotaSlowsAClientDown(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes, a, c := kafkaAdmin(t)
 	if _, err := a.CreateTopic(t.Context(), 1, 3, nil, "demo"); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // askNode sends a request to the node with the given address for Kafka clients. It does not try again.
@@ -35,6 +36,7 @@ func askNode[R kmsg.Response](t *testing.T, address string, r kmsg.Request) (out
 // pattern would give up its partitions, and producers would forget the other nodes. New producers must
 // get an id, or an error after which old clients try again.
 func TestKafkaClientsAreNotMisledByARestart(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const nodes, topics = 3, 5
 	all := managed(t, nodes)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // sessionWatch counts a client's fetches that are too small to name all partitions, and can close its connections.
@@ -35,6 +36,7 @@ func (w *sessionWatch) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, co
 
 // TestAConsumerOfManyPartitionsUsesASession also closes the consumer's connections, which ends the session.
 func TestAConsumerOfManyPartitionsUsesASession(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const partitions = 100
 	seeds, _ := kafkaCluster(t, 1)

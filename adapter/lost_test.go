@@ -13,11 +13,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestANodeThatAnswersIsNotLost checks that a confirmation is needed to remove a node by force, or
 // to replace its disk, while the node answers. If the node is down, no confirmation is needed.
 func TestANodeThatAnswersIsNotLost(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all, nodes, a := startManaged(t, 3)
 	for name, on := range map[string][]env.NodeID{"demo": {3}, "both": {3, 1}} {
@@ -60,6 +62,7 @@ func TestANodeThatAnswersIsNotLost(t *testing.T) {
 // TestASlowNodeIsNotLost checks that the disk of a node is not replaced while the node runs, even if all
 // nodes take seconds to answer.
 func TestASlowNodeIsNotLost(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all, _, a := startManaged(t, 3)
 	if err := a.CreateTopic(t.Context(), metadata.CreateTopic{Name: "demo", Placement: [][]env.NodeID{{3}}}); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // managed returns the configurations of a managed cluster with n nodes.
@@ -134,6 +135,7 @@ func TestAStaticClusterIsNotAdministered(t *testing.T) {
 // same name exists. This must also hold if the controller is down and the request has to be
 // repeated.
 func TestCreatingAnExistingTopicFails(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	_, nodes, a := startManaged(t, 3)
 	for range 2 { // the second topic is created after the first one was deleted
@@ -168,6 +170,7 @@ func TestAnAdminSeesFigures(t *testing.T) {
 // decommission" does or by force. The node has no replicas. It keeps running, because the metadata
 // group may need its vote to remove it.
 func TestOneOfTwoNodesIsRemoved(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	for i := range 4 {
 		id, force := env.NodeID(i%2+1), i >= 2
@@ -223,6 +226,7 @@ func TestStatusWithoutARemovedNode(t *testing.T) {
 // started yet. The command must wait for this node, and fail if the node does not start in time. The
 // topic must not be created with fewer replicas.
 func TestATopicWaitsForNodesThatStart(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 3)
 	formatAll(t, all)

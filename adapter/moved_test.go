@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestAllAddressesChangeAtOnce checks that a cluster works after all its nodes have moved to new
@@ -15,6 +16,7 @@ import (
 // state still contains the old ones. One node joined later, so the configurations of the first
 // nodes do not contain it.
 func TestAllAddressesChangeAtOnce(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 4)
 	for i := range all {

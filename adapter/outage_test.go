@@ -13,11 +13,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/adapter/secure"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestLoginsWithoutAController restarts a node while the others are down. Its users must still be
 // able to log in, for example to find out what is wrong.
 func TestLoginsWithoutAController(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := secured(t, 3)
 	formatAll(t, all)

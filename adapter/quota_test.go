@@ -14,12 +14,14 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestQuotasHoldForAllClients checks that a client of this package has to pause when it exceeds the quotas
 // that Kafka's tools have set, and that its requests succeed after the pause. The test only checks that
 // the client is not too fast, so a slow machine does not disturb it.
 func TestQuotasHoldForAllClients(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 1)
 	all[0].Kafka = livetest.Address(t)

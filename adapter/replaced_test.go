@@ -9,11 +9,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestClientsFindTheClusterAfterAllNodesWereReplaced replaces all nodes that a client knows while it has
 // no requests. Its next request must succeed nevertheless.
 func TestClientsFindTheClusterAfterAllNodesWereReplaced(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	one, two := oneAndJoiner(t)
 	formatAll(t, []adapter.Config{one})

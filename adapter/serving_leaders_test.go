@@ -6,10 +6,12 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/examples/kv/store"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestANodeOfAStaticClusterIsReadyWithoutACopy has a state on nodes that never report its leader to the first node.
 func TestANodeOfAStaticClusterIsReadyWithoutACopy(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := configs(t, 3)
 	for i := range all {

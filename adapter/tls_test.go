@@ -21,6 +21,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // certified issues a certificate for each node, and enters the names of the files in its
@@ -76,6 +77,7 @@ func withTLS(t *testing.T, f adapter.ClientTLS) context.Context {
 // TestAClusterChangesToTLSAndBack takes the steps of docs/kafka/security.md, node by node, while Kafka clients
 // produce and consume. No record may be lost or repeated.
 func TestAClusterChangesToTLSAndBack(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const partitions = 6
 	all := managed(t, 3)

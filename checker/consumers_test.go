@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // assigned returns the answer that gives partitions of the topic "t" to a member of the group "g".
@@ -157,7 +158,8 @@ func TestCorrectConsumers(t *testing.T) {
 // possible orders of the operations. The histories are random and short.
 func TestCommittedOffsetsExactly(t *testing.T) {
 	draw, wrong := rand.New(rand.NewPCG(1, 2)), 0
-	for range 50_000 {
+	histories := shorttest.Choose(5_000, 50_000)
+	for range histories {
 		h := randomOffsets(draw)
 		r := checker.CheckConsumers(&checker.Consumers{Offsets: h})
 		possible := inSomeOrder(h, -1)
@@ -168,8 +170,8 @@ func TestCommittedOffsetsExactly(t *testing.T) {
 			wrong++
 		}
 	}
-	if wrong < 5000 || wrong > 45_000 {
-		t.Errorf("%d of 50,000 histories are wrong, so the comparison shows little", wrong)
+	if wrong < histories/10 || wrong > histories*9/10 {
+		t.Errorf("%d of %d histories are wrong, so the comparison shows little", wrong, histories)
 	}
 }
 

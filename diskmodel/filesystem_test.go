@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // newProgram returns a story with the disk of a program.
@@ -44,7 +45,7 @@ func (v versions) note(s *story) {
 // Random writes and truncations, with syncs of ranges that run beside them and may fail, and then a power loss: each sector must be as
 // the cache has had it since the last sync that covers it. And without a power loss, nothing that was written changes.
 func TestAtomicSectorsHaveAStateOfTheCache(t *testing.T) {
-	for seed := range uint64(3000) {
+	for seed := range shorttest.Choose[uint64](100, 3000) {
 		draw := sim.NewRand(seed, "test", 0)
 		s := newProgram(t, seed, FileSystem{Journaling: seed%2 == 0, AtomicSectors: true})
 		cache := bytes.Repeat([]byte{255}, int(draw.Between(0, 2*pageBytes)))

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // groupReplicas returns how many replicas of GroupTopic each node has, and how many it should lead.
@@ -26,6 +27,7 @@ func (w *world) groupReplicas() (replicas, leaders map[env.NodeID]int) {
 // TestTheTopicOfGroupsGrowsWithTheCluster adds two nodes to a single one, which is lost afterwards. In one
 // case, the cluster has grown while its controller moved nothing, as that of an earlier release.
 func TestTheTopicOfGroupsGrowsWithTheCluster(t *testing.T) {
+	shorttest.Skip(t)
 	for _, earlier := range []bool{false, true} {
 		moves := !earlier
 		w := newManaged(t, 1, func(c *engine.Config) {
@@ -69,6 +71,7 @@ func TestTheTopicOfGroupsGrowsWithTheCluster(t *testing.T) {
 // TestAGrownClusterCanShrink takes replicas away, so that a node can be removed. They must return only with
 // a third node, or if no node is drained in time.
 func TestAGrownClusterCanShrink(t *testing.T) {
+	shorttest.Skip(t)
 	w := newManaged(t, 1, nil)
 	w.formatAndStart()
 	w.active(1)

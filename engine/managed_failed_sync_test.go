@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // failSync makes the n-th sync from now on fail, of a file or of a directory.
@@ -33,6 +34,7 @@ func (h *host) failSync(n int) {
 // should have made durable are still visible then, but no later sync makes them durable. No record
 // that is acknowledged afterwards may be lost when the power fails.
 func TestASyncFailsWhileLogsAreCreated(t *testing.T) {
+	shorttest.Skip(t)
 	for name, topic := range map[string]metadata.CreateTopic{
 		"unreplicated": {Name: "a", Partitions: 3, Factor: 1, Unreplicated: true},
 		"replicated":   {Name: "a", Partitions: 3, Factor: 1},

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // tight configures a node with small buffers and several partitions.
@@ -85,6 +86,7 @@ func watch(t *testing.T, h *host, c *engine.Config, most map[string]int64) {
 // bounds under continuous load, while one follower accepts nothing and a consumer reads slowly from
 // the beginning of the log. The leader must still accept records.
 func TestLeaderMemoryIsBoundedWithASlowFollower(t *testing.T) {
+	shorttest.Skip(t)
 	w := newWorld(t, 3, tight)
 	w.formatAndStart()
 	w.sleep(time.Second) // wait until all groups have leaders

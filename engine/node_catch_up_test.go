@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func (h *host) readiness() string {
@@ -144,6 +145,7 @@ func TestANodeWaitsUntilAReplicaHasLearntOfItsRemoval(t *testing.T) {
 
 // TestAWholeClusterBecomesReady starts all nodes at once, for the first time and again.
 func TestAWholeClusterBecomesReady(t *testing.T) {
+	shorttest.Skip(t)
 	static := newWorld(t, 3, func(c *engine.Config) { partitions(c, 300) })
 	for _, w := range []*world{static, newManaged(t, 1, nil), newManaged(t, 2, nil), newManaged(t, 6, nil)} {
 		for _, start := range []func(){w.formatAndStart, w.restartAll} {

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // timed returns a batch with one record. ms is the record's timestamp in the virtual time of the
@@ -183,6 +184,7 @@ func TestAClockThatWasSetBackIsKnownAtOnce(t *testing.T) {
 // TestNodesThatNeverStartedHaveNoClock checks that nodes do not wait for the clocks of nodes that
 // are only listed in the configuration. Such nodes may join later, or never.
 func TestNodesThatNeverStartedHaveNoClock(t *testing.T) {
+	shorttest.Skip(t)
 	w := newManaged(t, 3, func(c *engine.Config) {
 		c.RetentionEvery = time.Second
 		for id := env.NodeID(4); id <= 7; id++ {

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // newCrammed returns a managed cluster of three nodes with the given number of topics, for tests
@@ -63,6 +64,7 @@ func (w *world) fillUp(hosts ...*host) {
 // fit into the room that is reserved for small entries. The deletions that do not fit must be
 // refused, and must not block the others.
 func TestManyTopicsAreDeletedAtOnceFromFullDisks(t *testing.T) {
+	shorttest.Skip(t)
 	for _, leaderToo := range []bool{true, false} {
 		w, groups := newCrammed(t, 60)
 		l, answers := w.leader(), 0

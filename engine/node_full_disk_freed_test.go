@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestADeletionOnAFullDiskOutlivesTheProcess ends the process soon after records were deleted. The
@@ -103,6 +104,7 @@ func (w *world) move(g env.GroupID, to ...env.NodeID) {
 }
 
 func TestAMoveFreesAFullDisk(t *testing.T) {
+	shorttest.Skip(t)
 	w, g := newCrammedOne(t)
 	w.move(g, 1, 2, 4)
 	w.sleep(time.Minute)
@@ -115,6 +117,7 @@ func TestAMoveFreesAFullDisk(t *testing.T) {
 // again. The old replica must be removed completely before the new one is created, even if the node
 // has restarted in between.
 func TestAPartitionComesBackToAFullDisk(t *testing.T) {
+	shorttest.Skip(t)
 	for _, dies := range []bool{false, true} {
 		w, g := newCrammedOne(t)
 		full := w.nodes[2]

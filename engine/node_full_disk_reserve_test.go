@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // fullInTransaction fills all disks while a transaction with one record in the topic "t" is open.
@@ -26,6 +27,7 @@ func fullInTransaction(t *testing.T) (*world, *transactor) {
 
 // TestTransactionsEndOnFullDisks ends a transaction in each way while all disks are full.
 func TestTransactionsEndOnFullDisks(t *testing.T) {
+	shorttest.Skip(t)
 	for _, end := range []string{"commit", "timeout", "restart of all nodes and the producer"} {
 		t.Run(end, func(t *testing.T) {
 			w, x := fullInTransaction(t)
@@ -75,6 +77,7 @@ func TestFullDisksAreNamed(t *testing.T) {
 // TestTheReserveLeavesRoomToDeleteAndToStart uses up the reserve. After that, the nodes must still start, and
 // delete a topic.
 func TestTheReserveLeavesRoomToDeleteAndToStart(t *testing.T) {
+	shorttest.Skip(t)
 	w, _ := fullInTransaction(t)
 	on, _ := w.coordinatorOfX()
 	changes := 0

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestANodeFromABackup starts a node from an old copy of its directory. The other nodes know a later
@@ -84,6 +85,7 @@ func TestANodeFromABackup(t *testing.T) {
 // it again. The only other node that runs lacks a record, and knows the later incarnation only from the metadata.
 // The two must not elect a leader.
 func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
+	shorttest.Skip(t)
 	for n, ended := 1, false; !ended; n++ {
 		w := newManaged(t, 3, nil)
 		w.formatAndStart()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // newCrampedWorld deletes the secret records of three nodes. Then it leaves the first two less room than a
@@ -34,6 +35,7 @@ func newCrampedWorld(t *testing.T, thirdIsDown bool) *purgeWorld {
 }
 
 func TestAPurgeDoesNotFillANearlyFullDisk(t *testing.T) {
+	shorttest.Skip(t)
 	for _, c := range []struct {
 		name            string
 		down, producing bool

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 const secret = "a-value-that-must-go"
@@ -114,6 +115,7 @@ func (w *purgeWorld) checkPurged(prefix string) {
 }
 
 func TestADeletedTopicLeavesTheDisksWithinAnHour(t *testing.T) {
+	shorttest.Skip(t)
 	idle := func(w *purgeWorld) { w.sleep(time.Hour) }
 	busy := func(length int) func(*purgeWorld) {
 		return func(w *purgeWorld) {
@@ -151,6 +153,7 @@ func TestADeletedTopicLeavesTheDisksWithinAnHour(t *testing.T) {
 
 // TestAPurgeDoesNotWaitForANodeThatIsDown checks the nodes that keep files for a follower, and then the follower.
 func TestAPurgeDoesNotWaitForANodeThatIsDown(t *testing.T) {
+	shorttest.Skip(t)
 	w := newPurgeWorld(t, 3, 40)
 	down := w.nodes[2]
 	down.crash()
@@ -168,6 +171,7 @@ func TestAPurgeDoesNotWaitForANodeThatIsDown(t *testing.T) {
 
 // TestAPurgeKeepsEntriesThroughAShortOutage lets a node be down while the others begin a purge.
 func TestAPurgeKeepsEntriesThroughAShortOutage(t *testing.T) {
+	shorttest.Skip(t)
 	w := newPurgeWorld(t, 3, 1)
 	w.administer(metadata.DeleteTopic{Name: "gone"})
 	w.sleep(time.Minute)
@@ -223,6 +227,7 @@ func TestAPurgeNeedsNoRoomForAJournalFile(t *testing.T) {
 }
 
 func TestAMovedReplicaLeavesItsDisk(t *testing.T) {
+	shorttest.Skip(t)
 	w := newPurgeWorld(t, 3, 40)
 	w.move(w.gone, 1, 2)
 	w.sleep(time.Hour)
@@ -232,6 +237,7 @@ func TestAMovedReplicaLeavesItsDisk(t *testing.T) {
 }
 
 func TestDeletedRecordsLeaveTheJournal(t *testing.T) {
+	shorttest.Skip(t)
 	t.Run("DeleteRecords", func(t *testing.T) {
 		w := newPurgeWorld(t, 3, 1)
 		h := w.leaderOf(w.gone)
@@ -271,6 +277,7 @@ func TestAnIdleNodeStopsWritingAfterAPurge(t *testing.T) {
 
 // TestThePowerFailsDuringAPurge cuts the power after each change that a purge makes to the disk.
 func TestThePowerFailsDuringAPurge(t *testing.T) {
+	shorttest.Skip(t)
 	for at, reached := 1, true; reached; at++ {
 		w := newPurgeWorld(t, 1, 20)
 		w.administer(metadata.DeleteTopic{Name: "gone"})

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 const awakeGroups = 60
@@ -59,6 +60,7 @@ func (w *world) traffic() (heartbeats, lists int) {
 }
 
 func TestManyAwakeGroupsShareTheirHeartbeats(t *testing.T) {
+	shorttest.Skip(t)
 	if heartbeats, lists := awake(t, awakeGroups).traffic(); heartbeats != 0 || lists == 0 {
 		t.Errorf("%d heartbeats and %d lists", heartbeats, lists)
 	}

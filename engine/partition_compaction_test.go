@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // keyed returns a batch with one record. If `value` is empty, the record is a tombstone.
@@ -182,6 +183,7 @@ func TestShortSegmentsAreCompacted(t *testing.T) {
 // becomes larger without them. While one node runs an earlier release, they stay. Once it is upgraded,
 // they must go, although nobody writes to the topic any more.
 func TestDeletedRecordsOfCompressedBatchesGo(t *testing.T) {
+	shorttest.Skip(t)
 	w, old := withOldNode(t, announce.PlainRewrites)
 	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: []metadata.Setting{
 		{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact}, {Key: metadata.SegmentMs, Value: 1000},

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // damage causes random damage on the disk of a node that is down, and returns a description of it.
@@ -76,6 +77,7 @@ func (h *host) damage(t *testing.T, r *sim.Rand) string {
 // cluster must repair or replace everything that was damaged. LOCKSTEP_SEEDS sets the number of
 // seeds.
 func TestNodesAreDamagedOneAfterTheOther(t *testing.T) {
+	shorttest.Skip(t)
 	seeds := uint64(envtest.Cases(4, 12))
 	if n, err := strconv.ParseUint(os.Getenv("LOCKSTEP_SEEDS"), 10, 64); err == nil {
 		seeds = n

@@ -20,6 +20,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func quiescing(c *engine.Config) { c.Idle = quiet.DefaultConfig() }
@@ -194,6 +195,7 @@ func unrecognized(snapshot, witness env.NodeID) func(env.NodeID, []byte) []byte 
 // that was down, and they forget records that only the third node still has. Nothing is produced after that node
 // has returned.
 func TestATermWithTwoLeadersIsNoticed(t *testing.T) {
+	shorttest.Skip(t)
 	big := strings.Repeat("x", 30<<10)
 	for name, c := range map[string]struct {
 		lost, others int
@@ -267,6 +269,7 @@ func TestATermWithTwoLeadersIsNoticed(t *testing.T) {
 // TestAChoiceSurvivesAKill kills the chosen node after each of its disk operations in turn. The choice
 // is then either made or can be repeated.
 func TestAChoiceSurvivesAKill(t *testing.T) {
+	shorttest.Skip(t)
 	for n, ended := 1, false; !ended; n++ {
 		w, g := topicT(t, false, nil)
 		odd := w.forge(g)

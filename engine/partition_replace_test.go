@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // smallFiles makes segments small and checkpoints frequent.
@@ -398,6 +399,7 @@ func TestAFollowerBelowTheJournalIsCaughtUpBySnapshot(t *testing.T) {
 // No two processes may use the same replica id for different replicas, and in the end every node
 // must serve an undamaged replica.
 func TestReplacementSurvivesCrashesOfEitherSide(t *testing.T) {
+	shorttest.Skip(t)
 	for _, side := range []string{"grantee", "leader"} {
 		for at := 10 * time.Millisecond; at < 3*time.Second; at += 150 * time.Millisecond {
 			w := newWorld(t, 3, smallFiles)

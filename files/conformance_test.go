@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/files"
 	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // rules has what storage programs rely on. Each begins with an empty folder.
@@ -47,6 +48,7 @@ func TestDir(t *testing.T) {
 }
 
 func TestSimulatedDisk(t *testing.T) {
+	shorttest.Skip(t)
 	programs.Run(t, func(w *programs.World) {
 		for _, r := range rules {
 			w.Client(r.name, func(m *programs.Machine) error {

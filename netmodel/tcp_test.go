@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // pair dials a listener, and returns both ends.
@@ -35,7 +36,7 @@ func connect(t *testing.T, k *sim.Kernel, n *Net, from, to Addr) (client, server
 // TestConnectionsCarryEveryByteInOrder sends random pieces in both directions over a link that loses, cuts and
 // holds packets back, while the readers are slow.
 func TestConnectionsCarryEveryByteInOrder(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range shorttest.Choose[uint64](6, 60) {
 		k := sim.New(seed)
 		link := DefaultLink()
 		draw := k.Rand("test", 0)

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestEachSeedIsACrashPoint checks that the seeds of a workload select every combination of a disk
@@ -61,6 +62,7 @@ func TestEveryNthPointCoversAllCrashes(t *testing.T) {
 // must crash during the tested part of the workload. The test also plans a crash at the disk
 // operation after the last one that Operations has counted. This crash must not happen.
 func TestCrashPointsStrike(t *testing.T) {
+	shorttest.Skip(t)
 	for _, w := range CrashWorkloads() {
 		t.Run(w.Name, func(t *testing.T) {
 			operations, err := w.Operations(cluster.Options{})

@@ -1,9 +1,14 @@
 package scenarios
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
+)
 
 // TestNineOfTenClustersAreManaged checks that the default scenarios simulate what is shipped, and static clusters, too.
 func TestNineOfTenClustersAreManaged(t *testing.T) {
+	shorttest.Skip(t)
 	const seeds = 4000
 	for name, scenario := range map[string]Scenario{"logs": mixed(), "other state machines": Machines()[0]} {
 		managed := 0

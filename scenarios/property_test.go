@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // The tests in this file draw schedules field by field with the library rapid, independently of the
@@ -258,6 +259,7 @@ func TestDrawnSchedulesPass(t *testing.T) {
 // TestRemovingADrawnFaultKeepsEarlierEvents removes a random fault from each drawn schedule. The
 // events before the time of that fault must not change, because shrinking relies on this.
 func TestRemovingADrawnFaultKeepsEarlierEvents(t *testing.T) {
+	shorttest.Skip(t)
 	var with, without []sim.Event
 	check(t, envtest.Cases(20, 100), func(t *rapid.T) {
 		s := schedules(1).Draw(t, "schedule")

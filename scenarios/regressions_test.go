@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // The schedules in engineBugs have revealed bugs of the engine, and those in falseAlarms mistakes of the simulator.
@@ -30,6 +31,7 @@ type regression struct {
 // TestRegressions runs the schedules that once revealed a bug or raised a false alarm, and checks that they pass now.
 // Each one about the engine must name a proof, and reach the probes among these.
 func TestRegressions(t *testing.T) {
+	shorttest.Skip(t)
 	engine := readRegressions(t, engineBugs)
 	reached := map[string][]string{} // the schedules that reach each probe
 	for _, r := range slices.Concat(engine, readRegressions(t, falseAlarms)) {

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // traced runs a schedule and appends the events of the run to `events`. It ends the load soon after
@@ -37,6 +38,7 @@ func before(events []sim.Event, ns int64) []sim.Event {
 // scenario "mixed". The events before the time of that fault must not change. Otherwise shrinking
 // would change the whole run with every fault that it removes.
 func TestRemovingAFaultKeepsEarlierEvents(t *testing.T) {
+	shorttest.Skip(t)
 	seeds := uint64(envtest.Cases(15, 100))
 	var with, without []sim.Event
 	changed := uint64(0)

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 var update = flag.Bool("update", false, "write the hashes to golden.txt")
@@ -34,9 +36,17 @@ func firstResults(t *testing.T, sc Scenario, seeds int) []*cluster.Result {
 	return firstRuns[sc.Name][:seeds]
 }
 
+// quickScenarios also run with -short.
+var quickScenarios = []string{
+	"mixed", "managed", "consumer-groups", "transactions", "leader-election", "network-partition", "crash-recovery", "power-loss-all",
+}
+
 func TestEveryScenarioPasses(t *testing.T) {
 	for _, sc := range All() {
 		t.Run(sc.Name, func(t *testing.T) {
+			if !slices.Contains(quickScenarios, sc.Name) {
+				shorttest.Skip(t)
+			}
 			for i, r := range firstResults(t, sc, 1) {
 				for _, v := range r.Violations {
 					t.Errorf("seed %d, at %v: %v", i+1, time.Duration(v.AtNs), v)
@@ -53,6 +63,7 @@ func TestEveryScenarioPasses(t *testing.T) {
 // golden.txt. If it fails, a change has altered what the simulated cluster does. If that is
 // intended, run the test with -update to write the new hashes.
 func TestGoldenHashes(t *testing.T) {
+	shorttest.Skip(t)
 	const file = "testdata/golden.txt"
 	var got bytes.Buffer
 	for _, sc := range All() {
@@ -76,9 +87,10 @@ func TestGoldenHashes(t *testing.T) {
 }
 
 func TestSchedulesDependOnTheSeedAlone(t *testing.T) {
+	seeds := shorttest.Choose(3, 30)
 	for _, sc := range All() {
 		seen := map[string]bool{}
-		for seed := range uint64(30) {
+		for seed := range uint64(seeds) {
 			s := sc.Schedule(seed)
 			if !reflect.DeepEqual(s, sc.Schedule(seed)) {
 				t.Fatalf("%s: seed %d gives two schedules", sc.Name, seed)
@@ -95,8 +107,8 @@ func TestSchedulesDependOnTheSeedAlone(t *testing.T) {
 			}
 			seen[string(s.JSON())] = true
 		}
-		if len(seen) != 30 && !isPoint(sc) {
-			t.Errorf("%s: 30 seeds give %d schedules", sc.Name, len(seen))
+		if len(seen) != seeds && !isPoint(sc) {
+			t.Errorf("%s: %d seeds give %d schedules", sc.Name, seeds, len(seen))
 		}
 	}
 }
@@ -225,6 +237,7 @@ func TestLookup(t *testing.T) {
 // TestChecksFailWithoutFaults runs each scenario's check on a run without the scenario's faults.
 // The check must fail. Otherwise it would not show whether the faults had any effect.
 func TestChecksFailWithoutFaults(t *testing.T) {
+	shorttest.Skip(t)
 	for _, sc := range All() {
 		if sc.Check == nil {
 			continue

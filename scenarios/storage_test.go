@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestReachedNamesMissingProbes(t *testing.T) {
@@ -58,6 +59,7 @@ func TestStorageStaysWithinTheAtlas(t *testing.T) {
 // TestFilledDisksAreFreed checks that, in the scenario "filled-disk", deleted records make room on
 // full disks. This need not happen in every run, so the test looks at several.
 func TestFilledDisksAreFreed(t *testing.T) {
+	shorttest.Skip(t)
 	freed := 0
 	for _, r := range firstResults(t, filledDisk(), 3) {
 		if r.Probes["storage/disk-full-freed"] > 0 {

@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // file returns a trace file with n events, and the events.
@@ -81,6 +83,7 @@ func TestTraceFileTruncated(t *testing.T) {
 }
 
 func TestTraceFileDamaged(t *testing.T) {
+	shorttest.Skip(t)
 	b, _ := file(t, "header", 3000)
 	for i := range b {
 		if i > 200 && i < len(b)-200 && i%31 > 0 {

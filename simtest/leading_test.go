@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestOneLeaderInEachTerm runs the work of the leader on each machine. No two programs may get the same term,
 // also not after a crash, because the term protects other systems from a leader that was replaced.
 func TestOneLeaderInEachTerm(t *testing.T) {
+	shorttest.Skip(t)
 	var runs, terms int
 	simtest.Replicated(t, newBank, func(run *simtest.Run[*bank, transfer, int]) {
 		var mu sync.Mutex

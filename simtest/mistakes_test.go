@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // flaw is an environment variable that selects a mistake in Apply or in a program.
@@ -113,6 +114,7 @@ func TestFlawed(t *testing.T) {
 // TestMistakesGetTheirName checks that the message of a failed test names the mistake, or shows the line of the
 // user's code.
 func TestMistakesGetTheirName(t *testing.T) {
+	shorttest.Skip(t)
 	for name, want := range map[string]string{
 		"clock":     "The usual causes are a clock (time.Now)",
 		"order":     "the order in which a map is read",
@@ -142,6 +144,7 @@ func TestMistakesGetTheirName(t *testing.T) {
 
 // TestAssertionsFailASweep checks that a worker process does not keep a failure to itself.
 func TestAssertionsFailASweep(t *testing.T) {
+	shorttest.Skip(t)
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFlawed$", "sweep", "--seeds", "1..1", "--artefacts", t.TempDir())
 	c.Env = append(os.Environ(), flaw+"=errorf")
 	if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), "FAIL seed=1") || !strings.Contains(string(out), "my assertion") {
@@ -150,6 +153,7 @@ func TestAssertionsFailASweep(t *testing.T) {
 }
 
 func TestCleanupsFailASweep(t *testing.T) {
+	shorttest.Skip(t)
 	for name, want := range map[string]string{"cleanup": "FAIL seed=1", "early-cleanup": "after the runs of a worker process"} {
 		c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFlawed$", "sweep", "--seeds", "1..1", "--artefacts", t.TempDir())
 		c.Env = append(os.Environ(), flaw+"="+name)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // usersTest has two simulations of each kind, with the names of package simtest. One fails if an input has its name.
@@ -70,6 +72,7 @@ func TestReplicated(t *testing.T) {
 
 // TestGoTestSeesEveryInput runs go test as users do, with its cache.
 func TestGoTestSeesEveryInput(t *testing.T) {
+	shorttest.Skip(t)
 	dir := newModule(t, usersTest)
 	input := func(text string) {
 		file, old := filepath.Join(dir, "input"), time.Now().Add(-time.Hour) // with a new file, nothing would be cached

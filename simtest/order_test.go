@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestWorkers has a program whose goroutines take numbers at the same moment. It only runs for
@@ -42,6 +43,7 @@ func TestWorkers(t *testing.T) {
 // TestGoroutinesKeepTheirOrder checks that the commands which a failed test prints repeat its run, although
 // the machine has several processors.
 func TestGoroutinesKeepTheirOrder(t *testing.T) {
+	shorttest.Skip(t)
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestWorkers$", "run", "--seed", "1", "--repeat", "8")
 	c.Env = append(os.Environ(), "GOMAXPROCS=4")
 	if out, err := c.CombinedOutput(); err != nil {

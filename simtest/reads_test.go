@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // ledger is a state that every program reads. Its copies may be saved while commands are applied.
@@ -29,6 +30,7 @@ func newLedger() *ledger { return &ledger{map[string]int{}} }
 
 // TestProgramsReadTheirOwnWrites runs programs on all machines, also on those without a copy of the state.
 func TestProgramsReadTheirOwnWrites(t *testing.T) {
+	shorttest.Skip(t)
 	simtest.Replicated(t, newLedger, func(run *simtest.Run[*ledger, string, int]) {
 		var programs atomic.Int32
 		run.Program(func(ctx context.Context, n *lockstep.Node[*ledger, string, int]) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // shelf is the old version of a program.
@@ -67,6 +68,7 @@ func proposing[S lockstep.State[C, R], C, R any](random func() uint64, failed fu
 }
 
 func TestASafeUpgrade(t *testing.T) {
+	shorttest.Skip(t)
 	refused, rolledBack, cleared, upgraded := false, false, false, false
 	runs := 0
 	Replicated(t, newShelf, func(run *Run[*shelf, restock, level]) {
@@ -154,6 +156,7 @@ func TestUnsafeUpgrades(t *testing.T) {
 		})
 		return
 	}
+	shorttest.Skip(t) // not earlier: the other processes always run with -short
 	for name, change := range unsafeChanges {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

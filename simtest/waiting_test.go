@@ -9,11 +9,13 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/simtest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestProgramsWaitAndReadSlowly lets each program wait for its own command, and then take its time with a read, also
 // on machines without a copy of the state.
 func TestProgramsWaitAndReadSlowly(t *testing.T) {
+	shorttest.Skip(t)
 	var woken atomic.Int32
 	simtest.Replicated(t, newLedger, func(run *simtest.Run[*ledger, string, int]) {
 		var programs atomic.Int32

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/bench"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // small has settings with which a node creates small files.
@@ -18,6 +19,7 @@ var small = adapter.TuningConfig{
 // TestCompare checks that the report of Compare has all contenders, which are a node and the programs
 // with which it is compared. It also checks that Compare removes its files.
 func TestCompare(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r, err := bench.Compare(t.Context(), bench.Config{
@@ -76,6 +78,7 @@ func TestCompareRefuses(t *testing.T) {
 // and lengths of the logs' files. Otherwise the time of a start would depend on the size of the
 // logs.
 func TestStartReadsNoSegments(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const log = 24 << 20
 	r, err := bench.Start(t.Context(), bench.StartConfig{Dir: t.TempDir(), SegmentBytes: log, JournalBytes: 40 << 20, Starts: 1, Tuning: small})
@@ -100,6 +103,7 @@ func TestStartReadsNoSegments(t *testing.T) {
 
 // TestCluster checks that Cluster measures three nodes and removes its files.
 func TestCluster(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r, err := bench.Cluster(t.Context(), bench.ClusterConfig{
@@ -126,6 +130,7 @@ func TestCluster(t *testing.T) {
 // TestConsumers checks that Consumers can measure small consumer groups, and that its report is
 // complete.
 func TestConsumers(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	r, err := bench.Consumers(t.Context(), bench.ConsumersConfig{
 		Dir: t.TempDir(), Groups: 4, Members: 3, Heartbeat: 20 * time.Millisecond, Turn: 300 * time.Millisecond, Rebalances: 2,

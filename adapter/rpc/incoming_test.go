@@ -22,6 +22,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/rpc/raftpb"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // rawClient writes HTTP/2 frames as it likes, and ignores all answers.
@@ -195,6 +196,7 @@ func TestMessagesMayBeCutAnywhere(t *testing.T) {
 
 // TestUnreadMessagesAreCounted has a client that accepts no answers, so that the handlers stop reading its requests.
 func TestUnreadMessagesAreCounted(t *testing.T) {
+	shorttest.Skip(t)
 	budgets := rpc.NewBudgets(rpc.Limits{RequestBytes: 16 << 20})
 	s := serveWithin(t, &fakeNode{ready: true}, budgets)
 	c := newRawClient(t, s.address, 0)

@@ -9,11 +9,13 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestAdministrationFromTheShell runs the administrative commands in sequence on a cluster of
 // one node, and checks what each of them prints or refuses.
 func TestAdministrationFromTheShell(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	port := strconv.Itoa(livetest.Port(t, 2))
 	server, file := "127.0.0.1:"+port, filepath.Join(t.TempDir(), "node-2.yaml")

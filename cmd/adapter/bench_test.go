@@ -7,11 +7,13 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/bench"
 	"github.com/lockstep-log/lockstep/internal/processes"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestBenchFailover runs the benchmark with few kills and pauses of the leader, and checks that
 // no acknowledged record is lost.
 func TestBenchFailover(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	r, err := bench.Failover(t.Context(), bench.FailoverConfig{
 		Dir: t.TempDir(), Kills: 2, Pauses: 1, Program: program(t),

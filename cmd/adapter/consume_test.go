@@ -19,6 +19,7 @@ import (
 	"github.com/creack/pty"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // gate is a writer that collects the bytes written to it. While `hold` is locked, writes block,
@@ -100,6 +101,7 @@ func oneNode(t *testing.T) (server string, do func(stdin, line string) string) {
 // TestAConsumerFollowsItsTopic checks that a consumer continues after changes of its topic: partitions
 // are added, records are deleted before they were read, and the topic is deleted and created again.
 func TestAConsumerFollowsItsTopic(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	server, do := oneNode(t)
 	do("", "topic create t")
@@ -170,6 +172,7 @@ func TestAConsumerStartsAtATime(t *testing.T) {
 // TestAConsumerReadsOnlyTheGivenPartition checks that a consumer with --partition prints no records
 // of other partitions, even if partitions are added.
 func TestAConsumerReadsOnlyTheGivenPartition(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	server, do := oneNode(t)
 	do("", "topic create t -p 2")
@@ -198,6 +201,7 @@ func TestAConsumerReadsOnlyTheGivenPartition(t *testing.T) {
 // the middle of the log and is interrupted. If one record in the history is changed, the check must
 // fail.
 func TestAConsumerRecordsAHistory(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	server, do := oneNode(t)
 	do("", "topic create t -p 2")

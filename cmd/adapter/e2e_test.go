@@ -20,6 +20,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/live"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // The tests send a text of numbered lines to a cluster, one batch of lines at a time. The text is
@@ -125,6 +126,7 @@ func (x *text) produce(first int) (node env.NodeID) {
 // lines are still being sent. The test logs its results with the prefix "end-to-end:", and CI prints
 // them.
 func TestEndToEndTheLeaderIsKilledInTheMiddleOfAText(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	x := &text{t: t, lines: shortText, unknown: map[int]bool{}}
 	if os.Getenv("LOCKSTEP_E2E") != "" {

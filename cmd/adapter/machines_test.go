@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // nodesEach is the number of nodes on each machine of a hall.
@@ -165,6 +166,7 @@ func (h *hall) votersSpread() bool {
 // TestSeveralNodesOnAMachine checks that no partition ever has two replicas on one machine: when topics are created,
 // after a machine is lost, and when a node is added. The cluster also has to survive the loss of the first machine.
 func TestSeveralNodesOnAMachine(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	h := newHall(t)
 	var err error

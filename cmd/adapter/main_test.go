@@ -20,6 +20,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // asCommand is an environment variable that makes the test binary behave like the adapter
@@ -175,6 +176,7 @@ func TestDevClusterFromTheShell(t *testing.T) {
 // TestDevPrintsCommandsThatWork checks the commands that "go run ./cmd/adapter dev" prints for another shell.
 // The program of this test is in a folder with the name that "go run" uses.
 func TestDevPrintsCommandsThatWork(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "go-build1", "adapter")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // forgetRecords lets nodes 2 and 3 forget two records that node 1 has, and write another one in their place. Node 2 is
@@ -77,6 +78,7 @@ func mustMatch(t *testing.T, what, text string, patterns ...string) {
 }
 
 func TestAnOperatorChoosesOneOfDifferingReplicas(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes := cluster(t, func(c *adapter.Config) { c.Admin = livetest.Address(t) })
 	server := nodes[0].Config.Listen

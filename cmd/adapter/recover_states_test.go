@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 type tally struct{ Sum int }
@@ -20,6 +21,7 @@ func (s *tally) Apply(n int) (int, error) { s.Sum += n; return s.Sum, nil }
 
 // TestCommandsOnTheDirectoryOfAProgram takes a program of package lockstep through the loss of one of two nodes.
 func TestCommandsOnTheDirectoryOfAProgram(t *testing.T) {
+	shorttest.Skip(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	must := func(err error) {

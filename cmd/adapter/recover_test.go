@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // commandFails runs a command that must exit with code 2 and print a text. It returns the
@@ -38,6 +39,7 @@ func commandWorks(t *testing.T, stdin string, args ...string) string {
 // possible loss. A lost node that returns must stop, and a new node must be able to take over
 // replicas.
 func TestTheLastOfThreeNodesIsRecovered(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes := cluster(t, func(c *adapter.Config) { c.Topics, c.FirstNodes = nil, []uint64{1, 2, 3} })
 	last, server := nodes[0], nodes[0].Config.Listen

@@ -19,6 +19,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/rpc"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // settingValues returns the values that the test gives to a setting, in the form in which Kafka describes
@@ -127,6 +128,7 @@ func (d *doors) own(topic string) map[string]map[string]string {
 // TestSettingsComeBackAsGiven gives random settings to topics through every door. Every door must show
 // exactly these settings, with the same values.
 func TestSettingsComeBackAsGiven(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	port := livetest.Port(t, 3)
 	server, seed := "127.0.0.1:"+strconv.Itoa(port), "127.0.0.1:"+strconv.Itoa(port+2)

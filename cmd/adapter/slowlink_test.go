@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // farNode starts a cluster of one node that is only reachable through a relay: the node reports
@@ -55,6 +56,7 @@ type step struct{ stdin, line, want string }
 // TestAClusterIsUsedFromFarAway checks that all commands work with default settings over a link
 // with a round trip of 200 ms. In long test runs, the round trip takes 800 ms, as over a satellite.
 func TestAClusterIsUsedFromFarAway(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	text := strings.Repeat(strings.Repeat("x", 999)+"\n", 2_000)
 	does(t, farNode(t, relay{delay: time.Duration(envtest.Cases(100, 400)) * time.Millisecond}), []step{
@@ -72,6 +74,7 @@ func TestAClusterIsUsedFromFarAway(t *testing.T) {
 // TestRecordsComeOverASlowLink checks that a consumer can read large answers over a slow link. If one
 // answer contained all records, transferring it would take longer than the timeout of the request.
 func TestRecordsComeOverASlowLink(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	text := strings.Repeat(strings.Repeat("x", 999)+"\n", 280)
 	does(t, farNode(t, relay{delay: 50 * time.Millisecond, rate: 120_000}), []step{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 type quotient struct{}
@@ -16,6 +17,7 @@ type quotient struct{}
 func (*quotient) Apply(divisor int) (int, error) { return 1 / divisor, nil }
 
 func TestStatusFailsAfterAPanicInApply(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	cfg := lockstep.Config{Dir: t.TempDir(), Node: 1, Nodes: []string{livetest.Address(t)}, Log: slog.New(slog.DiscardHandler)}
 	n, err := lockstep.Start(t.Context(), cfg, func() *quotient { return new(quotient) })

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestRecordsAreDeletedAndFilesInspected checks the commands delete-records and inspect. It also
 // checks the command format with --replace, which prepares a new disk after the old one was lost.
 func TestRecordsAreDeletedAndFilesInspected(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes := cluster(t, nil)
 	server := nodes[0].Config.Listen

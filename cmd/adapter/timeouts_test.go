@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/internal/processes"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // endless is a standard input that always has another line.
@@ -122,6 +123,7 @@ func allEnd(t *testing.T, server string) {
 // TestEveryCommandEndsWhateverTheClusterDoes checks that every command ends at its timeout and
 // at an interrupt, whatever state the cluster is in.
 func TestEveryCommandEndsWhateverTheClusterDoes(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes := managedCluster(t)
 	awaitActive(t, nodes[0].Config.Listen, 3)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // The text for an unreplicated partition is sent in alonePieces pieces, each of aloneLines lines.
@@ -21,6 +22,7 @@ const (
 // killed, stopped and started while a text is written to the partition. Every acknowledged line
 // must survive. Records that were deleted by a client or by retention must stay deleted.
 func TestAnUnreplicatedPartitionLosesNothing(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes := cluster(t, func(c *adapter.Config) {
 		c.Topics = []adapter.TopicConfig{

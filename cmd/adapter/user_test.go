@@ -9,11 +9,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestUsersOfACluster checks the commands that add, change and remove users, and that all commands
 // can log in as a user.
 func TestUsersOfACluster(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	file := func(name, text string) string {

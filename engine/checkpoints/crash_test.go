@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // procedure is one way to change the checkpoint on the disk, for example a commit. The test ends
@@ -73,8 +74,8 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			t.Parallel()
 			histories := 0
 			for _, loss := range losses {
-				for first := 1; c.interrupted(t, loss, first, 0); first++ {
-					for second := 1; c.interrupted(t, loss, first, second); second++ {
+				for first := 1; c.interrupted(t, loss, first, 0); first += shorttest.Choose(5, 1) {
+					for second := 1; c.interrupted(t, loss, first, second); second += shorttest.Choose(5, 1) {
 						histories++
 					}
 				}

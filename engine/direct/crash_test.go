@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/direct"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // crashModes are the ways to end a process: -1 ends only the process, and every other value is a
@@ -145,7 +146,7 @@ func TestCrashAtEveryOperation(t *testing.T) {
 		t.Run(fmt.Sprintf("mode %d", mode), func(t *testing.T) {
 			t.Parallel()
 			states := 0
-			for k, ended := 1, false; !ended; k += envtest.Cases(5, 1) {
+			for k, ended := 1, false; !ended; k += shorttest.Choose(35, envtest.Cases(5, 1)) {
 				ended = crashAt(t, mode, k, 0)
 				states++
 				for j := 1; !ended && k%6 < 2 && j < 60; j += 2 {

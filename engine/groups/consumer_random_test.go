@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestNoPartitionHasTwoReaders starts, crashes and stops readers at random. Meanwhile topics
@@ -16,7 +17,7 @@ import (
 // ever have two readers. When the faults are over, each partition must have a reader, and all
 // readers must have the same number of partitions.
 func TestNoPartitionHasTwoReaders(t *testing.T) {
-	runs := 200
+	runs := shorttest.Choose(30, 200)
 	if os.Getenv("LOCKSTEP_LONG") != "" {
 		runs = 5_000
 	}

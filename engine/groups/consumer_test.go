@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // topics is a cluster's topics. It implements groups.Topics.
@@ -572,6 +573,7 @@ func TestACommitWithAnEarlierEpoch(t *testing.T) {
 // TestUnusedOffsetsOfReaders checks that committed offsets of a topic expire, and can be deleted,
 // only if the group does not read the topic any more.
 func TestUnusedOffsetsOfReaders(t *testing.T) {
+	shorttest.Skip(t)
 	w := newWorld(t)
 	w.topics.put("old", 1)
 	w.topics.put("new", 1)

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/eventloop"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // world has a coordinator whose node replicates its entries at once, or not at all.
@@ -382,6 +383,7 @@ func TestCommittedOffsets(t *testing.T) {
 // TestOldOffsetsExpire checks that committed offsets stay as long as the group has members, and for
 // a week after that.
 func TestOldOffsetsExpire(t *testing.T) {
+	shorttest.Skip(t)
 	const day = 24 * time.Hour
 	w := newWorld(t)
 	w.sleep(time.Second)

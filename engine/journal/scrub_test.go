@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // scrubbed calls Scrub once. It returns the damage that was found and the number of bytes that were
@@ -188,7 +189,7 @@ func TestInspect(t *testing.T) {
 // neither Inspect nor Open notices it.
 func TestInspectFindsDamageAnywhere(t *testing.T) {
 	silent, bad := 0, 0
-	for place := 0; ; place += 61 {
+	for place := 0; ; place += shorttest.Choose(601, 61) {
 		n, ok := rotted(t, place)
 		if !ok {
 			break

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // badSector makes one sector of the file unreadable: the sector that contains offset off.
@@ -361,6 +362,7 @@ func TestUnreadableSectorAfterTheEnd(t *testing.T) {
 // Once the sector can be read again, every group must have all acknowledged entries, unless it was
 // fenced for good.
 func TestUnreadableSectorAnywhere(t *testing.T) {
+	shorttest.Skip(t)
 	silenced, fenced, fine := 0, 0, 0
 	for _, l := range []loss{-1, loseAll, keepSubset} {
 		for place := 0; ; place++ {

@@ -170,7 +170,7 @@ func TestEveryAdministrativeRequestIsAnswered(t *testing.T) {
 			changed++
 		}
 	})
-	if changed == 0 {
+	if changed == 0 && !testing.Short() { // with -short, rapid tries too few requests
 		t.Error("no request has changed anything")
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // sessionNode has partitions whose state the test sets. Odd and even partitions belong to different topics.
@@ -192,6 +193,7 @@ func TestHowSessionsBeginAndEnd(t *testing.T) {
 }
 
 func TestSessionsShareALimit(t *testing.T) {
+	shorttest.Skip(t)
 	first, many := newSessionClient(), firstPartitions(100_001)
 	second := &sessionClient{server: first.server, node: first.node}
 	first.send(first.request(many))

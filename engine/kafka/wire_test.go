@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // apis returns the kinds of requests that the server supports, from its answer to an ApiVersions
@@ -150,6 +151,7 @@ const manyElements = 1 << 13
 // For each array of each request, it sends the worst case: as many elements of the smallest size as
 // possible. Each element has an unknown tag, for which kmsg creates a map.
 func TestMemoryIsProportional(t *testing.T) {
+	shorttest.Skip(t)
 	worst := uint64(0)
 	for _, one := range apis(t) {
 		for version := one.MinVersion; version <= one.MaxVersion; version++ {

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func newMachine(s engine.MachineSpec) machine.StateMachine {
@@ -111,6 +112,7 @@ func (a *talker) Judge() (found []checker.Violation) {
 // of faults there is a list of probes, which are situations that the faults should cause. Each of
 // them must occur in the run of at least one seed.
 func TestAClusterOfStates(t *testing.T) {
+	shorttest.Skip(t)
 	at := func(seconds float64) int64 { return int64(seconds * float64(time.Second)) }
 	for name, c := range map[string]struct {
 		faults func(seed uint64) []cluster.Fault

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/memstate"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // A procedure is work of a Machine, such as Format, that a crash may interrupt at any operation of
@@ -35,7 +36,7 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			t.Parallel()
 			states := 0
 			for _, mode := range crashModes {
-				for k, ended := 1, false; !ended; k++ {
+				for k, ended := 1, false; !ended; k += shorttest.Choose(4, 1) {
 					ended = live(t, &p, h, mode, k, 0)
 					states++
 					for j := 1; !ended && j < 40; j += envtest.Cases(5, 1) {

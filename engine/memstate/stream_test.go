@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // streamTally is Config.Stream of the Machines that the tests make.
@@ -33,6 +34,7 @@ func streamed(t *testing.T) (failure *error) {
 
 // TestStreamedStatesKeepThePromises repeats the tests of crashes and bad disks with states that are not kept in memory.
 func TestStreamedStatesKeepThePromises(t *testing.T) {
+	shorttest.Skip(t)
 	streamed(t)
 	t.Run("crashes", TestCrashAtEveryOperation)
 	t.Run("faults", TestFaultsInRandomOrder)

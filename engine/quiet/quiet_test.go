@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func testConfig() Config {
@@ -45,6 +46,7 @@ func play(b missingRules, seed uint64) *world {
 }
 
 func TestGroupsGetALeaderInTime(t *testing.T) {
+	shorttest.Skip(t)
 	seeds := uint64(envtest.Cases(25, 100))
 	var woken [reasons]int
 	rested, longest := 0, time.Duration(0)
@@ -72,6 +74,7 @@ func TestGroupsGetALeaderInTime(t *testing.T) {
 // as a follower that is quiescent without a leader. Otherwise the rule would be unnecessary, or the
 // simulation too weak.
 func TestEveryRuleIsNeeded(t *testing.T) {
+	shorttest.Skip(t)
 	const seeds = 100
 	for name, b := range map[string]missingRules{
 		"a silent pair is down in time":      {timeout: true},
@@ -98,7 +101,7 @@ func TestLostWakeUpIsRepaired(t *testing.T) {
 	cfg := testConfig()
 	const roundTrip = 2 * 3 * timeStep
 	worst := [2]time.Duration{}
-	for seed := range 200 {
+	for seed := range shorttest.Choose(10, 200) {
 		w := newWorld(uint64(seed), cfg, missingRules{})
 		w.run(5*time.Second+time.Duration(seed)*timeStep, 0, 0)
 		leader, r := w.leaderOf(seed % groups)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestFirstSince compares FirstSince with a search through all records, for every codec. The
@@ -37,7 +38,7 @@ func TestFirstSince(t *testing.T) {
 			t.Fatalf("%s, from offset %d, since %d: %+v, %v, want %+v", name, offset, since, got, err, want)
 		}
 	}
-	for range 100 {
+	for range shorttest.Choose(10, 100) {
 		offset, since := 490+rng.Int64N(220), 995+rng.Int64N(60)
 		check("not compressed", plain, offset, since)
 		check("log-append time", logAppend, offset, since)
@@ -50,6 +51,7 @@ func TestFirstSince(t *testing.T) {
 // TestFirstSincePauses checks that the search of a large batch is interrupted often, and that it does
 // not decompress without a limit.
 func TestFirstSincePauses(t *testing.T) {
+	shorttest.Skip(t)
 	b := record.NewBuilder(1000)
 	for range 20_000 {
 		b.Add(1000, nil, make([]byte, 400))

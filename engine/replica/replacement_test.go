@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 var errRot = errors.New("a byte of the journal has rotted")
@@ -181,6 +182,7 @@ func TestNoReplacementInAGroupOfTwo(t *testing.T) {
 // turn. The replacement must always be completed, no id may be used twice, and no acknowledged
 // command may be lost.
 func TestACrashAtEachOperationOfAReplacement(t *testing.T) {
+	shorttest.Skip(t)
 	for _, leader := range []bool{false, true} {
 		again := 0
 		for seed := uint64(1); seed <= 4; seed++ {

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // clusterBehindSnapshot returns a cluster whose third node is down. The node needs a snapshot,
@@ -67,6 +68,7 @@ func (n *node) atOperation(nth int, end func()) (count *int) {
 // comes at each disk operation in turn. The member must always come back, install the snapshot, and
 // remember its votes and acknowledgements.
 func TestACrashAtEachOperationOfAnInstallation(t *testing.T) {
+	shorttest.Skip(t)
 	c := clusterBehindSnapshot(t)
 	total := c.nodes[2].atOperation(0, nil)
 	c.nodes[2].boot(false)

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // busyReplica is a replica of a compacted log that does several things at the same time.
@@ -24,7 +25,7 @@ type busyReplica struct {
 // records. Their disks are full at times, and few files may be open. In the end the replicas must be
 // equal.
 func TestCompactionWithManyFaults(t *testing.T) {
-	seeds := 20
+	seeds := shorttest.Choose(2, 20)
 	if os.Getenv("LOCKSTEP_LONG") != "" {
 		seeds = 100
 	}

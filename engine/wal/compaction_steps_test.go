@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // put1 adds a batch with one record.
@@ -436,6 +437,7 @@ func TestSegmentsStayMissing(t *testing.T) {
 // because its disk was full. The replica writes all of them itself once there is space. The test
 // repairs the segment before that, and at different times while the replica writes the files.
 func TestRepairDuringALateCompaction(t *testing.T) {
+	shorttest.Skip(t)
 	for segment := range 3 {
 		for steps := range 150 {
 			t.Run(fmt.Sprintf("segment %d after %d steps", segment, steps), func(t *testing.T) {

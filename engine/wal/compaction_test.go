@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // compacted has three replicas of a log that is compacted, and the entries that all of them apply.
@@ -120,7 +121,7 @@ func (c *compacted) mend(p *process) {
 // TestCompaction compacts three replicas of a log, each with delays, crashes and power losses of its
 // own. In the end they must have equal bytes, and the newest record of each key.
 func TestCompaction(t *testing.T) {
-	seeds, swaps := 20, 0
+	seeds, swaps := shorttest.Choose(3, 20), 0
 	if os.Getenv("LOCKSTEP_LONG") != "" {
 		seeds = 500
 	}

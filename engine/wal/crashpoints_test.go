@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // procedure is one kind of work of a log, such as a checkpoint. The test runs it many times, and each
@@ -47,7 +48,7 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			want := reference(t, h)
 			states := 0
 			for _, mode := range crashModes {
-				for k, ended := 1, false; !ended; k += envtest.Cases(7, 1) {
+				for k, ended := 1, false; !ended; k += shorttest.Choose(49, envtest.Cases(7, 1)) {
 					ended = live(t, &p, h, want, mode, k, 0)
 					states++
 					for j := 1 + k%5; !ended && k%4 == 0 && j < 40; j += 5 {

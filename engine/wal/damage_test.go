@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // worn returns a simulated disk with a log. The log has a checkpoint at index 100, several sealed
@@ -114,6 +115,7 @@ func TestLostSegmentsAreListed(t *testing.T) {
 // use the other file, and then write a new checkpoint, again with two files. If both files are
 // damaged, Open must fail.
 func TestOneGoodRecordIsEnough(t *testing.T) {
+	shorttest.Skip(t)
 	harms := map[string]func(d *platter, name string){
 		"gone":    func(d *platter, name string) { delete(d.names, name) },
 		"emptied": func(d *platter, name string) { d.names[name].data = nil },

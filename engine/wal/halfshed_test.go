@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // rotTwice damages two bytes of a file, in different sectors if the file has more than one.
@@ -113,6 +114,7 @@ func TestDamageBesideTrimmedSegments(t *testing.T) {
 // space of the trimmed segments. In some runs, the power fails during Open. The next process must then
 // find all segments that its checkpoint names.
 func TestOpenFreesAFullDisk(t *testing.T) {
+	shorttest.Skip(t)
 	h := makeHistory(61, 200)
 	for _, suffix := range []string{"", ".b"} {
 		freed, states := 0, 0

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // held has bytes that a reader got from the log, and a copy that was made when it got them.
@@ -20,6 +21,7 @@ type held struct {
 // reader keeps them, although the tail reuses memory. The test includes trims, checkpoints, and a
 // disk that is full for a while.
 func TestReadersKeepTheirBytes(t *testing.T) {
+	shorttest.Skip(t)
 	const entries = 600
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 77))

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // repair repairs the damaged segment b with bytes from the files in `content`.
@@ -266,6 +267,7 @@ func TestSnapshotsAreEqual(t *testing.T) {
 // or are lost, reads fail, and names disappear. A start or a scrub must find every damage, and
 // repair it or refuse the file.
 func TestDamageOfEachKindOfFile(t *testing.T) {
+	shorttest.Skip(t)
 	h := trimmedHistory(61, 120)
 	want := reference(t, h)
 	var found [5]int

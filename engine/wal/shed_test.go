@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // full returns a log on a full disk. The log has many segments that it can remove after a trim.
@@ -44,6 +45,7 @@ func (m *modelled) shedTo(quarters int) func(done func()) {
 // then, one of them must still be good after the power loss. The first process may end by a power loss,
 // too. No process may report that a file was damaged, because the disk is good.
 func TestPowerLossAfterAProcessDiedShedding(t *testing.T) {
+	shorttest.Skip(t)
 	h := makeHistory(61, 200)
 	next := map[string]func(m *modelled) func(done func()){
 		"open": func(m *modelled) func(done func()) {

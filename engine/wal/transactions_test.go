@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // transacted is a compacted log with transactions. It also plays their coordinator.
@@ -597,7 +598,7 @@ func TestInspectTransactions(t *testing.T) {
 // TestTransactionsWithManyFaults is like TestCompactionWithManyFaults, with transactions, repeated markers, and
 // readers of committed records that overlap with everything else.
 func TestTransactionsWithManyFaults(t *testing.T) {
-	seeds, swaps := 8, 0
+	seeds, swaps := shorttest.Choose(1, 8), 0
 	if os.Getenv("LOCKSTEP_LONG") != "" {
 		seeds = 100
 	}

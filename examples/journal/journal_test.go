@@ -73,6 +73,9 @@ const forget = "FORGET_SYNC"
 
 // TestForgottenSync checks that TestPowerLoss fails without syncs.
 func TestForgottenSync(t *testing.T) {
+	if testing.Short() {
+		t.Skip("searches for the bug")
+	}
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestPowerLoss$")
 	c.Env = append(os.Environ(), forget+"=1", "SIM_SEEDS=")
 	out, err := c.CombinedOutput()

@@ -88,6 +88,9 @@ func writer(ctx context.Context, id int, servers []string, done chan<- struct{},
 // TestKillingNodesLosesNothing checks that no acknowledged write is lost if each of three processes
 // is killed in turn while clients write.
 func TestKillingNodesLosesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts and kills processes")
+	}
 	dir, port := t.TempDir(), freePort(t)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()

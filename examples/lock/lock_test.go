@@ -62,6 +62,9 @@ func (p *printer) newWorker() string {
 
 // TestWithoutFence checks that the simulator finds the fault if the printer accepts all pages.
 func TestWithoutFence(t *testing.T) {
+	if testing.Short() {
+		t.Skip("searches for the bug")
+	}
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestLock$")
 	c.Env = append(os.Environ(), unfenced+"=yes")
 	out, err := c.CombinedOutput()

@@ -78,6 +78,9 @@ func TestRegister(t *testing.T) {
 
 // TestTooFewAnswers checks that TestRegister fails if one answer is enough.
 func TestTooFewAnswers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("searches for the bug")
+	}
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestRegister$")
 	c.Env = append(os.Environ(), few+"=1")
 	out, err := c.CombinedOutput()

@@ -47,6 +47,9 @@ func TestStore(t *testing.T) {
 
 // TestLive starts three nodes, and uses each by HTTP.
 func TestLive(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster")
+	}
 	addresses, err := freeport.Addresses(3)
 	if err != nil {
 		t.Fatal(err)

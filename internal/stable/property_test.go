@@ -17,6 +17,8 @@ import (
 	_ "time/tzdata" // the machine may have no zones
 	"unique"
 	"unsafe"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // Package reflect cannot make types that have names or refer to themselves.
@@ -288,7 +290,7 @@ func behavesAlike(seed uint64, exact bool) error {
 
 // TestValuesBehaveAsBeforeSaving also checks that its programs notice what the plain encoding loses.
 func TestValuesBehaveAsBeforeSaving(t *testing.T) {
-	seeds := uint64(1500)
+	seeds := shorttest.Choose[uint64](100, 1500)
 	if os.Getenv("LOCKSTEP_LONG") != "" {
 		seeds = 30_000
 	}

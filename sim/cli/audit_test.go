@@ -8,9 +8,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestSweepDetectsNondeterminism(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..6", "--scenario", "fickle", "--audit", "100%", "--keep", "2", "--report", "r.json")
@@ -40,6 +42,7 @@ func TestSweepDetectsNondeterminism(t *testing.T) {
 // differs. The load of the program "unsteady" reads the real clock, so each run differs in one
 // event.
 func TestTheFirstEventThatDiffersIsShown(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "unsteady", dir, "sweep", "--seeds", "1..2", "--audit", "100%", "--report", "r.json")

@@ -21,6 +21,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // binary is the path of a copy of the test binary. It acts as one of the programs in the map
@@ -334,6 +335,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestSweepOfTheBinary(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	args := func(seeds string, more ...string) []string {
@@ -368,6 +370,7 @@ func TestSweepOfTheBinary(t *testing.T) {
 }
 
 func TestSweepStopsOnInterrupt(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), binary, "sweep", "--seeds", "1..1000000", "--scenario", "leader-election", "--report", "r.json", "--workers", "1")
@@ -433,6 +436,7 @@ func TestWorkersOutliveTheSignalsOfASweep(t *testing.T) {
 }
 
 func TestBadInput(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, dir, "s.json", healthy(5).JSON())

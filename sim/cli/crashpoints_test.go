@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestCrashPoints(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	got := run(t, t.TempDir(), "crashpoints", "--only", "append,recycle,adopt", "--every", "2503", "--json")
 	if got.code != 0 {

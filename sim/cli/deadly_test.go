@@ -8,11 +8,13 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestOnlyTheSeedThatKillsItsWorkerFails checks a sweep in which some runs end or block their
 // worker process in the middle of a real simulation. The other seeds must pass.
 func TestOnlyTheSeedThatKillsItsWorkerFails(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "deadly", dir, "sweep", "--seeds", "1..12", "--workers", "2", "--seed-timeout", "5s", "--worker-memory", "200", "--report", "r.json")

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // staleRead is a scenario whose runs violate linearizability on purpose.
@@ -13,6 +15,7 @@ const staleRead = "suspended-leader-leases"
 // TestExplainFromEverySource checks that a seed, a schedule, a trace and the folder of a failed run
 // are explained in the same way.
 func TestExplainFromEverySource(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	folder := filepath.Join(dir, "failed")
@@ -50,6 +53,7 @@ func TestExplainFromEverySource(t *testing.T) {
 // It must name the point of no return. If all faults end at that time or later, the violation still
 // happens.
 func TestExplainNamesThePointOfNoReturn(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	r := run(t, t.TempDir(), "explain", "--seed", "1", "--scenario", staleRead)
 	if !strings.Contains(r.out, "Point of no return: 3.4") || !strings.Contains(r.out, "If they end then or later, it happens all the same") {
@@ -73,6 +77,7 @@ func TestExplainOfARunThatPasses(t *testing.T) {
 // TestExplainAnOracleWithoutViolation checks a run in which the oracle that --oracle names found
 // nothing, but another oracle did. The explanation must name the other oracle.
 func TestExplainAnOracleWithoutViolation(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	r := run(t, t.TempDir(), "explain", "--seed", "1", "--scenario", staleRead, "--oracle", "lost-write")
 	if want := "lost-write reports no violation of this run, but linearizability does."; r.code != 0 || !strings.Contains(r.out, want) {

@@ -10,9 +10,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestMergeOfShards(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for _, shard := range []string{"0", "1"} {
@@ -47,6 +49,7 @@ func TestMergeOfShards(t *testing.T) {
 }
 
 func TestMergeWithoutAllShards(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	sweep := func(shard string) {

@@ -7,9 +7,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestSweepMustReachRequiredProbes(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	const line = "sim: sweep: required probes never reached: election/"
@@ -40,6 +42,7 @@ func TestSweepMustReachRequiredProbes(t *testing.T) {
 // occurred (cluster.Probe.Required). Each shard passes, because it has too few seeds of the scenario
 // "mixed", but their merged report fails. Seeds of other scenarios do not count.
 func TestRequiredProbesOfShardsAndAllScenarios(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for _, shard := range []string{"0", "1"} {

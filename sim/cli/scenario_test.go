@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestBeyondAndDamageAreScenarios(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for option, scenario := range map[string]string{"--beyond": "beyond", "--damage": "damaged"} {

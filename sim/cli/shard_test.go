@@ -7,9 +7,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestSweepOfAShardWithATimeLimit(t *testing.T) {
+	shorttest.Skip(t)
 	t.Setenv("JOB_COMPLETION_INDEX", "1")
 	t.Setenv("SIM_SHARD_COUNT", "4")
 	dir := t.TempDir()

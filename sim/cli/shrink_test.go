@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // restless returns a schedule whose cluster never recovers in time.
@@ -65,6 +66,7 @@ func TestShrinkToStandardOutput(t *testing.T) {
 }
 
 func TestShrinkRefuses(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, dir, "s.json", restless().JSON())

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // stuckLines maps a seed to the line at which the state machine of testdata/stuck fails.
@@ -46,6 +47,7 @@ func lineOf(source, text string) int {
 // TestBugsInApplyShowTheirStack checks that each command shows the line of the state machine that
 // panicked or does not return, and that its exit code is 1.
 func TestBugsInApplyShowTheirStack(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	// This is a program of its own, because the test checks stacks of a user's program.

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
@@ -80,6 +81,7 @@ func TestHashDoesNotDependOnProcessors(t *testing.T) {
 }
 
 func TestSeedsGiveDifferentHashes(t *testing.T) {
+	shorttest.Skip(t)
 	seen := map[uint64]uint64{}
 	for seed := range uint64(200) {
 		s := short(seed)
@@ -272,6 +274,7 @@ func TestKafkaClients(t *testing.T) {
 // TestConsumerGroups runs consumer groups while coordinators crash, pause and are cut off. The
 // oracles must have judged each part of the group protocol.
 func TestConsumerGroups(t *testing.T) {
+	shorttest.Skip(t)
 	for seed := range uint64(envtest.Cases(4, 12)) {
 		s := short(seed)
 		s.Managed, s.Partitions, s.DurationNs = true, 3, int64(40*time.Second)

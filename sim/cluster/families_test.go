@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // still starts a cluster without load and returns it. The tests begin and end faults on it by
@@ -39,6 +40,7 @@ func booted(t *testing.T, s Schedule) *Cluster {
 // TestACrashStrikesAtTheChosenOperation checks that the process ends between
 // its n-th disk operation and the result of that operation.
 func TestACrashStrikesAtTheChosenOperation(t *testing.T) {
+	shorttest.Skip(t)
 	ends := map[int64]bool{}
 	for nth := 1; nth <= 12; nth++ {
 		for _, on := range []string{OnIO, OnSync} {
@@ -132,6 +134,7 @@ func TestNeglectedReplicasAreReported(t *testing.T) {
 }
 
 func TestAResetBreaksClientConnections(t *testing.T) {
+	shorttest.Skip(t)
 	s := Defaults(11)
 	s.DurationNs = int64(4 * time.Second)
 	s.Workload.ProducesPerMinute = 60_000

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // under runs a cluster for seven seconds with the given faults, and expects the run to pass.
@@ -45,6 +46,7 @@ func at(ms, forMs int64) Fault {
 // TestEveryKindOfFaultIsSurvived strikes the leader with each kind of fault. The run must pass, and must differ from
 // a run without faults.
 func TestEveryKindOfFaultIsSurvived(t *testing.T) {
+	shorttest.Skip(t)
 	_, usual := traced(t)
 	// These kinds need more than a single target, large frames, another leader or old files.
 	idle := []string{Ring, FrameLimit, TransferLeader, Rot, BadRead}
@@ -242,6 +244,7 @@ func TestLaterJournalFilesAreAProof(t *testing.T) {
 // snapshot. One ends the process while it fetches the files, the other between the end of the fetch
 // and the installation.
 func TestFaultsStrikeFetchedSnapshots(t *testing.T) {
+	shorttest.Skip(t)
 	for on, want := range map[string]probes.ID{OnStageIO: probes.DiedFetching, OnInstallIO: probes.DiedInstalling} {
 		s := Defaults(5)
 		s.DurationNs = int64(20 * time.Second)

@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // quorum returns a short schedule. When its faults end, only a quorum of the nodes is healed.
@@ -29,6 +30,7 @@ func quorum(seed uint64, nodes int) Schedule {
 }
 
 func TestAQuorumGoesOnWhileTheRestIsBroken(t *testing.T) {
+	shorttest.Skip(t)
 	ways := map[string]bool{}
 	for seed := range uint64(30) {
 		r := run(t, quorum(seed, 3+2*int(seed%2)), Options{})
@@ -166,6 +168,7 @@ func TestBeyondTheAtlasTheDisksProveTheLoss(t *testing.T) {
 // TestDamageStrikesItsArea checks that a fault damages only the kind of files that Fault.Area
 // selects.
 func TestDamageStrikesItsArea(t *testing.T) {
+	shorttest.Skip(t)
 	for kind, areas := range map[string][]string{
 		// Index files are never synced, so they have no durable bytes that could rot. A checkpoint
 		// is written in a single write that fills its file, so the file has no other place for a
@@ -350,6 +353,7 @@ func TestAFullDiskExcusesNothingLater(t *testing.T) {
 // TestRepairsOfTheMetadataAreReported damages checkpoints in a managed cluster. Operators must learn of
 // each file that was found damaged and repaired, also if it belongs to the metadata group.
 func TestRepairsOfTheMetadataAreReported(t *testing.T) {
+	shorttest.Skip(t)
 	reported := 0
 	for seed := range uint64(20) {
 		s := Defaults(seed + 1)

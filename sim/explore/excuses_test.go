@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	_ "github.com/lockstep-log/lockstep/internal/sim/programs/whole" // has an oracle and excuses, too
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // simulatorSource returns the code of each package that may have oracles, without tests and comments.
@@ -39,6 +40,7 @@ func simulatorSource(t *testing.T) map[string]string {
 // TestOraclesHaveOnlyDeclaredExcuses checks that no oracle claims an excuse in words only, and that each excuse
 // belongs to oracles that exist and is used by some code.
 func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
+	shorttest.Skip(t)
 	known := map[string]bool{}
 	for _, o := range checker.AllOracles() {
 		if known[o.Name] = true; o.Unless != excuse.Unless(o.Name) {

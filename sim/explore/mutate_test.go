@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // mutateSource is a program that prints one line. Each of its mutations changes the line.
@@ -70,6 +72,7 @@ func mutateModule(t *testing.T) *Module {
 // TestMutationsActAlone builds one program with all mutations of a small package, and checks what it
 // prints with each of them.
 func TestMutationsActAlone(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const plain = "5 -1 false false true true {3 4} [4]"
 	want := map[string]string{

@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestRegressionCompiles vets and runs generated tests as if they were in
 // scenarios/regressions, without writing files there.
 func TestRegressionCompiles(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	registry := Standard()
 	root, err := filepath.Abs("../..")

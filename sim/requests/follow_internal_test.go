@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // A mark is a request that sets one bit of the state. The mark 0 reads the state.
@@ -54,6 +55,7 @@ func TestASlowMachineFindsNoViolation(t *testing.T) {
 // TestALongSearchProvesNothing checks a wrong answer after so many simultaneous writes that porcupine
 // cannot try all orders. The violation must say that it is not proven.
 func TestALongSearchProvesNothing(t *testing.T) {
+	shorttest.Skip(t)
 	var calls []*call[uint64, mark]
 	for i := range int64(40) {
 		calls = append(calls, answered(1<<i, 1+i, 100+i, uint64(1+i)))

@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/requests"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // counter is a replicated state machine whose state is a sum. A command adds a number and returns
@@ -109,7 +110,7 @@ func verdict(r *cluster.Result) (v checker.Verdict) {
 func TestASoundServicePasses(t *testing.T) {
 	for how, service := range both() {
 		unknown := 0
-		for seed := range uint64(10) {
+		for seed := range shorttest.Choose[uint64](2, 10) {
 			s := schedule(seed)
 			r := run(t, s, service)
 			for _, v := range r.Violations {
@@ -132,6 +133,7 @@ func TestASoundServicePasses(t *testing.T) {
 // TestBugsAreNamed checks that runs report a violation if the service has a bug, such as an answer that
 // is sent too early.
 func TestBugsAreNamed(t *testing.T) {
+	shorttest.Skip(t)
 	for name, serveIt := range map[string]func(n *engine.Node, g env.GroupID, q add, done func(engine.ProposeResponse)){
 		"an answer too early": func(n *engine.Node, g env.GroupID, q add, done func(engine.ProposeResponse)) {
 			serve(n, g, q, func(engine.ProposeResponse) {})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // atomicMethods returns a function that gives out the numbers from 1. The bug is to read and write in two steps.
@@ -95,6 +96,7 @@ func polls() map[string][2]func() bool {
 }
 
 func TestLoopsThatSpinComeToAnEnd(t *testing.T) {
+	shorttest.Skip(t)
 	programs.Run(t, func(w *programs.World) {
 		visit(w, func() {})
 		for name := range polls() {

@@ -7,10 +7,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestTheSecondBuildEndsInTime lets the time of a test end while it is compiled with an empty cache.
 func TestTheSecondBuildEndsInTime(t *testing.T) {
+	shorttest.Skip(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("needs /proc")
 	}

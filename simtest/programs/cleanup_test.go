@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestMockInACleanup only runs for TestCleanupsFailARun. The environment says where the mock is made.
@@ -39,6 +40,7 @@ func TestMockInACleanup(t *testing.T) {
 }
 
 func TestCleanupsFailARun(t *testing.T) {
+	shorttest.Skip(t)
 	if !programs.Simulated(t) {
 		return
 	}

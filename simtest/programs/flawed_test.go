@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // flaw is an environment variable that selects a mistake.
@@ -97,6 +98,7 @@ func flawed(t *testing.T, m *programs.Machine, mistake string) error {
 }
 
 func TestMistakesInProgramsGetTheirName(t *testing.T) {
+	shorttest.Skip(t)
 	if !programs.Simulated(t) {
 		return
 	}

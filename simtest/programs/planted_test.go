@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/files"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // planted has worlds with a bug that only chance in the network or on the disk shows, and without it.
@@ -61,6 +62,7 @@ func runPlanted(t *testing.T, world string, args ...string) (output string, pass
 }
 
 func TestTheUsualSeedsFindPlantedBugs(t *testing.T) {
+	shorttest.Skip(t)
 	if !programs.Simulated(t) {
 		return
 	}
@@ -264,6 +266,7 @@ func crowd(w *programs.World) {
 }
 
 func TestSixtyFourMachinesAreExplained(t *testing.T) {
+	shorttest.Skip(t)
 	if !programs.Simulated(t) {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/programs"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // visit adds a server, and a client that connects to it ten times a second, so that a run proves something.
@@ -170,6 +171,7 @@ func rerun(t *testing.T, env []string, args ...string) (string, error) {
 }
 
 func TestNothingPassesInSilence(t *testing.T) {
+	shorttest.Skip(t)
 	if !programs.Simulated(t) {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/simtest/whole"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestCounter(t *testing.T) { whole.Run(t, "testdata/cluster.yaml") }
@@ -21,6 +22,7 @@ func TestWrongAddress(t *testing.T) {
 }
 
 func TestAFailureIsExplained(t *testing.T) {
+	shorttest.Skip(t)
 	if err := core.Supported(); err != nil {
 		t.Skip(err)
 	}

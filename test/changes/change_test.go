@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func write(t *testing.T, dir clone, name, text string) {
@@ -62,6 +64,7 @@ func newRepository(t *testing.T) clone {
 }
 
 func TestFindChange(t *testing.T) {
+	shorttest.Skip(t)
 	origin := newRepository(t)
 	a := commit(t, origin, "a", 0)
 	git(t, origin, "branch", "old")

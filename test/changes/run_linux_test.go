@@ -10,10 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestRunFollowsThePlan runs a copy of .ci/run whose steps only print their argument, for a change of the packaging.
 func TestRunFollowsThePlan(t *testing.T) {
+	shorttest.Skip(t)
 	script, err := fs.ReadFile(repository, ".ci/run")
 	if err != nil {
 		t.Fatal(err)

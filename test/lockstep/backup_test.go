@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/internal/backup"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // meddler is a host that gives the requests with a word in their text to a function, which passes them on with `ask`.
@@ -53,6 +54,7 @@ func private[T any](node any, name string) T {
 // reads the other. In the first attempt, the client outwaits the hold, so the backup must notice the change. Later,
 // it gives up soon, so the backup succeeds if commands are held back.
 func TestABackupIsOfOneMoment(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 2, 2)
 	b.startAll(1, 2)

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // diary keeps a time for each text. It makes the mistake of reading the clock if a command has no time.
@@ -98,6 +99,7 @@ func (c diaries) timeOn(node int, text string) (at time.Time) {
 // TestAClockInApplyIsReported applies a single wrong command. The state is idle afterwards. Then it follows the
 // steps of docs/replicate/embedding.md to make the copies equal again.
 func TestAClockInApplyIsReported(t *testing.T) {
+	shorttest.Skip(t)
 	const differ = "the replicas of state/0 differ"
 	c := newDiaries(t, false)
 	c.write(1, diaryEntry{Text: "wrong"})
@@ -142,6 +144,7 @@ func TestAClockInApplyIsReported(t *testing.T) {
 }
 
 func TestStopOnDifference(t *testing.T) {
+	shorttest.Skip(t)
 	c := newDiaries(t, true)
 	c.write(1, diaryEntry{Text: "wrong"})
 	c.awaitStatus("adapter partition choose state 0 NODE", true)
@@ -161,6 +164,7 @@ func TestStopOnDifference(t *testing.T) {
 // TestEqualCopiesAreNotReported compares a copy that was loaded from its disk with two that never were. A
 // difference at the end shows that comparisons do take place.
 func TestEqualCopiesAreNotReported(t *testing.T) {
+	shorttest.Skip(t)
 	c := newDiaries(t, false)
 	began := time.Now()
 	for i := 0; i < 20 || time.Since(began) < 3*time.Second; i++ {

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // banks is a cluster of banks in which no node runs at first.
@@ -120,6 +121,7 @@ func (b *banks) surviveLossOf(lost, other, expected int) {
 }
 
 func TestALongerListGrowsTheCluster(t *testing.T) {
+	shorttest.Skip(t)
 	for name, grow := range map[string]func(b *banks){
 		"the old node starts first": func(b *banks) { b.stop(1); b.startAll(1, 2, 3) },
 		"the old node starts last":  func(b *banks) { b.stop(1); b.startAll(3, 2, 1) },
@@ -150,6 +152,7 @@ func TestALongerListGrowsTheCluster(t *testing.T) {
 }
 
 func TestCopiesFollowUpToThree(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 2, 1)
 	b.startAll(1, 2)
@@ -162,6 +165,7 @@ func TestCopiesFollowUpToThree(t *testing.T) {
 
 // TestTheFirstNodeLosesItsDisk checks that the only first node does not begin its cluster a second time.
 func TestTheFirstNodeLosesItsDisk(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 1, 1)
 	b.start(1)
@@ -188,6 +192,7 @@ func TestNewNodesWithDifferentLists(t *testing.T) {
 // TestAShorterListBeforeTheBeginning shortens the list of a node that has only waited for the others. It cannot
 // ask them any more whether it has lost its disk, so it must not vote.
 func TestAShorterListBeforeTheBeginning(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 3, 1)
 	b.start(1)

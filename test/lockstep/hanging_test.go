@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // slow is a state whose commands wait for something. That is a mistake.
@@ -21,6 +22,7 @@ func (*slow) Apply(bool) (int, error) {
 
 // TestHangingCode checks that the log names the code for which a node waits.
 func TestHangingCode(t *testing.T) {
+	shorttest.Skip(t)
 	ctx := limited(t)
 	var log messages
 	cfg := lockstep.Local(t.TempDir(), 1)[0]

@@ -18,6 +18,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // sum is a state whose commands can do harm.
@@ -42,6 +43,7 @@ func (s *sum) Apply(a add) (string, error) {
 
 // TestMisuse calls a node in every wrong way. Each answer must be right, and must come soon.
 func TestMisuse(t *testing.T) {
+	shorttest.Skip(t)
 	goroutines := runtime.NumGoroutine()
 	var log messages
 	ctx, c := limited(t), newCluster(t, newSum, func(cfg *lockstep.Config) {

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // payroll counts how often each person was paid. A receipt has as many bytes as the payment asks for.
@@ -114,6 +115,7 @@ func paysOnce(ctx context.Context, t *testing.T, n *payrollNode, one payment, wa
 
 // TestARepetitionAfterTooManyIDs has a call that repeats its command by itself, and one that ends and is made again.
 func TestARepetitionAfterTooManyIDs(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	n, _ := startPayroll(t, io.Discard)
 	ctx := limited(t)
@@ -127,6 +129,7 @@ func TestARepetitionAfterTooManyIDs(t *testing.T) {
 }
 
 func TestARepetitionAfterLargeResults(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	n, _ := startPayroll(t, io.Discard)
 	ctx := limited(t)
@@ -136,6 +139,7 @@ func TestARepetitionAfterLargeResults(t *testing.T) {
 
 // TestARepetitionWithoutStamps has the earlier rules, under which large results push ids out.
 func TestARepetitionWithoutStamps(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	nodes, ctx := startWithoutStamps(t), limited(t)
 	for i, n := range nodes {

@@ -7,11 +7,13 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader has a state with two copies, of which one is lost. Nobody can grant
 // the node a new copy, so it serves no request. The cluster's metadata still works.
 func TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	addresses := []string{livetest.Address(t), livetest.Address(t)}
 	var configs [2]lockstep.Config
@@ -50,6 +52,7 @@ func TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader(t *testing.T) {
 // TestANodeWithoutACopyIsNotReadyWithoutALeader stops two of the three nodes that have a state. The other three nodes
 // keep the metadata, but those without a copy still remember the last leader.
 func TestANodeWithoutACopyIsNotReadyWithoutALeader(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	var addresses []string
 	for range 5 {

@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/internal/backup"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 const replaced = "was replaced by cluster"
@@ -59,6 +60,7 @@ func succeeds(t testing.TB, err error) {
 
 // TestRestoreInPlace restores a cluster at its own addresses, and lets the old nodes return.
 func TestRestoreInPlace(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 3, 3)
 	b.startAll(1, 2, 3)
@@ -176,6 +178,7 @@ func TestAnOldBackup(t *testing.T) {
 // TestBackupsUnderLoad makes backups while several clients each go round the partitions. So at any moment, a
 // client's balances differ by at most 1, and do not rise in the order of its round.
 func TestBackupsUnderLoad(t *testing.T) {
+	shorttest.Skip(t)
 	const clients, partitions = 4, 3
 	b := newBanks(t, 3, partitions)
 	b.startAll(1, 2, 3)
@@ -243,6 +246,7 @@ func (b *banks) crash(number int) {
 }
 
 func TestRecoverToOneNode(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 3, 2)
 	b.startAll(1, 2, 3)
@@ -278,6 +282,7 @@ func TestRecoverToOneNode(t *testing.T) {
 
 // TestRecoverWithAnotherType checks that a program that cannot read the states does not take them for lost.
 func TestRecoverWithAnotherType(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 2, 1)
 	b.startAll(1, 2)
@@ -295,6 +300,7 @@ func TestRecoverWithAnotherType(t *testing.T) {
 // TestRecoverAfterAnOldProgram checks that a recovery is not dropped because a program of the release 741a8ce1 was
 // started in between. That program finds no data, formats a directory, and waits for the other nodes.
 func TestRecoverAfterAnOldProgram(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 2, 1)
 	dir, waited := b.configs[0].Dir, t.TempDir()
@@ -324,6 +330,7 @@ func TestRecoverAfterAnOldProgram(t *testing.T) {
 
 // TestAnInterruptedRestore checks that a program which starts by itself after a crash does not begin an empty cluster.
 func TestAnInterruptedRestore(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b := newBanks(t, 1, 1)
 	b.start(1)

@@ -7,11 +7,13 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestRestoreWithTLS checks that nodes with TLS are not taken for absent ones: by a restore, by an old node, by one
 // that joins, and by "adapter recover", which has only the directory.
 func TestRestoreWithTLS(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	b, dir := newBanks(t, 2, 1), t.TempDir()
 	files := adapter.TLSConfig{Certificate: filepath.Join(dir, "node"), Key: filepath.Join(dir, "key"), Authority: filepath.Join(dir, "authority")}

@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // misnamed is sum after its field was renamed without a tag.
@@ -105,6 +106,7 @@ func sumOf42(t *testing.T, change func(*lockstep.Config)) *testCluster[*sum, add
 }
 
 func TestStartRefusesAStateThatItCannotRead(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	c := sumOf42(t, nil)
 	c.stop(3)
@@ -120,6 +122,7 @@ func TestStartRefusesAStateThatItCannotRead(t *testing.T) {
 // TestARefusedStartSavesNothing has a state that the wrong program cannot read, and one that it can, because all commands
 // of that state are still in the log. If the program saved it, no program could read both.
 func TestARefusedStartSavesNothing(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	ctx, cfg := limited(t), lockstep.Config{Dir: t.TempDir(), Node: 1, Nodes: []string{livetest.Address(t)}, Partitions: 2}
 	watched(t)(&cfg)
@@ -154,6 +157,7 @@ func TestARefusedStartSavesNothing(t *testing.T) {
 }
 
 func TestAPanicInApplyIsReported(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	c := sumOf42(t, func(cfg *lockstep.Config) { cfg.Partitions = 2 })
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
@@ -191,6 +195,7 @@ func (d *deaf) Apply(c struct{ Other int }) (string, error) { d.total += c.Other
 
 // TestWhatANodeLearnsAfterItsStart starts programs that can read their own directory, but not what has happened since.
 func TestWhatANodeLearnsAfterItsStart(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	t.Run("a command", func(t *testing.T) {
 		t.Parallel()
@@ -250,6 +255,7 @@ func (p *picky) Apply(n int) (int, error) {
 }
 
 func TestMetricsOfRequests(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	ctx, cfg := limited(t), lockstep.Local(t.TempDir(), 1)[0]
 	cfg.Nodes = []string{livetest.Address(t)}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // guild shares memory in several ways.
@@ -64,6 +65,7 @@ func (g *guild) Apply(a admission) (roll, error) {
 
 // TestAStateComesBackAsItWas starts a node again after each command, and once before the first.
 func TestAStateComesBackAsItWas(t *testing.T) {
+	shorttest.Skip(t)
 	ctx := limited(t)
 	var log messages
 	cfg := lockstep.Local(t.TempDir(), 1)[0]

@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestCheck checks a module that does not compile on some platforms.
 func TestCheck(t *testing.T) {
+	shorttest.Skip(t)
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod":       "module example.org/m\n\ngo 1.26\n",

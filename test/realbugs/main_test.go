@@ -16,6 +16,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestMain(m *testing.M) {
@@ -106,6 +107,7 @@ func expect(t *testing.T, text string, patterns ...string) {
 }
 
 func TestFromASweepToThePage(t *testing.T) {
+	shorttest.Skip(t)
 	inRepository(t)
 	expect(t, command(t, "db/real db/unfixed --budget 1m --shrink 10 --control 300ms"), "db/real: counts", "db/unfixed: does not count: the fixed release fails")
 	expect(t, command(t, "db/other --budget 100ms"), "db/other: not found", "its story lacks `a comet`")
@@ -133,6 +135,7 @@ func TestFromASweepToThePage(t *testing.T) {
 }
 
 func TestANewBugMustFailInItsOwnWay(t *testing.T) {
+	shorttest.Skip(t)
 	inRepository(t)
 	write(t, home+"/db/server/main.go", "package main\n\nfunc main() { panic(`a comet`) }\n")
 	write(t, home+"/db/found/new-comet.json", string(new(schedule.Draw(1, 1, 1, time.Second, nil)).JSON()))

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // judged are the packages whose values make up a run. Oracles may read them, but must not change them.
@@ -37,6 +39,7 @@ var copying = []string{"groupmodel.copyOf"}
 // TestJudgesOnlyRead checks that the oracles in internal/sim/enginesim/judge set no field of what they judge, and call no method
 // that could.
 func TestJudgesOnlyRead(t *testing.T) {
+	shorttest.Skip(t)
 	t.Chdir(repository)
 	_, loaded := load(t, nil, "./internal/sim/enginesim/judge/...")
 	if len(loaded) == 0 {
@@ -50,6 +53,7 @@ func TestJudgesOnlyRead(t *testing.T) {
 }
 
 func TestWritingJudgesAreFound(t *testing.T) {
+	shorttest.Skip(t)
 	t.Chdir(repository)
 	root, err := filepath.Abs(".")
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // mostMethods limits the methods of a type of the simulator. A type with more has several jobs, and embedding a part
@@ -18,6 +20,7 @@ const mostMethods = 100
 var simulatorPackages = []string{"./sim/...", "./internal/sim/...", "./simtest/...", "./scenarios/...", "./checker/...", "./netmodel/...", "./diskmodel/..."}
 
 func TestNoTypeHasTooManyMethods(t *testing.T) {
+	shorttest.Skip(t)
 	t.Chdir(repository)
 	_, loaded := load(t, nil, simulatorPackages...)
 	for _, pattern := range simulatorPackages {

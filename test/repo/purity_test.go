@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // purePackages lists the packages that must be deterministic. sim/explore and sim/cli are not in
@@ -66,6 +68,7 @@ func TestPurity(t *testing.T) {
 // TestPurityFindsFaults checks a sample of each violation: exactly the lines with a comment "want"
 // must be reported.
 func TestPurityFindsFaults(t *testing.T) {
+	shorttest.Skip(t)
 	t.Chdir(repository)
 	root, err := os.Getwd()
 	if err != nil {

@@ -7,11 +7,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestAtOnceOnlyTakesRecords checks that the nodes that store nothing acknowledge records, and refuse
 // other requests instead of crashing.
 func TestAtOnceOnlyTakesRecords(t *testing.T) {
+	shorttest.Skip(t)
 	all, err := startAtOnce()
 	defer all.stop()
 	if err != nil {

@@ -55,6 +55,9 @@ func simulate(t *testing.T, args ...string) (code int, text string) {
 // TestAPlantedBugIsFoundAndShrunk checks that a sweep finds the bug, shrink makes the schedule
 // small, and the small schedule reproduces it.
 func TestAPlantedBugIsFoundAndShrunk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("sweeps and shrinks")
+	}
 	dir := t.TempDir()
 	code, text := simulate(t, "sweep", "--seeds", "1..8", "--workers", "2", "--artefacts", dir)
 	found := regexp.MustCompile(`first seed=(\d+) oracle=linearizability`).FindStringSubmatch(text)
@@ -76,7 +79,11 @@ func TestAPlantedBugIsFoundAndShrunk(t *testing.T) {
 // TestTheStorePasses checks that the store without a bug passes each scenario.
 func TestTheStorePasses(t *testing.T) {
 	r := registry(store.Serve)
-	for _, s := range r.Scenarios {
+	scenarios := r.Scenarios
+	if testing.Short() {
+		scenarios = scenarios[:1]
+	}
+	for _, s := range scenarios {
 		for seed := range uint64(envtest.Cases(1, 3)) {
 			out, err := r.Run(s.Schedule(seed+1), explore.Recording{})
 			if err != nil {

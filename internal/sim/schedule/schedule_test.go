@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func full() Schedule {
@@ -131,6 +133,7 @@ func TestScheduleErrorsNameLineAndField(t *testing.T) {
 }
 
 func TestTruncatedScheduleIsAnError(t *testing.T) {
+	shorttest.Skip(t)
 	text := full().JSON()
 	for n := range len(text) - 2 {
 		if _, err := Parse(text[:n]); !errors.Is(err, ErrSchedule) {

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // reduced returns the smallest schedule that the reducer finds. No schedule is run: the function
@@ -99,6 +100,7 @@ func TestReduceFindsTheTwoFaultsThatMatter(t *testing.T) {
 // fault of the scenario "mixed". In this test every schedule counts as failing. So the reducer must end
 // with the same schedule, whatever it begins with.
 func TestReduceRemovesEverythingThatMixedDraws(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	everything := func(*cluster.Schedule) bool { return true }
 	want, _ := reduced(t, cluster.Defaults(0), 2, everything)
@@ -130,6 +132,7 @@ func TestReduceKeepsTheMachinesOfATest(t *testing.T) {
 }
 
 func TestReduceEndsWhenNothingCanBeRemoved(t *testing.T) {
+	shorttest.Skip(t)
 	s := mixedSchedule(t, 2)
 	want := string(s.JSON())
 	small, runs := reduced(t, s, 3, func(c *cluster.Schedule) bool { return string(c.JSON()) == want })

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // numbered returns a text n times, with the numbers from 0 in place of its %d.
@@ -21,6 +23,7 @@ func numbered(n int, format string) string {
 
 // TestSmallFilesStaySmall has files that would take gigabytes or many minutes if they were written out.
 func TestSmallFilesStaySmall(t *testing.T) {
+	shorttest.Skip(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "large"), []byte(strings.Repeat("x", 4<<20)), 0o600); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func tool() *cli.Tool {
@@ -41,6 +42,7 @@ func TestMain(m *testing.M) {
 // inCopy changes to a folder with the test data, which is a module with a cache of its own.
 func inCopy(t *testing.T) {
 	t.Helper()
+	shorttest.Skip(t)
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
 		t.Fatal(err)

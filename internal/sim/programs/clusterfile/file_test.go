@@ -13,6 +13,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // describe returns all that a file says, without the paths of this machine.
@@ -243,6 +244,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 // TestDamagedFiles changes the sample at random. It must then be refused in one line that says where, or give valid
 // schedules.
 func TestDamagedFiles(t *testing.T) {
+	shorttest.Skip(t)
 	text, where := sampleText(t), regexp.MustCompile(`^`+sample+`:(\d+:| line \d+| not UTF-8)[^\n]+$`)
 	pieces := strings.Split("\n|  |\t|: |- |[|]|{|}|${|$|'|\"|*db|&db |<<: |#|~|\x00|\xff|é|0|-1|? |!!int |---\n", "|")
 	accepted := 0

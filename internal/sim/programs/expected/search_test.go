@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // load describes random operations on one object.
@@ -139,6 +140,7 @@ func TestShortcutsChangeNoVerdict(t *testing.T) {
 }
 
 func TestLongHistoriesAreDecided(t *testing.T) {
+	shorttest.Skip(t)
 	for _, l := range []load{
 		{ops: 50_000, clients: 5, values: 1 << 30},
 		{ops: 20_000, clients: 5, values: 5},
@@ -162,6 +164,7 @@ func TestALateWrongAnswerIsNamed(t *testing.T) {
 }
 
 func TestASearchThatGivesUpFailsTheRun(t *testing.T) {
+	shorttest.Skip(t)
 	h := &history{}
 	var puts []*op
 	for i := range 40 {

@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 const fileCases = "./testdata/files"
 
 func TestFilesBehaveAsOnLinux(t *testing.T) {
+	shorttest.Skip(t)
 	binary := filepath.Join(t.TempDir(), "files")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, fileCases).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

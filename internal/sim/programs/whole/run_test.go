@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 var binaries string // a folder
@@ -32,6 +33,7 @@ func TestMain(m *testing.M) {
 // program builds a main package, once for all tests.
 func program(t testing.TB, pkg string, args ...string) Program {
 	t.Helper()
+	shorttest.Skip(t)
 	name := filepath.Base(pkg)
 	binary := filepath.Join(binaries, name)
 	if _, err := os.Stat(binary); err != nil {

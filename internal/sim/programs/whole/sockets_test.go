@@ -15,11 +15,13 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 const socketsProgram = "./testdata/sockets"
 
 func TestSocketsBehaveAsOnLinux(t *testing.T) {
+	shorttest.Skip(t)
 	binary := filepath.Join(t.TempDir(), "sockets")
 	if out, err := exec.Command("go", "build", "-o", binary, socketsProgram).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

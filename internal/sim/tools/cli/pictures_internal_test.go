@@ -8,12 +8,14 @@ import (
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
 	"github.com/lockstep-log/lockstep/sim/story"
+	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestLinearizabilityPictures checks the pictures of a run in which a client read outdated offsets.
 // There must be exactly one picture, which shows the partition. This must be so for the run itself,
 // and for the history of its operations. Violations of other oracles must have no picture.
 func TestLinearizabilityPictures(t *testing.T) {
+	shorttest.Skip(t)
 	r := &explore.Registry{Scenarios: scenarios.All()}
 	s, err := r.Schedule(explore.Job{Scenario: "lease-beyond-drift", Seed: 3})
 	if err != nil {
