@@ -17,20 +17,13 @@ type copiedNode struct {
 // Damaged bytes are copied as ReadRaw returns them. It takes no time and does not affect the disk.
 func (d *Disk) Backup() *Backup {
 	b := new(Backup)
-	var visit func(dir *node)
-	visit = func(dir *node) {
-		for _, base := range dir.dir.seen() {
-			n := dir.dir.entries[base]
-			bytes, _ := d.ReadRaw(n.name)
-			b.nodes = append(b.nodes, copiedNode{n.name, n.dir != nil, bytes, n.stamp})
-			if n.dir != nil {
-				visit(n)
-			}
-		}
-	}
 	if !d.lost {
 		b.root = d.root.stamp
-		visit(d.root)
+	}
+	for _, name := range d.Names() {
+		n := d.lookup(name)
+		bytes, _ := d.ReadRaw(name)
+		b.nodes = append(b.nodes, copiedNode{name, n.dir != nil, bytes, n.stamp})
 	}
 	return b
 }
@@ -49,4 +42,22 @@ func (d *Disk) Restore(b *Backup) {
 		d.syncEntries(dir, false)
 	}
 	d.root.stamp = b.root
+}
+
+// Names returns the names of all files and directories that processes see. A directory comes before its entries.
+func (d *Disk) Names() (names []string) {
+	var visit func(dir *node)
+	visit = func(dir *node) {
+		for _, base := range dir.dir.seen() {
+			n := dir.dir.entries[base]
+			names = append(names, n.name)
+			if n.dir != nil {
+				visit(n)
+			}
+		}
+	}
+	if !d.lost {
+		visit(d.root)
+	}
+	return names
 }

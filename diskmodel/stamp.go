@@ -10,6 +10,8 @@ type Stamp struct {
 	Time time.Time   // by the program's clock
 	Perm fs.FileMode // only for new ones
 	Link string      // only for new files: if it is set, the file stands for a symbolic link with this target
+	// UID and GID are the owner, only for new ones.
+	UID, GID uint32
 }
 
 // SetStamp sets the stamp of the operations that a program asks for from now on.
