@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"fmt"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -25,6 +26,15 @@ type Call struct {
 	wait   *wait // nil unless a timeout or a signal can end the call
 	done   int   // the bytes that a waiting write has transferred
 	ended  bool
+
+	// These are only set for a step of another call.
+	then     func(result int64) // gets the result instead of the program
+	received *[]byte            // gets what would be written to the program's memory; may be nil
+}
+
+// step returns a call that does a part of the work of c.
+func (c *Call) step(then func(result int64)) *Call {
+	return &Call{Number: c.Number, Tag: c.Tag, thread: c.thread, then: then}
 }
 
 // Restart is the result of a call that a signal has interrupted, and that is to be made again after the handler.
@@ -45,9 +55,17 @@ func (c *Call) Return(result int64) {
 	}
 	c.ended = true
 	c.stopWaiting()
-	if t := c.thread; !c.Posted && !t.ended {
+	t := c.thread
+	switch {
+	case c.Posted || t.ended:
+	case c.then != nil:
+		c.then(result)
+	default:
 		t.Process.task.Finish(c, result)
 		t.Wake()
+		if result == -int64(unix.EPIPE) {
+			c.brokenPipe()
+		}
 	}
 }
 
@@ -56,7 +74,9 @@ func (c *Call) Fail(err unix.Errno) { c.Return(-int64(err)) }
 
 // Put writes to the memory of the program, unless the address is 0. The call must not have ended.
 func (c *Call) Put(address uint64, data []byte) {
-	if address != 0 && len(data) > 0 && !c.thread.ended {
+	if c.received != nil {
+		*c.received = append(*c.received, data...)
+	} else if address != 0 && len(data) > 0 && !c.thread.ended {
 		c.process().task.Write(address, data)
 	}
 }
@@ -146,6 +166,7 @@ func (p *Process) handle(c *Call) {
 		p.Changing(p.place(c))
 	}
 	if c.Number < Numbers && handlers[c.Number] != nil {
+		c.thread.unknown = 0
 		handlers[c.Number](p, c)
 		return
 	}
@@ -157,7 +178,17 @@ func (p *Process) handle(c *Call) {
 }
 
 // unknown refuses a call that the simulator does not have, or not for this driver.
-func (c *Call) unknown() { c.refuse(fmt.Sprint("system call ", c.Number), unix.ENOSYS) }
+func (c *Call) unknown() {
+	const mostInARow = 10_000
+	what := fmt.Sprint("system call ", c.Number)
+	c.thread.unknown++
+	if c.thread.unknown > mostInARow && c.process().program.Root != nil {
+		hang := fmt.Sprintf("it repeats %s without end, which the simulator does not have", what)
+		c.process().exit(Exit{Status: syscall.WaitStatus(unix.SIGKILL), Hang: hang})
+		return
+	}
+	c.refuse(what, unix.ENOSYS)
+}
 
 // refuse fails a call that Linux would carry out, and reports it.
 func (c *Call) refuse(what string, err unix.Errno) {

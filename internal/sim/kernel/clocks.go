@@ -22,6 +22,9 @@ func (p *Process) readClock(id int) (int64, bool) {
 	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
 		return int64(p.Clock.Monotonic() - p.born), true
 	}
+	if id < 0 { // the processor time of a certain process or thread
+		return int64(p.Clock.Monotonic() - p.born), true
+	}
 	return 0, false
 }
 

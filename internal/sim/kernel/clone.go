@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"fmt"
+	"math"
 	"runtime"
 	"slices"
 
@@ -14,8 +15,11 @@ import (
 const (
 	threadFlags  = unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_THREAD
 	furtherFlags = unix.CSIGNAL | unix.CLONE_SYSVSEM | unix.CLONE_SETTLS | unix.CLONE_DETACHED |
-		unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID
+		unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID | unix.CLONE_CHILD_CLEARTID | unix.CLONE_VFORK
 )
+
+// MostThreads limits the threads of a machine, each of which is a real one.
+const MostThreads = 2048
 
 func sysClone(p *Process, c *Call) {
 	how := Clone{Flags: c.Args[0], Stack: c.Args[1], TLS: c.Args[4]}
@@ -28,11 +32,15 @@ func sysClone(p *Process, c *Call) {
 		c.unknown()
 		return
 	}
+	if p.countThreads() >= MostThreads {
+		c.refuse(fmt.Sprintf("more than %d threads and processes on a machine", MostThreads), unix.EAGAIN)
+		return
+	}
 	var child *Thread
 	switch how.Flags &^ furtherFlags {
 	case threadFlags:
 		child = p.newThread(p.newID())
-	case 0:
+	case 0, unix.CLONE_VM:
 		forked := p.newProcess(p.program)
 		child = forked.newThread(forked.ID)
 	default:
@@ -41,7 +49,10 @@ func sysClone(p *Process, c *Call) {
 	}
 	task, err := cloner.Clone(c, child, how)
 	if err != nil {
-		panic(fmt.Sprint("kernel: the real machine cannot make a process or a thread: ", err)) // the run would not be that of its seed
+		p.processes = slices.DeleteFunc(p.processes, func(other *Process) bool { return other.task == nil })
+		p.threads = slices.DeleteFunc(p.threads, func(other *Thread) bool { return other == child })
+		p.Failed(fmt.Errorf("the real machine cannot make a process or a thread: %w", err))
+		return
 	}
 	if child.Process != p {
 		child.Process.inherit(p, task)
@@ -54,14 +65,37 @@ func sysClone(p *Process, c *Call) {
 	if how.Flags&unix.CLONE_CHILD_SETTID != 0 {
 		task.Write(childID, id)
 	}
-	c.Return(int64(child.ID))
+	if how.Flags&unix.CLONE_CHILD_CLEARTID != 0 {
+		child.clearID = childID
+	}
+	if how.Flags&unix.CLONE_VFORK != 0 && child.Process != p {
+		child.Process.vforked = c
+	} else {
+		c.Return(int64(child.ID))
+	}
 	child.planTurn(0)
+}
+
+func (m *Machine) countThreads() (n int) {
+	for _, p := range m.processes {
+		n += len(p.threads)
+	}
+	return n
+}
+
+// releaseParent ends the call of vfork that has made the process, if it still waits.
+func (p *Process) releaseParent() {
+	if c := p.vforked; c != nil {
+		p.vforked = nil
+		c.Return(int64(p.ID))
+	}
 }
 
 // inherit makes a new process the child of another.
 func (p *Process) inherit(parent *Process, task Task) {
 	p.task, p.tasks = task, append(p.tasks, task)
-	p.parent, p.group, p.cwd = parent, parent.group, parent.cwd
+	p.parent, p.origin, p.job, p.session = parent, parent.Origin(), parent.job, parent.session
+	p.name, p.driver, p.credentials, p.cwd = parent.name, parent.driver, parent.credentials, parent.cwd
 	p.signals.actions = parent.signals.actions
 	for number, fd := range parent.descriptors {
 		if fd != nil {
@@ -83,10 +117,19 @@ func sysExit(p *Process, c *Call) {
 	}
 	t.stop()
 	p.threads = slices.DeleteFunc(p.threads, func(other *Thread) bool { return other == t })
+	if t.clearID != 0 {
+		p.task.Write(t.clearID, make([]byte, 4))
+		p.futexes.wake(p.futexAt(t.clearID), 1, math.MaxUint32)
+	}
 	p.task.(Cloner).EndThread(t)
+	passSignalsOn(t)
 }
 
 func init() {
 	define(unix.SYS_CLONE, sysClone)
+	define(unix.SYS_SET_TID_ADDRESS, func(_ *Process, c *Call) {
+		c.thread.clearID = c.Args[0]
+		c.Return(int64(c.thread.ID))
+	})
 	define(unix.SYS_EXIT, sysExit)
 }

@@ -41,6 +41,7 @@ type description struct {
 	flags   int // of open
 	fds     []*descriptor
 	watches []*watch
+	fills   int // grows whenever a write would have to wait
 
 	streamed bool   // watchForStreams has been called
 	starved  events // the directions in which a call may have failed with EAGAIN since the streams were last told
@@ -118,12 +119,24 @@ func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 
 // release closes a descriptor that is open.
 func (p *Process) release(number int) {
 	fd := p.descriptors[number]
-	d := fd.description
-	p.unlockProcess(entryOf(d))
-	if len(d.fds) == 1 {
-		d.object.close(d)
+	p.unlockProcess(entryOf(fd.description))
+	if e := entryOf(fd.description); len(fd.fds) == 1 && !e.onDisk { // the files of the disk do that when they are closed
+		p.unlockDescription(e, fd.description)
 	}
 	p.descriptors[number] = nil
+	fd.close()
+}
+
+func (fd *descriptor) close() {
+	d := fd.description
+	if len(d.fds) == 1 {
+		for _, w := range d.watches {
+			if w.closed != nil {
+				w.closed()
+			}
+		}
+		d.object.close(d)
+	}
 	d.fds = slices.DeleteFunc(d.fds, func(other *descriptor) bool { return other == fd })
 	if fd.stream != nil {
 		fd.stream.Reset(false) // it has no bytes if other descriptors remain
@@ -236,6 +249,8 @@ func init() {
 	}))
 	define(unix.SYS_DUP, onDescriptor(func(p *Process, c *Call, d *description) { c.Return(p.duplicate(d, 0, false)) }))
 	define(unix.SYS_DUP3, onDescriptor(sysDup3))
+	define(unix.SYS_IOCTL, onDescriptor(sysIoctl))
+	define(unix.SYS_CLOSE_RANGE, sysCloseRange)
 	define(unix.SYS_FCNTL, onDescriptor(sysFcntl))
 }
 
@@ -272,6 +287,8 @@ func sysFcntl(p *Process, c *Call, d *description) {
 	case unix.F_SETFD:
 		p.descriptors[c.Int(0)].closeOnExec = c.Int(2)&unix.FD_CLOEXEC != 0
 		c.Return(0)
+	case unix.F_SETOWN: // it only matters for SIGIO and SIGURG, which are never sent
+		c.Return(0)
 	case unix.F_GETFL:
 		c.Return(int64(d.flags))
 	case unix.F_SETFL:
@@ -288,4 +305,56 @@ func sysFcntl(p *Process, c *Call, d *description) {
 		}
 		c.Fail(unix.EINVAL)
 	}
+}
+
+// The requests of ioctl that concern no terminal.
+const (
+	unreadBytes    = unix.TIOCINQ // FIONREAD
+	setNonBlocking = 0x5421       // FIONBIO
+	setSignalling  = 0x5452       // FIOASYNC
+	keepOnExec     = 0x5450       // FIONCLEX
+	closeOnExec    = 0x5451       // FIOCLEX
+)
+
+func sysIoctl(p *Process, c *Call, d *description) {
+	switch request := c.Int(1); request {
+	case keepOnExec, closeOnExec:
+		p.descriptors[c.Int(0)].closeOnExec = request == closeOnExec
+		c.Return(0)
+	case setNonBlocking:
+		if on, ok := load[int32](c, c.Args[2]); ok {
+			d.flags &^= unix.O_NONBLOCK
+			if on != 0 {
+				d.flags |= unix.O_NONBLOCK
+			}
+			if w, waits := d.object.(waitable); waits {
+				w.changed(d)
+			}
+			c.Return(0)
+		}
+	case setSignalling:
+		c.ignore("a request for SIGIO")
+		c.Return(0)
+	case unreadBytes:
+		if o, has := d.object.(interface{ available() int }); has {
+			answer(c, 2, int32(o.available()))
+			return
+		}
+		c.Fail(unix.ENOTTY)
+	default:
+		c.Fail(unix.ENOTTY)
+	}
+}
+
+func sysCloseRange(p *Process, c *Call) {
+	for number, fd := range p.descriptors {
+		switch {
+		case fd == nil || uint32(number) < uint32(c.Args[0]) || uint32(number) > uint32(c.Args[1]):
+		case c.Int(2)&unix.CLOSE_RANGE_CLOEXEC != 0:
+			fd.closeOnExec = true
+		default:
+			p.release(number)
+		}
+	}
+	c.Return(0)
 }

@@ -9,10 +9,13 @@
 // Each file adds its calls with define. A handler is a function such as sysOpenat. It need not end its call at once: the call may wait for the disk, or,
 // as in wait.go, until something happens, a timeout ends or a signal arrives.
 //
-//	machine.go, process.go, thread.go   the three things; clone.go makes further processes and threads
-//	call.go, wait.go, signal.go         a call, how it waits, and what interrupts it
+//	machine.go, process.go, thread.go   the three things; clone.go and exec.go make further ones; users.go has their owners
+//	call.go, wait.go, signal.go         a call, how it waits, and what interrupts it; inputs.go reads its arguments
+//	futex.go, eventfd.go, timers.go     what their names say; shared.go has shared memory
 //	descriptors.go, poll.go, stream.go  descriptors, who waits until they are ready, and a driver's shortcut for them
+//	epoll.go, poll_select.go            further ways to wait for them
 //	file*.go, path*.go, special*.go     files on the disk, their names, and /proc, /dev and /etc
+//	root.go                             the real files that lie below the disk
 //	mapping*.go                         mapped files
 //	socket*.go and the protocols        TCP, UDP, Unix sockets and pipes
 package kernel

@@ -10,6 +10,7 @@ import (
 // Driver executes programs. It does not know what their system calls mean.
 type Driver interface {
 	// Start starts a program in the process of a thread. The program does nothing before the thread's first turn.
+	// For execve, the process still has its old Task, and an error that is an unwrapped Errno goes to the program.
 	Start(t *Thread, program Program) (Task, error)
 }
 
@@ -17,9 +18,13 @@ type Driver interface {
 type Program struct {
 	Path      string
 	Args, Env []string // Args begins with the program's name
+	// Root has the files that the process sees besides those of its disk. Path is then a path on the machine, and the
+	// process can execute others. Without a Root, only the driver knows what Path means.
+	Root *Root
+	User User // whom the first process runs as
 }
 
-// Task is a driver's side of one process. It may also implement Cloner, Mapper, Streamer and Debugger.
+// Task is a driver's side of one process. It may also implement the other interfaces in this file, and Streamer.
 type Task interface {
 	// Run gives a thread a turn, and returns when that is over. The turn must have no effect outside the memory of the
 	// machine's processes.
@@ -56,12 +61,16 @@ type Turn struct {
 	Now  time.Duration // the program's monotonic clock
 	Next time.Duration // when the thread wants to run again; 0 if it only waits for the kernel
 	Exit *Exit         // nil unless the process has ended
+	// Trace is hashed into the trace of the run, so that two runs which differ are told apart at once. It may be nil.
+	Trace []byte
 }
 
 // Exit is how a process has ended.
 type Exit struct {
 	Status    syscall.WaitStatus
-	Hang      string // the stack, if the driver has ended a process that computed without end
+	Hang      string // where it was, if it was ended because it would never have got anywhere
+	Stack     string // of the thread that has got a fatal signal
+	Lost      bool   // the real machine has killed it
 	Overflows bool   // the driver has ended it because it used more than MemoryBytes
 }
 
@@ -86,6 +95,14 @@ type Mapper interface {
 	Map(address, bytes uint64, protection, flags int, offset int64)
 	Unmap(address, bytes uint64)
 	Protect(address, bytes uint64, protection int)
+}
+
+// Loader is a Task that loads its program from the files of the machine, and has the rest of the address space.
+type Loader interface {
+	// MapReal carries out a call of mmap for a real file, which the program cannot change, and returns its result.
+	MapReal(c *Call, file Executable) int64
+	// Maps returns the text of /proc/self/maps.
+	Maps() string
 }
 
 // Debugger is a Task that knows where its program is.

@@ -10,11 +10,17 @@ func sysFallocate(p *Process, c *Call, d *description) {
 	r, is := d.object.(*regular)
 	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
 	keepsSize, how := mode&unix.FALLOC_FL_KEEP_SIZE != 0, mode&^unix.FALLOC_FL_KEEP_SIZE
+	var memory *sharedFile
+	if o, is := d.object.(*openShared); is {
+		memory = o.special.memory
+	}
 	switch {
 	case off < 0 || length <= 0:
 		c.Fail(unix.EINVAL)
 	case !d.writable():
 		c.Fail(unix.EBADF)
+	case !is && mode == 0 && memory != nil:
+		c.Fail(memory.resize(max(memory.size, off+length)))
 	case !is:
 		c.Fail(unix.ENODEV)
 	case length > FileBytes-off:

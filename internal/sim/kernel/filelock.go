@@ -97,12 +97,17 @@ func (all *fileLocks) lock(c *Call, wanted fileLock, waits bool) {
 	})
 }
 
-// wholeFile returns a lock without an owner that covers a file of the disk.
-func wholeFile(e entry) fileLock { return fileLock{inode: e.inode.Number(), to: math.MaxInt64} }
+// wholeFile returns a lock without an owner that covers a file. The numbers of real files and of those in memory are far
+// above those of the disk.
+func wholeFile(e entry) fileLock { return fileLock{inode: e.stat().Ino, to: math.MaxInt64} }
+
+func (e entry) isLockable() bool {
+	return e.onDisk || e.special != nil && (e.special.host != nil || e.special.memory != nil)
+}
 
 // unlockDescription gives up the lock of flock that a description has, if any.
 func (m *Machine) unlockDescription(e entry, d *description) {
-	if e.onDisk {
+	if e.isLockable() && len(m.files.locks.held) > 0 {
 		l := wholeFile(e)
 		l.description = d
 		m.files.locks.unlock(l)
@@ -111,7 +116,7 @@ func (m *Machine) unlockDescription(e entry, d *description) {
 
 // unlockProcess gives up the locks of fcntl that the process has on a file. Closing any descriptor of the file does that.
 func (p *Process) unlockProcess(e entry) {
-	if e.onDisk {
+	if e.onDisk && len(p.files.locks.held) > 0 {
 		l := wholeFile(e)
 		l.process = p
 		p.files.locks.unlock(l)
@@ -125,7 +130,7 @@ func sysFlock(p *Process, c *Call, d *description) {
 		return
 	}
 	p.unlockDescription(e, d)
-	if how == unix.LOCK_UN || !e.onDisk {
+	if how == unix.LOCK_UN || !e.isLockable() {
 		c.Return(0)
 		return
 	}
@@ -150,7 +155,7 @@ func (r *regular) control(c *Call, _ *description) {
 // lockRange carries out the commands for locks that belong to a process. It does not detect deadlocks.
 func (r *regular) lockRange(c *Call) {
 	p := c.process()
-	if _, forks := p.task.(Cloner); !forks && len(p.processes) == 1 { // nobody can ever stand in its way
+	if _, forks := p.task.(Cloner); !forks { // it is the only server of its machine, and its memory may be out of reach
 		if c.Int(1) == unix.F_GETLK {
 			c.Put(c.Args[2], BytesOf(new(int16(unix.F_UNLCK))))
 		}

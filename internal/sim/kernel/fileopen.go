@@ -51,7 +51,7 @@ func (f *openFile) drop() {
 func (f *openFile) inTurn(job func(next func())) {
 	f.users++
 	f.jobs.add(func(next func()) {
-		f.m.stamp(0, "")
+		f.m.stamp()
 		job(func() {
 			next()
 			f.drop()

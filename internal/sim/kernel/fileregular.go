@@ -255,6 +255,8 @@ func init() {
 	define(unix.SYS_FTRUNCATE, onFile(func(_ *Process, c *Call, d *description) {
 		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
 			r.resize(int64(c.Args[1]), true, ending(c))
+		} else if o, is := d.object.(*openShared); is && d.writable() {
+			c.Fail(o.special.memory.resize(int64(c.Args[1])))
 		} else if v, is := d.object.(*device); is && !v.ended { // one of Config.Devices, which programs may take for a file
 			c.Return(0)
 		} else {

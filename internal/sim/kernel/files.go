@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -31,8 +32,9 @@ const (
 	sectorBytes = 512
 )
 
-// umask is fixed, because golang.org/x/sys changes it in assembly, and such calls can only have constant results.
-const umask = 0o022
+// usualUmask is the umask of a new process. A Go program keeps it, because golang.org/x/sys changes it in assembly, and
+// such calls can only have constant results.
+const usualUmask = 0o022
 
 // fileSystem is what the processes of a machine share of its files.
 type fileSystem struct {
@@ -45,32 +47,76 @@ type fileSystem struct {
 
 // File is a file that a machine has at first.
 type File struct {
-	Path string
-	Data []byte
-	Perm fs.FileMode // 0 means 0644
+	Path  string
+	Data  []byte
+	Perm  fs.FileMode // 0 means 0644
+	Link  string      // the target, if it is a symbolic link
+	Owner User
+	// Time is set for a file that a program has left. Such a file keeps a Perm of 0, and replaces the attributes of a
+	// usual directory.
+	Time time.Time
 }
 
-// Furnish puts the usual directories and the files on a disk that no process has used yet. They are durable at once.
-func Furnish(d *diskmodel.Disk, files []File) {
+// Furnish puts the usual directories and the files on a disk that no process has used yet. They are durable at once. The
+// usual directories belong to the user, so that a server which refuses to run as root can make its own.
+func Furnish(d *diskmodel.Disk, user User, files []File) {
 	if root, _ := d.Lookup(""); !root.Info().Stamp.Time.IsZero() { // mount has stamped it
 		return
 	}
 	d.Place("tmp", nil, fs.ModeDir|fs.ModeSticky|0o777)
 	for _, dir := range []string{"etc", "home", "root", "run", "var/lib", "var/log"} {
-		d.Place(dir, nil, fs.ModeDir|0o755)
+		place(d, File{Path: dir, Perm: fs.ModeDir | 0o755, Owner: user})
 	}
 	for _, f := range files {
-		if f.Perm == 0 {
-			f.Perm = 0o644
-		}
-		d.Place(path.Clean("/" + f.Path)[1:], f.Data, f.Perm)
+		place(d, f)
 	}
+	if user.UID != 0 {
+		place(d, File{Path: "home/" + user.Name, Perm: fs.ModeDir | 0o755, Owner: user})
+		root, _ := d.Lookup("")
+		root.Restamp(diskmodel.Stamp{Time: mountedTime, Perm: 0o755, UID: user.UID, GID: user.GID})
+	}
+}
+
+// place makes a file and its missing parents durable at once, unless the name exists.
+func place(d *diskmodel.Disk, f File) {
+	name := path.Clean("/" + f.Path)[1:]
+	_, exists := d.Lookup(name)
+	if exists && f.Time.IsZero() {
+		return
+	}
+	place(d, File{Path: parentName(name), Perm: fs.ModeDir | 0o755, Owner: f.Owner})
+	if f.Time.IsZero() {
+		f.Perm = cmp.Or(f.Perm, 0o644)
+	}
+	d.Place(name, f.Data, f.Perm)
+	if inode, made := d.Lookup(name); made {
+		inode.Restamp(diskmodel.Stamp{Time: f.Time, Perm: f.Perm &^ fs.ModeDir, Link: f.Link, UID: f.Owner.UID, GID: f.Owner.GID})
+	}
+}
+
+// Files returns all that the disk of the machine has, as Furnish takes it. Sockets are left out.
+func (m *Machine) Files() (all []File) {
+	for _, name := range m.Disk.Names() {
+		inode, _ := m.Disk.Lookup(name)
+		info := inode.Info()
+		f := File{Path: "/" + name, Perm: info.Stamp.Perm, Link: info.Stamp.Link, Owner: User{UID: info.Stamp.UID, GID: info.Stamp.GID}}
+		f.Time = cmp.Or(info.Stamp.Time, mountedTime)
+		if info.Directory {
+			f.Perm |= fs.ModeDir
+		} else {
+			f.Data, _ = m.Disk.ReadRaw(name)
+		}
+		if f.Perm&fs.ModeSocket == 0 {
+			all = append(all, f)
+		}
+	}
+	return all
 }
 
 func (m *Machine) mount() {
 	m.Disk.SetMaxFileBytes(FileBytes)
 	m.files = fileSystem{disk: m.Disk.MountProgram(m.Do), open: map[diskmodel.Inode]*openFile{}}
-	m.stamp(0, "")
+	m.stamp()
 }
 
 // collectAll passes what programs have stored in mapped files on to the page cache.
@@ -110,9 +156,17 @@ func (m *Machine) diskAtLimit() bool {
 
 func (m *Machine) fileTime() time.Time { return time.Unix(0, m.Clock.Wall()).UTC() }
 
-// stamp must be called before an operation that changes the disk. The arguments are for what the operation makes.
-func (m *Machine) stamp(mode uint32, link string) {
-	diskmodel.SetStamp(m.files.disk, diskmodel.Stamp{Time: m.fileTime(), Perm: permissions(mode), Link: link})
+// stamp must be called before an operation that changes the disk.
+func (m *Machine) stamp() { diskmodel.SetStamp(m.files.disk, diskmodel.Stamp{Time: m.fileTime()}) }
+
+// newStamp returns the stamp for a file that the process makes.
+func (p *Process) newStamp(mode uint32, link string) diskmodel.Stamp {
+	return diskmodel.Stamp{Time: p.fileTime(), Perm: permissions(mode), Link: link, UID: p.user.effective(), GID: p.group.effective()}
+}
+
+// stampNew must be called before an operation that makes a file or a directory.
+func (p *Process) stampNew(mode uint32, link string) {
+	diskmodel.SetStamp(p.files.disk, p.newStamp(mode, link))
 }
 
 // jobs runs system calls one after the other, like a lock of the kernel. So what a call has checked still holds when
@@ -176,9 +230,9 @@ func ending(c *Call) func(error) { return func(err error) { c.Fail(diskErrno(err
 
 func init() {
 	// Go falls back to other calls if these are missing.
-	for _, number := range []uintptr{unix.SYS_SENDFILE, unix.SYS_COPY_FILE_RANGE, unix.SYS_STATX} {
+	for _, number := range []uintptr{unix.SYS_COPY_FILE_RANGE, unix.SYS_STATX} {
 		define(number, func(_ *Process, c *Call) { c.Fail(unix.ENOSYS) })
 	}
 	define(unix.SYS_SPLICE, func(_ *Process, c *Call) { c.Fail(unix.EINVAL) })
-	constants[unix.SYS_UMASK] = umask
+	constants[unix.SYS_UMASK] = usualUmask
 }

@@ -16,6 +16,8 @@ func sysFsync(p *Process, c *Call, d *description) {
 		o.sync(o.watch, 0, math.MaxInt64, ending(c))
 	case *directory:
 		o.sync(c, d)
+	case *openHost, *openShared:
+		c.Return(0)
 	default:
 		c.Fail(unix.EINVAL)
 	}

@@ -49,6 +49,8 @@ type Config struct {
 	Output func(*Process, []byte)
 	// Exited is told of each process that ends by itself or by a signal. If that is the first one, it must call End.
 	Exited func(*Process, Exit)
+	// Failed is told that the real machine has failed the simulator. The run is then not that of its seed.
+	Failed func(error)
 	// Connection is told what happens to connections, as the rest of a sentence that begins with the machine.
 	Connection func(text string)
 	// Heard is told from whom a process has accepted a connection or read a datagram.
@@ -69,6 +71,8 @@ type Machine struct {
 	files     fileSystem
 	network   network
 	memory    memoryFile
+	shared    sharedMemory
+	futexes   futexes
 	bootedAt  time.Time  // by the wall clock
 	processes []*Process // in the order of their ids, with those that nobody has waited for
 	tasks     []Task     // that are not closed
@@ -84,7 +88,7 @@ const MemoryBytes = 4 << 30
 
 // NewMachine returns a machine without processes. It mounts the disk. The caller must call Close.
 func NewMachine(c Config) (*Machine, error) {
-	m := &Machine{Config: c, lastID: FirstID - 1}
+	m := &Machine{Config: c, lastID: FirstID - 1, futexes: futexes{}, shared: sharedMemory{files: map[string]*special{}}}
 	if err := m.memory.open(); err != nil {
 		return nil, fmt.Errorf("the memory of a simulated machine cannot be made: %w", err)
 	}
@@ -97,17 +101,37 @@ func NewMachine(c Config) (*Machine, error) {
 // Start starts a process without a parent. Its first turn begins after the delay.
 func (m *Machine) Start(d Driver, program Program, delay time.Duration) (*Process, error) {
 	p := m.newProcess(program)
-	p.cwd = p.find("")
+	p.driver, p.cwd = d, p.find("")
+	p.credentials = credentials{user: sameIDs(program.User.UID), group: sameIDs(program.User.GID), umask: usualUmask}
 	t := p.newThread(p.ID)
-	task, err := d.Start(t, program)
+	task, err := p.load(t)
 	if err != nil {
 		m.processes = slices.DeleteFunc(m.processes, func(other *Process) bool { return other == p })
 		return nil, err
 	}
 	p.task, m.tasks = task, append(m.tasks, task)
-	p.openStandard()
+	openStandard(p)
 	t.planTurn(delay)
 	return p, nil
+}
+
+// load starts the program of a process that has no parent.
+func (p *Process) load(t *Thread) (task Task, err error) {
+	if p.program.Root == nil {
+		return p.driver.Start(t, p.program)
+	}
+	program := p.program
+	if program.Path, err = lookPath(p, program); err == nil {
+		program, err = interpreted(p, program)
+	}
+	if err == nil {
+		task, err = p.driver.Start(t, program)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s cannot be started: %w", p.program.Path, err)
+	}
+	p.program, p.specials = program, nil
+	return task, nil
 }
 
 func (m *Machine) newID() int {

@@ -23,6 +23,7 @@ type mapping struct {
 	offset         int64
 	protection     int
 	private        bool // whether it is a copy of a file, whose stores do not reach that file
+	shared         bool // whether it is memory without a file that other processes may have, too
 	readOnly       bool // whether the file was opened only for reading
 	mirror         *mirror
 	file           *openFile            // nil for anonymous memory
@@ -47,8 +48,8 @@ func (m mapping) release() {
 			next()
 		})
 		f.drop()
-	} else if m.mirror.users--; m.mirror.users == 0 {
-		m.mirror.free()
+	} else {
+		m.mirror.release()
 	}
 }
 
@@ -152,14 +153,18 @@ func sysMmap(p *Process, c *Call) {
 		c.unknown()
 	case c.Args[1] == 0 || (m.address|c.Args[5])%pageBytes != 0 || flags&(unix.MAP_SHARED|unix.MAP_PRIVATE) == 0:
 		c.Fail(unix.EINVAL)
-	case c.Args[1] > slotBytes || c.Args[5] > slotBytes-m.bytes:
+	case c.Args[1] > slotBytes || c.Args[5] > slotBytes-m.bytes || flags&unix.MAP_HUGETLB != 0:
 		c.Fail(unix.ENOMEM)
+	case flags&unix.MAP_ANONYMOUS == 0 && mapsReal(p, c):
 	case flags&unix.MAP_FIXED_NOREPLACE != 0 || fixed && (m.address < FirstAddress || m.address > 2*FirstAddress-m.bytes):
 		c.refuse("a mapping at an address that the program has chosen", unix.ENOMEM)
 	case flags&unix.MAP_ANONYMOUS == 0:
 		m.offset, m.private = int64(c.Args[5]), flags&unix.MAP_SHARED == 0
 		mapFile(p, c, m)
 	default:
+		_, forks := p.task.(Cloner)
+		m.shared = flags&unix.MAP_SHARED != 0
+		m.private = forks && !m.shared
 		if m.mirror = p.memory.newMirror(); m.mirror == nil {
 			c.Fail(unix.ENOMEM)
 		} else {
@@ -168,17 +173,39 @@ func sysMmap(p *Process, c *Call) {
 	}
 }
 
+// mapsReal carries out mmap if it is for a file of the Root. The kernel need not know of that mapping.
+func mapsReal(p *Process, c *Call) bool {
+	d := p.descriptors.get(c.Int(4))
+	if d == nil {
+		return false
+	}
+	o, is := d.object.(*openHost)
+	switch {
+	case !is:
+	case c.Int(3)&unix.MAP_SHARED != 0 && c.Int(2)&unix.PROT_WRITE != 0:
+		c.Fail(unix.EACCES)
+	default:
+		c.Return(p.task.(Loader).MapReal(c, Executable{ReaderAt: o.content, Name: "/" + o.name, Real: o.special.host.path}))
+	}
+	return is
+}
+
 func mapFile(p *Process, c *Call, m mapping) {
 	d := described(p, c, 4)
 	if d == nil {
 		return
 	}
 	r, is := d.object.(*regular)
-	switch m.readOnly = !d.writable(); {
-	case !is:
+	inMemory, isInMemory := d.object.(*openShared)
+	m.readOnly = !d.writable()
+	switch {
+	case !is && !isInMemory:
 		c.Fail(unix.ENODEV)
 	case !d.readable() || m.forbids(m.protection):
 		c.Fail(unix.EACCES)
+	case isInMemory:
+		m.mirror, m.shared = inMemory.special.memory.mirror, !m.private
+		c.Return(p.addMapping(m))
 	default:
 		r.inTurn(func(next func()) {
 			if p.ended { // it was killed while the call waited
@@ -211,7 +238,7 @@ func sysMremap(p *Process, c *Call, address, bytes uint64) {
 		c.Fail(unix.ENOMEM)
 	default:
 		m := parts[0]
-		if m.file == nil {
+		if m.file == nil && !m.shared {
 			m.mirror.erase(m.endOffset(), m.offset+int64(wanted))
 		}
 		m.address, m.bytes = 0, wanted
@@ -280,10 +307,10 @@ func sysMadvise(p *Process, c *Call, address, bytes uint64) {
 	if c.Int(2) == unix.MADV_DONTNEED {
 		parts, _ := p.mappings.within(address, bytes)
 		for _, m := range parts {
-			if m.file == nil {
-				m.mirror.erase(m.offset, m.endOffset())
-			} else if m.private {
+			if m.private {
 				p.addMapping(m)
+			} else if m.file == nil && !m.shared {
+				m.mirror.erase(m.offset, m.endOffset())
 			}
 		}
 	}

@@ -70,6 +70,14 @@ func (f *memoryFile) newMirror() *mirror {
 	return m
 }
 
+// release frees a mirror without a file when it has lost its last user.
+func (m *mirror) release() {
+	m.users--
+	if m.users == 0 {
+		m.free()
+	}
+}
+
 func (m *mirror) free() {
 	m.shadow = nil
 	m.erase(0, slotBytes)

@@ -16,9 +16,10 @@ import (
 
 // network is what the sockets and pipes of a machine share.
 type network struct {
-	named map[unixName]socket // the Unix sockets that are bound
-	stale []func()            // see settle
-	made  uint64              // how many sockets and pipes there have been
+	named  map[unixName]socket          // the Unix sockets that are bound
+	reused map[netip.AddrPort]*listener // those with SO_REUSEPORT
+	stale  []func()                     // see settle
+	made   uint64                       // how many sockets and pipes there have been
 }
 
 // loopbackDelay is how long a packet takes that does not leave its machine.
@@ -27,6 +28,7 @@ const loopbackDelay = 10 * time.Microsecond
 // connect prepares the network of a new machine. The faults of links do not apply to its loopback.
 func (m *Machine) connect() {
 	m.network.named = map[unixName]socket{}
+	m.network.reused = map[netip.AddrPort]*listener{}
 	m.Net.SetLink(m.Addr, m.Addr, netmodel.Link{Base: loopbackDelay})
 }
 

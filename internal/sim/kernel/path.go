@@ -73,11 +73,15 @@ func childName(dir, base string) string {
 	return dir + "/" + base
 }
 
-// find returns the entry with a name of the disk. The disk hides special files, except the machine's devices.
+// find returns the entry with a name of the disk. The disk hides special files, except the machine's devices, and
+// both hide the files of the Root, except those that are mounted in place of a special one.
 func (p *Process) find(name string) entry {
 	s := p.specialFile(name)
 	if inode, found := p.Disk.Lookup(name); found && (s == nil || s.device == nil) {
 		return entry{name: name, onDisk: true, inode: inode}
+	}
+	if s == nil || s.text != nil && p.program.Root.isMountPoint(name) {
+		s = p.program.Root.lookup(name)
 	}
 	return entry{name: name, special: s}
 }
@@ -183,8 +187,8 @@ func (p *Process) vacant(path filePath) (entry, unix.Errno) {
 	case err != 0:
 	case e.exists():
 		err = unix.EEXIST
-	case !p.find(parentName(e.name)).onDisk:
-		err = unix.EROFS
+	default:
+		err = p.mayChangeName(e)
 	}
 	return e, err
 }

@@ -21,7 +21,7 @@ func changeNames(p *Process, c *Call, job func(done func(error)) unix.Errno) {
 			c.Fail(diskErrno(err))
 			next()
 		}
-		p.stamp(0, "")
+		p.stamp()
 		if err := job(done); err != 0 {
 			done(err)
 		}
@@ -35,7 +35,7 @@ func sysOpenat(p *Process, c *Call) {
 		return
 	}
 	p.files.naming.add(func(next func()) {
-		e, err := p.openable(path, flags)
+		e, err := openable(p, path, flags)
 		switch {
 		case err != 0:
 			c.Fail(err)
@@ -43,6 +43,10 @@ func sysOpenat(p *Process, c *Call) {
 			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags&(unix.O_PATH|unix.O_CLOEXEC)))
 		case e.isDirectory():
 			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags))
+		case p.isShared(e):
+			openSharedFile(p, c, e, flags)
+		case e.isOfHost():
+			openHostFile(p, c, e, flags)
 		case e.special != nil:
 			openSpecialFile(p, c, e, flags)
 		default:
@@ -54,7 +58,7 @@ func sysOpenat(p *Process, c *Call) {
 }
 
 // openable resolves the path of an open, and checks that the flags fit what is there.
-func (p *Process) openable(path filePath, flags int) (entry, unix.Errno) {
+func openable(p *Process, path filePath, flags int) (entry, unix.Errno) {
 	creates := flags&unix.O_CREAT != 0
 	exclusive := creates && flags&unix.O_EXCL != 0
 	e, err := p.resolve(path, flags&unix.O_NOFOLLOW == 0 && !exclusive || strings.HasSuffix(path.text, "/"))
@@ -64,9 +68,9 @@ func (p *Process) openable(path filePath, flags int) (entry, unix.Errno) {
 		err = unix.EISDIR
 	case kind == 0 && !creates:
 		err = unix.ENOENT
-	case kind == 0 && !p.find(parentName(e.name)).onDisk:
-		err = unix.EROFS
+	case kind == 0 && p.isShared(e):
 	case kind == 0:
+		err = p.mayChangeName(e)
 	case exclusive:
 		err = unix.EEXIST
 	case kind != unix.S_IFDIR && (e.slash || flags&unix.O_DIRECTORY != 0):
@@ -78,8 +82,45 @@ func (p *Process) openable(path filePath, flags int) (entry, unix.Errno) {
 		err = unix.ENXIO
 	case kind == unix.S_IFDIR && flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) != 0:
 		err = unix.EISDIR
+	default:
+		return accessible(p, e, flags)
 	}
 	return e, err
+}
+
+// accessible checks that the process may open a file that exists. A real file that it opens to write is copied first.
+func accessible(p *Process, e entry, flags int) (entry, unix.Errno) {
+	var access uint32
+	if flags&unix.O_ACCMODE != unix.O_WRONLY {
+		access |= unix.R_OK
+	}
+	if flags&(unix.O_ACCMODE|unix.O_TRUNC) != 0 {
+		access |= unix.W_OK
+	}
+	if err := p.may(e, access); err != 0 || access&unix.W_OK == 0 {
+		return e, err
+	}
+	return p.copyUp(e)
+}
+
+// mayChangeName checks that the process may make or remove the name of an entry, and puts its directory on the disk.
+func (p *Process) mayChangeName(e entry) unix.Errno {
+	dir := p.find(parentName(e.name))
+	if err := p.may(dir, unix.W_OK); err != 0 {
+		return err
+	}
+	if dir, err := p.copyUp(dir); err != 0 || !dir.onDisk {
+		return unix.EROFS
+	}
+	return 0
+}
+
+// mayRemove checks that the process may take the name of an entry away. The name of a real file would come back.
+func (p *Process) mayRemove(e entry) unix.Errno {
+	if !e.onDisk || p.program.Root.lookup(e.name) != nil {
+		return unix.EROFS
+	}
+	return p.mayChangeName(e)
 }
 
 func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
@@ -87,7 +128,7 @@ func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
 	if !e.exists() {
 		mode = env.OpenNew
 	}
-	p.stamp(uint32(c.Args[3])&^umask&0o7777, "")
+	p.stampNew(uint32(c.Args[3])&^p.umask&0o7777, "")
 	p.files.disk.Open(e.name, mode, func(handle env.File, err error) {
 		defer next()
 		if err != nil {
@@ -141,7 +182,7 @@ func sysMkdirat(p *Process, c *Call) {
 	changeNames(p, c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err == 0 {
-			p.stamp(uint32(c.Args[2])&^umask&0o1777, "")
+			p.stampNew(uint32(c.Args[2])&^p.umask&0o1777, "")
 			p.files.disk.Mkdir(e.name, done)
 		}
 		return err
@@ -156,7 +197,7 @@ func sysSymlinkat(p *Process, c *Call) {
 		if err != 0 || target == "" || e.slash {
 			return cmp.Or(err, unix.ENOENT)
 		}
-		p.stamp(0o777, target)
+		p.stampNew(0o777, target)
 		p.files.disk.Open(e.name, env.OpenNew, func(handle env.File, err error) {
 			if err == nil {
 				handle.Close()
@@ -168,19 +209,21 @@ func sysSymlinkat(p *Process, c *Call) {
 }
 
 // makeSocketFile makes the file to which a Unix socket is bound, and returns the number of its inode.
-func (p *Process) makeSocketFile(path string) (uint64, unix.Errno) {
+func makeSocketFile(p *Process, path string) (uint64, unix.Errno) {
 	e, err := p.vacant(p.pathOf([]byte(path)))
 	if err == unix.EEXIST {
 		return 0, unix.EADDRINUSE
 	} else if err != 0 || e.slash {
 		return 0, cmp.Or(err, unix.ENOENT)
 	}
-	inode, _ := p.Disk.Make(e.name, diskmodel.Stamp{Time: p.fileTime(), Perm: fs.ModeSocket | permissions(0o777&^umask)})
+	stamp := p.newStamp(0o777&^p.umask, "")
+	stamp.Perm |= fs.ModeSocket
+	inode, _ := p.Disk.Make(e.name, stamp)
 	return inode.Number(), 0
 }
 
 // findSocketFile returns the number of the inode of a Unix socket's file.
-func (p *Process) findSocketFile(path string) (uint64, unix.Errno) {
+func findSocketFile(p *Process, path string) (uint64, unix.Errno) {
 	e, err := p.existing(p.pathOf([]byte(path)), 0)
 	if err != 0 || e.kind() != unix.S_IFSOCK {
 		return 0, cmp.Or(err, unix.ECONNREFUSED)
@@ -208,9 +251,14 @@ func sysUnlinkat(p *Process, c *Call) {
 			return unix.ENOTEMPTY
 		case e.name == "":
 			return unix.EBUSY
-		case !e.onDisk:
-			return unix.EROFS
+		case p.isShared(e):
+			p.shared.name(e.name, nil)
+			done(nil)
+			return 0
 		default:
+			if err := p.mayRemove(e); err != 0 {
+				return err
+			}
 			p.files.disk.Remove(e.name, done)
 			return 0
 		}
@@ -236,8 +284,10 @@ func sysRenameat(p *Process, c *Call, flags int) {
 			return unix.EEXIST
 		case !from.isDirectory() && (from.slash || to.slash):
 			return unix.ENOTDIR
-		case !from.onDisk || !p.find(parentName(to.name)).onDisk:
+		case !from.onDisk || p.mayRemove(from) == unix.EROFS || p.mayChangeName(to) == unix.EROFS:
 			return unix.EXDEV
+		case p.mayRemove(from) != 0 || p.mayChangeName(to) != 0:
+			return unix.EACCES
 		case from.name == to.name:
 			done(nil)
 		case strings.HasPrefix(to.name, from.name+"/"):
@@ -268,5 +318,4 @@ func init() {
 	define(unix.SYS_UNLINKAT, sysUnlinkat, none, text)
 	define(unix.SYS_RENAMEAT, func(p *Process, c *Call) { sysRenameat(p, c, 0) }, none, text, none, text)
 	define(unix.SYS_RENAMEAT2, func(p *Process, c *Call) { sysRenameat(p, c, c.Int(4)) }, none, text, none, text)
-	define(unix.SYS_LINKAT, func(p *Process, c *Call) { c.refuse("a hard link", unix.EPERM) })
 }

@@ -27,13 +27,14 @@ func permissions(mode uint32) fs.FileMode {
 	return perm
 }
 
-// stat describes an entry that exists. Everything belongs to root, and has one time: that of its last change.
+// stat describes an entry that exists. Everything has one time: that of its last change.
 func (e entry) stat() unix.Stat_t {
 	if e.special != nil {
-		return unix.Stat_t{Dev: 2, Ino: e.special.number, Nlink: 1, Mode: e.special.mode, Blksize: pageBytes}
+		return e.special.stat()
 	}
 	info := e.inode.Info()
 	s := unix.Stat_t{Dev: 1, Ino: e.inode.Number(), Mode: e.kind() | uint32(info.Stamp.Perm.Perm()), Blksize: pageBytes}
+	s.Uid, s.Gid = info.Stamp.UID, info.Stamp.GID
 	for _, bit := range modeBits {
 		if info.Stamp.Perm&bit.mode != 0 {
 			s.Mode |= bit.linux
@@ -67,6 +68,10 @@ func (call entryCall) atPath(flagsArg int) handler {
 		if c.Args[1] == 0 { // this is how utimensat is given a descriptor
 			flags |= unix.AT_EMPTY_PATH
 		}
+		if d := p.descriptors.get(c.Int(0)); d != nil && c.Number == unix.SYS_NEWFSTATAT && len(c.In[1]) == 0 && flags&unix.AT_EMPTY_PATH != 0 {
+			answer(c, 2, d.object.stat()) // this is glibc's fstat, also for sockets and pipes
+			return
+		}
 		e, err := p.existing(pathAt(p, c, 1), flags)
 		if err == 0 {
 			err = call(p, c, e)
@@ -81,46 +86,71 @@ func fstatat(_ *Process, c *Call, e entry) unix.Errno {
 	return 0
 }
 
-// faccessat answers as for root, who may do everything but execute a file that nobody may execute.
-func faccessat(_ *Process, c *Call, e entry) unix.Errno {
+func faccessat(p *Process, c *Call, e entry) unix.Errno {
 	if c.Int(2)&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 {
 		return unix.EINVAL
 	}
-	if c.Int(2)&unix.X_OK != 0 && !e.isDirectory() && e.stat().Mode&0o111 == 0 {
-		return unix.EACCES
-	}
-	return 0
+	return p.may(e, uint32(c.Args[2]))
 }
 
-func (e entry) restamp(change func(*diskmodel.Stamp)) {
-	if e.onDisk {
+// restamp changes the attributes of a file. Special files keep theirs.
+func (p *Process) restamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
+	err := p.owns(e)
+	if err == 0 {
+		e, err = p.copyUp(e)
+	}
+	if err == 0 && e.onDisk {
 		stamp := e.inode.Info().Stamp
 		change(&stamp)
 		e.inode.Restamp(stamp)
 	}
+	return err
 }
 
-func (e entry) chmod(mode uint64) {
-	e.restamp(func(s *diskmodel.Stamp) { s.Perm = s.Perm.Type() | permissions(uint32(mode)) })
+func (p *Process) chmod(e entry, mode uint64) unix.Errno {
+	if !e.exists() { // a socket or a pipe
+		return 0
+	}
+	return p.restamp(e, func(s *diskmodel.Stamp) { s.Perm = s.Perm.Type() | permissions(uint32(mode)) })
 }
 
-func fchmodat(_ *Process, c *Call, e entry) unix.Errno {
+func (p *Process) chown(e entry, user, group uint32) unix.Errno {
+	if !e.exists() { // a socket or a pipe
+		return 0
+	}
+	if !p.isRoot() && (user != unchanged && user != p.user.effective() || group != unchanged && group != p.group.effective()) {
+		return unix.EPERM
+	}
+	return p.restamp(e, func(s *diskmodel.Stamp) {
+		if user != unchanged {
+			s.UID = user
+		}
+		if group != unchanged {
+			s.GID = group
+		}
+	})
+}
+
+func fchmodat(p *Process, c *Call, e entry) unix.Errno {
 	if e.kind() == unix.S_IFLNK {
 		return unix.EOPNOTSUPP
 	}
-	e.chmod(c.Args[2])
-	return 0
+	return p.chmod(e, c.Args[2])
+}
+
+func fchownat(p *Process, c *Call, e entry) unix.Errno {
+	return p.chown(e, uint32(c.Args[2]), uint32(c.Args[3]))
 }
 
 func utimensat(p *Process, c *Call, e entry) unix.Errno {
 	switch changed := ValueOf[[2]unix.Timespec](c.In[2])[1]; {
 	case c.Args[2] == 0 || changed.Nsec == unix.UTIME_NOW:
-		e.restamp(func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
+		return p.restamp(e, func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
 	case changed.Nsec == unix.UTIME_OMIT:
 	case changed.Nsec < 0 || changed.Nsec >= int64(time.Second):
 		return unix.EINVAL
 	default:
-		e.restamp(func(s *diskmodel.Stamp) { s.Time = time.Unix(changed.Unix()).UTC() })
+		return p.restamp(e, func(s *diskmodel.Stamp) { s.Time = time.Unix(changed.Unix()).UTC() })
 	}
 	return 0
 }
@@ -138,7 +168,7 @@ func sysStatfs(p *Process, c *Call, e entry) {
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX, Files: 1 << 22, Ffree: 1 << 22,
 		Blocks: shownBytes / pageBytes, Bfree: uint64(free / pageBytes), Bavail: uint64(free / pageBytes),
 	}
-	if e.special != nil {
+	if e.special != nil && !e.isOfHost() {
 		s = unix.Statfs_t{Type: unix.PROC_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX}
 	}
 	c.Put(c.Args[1], BytesOf(&s))
@@ -153,12 +183,11 @@ func init() {
 	define(unix.SYS_FCHMODAT, entryCall(fchmodat).atPath(0), none, text)
 	define(unix.SYS_FCHMODAT2, entryCall(fchmodat).atPath(3), none, text)
 	define(unix.SYS_UTIMENSAT, entryCall(utimensat).atPath(3), none, text, Fixed(32))
-	define(unix.SYS_FCHOWNAT, entryCall(func(*Process, *Call, entry) unix.Errno { return 0 }).atPath(4), none, text)
-	define(unix.SYS_FCHOWN, onFile(func(_ *Process, c *Call, _ *description) { c.Return(0) }))
-	define(unix.SYS_FCHMOD, onFile(func(_ *Process, c *Call, d *description) {
-		entryOf(d).chmod(c.Args[1])
-		c.Return(0)
+	define(unix.SYS_FCHOWNAT, entryCall(fchownat).atPath(4), none, text)
+	define(unix.SYS_FCHOWN, onFile(func(p *Process, c *Call, d *description) {
+		c.Fail(p.chown(entryOf(d), uint32(c.Args[1]), uint32(c.Args[2])))
 	}))
+	define(unix.SYS_FCHMOD, onFile(func(p *Process, c *Call, d *description) { c.Fail(p.chmod(entryOf(d), c.Args[1])) }))
 	define(unix.SYS_FSTATFS, onDescriptor(func(p *Process, c *Call, d *description) { sysStatfs(p, c, entryOf(d)) }))
 	define(unix.SYS_STATFS, func(p *Process, c *Call) {
 		if e, err := p.existing(p.pathOf(c.In[0]), 0); err != 0 {

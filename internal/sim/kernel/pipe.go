@@ -16,9 +16,11 @@ type localEnd struct {
 	notify func()
 	limit  int // for in
 
-	in    []byte
-	ended bool  // nothing is added to in any more
-	err   error // for the next Read that finds no bytes
+	in      []byte
+	atomic  int   // a write of up to so many bytes is never split
+	arrived int64 // how many bytes have been added to in
+	ended   bool  // nothing is added to in any more
+	err     error // for the next Read that finds no bytes
 }
 
 const pipeBytes = 64 << 10
@@ -43,7 +45,10 @@ func (e *localEnd) Room() (bytes int, open bool) {
 	if e.other.ended {
 		return 0, false
 	}
-	return e.limit - len(e.other.in), true
+	if room := e.limit - len(e.other.in); room >= e.atomic {
+		return room, true
+	}
+	return 0, true
 }
 
 func (e *localEnd) Read(b []byte) (int, error) {
@@ -67,13 +72,16 @@ func (e *localEnd) takeError() (err error) {
 }
 
 func (e *localEnd) Write(b []byte) (int, error) {
-	room, open := e.Room()
-	if !open {
+	if e.other.ended {
 		return 0, netmodel.ErrPipe
 	}
-	n := min(len(b), room)
+	n := min(len(b), e.limit-len(e.other.in))
+	if n < len(b) && len(b) <= e.atomic {
+		return 0, nil
+	}
 	if n > 0 {
 		e.other.in = append(e.other.in, b[:n]...)
+		e.other.arrived += int64(n)
 		e.other.notify()
 	}
 	return n, nil
@@ -113,6 +121,7 @@ func sysPipe2(p *Process, c *Call) {
 	both := p.newPoller()
 	r, w := &pipeEnd{byteStream: byteStream{poller: both}}, &pipeEnd{byteStream: byteStream{poller: both}, writes: true}
 	r.end, w.end = joinStreams(&r.byteStream, &w.byteStream, pipeBytes)
+	w.end.atomic = pageBytes
 	r.end.CloseWrite() // so each read of the wrong end arrives as a call
 	installPair(p, c, c.Args[0], [2]object{r, w}, [2]int{flags | unix.O_RDONLY, flags | unix.O_WRONLY})
 }

@@ -26,10 +26,12 @@ type alwaysReady struct{}
 
 func (alwaysReady) poll() events { return canRead | canWrite }
 
-// watch is somebody who waits for a description: a call of poll, or the poller of a runtime (stream.go).
+// watch is somebody who waits for a description: a call of poll, an epoll, or the poller of a runtime (stream.go).
 type watch struct {
 	// notify is called when reading or writing may have become possible, or the end or an error may have come.
 	notify func(events)
+	// closed is called when the description has lost its last descriptor. It may be nil.
+	closed func()
 }
 
 func (d *description) watch(w *watch) { d.watches = append(d.watches, w) }
@@ -97,16 +99,16 @@ func pollDescriptors(p *Process, c *Call, timeout time.Duration) {
 		c.Return(int64(ready))
 	}
 	c.awaitReady(watched, timeout, func() bool {
-		ready := p.pollEach(asked)
+		ready := pollEach(p, asked)
 		if ready > 0 {
 			end(ready)
 		}
 		return ready > 0
-	}, func() { end(p.pollEach(asked)) })
+	}, func() { end(pollEach(p, asked)) })
 }
 
 // pollEach sets the events of the descriptors, and returns how many have any.
-func (p *Process) pollEach(asked []unix.PollFd) (ready int) {
+func pollEach(p *Process, asked []unix.PollFd) (ready int) {
 	for i := range asked {
 		one := &asked[i]
 		switch d := p.descriptors.get(int(one.Fd)); {

@@ -24,7 +24,7 @@ func play(t *testing.T, s script) {
 	t.Helper()
 	w := world.New(schedule.Schedule{Seed: 1}, runs.Options{})
 	disk := diskmodel.New(w.Kernel, 1, diskmodel.DefaultConfig())
-	kernel.Furnish(disk, nil)
+	kernel.Furnish(disk, kernel.User{}, nil)
 	host := kernel.Host{Name: "a", IP: netip.MustParseAddr("10.0.0.1"), Addr: 1}
 	differs := func(what string, _ func() string) { t.Error("the kernel lacks", what) }
 	m, err := kernel.NewMachine(kernel.Config{
@@ -33,6 +33,7 @@ func play(t *testing.T, s script) {
 		Turn:       func() (time.Duration, bool) { return 0, false },
 		Output:     func(*kernel.Process, []byte) {},
 		Exited:     func(*kernel.Process, kernel.Exit) {},
+		Failed:     func(err error) { t.Error(err) },
 		Connection: func(string) {},
 		Heard:      func(netmodel.Addr) {},
 		Changing:   func(string) {},

@@ -13,7 +13,8 @@ import (
 type SignalInfo struct {
 	Signal, Errno, Code, _ int32
 	PID, UID, Status       int32
-	_                      [100]byte
+	valueHigh              int32 // Status is also the lower half of the value of a timer
+	_                      [96]byte
 }
 
 // Action is the sigaction of the system call.
@@ -44,18 +45,26 @@ func (set SignalSet) has(signal int32) bool { return set>>(signal-1)&1 != 0 }
 const (
 	lastSignal    = 64
 	firstRealTime = 32 // from here on, signals are queued
+)
 
-	// The values of Action.Handler that are no functions.
+// The values of Action.Handler that are no functions.
+const (
 	defaultSignal = 0
 	ignoreSignal  = 1
+)
 
-	// The bits of Action.Flags.
+// The bits of Action.Flags.
+const (
+	noChildWait  = 2
 	restartCalls = 0x10000000
 	noDefer      = 0x40000000
 	resetHandler = 0x80000000
+)
 
-	// The codes of signals that a process has sent.
+// The values of SignalInfo.Code that say who has sent a signal.
+const (
 	sentByKill   = 0
+	sentByTimer  = -2
 	sentByTgkill = -6
 )
 
@@ -67,9 +76,11 @@ var (
 
 // processSignals is what the threads of a process share.
 type processSignals struct {
-	actions [lastSignal + 1]Action
-	pending []SignalInfo
-	passed  bool // see PassSignals
+	actions   [lastSignal + 1]Action
+	pending   []SignalInfo
+	accepting waiters // the calls of sigtimedwait
+	files     []*signalFile
+	passed    bool // see PassSignals
 }
 
 // threadSignals is what each thread has for itself.
@@ -99,12 +110,57 @@ func (p *Process) signal(info SignalInfo, to *Thread) {
 	if to != nil {
 		queue, threads = &to.signals.pending, []*Thread{to}
 	}
-	if info.Signal < firstRealTime && slices.ContainsFunc(*queue, func(other SignalInfo) bool { return other.Signal == info.Signal }) {
+	repeats := func(other SignalInfo) bool {
+		return info.Signal < firstRealTime && other.Signal == info.Signal || info.Code == sentByTimer && other == info
+	}
+	if slices.ContainsFunc(*queue, repeats) {
 		return
 	}
 	*queue = append(*queue, info)
+	p.signals.accepting.retry()
+	for _, f := range p.signals.files {
+		f.readable()
+	}
 	if i := slices.IndexFunc(threads, func(t *Thread) bool { return !t.signals.mask.has(info.Signal) }); i >= 0 {
 		threads[i].noticeSignals()
+	}
+}
+
+// Fault is called by a driver if the thread has made an invalid access or executed an invalid instruction. The
+// process ends unless it has a handler that is not blocked.
+func (t *Thread) Fault(info SignalInfo) {
+	p := t.Process
+	if p.signals.actions[info.Signal].Handler <= ignoreSignal || t.signals.mask.has(info.Signal) {
+		p.exit(t.killedBy(info.Signal))
+		return
+	}
+	t.runHandler(info)
+	t.Wake()
+}
+
+// dumpsCore has the signals that mean a mistake of the program.
+var dumpsCore = setOf(unix.SIGILL, unix.SIGTRAP, unix.SIGABRT, unix.SIGBUS, unix.SIGFPE, unix.SIGSEGV, unix.SIGSYS)
+
+func (t *Thread) killedBy(signal int32) Exit {
+	how := Exit{Status: syscall.WaitStatus(signal)}
+	if d, can := t.Process.task.(Debugger); can && dumpsCore.has(signal) {
+		how.Stack = d.Stacks()
+	}
+	return how
+}
+
+// brokenPipe sends SIGPIPE for a call that has failed with EPIPE.
+func (c *Call) brokenPipe() {
+	flags := 0
+	switch c.Number {
+	case unix.SYS_SENDTO:
+		flags = c.Int(3)
+	case unix.SYS_SENDMSG:
+		flags = c.Int(2)
+	}
+	if p := c.process(); flags&unix.MSG_NOSIGNAL == 0 && !p.signals.passed {
+		// The process must not end in the middle of the work of its pipe, so the next turn finds the signal.
+		c.thread.signals.pending = append(c.thread.signals.pending, SignalInfo{Signal: int32(unix.SIGPIPE), PID: int32(p.ID)})
 	}
 }
 
@@ -135,7 +191,7 @@ func (t *Thread) dueSignal() (queue *[]SignalInfo, i int) {
 		}
 		*queue = slices.Delete(*queue, i, i+1)
 		if handler == defaultSignal && !harmless.has(signal) {
-			t.Process.exit(Exit{Status: syscall.WaitStatus(signal)})
+			t.Process.exit(t.killedBy(signal))
 		}
 	}
 	return nil, 0
@@ -155,6 +211,17 @@ func (t *Thread) noticeSignals() {
 	}
 }
 
+// passSignalsOn lets other threads notice the signals of the process that a thread has not taken, because it has blocked
+// them or has exited since they came.
+func passSignalsOn(t *Thread) {
+	p := t.Process
+	for i := 0; i < len(p.threads) && len(p.signals.pending) > 0; i++ {
+		if other := p.threads[i]; other != t && len(other.waiting) > 0 {
+			other.noticeSignals()
+		}
+	}
+}
+
 // takeSignals begins the handlers that are due, before a turn.
 func (t *Thread) takeSignals() {
 	for t.takeSignal() {
@@ -163,6 +230,7 @@ func (t *Thread) takeSignals() {
 		s.mask, s.saved = *s.saved, nil
 		t.takeSignals()
 	}
+	passSignalsOn(t)
 }
 
 func (t *Thread) takeSignal() (taken bool) {
@@ -263,7 +331,7 @@ func (c *Call) sent(arg int, code int32) (info SignalInfo, ok bool) {
 	if signal != 0 && stopping.has(signal) && !c.process().signals.passed {
 		c.ignore("a signal that stops a process")
 	}
-	return SignalInfo{Signal: signal, Code: code, PID: int32(c.process().ID)}, true
+	return SignalInfo{Signal: signal, Code: code, PID: int32(c.process().ID), UID: int32(c.process().user[0])}, true
 }
 
 func sysKill(p *Process, c *Call) {
@@ -295,6 +363,20 @@ func sysTgkill(p *Process, c *Call) {
 	c.Return(0)
 }
 
+func sysTkill(p *Process, c *Call) {
+	info, ok := c.sent(1, sentByTgkill)
+	if !ok {
+		return
+	}
+	t := p.threadWith(c.Int(0))
+	if t == nil {
+		c.Fail(unix.ESRCH)
+		return
+	}
+	t.Process.signal(info, t)
+	c.Return(0)
+}
+
 // threadWith returns the thread that has an id, or nil.
 func (m *Machine) threadWith(id int) *Thread {
 	for _, p := range m.processes {
@@ -311,5 +393,6 @@ func init() {
 	define(unix.SYS_RT_SIGACTION, sysSigaction)
 	define(unix.SYS_RT_SIGPROCMASK, sysSigprocmask)
 	define(unix.SYS_KILL, sysKill)
+	define(unix.SYS_TKILL, sysTkill)
 	define(unix.SYS_TGKILL, sysTgkill)
 }

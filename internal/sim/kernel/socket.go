@@ -148,7 +148,8 @@ func sysListen(p *Process, c *Call, s socket) {
 		return
 	}
 	err := a.listen()
-	if backlog := c.Int(1); err == 0 && backlog >= 0 && backlog < mostWaiting {
+	// Go asks for the most that is possible. Nearly all other programs ask for less, so that is not worth a report.
+	if backlog := c.Int(1); err == 0 && backlog >= 0 && backlog < mostWaiting && p.program.Root == nil {
 		c.ignore(fmt.Sprint("a backlog of listen below ", mostWaiting))
 	}
 	s.options().listens = err == 0
@@ -195,8 +196,12 @@ func sysGetpeername(p *Process, c *Call, s socket) {
 }
 
 func sysSendmsg(p *Process, c *Call, s socket) {
-	switch {
-	case ValueOf[messageHeader](c.In[1]).controlBytes == 0:
+	h := ValueOf[messageHeader](c.In[1])
+	switch stream, isStream := s.(*unixStream); {
+	case h.controlBytes == 0:
+	case isStream && stream.other != nil && p.program.Root != nil:
+		sendRights(p, c, stream, h)
+		return
 	case s.options().family == unix.AF_UNIX:
 		c.refuse("sending descriptors or credentials over a Unix socket", unix.EOPNOTSUPP)
 		return
@@ -211,18 +216,26 @@ func sysRecvmsg(p *Process, c *Call, s socket) {
 	sender := nameSpace{h.name, at + uint64(unsafe.Offsetof(h.nameBytes)), h.nameBytes}
 	s.receive(receipt{c, buffersOf(c.In[3]), c.Int(2), func(from []byte, flags int32) {
 		sender.put(c, from)
-		c.Put(at+uint64(unsafe.Offsetof(h.controlBytes)), BytesOf(new(uint64)))
+		var control []byte
+		if stream, is := s.(*unixStream); is {
+			var cut bool
+			if control, cut = receiveRights(p, stream, h.controlBytes, c.Int(2)); cut {
+				flags |= unix.MSG_CTRUNC
+			}
+		}
+		c.Put(h.control, control)
+		c.Put(at+uint64(unsafe.Offsetof(h.controlBytes)), BytesOf(new(uint64(len(control)))))
 		c.Put(at+uint64(unsafe.Offsetof(h.flags)), BytesOf(&flags))
 	}})
 }
 
 // messageHeader is a msghdr whose pointers are numbers, because they point into the program.
 type messageHeader struct {
-	name         uint64
-	nameBytes    uint32
-	_            [3]uint64 // the iovecs, their number and the control messages
-	controlBytes uint64
-	flags        int32
+	name                          uint64
+	nameBytes                     uint32
+	vectors, vectorCount, control uint64
+	controlBytes                  uint64
+	flags                         int32
 }
 
 // nameSpace is where the program wants a sockaddr and its length.

@@ -52,6 +52,14 @@ func (b *mailbox) poll() events {
 	return has
 }
 
+// available returns the length of the next datagram.
+func (b *mailbox) available() int {
+	if len(b.queue) == 0 {
+		return 0
+	}
+	return len(b.queue[0].data)
+}
+
 func (b *mailbox) takeError() (err unix.Errno) {
 	err, b.err = b.err, 0
 	return err

@@ -43,6 +43,8 @@ var (
 	userTimeout  = socketOption{unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT}
 )
 
+var reusePort = socketOption{unix.SOL_SOCKET, unix.SO_REUSEPORT}
+
 // The options that limit how long a call waits.
 var (
 	receiveTimeout = socketOption{unix.SOL_SOCKET, unix.SO_RCVTIMEO}
@@ -102,6 +104,8 @@ func (o *socketOptions) obeys(option socketOption, value []byte) bool {
 	switch option {
 	case keepAlive, keepIdle, keepInterval, keepCount, userTimeout, receiveTimeout, sendTimeout, socketOption{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:
 		return true
+	case reusePort:
+		return off || o.kind == unix.SOCK_STREAM
 	case socketOption{unix.SOL_SOCKET, unix.SO_BROADCAST}: // Go sets it for UDP; a broadcast fails when it is sent
 		return true
 	case socketOption{unix.SOL_SOCKET, unix.SO_REUSEADDR}: // TCP always behaves as with it, and UDP as without it
@@ -170,7 +174,7 @@ func sysGetsockopt(p *Process, c *Call, s socket) {
 		value = BytesOf(new(s.options().number(option)))
 	}
 	if c.Int(1) == unix.SOL_SOCKET {
-		value = socketLevelValue(s, c.Int(2), value)
+		value = socketLevelValue(p, s, c.Int(2), value)
 	}
 	if value == nil {
 		value = make([]byte, 4)
@@ -181,7 +185,7 @@ func sysGetsockopt(p *Process, c *Call, s socket) {
 }
 
 // socketLevelValue returns an option of the level SOL_SOCKET, given what the program has set.
-func socketLevelValue(s socket, name int, set []byte) []byte {
+func socketLevelValue(p *Process, s socket, name int, set []byte) []byte {
 	var number int32
 	switch o := s.options(); name {
 	case unix.SO_ERROR:
@@ -201,7 +205,7 @@ func socketLevelValue(s socket, name int, set []byte) []byte {
 			number = 2 * min(ValueOf[int32](set), 1<<29) // Linux doubles it
 		}
 	case unix.SO_PEERCRED:
-		return BytesOf(&unix.Ucred{Pid: FirstID})
+		return BytesOf(&unix.Ucred{Pid: FirstID, Uid: p.program.User.UID, Gid: p.program.User.GID})
 	default:
 		return set
 	}

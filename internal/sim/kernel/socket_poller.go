@@ -51,6 +51,9 @@ func (w *poller) attempt(s *side, c *Call, flags int, try func() bool) {
 		}
 	default:
 		w.d.starved |= s.direction
+		if s.direction == canWrite {
+			w.d.fills++
+		}
 		c.Fail(unix.EAGAIN)
 	}
 }

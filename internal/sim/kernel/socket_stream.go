@@ -28,6 +28,7 @@ type byteStream struct {
 	link     transport   // nil without a connection
 	failed   func(error) // is told the errors that the program gets; may be nil
 	posts    bool        // the program may write without waiting. Otherwise it sees the effect of a write at once
+	most     func() int  // limits a read; may be nil
 	readShut bool
 
 	fast  bool // ahead is in use
@@ -86,6 +87,8 @@ func (s *byteStream) update() {
 	}
 	if room > 0 || !open {
 		s.writable()
+	} else {
+		s.d.fills++
 	}
 }
 
@@ -116,6 +119,14 @@ func (s *byteStream) poll() (has events) {
 		has |= hungUp
 	}
 	return has
+}
+
+// available returns how many bytes a read can get now.
+func (s *byteStream) available() int {
+	if s.link == nil {
+		return 0
+	}
+	return len(s.buffered()) + len(s.held) + s.link.Available()
 }
 
 func (s *byteStream) readAhead() {
@@ -150,6 +161,9 @@ func (s *byteStream) receive(r receipt) {
 // take ends a call that receives, unless it has to wait.
 func (s *byteStream) take(r receipt) bool {
 	want, first := r.into.size(), s.buffered()
+	if s.most != nil {
+		want = min(want, s.most())
+	}
 	if more := min(want-len(first)-len(s.held), s.link.Available()); more > 0 {
 		s.held = append(s.held, make([]byte, more)...)
 		_, _ = s.link.Read(s.held[len(s.held)-more:]) // available bytes come without an error

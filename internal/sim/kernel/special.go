@@ -22,6 +22,26 @@ type special struct {
 	fill   func([]byte)  // makes the bytes of a device that never ends
 	output bool          // whether it is the standard output
 	device func(reply func([]byte)) (write func([]byte))
+	same   *description // for an entry of /proc/self/fd that is opened by duplicating this
+	host   *hostFile    // for a file of a Root
+	memory *sharedFile  // for a file in memory
+}
+
+// isDirectory may be called for nil.
+func (s *special) isDirectory() bool { return s != nil && s.mode&unix.S_IFMT == unix.S_IFDIR }
+
+func (s *special) stat() unix.Stat_t {
+	stat := unix.Stat_t{Dev: 2, Ino: s.number, Nlink: 1, Mode: s.mode, Blksize: pageBytes}
+	if h := s.host; h != nil {
+		stat.Dev, stat.Size, stat.Uid, stat.Gid = 3, h.size, h.owner.UID, h.owner.GID
+		stat.Mtim = unix.Timespec{Sec: h.time.Unix()}
+		stat.Atim, stat.Ctim = stat.Mtim, stat.Mtim
+	}
+	if f := s.memory; f != nil {
+		stat.Size, stat.Uid, stat.Gid = f.size, f.owner.UID, f.owner.GID
+	}
+	stat.Blocks = (stat.Size + sectorBytes - 1) / sectorBytes
+	return stat
 }
 
 // ownDirectory returns the folder of the process in /proc.
@@ -33,12 +53,12 @@ func (p *Process) ownDescriptors() string { return p.ownDirectory() + "/fd" }
 // specialFiles returns the special files by their names, with the directories that they are in.
 func (p *Process) specialFiles() map[string]*special {
 	if p.specials == nil {
-		p.specials = p.makeSpecialFiles()
+		p.specials = makeSpecialFiles(p)
 	}
 	return p.specials
 }
 
-func (p *Process) makeSpecialFiles() map[string]*special {
+func makeSpecialFiles(p *Process) map[string]*special {
 	ownDirectory := p.ownDirectory()
 	const device = unix.S_IFCHR | 0o666
 	link := func(target func() string) *special { return &special{mode: unix.S_IFLNK | 0o777, text: target} }
@@ -64,7 +84,17 @@ func (p *Process) makeSpecialFiles() map[string]*special {
 			return "/" + name
 		}),
 	}
-	for name, text := range p.specialTexts() { //lockstep:unordered fills a map
+	if p.program.Root != nil {
+		delete(all, executable)
+		all[ownDirectory+"/exe"], all["dev/fd"] = link(fixedText(p.program.Path)), link(fixedText("/proc/self/fd"))
+		all[sharedFolder] = &special{mode: unix.S_IFDIR | unix.S_ISVTX | 0o777}
+		all[ownDirectory+"/task/"+strconv.Itoa(p.ID)] = link(fixedText(".."))
+		all[ownDirectory+"/maps"] = &special{mode: unix.S_IFREG | 0o444, text: func() string { return p.task.(Loader).Maps() }}
+		for fd, name := range []string{"stdin", "stdout", "stderr"} {
+			all["dev/"+name] = link(fixedText("/proc/self/fd/" + strconv.Itoa(fd)))
+		}
+	}
+	for name, text := range specialTexts(p) { //lockstep:unordered fills a map
 		all[name] = &special{mode: unix.S_IFREG | 0o444, text: text}
 	}
 	for name, open := range p.Devices { //lockstep:unordered fills a map
@@ -91,6 +121,9 @@ func (m *Machine) fillRandomly(data []byte) {
 
 // specialFile returns the special file with a name, or nil.
 func (p *Process) specialFile(name string) *special {
+	if strings.HasPrefix(name, sharedFolder+"/") {
+		return p.shared.files[name]
+	}
 	if !strings.HasPrefix(name, "proc/") || parentName(name) != p.ownDescriptors() {
 		return p.specialFiles()[name]
 	}
@@ -98,6 +131,9 @@ func (p *Process) specialFile(name string) *special {
 	d := p.descriptors.get(fd)
 	if err != nil || d == nil {
 		return nil
+	}
+	if !entryOf(d).exists() && p.program.Root != nil { // opening it must give the same pipe, which no path leads to
+		return &special{mode: unix.S_IFIFO | 0o666, number: uint64(1 + fd), same: d}
 	}
 	target := "socket:[" + strconv.Itoa(fd) + "]"
 	if e := entryOf(d); e.exists() {
@@ -123,16 +159,23 @@ func (p *Process) specialNames(dir string) (names []string) {
 			names = append(names, path.Base(name))
 		}
 	}
-	return names
+	if dir == sharedFolder {
+		for name := range p.shared.files { //lockstep:unordered the caller sorts
+			names = append(names, path.Base(name))
+		}
+	}
+	return append(names, p.program.Root.names(dir)...)
 }
 
 func openSpecialFile(p *Process, c *Call, e entry, flags int) {
 	flags &^= unix.O_CREAT | unix.O_TRUNC
 	switch s := e.special; {
+	case s.same != nil:
+		c.Return(p.duplicate(s.same, 0, flags&unix.O_CLOEXEC != 0))
 	case s.device != nil:
 		openDevice(p, c, flags, s.device)
 	case s.output:
-		c.Return(p.install(p.standardOutput(), flags))
+		c.Return(p.install(standardOutput(p), flags))
 	case e.kind() == unix.S_IFREG && flags&unix.O_ACCMODE != unix.O_RDONLY:
 		c.Fail(unix.EROFS)
 	case s.text != nil:

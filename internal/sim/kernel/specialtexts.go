@@ -18,8 +18,9 @@ const (
 func fixedText(text string) func() string { return func() string { return text } }
 
 // specialTexts returns the special files that have text, by their names.
-func (p *Process) specialTexts() map[string]func() string {
+func specialTexts(p *Process) map[string]func() string {
 	ownDirectory, command, booted := p.ownDirectory(), fmt.Sprintf("%.15s", p.Name()), p.bootedAt.Unix()
+	users, groups := p.program.User.passwd()
 	texts := map[string]func() string{
 		"etc/hosts": func() string {
 			var hosts strings.Builder
@@ -35,21 +36,22 @@ func (p *Process) specialTexts() map[string]func() string {
 		"etc/hostname":      p.Host.Name + "\n",
 		"etc/resolv.conf":   "nameserver 127.0.0.1\n",
 		"etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n",
-		"etc/passwd":        "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n",
-		"etc/group":         "root:x:0:\nnogroup:x:65534:\n",
+		"etc/passwd":        users,
+		"etc/group":         groups,
 
 		"proc/cpuinfo": "processor\t: 0\nmodel name\t: Simulated processor\nphysical id\t: 0\ncore id\t\t: 0\ncpu cores\t: 1\n\n",
 		"proc/loadavg": fmt.Sprintf("0.00 0.00 0.00 1/1 %d\n", p.ID),
 		"proc/meminfo": fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\n", machineKiB, machineKiB-residentKiB) +
 			"Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n",
-		"proc/mounts":                    "/dev/root / ext4 rw 0 0\n",
-		"proc/stat":                      fmt.Sprintf("cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\nbtime %d\n", booted),
-		"proc/sys/kernel/hostname":       p.Host.Name + "\n",
-		"proc/sys/net/core/somaxconn":    "4096\n",
-		"proc/sys/vm/max_map_count":      "65530\n",
-		"proc/sys/vm/overcommit_memory":  "0\n",
-		"sys/devices/system/cpu/online":  "0\n",
-		"sys/devices/system/cpu/present": "0\n",
+		"proc/mounts":                     "/dev/root / ext4 rw 0 0\n",
+		"proc/stat":                       fmt.Sprintf("cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\nbtime %d\n", booted),
+		"proc/sys/kernel/hostname":        p.Host.Name + "\n",
+		"proc/sys/net/core/somaxconn":     "4096\n",
+		"proc/sys/vm/max_map_count":       "65530\n",
+		"proc/sys/vm/overcommit_memory":   "0\n",
+		"sys/devices/system/cpu/possible": "0\n",
+		"sys/devices/system/cpu/online":   "0\n",
+		"sys/devices/system/cpu/present":  "0\n",
 
 		ownDirectory + "/cgroup":      "0::/\n",
 		ownDirectory + "/cmdline":     strings.Join(p.program.Args, "\x00") + "\x00",

@@ -19,13 +19,13 @@ type device struct {
 const deviceRoom = 1 << 20
 
 // openStandard opens the descriptors 0 to 2.
-func (p *Process) openStandard() {
+func openStandard(p *Process) {
 	p.install(&device{written: func(*Process, []byte) {}, ended: true}, unix.O_RDONLY)
-	p.install(p.standardOutput(), unix.O_WRONLY)
-	p.install(p.standardOutput(), unix.O_WRONLY)
+	p.install(standardOutput(p), unix.O_WRONLY)
+	p.install(standardOutput(p), unix.O_WRONLY)
 }
 
-func (p *Process) standardOutput() object { return &device{written: p.Output, ended: true} }
+func standardOutput(p *Process) object { return &device{written: p.Output, ended: true} }
 
 // openDevice ends a call that opens one of Config.Devices.
 func openDevice(p *Process, c *Call, flags int, open func(reply func([]byte)) (write func([]byte))) {

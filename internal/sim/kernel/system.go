@@ -24,13 +24,42 @@ func init() {
 	}
 	constants[unix.SYS_GETPPID], constants[unix.SYS_GETPRIORITY] = 1, 20
 
-	define(unix.SYS_IOCTL, onDescriptor(func(_ *Process, c *Call, _ *description) { c.Fail(unix.ENOTTY) }))
-	define(unix.SYS_EXECVE, func(p *Process, c *Call) {
-		c.refuse(fmt.Sprintf("starting the program %s (a simulated machine has one process)", c.In[0]), unix.ENOSYS)
-	}, String)
 	define(unix.SYS_PRLIMIT64, sysPrlimit, None, None, Fixed(16))
-	define(unix.SYS_GETRLIMIT, func(_ *Process, c *Call) { answer(c, 1, limit(c.Int(0))) })
+	define(unix.SYS_GETRLIMIT, func(p *Process, c *Call) { answer(c, 1, limit(p, c.Int(0))) })
 	define(unix.SYS_GETRUSAGE, func(_ *Process, c *Call) { answer(c, 1, unix.Rusage{}) })
+	define(unix.SYS_TIMES, func(p *Process, c *Call) {
+		c.Put(c.Args[0], BytesOf(&unix.Tms{}))
+		c.Return(int64(p.Uptime() / (10 * time.Millisecond)))
+	})
+	define(unix.SYS_GETCPU, func(_ *Process, c *Call) {
+		c.Put(c.Args[0], make([]byte, 4))
+		answer(c, 1, int32(0))
+	})
+	define(unix.SYS_GETRANDOM, func(p *Process, c *Call) {
+		data := make([]byte, min(c.Args[1], pieceBytes))
+		p.fillRandomly(data)
+		c.Put(c.Args[0], data)
+		c.Return(int64(len(data)))
+	})
+	define(unix.SYS_PRCTL, sysPrctl)
+	define(unix.SYS_SCHED_GETPARAM, func(_ *Process, c *Call) { answer(c, 1, int32(0)) })
+	// No lock is released for a thread that dies, and one processor needs no barriers.
+	for _, number := range []uintptr{
+		unix.SYS_SET_ROBUST_LIST, unix.SYS_MEMBARRIER, unix.SYS_SCHED_GETSCHEDULER, unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SCHED_SETPARAM,
+		unix.SYS_SCHED_GET_PRIORITY_MAX, unix.SYS_SCHED_GET_PRIORITY_MIN,
+	} {
+		define(number, func(_ *Process, c *Call) { c.Return(0) })
+	}
+	// Libraries try these, and do without them.
+	for _, number := range []uintptr{
+		unix.SYS_RSEQ, unix.SYS_CLONE3, unix.SYS_IO_URING_SETUP, unix.SYS_GET_MEMPOLICY, unix.SYS_CAPGET, unix.SYS_PIDFD_OPEN,
+		unix.SYS_PKEY_ALLOC,
+	} {
+		define(number, func(_ *Process, c *Call) { c.Fail(unix.ENOSYS) })
+	}
+	for _, number := range []uintptr{unix.SYS_GETXATTR, unix.SYS_LGETXATTR, unix.SYS_FGETXATTR, unix.SYS_LISTXATTR, unix.SYS_LLISTXATTR, unix.SYS_FLISTXATTR} {
+		define(number, func(_ *Process, c *Call) { c.Fail(unix.EOPNOTSUPP) }) // as on a file system without extended attributes
+	}
 	define(unix.SYS_UNAME, sysUname)
 	define(unix.SYS_SYSINFO, func(p *Process, c *Call) {
 		answer(c, 0, unix.Sysinfo_t{
@@ -43,16 +72,44 @@ func init() {
 	})
 }
 
-func limit(resource int) unix.Rlimit {
+// StackBytes is the size of the stack of a process's first thread.
+const StackBytes = 8 << 20
+
+// sysPrctl has the options that servers use. Most only describe a process.
+func sysPrctl(p *Process, c *Call) {
+	switch c.Int(0) {
+	case unix.PR_SET_NAME, unix.PR_SET_DUMPABLE, unix.PR_SET_NO_NEW_PRIVS, unix.PR_SET_TIMERSLACK, unix.PR_SET_THP_DISABLE,
+		unix.PR_GET_THP_DISABLE, unix.PR_SET_KEEPCAPS, unix.PR_SET_PTRACER, unix.PR_CAPBSET_READ:
+		c.Return(0)
+	case unix.PR_GET_NAME:
+		var name [16]byte
+		copy(name[:len(name)-1], p.name)
+		answer(c, 1, name)
+	case unix.PR_SET_PDEATHSIG:
+		if info, ok := c.sent(1, sentByKill); ok {
+			p.orphanSignal = info.Signal
+			c.Return(0)
+		}
+	case unix.PR_SET_VMA, unix.PR_GET_SECUREBITS, unix.PR_GET_NO_NEW_PRIVS, unix.PR_CAP_AMBIENT:
+		c.Fail(unix.EINVAL) // libraries ask whether the kernel is new enough for these
+	default:
+		c.refuse(fmt.Sprint("the option ", c.Int(0), " of prctl"), unix.EINVAL)
+	}
+}
+
+func limit(p *Process, resource int) unix.Rlimit {
 	if resource == unix.RLIMIT_NOFILE {
 		return unix.Rlimit{Cur: Descriptors, Max: Descriptors}
+	}
+	if resource == unix.RLIMIT_STACK && p.program.Root != nil {
+		return unix.Rlimit{Cur: StackBytes, Max: StackBytes}
 	}
 	return unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 }
 
 // sysPrlimit keeps the limits as they are.
 func sysPrlimit(p *Process, c *Call) {
-	old := limit(c.Int(1))
+	old := limit(p, c.Int(1))
 	if c.Args[2] != 0 && ValueOf[unix.Rlimit](c.In[2]).Cur < old.Cur && c.Int(1) != unix.RLIMIT_CORE {
 		c.ignore(fmt.Sprint("a lower limit of the resource ", c.Int(1), " (setrlimit)"))
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -19,10 +20,23 @@ type tcpSocket struct {
 	byteStream
 	inet
 
-	listener *netmodel.Listener
+	listener *listener
 	conn     *netmodel.Conn
 	dialling bool
 	untold   bool // connect has not returned how the dialling has ended
+}
+
+// listener is a port at which one socket listens, or several with SO_REUSEPORT. Whichever asks first gets a connection.
+type listener struct {
+	*netmodel.Listener
+
+	sockets []*tcpSocket
+}
+
+func (l *listener) notify() {
+	for _, s := range slices.Clone(l.sockets) {
+		s.readable()
+	}
 }
 
 func (m *Machine) newTCP(family int) *tcpSocket {
@@ -39,18 +53,37 @@ func (s *tcpSocket) bind(_ *Process, address []byte) unix.Errno {
 		err = s.listenAt(at)
 	}
 	if err == 0 {
-		s.listener.Close()
-		s.listener = nil
+		s.stopListening()
 	}
 	return err
 }
 
 func (s *tcpSocket) listenAt(at netip.AddrPort) unix.Errno {
-	l, err := s.m.Net.ListenAt(netmodel.Endpoint{Addr: s.m.Addr, Port: at.Port()}, s.covered(at.Addr()), s.readable)
-	if err == nil {
-		s.listener, s.local = l, netip.AddrPortFrom(at.Addr(), l.Endpoint().Port)
+	shared, reuses := s.m.network.reused, s.number(reusePort) != 0
+	l := shared[at]
+	if l == nil || !reuses {
+		l = &listener{}
+		var err error
+		if l.Listener, err = s.m.Net.ListenAt(netmodel.Endpoint{Addr: s.m.Addr, Port: at.Port()}, s.covered(at.Addr()), l.notify); err != nil {
+			return errnoOfNet(err)
+		}
 	}
-	return errnoOfNet(err)
+	l.sockets = append(l.sockets, s)
+	s.listener, s.local = l, netip.AddrPortFrom(at.Addr(), l.Endpoint().Port)
+	if reuses {
+		shared[s.local] = l
+	}
+	return 0
+}
+
+func (s *tcpSocket) stopListening() {
+	l := s.listener
+	s.listener = nil
+	l.sockets = slices.DeleteFunc(l.sockets, func(other *tcpSocket) bool { return other == s })
+	if len(l.sockets) == 0 {
+		delete(s.m.network.reused, s.local)
+		l.Close()
+	}
 }
 
 func (s *tcpSocket) listen() unix.Errno {
@@ -130,6 +163,7 @@ func (s *tcpSocket) dial(c *Call, to netip.AddrPort) {
 	if !s.d.blocks() {
 		s.untold = true
 		s.d.starved |= canWrite
+		s.d.fills++
 		c.Fail(unix.EINPROGRESS)
 		return
 	}
@@ -214,8 +248,8 @@ func (s *tcpSocket) shutdown(reading, writing bool) unix.Errno {
 	switch {
 	case s.listener != nil:
 		if reading {
-			s.listener.Close()
-			s.listener, s.listens = nil, false
+			s.stopListening()
+			s.listens = false
 			s.readable()
 		}
 		return 0
@@ -228,7 +262,7 @@ func (s *tcpSocket) shutdown(reading, writing bool) unix.Errno {
 func (s *tcpSocket) close(*description) {
 	switch {
 	case s.listener != nil:
-		s.listener.Close()
+		s.stopListening()
 	case s.conn != nil:
 		if s.resets() {
 			s.conn.SetUnread(func() bool { return true }) // unlike Abort, Close first sends what was written

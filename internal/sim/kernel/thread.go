@@ -21,6 +21,8 @@ type Thread struct {
 
 	waiting []*Call // the calls that a signal can interrupt
 	signals threadSignals
+	clearID uint64 // the address at which its id is cleared when it exits
+	unknown int    // how many unknown calls it has made in a row
 	ended   bool
 
 	last    Turn
@@ -90,7 +92,7 @@ func (t *Thread) end() {
 	if t.ended {
 		return
 	}
-	p.Kernel.Record(sim.KindTrace, uint64(p.Addr)<<8, uint64(t.last.Next), timeline.TraceRan, nil)
+	p.Kernel.Record(sim.KindTrace, uint64(p.Addr)<<8, uint64(t.last.Next), timeline.TraceRan, t.last.Trace)
 	p.task.Deliver(t)
 	if t.ended {
 		return

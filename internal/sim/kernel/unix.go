@@ -58,7 +58,7 @@ func (b *unixBinding) register(p *Process, s socket, address []byte) unix.Errno 
 	}
 	name := unixName{abstract: path}
 	if path[0] != 0 {
-		if name.inode, err = p.makeSocketFile(path); err != 0 {
+		if name.inode, err = makeSocketFile(p, path); err != 0 {
 			return err
 		}
 		name.abstract = ""
@@ -80,7 +80,7 @@ func findUnix[S socket](p *Process, address []byte) (found S, err unix.Errno) {
 	}
 	name := unixName{abstract: path}
 	if path[0] != 0 {
-		if name.inode, err = p.findSocketFile(path); err != 0 {
+		if name.inode, err = findSocketFile(p, path); err != 0 {
 			return found, err
 		}
 		name.abstract = ""
@@ -126,13 +126,14 @@ type unixStream struct {
 	end     *localEnd // nil without a connection
 	other   *unixStream
 	waiting []*unixStream // for accept
+	rights  []rights      // that were sent to it
 }
 
 const unixBacklog = 4096
 
 func (m *Machine) newUnixStream() *unixStream {
 	s := &unixStream{byteStream: byteStream{poller: m.newPoller()}}
-	s.family, s.kind = unix.AF_UNIX, unix.SOCK_STREAM
+	s.family, s.kind, s.most = unix.AF_UNIX, unix.SOCK_STREAM, s.untilRights
 	return s
 }
 
@@ -221,6 +222,9 @@ func (s *unixStream) shutdown(reading, writing bool) unix.Errno {
 
 func (s *unixStream) close(*description) {
 	s.unregister(s.m)
+	for _, r := range s.rights {
+		r.drop()
+	}
 	for _, unaccepted := range s.waiting {
 		unaccepted.other.end.err = netmodel.ErrReset
 		unaccepted.end.close()

@@ -30,6 +30,7 @@ func (c *Call) await(w wait) {
 	t := c.thread
 	t.waiting = append(t.waiting, c)
 	t.noticeSignals()
+	passSignalsOn(t)
 }
 
 // limit calls expired if the call still waits after the time. That must end the call.

@@ -59,14 +59,15 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	}
 	var files []kernel.File
 	for _, f := range slices.Concat(folders, m.Files) {
-		files = append(files, kernel.File(f))
+		files = append(files, kernel.File{Path: f.Path, Data: f.Data, Perm: f.Perm})
 	}
-	kernel.Furnish(disk, files)
+	kernel.Furnish(disk, kernel.User{}, files)
 	var err error
 	p.system, err = kernel.NewMachine(kernel.Config{
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices,
+		Failed:  func(err error) { r.err = cmp.Or(r.err, err) },
 		Output:  func(_ *kernel.Process, text []byte) { p.output(text) },
 		Heard:   func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
 	})

@@ -47,7 +47,7 @@ func options() {
 	c, _ := pair("tcp")
 	must(net.ListenPacket("udp", ":0"))
 	control(c, func(fd int) {
-		check(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1))
+		check(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 4096))
 		check(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 1))
 	})
 }

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"maps"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -28,11 +29,25 @@ func defineOld(number uintptr, paths int, successor uintptr, args ...any) {
 	}, []Input{String, String}[:paths]...)
 }
 
+func sysSelect(p *Process, c *Call) {
+	timeout := forever
+	if c.Args[4] != 0 {
+		t := ValueOf[unix.Timeval](c.In[4])
+		var err unix.Errno
+		if timeout, err = timeoutOf(unix.Timespec{Sec: t.Sec + t.Usec/1e6, Nsec: t.Usec % 1e6 * 1000}); err != 0 {
+			c.Fail(err)
+			return
+		}
+	}
+	selectSets(p, c, timeout, func(left time.Duration) { c.Put(c.Args[4], BytesOf(new(unix.NsecToTimeval(int64(left))))) })
+}
+
 func init() {
 	const (
 		a, b, c oldArgument = 0, 1, 2
 		cwd                 = unix.AT_FDCWD
 	)
+	maps.Copy(callNames, map[uintptr]string{unix.SYS_POLL: "poll", unix.SYS_SELECT: "select", unix.SYS_EPOLL_WAIT: "epoll_wait", unix.SYS_PAUSE: "pause"})
 	define(unix.SYS_DUP2, onDescriptor(func(p *Process, c *Call, d *description) {
 		if c.Int(0) == c.Int(1) {
 			c.Return(int64(c.Int(1)))
@@ -46,9 +61,25 @@ func init() {
 		c.Put(c.Args[0], BytesOf(&now))
 		c.Return(now)
 	})
-	define(unix.SYS_POLL, func(p *Process, c *Call) {
-		pollDescriptors(p, c, max(time.Duration(c.Int(2))*time.Millisecond, forever))
+	define(unix.SYS_POLL, func(p *Process, c *Call) { pollDescriptors(p, c, c.milliseconds(2)) })
+	define(unix.SYS_EPOLL_WAIT, func(p *Process, c *Call) { epollWait(p, c, c.milliseconds(3)) })
+	define(unix.SYS_EPOLL_CREATE, func(p *Process, c *Call) { epollCreate(p, c, 0) })
+	define(unix.SYS_SELECT, sysSelect, None, None, None, None, Fixed(16))
+	define(unix.SYS_GETPGRP, func(p *Process, c *Call) { c.Return(int64(p.job)) })
+	define(unix.SYS_PAUSE, func(_ *Process, c *Call) { c.await(wait{interrupted: c.failInterrupted}) })
+	define(unix.SYS_ALARM, func(p *Process, c *Call) {
+		left := p.alarm.left(p.Clock)
+		setAlarm(p, time.Duration(uint32(c.Args[0]))*time.Second, 0)
+		c.Return(int64((left + time.Second - 1) / time.Second))
 	})
+	define(unix.SYS_ACCEPT, func(p *Process, c *Call) {
+		c.Number, c.Args[3] = unix.SYS_ACCEPT4, 0
+		p.handle(c)
+	}, None, None, Fixed(4))
+	defineOld(unix.SYS_PIPE, 0, unix.SYS_PIPE2, a, 0)
+	defineOld(unix.SYS_EVENTFD, 0, unix.SYS_EVENTFD2, a, 0)
+	defineOld(unix.SYS_FORK, 0, unix.SYS_CLONE, int(unix.SIGCHLD), 0)
+	defineOld(unix.SYS_VFORK, 0, unix.SYS_CLONE, unix.CLONE_VM|unix.CLONE_VFORK|int(unix.SIGCHLD), 0)
 	defineOld(unix.SYS_OPEN, 1, unix.SYS_OPENAT, cwd, a, b, c)
 	defineOld(unix.SYS_CREAT, 1, unix.SYS_OPENAT, cwd, a, unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC, b)
 	defineOld(unix.SYS_STAT, 1, unix.SYS_NEWFSTATAT, cwd, a, b, 0)
