@@ -1,0 +1,223 @@
+//go:build linux && amd64
+
+package ptrace
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+)
+
+// process is a real process. All are children of the simulator. It implements kernel.Task.
+type process struct {
+	*driver
+
+	id      int // on the real machine; 0 once it is killed
+	group   int // the real process group, which its children share
+	first   *thread
+	threads []*thread // those that have not ended, in the order of their creation
+	of      map[*kernel.Thread]*thread
+	space   *space
+	failed  bool // the real machine has not given it the memory that the kernel has asked for
+}
+
+var _ interface {
+	kernel.Cloner
+	kernel.Mapper
+	kernel.Loader
+	kernel.Debugger
+	kernel.Delayer
+} = (*process)(nil)
+
+// Start implements kernel.Driver.
+func (d *driver) Start(t *kernel.Thread, program kernel.Program) (kernel.Task, error) {
+	plan, err := planLoading(t.Process, program)
+	if err != nil {
+		return nil, err
+	}
+	p := &process{driver: d, of: map[*kernel.Thread]*thread{}, space: plan.space}
+	p.first = p.newThread(t)
+	if err = p.spawn(t.Process.Memory()); err == nil {
+		err = plan.load(p.first, t.Process.User(), program)
+	}
+	if err != nil {
+		p.Kill()
+		if errors.Is(err, unix.ENOMEM) { // the program is larger than the limit
+			return nil, unix.ENOMEM
+		}
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *process) newThread(of *kernel.Thread) *thread {
+	t := &thread{p: p, of: of}
+	p.threads, p.of[of] = append(p.threads, t), t
+	return t
+}
+
+// errNoTracing says why programs cannot run on some machines.
+var errNoTracing = errors.New("this machine does not let a process trace its children. That happens below strace or a debugger, " +
+	"under an emulator such as Rosetta or QEMU's user mode, and with kernel.yama.ptrace_scope above 1; use a machine or a container without these")
+
+// spawn starts the real process with nothing but the stub and the shared page, and confines it.
+func (p *process) spawn(memory int) (err error) {
+	files := []uintptr{memoryFD: uintptr(memory), sharedFD: uintptr(p.fd), fileFD: uintptr(p.stub)}
+	p.id, err = syscall.ForkExec(fmt.Sprint("/proc/self/fd/", fileFD), []string{"lockstep-program"}, &syscall.ProcAttr{
+		Dir: "/", Files: files, Sys: &syscall.SysProcAttr{Ptrace: true, Setpgid: true, Pdeathsig: syscall.SIGKILL},
+	})
+	if errors.Is(err, unix.EPERM) || errors.Is(err, unix.ENOSYS) {
+		return errNoTracing
+	} else if err != nil {
+		return fmt.Errorf("a real process cannot be started: %w", err)
+	}
+	t := p.first
+	p.group = p.id
+	t.setID(p.id)
+	const options = unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP | unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK
+	if t.wait() != atTrap || unix.PtraceSetOptions(t.id, options) != nil {
+		return errNoTracing
+	}
+	p.limitMemory()
+	_ = unix.Prlimit(p.id, unix.RLIMIT_CORE, &unix.Rlimit{}, nil) // lowering a limit cannot fail
+	var mask kernel.SignalSet
+	t.request(unix.PTRACE_SETSIGMASK, unsafe.Sizeof(mask), unsafe.Pointer(&mask))
+	t.getRegs(&t.regs)
+	t.regs = unix.PtraceRegs{Cs: t.regs.Cs, Ss: t.regs.Ss, Eflags: t.regs.Eflags, Orig_rax: noCall}
+	if result := t.real(unix.SYS_MMAP, sharedAddress, sharedBytes, readWrite, unix.MAP_SHARED|unix.MAP_FIXED, sharedFD, 0); result < 0 {
+		return fmt.Errorf("a real process cannot map memory: %w", unix.Errno(-result))
+	}
+	return t.confine()
+}
+
+// limitMemory sets the real limit of the process. The stacks of threads come on top, because little of them is ever used.
+func (p *process) limitMemory() {
+	const most = kernel.MemoryBytes + kernel.MostThreads*kernel.StackBytes
+	limit := unix.Rlimit{Cur: min(kernel.MemoryBytes+p.space.stacks, most), Max: most}
+	_ = unix.Prlimit(p.id, unix.RLIMIT_DATA, &limit, nil) // it fails if the user has a lower limit already
+}
+
+// overflows reports whether the machine has more than kernel.MemoryBytes of shared memory and mapped files, to which no
+// real limit applies. It only looks now and then.
+func (d *driver) overflows(m *kernel.Machine) bool {
+	const every, blockBytes = 256, 512
+	d.turns++
+	var stat unix.Stat_t
+	return d.turns%every == 0 && unix.Fstat(m.Memory(), &stat) == nil && stat.Blocks*blockBytes > kernel.MemoryBytes
+}
+
+func (t *thread) confine() error {
+	program := filter()
+	header := [2]uint64{uint64(len(program)), dataAddress + 16} // a sock_fprog
+	data := slices.Clone(kernel.BytesOf(&header))
+	for i := range program {
+		data = append(data, kernel.BytesOf(&program[i])...)
+	}
+	err := t.realCalls(data,
+		realCallOf(unix.SYS_CLOSE, fileFD),
+		realCallOf(unix.SYS_MMAP, resumeAddress, pageBytes, readWrite|unix.PROT_EXEC, anonymous),
+		realCallOf(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1),
+		realCallOf(unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_SIGSEGV),
+		realCallOf(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW, dataAddress),
+	)
+	if err != nil {
+		return fmt.Errorf("this machine cannot confine a process with seccomp, which needs Linux 4.17 or newer and no emulator: %w", err)
+	}
+	return t.startTimer()
+}
+
+// Clone implements kernel.Cloner. Linux knows nothing of ids, of waiting, or of the child's stack.
+func (p *process) Clone(c *kernel.Call, child *kernel.Thread, how kernel.Clone) (kernel.Task, error) {
+	parent, home := p.of[c.Thread()], p
+	flags := how.Flags & (unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_THREAD)
+	if flags&unix.CLONE_THREAD == 0 {
+		flags |= unix.CLONE_PARENT | uint64(unix.SIGCHLD)
+		home = &process{driver: p.driver, group: p.group, of: map[*kernel.Thread]*thread{}, space: p.space}
+	}
+	if flags&unix.CLONE_VM == 0 {
+		home.space = p.space.clone()
+	}
+	id := parent.real(unix.SYS_CLONE, flags)
+	if id < 0 {
+		return nil, unix.Errno(-id)
+	}
+	t := home.newThread(child)
+	t.setID(int(id))
+	t.regs = parent.regs
+	t.regs.Rax = 0
+	if how.Stack != 0 {
+		t.regs.Rsp = how.Stack
+	}
+	if how.Flags&unix.CLONE_SETTLS != 0 {
+		t.regs.Fs_base = how.TLS
+	}
+	t.wait() // it begins stopped
+	if home == p {
+		return p, nil
+	}
+	home.id, home.first, t.stack = t.id, t, parent.stack
+	return home, t.startTimer()
+}
+
+// EndThread implements kernel.Cloner. The first thread only stays stopped, because the process has its id.
+func (p *process) EndThread(of *kernel.Thread) {
+	t := p.of[of]
+	delete(p.of, of)
+	p.threads = slices.DeleteFunc(p.threads, func(other *thread) bool { return other == t })
+	if t != p.first {
+		t.real(unix.SYS_EXIT)
+	}
+}
+
+// RealID implements kernel.Task.
+func (p *process) RealID() int { return p.id }
+
+// Kill implements kernel.Task.
+func (p *process) Kill() {
+	if p.id == 0 {
+		return
+	}
+	if p.first.id != 0 { // otherwise the id may be that of another process by now
+		_ = unix.Kill(p.id, unix.SIGKILL)
+	}
+	for _, t := range p.threads {
+		for t != p.first && t.wait() != atEnd {
+		}
+	}
+	for p.first.wait() != atEnd { // Linux reports it after all others
+	}
+	p.id = 0
+}
+
+// Close implements kernel.Task.
+func (*process) Close() {}
+
+// Read implements kernel.Task.
+func (p *process) Read(address uint64, into []byte) bool {
+	return p.transfer(unix.SYS_PROCESS_VM_READV, address, into) == len(into)
+}
+
+// Write implements kernel.Task.
+func (p *process) Write(address uint64, data []byte) bool {
+	return p.transfer(unix.SYS_PROCESS_VM_WRITEV, address, data) == len(data)
+}
+
+// transfer returns the number of bytes up to the first page that is missing.
+func (p *process) transfer(call uintptr, address uint64, data []byte) int {
+	if len(data) == 0 || p.id == 0 {
+		return 0
+	}
+	local := unix.Iovec{Base: &data[0], Len: uint64(len(data))}
+	remote := unix.RemoteIovec{Base: uintptr(address), Len: len(data)}
+	n, _, errno := unix.RawSyscall6(call, uintptr(p.id), uintptr(unsafe.Pointer(&local)), 1, uintptr(unsafe.Pointer(&remote)), 1, 0)
+	if errno != 0 {
+		return 0
+	}
+	return int(n)
+}

@@ -1,0 +1,148 @@
+//go:build linux && amd64
+
+package ptrace
+
+import (
+	"fmt"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+)
+
+// thread is a real thread. Between its turns it is stopped.
+type thread struct {
+	p    *process
+	of   *kernel.Thread
+	id   int             // on the real machine
+	regs unix.PtraceRegs // with which it goes on
+
+	call      *kernel.Call       // at which it has stopped; nil once that has ended
+	delivered bool               // the kernel has got the call
+	fault     *kernel.SignalInfo // at which it has stopped
+	doomed    bool               // the frame of a handler cannot be written or read
+	spins     int                // how many turns in a row have ended in a loop that waits
+	stack     signalStack
+	trace     [2]uint64 // for kernel.Turn.Trace
+}
+
+// stop is why a thread has stopped: a signal, or one of these.
+type stop int
+
+const (
+	atCall  stop = stop(unix.SIGTRAP) | unix.PTRACE_EVENT_SECCOMP<<8
+	atTrap  stop = stop(unix.SIGTRAP)
+	atTimer stop = stop(unix.SIGVTALRM)
+	atEnd   stop = -1 // the real machine has killed the process
+	inSpin  stop = -2 // see spin.go
+)
+
+// noCall in Orig_rax makes Linux skip the system call at which a thread has stopped.
+const noCall = ^uint64(0)
+
+// request makes a request of ptrace. It only fails if the process was killed, which the next stop tells.
+func (t *thread) request(request int, address uintptr, data unsafe.Pointer) {
+	_, _, _ = unix.RawSyscall6(unix.SYS_PTRACE, uintptr(request), uintptr(t.id), address, uintptr(data), 0, 0)
+}
+
+func (t *thread) getRegs(r *unix.PtraceRegs) { t.request(unix.PTRACE_GETREGS, 0, unsafe.Pointer(r)) }
+
+func (t *thread) setRegs(r *unix.PtraceRegs) { t.request(unix.PTRACE_SETREGS, 0, unsafe.Pointer(r)) }
+
+// resume lets the thread run its program to the next stop. The signal of the last stop is dropped.
+func (t *thread) resume(request int) stop {
+	t.request(request, 0, nil)
+	if t == t.p.first && len(t.p.threads) > 1 {
+		// If the real machine kills the process, Linux reports its first thread only after the others.
+		return t.waitFor(-t.p.group)
+	}
+	return t.wait()
+}
+
+func (t *thread) wait() stop { return t.waitFor(t.id) }
+
+// waitFor waits until the thread stops, and notes the ends of other threads that the id of wait4 includes. It does not tell
+// Go's scheduler that it waits, because handing the work to another thread would cost more than most turns.
+func (t *thread) waitFor(which int) stop {
+	for t.id != 0 {
+		var status unix.WaitStatus
+		id, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(which), uintptr(unsafe.Pointer(&status)), unix.WALL, 0, 0, 0)
+		switch {
+		case errno == unix.EINTR:
+		case errno != 0:
+			t.p.forget(t.id)
+		case !status.Stopped():
+			t.p.forget(int(id))
+		case int(id) == t.id:
+			return stop(status >> 8)
+		}
+	}
+	return atEnd
+}
+
+// setID is called when the real thread exists.
+func (t *thread) setID(id int) { t.id, t.p.byID[id] = id, t }
+
+// forget is called when a real thread is gone.
+func (d *driver) forget(id int) {
+	if t := d.byID[id]; t != nil {
+		t.id = 0
+		delete(d.byID, id)
+	}
+}
+
+// runStub lets the thread execute a function of the stub with some registers, and reports whether it has got to its end.
+func (t *thread) runStub(function int, r *unix.PtraceRegs) bool {
+	r.Rip, r.Orig_rax = stubFunction(function), noCall
+	t.setRegs(r)
+	for {
+		t.request(unix.PTRACE_CONT, 0, nil)
+		if s := t.wait(); s == atEnd || s.isFault() { // any other fault means that the program has unmapped the stub
+			return s == atTrap
+		}
+	}
+}
+
+// real makes a real system call in the thread.
+func (t *thread) real(number uint64, args ...uint64) int64 {
+	c, r := realCallOf(number, args...), t.regs
+	r.Rax, r.Rdi, r.Rsi, r.Rdx, r.R10, r.R8, r.R9 = number, c.args[0], c.args[1], c.args[2], c.args[3], c.args[4], c.args[5]
+	if !t.runStub(stubOne, &r) {
+		return -int64(unix.ESRCH)
+	}
+	t.getRegs(&r)
+	return int64(r.Rax)
+}
+
+func realCallOf(number uint64, args ...uint64) realCall {
+	c := realCall{number: number}
+	copy(c.args[:], args)
+	return c
+}
+
+// realCalls makes several real system calls with one stop. They find the data at dataAddress. It returns the error of
+// the first one that has failed.
+func (t *thread) realCalls(data []byte, calls ...realCall) error {
+	s, r := t.p.shared, t.regs
+	if len(calls) > len(s.calls) || len(data) > len(s.data) {
+		return unix.E2BIG
+	}
+	copy(s.data[:], data)
+	copy(s.calls[:], calls)
+	r.Rbx, r.R12 = callsAddress, callsAddress+uint64(len(calls))*uint64(unsafe.Sizeof(realCall{}))
+	if !t.runStub(stubBatch, &r) {
+		return unix.ESRCH
+	}
+	for _, c := range s.calls[:len(calls)] {
+		if c.result < 0 {
+			return fmt.Errorf("system call %d: %w", c.number, unix.Errno(-c.result))
+		}
+	}
+	return nil
+}
+
+// patch overwrites code, which the process itself may not write.
+func (t *thread) patch(address uint64, code []byte) {
+	_, _ = unix.PtracePokeText(t.id, uintptr(address), code) // it only fails if the process was killed
+}
