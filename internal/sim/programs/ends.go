@@ -111,7 +111,7 @@ func (m *Machine) GivesUp(e End) bool {
 func (m *Machine) gaveUp(e End) {
 	w := m.run.w
 	m.ends.gaveUp = true
-	if !m.diskDamaged() && !m.diskFailed() {
+	if !m.DiskIsBad() {
 		m.ends.lasted = w.Now() - m.Server.Process().BeganNs
 	}
 	if !w.Healed() {
@@ -149,6 +149,9 @@ func (m *Machine) keepsRunning() bool {
 	}
 	return r.w.Now()-p.BeganNs >= enough
 }
+
+// DiskIsBad reports whether the disk of a server is damaged, or has refused its present process something.
+func (m *Machine) DiskIsBad() bool { return m.diskDamaged() || m.diskFailed() }
 
 // diskDamaged reports whether lasting damage to its disk excuses a server.
 func (m *Machine) diskDamaged() bool { return m.ends.damaged && !m.run.settings.DisksExcuseNothing }

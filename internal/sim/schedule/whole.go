@@ -43,8 +43,8 @@ func drawSlowPlaces(f *Fault, draw *sim.Rand) {
 	f.LatencyNs = []int64{1, 3, 10, 30, 100, 300}[draw.Pick(6)] * int64(time.Millisecond)
 }
 
-// placeForm is the form of an element of Fault.Places.
-var placeForm = regexp.MustCompile(`^.+:\d+$`)
+// placeForm is the form of an element of Fault.Places: a line of a Go file, or an offset in a function or a library.
+var placeForm = regexp.MustCompile(`^.+(:\d+|\+0x[0-9a-f]+( in .+)?)$`)
 
 func checkSlowPlaces(f *Fault, _ *Engine) (field, problem string) {
 	switch {

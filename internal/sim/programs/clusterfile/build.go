@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,7 @@ type build struct {
 	tags    []string
 	ldflags string
 	cover   bool
+	traced  bool // it needs cgo, so run has built it as usual
 }
 
 // key names the folder of the build in the cache.
@@ -72,7 +74,13 @@ func (b *build) run(ctx context.Context, folder string) (sum string, err error) 
 	if b.cover {
 		job.Flags = append(job.Flags, b.coverFlags(ctx, job.Dir)...)
 	}
-	if err := job.Run(ctx); err != nil {
+	err = job.Run(ctx)
+	if err != nil && !b.cover && len(b.usersOfC(ctx, job.Dir)) > 0 {
+		b.traced = true
+		args := []string{"build", "-trimpath", "-buildvcs=false", "-o", job.Output, "-tags", strings.Join(b.tags, ",")}
+		_, err = goCommand(ctx, job.Dir, "CGO_ENABLED=1", slices.Concat(args, job.Flags, []string{b.pkg})...)
+	}
+	if err != nil {
 		return "", fmt.Errorf("%s: %s: %w", b.place, b.name, b.explain(ctx, job.Dir, err))
 	}
 	binary, err := os.ReadFile(job.Output)
@@ -104,13 +112,19 @@ func intact(folder string) string {
 	return ""
 }
 
+// usersOfC returns the packages of the program that use cgo, without those of Go itself.
+func (b *build) usersOfC(ctx context.Context, dir string) []string {
+	packages, _ := b.list(ctx, dir, "1", "{{if and .CgoFiles (not .Standard)}}{{.ImportPath}}{{end}}") // without an answer, none is known
+	return packages
+}
+
 // explain adds the likely cause and a remedy to the error of a build.
 func (b *build) explain(ctx context.Context, dir string, failed error) error {
-	cgo, _ := b.list(ctx, dir, "1", "{{if and .CgoFiles (not .Standard)}}{{.ImportPath}}{{end}}") // without an answer, the cause is unknown
-	switch text := failed.Error(); {
+	switch text, cgo := failed.Error(), b.usersOfC(ctx, dir); {
+	case len(cgo) > 0 && b.cover:
+		return fmt.Errorf("%s uses cgo, and the coverage of such a program cannot be measured: %w", strings.Join(cgo, " and "), failed)
 	case len(cgo) > 0:
-		return fmt.Errorf("%s uses cgo. C code cannot be simulated, so choose a pure Go variant, often with tags: %w",
-			strings.Join(cgo, " and "), failed)
+		return fmt.Errorf("%s uses cgo, which needs a C compiler: %w", strings.Join(cgo, " and "), failed)
 	case b.pkg != "." && b.version == "" && (strings.Contains(text, "go.mod file not found") || strings.Contains(text, "no required module provides package "+b.pkg)):
 		return fmt.Errorf("no module around this file requires it; add a version, as in %s@v1.2.0: %w", b.name, failed)
 	default:

@@ -255,11 +255,10 @@ func TestBuildsShareTheCacheAndLeaveRunningClustersAlone(t *testing.T) {
 
 func TestWhatCannotBeBuilt(t *testing.T) {
 	inCopy(t)
-	write(t, "c/main.go", "package main\n\nimport \"C\"\n\nfunc main() {}\n")
 	write(t, "library/a.go", "package library\n")
 	write(t, "broken/main.go", "package main\n\nfunc main() { missing() }\n")
 	for build, want := range map[string]string{
-		"./c": "uses cgo", "./library": "is not a main package", "./broken": "undefined: missing", "example.com/other": "add a version",
+		"./library": "is not a main package", "./broken": "undefined: missing", "example.com/other": "add a version",
 	} {
 		write(t, "c.yaml", strings.Replace(least, "./counter", build, 1))
 		sim(t, cli.BadInput, "sim run c.yaml --seed 1", "c.yaml:3: ", want)

@@ -34,6 +34,7 @@ type file struct {
 	Trial            whole.Trial
 	Servers, Clients []*group  // their programs have the key of a build where the path of a binary belongs
 	Duration, Damage *template // nil if the file lacks the key
+	Traced           string    `json:",omitzero"` // see digestOfTraced
 
 	builds   map[string]*build // by key
 	warnings []string
@@ -82,6 +83,7 @@ func parse(path string, text []byte) (*file, error) {
 	f.Duration, f.Damage = r.optional(keys["duration"], "duration"), r.optional(keys["damage"], "damage")
 	mostServers := r.trySettings(f, settings)
 	f.Trial.Faults = r.faults(keys["faults"], &f.Trial.Cluster, mostServers)
+	r.faultsOfGroups(f, mostServers)
 	f.Trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
 	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.Trial.Cluster.AtomicSectors = r.atomicSectors(keys["sectors"])
@@ -166,6 +168,28 @@ func (r *reader) faults(n *yaml.Node, c *whole.Cluster, mostServers int) (kinds 
 		}
 	}
 	return slices.DeleteFunc(possible, func(kind string) bool { return !slices.Contains(chosen, kind) })
+}
+
+// faultsOfGroups reads the kinds that groups have in place of those of the file. Seeds then draw from all of them.
+func (r *reader) faultsOfGroups(f *file, mostServers int) {
+	if !slices.ContainsFunc(f.Servers, func(g *group) bool { return g.faults != nil }) {
+		return
+	}
+	usual := f.Trial.Faults
+	var all []string
+	for _, g := range f.Servers {
+		kinds := usual
+		if g.faults != nil {
+			kinds = r.faults(g.faults, &f.Trial.Cluster, mostServers)
+		}
+		g.Faults, all = append([]string{}, kinds...), append(all, kinds...)
+	}
+	f.Trial.Faults = nil
+	for _, k := range schedule.Kinds() {
+		if slices.Contains(all, k.Name) {
+			f.Trial.Faults = append(f.Trial.Faults, k.Name)
+		}
+	}
 }
 
 func (r *reader) duration(n *yaml.Node, key string, usual time.Duration) time.Duration {

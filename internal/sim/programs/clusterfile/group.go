@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 )
 
 // group is an entry of servers or clients: machines that differ only in their variables. These are not replaced yet.
@@ -22,7 +23,12 @@ type group struct {
 	Versions []program
 	Files    []source
 
-	key *yaml.Node
+	User           string        `json:",omitzero"`
+	Mounts         []whole.Mount `json:",omitzero"`
+	Prepare, Ready *command      `json:",omitzero"`
+	Faults         []string      `json:",omitzero"` // nil unless some group of the file has its own
+
+	key, faults *yaml.Node
 }
 
 // program is a whole.Program whose variables are not replaced yet.
@@ -30,11 +36,13 @@ type program struct {
 	Version, Binary string
 	Line            *template // the arguments, if they are one text
 	Args, Env       []template
+	Run             *command `json:",omitzero"` // in place of a Binary
+	Traced          bool     `json:",omitzero"`
 }
 
 var (
-	programKeys = []string{"build", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions"})
+	programKeys = []string{"build", "run", "args", "env", "tags", "ldflags"} // a version may replace these
+	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
 	packagePath  = regexp.MustCompile(`^[A-Za-z0-9][\w.~+/-]*$`)
@@ -60,16 +68,48 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 			if r.err != nil {
 				return nil
 			}
-			b := r.build(v)
-			p := program{Version: v.name, Binary: b.key(), Env: r.env(v.keys["env"])}
-			builds[p.Binary] = cmp.Or(builds[p.Binary], b)
-			p.Line, p.Args = r.args(v.keys["args"])
-			g.Versions = append(g.Versions, p)
+			g.Versions = append(g.Versions, r.program(v, builds))
 		}
-		g.Files = r.files(keys["files"])
+		g.Files, g.Mounts, g.User = r.files(keys["files"]), r.mounts(keys["mount"]), r.user(keys["user"])
+		g.Prepare, g.Ready, g.faults = r.command(keys["prepare"], "prepare"), r.command(keys["ready"], "ready"), keys["faults"]
+		r.checkUseOf(g, keys, what)
 		all = append(all, g)
 	}
 	return all
+}
+
+// checkUseOf refuses keys that would have no effect on the group.
+func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
+	for _, key := range []string{"ready", "faults"} {
+		if n := keys[key]; n != nil && what == "clients" {
+			r.fail(n, "only servers can have %s, because a client never fails and nobody waits for it", key)
+		}
+	}
+	hasCommand := g.Prepare != nil || g.Ready != nil || slices.ContainsFunc(g.Versions, func(p program) bool { return p.Traced })
+	for _, key := range []string{"mount", "user"} {
+		if n := keys[key]; n != nil && !hasCommand {
+			r.fail(n, "%s only concerns run, prepare and ready; a program with build runs as root, and gets its files from the key files", key)
+		}
+	}
+}
+
+// program reads a version, and adds what must be built for it to builds.
+func (r *reader) program(v version, builds map[string]*build) program {
+	p := program{Version: v.name, Env: r.env(v.keys["env"])}
+	p.Line, p.Args = r.args(v.keys["args"])
+	if v.keys["run"] == nil {
+		b := r.build(v)
+		p.Binary = b.key()
+		builds[p.Binary] = cmp.Or(builds[p.Binary], b)
+		return p
+	}
+	for _, key := range []string{"build", "args", "tags", "ldflags"} {
+		if n := v.keys[key]; n != nil {
+			r.fail(n, "%s belongs to a Go program that is built, and run has the whole command of another program; remove one of them", key)
+		}
+	}
+	p.Run, p.Traced = r.command(v.keys["run"], "run"), true
+	return p
 }
 
 // version is a program of a group. Its name is empty if the group has a build instead of versions.
@@ -86,7 +126,7 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 		} else {
 			maps.Copy(v.keys, r.fields(e.value, "a version", "build: ./cmd/db", programKeys...))
 		}
-		if v.keys["build"] == nil || e.name == "" {
+		if v.keys["build"] == nil && v.keys["run"] == nil || e.name == "" {
 			r.fail(e.key, "a version needs a name and a build, as in new: ./cmd/%s", g.Name)
 			return nil
 		}
@@ -95,8 +135,8 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 	switch {
 	case len(all) > 0:
 		return all
-	case keys["build"] == nil:
-		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s", g.Name)
+	case keys["build"] == nil && keys["run"] == nil:
+		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run", g.Name)
 		return nil
 	default:
 		return []version{{keys: keys}}

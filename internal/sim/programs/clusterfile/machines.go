@@ -89,12 +89,16 @@ const machineWork = 1 << 10
 
 // machine returns the member of a group that the scope is for.
 func (r *reader) machine(g *group, s scope) whole.Machine {
-	m := whole.Machine{Name: s.name}
+	m := whole.Machine{Name: s.name, Group: g.Name, User: g.User, Mounts: g.Mounts, Faults: g.Faults}
+	m.Prepare, m.Ready = r.wordsOf(g.Prepare, s), r.wordsOf(g.Ready, s)
 	for _, v := range g.Versions {
 		if !r.spend(g.key, itemBytes*(1+len(v.Args)+len(v.Env)), machineWork) {
 			return m
 		}
-		p := whole.Program{Version: v.Version, Binary: v.Binary, Args: []string{g.Name}}
+		p := whole.Program{Version: v.Version, Binary: v.Binary, Args: []string{g.Name}, Traced: v.Traced}
+		if v.Run != nil {
+			p.Args = r.wordsOf(v.Run, s)
+		}
 		if v.Line != nil {
 			p.Args = append(p.Args, r.commandLine(*v.Line, s)...)
 		}

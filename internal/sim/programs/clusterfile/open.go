@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -56,7 +57,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 	release = folder.Leave
 	c.Trim()
 	fmt.Fprintf(log, "sim: %s is ready after %.1f s; %d of %d programs came from the cache\n", path, time.Since(began).Seconds(), len(f.builds)-changed, len(f.builds))
-	if r, err = load(folder.Path, coverage); err != nil {
+	if r, err = load(folder.Path, coverage, log); err != nil {
 		release()
 		return nil, nil, err
 	}
@@ -67,7 +68,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 // Inherited returns the cluster that another process has opened for this worker, or nil if there is none.
 func Inherited() (*explore.Registry, error) {
 	if dir := os.Getenv(builtVariable); dir != "" {
-		return load(dir, os.Getenv(coverVariable))
+		return load(dir, os.Getenv(coverVariable), nil)
 	}
 	return nil, nil
 }
@@ -85,6 +86,11 @@ func Sources(ctx context.Context, path string) (paths []string, err error) {
 			return nil, err
 		}
 		paths = append(paths, more...)
+	}
+	for _, g := range slices.Concat(f.Servers, f.Clients) {
+		for _, m := range g.Mounts {
+			paths = append(paths, m.From)
+		}
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths), nil
@@ -108,9 +114,20 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 		if done(); err != nil {
 			return nil, 0, err
 		}
+		if b.traced {
+			fmt.Fprintf(log, "sim: %s uses cgo, so it is built as usual, and runs more slowly, like a program with run\n", b.name)
+		}
 		if binaries[sums[key]] = filepath.Join(locked.Path, binaryName); before != sums[key] {
 			changed++
 		}
+	}
+	for _, g := range slices.Concat(f.Servers, f.Clients) {
+		for i, v := range g.Versions {
+			g.Versions[i].Traced = v.Traced || f.builds[v.Binary].traced
+		}
+	}
+	if f.Traced, err = digestOfTraced(slices.Concat(f.Trial.Cluster.Servers, f.Trial.Cluster.Clients)); err != nil {
+		return nil, 0, err
 	}
 	f.renameBinaries(func(key string) string { return sums[key] })
 	text, err := json.Marshal(f)
@@ -134,8 +151,9 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 	return folder, changed, nil
 }
 
-// load returns the registry of a cluster's folder in the cache.
-func load(dir, coverage string) (*explore.Registry, error) {
+// load returns the registry of a cluster's folder in the cache. Unless log is nil, it first runs the commands prepare for
+// the first settings, so that a mistake in one shows at once, and the workers find their results.
+func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 	text, err := os.ReadFile(filepath.Join(dir, trialName))
 	if err != nil {
 		return nil, err
@@ -144,24 +162,45 @@ func load(dir, coverage string) (*explore.Registry, error) {
 	if err := json.Unmarshal(text, &f); err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
+	digest := f.digest(text)
 	f.renameBinaries(func(sum string) string { return filepath.Join(dir, sum) })
 	t := &f.Trial
 	t.Machines, t.Limits = f.machines, f.limits
 	if t.Cluster.Servers, t.Cluster.Clients, err = f.machines(t.FirstSettings()); err != nil {
 		return nil, err
 	}
+	t.Cluster.Cache = dir
+	if log != nil {
+		if err := t.Cluster.Prepare(func(machine string) { fmt.Fprintf(log, "sim: preparing %s\n", machine) }); err != nil {
+			return nil, err
+		}
+	}
 	if coverage != "" {
 		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}
 	}
 	r := t.Registry()
-	r.Digest, r.WorkerEnv = buildcache.Digest(text), []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
+	r.Digest, r.WorkerEnv = digest, []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
 	return r, nil
+}
+
+// digest identifies the cluster that has this text. The real paths of mounts do not count, so that reports from two
+// checkouts can be merged.
+func (f *file) digest(text []byte) string {
+	for _, g := range slices.Concat(f.Servers, f.Clients) {
+		for _, m := range g.Mounts {
+			quoted, _ := json.Marshal(m.From) // a string has no error
+			text = bytes.ReplaceAll(text, append([]byte(`"From":`), quoted...), nil)
+		}
+	}
+	return buildcache.Digest(text)
 }
 
 func (f *file) renameBinaries(rename func(string) string) {
 	for _, g := range slices.Concat(f.Servers, f.Clients) {
 		for i := range g.Versions {
-			g.Versions[i].Binary = rename(g.Versions[i].Binary)
+			if v := &g.Versions[i]; v.Binary != "" {
+				v.Binary = rename(v.Binary)
+			}
 		}
 	}
 }

@@ -25,7 +25,16 @@ func processorTime(b *testing.B, who int) time.Duration {
 // BenchmarkExamples reports how much faster than real time the seeds from 1 on are simulated, by the processor time of
 // all processes together, and the simulator's share of that time.
 func BenchmarkExamples(b *testing.B) {
-	for _, file := range []string{"etcd/cluster.yaml", "etcd/idle.yaml", "nats/cluster.yaml"} {
+	benchmarkExamples(b, "etcd/cluster.yaml", "etcd/idle.yaml", "nats/cluster.yaml")
+}
+
+// BenchmarkAnyProgram is the same for examples that need the packages which their READMEs name.
+func BenchmarkAnyProgram(b *testing.B) {
+	benchmarkExamples(b, "shop/cluster.yaml", "postgres/cluster.yaml", "sentinel/cluster.yaml")
+}
+
+func benchmarkExamples(b *testing.B, files ...string) {
+	for _, file := range files {
 		b.Run(file, func(b *testing.B) {
 			r, release, err := Open(b.Context(), filepath.Join("../../../../examples", file), io.Discard)
 			if err != nil {
@@ -44,6 +53,7 @@ func BenchmarkExamples(b *testing.B) {
 			host += processorTime(b, syscall.RUSAGE_SELF)
 			programs += processorTime(b, syscall.RUSAGE_CHILDREN)
 			b.ReportMetric(float64(virtualNs)/float64(host+programs), "x-real-time")
+			b.ReportMetric((host+programs).Seconds()/float64(b.N), "cpu-s/run")
 			b.ReportMetric(100*float64(host)/float64(host+programs), "%-host")
 		})
 	}

@@ -16,6 +16,9 @@ type Cluster struct {
 	AtomicSectors bool // no power loss tears a sector
 	Damage        Damage
 
+	// Cache is a folder for the disks that Machine.Prepare leaves. It must be another one if a mounted file has changed.
+	Cache string `json:"-"`
+
 	// Coverage, unless it is nil, collects what the programs execute.
 	Coverage *Coverage `json:"-"`
 }
@@ -34,16 +37,33 @@ func (c *Cluster) names() timeline.Names {
 // Machine is a machine with one program.
 type Machine struct {
 	Name     string
+	Group    string
 	Versions []Program // it begins with the first
 	Files    []File
+
+	// These only concern Traced programs and commands.
+	User   string // empty for root
+	Mounts []Mount
+
+	Prepare []string // a command that runs once, and whose disk the machine begins with; may be nil
+	Ready   []string // a command that succeeds when a server is ready; may be nil
+	Faults  []string // the kinds that seeds may inject on a server; nil for all
 }
 
-// Program is a program that native.Build has built.
+// Program is a program that native.Build has built, unless it is Traced.
 type Program struct {
 	Version   string
 	Binary    string
 	Args, Env []string // Args begins with the program's name
+	// Traced marks any other program, which the driver ptrace runs. Without a Binary, Args names one of the machine's files.
+	Traced bool
 }
+
+// Mount shows a real file or folder on a machine. Changes go to the machine's disk.
+type Mount struct{ At, From string }
+
+// UsualPath is the variable PATH of Traced programs and commands that have no other.
+const UsualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // File is a file that a machine has on a new disk.
 type File struct {

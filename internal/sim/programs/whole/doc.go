@@ -5,6 +5,8 @@
 //	cluster.go   the machines and their programs
 //	run.go       a run, and its machines
 //	process.go   starts a program on a machine of package kernel
+//	traced.go   programs of any language, and what they see of the real machine
+//	prepare.go  the command that makes a machine's first disk; ready.go has the one that a run waits for
 //	log.go       what it prints
 //	files.go     what the timeline says about its files
 //	ends.go      how a process has ended

@@ -12,7 +12,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // ended is called at the end of a program that nobody has killed.
@@ -20,6 +19,7 @@ func (r *run) ended(p *process) {
 	p.flush()
 	m, e := p.m.rules, p.howItEnded()
 	m.Judge(e)
+	p.noticeHopeless(e)
 	if m.GivesUp(e) {
 		// Ends that differ only in numbers count as one.
 		r.w.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + e.How}).Message]++
@@ -27,8 +27,31 @@ func (r *run) ended(p *process) {
 	m.Exit(e)
 }
 
-// howItEnded tells the end of a Go program from its status and from what its runtime has printed.
+// noticeHopeless ends the run if a server cannot start although no fault has happened. Otherwise the others would wait
+// for it until the time to settle is over.
+func (p *process) noticeHopeless(e programs.End) {
+	m, w := p.m, p.r.w
+	var when string
+	switch {
+	case m.server == nil || w.Found.Failed():
+		return
+	case m.Ready != nil && !m.probe.passed && m.starts >= mostEarlyStarts:
+		when = "is never ready"
+	case p.program.Traced && isMissing(p.last.Status) && m.starts == 1 && !m.rules.DiskIsBad():
+		when = "cannot start"
+	default:
+		return
+	}
+	w.Found.ViolateWith(programs.OracleExit, fmt.Sprintf("%s %s: it %s", m.Name, when, e.How), e.Details)
+	p.r.abandon(nil)
+}
+
+// howItEnded tells the end of the first process from its status, and from what Go's runtime has printed.
 func (p *process) howItEnded() programs.End {
+	if e, told := tracedEnd(p.last); p.program.Traced && told {
+		e.Details = strings.TrimSpace(p.log.lastLines() + "\n" + e.Details)
+		return e
+	}
 	status := p.last.Status
 	line, stacks := p.crash()
 	switch {
@@ -53,10 +76,7 @@ func (p *process) howItEnded() programs.End {
 	e := programs.End{Kind: programs.Failed, How: fmt.Sprint("exits with code ", status.ExitStatus())}
 	if recent := p.log.recent; len(recent) > 0 {
 		e.How += ": " + timeline.Plain(recent[len(recent)-1])
-		e.Details = "Its last lines:"
-		for _, line := range recent {
-			e.Details += "\n" + story.Clip(timeline.Plain(line))
-		}
+		e.Details = p.log.lastLines()
 	}
 	return e
 }

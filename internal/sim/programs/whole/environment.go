@@ -10,14 +10,22 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 )
 
 // environment adds the usual variables to those of a program, unless it has them. The variable for Antithesis's SDK
 // replaces the program's own, because its assertions would otherwise be lost.
-func (m *Machine) environment(own []string) []string {
+func (m *Machine) environment(own []string, traced bool) []string {
+	user, home, folders := "root", "/root", "/usr/bin:/bin"
+	if traced {
+		folders = UsualPath
+		if u := m.user(); u.UID != 0 {
+			user, home = u.Name, "/home/"+u.Name
+		}
+	}
 	all := slices.DeleteFunc(slices.Clone(own), sets(expected.AntithesisVariable))
-	for _, usual := range []string{"HOME=/root", "USER=root", "HOSTNAME=" + m.Name, "PATH=/usr/bin:/bin", expected.AntithesisVariable + "=" + expected.Device} {
+	for _, usual := range []string{"HOME=" + home, "USER=" + user, "HOSTNAME=" + m.Name, "PATH=" + folders, expected.AntithesisVariable + "=" + expected.Device} {
 		name, _, _ := strings.Cut(usual, "=")
 		if !slices.ContainsFunc(all, sets(name)) {
 			all = append(all, usual)
@@ -33,7 +41,7 @@ func sets(name string) func(string) bool {
 
 // checkDevices returns the paths at which a program reaches the checks, and the folders that its disk needs for them.
 // If the environment names a folder for Antithesis, the SDK prefers a file there. The program may use that folder, too.
-func checkDevices(environment []string) (paths []string, folders []File) {
+func checkDevices(environment []string) (paths []string, folders []kernel.File) {
 	paths = []string{expected.Device}
 	i := slices.IndexFunc(environment, sets(expected.AntithesisFolderVariable))
 	if i < 0 {
@@ -42,7 +50,7 @@ func checkDevices(environment []string) (paths []string, folders []File) {
 	_, value, _ := strings.Cut(environment[i], "=")
 	folder := path.Join("/", value)
 	if top, _, _ := strings.Cut(folder[1:], "/"); !slices.Contains([]string{"", "dev", "proc"}, top) { // the others are not on the disk
-		folders = []File{{Path: folder, Perm: fs.ModeDir | fs.ModeSticky | 0o777}}
+		folders = []kernel.File{{Path: folder, Perm: fs.ModeDir | fs.ModeSticky | 0o777}}
 	}
 	return append(paths, path.Join(folder, expected.AntithesisFile)), folders
 }
@@ -50,7 +58,7 @@ func checkDevices(environment []string) (paths []string, folders []File) {
 // built returns a function that says how a binary was built, or returns nil. Few runs need it, so it reads on demand.
 func built(binary string) func() *buildinfo.BuildInfo {
 	return sync.OnceValue(func() *buildinfo.BuildInfo {
-		info, _ := buildinfo.ReadFile(binary) // a program that runs is readable
+		info, _ := buildinfo.ReadFile(binary) // a script has none
 		return info
 	})
 }

@@ -52,7 +52,11 @@ func (m *machine) save(folder string) error {
 	var running *kernel.Machine
 	if p := m.process; p != nil {
 		running = p.system
-		if err := os.WriteFile(filepath.Join(folder, "goroutines.txt"), []byte(p.stacks()), 0o644); err != nil {
+		stacks := "goroutines.txt"
+		if p.program.Traced {
+			stacks = "threads.txt"
+		}
+		if err := os.WriteFile(filepath.Join(folder, stacks), []byte(p.stacks()), 0o644); err != nil {
 			return err
 		}
 	}

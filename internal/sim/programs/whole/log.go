@@ -9,14 +9,17 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // log is what a process has printed.
 type log struct {
-	partial []byte   // the beginning of the next line
-	recent  []string // the last lines
-	runtime []byte   // what Go's runtime has printed since the program last printed something itself
+	writer  *kernel.Process // of the present line
+	partial []byte          // the beginning of the next line
+	recent  []string        // the last lines
+	runtime []byte          // what Go's runtime has printed since the program last printed something itself
 }
 
 const (
@@ -25,7 +28,31 @@ const (
 	longestRuntime = 64 << 10
 )
 
-// output gets standard output and standard error.
+// wrote gets the standard output and standard error of all processes of the machine.
+func (p *process) wrote(writer *kernel.Process, text []byte) {
+	if p.m.probe.has(writer) {
+		p.m.probe.printed(text)
+		return
+	}
+	if writer != p.log.writer && p.log.writer != nil {
+		p.flush()
+	}
+	p.log.writer = writer
+	p.output(text)
+}
+
+// lastLines returns the end of the log for the details of a failure, or "".
+func (l *log) lastLines() (text string) {
+	if len(l.recent) > 0 {
+		text = "Its last lines:"
+	}
+	for _, line := range l.recent {
+		text += "\n" + story.Clip(timeline.Plain(line))
+	}
+	return text
+}
+
+// output adds to the log.
 func (p *process) output(text []byte) {
 	l := &p.log
 	for l.runtime = nil; len(text) > 0; {
@@ -44,6 +71,9 @@ func (p *process) output(text []byte) {
 func (p *process) flush() {
 	l := &p.log
 	if line := strings.TrimSpace(strings.ToValidUTF8(string(l.partial), "\uFFFD")); line != "" {
+		if l.writer != nil && l.writer.Name() != p.first.Name() {
+			line = "[" + l.writer.Name() + "] " + line
+		}
 		p.r.w.Record(p.m.host.Addr, logged, l.partial)
 		p.r.tell(p.m, timeline.MarkLogged, line)
 		p.r.rules.Says(p.m.host.Addr, line)

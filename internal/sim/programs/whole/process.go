@@ -4,6 +4,7 @@ package whole
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,13 +21,15 @@ import (
 
 // process is one start of a machine's program.
 type process struct {
-	r      *run
-	m      *machine
-	system *kernel.Machine // answers the program's calls
-	first  *kernel.Process
-	binary string
-	log    log
-	last   kernel.Exit // once the program has ended
+	r       *run
+	m       *machine
+	system  *kernel.Machine // answers the program's calls
+	first   *kernel.Process
+	program *Program
+	seed    uint64
+	traced  kernel.Driver // nil until it is needed
+	log     log
+	last    kernel.Exit // once the program has ended
 }
 
 const (
@@ -42,46 +45,61 @@ const logged = timeline.TraceLogged
 // start starts the present version of a machine's program.
 func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
 	v := &m.Versions[m.version]
-	seed := sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.starts)
+	p := &process{r: r, m: m, program: v, seed: sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.starts)}
 	started := r.uptime(m) - clock.Monotonic()
 	m.starts++
-	p := &process{r: r, m: m, binary: v.Binary}
-	driver := native.Driver{Seed: seed, Printed: p.printed, Delayed: r.rules.Delayed}
-	environment := m.environment(v.Env)
-	if r.coverage != nil {
-		driver.Cover = &native.Cover{Described: p.described, Written: p.count}
-		environment = slices.Insert(environment, 0, "GOCOVERDIR="+native.CoverFolder)
-	}
-	paths, folders := checkDevices(environment)
+	paths, folders := checkDevices(v.Env)
 	devices := map[string]func(func([]byte)) func([]byte){}
 	for _, path := range paths {
 		devices[path] = func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply, built(v.Binary)) }
 	}
-	var files []kernel.File
-	for _, f := range slices.Concat(folders, m.Files) {
-		files = append(files, kernel.File{Path: f.Path, Data: f.Data, Perm: f.Perm})
-	}
-	kernel.Furnish(disk, kernel.User{}, files)
+	kernel.Furnish(disk, m.user(), slices.Concat(folders, m.files))
 	var err error
 	p.system, err = kernel.NewMachine(kernel.Config{
-		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Do: do, Started: started,
+		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
-		Devices: devices,
-		Failed:  func(err error) { r.err = cmp.Or(r.err, err) },
-		Output:  func(_ *kernel.Process, text []byte) { p.output(text) },
-		Heard:   func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
+		Devices: devices, Output: p.wrote, Failed: r.abandon,
+		Heard: func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
+		Do: func(f func()) {
+			if !r.abandoned {
+				do(f)
+			}
+		},
 	})
 	if err != nil {
-		r.err = cmp.Or(r.err, err)
+		r.abandon(err)
 		return
 	}
-	p.first, err = p.system.Start(driver, kernel.Program{Path: v.Binary, Args: v.Args, Env: environment}, time.Duration(seed%uint64(startTime)))
-	if err != nil {
+	if err := p.startFirst(); err != nil {
 		p.system.Close()
-		r.err = cmp.Or(r.err, err)
+		r.abandon(fmt.Errorf("%s: %w", m.Name, err))
 		return
 	}
 	m.process, r.processes = p, append(r.processes, p)
+}
+
+// startFirst starts the first process of the machine, with the driver that its program needs.
+func (p *process) startFirst() (err error) {
+	v, delay := p.program, time.Duration(p.seed%uint64(startTime))
+	if v.Traced {
+		program := p.command(v.Args)
+		if v.Binary != "" {
+			program.Path = builtFolder + "/" + v.Args[0]
+		}
+		driver, err := p.tracing()
+		if err == nil {
+			p.first, err = p.system.Start(driver, program, delay)
+		}
+		return err
+	}
+	driver := native.Driver{Seed: p.seed, Printed: p.printed, Delayed: p.r.rules.Delayed}
+	program := kernel.Program{Path: v.Binary, Args: v.Args, Env: p.m.environment(v.Env, false)}
+	if p.r.coverage != nil {
+		driver.Cover = &native.Cover{Described: p.described, Written: p.count}
+		program.Env = slices.Insert(program.Env, 0, "GOCOVERDIR="+native.CoverFolder)
+	}
+	p.first, err = p.system.Start(driver, program, delay)
+	return err
 }
 
 // turn is called before each turn of a thread.
@@ -105,9 +123,14 @@ func (p *process) undisturbed() time.Duration {
 
 // exited is called when a process of the machine has ended.
 func (p *process) exited(which *kernel.Process, how kernel.Exit) {
-	if which == p.first {
+	switch which {
+	case p.first:
 		p.last = how
 		p.r.ended(p)
+	case p.m.probe.process:
+		p.probeEnded(how)
+	default:
+		p.childEnded(which, how)
 	}
 }
 
@@ -120,7 +143,7 @@ func (p *process) terminate() {
 // kill ends the machine's process, if it has one.
 func (m *machine) kill() {
 	if p := m.process; p != nil {
-		m.process = nil
+		m.process, m.probe.process = nil, nil
 		p.count()
 		p.flush()
 		p.system.End()
@@ -134,12 +157,14 @@ func (p *process) connection(text string) {
 	p.r.tell(p.m, timeline.MarkConnection, text)
 }
 
-// stacks says where the program's goroutines are.
-func (p *process) stacks() string {
-	if d, can := p.first.Task().(kernel.Debugger); can {
-		return d.Stacks()
+// stacks says where the threads or goroutines of the machine are.
+func (p *process) stacks() (all string) {
+	for _, one := range p.system.Processes() {
+		if d, can := one.Task().(kernel.Debugger); can {
+			all += d.Stacks()
+		}
 	}
-	return ""
+	return all
 }
 
 // setSlow sets the slow places of the program.
@@ -151,12 +176,12 @@ func (p *process) setSlow(slow kernel.Slow) {
 
 // described gets the description of a program's counters of coverage.
 func (p *process) described(meta []byte) {
-	p.r.err = cmp.Or(p.r.err, p.r.coverage.describe(p.binary, meta))
+	p.r.err = cmp.Or(p.r.err, p.r.coverage.describe(p.program.Binary, meta))
 }
 
 // count collects what the program has executed so far. It must be called before the program may end.
 func (p *process) count() {
 	if counters, can := p.first.Task().(kernel.Coverer); can && p.r.coverage != nil && !p.r.uncounted {
-		p.r.err = cmp.Or(p.r.err, p.r.coverage.count(p.binary, counters.Counters()))
+		p.r.err = cmp.Or(p.r.err, p.r.coverage.count(p.program.Binary, counters.Counters()))
 	}
 }

@@ -3,11 +3,14 @@
 package whole
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/driver/ptrace"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
@@ -31,10 +34,14 @@ type run struct {
 	checks           *expected.Checks
 	connections      int
 	refused          map[string]bool
-	coverage         *Coverage  // may be nil
-	uncounted        bool       // what the programs execute is not added to the coverage
-	stop             *runs.Stop // nil unless the run has yet to stop
-	err              error      // why a process could not be started
+	coverage         *Coverage      // may be nil
+	uncounted        bool           // what the programs execute is not added to the coverage
+	stop             *runs.Stop     // nil unless the run has yet to stop
+	tracer           *ptrace.Tracer // nil until it is needed
+	cache            string         // Cluster.Cache
+	beforeLoad       int            // the operations of the start and of the commands Ready, which prove nothing
+	abandoned        bool           // no program gets another turn
+	err              error          // why a process could not be started
 }
 
 // machine is the state of a Machine in a run.
@@ -44,6 +51,8 @@ type machine struct {
 	host    kernel.Host
 	server  *world.Machine // nil for a client
 	rules   *programs.Machine
+	files   []kernel.File // of a new disk
+	probe   probe
 	version int
 	boot    boot
 	process *process // nil while none runs
@@ -52,12 +61,15 @@ type machine struct {
 
 // Run runs a schedule. It is a runs.Func.
 func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
-	if err := c.prepare(&s); err != nil {
+	if err := c.check(&s); err != nil {
 		return nil, err
 	}
 	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, o))
 	defer r.close()
+	if err := r.furnish(c); err != nil {
+		return nil, err
+	}
 	r.coverage, r.uncounted = c.Coverage, o.ForComparison
 	if o.Stop != nil && !o.ForComparison {
 		r.stop = o.Stop
@@ -70,8 +82,8 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	return r.w.Result(r.w.ProgramsReport()), nil
 }
 
-// prepare returns an error if the schedule is not possible with these machines.
-func (c *Cluster) prepare(s *schedule.Schedule) error {
+// check returns an error if the schedule is not possible with these machines.
+func (c *Cluster) check(s *schedule.Schedule) error {
 	if err := schedule.PrepareWhole(s); err != nil {
 		return err
 	}
@@ -97,7 +109,7 @@ func (m *Machine) find(version string) int {
 const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
-	r := &run{w: w, rules: programs.New(w, c.names(), programs.Settings{}), refused: map[string]bool{}}
+	r := &run{w: w, cache: c.Cache, rules: programs.New(w, c.names(), programs.Settings{}), refused: map[string]bool{}}
 	for i, rules := range r.rules.Servers {
 		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}
 		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
@@ -112,6 +124,10 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Guest = r
 	w.Contact.Wanted = len(r.clients) > 0
 	w.Load.Begin, w.Load.Counts, w.Load.Stacks = r.startClients, r.counts, r.stacks
+	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return m.Ready != nil }) {
+		w.Load.Boot = r.boot
+		w.Load.Lasts = func() time.Duration { return time.Duration(w.Schedule.DurationNs) }
+	}
 	unsettled := w.Load.Unsettled
 	w.Load.Unsettled = func() string {
 		if r.err != nil { // the run has no result
@@ -129,6 +145,21 @@ func (c *Cluster) newRun(w *world.World) *run {
 	r.checks.Holds = r.rules.Says
 	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall})
 	return r
+}
+
+// furnish finds the first files of each machine.
+func (r *run) furnish(c *Cluster) (err error) {
+	for _, m := range slices.Concat(r.servers, r.clients) {
+		if m.files, err = c.firstFiles(m.Machine, func(string) {}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// abandon lets the rest of the run pass without work. With an error, the run has no result.
+func (r *run) abandon(err error) {
+	r.err, r.abandoned = cmp.Or(r.err, err), true
 }
 
 func (r *run) of(m *world.Machine) *machine { return r.servers[m.ID-1] }
@@ -165,7 +196,7 @@ func (r *run) tell(m *machine, kind timeline.MarkKind, text string) {
 
 // counts takes connections and syncs for operations, as package simtest/programs does.
 func (r *run) counts() runs.OpCounts {
-	n := r.connections
+	n := r.connections - r.beforeLoad
 	for _, m := range r.servers {
 		stats := m.server.Device().Stats()
 		n += int(stats.Syncs - min(stats.FailedSyncs, stats.Syncs))
@@ -177,7 +208,11 @@ func (r *run) counts() runs.OpCounts {
 func (r *run) stacks() (all string) {
 	for _, m := range r.clients {
 		if m.process != nil {
-			all += fmt.Sprintf("The goroutines of %s:\n%s\n", m.Name, m.process.stacks())
+			what := "goroutines"
+			if m.process.program.Traced {
+				what = "threads"
+			}
+			all += fmt.Sprintf("The %s of %s:\n%s\n", what, m.Name, m.process.stacks())
 		}
 	}
 	return all
@@ -187,5 +222,8 @@ func (r *run) close() {
 	for _, p := range r.processes {
 		p.count()
 		p.system.Close()
+	}
+	if r.tracer != nil {
+		r.tracer.Close()
 	}
 }

@@ -32,5 +32,53 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	}
 	s := search.Schedule(seed)
 	s.Scenario = schedule.WholeScenario
+	t.Cluster.confine(&s)
 	return s
+}
+
+// confine moves the faults of a schedule to the servers whose groups allow them, and removes those that none allows.
+// It also makes more places slow for Traced programs, which have far fewer of them than Go's.
+func (c *Cluster) confine(s *schedule.Schedule) {
+	traced := slices.ContainsFunc(c.Servers, func(m Machine) bool { return len(m.Versions) > 0 && m.Versions[0].Traced })
+	var kept []schedule.Fault
+	for _, f := range s.Faults {
+		if traced {
+			f.SlowPPM = min(10*f.SlowPPM, 1_000_000)
+		}
+		var allowed []uint64
+		for i, m := range c.Servers {
+			if m.Faults == nil || slices.Contains(m.Faults, f.Kind) {
+				allowed = append(allowed, uint64(i+1))
+			}
+		}
+		if len(allowed) == len(c.Servers) || moveTo(&f, allowed) {
+			kept = append(kept, f)
+		}
+	}
+	s.Faults = kept
+}
+
+// moveTo gives a fault other targets for those that are not allowed, and reports whether it still makes sense.
+func moveTo(f *schedule.Fault, allowed []uint64) bool {
+	if len(allowed) == 0 {
+		return false
+	}
+	if f.Role == schedule.RoleAll {
+		f.Role, f.Nodes = "", allowed
+		return true
+	}
+	var nodes []uint64
+	for _, node := range f.Nodes {
+		if !slices.Contains(allowed, node) {
+			if f.Kind == schedule.Upgrade { // another server need not have the version
+				return false
+			}
+			node = allowed[node%uint64(len(allowed))]
+		}
+		if !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	f.Nodes = nodes
+	return f.Kind != schedule.SwapDisks || len(nodes) > 1
 }

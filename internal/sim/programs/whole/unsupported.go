@@ -16,5 +16,8 @@ func Supported() error {
 		"  docker run --rm -it -v \"$PWD\":/src -v lockstep-go:/go -v lockstep-cache:/root/.cache -w /src golang:1.26", runtime.GOOS, runtime.GOARCH)
 }
 
+// Prepare returns the error of Supported.
+func (*Cluster) Prepare(func(machine string)) error { return Supported() }
+
 // Run returns the error of Supported.
 func (*Cluster) Run(schedule.Schedule, runs.Options) (*runs.Result, error) { return nil, Supported() }

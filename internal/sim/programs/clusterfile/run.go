@@ -1,0 +1,206 @@
+package clusterfile
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+)
+
+// command is the value of run, prepare or ready, whose variables are not replaced yet.
+type command struct {
+	Line *template  `json:",omitzero"` // if it is one text
+	List []template `json:",omitzero"`
+}
+
+// command reads a command, or returns nil if the key is missing.
+func (r *reader) command(n *yaml.Node, key string) *command {
+	if n == nil {
+		return nil
+	}
+	if n.Kind == yaml.MappingNode {
+		r.fail(n, "%s needs a command line or a list of its words; if the line has a colon and a space, put it in quotes", key)
+		return nil
+	}
+	var c command
+	c.Line, c.List = r.args(n)
+	if len(c.List) == 0 && (c.Line == nil || strings.TrimSpace(c.Line.Text) == "") {
+		r.fail(n, "%s is empty; write a command, or remove the key", key)
+	}
+	return &c
+}
+
+// needsShell reports whether a command line has more than words and quotes.
+func needsShell(line string) bool {
+	var quote rune
+	for _, c := range strings.TrimSpace(line) {
+		switch {
+		case quote != 0 && c == quote:
+			quote = 0
+		case quote == 0 && (c == '"' || c == '\''):
+			quote = c
+		case quote == '"' && strings.ContainsRune("$`\\", c), quote == 0 && strings.ContainsRune("$`\\;|&<>()*?~\n", c):
+			return true
+		}
+	}
+	first, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	return strings.Contains(first, "=") || slices.Contains([]string{"exec", "exit", "cd", "."}, first)
+}
+
+// wordsOf returns the words of a command, or nil for none.
+func (r *reader) wordsOf(c *command, s scope) (words []string) {
+	if c == nil {
+		return nil
+	}
+	for _, word := range c.List {
+		words = append(words, r.argument(word, "an argument", s))
+	}
+	if c.Line == nil {
+		return words
+	}
+	if line := r.argument(*c.Line, "a command", s); needsShell(line) {
+		return []string{"/bin/sh", "-c", line}
+	}
+	words = r.commandLine(*c.Line, s)
+	if len(words) == 0 {
+		r.fail(c.Line.at, "the command is empty once its variables are replaced")
+	}
+	return words
+}
+
+var userName = regexp.MustCompile(`^[A-Za-z_][\w.-]{0,31}$`)
+
+func (r *reader) user(n *yaml.Node) string {
+	name := r.word(n, "user")
+	if n != nil && !userName.MatchString(name) {
+		r.fail(n, "%q cannot be the name of a user; write one such as postgres, which need not exist on this machine", name)
+	}
+	return name
+}
+
+// mounts reads the real files and folders that the machines of a group see.
+func (r *reader) mounts(n *yaml.Node) (all []whole.Mount) {
+	for _, e := range r.entries(n, "mount", "/app: ./shop") {
+		from := r.word(e.value, "the real path of a mount")
+		if !path.IsAbs(e.name) || strings.Contains(e.name, "\x00") || absent(e.value) {
+			r.fail(e.key, "a mount has the absolute path on the machine, and then the real one, as in /app: ./shop")
+		} else if strings.Contains(e.name+from, "${") {
+			r.fail(e.key, "a mount cannot have variables; put what differs between machines into files")
+		}
+		if r.err != nil {
+			return nil
+		}
+		from = r.beside(e.value, from)
+		resolved, err := filepath.EvalSymlinks(from)
+		if errors.Is(err, fs.ErrNotExist) {
+			r.fail(e.value, "there is no file or folder %s; give its path as seen from this file", from)
+		} else if err != nil {
+			r.fail(e.value, "%w", err)
+		}
+		all = append(all, whole.Mount{At: path.Clean(e.name), From: resolved})
+	}
+	return all
+}
+
+// mostMountedFiles limits a mount, all of which is read to find out whether it has changed.
+const mostMountedFiles = 200_000
+
+// digestOfTraced identifies what is mounted, and the installed programs that commands name. It does not cover their
+// libraries. It is empty if the cluster has neither.
+func digestOfTraced(machines []whole.Machine) (string, error) {
+	var paths []string
+	for _, m := range machines {
+		for _, mount := range m.Mounts {
+			paths = append(paths, mount.From)
+		}
+		for _, v := range m.Versions {
+			commands := [][]string{m.Prepare, m.Ready}
+			if v.Traced {
+				commands = append(commands, v.Args)
+			}
+			for _, words := range commands {
+				for _, word := range strings.FieldsFunc(strings.Join(words, " "), endsWord) {
+					paths = append(paths, installedProgram(word, v.Env)...)
+				}
+			}
+		}
+	}
+	if len(paths) == 0 {
+		return "", nil
+	}
+	sum, seen := sha256.New(), map[string]bool{}
+	for _, one := range paths {
+		if !seen[one] {
+			seen[one] = true
+			if err := hashTree(sum, one); err != nil {
+				return "", err
+			}
+		}
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil)[:12]), nil
+}
+
+func endsWord(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(";|&()<>`'\"", c) }
+
+// installedProgram returns the installed programs that a word of a command may mean.
+func installedProgram(word string, env []string) (paths []string) {
+	folders := whole.UsualPath
+	for _, variable := range env {
+		if value, is := strings.CutPrefix(variable, "PATH="); is {
+			folders = value
+		}
+	}
+	if path.IsAbs(word) {
+		folders = "/"
+	}
+	for folder := range strings.SplitSeq(folders, ":") {
+		resolved, err := filepath.EvalSymlinks(path.Join("/", folder, word))
+		if err != nil || !slices.ContainsFunc([]string{"/usr/", "/bin/", "/sbin/"}, func(top string) bool { return strings.HasPrefix(resolved, top) }) {
+			continue // a machine does not see it
+		}
+		if info, err := os.Stat(resolved); err == nil && info.Mode().IsRegular() && info.Mode()&0o5 == 0o5 {
+			paths = append(paths, resolved)
+		}
+	}
+	return paths
+}
+
+// hashTree writes the names and the contents of a file or a folder, as a machine sees them.
+func hashTree(sum io.Writer, root string) error {
+	files := 0
+	return filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
+		files++
+		if files > mostMountedFiles {
+			return fmt.Errorf("%s has more than %d files; mount only what the program needs", root, mostMountedFiles)
+		}
+		if err != nil {
+			return err
+		}
+		target, _ := os.Readlink(name) // empty unless it is a link
+		fmt.Fprintf(sum, "%q %q\n", name[len(root):], target)
+		if !entry.Type().IsRegular() {
+			return nil
+		}
+		if info, err := entry.Info(); err == nil {
+			fmt.Fprintln(sum, info.Mode()&0o100)
+		}
+		f, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(sum, f)
+		return errors.Join(err, f.Close())
+	})
+}

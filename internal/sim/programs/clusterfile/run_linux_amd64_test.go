@@ -1,0 +1,78 @@
+package clusterfile
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	"github.com/lockstep-log/lockstep/test/shorttest"
+)
+
+// forgetful is a server that promises a number before it has synced it, and finds that out after a restart.
+const forgetful = `servers:
+  db:
+    user: somebody
+    prepare: mkdir /data && echo 0 > /data/stored && echo 0 > /data/promised
+    run: sh /app/serve.sh
+    ready: test -e /tmp/up
+    mount: {/app: ./app}
+faults: [crash, power-loss]
+sectors: atomic
+duration: 2s
+`
+
+const serve = `n=$(tail -n 1 /data/promised)
+[ "$(tail -n 1 /data/stored)" -ge $n ] || { echo "$n is lost"; kill -ABRT $$; }
+touch /tmp/up
+while sleep 0.2; do
+  n=$((n + 1))
+  echo $n >> /data/stored
+  echo $n >> /data/promised
+  sync /data/promised
+done
+`
+
+func TestAShellScriptGoesFromASweepToAnExplanation(t *testing.T) {
+	shorttest.Skip(t)
+	inCopy(t)
+	write(t, "c.yaml", forgetful)
+	write(t, "app/serve.sh", serve)
+	sim(t, cli.Violated, "sim sweep c.yaml --seeds 1..6 --workers 1", "sim: preparing db", "SIGABRT")
+	failed, _ := filepath.Glob("out/artefacts/*/schedule.json")
+	sim(t, cli.Passed, "sim shrink c.yaml "+failed[0]+" --workers 1 --runs 60 -o small.json")
+	if faults := saved(t, "small.json").Faults; len(faults) != 1 || faults[0].Kind != schedule.PowerLoss {
+		t.Errorf("the shrunk schedule has %+v", faults)
+	}
+	if out := sim(t, cli.Violated, "sim explain c.yaml small.json", "is lost", "of /data/stored"); strings.Contains(out, "preparing") {
+		t.Error("the disk is prepared again")
+	}
+
+	write(t, "app/serve.sh", strings.Replace(serve, "/data/stored\n", "/data/stored; sync /data/stored\n", 1))
+	sim(t, cli.Passed, "sim run c.yaml --schedule small.json", "sim: preparing db")
+}
+
+func TestCommandsThatCannotRunAreNamed(t *testing.T) {
+	inCopy(t)
+	for keys, want := range map[string]string{
+		"run: postgress":                           "db: postgress cannot be started: there is no such program in PATH",
+		"run: sleep 9, ready: /etc/hosts":          "db: ready: /etc/hosts cannot be started: permission denied",
+		"run: sleep 9, prepare: 'echo no; exit 3'": "prepare: db exits with code 3: no",
+	} {
+		write(t, "c.yaml", "servers: {db: {"+keys+"}}\n")
+		sim(t, cli.BadInput, "sim run c.yaml --seed 1", want)
+	}
+}
+
+func TestAProgramWithCgoIsTraced(t *testing.T) {
+	shorttest.Skip(t)
+	if _, err := exec.LookPath("cc"); err != nil {
+		t.Skip("there is no C compiler")
+	}
+	inCopy(t)
+	write(t, "c/main.go", "package main\n\n// int six(void) { return 6; }\nimport \"C\"\n\nimport \"os\"\n\nfunc main() { os.Exit(int(C.six())) }\n")
+	write(t, "c.yaml", least+"    args: serve\nclients: {c: {build: ./c}}\nfaults: none\nduration: 1s\n")
+	sim(t, cli.Violated, "sim run c.yaml --seed 1", "./c uses cgo, so it is built as usual", "c exits with code 6")
+}

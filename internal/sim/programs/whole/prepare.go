@@ -1,0 +1,98 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"bytes"
+	"encoding/gob"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+)
+
+// prepared has the disks that commands have left, by the names of their files in the cache.
+var prepared sync.Map
+
+// Prepare runs the commands Prepare of all machines, unless the cache has their results. It calls begins before each.
+func (c *Cluster) Prepare(begins func(machine string)) error {
+	for _, m := range slices.Concat(c.Servers, c.Clients) {
+		if _, err := c.firstFiles(&m, begins); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// firstFiles returns what a new disk of the machine has.
+func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []kernel.File, err error) {
+	if m.Prepare == nil {
+		for _, f := range m.Files {
+			files = append(files, kernel.File{Path: f.Path, Data: f.Data, Perm: f.Perm, Owner: m.user()})
+		}
+		return files, nil
+	}
+	description, err := json.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.Join(c.Cache, "prepared-"+buildcache.Digest(description))
+	if known, is := prepared.Load(path); is {
+		return known.([]kernel.File), nil
+	}
+	stored, err := os.ReadFile(path)
+	if err != nil || gob.NewDecoder(bytes.NewReader(stored)).Decode(&files) != nil {
+		begins(m.Name)
+		if files, err = runPrepare(*m, c.Cache); err != nil {
+			return nil, err
+		}
+		var text bytes.Buffer
+		if err = gob.NewEncoder(&text).Encode(files); err == nil {
+			err = explore.WriteBytes(path, text.Bytes())
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	prepared.Store(path, files)
+	return files, nil
+}
+
+// runPrepare runs the command as the client of a world without faults and other programs. Its seed is always the same.
+func runPrepare(m Machine, cache string) ([]kernel.File, error) {
+	const limit = 10 * time.Minute
+	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env}}
+	m.Prepare, m.Ready = nil, nil
+	c := &Cluster{Clients: []Machine{m}, Cache: cache}
+	s := schedule.Defaults(0)
+	s.Nodes, s.Faults = 0, nil
+	defer native.StayOnCore()()
+	r := c.newRun(world.New(s, runs.Options{}))
+	defer r.close()
+	if err := r.furnish(c); err != nil {
+		return nil, err
+	}
+	r.startClients()
+	client := r.clients[0]
+	ends := r.w.Until(limit, func() bool { return r.err != nil || client.process == nil })
+	switch violations := r.w.Found.Violations(); {
+	case r.err != nil:
+		return nil, fmt.Errorf("prepare: %w", r.err)
+	case len(violations) > 0:
+		return nil, fmt.Errorf("prepare: %s\n%s", violations[0].Message, violations[0].Details)
+	case !ends:
+		return nil, fmt.Errorf("prepare: the command of %s does not end\n%s", m.Name, r.stacks())
+	}
+	return r.processes[0].system.Files(), nil
+}

@@ -1,0 +1,372 @@
+// Prints what system calls do. The test runs it on real Linux and in the simulator, in an empty folder, and compares.
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/file.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/select.h>
+#include <sys/sendfile.h>
+#include <sys/shm.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define SHOW(call) show(#call, (long)(call))
+
+static void show(const char *call, long result) {
+	printf("%s = %ld %s\n", call, result, result == -1 ? strerrorname_np(errno) : "");
+}
+
+static int status_of(pid_t child) {
+	int status = -1;
+	waitpid(child, &status, 0);
+	return status & ~0x80; // without the bit for a core dump
+}
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static int total;
+static __thread int own;
+static volatile int flag;
+
+static void *add(void *amount) {
+	own = (int)(long)amount;
+	usleep(1000);
+	pthread_mutex_lock(&lock);
+	total += own;
+	pthread_cond_broadcast(&changed);
+	pthread_mutex_unlock(&lock);
+	return amount;
+}
+
+static void *raise_flag(void *unused) {
+	usleep(1000);
+	flag = 1;
+	return unused;
+}
+
+static int locked_flag(void) {
+	pthread_mutex_lock(&lock);
+	int seen = flag;
+	pthread_mutex_unlock(&lock);
+	return seen;
+}
+
+static void threads(void) {
+	pthread_t all[4];
+	for (long i = 0; i < 4; i++) pthread_create(&all[i], 0, add, (void *)(i + 1));
+	pthread_mutex_lock(&lock);
+	while (total < 10) pthread_cond_wait(&changed, &lock);
+	struct timespec soon;
+	clock_gettime(CLOCK_REALTIME, &soon);
+	SHOW(pthread_cond_timedwait(&changed, &lock, &soon));
+	pthread_mutex_unlock(&lock);
+	for (int i = 0; i < 4; i++) {
+		void *result;
+		pthread_join(all[i], &result);
+		SHOW(result);
+	}
+	pthread_create(&all[0], 0, raise_flag, 0);
+	while (!flag) {} // this has no system call
+	SHOW(pthread_join(all[0], 0));
+	flag = 0;
+	pthread_create(&all[0], 0, raise_flag, 0);
+	while (!locked_flag()) {}
+	pthread_join(all[0], 0);
+	pthread_attr_t attributes;
+	SHOW(pthread_getattr_np(pthread_self(), &attributes));
+}
+
+static void processes(char *self) {
+	pid_t child = fork();
+	if (!child) {
+		total = 0;
+		_exit(3);
+	}
+	SHOW(status_of(child));
+	SHOW(total);
+	SHOW(waitpid(-1, 0, WNOHANG));
+
+	int kept = open("/dev/null", O_RDONLY), closed = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	dup2(kept, 50);
+	dup3(closed, 51, O_CLOEXEC);
+	posix_spawn(&child, self, 0, 0, (char *[]){"other", "child", 0}, (char *[]){"WORD=hello", 0});
+	SHOW(status_of(child));
+	SHOW(posix_spawn(&child, "./missing", 0, 0, (char *[]){"x", 0}, 0));
+
+	int script = open("script", O_WRONLY | O_CREAT, 0755);
+	dprintf(script, "#!/bin/sh -e\nexit $1\n");
+	close(script);
+	if (!(child = vfork())) execl("./script", "script", "9", (char *)0), _exit(1);
+	siginfo_t info;
+	SHOW(waitid(P_PID, child, &info, WEXITED | WNOWAIT));
+	SHOW(info.si_status);
+	SHOW(status_of(child));
+	chmod("script", 0644);
+	SHOW(execl("./script", "script", (char *)0));
+
+	if (!(child = fork())) setpgid(0, 0), pause();
+	setpgid(child, child);
+	SHOW(kill(-child, SIGTERM));
+	SHOW(status_of(child));
+	SHOW(kill(child, 0));
+}
+
+static volatile int handled;
+static sigjmp_buf back;
+static char other_stack[1 << 16];
+
+static void count(int signal) { handled += signal; }
+
+static void recover(int signal, siginfo_t *info, void *context) {
+	char here;
+	(void)context;
+	SHOW(info->si_addr);
+	SHOW(&here > other_stack && &here < other_stack + sizeof other_stack);
+	siglongjmp(back, signal);
+}
+
+static void alarm_soon(void) { setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = 100000}, 0); }
+
+static void signals(void) {
+	int ends[2];
+	char byte;
+	pipe(ends);
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = count}, 0);
+	alarm_soon();
+	SHOW(read(ends[0], &byte, 1));
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = count, .sa_flags = SA_RESTART}, 0);
+	pid_t child = fork();
+	if (!child) usleep(300000), _exit(write(ends[1], "x", 1));
+	alarm_soon();
+	SHOW(read(ends[0], &byte, 1));
+	SHOW(status_of(child));
+
+	sigset_t set, none, pending;
+	sigemptyset(&none), sigemptyset(&set), sigaddset(&set, SIGUSR1);
+	signal(SIGUSR1, count);
+	sigprocmask(SIG_BLOCK, &set, 0);
+	raise(SIGUSR1), raise(SIGUSR1);
+	sigpending(&pending);
+	SHOW(sigismember(&pending, SIGUSR1));
+	SHOW(sigsuspend(&none));
+	SHOW(sigtimedwait(&set, 0, &(struct timespec){0, 1000}));
+	kill(getpid(), SIGUSR1);
+	SHOW(sigwaitinfo(&set, 0));
+	struct signalfd_siginfo got;
+	int fd = signalfd(-1, &set, SFD_NONBLOCK);
+	SHOW(read(fd, &got, sizeof got));
+	kill(getpid(), SIGUSR1);
+	SHOW(poll(&(struct pollfd){fd, POLLIN}, 1, 1000));
+	SHOW(read(fd, &got, sizeof got) + got.ssi_signo);
+	timer_t timer;
+	timer_create(CLOCK_MONOTONIC, &(struct sigevent){.sigev_value.sival_ptr = &timer, .sigev_signo = SIGUSR1}, &timer);
+	timer_settime(timer, 0, &(struct itimerspec){.it_value.tv_nsec = 1000000}, 0);
+	siginfo_t info;
+	SHOW(sigwaitinfo(&set, &info) + (info.si_value.sival_ptr == &timer));
+	SHOW(timer_delete(timer));
+	SHOW(handled);
+
+	sigaltstack(&(stack_t){other_stack, 0, sizeof other_stack}, 0);
+	sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = recover, .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESETHAND}, 0);
+	if (!sigsetjmp(back, 1)) *(volatile int *)24 = 1;
+
+	close(ends[0]);
+	if (!(child = fork())) _exit(write(ends[1], "x", 1));
+	SHOW(status_of(child));
+	signal(SIGPIPE, SIG_IGN);
+	SHOW(write(ends[1], "x", 1));
+}
+
+static int events_of(int epoll) {
+	struct epoll_event event = {0};
+	epoll_wait(epoll, &event, 1, 0);
+	return (int)event.events;
+}
+
+static int polled(int fd) {
+	struct pollfd one = {fd, POLLIN | POLLOUT | POLLRDHUP};
+	poll(&one, 1, 0);
+	return one.revents;
+}
+
+static void waiting(void) {
+	int epoll = epoll_create1(0), pair[2], unread;
+	static char data[1 << 20];
+	socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair);
+	SHOW(epoll_ctl(epoll, EPOLL_CTL_ADD, pair[0], &(struct epoll_event){EPOLLIN}));
+	SHOW(epoll_ctl(epoll, EPOLL_CTL_ADD, pair[0], &(struct epoll_event){EPOLLIN}));
+	SHOW(epoll_ctl(epoll, EPOLL_CTL_ADD, open("script", O_RDONLY), &(struct epoll_event){EPOLLIN}));
+	SHOW(events_of(epoll));
+	write(pair[1], "abc", 3);
+	SHOW(events_of(epoll) + 100 * events_of(epoll));
+	SHOW(polled(epoll));
+	SHOW(ioctl(pair[0], FIONREAD, &unread) + unread);
+	epoll_ctl(epoll, EPOLL_CTL_MOD, pair[0], &(struct epoll_event){EPOLLIN | EPOLLONESHOT});
+	SHOW(events_of(epoll));
+	write(pair[1], "d", 1);
+	SHOW(events_of(epoll));
+	read(pair[0], data, sizeof data);
+	epoll_ctl(epoll, EPOLL_CTL_MOD, pair[0], &(struct epoll_event){EPOLLOUT | EPOLLET});
+	SHOW(events_of(epoll));
+	SHOW(events_of(epoll));
+	while (write(pair[0], data, sizeof data) > 0) {}
+	SHOW(events_of(epoll));
+	while (read(pair[1], data, sizeof data) > 0) {}
+	SHOW(events_of(epoll));
+	shutdown(pair[1], SHUT_WR);
+	SHOW(polled(pair[0]));
+	close(pair[1]);
+	SHOW(polled(pair[0]));
+	close(pair[0]);
+	SHOW(events_of(epoll));
+
+	pipe2(pair, O_NONBLOCK);
+	while ((unread = write(pair[1], data, 1000)) == 1000) {}
+	SHOW(unread);
+
+	uint64_t value = 2;
+	int event = eventfd(0, EFD_NONBLOCK), timer = timerfd_create(CLOCK_MONOTONIC, 0);
+	SHOW(read(event, &value, 8));
+	write(event, &value, 8), write(event, &value, 8);
+	SHOW(polled(event));
+	SHOW((read(event, &value, 8), value));
+	timerfd_settime(timer, 0, &(struct itimerspec){.it_value.tv_nsec = 1000000}, 0);
+	fd_set set;
+	FD_ZERO(&set);
+	FD_SET(event, &set);
+	FD_SET(timer, &set);
+	SHOW(select(timer + 1, &set, 0, 0, 0));
+	SHOW(FD_ISSET(event, &set) + 2 * FD_ISSET(timer, &set));
+	SHOW((read(timer, &value, 8), value));
+}
+
+static void memory(void) {
+	sem_t *both = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	sem_init(both, 1, 0);
+	int segment = shmget(IPC_PRIVATE, 100, 0600), *counter = shmat(segment, 0, 0);
+	char name[64];
+	sprintf(name, "/lockstep-conformance-%d", getpid());
+	int file = shm_open(name, O_RDWR | O_CREAT | O_EXCL, 0600);
+	SHOW(ftruncate(file, 4096));
+	sem_t *named = sem_open(name, O_CREAT, 0600, 0);
+	pid_t child = fork();
+	if (!child) {
+		strcpy(mmap(0, 4096, PROT_WRITE, MAP_SHARED, shm_open(name, O_RDWR, 0), 0), "shared");
+		*counter = 42;
+		usleep(1000);
+		sem_post(both);
+		_exit(sem_wait(named));
+	}
+	SHOW(sem_wait(both) + *counter);
+	struct shmid_ds state;
+	SHOW(shmctl(segment, IPC_STAT, &state) + state.shm_nattch);
+	SHOW(shmctl(segment, IPC_RMID, 0));
+	sem_post(named);
+	SHOW(status_of(child));
+	char text[8] = "";
+	SHOW(pread(file, text, 6, 0));
+	puts(text);
+	SHOW(flock(file, LOCK_EX) + flock(shm_open(name, O_RDWR, 0), LOCK_EX | LOCK_NB));
+	SHOW(shm_unlink(name) + sem_unlink(name));
+	SHOW(shm_open(name, O_RDWR, 0));
+
+	char *large = malloc(1 << 20);
+	strcpy(large, "moved");
+	free(malloc(1 << 20));
+	puts(realloc(large, 64 << 20));
+}
+
+static void sockets(void) {
+	int on = 1, first = socket(AF_INET, SOCK_STREAM, 0), second = socket(AF_INET, SOCK_STREAM, 0);
+	struct sockaddr_in at = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+	socklen_t length = sizeof at;
+	setsockopt(first, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on), setsockopt(second, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
+	bind(first, (void *)&at, length), listen(first, 5), getsockname(first, (void *)&at, &length);
+	SHOW(bind(second, (void *)&at, length) + listen(second, 5));
+	close(first);
+	int client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	connect(client, (void *)&at, length);
+	SHOW(poll(&(struct pollfd){second, POLLIN}, 1, 5000));
+	int server = accept(second, 0, 0), pair[2];
+	SHOW(poll(&(struct pollfd){client, POLLOUT}, 1, 5000));
+	off_t offset = 2;
+	SHOW(sendfile(client, open("script", O_RDONLY), &(off_t){-5}, 7));
+	SHOW(sendfile(client, open("script", O_RDONLY), &offset, 7) + offset);
+
+	char control[CMSG_SPACE(sizeof server)] = "", text[8] = "";
+	struct msghdr message = {.msg_iov = &(struct iovec){text, 1}, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control};
+	*CMSG_FIRSTHDR(&message) = (struct cmsghdr){CMSG_LEN(sizeof server), SOL_SOCKET, SCM_RIGHTS};
+	memcpy(CMSG_DATA(CMSG_FIRSTHDR(&message)), &server, sizeof server);
+	socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+	SHOW(sendmsg(pair[0], &message, 0) + sendmsg(pair[0], &message, 0));
+	message.msg_iov->iov_len = sizeof text;
+	close(server);
+	memset(control, 0, sizeof control);
+	SHOW(recvmsg(pair[1], &message, 0));
+	memcpy(&server, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof server);
+	SHOW(recv(server, text, 7, MSG_WAITALL));
+	puts(text);
+
+	close(second);
+	client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	connect(client, (void *)&at, length);
+	poll(&(struct pollfd){client, POLLOUT}, 1, 5000);
+	SHOW(polled(client));
+	SHOW(getsockopt(client, SOL_SOCKET, SO_ERROR, &on, &length) + on);
+}
+
+static void users(void) {
+	struct stat state;
+	umask(027);
+	SHOW(fstat(open("masked", O_CREAT, 0777), &state) + state.st_mode);
+	SHOW(state.st_uid == getuid());
+	close(open("secret", O_CREAT, 0));
+	pid_t child = fork();
+	if (!child) {
+		chmod(".", 0555);
+		if (getuid() == 0) setuid(65534);
+		SHOW(open("secret", O_RDONLY));
+		SHOW(mkdir("folder", 0755));
+		SHOW(unlink("secret"));
+		SHOW(chown("secret", 0, 0));
+		SHOW(setuid(0));
+		_exit(0);
+	}
+	SHOW(status_of(child));
+	chmod(".", 0755);
+}
+
+int main(int count, char **args) {
+	setvbuf(stdout, 0, _IOLBF, 0);
+	if (count > 1) {
+		printf("%s %s %s %d %d\n", args[0], args[1], getenv("WORD"), fcntl(50, F_GETFD), fcntl(51, F_GETFD));
+		return 5;
+	}
+	threads();
+	processes(args[0]);
+	signals();
+	waiting();
+	memory();
+	sockets();
+	users();
+	puts("done");
+}

@@ -1,0 +1,128 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/ptrace"
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
+)
+
+// installed has patterns for what a machine sees of the real one: its programs and libraries, and the few files in /etc
+// without which these do not start.
+var installed = []string{
+	"/bin", "/sbin", "/lib", "/lib32", "/lib64", "/usr",
+	"/etc/alternatives", "/etc/ld.so.cache", "/etc/ld-musl-*", "/etc/os-release", "/etc/protocols", "/etc/services", "/etc/mime.types",
+	"/etc/java-*", "/etc/python3*", "/etc/ssl/openssl.cnf",
+}
+
+// roots has each kernel.Root by its mounts and by Cluster.Cache, which is another folder when they have other contents. So the runs of this process read the real files only once.
+var roots sync.Map
+
+// builtFolder has the program of a Traced build.
+const builtFolder = "/opt/lockstep"
+
+// root returns the real files that the machine sees.
+func (p *process) root() *kernel.Root {
+	m, v := p.m, p.program
+	own := m.Mounts
+	if v.Traced && v.Binary != "" {
+		own = append(slices.Clone(own), Mount{At: builtFolder + "/" + v.Args[0], From: v.Binary})
+	}
+	key := fmt.Sprintf("%q %q %q", p.r.cache, m.User, own)
+	if known, is := roots.Load(key); is {
+		return known.(*kernel.Root)
+	}
+	var mounts []kernel.Mount
+	for _, pattern := range installed {
+		paths, _ := filepath.Glob(pattern) // the patterns are valid
+		for _, path := range paths {
+			mounts = append(mounts, kernel.Mount{At: path, From: path})
+		}
+	}
+	for _, one := range own {
+		mounts = append(mounts, kernel.Mount{At: one.At, From: one.From, Owner: new(m.user())})
+	}
+	root, _ := roots.LoadOrStore(key, kernel.NewRoot(mounts))
+	return root.(*kernel.Root)
+}
+
+// user returns whom the programs of the machine run as.
+func (m *Machine) user() kernel.User {
+	switch m.User {
+	case "", "root":
+		return kernel.User{Name: "root"}
+	case "nobody":
+		return kernel.User{Name: m.User, UID: 65534, GID: 65534}
+	}
+	return kernel.User{Name: m.User, UID: 1000, GID: 1000}
+}
+
+// command returns a command of the machine for the driver ptrace.
+func (p *process) command(args []string) kernel.Program {
+	return kernel.Program{Path: args[0], Args: args, Env: p.m.environment(p.program.Env, true), Root: p.root(), User: p.m.user()}
+}
+
+// tracing returns the driver for the Traced programs and the commands of this start of the machine.
+func (p *process) tracing() (kernel.Driver, error) {
+	r := p.r
+	if r.tracer == nil {
+		var err error
+		if r.tracer, err = ptrace.NewTracer(); err != nil {
+			return nil, err
+		}
+	}
+	if p.traced == nil {
+		p.traced = r.tracer.Driver(p.seed, r.rules.Delayed)
+	}
+	return p.traced, nil
+}
+
+// tracedEnd tells the end of a process that ptrace has run, unless it has exited with a code.
+func tracedEnd(how kernel.Exit) (e programs.End, told bool) {
+	signal := how.Status.Signal()
+	name := unix.SignalName(signal)
+	switch {
+	case how.Hang != "":
+		what, stacks, _ := strings.Cut(how.Hang, "\n")
+		return programs.End{Kind: programs.Hung, How: "hangs: " + what, Details: stacks}, true
+	case how.Overflows:
+		return programs.End{Kind: programs.Killed, How: fmt.Sprintf("has run out of memory: its machine has more than %d GiB of shared memory and mapped files", kernel.MemoryBytes>>30)}, true
+	case how.Lost:
+		return programs.End{Kind: programs.Killed, How: "was killed by the real machine, which may lack memory"}, true
+	case !how.Status.Signaled():
+		return e, false
+	case signal == syscall.SIGABRT:
+		return programs.End{Kind: programs.Aborted, How: "has crashed with " + name, Details: how.Stack}, true
+	case how.Stack != "":
+		return programs.End{Kind: programs.Broke, How: "has crashed with " + name, Details: how.Stack}, true
+	}
+	return programs.End{Kind: programs.Failed, How: fmt.Sprintf("is ended by the signal %d (%v)", signal, signal)}, true
+}
+
+// childEnded is called at the end of a process that another one has started. A crash counts as one of the machine, although
+// that goes on. How else a child ends is the business of its parent.
+func (p *process) childEnded(child *kernel.Process, how kernel.Exit) {
+	e, told := tracedEnd(how)
+	if !told || e.Kind == programs.Failed {
+		return
+	}
+	p.flush()
+	e.How += " in its process " + child.Name()
+	e.Details = strings.TrimSpace(p.log.lastLines() + "\n" + e.Details)
+	p.m.rules.Judge(e)
+}
+
+// isMissing reports whether an exit code is that of a shell or a dynamic loader which cannot start a program.
+func isMissing(status syscall.WaitStatus) bool {
+	return status.ExitStatus() == 126 || status.ExitStatus() == 127
+}
