@@ -220,13 +220,13 @@ func TestDiskFaultsStayWithTheMachine(t *testing.T) {
 
 func TestFaultsWithoutAnEffectAreRefused(t *testing.T) {
 	for want, f := range map[string]Fault{
-		"faults[0].nodes: a node is listed twice":                                                     {Kind: Crash, Nodes: []uint64{2, 1, 2}},
-		"faults[0].nodes: a swap needs at least two nodes":                                            {Kind: SwapDisks, Role: RoleLeader},
+		"faults[0].nodes: a node is listed twice":                                                              {Kind: Crash, Nodes: []uint64{2, 1, 2}},
+		"faults[0].nodes: a swap needs at least two nodes":                                                     {Kind: SwapDisks, Role: RoleLeader},
 		"faults[0].on: a fault of this kind is injected into all targets at once and cannot wait for an event": {Kind: Ring, Role: RoleAll, On: OnWrite},
-		"faults[0].bytesPerSecond: 0 means no limit, so the fault has no effect":                      {Kind: ThrottleDisk, Role: RoleAll},
-		"faults[0].driftPPM: 0 means no drift, so the fault has no effect":                            {Kind: Drift, Role: RoleAll},
-		"faults[0].area: only bad-read can damage the end of the journal":                             {Kind: Rot, Role: RoleAll, Area: AreaTail},
-		"faults[0].periodNs: 0 is not within 10000000 to 86400000000000":                              {Kind: Flap, Role: RoleAll},
+		"faults[0].bytesPerSecond: 0 means no limit, so the fault has no effect":                               {Kind: ThrottleDisk, Role: RoleAll},
+		"faults[0].driftPPM: 0 means no drift, so the fault has no effect":                                     {Kind: Drift, Role: RoleAll},
+		"faults[0].area: only bad-read can damage the end of the journal":                                      {Kind: Rot, Role: RoleAll, Area: AreaTail},
+		"faults[0].periodNs: 0 is not within 10000000 to 86400000000000":                                       {Kind: Flap, Role: RoleAll},
 	} {
 		s := Defaults(1)
 		s.Faults = []Fault{f}
