@@ -57,6 +57,11 @@ var steps = []step{
 		code: []string{"simtest/programs/", "internal/sim/tools/harness/", "internal/sim/programs/*.go", "internal/sim/programs/bubble/", "internal/sim/programs/buildcache/", "internal/sim/world/"},
 	},
 	{
+		name: "any-program",
+		own:  []string{"examples/shop/"},
+		code: []string{"internal/sim/kernel/", "internal/sim/driver/ptrace/"},
+	},
+	{
 		name: "own-programs",
 		own:  []string{"test/whole/", "go.mod"},
 		code: []string{"simtest/expect/"},
