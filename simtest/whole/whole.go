@@ -1,4 +1,4 @@
-// Package whole tests unchanged Go programs in the simulator, from go test. A cluster file says which programs run on
+// Package whole tests unchanged programs in the simulator, from go test. A cluster file says which programs run on
 // which machines, and which faults are injected: see docs/simulate/cluster-file.md.
 //
 //	func TestCluster(t *testing.T) { whole.Run(t, "cluster.yaml") }

@@ -6,12 +6,12 @@
 // and signal handlers. A Thread executes in turns, and makes calls. The code itself is executed by a Driver, which this
 // package only knows through the interfaces in driver.go. driver_test.go has the smallest one.
 //
-// Each file adds its calls with define. A handler is a function such as sysOpenat. It need not end its call at once: the call may wait for the disk, or,
-// as in wait.go, until something happens, a timeout ends or a signal arrives.
+// Each file adds its calls with define. A handler is a function such as sysOpenat. It need not end its call at once: the
+// call may wait for the disk, or, as in wait.go, until something happens, a timeout ends or a signal arrives.
 //
 //	machine.go, process.go, thread.go   the three things; clone.go and exec.go make further ones; users.go has their owners
 //	call.go, wait.go, signal.go         a call, how it waits, and what interrupts it; inputs.go reads its arguments
-//	futex.go, eventfd.go, timers.go     what their names say; shared.go has shared memory
+//	futex.go, eventfd.go, timers.go     futexes, event descriptors and timers; shared.go has shared memory
 //	descriptors.go, poll.go, stream.go  descriptors, who waits until they are ready, and a driver's shortcut for them
 //	epoll.go, poll_select.go            further ways to wait for them
 //	file*.go, path*.go, special*.go     files on the disk, their names, and /proc, /dev and /etc

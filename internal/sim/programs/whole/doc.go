@@ -1,12 +1,12 @@
-// Package whole is the guest of package world that runs unchanged Go programs, such as etcd. Package native gives each
-// a real process, and package kernel answers its system calls. Package programs has the rules by which a run is drawn
-// and judged. docs/simulate/whole-programs.md is the manual.
+// Package whole is the guest of package world that runs unchanged programs, such as etcd. A driver gives each a real
+// process: package native for Go, and package ptrace for all others. Package kernel answers their system calls. Package
+// programs has the rules by which a run is drawn and judged. docs/simulate/whole-programs.md is the manual.
 //
 //	cluster.go   the machines and their programs
 //	run.go       a run, and its machines
 //	process.go   starts a program on a machine of package kernel
-//	traced.go   programs of any language, and what they see of the real machine
-//	prepare.go  the command that makes a machine's first disk; ready.go has the one that a run waits for
+//	traced.go    programs of any language, and what they see of the real machine
+//	prepare.go   the command that makes a machine's first disk; ready.go has the one that a run waits for
 //	log.go       what it prints
 //	files.go     what the timeline says about its files
 //	ends.go      how a process has ended
