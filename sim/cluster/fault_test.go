@@ -188,7 +188,7 @@ func TestKindsHaveActions(t *testing.T) {
 	for _, k := range schedule.Kinds() {
 		does := w.Kind(k.Name)
 		switch {
-		case k.Runs == schedule.Whole: // package whole says what these do
+		case k.Runs == schedule.Whole || k.Runs == schedule.TestsOrWhole: // the runs of programs say what these do
 		case does.Begin == nil:
 			t.Errorf("%s does nothing: add it to internal/sim/world, or to defineFaults", k.Name)
 		case (does.End == nil) != (k.Span == schedule.Momentary) && k.Name != GiveUp: // GiveUp plans the end itself

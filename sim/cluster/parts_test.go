@@ -68,18 +68,21 @@ func TestDifference(t *testing.T) {
 	}
 }
 
-// TestThePagesScheduleRuns runs the complete example of docs/reference/schedule.md. The run must pass, and
-// all faults of the example must strike.
+// TestThePagesScheduleRuns runs the engine's complete example in docs/reference/schedule.md. The run must pass, and
+// all faults of the example must happen. The example of a schedule of programs must be valid.
 func TestThePagesScheduleRuns(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/schedule.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	examples := regexp.MustCompile("(?s)```json\n({[^`]*\"version\": [0-9].*?)```").FindAllSubmatch(page, -1)
-	if len(examples) != 1 {
-		t.Fatalf("%d complete examples, want 1", len(examples))
+	if len(examples) != 2 {
+		t.Fatalf("%d complete examples, want one for programs and one for the engine", len(examples))
 	}
-	s, err := ParseSchedule(examples[0][1])
+	if s, err := schedule.Parse(examples[0][1]); err != nil || !s.Programs {
+		t.Errorf("the first example is no schedule of programs: %v", err)
+	}
+	s, err := ParseSchedule(examples[1][1])
 	if err != nil {
 		t.Fatal(err)
 	}
