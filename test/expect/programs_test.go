@@ -96,7 +96,7 @@ func TestSometimesIsDecidedByAllShards(t *testing.T) {
 	for name, c := range map[string]struct {
 		seeds, want string
 		fails       bool
-	}{"with": {"1..2", "in 1 of 2 runs, first with seed 2", false}, "outside": {"3..4", "exit code 4", true}} {
+	}{"with": {"1..2", "in 1 of 2 runs, first with seed 2", false}, "outside": {"3..4", "exited with code 4", true}} {
 		for _, shard := range []string{"0", "1"} {
 			sim(false, "PASS", "sweep", "--seeds", c.seeds, "--shard", shard+"/2", "--workers", "1", "--report", filepath.Join(dir, name+shard+".json"))
 		}
