@@ -56,7 +56,8 @@ commands() {
 flags() {
   local command name form
   for command in adapter sim; do commands "$command"; done | while read -ra command; do
-    "$new/${command[0]}" "${command[@]:1}" --help | grep -qE "^  ${command[*]}( |\$)" || echo "command: ${command[*]}"
+    # With -q, grep could exit while the command still writes, which would fail the pipeline.
+    "$new/${command[0]}" "${command[@]:1}" --help | grep -E "^  ${command[*]}( |\$)" >/dev/null || echo "command: ${command[*]}"
     "$old/bin/${command[0]}" "${command[@]:1}" --help | section "Flags:" | grep -oE '^ +(-[a-z], )?--[a-z-]+' | grep -oE -- '-[a-z-]+' | while read -r name; do
       case $name in --*) set -- "$name" "$name=1" "$name=1s" ;; *) set -- "$name" "${name}1" "${name}1s" ;; esac
       for form; do

@@ -53,4 +53,4 @@ func (e *Exploration) runs() uint64 { return e.Curve[len(e.Curve)-1].Runs }
 func (e *Exploration) missing() uint64 { return uint64(max(e.Unseen, 0) + 0.5) }
 
 // MatrixTitle is the title of the table that shows a Matrix.
-const MatrixTitle = "Faults by the protocol phase in which they were injected, in runs"
+const MatrixTitle = "Faults by protocol phase of the groups that they struck, in runs"
