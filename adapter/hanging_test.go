@@ -11,7 +11,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestOperatorsSeeAHangingTransaction deletes the coordinator of an open transaction, and then aborts it as the manual says.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestAConsumerGroupContinuesOnAnotherNode lets a group read some records, and then kills the node that

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/examples/kv/store"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestANodeOfAStaticClusterIsReadyWithoutACopy has a state on nodes that never report its leader to the first node.

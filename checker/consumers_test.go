@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // assigned returns the answer that gives partitions of the topic "t" to a member of the group "g".

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // timed returns a batch with one record. ms is the record's timestamp in the virtual time of the

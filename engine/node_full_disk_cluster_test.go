@@ -10,8 +10,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // newCrammed returns a managed cluster of three nodes with the given number of topics, for tests

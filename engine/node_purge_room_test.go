@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // newCrampedWorld deletes the secret records of three nodes. Then it leaves the first two less room than a

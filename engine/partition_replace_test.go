@@ -9,8 +9,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // smallFiles makes segments small and checkpoints frequent.

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/files"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest/programs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // rules has what storage programs rely on. Each begins with an empty folder.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestEachSeedIsACrashPoint checks that the seeds of a workload select every combination of a disk

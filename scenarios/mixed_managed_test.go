@@ -3,7 +3,7 @@ package scenarios
 import (
 	"testing"
 
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestNineOfTenClustersAreManaged checks that the default scenarios simulate what is shipped, and static clusters, too.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestRareLoadsAndFaultsOfMixed tests rare loads and rare faults of the scenario "mixed". For each of

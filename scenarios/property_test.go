@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // The tests in this file draw schedules field by field with the library rapid, independently of the

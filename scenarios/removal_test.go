@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // traced runs a schedule and appends the events of the run to `events`. It ends the load soon after

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestOneLeaderInEachTerm runs the work of the leader on each machine. No two programs may get the same term,

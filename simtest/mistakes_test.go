@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // flaw is an environment variable that selects a mistake in Apply or in a program.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestWorkers has a program whose goroutines take numbers at the same moment. It only runs for

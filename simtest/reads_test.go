@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // ledger is a state that every program reads. Its copies may be saved while commands are applied.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // shelf is the old version of a program.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestProgramsWaitAndReadSlowly lets each program wait for its own command, and then take its time with a read, also

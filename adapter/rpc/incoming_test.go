@@ -22,7 +22,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/rpc/raftpb"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // rawClient writes HTTP/2 frames as it likes, and ignores all answers.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/bench"
 	"github.com/lockstep-log/lockstep/internal/processes"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestBenchFailover runs the benchmark with few kills and pauses of the leader, and checks that

@@ -19,7 +19,7 @@ import (
 	"github.com/creack/pty"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // gate is a writer that collects the bytes written to it. While `hold` is locked, writes block,

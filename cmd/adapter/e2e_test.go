@@ -18,9 +18,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/live"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // The tests send a text of numbered lines to a cluster, one batch of lines at a time. The text is

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/live"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestRecordsAreDeletedAndFilesInspected checks the commands delete-records and inspect. It also

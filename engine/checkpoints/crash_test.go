@@ -6,8 +6,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // procedure is one way to change the checkpoint on the disk, for example a commit. The test ends

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/groups"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestNoPartitionHasTwoReaders starts, crashes and stops readers at random. Meanwhile topics

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/groups"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // topics is a cluster's topics. It implements groups.Topics.

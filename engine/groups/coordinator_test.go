@@ -10,9 +10,9 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/eventloop"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // world has a coordinator whose node replicates its entries at once, or not at all.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestFirstSince compares FirstSince with a search through all records, for every codec. The

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // worn returns a simulated disk with a log. The log has a checkpoint at index 100, several sealed

@@ -10,8 +10,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // rotTwice damages two bytes of a file, in different sectors if the file has more than one.

@@ -14,7 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // transacted is a compacted log with transactions. It also plays their coordinator.

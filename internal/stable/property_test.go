@@ -18,7 +18,7 @@ import (
 	"unique"
 	"unsafe"
 
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // Package reflect cannot make types that have names or refer to themselves.

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestOnlyTheSeedThatKillsItsWorkerFails checks a sweep in which some runs end or block their

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestBeyondAndDamageAreScenarios(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestSweepOfAShardWithATimeLimit(t *testing.T) {

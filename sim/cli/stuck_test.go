@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // stuckLines maps a seed to the line at which the state machine of testdata/stuck fails.

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	_ "github.com/lockstep-log/lockstep/internal/sim/programs/whole" // has an oracle and excuses, too
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // simulatorSource returns the code of each package that may have oracles, without tests and comments.

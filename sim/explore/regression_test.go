@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestRegressionCompiles vets and runs generated tests as if they were in

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest/programs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // atomicMethods returns a function that gives out the numbers from 1. The bug is to read and write in two steps.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest/programs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestMockInACleanup only runs for TestCleanupsFailARun. The environment says where the mock is made.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest/programs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // flaw is an environment variable that selects a mistake.

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/files"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/simtest/programs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // planted has worlds with a bug that only chance in the network or on the disk shows, and without it.

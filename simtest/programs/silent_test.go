@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/simtest/programs"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // visit adds a server, and a client that connects to it ten times a second, so that a run proves something.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/simtest/whole"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 func TestCounter(t *testing.T) { whole.Run(t, "testdata/cluster.yaml") }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestWorkOfTheLeader runs work on the node that leads, and then stops that node. The work must end there,

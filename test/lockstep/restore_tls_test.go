@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/test/shorttest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestRestoreWithTLS checks that nodes with TLS are not taken for absent ones: by a restore, by an old node, by one

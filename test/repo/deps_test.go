@@ -21,7 +21,7 @@ const module = "github.com/lockstep-log/lockstep"
 // Test files may import any package. engine_free_test.go keeps all of internal/sim but enginesim free of the engine.
 const floors = `
 	0: engine/internal/crc
-	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/driver/overlay internal/durable internal/freeport internal/sim/excuse internal/sim/programs/buildcache internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
+	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/driver/overlay internal/durable internal/freeport internal/shorttest internal/sim/excuse internal/sim/programs/buildcache internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
 	2: internal/sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
 	3: internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	4: internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // describe returns all that a file says, without the paths of this machine.

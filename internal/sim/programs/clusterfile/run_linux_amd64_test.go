@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // forgetful is a server that promises a number before it has synced it, and finds that out after a restart.

@@ -9,8 +9,8 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // load describes random operations on one object.

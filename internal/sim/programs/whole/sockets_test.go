@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 const socketsProgram = "./testdata/sockets"

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
 	"github.com/lockstep-log/lockstep/sim/story"
-	"github.com/lockstep-log/lockstep/test/shorttest"
 )
 
 // TestLinearizabilityPictures checks the pictures of a run in which a client read outdated offsets.
