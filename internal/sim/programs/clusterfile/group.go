@@ -36,12 +36,13 @@ type program struct {
 	Version, Binary string
 	Line            *template // the arguments, if they are one text
 	Args, Env       []template
-	Run             *command `json:",omitzero"` // in place of a Binary
-	Traced          bool     `json:",omitzero"`
+	Run             *command  `json:",omitzero"` // in place of a Binary
+	Traced          bool      `json:",omitzero"`
+	Image           *imageUse `json:",omitzero"`
 }
 
 var (
-	programKeys = []string{"build", "run", "args", "env", "tags", "ldflags"} // a version may replace these
+	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
 	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
@@ -70,7 +71,7 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 			}
 			g.Versions = append(g.Versions, r.program(v, builds))
 		}
-		g.Files, g.Mounts, g.User = r.files(keys["files"]), r.mounts(keys["mount"]), r.user(keys["user"])
+		g.Files, g.Mounts, g.User = r.files(keys["files"]), r.mounts(keys["mount"]), r.user(keys["user"], g)
 		g.Prepare, g.Ready, g.faults = r.command(keys["prepare"], "prepare"), r.command(keys["ready"], "ready"), keys["faults"]
 		r.checkUseOf(g, keys, what)
 		all = append(all, g)
@@ -97,6 +98,10 @@ func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
 func (r *reader) program(v version, builds map[string]*build) program {
 	p := program{Version: v.name, Env: r.env(v.keys["env"])}
 	p.Line, p.Args = r.args(v.keys["args"])
+	if v.keys["image"] != nil {
+		p.Image, p.Run, p.Traced = r.image(v), r.command(v.keys["run"], "run"), true
+		return p
+	}
 	if v.keys["run"] == nil {
 		b := r.build(v)
 		p.Binary = b.key()
@@ -126,7 +131,7 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 		} else {
 			maps.Copy(v.keys, r.fields(e.value, "a version", "build: ./cmd/db", programKeys...))
 		}
-		if v.keys["build"] == nil && v.keys["run"] == nil || e.name == "" {
+		if !namesProgram(v.keys) || e.name == "" {
 			r.fail(e.key, "a version needs a name and a build, as in new: ./cmd/%s", g.Name)
 			return nil
 		}
@@ -135,12 +140,16 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 	switch {
 	case len(all) > 0:
 		return all
-	case keys["build"] == nil && keys["run"] == nil:
-		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run", g.Name)
+	case !namesProgram(keys):
+		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run, or an image", g.Name)
 		return nil
 	default:
 		return []version{{keys: keys}}
 	}
+}
+
+func namesProgram(keys map[string]*yaml.Node) bool {
+	return keys["build"] != nil || keys["run"] != nil || keys["image"] != nil
 }
 
 // build reads what is built for a version, and how.

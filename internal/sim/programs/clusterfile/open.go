@@ -99,6 +99,11 @@ func Sources(ctx context.Context, path string) (paths []string, err error) {
 // build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
 // have changed. The name of the folder depends only on its contents.
 func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io.Writer) (folder *buildcache.Folder, changed int, err error) {
+	for _, g := range slices.Concat(f.Servers, f.Clients) {
+		if slices.ContainsFunc(g.Versions, func(p program) bool { return p.Image != nil }) {
+			return nil, 0, fmt.Errorf("%s: images cannot be run yet", g.Name)
+		}
+	}
 	sums, binaries := map[string]string{}, map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
 		b := f.builds[key]

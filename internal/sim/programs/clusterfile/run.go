@@ -82,8 +82,12 @@ func (r *reader) wordsOf(c *command, s scope) (words []string) {
 
 var userName = regexp.MustCompile(`^[A-Za-z_][\w.-]{0,31}$`)
 
-func (r *reader) user(n *yaml.Node) string {
+// user reads the user of a group. That of an image is checked when the image is there.
+func (r *reader) user(n *yaml.Node, g *group) string {
 	name := r.word(n, "user")
+	if !slices.ContainsFunc(g.Versions, func(p program) bool { return p.Image == nil }) {
+		return name
+	}
 	if n != nil && !userName.MatchString(name) {
 		r.fail(n, "%q cannot be the name of a user; write one such as postgres, which need not exist on this machine", name)
 	}
