@@ -43,6 +43,10 @@ type ends struct {
 	gaveUp  bool     // a process has given up, and none has succeeded since
 	damaged bool     // a fault has damaged or replaced the disk
 	held    bool     // the server has given up too often, and is not started again
+
+	// A fault has last killed a child of this process, at this time.
+	lostChild   *world.Process
+	lostChildAt sim.Time
 }
 
 const (
@@ -50,6 +54,8 @@ const (
 	provingTime = 3 * time.Second
 	// mostLateEnds is how often a server may give up after the faults. The first end may still be due to them.
 	mostLateEnds = 2
+	// followingTime is for how long after the loss of a child the exit of a server counts as a part of that fault.
+	followingTime = 10 * time.Second
 )
 
 // Judge reports an end that fails the run by itself: any but a success of a client, and a crash of a server. The guest
@@ -100,11 +106,25 @@ func (m *Machine) Exit(e End) {
 
 // GivesUp reports whether an end is that of a server which should have gone on. It must be called before Exit.
 func (m *Machine) GivesUp(e End) bool {
-	if m.Server == nil || m.Server.Process().Stopping() {
+	if m.Server == nil || m.Server.Process().Stopping() || m.FollowsChild(e) {
 		return false
 	}
 	finished := e.Kind == Succeeded || e.Kind == Returned
 	return !finished || !m.run.settings.ServersMayFinish
+}
+
+// LosesChild must be called when a fault kills a child of a server's process.
+func (m *Machine) LosesChild() {
+	m.ends.lostChild, m.ends.lostChildAt = m.Server.Process(), m.run.w.Now()
+}
+
+// FollowsChild reports whether a server exits because a fault has killed its child, as a shell does. That is like a
+// crash which a fault has caused. An abort is not excused, because handling the loss of a child is what the fault tests.
+func (m *Machine) FollowsChild(e End) bool {
+	if m.ends.lostChild == nil || m.ends.lostChild != m.Server.Process() {
+		return false
+	}
+	return (e.Kind == Succeeded || e.Kind == Failed) && m.run.w.Now()-m.ends.lostChildAt <= sim.Time(followingTime)
 }
 
 // gaveUp counts such an end. A server may give up because of a fault, but not again and again afterwards.

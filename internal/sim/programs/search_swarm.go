@@ -48,7 +48,7 @@ func (t *Search) someServers(draw *sim.Rand) []uint64 {
 
 // atCalls has the kinds that change the outcome of a single call.
 var atCalls = []string{
-	schedule.Crash, schedule.PowerLoss, schedule.Pause,
+	schedule.Crash, schedule.PowerLoss, schedule.Pause, schedule.KillChild,
 	schedule.StallDisk, schedule.FailSync, schedule.SyncErrors, schedule.FullDisk, schedule.Shortage,
 }
 

@@ -308,6 +308,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 	}
 	c.oneOf(at+".role", f.Role, "", RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll)
 	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog)
+	c.between(at+".child", int64(f.Child), 0, maxNth)
 	c.between(at+".nth", int64(f.Nth), 0, maxNth)
 	c.between(at+".bytesPerSecond", f.BytesPerSecond, 0, maxBytes)
 	c.between(at+".bytes", f.Bytes, 0, maxBytes)

@@ -135,6 +135,10 @@ type Fault struct {
 
 	// Version names the build with which the targets of an upgrade come back.
 	Version string `json:"version,omitempty"`
+
+	// Child is the process that KillChild kills: 0 is the youngest, 1 the one before it, and so on. After the oldest
+	// comes the youngest again.
+	Child int `json:"child,omitempty"`
 }
 
 // Roles, triggers and directions of a Fault.

@@ -35,6 +35,9 @@ const (
 	// Upgrade stops the targets cleanly. When the fault ends, they start with the build Version, and keep it for good.
 	// A rollback is an upgrade to an older version.
 	Upgrade = "upgrade"
+	// KillChild kills one of the processes that a target's first process has started, as the OOM killer does. Child
+	// says which. The other processes go on.
+	KillChild = "kill-child"
 	// Partition cuts the targets off from all other nodes, in both directions.
 	Partition = "partition"
 	// OneWay cuts the links between the targets and all other nodes in one direction.
@@ -172,6 +175,11 @@ var kinds = []Kind{
 			}
 			return "", ""
 		},
+	},
+	{
+		Name: KillChild, Family: processes, Title: "SIGKILL for a child process of", Span: Momentary, Runs: Whole,
+		// Young processes are more likely, because they tend to serve the requests.
+		Draw: func(f *Fault, draw *sim.Rand) { f.Child = draw.Pick(2 << draw.Below(6)) },
 	},
 
 	{

@@ -15,6 +15,11 @@ type Kind struct {
 	Healed bool
 	// May reports whether a fault may strike this target now. If May is nil, it always may.
 	May func(target *Machine) bool
+	// Victim names what a fault that begins now would strike on a target, for the timeline. If it returns "", there is
+	// nothing, and the target is left out. It may be nil.
+	Victim func(f *schedule.Fault, target *Machine) string
+	// NoVictim continues a sentence that begins with such a target.
+	NoVictim string
 	// Incidental means that what succeeds during such faults proves nothing about faults: see runs.Result.Unproven.
 	Incidental bool
 

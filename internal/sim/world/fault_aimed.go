@@ -65,7 +65,12 @@ func (m *Machine) Reach(on, place string) {
 		if named.HoldsSyncs {
 			m.disk.HoldSyncs(w.Now() + named.DelayNs)
 		}
-		w.Kernel.After(time.Duration(named.DelayNs), func() { w.Begin(&named, []*Machine{m}) })
+		w.Kernel.After(time.Duration(named.DelayNs), func() {
+			w.Begin(&named, []*Machine{m})
+			if w.inVain[&named] {
+				w.inVain[a.fault] = true
+			}
+		})
 		return true
 	})
 }

@@ -3,6 +3,7 @@ package world
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
@@ -85,10 +86,19 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 	if w.healed || w.lifted {
 		return
 	}
+	victims := ""
+	if w.kinds[f.Kind].Victim != nil {
+		targets, victims = w.victims(f, targets)
+		if len(targets) == 0 {
+			w.count.skipped++
+			w.inVain[f] = true
+			return
+		}
+	}
 	w.faults[f.Kind]++
 	w.begun = append(w.begun, f)
 	w.recordFault(f, targets, 0)
-	strike := &runs.Strike{Kind: f.Kind, Text: w.Tell(schedule.Text, f, targets), Nodes: IDs(targets), AtNs: w.Now()}
+	strike := &runs.Strike{Kind: f.Kind, Text: w.Tell(schedule.Text, f, targets) + victims, Nodes: IDs(targets), AtNs: w.Now()}
 	w.strikes = append(w.strikes, strike)
 	w.Mark(timeline.Mark{Kind: timeline.MarkFault, Text: strike.Text, Nodes: strike.Nodes})
 	w.Watch.Changing()
@@ -104,6 +114,17 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 	a := &activeFault{fault: f, targets: targets, strike: strike}
 	w.active = append(w.active, a)
 	w.Kernel.After(time.Duration(f.ForNs), func() { w.undo(a) })
+}
+
+// victims returns the targets that have a Kind.Victim, and the text that names these victims after the fault.
+func (w *World) victims(f *schedule.Fault, targets []*Machine) (having []*Machine, text string) {
+	var names []string
+	for _, m := range targets {
+		if name := w.kinds[f.Kind].Victim(f, m); name != "" {
+			having, names = append(having, m), append(names, name)
+		}
+	}
+	return having, ": " + strings.Join(names, ", ")
 }
 
 // undo ends a fault. Further calls do nothing.
@@ -221,6 +242,8 @@ func (w *World) missed() (all []string) {
 		case struck[f] && schedule.Idle(f):
 			all = append(all, fmt.Sprintf("faults[%d], %s at %v, had no effect: it has no forNs, so it ended at once", i, f.Kind, schedule.Rounded(f.AtNs)))
 			continue
+		case !struck[f] && w.inVain[f]:
+			why = "its target " + w.kinds[f.Kind].NoVictim
 		case struck[f] || w.wheres[i] != "":
 			continue
 		case f.AtNs >= w.Schedule.DurationNs || w.loadedNs+f.AtNs >= w.healedNs || f.On == schedule.OnTime && w.loadedNs+f.AtNs+f.DelayNs >= w.healedNs:

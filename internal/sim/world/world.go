@@ -43,8 +43,9 @@ type World struct {
 	flapping    []*flapping
 	swaps       []swap // present swaps of disks between machines
 	strikes     []*runs.Strike
-	wheres      map[int]string // see runs.Result.Wheres
-	faults      map[string]int // how often each kind has struck
+	wheres      map[int]string           // see runs.Result.Wheres
+	inVain      map[*schedule.Fault]bool // the faults that have found no Kind.Victim
+	faults      map[string]int           // how often each kind has struck
 	underFaults underFaults
 	marks       []timeline.Mark
 }
@@ -55,6 +56,7 @@ func New(s schedule.Schedule, o runs.Options) *World {
 	w := &World{
 		State:  State{Schedule: &s, k: k, clientLinks: map[[2]netmodel.Addr]*Link{}},
 		Kernel: k, Found: runs.NewFindings(k.Now), options: o, kinds: maps.Clone(kinds), faults: map[string]int{}, wheres: map[int]string{},
+		inVain: map[*schedule.Fault]bool{},
 		Probes: map[string]uint64{},
 	}
 	k.SetSink(o.Sink)

@@ -161,6 +161,8 @@ func (r *reader) faults(n *yaml.Node, c *whole.Cluster, mostServers int) (kinds 
 			r.fail(w.key, "there is no kind of fault %q for whole programs; write usual, none, or some of %s", w.name, strings.Join(possible, ", "))
 		case w.name == schedule.Upgrade && !slices.Contains(c.UsualFaults(), w.name):
 			r.fail(w.key, "there is nothing to upgrade to; give a server two versions instead of its build")
+		case w.name == schedule.KillChild && !slices.Contains(c.UsualFaults(), w.name):
+			r.fail(w.key, noChildren)
 		case w.name == schedule.SwapDisks && mostServers < 2:
 			r.fail(w.key, "%s needs at least two servers; raise count, or remove this kind", w.name)
 		default:
@@ -181,6 +183,7 @@ func (r *reader) faultsOfGroups(f *file, mostServers int) {
 		kinds := usual
 		if g.faults != nil {
 			kinds = r.faults(g.faults, &f.Trial.Cluster, mostServers)
+			r.refuseKillChild(g)
 		}
 		g.Faults, all = append([]string{}, kinds...), append(all, kinds...)
 	}
@@ -188,6 +191,17 @@ func (r *reader) faultsOfGroups(f *file, mostServers int) {
 	for _, k := range schedule.Kinds() {
 		if slices.Contains(all, k.Name) {
 			f.Trial.Faults = append(f.Trial.Faults, k.Name)
+		}
+	}
+}
+
+const noChildren = schedule.KillChild + " needs a server with run, because a build has no child processes; remove this kind"
+
+// refuseKillChild fails if the faults of a group that cannot have children name that kind.
+func (r *reader) refuseKillChild(g *group) {
+	for _, w := range r.words(g.faults, "a kind of fault") {
+		if w.name == schedule.KillChild && !slices.ContainsFunc(g.Versions, func(p program) bool { return p.Traced }) {
+			r.fail(w.key, noChildren)
 		}
 	}
 }

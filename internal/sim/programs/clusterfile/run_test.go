@@ -107,3 +107,25 @@ func TestDamagedCommands(t *testing.T) {
 		t.Errorf("%d files were accepted, so the test shows little", accepted)
 	}
 }
+
+func TestOnlyServersWithRunLoseChildren(t *testing.T) {
+	for servers, want := range map[string]string{
+		"{a: {run: a}}":                  "drawn",
+		"{a: {build: ./counter}}":        "not drawn",
+		"{a: {run: a, faults: [crash]}}": "not drawn",
+		"{a: {run: a, faults: kill-child}, b: {build: ./counter}}": "drawn",
+		"{a: {run: a}, b: {build: ./counter, faults: kill-child}}": noChildren,
+		"{a: {build: ./counter}}\nfaults: [crash, kill-child]":     noChildren,
+	} {
+		f, err := parse(sample, []byte("servers: "+servers))
+		got := fmt.Sprint(err)
+		if err == nil && slices.Contains(f.Trial.Faults, schedule.KillChild) {
+			got = "drawn"
+		} else if err == nil {
+			got = "not drawn"
+		}
+		if got != want && !strings.HasSuffix(got, ": "+want) {
+			t.Errorf("%s: %s", servers, got)
+		}
+	}
+}

@@ -19,7 +19,11 @@ func (r *run) ended(p *process) {
 	p.flush()
 	m, e := p.m.rules, p.howItEnded()
 	m.Judge(e)
-	p.noticeHopeless(e)
+	if m.FollowsChild(e) {
+		e.How = "after the loss of its child, it " + e.How
+	} else {
+		p.noticeHopeless(e)
+	}
 	if m.GivesUp(e) {
 		// Ends that differ only in numbers count as one.
 		r.w.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + e.How}).Message]++

@@ -13,7 +13,23 @@ func (c *Cluster) UsualFaults() []string {
 	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return len(m.Versions) > 1 }) {
 		kinds = append(kinds, schedule.Upgrade)
 	}
+	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return m.mayHaveChildren() }) {
+		kinds = append(kinds, schedule.KillChild)
+	}
 	return kinds
+}
+
+// mayHaveChildren reports whether a version of the machine's program is able to start processes.
+func (m *Machine) mayHaveChildren() bool {
+	return slices.ContainsFunc(m.Versions, func(p Program) bool { return p.Traced })
+}
+
+// allows reports whether seeds may inject faults of a kind on a server.
+func (m *Machine) allows(kind string) bool {
+	if kind == schedule.KillChild && !m.mayHaveChildren() {
+		return false
+	}
+	return m.Faults == nil || slices.Contains(m.Faults, kind)
 }
 
 // Schedule draws the run of a seed.
@@ -47,7 +63,7 @@ func (c *Cluster) confine(s *schedule.Schedule) {
 		}
 		var allowed []uint64
 		for i, m := range c.Servers {
-			if m.Faults == nil || slices.Contains(m.Faults, f.Kind) {
+			if m.allows(f.Kind) {
 				allowed = append(allowed, uint64(i+1))
 			}
 		}

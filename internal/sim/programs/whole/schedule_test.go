@@ -13,7 +13,8 @@ import (
 
 func TestWhatSeedsDraw(t *testing.T) {
 	versions := []Program{{Version: "1"}, {Version: "2"}, {Version: "3"}}
-	trial := Trial{Cluster: Cluster{Servers: []Machine{{Versions: versions}, {Versions: versions}, {Versions: versions[:1]}}}, Duration: 15 * time.Second, Settle: time.Minute}
+	traced := []Program{{Version: "1", Traced: true}}
+	trial := Trial{Cluster: Cluster{Servers: []Machine{{Versions: versions}, {Versions: versions}, {Versions: traced}}}, Duration: 15 * time.Second, Settle: time.Minute}
 	for _, k := range schedule.Kinds() {
 		if k.ForWhole() {
 			trial.Faults = append(trial.Faults, k.Name)
@@ -35,6 +36,8 @@ func TestWhatSeedsDraw(t *testing.T) {
 					t.Errorf("seed %d: server %d goes %d versions ahead", seed, f.Nodes[0], step)
 				}
 				has["rollback"] = has["rollback"] || step < 0
+			case f.Kind == schedule.KillChild && !slices.Equal(f.Nodes, []uint64{3}):
+				t.Errorf("seed %d kills a child of the servers %v", seed, f.Nodes)
 			case f.On == schedule.OnIO && f.Nth > 100:
 				has["late operation"] = true
 			case f.On == schedule.OnIO && f.Nth > 3:

@@ -46,6 +46,7 @@ func kindEdits() []func(f *schedule.Fault) {
 		func(f *schedule.Fault) { f.PeriodNs = halved(f.PeriodNs) },
 		func(f *schedule.Fault) { f.DriftPPM /= 2 },
 		func(f *schedule.Fault) { f.SlowPPM /= 2 },
+		func(f *schedule.Fault) { f.Child = 0 },
 	}
 	for _, mode := range []string{"all", "prefix", "subset", "torn"} {
 		list = append(list, func(f *schedule.Fault) {
