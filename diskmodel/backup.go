@@ -11,6 +11,7 @@ type copiedNode struct {
 	dir   bool
 	bytes []byte
 	stamp Stamp
+	same  string // an earlier name of the same file, or empty
 }
 
 // Backup copies the files and directories as processes see them, including what is not durable yet.
@@ -20,10 +21,16 @@ func (d *Disk) Backup() *Backup {
 	if !d.lost {
 		b.root = d.root.stamp
 	}
+	first := map[*node]string{}
 	for _, name := range d.Names() {
 		n := d.lookup(name)
+		if same, seen := first[n]; seen {
+			b.nodes = append(b.nodes, copiedNode{name: name, same: same})
+			continue
+		}
+		first[n] = name
 		bytes, _ := d.ReadRaw(name)
-		b.nodes = append(b.nodes, copiedNode{name, n.dir != nil, bytes, n.stamp})
+		b.nodes = append(b.nodes, copiedNode{name: name, dir: n.dir != nil, bytes: bytes, stamp: n.stamp})
 	}
 	return b
 }
@@ -33,6 +40,10 @@ func (d *Disk) Backup() *Backup {
 func (d *Disk) Restore(b *Backup) {
 	d.Replace()
 	for _, one := range b.nodes { // a directory comes before its entries
+		if one.same != "" {
+			d.PlaceLink(one.same, one.name)
+			continue
+		}
 		dir, base := d.parent(one.name)
 		n := d.newNode(one.dir)
 		n.stamp = one.stamp

@@ -52,11 +52,16 @@ func (d *Disk) Damaged() []Damage {
 		return nil
 	}
 	for _, n := range d.files {
-		if !n.at.set() {
+		if !n.named().at.set() {
 			continue
 		}
-		if n.entryLost {
+		if n.entryLost && n.at.set() {
 			out = append(out, Damage{Name: n.name, Kind: KindLostEntry})
+		}
+		for _, link := range n.links {
+			if link.entryLost && link.at.set() {
+				out = append(out, Damage{Name: link.name, Kind: KindLostEntry})
+			}
 		}
 		if n.overlay != nil {
 			out = n.damages(out)

@@ -36,7 +36,7 @@ func Describe(e sim.Event) string {
 		return fmt.Sprintf("disk %d: process crash", e.A)
 	case kind == opPowerLoss:
 		return fmt.Sprintf("disk %d: power loss, %s", e.A, LossMode(e.C))
-	case kind > opPowerLoss:
+	case kind > opPowerLoss && kind != opLink:
 		return fmt.Sprintf("disk %d: %s", e.A, describeFault(kind, id, e))
 	case id == 0:
 		return fmt.Sprintf("disk %d: %s of a name of %d bytes (digest %016x), failed=%d%s", e.A, kind, e.Bytes, e.Sum, e.C, failed)

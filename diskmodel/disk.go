@@ -152,7 +152,7 @@ func (d *directory) size() (total int64) {
 		case n.dir != nil:
 			total += n.dir.size()
 		case !n.entryLost:
-			total += n.cache.size
+			total += n.resolved().cache.size
 		}
 	}
 	return total

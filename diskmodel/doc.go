@@ -22,6 +22,8 @@
 //   - A sync begins after the operations that were asked for before it, and covers only these. Later
 //     operations do not wait for it. SyncRange covers only some pages of a file.
 //   - A failed sync is told to each descriptor of the file (SyncWatch).
+//   - Link gives a file a further name. Each name becomes durable or is lost by itself, and the file
+//     lasts as long as one of them.
 //
 // When a process or the power fails (Crash and PowerLoss; with Observe, a test can choose the
 // operation at which they happen):

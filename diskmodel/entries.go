@@ -80,7 +80,8 @@ func (c *entryChange) settle() {
 }
 
 // nameless reports whether the node has neither a name that processes see nor a name on the medium.
-func (n *node) nameless() bool { return !n.at.set() && !n.durableAt.set() }
+// Hard links count as names until sweep has dropped them.
+func (n *node) nameless() bool { return !n.at.set() && !n.durableAt.set() && len(n.links) == 0 }
 
 // syncEntries makes the changes of one directory durable. If one of these changes depends on a
 // change of another directory, syncEntries makes the other change durable, too. If `lost` is true,
@@ -125,6 +126,7 @@ func (d *Disk) sweep() {
 	d.removed = false
 	kept := d.files[:0]
 	for _, n := range d.files {
+		n.links = slices.DeleteFunc(n.links, (*node).nameless)
 		if n.nameless() && n.handles == 0 && n.queue.empty() && n.syncs.empty() {
 			n.release(&d.pages)
 		} else {

@@ -8,13 +8,14 @@ func (d *Disk) LoseEntry(name string) bool {
 	if n == nil || d.durablePath(checkName(name)) != n {
 		return false
 	}
-	n.entryLost = true
+	dir, base := d.parent(name)
+	dir.child(base).entryLost = true
 	d.recordFault(opLoseEntry, n.id, 0, 0)
 	return true
 }
 
 // child returns the file or directory that has the given name in the directory n. It returns nil if
-// processes see no such name.
+// processes see no such name. A hard link is not resolved.
 func (n *node) child(base string) *node {
 	child := n.dir.entries[base]
 	if child != nil && child.entryLost {

@@ -87,6 +87,9 @@ func (d *Disk) LiftFaults() {
 	for _, n := range d.files {
 		lifted = n.absolve() || lifted || n.overlay != nil || n.entryLost
 		n.overlay, n.entryLost = nil, false
+		for _, link := range n.links {
+			lifted, link.entryLost = lifted || link.entryLost, false
+		}
 	}
 	if lifted {
 		d.recordFault(opLift, 0, 0, 0)

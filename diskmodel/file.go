@@ -15,16 +15,16 @@ type file struct {
 	watch   SyncWatch
 }
 
-func (f *file) Name() string { return f.node.name }
+func (f *file) Name() string { return f.node.path() }
 
 func (f *file) operation(kind opKind, p []byte, off int64) *operation {
 	if off < 0 {
-		panic("diskmodel: a negative offset in " + f.node.name)
+		panic("diskmodel: a negative offset in " + f.node.path())
 	}
 	op := f.process.operation(kind, &f.node.queue)
 	op.node, op.p, op.off, op.opening = f.node, p, off, f.opening
 	if f.closed {
-		op.err = fmt.Errorf("%s %s: %w", kind, f.node.name, env.ErrClosed)
+		op.err = fmt.Errorf("%s %s: %w", kind, f.node.path(), env.ErrClosed)
 	}
 	return op
 }

@@ -40,7 +40,7 @@ func (d *Disk) space(grow int64) int64 {
 		return grow
 	}
 	for _, n := range d.files {
-		if n.at.set() || n.handles > 0 {
+		if n.named().at.set() || n.handles > 0 {
 			free -= n.allocated()
 		}
 	}

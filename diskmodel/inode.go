@@ -29,7 +29,8 @@ func InodeOf(f ProgramFile) Inode { return Inode{f.(*file).process.disk, f.(*fil
 func (i Inode) Number() uint64 { return i.node.id + 1 }
 
 // Name returns the path, which is empty for the root. If the inode was removed, it returns its last path and false.
-func (i Inode) Name() (string, bool) { return i.node.name, i.node.at.set() || i.node == i.disk.root }
+// Of several names, it returns the oldest.
+func (i Inode) Name() (string, bool) { return i.node.path(), i.Links() > 0 }
 
 // Info describes the inode. The result has no name.
 func (i Inode) Info() Info { return i.node.info("") }
@@ -40,7 +41,7 @@ func (i Inode) Restamp(s Stamp) { i.node.stamp = s }
 // SyncPath makes the name of the inode durable, and those of its parents. Other changes of these directories become
 // durable with them. That is more than a sync does on Linux, which FileSystem.Journaling models.
 func (i Inode) SyncPath() {
-	for n := i.node; n.at.set() && len(i.disk.entryChanges) > 0; n = n.at.dir {
+	for n := i.node.named(); n.at.set() && len(i.disk.entryChanges) > 0; n = n.at.dir {
 		if n.at != n.durableAt {
 			i.disk.syncEntries(n.at.dir, false)
 		}

@@ -155,13 +155,13 @@ func (ch *change) covers() (off, end int64) {
 // damages appends the damage of the file to out.
 func (n *node) damages(out []Damage) []Damage {
 	for _, p := range n.overlay.patches {
-		out = append(out, Damage{n.name, p.off, int64(len(p.mask)), p.kind})
+		out = append(out, Damage{n.path(), p.off, int64(len(p.mask)), p.kind})
 	}
 	for _, u := range n.overlay.unreadable {
-		out = append(out, Damage{n.name, u.off, u.end - u.off, KindUnreadable})
+		out = append(out, Damage{n.path(), u.off, u.end - u.off, KindUnreadable})
 	}
 	for _, m := range n.overlay.missing {
-		out = append(out, Damage{n.name, m.off, m.end - m.off, KindLostEnd})
+		out = append(out, Damage{n.path(), m.off, m.end - m.off, KindLostEnd})
 	}
 	return out
 }

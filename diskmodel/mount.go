@@ -91,6 +91,8 @@ func (op *operation) changeEntry() {
 		op.rename()
 	case opRemove:
 		op.remove()
+	case opLink:
+		op.link()
 	case opMkdir:
 		op.mkdir()
 	case opSize:
@@ -137,7 +139,7 @@ func (op *operation) open() {
 		op.fail(env.ErrNotExist)
 		return
 	}
-	n := dir.child(base)
+	n := dir.child(base).resolved()
 	switch {
 	case n != nil && op.mode == env.OpenNew:
 		op.fail(env.ErrExist)
@@ -176,7 +178,7 @@ func (op *operation) rename() {
 	}
 	n, old := fromDir.child(fromBase), toDir.child(toBase)
 	switch {
-	case n == old && (n.dir == nil || !op.process.program): // package os never renames to a directory
+	case n.resolved() == old.resolved() && (n.dir == nil || !op.process.program): // package os never renames to a directory
 		return
 	case op.replaces && old != nil && old.dir != nil && len(old.dir.entries) > 0:
 		op.fail(ErrNotEmpty)

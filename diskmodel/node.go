@@ -20,8 +20,10 @@ type node struct {
 	// entryLost is set if LoseEntry has removed the node's durable name.
 	entryLost bool
 	// The directory entry of this node, as processes see it (at) and on the medium (durableAt).
-	// Either may be unset. There are no hard links, so a node never has two names.
+	// Either may be unset. Each further name of a file is a node of its own; see link.go.
 	at, durableAt entry
+	target        *node   // the file, if this node is a hard link
+	links         []*node // the hard links to this file
 
 	journaled uint64 // up to which change a sync of this node commits the journal
 	failures  syncFailures
@@ -82,7 +84,7 @@ func checkName(name string) string {
 	return name
 }
 
-// lookup returns the node that processes see under a name, or nil.
+// lookup returns the file or directory that processes see under a name, or nil.
 func (d *Disk) lookup(name string) *node {
 	at := d.root
 	for len(name) > 0 && at != nil {
@@ -93,7 +95,7 @@ func (d *Disk) lookup(name string) *node {
 		part, name, _ = strings.Cut(name, "/")
 		at = at.child(part)
 	}
-	return at
+	return at.resolved()
 }
 
 // durablePath returns the file or directory with the given name if no power loss can change what
@@ -116,7 +118,7 @@ func (d *Disk) durablePath(name string) *node {
 		}
 		at = next
 	}
-	return at
+	return at.resolved()
 }
 
 // parent splits a name into its directory and its last part. If there is no such directory, dir is

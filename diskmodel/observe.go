@@ -5,7 +5,7 @@ import "time"
 // StepKind is the kind of an operation.
 type StepKind uint8
 
-// The kinds of Step: one for each operation of env.Disk and env.File.
+// The kinds of Step: one for each operation of env.Disk and env.File, and one for Link.
 const (
 	StepRead     = StepKind(opRead)
 	StepWrite    = StepKind(opWrite)
@@ -18,6 +18,7 @@ const (
 	StepMkdir    = StepKind(opMkdir)
 	StepList     = StepKind(opList)
 	StepSyncDir  = StepKind(opSyncDir)
+	StepLink     = StepKind(opLink)
 )
 
 // String names the kind.
@@ -26,8 +27,8 @@ func (k StepKind) String() string { return opKind(k).String() }
 // Step is one operation that was carried out.
 type Step struct {
 	Kind  StepKind
-	Name  string // name of the file or directory; for a rename, the old name
-	To    string // for a rename, the new name
+	Name  string // name of the file or directory; for a rename or a link, the old name
+	To    string // for a rename or a link, the new name
 	Off   int64  // for a truncation, the new size
 	Bytes int    // number of bytes that the operation read, should have written, or made durable
 	Made  bool   // whether this open created the file
@@ -59,7 +60,7 @@ func (d *Disk) ObserveBegin(f func(Step) (spared time.Duration)) { d.onBegin = f
 // path returns the name of the operation's file or directory.
 func (op *operation) path() string {
 	if op.node != nil {
-		return op.node.name
+		return op.node.path()
 	}
 	return op.name
 }
@@ -97,7 +98,7 @@ func (op *operation) coversClosedWrites() bool {
 
 // Lost is a change, or a part of a write, that a power loss has undone.
 type Lost struct {
-	// Kind is StepWrite, StepTruncate, StepRename, StepRemove, or StepOpen for the creation of a file or a directory.
+	// Kind is StepWrite, StepTruncate, StepRename, StepRemove, or StepOpen for the creation of a file, link or directory.
 	Kind       StepKind
 	Name, To   string // as in Step
 	Off, Bytes int64  // the lost range of a write; for a truncation, Off is the size that it had set
@@ -126,7 +127,7 @@ func (l loss) tell(changes ...change) {
 		return
 	}
 	for _, ch := range changes {
-		lost := Lost{Kind: StepWrite, Name: l.node.name, Off: ch.off, Bytes: ch.n, AtNs: ch.madeAt}
+		lost := Lost{Kind: StepWrite, Name: l.node.path(), Off: ch.off, Bytes: ch.n, AtNs: ch.madeAt}
 		if ch.truncate {
 			lost.Kind = StepTruncate
 		}

@@ -26,7 +26,7 @@ const (
 	opSyncDir
 	opCrash
 	opPowerLoss
-	// The remaining kinds are faults. The trace has the beginning and the end of each.
+	// The kinds up to opLoseEnd are faults. The trace has the beginning and the end of each.
 
 	opRot
 	opFailReads
@@ -48,6 +48,7 @@ const (
 	opShortage
 	opStray
 	opLoseEnd
+	opLink // an operation, and no fault
 	opKinds
 )
 
@@ -59,7 +60,7 @@ func (k opKind) String() string {
 		"", "read", "write", "truncate", "size", "sync", "open", "rename", "remove", "mkdir", "list", "syncdir", "crash", "power loss",
 		"rot", "unreadable", "misdirect the next write", "lose the next write", "forget orders", "strayed write", "lost entry",
 		"full", "sync errors", "fail syncs", "slow", "stall", "throttle", "lost device", "new device", "faults lifted",
-		"capacity", "shortage", "old write strayed", "lost end",
+		"capacity", "shortage", "old write strayed", "lost end", "link",
 	}[k]
 }
 
@@ -358,7 +359,7 @@ func (op *operation) truncate() {
 // inject makes the operation fail with an error that a fault has caused.
 func (op *operation) inject(err error) {
 	if op.node != nil {
-		op.name = op.node.name
+		op.name = op.node.path()
 	}
 	op.fail(err)
 	op.injected = true

@@ -49,7 +49,7 @@ func (d *Disk) meetOrder(file *node, off, n int64) {
 		if o.fate == fateMisdirected {
 			o.shift = room(o.shift, off, n, file.cache.size)
 		}
-		if n > 0 && (o.fate == fateLost || o.shift != 0) && o.match(file.name) {
+		if n > 0 && (o.fate == fateLost || o.shift != 0) && o.match(file.path()) {
 			d.orders = slices.Delete(d.orders, i, i+1)
 			d.stray(file, o)
 			return

@@ -263,14 +263,15 @@ func (d *Disk) loseEntries(mode LossMode, report *LossReport) {
 func (d *Disk) keepReachable(report *LossReport) {
 	named := make([]bool, len(d.files))
 	for i, n := range d.files {
-		named[i] = n.at.set()
-		n.at, n.handles = entry{}, 0
+		named[i], n.handles = n.named().at.set(), 0
+		n.forgetNames()
 	}
 	d.restore(d.root)
 	d.removed = false
 	kept := d.files[:0]
 	for i, n := range d.files {
-		if n.at.set() {
+		n.dropUnreachable()
+		if !n.nameless() {
 			kept = append(kept, n)
 			continue
 		}

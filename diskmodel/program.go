@@ -133,7 +133,7 @@ func (n *node) info(name string) Info {
 func (d *directory) infos() []Info {
 	all := make([]Info, 0, len(d.entries))
 	for _, name := range d.seen() {
-		all = append(all, d.entries[name].info(name))
+		all = append(all, d.entries[name].resolved().info(name))
 	}
 	return all
 }

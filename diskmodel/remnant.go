@@ -36,7 +36,7 @@ func (d *Disk) Remnants(dir, prefix string) (all []Remnant) {
 	}
 	add := func(base string, n *node) {
 		if strings.HasPrefix(base, prefix) && n.dir == nil {
-			all = append(all, Remnant{Name: base, Certain: d.settled(entry{at, base}), node: n})
+			all = append(all, Remnant{Name: base, Certain: d.settled(entry{at, base}), node: n.resolved()})
 		}
 	}
 	for _, names := range [...]map[string]*node{at.dir.entries, at.dir.durable} {
@@ -68,14 +68,14 @@ func (d *Disk) Keeps(name string, n int64) bool {
 	if d.lost || dir == nil {
 		return false
 	}
-	at, holds := entry{dir, base}, func(file *node) bool { return file != nil && file.dir == nil && file.survives(0, n) }
+	at, holds := entry{dir, base}, func(file *node) bool { return file != nil && file.dir == nil && file.resolved().survives(0, n) }
 	return holds(dir.dir.entries[base]) && holds(dir.dir.durable[base]) &&
 		!slices.ContainsFunc(d.entryChanges, func(c entryChange) bool { return c.from == at || c.to == at && !holds(c.node) })
 }
 
 // Fork returns a disk on another kernel that has the files and directories whose paths begin with the prefix, each with
 // its unsynced changes. The new disk has no process, no faults and no waiting operations. The prefix must have no slash,
-// and nothing may have been renamed from or to a path without it.
+// and nothing may have been renamed or linked from or to a path without it.
 func (d *Disk) Fork(k *sim.Kernel, prefix string) *Disk {
 	f := fork{Disk: New(k, d.entity, d.config), copies: map[*node]*node{}}
 	f.sequence = d.sequence
@@ -120,10 +120,14 @@ func (f fork) copyOf(n *node) *node {
 	}
 	c := &node{id: n.id, name: n.name, stamp: n.stamp}
 	f.copies[n] = c
-	if n.dir != nil {
+	switch {
+	case n.dir != nil:
 		c.dir = newDirectory()
 		f.copyEntries(n, "")
-	} else {
+	case n.target != nil:
+		c.target = f.copyOf(n.target)
+		c.target.links = append(c.target.links, c)
+	default:
 		c.content = n.copied(&f.pages)
 		f.files = append(f.files, c)
 	}

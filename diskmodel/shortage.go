@@ -78,7 +78,7 @@ func (op *operation) waits() bool {
 	}
 	d.stats.NoSpace++
 	if op.node != nil {
-		op.name = op.node.name
+		op.name = op.node.path()
 	}
 	if short == env.ShortOfMeans {
 		op.fail(ErrNoDescriptors)

@@ -52,6 +52,8 @@ type File struct {
 	Perm  fs.FileMode // 0 means 0644
 	Link  string      // the target, if it is a symbolic link
 	Owner User
+	// SameAs is the path of an earlier File if this one is a hard link to that. Only Path counts then.
+	SameAs string
 	// Time is set for a file that a program has left. Such a file keeps a Perm of 0, and replaces the attributes of a
 	// usual directory.
 	Time time.Time
@@ -85,6 +87,10 @@ func place(d *diskmodel.Disk, f File) {
 		return
 	}
 	place(d, File{Path: parentName(name), Perm: fs.ModeDir | 0o755, Owner: f.Owner})
+	if f.SameAs != "" {
+		d.PlaceLink(path.Clean("/" + f.SameAs)[1:], name)
+		return
+	}
 	if f.Time.IsZero() {
 		f.Perm = cmp.Or(f.Perm, 0o644)
 	}
@@ -96,14 +102,19 @@ func place(d *diskmodel.Disk, f File) {
 
 // Files returns all that the disk of the machine has, as Furnish takes it. Sockets are left out.
 func (m *Machine) Files() (all []File) {
+	first := map[diskmodel.Inode]string{}
 	for _, name := range m.Disk.Names() {
 		inode, _ := m.Disk.Lookup(name)
 		info := inode.Info()
 		f := File{Path: "/" + name, Perm: info.Stamp.Perm, Link: info.Stamp.Link, Owner: User{UID: info.Stamp.UID, GID: info.Stamp.GID}}
 		f.Time = cmp.Or(info.Stamp.Time, mountedTime)
-		if info.Directory {
+		switch {
+		case info.Directory:
 			f.Perm |= fs.ModeDir
-		} else {
+		case first[inode] != "":
+			f.SameAs = first[inode]
+		default:
+			first[inode] = f.Path
 			f.Data, _ = m.Disk.ReadRaw(name)
 		}
 		if f.Perm&fs.ModeSocket == 0 {
@@ -140,7 +151,8 @@ func changesDisk(p *Process, c *Call) bool {
 	case unix.SYS_OPENAT:
 		return c.Int(2)&(unix.O_CREAT|unix.O_TRUNC) != 0
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE,
-		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_SYNC, unix.SYS_SYNCFS:
+		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_SYNC, unix.SYS_SYNCFS,
+		unix.SYS_LINKAT:
 		return true
 	}
 	return false

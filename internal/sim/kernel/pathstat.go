@@ -40,9 +40,7 @@ func (e entry) stat() unix.Stat_t {
 			s.Mode |= bit.linux
 		}
 	}
-	if _, named := e.present(); named {
-		s.Nlink = 1
-	}
+	setCount(&s.Nlink, e.inode.Links())
 	if s.Size = info.Bytes + int64(len(info.Stamp.Link)); info.Directory {
 		s.Size = pageBytes
 	}
@@ -53,6 +51,9 @@ func (e entry) stat() unix.Stat_t {
 	s.Atim, s.Ctim = s.Mtim, s.Mtim
 	return s
 }
+
+// setCount sets a field whose type differs between architectures.
+func setCount[T uint32 | uint64](field *T, count int) { *field = T(count) }
 
 // entryCall is a call that looks at an entry, or changes its attributes. It takes no time.
 type entryCall func(p *Process, c *Call, e entry) unix.Errno

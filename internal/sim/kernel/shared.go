@@ -3,7 +3,6 @@
 package kernel
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -137,25 +136,6 @@ func (o *openShared) seek(off int64, whence int) (int64, unix.Errno) {
 	return moveOffset(&o.offset, o.special.memory.size, off, whence)
 }
 
-// sysLink gives a file in memory a further name, as sem_open does. The disk has no hard links.
-func sysLink(p *Process, c *Call) {
-	from, fromErr := p.existing(pathAt(p, c, 1), unix.AT_SYMLINK_NOFOLLOW)
-	to, toErr := p.resolve(pathAt(p, c, 3), false)
-	switch {
-	case p.program.Root == nil || fromErr == 0 && !p.isShared(from):
-		c.refuse("a hard link", unix.EPERM)
-	case fromErr != 0 || toErr != 0:
-		c.Fail(cmp.Or(fromErr, toErr))
-	case to.exists():
-		c.Fail(unix.EEXIST)
-	case !p.isShared(to):
-		c.Fail(unix.EXDEV)
-	default:
-		p.shared.name(to.name, from.special)
-		c.Return(0)
-	}
-}
-
 func sysMemfdCreate(p *Process, c *Call) {
 	file, err := newSharedFile(p, 0o777)
 	if err != 0 {
@@ -253,7 +233,6 @@ func sysShmctl(p *Process, c *Call, s *segment) {
 }
 
 func init() {
-	define(unix.SYS_LINKAT, sysLink, None, String, None, String)
 	define(unix.SYS_MEMFD_CREATE, sysMemfdCreate, String)
 	define(unix.SYS_SHMGET, sysShmget)
 	define(unix.SYS_SHMAT, onSegment(sysShmat))

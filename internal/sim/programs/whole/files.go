@@ -31,6 +31,8 @@ func (r *run) changed(m *world.Machine, s diskmodel.Step) {
 		text = "creates " + absolute(s.Name)
 	case s.Kind == diskmodel.StepRename:
 		text = "renames " + absolute(s.Name) + " to " + absolute(s.To)
+	case s.Kind == diskmodel.StepLink:
+		text = "creates " + absolute(s.To) + " as a hard link to " + absolute(s.Name)
 	case s.Kind == diskmodel.StepRemove:
 		text = "removes " + absolute(s.Name)
 	case s.Kind == diskmodel.StepTruncate:

@@ -65,12 +65,26 @@ func (m *machine) save(folder string) error {
 		return err
 	}
 	disk := m.rules.Device()
+	saved := map[diskmodel.Inode]string{}
 	for _, name := range disk.Files() {
-		if inode, exists := disk.Lookup(name); exists {
+		switch inode, exists := disk.Lookup(name); {
+		case !exists:
+		case saved[inode] != "":
+			err = errors.Join(err, saveLink(root, saved[inode], name))
+		default:
+			saved[inode] = name
 			err = errors.Join(err, saveFile(root, name, inode, running))
 		}
 	}
 	return errors.Join(err, root.Close())
+}
+
+// saveLink gives a saved file a further name, which an earlier save may have left.
+func saveLink(root *os.Root, first, name string) error {
+	if err := errors.Join(root.MkdirAll(path.Dir(name), 0o755), root.RemoveAll(name)); err != nil {
+		return err
+	}
+	return root.Link(first, name)
 }
 
 // saveFile copies a file and keeps its holes. A symbolic link becomes a text, because it would lead to a real file.

@@ -3,6 +3,7 @@
 package whole
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -270,6 +271,44 @@ func TestAPowerLossTakesWhatATracedProgramHasNotSynced(t *testing.T) {
 		if got := printed(simulate(t, c, 1, time.Second, f), "server"); got != "[stat] 700\n[cat] somebody\n[cat] 2\n"+want {
 			t.Errorf("after a %s:\n%s", kind, got)
 		}
+	}
+}
+
+func TestHardLinksSurvivePrepareAndOnlyASyncedOneAPowerLoss(t *testing.T) {
+	c := cluster(shell(`cd /data; if test -e synced; then stat -c '%n %h %s' *; else
+		rm first; ln second synced; echo more >> synced; sync synced .; ln synced unsynced; fi; exec sleep 9999`))
+	c.Cache = t.TempDir()
+	c.Servers[0].Prepare = []string{"/bin/sh", "-c", "mkdir /data; cd /data; echo 1 > first; ln first second; ln first third"}
+	for kind, want := range map[string]string{
+		schedule.Crash:     "second 4 7\nsynced 4 7\nthird 4 7\nunsynced 4 7\n",
+		schedule.PowerLoss: "second 3 7\nsynced 3 7\nthird 3 7\n",
+	} {
+		f := schedule.Fault{Kind: kind, Nodes: []uint64{1}, AtNs: 5e8, ForNs: 1e8}
+		if kind == schedule.PowerLoss {
+			f.Mode = "all"
+		}
+		if got := strings.ReplaceAll(printed(simulate(t, c, 1, time.Second, f), "server"), "[stat] ", ""); got != want {
+			t.Errorf("after a %s:\n%s", kind, got)
+		}
+	}
+}
+
+func TestInspectSavesHardLinks(t *testing.T) {
+	c := cluster(shell("cd /tmp; echo 1 > gone; ln gone a; mkdir d; ln a d/b; rm gone; while sleep 0.2; do :; done"))
+	s, folder := schedule.Defaults(1), t.TempDir()
+	s.Nodes, s.Replication, s.MinISR, s.DurationNs, s.Faults = 1, 1, 1, 1e9, nil
+	stop := &runs.Stop{AtNs: 5e8, Stopped: func(_ sim.Time, machines []runs.Stopped) {
+		if err := errors.Join(machines[0].Save(folder), machines[0].Save(folder)); err != nil {
+			t.Error(err)
+		}
+	}}
+	if _, err := c.Run(s, runs.Options{Stop: stop}); err != nil {
+		t.Fatal(err)
+	}
+	a, errA := os.Stat(folder + "/files/tmp/a")
+	b, errB := os.Stat(folder + "/files/tmp/d/b")
+	if errA != nil || errB != nil || !os.SameFile(a, b) || a.Size() != 2 {
+		t.Errorf("the saved files are %v (%v) and %v (%v)", a, errA, b, errB)
 	}
 }
 

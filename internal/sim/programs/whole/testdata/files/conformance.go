@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -28,7 +29,7 @@ func conformance() {
 	}{
 		{"content", content}, {"paths", paths}, {"renames", renames}, {"directories", directories},
 		{"attributes", attributes}, {"locks", locks}, {"mappings", mappings}, {"races", races},
-		{"vectors", vectors}, {"arguments", arguments}, {"room", room}, {"large", large}, {"clocks", clocks},
+		{"vectors", vectors}, {"arguments", arguments}, {"room", room}, {"large", large}, {"clocks", clocks}, {"links", links},
 	} {
 		show("#", part.name)
 		check(os.Mkdir("conformance-"+part.name, 0o777))
@@ -151,6 +152,29 @@ func renames() {
 			afresh(func() { show(from, to, unix.Rename(from, to), describe(os.Lstat(from)), describe(os.Lstat(to))) })
 		}
 	}
+}
+
+func links() {
+	count := func(name string) uint64 { return uint64(must(os.Lstat(name)).Sys().(*syscall.Stat_t).Nlink) }
+	tree()
+	check(os.Symlink("f", "soft"))
+	for _, pair := range [][2]string{
+		{"f", "d/second"}, {"d/second", "third"}, {"f", "third"}, {"f", "d"}, {"d", "new"}, {"no", "new"}, {"f", "no/new"},
+		{"f", "new/"}, {"f/", "new"}, {"f", "f/new"}, {"f", ""}, {"soft", "soft2"}, {"/dev/null", "new"},
+	} {
+		show(os.Link(pair[0], pair[1]))
+	}
+	show(unix.Linkat(unix.AT_FDCWD, "soft", unix.AT_FDCWD, "followed", unix.AT_SYMLINK_FOLLOW), unix.Linkat(unix.AT_FDCWD, "f", unix.AT_FDCWD, "new", 1))
+	show(count("f"), count("soft"), describe(os.Lstat("soft2")), os.SameFile(must(os.Stat("f")), must(os.Stat("third"))))
+	write("third", "shared")
+	show(os.Chmod("d/second", 0o600), describe(os.Stat("f")), text("f"))
+	show(unix.Flock(descriptor("f"), unix.LOCK_EX), unix.Flock(descriptor("third"), unix.LOCK_EX|unix.LOCK_NB))
+	show(os.Rename("f", "third"), text("f"), count("third"))
+	show(os.Remove("f"), count("third"), text("third"))
+	show(os.Rename("d/g", "third"), text("third"), count("third"), count("d/second"))
+	show(os.Rename("d", "moved"), os.Rename("followed", "third"), text("moved/second"), text("third"))
+	open := must(os.Open("third"))
+	show(os.Remove("third"), os.Remove("moved/second"), must(open.Stat()).Sys().(*syscall.Stat_t).Nlink, string(must(io.ReadAll(open))))
 }
 
 func directories() {
