@@ -116,6 +116,7 @@ func sysExit(p *Process, c *Call) {
 		return
 	}
 	t.stop()
+	t.abandonMutexes()
 	p.threads = slices.DeleteFunc(p.threads, func(other *Thread) bool { return other == t })
 	if t.clearID != 0 {
 		p.task.Write(t.clearID, make([]byte, 4))

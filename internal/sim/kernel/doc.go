@@ -12,6 +12,7 @@
 //	machine.go, process.go, thread.go   the three things; clone.go and exec.go make further ones; users.go has their owners
 //	call.go, wait.go, signal.go         a call, how it waits, and what interrupts it; inputs.go reads its arguments
 //	futex.go, eventfd.go, timers.go     futexes, event descriptors and timers; shared.go has shared memory
+//	futex_robust.go, semaphore.go       robust mutexes, and the semaphores of System V
 //	descriptors.go, poll.go, stream.go  descriptors, who waits until they are ready, and a driver's shortcut for them
 //	epoll.go, poll_select.go            further ways to wait for them
 //	file*.go, path*.go, special*.go     files on the disk, their names, and /proc, /dev and /etc

@@ -26,6 +26,7 @@ type epollItem struct {
 	epollKey
 
 	event     unix.EpollEvent // as the program has given it
+	owner     *Process        // that has added it
 	watch     watch
 	candidate bool
 	disabled  bool // it is one-shot, and was reported
@@ -36,7 +37,7 @@ func (item *epollItem) ready() events {
 	if item.disabled {
 		return 0
 	}
-	return item.d.ready(events(item.event.Events))
+	return item.d.ready(item.owner, events(item.event.Events))
 }
 
 func (*epoll) read(c *Call, _ *description, _ buffers) { c.Fail(unix.EINVAL) }
@@ -78,8 +79,8 @@ func (e *epoll) consider(item *epollItem) {
 	e.readable()
 }
 
-func (e *epoll) add(key epollKey) *epollItem {
-	item := &epollItem{epollKey: key}
+func (e *epoll) add(p *Process, key epollKey) *epollItem {
+	item := &epollItem{epollKey: key, owner: p}
 	item.watch.closed = func() { e.remove(item) }
 	item.watch.notify = func(direction events) {
 		// A socket says after each change that it has room. That is an edge only if it had none in between.
@@ -107,7 +108,7 @@ func (e *epoll) change(c *Call, d *description) unix.Errno {
 		if inner, is := d.object.(*epoll); is && inner.contains(e) {
 			return unix.ELOOP
 		}
-		item = e.add(key)
+		item = e.add(c.process(), key)
 	case item == nil:
 		return unix.ENOENT
 	case operation == unix.EPOLL_CTL_DEL:

@@ -172,6 +172,7 @@ func (p *Process) replace(t *Thread, program Program, task Task) {
 			other.stop()
 		}
 	}
+	p.abandonMutexes()
 	p.threads, t.ID, t.clearID = []*Thread{t}, p.ID, 0
 	old := p.task
 	old.Kill()

@@ -41,6 +41,7 @@ type fileSystem struct {
 	disk   diskmodel.ProgramDisk
 	naming jobs // the calls that use the disk's operations on names
 	open   map[diskmodel.Inode]*openFile
+	pipes  map[diskmodel.Inode]*namedPipe // those that are open
 	locks  fileLocks
 	random *sim.Rand
 }
@@ -126,7 +127,7 @@ func (m *Machine) Files() (all []File) {
 
 func (m *Machine) mount() {
 	m.Disk.SetMaxFileBytes(FileBytes)
-	m.files = fileSystem{disk: m.Disk.MountProgram(m.Do), open: map[diskmodel.Inode]*openFile{}}
+	m.files = fileSystem{disk: m.Disk.MountProgram(m.Do), open: map[diskmodel.Inode]*openFile{}, pipes: map[diskmodel.Inode]*namedPipe{}}
 	m.stamp()
 }
 
@@ -152,7 +153,7 @@ func changesDisk(p *Process, c *Call) bool {
 		return c.Int(2)&(unix.O_CREAT|unix.O_TRUNC) != 0
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE,
 		unix.SYS_MKDIRAT, unix.SYS_SYMLINKAT, unix.SYS_UNLINKAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_SYNC, unix.SYS_SYNCFS,
-		unix.SYS_LINKAT:
+		unix.SYS_LINKAT, unix.SYS_MKNODAT:
 		return true
 	}
 	return false
@@ -177,8 +178,8 @@ func (p *Process) newStamp(mode uint32, link string) diskmodel.Stamp {
 }
 
 // stampNew must be called before an operation that makes a file or a directory.
-func (p *Process) stampNew(mode uint32, link string) {
-	diskmodel.SetStamp(p.files.disk, p.newStamp(mode, link))
+func (p *Process) stampNew(mode uint32) {
+	diskmodel.SetStamp(p.files.disk, p.newStamp(mode, ""))
 }
 
 // jobs runs system calls one after the other, like a lock of the kernel. So what a call has checked still holds when

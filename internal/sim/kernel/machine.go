@@ -68,16 +68,18 @@ type Config struct {
 type Machine struct {
 	Config
 
-	files     fileSystem
-	network   network
-	memory    memoryFile
-	shared    sharedMemory
-	futexes   futexes
-	bootedAt  time.Time  // by the wall clock
-	processes []*Process // in the order of their ids, with those that nobody has waited for
-	tasks     []Task     // that are not closed
-	lastID    int
-	ended     bool
+	files       fileSystem
+	network     network
+	memory      memoryFile
+	shared      sharedMemory
+	futexes     futexes
+	semaphores  []*semaphoreSet // the index is the id; nil if it was removed
+	signalFiles []*signalFile
+	bootedAt    time.Time  // by the wall clock
+	processes   []*Process // in the order of their ids, with those that nobody has waited for
+	tasks       []Task     // that are not closed
+	lastID      int
+	ended       bool
 }
 
 // FirstID is the id of the first process of a machine.
@@ -155,7 +157,9 @@ func (m *Machine) End() {
 	for _, p := range running {
 		p.freezeConnections()
 	}
+	clear(m.futexes) // nobody is woken any more
 	for _, p := range running {
+		p.abandonMutexes() // they may be in a mapped file, where the next start finds them
 		p.stop()
 	}
 	m.collectAll() // the page cache outlives the processes

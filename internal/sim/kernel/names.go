@@ -18,7 +18,7 @@ var callNames = map[uintptr]string{
 	unix.SYS_PPOLL: "poll", unix.SYS_PSELECT6: "select", unix.SYS_EPOLL_PWAIT: "epoll_wait", unix.SYS_EPOLL_PWAIT2: "epoll_wait",
 	unix.SYS_FUTEX: "futex", unix.SYS_NANOSLEEP: "nanosleep", unix.SYS_CLOCK_NANOSLEEP: "nanosleep",
 	unix.SYS_WAIT4: "wait", unix.SYS_CLONE: "clone", unix.SYS_RT_SIGSUSPEND: "sigsuspend", unix.SYS_RT_SIGTIMEDWAIT: "sigtimedwait",
-	unix.SYS_KILL: "kill", unix.SYS_TGKILL: "tgkill",
+	unix.SYS_KILL: "kill", unix.SYS_TGKILL: "tgkill", unix.SYS_SEMOP: "semop", unix.SYS_SEMTIMEDOP: "semop",
 }
 
 // CallName returns the name of a system call, or its number.

@@ -86,6 +86,7 @@ func init() {
 	defineOld(unix.SYS_LSTAT, 1, unix.SYS_NEWFSTATAT, cwd, a, b, unix.AT_SYMLINK_NOFOLLOW)
 	defineOld(unix.SYS_ACCESS, 1, unix.SYS_FACCESSAT, cwd, a, b)
 	defineOld(unix.SYS_MKDIR, 1, unix.SYS_MKDIRAT, cwd, a, b)
+	defineOld(unix.SYS_MKNOD, 1, unix.SYS_MKNODAT, cwd, a, b, c)
 	defineOld(unix.SYS_RMDIR, 1, unix.SYS_UNLINKAT, cwd, a, unix.AT_REMOVEDIR)
 	defineOld(unix.SYS_UNLINK, 1, unix.SYS_UNLINKAT, cwd, a, 0)
 	defineOld(unix.SYS_RENAME, 2, unix.SYS_RENAMEAT, cwd, a, cwd, b)

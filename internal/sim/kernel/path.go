@@ -42,6 +42,8 @@ func (e entry) kind() uint32 {
 		return unix.S_IFLNK
 	case info.Stamp.Perm&fs.ModeSocket != 0:
 		return unix.S_IFSOCK
+	case info.Stamp.Perm&fs.ModeNamedPipe != 0:
+		return unix.S_IFIFO
 	}
 	return unix.S_IFREG
 }

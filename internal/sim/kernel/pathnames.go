@@ -49,6 +49,8 @@ func sysOpenat(p *Process, c *Call) {
 			openHostFile(p, c, e, flags)
 		case e.special != nil:
 			openSpecialFile(p, c, e, flags)
+		case e.kind() == unix.S_IFIFO:
+			openNamedPipe(p, c, e, flags)
 		default:
 			openRegular(p, c, e, flags, next)
 			return
@@ -128,7 +130,7 @@ func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
 	if !e.exists() {
 		mode = env.OpenNew
 	}
-	p.stampNew(uint32(c.Args[3])&^p.umask&0o7777, "")
+	p.stampNew(uint32(c.Args[3]) &^ p.umask & 0o7777)
 	p.files.disk.Open(e.name, mode, func(handle env.File, err error) {
 		defer next()
 		if err != nil {
@@ -182,7 +184,7 @@ func sysMkdirat(p *Process, c *Call) {
 	changeNames(p, c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err == 0 {
-			p.stampNew(uint32(c.Args[2])&^p.umask&0o1777, "")
+			p.stampNew(uint32(c.Args[2]) &^ p.umask & 0o1777)
 			p.files.disk.Mkdir(e.name, done)
 		}
 		return err
@@ -191,13 +193,23 @@ func sysMkdirat(p *Process, c *Call) {
 
 // sysSymlinkat makes an empty file whose stamp has the target, so that a link is as durable as its name.
 func sysSymlinkat(p *Process, c *Call) {
-	target, path := string(c.In[0]), pathAt(p, c, 2)
+	if len(c.In[0]) == 0 {
+		c.Fail(unix.ENOENT)
+		return
+	}
+	makeEmptyFile(p, c, pathAt(p, c, 2), 0o777, string(c.In[0]))
+}
+
+// makeEmptyFile carries out a call that makes a file of which only the stamp matters.
+func makeEmptyFile(p *Process, c *Call, path filePath, mode fs.FileMode, link string) {
 	changeNames(p, c, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
-		if err != 0 || target == "" || e.slash {
+		if err != 0 || e.slash {
 			return cmp.Or(err, unix.ENOENT)
 		}
-		p.stampNew(0o777, target)
+		stamp := p.newStamp(0, link)
+		stamp.Perm = mode
+		diskmodel.SetStamp(p.files.disk, stamp)
 		p.files.disk.Open(e.name, env.OpenNew, func(handle env.File, err error) {
 			if err == nil {
 				handle.Close()

@@ -117,7 +117,7 @@ func pollEach(p *Process, asked []unix.PollFd) (ready int) {
 		case d == nil || d.flags&unix.O_PATH != 0:
 			one.Revents = unix.POLLNVAL
 		default:
-			one.Revents = int16(d.ready(events(one.Events)))
+			one.Revents = int16(d.ready(p, events(one.Events)))
 		}
 		if one.Revents != 0 {
 			ready++
@@ -127,8 +127,8 @@ func pollEach(p *Process, asked []unix.PollFd) (ready int) {
 }
 
 // ready returns which of some events the description has, and the errors, which nobody has to ask for.
-func (d *description) ready(wanted events) events {
-	has := d.object.poll()
+func (d *description) ready(p *Process, wanted events) events {
+	has := d.pollFor(p)
 	if has&canRead != 0 {
 		has |= unix.EPOLLRDNORM
 	}

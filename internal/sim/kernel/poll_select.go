@@ -51,7 +51,7 @@ func selectSets(p *Process, c *Call, timeout time.Duration, left func(time.Durat
 		ready := 0
 		for i := range asked {
 			for _, fd := range members(asked[i], count) {
-				if d := p.descriptors.get(fd); d != nil && d.object.poll()&selected[i] != 0 {
+				if d := p.descriptors.get(fd); d != nil && d.pollFor(p)&selected[i] != 0 {
 					found[i][fd/8] |= 1 << (fd % 8)
 					ready++
 				}

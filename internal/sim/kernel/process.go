@@ -90,6 +90,8 @@ func (p *Process) exit(how Exit) {
 		p.Exited(p, how)
 		return
 	}
+	p.abandonMutexes()
+	undoSemaphores(p)
 	for fd := range p.descriptors {
 		if p.descriptors[fd] != nil {
 			p.release(fd)

@@ -78,9 +78,8 @@ var (
 type processSignals struct {
 	actions   [lastSignal + 1]Action
 	pending   []SignalInfo
-	accepting waiters // the calls of sigtimedwait
-	files     []*signalFile
-	passed    bool // see PassSignals
+	accepting waiters // the calls of sigtimedwait, and those that read a signalfd
+	passed    bool    // see PassSignals
 }
 
 // threadSignals is what each thread has for itself.
@@ -118,7 +117,7 @@ func (p *Process) signal(info SignalInfo, to *Thread) {
 	}
 	*queue = append(*queue, info)
 	p.signals.accepting.retry()
-	for _, f := range p.signals.files {
+	for _, f := range p.signalFiles {
 		f.readable()
 	}
 	if i := slices.IndexFunc(threads, func(t *Thread) bool { return !t.signals.mask.has(info.Signal) }); i >= 0 {

@@ -43,28 +43,35 @@ func sysSigtimedwait(p *Process, c *Call) {
 	}
 }
 
-// signalFile is the object of a signalfd. It has the signals of the process that has made it, also after a fork.
+// signalFile is the object of a signalfd. Each process that has it finds its own signals in it.
 type signalFile struct {
 	poller
 
-	p   *Process
 	set SignalSet
 }
 
-func (f *signalFile) poll() events {
-	if queue, _ := f.p.threads[0].nextSignal(f.set); queue != nil {
+// poll is not used, because the answer depends on who asks.
+func (*signalFile) poll() events { return 0 }
+
+// pollFor is object.poll for a process.
+func (d *description) pollFor(p *Process) events {
+	f, is := d.object.(*signalFile)
+	if !is {
+		return d.object.poll()
+	}
+	if queue, _ := p.threads[0].nextSignal(f.set); queue != nil {
 		return canRead
 	}
 	return 0
 }
 
-func (f *signalFile) read(c *Call, _ *description, into buffers) {
+func (f *signalFile) read(c *Call, d *description, into buffers) {
 	const bytes = int(unsafe.Sizeof(unix.SignalfdSiginfo{}))
 	if into.size() < bytes {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	f.attempt(&f.reading, c, 0, func() bool {
+	try := func() bool {
 		var out []byte
 		for len(out)+bytes <= into.size() {
 			info, found := c.thread.accept(f.set)
@@ -78,21 +85,26 @@ func (f *signalFile) read(c *Call, _ *description, into buffers) {
 			c.Return(int64(into.put(c, out)))
 		}
 		return out != nil
-	})
+	}
+	if d.blocks() { // in the queue of the object, one process would wait behind another
+		c.process().signals.accepting.attempt(c, try)
+		return
+	}
+	f.attempt(&f.reading, c, 0, try)
 }
 
 func (*signalFile) write(c *Call, _ *description, _ []byte) { c.Fail(unix.EINVAL) }
 
 func (f *signalFile) close(*description) {
-	f.p.signals.files = slices.DeleteFunc(f.p.signals.files, func(other *signalFile) bool { return other == f })
+	f.m.signalFiles = slices.DeleteFunc(f.m.signalFiles, func(other *signalFile) bool { return other == f })
 	f.abandon()
 }
 
 func sysSignalfd(p *Process, c *Call) {
 	set := ValueOf[SignalSet](c.In[1])
 	if c.Int(0) == -1 {
-		f := &signalFile{poller: p.newPoller(), p: p, set: set}
-		p.signals.files = append(p.signals.files, f)
+		f := &signalFile{poller: p.newPoller(), set: set}
+		p.signalFiles = append(p.signalFiles, f)
 		c.Return(p.install(f, unix.O_RDWR|c.Int(3)&createFlags))
 		return
 	}

@@ -43,9 +43,9 @@ func init() {
 	})
 	define(unix.SYS_PRCTL, sysPrctl)
 	define(unix.SYS_SCHED_GETPARAM, func(_ *Process, c *Call) { answer(c, 1, int32(0)) })
-	// No lock is released for a thread that dies, and one processor needs no barriers.
+	// One processor needs no barriers, and threads have no priorities.
 	for _, number := range []uintptr{
-		unix.SYS_SET_ROBUST_LIST, unix.SYS_MEMBARRIER, unix.SYS_SCHED_GETSCHEDULER, unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SCHED_SETPARAM,
+		unix.SYS_MEMBARRIER, unix.SYS_SCHED_GETSCHEDULER, unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SCHED_SETPARAM,
 		unix.SYS_SCHED_GET_PRIORITY_MAX, unix.SYS_SCHED_GET_PRIORITY_MIN,
 	} {
 		define(number, func(_ *Process, c *Call) { c.Return(0) })

@@ -19,11 +19,12 @@ type Thread struct {
 	Process *Process
 	ID      int
 
-	waiting []*Call // the calls that a signal can interrupt
-	signals threadSignals
-	clearID uint64 // the address at which its id is cleared when it exits
-	unknown int    // how many unknown calls it has made in a row
-	ended   bool
+	waiting    []*Call // the calls that a signal can interrupt
+	signals    threadSignals
+	clearID    uint64 // the address at which its id is cleared when it exits
+	robustList uint64 // the address of its robustHead, or 0
+	unknown    int    // how many unknown calls it has made in a row
+	ended      bool
 
 	last    Turn
 	engaged bool      // a turn is planned, or has not had its effects yet

@@ -52,15 +52,21 @@ func (c *credentials) may(e entry, access uint32) unix.Errno {
 		return 0
 	}
 	s := e.stat()
-	switch {
-	case c.isRoot() && s.Mode&0o111 != 0:
+	if c.isRoot() && s.Mode&0o111 != 0 {
 		return 0
-	case s.Uid == c.user.effective():
-		s.Mode >>= 6
-	case s.Gid == c.group.effective():
-		s.Mode >>= 3
 	}
-	if s.Mode&access != access {
+	return c.allows(s.Mode, s.Uid, s.Gid, access)
+}
+
+// allows checks an access by the permissions and the owner alone.
+func (c *credentials) allows(mode, user, group, access uint32) unix.Errno {
+	switch {
+	case user == c.user.effective():
+		mode >>= 6
+	case group == c.group.effective():
+		mode >>= 3
+	}
+	if mode&access != access {
 		return unix.EACCES
 	}
 	return 0

@@ -312,6 +312,13 @@ func TestInspectSavesHardLinks(t *testing.T) {
 	}
 }
 
+func TestACrashReleasesARobustMutexInAFile(t *testing.T) {
+	crash := schedule.Fault{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: 5e8, ForNs: 1e8}
+	if got := printed(simulate(t, cluster(inC(t, "cases", "hold")), 1, time.Second, crash), "server"); got != "Success\nOwner died\n" {
+		t.Errorf("the two starts print:\n%s", got)
+	}
+}
+
 func TestOthersWaitUntilAServerIsReady(t *testing.T) {
 	c := cluster(shell("sleep 30; sync /tmp; touch /tmp/x; sync /tmp/x; touch /tmp/up; exec sleep 9999"), shell("date +%S"))
 	c.Servers[0].Ready = []string{"test", "-e", "/tmp/up"}

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -75,11 +76,26 @@ static void crowd(int threads) {
 	for (volatile unsigned long sum = 0;; sum++) {}
 }
 
+// hold locks a robust mutex in a file, which an earlier start may have left.
+static void hold(void) {
+	int file = open("/var/lib/mutex", O_RDWR | O_CREAT, 0600), is_new = lseek(file, 0, SEEK_END) == 0;
+	ftruncate(file, 4096);
+	pthread_mutex_t *mutex = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+	pthread_mutexattr_t robust;
+	pthread_mutexattr_init(&robust);
+	pthread_mutexattr_setrobust(&robust, PTHREAD_MUTEX_ROBUST);
+	pthread_mutexattr_setpshared(&robust, PTHREAD_PROCESS_SHARED);
+	if (is_new) pthread_mutex_init(mutex, &robust);
+	puts(strerror(pthread_mutex_lock(mutex))), fflush(stdout);
+	pause();
+}
+
 int main(int count, char **args) {
 	if (!strcmp(args[1], "chance")) chance();
 	if (!strcmp(args[1], "race")) race(count > 2 ? 10000 : 0);
 	if (!strcmp(args[1], "escape")) escape(args[2], atoi(args[3]));
 	if (!strcmp(args[1], "crowd")) crowd(atoi(args[2]));
+	if (!strcmp(args[1], "hold")) hold();
 	if (!strcmp(args[1], "unknown")) while (syscall(499) < 0) {}
 	if (!strcmp(args[1], "child-crashes")) {
 		if (!fork()) follow_null();

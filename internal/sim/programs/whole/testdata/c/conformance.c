@@ -19,6 +19,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/select.h>
+#include <sys/sem.h>
 #include <sys/sendfile.h>
 #include <sys/shm.h>
 #include <sys/signalfd.h>
@@ -295,6 +296,199 @@ static void memory(void) {
 	puts(realloc(large, 64 << 20));
 }
 
+static int change(int set, int number, int delta, int flags) { return semop(set, &(struct sembuf){number, delta, flags}, 1); }
+
+static void semaphores(void) {
+	key_t key = 0x4c000000 + getpid();
+	SHOW(semget(key, 1, 0));
+	SHOW(semget(key, 0, IPC_CREAT | 0600));
+	int set = semget(key, 2, IPC_CREAT | IPC_EXCL | 0600);
+	SHOW(semget(key, 2, IPC_CREAT | IPC_EXCL | 0600));
+	SHOW(semget(key, 3, 0));
+	SHOW(semget(key, 0, 0) == set);
+	unsigned short values[2] = {1, 0};
+	struct semid_ds state;
+	SHOW(semctl(set, 0, SETALL, values));
+	SHOW(semctl(set, 0, IPC_STAT, &state) + state.sem_nsems + 10 * (state.sem_otime != 0) + 100 * state.sem_perm.mode);
+	state.sem_perm.mode = 0640;
+	SHOW(semctl(set, 0, IPC_SET, &state));
+	SHOW(semop(set, (struct sembuf[]){{0, -1, 0}, {1, -1, IPC_NOWAIT}}, 2));
+	SHOW(semop(set, (struct sembuf[]){{1, 2, 0}, {1, -2, 0}, {1, 0, 0}}, 3));
+	SHOW(semctl(set, 0, IPC_STAT, &state) + 10 * (state.sem_otime != 0) + 100 * state.sem_perm.mode);
+	SHOW(semctl(set, 0, GETVAL));
+	SHOW(change(set, 2, 1, 0));
+	SHOW(change(set, 0, 32767, 0));
+	SHOW(semctl(set, 0, SETVAL, 32768));
+	SHOW(semctl(set, 2, GETVAL));
+	SHOW(semtimedop(set, &(struct sembuf){1, -1, 0}, 1, &(struct timespec){0, 1000000}));
+	alarm_soon(); // its handler has SA_RESTART
+	SHOW(change(set, 1, -1, 0));
+
+	pid_t holder = fork();
+	if (!holder) {
+		change(set, 0, -1, SEM_UNDO);
+		if (!fork()) _exit(0); // this one undoes nothing
+		wait(0);
+		_exit(change(set, 1, -1, 0));
+	}
+	SHOW(change(set, 0, 0, 0));
+	while (semctl(set, 1, GETNCNT) != 1) usleep(1000);
+	SHOW(semctl(set, 0, GETVAL) + 10 * semctl(set, 1, GETZCNT));
+	pid_t next = fork();
+	if (!next) _exit(change(set, 0, -1, 0));
+	while (semctl(set, 0, GETNCNT) != 1) usleep(1000);
+	kill(holder, SIGKILL);
+	SHOW(status_of(holder) + status_of(next));
+	SHOW(semctl(set, 0, GETPID) == next);
+	if (!(next = fork())) _exit(change(set, 0, 3, SEM_UNDO) + change(set, 1, 3, SEM_UNDO) + semctl(set, 1, SETVAL, 7));
+	SHOW(status_of(next) + semctl(set, 0, GETALL, values) + values[0] + 10 * values[1]);
+	if (!(next = fork())) _exit(change(set, 1, 0, 0) < 0 ? errno : 0);
+	while (semctl(set, 1, GETZCNT) != 1) usleep(1000);
+	SHOW(semctl(set, 0, IPC_RMID));
+	SHOW(status_of(next) >> 8);
+	SHOW(change(set, 0, 1, 0));
+}
+
+static void *hold_both(void *mutexes) {
+	pthread_mutex_lock(mutexes);
+	pthread_mutex_lock((pthread_mutex_t *)mutexes + 1);
+	return 0;
+}
+
+static void robust_mutexes(void) {
+	pthread_mutex_t *both = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	pthread_mutexattr_t robust;
+	pthread_mutexattr_init(&robust);
+	SHOW(pthread_mutexattr_setrobust(&robust, PTHREAD_MUTEX_ROBUST));
+	pthread_mutexattr_setpshared(&robust, PTHREAD_PROCESS_SHARED);
+	enum { THREAD_ENDS, EXITS, IS_KILLED, EXECUTES };
+	for (int how = THREAD_ENDS; how <= EXECUTES; how++) {
+		pthread_mutex_init(both, &robust), pthread_mutex_init(both + 1, &robust);
+		int held[2];
+		char byte;
+		pipe(held);
+		pid_t child = fork();
+		if (!child) {
+			pthread_t thread;
+			if (how == THREAD_ENDS) pthread_create(&thread, 0, hold_both, both), pthread_join(thread, 0);
+			else hold_both(both);
+			write(held[1], "x", 1);
+			usleep(20000); // so that the parent waits
+			if (how == EXITS) _exit(0);
+			if (how == IS_KILLED) raise(SIGKILL);
+			if (how == EXECUTES) execl("/bin/sleep", "sleep", "9999", (char *)0);
+			pause();
+		}
+		read(held[0], &byte, 1);
+		SHOW(pthread_mutex_lock(both) + 1000 * pthread_mutex_lock(both + 1));
+		pthread_mutex_consistent(both);
+		pthread_mutex_unlock(both), pthread_mutex_unlock(both + 1);
+		SHOW(pthread_mutex_lock(both) + 1000 * pthread_mutex_lock(both + 1));
+		pthread_mutex_unlock(both);
+		kill(child, SIGKILL), status_of(child);
+	}
+}
+
+static int next_signal(int fd) {
+	struct signalfd_siginfo got = {0};
+	read(fd, &got, sizeof got);
+	return got.ssi_signo;
+}
+
+static void signal_descriptors(void) {
+	sigset_t set;
+	sigemptyset(&set), sigaddset(&set, SIGUSR1), sigaddset(&set, SIGUSR2);
+	sigprocmask(SIG_BLOCK, &set, 0);
+	int fd = signalfd(-1, &set, 0), began[2];
+	pipe(began);
+	raise(SIGUSR1);
+	pid_t child = fork();
+	if (!child) {
+		SHOW(polled(fd));
+		int epoll = epoll_create1(0);
+		epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &(struct epoll_event){EPOLLIN});
+		write(began[1], "x", 1);
+		SHOW(epoll_wait(epoll, &(struct epoll_event){0}, 1, 5000));
+		SHOW(polled(fd));
+		SHOW(next_signal(fd));
+		sigaddset(&set, SIGALRM), sigprocmask(SIG_BLOCK, &set, 0), signalfd(fd, &set, 0);
+		alarm_soon();
+		usleep(20000); // so that the parent reads first
+		SHOW(next_signal(fd));
+		_exit(kill(getppid(), SIGUSR2));
+	}
+	read(began[0], &(char){0}, 1);
+	int first = next_signal(fd);
+	kill(child, SIGUSR2);
+	int second = next_signal(fd);
+	SHOW(status_of(child) + first + 100 * second);
+}
+
+static long names_of(const char *name) {
+	struct stat state;
+	return lstat(name, &state) ? -1 : (long)state.st_nlink;
+}
+
+static void hard_links(void) {
+	int file = open("one", O_RDWR | O_CREAT, 0644);
+	SHOW(link("one", "two") + link("two", "three"));
+	SHOW(link("one", "two"));
+	SHOW(link(".", "here"));
+	write(open("two", O_WRONLY), "shared", 7);
+	puts(mmap(0, 7, PROT_READ, MAP_SHARED, file, 0));
+	SHOW(rename("one", "two") + names_of("one"));
+	SHOW(unlink("one") + names_of("two"));
+	char open_file[32];
+	sprintf(open_file, "/proc/self/fd/%d", open("three", O_RDONLY));
+	SHOW(linkat(AT_FDCWD, open_file, AT_FDCWD, "four", AT_SYMLINK_FOLLOW) + names_of("two"));
+	close(open("other", O_CREAT, 0644));
+	SHOW(rename("other", "two") + names_of("two") + 10 * names_of("three"));
+}
+
+static void named_pipes(void) {
+	static char data[200000];
+	struct stat state;
+	SHOW(mkfifo("pipe", 0600));
+	SHOW(mkfifo("pipe", 0600));
+	SHOW(open("pipe", O_WRONLY | O_NONBLOCK));
+	int reader = open("pipe", O_RDONLY | O_NONBLOCK);
+	SHOW(fstat(reader, &state) + state.st_mode);
+	SHOW(polled(reader) + read(reader, data, 1));
+	int first = open("pipe", O_WRONLY | O_TRUNC), second = open("pipe", O_WRONLY | O_NONBLOCK);
+	SHOW(read(reader, data, 1));
+	SHOW(read(first, data, 1));
+	SHOW(lseek(reader, 0, SEEK_SET));
+	SHOW(write(first, "ab", 2) + write(second, "c", 1) + 100 * polled(reader));
+	close(first);
+	SHOW(read(reader, data, sizeof data) + 100 * polled(reader));
+	SHOW(write(second, data, sizeof data) + polled(second));
+	SHOW(write(second, data, 1));
+	close(second);
+	SHOW(polled(reader));
+	second = open("pipe", O_WRONLY);
+	close(reader);
+	SHOW(write(second, data, 1));
+	SHOW(polled(second) & POLLERR);
+	close(second);
+	int both = open("pipe", O_RDWR | O_NONBLOCK);
+	SHOW(read(both, data, 1)); // the bytes went with the last descriptor
+	close(both);
+
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = count}, 0);
+	alarm_soon();
+	SHOW(open("pipe", O_RDONLY));
+	SHOW(open("pipe", O_WRONLY | O_NONBLOCK));
+	for (int writer_waits = 0; writer_waits < 2; writer_waits++) {
+		pid_t child = fork();
+		if (!child) usleep(writer_waits ? 0 : 20000), _exit(write(open("pipe", O_WRONLY), data, sizeof data) != sizeof data);
+		usleep(writer_waits ? 20000 : 0);
+		long sum = 0, got;
+		for (reader = open("pipe", O_RDONLY); (got = read(reader, data, 50000)) > 0;) sum += got;
+		SHOW(sum + status_of(child) + close(reader));
+	}
+	SHOW(system("mkfifo shell && { echo through > shell & cat shell; } > out && read word < out && test $word = through"));
+}
+
 static void sockets(void) {
 	int on = 1, first = socket(AF_INET, SOCK_STREAM, 0), second = socket(AF_INET, SOCK_STREAM, 0);
 	struct sockaddr_in at = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
@@ -366,6 +560,11 @@ int main(int count, char **args) {
 	signals();
 	waiting();
 	memory();
+	semaphores();
+	robust_mutexes();
+	signal_descriptors();
+	hard_links();
+	named_pipes();
 	sockets();
 	users();
 	puts("done");

@@ -30,6 +30,7 @@ func conformance() {
 		{"content", content}, {"paths", paths}, {"renames", renames}, {"directories", directories},
 		{"attributes", attributes}, {"locks", locks}, {"mappings", mappings}, {"races", races},
 		{"vectors", vectors}, {"arguments", arguments}, {"room", room}, {"large", large}, {"clocks", clocks}, {"links", links},
+		{"pipes", namedPipes},
 	} {
 		show("#", part.name)
 		check(os.Mkdir("conformance-"+part.name, 0o777))
@@ -175,6 +176,16 @@ func links() {
 	show(os.Rename("d", "moved"), os.Rename("followed", "third"), text("moved/second"), text("third"))
 	open := must(os.Open("third"))
 	show(os.Remove("third"), os.Remove("moved/second"), must(open.Stat()).Sys().(*syscall.Stat_t).Nlink, string(must(io.ReadAll(open))))
+}
+
+func namedPipes() {
+	show(unix.Mkfifo("pipe", 0o666), describe(os.Stat("pipe")), opening("pipe", os.O_WRONLY|unix.O_NONBLOCK))
+	long := strings.Repeat("0123456789", 30_000)
+	go write("pipe", long)
+	show(string(must(os.ReadFile("pipe"))) == long)
+	both := must(os.OpenFile("pipe", os.O_RDWR, 0))
+	show(both.SetReadDeadline(time.Now().Add(time.Millisecond)))
+	show(both.Read(make([]byte, 1)))
 }
 
 func directories() {
