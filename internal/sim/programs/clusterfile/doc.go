@@ -11,6 +11,7 @@
 //	variables.go  ${name} and the like, and the words of a command line
 //	yaml.go       values of the right shape, and errors with a line
 //	warnings.go   what is valid, but probably a slip
+//	digests.go    what identifies the programs; installed.go finds those of the real machine
 //	budget.go     limits for memory and time
 //	build.go      builds a program; module.go fetches one that has a version
 package clusterfile

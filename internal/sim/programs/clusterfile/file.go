@@ -34,7 +34,8 @@ type file struct {
 	Trial            whole.Trial
 	Servers, Clients []*group  // their programs have the key of a build where the path of a binary belongs
 	Duration, Damage *template // nil if the file lacks the key
-	Traced           string    `json:",omitzero"` // see digestOfTraced
+
+	RealFiles map[string]string `json:",omitempty"` // see digestsOfRealFiles
 
 	builds   map[string]*build // by key
 	warnings []string

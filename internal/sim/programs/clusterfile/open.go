@@ -131,7 +131,7 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 			g.Versions[i].Traced = v.Traced || f.builds[v.Binary].traced
 		}
 	}
-	if f.Traced, err = digestOfTraced(slices.Concat(f.Trial.Cluster.Servers, f.Trial.Cluster.Clients)); err != nil {
+	if f.RealFiles, err = f.digestsOfRealFiles(); err != nil {
 		return nil, 0, err
 	}
 	f.renameBinaries(func(key string) string { return sums[key] })
@@ -168,6 +168,7 @@ func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 	digest := f.digest(text)
+	f.Trial.Digests = f.digests(coverage != "")
 	f.renameBinaries(func(sum string) string { return filepath.Join(dir, sum) })
 	t := &f.Trial
 	t.Machines, t.Limits = f.machines, f.limits

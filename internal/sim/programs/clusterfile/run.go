@@ -1,18 +1,13 @@
 package clusterfile
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"go.yaml.in/yaml/v4"
 
@@ -116,95 +111,4 @@ func (r *reader) mounts(n *yaml.Node) (all []whole.Mount) {
 		all = append(all, whole.Mount{At: path.Clean(e.name), From: resolved})
 	}
 	return all
-}
-
-// mostMountedFiles limits a mount, all of which is read to find out whether it has changed.
-const mostMountedFiles = 200_000
-
-// digestOfTraced identifies what is mounted, and the installed programs that commands name. It does not cover their
-// libraries. It is empty if the cluster has neither.
-func digestOfTraced(machines []whole.Machine) (string, error) {
-	var paths []string
-	for _, m := range machines {
-		for _, mount := range m.Mounts {
-			paths = append(paths, mount.From)
-		}
-		for _, v := range m.Versions {
-			commands := [][]string{m.Prepare, m.Ready}
-			if v.Traced {
-				commands = append(commands, v.Args)
-			}
-			for _, words := range commands {
-				for _, word := range strings.FieldsFunc(strings.Join(words, " "), endsWord) {
-					paths = append(paths, installedProgram(word, v.Env)...)
-				}
-			}
-		}
-	}
-	if len(paths) == 0 {
-		return "", nil
-	}
-	sum, seen := sha256.New(), map[string]bool{}
-	for _, one := range paths {
-		if !seen[one] {
-			seen[one] = true
-			if err := hashTree(sum, one); err != nil {
-				return "", err
-			}
-		}
-	}
-	return fmt.Sprintf("%x", sum.Sum(nil)[:12]), nil
-}
-
-func endsWord(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(";|&()<>`'\"", c) }
-
-// installedProgram returns the installed programs that a word of a command may mean.
-func installedProgram(word string, env []string) (paths []string) {
-	folders := whole.UsualPath
-	for _, variable := range env {
-		if value, is := strings.CutPrefix(variable, "PATH="); is {
-			folders = value
-		}
-	}
-	if path.IsAbs(word) {
-		folders = "/"
-	}
-	for folder := range strings.SplitSeq(folders, ":") {
-		resolved, err := filepath.EvalSymlinks(path.Join("/", folder, word))
-		if err != nil || !slices.ContainsFunc([]string{"/usr/", "/bin/", "/sbin/"}, func(top string) bool { return strings.HasPrefix(resolved, top) }) {
-			continue // a machine does not see it
-		}
-		if info, err := os.Stat(resolved); err == nil && info.Mode().IsRegular() && info.Mode()&0o5 == 0o5 {
-			paths = append(paths, resolved)
-		}
-	}
-	return paths
-}
-
-// hashTree writes the names and the contents of a file or a folder, as a machine sees them.
-func hashTree(sum io.Writer, root string) error {
-	files := 0
-	return filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
-		files++
-		if files > mostMountedFiles {
-			return fmt.Errorf("%s has more than %d files; mount only what the program needs", root, mostMountedFiles)
-		}
-		if err != nil {
-			return err
-		}
-		target, _ := os.Readlink(name) // empty unless it is a link
-		fmt.Fprintf(sum, "%q %q\n", name[len(root):], target)
-		if !entry.Type().IsRegular() {
-			return nil
-		}
-		if info, err := entry.Info(); err == nil {
-			fmt.Fprintln(sum, info.Mode()&0o100)
-		}
-		f, err := os.Open(name)
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(sum, f)
-		return errors.Join(err, f.Close())
-	})
 }

@@ -24,6 +24,9 @@ type Trial struct {
 
 	NoRollback bool // no seed takes an upgrade back
 
+	// Digests is what each schedule has under that name.
+	Digests map[string]string `json:"-"`
+
 	// Settings are drawn by each seed. Cluster has the machines for their first values, and Machines makes those for others.
 	Settings []Setting
 	Machines func(settings map[string]string) (servers, clients []Machine, err error) `json:"-"`
@@ -65,6 +68,7 @@ func (t *Trial) Registry() *explore.Registry {
 		OwnProcesses: true,
 		Inspectable:  true,
 		Checks:       checks,
+		Digests:      t.Digests,
 		Standstill:   standstill,
 		Difference:   func(d *explore.Divergence) string { return last.Load().difference(d) },
 		Edits:        explore.Edits{Settings: t.settingEdits()},

@@ -47,7 +47,7 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		search.Versions = append(search.Versions, versions)
 	}
 	s := search.Schedule(seed)
-	s.Scenario = schedule.WholeScenario
+	s.Scenario, s.Digests = schedule.WholeScenario, t.Digests
 	t.Cluster.confine(&s)
 	return s
 }

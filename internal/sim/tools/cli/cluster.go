@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -110,6 +111,19 @@ func (t *Tool) inherited() (*explore.Registry, error) {
 	}
 	r, err := t.Clusters.Inherited()
 	return cmp.Or(r, t.Registry), err
+}
+
+// adopt checks a saved schedule against what runs now, and warns if it was made with other programs. It then gives the
+// schedule the present digests, so that they are in the files which the command writes.
+func adopt(c *cobra.Command, r *explore.Registry, path string, s *schedule.Schedule) error {
+	if err := needsCluster(r, path, s); err != nil {
+		return err
+	}
+	if other := r.OtherPrograms(s); other != "" {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: %s: %s\n", path, other)
+	}
+	s.Digests = r.Digests
+	return nil
 }
 
 // needsCluster returns an error for a schedule of whole programs if there are none. The engine could often run it, and

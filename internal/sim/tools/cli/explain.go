@@ -185,23 +185,24 @@ func (f *explainFlags) read(c *cobra.Command, r *explore.Registry, args []string
 	if c.Flags().Changed("seed") || f.from.schedule != "" {
 		return schedule.Schedule{}, BadInputf("%s has a schedule with its own seed; leave out --seed and --schedule", args[0])
 	}
-	return readAnySchedule(r, args[0])
+	return readAnySchedule(c, r, args[0])
 }
 
 // readAnySchedule reads the schedule from a schedule file, from a trace, or from the folder in
 // which a sweep has saved a failed run.
-func readAnySchedule(r *explore.Registry, path string) (schedule.Schedule, error) {
+func readAnySchedule(c *cobra.Command, r *explore.Registry, path string) (schedule.Schedule, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return readSchedule(r, "explain", filepath.Join(path, explore.ScheduleName))
+		return readSchedule(c, r, "explain", filepath.Join(path, explore.ScheduleName))
 	}
 	if !explore.IsTrace(path) {
-		return readSchedule(r, "explain", path)
+		return readSchedule(c, r, "explain", path)
 	}
 	trace, err := explore.OpenTrace(path)
 	if err != nil {
 		return schedule.Schedule{}, BadInputf("explain: %s: %w", path, err)
 	}
-	return trace.Schedule, needsCluster(r, path, &trace.Schedule)
+	err = adopt(c, r, path, &trace.Schedule)
+	return trace.Schedule, err
 }
 
 // commands returns shell commands that repeat and shrink the run.

@@ -47,7 +47,7 @@ func newReplay(r *explore.Registry) *cobra.Command {
 			if err != nil {
 				return Unreadable("replay", args[0], "sim run --seed N --trace FILE", err)
 			}
-			if err := needsCluster(r, args[0], &trace.Schedule); err != nil {
+			if err := adopt(c, r, args[0], &trace.Schedule); err != nil {
 				return err
 			}
 			out, diverged, err := r.Replay(trace)

@@ -182,7 +182,7 @@ func (f *runFlags) makeSchedule(c *cobra.Command, r *explore.Registry) (schedule
 		}
 		return s, nil
 	}
-	s, err := readSchedule(r, "--schedule", f.schedule)
+	s, err := readSchedule(c, r, "--schedule", f.schedule)
 	switch {
 	case err != nil:
 		return s, err
@@ -196,7 +196,7 @@ func (f *runFlags) makeSchedule(c *cobra.Command, r *explore.Registry) (schedule
 
 // readSchedule reads the file of a schedule. The parameter `what` is the name of the option or command
 // that got the path. It is only used in error messages.
-func readSchedule(r *explore.Registry, what, path string) (s schedule.Schedule, err error) {
+func readSchedule(c *cobra.Command, r *explore.Registry, what, path string) (s schedule.Schedule, err error) {
 	b, err := os.ReadFile(path)
 	if err == nil {
 		s, err = schedule.Parse(b)
@@ -204,7 +204,10 @@ func readSchedule(r *explore.Registry, what, path string) (s schedule.Schedule, 
 	if err != nil {
 		return s, Unreadable(what, path, "sim run --seed N --schedule-out FILE", err)
 	}
-	return r.Trimmed(s), needsCluster(r, path, &s)
+	if err := adopt(c, r, path, &s); err != nil {
+		return s, err
+	}
+	return r.Trimmed(s), nil
 }
 
 // judge repeats the run as often as --repeat demands, and returns the exit code.

@@ -142,7 +142,7 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	if err := f.from.choose(r); err != nil {
 		return schedule.Schedule{}, err
 	}
-	s, err := readSchedule(r, "shrink", args[0])
+	s, err := readSchedule(c, r, "shrink", args[0])
 	if err == nil && f.from.scenario != "" && f.from.scenario != s.Scenario {
 		err = BadInputf("--scenario %s: the schedule in %s is of scenario %q; leave one of the two out", f.from.scenario, args[0], s.Scenario)
 	}

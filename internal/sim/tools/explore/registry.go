@@ -59,6 +59,8 @@ type Registry struct {
 	// Digest identifies what runs, as far as that is not part of this binary. Reports with different digests cannot be
 	// merged or resumed.
 	Digest string
+	// Digests identifies each part of that, by a name for people. Schedules record it: see OtherPrograms.
+	Digests map[string]string
 	// WorkerEnv has the environment variables from which a worker learns what runs.
 	WorkerEnv []string
 	// File is the cluster file that a command needs to make the same runs, or "".

@@ -14,6 +14,10 @@ import (
 // runSchedule makes one run in this process. If it fails, the schedule is saved for the commands of the simulator.
 func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 	t.Helper()
+	if other := r.OtherPrograms(&s); other != "" {
+		t.Log("warning:", other)
+	}
+	s.Digests = r.Digests
 	out, err := r.Run(s, explore.Recording{})
 	if err != nil {
 		t.Fatal(err)
