@@ -21,6 +21,8 @@ type Host struct {
 	Name string
 	IP   netip.Addr
 	Addr netmodel.Addr
+
+	Aliases []string // further names, which other hosts may have, too
 }
 
 // Config connects a machine to the simulated world. All functions must be set.

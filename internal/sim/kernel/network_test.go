@@ -10,7 +10,7 @@ import (
 )
 
 func TestPacketsOnlyHaveAWayToMachines(t *testing.T) {
-	hosts := []Host{{"a", netip.MustParseAddr("10.0.0.1"), 1}, {"b", netip.MustParseAddr("10.0.0.2"), 2}}
+	hosts := []Host{{Name: "a", IP: netip.MustParseAddr("10.0.0.1"), Addr: 1}, {Name: "b", IP: netip.MustParseAddr("10.0.0.2"), Addr: 2}}
 	m := &Machine{Config: Config{Host: hosts[0], Hosts: hosts}}
 	for _, c := range []struct {
 		bound, to, from string

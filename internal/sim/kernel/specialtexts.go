@@ -28,6 +28,11 @@ func specialTexts(p *Process) map[string]func() string {
 			for _, h := range p.Hosts {
 				fmt.Fprintln(&hosts, h.IP, h.Name)
 			}
+			for _, h := range p.Hosts { // the first line with a name counts
+				for _, alias := range h.Aliases {
+					fmt.Fprintln(&hosts, h.IP, alias)
+				}
+			}
 			return hosts.String()
 		},
 		"proc/uptime": func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },

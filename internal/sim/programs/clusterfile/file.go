@@ -88,7 +88,7 @@ func parse(path string, text []byte) (*file, error) {
 	f.Trial.Warmup = r.duration(keys["warmup"], "warmup", 0)
 	f.Trial.Cluster.StrictNames = r.strictNames(keys["filesystem"])
 	f.Trial.Cluster.AtomicSectors = r.atomicSectors(keys["sectors"])
-	f.Trial.NoRollback = r.noRollback(keys["rollback"])
+	f.Trial.NoRollback = !r.boolean(keys["rollback"], "rollback", true)
 	f.Trial.Settle = r.duration(keys["settle"], "settle", usualSettle)
 	if f.Trial.Warmup+f.Trial.Duration > longestTime {
 		r.fail(keys["warmup"], "warmup and duration together are more than 24h; shorten one")
@@ -124,16 +124,16 @@ func (r *reader) atomicSectors(n *yaml.Node) bool {
 	return name == "atomic"
 }
 
-// noRollback reports whether an upgraded server must keep its version.
-func (r *reader) noRollback(n *yaml.Node) bool {
+// boolean reads true or false.
+func (r *reader) boolean(n *yaml.Node, key string, usual bool) bool {
 	if n == nil {
-		return false
+		return usual
 	}
-	word := strings.ToLower(r.word(n, "rollback"))
+	word := strings.ToLower(r.word(n, key))
 	if word != "true" && word != "false" {
-		r.fail(n, "rollback cannot be %q; write true or false", word)
+		r.fail(n, "%s cannot be %q; write true or false", key, word)
 	}
-	return word == "false"
+	return word == "true"
 }
 
 // faults returns the kinds of faults in the order of schedule.Kinds, so that their order in the file changes no seed.

@@ -27,6 +27,8 @@ type group struct {
 	Mounts         []whole.Mount `json:",omitzero"`
 	Prepare, Ready *command      `json:",omitzero"`
 	Faults         []string      `json:",omitzero"` // nil unless some group of the file has its own
+	Aliases        []string      `json:",omitzero"`
+	Once           bool          `json:",omitzero"`
 
 	key, faults *yaml.Node
 }
@@ -43,9 +45,10 @@ type program struct {
 
 var (
 	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults"})
+	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
+	aliasName    = regexp.MustCompile(`^[\w.-]+$`)
 	packagePath  = regexp.MustCompile(`^[A-Za-z0-9][\w.~+/-]*$`)
 	fixedVersion = regexp.MustCompile(`^(v\d+\.\d+\.\d+[\w.+-]*|[0-9a-f]{7,40})$`)
 )
@@ -73,17 +76,31 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 		}
 		g.Files, g.Mounts, g.User = r.files(keys["files"]), r.mounts(keys["mount"]), r.user(keys["user"], g)
 		g.Prepare, g.Ready, g.faults = r.command(keys["prepare"], "prepare"), r.command(keys["ready"], "ready"), keys["faults"]
+		g.Aliases, g.Once = r.aliases(keys["aliases"]), r.boolean(keys["once"], "once", false)
 		r.checkUseOf(g, keys, what)
 		all = append(all, g)
 	}
 	return all
 }
 
+// aliases reads the further host names of a group's machines.
+func (r *reader) aliases(n *yaml.Node) (all []string) {
+	for _, w := range r.words(n, "an alias") {
+		if !aliasName.MatchString(w.name) || strings.EqualFold(w.name, "localhost") {
+			r.fail(w.key, "%q cannot be an alias; write a host name such as db.example.com", w.name)
+		}
+		all = append(all, w.name)
+	}
+	return all
+}
+
 // checkUseOf refuses keys that would have no effect on the group.
 func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
-	for _, key := range []string{"ready", "faults"} {
+	for _, key := range []string{"ready", "faults", "once"} {
 		if n := keys[key]; n != nil && what == "clients" {
 			r.fail(n, "only servers can have %s, because a client never fails and nobody waits for it", key)
+		} else if n != nil && g.Once && key != "once" {
+			r.fail(n, "a server with once is ready when it exits, and gets no faults; remove %s", key)
 		}
 	}
 	hasCommand := g.Prepare != nil || g.Ready != nil || slices.ContainsFunc(g.Versions, func(p program) bool { return p.Traced })

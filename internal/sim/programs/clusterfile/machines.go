@@ -89,7 +89,10 @@ const machineWork = 1 << 10
 
 // machine returns the member of a group that the scope is for.
 func (r *reader) machine(g *group, s scope) whole.Machine {
-	m := whole.Machine{Name: s.name, Group: g.Name, User: g.User, Mounts: g.Mounts, Faults: g.Faults}
+	m := whole.Machine{Name: s.name, Group: g.Name, User: g.User, Mounts: g.Mounts, Faults: g.Faults, Aliases: g.Aliases, Once: g.Once}
+	for _, alias := range g.Aliases {
+		r.spend(g.key, itemBytes+len(alias), 0)
+	}
 	m.Prepare, m.Ready = r.wordsOf(g.Prepare, s), r.wordsOf(g.Ready, s)
 	for _, v := range g.Versions {
 		if !r.spend(g.key, itemBytes*(1+len(v.Args)+len(v.Env)), machineWork) {

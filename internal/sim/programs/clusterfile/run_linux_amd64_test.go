@@ -76,3 +76,26 @@ func TestAProgramWithCgoIsTraced(t *testing.T) {
 	write(t, "c.yaml", least+"    args: serve\nclients: {c: {build: ./c}}\nfaults: none\nduration: 1s\n")
 	sim(t, cli.Violated, "sim run c.yaml --seed 1", "./c uses cgo, so it is built as usual", "c exits with code 6")
 }
+
+func TestLaterGroupsWaitForAServerThatRunsOnce(t *testing.T) {
+	inCopy(t)
+	const file = `servers:
+  migrate: {run: "sleep 1; echo migrated; exit 0", once: true}
+  db: {run: "echo serves; exec sleep 99", count: 2, aliases: [db, db.example.com]}
+clients:
+  c: {run: "getent ahostsv4 db.example.com | head -1; getent hosts db-2; exit 3"}
+faults: [crash]
+duration: 1s
+`
+	write(t, "c.yaml", file)
+	out := sim(t, cli.Violated, "sim run c.yaml --seed 1 --verbose", "crash of db", "10.0.0.2        STREAM db.example.com", "10.0.0.3        db-2")
+	if strings.Count(out, "migrate: migrated") != 1 || strings.Index(out, "migrated") > strings.Index(out, "serves") || strings.Contains(out, "crash of migrate") {
+		t.Errorf("the migration does not run once, first and undisturbed:\n%s", out)
+	}
+	write(t, "c.yaml", strings.Replace(file, "exit 3", "exit 0", 1)+"settle: 10s\n")
+	if out := sim(t, cli.NothingProven, "sim run c.yaml --seed 1"); strings.Contains(out, "does not keep running") {
+		t.Error(out)
+	}
+	write(t, "c.yaml", strings.Replace(file, "exit 0", "exit 1", 1))
+	sim(t, cli.Violated, "sim run c.yaml --seed 1", "migrate is never ready: it exits with code 1: migrated")
+}

@@ -48,7 +48,13 @@ type Machine struct {
 	Prepare []string // a command that runs once, and whose disk the machine begins with; may be nil
 	Ready   []string // a command that succeeds when a server is ready; may be nil
 	Faults  []string // the kinds that seeds may inject on a server; nil for all
+
+	Aliases []string `json:",omitzero"` // further names for its address
+	Once    bool     `json:",omitzero"` // the server is ready when its program has succeeded, which does not start again
 }
+
+// isAwaited reports whether later groups and the faults wait until the server is ready.
+func (m *Machine) isAwaited() bool { return m.Ready != nil || m.Once }
 
 // Program is a program that native.Build has built, unless it is Traced.
 type Program struct {

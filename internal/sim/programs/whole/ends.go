@@ -18,6 +18,11 @@ import (
 func (r *run) ended(p *process) {
 	p.flush()
 	m, e := p.m.rules, p.howItEnded()
+	if p.m.Once && e.Kind == programs.Succeeded {
+		p.m.probe.passed = true
+		m.Server.Process().Exit(nil)
+		return
+	}
 	m.Judge(e)
 	if m.FollowsChild(e) {
 		e.How = "after the loss of its child, it " + e.How
@@ -39,7 +44,7 @@ func (p *process) noticeHopeless(e programs.End) {
 	switch {
 	case m.server == nil || w.Found.Failed():
 		return
-	case m.Ready != nil && !m.probe.passed && m.starts >= mostEarlyStarts:
+	case m.isAwaited() && !m.probe.passed && m.starts >= mostEarlyStarts:
 		when = "is never ready"
 	case p.program.Traced && isMissing(p.last.Status) && m.starts == 1 && !m.rules.DiskIsBad():
 		when = "cannot start"

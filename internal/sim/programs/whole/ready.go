@@ -30,13 +30,13 @@ type probe struct {
 	passed  bool
 }
 
-// boot starts the servers in their order. After the last one of a group, it waits until those with a command Ready
-// have passed it. The faults and the clients begin afterwards, and the times in the schedule count from then.
+// boot starts the servers in their order. After the last one of a group, it waits until its servers are
+// ready. The faults and the clients begin afterwards, and the times in the schedule count from then.
 func (r *run) boot() bool {
 	var starting []*machine
 	for i, m := range r.servers {
 		m.server.Start()
-		if m.Ready != nil {
+		if m.isAwaited() {
 			starting = append(starting, m)
 		}
 		if i+1 < len(r.servers) && r.servers[i+1].Group == m.Group {
@@ -61,7 +61,7 @@ func (r *run) awaitReady(starting []*machine) bool {
 				return false
 			case r.w.Now() > end:
 				r.notReady(m, fmt.Sprintf("%s is not ready after %v", m.Name, time.Duration(limit)))
-			case m.process != nil && m.probe.process == nil && r.w.Now() >= m.probe.next:
+			case m.Ready != nil && m.process != nil && m.probe.process == nil && r.w.Now() >= m.probe.next:
 				r.err = cmp.Or(r.err, m.process.startProbe())
 			}
 		}

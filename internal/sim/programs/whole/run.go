@@ -113,18 +113,18 @@ func (c *Cluster) newRun(w *world.World) *run {
 	for i, rules := range r.rules.Servers {
 		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}
 		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
-		m.host = kernel.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: rules.Addr()}
+		m.host = kernel.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases}
 		r.servers, r.hosts = append(r.servers, m), append(r.hosts, m.host)
 	}
 	for i, rules := range r.rules.Clients {
 		m := &machine{Machine: &c.Clients[i], rules: rules}
-		m.host = kernel.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: rules.Addr()}
+		m.host = kernel.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases}
 		r.clients, r.hosts = append(r.clients, m), append(r.hosts, m.host)
 	}
 	w.Guest = r
 	w.Contact.Wanted = len(r.clients) > 0
 	w.Load.Begin, w.Load.Counts, w.Load.Stacks = r.startClients, r.counts, r.stacks
-	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return m.Ready != nil }) {
+	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return m.isAwaited() }) {
 		w.Load.Boot = r.boot
 		w.Load.Lasts = func() time.Duration { return time.Duration(w.Schedule.DurationNs) }
 	}
@@ -166,8 +166,11 @@ func (r *run) of(m *world.Machine) *machine { return r.servers[m.ID-1] }
 
 // Start begins the program of a server.
 func (r *run) Start(p *world.Process) {
-	p.Serve()
 	m := r.of(p.Machine)
+	if m.Once && m.probe.passed { // the machine stays up without a program
+		return
+	}
+	p.Serve()
 	r.start(m, p.Clock(), p.Loop.Do, p.Machine.Device())
 	r.applySlowPlaces(m)
 }

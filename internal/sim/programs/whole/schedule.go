@@ -26,7 +26,7 @@ func (m *Machine) mayHaveChildren() bool {
 
 // allows reports whether seeds may inject faults of a kind on a server.
 func (m *Machine) allows(kind string) bool {
-	if kind == schedule.KillChild && !m.mayHaveChildren() {
+	if m.Once || kind == schedule.KillChild && !m.mayHaveChildren() {
 		return false
 	}
 	return m.Faults == nil || slices.Contains(m.Faults, kind)
