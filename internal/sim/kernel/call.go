@@ -181,6 +181,9 @@ func (p *Process) handle(c *Call) {
 func (c *Call) unknown() {
 	const mostInARow = 10_000
 	what := fmt.Sprint("system call ", c.Number)
+	if name, known := missingNames[c.Number]; known {
+		what += " (" + name + ")"
+	}
 	c.thread.unknown++
 	if c.thread.unknown > mostInARow && c.process().program.Root != nil {
 		hang := fmt.Sprintf("it repeats %s without end, which the simulator does not have", what)

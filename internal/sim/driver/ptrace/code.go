@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/ianlancetaylor/demangle"
+
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 )
 
@@ -113,7 +115,8 @@ func (c code) describe(address, inside uint64) string {
 	offset, symbols := address-c.address+c.offset, c.file.symbols()
 	i, _ := slices.BinarySearchFunc(symbols, inside-c.address+c.offset+1, func(s symbol, offset uint64) int { return cmp.Compare(s.offset, offset) })
 	if i > 0 && offset-symbols[i-1].offset <= symbols[i-1].bytes {
-		return fmt.Sprintf("%s+%#x in %s", symbols[i-1].name, offset-symbols[i-1].offset, c.file.name)
+		name := demangle.Filter(symbols[i-1].name, demangle.NoParams, demangle.NoTemplateParams) // of C++ and Rust
+		return fmt.Sprintf("%s+%#x in %s", name, offset-symbols[i-1].offset, c.file.name)
 	}
 	return fmt.Sprintf("%s+%#x", c.file.name, offset)
 }

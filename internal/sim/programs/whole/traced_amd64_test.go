@@ -168,6 +168,9 @@ func TestFailuresOfTracedProgramsAreExplained(t *testing.T) {
 	}{
 		{cluster(inC(t, "cases", "child-crashes")), "server has crashed with SIGSEGV in its process cases", "follow_null+0x"},
 		{cluster(inC(t, "cases", "unknown")), "server hangs: it repeats system call 499 without end", ""},
+		{cluster(inC(t, "cases", "refused")), "server hangs: it repeats system call 298 (perf_event_open) without end", ""},
+		{cluster(inC(t, "cases", "mangled")), "server ", "\tbank::Account::deposit+0x"},
+		{cluster(inC(t, "cases", "mangled")), "server ", "\tbank::serve+0x"},
 		{cluster(shell("missing-program")), "server cannot start: it exits with code 127", "missing-program: not found"},
 		{ready, "server is never ready: it exits with code 1: no root here", ""},
 		{cluster(idle, shell("sleep 9999 | cat")), "client-1 has not ended", "of sleep, in nanosleep"},

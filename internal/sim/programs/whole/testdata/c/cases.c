@@ -10,6 +10,7 @@
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -90,6 +91,12 @@ static void hold(void) {
 	pause();
 }
 
+// These have the symbols that compilers of C++ and Rust would give them.
+void in_cpp(void) __asm__("_ZN4bank7AccountIlE7depositEi");
+void in_rust(void) __asm__("_ZN4bank5serve17h0123456789abcdefE");
+__attribute__((noinline)) void in_cpp(void) { abort(); }
+__attribute__((noinline)) void in_rust(void) { in_cpp(); }
+
 int main(int count, char **args) {
 	if (!strcmp(args[1], "chance")) chance();
 	if (!strcmp(args[1], "race")) race(count > 2 ? 10000 : 0);
@@ -97,6 +104,8 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "crowd")) crowd(atoi(args[2]));
 	if (!strcmp(args[1], "hold")) hold();
 	if (!strcmp(args[1], "unknown")) while (syscall(499) < 0) {}
+	if (!strcmp(args[1], "refused")) while (syscall(SYS_perf_event_open, 0, 0, 0, 0, 0) < 0) {}
+	if (!strcmp(args[1], "mangled")) in_rust();
 	if (!strcmp(args[1], "child-crashes")) {
 		if (!fork()) follow_null();
 		wait(0);
