@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
+	_ "github.com/lockstep-log/lockstep/internal/sim/programs/image/sources" // for the key image
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"

@@ -22,8 +22,8 @@ const module = "github.com/lockstep-log/lockstep"
 const floors = `
 	0: engine/internal/crc
 	1: engine/clocks engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/backup internal/browser internal/sim/driver/overlay internal/durable internal/freeport internal/shorttest internal/sim/excuse internal/sim/programs/buildcache internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
-	2: internal/sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
-	3: internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
+	2: internal/sim/programs/image internal/sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
+	3: internal/sim/programs/image/sources internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	4: internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
 	5: internal/sim/driver/ptrace internal/sim/driver/native internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
 	6: engine internal/sim/programs internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto

@@ -21,7 +21,10 @@ type Program struct {
 	// Root has the files that the process sees besides those of its disk. Path is then a path on the machine, and the
 	// process can execute others. Without a Root, only the driver knows what Path means.
 	Root *Root
-	User User // whom the first process runs as
+	// These are for the first process.
+	User   User
+	Groups []uint32 // the supplementary ones
+	Dir    string   // the working directory; empty for the root
 }
 
 // Task is a driver's side of one process. It may also implement the other interfaces in this file, and Streamer.

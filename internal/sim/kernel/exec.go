@@ -161,7 +161,7 @@ func sysExecve(p *Process, c *Call) {
 		p.Failed(fmt.Errorf("%s cannot be started: %w", program.Path, err))
 		return
 	}
-	p.name = name
+	p.name, p.keepsCapabilities = name, false
 	p.replace(c.thread, program, task)
 }
 

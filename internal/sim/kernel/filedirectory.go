@@ -51,6 +51,7 @@ func (dir *directory) sync(c *Call, d *description) {
 		return
 	}
 	dir.m.files.naming.add(func(next func()) {
+		dir.entry = c.process().current(dir.entry)
 		if name, named := dir.present(); named && dir.onDisk {
 			dir.m.files.disk.SyncDir(name, ending(c))
 		} else {
@@ -71,6 +72,7 @@ func sysGetdents(p *Process, c *Call, d *description) {
 		dir.putEntries(c)
 	default:
 		p.files.naming.add(func(next func()) {
+			dir.entry = p.current(dir.entry)
 			name, named := dir.present()
 			listed := func(names []string, err error) {
 				defer next()

@@ -106,7 +106,7 @@ func NewMachine(c Config) (*Machine, error) {
 func (m *Machine) Start(d Driver, program Program, delay time.Duration) (*Process, error) {
 	p := m.newProcess(program)
 	p.driver, p.cwd = d, p.find("")
-	p.credentials = credentials{user: sameIDs(program.User.UID), group: sameIDs(program.User.GID), umask: usualUmask}
+	p.credentials = credentials{user: sameIDs(program.User.UID), group: sameIDs(program.User.GID), groups: program.Groups, umask: usualUmask}
 	t := p.newThread(p.ID)
 	task, err := p.load(t)
 	if err != nil {
@@ -125,6 +125,11 @@ func (p *Process) load(t *Thread) (task Task, err error) {
 		return p.driver.Start(t, p.program)
 	}
 	program := p.program
+	dir, errno := p.existing(p.pathOf([]byte(program.Dir+"/")), 0)
+	if errno != 0 {
+		return nil, fmt.Errorf("%s cannot be started in %s: %w", program.Path, program.Dir, errno)
+	}
+	p.cwd = dir
 	if program.Path, err = lookPath(p, program); err == nil {
 		program, err = interpreted(p, program)
 	}

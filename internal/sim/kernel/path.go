@@ -17,7 +17,8 @@ type entry struct {
 	onDisk  bool
 	inode   diskmodel.Inode
 	special *special
-	slash   bool // whether the path ended with a slash
+	number  uint64 // for the copy of a directory of the Root, the inode's number of the original, which tools compare
+	slash   bool   // whether the path ended with a slash
 }
 
 // located is an object that has a place in the file system.
@@ -78,12 +79,19 @@ func childName(dir, base string) string {
 // find returns the entry with a name of the disk. The disk hides special files, except the machine's devices, and
 // both hide the files of the Root, except those that are mounted in place of a special one.
 func (p *Process) find(name string) entry {
+	if name == whiteouts {
+		return entry{name: name}
+	}
 	s := p.specialFile(name)
 	if inode, found := p.Disk.Lookup(name); found && (s == nil || s.device == nil) {
-		return entry{name: name, onDisk: true, inode: inode}
+		e := entry{name: name, onDisk: true, inode: inode}
+		if p.program.Root != nil && e.isDirectory() && p.original(name).isDirectory() {
+			e.number = rootNumber(name)
+		}
+		return e
 	}
 	if s == nil || s.text != nil && p.program.Root.isMountPoint(name) {
-		s = p.program.Root.lookup(name)
+		s = p.original(name)
 	}
 	return entry{name: name, special: s}
 }
@@ -127,7 +135,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 	case path.err != 0:
 		return entry{}, path.err
 	}
-	at, rest := path.from, path.text
+	at, rest := p.current(path.from), path.text
 	var named bool
 	if at.name, named = at.present(); rest[0] == '/' {
 		at = p.find("")
@@ -169,7 +177,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 // existing is resolve for a path that must exist. It knows the flags AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH.
 func (p *Process) existing(path filePath, flags int) (entry, unix.Errno) {
 	if path.text == "" && flags&unix.AT_EMPTY_PATH != 0 {
-		return path.from, path.err
+		return p.current(path.from), path.err
 	}
 	e, err := p.resolve(path, flags&unix.AT_SYMLINK_NOFOLLOW == 0 || strings.HasSuffix(path.text, "/"))
 	switch {

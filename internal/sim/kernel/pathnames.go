@@ -117,9 +117,9 @@ func (p *Process) mayChangeName(e entry) unix.Errno {
 	return 0
 }
 
-// mayRemove checks that the process may take the name of an entry away. The name of a real file would come back.
+// mayRemove checks that the process may take the name of an entry away.
 func (p *Process) mayRemove(e entry) unix.Errno {
-	if !e.onDisk || p.program.Root.lookup(e.name) != nil {
+	if !e.onDisk && !e.isOfHost() {
 		return unix.EROFS
 	}
 	return p.mayChangeName(e)
@@ -157,7 +157,11 @@ func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
 func sysTruncate(p *Process, c *Call) {
 	path, size := p.pathOf(c.In[0]), int64(c.Args[1])
 	changeNames(p, c, func(done func(error)) unix.Errno {
-		switch e, err := p.existing(path, 0); {
+		e, err := p.existing(path, 0)
+		if err == 0 && e.isOfHost() && !e.isDirectory() {
+			e, err = accessible(p, e, unix.O_WRONLY)
+		}
+		switch {
 		case err != 0:
 			return err
 		case e.isDirectory():
@@ -271,6 +275,9 @@ func sysUnlinkat(p *Process, c *Call) {
 			if err := p.mayRemove(e); err != 0 {
 				return err
 			}
+			if err := p.detach(e); err != 0 {
+				return err
+			}
 			p.files.disk.Remove(e.name, done)
 			return 0
 		}
@@ -296,7 +303,7 @@ func sysRenameat(p *Process, c *Call, flags int) {
 			return unix.EEXIST
 		case !from.isDirectory() && (from.slash || to.slash):
 			return unix.ENOTDIR
-		case !from.onDisk || p.mayRemove(from) == unix.EROFS || p.mayChangeName(to) == unix.EROFS:
+		case p.mayRemove(from) == unix.EROFS || p.hasOriginals(from.name) || p.mayChangeName(to) == unix.EROFS:
 			return unix.EXDEV
 		case p.mayRemove(from) != 0 || p.mayChangeName(to) != 0:
 			return unix.EACCES
@@ -310,8 +317,12 @@ func sysRenameat(p *Process, c *Call, flags int) {
 			return unix.ENOTDIR
 		case to.isDirectory() && !from.isDirectory():
 			return unix.EISDIR
-		case to.isDirectory() && !to.onDisk:
+		case to.isDirectory() && !to.onDisk && !to.isOfHost():
 			return unix.EBUSY
+		case p.hasOriginals(to.name):
+			return unix.ENOTEMPTY
+		case p.detach(from) != 0 || p.detach(to) != 0:
+			return unix.EACCES
 		case to.isDirectory():
 			diskmodel.ReplaceDirectory(p.files.disk, from.name, to.name, done)
 		default:

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"io/fs"
 	"time"
 
@@ -33,7 +34,7 @@ func (e entry) stat() unix.Stat_t {
 		return e.special.stat()
 	}
 	info := e.inode.Info()
-	s := unix.Stat_t{Dev: 1, Ino: e.inode.Number(), Mode: e.kind() | uint32(info.Stamp.Perm.Perm()), Blksize: pageBytes}
+	s := unix.Stat_t{Dev: 1, Ino: cmp.Or(e.number, e.inode.Number()), Mode: e.kind() | uint32(info.Stamp.Perm.Perm()), Blksize: pageBytes}
 	s.Uid, s.Gid = info.Stamp.UID, info.Stamp.GID
 	for _, bit := range modeBits {
 		if info.Stamp.Perm&bit.mode != 0 {
@@ -96,6 +97,7 @@ func faccessat(p *Process, c *Call, e entry) unix.Errno {
 
 // restamp changes the attributes of a file. Special files keep theirs.
 func (p *Process) restamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
+	e = p.current(e)
 	err := p.owns(e)
 	if err == 0 {
 		e, err = p.copyUp(e)
@@ -119,7 +121,7 @@ func (p *Process) chown(e entry, user, group uint32) unix.Errno {
 	if !e.exists() { // a socket or a pipe
 		return 0
 	}
-	if !p.isRoot() && (user != unchanged && user != p.user.effective() || group != unchanged && group != p.group.effective()) {
+	if !p.isRoot() && (user != unchanged && user != p.user.effective() || group != unchanged && !p.isIn(group)) {
 		return unix.EPERM
 	}
 	return p.restamp(e, func(s *diskmodel.Stamp) {

@@ -33,6 +33,8 @@ type Mount struct {
 	// Owner is nil for installed files, which belong to root and keep their permissions and times. The others belong to
 	// this user, and get fixed ones, because these differ between checkouts.
 	Owner *User
+	// Image replaces all other fields. Only the first mount can have one.
+	Image Image
 }
 
 // NewRoot returns a Root. Where mounts overlap, the later one counts.
@@ -75,7 +77,8 @@ func (r *Root) isMountPoint(name string) bool {
 
 // hostFile is a real file, link or folder.
 type hostFile struct {
-	path  string // empty for a folder that only leads to a mount
+	path  string // empty for a folder that only leads to a mount, and for the folders and links of an image
+	links int    // how many names it has, if that is known
 	owner User
 	size  int64
 	time  time.Time
@@ -115,7 +118,9 @@ func (r *Root) lookupLocked(name string) *special {
 		if !inside {
 			continue
 		}
-		if rest == "" || r.isRealDirectory(parentName(name)) {
+		if m.Image != nil {
+			s = describeImageFile(m.Image(name))
+		} else if rest == "" || r.isRealDirectory(parentName(name)) {
 			s = describeHostFile(filepath.Join(m.From, rest), m.Owner)
 		}
 		break
@@ -123,12 +128,15 @@ func (r *Root) lookupLocked(name string) *special {
 	if !s.isDirectory() && len(r.mountsIn(name)) > 0 {
 		s = &special{mode: unix.S_IFDIR | 0o755, host: &hostFile{time: mountedTime, names: func() []string { return nil }}}
 	}
-	if s != nil {
-		s.number = sim.Sum([]byte(name))>>2 | 1<<61
+	if s != nil && s.number == 0 {
+		s.number = rootNumber(name)
 	}
 	r.known[name] = s
 	return s
 }
+
+// rootNumber returns the number of an inode, far above those of the disk.
+func rootNumber(name string) uint64 { return sim.Sum([]byte(name))>>2 | 1<<61 }
 
 // isRealDirectory reports whether the real machine can look into a directory without following a link.
 func (r *Root) isRealDirectory(name string) bool {
@@ -247,32 +255,4 @@ func (*openHost) close(*description)                                 {}
 
 func (o *openHost) seek(off int64, whence int) (int64, unix.Errno) {
 	return moveOffset(&o.offset, o.special.host.size, off, whence)
-}
-
-// isOfHost reports whether the entry is a real file that the disk does not hide.
-func (e entry) isOfHost() bool { return e.special != nil && e.special.host != nil }
-
-// copyUp puts a copy of a real file or directory on the disk, so that a program can change it.
-func (p *Process) copyUp(e entry) (entry, unix.Errno) {
-	if !e.isOfHost() {
-		return e, 0
-	}
-	if parent, err := p.copyUp(p.find(parentName(e.name))); err != 0 || !parent.onDisk {
-		return e, unix.EROFS
-	}
-	h := e.special.host
-	f := File{Path: e.name, Perm: permissions(e.special.mode), Owner: h.owner}
-	switch e.kind() {
-	case unix.S_IFDIR:
-		f.Perm |= fs.ModeDir
-	case unix.S_IFLNK:
-		f.Link = e.target()
-	default:
-		var err error
-		if f.Data, err = os.ReadFile(h.path); err != nil {
-			return e, unix.EACCES
-		}
-	}
-	place(p.Disk, f)
-	return p.find(e.name), 0
 }

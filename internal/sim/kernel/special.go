@@ -33,7 +33,8 @@ func (s *special) isDirectory() bool { return s != nil && s.mode&unix.S_IFMT == 
 func (s *special) stat() unix.Stat_t {
 	stat := unix.Stat_t{Dev: 2, Ino: s.number, Nlink: 1, Mode: s.mode, Blksize: pageBytes}
 	if h := s.host; h != nil {
-		stat.Dev, stat.Size, stat.Uid, stat.Gid = 3, h.size, h.owner.UID, h.owner.GID
+		stat.Dev, stat.Size, stat.Uid, stat.Gid = 1, h.size, h.owner.UID, h.owner.GID
+		setCount(&stat.Nlink, max(h.links, 1))
 		stat.Mtim = unix.Timespec{Sec: h.time.Unix()}
 		stat.Atim, stat.Ctim = stat.Mtim, stat.Mtim
 	}
@@ -103,6 +104,11 @@ func makeSpecialFiles(p *Process) map[string]*special {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		for dir := parentName(name); dir != "" && all[dir] == nil; dir = parentName(dir) {
 			all[dir] = &special{mode: unix.S_IFDIR | 0o555}
+		}
+	}
+	for _, name := range []string{"etc", "etc/passwd", "etc/group"} {
+		if p.program.Root.isImage() && p.program.Root.lookup(name) != nil {
+			delete(all, name)
 		}
 	}
 	for i, name := range slices.Sorted(maps.Keys(all)) {

@@ -52,12 +52,15 @@ func init() {
 	}
 	// Libraries try these, and do without them.
 	for _, number := range []uintptr{
-		unix.SYS_RSEQ, unix.SYS_CLONE3, unix.SYS_IO_URING_SETUP, unix.SYS_GET_MEMPOLICY, unix.SYS_CAPGET, unix.SYS_PIDFD_OPEN,
+		unix.SYS_RSEQ, unix.SYS_CLONE3, unix.SYS_IO_URING_SETUP, unix.SYS_GET_MEMPOLICY, unix.SYS_PIDFD_OPEN,
 		unix.SYS_PKEY_ALLOC,
 	} {
 		define(number, func(_ *Process, c *Call) { c.Fail(unix.ENOSYS) })
 	}
-	for _, number := range []uintptr{unix.SYS_GETXATTR, unix.SYS_LGETXATTR, unix.SYS_FGETXATTR, unix.SYS_LISTXATTR, unix.SYS_LLISTXATTR, unix.SYS_FLISTXATTR} {
+	for _, number := range []uintptr{
+		unix.SYS_GETXATTR, unix.SYS_LGETXATTR, unix.SYS_FGETXATTR, unix.SYS_LISTXATTR, unix.SYS_LLISTXATTR, unix.SYS_FLISTXATTR,
+		unix.SYS_SETXATTR, unix.SYS_LSETXATTR, unix.SYS_FSETXATTR,
+	} {
 		define(number, func(_ *Process, c *Call) { c.Fail(unix.EOPNOTSUPP) }) // as on a file system without extended attributes
 	}
 	define(unix.SYS_UNAME, sysUname)
@@ -79,18 +82,29 @@ const StackBytes = 8 << 20
 func sysPrctl(p *Process, c *Call) {
 	switch c.Int(0) {
 	case unix.PR_SET_NAME, unix.PR_SET_DUMPABLE, unix.PR_SET_NO_NEW_PRIVS, unix.PR_SET_TIMERSLACK, unix.PR_SET_THP_DISABLE,
-		unix.PR_GET_THP_DISABLE, unix.PR_SET_KEEPCAPS, unix.PR_SET_PTRACER, unix.PR_CAPBSET_READ:
+		unix.PR_GET_THP_DISABLE, unix.PR_SET_PTRACER, unix.PR_CAPBSET_DROP, unix.PR_GET_SECUREBITS, unix.PR_CAP_AMBIENT:
 		c.Return(0)
+	case unix.PR_SET_KEEPCAPS:
+		p.keepsCapabilities = c.Args[1] != 0 && p.mayChangeIDs()
+		c.Return(0)
+	case unix.PR_CAPBSET_READ:
+		if c.Args[1] > unix.CAP_LAST_CAP {
+			c.Fail(unix.EINVAL) // this is how libraries find the last one
+		} else {
+			c.Return(1)
+		}
 	case unix.PR_GET_NAME:
 		var name [16]byte
 		copy(name[:len(name)-1], p.name)
 		answer(c, 1, name)
+	case unix.PR_GET_PDEATHSIG:
+		answer(c, 1, p.orphanSignal)
 	case unix.PR_SET_PDEATHSIG:
 		if info, ok := c.sent(1, sentByKill); ok {
 			p.orphanSignal = info.Signal
 			c.Return(0)
 		}
-	case unix.PR_SET_VMA, unix.PR_GET_SECUREBITS, unix.PR_GET_NO_NEW_PRIVS, unix.PR_CAP_AMBIENT:
+	case unix.PR_SET_VMA, unix.PR_GET_NO_NEW_PRIVS:
 		c.Fail(unix.EINVAL) // libraries ask whether the kernel is new enough for these
 	default:
 		c.refuse(fmt.Sprint("the option ", c.Int(0), " of prctl"), unix.EINVAL)

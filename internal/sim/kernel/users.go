@@ -38,10 +38,17 @@ func (i *ids) set(to ids, privileged bool) unix.Errno {
 	return 0
 }
 
-// credentials decide what a process may do with files. It has no further groups, and no capabilities unless it is root.
+// credentials decide what a process may do with files. It has no capabilities unless it is root.
 type credentials struct {
 	user, group ids
+	groups      []uint32 // the supplementary ones; never changed in place
 	umask       uint32
+
+	keepsCapabilities bool // when it ceases to be root, until it executes a program
+}
+
+func (c *credentials) isIn(group uint32) bool {
+	return group == c.group.effective() || slices.Contains(c.groups, group)
 }
 
 func (c *credentials) isRoot() bool { return c.user.effective() == 0 }
@@ -63,7 +70,7 @@ func (c *credentials) allows(mode, user, group, access uint32) unix.Errno {
 	switch {
 	case user == c.user.effective():
 		mode >>= 6
-	case group == c.group.effective():
+	case c.isIn(group):
 		mode >>= 3
 	}
 	if mode&access != access {
@@ -106,21 +113,57 @@ func (calls idCalls) define(of func(*Process) *ids) {
 	})
 	define(calls.set, func(p *Process, c *Call) {
 		to := ids{unchanged, uint32(c.Args[0]), unchanged}
-		if p.isRoot() {
+		if p.mayChangeIDs() {
 			to = sameIDs(uint32(c.Args[0]))
 		}
-		c.Fail(of(p).set(to, p.isRoot()))
+		c.Fail(of(p).set(to, p.mayChangeIDs()))
 	})
 	define(calls.setTwo, func(p *Process, c *Call) {
 		to := ids{uint32(c.Args[0]), uint32(c.Args[1]), unchanged}
 		if to[0] != unchanged {
 			to[2] = to[1]
 		}
-		c.Fail(of(p).set(to, p.isRoot()))
+		c.Fail(of(p).set(to, p.mayChangeIDs()))
 	})
 	define(calls.setAll, func(p *Process, c *Call) {
-		c.Fail(of(p).set(ids{uint32(c.Args[0]), uint32(c.Args[1]), uint32(c.Args[2])}, p.isRoot()))
+		c.Fail(of(p).set(ids{uint32(c.Args[0]), uint32(c.Args[1]), uint32(c.Args[2])}, p.mayChangeIDs()))
 	})
+}
+
+func sysGetgroups(p *Process, c *Call) {
+	if room := c.Int(0); room != 0 && room < len(p.groups) {
+		c.Fail(unix.EINVAL)
+		return
+	} else if room != 0 {
+		for i, id := range p.groups {
+			c.Put(c.Args[1]+uint64(4*i), BytesOf(&id))
+		}
+	}
+	c.Return(int64(len(p.groups)))
+}
+
+func sysSetgroups(p *Process, c *Call) {
+	const mostGroups = 1 << 16
+	switch {
+	case p.program.Root == nil: // see constants
+		c.Return(0)
+		return
+	case !p.mayChangeIDs():
+		c.Fail(unix.EPERM)
+		return
+	case c.Args[0] > mostGroups:
+		c.Fail(unix.EINVAL)
+		return
+	}
+	groups := make([]uint32, c.Args[0])
+	for i := range groups {
+		if !p.task.Read(c.Args[1]+uint64(4*i), BytesOf(&groups[i])) {
+			c.Fail(unix.EFAULT)
+			return
+		}
+	}
+	p.groups = groups
+	c.Return(0)
 }
 
 func init() {
@@ -132,6 +175,8 @@ func init() {
 		get: unix.SYS_GETGID, getEffective: unix.SYS_GETEGID, getAll: unix.SYS_GETRESGID,
 		set: unix.SYS_SETGID, setTwo: unix.SYS_SETREGID, setAll: unix.SYS_SETRESGID,
 	}.define(func(p *Process) *ids { return &p.credentials.group })
+	define(unix.SYS_GETGROUPS, sysGetgroups)
+	define(unix.SYS_SETGROUPS, sysSetgroups)
 	define(unix.SYS_UMASK, func(p *Process, c *Call) {
 		old := p.umask
 		p.umask = uint32(c.Args[0]) & 0o777

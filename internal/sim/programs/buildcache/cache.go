@@ -21,6 +21,9 @@ const Variable = "SIM_CACHE"
 // mostBytes is the size to which the cache is trimmed. The binary of a large server or of a test has about 50 MB.
 const mostBytes = 2 << 30
 
+// mostImageBytes is the same for images, which are larger and may need the network to come back.
+const mostImageBytes = 8 << 30
+
 // Cache is a folder with a folder for each thing that was built. A process locks the folders that it uses, and only
 // folders without a lock are removed.
 type Cache string
@@ -47,10 +50,14 @@ const (
 	Build   = "build-"   // a whole program
 	Cluster = "cluster-" // a cluster of them that is ready to run
 	Test    = "test-"    // the second build of a test
+	Image   = "image-"   // an unpacked container image
 )
 
-// ownFolder matches these names. Other folders are never removed, because a user may choose a folder that has some.
-var ownFolder = regexp.MustCompile(`^(` + Build + `|` + Cluster + `|` + Test + `)[0-9a-f]{24}$`)
+// These match the names. Other folders are never removed, because a user may choose a folder that has some.
+var (
+	builtFolder = regexp.MustCompile(`^(` + Build + `|` + Cluster + `|` + Test + `)[0-9a-f]{24}$`)
+	imageFolder = regexp.MustCompile(`^` + Image + `[0-9a-f]{24}$`)
+)
 
 // Digest returns a short name for a content.
 func Digest(b []byte) string {
@@ -82,15 +89,18 @@ func (c Cache) Enter(ctx context.Context, name string, access Access, waits func
 	}
 }
 
-// Trim removes the folders that were not used for longest, until the others have at most 2 GiB. What it cannot read or
-// remove stays for the next time.
-func (c Cache) Trim() { c.trim(mostBytes) }
+// Trim removes the folders that were not used for longest, until the others have at most 2 GiB, and images 8 GiB more.
+// What it cannot read or remove stays for the next time.
+func (c Cache) Trim() {
+	c.trim(builtFolder, mostBytes)
+	c.trim(imageFolder, mostImageBytes)
+}
 
-func (c Cache) trim(limit int64) {
+func (c Cache) trim(names *regexp.Regexp, limit int64) {
 	entries, _ := os.ReadDir(string(c))
 	var folders []fs.FileInfo
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && ownFolder.MatchString(e.Name()) {
+		if info, err := e.Info(); err == nil && names.MatchString(e.Name()) {
 			folders = append(folders, info)
 		}
 	}

@@ -55,7 +55,7 @@ func TestTheCacheKeepsWhatIsNewOrInUse(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.trim(150_000)
+		c.trim(builtFolder, 150_000)
 		for _, want := range folders {
 			if _, err := os.Stat(filepath.Join(string(c), want.name)); (err == nil) != want.stays {
 				t.Errorf("%+v: %v", want, err)

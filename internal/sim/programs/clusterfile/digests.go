@@ -29,7 +29,9 @@ func (f *file) digests(covered bool) map[string]string {
 			if v.Version != "" {
 				of += " version " + v.Version
 			}
-			if v.Binary != "" && covered {
+			if v.Image != nil {
+				all["image"+of] = v.Image.Container.Digest
+			} else if v.Binary != "" && covered {
 				all["build"+of] = explore.UnknownDigest
 			} else if v.Binary != "" {
 				all["build"+of] = v.Binary
@@ -81,7 +83,7 @@ func (f *file) commandWords(m *whole.Machine, v *whole.Program) []string {
 	if v.Traced && v.Binary == "" {
 		texts = append(texts, v.Args...)
 	}
-	if len(texts) == 0 {
+	if len(texts) == 0 || v.Image != nil {
 		return nil
 	}
 	for _, s := range f.Trial.Settings { // the machine has only their first values

@@ -5,6 +5,7 @@
 //	gotest.go     the test that shrink --go-test writes
 //	file.go       the keys of the whole file
 //	group.go      groups of machines, and their programs
+//	image.go      the key image, and how its programs are started
 //	machines.go   the machines that the groups have in one run
 //	settings.go   the settings that seeds draw
 //	files.go      the files that a machine has at first

@@ -108,6 +108,15 @@ func (r *reader) machine(g *group, s scope) whole.Machine {
 		for _, arg := range v.Args {
 			p.Args = append(p.Args, r.argument(arg, "an argument", s))
 		}
+		if v.Image != nil {
+			p.Image = v.Image.Container
+			if v.Run == nil {
+				p.Args = v.Image.command(p.Args[1:])
+			}
+			if p.Image.Image != nil && len(p.Args) == 0 {
+				r.fail(g.key, "%s has no command once its variables are replaced, and its image has none either", g.Name)
+			}
+		}
 		for _, variable := range v.Env {
 			p.Env = append(p.Env, r.argument(variable, "an environment variable", s))
 		}

@@ -50,11 +50,20 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 		return nil, nil, err
 	}
 	began := time.Now()
-	folder, changed, err := f.build(ctx, c, coverage != "", log)
+	releaseImages, err := f.openImages(ctx, c, log)
 	if err != nil {
+		releaseImages()
 		return nil, nil, err
 	}
-	release = folder.Leave
+	folder, changed, err := f.build(ctx, c, coverage != "", log)
+	if err != nil {
+		releaseImages()
+		return nil, nil, err
+	}
+	release = func() {
+		folder.Leave()
+		releaseImages()
+	}
 	c.Trim()
 	fmt.Fprintf(log, "sim: %s is ready after %.1f s; %d of %d programs came from the cache\n", path, time.Since(began).Seconds(), len(f.builds)-changed, len(f.builds))
 	if r, err = load(folder.Path, coverage, log); err != nil {
@@ -92,6 +101,9 @@ func Sources(ctx context.Context, path string) (paths []string, err error) {
 			paths = append(paths, m.From)
 		}
 	}
+	for _, v := range f.withImages {
+		paths = append(paths, v.Image.sources()...)
+	}
 	slices.Sort(paths)
 	return slices.Compact(paths), nil
 }
@@ -99,11 +111,6 @@ func Sources(ctx context.Context, path string) (paths []string, err error) {
 // build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
 // have changed. The name of the folder depends only on its contents.
 func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io.Writer) (folder *buildcache.Folder, changed int, err error) {
-	for _, g := range slices.Concat(f.Servers, f.Clients) {
-		if slices.ContainsFunc(g.Versions, func(p program) bool { return p.Image != nil }) {
-			return nil, 0, fmt.Errorf("%s: images cannot be run yet", g.Name)
-		}
-	}
 	sums, binaries := map[string]string{}, map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
 		b := f.builds[key]
@@ -170,6 +177,9 @@ func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 	digest := f.digest(text)
 	f.Trial.Digests = f.digests(coverage != "")
 	f.renameBinaries(func(sum string) string { return filepath.Join(dir, sum) })
+	for _, v := range f.withImages {
+		v.Image.Container.Cache = buildcache.Cache(filepath.Dir(dir))
+	}
 	t := &f.Trial
 	t.Machines, t.Limits = f.machines, f.limits
 	if t.Cluster.Servers, t.Cluster.Clients, err = f.machines(t.FirstSettings()); err != nil {

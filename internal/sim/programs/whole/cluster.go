@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"net/netip"
 
+	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -63,6 +64,23 @@ type Program struct {
 	Args, Env []string // Args begins with the program's name
 	// Traced marks any other program, which the driver ptrace runs. Without a Binary, Args names one of the machine's files.
 	Traced bool
+	// Image, unless it is nil, has the files that a Traced program and the commands see in place of the installed ones.
+	Image *Container `json:",omitzero"`
+}
+
+// ImageDigest returns the digest of the program's image, or "" if it has none.
+func (v *Program) ImageDigest() string {
+	if v.Image == nil {
+		return ""
+	}
+	return v.Image.Digest
+}
+
+// Container is an image, and whom its programs run as. That replaces Machine.User.
+type Container struct {
+	*image.Image
+
+	Account image.Account
 }
 
 // Mount shows a real file or folder on a machine. Changes go to the machine's disk.

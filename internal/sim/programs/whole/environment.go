@@ -16,16 +16,21 @@ import (
 
 // environment adds the usual variables to those of a program, unless it has them. The variable for Antithesis's SDK
 // replaces the program's own, because its assertions would otherwise be lost.
-func (m *Machine) environment(own []string, traced bool) []string {
+func (m *Machine) environment(v *Program, traced bool) []string {
 	user, home, folders := "root", "/root", "/usr/bin:/bin"
 	if traced {
 		folders = UsualPath
-		if u := m.user(); u.UID != 0 {
+		if u := m.user(v); u.UID != 0 {
 			user, home = u.Name, "/home/"+u.Name
 		}
 	}
-	all := slices.DeleteFunc(slices.Clone(own), sets(expected.AntithesisVariable))
-	for _, usual := range []string{"HOME=" + home, "USER=" + user, "HOSTNAME=" + m.Name, "PATH=" + folders, expected.AntithesisVariable + "=" + expected.Device} {
+	defaults := []string{"HOME=" + home, "USER=" + user}
+	if v.Image != nil {
+		defaults = append(slices.Clone(v.Image.Config.Env), "HOME="+v.Image.Account.Home)
+		defaults = slices.DeleteFunc(defaults, sets(expected.AntithesisVariable))
+	}
+	all := slices.DeleteFunc(slices.Clone(v.Env), sets(expected.AntithesisVariable))
+	for _, usual := range append(defaults, "HOSTNAME="+m.Name, "PATH="+folders, expected.AntithesisVariable+"="+expected.Device) {
 		name, _, _ := strings.Cut(usual, "=")
 		if !slices.ContainsFunc(all, sets(name)) {
 			all = append(all, usual)

@@ -38,8 +38,12 @@ func (c *Cluster) Prepare(begins func(machine string)) error {
 // firstFiles returns what a new disk of the machine has.
 func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []kernel.File, err error) {
 	if m.Prepare == nil {
+		v := &m.Versions[0]
 		for _, f := range m.Files {
-			files = append(files, kernel.File{Path: f.Path, Data: f.Data, Perm: f.Perm, Owner: m.user()})
+			if v.Image != nil { // an entry point often changes the user
+				f.Perm |= f.Perm&0o500>>3 | f.Perm&0o500>>6
+			}
+			files = append(files, kernel.File{Path: f.Path, Data: f.Data, Perm: f.Perm, Owner: m.user(v)})
 		}
 		return files, nil
 	}
@@ -72,7 +76,7 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 // runPrepare runs the command as the client of a world without faults and other programs. Its seed is always the same.
 func runPrepare(m Machine, cache string) ([]kernel.File, error) {
 	const limit = 10 * time.Minute
-	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env}}
+	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env, Image: m.Versions[0].Image}}
 	m.Prepare, m.Ready = nil, nil
 	c := &Cluster{Clients: []Machine{m}, Cache: cache}
 	s := schedule.Defaults(0)

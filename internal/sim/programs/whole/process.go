@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
@@ -28,6 +27,7 @@ type process struct {
 	program *Program
 	seed    uint64
 	traced  kernel.Driver // nil until it is needed
+	files   *kernel.Root
 	log     log
 	last    kernel.Exit // once the program has ended
 }
@@ -53,8 +53,16 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	for _, path := range paths {
 		devices[path] = func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply, built(v.Binary)) }
 	}
-	kernel.Furnish(disk, m.user(), slices.Concat(folders, m.files))
 	var err error
+	if p.files, err = p.root(); err != nil {
+		r.abandon(err)
+		return
+	}
+	if v.Image != nil {
+		p.files.FurnishImage(disk, slices.Concat(folders, m.files))
+	} else {
+		kernel.Furnish(disk, m.user(v), slices.Concat(folders, m.files))
+	}
 	p.system, err = kernel.NewMachine(kernel.Config{
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
@@ -93,7 +101,7 @@ func (p *process) startFirst() (err error) {
 		return err
 	}
 	driver := native.Driver{Seed: p.seed, Printed: p.printed, Delayed: p.r.rules.Delayed}
-	program := kernel.Program{Path: v.Binary, Args: v.Args, Env: p.m.environment(v.Env, false)}
+	program := kernel.Program{Path: v.Binary, Args: v.Args, Env: p.m.environment(v, false)}
 	if p.r.coverage != nil {
 		driver.Cover = &native.Cover{Described: p.described, Written: p.count}
 		program.Env = slices.Insert(program.Env, 0, "GOCOVERDIR="+native.CoverFolder)
@@ -137,7 +145,7 @@ func (p *process) exited(which *kernel.Process, how kernel.Exit) {
 // terminate asks the program to end.
 func (p *process) terminate() {
 	p.count()
-	p.first.Signal(syscall.SIGTERM)
+	p.first.Signal(p.program.stopSignal())
 }
 
 // kill ends the machine's process, if it has one.

@@ -32,32 +32,47 @@ var roots sync.Map
 const builtFolder = "/opt/lockstep"
 
 // root returns the real files that the machine sees.
-func (p *process) root() *kernel.Root {
+func (p *process) root() (*kernel.Root, error) {
 	m, v := p.m, p.program
 	own := m.Mounts
 	if v.Traced && v.Binary != "" {
 		own = append(slices.Clone(own), Mount{At: builtFolder + "/" + v.Args[0], From: v.Binary})
 	}
-	key := fmt.Sprintf("%q %q %q", p.r.cache, m.User, own)
+	key := fmt.Sprintf("%q %q %q %q", p.r.cache, v.ImageDigest(), m.User, own)
 	if known, is := roots.Load(key); is {
-		return known.(*kernel.Root)
+		return known.(*kernel.Root), nil
 	}
-	var mounts []kernel.Mount
+	mounts, err := v.baseMounts()
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range own {
+		mounts = append(mounts, kernel.Mount{At: one.At, From: one.From, Owner: new(m.user(v))})
+	}
+	root, _ := roots.LoadOrStore(key, kernel.NewRoot(mounts))
+	return root.(*kernel.Root), nil
+}
+
+// baseMounts returns the image of the program, or else what is installed.
+func (v *Program) baseMounts() (mounts []kernel.Mount, err error) {
+	if v.Image != nil {
+		mount, err := v.Image.mount()
+		return []kernel.Mount{mount}, err
+	}
 	for _, pattern := range installed {
 		paths, _ := filepath.Glob(pattern) // the patterns are valid
 		for _, path := range paths {
 			mounts = append(mounts, kernel.Mount{At: path, From: path})
 		}
 	}
-	for _, one := range own {
-		mounts = append(mounts, kernel.Mount{At: one.At, From: one.From, Owner: new(m.user())})
-	}
-	root, _ := roots.LoadOrStore(key, kernel.NewRoot(mounts))
-	return root.(*kernel.Root)
+	return mounts, nil
 }
 
-// user returns whom the programs of the machine run as.
-func (m *Machine) user() kernel.User {
+// user returns whom a version of the machine's program runs as.
+func (m *Machine) user(v *Program) kernel.User {
+	if v.Image != nil {
+		return kernel.User{Name: "user", UID: v.Image.Account.UID, GID: v.Image.Account.GID}
+	}
 	switch m.User {
 	case "", "root":
 		return kernel.User{Name: "root"}
@@ -69,7 +84,12 @@ func (m *Machine) user() kernel.User {
 
 // command returns a command of the machine for the driver ptrace.
 func (p *process) command(args []string) kernel.Program {
-	return kernel.Program{Path: args[0], Args: args, Env: p.m.environment(p.program.Env, true), Root: p.root(), User: p.m.user()}
+	v := p.program
+	program := kernel.Program{Path: args[0], Args: args, Env: p.m.environment(v, true), Root: p.files, User: p.m.user(v)}
+	if v.Image != nil {
+		program.Groups, program.Dir = v.Image.Account.Groups, v.Image.Config.WorkingDir
+	}
+	return program
 }
 
 // tracing returns the driver for the Traced programs and the commands of this start of the machine.

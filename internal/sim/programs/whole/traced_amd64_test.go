@@ -227,11 +227,11 @@ func TestTracedProgramsDoNotReachTheRealMachine(t *testing.T) {
 	}
 	defer listener.Close()
 	c := cluster(idle, shell(fmt.Sprintf(`/cases escape %s %d; cd /m; exec 2>/dev/null
-		cat absolute relative up/canary /n/up/canary; echo more >> file; echo new > new; rm file || echo kept; cat file new; sleep 9999 &`,
+		cat absolute relative up/canary /n/up/canary; echo more >> file; echo new > new; cat file new; rm file; cat file || echo gone; sleep 9999 &`,
 		canary, listener.Addr().(*net.TCPAddr).Port)))
 	c.Clients[0].Mounts = []Mount{{At: "/m", From: mounted}, {At: "/n", From: mounted}, {At: "/n/up/inner", From: mounted}, {At: "/cases", From: inC(t, "cases").Binary}}
 	before := realChildren(t)
-	const want = "[cases] -1 -1 -1\n[cases] -1\nkept\n[cat] real\n[cat] more\n[cat] new\n"
+	const want = "[cases] -1 -1 -1\n[cases] -1\n[cat] real\n[cat] more\n[cat] new\ngone\n"
 	if got, _ := succeeds(t, c, 1); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

@@ -1,0 +1,208 @@
+package image
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/gob"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
+)
+
+// PullVariable is the environment variable that makes Open ask the registry about a tag that is in the cache.
+const PullVariable = "SIM_PULL"
+
+// The platform whose programs the simulator runs.
+const (
+	OS           = "linux"
+	Architecture = "amd64"
+)
+
+// Image is an image in the cache.
+type Image struct {
+	// Digest is that of the configuration, which Docker calls the image ID. It covers the files, and is the same for
+	// a registry, an archive and an OCI folder.
+	Digest string
+	Config Config
+	Cache  buildcache.Cache `json:"-"`
+}
+
+// Config says how the program of an image is started. The names are those of the OCI's specification.
+type Config struct {
+	Entrypoint, Cmd, Env         []string
+	User, WorkingDir, StopSignal string
+	Volumes                      map[string]struct{}
+}
+
+// configFile is what this package needs of the configuration of an image.
+type configFile struct {
+	OS, Architecture string
+	Config           Config
+	RootFS           struct {
+		DiffIDs []string `json:"diff_ids"` // the digests of the uncompressed layers
+	}
+}
+
+// Name says where an image comes from. One of the fields is set.
+type Name struct {
+	Reference string // to a registry
+	Path      string // of an archive of docker save, an OCI folder or an unpacked root
+}
+
+// Source is an image that is not unpacked yet.
+type Source struct {
+	Config []byte // as JSON
+	// Layer returns the uncompressed layer with an index.
+	Layer func(i int) (io.ReadCloser, error)
+}
+
+// Find returns the Source for all names but that of an unpacked root. Importing package sources replaces it.
+var Find = func(context.Context, Name) (*Source, error) {
+	return nil, errors.New("this program can only read unpacked roots; use the command sim, or package simtest/whole")
+}
+
+// Open returns an image, which stays in the cache at least until release is called. A reference that it has opened before
+// needs no network. It calls say with each thing that the user should know.
+func Open(ctx context.Context, c buildcache.Cache, name Name, say func(string)) (i *Image, release func(), err error) {
+	if i, release := openKnown(ctx, c, name.Reference); i != nil {
+		if !strings.Contains(name.Reference, "@") {
+			say(fmt.Sprintf("the cache has it as %.19s; set %s=1 to ask the registry again", i.Digest, PullVariable))
+		}
+		return i, release, nil
+	}
+	var source *Source
+	if isRoot(name.Path) {
+		source, err = readRoot(name.Path, say)
+	} else {
+		source, err = Find(ctx, name)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	i, release, err = enter(ctx, c, source, say)
+	if err != nil || name.Reference == "" {
+		return i, release, err
+	}
+	if err := remember(c, name.Reference, source.Config); err != nil {
+		release()
+		return nil, nil, err
+	}
+	return i, release, nil
+}
+
+// referencePath returns the file that has the configuration which a reference has led to.
+func referencePath(c buildcache.Cache, reference string) string {
+	return filepath.Join(string(c), "references", buildcache.Digest([]byte(reference)))
+}
+
+// remember need not write atomically, because openKnown ignores a file that is no whole configuration.
+func remember(c buildcache.Cache, reference string, config []byte) error {
+	path := referencePath(c, reference)
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, config, 0o600))
+}
+
+// openKnown returns nil unless the reference has been pulled, and the cache still has its image.
+func openKnown(ctx context.Context, c buildcache.Cache, reference string) (i *Image, release func()) {
+	if pull, _ := strconv.ParseBool(os.Getenv(PullVariable)); pull || reference == "" {
+		return nil, nil
+	}
+	config, err := os.ReadFile(referencePath(c, reference))
+	if err != nil {
+		return nil, nil
+	}
+	i, release, _ = enter(ctx, c, &Source{Config: config}, nil) // after an error, the registry is asked
+	return i, release
+}
+
+// enter locks the folder of an image, and unpacks the image unless it is there. A source without layers must be there.
+func enter(ctx context.Context, c buildcache.Cache, source *Source, say func(string)) (*Image, func(), error) {
+	var file configFile
+	if err := json.Unmarshal(source.Config, &file); err != nil {
+		return nil, nil, fmt.Errorf("its configuration is damaged: %w", err)
+	}
+	if platform := cmp.Or(file.OS, OS) + "/" + cmp.Or(file.Architecture, Architecture); platform != OS+"/"+Architecture {
+		return nil, nil, fmt.Errorf("it is for %s; build or save it with --platform %s/%s", platform, OS, Architecture)
+	}
+	i := &Image{Digest: fmt.Sprintf("sha256:%x", sha256.Sum256(source.Config)), Config: file.Config, Cache: c}
+	folder, err := c.Enter(ctx, i.folderName(), buildcache.Shared, func() {})
+	if err != nil {
+		return nil, nil, err
+	}
+	if _, err = os.Stat(i.path(indexName)); err != nil && source.Layer != nil {
+		say(fmt.Sprintf("unpacking %.19s", i.Digest))
+		err = i.unpack(ctx, source, file.RootFS.DiffIDs)
+	}
+	if err != nil {
+		folder.Leave()
+		return nil, nil, err
+	}
+	return i, folder.Leave, nil
+}
+
+// indexName is the file that has the tree. The contents of its files lie beside it.
+const indexName = "index"
+
+func (i *Image) folderName() string { return buildcache.Image + buildcache.Digest([]byte(i.Digest)) }
+
+func (i *Image) path(name string) string {
+	return filepath.Join(string(i.Cache), i.folderName(), "unpacked", name)
+}
+
+// unpack works in a folder of its own and renames that, so that processes need not wait for each other.
+func (i *Image) unpack(ctx context.Context, source *Source, digests []string) error {
+	dir, err := os.MkdirTemp(filepath.Dir(i.path("")), "")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }() // at worst, it goes with the image
+	u := newUnpacker(dir)
+	for n, digest := range digests {
+		layer, err := source.Layer(n)
+		if err == nil {
+			err = cmp.Or(u.apply(ctx, layer, digest), layer.Close())
+		}
+		if err != nil {
+			return fmt.Errorf("layer %d of %d: %w", n+1, len(digests), err)
+		}
+	}
+	if err := u.finish(i.Config); err != nil {
+		return err
+	}
+	index, err := os.Create(filepath.Join(dir, indexName))
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(gob.NewEncoder(index).Encode(u.root), index.Close()); err != nil {
+		return err
+	}
+	err = os.Rename(dir, i.path(""))
+	if _, missing := os.Stat(i.path(indexName)); missing == nil { // another process may have been faster
+		return nil
+	}
+	return err
+}
+
+// Files returns the root folder of the image.
+func (i *Image) Files() (*File, error) {
+	index, err := os.Open(i.path(indexName))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = index.Close() }() // nothing was written
+	var root File
+	if err := gob.NewDecoder(index).Decode(&root); err != nil {
+		return nil, fmt.Errorf("%s is damaged; delete its folder: %w", index.Name(), err)
+	}
+	return &root, nil
+}
+
+// Content returns the real path of the content of a regular file.
+func (i *Image) Content(f *File) string { return i.path(f.contentName()) }
