@@ -2,6 +2,7 @@
 // sim sweep cluster.yaml --seeds 1..100, it builds and runs your programs: see docs/simulate/cluster-file.md. Without
 // one, it runs Lockstep's own engine.
 //
+//	sim init compose.yaml          write a cluster file from the files of Docker Compose
 //	sim run --seed 42              run one seed, and print the timeline and the result of all oracles
 //	sim explain --seed N           show why a run failed
 //	sim sweep --seeds 1..2000      run many seeds in worker processes, and write a report

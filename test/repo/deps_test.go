@@ -29,7 +29,7 @@ const floors = `
 	6: engine internal/sim/programs internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
 	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
-	9: internal/sim/programs/clusterfile internal/sim/tools/harness adapter internal/sim/enginesim/judge
+	9: internal/sim/programs/clusterfile internal/sim/programs/compose internal/sim/tools/harness adapter internal/sim/enginesim/judge
 	10: simtest/whole simtest/programs . sim/cluster
 	11: internal/sim/enginesim/options sim/requests
 	12: internal/live scenarios sim/story

@@ -24,6 +24,7 @@ type group struct {
 	Files    []source
 
 	User           string        `json:",omitzero"`
+	Workdir        string        `json:",omitzero"`
 	Mounts         []whole.Mount `json:",omitzero"`
 	Prepare, Ready *command      `json:",omitzero"`
 	Faults         []string      `json:",omitzero"` // nil unless some group of the file has its own
@@ -45,7 +46,7 @@ type program struct {
 
 var (
 	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases"})
+	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
 	aliasName    = regexp.MustCompile(`^[\w.-]+$`)
@@ -77,6 +78,7 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 		g.Files, g.Mounts, g.User = r.files(keys["files"]), r.mounts(keys["mount"]), r.user(keys["user"], g)
 		g.Prepare, g.Ready, g.faults = r.command(keys["prepare"], "prepare"), r.command(keys["ready"], "ready"), keys["faults"]
 		g.Aliases, g.Once = r.aliases(keys["aliases"]), r.boolean(keys["once"], "once", false)
+		g.Workdir = r.workdir(keys["workdir"])
 		r.checkUseOf(g, keys, what)
 		all = append(all, g)
 	}
@@ -104,7 +106,7 @@ func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
 		}
 	}
 	hasCommand := g.Prepare != nil || g.Ready != nil || slices.ContainsFunc(g.Versions, func(p program) bool { return p.Traced })
-	for _, key := range []string{"mount", "user"} {
+	for _, key := range []string{"mount", "user", "workdir"} {
 		if n := keys[key]; n != nil && !hasCommand {
 			r.fail(n, "%s only concerns run, prepare and ready; a program with build runs as root, and gets its files from the key files", key)
 		}

@@ -89,7 +89,7 @@ const machineWork = 1 << 10
 
 // machine returns the member of a group that the scope is for.
 func (r *reader) machine(g *group, s scope) whole.Machine {
-	m := whole.Machine{Name: s.name, Group: g.Name, User: g.User, Mounts: g.Mounts, Faults: g.Faults, Aliases: g.Aliases, Once: g.Once}
+	m := whole.Machine{Name: s.name, Group: g.Name, User: g.User, Mounts: g.Mounts, Faults: g.Faults, Aliases: g.Aliases, Once: g.Once, Workdir: g.Workdir}
 	for _, alias := range g.Aliases {
 		r.spend(g.key, itemBytes+len(alias), 0)
 	}

@@ -89,6 +89,14 @@ func (r *reader) user(n *yaml.Node, g *group) string {
 	return name
 }
 
+func (r *reader) workdir(n *yaml.Node) string {
+	folder := r.word(n, "workdir")
+	if n != nil && (!path.IsAbs(folder) || strings.Contains(folder, "${") || strings.Contains(folder, "\x00")) {
+		r.fail(n, "workdir needs an absolute path on the machine, without variables, such as /app")
+	}
+	return folder
+}
+
 // mounts reads the real files and folders that the machines of a group see.
 func (r *reader) mounts(n *yaml.Node) (all []whole.Mount) {
 	for _, e := range r.entries(n, "mount", "/app: ./shop") {

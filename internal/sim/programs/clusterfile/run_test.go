@@ -62,6 +62,7 @@ func TestMistakesInTheKeysForAnyProgram(t *testing.T) {
 	for text, want := range map[string]string{
 		server + "    build: ./counter":                      "4: build belongs to a Go program",
 		server + "    args: -v":                              "4: args belongs to a Go program",
+		server + "    workdir: app":                          "4: workdir needs an absolute path",
 		server + "    once: yes":                             `4: once cannot be "yes"`,
 		server + "    once: true\n    ready: x":              "5: a server with once is ready when it exits",
 		server + "    aliases: [a, 'db:80']":                 `4: "db:80" cannot be an alias`,

@@ -43,8 +43,9 @@ type Machine struct {
 	Files    []File
 
 	// These only concern Traced programs and commands.
-	User   string // empty for root
-	Mounts []Mount
+	User    string // empty for root
+	Mounts  []Mount
+	Workdir string `json:",omitzero"` // empty for that of the image, or else the root
 
 	Prepare []string // a command that runs once, and whose disk the machine begins with; may be nil
 	Ready   []string // a command that succeeds when a server is ready; may be nil

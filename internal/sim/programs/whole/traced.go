@@ -3,6 +3,7 @@
 package whole
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -89,6 +90,7 @@ func (p *process) command(args []string) kernel.Program {
 	if v.Image != nil {
 		program.Groups, program.Dir = v.Image.Account.Groups, v.Image.Config.WorkingDir
 	}
+	program.Dir = cmp.Or(p.m.Workdir, program.Dir)
 	return program
 }
 

@@ -87,6 +87,10 @@ type Tool struct {
 	Clusters *Clusters
 }
 
+// MoreCommands returns the commands that only this binary has. It lets cmd/sim add some whose dependencies the users of
+// package sim/cli should not have to compile.
+var MoreCommands = func() []*cobra.Command { return nil }
+
 // Run runs a command line and returns its exit code.
 func (t *Tool) Run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
 	root := t.newRoot()
@@ -129,6 +133,7 @@ func (t *Tool) newRoot() *cobra.Command {
 	root.SetFlagErrorFunc(badFlag)
 	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(r)), t.withCluster(newList(t)), newWorker(t))
 	root.AddCommand(t.Commands...)
+	root.AddCommand(MoreCommands()...)
 	if t.Clusters != nil {
 		root.AddCommand(t.withCluster(newInspect(r)))
 	}

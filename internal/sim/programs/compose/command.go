@@ -1,0 +1,136 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	composecli "github.com/compose-spec/compose-go/v2/cli"
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/sirupsen/logrus"
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/shell"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+type initFlags struct {
+	output            string
+	force             bool
+	clients, profiles []string
+}
+
+// Command returns the command init.
+func Command() *cobra.Command {
+	var f initFlags
+	c := &cobra.Command{
+		Use:   "init [COMPOSE.yaml...]",
+		Short: "Write a cluster file from the files of Docker Compose",
+		Long: "Write a cluster file from the files of Docker Compose, and say what could not be carried\n" +
+			"over. Later files override earlier ones. Without any, they are found as Compose finds them.",
+		Example: "  sim init compose.yaml --client tests && sim run cluster.yaml --seed 1",
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.run(c, args); err != nil {
+				return cli.BadInputf("init: %w", err)
+			}
+			return nil
+		},
+	}
+	set := c.Flags()
+	set.StringVarP(&f.output, "output", "o", "", "write to this `FILE` (default: cluster.yaml beside the first compose file)")
+	set.BoolVar(&f.force, "force", false, "overwrite that file if it exists")
+	set.StringSliceVar(&f.clients, "client", nil, "make this `SERVICE` a client, which tests the others and exits; may be repeated")
+	set.StringSliceVar(&f.profiles, "profile", nil, "also carry over the services of this `PROFILE`; may be repeated")
+	return c
+}
+
+func (f *initFlags) run(c *cobra.Command, paths []string) error {
+	p, warnings, err := load(c.Context(), paths, f.profiles)
+	if err != nil {
+		return err
+	}
+	output := f.output
+	if output == "" {
+		here, _ := os.Getwd() // without it, the path stays absolute
+		output = filepath.Clean(relative(here, filepath.Join(p.WorkingDir, "cluster.yaml")))
+	}
+	if err := f.mayWrite(output, p.ComposeFiles); err != nil {
+		return err
+	}
+	folder, err := filepath.Abs(filepath.Dir(output))
+	if err != nil {
+		return err
+	}
+	file, err := convert(p, f.clients, folder)
+	if err != nil {
+		return err
+	}
+	file.notes = append(file.notes, warnings...)
+	if err := explore.WriteBytes(output, file.text()); err != nil {
+		return err
+	}
+	file.printNotes(c.ErrOrStderr())
+	_, err = fmt.Fprintf(c.OutOrStdout(), "%s is written. Try it:\n%s run %s --seed 1 --verbose\n", output, shell.Program(), shell.Quote(output))
+	return err
+}
+
+// mayWrite returns an error if the cluster file would have a wrong name, or would replace a file that must stay.
+func (f *initFlags) mayWrite(output string, inputs []string) error {
+	if ext := strings.ToLower(filepath.Ext(output)); ext != ".yaml" && ext != ".yml" {
+		return fmt.Errorf("--output %s: the name of a cluster file must end in .yaml or .yml", output)
+	}
+	if _, err := os.Lstat(output); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	existing, _ := os.Stat(output) // nil for a link that leads nowhere
+	for _, input := range inputs {
+		if info, err := os.Stat(input); err == nil && existing != nil && os.SameFile(info, existing) {
+			return fmt.Errorf("%s is the compose file itself; choose another name with --output", output)
+		}
+	}
+	if !f.force {
+		return fmt.Errorf("%s exists; add --force to overwrite it, or choose another name with --output", output)
+	}
+	return nil
+}
+
+// load reads the files as Compose does, with the variables of the environment and of .env.
+func load(ctx context.Context, paths, profiles []string) (p *types.Project, warnings []string, err error) {
+	var log logged
+	logger := logrus.StandardLogger() // compose-go warns only there
+	defer logger.SetOutput(logger.Out)
+	defer logger.ReplaceHooks(logger.ReplaceHooks(logrus.LevelHooks{logrus.WarnLevel: {&log}}))
+	logger.SetOutput(io.Discard)
+
+	options, err := composecli.NewProjectOptions(paths,
+		composecli.WithOsEnv, composecli.WithConfigFileEnv, composecli.WithDefaultConfigPath,
+		composecli.WithEnvFiles(), composecli.WithDotEnv, composecli.WithDefaultProfiles(profiles...))
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(options.ConfigPaths) == 0 {
+		return nil, nil, errors.New("there is no compose.yaml in this folder or above it; name the file")
+	}
+	p, err = options.LoadProject(ctx)
+	slices.Sort(log)
+	return p, slices.Compact(log), err
+}
+
+// logged is a logrus.Hook that collects the warnings which matter for the cluster file.
+type logged []string
+
+func (*logged) Levels() []logrus.Level { return []logrus.Level{logrus.WarnLevel} }
+
+func (l *logged) Fire(e *logrus.Entry) error {
+	if !strings.Contains(e.Message, "`version` is obsolete") {
+		*l = append(*l, e.Message)
+	}
+	return nil
+}

@@ -1,0 +1,9 @@
+// Package compose has the command sim init, which writes a cluster file from the files of Docker Compose. Only cmd/sim
+// imports it, so that users' tests need not compile compose-go. docs/simulate/compose.md describes it for users.
+//
+//	command.go  the flags, and reading and writing the files
+//	project.go  which services become which groups, in which order
+//	service.go  the keys of a group
+//	mounts.go   volumes, configs and secrets
+//	text.go     the text of the cluster file
+package compose
