@@ -150,6 +150,8 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			return entry{}, unix.ENOENT
 		case !at.isDirectory():
 			return entry{}, unix.ENOTDIR
+		case p.may(at, unix.X_OK) != 0:
+			return entry{}, unix.EACCES
 		case len(part) > unix.NAME_MAX:
 			return entry{}, unix.ENAMETOOLONG
 		case part == ".":
@@ -212,6 +214,9 @@ func (path filePath) lastPart() string {
 func changeDirectory(p *Process, c *Call, to entry, err unix.Errno) {
 	if err == 0 && !to.isDirectory() {
 		err = unix.ENOTDIR
+	}
+	if err == 0 {
+		err = p.may(to, unix.X_OK)
 	}
 	if err == 0 {
 		p.cwd = to

@@ -111,6 +111,9 @@ func (p *Process) mayChangeName(e entry) unix.Errno {
 	if err := p.may(dir, unix.W_OK); err != 0 {
 		return err
 	}
+	if err := p.mayDisplace(e); err != 0 {
+		return err
+	}
 	if dir, err := p.copyUp(dir); err != 0 || !dir.onDisk {
 		return unix.EROFS
 	}
@@ -168,6 +171,8 @@ func sysTruncate(p *Process, c *Call) {
 			return unix.EISDIR
 		case size < 0 || e.kind() != unix.S_IFREG || !e.onDisk:
 			return unix.EINVAL
+		case p.may(e, unix.W_OK) != 0:
+			return unix.EACCES
 		default:
 			p.files.disk.Open(e.name, env.OpenExisting, func(handle env.File, err error) {
 				if err != nil {
@@ -244,7 +249,7 @@ func findSocketFile(p *Process, path string) (uint64, unix.Errno) {
 	if err != 0 || e.kind() != unix.S_IFSOCK {
 		return 0, cmp.Or(err, unix.ECONNREFUSED)
 	}
-	return e.inode.Number(), 0
+	return e.inode.Number(), p.may(e, unix.W_OK)
 }
 
 func sysUnlinkat(p *Process, c *Call) {
@@ -306,7 +311,7 @@ func sysRenameat(p *Process, c *Call, flags int) {
 		case p.mayRemove(from) == unix.EROFS || p.hasOriginals(from.name) || p.mayChangeName(to) == unix.EROFS:
 			return unix.EXDEV
 		case p.mayRemove(from) != 0 || p.mayChangeName(to) != 0:
-			return unix.EACCES
+			return cmp.Or(p.mayRemove(from), p.mayChangeName(to))
 		case from.name == to.name:
 			done(nil)
 		case strings.HasPrefix(to.name, from.name+"/"):

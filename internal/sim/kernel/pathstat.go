@@ -174,6 +174,9 @@ func sysStatfs(p *Process, c *Call, e entry) {
 	if e.special != nil && !e.isOfHost() {
 		s = unix.Statfs_t{Type: unix.PROC_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX}
 	}
+	if _, inside := below(e.name, cgroupFolder); inside && e.special != nil {
+		s.Type = unix.CGROUP2_SUPER_MAGIC
+	}
 	c.Put(c.Args[1], BytesOf(&s))
 	c.Return(0)
 }

@@ -66,6 +66,13 @@ func (p *Process) User() User { return p.owner() }
 
 func (p *Process) owner() User { return User{UID: p.user.effective(), GID: p.group.effective()} }
 
+func (p *Process) parentID() int {
+	if p.parent == nil {
+		return 1
+	}
+	return p.parent.ID
+}
+
 // Task returns the driver's side of the process.
 func (p *Process) Task() Task { return p.task }
 
@@ -279,11 +286,5 @@ func init() {
 	define(unix.SYS_EXIT_GROUP, func(p *Process, c *Call) { p.exit(exitWith(c.Int(0))) })
 	define(unix.SYS_GETPID, func(p *Process, c *Call) { c.Return(int64(p.ID)) })
 	define(unix.SYS_GETTID, func(_ *Process, c *Call) { c.Return(int64(c.thread.ID)) })
-	define(unix.SYS_GETPPID, func(p *Process, c *Call) {
-		if p.parent == nil {
-			c.Return(1)
-			return
-		}
-		c.Return(int64(p.parent.ID))
-	})
+	define(unix.SYS_GETPPID, func(p *Process, c *Call) { c.Return(int64(p.parentID())) })
 }

@@ -338,11 +338,36 @@ func sysKill(p *Process, c *Call) {
 	if !ok {
 		return
 	}
+	signalAll(p, c, info)
+}
+
+// sysSigqueueinfo sends a signal with a value.
+func sysSigqueueinfo(p *Process, c *Call) {
+	sent, ok := c.sent(1, sentByKill)
+	if !ok {
+		return
+	}
+	if c.Int(0) <= 0 {
+		c.Fail(unix.ESRCH)
+		return
+	}
+	if info, ok := load[SignalInfo](c, c.Args[2]); ok {
+		info.Signal = sent.Signal
+		signalAll(p, c, info)
+	}
+}
+
+// signalAll sends a signal to the processes that the first argument of a call means.
+func signalAll(p *Process, c *Call, info SignalInfo) {
 	err := unix.ESRCH
 	for _, other := range slices.Clone(p.processes) {
-		if other.chosenBy(p, c.Int(0)) {
+		switch {
+		case !other.chosenBy(p, c.Int(0)):
+		case p.maySignal(other):
 			other.signal(info, nil)
 			err = 0
+		case err != 0:
+			err = unix.EPERM
 		}
 	}
 	c.Fail(err)
@@ -392,6 +417,7 @@ func init() {
 	define(unix.SYS_RT_SIGACTION, sysSigaction)
 	define(unix.SYS_RT_SIGPROCMASK, sysSigprocmask)
 	define(unix.SYS_KILL, sysKill)
+	define(unix.SYS_RT_SIGQUEUEINFO, sysSigqueueinfo)
 	define(unix.SYS_TKILL, sysTkill)
 	define(unix.SYS_TGKILL, sysTgkill)
 }

@@ -79,6 +79,9 @@ func (f *signalFile) read(c *Call, d *description, into buffers) {
 				break
 			}
 			one := unix.SignalfdSiginfo{Signo: uint32(info.Signal), Code: info.Code, Pid: uint32(info.PID), Uid: uint32(info.UID), Status: info.Status}
+			if info.Code < 0 { // it comes from a timer or from sigqueue
+				one.Status, one.Int, one.Ptr = 0, info.Status, uint64(info.valueHigh)<<32|uint64(uint32(info.Status))
+			}
 			out = append(out, BytesOf(&one)...)
 		}
 		if out != nil {

@@ -205,7 +205,10 @@ func socketLevelValue(p *Process, s socket, name int, set []byte) []byte {
 			number = 2 * min(ValueOf[int32](set), 1<<29) // Linux doubles it
 		}
 	case unix.SO_PEERCRED:
-		return BytesOf(&unix.Ucred{Pid: FirstID, Uid: p.program.User.UID, Gid: p.program.User.GID})
+		if u, is := s.(*unixStream); is && u.other != nil {
+			return BytesOf(&u.other.identity)
+		}
+		return BytesOf(new(p.identity()))
 	default:
 		return set
 	}

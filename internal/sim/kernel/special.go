@@ -51,6 +51,21 @@ func (p *Process) ownDirectory() string { return "proc/" + strconv.Itoa(p.ID) }
 // ownDescriptors returns the folder that lists the descriptors of the process.
 func (p *Process) ownDescriptors() string { return p.ownDirectory() + "/fd" }
 
+// ownThreads returns the folder that lists the threads of the process. Each is a link to the folder of the process.
+func (p *Process) ownThreads() string { return p.ownDirectory() + "/task" }
+
+// subjectOf returns the process whose folder in /proc has a name, or p for all other names.
+func (p *Process) subjectOf(name string) *Process {
+	if strings.HasPrefix(name, "proc/") {
+		for _, other := range p.processes {
+			if _, inside := below(name, other.ownDirectory()); inside && !other.ended {
+				return other
+			}
+		}
+	}
+	return p
+}
+
 // specialFiles returns the special files by their names, with the directories that they are in.
 func (p *Process) specialFiles() map[string]*special {
 	if p.specials == nil {
@@ -89,7 +104,7 @@ func makeSpecialFiles(p *Process) map[string]*special {
 		delete(all, executable)
 		all[ownDirectory+"/exe"], all["dev/fd"] = link(fixedText(p.program.Path)), link(fixedText("/proc/self/fd"))
 		all[sharedFolder] = &special{mode: unix.S_IFDIR | unix.S_ISVTX | 0o777}
-		all[ownDirectory+"/task/"+strconv.Itoa(p.ID)] = link(fixedText(".."))
+		all[p.ownThreads()] = &special{mode: unix.S_IFDIR | 0o555}
 		all[ownDirectory+"/maps"] = &special{mode: unix.S_IFREG | 0o444, text: func() string { return p.task.(Loader).Maps() }}
 		for fd, name := range []string{"stdin", "stdout", "stderr"} {
 			all["dev/"+name] = link(fixedText("/proc/self/fd/" + strconv.Itoa(fd)))
@@ -130,7 +145,14 @@ func (p *Process) specialFile(name string) *special {
 	if strings.HasPrefix(name, sharedFolder+"/") {
 		return p.shared.files[name]
 	}
-	if !strings.HasPrefix(name, "proc/") || parentName(name) != p.ownDescriptors() {
+	if !strings.HasPrefix(name, "proc/") {
+		return p.specialFiles()[name]
+	}
+	p = p.subjectOf(name)
+	if p.program.Root != nil && parentName(name) == p.ownThreads() && slices.Contains(p.specialNames(p.ownThreads()), path.Base(name)) {
+		return &special{mode: unix.S_IFLNK | 0o777, number: sim.Sum([]byte(name)) >> 2, text: fixedText("..")}
+	}
+	if parentName(name) != p.ownDescriptors() {
 		return p.specialFiles()[name]
 	}
 	fd, err := strconv.Atoi(path.Base(name))
@@ -153,11 +175,21 @@ func (p *Process) specialFile(name string) *special {
 
 // specialNames returns the names of the special files in a directory, in any order.
 func (p *Process) specialNames(dir string) (names []string) {
-	if dir == p.ownDescriptors() {
+	p = p.subjectOf(dir)
+	switch dir {
+	case p.ownDescriptors():
 		for number, fd := range p.descriptors {
 			if fd != nil {
 				names = append(names, strconv.Itoa(number))
 			}
+		}
+	case p.ownThreads():
+		for _, t := range p.threads {
+			names = append(names, strconv.Itoa(t.ID))
+		}
+	case "proc":
+		for _, other := range p.Processes() {
+			names = append(names, strconv.Itoa(other.ID))
 		}
 	}
 	for name := range p.specialFiles() { //lockstep:unordered the caller sorts

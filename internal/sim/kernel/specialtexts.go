@@ -15,6 +15,8 @@ const (
 	residentKiB = 64 << 10
 )
 
+const cgroupFolder = "sys/fs/cgroup"
+
 func fixedText(text string) func() string { return func() string { return text } }
 
 // specialTexts returns the special files that have text, by their names.
@@ -36,6 +38,16 @@ func specialTexts(p *Process) map[string]func() string {
 			return hosts.String()
 		},
 		"proc/uptime": func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },
+		ownDirectory + "/stat": func() string {
+			return fmt.Sprintf("%d (%s) R %d %d %d 0 -1 0 0 0 0 0 0 0 0 0 20 0 %d 0 0 %d %d 18446744073709551615%s\n",
+				p.ID, command, p.parentID(), p.job, p.session, len(p.threads), virtualKiB<<10, residentKiB/4, strings.Repeat(" 0", 27))
+		},
+		ownDirectory + "/status": func() string {
+			line := func(i ids) string { return fmt.Sprintf("%d\t%d\t%d\t%[2]d", i[0], i[1], i[2]) }
+			return fmt.Sprintf("Name:\t%s\nState:\tR (running)\nTgid:\t%d\nPid:\t%[2]d\nPPid:\t%d\n", command, p.ID, p.parentID()) +
+				fmt.Sprintf("Uid:\t%s\nGid:\t%s\n", line(p.user), line(p.group)) +
+				fmt.Sprintf("VmSize:\t%d kB\nVmRSS:\t%d kB\nThreads:\t%d\n", virtualKiB, residentKiB, len(p.threads))
+		},
 	}
 	for name, text := range map[string]string{ //lockstep:unordered fills a map
 		"etc/hostname":      p.Host.Name + "\n",
@@ -67,13 +79,27 @@ func specialTexts(p *Process) map[string]func() string {
 		ownDirectory + "/limits": fmt.Sprintf("%-26s%-21s%-21s%s\n", "Limit", "Soft Limit", "Hard Limit", "Units") +
 			fmt.Sprintf("%-26s%-21d%-21[2]d%s\n", "Max open files", Descriptors, "files") +
 			fmt.Sprintf("%-26s%-21s%-21[2]s%s\n", "Max address space", "unlimited", "bytes"),
-		ownDirectory + "/stat": fmt.Sprintf("%d (%s) R 1 %[1]d %[1]d 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 %[3]d %d 18446744073709551615%s\n",
-			p.ID, command, virtualKiB<<10, residentKiB/4, strings.Repeat(" 0", 27)),
 		ownDirectory + "/statm": fmt.Sprintf("%d %d 0 0 0 0 0\n", virtualKiB/4, residentKiB/4),
-		ownDirectory + "/status": fmt.Sprintf("Name:\t%s\nState:\tR (running)\nTgid:\t%d\nPid:\t%[2]d\nPPid:\t1\n", command, p.ID) +
-			fmt.Sprintf("Uid:\t0\t0\t0\t0\nGid:\t0\t0\t0\t0\nVmSize:\t%d kB\nVmRSS:\t%d kB\nThreads:\t1\n", virtualKiB, residentKiB),
 	} {
 		texts[name] = fixedText(text)
 	}
+	if p.program.Root != nil {
+		addCgroup(texts, ownDirectory)
+	}
 	return texts
+}
+
+// addCgroup adds a cgroup of version 2 whose limits are the size of the machine, as a container has it.
+func addCgroup(texts map[string]func() string, ownDirectory string) {
+	texts["proc/mounts"] = fixedText(texts["proc/mounts"]() + "cgroup2 /" + cgroupFolder + " cgroup2 ro 0 0\n")
+	texts[ownDirectory+"/mountinfo"] = fixedText(texts[ownDirectory+"/mountinfo"]() + "2 1 0:2 / /" + cgroupFolder + " ro - cgroup2 cgroup2 rw\n")
+	texts["proc/cgroups"] = fixedText("#subsys_name\thierarchy\tnum_cgroups\tenabled\n" +
+		"cpuset\t0\t1\t1\ncpu\t0\t1\t1\ncpuacct\t0\t1\t1\nblkio\t0\t1\t1\nmemory\t0\t1\t1\npids\t0\t1\t1\n")
+	for name, value := range map[string]any{ //lockstep:unordered fills a map
+		"cgroup.controllers": "cpuset cpu memory pids", "cpuset.cpus.effective": 0, "cpu.max": "100000 100000", "cpu.weight": 100,
+		"memory.max": int64(MemoryBytes), "memory.high": "max", "memory.current": residentKiB << 10, "memory.swap.max": 0,
+		"pids.max": MostThreads,
+	} {
+		texts[cgroupFolder+"/"+name] = fixedText(fmt.Sprintln(value))
+	}
 }

@@ -104,6 +104,7 @@ func sysSocketpair(p *Process, c *Call) {
 		return
 	case kind == unix.SOCK_STREAM:
 		a, b := p.newUnixStream(), p.newUnixStream()
+		a.identity, b.identity = p.identity(), p.identity()
 		a.join(b)
 		pair = [2]object{a, b}
 	case kind == unix.SOCK_DGRAM:
@@ -123,10 +124,11 @@ type unixStream struct {
 	byteStream
 	unixBinding
 
-	end     *localEnd // nil without a connection
-	other   *unixStream
-	waiting []*unixStream // for accept
-	rights  []rights      // that were sent to it
+	identity unix.Ucred // of the process that has bound or connected it
+	end      *localEnd  // nil without a connection
+	other    *unixStream
+	waiting  []*unixStream // for accept
+	rights   []rights      // that were sent to it
 }
 
 const unixBacklog = 4096
@@ -142,7 +144,15 @@ func (s *unixStream) join(other *unixStream) {
 	s.other, other.other = other, s
 }
 
-func (s *unixStream) bind(p *Process, address []byte) unix.Errno { return s.register(p, s, address) }
+// identity returns what SO_PEERCRED tells others about the process.
+func (p *Process) identity() unix.Ucred {
+	return unix.Ucred{Pid: int32(p.ID), Uid: p.user.effective(), Gid: p.group.effective()}
+}
+
+func (s *unixStream) bind(p *Process, address []byte) unix.Errno {
+	s.identity = p.identity()
+	return s.register(p, s, address)
+}
 
 func (s *unixStream) listen() unix.Errno {
 	if s.path == "" || s.end != nil {
@@ -178,7 +188,7 @@ func (s *unixStream) connect(c *Call, address []byte) {
 		err = unix.EAGAIN
 	default:
 		accepted := s.m.newUnixStream()
-		accepted.path = listener.path
+		accepted.path, accepted.identity, s.identity = listener.path, listener.identity, c.process().identity()
 		s.join(accepted)
 		listener.waiting = append(listener.waiting, accepted)
 		listener.readable()

@@ -53,7 +53,7 @@ func (c *credentials) isIn(group uint32) bool {
 
 func (c *credentials) isRoot() bool { return c.user.effective() == 0 }
 
-// may checks an access, which has the bits R_OK, W_OK and X_OK. Only the last part of a path is checked.
+// may checks an access, which has the bits R_OK, W_OK and X_OK.
 func (c *credentials) may(e entry, access uint32) unix.Errno {
 	if c.isRoot() && (access&unix.X_OK == 0 || e.isDirectory()) {
 		return 0
@@ -85,6 +85,23 @@ func (c *credentials) owns(e entry) unix.Errno {
 		return 0
 	}
 	return unix.EPERM
+}
+
+// mayDisplace checks that the sticky bit of its directory lets the process remove or replace an entry.
+func (p *Process) mayDisplace(e entry) unix.Errno {
+	if !e.exists() || p.owns(e) == 0 {
+		return 0
+	}
+	if dir := p.find(parentName(e.name)); dir.stat().Mode&unix.S_ISVTX != 0 {
+		return p.owns(dir)
+	}
+	return 0
+}
+
+// maySignal reports whether the process may send a signal to another one.
+func (c *credentials) maySignal(to *Process) bool {
+	is := func(id uint32) bool { return id == to.user[0] || id == to.user[2] }
+	return c.isRoot() || is(c.user[0]) || is(c.user.effective())
 }
 
 // passwd returns the files /etc/passwd and /etc/group.

@@ -28,12 +28,27 @@ import (
 // inC compiles a program of testdata/c, once for all tests.
 func inC(t testing.TB, name string, args ...string) Program {
 	t.Helper()
-	if _, err := exec.LookPath("cc"); err != nil {
-		t.Skip("there is no C compiler")
+	return compiled(t, "cc", name, args...)
+}
+
+// withEachLibrary runs a test with a compiler for glibc, and with one for musl.
+func withEachLibrary(t *testing.T, test func(t *testing.T, compiler string)) {
+	for _, compiler := range []string{"cc", "musl-gcc"} {
+		t.Run(compiler, func(t *testing.T) { test(t, compiler) })
 	}
-	binary := filepath.Join(binaries, name+"-in-c")
+}
+
+func compiled(t testing.TB, compiler, name string, args ...string) Program {
+	t.Helper()
+	if _, err := exec.LookPath(compiler); err != nil {
+		t.Skip("there is no " + compiler)
+	}
+	if compiler != "cc" {
+		shorttest.Skip(t)
+	}
+	binary := filepath.Join(binaries, name+"-by-"+compiler)
 	if _, err := os.Stat(binary); err != nil {
-		cc := exec.CommandContext(t.Context(), "cc", "-O1", "-w", "-pthread", "-mrdrnd", "-mrdseed", "-o", binary, "testdata/c/"+name+".c")
+		cc := exec.CommandContext(t.Context(), compiler, "-O1", "-w", "-pthread", "-mrdrnd", "-mrdseed", "-o", binary, "testdata/c/"+name+".c")
 		if out, err := cc.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
@@ -58,7 +73,11 @@ func succeeds(t testing.TB, c *Cluster, seed uint64) (output string, r *runs.Res
 }
 
 func TestAProgramInCFindsWhatItFindsOnLinux(t *testing.T) {
-	p := inC(t, "conformance")
+	withEachLibrary(t, conforms)
+}
+
+func conforms(t *testing.T, compiler string) {
+	p := compiled(t, compiler, "conformance")
 	onLinux := exec.CommandContext(t.Context(), p.Binary)
 	onLinux.Dir = t.TempDir()
 	out, err := onLinux.Output()
@@ -78,6 +97,40 @@ func TestAProgramInCFindsWhatItFindsOnLinux(t *testing.T) {
 				t.Errorf("as %s, line %d is %q instead of %q", user, i+1, got[i], want[i])
 			}
 		}
+	}
+}
+
+func TestTheNamesOfMachinesResolveInC(t *testing.T) {
+	withEachLibrary(t, func(t *testing.T, compiler string) {
+		if got, _ := succeeds(t, cluster(idle, compiled(t, compiler, "cases", "resolve", "server")), 1); got != "10.0.0.1 server 1\n" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestAnotherUserMayNotDoWhatOnlyTheOwnerMay(t *testing.T) {
+	const refused, denied, done = "Operation not permitted\n", "Permission denied\n", "done\n"
+	const want = refused + refused + done + refused + done + denied + refused
+	if got, _ := succeeds(t, cluster(idle, inC(t, "cases", "stranger")), 1); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestAnUnknownCallIsReportedWithItsProgram(t *testing.T) {
+	c := cluster(idle, shell("/cases unknown-once; true"))
+	c.Clients[0].Mounts = []Mount{{At: "/cases", From: inC(t, "cases").Binary}}
+	got, _ := succeeds(t, c, 1)
+	if !strings.Contains(got, "refuses system call 499; the caller is cases at main+") || !strings.HasSuffix(got, "[cases] Function not implemented\n") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestTheCgroupHasTheLimitsOfTheMachine(t *testing.T) {
+	const want = "cgroup2fs\n100000 100000\n4294967296\n"
+	got, _ := succeeds(t, cluster(idle, shell(`cd $(grep ' - cgroup2 ' /proc/self/mountinfo | cut -d' ' -f5)$(cut -d: -f3 /proc/self/cgroup)
+		echo "$(stat -fc %T .; cat cpu.max memory.max)"`)), 1)
+	if got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
 

@@ -1,15 +1,20 @@
 // Does what only the simulator can show. The first argument chooses the case.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <immintrin.h>
+#include <netdb.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/sem.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -97,12 +102,43 @@ void in_rust(void) __asm__("_ZN4bank5serve17h0123456789abcdefE");
 __attribute__((noinline)) void in_cpp(void) { abort(); }
 __attribute__((noinline)) void in_rust(void) { in_cpp(); }
 
+// resolve prints the address of a machine and the name of that address, and asks for a name that does not exist.
+static void resolve(const char *name) {
+	struct addrinfo *found, stream = {.ai_flags = AI_ADDRCONFIG, .ai_socktype = SOCK_STREAM};
+	char address[64] = "", back[64] = "";
+	if (getaddrinfo(name, "80", &stream, &found)) exit(1);
+	getnameinfo(found->ai_addr, found->ai_addrlen, address, sizeof address, 0, 0, NI_NUMERICHOST);
+	getnameinfo(found->ai_addr, found->ai_addrlen, back, sizeof back, 0, 0, NI_NAMEREQD);
+	printf("%s %s %d\n", address, back, getaddrinfo("unknown", "80", &stream, &found) != 0);
+}
+
+static void outcome(int result) { puts(result < 0 ? strerror(errno) : "done"); }
+
+// stranger begins as root, and tries as another user what only the owner may do.
+static void stranger(void) {
+	int set = semget(IPC_PRIVATE, 1, 0644);
+	close(open("/tmp/root", O_CREAT, 0666));
+	if (fork()) exit(wait(0) < 0);
+	setgid(7), setuid(7);
+	close(open("/tmp/own", O_CREAT, 0666));
+	outcome(unlink("/tmp/root"));
+	outcome(rename("/tmp/own", "/tmp/root"));
+	outcome(unlink("/tmp/own"));
+	outcome(kill(getppid(), SIGKILL));
+	outcome(semctl(set, 0, GETVAL));
+	outcome(semop(set, &(struct sembuf){0, 1, 0}, 1));
+	outcome(semctl(set, 0, IPC_RMID));
+}
+
 int main(int count, char **args) {
 	if (!strcmp(args[1], "chance")) chance();
 	if (!strcmp(args[1], "race")) race(count > 2 ? 10000 : 0);
 	if (!strcmp(args[1], "escape")) escape(args[2], atoi(args[3]));
 	if (!strcmp(args[1], "crowd")) crowd(atoi(args[2]));
 	if (!strcmp(args[1], "hold")) hold();
+	if (!strcmp(args[1], "resolve")) resolve(args[2]);
+	if (!strcmp(args[1], "stranger")) stranger();
+	if (!strcmp(args[1], "unknown-once")) outcome(syscall(499));
 	if (!strcmp(args[1], "unknown")) while (syscall(499) < 0) {}
 	if (!strcmp(args[1], "refused")) while (syscall(SYS_perf_event_open, 0, 0, 0, 0, 0) < 0) {}
 	if (!strcmp(args[1], "mangled")) in_rust();

@@ -1,10 +1,14 @@
 // Prints what system calls do. The test runs it on real Linux and in the simulator, in an empty folder, and compares.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <pwd.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -25,15 +29,17 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define SHOW(call) show(#call, (long)(call))
 
 static void show(const char *call, long result) {
-	printf("%s = %ld %s\n", call, result, result == -1 ? strerrorname_np(errno) : "");
+	printf("%s = %ld %s\n", call, result, result == -1 ? strerror(errno) : "");
 }
 
 static int status_of(pid_t child) {
@@ -264,11 +270,12 @@ static void memory(void) {
 	sem_t *both = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	sem_init(both, 1, 0);
 	int segment = shmget(IPC_PRIVATE, 100, 0600), *counter = shmat(segment, 0, 0);
-	char name[64];
+	char name[64], other[64];
 	sprintf(name, "/lockstep-conformance-%d", getpid());
 	int file = shm_open(name, O_RDWR | O_CREAT | O_EXCL, 0600);
 	SHOW(ftruncate(file, 4096));
-	sem_t *named = sem_open(name, O_CREAT, 0600, 0);
+	sprintf(other, "%s-semaphore", name);
+	sem_t *named = sem_open(other, O_CREAT, 0600, 0);
 	pid_t child = fork();
 	if (!child) {
 		strcpy(mmap(0, 4096, PROT_WRITE, MAP_SHARED, shm_open(name, O_RDWR, 0), 0), "shared");
@@ -287,7 +294,7 @@ static void memory(void) {
 	SHOW(pread(file, text, 6, 0));
 	puts(text);
 	SHOW(flock(file, LOCK_EX) + flock(shm_open(name, O_RDWR, 0), LOCK_EX | LOCK_NB));
-	SHOW(shm_unlink(name) + sem_unlink(name));
+	SHOW(shm_unlink(name) + sem_unlink(other));
 	SHOW(shm_open(name, O_RDWR, 0));
 
 	char *large = malloc(1 << 20);
@@ -508,7 +515,7 @@ static void sockets(void) {
 
 	char control[CMSG_SPACE(sizeof server)] = "", text[8] = "";
 	struct msghdr message = {.msg_iov = &(struct iovec){text, 1}, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control};
-	*CMSG_FIRSTHDR(&message) = (struct cmsghdr){CMSG_LEN(sizeof server), SOL_SOCKET, SCM_RIGHTS};
+	*CMSG_FIRSTHDR(&message) = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof server), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
 	memcpy(CMSG_DATA(CMSG_FIRSTHDR(&message)), &server, sizeof server);
 	socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
 	SHOW(sendmsg(pair[0], &message, 0) + sendmsg(pair[0], &message, 0));
@@ -549,6 +556,152 @@ static void users(void) {
 	chmod(".", 0755);
 }
 
+static void folders(void) {
+	mkdir("closed", 0700), mkdir("closed/inner", 0700), close(open("closed/file", O_CREAT, 0644)), symlink("closed/file", "into");
+	close(open("fixed", O_CREAT, 0444));
+	int inner = open("closed/inner", O_RDONLY), listener = socket(AF_UNIX, SOCK_STREAM, 0), was = umask(0);
+	struct sockaddr_un at = {AF_UNIX, "socket"};
+	bind(listener, (void *)&at, sizeof at), listen(listener, 1);
+	umask(was), chmod("closed/inner", 0755), chmod("closed", 0666);
+	pid_t child = fork();
+	if (!child) {
+		if (getuid() == 0) setuid(65534);
+		SHOW(open("closed/file", O_RDONLY));
+		SHOW(open("closed/missing", O_RDONLY));
+		SHOW(open("into", O_RDONLY));
+		SHOW(access("closed/..", F_OK));
+		SHOW(mkdir("closed/new", 0700));
+		SHOW(chdir("closed"));
+		SHOW(open("closed", O_RDONLY) > 0);
+		SHOW(faccessat(inner, ".", R_OK, 0));
+		SHOW(truncate("fixed", 0));
+		int client = socket(AF_UNIX, SOCK_STREAM, 0);
+		struct ucred peer;
+		SHOW(connect(client, (void *)&at, sizeof at));
+		SHOW(getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}) + (peer.pid == getppid()));
+		_exit(0);
+	}
+	SHOW(status_of(child));
+	struct ucred peer;
+	getsockopt(accept(listener, 0, 0), SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer});
+	SHOW(peer.pid == child && peer.uid == (getuid() ? getuid() : 65534));
+	chmod("closed", 0700);
+}
+
+static int option_of(int fd, int level, int name) {
+	int value = -1;
+	getsockopt(fd, level, name, &value, &(socklen_t){sizeof value});
+	return value;
+}
+
+static void keep_alive(void) {
+	int fd = socket(AF_INET, SOCK_STREAM, 0), options[] = {TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT, TCP_USER_TIMEOUT};
+	SHOW(option_of(fd, SOL_SOCKET, SO_KEEPALIVE));
+	SHOW(setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, 4) + option_of(fd, SOL_SOCKET, SO_KEEPALIVE));
+	for (int i = 0; i < 4; i++) {
+		SHOW(setsockopt(fd, IPPROTO_TCP, options[i], &(int){5 + i}, 4) + option_of(fd, IPPROTO_TCP, options[i]));
+		SHOW(setsockopt(fd, IPPROTO_TCP, options[i], &(int){-1}, 4));
+	}
+}
+
+enum { WAIT = 0, WAKE = 1, COMPARE_REQUEUE = 4 };
+
+static void *wait_at(void *word) { return (void *)syscall(SYS_futex, word, WAIT, 0, 0); }
+
+static void futexes(void) {
+	static int first, second;
+	SHOW(syscall(SYS_futex, &first, WAIT, 1, 0));
+	SHOW(syscall(SYS_futex, &first, WAIT, 0, &(struct timespec){0, 1000}));
+	SHOW(syscall(SYS_futex, &first, COMPARE_REQUEUE, 0, 1, &second, 1));
+	pthread_t waiter;
+	pthread_create(&waiter, 0, wait_at, &first);
+	while (!syscall(SYS_futex, &first, COMPARE_REQUEUE, 0, 1, &second, 0)) usleep(1000);
+	SHOW(syscall(SYS_futex, &first, WAKE, 1));
+	SHOW(syscall(SYS_futex, &second, WAKE, 1));
+	pthread_join(waiter, 0);
+}
+
+static void waiting_with_signals(void) {
+	sigset_t none, set;
+	sigemptyset(&none), sigemptyset(&set), sigaddset(&set, SIGUSR1); // it is blocked, and has a handler
+	raise(SIGUSR1);
+	SHOW(ppoll(0, 0, 0, &none));
+	raise(SIGUSR1);
+	SHOW(pselect(0, 0, 0, 0, 0, &none));
+	raise(SIGUSR1);
+	SHOW(epoll_pwait(epoll_create1(0), &(struct epoll_event){0}, 1, -1, &none));
+	siginfo_t info;
+	struct signalfd_siginfo got;
+	SHOW(sigqueue(getpid(), SIGUSR1, (union sigval){7}) + sigwaitinfo(&set, &info));
+	SHOW(info.si_value.sival_int + 100 * info.si_code);
+	SHOW(sigqueue(getpid(), SIGUSR1, (union sigval){8}) + read(signalfd(-1, &set, 0), &got, sizeof got));
+	SHOW(got.ssi_int);
+
+	uint64_t value;
+	int event = eventfd(2, EFD_SEMAPHORE | EFD_NONBLOCK), timer = timerfd_create(CLOCK_MONOTONIC, 0);
+	for (int i = 0; i < 3; i++) SHOW(read(event, &value, 8) < 0 ? -1 : (long)value);
+	timerfd_settime(timer, 0, &(struct itimerspec){{0, 1000000}, {0, 1000000}}, 0);
+	usleep(10000);
+	SHOW((read(timer, &value, 8), value >= 9));
+	close(timer);
+}
+
+static void names(void) {
+	struct addrinfo *found;
+	char host[64] = "";
+	SHOW(getaddrinfo("localhost", "80", &(struct addrinfo){.ai_family = AF_INET, .ai_socktype = SOCK_STREAM}, &found));
+	SHOW(getnameinfo(found->ai_addr, found->ai_addrlen, host, sizeof host, 0, 0, NI_NUMERICHOST));
+	puts(host);
+	puts(getpwuid(0)->pw_name);
+}
+
+// field_of returns the number after a name in /proc/N/status.
+static long field_of(pid_t process, const char *name) {
+	char text[8192] = "";
+	sprintf(text, "/proc/%d/status", process);
+	int fd = open(text, O_RDONLY);
+	if (read(fd, text, sizeof text - 1) < 0) return -1;
+	close(fd);
+	return atol(strstr(text, name) + strlen(name));
+}
+
+static int lists(const char *folder, long number) {
+	int found = 0;
+	DIR *all = opendir(folder);
+	for (struct dirent *one; (one = readdir(all));) found += atol(one->d_name) == number;
+	return closedir(all), found;
+}
+
+static void *look_at_threads(void *unused) {
+	SHOW(field_of(getpid(), "\nThreads:"));
+	SHOW(lists("/proc/self/task", syscall(SYS_gettid)) + lists("/proc/self/task", getpid()));
+	return unused;
+}
+
+static void proc(void) {
+	pid_t child = fork();
+	if (!child) {
+		pthread_t second;
+		pthread_create(&second, 0, look_at_threads, 0), pthread_join(second, 0);
+		int parent, group;
+		fscanf(fopen("/proc/self/stat", "r"), "%*d %*s %*c %d %d", &parent, &group);
+		SHOW(parent == getppid() && group == getpgrp());
+		_exit(0);
+	}
+	status_of(child);
+	if (!(child = fork())) pause();
+	SHOW(field_of(child, "\nPPid:") == getpid());
+	SHOW(field_of(child, "\nUid:") == getuid());
+	SHOW(lists("/proc", child));
+	kill(child, SIGKILL), status_of(child);
+	SHOW(lists("/proc", child));
+	char name[4096] = "";
+	readlink("/proc/self/exe", name, sizeof name - 1);
+	SHOW(strstr(name, "conformance") != 0);
+	SHOW(lists("/proc/self/fd", 50));
+	SHOW(sysconf(_SC_NPROCESSORS_ONLN) > 0 && sysconf(_SC_PHYS_PAGES) > 0);
+}
+
 int main(int count, char **args) {
 	setvbuf(stdout, 0, _IOLBF, 0);
 	if (count > 1) {
@@ -566,6 +719,12 @@ int main(int count, char **args) {
 	hard_links();
 	named_pipes();
 	sockets();
+	keep_alive();
+	futexes();
+	waiting_with_signals();
+	names();
+	proc();
 	users();
+	folders();
 	puts("done");
 }
