@@ -50,7 +50,7 @@ func (d *Disk) Restore(b *Backup) {
 		n.write(one.bytes, 0, &d.pages)
 		n.sync(&d.pages)
 		d.see(entryChange{node: n, to: entry{dir, base}})
-		d.syncEntries(dir, false)
+		d.syncEntries(dir)
 	}
 	d.root.stamp = b.root
 }

@@ -84,12 +84,11 @@ func (c *entryChange) settle() {
 func (n *node) nameless() bool { return !n.at.set() && !n.durableAt.set() && len(n.links) == 0 }
 
 // syncEntries makes the changes of one directory durable. If one of these changes depends on a
-// change of another directory, syncEntries makes the other change durable, too. If `lost` is true,
-// syncEntries models a failed sync: the changes do not become durable, but they no longer count as
-// unsynced.
-func (d *Disk) syncEntries(dir *node, lost bool) { d.syncEntriesUpTo(dir, d.sequence, lost) }
+// change of another directory, syncEntries makes the other change durable, too.
+func (d *Disk) syncEntries(dir *node) { d.syncEntriesUpTo(dir, d.sequence, false) }
 
-// syncEntriesUpTo is syncEntries for the changes up to a sequence number.
+// syncEntriesUpTo is syncEntries for the changes up to a sequence number. If `lost` is true, it
+// models a failed sync: the changes do not become durable, but they no longer count as unsynced.
 func (d *Disk) syncEntriesUpTo(dir *node, upTo uint64, lost bool) {
 	covered := d.covered[:0] // indexes of the changes that become durable, the newest first
 	for i := len(d.entryChanges) - 1; i >= 0; i-- {

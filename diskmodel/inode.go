@@ -43,7 +43,7 @@ func (i Inode) Restamp(s Stamp) { i.node.stamp = s }
 func (i Inode) SyncPath() {
 	for n := i.node.named(); n.at.set() && len(i.disk.entryChanges) > 0; n = n.at.dir {
 		if n.at != n.durableAt {
-			i.disk.syncEntries(n.at.dir, false)
+			i.disk.syncEntries(n.at.dir)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (d *Disk) Place(name string, data []byte, mode fs.FileMode) {
 	if i, made := d.Make(name, Stamp{Perm: mode}); made {
 		i.node.write(data, 0, &d.pages)
 		i.node.sync(&d.pages)
-		d.syncEntries(i.node.at.dir, false)
+		d.syncEntries(i.node.at.dir)
 	}
 }
 

@@ -36,7 +36,7 @@ func (d *Disk) PlaceLink(from, to string) {
 	n := d.file(from)
 	if dir, base := d.parent(checkName(to)); n != nil && dir != nil && d.lookup(to) == nil {
 		d.see(entryChange{node: n.newLink(), to: entry{dir, base}})
-		d.syncEntries(dir, false)
+		d.syncEntries(dir)
 	}
 }
 
