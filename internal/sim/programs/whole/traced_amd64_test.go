@@ -349,6 +349,22 @@ func TestHardLinksSurvivePrepareAndOnlyASyncedOneAPowerLoss(t *testing.T) {
 	}
 }
 
+func TestARealFileCanBeLinked(t *testing.T) {
+	mounted := t.TempDir()
+	if err := os.WriteFile(mounted+"/file", []byte("real\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := cluster(idle, shell(`cd /m; ln file second; echo more >> second; echo $(cat file); rm file; echo *; ln second file
+		echo $(stat -c %h file); rm file; mkfifo file; echo $(stat -c %F file; cat second)`))
+	c.Clients[0].Mounts = []Mount{{At: "/m", From: mounted}}
+	if got, _ := succeeds(t, c, 1); got != "real more\nsecond\n2\nfifo real more\n" {
+		t.Errorf("got\n%s", got)
+	}
+	if data, _ := os.ReadFile(mounted + "/file"); string(data) != "real\n" {
+		t.Errorf("the real file has %q", data)
+	}
+}
+
 func TestInspectSavesHardLinks(t *testing.T) {
 	c := cluster(shell("cd /tmp; echo 1 > gone; ln gone a; mkdir d; ln a d/b; rm gone; while sleep 0.2; do :; done"))
 	s, folder := schedule.Defaults(1), t.TempDir()
