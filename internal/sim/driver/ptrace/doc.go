@@ -23,7 +23,7 @@
 //
 //	tracer.go, stub.go     a run's use of ptrace; the stub and the filter
 //	thread.go, process.go  real threads and processes
-//	turn.go                a turn, and the calls that the driver answers itself
+//	turn.go, polling.go    a turn, and the calls that the driver answers itself; the delay of busy loops
 //	loader.go, space.go    loading a program; its addresses
 //	frames.go              signal handlers
 //	code.go, instructions.go, spin.go, slow.go, stacks.go   all that looks at machine code

@@ -24,6 +24,7 @@ type process struct {
 	threads []*thread // those that have not ended, in the order of their creation
 	of      map[*kernel.Thread]*thread
 	space   *space
+	polling polling
 	failed  bool // the real machine has not given it the memory that the kernel has asked for
 }
 

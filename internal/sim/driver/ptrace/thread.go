@@ -4,6 +4,7 @@ package ptrace
 
 import (
 	"fmt"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +21,8 @@ type thread struct {
 
 	call      *kernel.Call       // at which it has stopped; nil once that has ended
 	delivered bool               // the kernel has got the call
+	calledAt  time.Duration      // when the kernel got it
+	owed      time.Duration      // how long it must pause before it goes on
 	fault     *kernel.SignalInfo // at which it has stopped
 	doomed    bool               // the frame of a handler cannot be written or read
 	spins     int                // how many turns in a row have ended in a loop that waits

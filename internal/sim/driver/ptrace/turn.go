@@ -33,6 +33,8 @@ func (p *process) Run(of *kernel.Thread, at kernel.Clocks) kernel.Turn {
 		turn.Exit = &kernel.Exit{Status: syscall.WaitStatus(unix.SIGKILL), Overflows: true}
 	case t.doomed:
 		turn.Exit = &kernel.Exit{Status: syscall.WaitStatus(unix.SIGSEGV), Stack: p.Stacks()}
+	case t.call == nil && t.owed > 0:
+		pause, t.owed = t.owed, 0
 	case t.call == nil: // otherwise it was woken while it waits
 		pause, turn.Exit = t.run()
 	}
@@ -174,7 +176,7 @@ func (p *process) Deliver(of *kernel.Thread) {
 		t.fault = nil
 		of.Fault(*info)
 	} else if t.call != nil && !t.delivered {
-		t.delivered = true
+		t.delivered, t.calledAt = true, of.Process.Uptime()
 		t.call.Tag[0] = uint64(t.call.Number) // the kernel may turn it into another one
 		of.ReadAndHandle(t.call)
 	}
@@ -185,6 +187,7 @@ func (p *process) Finish(c *kernel.Call, result int64) {
 	const syscallBytes = 2
 	t := p.of[c.Thread()]
 	t.call = nil
+	t.owed = p.polling.after(c.Tag[0], result, t.of.Process.Uptime()-t.calledAt)
 	t.regs.Rax = uint64(result)
 	if result == kernel.Restart {
 		t.regs.Rax, t.regs.Rip = c.Tag[0], t.regs.Rip-syscallBytes

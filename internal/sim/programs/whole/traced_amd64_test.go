@@ -163,6 +163,14 @@ func TestTheRealTimerLeavesNoTrace(t *testing.T) {
 	}
 }
 
+func TestOnlyALoopThatPollsWithoutWorkIsDelayed(t *testing.T) {
+	for want, args := range map[string][]string{"delayed\n": {"polls"}, "not delayed\n": {"polls", "works"}} {
+		if got, _ := succeeds(t, cluster(idle, inC(t, "cases", args...)), 1); got != want {
+			t.Errorf("%v is %s", args, got)
+		}
+	}
+}
+
 // TestProgramsRunWithoutPersonality refuses that call, as Docker's default profile does.
 func TestProgramsRunWithoutPersonality(t *testing.T) {
 	c := cluster(idle, inC(t, "cases", "chance"))

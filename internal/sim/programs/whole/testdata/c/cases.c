@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <immintrin.h>
 #include <netdb.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -130,6 +131,18 @@ static void stranger(void) {
 	outcome(semctl(set, 0, IPC_RMID));
 }
 
+// polls looks at a pipe without waiting, for ten seconds. If it works between two looks, it must not be delayed.
+static void polls(int works) {
+	int ends[2], rounds = 0;
+	pipe(ends);
+	struct pollfd readable = {ends[0], POLLIN};
+	for (time_t end = time(0) + 10; time(0) < end && rounds < 10000; rounds++) {
+		poll(&readable, 1, 0);
+		if (works) access("/tmp", R_OK);
+	}
+	puts(rounds < 10000 ? "delayed" : "not delayed");
+}
+
 int main(int count, char **args) {
 	if (!strcmp(args[1], "chance")) chance();
 	if (!strcmp(args[1], "race")) race(count > 2 ? 10000 : 0);
@@ -139,6 +152,7 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "resolve")) resolve(args[2]);
 	if (!strcmp(args[1], "stranger")) stranger();
 	if (!strcmp(args[1], "unknown-once")) outcome(syscall(499));
+	if (!strcmp(args[1], "polls")) polls(count > 2);
 	if (!strcmp(args[1], "unknown")) while (syscall(499) < 0) {}
 	if (!strcmp(args[1], "refused")) while (syscall(SYS_perf_event_open, 0, 0, 0, 0, 0) < 0) {}
 	if (!strcmp(args[1], "mangled")) in_rust();
