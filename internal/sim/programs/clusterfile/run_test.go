@@ -114,9 +114,10 @@ func TestDamagedCommands(t *testing.T) {
 
 func TestOnlyServersWithRunLoseChildren(t *testing.T) {
 	for servers, want := range map[string]string{
-		"{a: {run: a}}":                  "drawn",
-		"{a: {build: ./counter}}":        "not drawn",
-		"{a: {run: a, faults: [crash]}}": "not drawn",
+		"{db: {run: /usr/bin/db}}":         "drawn",
+		"{db: {build: ./counter}}":         "not drawn",
+		"{db: {run: db, faults: [crash]}}": "not drawn",
+
 		"{a: {run: a, faults: kill-child}, b: {build: ./counter}}": "drawn",
 		"{a: {run: a}, b: {build: ./counter, faults: kill-child}}": noChildren,
 		"{a: {build: ./counter}}\nfaults: [crash, kill-child]":     noChildren,

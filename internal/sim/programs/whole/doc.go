@@ -10,7 +10,7 @@
 //	log.go       what it prints
 //	files.go     what the timeline says about its files
 //	ends.go      how a process has ended
-//	faults.go    slow places, upgrades and faults at calls
+//	faults.go    slow places, upgrades, killed children and faults at calls
 //	schedule.go  what the search needs to know
 //	registry.go  what the tools need
 //	inspect.go   stops a run to look at it
