@@ -49,7 +49,7 @@ func saveImage(t *testing.T, version string) {
 		_, _ = io.WriteString(w, text)
 	}
 	copied := map[string]string{}
-	for _, tool := range strings.Fields("sh id chmod chown sed rm mv ls cat stat sleep sync mkdir setpriv") {
+	for tool := range strings.FieldsSeq("sh id chmod chown sed rm mv ls cat stat sleep sync mkdir setpriv") {
 		path, err := exec.LookPath(tool)
 		if err != nil {
 			t.Skip(err)
