@@ -29,10 +29,10 @@ type image struct {
 	content io.ReaderAt
 	name    string // without its folder
 
-	segments func() []elf.Prog64 // those with code
-	symbols  func() []symbol     // sorted
-	randoms  func() []uint64     // the offsets of the opcodes of rdrand and rdseed
-	callers  sync.Map            // what is known about offsets that were found on stacks
+	segments     func() []elf.Prog64 // those with code
+	symbols      func() []symbol     // sorted
+	replacements func() []replacement
+	callers      sync.Map // what is known about offsets that were found on stacks
 }
 
 // symbol is a function.
@@ -49,12 +49,16 @@ func imageOf(file kernel.Executable) *image {
 		return known.(*image)
 	}
 	i := &image{content: file.ReaderAt, name: path.Base(file.Name)}
-	i.segments = sync.OnceValue(func() []elf.Prog64 {
-		o := object{file: file}
+	headers := sync.OnceValue(func() *object {
+		o := &object{file: file}
 		o.readHeaders() // another file has no segments
-		return slices.DeleteFunc(o.loaded(), func(s elf.Prog64) bool { return elf.ProgFlag(s.Flags)&elf.PF_X == 0 })
+		return o
 	})
-	i.symbols, i.randoms = sync.OnceValue(i.readSymbols), sync.OnceValue(i.findRandoms)
+	i.segments = sync.OnceValue(func() []elf.Prog64 {
+		return slices.DeleteFunc(headers().loaded(), func(s elf.Prog64) bool { return elf.ProgFlag(s.Flags)&elf.PF_X == 0 })
+	})
+	i.symbols = sync.OnceValue(i.readSymbols)
+	i.replacements = sync.OnceValue(func() []replacement { return i.findReplacements(headers()) })
 	if file.Real != "" {
 		images.Store(file.ReaderAt, i)
 	}
@@ -93,7 +97,7 @@ func (c code) addressOf(offset uint64) (address uint64, mapped bool) {
 // addCode prepares code that has just been mapped.
 func (t *thread) addCode(c code) {
 	t.p.space.code = append(t.p.space.code, c)
-	t.replaceRandoms(c)
+	t.replaceInstructions(c)
 	if c.file.isC() {
 		t.watchLocks(c)
 	}

@@ -9,7 +9,7 @@
 //   - A real process begins with nothing but the stub. The driver loads the program, and chooses the address of each
 //     mapping. So Linux's randomization of addresses does not matter.
 //   - The stub is also the vDSO, so reading the virtual clock needs no stop. The instruction rdtsc is trapped.
-//   - rdrand and rdseed cannot be trapped on all processors, so they are replaced when code is mapped.
+//   - rdrand, rdseed and cpuid cannot be trapped on all processors, so they are replaced when code is mapped.
 //   - Linux knows no signal handler and no mask of the program. The driver builds the frames.
 //   - A real timer interrupts a thread that makes no call, but leaves no trace unless the thread provably waits for
 //     another one (spin.go).
@@ -17,7 +17,7 @@
 // # Limits
 //
 // It is no sandbox for hostile code. Code that a program writes itself, or maps from its simulated disk, keeps its
-// rdrand. cpuid shows the real processor, so a run may differ on another model.
+// rdrand and cpuid. cpuid shows the real model of processor, so a run may differ on another one.
 //
 // # Files
 //
@@ -26,5 +26,5 @@
 //	turn.go, polling.go    a turn, and the calls that the driver answers itself; the delay of busy loops
 //	loader.go, space.go    loading a program; its addresses
 //	frames.go              signal handlers
-//	code.go, instructions.go, spin.go, slow.go, stacks.go   all that looks at machine code
+//	code.go, functions.go, instructions.go, cpuid.go, spin.go, slow.go, stacks.go   all that looks at machine code
 package ptrace

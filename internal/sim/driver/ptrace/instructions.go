@@ -4,7 +4,10 @@ package ptrace
 
 import (
 	"bytes"
+	"iter"
 	"slices"
+	"strings"
+	"sync"
 
 	"golang.org/x/arch/x86/x86asm"
 	"golang.org/x/sys/unix"
@@ -22,26 +25,65 @@ var (
 
 const firstRandomOperand = 0xf0
 
-// findRandoms returns the offsets of rdrand and rdseed. Their bytes also occur by chance, within other instructions and in
-// tables. So decoding from the bytes before must lead to them, and the code after them must look at the carry flag, which
-// says whether they have succeeded.
-func (i *image) findRandoms() (offsets []uint64) {
+// replacement is an opcode that is overwritten when its file is mapped.
+type replacement struct {
+	offset uint64
+	with   []byte
+}
+
+// findReplacements finds rdrand, rdseed and cpuid. Their bytes also occur by chance, within other instructions and in
+// tables. So decoding from the start of their function must lead to them. Where that cannot be done, decoding from the
+// bytes before must lead to rdrand or rdseed, and the code after it must look at the carry flag, which says whether it has
+// succeeded.
+//
+// The C library and its loader keep their cpuid, because each start of a program executes it many times, and they make no
+// use of the core's number.
+func (i *image) findReplacements(o *object) (all []replacement) {
+	known := sync.OnceValue(func() functions { return functionsOf(o) })
 	for _, s := range i.segments() {
 		text := make([]byte, s.Filesz)
 		n, _ := i.content.ReadAt(text, int64(s.Off)) // the missing bytes cannot be executed either
 		text = text[:n]
-		for at := 0; ; at++ {
-			next := bytes.Index(text[at:], randomOpcode)
-			if next < 0 || at+next+2 >= len(text) {
-				break
+		isCertain := func(at int) bool {
+			start, is := known().startOf(s.Vaddr + uint64(at))
+			return is && start >= s.Vaddr && leadsTo(text[start-s.Vaddr:], at-int(start-s.Vaddr))
+		}
+		for at := range occurrences(text, randomOpcode) {
+			if isRandom(text[at:]) && (beginsInstruction(text, at) && usesCarry(text[at+3:]) || isCertain(at)) {
+				all = append(all, replacement{s.Off + uint64(at), replacedOpcode})
 			}
-			at += next
-			if text[at+2] >= firstRandomOperand && beginsInstruction(text, at) && usesCarry(text[at+3:]) {
-				offsets = append(offsets, s.Off+uint64(at))
+		}
+		if i.isC() || strings.HasPrefix(i.name, "ld-") {
+			continue
+		}
+		for at := range occurrences(text, cpuidOpcode) {
+			if beginsInstruction(text, at) && isCertain(at) {
+				all = append(all, replacement{s.Off + uint64(at), replacedCPUID})
 			}
 		}
 	}
-	return offsets
+	return all
+}
+
+// occurrences yields the offsets of an opcode of two bytes. It searches for the second, which is much rarer.
+func occurrences(text, opcode []byte) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for at := 1; at < len(text); at++ {
+			next := bytes.IndexByte(text[at:], opcode[1])
+			if next < 0 {
+				return
+			}
+			if at += next; text[at-1] == opcode[0] && !yield(at-1) {
+				return
+			}
+		}
+	}
+}
+
+// isRandom reports whether a text begins with rdrand or rdseed.
+func isRandom(text []byte) bool {
+	at := bytes.Index(text[:min(len(text), 4)], randomOpcode)
+	return at >= 0 && at+2 < len(text) && arePrefixes(text[:at]) && text[at+2] >= firstRandomOperand
 }
 
 // instructionBytes returns the length of the first instruction, or 1 if it is not known.
@@ -93,10 +135,10 @@ func usesCarry(text []byte) bool {
 	return false
 }
 
-func (t *thread) replaceRandoms(c code) {
-	for _, offset := range c.file.randoms() {
-		if address, mapped := c.addressOf(offset); mapped {
-			t.patch(address, replacedOpcode)
+func (t *thread) replaceInstructions(c code) {
+	for _, one := range c.file.replacements() {
+		if address, mapped := c.addressOf(one.offset); mapped {
+			t.patch(address, one.with)
 		}
 	}
 }
@@ -120,7 +162,7 @@ func (t *thread) emulate(s stop) bool {
 	text := t.instruction(&t.regs)
 	switch {
 	case s == stop(unix.SIGILL):
-		return t.emulateRandom(text)
+		return t.emulateCPUID(text) || t.emulateRandom(text)
 	case s != stop(unix.SIGSEGV):
 		return false
 	case bytes.HasPrefix(text, []byte{0x0f, 0x31}): // rdtsc

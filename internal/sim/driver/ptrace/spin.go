@@ -126,7 +126,7 @@ func (t *thread) goRound(longest int) (round []state, _ stop) {
 // and for those that would notice or disturb the stepping.
 func (t *thread) operands(r *unix.PtraceRegs) (memory []byte, known bool) {
 	text := t.instruction(r)
-	if bytes.HasPrefix(text, []byte{0xf3, 0x0f, 0x1e, 0xfa}) { // endbr64 does nothing
+	if bytes.HasPrefix(text, endBranch) { // it does nothing
 		return nil, true
 	}
 	inst, err := x86asm.Decode(text, 64)

@@ -148,6 +148,12 @@ func TestAllChanceComesFromTheSeed(t *testing.T) {
 	}
 }
 
+func TestCPUIDHidesTheCoreAndRdrand(t *testing.T) {
+	if got, _ := succeeds(t, cluster(idle, inC(t, "cases", "processor")), 1); got != "0 0\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 // TestTheRealTimerLeavesNoTrace has a loop that counts in memory, so that its registers repeat, and one that waits.
 func TestTheRealTimerLeavesNoTrace(t *testing.T) {
 	shorttest.Skip(t)

@@ -1,6 +1,7 @@
 // Does what only the simulator can show. The first argument chooses the case.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
+#include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <immintrin.h>
@@ -30,8 +31,17 @@ static void chance(void) {
 	struct timespec now;
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	printf("rdrand %llx\nrdseed %llx\ngetrandom %llx\nauxiliary %lx\n", hardware, seed, system, *(long *)getauxval(AT_RANDOM));
+	__asm__ volatile("rdrand %0; xor %%eax, %%eax; nop; nop; nop" : "=b"(hardware) : : "eax", "cc");
+	printf("rdrand without a look at the carry flag %llx\n", hardware);
 	printf("rdtsc %llx\nclock %ld.%ld\n", __rdtsc(), now.tv_sec, now.tv_nsec);
 	printf("addresses %p %p %p %p\n", (void *)&now, malloc(1), malloc(1 << 20), (void *)chance);
+}
+
+// processor prints the number of the core, and whether it offers rdrand.
+static void processor(void) {
+	unsigned a, b, c, d;
+	__cpuid(1, a, b, c, d);
+	printf("%u %d\n", b >> 24, !!(c & bit_RDRND));
 }
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -153,6 +163,7 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "stranger")) stranger();
 	if (!strcmp(args[1], "unknown-once")) outcome(syscall(499));
 	if (!strcmp(args[1], "polls")) polls(count > 2);
+	if (!strcmp(args[1], "processor")) processor();
 	if (!strcmp(args[1], "unknown")) while (syscall(499) < 0) {}
 	if (!strcmp(args[1], "refused")) while (syscall(SYS_perf_event_open, 0, 0, 0, 0, 0) < 0) {}
 	if (!strcmp(args[1], "mangled")) in_rust();
