@@ -49,7 +49,7 @@ func (w *World) newGuest(s *world.World) world.Guest {
 func (w *World) applyRules() {
 	w.rules = rules.New(w.sim, w.names(), rules.Settings{
 		StopTime: 2 * time.Second, ServersMayFinish: true, DisksExcuseNothing: true, LongestProof: 20 * time.Second,
-		GoesOnAfterFailure: true, SlowEverywhere: true, Oracle: harness.Program, Violate: w.failWith,
+		WaitsForTheStuck: true, SlowEverywhere: true, Oracle: harness.Program, Violate: w.failWith,
 	})
 	for i := range min(len(w.machines), len(w.rules.Servers)) {
 		w.machines[i].rules = w.rules.Servers[i]

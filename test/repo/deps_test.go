@@ -25,7 +25,7 @@ const floors = `
 	2: internal/sim/programs/image internal/sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/stack netmodel diskmodel checker input/flags input/waiting adapter/secure
 	3: internal/sim/programs/image/sources internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	4: internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
-	5: internal/sim/driver/ptrace internal/sim/driver/native internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
+	5: internal/sim/known internal/sim/driver/ptrace internal/sim/driver/native internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
 	6: engine internal/sim/programs internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
 	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients

@@ -68,9 +68,11 @@ func (m *Machine) Judge(e End) {
 	switch {
 	case e.Kind == Hung:
 		m.violate(world.OracleHang, e.How, e)
+		m.run.stuck = true
 	case m.Client != nil:
 		if e.Kind != Succeeded {
 			m.violate(OracleExit, e.How, e)
+			m.run.stuck = true
 		}
 	case e.Kind == Killed:
 		m.violate(world.OracleCrash, e.How, e)
@@ -143,6 +145,7 @@ func (m *Machine) gaveUp(e End) {
 	}
 	if !w.Found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
 		m.violate(OracleExit, "ends again and again, although the faults are over: "+cmp.Or(e.Reason, "it "+e.How), e)
+		m.run.stuck = true
 	}
 	m.ends.held = true
 	m.Server.Hold()

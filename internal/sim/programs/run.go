@@ -24,6 +24,7 @@ type Run struct {
 	settings Settings
 	names    timeline.Names
 	deadline sim.Time // by which the run must settle; 0 while the faults last
+	stuck    bool     // a failure has ended a program for good, so that others may wait for it in vain
 }
 
 // Machine is a server or a client.
@@ -104,9 +105,14 @@ func (r *Run) recover() {
 	}
 }
 
-// unsettled returns the first reason why the run cannot end yet, or "".
+// stuckTime is for how long after the faults the other programs may finish their checks in a run that is stuck. That they do
+// not end is then no further failure.
+const stuckTime = 30 * time.Second
+
+// unsettled returns the first reason why the run cannot end yet, or "". A run goes on after a violation, which would
+// otherwise hide later ones.
 func (r *Run) unsettled() string {
-	if r.w.Found.Failed() && !r.settings.GoesOnAfterFailure {
+	if r.stuck && !r.settings.WaitsForTheStuck && r.w.Now() >= min(r.deadline, r.deadline-r.w.Schedule.HealNs+sim.Time(stuckTime)) {
 		return ""
 	}
 	if m := r.RunningClient(); m != nil {

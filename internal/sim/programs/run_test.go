@@ -134,11 +134,20 @@ func TestWhichEndsFailARun(t *testing.T) {
 	}
 }
 
-func TestAFailedRunEndsUnlessItGoesOn(t *testing.T) {
-	for _, goesOn := range []bool{false, true} {
-		s := script{server: []plan{{time.Second, Broke}, {}}, client: plan{30 * time.Second, Succeeded}, settings: Settings{GoesOnAfterFailure: goesOn}}
-		if lasts := time.Duration(s.simulate(t).VirtualNs); (lasts > 30*time.Second) != goesOn {
-			t.Errorf("with GoesOnAfterFailure %v, the run lasts %v", goesOn, lasts)
+func TestAFailedRunGoesOnWhereItCan(t *testing.T) {
+	once, always := []plan{{time.Second, Broke}, {}}, []plan{{time.Second, Failed}}
+	for name, c := range map[string]struct {
+		script
+		last string // the beginning of the last violation
+	}{
+		"after a crash":                  {script{server: once, client: plan{40 * time.Second, Failed}}, "client ends"},
+		"to the end of its time":         {script{server: once, client: plan{time.Hour, Failed}}, "client has not ended"},
+		"for a while without a server":   {script{server: always, client: plan{30 * time.Second, Failed}}, "client ends"},
+		"but does not blame who waits":   {script{server: always, client: plan{time.Hour, Failed}}, "server ends again and again"},
+		"unless the guest asks for that": {script{server: always, client: plan{time.Hour, Failed}, settings: Settings{WaitsForTheStuck: true}}, "client has not ended"},
+	} {
+		if all := c.simulate(t).Violations; len(all) == 0 || !strings.HasPrefix(all[len(all)-1].Message, c.last) {
+			t.Errorf("%s: %+v", name, all)
 		}
 	}
 }

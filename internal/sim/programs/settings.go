@@ -16,8 +16,8 @@ type Settings struct {
 	// LongestProof lets a server's last process be judged by how long the one before it has run, up to this time, also
 	// when the time to settle is over. Without it, provingTime is enough then.
 	LongestProof time.Duration
-	// GoesOnAfterFailure lets a run that has failed wait for its clients and servers all the same.
-	GoesOnAfterFailure bool
+	// WaitsForTheStuck lets a run use all of its time to settle although a client has failed or a server stays down.
+	WaitsForTheStuck bool
 
 	// SlowEverywhere makes slow places a part of how programs run, and not only a fault of servers: they delay a
 	// server from its first instruction on, and clients if the fault says so. The key "locks" of a schedule is obeyed.

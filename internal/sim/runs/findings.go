@@ -15,6 +15,7 @@ type Findings struct {
 
 	now     func() int64
 	found   []checker.Violation
+	again   []checker.Violation
 	checked map[string]uint64
 }
 
@@ -50,6 +51,27 @@ func (f *Findings) Violate(oracle, message string) { f.ViolateWith(oracle, messa
 // ViolateWith is like Violate, for a violation with details, such as the stack of a panic.
 func (f *Findings) ViolateWith(oracle, message, details string) {
 	f.Include(checker.Violation{Oracle: oracle, Message: message, Details: details, AtNs: f.now()})
+}
+
+// mostAgain limits the violations that Again keeps.
+const mostAgain = 10_000
+
+// Again notes a violation that is like an earlier one. It is not counted.
+func (f *Findings) Again(oracle, message string) {
+	if len(f.again) < mostAgain {
+		f.again = append(f.again, checker.Violation{Oracle: oracle, Message: message, AtNs: f.now()})
+	}
+}
+
+// Unlisted returns the violations that AddTo does not list if there is no other report.
+func (f *Findings) Unlisted() (all []checker.Violation) {
+	listed := map[string]int{}
+	for _, v := range f.found {
+		if listed[v.Oracle]++; listed[v.Oracle] > checker.KeptViolations {
+			all = append(all, v)
+		}
+	}
+	return append(all, f.again...)
 }
 
 // Include adds violations as they are.

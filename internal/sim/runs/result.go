@@ -65,6 +65,9 @@ type Result struct {
 
 	// Violations lists the first checker.KeptViolations of each oracle. Oracles counts all of them.
 	Violations []checker.Violation `json:"violations"`
+	// Unlisted has the further violations of programs: those beyond that limit, and assertions that have failed again.
+	// One of them may be new although the listed ones are known failures.
+	Unlisted []checker.Violation `json:"-"`
 	// Expected has the violations that the scenario causes on purpose: see Expect.
 	Expected  []checker.Violation `json:"expected,omitempty"`
 	VirtualNs int64               `json:"virtualNs"`

@@ -43,4 +43,5 @@ type Mark struct {
 	Term  uint64
 	Nodes []uint64
 	Text  string
+	File  string // the file of a MarkDamage, a MarkRefused or a MarkLost, if it has one
 }

@@ -238,6 +238,9 @@ func (w *World) Damaged(m *Machine, name, what string, off int64) {
 		w.strikes[n-1].Text += " (" + text + ")"
 	}
 	mark := timeline.Mark{Kind: timeline.MarkDamage, Node: uint64(m.ID), Text: text}
+	if name != "" {
+		mark.File = "/" + name
+	}
 	w.Watch.Damaged(m, name, what, &mark)
 	w.Mark(mark)
 }

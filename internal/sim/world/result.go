@@ -34,6 +34,7 @@ func (w *World) Result(report checker.Report) *runs.Result {
 		Faults: w.faults, Missed: w.missed(), Strikes: w.strikes, Wheres: w.wheres, Counters: w.counters(), Probes: w.Probes, SlowPlaces: w.SlowPlaces,
 		LoadedNs: w.loadedNs, HealedNs: w.healedNs, Timeline: w.marks, Notes: w.notes(), Names: w.Load.Names(),
 	}
+	r.Unlisted = w.unlisted
 	for _, m := range w.Machines {
 		r.DiskOperations = append(r.DiskOperations, m.operations)
 	}
@@ -56,13 +57,18 @@ func (w *World) ProgramsReport() checker.Report {
 	report := w.Report(checker.Report{})
 	// The other oracles of package checker are about the engine.
 	report.Verdicts = slices.DeleteFunc(report.Verdicts, func(v checker.Verdict) bool { return v.Checked == 0 && v.Violations == 0 })
-	all := report.Violations
+	w.unlisted = w.Found.Unlisted()
+	forPeople(report.Violations)
+	forPeople(w.unlisted)
+	return report
+}
+
+func forPeople(all []checker.Violation) {
 	for i := range all {
 		all[i].AtNs = max(all[i].AtNs, 1)
 		all[i].Message, all[i].Details = timeline.Printable(all[i].Message), timeline.Printable(all[i].Details)
 	}
 	slices.SortStableFunc(all, func(a, b checker.Violation) int { return cmp.Compare(a.AtNs, b.AtNs) })
-	return report
 }
 
 // unproven returns what the run does not prove, or "". It looks only at the time before the machines were

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -48,6 +49,7 @@ type World struct {
 	faults      map[string]int           // how often each kind has struck
 	underFaults underFaults
 	marks       []timeline.Mark
+	unlisted    []checker.Violation // see runs.Result
 }
 
 // New returns a world whose machines have not booted yet. The schedule must have passed schedule.Prepare.

@@ -3,6 +3,7 @@
 //
 //	open.go       what the tools call: from a path to a registry, also in worker processes
 //	gotest.go     the test that shrink --go-test writes
+//	known.go      the file of known failures beside a cluster file
 //	file.go       the keys of the whole file
 //	group.go      groups of machines, and their programs
 //	image.go      the key image, and how its programs are started

@@ -42,6 +42,10 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 	for _, warning := range f.warnings {
 		fmt.Fprintln(log, "sim:", warning)
 	}
+	list, err := ReadKnown(KnownPath(path))
+	if err != nil {
+		return nil, nil, err
+	}
 	if err := whole.Supported(); err != nil {
 		return nil, nil, err
 	}
@@ -70,6 +74,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 		release()
 		return nil, nil, err
 	}
+	r.Known = list
 	r.GoTest = func(test explore.GoTest) ([]byte, error) { return goTest(path, test) }
 	return r, release, nil
 }

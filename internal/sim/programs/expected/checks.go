@@ -68,9 +68,12 @@ func (c *Checks) Succeeded() bool { return c.history.counts.OK > 0 }
 // fail reports a failure, once for each title. Failures with the same title are of one kind, for sweeps and for
 // shrinking, so what differs between runs belongs into the text.
 func (c *Checks) fail(oracle, title, text string) {
+	message := strings.TrimSpace(title + "\n" + text)
 	if !c.reported[title] && len(c.reported) < mostFailures {
 		c.reported[title] = true
-		c.w.Found.Violate(oracle, strings.TrimSpace(title+"\n"+text))
+		c.w.Found.Violate(oracle, message)
+	} else {
+		c.w.Found.Again(oracle, message)
 	}
 }
 

@@ -42,7 +42,7 @@ func (p *process) noticeHopeless(e programs.End) {
 	m, w := p.m, p.r.w
 	var when string
 	switch {
-	case m.server == nil || w.Found.Failed():
+	case m.server == nil || p.r.abandoned:
 		return
 	case m.isAwaited() && !m.probe.passed && m.starts >= mostEarlyStarts:
 		when = "is never ready"

@@ -23,7 +23,7 @@ func (r *run) changed(m *world.Machine, s diskmodel.Step) {
 	var text string
 	switch why := refusal(s.Err); {
 	case why != "":
-		r.tell(r.of(m), timeline.MarkRefused, fmt.Sprintf("cannot %v %s: %s", s.Kind, absolute(s.Name), why))
+		r.tellOfFile(m, timeline.MarkRefused, s.Name, fmt.Sprintf("cannot %v %s: %s", s.Kind, absolute(s.Name), why))
 		return
 	case s.Err != nil:
 		return
@@ -41,6 +41,11 @@ func (r *run) changed(m *world.Machine, s diskmodel.Step) {
 		return
 	}
 	r.tell(r.of(m), timeline.MarkFile, text)
+}
+
+// tellOfFile adds to the timeline what a fault has done to a file.
+func (r *run) tellOfFile(m *world.Machine, kind timeline.MarkKind, file, text string) {
+	r.w.Log(timeline.Mark{Kind: kind, Node: uint64(m.Addr()), Text: text, File: absolute(file)})
 }
 
 // refusal says why a disk has refused an operation. It is empty for the errors that a sound disk gives, too, such as
@@ -73,7 +78,7 @@ func (r *run) losesWrites(m *world.Machine, lose func()) {
 		for n < len(all) && all[0].Kind == diskmodel.StepWrite && all[n].Kind == diskmodel.StepWrite && all[n].Name == all[0].Name {
 			n++
 		}
-		r.tell(r.of(m), timeline.MarkLost, "loses "+describeLost(all[:n]))
+		r.tellOfFile(m, timeline.MarkLost, cmp.Or(all[0].To, all[0].Name), "loses "+describeLost(all[:n]))
 		all = all[n:]
 	}
 }

@@ -57,7 +57,7 @@ func (r *run) awaitReady(starting []*machine) bool {
 		starting = slices.DeleteFunc(starting, func(m *machine) bool { return m.probe.passed })
 		for _, m := range starting {
 			switch {
-			case r.err != nil || r.w.Found.Failed():
+			case r.err != nil || r.abandoned:
 				return false
 			case r.w.Now() > end:
 				r.notReady(m, fmt.Sprintf("%s is not ready after %v", m.Name, time.Duration(limit)))
@@ -78,6 +78,7 @@ func (r *run) notReady(m *machine, message string) {
 		details = m.process.log.lastLines() + "\n" + m.process.stacks()
 	}
 	r.w.Found.ViolateWith(programs.OracleExit, message, details)
+	r.abandon(nil)
 }
 
 func (p *process) startProbe() error {

@@ -65,13 +65,14 @@ func (t *Trial) Registry() *explore.Registry {
 			}
 			return result, err
 		},
-		OwnProcesses: true,
-		Inspectable:  true,
-		Checks:       checks,
-		Digests:      t.Digests,
-		Standstill:   standstill,
-		Difference:   func(d *explore.Divergence) string { return last.Load().difference(d) },
-		Edits:        explore.Edits{Settings: t.settingEdits()},
+		OwnProcesses:  true,
+		Inspectable:   true,
+		Checks:        checks,
+		Digests:       t.Digests,
+		Standstill:    standstill,
+		FirstSettings: t.FirstSettings(),
+		Difference:    func(d *explore.Divergence) string { return last.Load().difference(d) },
+		Edits:         explore.Edits{Settings: t.settingEdits()},
 	}
 }
 

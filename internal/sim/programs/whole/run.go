@@ -130,7 +130,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	}
 	unsettled := w.Load.Unsettled
 	w.Load.Unsettled = func() string {
-		if r.err != nil { // the run has no result
+		if r.abandoned || r.err != nil {
 			return ""
 		}
 		return unsettled()

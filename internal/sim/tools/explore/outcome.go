@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
@@ -55,6 +56,8 @@ type Outcome struct {
 	// of the engine on purpose. They do not make the run fail. Instead, a run of such a scenario
 	// fails if it has no expected violation.
 	Expected []Violation `json:"expected,omitempty"`
+	// Known contains the violations that are known failures. They do not make the run fail.
+	Known []Violation `json:"known,omitempty"`
 	// Unrecoverable is the proof, taken from the disks, that no correct system could have
 	// recovered. A run with such a proof passes, unless an oracle found a violation. The text is
 	// empty if there is no proof.
@@ -93,6 +96,8 @@ type Outcome struct {
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	// ran is the result of such a run if it took place in this process, and otherwise nil.
 	ran *runs.Result
+	// shown is what a report keeps of a run with violations.
+	shown *known.Run
 	// withoutFaults is set if whole programs have failed under faults. Its first call repeats the run without them.
 	withoutFaults func() *runs.Result
 
@@ -117,6 +122,8 @@ type Violation struct {
 	// Details are further lines for people, such as the stack of a panic. They can differ between
 	// builds and machines.
 	Details string `json:"details,omitempty"`
+	// Known is the name of the known failure that the violation is, or "".
+	Known string `json:"known,omitempty"`
 }
 
 // Ops counts the clients' operations by outcome.

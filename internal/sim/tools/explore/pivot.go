@@ -46,6 +46,9 @@ func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Sto
 		if err == nil {
 			events += out.Events
 		}
+		if err == nil && len(st.Violations) == 0 { // the violation is an expected or a known one
+			return slices.ContainsFunc(slices.Concat(out.Violations, out.Expected, out.Known), func(e Violation) bool { return e.Oracle == v.Oracle })
+		}
 		return err == nil && (out.Found(v.Oracle) || slices.ContainsFunc(out.Expected, func(e Violation) bool { return e.Oracle == v.Oracle }))
 	}
 	more := func() bool { return p.Runs < pivotRuns && events < pivotEvents && ctx.Err() == nil }

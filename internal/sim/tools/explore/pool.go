@@ -41,8 +41,8 @@ func SelfCommand() (*exec.Cmd, error) {
 // SelfCommand returns the command that starts this binary as a worker for this registry.
 func (r *Registry) SelfCommand() (*exec.Cmd, error) {
 	cmd, err := SelfCommand()
-	if err == nil && len(r.WorkerEnv) > 0 {
-		cmd.Env = append(os.Environ(), r.WorkerEnv...)
+	if err == nil {
+		cmd.Env = slices.Concat(os.Environ(), r.WorkerEnv, r.knownEnv())
 	}
 	return cmd, err
 }

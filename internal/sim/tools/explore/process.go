@@ -131,7 +131,7 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 			if r.Error != "" || r.Outcome == nil {
 				return nil, true, fmt.Errorf("worker: %s", r.Error)
 			}
-			r.Outcome.samples = r.Samples
+			r.Outcome.samples, r.Outcome.shown = r.Samples, r.Shown
 			if r.Last || r.Alone {
 				p.retire()
 				p.spent = r.Alone

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
@@ -65,6 +66,11 @@ type Registry struct {
 	WorkerEnv []string
 	// File is the cluster file that a command needs to make the same runs, or "".
 	File string
+
+	// Known has the failures that do not fail a run. Workers get them if Registry.SelfCommand starts them.
+	Known known.List
+	// FirstSettings has the most ordinary value of each setting of a cluster file.
+	FirstSettings map[string]string
 }
 
 // StartsProcesses reports whether each run needs new processes, which takes time.

@@ -3,6 +3,9 @@ package explore
 import (
 	"regexp"
 	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Signature identifies a kind of failure. Two runs with the same signature probably fail for
@@ -16,15 +19,50 @@ func (s Signature) String() string { return s.Oracle + ": " + s.Message }
 
 // SignatureOf returns the signature of a violation: its oracle, and the first line of its
 // message with # for each number. Numbers, such as nodes, offsets and times, differ from run
-// to run.
+// to run. The message of a panic is followed by where it happened.
 func SignatureOf(v Violation) Signature {
-	message, _, _ := strings.Cut(v.Message, "\n")
-	message = opaque.ReplaceAllString(message, "#")
-	message = number.ReplaceAllString(message, "#")
-	return Signature{v.Oracle, list.ReplaceAllString(message, "#")}
+	if first, _, _ := strings.Cut(v.Message, "\n"); !panics.MatchString(first) {
+		v.Details = "" // which may be long
+	}
+	return signatureOf(new(v.shown()))
+}
+
+func signatureOf(v *known.Violation) Signature {
+	message := withoutNumbers(v.Promise())
+	if calls := blamed(v); len(calls) > 0 {
+		message += ", in " + calls[0]
+		if len(calls) > 1 {
+			message += " from " + stack.Function(calls[1])
+		}
+	}
+	return Signature{v.Oracle, message}
+}
+
+// blamed returns the calls that tell a panic from others: the innermost one and its caller.
+func blamed(v *known.Violation) []string {
+	if len(v.Stack) == 0 || !panics.MatchString(v.Promise()) {
+		return nil
+	}
+	return v.Stack[:min(len(v.Stack), 2)]
+}
+
+func withoutNumbers(text string) string {
+	text = opaque.ReplaceAllString(text, "#")
+	text = number.ReplaceAllString(text, "#")
+	return list.ReplaceAllString(text, "#")
+}
+
+// kindOfFile returns the last two elements of a path, with * for each word that has a digit.
+func kindOfFile(name string) string {
+	parts := strings.Split(name, "/")
+	return numbered.ReplaceAllString(strings.Join(parts[max(len(parts)-2, 0):], "/"), "*")
 }
 
 var (
+	// panics matches the first line of a violation whose details are the stack of a crash.
+	panics = regexp.MustCompile(`\bpanic|has crashed`)
+	// numbered matches a word with a digit.
+	numbered = regexp.MustCompile(`[[:alnum:]]*[0-9][[:alnum:]]*`)
 	// opaque matches digests and addresses: hexadecimal numbers that begin with 0x or are long. A
 	// number without 0x must contain a digit from 0 to 9, because it could otherwise be a word.
 	opaque = regexp.MustCompile(`\b(0x[0-9a-f]+|[a-f]*[0-9][0-9a-f]{6,})\b`)

@@ -122,6 +122,7 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 				v := &out.Violations[0]
 				v.Message, v.Details = fmt.Sprintf("a program has neither exited nor waited for something for %v of real time", limit), "It is in this code:\n"+busy
 			}
+			r.judgeUnended(&s, out)
 			return nil, out, nil
 		}
 	}
@@ -138,6 +139,7 @@ func (r *Registry) simulate(s schedule.Schedule, options runs.Options, ended cha
 		if v := recover(); v != nil {
 			e = ending{out: died(job, Crash, fmt.Sprintf("panic: %v", v))}
 			e.out.Violations[0].Details = stack.Of(stack.Recovered(v))
+			r.judgeUnended(&s, e.out)
 		}
 		ended <- e
 	}()
@@ -148,7 +150,7 @@ func (r *Registry) simulate(s schedule.Schedule, options runs.Options, ended cha
 		return
 	}
 	result.WallNs = time.Since(began).Nanoseconds()
-	e = ending{result: result, out: outcomeOf(result)}
+	e = ending{result: result, out: r.judged(&s, result)}
 }
 
 // hung returns the outcome of a run that does not continue after the event `last`.

@@ -47,6 +47,8 @@ func Text(w io.Writer, s schedule.Schedule, o *Outcome, all bool) error {
 // VerdictLine returns the result of a run in one line.
 func VerdictLine(o *Outcome) string {
 	switch {
+	case o.Passed && len(o.Known) > 0:
+		return fmt.Sprintf("PASS seed=%d hash=%v with known failures: %s", o.Seed, o.Hash, strings.Join(o.KnownNames(), ", "))
 	case o.Passed && o.Unrecoverable != "":
 		return fmt.Sprintf("PASS seed=%d hash=%v unrecoverable: no correct system could have recovered", o.Seed, o.Hash)
 	case o.Passed && len(o.Expected) > 0:

@@ -8,6 +8,7 @@ import (
 	"runtime"
 
 	"github.com/lockstep-log/lockstep/internal/processes"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -30,9 +31,10 @@ type (
 		Replay string `json:"replay,omitempty"`
 	}
 	reply struct {
-		Outcome *Outcome `json:"outcome,omitempty"`
-		Error   string   `json:"error,omitempty"`
-		Samples samples  `json:"samples"`
+		Outcome *Outcome   `json:"outcome,omitempty"`
+		Error   string     `json:"error,omitempty"`
+		Samples samples    `json:"samples"`
+		Shown   *known.Run `json:"shown,omitempty"` // see Outcome.shown
 		// PeakBytes is the largest resident memory of the worker so far.
 		PeakBytes int64 `json:"peakBytes"`
 		// Last means that the run hangs, so the worker ends after this reply.
@@ -51,6 +53,11 @@ func (r *Registry) Worker(in io.Reader, out io.Writer) error {
 	// A sweep starts a worker for each core, so each worker uses only one core.
 	runtime.GOMAXPROCS(1)
 	CollectRarely()
+	if list, err := inheritedKnown(); err != nil {
+		return err
+	} else if list != nil {
+		r.Known = list
+	}
 	encode := json.NewEncoder(out)
 	if err := encode.Encode(greeting{workerVersion}); err != nil {
 		return err
@@ -98,5 +105,5 @@ func (r *Registry) answer(req request) reply {
 	}
 	// The timeline is only needed for the report in Dir, which is already written.
 	out.Timeline = nil
-	return reply{Outcome: out, Samples: out.samples, PeakBytes: processes.PeakMemory()}
+	return reply{Outcome: out, Samples: out.samples, Shown: out.shown, PeakBytes: processes.PeakMemory()}
 }

@@ -1,0 +1,147 @@
+package explore
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// knownVariable begins the names of the environment variables in which a worker gets Registry.Known. Each failure has
+// its own, because the size of one is limited.
+const knownVariable = "SIM_KNOWN_FAILURE_"
+
+// knownEnv returns these variables. An empty one follows the last failure.
+func (r *Registry) knownEnv() (env []string) {
+	for i, f := range r.Known {
+		f.Link, f.Reason = "", ""
+		text, _ := json.Marshal(f) // it has only strings
+		env = append(env, fmt.Sprintf("%s%d=%s", knownVariable, i, text))
+	}
+	return append(env, fmt.Sprintf("%s%d=", knownVariable, len(r.Known)))
+}
+
+// inheritedKnown returns the known failures of the process that has started this worker.
+func inheritedKnown() (list known.List, err error) {
+	for {
+		text := os.Getenv(fmt.Sprint(knownVariable, len(list)))
+		if text == "" {
+			return list, nil
+		}
+		var f known.Failure
+		if err := json.Unmarshal([]byte(text), &f); err != nil {
+			return nil, fmt.Errorf("worker: unreadable known failure: %w", err)
+		}
+		list = append(list, f)
+	}
+}
+
+// shownBy returns what a run has shown. The result is nil if the run has not ended.
+func (r *Registry) shownBy(s *schedule.Schedule, result *runs.Result) *known.Run {
+	shown := known.RunOf(s, result)
+	if len(r.FirstSettings) > 0 {
+		shown.Settings = maps.Clone(r.FirstSettings)
+		maps.Copy(shown.Settings, s.Settings)
+	}
+	return shown
+}
+
+// mostAdded limits the violations that a run lists in addition to those that its oracles have listed.
+const mostAdded = 100
+
+// judged returns the outcome of a run that has ended, with its known violations apart. In the result, they become
+// expected ones, so that the story is about a new violation if there is one.
+func (r *Registry) judged(s *schedule.Schedule, result *runs.Result) *Outcome {
+	if len(result.Violations) == 0 {
+		return outcomeOf(result)
+	}
+	type kind struct {
+		Signature
+		known string
+	}
+	shown, all, listed := r.shownBy(s, result), slices.Concat(result.Violations, result.Unlisted), len(result.Violations)
+	seen := map[kind]bool{}
+	var fresh, expected []checker.Violation
+	var named []Violation
+	shown.Violations = nil
+	for i, v := range all {
+		n := len(shown.Violations)
+		shown.Violations = append(shown.Violations, known.ViolationOf(v))
+		name := r.Known.Match(shown, n)
+		k := kind{signatureOf(&shown.Violations[n]), name}
+		if i >= listed && (seen[k] || n >= listed+mostAdded) {
+			shown.Violations = shown.Violations[:n]
+			continue
+		}
+		seen[k], shown.Violations[n].Known = true, name
+		if name == "" {
+			fresh = append(fresh, v)
+			continue
+		}
+		expected, named = append(expected, v), append(named, violationOf(v))
+		named[len(named)-1].Known = name
+	}
+	result.Violations, result.Passed = fresh, len(fresh) == 0
+	out := outcomeOf(result)
+	out.Known, out.shown = named, condensed(shown)
+	result.Expected = append(result.Expected, expected...)
+	return out
+}
+
+// judgeUnended is like judged for a run that has panicked, hangs, or has ended its worker.
+func (r *Registry) judgeUnended(s *schedule.Schedule, out *Outcome) {
+	shown, v := r.shownBy(s, nil), out.Violations[0]
+	shown.Violations = []known.Violation{v.shown()}
+	if v.Known = r.Known.Match(shown, 0); v.Known != "" {
+		shown.Violations[0].Known = v.Known
+		out.Passed, out.Violations, out.Known = true, []Violation{}, []Violation{v}
+	}
+	out.shown = condensed(shown)
+}
+
+func (v Violation) shown() known.Violation {
+	return known.ViolationOf(checker.Violation{Oracle: v.Oracle, Message: v.Message, AtNs: v.AtNs, Details: v.Details})
+}
+
+// KnownNames returns the names of the known failures that the run has shown.
+func (o *Outcome) KnownNames() (names []string) {
+	for _, v := range o.Known {
+		if !slices.Contains(names, v.Known) {
+			names = append(names, v.Known)
+		}
+	}
+	return names
+}
+
+// Limits of what a report has about a run.
+const (
+	keptMessage = 1000 // characters
+	keptCalls   = 12
+	keptFiles   = 40
+	keptPlaces  = 8
+)
+
+// condensed returns what a report keeps of a run: one violation and one file of each kind, and no timeline.
+func condensed(r *known.Run) *known.Run {
+	c := &known.Run{Settings: r.Settings, Faults: r.Faults, Places: r.Places[:min(len(r.Places), keptPlaces)]}
+	for _, v := range r.Violations {
+		signature := signatureOf(&v)
+		if !slices.ContainsFunc(c.Violations, func(o known.Violation) bool { return o.Known == v.Known && signatureOf(&o) == signature }) {
+			v.Message, v.Stack = Clip(v.Message, keptMessage), v.Stack[:min(len(v.Stack), keptCalls)]
+			c.Violations = append(c.Violations, v)
+		}
+	}
+	kinds := map[string]bool{}
+	for _, f := range r.Files {
+		if kind := kindOfFile(f.Text); !kinds[kind] && len(kinds) < keptFiles {
+			kinds[kind], c.Files = true, append(c.Files, f)
+		}
+	}
+	return c
+}
