@@ -155,6 +155,8 @@ func sysMmap(p *Process, c *Call) {
 		c.Fail(unix.EINVAL)
 	case c.Args[1] > slotBytes || c.Args[5] > slotBytes-m.bytes || flags&unix.MAP_HUGETLB != 0:
 		c.Fail(unix.ENOMEM)
+	case flags&unix.MAP_SYNC != 0 && flags&unix.MAP_ANONYMOUS == 0:
+		c.Fail(unix.EOPNOTSUPP) // or the program would take the disk for persistent memory, and never sync
 	case flags&unix.MAP_ANONYMOUS == 0 && mapsReal(p, c):
 	case flags&unix.MAP_FIXED_NOREPLACE != 0 || fixed && (m.address < FirstAddress || m.address > 2*FirstAddress-m.bytes):
 		c.refuse("a mapping at an address that the program has chosen", unix.ENOMEM)

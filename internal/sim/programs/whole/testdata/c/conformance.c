@@ -443,6 +443,7 @@ static void hard_links(void) {
 	SHOW(link(".", "here"));
 	write(open("two", O_WRONLY), "shared", 7);
 	puts(mmap(0, 7, PROT_READ, MAP_SHARED, file, 0));
+	SHOW(mmap(0, 7, PROT_READ, MAP_SHARED_VALIDATE | MAP_SYNC, file, 0) == MAP_FAILED && errno == EOPNOTSUPP);
 	SHOW(rename("one", "two") + names_of("one"));
 	SHOW(unlink("one") + names_of("two"));
 	char open_file[32];
