@@ -25,5 +25,5 @@ clients:
     run: sh /client.sh
     mount: {/client.sh: ./client.sh}
     env: *env
-faults: [crash, power-loss, partition]
+faults: [crash, kill-child, power-loss, partition]
 duration: 4s
