@@ -4,7 +4,7 @@ settings:
 servers:
   primary: &postgres
     prepare: |
-      initdb -D /data --auth trust --no-sync &&
+      initdb -D /data --auth trust --no-sync --wal-segsize 1 &&
       printf 'host %s all all trust\n' all replication >> /data/pg_hba.conf &&
       echo 'create table acknowledged (n int primary key)' | postgres --single -D /data postgres
     run: |
