@@ -31,7 +31,7 @@ func (w *World) schedule(seed uint64) schedule.Schedule {
 	search := rules.Search{
 		Servers: len(w.machines), Clients: len(w.clients), Kinds: kinds, Duration: w.lasts,
 		Settle:     harness.EndTime + time.Duration(len(w.finally)+1)*finalTime, // a final check that fails ends before, and says why
-		ManyPieces: true, NoCallSites: true, DenseSlowPlaces: true,
+		ManyPieces: true, NoCallSites: true, DenseSlowPlaces: true, NoExtras: true,
 	}
 	s := search.Schedule(seed)
 	s.Scenario = "faults"

@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Search draws the schedules of seeds. Users keep seeds that have failed, so a change here must not give a seed of
-// whole programs another schedule.
+// Search draws the schedules of seeds. Each way to search has its own random numbers, so that a new one changes as few
+// seeds as possible. Users keep seeds that have failed, and the manual names some.
 type Search struct {
 	Servers, Clients int
 	Kinds            []string      // the kinds of faults that seeds draw from
@@ -30,6 +30,8 @@ type Search struct {
 	// DenseSlowPlaces is for small programs, in which a share of a few percent is no place at all. Seeds then have
 	// slow places whatever Kinds says: many of them, with short delays, also in the clients.
 	DenseSlowPlaces bool
+	// NoExtras leaves out what search_extras.go adds to a seed.
+	NoExtras bool
 }
 
 // Schedule draws the run of a seed. The caller sets its scenario.
@@ -49,6 +51,9 @@ func (t *Search) Schedule(seed uint64) schedule.Schedule {
 		}
 	}
 	s.Faults = slices.Concat(chosen.slowPlaces(seed), chosen.faults(seed, plain, s.Faults), chosen.upgrades(seed))
+	if !t.NoExtras {
+		s.Faults = chosen.withExtras(seed, plain, s.Faults)
+	}
 	for i := range s.Faults {
 		if f := &s.Faults[i]; f.Kind == schedule.SwapDisks && len(f.Nodes) == 1 {
 			f.Nodes = append(f.Nodes, f.Nodes[0]%uint64(s.Nodes)+1)

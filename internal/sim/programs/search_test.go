@@ -12,7 +12,7 @@ import (
 // of the search without these options.
 func TestTheOptionsForTests(t *testing.T) {
 	const seeds = 600
-	search := Search{Servers: 3, Clients: 1, Kinds: schedule.UsualKinds(), Settle: time.Minute, ManyPieces: true, NoCallSites: true, DenseSlowPlaces: true}
+	search := Search{Servers: 3, Clients: 1, Kinds: schedule.UsualKinds(), Settle: time.Minute, ManyPieces: true, NoCallSites: true, DenseSlowPlaces: true, NoExtras: true}
 	var pieces, held, slow int
 	for seed := range uint64(seeds) {
 		s := search.Schedule(seed)

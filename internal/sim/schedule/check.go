@@ -314,7 +314,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 	c.between(at+".bytes", f.Bytes, 0, maxBytes)
 	c.between(at+".queueBytes", f.QueueBytes, 0, maxBytes)
 	c.between(at+".driftPPM", f.DriftPPM, -million/2, million/2)
-	c.oneOf(at+".area", f.Area, "", AreaAny, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint)
+	c.oneOf(at+".area", f.Area, "", AreaAny, AreaAnyKind, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint)
 	c.between(at+".sectors", int64(f.Sectors), 0, maxSectors)
 	c.between(at+".shift", f.Shift, -maxSectors, maxSectors)
 	c.between(at+".periodNs", f.PeriodNs, 0, maxTime)

@@ -104,7 +104,7 @@ type Fault struct {
 	DriftPPM int64 `json:"driftPPM,omitempty"`
 
 	// Area selects the files that disk damage strikes: "journal",
-	// "journal-tail", "segment", "index", "checkpoint" or "any". Sectors is the
+	// "journal-tail", "segment", "index", "checkpoint", "any" or "any-kind". Sectors is the
 	// number of damaged sectors; 0 means one. Shift is the distance, in
 	// sectors, between the intended and the actual place of a misdirected
 	// write; 0 means one.
@@ -174,6 +174,7 @@ const (
 // The values of Fault.Area.
 const (
 	AreaAny        = "any"
+	AreaAnyKind    = "any-kind" // only for programs: each kind of file is as likely as the others
 	AreaJournal    = "journal"
 	AreaTail       = "journal-tail" // the end of the journal; only for BadRead
 	AreaSegment    = "segment"

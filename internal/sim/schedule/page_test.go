@@ -229,7 +229,7 @@ func TestThePageNamesEveryWordOfAFault(t *testing.T) {
 	for field, words := range map[string][]string{
 		"role":      {RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll},
 		"on":        {OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog},
-		"area":      {AreaAny, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint},
+		"area":      {AreaAny, AreaAnyKind, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint},
 		"mode":      {"all", "prefix", "subset", "torn", "any"},
 		"direction": {DirectionIn, DirectionOut},
 	} {

@@ -64,6 +64,8 @@ func (s *Schedule) refuseWhatIsForPrograms() error {
 			return onlyForWhole(i, f)
 		case f.On == OnLog:
 			return fmt.Errorf("schedule: faults[%d].on: %q is only for whole programs, so the command needs their cluster file", i, f.On)
+		case f.Area == AreaAnyKind:
+			return fmt.Errorf("schedule: faults[%d].area: %q is only for programs; for nodes, name the kind of file, such as %q", i, f.Area, AreaJournal)
 		case f.HoldsSyncs:
 			return fmt.Errorf("schedule: faults[%d].holdsSyncs: this is only for programs, see docs/simulate/simulating.md; for nodes, add the fault %q", i, StallDisk)
 		}

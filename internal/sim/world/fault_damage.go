@@ -3,6 +3,7 @@ package world
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
@@ -86,7 +87,7 @@ func (w *World) chooseSectors(f *schedule.Fault, m *Machine) []Sector {
 	draw := sim.NewRand(w.Schedule.Seed, "damage", sim.Mix(uint64(m.ID), uint64(f.AtNs)))
 	files := slices.DeleteFunc(m.disk.Files(), func(name string) bool { return !w.Rules.Atlas.Covers(f, name) })
 	for len(files) > 0 {
-		i := draw.Pick(len(files))
+		i := pickFile(f, files, draw)
 		name := files[i]
 		if sectors := w.Rules.Atlas.Sectors(f, m, name); len(sectors) > 0 && w.Rules.Atlas.Allows(m, name) {
 			draw.Shuffle(len(sectors), func(i, k int) { sectors[i], sectors[k] = sectors[k], sectors[i] })
@@ -96,6 +97,32 @@ func (w *World) chooseSectors(f *schedule.Fault, m *Machine) []Sector {
 	}
 	return nil
 }
+
+// pickFile returns the index of the file that a fault tries next. With schedule.AreaAnyKind, the one manifest is as likely
+// as all of a thousand segments together.
+func pickFile(f *schedule.Fault, files []string, draw *sim.Rand) int {
+	if f.Area != schedule.AreaAnyKind {
+		return draw.Pick(len(files))
+	}
+	var kinds []string
+	members := map[string][]int{}
+	for i, name := range files {
+		kind := kindOfFile(name)
+		if members[kind] == nil {
+			kinds = append(kinds, kind)
+		}
+		members[kind] = append(members[kind], i)
+	}
+	chosen := members[kinds[draw.Pick(len(kinds))]]
+	return chosen[draw.Pick(len(chosen))]
+}
+
+// numbered matches the name of a folder that has a digit, and such a word in the name of a file.
+var numbered = regexp.MustCompile(`[^/]*\d[^/]*/|[[:alnum:]]*\d[[:alnum:]]*`)
+
+// kindOfFile returns what the names of files with the same purpose have in common, such as "db/##.log" for
+// "db/shard-7/000012.log".
+func kindOfFile(name string) string { return numbered.ReplaceAllString(name, "#") }
 
 // beginRot flips one bit in each of several sectors on the disks of the targets.
 func beginRot(w *World, f *schedule.Fault, targets []*Machine) {
@@ -174,9 +201,13 @@ func (w *World) strayWrite(f *schedule.Fault, targets []*Machine, earlier func(*
 			continue
 		}
 		o := &writeFault{fault: f}
+		if f.Area == schedule.AreaAnyKind {
+			draw := sim.NewRand(w.Schedule.Seed, "stray write", sim.Mix(uint64(m.ID), uint64(f.AtNs)))
+			o.kindsToSpare = draw.Pick(1 << draw.Below(3))
+		}
 		m.writeFaults = append(m.writeFaults, o)
 		next(m.disk, func(name string) bool {
-			if o.over || !w.Rules.Atlas.MayStray(f, m, name) {
+			if o.over || o.spares(name) || !w.Rules.Atlas.MayStray(f, m, name) {
 				return false
 			}
 			w.Damaged(m, name, f.Kind, 0)
@@ -189,6 +220,19 @@ func (w *World) strayWrite(f *schedule.Fault, targets []*Machine, earlier func(*
 type writeFault struct {
 	fault *schedule.Fault
 	over  bool
+
+	// The fault waits for a write to another kind of file than the first ones, so that it does not always hit the log.
+	kindsToSpare int
+	spared       []string
+}
+
+// spares counts a write to a file, and reports whether the fault lets it pass.
+func (o *writeFault) spares(name string) bool {
+	kind := kindOfFile(name)
+	if len(o.spared) < o.kindsToSpare && !slices.Contains(o.spared, kind) {
+		o.spared = append(o.spared, kind)
+	}
+	return slices.Contains(o.spared, kind)
 }
 
 // endWriteFaults cancels the fault on the targets where no write has triggered it.

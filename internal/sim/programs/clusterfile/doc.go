@@ -4,7 +4,8 @@
 //	open.go       what the tools call: from a path to a registry, also in worker processes
 //	gotest.go     the test that shrink --go-test writes
 //	known.go      the file of known failures beside a cluster file
-//	file.go       the keys of the whole file
+//	file.go       the whole file
+//	keys.go       the keys that say what happens to the machines
 //	group.go      groups of machines, and their programs
 //	image.go      the key image, and how its programs are started
 //	machines.go   the machines that the groups have in one run

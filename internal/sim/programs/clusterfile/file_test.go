@@ -100,7 +100,9 @@ settings: {n: [1, 2], port: [80, 010], flag: ["", "--me '${name} ${index}'"]}`))
 	if got := fmt.Sprintf("%q", f.Trial.Cluster.Servers[0].Versions[0].Args); got != `["db" "db-1:80"]` {
 		t.Errorf("the first values give %s", got)
 	}
-	servers, _, err := f.machines(map[string]string{"n": "2", "port": "010", "flag": f.Trial.Settings[2].Values[1]})
+	second := f.Trial
+	err = f.apply(&second, map[string]string{"n": "2", "port": "010", "flag": f.Trial.Settings[2].Values[1]})
+	servers := second.Cluster.Servers
 	if err != nil || len(servers) != 2 {
 		t.Fatal(servers, err)
 	}

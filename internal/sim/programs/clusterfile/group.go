@@ -27,7 +27,7 @@ type group struct {
 	Workdir        string        `json:",omitzero"`
 	Mounts         []whole.Mount `json:",omitzero"`
 	Prepare, Ready *command      `json:",omitzero"`
-	Faults         []string      `json:",omitzero"` // nil unless some group of the file has its own
+	Faults         []string      `json:",omitzero"` // nil unless some group of the file has its own, and file.Keys is nil
 	Aliases        []string      `json:",omitzero"`
 	Once           bool          `json:",omitzero"`
 

@@ -186,8 +186,8 @@ func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 		v.Image.Container.Cache = buildcache.Cache(filepath.Dir(dir))
 	}
 	t := &f.Trial
-	t.Machines, t.Limits = f.machines, f.limits
-	if t.Cluster.Servers, t.Cluster.Clients, err = f.machines(t.FirstSettings()); err != nil {
+	t.Apply = f.apply
+	if err := f.apply(t, t.FirstSettings()); err != nil {
 		return nil, err
 	}
 	t.Cluster.Cache = dir

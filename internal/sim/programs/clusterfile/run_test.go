@@ -38,7 +38,8 @@ cache "" [["redis-server"]] [] [] [] [crash]
 		if err != nil {
 			t.Fatal(err)
 		}
-		servers, _, err := f.machines(nil)
+		err = f.apply(&f.Trial, nil)
+		servers := f.Trial.Cluster.Servers
 		var got strings.Builder
 		for _, m := range servers {
 			var commands [][]string
@@ -97,7 +98,7 @@ func TestDamagedCommands(t *testing.T) {
 			continue
 		}
 		accepted++
-		f.Trial.Cluster.Servers, _, err = f.machines(nil)
+		err = f.apply(&f.Trial, nil)
 		if s := f.Trial.Schedule(seed); err != nil || s.Validate() != nil {
 			t.Errorf("seed %d: %v, %v", seed, err, s.Validate())
 		}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
-	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -51,15 +49,14 @@ func thousands(before, n *yaml.Node) bool {
 	return n.Style == 0 && threeDigits.MatchString(n.Value) && adjacent(before, n)
 }
 
-// trySettings makes the machines with the first values, and with each other value. It returns the greatest number of
+// trySettings applies the first values to the trial, and tries each other value. It returns the greatest number of
 // servers that it has seen. There are too many combinations to try them all, so a run may still be refused.
 func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 	if r.err != nil {
 		return 0
 	}
 	chosen := f.Trial.FirstSettings()
-	f.Trial.Cluster.Servers, f.Trial.Cluster.Clients = r.machines(f, chosen)
-	f.Trial.Duration, f.Trial.Cluster.Damage = r.limits(f, chosen)
+	r.apply(f, &f.Trial, chosen)
 	mostServers = len(f.Trial.Cluster.Servers)
 	for i, s := range f.Trial.Settings {
 		if !r.used[s.Name] {
@@ -77,9 +74,9 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 				return schedule.MaxMachines
 			}
 			chosen[s.Name], r.budget = value, budget{}
-			r.limits(f, chosen)
-			servers, _ := r.machines(f, chosen)
-			if mostServers = max(mostServers, len(servers)); r.err != nil {
+			other := f.Trial
+			r.apply(f, &other, chosen)
+			if mostServers = max(mostServers, len(other.Cluster.Servers)); r.err != nil {
 				r.err = fmt.Errorf("%w (when %s is %q)", r.err, s.Name, value)
 			}
 		}
@@ -88,35 +85,15 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 	return mostServers
 }
 
-// machines is whole.Trial.Machines.
-func (f *file) machines(settings map[string]string) (servers, clients []whole.Machine, err error) {
+// apply is whole.Trial.Apply.
+func (f *file) apply(t *whole.Trial, settings map[string]string) error {
 	r := &reader{path: "the cluster file", used: map[string]bool{}}
-	servers, clients = r.machines(f, settings)
-	return servers, clients, r.err
+	r.apply(f, t, settings)
+	return r.err
 }
 
-// limits is whole.Trial.Limits.
-func (f *file) limits(settings map[string]string) (time.Duration, whole.Damage, error) {
-	r := &reader{path: "the cluster file", used: map[string]bool{}}
-	duration, damage := r.limits(f, settings)
-	return duration, damage, r.err
-}
-
-var damages = map[string]whole.Damage{"any": whole.DamageAny, "minority": whole.DamageMinority, "none": whole.DamageNone}
-
-// limits returns for how long faults strike, and how many disks they may damage.
-func (r *reader) limits(f *file, settings map[string]string) (duration time.Duration, damage whole.Damage) {
-	s := scope{settings: settings, used: r.used, budget: &r.budget}
-	duration = usualDuration
-	if t := f.Duration; t != nil {
-		duration = r.durationOf(strings.TrimSpace(r.expand(*t, s)), t.at, "duration", usualDuration)
-	}
-	if t := f.Damage; t != nil {
-		name := strings.ToLower(strings.TrimSpace(r.expand(*t, s)))
-		var known bool
-		if damage, known = damages[name]; !known {
-			r.fail(t.at, "damage cannot be %q; write any, minority or none", name)
-		}
-	}
-	return duration, damage
+// apply gives a trial the machines and the keys of a run that has a value for each setting.
+func (r *reader) apply(f *file, t *whole.Trial, settings map[string]string) {
+	t.Cluster.Servers, t.Cluster.Clients = r.machines(f, settings)
+	r.applyKeys(f, t, scope{settings: settings, used: r.used, budget: &r.budget})
 }

@@ -3,6 +3,7 @@ package whole
 import (
 	"io/fs"
 	"net/netip"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -57,6 +58,11 @@ type Machine struct {
 
 // isAwaited reports whether later groups and the faults wait until the server is ready.
 func (m *Machine) isAwaited() bool { return m.Ready != nil || m.Once }
+
+// find returns the index of a version, or -1.
+func (m *Machine) find(version string) int {
+	return slices.IndexFunc(m.Versions, func(p Program) bool { return p.Version == version })
+}
 
 // Program is a program that native.Build has built, unless it is Traced.
 type Program struct {

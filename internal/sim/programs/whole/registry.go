@@ -27,11 +27,10 @@ type Trial struct {
 	// Digests is what each schedule has under that name.
 	Digests map[string]string `json:"-"`
 
-	// Settings are drawn by each seed. Cluster has the machines for their first values, and Machines makes those for others.
+	// Settings are drawn by each seed. The other fields are those for their first values, and Apply changes a copy of the
+	// trial for other values.
 	Settings []Setting
-	Machines func(settings map[string]string) (servers, clients []Machine, err error) `json:"-"`
-	// Limits returns Duration and Cluster.Damage for other values.
-	Limits func(settings map[string]string) (time.Duration, Damage, error) `json:"-"`
+	Apply    func(t *Trial, settings map[string]string) error `json:"-"`
 }
 
 // standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.

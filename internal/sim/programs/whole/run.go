@@ -100,11 +100,6 @@ func (c *Cluster) check(s *schedule.Schedule) error {
 	return nil
 }
 
-// find returns the index of a version, or -1.
-func (m *Machine) find(version string) int {
-	return slices.IndexFunc(m.Versions, func(p Program) bool { return p.Version == version })
-}
-
 // busiest stands for how many events programs may cause without being in a livelock: about a million in each second.
 const busiest = 5000
 

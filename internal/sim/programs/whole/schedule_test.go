@@ -79,8 +79,9 @@ func TestUpgradesWithoutRollback(t *testing.T) {
 func TestWarmupDelaysAllFaults(t *testing.T) {
 	trial := Trial{Cluster: Cluster{Servers: make([]Machine, 3)}, Duration: 15 * time.Second, Settle: time.Minute}
 	trial.Faults = trial.Cluster.UsualFaults()
+	trial.Warmup = time.Second // without any, some faults are aimed at the first start
 	warm := trial
-	warm.Warmup = time.Hour
+	warm.Warmup += time.Hour
 	for seed := range uint64(20) {
 		early, late := trial.Schedule(seed), warm.Schedule(seed)
 		delayed := func(a, b schedule.Fault) bool { return a.Kind == b.Kind && b.AtNs-a.AtNs == int64(time.Hour) }
@@ -135,7 +136,7 @@ func TestSeedsKeepTheirSchedules(t *testing.T) {
 			}
 		}
 	}
-	if got, want := fmt.Sprintf("%.8x", sum.Sum(nil)), "95bb051c302a1de1"; got != want {
+	if got, want := fmt.Sprintf("%.8x", sum.Sum(nil)), "7ae3bdc731db7087"; got != want {
 		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
 }

@@ -3,10 +3,12 @@
 package whole
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -30,5 +32,64 @@ func TestFaultsStrikeAtPlaces(t *testing.T) {
 	}
 	if text := r.Strikes[0].Text; !strings.Contains(text, `right after the line "saving state #"`) {
 		t.Error(text)
+	}
+}
+
+// TestSeedsFindBugsOfShortPhases sweeps servers whose bugs faults at random times hardly ever find.
+func TestSeedsFindBugsOfShortPhases(t *testing.T) {
+	for _, c := range []struct {
+		name, bug string
+		kinds     []string
+		warmup    time.Duration
+		seeds     uint64
+		want      string
+	}{
+		{"a stop during a recovery", "stop", []string{schedule.Stop}, time.Second, 60, "nil pointer"},
+		{"a pause during the first start", "pause", []string{schedule.Pause}, 0, 60, "the registration has expired"},
+		{"a goroutine that is held for seconds", "lease", []string{schedule.SlowPlaces}, 0, 1000, "it writes without a lease"},
+		{"rot in the one manifest", "manifest", append(schedule.UsualKinds(), schedule.Rot), time.Second, 30, "a wrong manifest"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			trial := Trial{Cluster: *cluster(program(t, "./testdata/phases", c.bug)), Faults: c.kinds, Warmup: c.warmup, Duration: 15 * time.Second, Settle: time.Minute}
+			for seed := range c.seeds {
+				r, err := trial.run(trial.Schedule(seed), runs.Options{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if strings.Contains(fmt.Sprint(r.Violations, printed(r, "server")), c.want) {
+					t.Log("found by seed", seed)
+					return
+				}
+			}
+			t.Errorf("%d seeds have not found it", c.seeds)
+		})
+	}
+}
+
+// TestAnyFaultMayHitAStart injects each kind before, at and after the first instruction of a correct server.
+func TestAnyFaultMayHitAStart(t *testing.T) {
+	c := cluster(program(t, "./testdata/phases", "none"))
+	for _, kind := range append(schedule.UsualKinds(), schedule.Suspend, schedule.Freeze, schedule.LostDisk) {
+		for _, at := range []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 6 * time.Millisecond} {
+			f := schedule.Fault{Kind: kind, Nodes: []uint64{1}, AtNs: int64(at), ForNs: 1e8, DriftPPM: 1}
+			if r := simulate(t, c, 1, time.Second, f); len(r.Violations) > 0 || len(r.Strikes) != 1 {
+				t.Errorf("%s at %v: %d faults, %+v", kind, at, len(r.Strikes), r.Violations)
+			}
+		}
+	}
+}
+
+func TestAStrayWriteAlsoHitsFilesThatAreSeldomWritten(t *testing.T) {
+	c, hit := cluster(program(t, endCases, "seldom")), map[string]int{}
+	for seed := range uint64(16) {
+		lost := schedule.Fault{Kind: schedule.LostWrite, Nodes: []uint64{1}, AtNs: 5e8, ForNs: 1e9, Area: schedule.AreaAnyKind}
+		for _, m := range simulate(t, c, seed, 2*time.Second, lost).Timeline {
+			if _, file, found := strings.Cut(m.Text, "lost-write in "); found {
+				hit[file]++
+			}
+		}
+	}
+	if hit["journal"] == 0 || hit["state"] == 0 {
+		t.Errorf("the lost writes were to %v", hit)
 	}
 }

@@ -27,7 +27,7 @@ func (t *Trial) FirstSettings() map[string]string {
 	return first
 }
 
-// with returns the trial with the machines for some settings. The other settings have their first values.
+// with returns the trial for some settings. The other settings have their first values.
 func (t *Trial) with(settings map[string]string) (*Trial, error) {
 	if len(settings) == 0 {
 		return t, nil
@@ -40,18 +40,8 @@ func (t *Trial) with(settings map[string]string) (*Trial, error) {
 		all[name] = settings[name]
 	}
 	chosen := *t
-	var err error
-	if chosen.Cluster.Servers, chosen.Cluster.Clients, err = t.Machines(all); err != nil {
+	if err := t.Apply(&chosen, all); err != nil {
 		return nil, fmt.Errorf("%w (with %s)", err, t.describe(settings))
-	}
-	if chosen.Duration, chosen.Cluster.Damage, err = t.Limits(all); err != nil {
-		return nil, fmt.Errorf("%w (with %s)", err, t.describe(settings))
-	}
-	if chosen.Cluster.mostDamaged() == 0 {
-		chosen.Faults = withoutDamage(chosen.Faults)
-	}
-	if len(chosen.Cluster.Servers) < 2 {
-		chosen.Faults = slices.DeleteFunc(slices.Clone(chosen.Faults), func(kind string) bool { return kind == schedule.SwapDisks })
 	}
 	return &chosen, nil
 }
@@ -68,7 +58,13 @@ func (t *Trial) draw(seed uint64) schedule.Schedule {
 	}
 	chosen, err := t.with(settings)
 	if err != nil {
-		chosen = t // the run reports the error
+		chosen = new(*t) // the run reports the error
+	}
+	if chosen.Cluster.mostDamaged() == 0 {
+		chosen.Faults = withoutDamage(chosen.Faults)
+	}
+	if len(chosen.Cluster.Servers) < 2 {
+		chosen.Faults = slices.DeleteFunc(slices.Clone(chosen.Faults), func(kind string) bool { return kind == schedule.SwapDisks })
 	}
 	s := chosen.Schedule(seed)
 	s.Settings = settings
@@ -101,8 +97,13 @@ func (t *Trial) settingEdits() (edits []explore.Edit) {
 					settings[one.Name] = one.Values[0]
 				}
 			}
+			before, err := t.with(s.Settings)
+			if err != nil {
+				return
+			}
 			if chosen, err := t.with(settings); err == nil {
 				s.Settings = settings
+				chosen.obey(s, before)
 				chosen.Cluster.fit(s)
 			}
 		}
@@ -115,6 +116,46 @@ func (t *Trial) settingEdits() (edits []explore.Edit) {
 	}
 	return edits
 }
+
+// obey changes a schedule that was made for other settings, so that it has no fault and no time that the keys of this
+// trial rule out. Otherwise these keys would seem not to matter for any failure.
+func (t *Trial) obey(s *schedule.Schedule, before *Trial) {
+	if t.Settle != before.Settle {
+		s.HealNs = int64(t.Settle)
+	}
+	later := int64(t.Warmup - before.Warmup)
+	if s.DurationNs+later > 0 {
+		s.DurationNs += later
+	}
+	var kept []schedule.Fault
+	versions := map[uint64]int{} // of the servers, after the upgrades so far
+	for _, f := range s.Faults {
+		f.AtNs = max(f.AtNs+later, 0)
+		if f.Mode == "torn" && t.Cluster.AtomicSectors && !before.Cluster.AtomicSectors {
+			f.Mode = "prefix"
+		}
+		if f.Kind == schedule.Upgrade && len(f.Nodes) == 1 && t.NoRollback && !before.NoRollback {
+			version := before.Cluster.server(f.Nodes[0]).find(f.Version)
+			if version < versions[f.Nodes[0]] {
+				continue
+			}
+			versions[f.Nodes[0]] = version
+		}
+		if t.injects(&f) || !before.injects(&f) {
+			kept = append(kept, f)
+		}
+	}
+	s.Faults = kept
+}
+
+// injects reports whether seeds may draw the kind of a fault for its targets.
+func (t *Trial) injects(f *schedule.Fault) bool {
+	spared := func(node uint64) bool { return !t.Cluster.server(node).allows(f.Kind) }
+	return slices.Contains(t.Faults, f.Kind) && !slices.ContainsFunc(f.Nodes, spared)
+}
+
+// server returns the server that gets the faults of a node. The node may be one of a larger cluster: see fit.
+func (c *Cluster) server(node uint64) *Machine { return &c.Servers[(node-1)%uint64(len(c.Servers))] }
 
 // fit changes a schedule for another number of machines. Faults of servers that are gone strike the remaining ones,
 // and those that are no longer possible are removed.
