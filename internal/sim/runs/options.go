@@ -68,4 +68,7 @@ type Observer struct {
 	// say how far the two clocks are ahead of the true time. A negative value means that the clock
 	// is behind, for example because it was frozen.
 	Clock func(atNs int64, node uint64, monotonicNs, wallNs int64)
+
+	// Lost is called after each power loss, with the changes that it has undone.
+	Lost func(atNs int64, node uint64, lost []diskmodel.Lost)
 }

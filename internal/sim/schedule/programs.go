@@ -20,7 +20,7 @@ func (s Schedule) ForPrograms() Schedule {
 	}
 	return Schedule{
 		Version: s.Version, Seed: s.Seed, Scenario: s.Scenario, Programs: true,
-		Nodes: s.Nodes, DurationNs: s.DurationNs, HealNs: s.HealNs, MaxEvents: s.MaxEvents, Settings: s.Settings, Digests: s.Digests,
+		Nodes: s.Nodes, DurationNs: s.DurationNs, HealNs: s.HealNs, MaxEvents: s.MaxEvents, Settings: s.Settings, Digests: s.Digests, Shrunk: s.Shrunk,
 		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks,
 		Engine: engine, Workload: WorkloadSpec{Clients: s.Workload.Clients}, Faults: s.Faults,
 	}

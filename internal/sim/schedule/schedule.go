@@ -99,6 +99,9 @@ type Schedule struct {
 	// Digests identifies the whole programs, mounts and images with which the schedule was made. It has no effect on the
 	// run. The tools warn if they now have others.
 	Digests map[string]string `json:"digests,omitempty"`
+	// Shrunk is set by shrinking if a violation needs each of the faults. It is a digest of that violation and of the run,
+	// so it means nothing once either is different. It has no effect on the run.
+	Shrunk string `json:"shrunk,omitempty"`
 
 	Network  Network      `json:"network"`
 	Disk     Disk         `json:"disk"`

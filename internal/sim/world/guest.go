@@ -96,6 +96,8 @@ type Watch struct {
 	LosesPower func(*Machine)
 	// LosesWrites must call lose, which destroys the writes that a power loss finds unsynced.
 	LosesWrites func(m *Machine, lose func())
+	// Lost, unless it is nil, then gets what was destroyed.
+	Lost func(m *Machine, lost []diskmodel.Lost)
 	// ClientsReset is called when a fault has reset the connections of the clients.
 	ClientsReset func(*Machine)
 	// ClockChanged is called when a clock has changed its rate, or stands still no longer. ClocksJumped is called when

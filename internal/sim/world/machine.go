@@ -104,9 +104,26 @@ func (m *Machine) PowerLoss(mode string) {
 	m.w.Watch.LosesPower(m)
 	m.EndProcess()
 	m.disk.Crash()
-	m.w.Watch.LosesWrites(m, func() { m.w.count.loss(m.disk.PowerLoss(lossModes[mode])) })
+	m.w.Watch.LosesWrites(m, func() { m.loseWrites(mode) })
 	m.w.Net.PowerOff(m.ID)
 	m.w.Watch.Changed()
+}
+
+// loseWrites destroys unsynced writes, and tells those who want to know which.
+func (m *Machine) loseWrites(mode string) {
+	watch, observe := m.w.Watch.Lost, m.w.options.Observer.Lost
+	var lost []diskmodel.Lost
+	if watch != nil || observe != nil {
+		m.disk.ObserveLoss(func(l diskmodel.Lost) { lost = append(lost, l) })
+		defer m.disk.ObserveLoss(nil)
+	}
+	m.w.count.loss(m.disk.PowerLoss(lossModes[mode]))
+	if watch != nil {
+		watch(m, lost)
+	}
+	if observe != nil {
+		observe(m.w.Now(), uint64(m.ID), lost)
+	}
 }
 
 // EndProcess kills the process, if there is one, and does nothing else.

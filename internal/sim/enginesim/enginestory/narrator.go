@@ -1,6 +1,7 @@
 package enginestory
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -32,12 +33,16 @@ func (narrator) Slice(s *story.Story, v *checker.Violation, most int) ([]story.L
 	return nodeStory{s}.slice(v, most)
 }
 
+func (narrator) Promise(s *story.Story, v *checker.Violation) string {
+	return cmp.Or(meaningOf(v.Oracle), nodeStory{s}.named(v)) + " (" + v.Oracle + ")"
+}
+
 func (narrator) Explain(b *strings.Builder, of *story.Explanation) {
 	x := explanation{of, nodeStory{of.Story}}
 	x.violation(b)
 	story.WritePivot(b, of)
 	last := x.Story.subject(&x.Violation).to
-	if x.Pivot == nil || !x.Pivot.Always || ofPrograms[x.Violation.Oracle] == "" { // otherwise, no fault matters
+	if _, ofTest := ofPrograms[x.Violation.Oracle]; x.Pivot == nil || !x.Pivot.Always || !ofTest { // otherwise, no fault matters
 		last = x.events(b)
 	}
 	x.requests(b)

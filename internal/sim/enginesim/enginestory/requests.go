@@ -11,10 +11,10 @@ import (
 )
 
 // ofPrograms has the oracles of package simtest. They judge a user's programs and state, so the requests of
-// these programs explain their violations.
+// these programs explain their violations. A value is the meaning of the oracle, if that does not depend on the test.
 var ofPrograms = map[string]string{
-	"invariant":     "An invariant of the test does not hold.",
-	"program":       "The test has reported a failure.",
+	"invariant":     "",
+	"program":       "",
 	"deterministic": "The copies of the state would differ, although they apply the same commands.",
 	"fresh":         "A request did not see a command that was acknowledged before it.",
 }
@@ -24,7 +24,7 @@ const shownRequests = 15
 
 // requests prints the last commands of the user's programs that were carried out before the violation.
 func (x explanation) requests(b *strings.Builder) {
-	if ofPrograms[x.Violation.Oracle] == "" {
+	if _, is := ofPrograms[x.Violation.Oracle]; !is {
 		return
 	}
 	var last []*runs.Attempt

@@ -14,16 +14,12 @@ import (
 
 func (x explanation) violation(b *strings.Builder) {
 	v := &x.Violation
-	oracle := recordOf(v.Oracle)
-	meaning := oracle.Meaning + ofPrograms[v.Oracle]
-	if meaning == "" {
-		meaning = "A check of the scenario failed."
+	if want := recordOf(v.Oracle).About; want != "" { // docs/reference/oracles.md has the exceptions
+		b.WriteString(story.Labelled("expected", want) + "\n")
 	}
-	fmt.Fprintf(b, "%s (%s)\n", meaning, v.Oracle)
-	if want := oracle.Promise(); want != "" {
-		fmt.Fprintf(b, "  expected  %s\n", want)
+	if meaningOf(v.Oracle) != "" { // otherwise the opening has the message
+		b.WriteString(story.Labelled("got", x.Story.named(v)) + "\n")
 	}
-	fmt.Fprintf(b, "  got       %s\n", x.Story.named(v))
 	if _, more, long := strings.Cut(v.Message, "\n"); long { // such as the requests that contradict each other
 		for line := range strings.Lines(story.Brief(more)) {
 			fmt.Fprintf(b, "              %s\n", strings.TrimRight(line, "\n"))
@@ -39,6 +35,12 @@ func (x explanation) violation(b *strings.Builder) {
 		fmt.Fprintf(b, "  and %s, which sim run lists\n", story.Count(x.Others, "further violation"))
 	}
 	b.WriteString("\n")
+}
+
+// meaningOf explains the violations of an oracle. It returns "" for the checks of tests and scenarios, of which only the
+// message says what was promised.
+func meaningOf(oracle string) string {
+	return recordOf(oracle).Meaning + ofPrograms[oracle]
 }
 
 // recordOf returns the record of an oracle. It is empty for the checks of scenarios.

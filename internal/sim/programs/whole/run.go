@@ -132,7 +132,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	}
 	w.Load.Size = func() int64 { return busiest }
 	w.Rules.Atlas = &fewDisks{Atlas: ownFiles{w.Rules.Atlas, c.Servers}, most: c.mostDamaged()}
-	w.Watch.Changes, w.Watch.LosesWrites = r.changed, r.losesWrites
+	w.Watch.Changes, w.Watch.Lost = r.changed, r.lost
 	w.Watch.LosesPower = func(m *world.Machine) { r.of(m).boot.running = false }
 	r.rules.SlowChanged = func(m *programs.Machine) { r.applySlowPlaces(r.of(m.Server)) }
 	r.defineFaults()

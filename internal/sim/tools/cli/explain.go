@@ -22,6 +22,7 @@ const shownEvents = 20
 type explainFlags struct {
 	from     runFlags // the options that choose the schedule
 	oracle   string
+	message  string
 	all      bool
 	pivot    bool
 	pictures pictureFlags
@@ -32,8 +33,8 @@ func newExplain(r *explore.Registry) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain --seed N | FILE | FOLDER",
 		Short: "Show why a run failed",
-		Long: "Show why a run failed: what was violated, the point of no return, the events that led\n" +
-			"there, and the state of the replicas at that moment.\n\n" +
+		Long: "Show why a run failed: which promise broke, the faults and what they did, the point of no\n" +
+			"return, the events that led there, and the state of the replicas at that moment.\n\n" +
 			"The run is made again, from a seed, from a schedule, from a trace that sim run --trace\n" +
 			"wrote, or from a folder that a sweep left behind.\n\n" +
 			"The point of no return is the earliest moment after which the run fails even if all\n" +
@@ -49,7 +50,8 @@ func newExplain(r *explore.Registry) *cobra.Command {
 	flags.Uint64Var(&f.from.seed, "seed", 0, "seed of the run that fails")
 	f.from.scenarioChoice.flags(c, r, fmt.Sprintf("scenario `NAME` that makes the schedule of --seed (default %q)", r.Names()[0]))
 	flags.StringVar(&f.from.schedule, "schedule", "", "explain the run of the schedule in this `FILE`")
-	flags.StringVar(&f.oracle, "oracle", "", "explain the first violation that the oracle `NAME` reports (default the first violation)")
+	flags.StringVar(&f.oracle, "oracle", "", "explain the first violation that the oracle `NAME` reports (default the one that sim shrink has kept, or the first)")
+	flags.StringVar(&f.message, "message", "", "explain the first violation whose message contains this `TEXT`")
 	flags.BoolVar(&f.all, "all", false, "show all events that can matter, not only the most important ones")
 	flags.BoolVar(&f.pivot, "pivot", true, "search for the point of no return")
 	f.pictures.flags(flags)
@@ -152,7 +154,9 @@ func (f *explainFlags) unsteady(c *cobra.Command, r *explore.Registry, told *sto
 // that is given with --oracle has not reported any.
 func (f *explainFlags) nothing(c *cobra.Command, told *story.Story, out *explore.Outcome) error {
 	why := "the run passes with this build"
-	if others := told.ToExplain(); len(others) > 0 {
+	if others := told.ToExplain(); len(others) > 0 && f.message != "" {
+		why = fmt.Sprintf("no violation of this run matches --message %q; sim run lists them", f.message)
+	} else if len(others) > 0 {
 		why = fmt.Sprintf("%s reports no violation of this run, but %s does", f.oracle, others[0].Oracle)
 	}
 	fmt.Fprintf(c.OutOrStdout(), "%s\nThere is nothing to explain: %s.\n", explore.VerdictLine(out), why)
@@ -167,7 +171,13 @@ func (f *explainFlags) nothing(c *cobra.Command, told *story.Story, out *explore
 // expected.
 func (f *explainFlags) choose(s *story.Story) (v checker.Violation, others int, found bool) {
 	all := s.ToExplain()
-	i := slices.IndexFunc(all, func(v checker.Violation) bool { return f.oracle == "" || v.Oracle == f.oracle })
+	wanted := func(v checker.Violation) bool {
+		return (f.oracle == "" || v.Oracle == f.oracle) && strings.Contains(v.Message, f.message)
+	}
+	if len(all) > 0 && wanted(s.Main()) {
+		return s.Main(), len(all) - 1, true
+	}
+	i := slices.IndexFunc(all, wanted)
 	if i < 0 {
 		return v, 0, false
 	}
@@ -220,6 +230,9 @@ func (f *explainFlags) commands(r *explore.Registry, s *schedule.Schedule, oracl
 	shrink := source
 	if file != "" {
 		source, shrink = "--schedule "+quote(file), quote(file)
+	}
+	if f.message != "" {
+		shrink += " --message " + quote(f.message)
 	}
 	return []string{
 		command(r, "run") + " " + source,

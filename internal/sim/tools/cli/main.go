@@ -148,7 +148,7 @@ func (t *Tool) newRoot() *cobra.Command {
 func ShowingWork(c *cobra.Command) *cobra.Command {
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
-		defer waiting.Show(c, nil)()
+		defer waiting.Show(c, explore.Simulated)()
 		return run(c, args)
 	}
 	return c

@@ -135,7 +135,11 @@ func (f *runFlags) run(c *cobra.Command, r *explore.Registry) error {
 func (f *runFlags) record(r *explore.Registry, s schedule.Schedule) (*explore.Outcome, error) {
 	files := explore.Recording{Trace: f.trace, History: f.history}
 	if !f.pictures.wanted() {
-		out, err := r.Run(s, files)
+		run := r.RunForText
+		if f.json {
+			run = r.Run
+		}
+		out, err := run(s, files)
 		if err != nil {
 			return nil, BadInputf("run: %w", err)
 		}

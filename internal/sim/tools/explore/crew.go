@@ -14,9 +14,10 @@ import (
 type crew struct {
 	pool  Pool
 	procs []*process
+	watch bool // see request.Watch
 }
 
-func newCrew(p Pool) *crew { return &crew{p, make([]*process, p.Workers)} }
+func newCrew(p Pool) *crew { return &crew{pool: p, procs: make([]*process, p.Workers)} }
 
 // limitWall lowers the time limit of the following runs.
 func (c *crew) limitWall(wall time.Duration) {
@@ -50,7 +51,7 @@ func (c *crew) one(ctx context.Context, worker int, s *schedule.Schedule) (*Outc
 		c.procs[worker] = p
 	}
 	p := c.procs[worker]
-	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s})
+	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s, Watch: c.watch})
 	switch {
 	case !alive:
 		c.procs[worker] = nil

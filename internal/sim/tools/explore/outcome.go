@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // These are names of failures that no oracle reports, such as a run that never ends. In
@@ -84,6 +85,10 @@ type Outcome struct {
 	// groups in several phases, it counts once for each of these phases.
 	Struck   map[string]map[string]uint64 `json:"struck,omitempty"`
 	Timeline []timeline.Note              `json:"timeline,omitempty"` // what happened in the run, in words
+
+	// Openings has the first three lines of each violation's story, by the violation's message. Only runs that were watched
+	// or recorded have them: see Outcome.Opening.
+	Openings map[string]story.Opening `json:"openings,omitempty"`
 
 	// Wheres has the places at which faults have struck that waited for a call or a line, by their index in the schedule.
 	Wheres map[int]string `json:"wheres,omitempty"`

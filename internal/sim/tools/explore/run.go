@@ -40,10 +40,14 @@ func (r *Registry) Watch(s schedule.Schedule, rec Recording) (*story.Story, *Out
 	if result == nil || err != nil {
 		return nil, out, err
 	}
+	var told *story.Story
 	if out.ran != nil {
-		return out.story(&recorder), out, nil
+		told = out.story(&recorder)
+	} else {
+		told = recorder.Story(result)
 	}
-	return recorder.Story(result), out, nil
+	out.open(&s, told)
+	return told, out, nil
 }
 
 // recorded runs a schedule and writes the files that `rec` names. The result is nil if the

@@ -31,6 +31,18 @@ const looksAtPrograms = 2
 // remains, and no other simulation may run in this process.
 var blocked atomic.Bool
 
+// simulatedNs is the time of the last event of any run in this process. No run reads it.
+var simulatedNs atomic.Int64
+
+// Simulated says how far the present run of this process has come, for a status line. It is empty before its time has
+// begun to pass.
+func Simulated() string {
+	if ns := simulatedNs.Load(); ns > 0 {
+		return "the run is at " + instant(ns) + " of simulated time"
+	}
+	return ""
+}
+
 // used is set when a run has begun.
 var used atomic.Bool
 
@@ -61,6 +73,7 @@ type progress struct {
 func (p *progress) watch(next func(sim.Event)) func(sim.Event) {
 	return func(e sim.Event) {
 		p.last = e
+		simulatedNs.Store(e.At)
 		// A goroutine that reads this value of `recorded` also sees the new value of `last`.
 		p.recorded.Store(e.Seq)
 		if next != nil {
@@ -82,7 +95,7 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 		return nil, nil, errBlocked
 	}
 	if r.Alone && used.Swap(true) {
-		out, err := elsewhere(request{Job: Job{s.Scenario, s.Seed}, Schedule: &s, LiftNs: options.LiftNs})
+		out, err := elsewhere(request{Job: Job{s.Scenario, s.Seed}, Schedule: &s, LiftNs: options.LiftNs, Watch: options.Observer.Lost != nil})
 		return nil, out, err
 	}
 	var p progress

@@ -19,11 +19,12 @@ func WriteText(path string, s schedule.Schedule, o *Outcome) error {
 	return WriteFile(path, func(w io.Writer) error { return Text(w, s, o, true) })
 }
 
-// Text describes a run for people: the cluster, the violations, the timeline, the counts and
+// Text describes a run for people: the opening of its story, the cluster, the violations, the timeline, the counts and
 // the verdicts of the oracles. The last line is the result of the run. If `all` is false, long
 // violations and parts of the timeline are left out.
 func Text(w io.Writer, s schedule.Schedule, o *Outcome, all bool) error {
 	t := &page{}
+	t.opening(o)
 	if o.Programs {
 		t.programs(&s, o, all)
 		_, err := io.WriteString(w, t.text.String())

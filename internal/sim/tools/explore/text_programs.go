@@ -69,7 +69,7 @@ func (r *Registry) withoutFaults(s schedule.Schedule) *runs.Result {
 // explanation returns what sim explain says about a run's first violation, without the parts that need further runs.
 func explanation(s *story.Story) string {
 	var b strings.Builder
-	x := story.Explanation{Story: s, Violation: s.Violations[0], Others: len(s.Violations) - 1, Lines: shownOfPrograms}
+	x := story.Explanation{Story: s, Violation: s.Main(), Others: len(s.Violations) - 1, Lines: shownOfPrograms}
 	_ = x.Write(&b) // writing to memory cannot fail
 	return b.String()
 }

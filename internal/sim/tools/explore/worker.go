@@ -27,6 +27,8 @@ type (
 		LiftNs   int64              `json:"liftNs,omitempty"` // see runs.Options
 		// Dir is the folder in which the run is recorded, or "".
 		Dir string `json:"dir,omitempty"`
+		// Watch asks for Outcome.Openings. Dir implies it.
+		Watch bool `json:"watch,omitempty"`
 		// Replay is a trace file whose run is repeated and compared, or "".
 		Replay string `json:"replay,omitempty"`
 	}
@@ -96,6 +98,8 @@ func (r *Registry) answer(req request) reply {
 		out, err = r.replayed(req.Job, req.Replay)
 	} else if req.Dir != "" {
 		out, err = r.Record(s, req.Dir)
+	} else if req.Watch {
+		_, out, err = r.Watch(s, Recording{})
 	} else if out, err = r.Run(s, Recording{}); err != nil {
 		// The scenario has made an invalid schedule. This counts as a failure of the seed.
 		out, err = died(req.Job, Crash, err.Error()), nil

@@ -18,7 +18,7 @@ func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 		t.Log("warning:", other)
 	}
 	s.Digests = r.Digests
-	out, err := r.Run(s, explore.Recording{})
+	out, err := r.RunForText(s, explore.Recording{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ type Page struct {
 	Title string
 	Story *story.Story
 	// Text is the explanation of the failure. If it is empty and the run failed, the page explains
-	// the first violation.
+	// its main violation.
 	Text string
 	// Pictures, such as the diagrams of the library porcupine, are shown inside the page.
 	Pictures []Picture
@@ -134,7 +134,7 @@ func explain(s *story.Story) (string, error) {
 	if s == nil || len(s.ToExplain()) == 0 {
 		return "The run passed: no check found a violation.", nil
 	}
-	x := story.Explanation{Story: s, Violation: s.ToExplain()[0], Others: len(s.ToExplain()) - 1, Lines: mostLines}
+	x := story.Explanation{Story: s, Violation: s.Main(), Others: len(s.ToExplain()) - 1, Lines: mostLines}
 	var b strings.Builder
 	err := x.Write(&b)
 	return strings.TrimSpace(b.String()), err

@@ -178,10 +178,12 @@ func WriteDecisive(b *strings.Builder, x *Explanation) {
 }
 
 // Clip returns the beginning of a text that is long, or has several lines.
-func Clip(text string) string {
+func Clip(text string) string { return clip(text, longestText) }
+
+func clip(text string, longest int) string {
 	first, _, cut := strings.Cut(text, "\n")
-	if runes := []rune(first); len(runes) > longestText {
-		first, cut = string(runes[:longestText]), true
+	if runes := []rune(first); len(runes) > longest {
+		first, cut = string(runes[:longest]), true
 	}
 	if cut {
 		return first + " ..."

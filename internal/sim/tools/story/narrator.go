@@ -15,7 +15,9 @@ type Narrator interface {
 	Teller(s *Story) (tell func(*Event) string, after *States)
 	// Slice does the work of Story.Slice.
 	Slice(s *Story, v *checker.Violation, most int) (lines []Line, omitted int)
-	// Explain prints an explanation, except for its commands.
+	// Promise says in one line which promise a violation breaks.
+	Promise(s *Story, v *checker.Violation) string
+	// Explain prints an explanation, except for its opening and its commands.
 	Explain(b *strings.Builder, x *Explanation)
 }
 

@@ -64,10 +64,20 @@ func (s *Story) nameClients() {
 	}
 }
 
+// Promise returns the first line of the message, which is in the words of the program or of its test.
+func (programs) Promise(_ *Story, v *checker.Violation) string {
+	first, _, _ := strings.Cut(v.Message, "\n")
+	return first
+}
+
 // Explain prints the explanation of a run of programs.
 func (programs) Explain(b *strings.Builder, x *Explanation) {
 	s, v := x.Story, &x.Violation
-	fmt.Fprintf(b, "%s\n", strings.TrimRight(v.Message, "\n"))
+	label := "got"
+	for _, line := range strings.Split(strings.TrimRight(v.Message, "\n"), "\n")[1:] {
+		b.WriteString(strings.TrimRight(Labelled(label, line), " ") + "\n")
+		label = ""
+	}
 	if v.AtNs != 0 {
 		fmt.Fprintf(b, "  at %s, in seed %d\n", Moment(v.AtNs), s.Seed)
 	} else {

@@ -22,6 +22,8 @@ type Recorder struct {
 	messages []Message
 	diskOps  []DiskOp
 	clocks   []Clock
+	losses   []loss
+	refused  []DiskOp
 	frames   map[uint64]string // description of each frame, by the digest of the frame
 	underWay map[sent]int      // for each sender, receiver and content: index of the newest message
 }
@@ -52,17 +54,23 @@ func (r *Recorder) Observe(o runs.Options) runs.Options {
 		}
 	}
 	o.Observer.Disk = func(atNs int64, node uint64, s diskmodel.Step) {
-		if s.Kind == diskmodel.StepRead || s.Kind == diskmodel.StepSize || s.Kind == diskmodel.StepList {
-			return
-		}
 		op := DiskOp{
 			RequestedNs: s.RequestedNs, BegunNs: s.BegunNs, AtNs: atNs,
 			Node: node, Kind: s.Kind, File: s.Name, Off: s.Off, Bytes: s.Bytes,
+		}
+		if op.Error = Refusal(s.Err); op.Error != "" {
+			r.refused = append(r.refused, op)
+		}
+		if s.Kind == diskmodel.StepRead || s.Kind == diskmodel.StepSize || s.Kind == diskmodel.StepList {
+			return
 		}
 		if s.Err != nil {
 			op.Error = s.Err.Error()
 		}
 		r.diskOps = append(r.diskOps, op)
+	}
+	o.Observer.Lost = func(atNs int64, node uint64, lost []diskmodel.Lost) {
+		r.losses = append(r.losses, loss{atNs, node, lost})
 	}
 	o.Observer.Attempt = func(a *runs.Attempt) { r.attempts = append(r.attempts, a) }
 	o.Observer.Clock = func(atNs int64, node uint64, monotonicNs, wallNs int64) {
@@ -91,7 +99,7 @@ func (r *Recorder) message(e sim.Event) {
 		return
 	case netmodel.WasReset, netmodel.Held, netmodel.Abandoned: // the message was recorded when it was sent
 		if at, known := r.underWay[id]; known && r.messages[at].ArriveNs >= e.At {
-			r.messages[at].Fate, r.messages[at].ArriveNs = fate, 0
+			r.messages[at].Fate, r.messages[at].ArriveNs, r.messages[at].harmedNs = fate, 0, e.At
 			return
 		}
 	default:
@@ -110,6 +118,7 @@ func (r *Recorder) Story(result *runs.Result) *Story {
 		Seed: result.Seed, Scenario: result.Scenario, LoadedNs: result.LoadedNs, HealedNs: result.HealedNs, EndNs: result.VirtualNs,
 		Messages: r.messages, DiskOps: r.diskOps, Clocks: r.clocks, Timeline: result.Notes,
 		Violations: slices.Clone(result.Violations), Expected: slices.Clone(result.Expected), Names: result.Names, Settings: result.Settings,
+		watched: r.underWay != nil, losses: r.losses, refused: r.refused, slowPlaces: result.SlowPlaces,
 	}
 	if result.History != nil {
 		s.Groups, s.Ops, s.Logs = result.History.Groups, result.History.Ops, result.History.Logs

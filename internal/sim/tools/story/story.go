@@ -38,7 +38,22 @@ type Story struct {
 	// Timeline is the summary that sim run prints.
 	Timeline []timeline.Note
 
-	usual map[string]bool // the shapes of the lines that are logged without faults; nil if they are not known
+	// ShrunkFor is the message of the violation that needs each fault of the run, as shrinking has shown. It is empty
+	// for other runs.
+	ShrunkFor string
+
+	usual      map[string]bool // the shapes of the lines that are logged without faults; nil if they are not known
+	watched    bool            // a Recorder has seen the run, so its faults and what they did are known
+	losses     []loss
+	refused    []DiskOp // including reads; Error is a result of Refusal
+	slowPlaces []string // see runs.Result
+}
+
+// loss is what a power loss has undone.
+type loss struct {
+	atNs int64
+	node uint64
+	lost []diskmodel.Lost
 }
 
 // EventKind is the kind of an Event.
@@ -95,6 +110,8 @@ type Message struct {
 	Fate     netmodel.Fate
 	Bytes    int
 	Text     string // description of the content; empty if a client sent or receives the message
+
+	harmedNs int64 // when the message met its fate, if it was under way by then
 }
 
 // DiskOp is a write, a sync, or another operation that changes a disk. The process requested it at

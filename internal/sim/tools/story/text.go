@@ -40,6 +40,7 @@ type Explanation struct {
 // Write prints the explanation as text.
 func (x *Explanation) Write(w io.Writer) error {
 	var b strings.Builder
+	b.WriteString(OpeningOf(x.Story, &x.Violation).String())
 	x.Story.narrator().Explain(&b, x)
 	x.commands(&b)
 	_, err := io.WriteString(w, b.String())

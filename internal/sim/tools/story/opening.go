@@ -1,0 +1,123 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/netmodel"
+)
+
+// Opening is the first three lines of a story. Each text is a single line.
+type Opening struct {
+	Promise string `json:"promise"` // the promise that broke
+	// Faults names the faults that were injected before the violation. It is empty if they are not known, as in the
+	// history of a live cluster.
+	Faults string `json:"faults,omitempty"`
+	// Needed means that shrinking has shown that the violation needs each of these faults.
+	Needed bool   `json:"needed,omitempty"`
+	Effect string `json:"effect,omitempty"` // what the faults did
+}
+
+// Lines returns the lines without their ends. All but the first are indented, and begin with a label.
+func (o Opening) Lines() []string {
+	if o.Faults == "" {
+		return []string{o.Promise}
+	}
+	label := "injected"
+	if o.Needed {
+		label = "needs"
+	}
+	return []string{o.Promise, Labelled(label, o.Faults), Labelled("effect", o.Effect)}
+}
+
+func (o Opening) String() string { return strings.Join(o.Lines(), "\n") + "\n" }
+
+// Labelled returns a line for the head of an explanation, without its end.
+func Labelled(label, text string) string { return fmt.Sprintf("  %-8s  %s", label, text) }
+
+// OpeningOf returns the opening for a violation of a story.
+func OpeningOf(s *Story, v *checker.Violation) Opening {
+	o := Opening{Promise: timeline.Printable(s.narrator().Promise(s, v))}
+	if !s.watched {
+		return o
+	}
+	var faults []*runs.Strike
+	for i := range s.Events[:s.upTo(v)] {
+		if e := &s.Events[i]; e.Kind == FaultBegan {
+			faults = append(faults, e.Fault)
+		}
+	}
+	o.Needed = s.ShrunkFor != "" && s.ShrunkFor == v.Message
+	o.Faults = oneLine(s.listFaults(faults))
+	o.Effect = oneLine(s.effects(faults, v, o.Needed))
+	return o
+}
+
+func oneLine(text string) string { return timeline.Printable(strings.ReplaceAll(text, "\n", " ")) }
+
+// mostNamed is how many faults an opening names one by one. More are counted by kind.
+const mostNamed = 4
+
+func (s *Story) listFaults(faults []*runs.Strike) string {
+	switch {
+	case len(faults) == 1:
+		return faults[0].Text + ", at " + Moment(faults[0].AtNs)
+	case len(faults) == 0 || len(faults) > mostNamed:
+		kinds := map[string]int{}
+		for _, f := range faults {
+			kinds[f.Kind]++
+		}
+		return CountFaults(kinds)
+	}
+	var named []string
+	for _, f := range faults {
+		named = append(named, schedule.Title(&schedule.Fault{Kind: f.Kind}, s.machines(f.Nodes))+" at "+Moment(f.AtNs))
+	}
+	return strings.Join(named, "; ")
+}
+
+// CountFaults returns a text such as "5 faults: crash 3, partition 2", with the most frequent kinds first.
+func CountFaults(kinds map[string]int) string {
+	const mostKinds = 6
+	total := 0
+	var parts []string
+	for i, kind := range slices.SortedFunc(maps.Keys(kinds), func(a, b string) int { return cmp.Or(kinds[b]-kinds[a], cmp.Compare(a, b)) }) {
+		total += kinds[kind]
+		if i < mostKinds {
+			parts = append(parts, fmt.Sprintf("%s %d", kind, kinds[kind]))
+		} else if i == mostKinds {
+			parts = append(parts, "and "+Count(len(kinds)-mostKinds, "more kind"))
+		}
+	}
+	if total == 0 {
+		return "no fault"
+	}
+	return Count(total, "fault") + ": " + strings.Join(parts, ", ")
+}
+
+// machines names the targets of a fault.
+func (s *Story) machines(nodes []uint64) string {
+	switch {
+	case len(nodes) == 0:
+		return ""
+	case s.OfPrograms():
+		return s.Names.List(nodes)
+	}
+	return NodeList(nodes)
+}
+
+func (s *Story) name(node uint64) string { return s.Names.Of(netmodel.Addr(node)) }
+
+// Main returns the violation that a story is about unless its reader chooses another: the one for which its schedule was
+// shrunk, or else the first. ToExplain must not be empty.
+func (s *Story) Main() checker.Violation {
+	all := s.ToExplain()
+	return all[max(0, slices.IndexFunc(all, func(v checker.Violation) bool { return v.Message == s.ShrunkFor }))]
+}
