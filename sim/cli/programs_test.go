@@ -90,6 +90,8 @@ func ofPrograms(t *testing.T, stuck bool, args ...string) string {
 func TestExplainPrograms(t *testing.T) {
 	text, _, _ := strings.Cut(ofPrograms(t, false, "explain", "--seed", "1", "--pivot=false"), "\nReproduce\n")
 	const want = `the balance is -5
+  injected  crash of db, for 300ms, at 1.000000s
+  effect    db is killed before it has written or sent anything
   at 2.000000s, in seed 1
 
 What led there (--all shows 2 more events)

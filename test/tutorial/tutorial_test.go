@@ -21,7 +21,7 @@ var (
 	prompt    = regexp.MustCompile(`(?m)^\$ `)
 
 	// stable matches the lines of output that the text relies on. The others change with each detail of the simulator.
-	stable = regexp.MustCompile(`^(PASS|FAIL|ok|runs|faults #|client at) |not true: |was not synced|crash of server, for`)
+	stable = regexp.MustCompile(`^(PASS|FAIL|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
 	// varying matches numbers, times and hashes.
 	varying = regexp.MustCompile(`\b[0-9a-f]{16}\b|\d+(\.\d+)?([mµ]?s\b)?`)
 )

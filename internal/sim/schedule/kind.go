@@ -36,8 +36,8 @@ type Kind struct {
 	// Usual means that a correct program survives the fault. So the fault strikes programs unless
 	// their test chooses the kinds. If you set it for another kind, the faults of all seeds change.
 	Usual bool
-	// Weaker is a kind that does less or is easier to understand. It is tried instead when a
-	// schedule is shrunk.
+	// Weaker is a kind that does less or is easier to understand. Shrinking tries it instead, and also the kinds
+	// that are weaker still, so the chain must end.
 	Weaker string
 
 	// Details describes the fields that only some kinds use, for the timeline.

@@ -144,9 +144,9 @@ const (
 
 // kinds has the record of each kind of fault. Families are together, and new kinds are last in theirs.
 var kinds = []Kind{
-	{Name: Crash, Family: processes, Span: Returns, Usual: true},
+	{Name: Crash, Family: processes, Span: Returns, Usual: true, Weaker: Stop},
 	{Name: PowerLoss, Family: processes, Title: "power loss of", Span: Returns, Usual: true, Weaker: Crash, Details: lossText},
-	{Name: Stop, Family: processes, Title: "clean stop of", Span: Returns, Usual: true},
+	{Name: Stop, Family: processes, Title: "clean stop of", Span: Returns, Usual: true, Weaker: Pause},
 	{Name: Pause, Family: processes, Usual: true},
 	{
 		Name: BatchLimit, Family: processes, Title: "changed largest batch of", Span: Returns, Runs: Nodes, Harmless: true,
@@ -183,11 +183,11 @@ var kinds = []Kind{
 	},
 
 	{
-		Name: Partition, Family: network, Usual: true,
+		Name: Partition, Family: network, Usual: true, Weaker: OneWay,
 		Details: func(f *Fault) string { return map[bool]string{true: ", and from the clients"}[f.Clients] },
 	},
 	{
-		Name: OneWay, Family: network, Title: "one-way cut of", Usual: true,
+		Name: OneWay, Family: network, Title: "one-way cut of", Usual: true, Weaker: Clog,
 		Details: func(f *Fault) string {
 			if f.Direction == DirectionIn {
 				return ", incoming"
@@ -218,7 +218,7 @@ var kinds = []Kind{
 		},
 	},
 	{Name: Reset, Family: network, Title: "reset of the connections of", Span: Momentary, Usual: true},
-	{Name: Silence, Family: network, Title: "silence on the present connections of", Span: Momentary, Runs: Programs, Usual: true},
+	{Name: Silence, Family: network, Title: "silence on the present connections of", Span: Momentary, Runs: Programs, Usual: true, Weaker: Reset},
 	{
 		Name: Clog, Family: network, Title: "clogged links of", Usual: true,
 		Details: func(f *Fault) string {
@@ -257,7 +257,7 @@ var kinds = []Kind{
 		},
 	},
 	{
-		Name: ThrottleDisk, Family: disks, Title: "throttled disk of", Excuses: Elections | KeepingUp,
+		Name: ThrottleDisk, Family: disks, Title: "throttled disk of", Excuses: Elections | KeepingUp, Weaker: SlowDisk,
 		Details: func(f *Fault) string { return fmt.Sprintf(", %d bytes a second left", f.BytesPerSecond) },
 		Draw:    func(f *Fault, draw *sim.Rand) { f.BytesPerSecond = draw.Between(10_000, 10_000_000) },
 		Check: func(f *Fault, _ *Engine) (field, problem string) {
@@ -267,7 +267,7 @@ var kinds = []Kind{
 			return "", ""
 		},
 	},
-	{Name: StallDisk, Family: disks, Title: "stalled disk of", Usual: true, Excuses: Elections | KeepingUp},
+	{Name: StallDisk, Family: disks, Title: "stalled disk of", Usual: true, Excuses: Elections | KeepingUp, Weaker: SlowDisk},
 	{Name: FailSync, Family: disks, Title: "failure of the next sync of", Span: Waits},
 	{Name: SyncErrors, Family: disks, Title: "failing syncs of", Excuses: Elections | KeepingUp, Weaker: FailSync},
 	{
@@ -290,7 +290,7 @@ var kinds = []Kind{
 		Draw: func(f *Fault, draw *sim.Rand) { f.Of = []string{OfDescriptors, OfInodes, OfCopies}[draw.Pick(3)] },
 	},
 	{
-		Name: SwapDisks, Family: disks, Title: "swapped disks of", Span: Returns, Runs: NodesOrWhole, Together: true, Weaker: Crash,
+		Name: SwapDisks, Family: disks, Title: "swapped disks of", Span: Returns, Runs: NodesOrWhole, Together: true, Weaker: PowerLoss,
 		Draw: func(f *Fault, _ *sim.Rand) { f.Count = 2 },
 		Check: func(f *Fault, _ *Engine) (field, problem string) {
 			if len(f.Nodes) == 1 || len(f.Nodes) == 0 && f.Role != RoleAll && f.Count < 2 {
@@ -304,9 +304,9 @@ var kinds = []Kind{
 	{Name: Rot, Family: damage, Title: "rot on the disk of", Span: Momentary, Damages: true},
 	{Name: MisdirectedWrite, Family: damage, Title: "misdirection of the next write of", Span: Waits, Damages: true, Weaker: LostWrite},
 	{Name: LostWrite, Family: damage, Title: "silent loss of the next write of", Span: Waits, Damages: true},
-	{Name: LostEntry, Family: damage, Title: "power loss, and loss of a file's name, on", Span: Returns, Damages: true},
-	{Name: LostDisk, Family: damage, Title: "loss of the disk of", Span: Returns, Weaker: Crash},
-	{Name: LostEnd, Family: damage, Title: "power loss, and loss of a file's end, on", Span: Returns, Damages: true},
+	{Name: LostEntry, Family: damage, Title: "power loss, and loss of a file's name, on", Span: Returns, Damages: true, Weaker: PowerLoss},
+	{Name: LostDisk, Family: damage, Title: "loss of the disk of", Span: Returns, Weaker: PowerLoss},
+	{Name: LostEnd, Family: damage, Title: "power loss, and loss of a file's end, on", Span: Returns, Damages: true, Weaker: PowerLoss},
 	{Name: OldCopy, Family: damage, Title: "copy, which is restored later, of the disk of", Span: Returns, Runs: Nodes, Weaker: LostDisk},
 
 	{

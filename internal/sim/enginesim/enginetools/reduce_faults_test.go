@@ -32,7 +32,7 @@ func TestFaultsAreWeakened(t *testing.T) {
 		"or an earlier event": {
 			cluster.Fault{Kind: cluster.Crash, On: cluster.OnIO, Nth: 17, Nodes: one},
 			func(f *cluster.Fault) bool { return f.On == cluster.OnIO && f.Nth >= 3 },
-			cluster.Fault{Kind: cluster.Crash, On: cluster.OnIO, Nth: 3, Nodes: one},
+			cluster.Fault{Kind: cluster.Pause, On: cluster.OnIO, Nth: 3, Nodes: one},
 		},
 		"a role becomes a node, the lowest that will do": {
 			cluster.Fault{Kind: cluster.Pause, Role: cluster.RoleISRFollower, Group: 1, Count: 2},
@@ -41,7 +41,9 @@ func TestFaultsAreWeakened(t *testing.T) {
 		},
 		"a flapping cut is a cut": {
 			cluster.Fault{Kind: cluster.Flap, PeriodNs: int64(time.Second), Clients: true, Nodes: one},
-			func(f *cluster.Fault) bool { return f.Clients },
+			func(f *cluster.Fault) bool {
+				return f.Clients && (f.Kind == cluster.Flap || f.Kind == cluster.Partition)
+			},
 			cluster.Fault{Kind: cluster.Partition, Clients: true, Nodes: one},
 		},
 		"a flapping cut has a round period": {
@@ -49,8 +51,34 @@ func TestFaultsAreWeakened(t *testing.T) {
 			func(f *cluster.Fault) bool { return f.Kind == cluster.Flap && f.PeriodNs >= 250_000_000 },
 			cluster.Fault{Kind: cluster.Flap, PeriodNs: 300_000_000, Nodes: one},
 		},
-		"a lost disk is a crash": {
-			cluster.Fault{Kind: cluster.LostDisk, Nodes: one}, func(*cluster.Fault) bool { return true }, cluster.Fault{Kind: cluster.Crash, Nodes: one},
+		"a lost disk is a pause, although the kinds between them do not fail": {
+			cluster.Fault{Kind: cluster.LostDisk, Nodes: one},
+			func(f *cluster.Fault) bool { return f.Kind == cluster.LostDisk || f.Kind == cluster.Pause },
+			cluster.Fault{Kind: cluster.Pause, Nodes: one},
+		},
+		"a power loss tears no write": {
+			cluster.Fault{Kind: cluster.PowerLoss, Mode: "torn", Nodes: one},
+			func(f *cluster.Fault) bool { return f.Kind == cluster.PowerLoss && f.Mode != "all" },
+			cluster.Fault{Kind: cluster.PowerLoss, Mode: "prefix", Nodes: one},
+		},
+		"a partition only delays the messages of one direction": {
+			cluster.Fault{Kind: cluster.Partition, Nodes: one},
+			func(f *cluster.Fault) bool {
+				return f.Kind == cluster.Partition || f.Kind == cluster.Clog || f.Direction == "in"
+			},
+			cluster.Fault{Kind: cluster.Clog, Direction: "out", Nodes: one},
+		},
+		"a partition cuts only the direction that matters": {
+			cluster.Fault{Kind: cluster.Partition, Nodes: one},
+			func(f *cluster.Fault) bool {
+				return f.Kind == cluster.Partition || f.Kind == cluster.OneWay && f.Direction == "in"
+			},
+			cluster.Fault{Kind: cluster.OneWay, Direction: "in", Nodes: one},
+		},
+		"a stalled disk is a slow one": {
+			cluster.Fault{Kind: cluster.StallDisk, Nodes: one},
+			func(f *cluster.Fault) bool { return f.Kind == cluster.StallDisk || f.LatencyNs >= 100_000_000 },
+			cluster.Fault{Kind: cluster.SlowDisk, LatencyNs: 100_000_000, Nodes: one},
 		},
 		"a misdirected write is a lost one, in the file that matters": {
 			cluster.Fault{Kind: cluster.MisdirectedWrite, Area: cluster.AreaAny, Shift: -7, Nodes: one},

@@ -71,8 +71,16 @@ func (t *Trial) Registry() *explore.Registry {
 		Standstill:    standstill,
 		FirstSettings: t.FirstSettings(),
 		Difference:    func(d *explore.Divergence) string { return last.Load().difference(d) },
-		Edits:         explore.Edits{Settings: t.settingEdits()},
+		Edits:         explore.Edits{Settings: t.settingEdits(), Warmup: t.warmup},
 	}
+}
+
+// warmup returns the warmup for the settings of a schedule.
+func (t *Trial) warmup(s *schedule.Schedule) time.Duration {
+	if chosen, err := t.with(s.Settings); err == nil {
+		return chosen.Warmup
+	}
+	return t.Warmup // the run reports the error
 }
 
 // run runs a schedule, which may have been saved for another cluster, or written by hand.

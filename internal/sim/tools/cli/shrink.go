@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +18,7 @@ import (
 type shrinkFlags struct {
 	from    runFlags // the options that choose the schedule
 	oracle  string
+	message string
 	out     string
 	goTest  string
 	pkg     string
@@ -32,10 +35,11 @@ func newShrink(r *explore.Registry) *cobra.Command {
 		Use:   "shrink --seed N | FILE",
 		Short: "Find the smallest schedule that still fails in the same way",
 		Long: "Find the smallest schedule that still fails in the same way: with fewer faults,\n" +
-			"operations, nodes and partitions, a shorter run, weaker faults, no random errors of\n" +
+			"operations, nodes and partitions, a shorter run, milder faults, no random errors of\n" +
 			"disks and network, and round times.\n\n" +
 			"A smaller schedule counts only if the same oracle fails with the same message, apart\n" +
-			"from numbers. The result is run twice more and must give the same hash both times.\n" +
+			"from numbers, and a panic with the same stack. No fault is moved into the warmup.\n" +
+			"The result is run twice more and must give the same hash both times.\n" +
 			"It is written to stdout or, with -o, to a file. When a limit of time or runs is\n" +
 			"reached, or on Ctrl-C, the smallest schedule so far is the result.",
 		Example: "  sim shrink --seed 3 -o small.json && sim run --schedule small.json\n" +
@@ -48,6 +52,7 @@ func newShrink(r *explore.Registry) *cobra.Command {
 	flags.Uint64Var(&f.from.seed, "seed", 0, "seed of the run that fails")
 	f.from.scenarioChoice.flags(c, r, fmt.Sprintf("scenario `NAME` that makes the schedule of --seed (default %q)", r.Names()[0]))
 	flags.StringVar(&f.oracle, "oracle", "", "keep the failure that the oracle `NAME` reports (default the first failure); \"unrecoverable\" keeps the proof of a run that passes because recovery was impossible")
+	flags.StringVar(&f.message, "message", "", "keep the first failure whose message contains this `TEXT`")
 	flags.StringVarP(&f.out, "out", "o", "", "write the schedule to this `FILE`")
 	flags.StringVar(&f.goTest, "go-test", "", "write a Go test that runs the schedule to this `FILE`")
 	flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
@@ -91,6 +96,9 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 			Command: r.SelfCommand, Workers: f.workers,
 			Budget: explore.Budget{Wall: f.runTime, MemoryBytes: explore.DefaultBudget().MemoryBytes},
 		},
+	}
+	if f.message != "" {
+		shrink.Choose = func(v explore.Violation) bool { return strings.Contains(v.Message, f.message) }
 	}
 	found, err := shrink.Run(c.Context(), s)
 	shown.End()
@@ -207,6 +215,9 @@ func printShrunk(w io.Writer, r *explore.Registry, found *explore.Shrunk) {
 		fmt.Fprintf(w, "%-10s  %10s  %10s\n", row[0], row[1], row[2])
 	}
 	fmt.Fprintf(w, "\n%s: %s\n", found.Signature.Oracle, found.Message)
+	for _, line := range slices.Concat(found.Opening.Lines()[1:], found.SettingLines()) {
+		fmt.Fprintln(w, line)
+	}
 	fmt.Fprintf(w, "SHRUNK seed=%d scenario=%s faults=%d->%d events=%d->%d seconds=%.1f runs=%d hash=%v (%s)\n",
 		found.Schedule.Seed, found.Schedule.Scenario, b.Faults, a.Faults, b.Events, a.Events,
 		time.Duration(found.WallNs).Seconds(), found.Runs, found.Hash, found.Ended)

@@ -12,7 +12,8 @@
 //     have shown, and what is probably missing).
 //   - Sweeps on several machines: shard.go, merge.go.
 //   - Pages for scenarios/ledger: origin.go, markdown.go.
-//   - Shrinking: shrink.go, signature.go (which failure to keep), crew.go (the workers), reduce.go
+//   - Shrinking: shrink.go, signature.go (which failure to keep), shrink_same.go, shrink_needs.go (what it needs),
+//     crew.go (the workers), reduce.go
 //     and reduce_*.go (the changes to try), gotest.go (the result as a Go test).
 //   - Replays: replay.go, difference.go (where the run of programs differs).
 package explore

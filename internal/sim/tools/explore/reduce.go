@@ -3,6 +3,7 @@ package explore
 import (
 	"crypto/sha256"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
@@ -18,6 +19,8 @@ type reducer struct {
 	try  func(candidates []schedule.Schedule) (fails []bool, ok bool)
 	over bool                       // whether the search must end
 	seen map[[sha256.Size]byte]bool // digests of the schedules that were tried
+
+	firstWarmupNs int64 // of the original schedule
 }
 
 // Edit simplifies a schedule, or leaves it as it is.
@@ -30,6 +33,9 @@ type Edits struct {
 	Load     []Edit // make the clients' operations fewer and simpler; only for runs with partitions
 	Settings []Edit // replace settings by their defaults, which may also remove machines
 
+	// Warmup returns how long the programs of a schedule run before the first fault. It may be nil.
+	Warmup func(*schedule.Schedule) time.Duration
+
 	noAreas bool // the disks have other files than those of the engine, so Fault.Area means nothing
 }
 
@@ -39,18 +45,21 @@ type pass struct {
 	run  func(r *reducer) bool // returns whether it has made the schedule smaller
 }
 
-// passes lists the kinds of simplification. Those that make runs short come first, because that
-// saves the most time.
+// passes lists the kinds of simplification. A limit may end the search at any time. So a few runs first make all further
+// ones shorter, and the next passes find out what tells bugs apart: the faults, their kinds, the settings and the places.
 var passes = []pass{
-	{"shorten the run", (*reducer).shorten},
+	{"shorten the run", func(r *reducer) bool { return r.shorten(8, 16) }},
 	{"remove faults", (*reducer).removeFaults},
+	{"use milder faults", (*reducer).soften},
+	{"use the first settings", func(r *reducer) bool { return len(r.best.Settings) > 0 && r.edits(r.settingEdits()) }},
 	{"remove slow places", (*reducer).removePlaces},
+	{"shorten the run", (*reducer).shortenFully},
 	{"reduce the cluster", func(r *reducer) bool { return r.edits(r.own.Machines) }},
 	{"reduce the load", func(r *reducer) bool { return r.edits(r.own.Load) }},
-	{"use default settings", func(r *reducer) bool { return r.edits(append(defaultEdits(), r.own.Settings...)) }},
+	{"use default settings", func(r *reducer) bool { return r.edits(append(defaultEdits(), r.settingEdits()...)) }},
 	{"weaken faults", func(r *reducer) bool { return r.edits(faultEdits(len(r.best.Faults), !r.own.noAreas)) }},
 	{"wait for fewer operations", (*reducer).lowerCounts},
-	{"shorten gaps", func(r *reducer) bool { return r.edits(gapEdits(len(r.best.Faults))) }},
+	{"shorten gaps", func(r *reducer) bool { return r.edits(gapEdits(len(r.best.Faults), r.warmupNs(&r.best))) }},
 	{"round times", func(r *reducer) bool { return r.edits(roundEdits(len(r.best.Faults))) }},
 	{"replace roles by nodes", func(r *reducer) bool { return r.edits(targetEdits(len(r.best.Faults), r.best.Nodes)) }},
 }
@@ -59,6 +68,7 @@ var passes = []pass{
 // `begin` before each pass. For `width` and `try`, see the fields of reducer.
 func Reduce(s schedule.Schedule, own Edits, width int, begin func(pass string), try func([]schedule.Schedule) (fails []bool, ok bool)) schedule.Schedule {
 	r := &reducer{best: s, width: width, own: own, try: try, seen: map[[sha256.Size]byte]bool{}}
+	r.firstWarmupNs = r.warmupNs(&s)
 	r.fresh(&r.best)
 	for changed := true; changed && !r.over; {
 		changed = false
@@ -79,7 +89,7 @@ func (r *reducer) take(n int, candidate func(i int) schedule.Schedule) int {
 	var batch []schedule.Schedule
 	var numbers []int
 	for i := 0; i < n && !r.over; i++ {
-		if c := candidate(i); r.fresh(&c) && c.Validate() == nil {
+		if c := candidate(i); r.fresh(&c) && c.Validate() == nil && r.early(&c) <= r.early(&r.best) {
 			batch, numbers = append(batch, c), append(numbers, i)
 		}
 		if len(batch) == 0 || len(batch) < r.width && i < n-1 {
@@ -139,23 +149,24 @@ func Edited(s schedule.Schedule, e Edit) schedule.Schedule {
 	return s
 }
 
-// shorten reduces Schedule.DurationNs, and removes the faults that would begin after that time.
-func (r *reducer) shorten() bool {
-	changed := false
-	for {
-		at := r.take(len(shares), func(i int) schedule.Schedule {
-			return Edited(r.best, func(s *schedule.Schedule) {
-				s.DurationNs = max(s.DurationNs*shares[i]/32, 1)
-				s.Faults = slices.DeleteFunc(s.Faults, func(f schedule.Fault) bool { return f.AtNs >= s.DurationNs })
-			})
-		})
-		if at < 0 {
-			return changed
-		}
-		changed = true
+// shorten tries to reduce the time with faults to each of some fractions, in 32nds, until one still fails. It removes the
+// faults that would begin after that time.
+func (r *reducer) shorten(shares ...int64) bool {
+	from := r.warmupNs(&r.best)
+	if len(r.best.Faults) == 0 || r.early(&r.best) > 0 || from >= r.best.DurationNs {
+		from = 0
 	}
+	return r.take(len(shares), func(i int) schedule.Schedule {
+		return Edited(r.best, func(s *schedule.Schedule) {
+			s.DurationNs = from + max((s.DurationNs-from)*shares[i]/32, 1)
+			s.Faults = slices.DeleteFunc(s.Faults, func(f schedule.Fault) bool { return f.AtNs >= s.DurationNs })
+		})
+	}) >= 0
 }
 
-// shares are the fractions, in 32nds, to which the method `shorten` tries to reduce the schedule's
-// DurationNs.
-var shares = []int64{4, 8, 16, 20, 24, 28, 30}
+func (r *reducer) shortenFully() (changed bool) {
+	for r.shorten(4, 8, 16, 20, 24, 28, 30) {
+		changed = true
+	}
+	return changed
+}

@@ -33,42 +33,19 @@ func triggerEdits() []func(f *schedule.Fault) {
 	}
 }
 
-// kindEdits returns changes that replace a fault by one of a weaker kind, or that simplify the fields
-// that only some kinds use.
+// kindEdits returns changes that simplify the fields that only some kinds use.
 func kindEdits() []func(f *schedule.Fault) {
-	list := []func(f *schedule.Fault){
+	return []func(f *schedule.Fault){
 		func(f *schedule.Fault) {
-			if kind := schedule.KindOf(f.Kind).Weaker; kind != "" {
-				*f = plain(kind, f)
+			if f.Kind != schedule.Clog { // which would then hold both directions
+				f.Direction = ""
 			}
 		},
-		func(f *schedule.Fault) { f.Direction = "" },
 		func(f *schedule.Fault) { f.PeriodNs = halved(f.PeriodNs) },
 		func(f *schedule.Fault) { f.DriftPPM /= 2 },
 		func(f *schedule.Fault) { f.SlowPPM /= 2 },
 		func(f *schedule.Fault) { f.Child = 0 },
 	}
-	for _, mode := range []string{"all", "prefix", "subset", "torn"} {
-		list = append(list, func(f *schedule.Fault) {
-			if f.Mode == "any" {
-				f.Mode = mode
-			}
-		})
-	}
-	return list
-}
-
-// plain converts the fault f to another kind. It keeps the time and the nodes, and omits the fields
-// that only the old kind uses.
-func plain(kind string, f *schedule.Fault) schedule.Fault {
-	p := schedule.Fault{
-		AtNs: f.AtNs, ForNs: f.ForNs, Kind: kind, Nodes: f.Nodes, Role: f.Role, Group: f.Group, Count: f.Count,
-		On: f.On, Nth: f.Nth, Where: f.Where, DelayNs: f.DelayNs, HoldsSyncs: f.HoldsSyncs, Clients: f.Clients,
-	}
-	if schedule.KindOf(kind).Damages {
-		p.Area = f.Area
-	}
-	return p
 }
 
 // linkEdits returns changes that reduce the effects of a fault on network links.

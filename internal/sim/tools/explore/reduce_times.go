@@ -8,15 +8,15 @@ import (
 
 // gapEdits returns changes that shorten the pauses between the n faults of a schedule. Each change
 // moves one fault, and all later ones, closer to the fault before it. The first fault moves closer to
-// the start of the load.
-func gapEdits(n int) []Edit {
+// the end of the warmup.
+func gapEdits(n int, warmupNs int64) []Edit {
 	var list []Edit
 	for i := range n {
 		for _, left := range []time.Duration{100 * time.Millisecond, time.Second, 2 * time.Second} {
 			list = append(list, func(s *schedule.Schedule) {
-				before := int64(0)
+				before := warmupNs
 				if i > 0 {
-					before = s.Faults[i-1].AtNs
+					before = max(before, s.Faults[i-1].AtNs)
 				}
 				earlier := max(s.Faults[i].AtNs-before-int64(left), 0)
 				for j := i; j < len(s.Faults); j++ {

@@ -2,12 +2,14 @@ package explore
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // Errors of Shrink.Run.
@@ -26,10 +28,12 @@ type Shrink struct {
 	// the one in Pool.Budget.
 	Pool Pool
 	// Oracle is the oracle whose failure is preserved. If it is empty, the first failure is
-	// preserved. A run passes even without recovery if recovery is proven to be impossible. To
+	// preserved; known failures come last. A run passes even without recovery if recovery is proven to be impossible. To
 	// shrink a run of this kind, set Oracle to Unrecoverable. The search then preserves the proof
 	// instead of a failure.
 	Oracle string
+	// Choose, unless it is nil, narrows the choice: the first failure of Oracle for which it returns true is preserved.
+	Choose func(Violation) bool
 	Time   time.Duration // real time after which the search ends; 0 means no limit
 	Runs   int           // number of runs after which the search ends; 0 means no limit
 	// Edits has the guest's own ways to make a schedule smaller.
@@ -79,6 +83,13 @@ type Shrunk struct {
 	Runs      int               `json:"runs"`
 	WallNs    int64             `json:"wallNs"`
 	Ended     string            `json:"ended"` // reason why the search ended
+
+	// Opening has the first three lines of the small schedule's story.
+	Opening story.Opening `json:"opening"`
+	// Changed has the settings of a cluster file that have other values than in the original schedule.
+	Changed []SettingChange `json:"changedSettings,omitempty"`
+	// Kept has the settings that do not have their first values. If Ended is EndedSmallest, the failure needs them.
+	Kept map[string]string `json:"keptSettings,omitempty"`
 }
 
 // The reasons why a search ended.
@@ -93,6 +104,7 @@ const (
 // result is the smallest one that was found by then.
 func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, error) {
 	search := &search{Shrink: s, crew: newCrew(s.Pool), began: time.Now()}
+	original.Shrunk, search.refused = "", map[[sha256.Size]byte]bool{}
 	defer search.crew.retire()
 	if err := search.first(ctx, original); err != nil {
 		return nil, err
@@ -118,8 +130,10 @@ func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, 
 	if ctx.Err() != nil {
 		search.found.Ended = EndedInterrupted
 	}
+	search.noteSettings(&original, &best)
+	needed := search.needsEachFault(ctx, best)
 	// Verify the result even if ctx has ended.
-	return search.verify(context.WithoutCancel(ctx), best)
+	return search.verify(context.WithoutCancel(ctx), best, needed)
 }
 
 // search is the state of Shrink.Run.
@@ -128,9 +142,12 @@ type search struct {
 	crew     *crew
 	began    time.Time
 	found    Shrunk
-	programs bool           // see Outcome.Programs
-	places   []string       // the slow places that have delayed the original run
-	wheres   map[int]string // of the original run; see Outcome.Wheres
+	kept     Violation                  // of the original run
+	known    []string                   // the known failures of that run
+	refused  map[[sha256.Size]byte]bool // digests of the candidates whose runs lack that violation
+	programs bool                       // see Outcome.Programs
+	places   []string                   // the slow places that have delayed the original run
+	wheres   map[int]string             // of the original run; see Outcome.Wheres
 	progress ShrinkProgress
 	err      error // error that ended the search; nil if it ended without an error
 }
@@ -151,21 +168,26 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 		return err
 	}
 	o := outs[0]
-	if o.Passed && (s.Oracle != Unrecoverable || o.Unrecoverable == "") {
+	if o.Passed && len(o.Known) == 0 && (s.Oracle != Unrecoverable || o.Unrecoverable == "") {
 		return ErrPasses
 	}
-	for _, v := range o.findings() {
-		if s.Oracle == "" || v.Oracle == s.Oracle {
-			s.found.Signature = SignatureOf(v)
+	all := slices.Concat(o.findings(), o.Known)
+	for _, v := range all {
+		if (s.Oracle == "" || v.Oracle == s.Oracle) && (s.Choose == nil || s.Choose(v)) {
+			s.kept, s.found.Signature = v, SignatureOf(v)
 			break
 		}
 	}
+	if s.found.Signature.Oracle == "" && s.Choose != nil {
+		return fmt.Errorf("%w the chosen check, but fails with %q", ErrPasses, SignatureOf(all[0]))
+	}
 	if s.found.Signature.Oracle == "" {
-		return fmt.Errorf("%w the oracle %s, but fails %s", ErrPasses, s.Oracle, o.Oracle())
+		return fmt.Errorf("%w the oracle %s, but fails %s", ErrPasses, s.Oracle, all[0].Oracle)
 	}
 	if s.found.Signature.Oracle != Hang {
 		s.crew.limitWall(max(candidateFactor*time.Since(began), leastCandidateLimit))
 	}
+	s.known = o.KnownNames()
 	s.programs, s.places, s.wheres = o.Programs, o.SlowPlaces, o.Wheres
 	s.found.Before = sizeOf(&original, o)
 	s.progress.Before, s.progress.Now = s.found.Before, s.found.Before
@@ -213,7 +235,10 @@ func (s *search) try(ctx context.Context, candidates []schedule.Schedule) ([]boo
 	fails := make([]bool, len(outs))
 	adopted := -1
 	for i, o := range outs {
-		fails[i] = s.found.Signature.fails(o) && (s.Accept == nil || s.Accept(candidates[i]))
+		fails[i] = s.accepts(&candidates[i], o)
+		if _, there := s.among(o); !there {
+			s.refused[sha256.Sum256(candidates[i].JSON())] = true
+		}
 		if fails[i] && adopted < 0 {
 			adopted = i
 		}
@@ -230,29 +255,32 @@ func (s *search) try(ctx context.Context, candidates []schedule.Schedule) ([]boo
 }
 
 // verify runs the smallest schedule two more times, each time in a new process. It returns an error
-// unless both runs fail with the expected signature and have the same hash.
-func (s *search) verify(ctx context.Context, best schedule.Schedule) (*Shrunk, error) {
+// unless both runs fail with the expected signature and have the same hash. If each fault is needed, it marks
+// the schedule, so that its story says so.
+func (s *search) verify(ctx context.Context, best schedule.Schedule, needed bool) (*Shrunk, error) {
 	var hash Hash
 	for i := range 2 {
 		s.crew.retire()
+		if s.crew.watch = i > 0; s.crew.watch && s.kept.Oracle != Hang {
+			s.crew.pool.Budget = s.Pool.Budget // a story takes longer than a run
+		}
 		outs, err := s.crew.run(ctx, []schedule.Schedule{best})
 		if err != nil {
 			return nil, err
 		}
 		o := outs[0]
+		v, fails := s.among(o)
 		switch {
-		case !s.found.Signature.fails(o):
+		case !fails:
 			return nil, fmt.Errorf("%w: the smallest schedule did not fail again with %q", ErrVaries, s.found.Signature)
 		case i > 0 && o.Hash != hash:
 			return nil, fmt.Errorf("%w: hashes %v and %v", ErrVaries, hash, o.Hash)
 		}
 		hash = o.Hash
 		s.found.After = sizeOf(&best, o)
-		for _, v := range o.findings() {
-			if SignatureOf(v) == s.found.Signature {
-				s.found.Message = v.Message
-				break
-			}
+		s.found.Message, s.found.Opening = v.Message, o.Opening(v)
+		if needed {
+			best.Shrunk = shrunkMark(o, v)
 		}
 	}
 	s.found.Schedule, s.found.Hash, s.found.Runs = best, hash, s.progress.Runs

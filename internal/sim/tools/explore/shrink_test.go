@@ -14,6 +14,7 @@ import (
 // crash fails, and the message contains the number of faults. If the only fault is a pause, the
 // worker dies. If there is only one client, the worker hangs. All other schedules pass.
 func scriptedRun(s *cluster.Schedule) *Outcome {
+	s.Shrunk = "" // which has no effect on a run
 	crashes := 0
 	for _, f := range s.Faults {
 		if f.Kind == cluster.Crash {

@@ -29,16 +29,16 @@ func (r *Registry) RunForText(s schedule.Schedule, rec Recording) (*Outcome, err
 
 // open tells the story of a run whether its schedule was shrunk, and then sets Openings.
 func (o *Outcome) open(s *schedule.Schedule, told *story.Story) {
-	if i := slices.IndexFunc(o.Violations, func(v Violation) bool { return s.Shrunk == shrunkMark(o, v) }); i >= 0 {
-		told.ShrunkFor = o.Violations[i].Message
+	all := slices.Concat(o.Violations, o.Known)
+	if i := slices.IndexFunc(all, func(v Violation) bool { return s.Shrunk == shrunkMark(o, v) }); i >= 0 {
+		told.ShrunkFor = all[i].Message
 	}
-	for i := range told.Violations {
-		v := &told.Violations[i]
+	for _, v := range slices.Concat(told.Violations, told.Expected) {
 		if o.Openings == nil {
 			o.Openings = map[string]story.Opening{}
 		}
 		if _, known := o.Openings[v.Message]; !known {
-			o.Openings[v.Message] = story.OpeningOf(told, v)
+			o.Openings[v.Message] = story.OpeningOf(told, &v)
 		}
 	}
 }

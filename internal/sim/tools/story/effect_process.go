@@ -69,7 +69,7 @@ func (s *Story) between(node uint64, beganNs, ns int64) (where string, activeNs 
 		if next := cameNext(done); next != nil {
 			return fmt.Sprintf("between %s and %s, which came next the time before", after, s.operation(next)), last.AtNs
 		}
-		return "between " + after + " and the end of any further write or sync", last.AtNs
+		return "after " + after + ", before any further write or sync has ended", last.AtNs
 	}
 	var last *Message
 	for i := range s.Messages {
