@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 func TestOnlyFaultsCountAsRefusals(t *testing.T) {
@@ -22,7 +23,7 @@ func TestOnlyFaultsCountAsRefusals(t *testing.T) {
 		{env.ErrIO, "input/output error"},
 		{env.ErrNoSpace, "no space left"},
 	} {
-		if got := refusal(c.err); got != c.want {
+		if got := story.Refusal(c.err); got != c.want {
 			t.Errorf("%v: got %q, want %q", c.err, got, c.want)
 		}
 	}
