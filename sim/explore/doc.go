@@ -26,7 +26,7 @@
 //     temporary name and renamed. Devices and pipes are written directly. The results file of a
 //     MutationHunt is an exception, because each result is appended to it.
 //   - Shrink accepts a smaller schedule only if it has the same failure signature: the same oracle,
-//     and the same message without numbers. The schedule that it returns gave the same hash in two
+//     the same message without numbers, and for a panic the same stack. The schedule that it returns gave the same hash in two
 //     processes. This result does not depend on the number of workers, unless the search reaches a
 //     time limit. One limit applies to the whole search. Another one applies to each run, and ends
 //     only runs that take far longer than the first run.

@@ -17,16 +17,19 @@ func (x explanation) violation(b *strings.Builder) {
 	if want := recordOf(v.Oracle).About; want != "" { // docs/reference/oracles.md has the exceptions
 		b.WriteString(story.Labelled("expected", want) + "\n")
 	}
+	_, more, _ := strings.Cut(v.Message, "\n") // such as the requests that contradict each other
+	label, indent := "got", ""
 	if meaningOf(v.Oracle) != "" { // otherwise the opening has the message
-		b.WriteString(story.Labelled("got", x.Story.named(v)) + "\n")
+		b.WriteString(story.Labelled(label, x.Story.named(v)) + "\n")
+		label, indent = "", "  "
 	}
-	if _, more, long := strings.Cut(v.Message, "\n"); long { // such as the requests that contradict each other
-		for line := range strings.Lines(story.Brief(more)) {
-			fmt.Fprintf(b, "              %s\n", strings.TrimRight(line, "\n"))
+	for _, text := range []string{story.Brief(more), v.Details} {
+		for line := range strings.Lines(text) {
+			if line = strings.TrimRight(line, "\n"); line != "" {
+				b.WriteString(story.Labelled(label, indent+line) + "\n")
+				label = ""
+			}
 		}
-	}
-	for line := range strings.Lines(v.Details) {
-		fmt.Fprintf(b, "              %s\n", strings.TrimRight(line, "\n"))
 	}
 	if v.Oracle == checker.ISRAccuracy {
 		b.WriteString(x.Story.follower(v))

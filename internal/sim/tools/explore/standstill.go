@@ -31,7 +31,7 @@ const looksAtPrograms = 2
 // remains, and no other simulation may run in this process.
 var blocked atomic.Bool
 
-// simulatedNs is the time of the last event of any run in this process. No run reads it.
+// simulatedNs is the time of the last event of the present run in this process, or 0. No run reads it.
 var simulatedNs atomic.Int64
 
 // Simulated says how far the present run of this process has come, for a status line. It is empty before its time has
@@ -98,6 +98,7 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 		out, err := elsewhere(request{Job: Job{s.Scenario, s.Seed}, Schedule: &s, LiftNs: options.LiftNs, Watch: options.Observer.Lost != nil})
 		return nil, out, err
 	}
+	defer simulatedNs.Store(0)
 	var p progress
 	options.Sink = p.watch(options.Sink)
 	ended := make(chan ending, 1)

@@ -89,7 +89,7 @@ func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 		if err != nil {
 			return fmt.Sprintf("seed %d fails: %s", f.Seed, f.Message)
 		}
-		return fmt.Sprintf("seed %d fails: %s\n%s", f.Seed, f.Message, b)
+		return fmt.Sprintf("seed %d fails:\n%s", f.Seed, b)
 	}
 	var text, errs bytes.Buffer
 	file := filepath.Join(dir, fmt.Sprintf("smallest-%d.json", f.Seed))

@@ -24,6 +24,7 @@ const (
 	harmless    harm = iota
 	delays           // something takes longer
 	interrupts       // a process ends, or a message or an operation of a disk fails
+	reverts          // a file is gone, or has an old size
 	destroys         // data is gone or wrong
 	destroysOwn      // and the violation names it
 )
@@ -89,6 +90,11 @@ func (f span) effect() effect {
 		e = effect{f.Text, destroys}
 	case schedule.KillChild:
 		e = effect{f.Text, interrupts}
+	case schedule.Silence: // what such a connection drops is not recorded
+		e = effect{fmt.Sprintf("the connections that %s had at %s stay open, but carry nothing more", f.s.machines(f.Nodes), Moment(f.AtNs)), interrupts}
+	case schedule.Reset:
+		f.untilNs = f.AtNs
+		e = cmp.Or(f.onMessages(), effect{fmt.Sprintf("the connections that %s had at %s break", f.s.machines(f.Nodes), Moment(f.AtNs)), interrupts})
 	case schedule.SlowPlaces:
 		e = f.onPlaces()
 	default:
@@ -101,7 +107,7 @@ func (f span) effect() effect {
 			e = f.onClock()
 		}
 	}
-	e.text = cmp.Or(e.text, f.Text)
+	e.text = cmp.Or(e.text, f.s.title(f.Strike)+", of which nothing more was recorded")
 	return e
 }
 

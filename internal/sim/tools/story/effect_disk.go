@@ -10,37 +10,45 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
-// onUnsynced tells of one change that a power loss has undone: one whose file the violation names, or else the oldest,
-// on which others have most likely relied.
+// onUnsynced tells of one change that a power loss has undone: the most harmful, and among equals the oldest, on which
+// others have most likely relied.
 func (f span) onUnsynced() effect {
 	var best effect
 	var bestNs int64
 	total := 0
-	named := words(f.v.Message)
 	for _, l := range f.s.losses {
 		if l.atNs != f.AtNs || !f.targets(l.node) {
 			continue
 		}
 		for _, change := range Changes(l.lost) {
 			total++
-			first := change[0]
-			e := effect{f.s.name(l.node) + " loses " + describeLost(change, f.s.file), destroys}
-			if slices.ContainsFunc(named, func(w string) bool { return isFile(w, first.Name) || isFile(w, first.To) }) {
-				e.harm = destroysOwn
-			}
-			if e.harm > best.harm || e.harm == best.harm && first.AtNs < bestNs {
-				best, bestNs = e, first.AtNs
+			if harm := f.harmOf(change[0], l.lost); harm > best.harm || harm == best.harm && change[0].AtNs < bestNs {
+				best, bestNs = effect{f.s.name(l.node) + " loses " + describeLost(change, f.s.file), harm}, change[0].AtNs
 			}
 		}
 	}
-	switch total {
-	case 0:
+	if total == 0 {
 		return f.onProcess("loses no write, but is turned off")
-	case 1:
-	default:
+	}
+	if total > 1 {
 		best.text += " (and " + Count(total-1, "more change") + ")"
 	}
 	return best
+}
+
+// harmOf rates one of the changes that a power loss has undone. Programs mostly cope with a file that returns, and do not
+// miss one that they have removed.
+func (f span) harmOf(change diskmodel.Lost, all []diskmodel.Lost) harm {
+	removes := func(l diskmodel.Lost) bool { return l.Kind == diskmodel.StepRemove && l.Name == change.Name }
+	switch {
+	case slices.ContainsFunc(words(f.v.Message), func(w string) bool { return isFile(w, change.Name) || isFile(w, change.To) }):
+		return destroysOwn
+	case change.Kind == diskmodel.StepWrite, change.Kind == diskmodel.StepRename:
+		return destroys
+	case slices.ContainsFunc(all, removes):
+		return interrupts
+	}
+	return reverts
 }
 
 // isFile reports whether a word is the name of a file, or the end of its path.

@@ -59,7 +59,7 @@ func (f span) explains(fate netmodel.Fate) bool {
 		return fate == netmodel.Held
 	case schedule.Reset:
 		return fate == netmodel.WasReset
-	case schedule.Silence, schedule.FrameLimit:
+	case schedule.FrameLimit:
 		return false
 	}
 	return fate == netmodel.CutOff

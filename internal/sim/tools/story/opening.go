@@ -78,7 +78,7 @@ func (s *Story) listFaults(faults []*runs.Strike) string {
 	}
 	var named []string
 	for _, f := range faults {
-		named = append(named, schedule.Title(&schedule.Fault{Kind: f.Kind}, s.machines(f.Nodes))+" at "+Moment(f.AtNs))
+		named = append(named, s.title(f)+" at "+Moment(f.AtNs))
 	}
 	return strings.Join(named, "; ")
 }
@@ -100,6 +100,10 @@ func CountFaults(kinds map[string]int) string {
 		return "no fault"
 	}
 	return Count(total, "fault") + ": " + strings.Join(parts, ", ")
+}
+
+func (s *Story) title(f *runs.Strike) string {
+	return schedule.Title(&schedule.Fault{Kind: f.Kind}, s.machines(f.Nodes))
 }
 
 // machines names the targets of a fault.
