@@ -5,6 +5,7 @@
 //
 //	failure.go  a known failure, and whether it matches
 //	run.go      what a run has shown
+//	timeline.go the search in its timeline
 //	text.go     a text with wildcards, or a regular expression
 //	write.go    a known failure as YAML
 package known

@@ -2,6 +2,7 @@ package known
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
@@ -32,10 +33,13 @@ type Pattern struct {
 
 	Log      []Text `json:"log,omitempty"`      // in lines of the logs, each of which begins with its machine and a colon
 	Timeline []Text `json:"timeline,omitempty"` // in lines of the timeline, which includes the logs, in this order
+	// Within, unless it is 0, is the longest time from the first of the lines of Timeline to the last.
+	Within time.Duration `json:"withinNs,omitempty"`
+	Unless []Text        `json:"unless,omitempty"` // the timeline does not have all of these in this order
 }
 
 // NeedsTimeline reports whether the pattern can only match in the process that has made the run.
-func (p *Pattern) NeedsTimeline() bool { return len(p.Log)+len(p.Timeline) > 0 }
+func (p *Pattern) NeedsTimeline() bool { return len(p.Log)+len(p.Timeline)+len(p.Unless) > 0 }
 
 // Matches reports whether the pattern describes r.Violations[i].
 func (p *Pattern) Matches(r *Run, i int) bool {
@@ -51,8 +55,8 @@ func (p *Pattern) Matches(r *Run, i int) bool {
 	if !p.NeedsTimeline() {
 		return true
 	}
-	atNs := r.told(p)
-	return atNs != nil && v.Follows(*atNs)
+	t := r.told(p)
+	return t.wanted != nil && v.Follows(*t.wanted) && (t.unwanted == nil || !v.Follows(*t.unwanted))
 }
 
 // describes checks the conditions on the violation itself.

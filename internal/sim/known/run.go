@@ -8,7 +8,6 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
@@ -22,8 +21,8 @@ type Run struct {
 	// Places has the call sites and log lines at which faults were aimed, and the call sites that were slow.
 	Places []Fact `json:"places,omitempty"`
 
-	result *runs.Result        // nil if the timeline is not known
-	seen   map[*Pattern]*int64 // see told
+	result *runs.Result      // nil if the timeline is not known
+	seen   map[*Pattern]told // see Run.told
 }
 
 // Fact is something that has happened, with the time at which it first did.
@@ -105,31 +104,4 @@ func add(facts []Fact, text string, atNs int64) []Fact {
 		return facts
 	}
 	return append(facts, Fact{text, atNs})
-}
-
-// told returns the time at which the timeline first had all that a pattern looks for in it, or nil if it never did. A run
-// may have thousands of violations and a long log, so the answer is kept.
-func (r *Run) told(p *Pattern) *int64 {
-	if atNs, done := r.seen[p]; done || r.result == nil {
-		return atNs
-	}
-	if r.seen == nil {
-		r.seen = map[*Pattern]*int64{}
-	}
-	log, ordered, notes := slices.Clone(p.Log), p.Timeline, r.result.Notes
-	for i := 0; i < len(notes) && r.seen[p] == nil; i++ {
-		line := notes[i].Text
-		if i < len(r.result.Timeline) && r.result.Timeline[i].Kind == timeline.MarkLogged { // each mark of programs has one note
-			log = slices.DeleteFunc(log, func(t Text) bool { return t.In(line) })
-		}
-		if len(ordered) > 0 && ordered[0].In(line) {
-			ordered = ordered[1:]
-		}
-		if len(log)+len(ordered) == 0 {
-			r.seen[p] = &notes[i].AtNs
-		}
-	}
-	atNs := r.seen[p]
-	r.seen[p] = atNs
-	return atNs
 }

@@ -40,6 +40,10 @@ func (f *Failure) YAML() string {
 	key("places", each(f.Places, Text.yaml)...)
 	key("log", each(f.Log, Text.yaml)...)
 	key("timeline", each(f.Timeline, Text.yaml)...)
+	if f.Within != 0 {
+		key("within", f.Within.String())
+	}
+	key("unless", each(f.Unless, Text.yaml)...)
 	return b.String()
 }
 

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -81,13 +82,14 @@ func parseKnown(path string, b []byte) (known.List, error) {
 
 func (r *reader) knownFailure(n *yaml.Node) (f known.Failure) {
 	keys := r.fields(n, "a known failure", "name: lost-write",
-		"name", "link", "reason", "oracle", "promise", "message", "function", "stack", "after", "faults", "without", "settings", "files", "places", "log", "timeline")
+		"name", "link", "reason", "oracle", "promise", "message", "function", "stack", "after", "faults", "without", "settings", "files", "places", "log", "timeline", "within", "unless")
 	f.Name, f.Link, f.Reason = r.word(keys["name"], "name"), r.word(keys["link"], "link"), r.word(keys["reason"], "reason")
 	f.Oracle = strings.ToLower(r.word(keys["oracle"], "oracle"))
 	f.Promise, f.Function = r.wanted(keys["promise"], "promise"), r.wanted(keys["function"], "function")
 	f.Message, f.Stack, f.After = r.allWanted(keys["message"], "message"), r.allWanted(keys["stack"], "stack"), r.allWanted(keys["after"], "after")
 	f.Files, f.Places = r.allWanted(keys["files"], "files"), r.allWanted(keys["places"], "places")
 	f.Log, f.Timeline = r.allWanted(keys["log"], "log"), r.allWanted(keys["timeline"], "timeline")
+	f.Within, f.Unless = r.within(keys["within"], f.Timeline), r.allWanted(keys["unless"], "unless")
 	f.Faults, f.Without = r.kindsOfFaults(keys["faults"]), slices.Concat(r.kindsOfFaults(keys["without"])...)
 	for _, e := range r.entries(keys["settings"], "settings", "members: [3, 5]") {
 		if f.Settings == nil {
@@ -116,6 +118,20 @@ func (r *reader) knownFailure(n *yaml.Node) (f known.Failure) {
 		r.fail(n, "%s would hide any failure; give it a promise, a message, a function or a stack", f.Name)
 	}
 	return f
+}
+
+// within reads the time into which the lines of a timeline must fall.
+func (r *reader) within(n *yaml.Node, timeline []known.Text) time.Duration {
+	if n == nil {
+		return 0
+	}
+	d, err := input.Duration(r.word(n, "within"))
+	if err != nil {
+		r.fail(n, "within: %w", err)
+	} else if d <= 0 || len(timeline) < 2 {
+		r.fail(n, "within needs a time such as 1s, and a timeline with at least two lines")
+	}
+	return d
 }
 
 // items returns the elements of a list, or else the value itself.

@@ -56,6 +56,10 @@ func TestWhatAPatternMatches(t *testing.T) {
 		{`log: "db: starting a compaction"`, "log: too late"},
 		{"log: [compaction, starting]", "log: power loss"},
 		{"timeline: [compaction, power loss of db, db loses]", "timeline: [power loss, compaction]"},
+		{"timeline: [compaction, db loses]\n  within: 1s", "timeline: [compaction, db loses]\n  within: 999ms"},
+		{"timeline: [db, db loses]\n  within: 1ms", "timeline: [db loses, db loses]"},
+		{"unless: [power loss, compaction]", "unless: [compaction, power loss]"},
+		{"unless: too late", "unless: db loses"},
 	} {
 		for i, condition := range c {
 			list, err := parseKnown("k.yaml", []byte(named+"message: note * is gone\n  "+condition))
@@ -77,6 +81,7 @@ func TestMistakesInKnownFailures(t *testing.T) {
 		"name: a":                                       "k.yaml:1: the file must be a list",
 		"- promise: x":                                  "needs a name",
 		"- {name: a, promise: x}":                       "needs a link or a reason",
+		named + "message: x\n  within: 1s":              "a timeline with at least two lines",
 		named + "oracle: crash":                         "would hide any failure",
 		named + `promise: "*"`:                          "matches anything",
 		named + "promise: * is gone":                    "needs quotes",
