@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,19 +15,24 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
 )
 
 // home is the folder of the systems, as seen from the root of the repository.
 const home = "test/realbugs"
 
+// knownName is the file with the patterns of a system's bugs. It is not cluster.known.yaml, because the commands of sim
+// would then let these bugs pass.
+const knownName = "known.yaml"
+
 // system is a program with known bugs, as its file bugs.yaml describes it.
 type system struct {
 	Module string // whose release is exchanged
 	Bugs   []*bug
-	// New has the bugs that were found in the newest release: for each schedule found/new-NAME.json, a regular expression
-	// like bug.Failure.
-	New map[string]string
 
+	known  known.List // from known.yaml
 	name   string
 	chosen bool // the command line has named some of its bugs, and Bugs has only these
 }
@@ -34,14 +40,11 @@ type system struct {
 // bug is a known bug, and how to recognize it.
 type bug struct {
 	ID, URL, Promise string
-	Bad, Fixed       string   // releases; Fixed is empty for an open bug
-	Failure          string   // a regular expression for "oracle: message"; empty if the bug cannot be measured
-	Story            []string // regular expressions that must all match the explanation of that failure
-	Missed           string   // where the bug gets lost, in case it is not found
+	Bad, Fixed       string // releases; Fixed is empty for an open bug
+	Missed           string // where the bug gets lost, in case it is not found
 
-	system  *system
-	failure *regexp.Regexp
-	story   []*regexp.Regexp
+	system   *system
+	patterns known.List // any of them shows the bug; there are none if it cannot be measured
 }
 
 func (s *system) path(names ...string) string {
@@ -55,7 +58,12 @@ func (b *bug) schedulePath() string { return b.system.path("found", b.ID+".json"
 
 // criteria changes whenever something does that decides whether the bug was found.
 func (b *bug) criteria() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", b.Bad, b.Fixed, b.Failure, b.Story))
+	text := fmt.Appendf(nil, "%q %q", b.Bad, b.Fixed)
+	for _, f := range b.patterns {
+		pattern, _ := json.Marshal(f.Pattern) // it has only texts and numbers
+		text = append(text, pattern...)
+	}
+	sum := sha256.Sum256(text)
 	return fmt.Sprintf("%x", sum[:6])
 }
 
@@ -72,6 +80,9 @@ func readSystems() (all []*system, err error) {
 	paths, _ := filepath.Glob(filepath.Join(home, "*", "bugs.yaml")) // the pattern is valid
 	for _, path := range paths {
 		s := &system{name: filepath.Base(filepath.Dir(path))}
+		if s.known, err = clusterfile.ReadKnown(s.path(knownName)); err != nil {
+			return nil, err
+		}
 		if err := s.read(path); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
@@ -97,32 +108,27 @@ func (s *system) read(path string) error {
 		if b == nil || !bugID.MatchString(b.ID) || slices.ContainsFunc(s.Bugs[:i], func(other *bug) bool { return other.ID == b.ID }) {
 			return fmt.Errorf("bug number %d needs an id of its own, such as the number of its issue", i+1)
 		}
-		b.system = s
-		if err := b.compile(); err != nil {
+		b.system, b.patterns = s, s.patterns(b.ID)
+		if err := b.check(); err != nil {
 			return fmt.Errorf("%s: %w", b.ID, err)
 		}
 	}
 	return nil
 }
 
-func (b *bug) compile() (err error) {
+// patterns returns the known failures that are called ID or ID/VARIANT.
+func (s *system) patterns(id string) known.List {
+	return slices.DeleteFunc(slices.Clone(s.known), func(f known.Failure) bool { return !strings.HasPrefix(f.Name+"/", id+"/") })
+}
+
+func (b *bug) check() error {
 	switch {
 	case b.URL == "" || b.Promise == "":
 		return errors.New("it needs a url and a promise")
 	case !version.MatchString(b.Bad) || b.Fixed != "" && !version.MatchString(b.Fixed):
 		return errors.New("bad and fixed must be releases such as v1.2.0; leave fixed out if the bug is open")
-	case b.Failure == "" && b.Missed == "":
-		return errors.New("it needs failure, or missed with the reason why it cannot be measured")
-	}
-	for _, text := range b.Story {
-		part, err := regexp.Compile(text)
-		if err != nil {
-			return fmt.Errorf("story: %w", err)
-		}
-		b.story = append(b.story, part)
-	}
-	if b.failure, err = regexp.Compile(b.Failure); err != nil {
-		return fmt.Errorf("failure: %w", err)
+	case len(b.patterns) == 0 && b.Missed == "":
+		return errors.New("it needs a pattern of this name in " + knownName + ", or missed with the reason why it cannot be measured")
 	}
 	return nil
 }
@@ -147,7 +153,7 @@ func choose(names []string) ([]*system, error) {
 	}
 	return slices.DeleteFunc(all, func(s *system) bool {
 		s.chosen = len(names) > 0 && !slices.Contains(names, s.name)
-		s.Bugs = slices.DeleteFunc(s.Bugs, func(b *bug) bool { return b.Failure == "" || s.chosen && !slices.Contains(names, b.String()) })
+		s.Bugs = slices.DeleteFunc(s.Bugs, func(b *bug) bool { return len(b.patterns) == 0 || s.chosen && !slices.Contains(names, b.String()) })
 		return s.chosen && len(s.Bugs) == 0
 	}), nil
 }

@@ -2,10 +2,10 @@
 // folder beside this file. README.md has the rules and the results, and "go run ./test/realbugs --help"
 // the commands.
 //
-//	bugs.go      the file bugs.yaml of a system
+//	bugs.go      the files bugs.yaml and known.yaml of a system
 //	release.go   a copy of a system with another release
 //	search.go    sweeps a release until its bugs are found
-//	story.go     decides whether a run has failed for the reason of a bug
+//	judge.go     decides whether a run has failed for the reason of a bug
 //	measure.go   the commands measure and confirm
 //	compare.go   the command compare
 //	replay.go    the command replay
@@ -56,7 +56,7 @@ type bench struct {
 }
 
 func main() {
-	if len(os.Args) == 2 && (os.Args[1] == explore.WorkerCommand || os.Args[1] == tellCommand) {
+	if len(os.Args) == 2 && (os.Args[1] == explore.WorkerCommand || os.Args[1] == judgeCommand) {
 		if err := serve(os.Args[1]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(2)
@@ -81,8 +81,8 @@ func serve(command string) error {
 		return err
 	case r == nil:
 		return fmt.Errorf("%s is only for the processes that this command starts", command)
-	case command == tellCommand:
-		return serveStories(r, os.Stdin, os.Stdout)
+	case command == judgeCommand:
+		return answer(r, os.Stdin, os.Stdout)
 	default:
 		return r.Worker(os.Stdin, os.Stdout)
 	}
@@ -93,7 +93,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	flags := pflag.NewFlagSet("realbugs", pflag.ContinueOnError)
 	flags.DurationVar(&b.budget, "budget", fullBudget, "time for the sweep of a bad release")
 	flags.Uint64Var(&b.first, "first", 1, "the first seed")
-	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out")
+	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out, and keeps a saved schedule that shows the bug")
 	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget)")
 	flags.IntVar(&b.ranges, "ranges", 5, "how many ranges of seeds compare sweeps; they begin a million apart")
 	flags.BoolVar(&b.mark, "mark", false, "replay marks each schedule as stale that does not show its bug, instead of failing")

@@ -20,7 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if last := os.Args[len(os.Args)-1]; last == explore.WorkerCommand || last == tellCommand {
+	if last := os.Args[len(os.Args)-1]; last == explore.WorkerCommand || last == judgeCommand {
 		main()
 		return
 	}
@@ -52,10 +52,16 @@ func main() {
 
 const bugs = `module: example.com/db
 bugs:
-  - {id: real, url: u, promise: p, bad: v1.0.0, fixed: v1.2.0, failure: file exists, story: [crash]}
-  - {id: unfixed, url: u, promise: p, bad: v1.0.0, fixed: v1.1.0, failure: file exists}
-  - {id: other, url: u, promise: p, bad: v1.0.0, failure: file exists, story: [a comet], missed: No comet strikes.}
+  - {id: real, url: u, promise: p, bad: v1.0.0, fixed: v1.2.0}
+  - {id: unfixed, url: u, promise: p, bad: v1.0.0, fixed: v1.1.0}
+  - {id: other, url: u, promise: p, bad: v1.0.0, missed: No comet strikes.}
   - {id: absent, url: u, promise: p, bad: v0.1.0, missed: The release is gone.}
+`
+
+const patterns = `- {name: real/1, link: u, message: no such thing}
+- {name: real/2, link: u, message: file exists, timeline: crash}
+- {name: unfixed, link: u, message: file exists}
+- {name: other, link: u, message: file exists, timeline: a comet}
 `
 
 // inRepository changes to a repository with one system, whose releases come from a folder.
@@ -85,6 +91,7 @@ func inRepository(t *testing.T) {
 	write(t, home+"/db/client/main.go", "package main\n\nfunc main() {}\n")
 	write(t, home+"/db/cluster.yaml", "servers: {db: {build: ./server}}\nclients: {c: {build: ./client}}\nfaults: crash\nduration: 2s\n")
 	write(t, home+"/db/bugs.yaml", bugs)
+	write(t, home+"/db/known.yaml", patterns)
 	write(t, pagePath, "before\n"+pageBegin+pageEnd+"after\n")
 }
 
@@ -110,7 +117,7 @@ func TestFromASweepToThePage(t *testing.T) {
 	shorttest.Skip(t)
 	inRepository(t)
 	expect(t, command(t, "db/real db/unfixed --budget 1m --shrink 10 --control 300ms"), "db/real: counts", "db/unfixed: does not count: the fixed release fails")
-	expect(t, command(t, "db/other --budget 100ms"), "db/other: not found", "its story lacks `a comet`")
+	expect(t, command(t, "db/other --budget 100ms"), "db/other: not found", "other failures")
 	expect(t, command(t, "page"), "^$")
 	page, fresh, err := pages()
 	if err != nil || page != fresh {
@@ -120,14 +127,15 @@ func TestFromASweepToThePage(t *testing.T) {
 		`real.*\[1 server; .*crash\].*v1.2.0: not in`, "unfixed.*v1.1.0: the schedule shows the bug", "No comet strikes", "The release is gone")
 	expect(t, command(t, "compare db/real --ranges 3"), "from seed 2000001", `db/real: median \d`)
 
+	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: counts") // by the saved schedule
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
-	write(t, home+"/db/bugs.yaml", strings.Replace(bugs, "[crash]", "[a flood]", 1))
+	write(t, home+"/db/known.yaml", strings.Replace(patterns, "crash", "a flood", 1))
 	expect(t, command(t, "replay db/real"), "error: .*does not show its bug")
 	expect(t, command(t, "confirm db/real"), "does not count: not measured")
 
-	expect(t, command(t, "replay db/real --mark"), "real.json: marked as stale: .*a flood.*\n$")
+	expect(t, command(t, "replay db/real --mark"), "real.json: marked as stale: the run fails otherwise.*\n$")
 	expect(t, command(t, "replay db/real"), "real.json: stale\n$")
-	write(t, home+"/db/bugs.yaml", bugs)
+	write(t, home+"/db/known.yaml", patterns)
 	_, page, _ = pages()
 	expect(t, page, "For 1 of the bugs, only an earlier simulator", `real.*\*\*stale:\*\* \[1 server`)
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
@@ -139,10 +147,10 @@ func TestANewBugMustFailInItsOwnWay(t *testing.T) {
 	inRepository(t)
 	write(t, home+"/db/server/main.go", "package main\n\nfunc main() { panic(`a comet`) }\n")
 	write(t, home+"/db/found/new-comet.json", string(new(schedule.Draw(1, 1, 1, time.Second, nil)).JSON()))
-	expect(t, command(t, "replay"), "error: .*write how it fails into bugs.yaml, as comet")
-	write(t, home+"/db/bugs.yaml", bugs+"new: {comet: a flood}\n")
+	expect(t, command(t, "replay"), "error: .*write how it fails into known.yaml, .* new-comet")
+	write(t, home+"/db/known.yaml", patterns+"- {name: new-comet, link: u, message: a flood}\n")
 	expect(t, command(t, "replay"), "error: .*the run fails otherwise: .*a comet")
-	write(t, home+"/db/bugs.yaml", bugs+"new: {comet: a comet}\n")
+	write(t, home+"/db/known.yaml", patterns+"- {name: new-comet, link: u, message: a comet}\n")
 	expect(t, command(t, "replay"), `new-comet.json: crash: .*a comet.*\n$`)
 }
 

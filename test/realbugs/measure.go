@@ -27,7 +27,7 @@ func (b *bench) measure(ctx context.Context, s *system) error {
 			}
 			fmt.Fprintf(b.out, "%v: found after %v, with seed %d\n", one, e, run.Seed)
 			found = append(found, one)
-			return one.saveWith(*run, newResult(one, e))
+			return b.found(ctx, r, one, before, newResult(one, e), *run)
 		})
 	})
 	if ctx.Err() != nil {
@@ -36,12 +36,28 @@ func (b *bench) measure(ctx context.Context, s *system) error {
 	return errors.Join(err, b.confirmAll(ctx, found))
 }
 
+// found saves a find. If the new schedule will not be shrunk, a shrunk one that still shows the bug stays, and so does
+// its control.
+func (b *bench) found(ctx context.Context, r *release, one *bug, before, now *result, run schedule.Schedule) error {
+	if b.shrinkRuns == 0 && before != nil && before.Shrunk {
+		stale, err := isStale(one.schedulePath())
+		if err != nil {
+			return err
+		}
+		if shown, _, _ := r.showsSaved(ctx, one.schedulePath(), one); shown != nil && !stale { // after an error, it is replaced
+			now.Shrunk, now.Control = true, before.Control
+			return one.save(now)
+		}
+	}
+	return one.saveWith(run, now)
+}
+
 // missed saves that a bug was not found, unless the sweep was too short to contradict what is saved.
 func (b *bench) missed(one *bug, before *result, e effort) error {
 	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
 	if before != nil && e.time() < fullBudget && (before.Search.Found || before.Search.time() > e.time()) {
 		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
-		if !before.Search.Found || e.time() < quick {
+		if e.time() < quick {
 			return nil
 		}
 		before.MissedSince = &e
@@ -90,25 +106,28 @@ func (b *bench) confirmAll(ctx context.Context, bugs []*bug) (err error) {
 	return err
 }
 
-// shrink replaces the saved schedule of a bug by a smaller one whose story still shows it.
+// shrink replaces the saved schedule of a bug by a smaller one that still shows it.
 func (b *bench) shrink(ctx context.Context, r *release, one *bug) error {
 	saved, err := one.result()
 	if err != nil {
 		return err
 	}
-	run, failures, err := r.tellSaved(ctx, one.schedulePath())
+	run, err := readSchedule(one.schedulePath())
 	if err != nil {
 		return err
 	}
-	shown, why := one.among(failures)
+	run = r.Trimmed(run)
+	shown, why, err := r.shows(ctx, run, one)
+	if err != nil {
+		return err
+	}
 	if shown == nil {
 		return fmt.Errorf("%s; measure it again", why)
 	}
 	shrink := explore.Shrink{
 		Pool: r.pool(), Oracle: shown.Oracle, Runs: b.shrinkRuns, Edits: r.Edits,
 		Accept: func(candidate schedule.Schedule) bool {
-			failures, _ := r.tell(ctx, candidate) // without failures, the candidate is refused
-			shown, _ := one.among(failures)
+			shown, _, _ := r.shows(ctx, candidate, one) // after an error, the candidate is refused
 			return shown != nil
 		},
 	}
@@ -131,11 +150,10 @@ func (b *bench) checkFixed(ctx context.Context, r *release, bugs []*bug) error {
 		if err != nil {
 			return err
 		}
-		_, failures, err := r.tellSaved(ctx, one.schedulePath())
+		shown, _, err := r.showsSaved(ctx, one.schedulePath(), one)
 		if err != nil {
 			return err
 		}
-		shown, _ := one.among(failures)
 		results[one], saved.Control = saved, &control{Replayed: shown != nil}
 		if b.control < 0 {
 			budget = max(budget, min(max(5*saved.Search.time(), time.Minute), b.budget))
@@ -171,13 +189,4 @@ func readSchedule(path string) (schedule.Schedule, error) {
 		err = fmt.Errorf("%s: %w", path, err)
 	}
 	return s, err
-}
-
-// tellSaved is tell for the schedule in a file.
-func (r *release) tellSaved(ctx context.Context, path string) (s schedule.Schedule, failures []told, err error) {
-	if s, err = readSchedule(path); err == nil {
-		s = r.Trimmed(s)
-		failures, err = r.tell(ctx, s)
-	}
-	return s, failures, err
 }

@@ -87,6 +87,9 @@ func (t *tally) row(b *bug) (string, error) {
 		}
 		if s != counted {
 			took = fmt.Sprintf("**%s** (%s)", why, took)
+			if r.MissedSince != nil {
+				took += fmt.Sprintf("; now not in %v", r.MissedSince)
+			}
 		} else if r.MissedSince != nil {
 			took = fmt.Sprintf("earlier: %s; now not in %v", took, r.MissedSince)
 		} else if r.Search.time() <= quick {

@@ -42,9 +42,11 @@ func (b *bench) open(ctx context.Context, s *system, version string) (r *release
 	return r, nil
 }
 
-// pool has one worker. Its limit of real time is generous, because results must not depend on the load of the machine.
-func (r *release) pool() explore.Pool {
-	return explore.Pool{Command: r.SelfCommand, Workers: 1, Budget: explore.Budget{Wall: 10 * time.Minute, MemoryBytes: explore.DefaultBudget().MemoryBytes}}
+// pool has one worker, for which some bugs are known failures. Its limit of real time is generous, because results must not depend on the load of the machine.
+func (r *release) pool(bugs ...*bug) explore.Pool {
+	knowing := *r.Registry
+	knowing.Known = patternsOf(bugs)
+	return explore.Pool{Command: knowing.SelfCommand, Workers: 1, Budget: explore.Budget{Wall: 10 * time.Minute, MemoryBytes: explore.DefaultBudget().MemoryBytes}}
 }
 
 var clientBuild = regexp.MustCompile(`(build:\s*["']?)\./client\b`)

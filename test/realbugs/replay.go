@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -45,15 +44,12 @@ func (b *bench) replay(ctx context.Context, s *system) error {
 
 // newBug returns the bug that a schedule found/new-NAME.json must show.
 func (s *system) newBug(path string) (*bug, error) {
-	name := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(path), "new-"), ".json")
-	if s.New[name] == "" {
-		return nil, fmt.Errorf("%s: write how it fails into bugs.yaml, as %s below the key new", path, name)
+	name := strings.TrimSuffix(filepath.Base(path), ".json")
+	patterns := s.patterns(name)
+	if len(patterns) == 0 {
+		return nil, fmt.Errorf("%s: write how it fails into %s, as a known failure with the name %s", path, knownName, name)
 	}
-	failure, err := regexp.Compile(s.New[name])
-	if err != nil {
-		return nil, fmt.Errorf("bugs.yaml: new: %s: %w", name, err)
-	}
-	return &bug{failure: failure}, nil
+	return &bug{patterns: patterns}, nil
 }
 
 // replayOne returns an error unless the schedule in a file shows a bug, or is stale.
@@ -66,11 +62,10 @@ func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug
 		fmt.Fprintf(b.out, "%s: stale\n", path)
 		return nil
 	}
-	_, failures, err := r.tellSaved(ctx, path)
+	shown, why, err := r.showsSaved(ctx, path, one)
 	if err != nil {
 		return err
 	}
-	shown, why := one.among(failures)
 	if shown == nil && b.mark {
 		fmt.Fprintf(b.out, "%s: marked as stale: %s\n", path, why)
 		return setStale(path, true)
@@ -78,6 +73,6 @@ func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug
 	if shown == nil {
 		return fmt.Errorf("%s does not show its bug: %s\n  see: sim explain %s %s --all\n  after a change of the programs, of Go or of the simulator, measure the bug again, or add --mark", path, why, r.File, path)
 	}
-	fmt.Fprintf(b.out, "%s: %s\n", path, firstLine(failureText(shown.Oracle, shown.Message)))
+	fmt.Fprintf(b.out, "%s: %s\n", path, summary(shown))
 	return nil
 }

@@ -29,7 +29,8 @@ type result struct {
 	Shrunk  bool     `json:"shrunk,omitempty"`
 	Control *control `json:"control,omitempty"`
 
-	// MissedSince is a later sweep that has not found the bug. It was long enough to show that the bug is not found quickly.
+	// MissedSince is a later sweep that has not found the bug. It was too short to replace Search, but long enough to show
+	// that the bug is not found quickly.
 	MissedSince *effort `json:"missedSince,omitempty"`
 }
 
@@ -114,7 +115,7 @@ func (s *system) results() (map[string]*result, error) {
 	return all, nil
 }
 
-// result returns the saved result. It is nil if there is none for today's releases and regular expressions.
+// result returns the saved result. It is nil if there is none for today's releases and patterns.
 func (b *bug) result() (*result, error) {
 	all, err := b.system.results()
 	if r := all[b.ID]; r != nil && r.Criteria == b.criteria() {

@@ -52,7 +52,7 @@ type sweep struct {
 }
 
 // search runs one seed after the other, until it has found all bugs or has used its budget. It calls done once for
-// each bug, with the schedule if it was found. The time to check the story of a failure does not count.
+// each bug, with the schedule if it was found. The time to repeat such a run does not count.
 func (b *bench) search(ctx context.Context, r *release, bugs []*bug, first uint64, budget time.Duration, done func(*bug, effort, *schedule.Schedule) error) error {
 	s := &sweep{release: r, left: slices.Clone(bugs), first: first, others: map[string][]uint64{}}
 	defer s.printOthers(b)
@@ -81,7 +81,7 @@ func (s *sweep) effort(found bool) effort {
 	return effort{s.first, s.seeds, s.used.Milliseconds(), found}
 }
 
-// stretch runs seeds for some seconds, or until a failure looks like that of a bug. Then it ends the worker, because
+// stretch runs seeds for some seconds, or until a run shows one of the bugs. Then it ends the worker, because
 // only then does the system tell how much time the worker and its programs have used.
 func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -100,11 +100,9 @@ func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, 
 		}
 	}
 	before := childrenTime()
-	err = explore.Each(ctx, new(s.pool()), jobs, func(job explore.Job, o *explore.Outcome) bool {
+	err = explore.Each(ctx, new(s.pool(s.left...)), jobs, func(job explore.Job, o *explore.Outcome) bool {
 		s.seeds++
-		for _, v := range o.Violations {
-			suspect = suspect || slices.ContainsFunc(s.left, func(b *bug) bool { return b.failure.MatchString(failureText(v.Oracle, v.Message)) })
-		}
+		suspect = len(o.Known) > 0
 		if !suspect && len(o.Violations) > 0 {
 			what := firstLine(explore.SignatureOf(o.Violations[0]).String())
 			s.others[what] = append(s.others[what], job.Seed)
@@ -116,30 +114,24 @@ func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, 
 	return suspect, cmp.Or(err, ctx.Err())
 }
 
-// judge repeats the last seed, and calls done for each bug that its story shows.
+// judge repeats the last seed for each bug, and calls done for those that it shows.
 func (s *sweep) judge(ctx context.Context, done func(*bug, effort, *schedule.Schedule) error) error {
 	seed := s.first + s.seeds - 1
 	run := s.Scenarios[0].Schedule(seed)
-	failures, err := s.tell(ctx, run)
-	if err != nil {
-		return fmt.Errorf("seed %d: %w", seed, err)
-	}
 	var left []*bug
 	for _, b := range s.left {
-		shown, why := b.among(failures)
-		if shown != nil {
-			if err := done(b, s.effort(true), &run); err != nil {
-				return err
-			}
-			continue
+		shown, _, err := s.shows(ctx, run, b)
+		if err != nil {
+			return fmt.Errorf("seed %d: %w", seed, err)
 		}
-		left = append(left, b)
-		if len(failures) == 0 {
-			why = "the run has failed, but passes when it is repeated"
-		} else if !slices.ContainsFunc(failures, func(f told) bool { return b.failure.MatchString(failureText(f.Oracle, f.Message)) }) {
-			continue
+		if shown == nil {
+			left = append(left, b)
+		} else if err := done(b, s.effort(true), &run); err != nil {
+			return err
 		}
-		what := fmt.Sprintf("not %s: %s", b.ID, why)
+	}
+	if len(left) == len(s.left) {
+		const what = "the run has shown a bug, but does not when it is repeated"
 		s.others[what] = append(s.others[what], seed)
 	}
 	s.left = left

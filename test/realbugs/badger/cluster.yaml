@@ -10,6 +10,8 @@ settings:
   compress: ["true", "false"]
   encrypt: ["false", "true"]
   compact-on-close: ["false", "true"]
+  warmup: [0s, 0s, 0s, 2s] # with it, the store has files before the first fault
+  filesystem: [journaling, journaling, journaling, posix]
 servers:
   store:
     build: ./server
@@ -21,3 +23,5 @@ clients:
   client:
     build: ./client
     args: store:8080
+warmup: ${warmup}
+filesystem: ${filesystem}

@@ -10,6 +10,8 @@ settings: # shrinking tries the first values, which are etcd's defaults
   progress-ms: [600000, 500]
   corrupt-check-ms: [0, 0, 0, 1000]
   pre-vote: [true, true, false]
+  warmup: [3s, 3s, 3s, 0s] # without it, a crash during its very first start can leave a member unusable
+  filesystem: [journaling, journaling, journaling, posix]
 servers:
   etcd:
     build: go.etcd.io/etcd/server/v3@v3.7.5
@@ -47,7 +49,8 @@ clients:
     build: ./client
     args: ${each etcd ${name}:2379}
 faults: [usual, full-disk]
-warmup: 3s # a crash during its very first start can leave a member unusable
+warmup: ${warmup}
+filesystem: ${filesystem}
 duration: ${duration}
 sectors: atomic # etcd does not start again if a power loss has torn a sector of its log
 settle: 20m # the client gives up sooner, and says what it has waited for

@@ -5,6 +5,8 @@ settings:
   encryption: ["", "", "", "", "", "key: secret"]
   damage: [none, none, minority]
   duration: [20s, 20s, 20s, 20s, 45s, 150s] # elections take 4 to 9 s, and snapshots and syncs come every two minutes
+  warmup: [10s, 10s, 10s, 0s] # the servers find each other, and elect their first leader
+  filesystem: [journaling, journaling, journaling, posix]
 servers:
   nats:
     build: github.com/nats-io/nats-server/v2@v2.15.3
@@ -31,6 +33,7 @@ clients:
 faults: [usual, rot, lost-end]
 damage: ${damage}
 sectors: atomic
-warmup: 10s # the servers find each other, and elect their first leader
+warmup: ${warmup}
+filesystem: ${filesystem}
 duration: ${duration}
 settle: 15m

@@ -5,6 +5,8 @@ settings:
   max-bytes-per-file: [104857600, 100000, 5000]
   sync-every: [2500, 20, 1]
   sync-timeout: [2s, 200ms]
+  warmup: [1s, 1s, 1s, 0s] # nsqd saves its list of channels after it has answered
+  filesystem: [journaling, journaling, journaling, posix] # only matters if you add power-loss
 servers:
   nsqd:
     build: github.com/nsqio/nsq/apps/nsqd@v1.3.0
@@ -19,6 +21,7 @@ clients:
     args: --host nsqd --mem-queue-size ${mem-queue-size}
 # NSQ promises nothing if the operating system or the disk fails, so there are no power losses.
 faults: [crash, stop, pause, slow-places, client-cut, reset, silence, clog, degrade, slow-disk, stall-disk, drift]
-warmup: 1s # nsqd saves its list of channels after it has answered
+warmup: ${warmup}
+filesystem: ${filesystem}
 duration: ${duration}
 settle: 3m

@@ -13,6 +13,8 @@ settings:
   rpcs-in-flight: [2, 2, 1, 16]
   rpc-timeout: [10s, 1s]
   pre-vote: ["true", "true", "false"]
+  warmup: [1s, 1s, 1s, 0s] # BootstrapCluster does not promise to survive a crash
+  filesystem: [journaling, journaling, journaling, posix]
 servers:
   raft:
     build: ./server
@@ -28,6 +30,7 @@ clients:
     build: ./client
     args: ${each raft ${name}}
 faults: [usual, flap, bridge, full-disk, fail-sync, sync-errors]
-warmup: 1s # BootstrapCluster does not promise to survive a crash
+warmup: ${warmup}
+filesystem: ${filesystem}
 duration: ${duration}
 settle: 10m
