@@ -24,7 +24,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 )
 
-// layer returns an archive. Its entries are written as dir/, file=text, link->target or name=>other for a hard link.
+// layer returns an archive. Its entries are written as dir/, file=text, pipe|, link->target or name=>other for a hard link.
 // Behind a space, the mode and the owner may follow.
 func layer(entries ...string) []byte {
 	var out bytes.Buffer
@@ -37,6 +37,8 @@ func layer(entries ...string) []byte {
 			h.Typeflag, h.Name, h.Linkname = tar.TypeSymlink, name, target
 		} else if name, target, is := strings.Cut(e, "=>"); is {
 			h.Typeflag, h.Name, h.Linkname = tar.TypeLink, name, target
+		} else if name, is := strings.CutSuffix(e, "|"); is {
+			h.Typeflag, h.Name = tar.TypeFifo, name
 		} else {
 			h.Name, text, _ = strings.Cut(e, "=")
 			h.Size = int64(len(text))
@@ -119,6 +121,7 @@ func TestLayersAreApplied(t *testing.T) {
 		"the type changes":           {[]string{"d/a=1", "f=2", "l->d"}, []string{"d=3", "f/", "l/"}, "d=3, f/, l/"},
 		"hard links":                 {[]string{"a=1", "b=>a"}, []string{"c=>./b"}, "a=1++, b=1++, c=1++"},
 		"a hard link keeps the file": {[]string{"a=1", "b=>a", "c=>a"}, []string{"a=2", ".wh.c"}, "a=2, b=1"},
+		"a hard link to a pipe":      {[]string{"p|", "q=>p", "r=>./q"}, []string{"p=1", "s=>p"}, "p=1+, s=1+"},
 		"a link is followed":         {[]string{"usr/lib/", "lib->usr/lib"}, []string{"lib/a=1"}, "lib->usr/lib, usr/, usr/lib/, usr/lib/a=1"},
 		"a link is not written to":   {[]string{"a=1", "l->a"}, []string{"l=2"}, "a=1, l=2"},
 		"paths end at the root":      {[]string{"../../a=1", "up->../../.."}, []string{"up/b=2"}, "a=1, b=2, up->../../.."},

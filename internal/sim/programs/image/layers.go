@@ -86,10 +86,13 @@ type unpacker struct {
 	dir     string // gets the contents of the files
 	root    *File
 	layer   int
-	numbers int // the last File.Number
+	numbers int             // the last File.Number
+	dropped map[string]bool // the paths of devices and named pipes
 }
 
-func newUnpacker(dir string) *unpacker { return &unpacker{dir: dir, root: newFolder()} }
+func newUnpacker(dir string) *unpacker {
+	return &unpacker{dir: dir, root: newFolder(), dropped: map[string]bool{}}
+}
 
 func newFolder() *File {
 	return &File{Mode: fs.ModeDir | 0o755, Time: time.Unix(0, 0).UTC(), Children: map[string]*File{}}
@@ -141,7 +144,12 @@ func (u *unpacker) add(h *tar.Header, content io.Reader) error {
 	}
 	f := &File{Mode: h.FileInfo().Mode(), UID: uint32(h.Uid), GID: uint32(h.Gid), Time: h.ModTime.UTC()}
 	f.Mode &^= fs.ModeType
-	switch h.Typeflag {
+	kind := h.Typeflag
+	if kind == tar.TypeLink && u.dropped[path.Clean("/"+h.Linkname)] {
+		kind = tar.TypeFifo // it is dropped, too
+	}
+	delete(u.dropped, dir+base)
+	switch kind {
 	case tar.TypeDir:
 		f.Mode, f.Children = f.Mode|fs.ModeDir, map[string]*File{}
 		if old := parent.Children[base]; old != nil && old.Mode.IsDir() {
@@ -158,6 +166,7 @@ func (u *unpacker) add(h *tar.Header, content io.Reader) error {
 		err = u.store(f, content)
 	default:
 		delete(parent.Children, base)
+		u.dropped[dir+base] = true
 		return nil
 	}
 	f.layer, parent.Children[base] = u.layer, f
