@@ -65,6 +65,9 @@ func (use *imageUse) command(args []string) []string {
 	if len(args) == 0 {
 		args = config.Cmd
 	}
+	if slices.Equal(config.Entrypoint, []string{""}) { // a Dockerfile removes the entry point of its base so
+		return args
+	}
 	return slices.Concat(config.Entrypoint, args)
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -133,5 +135,13 @@ func TestOnlyServersWithRunLoseChildren(t *testing.T) {
 		if got != want && !strings.HasSuffix(got, ": "+want) {
 			t.Errorf("%s: %s", servers, got)
 		}
+	}
+}
+
+func TestAnEntryPointOfOneEmptyWordIsNone(t *testing.T) {
+	config := image.Config{Entrypoint: []string{""}, Cmd: []string{"serve"}}
+	use := imageUse{Container: &whole.Container{Image: &image.Image{Config: config}}}
+	if got := use.command(nil); !slices.Equal(got, config.Cmd) {
+		t.Errorf("the command is %q", got)
 	}
 }

@@ -93,6 +93,17 @@ func TestPathsAreRelativeToTheClusterFile(t *testing.T) {
 	}
 }
 
+func TestWhatDockerIgnoresIsLeftOut(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "compose.yaml", `services: {db: {image: db, entrypoint: [""], command: serve, volumes: [{type: tmpfs, target: /dev/shm}]}}`)
+	if _, err := simInit(t); err != nil {
+		t.Fatal(err)
+	}
+	if got := read(t, "cluster.yaml"); !strings.HasSuffix(got, "  db:\n    image: db\n    run: [serve]\n") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
 func TestMistakesAreNamedAndOverwriteNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if _, err := simInit(t); err == nil || !strings.Contains(err.Error(), "no compose.yaml") {

@@ -63,6 +63,9 @@ func (g *group) volume(c contents, v types.ServiceVolumeConfig) {
 			g.note("%s lacks the data of the external volume %s.", at, v.Source)
 		}
 	case types.VolumeTypeTmpfs:
+		if at == "/dev/shm" { // a machine has it in memory
+			return
+		}
 		g.note("%s is on the disk, so a restart does not empty it.", at)
 	default:
 		g.note("%s is left out, because it is a volume of the type %s.", at, v.Type)

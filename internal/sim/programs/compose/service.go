@@ -51,6 +51,9 @@ func (g *group) image() {
 }
 
 func (g *group) command() {
+	if slices.Equal(g.Entrypoint, []string{""}) { // Docker takes this for none
+		g.Entrypoint = types.ShellCommand{}
+	}
 	whole := slices.Concat(g.Entrypoint, g.Command)
 	switch {
 	case g.Entrypoint == nil && len(g.Command) > 0:
