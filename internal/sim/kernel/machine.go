@@ -22,7 +22,7 @@ type Host struct {
 	IP   netip.Addr
 	Addr netmodel.Addr
 
-	Aliases []string // further names, which other hosts may have, too
+	Aliases []string // further names; one that several hosts have leads to the first
 }
 
 // Config connects a machine to the simulated world. All functions must be set.

@@ -97,11 +97,15 @@ func faccessat(p *Process, c *Call, e entry) unix.Errno {
 
 // restamp changes the attributes of a file. Special files keep theirs.
 func (p *Process) restamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
-	e = p.current(e)
-	err := p.owns(e)
-	if err == 0 {
-		e, err = p.copyUp(e)
+	if err := p.owns(p.current(e)); err != 0 {
+		return err
 	}
+	return p.changeStamp(e, change)
+}
+
+// changeStamp is restamp for a process that need not be the owner.
+func (p *Process) changeStamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
+	e, err := p.copyUp(p.current(e))
 	if err == 0 && e.onDisk {
 		stamp := e.inode.Info().Stamp
 		change(&stamp)
@@ -148,7 +152,10 @@ func fchownat(p *Process, c *Call, e entry) unix.Errno {
 func utimensat(p *Process, c *Call, e entry) unix.Errno {
 	switch changed := ValueOf[[2]unix.Timespec](c.In[2])[1]; {
 	case c.Args[2] == 0 || changed.Nsec == unix.UTIME_NOW:
-		return p.restamp(e, func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
+		if now := p.current(e); p.owns(now) != 0 && p.may(now, unix.W_OK) != 0 {
+			return unix.EACCES
+		}
+		return p.changeStamp(e, func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
 	case changed.Nsec == unix.UTIME_OMIT:
 	case changed.Nsec < 0 || changed.Nsec >= int64(time.Second):
 		return unix.EINVAL

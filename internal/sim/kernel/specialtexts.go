@@ -27,12 +27,17 @@ func specialTexts(p *Process) map[string]func() string {
 		"etc/hosts": func() string {
 			var hosts strings.Builder
 			hosts.WriteString("127.0.0.1 localhost\n")
+			taken := map[string]bool{} // resolvers differ in what they make of several lines with one name
 			for _, h := range p.Hosts {
 				fmt.Fprintln(&hosts, h.IP, h.Name)
+				taken[strings.ToLower(h.Name)] = true
 			}
-			for _, h := range p.Hosts { // the first line with a name counts
+			for _, h := range p.Hosts {
 				for _, alias := range h.Aliases {
-					fmt.Fprintln(&hosts, h.IP, alias)
+					if !taken[strings.ToLower(alias)] {
+						fmt.Fprintln(&hosts, h.IP, alias)
+					}
+					taken[strings.ToLower(alias)] = true
 				}
 			}
 			return hosts.String()
