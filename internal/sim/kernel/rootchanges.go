@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"bytes"
 	"cmp"
 	"io/fs"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -89,6 +91,20 @@ func (p *Process) copyUp(e entry) (entry, unix.Errno) {
 	}
 	place(p.Disk, f)
 	return p.find(e.name), 0
+}
+
+// IsCopied reports whether a file of a disk has the content of the Root's file with the same name. The Root may be nil.
+func (r *Root) IsCopied(d *diskmodel.Disk, name string) bool {
+	s := r.lookup(name)
+	if s == nil || s.host.content == nil {
+		return false
+	}
+	now, _ := d.ReadRaw(name)
+	if int64(len(now)) != s.host.size {
+		return false
+	}
+	original, err := os.ReadFile(s.host.path)
+	return err == nil && bytes.Equal(now, original)
 }
 
 // detach leaves a name to the disk alone, so that the disk can remove or replace it.

@@ -19,6 +19,8 @@ type Run struct {
 
 	// SlowChanged is called when a fault has changed what Machine.Slow returns for a server. The guest may set it.
 	SlowChanged func(server *Machine)
+	// Suspicion returns a clause to add to the message of a run that does not settle, or "". The guest may set it.
+	Suspicion func() string
 
 	w        *world.World
 	settings Settings
@@ -46,7 +48,7 @@ func New(w *world.World, names timeline.Names, s Settings) *Run {
 	if s.Violate == nil {
 		s.Violate = w.Found.ViolateWith
 	}
-	r := &Run{w: w, settings: s, SlowChanged: func(*Machine) {}}
+	r := &Run{w: w, settings: s, SlowChanged: func(*Machine) {}, Suspicion: func() string { return "" }}
 	r.names.Machines = names.Machines
 	for _, m := range w.Machines {
 		r.Servers = append(r.Servers, &Machine{Host: m, Name: names.Of(m.Addr()), Server: m, run: r})
@@ -99,7 +101,8 @@ func (r *Run) recover() {
 	problem, settled := w.Settle(w.Load.Unsettled, func(sim.Time) sim.Time { return r.deadline })
 	switch {
 	case !settled:
-		w.Found.ViolateWith(checker.Convergence, fmt.Sprintf("%s, %v after the faults", problem, time.Duration(limit)), w.Load.Stacks())
+		message := fmt.Sprintf("%s, %v after the faults%s", problem, time.Duration(limit), r.Suspicion())
+		w.Found.ViolateWith(checker.Convergence, message, w.Load.Stacks())
 	case !w.Found.Failed():
 		w.Mark(timeline.Mark{Kind: timeline.MarkConverged})
 	}

@@ -80,7 +80,7 @@ func TestAProgramWithCgoIsTraced(t *testing.T) {
 func TestLaterGroupsWaitForAServerThatRunsOnce(t *testing.T) {
 	inCopy(t)
 	const file = `servers:
-  migrate: {run: "sleep 1; echo migrated; exit 0", once: true}
+  migrate: {prepare: echo migrated > /text, run: "sleep 1; read text < /text; echo $text; exit 0", once: true}
   db: {run: "echo serves; exec sleep 99", count: 2, aliases: [db, db.example.com]}
 clients:
   c: {run: "getent ahostsv4 db.example.com | head -1; getent hosts db-2; exit 3"}

@@ -34,6 +34,15 @@ func TestOneChildIsKilledAndItsParentGoesOn(t *testing.T) {
 	}
 }
 
+func TestKillsAtOneInstantChooseDifferentChildren(t *testing.T) {
+	kill := killChild(time.Second, 0)
+	c := cluster(shell(`sleep 3 & old=$!; sleep 3 & young=$!; wait $old; a=$?; wait $young; echo $a $?; exec sleep 9999`))
+	r := simulate(t, c, 1, 5*time.Second, kill, kill, kill)
+	if got := printed(r, "server"); r.Faults[schedule.KillChild] != 2 || len(r.Missed) != 1 || !strings.HasSuffix(got, "137 137\n") {
+		t.Errorf("%v, %q; the parent prints %q", r.Faults, r.Missed, got)
+	}
+}
+
 func TestAKillWithoutAChildIsNotCounted(t *testing.T) {
 	kill, atLine := killChild(time.Second, 0), killChild(0, 0)
 	atLine.On = schedule.OnLog

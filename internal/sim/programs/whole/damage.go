@@ -15,7 +15,7 @@ type Damage int
 // The values of Damage.
 const (
 	DamageAny      Damage = iota
-	DamageMinority        // fewer than half of them
+	DamageMinority        // fewer than half of those that keep running
 	DamageNone
 )
 
@@ -23,7 +23,8 @@ const (
 func (c *Cluster) mostDamaged() int {
 	switch c.Damage {
 	case DamageMinority:
-		return (len(c.Servers) - 1) / 2
+		lasting := slices.DeleteFunc(slices.Clone(c.Servers), func(m Machine) bool { return m.Once })
+		return (len(lasting) - 1) / 2
 	case DamageNone:
 		return 0
 	default:
@@ -39,13 +40,17 @@ func withoutDamage(kinds []string) []string {
 }
 
 // ownFiles is an atlas that spares the files which a server was given, until it changes them. They are mostly its
-// configuration, and no server promises to work with a damaged one.
+// configuration and its programs, and no server promises to work with damaged ones.
 type ownFiles struct {
 	world.Atlas
 	servers []Machine
+	isCopy  func(m *world.Machine, file string) bool // of a real file or one of the image, as chown makes it
 }
 
 func (a ownFiles) Sectors(f *schedule.Fault, m *world.Machine, file string) []world.Sector {
+	if a.isCopy(m, file) {
+		return nil
+	}
 	for _, given := range a.servers[m.ID-1].Files {
 		if path.Clean("/" + given.Path)[1:] != file {
 			continue

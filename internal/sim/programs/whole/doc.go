@@ -8,6 +8,8 @@
 //	traced.go    programs of any language, and what they see of the real machine
 //	prepare.go   the command that makes a machine's first disk; ready.go has the one that a run waits for
 //	log.go       what it prints
+//	warnings.go  what the simulator refuses or ignores
+//	retries.go   what it keeps trying in vain
 //	files.go     what the timeline says about its files
 //	ends.go      how a process has ended
 //	faults.go    slow places, upgrades, killed children and faults at calls

@@ -36,6 +36,16 @@ func (r *run) ended(p *process) {
 	m.Exit(e)
 }
 
+// cannotStart is called if a program cannot be loaded. If a fault has damaged the disk, from which it may come, that counts
+// as an exit. Otherwise the run has no result.
+func (r *run) cannotStart(m *machine, err error) {
+	if m.server != nil && m.Versions[m.version].Traced && m.rules.DiskIsBad() {
+		m.rules.Exit(programs.End{Kind: programs.Failed, How: "exits, because " + err.Error()})
+		return
+	}
+	r.abandon(fmt.Errorf("%s: %w", m.Name, err))
+}
+
 // noticeHopeless ends the run if a server cannot start although no fault has happened. Otherwise the others would wait
 // for it until the time to settle is over.
 func (p *process) noticeHopeless(e programs.End) {

@@ -30,13 +30,15 @@ func (r *run) defineFaults() {
 }
 
 // child returns the process that a fault of the kind KillChild would kill now, or nil. All descendants of the first process
-// count, also those whose parent has exited.
+// count, also those whose parent has exited, unless another fault has chosen them.
 func (r *run) child(f *schedule.Fault, target *world.Machine) *kernel.Process {
 	p := r.of(target).process
 	if p == nil || target.Paused() {
 		return nil
 	}
-	children := slices.DeleteFunc(p.system.Processes(), func(other *kernel.Process) bool { return other == p.first || other.Origin() != p.first })
+	children := slices.DeleteFunc(p.system.Processes(), func(other *kernel.Process) bool {
+		return other == p.first || other.Origin() != p.first || slices.Contains(p.victims, other)
+	})
 	if len(children) == 0 {
 		return nil
 	}
@@ -53,8 +55,9 @@ func (r *run) nameChild(f *schedule.Fault, target *world.Machine) string {
 
 func (r *run) killChildren(w *world.World, f *schedule.Fault, targets []*world.Machine) {
 	for _, target := range targets {
-		child := r.child(f, target)
-		r.of(target).rules.LosesChild()
+		m, child := r.of(target), r.child(f, target)
+		m.process.victims = append(m.process.victims, child)
+		m.rules.LosesChild()
 		// A fault can begin within an operation of the disk, which must not lose its files.
 		w.Kernel.After(0, func() { child.Signal(syscall.SIGKILL) })
 	}

@@ -4,10 +4,7 @@ package whole
 
 import (
 	"bytes"
-	"fmt"
-	"os"
 	"strings"
-	"sync"
 
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -116,26 +113,4 @@ func (p *process) crash() (line, all string) {
 	all = string(p.log.runtime[at:])
 	line, _, _ = strings.Cut(all, "\n")
 	return line, all
-}
-
-// warned has the refusals that this process of the simulator has printed.
-var warned sync.Map
-
-// refuse reports something that the simulator does not offer.
-func (p *process) refuse(what string, caller func() string) { p.warn("refuses "+what, caller) }
-
-// ignore reports an option that has no effect in the simulator.
-func (p *process) ignore(what string, caller func() string) { p.warn("ignores "+what, caller) }
-
-// warn says once what the simulator does differently from Linux.
-func (p *process) warn(what string, caller func() string) {
-	if p.r.refused[what] {
-		return
-	}
-	p.r.refused[what] = true
-	text := fmt.Sprintf("the simulator %s; the caller is %s", what, caller())
-	p.r.tell(p.m, timeline.MarkLogged, text)
-	if _, before := warned.LoadOrStore(what, true); !before {
-		fmt.Fprintf(os.Stderr, "sim: %s: %s\n", p.m.Name, text)
-	}
 }

@@ -77,7 +77,7 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 func runPrepare(m Machine, cache string) ([]kernel.File, error) {
 	const limit = 10 * time.Minute
 	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env, Image: m.Versions[0].Image}}
-	m.Prepare, m.Ready = nil, nil
+	m.Prepare, m.Ready, m.Once = nil, nil, false
 	c := &Cluster{Clients: []Machine{m}, Cache: cache}
 	s := schedule.Defaults(0)
 	s.Nodes, s.Faults = 0, nil
@@ -96,7 +96,7 @@ func runPrepare(m Machine, cache string) ([]kernel.File, error) {
 	case len(violations) > 0:
 		return nil, fmt.Errorf("prepare: %s\n%s", violations[0].Message, violations[0].Details)
 	case !ends:
-		return nil, fmt.Errorf("prepare: the command of %s does not end\n%s", m.Name, r.stacks())
+		return nil, fmt.Errorf("prepare: the command of %s does not end%s\n%s", m.Name, client.retries(), r.stacks())
 	}
 	return r.processes[0].system.Files(), nil
 }

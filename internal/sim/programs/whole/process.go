@@ -4,7 +4,6 @@ package whole
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -27,9 +26,11 @@ type process struct {
 	program *Program
 	seed    uint64
 	traced  kernel.Driver // nil until it is needed
-	files   *kernel.Root
 	log     log
 	last    kernel.Exit // once the program has ended
+
+	victims []*kernel.Process // the children that faults have chosen to kill
+	inVain  []*tries
 }
 
 const (
@@ -54,12 +55,12 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		devices[path] = func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply, built(v.Binary)) }
 	}
 	var err error
-	if p.files, err = p.root(); err != nil {
+	if m.root, err = p.root(); err != nil {
 		r.abandon(err)
 		return
 	}
 	if v.Image != nil {
-		p.files.FurnishImage(disk, slices.Concat(folders, m.files))
+		m.root.FurnishImage(disk, slices.Concat(folders, m.files))
 	} else {
 		kernel.Furnish(disk, m.user(v), slices.Concat(folders, m.files))
 	}
@@ -80,7 +81,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	}
 	if err := p.startFirst(); err != nil {
 		p.system.Close()
-		r.abandon(fmt.Errorf("%s: %w", m.Name, err))
+		r.cannotStart(m, err)
 		return
 	}
 	m.process, r.processes = p, append(r.processes, p)
@@ -159,9 +160,11 @@ func (m *machine) kill() {
 }
 
 func (p *process) connection(text string) {
-	if strings.HasPrefix(text, timeline.ConnectsTo) {
+	if address, is := strings.CutPrefix(text, timeline.ConnectsTo); is {
 		p.r.connections++
+		p.r.reached[address] = true
 	}
+	p.noticeClosedPort(text)
 	p.r.tell(p.m, timeline.MarkConnection, text)
 }
 

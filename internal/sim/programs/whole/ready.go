@@ -70,6 +70,7 @@ func (r *run) awaitReady(starting []*machine) bool {
 }
 
 func (r *run) notReady(m *machine, message string) {
+	message += m.retries()
 	if output := bytes.TrimSpace(m.probe.output); len(output) > 0 {
 		message += "; its command ready says: " + timeline.Plain(string(output[bytes.LastIndexByte(output, '\n')+1:]))
 	}

@@ -33,6 +33,7 @@ type run struct {
 	processes        []*process // also those that have ended
 	checks           *expected.Checks
 	connections      int
+	reached          map[string]bool // the addresses to which a connection was made
 	refused          map[string]bool
 	coverage         *Coverage      // may be nil
 	uncounted        bool           // what the programs execute is not added to the coverage
@@ -52,6 +53,7 @@ type machine struct {
 	server  *world.Machine // nil for a client
 	rules   *programs.Machine
 	files   []kernel.File // of a new disk
+	root    *kernel.Root  // of its last start
 	probe   probe
 	version int
 	boot    boot
@@ -105,6 +107,7 @@ const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
 	r := &run{w: w, cache: c.Cache, rules: programs.New(w, c.names(), programs.Settings{}), refused: map[string]bool{}}
+	r.reached = map[string]bool{}
 	for i, rules := range r.rules.Servers {
 		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}
 		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
@@ -131,10 +134,11 @@ func (c *Cluster) newRun(w *world.World) *run {
 		return unsettled()
 	}
 	w.Load.Size = func() int64 { return busiest }
-	w.Rules.Atlas = &fewDisks{Atlas: ownFiles{w.Rules.Atlas, c.Servers}, most: c.mostDamaged()}
+	w.Rules.Atlas = &fewDisks{Atlas: ownFiles{Atlas: w.Rules.Atlas, servers: c.Servers, isCopy: r.isCopy}, most: c.mostDamaged()}
 	w.Watch.Changes, w.Watch.Lost = r.changed, r.lost
 	w.Watch.LosesPower = func(m *world.Machine) { r.of(m).boot.running = false }
 	r.rules.SlowChanged = func(m *programs.Machine) { r.applySlowPlaces(r.of(m.Server)) }
+	r.rules.Suspicion = r.suspicion
 	r.defineFaults()
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
 	r.checks.Holds = r.rules.Says
@@ -202,8 +206,13 @@ func (r *run) counts() runs.OpCounts {
 	return runs.OpCounts{OK: n}
 }
 
-// stacks returns the goroutines of the clients that still run.
+// stacks returns what the servers retry in vain, and the goroutines of the clients that still run.
 func (r *run) stacks() (all string) {
+	for _, m := range r.servers {
+		if clause := m.retries(); clause != "" {
+			all += "A server may be the cause" + clause + ".\n"
+		}
+	}
 	for _, m := range r.clients {
 		if m.process != nil {
 			what := "goroutines"

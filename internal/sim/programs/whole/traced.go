@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/driver/ptrace"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
 // installed has patterns for what a machine sees of the real one: its programs and libraries, and the few files in /etc
@@ -54,6 +55,11 @@ func (p *process) root() (*kernel.Root, error) {
 	return root.(*kernel.Root), nil
 }
 
+// isCopy reports whether a file of a server's disk has the same content as the real file that it hides.
+func (r *run) isCopy(m *world.Machine, file string) bool {
+	return r.of(m).root.IsCopied(m.Device(), file)
+}
+
 // baseMounts returns the image of the program, or else what is installed.
 func (v *Program) baseMounts() (mounts []kernel.Mount, err error) {
 	if v.Image != nil {
@@ -86,7 +92,7 @@ func (m *Machine) user(v *Program) kernel.User {
 // command returns a command of the machine for the driver ptrace.
 func (p *process) command(args []string) kernel.Program {
 	v := p.program
-	program := kernel.Program{Path: args[0], Args: args, Env: p.m.environment(v, true), Root: p.files, User: p.m.user(v)}
+	program := kernel.Program{Path: args[0], Args: args, Env: p.m.environment(v, true), Root: p.m.root, User: p.m.user(v)}
 	if v.Image != nil {
 		program.Groups, program.Dir = v.Image.Account.Groups, v.Image.Config.WorkingDir
 	}

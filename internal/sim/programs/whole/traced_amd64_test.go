@@ -108,9 +108,17 @@ func TestTheNamesOfMachinesResolveInC(t *testing.T) {
 	})
 }
 
+func TestAnAliasHasOneAddress(t *testing.T) {
+	c := cluster(idle, shell("grep -iw -e db -e server /etc/hosts"))
+	c.Servers[0].Aliases, c.Clients[0].Aliases = []string{"db"}, []string{"DB", "server"}
+	if got, _ := succeeds(t, c, 1); strings.ReplaceAll(got, "[grep] ", "") != "10.0.0.1 server\n10.0.0.1 db\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestAnotherUserMayNotDoWhatOnlyTheOwnerMay(t *testing.T) {
 	const refused, denied, done = "Operation not permitted\n", "Permission denied\n", "done\n"
-	const want = refused + refused + done + refused + done + denied + refused
+	const want = refused + refused + done + refused + done + denied + refused + denied + done + refused
 	if got, _ := succeeds(t, cluster(idle, inC(t, "cases", "stranger")), 1); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
@@ -122,6 +130,37 @@ func TestAnUnknownCallIsReportedWithItsProgram(t *testing.T) {
 	got, _ := succeeds(t, c, 1)
 	if !strings.Contains(got, "refuses system call 499; the caller is cases at main+") || !strings.HasSuffix(got, "[cases] Function not implemented\n") {
 		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestACallThatIsRetriedInVainIsNamedInTheFailure(t *testing.T) {
+	const clause = " keeps trying system call 499, which the simulator refuses"
+	retries := inC(t, "cases", "retries", "-1")
+	unready, givesUp := cluster(retries), cluster(idle, shell("/cases retries 5; exec sleep 9999"))
+	unready.Servers[0].Ready = []string{"sleep", "9999"}
+	givesUp.Clients[0].Mounts = []Mount{{At: "/cases", From: retries.Binary}}
+	for _, c := range []struct {
+		cluster          *Cluster
+		message, details string
+	}{
+		{unready, "server is not ready after 10m0s; server" + clause, ""},
+		{cluster(idle, retries), "client-1 has not ended, 10m0s after the faults; client-1" + clause, ""},
+		{cluster(retries, idle), "client-1 has not ended, 10m0s after the faults", "server" + clause},
+		{givesUp, "client-1 has not ended, 10m0s after the faults", ""},
+	} {
+		r := simulate(t, c.cluster, 1, time.Second)
+		if r.Passed || r.Violations[0].Message != c.message || !strings.Contains(r.Violations[0].Details, c.details) {
+			t.Errorf("want %q with %q, got %+v", c.message, c.details, r.Violations)
+		}
+	}
+}
+
+func TestAPortThatNobodyListensOnIsNamedInTheFailure(t *testing.T) {
+	const want = "client-1 has not ended, 10m0s after the faults; client-1 keeps trying to connect to server:81, where nobody listens"
+	// Port 80 opens late and closes again, so it is no mistake of the cluster file.
+	r := simulate(t, cluster(inC(t, "cases", "listens"), inC(t, "cases", "dials")), 1, time.Second)
+	if _, early := warned.Load("server:81"); r.Passed || r.Violations[0].Message != want || !early {
+		t.Errorf("warned early: %v; %+v", early, r.Violations)
 	}
 }
 

@@ -139,6 +139,26 @@ static void stranger(void) {
 	outcome(semctl(set, 0, GETVAL));
 	outcome(semop(set, &(struct sembuf){0, 1, 0}, 1));
 	outcome(semctl(set, 0, IPC_RMID));
+	outcome(utimensat(AT_FDCWD, "/tmp/root", 0, 0));
+	outcome(utimensat(AT_FDCWD, "/tmp", 0, 0)); // who may write may also set the present time, but no other
+	outcome(utimensat(AT_FDCWD, "/tmp", (struct timespec[2]){0}, 0));
+}
+
+// listens accepts one connection at port 80, after a while.
+static void listens(void) {
+	sleep(5);
+	int s = socket(AF_INET, SOCK_STREAM, 0);
+	bind(s, (void *)&(struct sockaddr_in){AF_INET, htons(80)}, sizeof(struct sockaddr_in));
+	listen(s, 1), accept(s, 0, 0), close(s), pause();
+}
+
+// dials tries the ports 80 and 81 of the first server in turn, without end.
+static void dials(void) {
+	for (int i = 0;; i++, sleep(1)) {
+		int s = socket(AF_INET, SOCK_STREAM, 0);
+		connect(s, (void *)&(struct sockaddr_in){AF_INET, htons(80 + i % 2), inet_addr("10.0.0.1")}, sizeof(struct sockaddr_in));
+		close(s);
+	}
 }
 
 // polls looks at a pipe without waiting, for ten seconds. If it works between two looks, it must not be delayed.
@@ -165,6 +185,9 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "polls")) polls(count > 2);
 	if (!strcmp(args[1], "processor")) processor();
 	if (!strcmp(args[1], "unknown")) while (syscall(499) < 0) {}
+	if (!strcmp(args[1], "listens")) listens();
+	if (!strcmp(args[1], "dials")) dials();
+	if (!strcmp(args[1], "retries")) for (int left = atoi(args[2]); left-- && syscall(499) < 0;) sleep(1);
 	if (!strcmp(args[1], "refused")) while (syscall(SYS_perf_event_open, 0, 0, 0, 0, 0) < 0) {}
 	if (!strcmp(args[1], "mangled")) in_rust();
 	if (!strcmp(args[1], "child-crashes")) {
