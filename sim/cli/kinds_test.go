@@ -35,8 +35,8 @@ func TestSweepPrintsEachKindOfFailureOnce(t *testing.T) {
 	if err != nil || len(report.Kinds) != 1 || report.Kinds[0].Count != 8 || len(report.Failures) != 8 {
 		t.Fatalf("kinds %+v of %d failures, %v", report.Kinds, len(report.Failures), err)
 	}
-	row := strings.Fields("8 times " + checker.Convergence + " even 2, 4, 6, 8, 10, ... out/artefacts/even-2")
-	if got := strings.Join(strings.Fields(r.out), " "); strings.Count(got, strings.Join(row, " ")) != 1 {
-		t.Errorf("no row %q in\n%s", row, strings.Join(lastLines(r.out, 8), "\n"))
+	const row = "1. 8 runs (even 2, 4, 6, 8, 10, ...), "
+	if len(report.Causes) != 1 || report.Causes[0].Oracle != checker.Convergence || strings.Count(r.out, row) != 1 {
+		t.Errorf("%d causes, or no row %q in\n%s", len(report.Causes), row, r.out)
 	}
 }

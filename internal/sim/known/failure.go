@@ -36,23 +36,32 @@ type Pattern struct {
 	// Within, unless it is 0, is the longest time from the first of the lines of Timeline to the last.
 	Within time.Duration `json:"withinNs,omitempty"`
 	Unless []Text        `json:"unless,omitempty"` // the timeline does not have all of these in this order
+
+	Except []Pattern `json:"except,omitempty"` // none of these matches
 }
 
 // NeedsTimeline reports whether the pattern can only match in the process that has made the run.
-func (p *Pattern) NeedsTimeline() bool { return len(p.Log)+len(p.Timeline)+len(p.Unless) > 0 }
+func (p *Pattern) NeedsTimeline() bool {
+	return len(p.Log)+len(p.Timeline)+len(p.Unless) > 0 || slices.ContainsFunc(p.Except, func(e Pattern) bool { return e.NeedsTimeline() })
+}
 
 // Matches reports whether the pattern describes r.Violations[i].
 func (p *Pattern) Matches(r *Run, i int) bool {
 	v := &r.Violations[i]
-	if !p.describes(v) || !p.hasCircumstances(r, v) {
+	if !p.describes(v) || !p.hasCircumstances(r, v) || r.result == nil && p.NeedsTimeline() {
 		return false
+	}
+	for n := range p.Except {
+		if p.Except[n].Matches(r, i) {
+			return false
+		}
 	}
 	for _, t := range p.After {
 		if !slices.ContainsFunc(r.Violations[:i], func(earlier Violation) bool { return v.Follows(earlier.AtNs) && t.Is(earlier.Promise()) }) {
 			return false
 		}
 	}
-	if !p.NeedsTimeline() {
+	if len(p.Log)+len(p.Timeline)+len(p.Unless) == 0 {
 		return true
 	}
 	t := r.told(p)
@@ -102,6 +111,13 @@ func allIn(texts []Text, lines []string) bool {
 
 // List has known failures in the order of their file.
 type List []Failure
+
+// Files has the functions of package clusterfile for the files of known failures, for packages that must not import it.
+type Files struct {
+	Path func(cluster string) string
+	Read func(path string) (List, error)
+	Add  func(path string, more List) error
+}
 
 // Match returns the name of the first failure that describes r.Violations[i], or "".
 func (l List) Match(r *Run, i int) string {

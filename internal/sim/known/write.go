@@ -11,40 +11,47 @@ import (
 
 // YAML returns the failure as an element of the file of known failures.
 func (f *Failure) YAML() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "- name: %s\n", quote(f.Name))
-	key := func(name string, values ...string) {
-		switch {
-		case len(values) == 1 && values[0] != `""`:
-			fmt.Fprintf(&b, "  %s: %s\n", name, values[0])
-		case len(values) > 1:
-			fmt.Fprintf(&b, "  %s: [%s]\n", name, strings.Join(values, ", "))
-		}
+	lines := slices.Concat(entry("name", quote(f.Name)), entry("link", quote(f.Link)), entry("reason", quote(f.Reason)), f.entries())
+	return "- " + strings.Join(lines, "\n  ") + "\n"
+}
+
+// entry returns a key with its values, or nothing if there are none.
+func entry(key string, values ...string) []string {
+	switch {
+	case len(values) > 1:
+		return []string{fmt.Sprintf("%s: [%s]", key, strings.Join(values, ", "))}
+	case len(values) == 1 && values[0] != `""`:
+		return []string{key + ": " + values[0]}
+	default:
+		return nil
 	}
-	key("link", quote(f.Link))
-	key("reason", quote(f.Reason))
-	key("oracle", quote(f.Oracle))
-	key("promise", f.Promise.yaml())
-	key("message", each(f.Message, Text.yaml)...)
-	key("function", f.Function.yaml())
-	key("stack", each(f.Stack, Text.yaml)...)
-	key("after", each(f.After, Text.yaml)...)
-	key("faults", each(f.Faults, func(kinds []string) string { return strings.Join(kinds, "|") })...)
-	key("without", f.Without...)
-	if len(f.Settings) > 0 {
-		key("settings", "{"+strings.Join(each(slices.Sorted(maps.Keys(f.Settings)), func(name string) string {
-			return quote(name) + ": [" + strings.Join(each(f.Settings[name], quote), ", ") + "]"
+}
+
+func (p *Pattern) entries() (all []string) {
+	key := func(name string, values ...string) { all = append(all, entry(name, values...)...) }
+	key("oracle", quote(p.Oracle))
+	key("promise", p.Promise.yaml())
+	key("message", each(p.Message, Text.yaml)...)
+	key("function", p.Function.yaml())
+	key("stack", each(p.Stack, Text.yaml)...)
+	key("after", each(p.After, Text.yaml)...)
+	key("faults", each(p.Faults, func(kinds []string) string { return strings.Join(kinds, "|") })...)
+	key("without", p.Without...)
+	if len(p.Settings) > 0 {
+		key("settings", "{"+strings.Join(each(slices.Sorted(maps.Keys(p.Settings)), func(name string) string {
+			return quote(name) + ": [" + strings.Join(each(p.Settings[name], quote), ", ") + "]"
 		}), ", ")+"}")
 	}
-	key("files", each(f.Files, Text.yaml)...)
-	key("places", each(f.Places, Text.yaml)...)
-	key("log", each(f.Log, Text.yaml)...)
-	key("timeline", each(f.Timeline, Text.yaml)...)
-	if f.Within != 0 {
-		key("within", f.Within.String())
+	key("files", each(p.Files, Text.yaml)...)
+	key("places", each(p.Places, Text.yaml)...)
+	key("log", each(p.Log, Text.yaml)...)
+	key("timeline", each(p.Timeline, Text.yaml)...)
+	if p.Within != 0 {
+		key("within", p.Within.String())
 	}
-	key("unless", each(f.Unless, Text.yaml)...)
-	return b.String()
+	key("unless", each(p.Unless, Text.yaml)...)
+	key("except", each(p.Except, func(e Pattern) string { return "{" + strings.Join(e.entries(), ", ") + "}" })...)
+	return all
 }
 
 func each[T any](all []T, text func(T) string) (texts []string) {

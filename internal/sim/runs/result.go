@@ -75,6 +75,8 @@ type Result struct {
 	Events    uint64              `json:"events"` // number of events in the trace
 	Ops       OpCounts            `json:"ops"`
 	Faults    map[string]int      `json:"faults"`
+	// Unrecorded says that programs have recorded no operation, so that Ops counts their connections and syncs.
+	Unrecorded bool `json:"unrecorded,omitempty"`
 	// Missed lists the faults of the schedule that never began or had no effect, with the reasons.
 	Missed    []string          `json:"missed,omitempty"`
 	Elections int               `json:"elections"`

@@ -34,7 +34,7 @@ func (w *World) Result(report checker.Report) *runs.Result {
 		Faults: w.faults, Missed: w.missed(), Strikes: w.strikes, Wheres: w.wheres, Counters: w.counters(), Probes: w.Probes, SlowPlaces: w.SlowPlaces,
 		LoadedNs: w.loadedNs, HealedNs: w.healedNs, Timeline: w.marks, Notes: w.notes(), Names: w.Load.Names(),
 	}
-	r.Unlisted = w.unlisted
+	r.Unlisted, r.Unrecorded = w.unlisted, w.Unrecorded
 	for _, m := range w.Machines {
 		r.DiskOperations = append(r.DiskOperations, m.operations)
 	}

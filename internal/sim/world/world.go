@@ -29,6 +29,7 @@ type World struct {
 	Probes   map[string]uint64 // becomes runs.Result.Probes
 
 	SlowPlaces []string // becomes runs.Result.SlowPlaces
+	Unrecorded bool     // becomes runs.Result.Unrecorded
 
 	// Guest must be set before Run. The guest may change the other three until then.
 	Guest Guest

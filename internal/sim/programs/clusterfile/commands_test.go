@@ -25,7 +25,7 @@ import (
 func tool() *cli.Tool {
 	return &cli.Tool{
 		Registry: &explore.Registry{Scenarios: []runs.Scenario{{Name: "none", Schedule: schedule.Defaults}}},
-		Clusters: &cli.Clusters{Open: Open, OpenCovered: OpenCovered, Inherited: Inherited},
+		Clusters: &cli.Clusters{Open: Open, OpenCovered: OpenCovered, Inherited: Inherited, Known: KnownFiles},
 	}
 }
 

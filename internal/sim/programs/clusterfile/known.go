@@ -28,6 +28,9 @@ func KnownPath(cluster string) string {
 	return strings.TrimSuffix(cluster, extension) + ".known" + extension
 }
 
+// KnownFiles has the functions for known failures that the commands need.
+var KnownFiles = &known.Files{Path: KnownPath, Read: ReadKnown, Add: AddKnown}
+
 // ReadKnown reads a file of known failures. If the file does not exist, the list is nil; otherwise it is not.
 func ReadKnown(path string) (known.List, error) {
 	b, err := readAtMost(path, mostKnownBytes)
@@ -81,32 +84,9 @@ func parseKnown(path string, b []byte) (known.List, error) {
 }
 
 func (r *reader) knownFailure(n *yaml.Node) (f known.Failure) {
-	keys := r.fields(n, "a known failure", "name: lost-write",
-		"name", "link", "reason", "oracle", "promise", "message", "function", "stack", "after", "faults", "without", "settings", "files", "places", "log", "timeline", "within", "unless")
+	keys := r.fields(n, "a known failure", "name: lost-write", slices.Concat([]string{"name", "link", "reason"}, conditions, []string{"except"})...)
 	f.Name, f.Link, f.Reason = r.word(keys["name"], "name"), r.word(keys["link"], "link"), r.word(keys["reason"], "reason")
-	f.Oracle = strings.ToLower(r.word(keys["oracle"], "oracle"))
-	f.Promise, f.Function = r.wanted(keys["promise"], "promise"), r.wanted(keys["function"], "function")
-	f.Message, f.Stack, f.After = r.allWanted(keys["message"], "message"), r.allWanted(keys["stack"], "stack"), r.allWanted(keys["after"], "after")
-	f.Files, f.Places = r.allWanted(keys["files"], "files"), r.allWanted(keys["places"], "places")
-	f.Log, f.Timeline = r.allWanted(keys["log"], "log"), r.allWanted(keys["timeline"], "timeline")
-	f.Within, f.Unless = r.within(keys["within"], f.Timeline), r.allWanted(keys["unless"], "unless")
-	f.Faults, f.Without = r.kindsOfFaults(keys["faults"]), slices.Concat(r.kindsOfFaults(keys["without"])...)
-	for _, e := range r.entries(keys["settings"], "settings", "members: [3, 5]") {
-		if f.Settings == nil {
-			f.Settings = map[string][]string{}
-		}
-		for _, value := range items(e.value) {
-			f.Settings[e.name] = append(f.Settings[e.name], r.text(value, "the value of a setting"))
-		}
-		if absent(e.value) || len(f.Settings[e.name]) == 0 {
-			r.fail(e.key, `the setting %s needs a value; write "" for the empty one`, e.name)
-		}
-	}
-	for _, e := range r.entries(n, "a known failure", "") {
-		if (absent(e.value) || e.value.Kind != yaml.ScalarNode && len(e.value.Content) == 0) && e.name != "link" && e.name != "reason" {
-			r.fail(e.key, "%s has no value, so it would not narrow the pattern; write one, in quotes if it begins with #, or remove the key", e.name)
-		}
-	}
+	f.Pattern = r.pattern(n, keys)
 	switch {
 	case f.Name == "" || strings.Contains(f.Name, "\n"):
 		r.fail(n, "a known failure needs a name of one line, as in name: lost-write")
@@ -132,6 +112,39 @@ func (r *reader) within(n *yaml.Node, timeline []known.Text) time.Duration {
 		r.fail(n, "within needs a time such as 1s, and a timeline with at least two lines")
 	}
 	return d
+}
+
+// conditions has the keys of a pattern.
+var conditions = []string{"oracle", "promise", "message", "function", "stack", "after", "faults", "without", "settings", "files", "places", "log", "timeline", "within", "unless"}
+
+func (r *reader) pattern(n *yaml.Node, keys map[string]*yaml.Node) (p known.Pattern) {
+	p.Oracle = strings.ToLower(r.word(keys["oracle"], "oracle"))
+	p.Promise, p.Function = r.wanted(keys["promise"], "promise"), r.wanted(keys["function"], "function")
+	p.Message, p.Stack, p.After = r.allWanted(keys["message"], "message"), r.allWanted(keys["stack"], "stack"), r.allWanted(keys["after"], "after")
+	p.Files, p.Places = r.allWanted(keys["files"], "files"), r.allWanted(keys["places"], "places")
+	p.Log, p.Timeline = r.allWanted(keys["log"], "log"), r.allWanted(keys["timeline"], "timeline")
+	p.Within, p.Unless = r.within(keys["within"], p.Timeline), r.allWanted(keys["unless"], "unless")
+	p.Faults, p.Without = r.kindsOfFaults(keys["faults"]), slices.Concat(r.kindsOfFaults(keys["without"])...)
+	for _, e := range r.entries(keys["settings"], "settings", "members: [3, 5]") {
+		if p.Settings == nil {
+			p.Settings = map[string][]string{}
+		}
+		for _, value := range items(e.value) {
+			p.Settings[e.name] = append(p.Settings[e.name], r.text(value, "the value of a setting"))
+		}
+		if absent(e.value) || len(p.Settings[e.name]) == 0 {
+			r.fail(e.key, `the setting %s needs a value; write "" for the empty one`, e.name)
+		}
+	}
+	for _, e := range r.entries(n, "a known failure", "") {
+		if (absent(e.value) || e.value.Kind != yaml.ScalarNode && len(e.value.Content) == 0) && e.name != "link" && e.name != "reason" {
+			r.fail(e.key, "%s has no value, so it would not narrow the pattern; write one, in quotes if it begins with #, or remove the key", e.name)
+		}
+	}
+	for _, item := range items(keys["except"]) {
+		p.Except = append(p.Except, r.pattern(item, r.fields(item, "except", "faults: rot", conditions...)))
+	}
+	return p
 }
 
 // items returns the elements of a list, or else the value itself.

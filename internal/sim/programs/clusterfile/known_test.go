@@ -54,6 +54,7 @@ func TestWhatAPatternMatches(t *testing.T) {
 		{"files: data/*.log", "files: data/1.log"},
 		{"places: db/log.go", "places: log.go:3"},
 		{`log: "db: starting a compaction"`, "log: too late"},
+		{"except: [{faults: rot}, {faults: power-loss, files: [a, b]}]", "except: {faults: power-loss, log: compaction}"},
 		{"log: [compaction, starting]", "log: power loss"},
 		{"timeline: [compaction, power loss of db, db loses]", "timeline: [power loss, compaction]"},
 		{"timeline: [compaction, db loses]\n  within: 1s", "timeline: [compaction, db loses]\n  within: 999ms"},

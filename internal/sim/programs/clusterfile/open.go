@@ -74,7 +74,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 		release()
 		return nil, nil, err
 	}
-	r.Known = list
+	r.Known, r.KnownFor = list, path
 	r.GoTest = func(test explore.GoTest) ([]byte, error) { return goTest(path, test) }
 	return r, release, nil
 }

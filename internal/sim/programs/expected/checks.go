@@ -51,6 +51,7 @@ func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	}
 	w.Load.End = func() {
 		guest.End()
+		w.Unrecorded = c.history.clock == 0
 		c.history.judge(w.Found, w.Load.Names())
 	}
 	w.Load.Counts = func() runs.OpCounts {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
@@ -21,6 +22,7 @@ type Clusters struct {
 	Open        func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, release func(), err error)
 	OpenCovered func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, profile func(io.Writer) error, release func(), err error)
 	Inherited   func() (*explore.Registry, error)
+	Known       *known.Files // may be nil
 }
 
 // whatRuns returns the paragraph of the help that tells a cluster file from the engine, if the commands take one.
@@ -79,6 +81,7 @@ func (t *Tool) takeCluster(c *cobra.Command, open func(c *cobra.Command, file st
 		return c
 	}
 	c.Use = strings.Replace(c.Use, c.Name(), c.Name()+" [CLUSTER.yaml]", 1)
+	c.Flags().String(knownFlag, "", "take the known failures from this `FILE`, or have none with off (default CLUSTER.known.yaml, if it exists)")
 	others := func(args []string) []string { return slices.DeleteFunc(slices.Clone(args), isClusterFile) }
 	check, run := c.Args, c.RunE
 	c.Args = func(c *cobra.Command, args []string) error {
@@ -98,6 +101,9 @@ func (t *Tool) takeCluster(c *cobra.Command, open func(c *cobra.Command, file st
 			}
 			defer release()
 			t.Registry.File = args[i]
+		}
+		if err := t.chooseKnown(c, t.Registry.File); err != nil {
+			return err
 		}
 		return run(c, others(args))
 	}

@@ -108,8 +108,8 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 	}
 	sweep := []string{"sweep", "--scenario", "crashes", "--seeds", "1..4", "--workers", "1", "--artefacts", dir}
 	run(cli.Passed, append(sweep, "--shard", "1/2", "--report", in("odd.json")), "PASS")
-	run(cli.Violated, append(sweep, "--shard", "0/2", "--report", in("even.json")), "got # after #")
-	run(cli.Violated, []string{"merge", in("odd.json"), in("even.json"), "--markdown", in("sweep.md")},
+	run(cli.Violated, append(sweep, "--shard", "0/2", "--report", in("even.json")), "1 cause of 2 failed runs", "got 1 after")
+	run(cli.Violated, []string{"merge", in("odd.json"), in("even.json"), "--markdown", in("sweep.md"), "--artefacts", dir},
 		"failed=2 of 4", "Probes: 1 reached, 0 rare, 1 never", "the number wraps")
 	run(cli.Violated, []string{"run", "--scenario", "crashes", "--seed", "2"}, "node 1, node 2, node 3", "--seed 2 --scenario crashes")
 	run(cli.Violated, []string{"replay", in("crashes-2/trace.bin")}, "all equal")
@@ -122,7 +122,7 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		says(name, string(b), want)
+		says(name, regexp.MustCompile("(?s)```json.*?```").ReplaceAllString(string(b), ""), want) // this guest's schedules have the engine's keys
 	}
 	small, err := os.ReadFile(in("small.json"))
 	if err != nil {

@@ -137,6 +137,9 @@ func (t *Tool) newRoot() *cobra.Command {
 	if t.Clusters != nil {
 		root.AddCommand(t.withCluster(newInspect(r)))
 	}
+	if t.Clusters != nil && t.Clusters.Known != nil {
+		root.AddCommand(t.withClusterName(newKnown(t)))
+	}
 	for _, c := range []*cobra.Command{newRun(r), newReplay(r), newExplain(r)} {
 		root.AddCommand(t.withCluster(ShowingWork(c)))
 	}

@@ -30,6 +30,8 @@ func newMerge(r *explore.Registry) *cobra.Command {
 			"in two of them. All counts are added up, and so are the times. The output and the\n" +
 			"exit code are the same as after one sweep over all the seeds. REPORT may be a pattern\n" +
 			"in quotes, such as 'out/shard-*.json'.\n\n" +
+			"The causes of the shards are merged, too. With a cluster file, its present known\n" +
+			"failures apply; without one, those that the shards had.\n\n" +
 			"With --shards N the command checks that the reports of all N shards are there. If one\n" +
 			"is missing, or its sweep was interrupted, the merged report says which, and the exit\n" +
 			"code is 130 unless a run failed. With --wait the command first waits for the reports.",
@@ -63,10 +65,11 @@ func (f *mergeFlags) run(c *cobra.Command, r *explore.Registry, paths []string) 
 		return err
 	}
 	defer Interruptible(c)()
-	report, err := f.waitForAll(c.Context(), paths)
+	report, err := f.waitForAll(c.Context(), r, paths)
 	if err != nil {
 		return err
 	}
+	f.conclude(c, r, report)
 	if f.file != "" {
 		if err := explore.WriteFile(f.file, report.Write); err != nil {
 			return BadInputf("-o: %w", err)
@@ -87,14 +90,14 @@ const lookEvery = 2 * time.Second
 
 // waitForAll merges the reports. If shards are missing, it tries again until the time of --wait is
 // over or ctx ends, and then returns the report of the shards that are there.
-func (f *mergeFlags) waitForAll(ctx context.Context, paths []string) (*explore.Report, error) {
+func (f *mergeFlags) waitForAll(ctx context.Context, r *explore.Registry, paths []string) (*explore.Report, error) {
 	until := time.Now().Add(f.wait)
 	for {
 		files := f.find(paths)
 		var report *explore.Report
 		var err error
 		if len(files) > 0 {
-			if report, err = f.merge(files); errors.Is(err, explore.ErrMerge) || err == nil && report.Complete {
+			if report, err = f.merge(r, files); errors.Is(err, explore.ErrMerge) || err == nil && report.Complete {
 				return report, err
 			}
 		}
@@ -135,11 +138,11 @@ func (f *mergeFlags) find(paths []string) (files []string) {
 	return files
 }
 
-func (f *mergeFlags) merge(paths []string) (*explore.Report, error) {
+func (f *mergeFlags) merge(r *explore.Registry, paths []string) (*explore.Report, error) {
 	reports := make([]*explore.Report, len(paths))
 	for i, path := range paths {
 		var err error
-		if reports[i], err = loadReport("merge", path); err != nil {
+		if reports[i], err = loadJudged("merge", path, r); err != nil {
 			return nil, err
 		}
 	}

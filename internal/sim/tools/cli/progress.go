@@ -63,6 +63,14 @@ func (p *Progress) Sweep(r *explore.Report) {
 		r.Seeds, r.Total(), r.Seeds*100/r.Total(), rate, r.VirtualPerReal, left, r.Failed))
 }
 
+// shrinking shows that a sweep begins to shrink a run.
+func (p *Progress) shrinking(of explore.Signature, left time.Duration) {
+	if time.Since(p.last) >= p.every {
+		p.last = time.Now()
+		p.show(fmt.Sprintf("shrinking for at most %v  %s", left.Round(time.Second), explore.Clip(of.Message, shownMessage)))
+	}
+}
+
 // failures prints the failures that are new since the last call.
 func (p *Progress) failures(r *explore.Report) {
 	for _, f := range r.Failures {

@@ -21,15 +21,25 @@ func newReport(r *explore.Registry) *cobra.Command {
 			if err := f.check(); err != nil {
 				return err
 			}
-			report, err := loadReport("report", args[0])
+			report, err := loadJudged("report", args[0], r)
 			if err != nil {
 				return err
 			}
+			f.conclude(c, r, report)
 			return f.end(c, r, report)
 		},
 	}
 	f.flags(c)
 	return c
+}
+
+// loadJudged reads a report, and applies the registry's known failures if there is a file of them.
+func loadJudged(what, path string, r *explore.Registry) (*explore.Report, error) {
+	report, err := loadReport(what, path)
+	if err == nil && r.Known != nil {
+		report.Judge(r.Known)
+	}
+	return report, err
 }
 
 // loadReport reads a report. The parameter `what` is the name of the command that got the path. It is

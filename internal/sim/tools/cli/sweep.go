@@ -24,7 +24,7 @@ type sweepFlags struct {
 	workers     int
 	report      string
 	resume      bool
-	artefacts   string
+	shrink      string
 	keep        int
 	maxFailures int
 	timeout     time.Duration
@@ -36,23 +36,26 @@ type sweepFlags struct {
 // sweepOutput holds the options for the output at the end of a sweep. The commands `merge` and
 // `report` have the same options.
 type sweepOutput struct {
-	junit    string
-	markdown string
-	html     string
-	probes   string
-	json     bool
-	verbose  bool
-	whole    bool // an incomplete report gives an error code, too
+	junit     string
+	markdown  string
+	html      string
+	probes    string
+	artefacts string
+	saved     bool // the causes are in that folder
+	json      bool
+	verbose   bool
+	whole     bool // an incomplete report gives an error code, too
 }
 
 func (f *sweepOutput) flags(c *cobra.Command) {
 	flags := c.Flags()
+	flags.StringVar(&f.artefacts, "artefacts", usualArtefacts, "save the files of failing runs and of their causes in this `FOLDER`")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this `FILE` at the end")
 	flags.StringVar(&f.markdown, "markdown", "", "write the report as a Markdown page to this `FILE` at the end")
 	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
 	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
 	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
-	flags.BoolVar(&f.verbose, "verbose", false, "also list the probes, faults, counters and oracles that did not occur")
+	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, and also list the probes, faults, counters and oracles that did not occur")
 }
 
 func (f *sweepOutput) check() error {
@@ -63,7 +66,8 @@ func (f *sweepOutput) check() error {
 }
 
 const (
-	allScenarios = "all"
+	allScenarios   = "all"
+	usualArtefacts = "out/artefacts"
 
 	probesOn  = "on"
 	probesOff = "off"
@@ -79,6 +83,10 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"--artefacts, and for the first ones (--keep) also the trace and the history. If a\n" +
 			"run crashes, hangs or uses too much memory, its seed counts as failed and the sweep\n" +
 			"continues. Ctrl-C saves the report and stops; --resume continues from that report.\n\n" +
+			"Causes: the sweep groups all violations by their messages and stacks. In a share of its\n" +
+			"time (--shrink) it shrinks a few runs of each group, and splits the group by what they\n" +
+			"need. It ends with these causes, the rarest first; causes.html in --artefacts has their\n" +
+			"whole stories. sim known names a cause, which then no longer fails a sweep.\n\n" +
 			"Time limit: with --time the sweep starts new seeds until the time is up, and then\n" +
 			"waits for the runs that have started. The range may have no end, as in --seeds 100..,\n" +
 			"and the report says which seeds were run. A resumed sweep has the whole time again.\n\n" +
@@ -125,7 +133,7 @@ func newSweep(r *explore.Registry) *cobra.Command {
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.StringVar(&f.report, "report", "", "save the JSON report in this `FILE`, repeatedly while the sweep runs")
 	flags.BoolVar(&f.resume, "resume", false, "continue from the file of --report, if it exists")
-	flags.StringVar(&f.artefacts, "artefacts", "out/artefacts", "save the files of failing runs in this `FOLDER`")
+	flags.StringVar(&f.shrink, "shrink", fmt.Sprintf("%d%%", explore.UsualShrinkShare*100/explore.AuditAll), "spend at most this `SHARE` of the sweep's time on shrinking failed runs, to tell their causes apart")
 	flags.IntVar(&f.keep, "keep", 20, "save the traces and histories of the first `N` failures; schedules are saved of all")
 	flags.IntVar(&f.maxFailures, "max-failures", 0, "stop after `N` failures; 0 means never")
 	flags.DurationVar(&f.timeout, "seed-timeout", explore.DefaultBudget().Wall, "real time after which a run counts as hanging")
@@ -142,13 +150,30 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 	sweep.Command = commandLine(c, r)
 	defer Interruptible(c)()
 	progress := NewProgress(c.ErrOrStderr(), sweep.Resume, f.time)
-	sweep.Progress = progress.Sweep
+	sweep.Progress, sweep.Shrinking = progress.Sweep, progress.shrinking
 	report, err := sweep.Run(c.Context())
 	progress.End()
 	if err != nil {
 		return BadInputf("sweep: %w", err)
 	}
+	f.noteSaved(c, sweep.Unsaved)
 	return f.end(c, r, report)
+}
+
+// conclude computes and saves the causes of a report that was read from files.
+func (f *sweepOutput) conclude(c *cobra.Command, r *explore.Registry, report *explore.Report) {
+	report.File = cmp.Or(r.File, report.File)
+	if len(report.FailedRuns)+len(report.Known) > 0 {
+		report.Conclude()
+		f.noteSaved(c, report.SaveCauses(f.artefacts))
+	}
+}
+
+// noteSaved warns if the causes could not be saved. The result of the sweep does not depend on that.
+func (f *sweepOutput) noteSaved(c *cobra.Command, err error) {
+	if f.saved = err == nil; !f.saved {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: the causes are not saved: %v\n", err)
+	}
 }
 
 // end writes and prints the report as the options demand, and returns the exit code as an error.
@@ -240,7 +265,10 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 	if err != nil {
 		return nil, err
 	}
+	shrink, err := parseShare(f.shrink)
 	switch {
+	case err != nil || shrink > explore.AuditAll/100*99:
+		return nil, BadInputf("--shrink %q: give a share from 0%% to 99%%, such as 20%%", f.shrink)
 	case f.workers < 1 || f.workers > 1024:
 		return nil, BadInputf("--workers %d: it must be from 1 to 1024", f.workers)
 	case f.keep < 0 || f.maxFailures < 0:
@@ -262,7 +290,7 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 		names = []string{s.Name}
 	}
 	sweep := &explore.Sweep{
-		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit,
+		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit, Shrink: shrink,
 		Pool:       explore.Pool{Command: r.SelfCommand, Workers: f.workers, Budget: explore.Budget{Wall: f.timeout, MemoryBytes: f.memory << 20}},
 		ReportPath: f.report, SaveEvery: 2 * time.Second,
 		Artefacts: f.artefacts, Keep: f.keep, MaxFailures: f.maxFailures,

@@ -21,6 +21,30 @@ const (
 
 // printSweep prints a report. The parameter "missed" says what the sweep should have tested but did not.
 func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string) {
+	var figures strings.Builder
+	printFigures(&figures, r, f)
+	printKnown(&figures, r, f.verbose)
+	fmt.Fprint(w, figures.String())
+	if r.Failed == 0 {
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", sweepWord(r, missed), seedsText(r), r.Seeds, r.Hashes)
+		return
+	}
+	if len(r.Causes) > 0 {
+		const around = 6 // the lines before and after the causes
+		printCauses(w, r, f, max(twoScreens-around-strings.Count(figures.String(), "\n"), leastLines))
+	} else { // the report is from an older version
+		printFailures(w, r)
+	}
+	first := r.Failures[0]
+	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle)
+	fmt.Fprintln(w, repeatFailure(&first, r.File))
+}
+
+// manyCauses is the number of causes from which a sweep of programs omits its statistics, to make room.
+const manyCauses = 4
+
+// printFigures prints what a report says apart from its failures.
+func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	t := NewTable(w, "Sweep")
 	t.Row("runs", r.RunsText())
 	if r.Shard.Of > 0 {
@@ -31,7 +55,13 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 	}
 	elapsed := time.Duration(r.ElapsedNs).Round(10 * time.Millisecond)
 	t.Row("time", fmt.Sprintf("%v, %.1f seeds/s, %.0f virtual seconds per second", elapsed, r.SeedsPerSecond, r.VirtualPerReal))
-	t.Row("operations", explore.OpsText(r.Ops))
+	if shrinking := time.Duration(r.ShrinkNs).Round(10 * time.Millisecond); shrinking > 0 {
+		t.Row("shrinking", fmt.Sprintf("%v of that time; --shrink sets its share", shrinking))
+	}
+	t.Row("operations", r.OpsText())
+	if text := r.UnprovenText(); text != "" {
+		t.Row("availability", text)
+	}
 	if !r.Programs {
 		t.Row("elections", fmt.Sprintf("%d; %s", r.Elections, explore.DistributionText(r.Metrics.ElectionMs)))
 		t.Row("failover", explore.DistributionText(r.Metrics.FailoverMs))
@@ -44,21 +74,16 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 		t.Row("memory", fmt.Sprintf("at most %d MiB in a worker process", r.PeakWorkerBytes>>20))
 	}
 	t.End()
-	if r.Programs {
+	brief := r.Programs && len(r.Causes) >= manyCauses && !f.verbose
+	switch {
+	case brief:
+	case r.Programs:
 		printPrograms(w, r, f)
-	} else {
+	default:
 		printEngine(w, r, f)
 	}
-	printSometimes(w, r)
+	printSometimes(w, r, brief)
 	printExits(w, r, f.verbose)
-	if r.Failed == 0 {
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", sweepWord(r, missed), seedsText(r), r.Seeds, r.Hashes)
-		return
-	}
-	printFailures(w, r)
-	first := r.Failures[0]
-	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle)
-	fmt.Fprintln(w, repeatFailure(&first, r.File))
 }
 
 // printPrograms prints what a sweep says about programs.
@@ -171,10 +196,14 @@ func printOracles(w io.Writer, r *explore.Report, all bool) {
 			idle = append(idle, v.Name)
 			continue
 		}
+		verdict := v.Text()
+		if v.Violations > 0 && len(r.KnownRuns) > 0 && !slices.ContainsFunc(r.Causes, func(c explore.Cause) bool { return c.Oracle == v.Name }) {
+			verdict = "only known failures"
+		}
 		if share := r.ShareText(v.Name); share != "" {
-			t.Row(v.Name, v.Text(), "could have failed in "+share, v.CheckedText())
+			t.Row(v.Name, verdict, "could have failed in "+share, v.CheckedText())
 		} else {
-			t.Row(v.Name, v.Text(), v.CheckedText())
+			t.Row(v.Name, verdict, v.CheckedText())
 		}
 	}
 	t.End()
@@ -279,8 +308,8 @@ func printProbes(w io.Writer, r *explore.Report) {
 }
 
 // printSometimes lists the conditions that the programs want to hold in some run.
-func printSometimes(w io.Writer, r *explore.Report) {
-	names := r.Sometimes()
+func printSometimes(w io.Writer, r *explore.Report, onlyNever bool) {
+	names := slices.DeleteFunc(r.Sometimes(), func(name string) bool { return onlyNever && r.Probes[runs.Sometimes+name].Runs > 0 })
 	if len(names) == 0 {
 		return
 	}

@@ -10,6 +10,9 @@
 //   - Sweeps: sweep.go, report.go, audit.go (repeated runs), kinds.go (failures grouped by
 //     signature), excuse.go (runs in which recovery was impossible), explored.go (what the runs
 //     have shown, and what is probably missing).
+//   - Causes: known.go (violations that have names), failed.go (what a report keeps of a failed run), causes.go (groups,
+//     split by needs.go), causes_pattern.go, causes_known.go, causes_text.go (pages and files). examine.go chooses the
+//     runs to shrink, sampling.go shrinks one, and sweep_causes.go gives that its time.
 //   - Sweeps on several machines: shard.go, merge.go.
 //   - Pages for scenarios/ledger: origin.go, markdown.go.
 //   - Shrinking: shrink.go, signature.go (which failure to keep), shrink_same.go, shrink_needs.go (what it needs),

@@ -45,10 +45,35 @@ func (r *Report) RunsText() string {
 	if n := r.Unrecoverable.Count; n > 0 {
 		passed += fmt.Sprintf(", of them %d proven unrecoverable", n)
 	}
-	if n := r.Unproven.Count; n > 0 {
+	if r.OnlyKnown > 0 {
+		passed += fmt.Sprintf(", %d of them with known failures", r.OnlyKnown)
+	}
+	if n := r.Unproven.Count; n > 0 && !r.Programs { // see UnprovenText
 		passed += fmt.Sprintf(", %d of them without any success during the faults", n)
 	}
 	return fmt.Sprintf("%d of %d: %s, %d failed", r.Seeds, r.total(), passed, r.Failed)
+}
+
+// UnprovenText says how many runs of programs are in Report.Unproven, or returns "".
+func (r *Report) UnprovenText() string {
+	if !r.Programs || r.Unproven.Count == 0 {
+		return ""
+	}
+	return fmt.Sprintf("in %d of the passed runs, operations succeeded only before or after the faults, as is normal if these stop the only server", r.Unproven.Count)
+}
+
+// OpsText returns the number of operations in words. It names connections and syncs where these stand for operations.
+func (r *Report) OpsText() string {
+	recorded := r.Ops
+	recorded.OK -= r.UnrecordedOps
+	switch {
+	case r.UnrecordedOps == 0:
+		return OpsText(r.Ops)
+	case recorded.Total() == 0:
+		return fmt.Sprintf("none recorded by the programs; %d connections and syncs show that they worked", r.UnrecordedOps)
+	default:
+		return fmt.Sprintf("%s; and %d connections and syncs in runs that recorded none", OpsText(recorded), r.UnrecordedOps)
+	}
 }
 
 // include adds the excuses of another report to those of the report r.

@@ -26,6 +26,14 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		Tiles: r.tiles(), Kinds: r.failedKinds(), MoreKinds: max(len(r.Kinds)-shownKinds, 0),
 		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend,
 	}
+	if len(r.Causes) > 0 {
+		p.Kinds, p.CausesTitle, p.Causes = nil, r.CausesTitle(), r.causeViews()
+	}
+	p.Failures = []plainTable{{Title: "Known failures"}, {Title: "Failed runs"}}
+	p.Failures[0].Head, p.Failures[0].Rows = r.knownTable()
+	if len(r.FailedRuns) > 0 {
+		p.Failures[1].Head, p.Failures[1].Rows = r.failedTable()
+	}
 	for _, target := range r.shownTargets() {
 		cells := target.Cells()
 		p.Targets = append(p.Targets, append(cells, make([]string, len(p.TargetColumns)-len(cells))...))
@@ -54,6 +62,10 @@ type sweepView struct {
 	Tiles     []tile
 	Kinds     []failedKind
 	MoreKinds int
+
+	CausesTitle string
+	Causes      []causeView // they take the place of Kinds
+	Failures    []plainTable
 
 	Explored *Exploration // nil in old reports, which have no Columns, Families and Curve either
 	Phases   []runs.GroupPhase
@@ -107,7 +119,11 @@ func (r *Report) tiles() []tile {
 		all = append(all, tile{thousands(e.Behaviours), fmt.Sprintf("behaviours seen, and probably at least %s not seen yet", thousands(e.missing()))})
 	}
 	if r.Programs {
-		return append(all, tile{lifetime(r.VirtualNs), fmt.Sprintf("of virtual time, with %s operations", thousands(uint64(max(r.Ops.Total(), 0))))})
+		what := "operations"
+		if r.UnrecordedOps > 0 {
+			what = "operations, connections or syncs"
+		}
+		return append(all, tile{lifetime(r.VirtualNs), fmt.Sprintf("of virtual time, with %s %s", thousands(uint64(max(r.Ops.Total(), 0))), what)})
 	}
 	return append(all,
 		tile{lifetime(r.VirtualNs), fmt.Sprintf("of cluster time, simulated in %v", time.Duration(r.ElapsedNs).Round(time.Second))},

@@ -25,6 +25,10 @@ type (
 		Class   string        `xml:"classname,attr"`
 		Name    string        `xml:"name,attr"`
 		Failure *junitFailure `xml:"failure"`
+		Skipped *junitSkipped `xml:"skipped"`
+	}
+	junitSkipped struct {
+		Message string `xml:"message,attr"`
 	}
 	junitFailure struct {
 		Type    string `xml:"type,attr"`
@@ -38,7 +42,7 @@ type (
 const junitCases = 10_000
 
 // WriteJUnit writes the report as JUnit XML, with a suite for each scenario and a case for
-// each seed.
+// each seed. A last suite has the causes and the known failures; the totals count only runs.
 func (r *Report) WriteJUnit(w io.Writer) error {
 	suites := make([]junitSuite, len(r.Scenarios))
 	for i, name := range r.Scenarios {
@@ -63,6 +67,9 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 				s.Cases = append(s.Cases, junitCaseOf(r.job(n), f))
 			}
 		}
+	}
+	if causes := r.causesSuite(); causes.Tests > 0 {
+		suites = append(suites, causes)
 	}
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err

@@ -119,6 +119,19 @@ func (o *Outcome) KnownNames() (names []string) {
 	return names
 }
 
+// known prints the first violation of each known failure.
+func (p *page) known(o *Outcome) {
+	if len(o.Known) == 0 {
+		return
+	}
+	p.section("Known failures, which do not fail the run", func(row func(...string)) {
+		for _, name := range o.KnownNames() {
+			v := o.Known[slices.IndexFunc(o.Known, func(v Violation) bool { return v.Known == name })]
+			row(name + ", at " + instant(v.AtNs) + ": " + indented(v.Message))
+		}
+	})
+}
+
 // Limits of what a report has about a run.
 const (
 	keptMessage = 1000 // characters

@@ -20,9 +20,15 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	p.Line("")
 	p.figures(r)
 	p.targets(r)
-	p.failures(r)
+	if len(r.FailedRuns)+len(r.Known) > 0 {
+		p.causes(r)
+	} else { // as in the reports of older versions
+		p.failures(r)
+	}
 	p.excuses("Unrecoverable: the disks prove that no correct system could have recovered", "proof", &r.Unrecoverable)
-	p.excuses(NothingDuringFaults, "reason", &r.Unproven)
+	if !r.Programs {
+		p.excuses(NothingDuringFaults, "reason", &r.Unproven)
+	}
 	p.table("Faults", []string{"kind", "times"}, countRows(r.Faults))
 	p.explored(r)
 	p.oracles(r)
@@ -50,6 +56,8 @@ func (r *Report) headline() string {
 		return thousands(r.Seeds) + " runs, but nothing is proven: no client reached a server"
 	case r.Programs && r.Ops.OK == 0:
 		return thousands(r.Seeds) + " runs, but nothing is proven: no operation succeeded"
+	case r.OnlyKnown > 0:
+		return thousands(r.Seeds) + " runs, no new failure"
 	default:
 		return thousands(r.Seeds) + " runs, all passed"
 	}
@@ -107,7 +115,10 @@ func (p *Markdown) figures(r *Report) {
 	p.Row("virtual time", fmt.Sprintf("%v in all clusters together, %s events recorded", virtual, thousands(r.Events)))
 	p.Row("real time", fmt.Sprintf("%v: %.1f runs and %.0f virtual seconds per second",
 		time.Duration(r.ElapsedNs).Round(time.Second), r.SeedsPerSecond, r.VirtualPerReal))
-	p.Row("operations", OpsText(r.Ops))
+	p.Row("operations", r.OpsText())
+	if text := r.UnprovenText(); text != "" {
+		p.Row("availability", text)
+	}
 	if !r.Programs {
 		p.Row("elections", fmt.Sprintf("%d; %s", r.Elections, DistributionText(r.Metrics.ElectionMs)))
 		p.Row("failover", DistributionText(r.Metrics.FailoverMs))

@@ -71,6 +71,9 @@ func Merge(reports ...*Report) (*Report, error) {
 	}
 	m.elapsed(m.ElapsedNs)
 	m.Explored = m.explore()
+	if len(m.FailedRuns)+len(m.Known) > 0 {
+		m.Conclude()
+	}
 	return m, nil
 }
 
@@ -181,6 +184,7 @@ func (r *Report) include(o *Report) {
 	for i := range o.Failures {
 		r.addKind(&o.Failures[i])
 	}
+	r.includeFailed(o)
 	r.ElapsedNs += o.ElapsedNs
 	r.addCounts(o)
 	for name, n := range o.Probes {

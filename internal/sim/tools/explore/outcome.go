@@ -95,6 +95,8 @@ type Outcome struct {
 	// SlowPlaces has the places that have delayed a goroutine of a whole program.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
 
+	// Unrecorded says that the programs have recorded no operation, so that Ops counts their connections and syncs.
+	Unrecorded bool `json:"unrecorded,omitempty"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
 	// OwnGuest is never set. It remains because package sim/explore has released it.
@@ -103,6 +105,8 @@ type Outcome struct {
 	ran *runs.Result
 	// shown is what a report keeps of a run with violations.
 	shown *known.Run
+	// stories has the story of each violation in shown, if a sweep has asked for them.
+	stories []string
 	// withoutFaults is set if whole programs have failed under faults. Its first call repeats the run without them.
 	withoutFaults func() *runs.Result
 
@@ -181,7 +185,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Seed: r.Seed, Scenario: r.Scenario, Hash: Hash(r.Hash), Passed: r.Passed, Violations: []Violation{}, Unrecoverable: r.Unrecoverable, Unproven: r.Unproven,
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
-		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres,
+		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Unrecorded: r.Unrecorded,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs),
 			DataLoss: r.Metrics.DataLoss,

@@ -131,7 +131,7 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 			if r.Error != "" || r.Outcome == nil {
 				return nil, true, fmt.Errorf("worker: %s", r.Error)
 			}
-			r.Outcome.samples, r.Outcome.shown = r.Samples, r.Shown
+			r.Outcome.samples, r.Outcome.shown, r.Outcome.stories = r.Samples, r.Shown, r.Stories
 			if r.Last || r.Alone {
 				p.retire()
 				p.spent = r.Alone
@@ -157,10 +157,13 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 	}
 }
 
+// workerDied begins the message of a run that has ended its worker.
+const workerDied = "the worker died: "
+
 // dead returns the outcome of the run in which the worker died.
 func (p *process) dead(job Job) *Outcome {
 	p.retire()
-	out := died(job, Crash, "the worker died: "+p.causeOfDeath())
+	out := died(job, Crash, workerDied+p.causeOfDeath())
 	out.Timeline = []timeline.Note{{Text: "the worker's output on stderr:\n" + p.stderr.String()}}
 	return out
 }

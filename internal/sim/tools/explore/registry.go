@@ -69,8 +69,12 @@ type Registry struct {
 
 	// Known has the failures that do not fail a run. Workers get them if Registry.SelfCommand starts them.
 	Known known.List
+	// KnownFor is the cluster file to which they belong. Unlike File, it is also set in a test.
+	KnownFor string
 	// FirstSettings has the most ordinary value of each setting of a cluster file.
 	FirstSettings map[string]string
+
+	uncompared bool // stories do without the run that has no faults
 }
 
 // StartsProcesses reports whether each run needs new processes, which takes time.

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 )
 
 // Report is the result of a sweep so far. It contains everything that is needed to resume
@@ -44,6 +45,19 @@ type Report struct {
 	// Kinds groups the failures by signature, and is sorted by signature.
 	Kinds []FailureKind `json:"failureKinds"`
 
+	// FailedRuns has what each run with violations has shown, in the order of their seeds. Samples has the schedules that were
+	// shrunk for some of these violations, and the stories. Reports of older versions have neither.
+	FailedRuns []FailedRun `json:"failedRuns,omitempty"`
+	Samples    []Sample    `json:"samples,omitempty"`
+	// Causes and KnownMatches are computed from these when a sweep ends: see Conclude.
+	Causes       []Cause      `json:"causes,omitempty"`
+	KnownMatches []KnownMatch `json:"knownMatches,omitempty"`
+	// Known has the known failures by which the runs were judged, and KnownRuns says in how many runs each has occurred.
+	Known     known.List     `json:"known,omitempty"`
+	KnownRuns map[string]int `json:"knownRuns,omitempty"`
+	OnlyKnown int            `json:"onlyKnown,omitempty"` // number of passed runs that have known failures
+	ShrinkNs  int64          `json:"shrinkNs,omitempty"`  // the part of ElapsedNs in which runs were shrunk
+
 	// Unrecoverable counts the runs that passed although the cluster did not recover, and lists the
 	// first of them. In these runs, recovery was proven to be impossible.
 	Unrecoverable Excuses `json:"unrecoverable"`
@@ -64,6 +78,8 @@ type Report struct {
 	Ops       Ops               `json:"ops"`
 	Faults    map[string]int    `json:"faults"`
 	Counters  map[string]uint64 `json:"counters"`
+	// UnrecordedOps is how many of Ops are connections and syncs, from runs in which the programs recorded no operation.
+	UnrecordedOps int `json:"unrecordedOps,omitempty"`
 	// Probes has the count of each runs.Probe of the build, including those that never occurred.
 	Probes map[string]ProbeCount `json:"probes"`
 	// Struck says how often each kind of fault struck groups in each protocol phase. Reports of
@@ -171,6 +187,10 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 		r.Failures = slices.Insert(r.Failures, at, failure)
 		r.addKind(&failure)
 	}
+	r.addShown(job, o)
+	if o.Unrecorded {
+		r.UnrecordedOps += o.Ops.OK
+	}
 	r.addCounts(&Report{
 		Programs: o.Programs, VirtualNs: o.VirtualNs, Events: o.Events, Elections: o.Elections, Ops: o.Ops,
 		Faults: o.Faults, Counters: o.Counters, Oracles: o.Oracles, Shares: sharesOf(job, o),
@@ -197,6 +217,7 @@ func (r *Report) addCounts(o *Report) {
 	r.Events += o.Events
 	r.Elections += o.Elections
 	r.Ops.add(o.Ops)
+	r.UnrecordedOps += o.UnrecordedOps
 	for kind, n := range o.Faults {
 		r.Faults[kind] += n
 	}
@@ -228,7 +249,7 @@ func (r *Report) addVerdict(v Verdict) {
 func (r *Report) elapsed(ns int64) {
 	r.ElapsedNs = ns
 	r.Targets = r.judgeTargets()
-	if ns > 0 {
+	if ns -= r.ShrinkNs; ns > 0 {
 		r.SeedsPerSecond = float64(r.Seeds) / (float64(ns) / 1e9)
 		r.VirtualPerReal = float64(r.VirtualNs) / float64(ns)
 	}
@@ -305,7 +326,7 @@ func (r *Report) check() error {
 	if err := r.Metrics.check(); err != nil {
 		return err
 	}
-	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares()); err != nil {
+	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares(), r.checkFailed()); err != nil {
 		return err
 	}
 	if err := r.Done.check(r.Shard.Count(r.From, r.To) * uint64(len(r.Scenarios))); err != nil {

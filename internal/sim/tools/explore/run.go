@@ -74,7 +74,7 @@ func (r *Registry) recorded(s schedule.Schedule, rec Recording, options runs.Opt
 	outcome.Programs = !r.Partitions
 	if outcome.Programs {
 		outcome.ran = result
-		if r.OwnProcesses && !outcome.Passed && len(s.Faults) > 0 {
+		if r.OwnProcesses && !r.uncompared && !outcome.Passed && len(s.Faults) > 0 {
 			outcome.withoutFaults = sync.OnceValue(func() *runs.Result { return r.withoutFaults(s) })
 		}
 	}
@@ -115,16 +115,21 @@ func (r *Registry) run(s schedule.Schedule, options runs.Options) (*runs.Result,
 // trace.bin, history.jsonl, report.txt, and page.html, which shows the run. If the simulator panicked
 // or the run hangs, there are only schedule.json and report.txt.
 func (r *Registry) Record(s schedule.Schedule, dir string) (*Outcome, error) {
+	_, out, err := r.record(s, dir)
+	return out, err
+}
+
+func (r *Registry) record(s schedule.Schedule, dir string) (*story.Story, *Outcome, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	path := func(name string) string { return filepath.Join(dir, name) }
 	if err := WriteBytes(path(ScheduleName), s.JSON()); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	told, out, err := r.Watch(s, Recording{Trace: path(traceName), History: path("history.jsonl")})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if told != nil {
 		p := &html.Page{Title: fmt.Sprintf("%s, seed %d", s.Scenario, s.Seed), Story: told}
@@ -132,10 +137,10 @@ func (r *Registry) Record(s schedule.Schedule, dir string) (*Outcome, error) {
 			p.Text = explanation(told)
 		}
 		if err := WriteFile(path("page.html"), func(w io.Writer) error { return html.Write(w, p) }); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
-	return out, WriteText(path("report.txt"), s, out)
+	return told, out, WriteText(path("report.txt"), s, out)
 }
 
 // ScheduleName is the name of the schedule's file in the folder of a failed run.

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -47,15 +48,30 @@ type Sweep struct {
 	// MaxFailures is the number of failures after which the sweep stops. 0 means never.
 	MaxFailures int
 
+	// Shrink is the share of the sweep's time, in millionths and below a million, in which it may shrink failed runs to find
+	// their causes. With Time, it stops starting seeds early enough for that once a run has failed.
+	Shrink uint64
+
 	// Command is the command line of the sweep, for the report.
 	Command string
 
 	// Progress is called after each run, on the goroutine that called Run.
 	Progress func(*Report)
+	// Shrinking is called on that goroutine, too, whenever the sweep begins to shrink a run.
+	Shrinking func(of Signature, left time.Duration)
+
+	// Unsaved is set by Run if the causes could not be written to Artefacts. The report has them nevertheless.
+	Unsaved error
 
 	// kept is the number of failures that count towards Keep: all failures in the resumed report,
 	// and each new failure that did not end its worker process. It may exceed Keep.
 	kept atomic.Int64
+
+	before    int64 // the real time of the resumed report
+	began     time.Time
+	shrunkFor time.Duration // since began
+	reserve   atomic.Int64  // the part of Time that is kept for shrinking
+	untold    untold
 }
 
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
@@ -66,15 +82,52 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	s.kept.Store(int64(len(report.Failures)))
-	before, began, saved := report.ElapsedNs, time.Now(), time.Now()
+	s.before, s.began, s.shrunkFor = report.ElapsedNs, time.Now(), 0
+	for more := true; more && err == nil && ctx.Err() == nil; {
+		if more, err = s.search(ctx, report); err == nil {
+			err = s.shrink(ctx, report)
+		}
+		// If shrinking has not needed the time that was kept for it, more seeds get that.
+		more = more && s.left() > s.Time/100
+	}
+	s.untold.fill(report)
+	s.tick(report)
+	report.Complete = report.Seeds == report.total()
+	if len(report.FailedRuns)+len(report.Known) > 0 {
+		report.Conclude()
+	}
+	report.Explored = report.explore()
+	if s.Artefacts != "" {
+		s.Unsaved = report.SaveCauses(s.Artefacts)
+	}
+	if failed := s.save(report); err == nil {
+		err = failed
+	}
+	return report, err
+}
+
+// search runs seeds. The result `more` is true if only the time has stopped it.
+func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err error) {
+	saved, left := time.Now(), s.left()
+	more = s.Time > 0
+	s.reserve.Store(0)
+	keepTimeFor := func(f *FailedRun) { s.reserve.Store(max(s.reserve.Load(), int64(s.reserveFor(report, f, left)))) }
+	if s.shrunkFor == 0 { // a resumed sweep may have ended before it could shrink
+		for i := range report.FailedRuns {
+			keepTimeFor(&report.FailedRuns[i])
+		}
+	}
 	done := func(f finished) bool {
 		report.To = max(report.To, f.job.Seed)
 		report.add(f.job, f.out, failureOf(f, s.folder(f.job)))
+		if f.out.shown != nil {
+			keepTimeFor(&FailedRun{Run: *f.out.shown})
+		}
 		if f.audited {
 			report.Audited++
 		}
 		report.PeakWorkerBytes = max(report.PeakWorkerBytes, f.peak)
-		report.elapsed(before + time.Since(began).Nanoseconds())
+		s.tick(report)
 		if s.Progress != nil {
 			s.Progress(report)
 		}
@@ -84,17 +137,42 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 				return false
 			}
 		}
-		return s.MaxFailures == 0 || report.Failed < uint64(s.MaxFailures)
+		enough := s.MaxFailures > 0 && report.Failed >= uint64(s.MaxFailures)
+		more = more && !enough
+		return !enough
 	}
 	if broken := s.Pool.each(ctx, s.jobs(*report), s.keep, done); broken != nil {
 		err = broken
 	}
-	report.elapsed(before + time.Since(began).Nanoseconds())
-	report.Complete = report.Seeds == report.total()
-	if failed := s.save(report); err == nil {
-		err = failed
+	return more && report.Seeds < s.Shard.Count(s.From, s.To)*uint64(len(s.Scenarios)), err
+}
+
+// shrink spends the time that the sweep may spend on shrinking. It saves the report first, in case it is killed.
+func (s *Sweep) shrink(ctx context.Context, report *Report) error {
+	s.tick(report)
+	limit := s.mayShrink(report)
+	if s.Time > 0 {
+		limit = min(limit, s.left())
 	}
-	return report, err
+	if limit <= 0 || len(report.FailedRuns) == 0 || ctx.Err() != nil {
+		return nil
+	}
+	if err := s.save(report); err != nil {
+		return err
+	}
+	began := time.Now()
+	err := s.examine(ctx, report, limit)
+	took := time.Since(began)
+	s.shrunkFor, report.ShrinkNs = s.shrunkFor+took, report.ShrinkNs+int64(took)
+	return err
+}
+
+// left returns how much of Sweep.Time remains.
+func (s *Sweep) left() time.Duration { return s.Time - time.Since(s.began) }
+
+// tick brings the real time of the report up to date.
+func (s *Sweep) tick(r *Report) {
+	r.elapsed(s.before + time.Since(s.began).Nanoseconds())
 }
 
 func (s *Sweep) begin() (*Report, error) {
@@ -107,6 +185,10 @@ func (s *Sweep) begin() (*Report, error) {
 		if err == nil && s.Time > 0 {
 			s.Resume.cut()
 		}
+		if err == nil && len(s.Registry.Known)+len(s.Resume.Known) > 0 {
+			s.Resume.Judge(s.Registry.Known)
+		}
+		s.Resume.Causes, s.Resume.KnownMatches = nil, nil
 		s.Resume.Origin = s.Resume.Origin.and(originOf(s.Command))
 		return s.Resume, err
 	}
@@ -114,6 +196,9 @@ func (s *Sweep) begin() (*Report, error) {
 	report.Origin = originOf(s.Command)
 	report.Programs, report.OwnGuest = !s.Registry.Partitions, s.Registry.OwnProcesses
 	report.File = s.Registry.File
+	if len(s.Registry.Known) > 0 {
+		report.Known = s.Registry.Known
+	}
 	report.expect(s.Registry.Probes)
 	if s.Time > 0 {
 		report.cut()
@@ -137,11 +222,11 @@ func (s *Sweep) jobs(r Report) iter.Seq[Job] {
 	done := append(spans(nil), r.Done...)
 	// The time is checked only after the last scenario of a seed, so that all scenarios run with
 	// the same seeds.
-	each, began := uint64(len(r.Scenarios)), time.Now()
+	each := uint64(len(r.Scenarios))
 	return func(yield func(Job) bool) {
 		handed := false
 		for n := range r.total() {
-			if s.Time > 0 && handed && n%each == 0 && time.Since(began) >= s.Time {
+			if s.Time > 0 && handed && n%each == 0 && s.left() <= time.Duration(s.reserve.Load()) {
 				return
 			}
 			if done.has(n) {
@@ -165,14 +250,23 @@ func (s *Sweep) folder(job Job) string {
 // ended its worker process, the run is not repeated, and only the schedule and the worker's output
 // are saved.
 func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) {
+	var planned schedule.Schedule
+	if !f.out.Passed {
+		planned, _ = s.Registry.Schedule(f.job) // without it, the worker would not have answered
+	}
+	if !f.out.Passed && f.out.shown == nil && len(f.out.Violations) > 0 {
+		s.Registry.judgeUnended(&planned, f.out)
+	}
 	switch {
+	case f.out.Passed && p == nil: // a known failure has ended the worker
+		return false
 	case f.out.Passed && s.audited(f.job):
 		return s.audit(ctx, p, f)
 	case f.out.Passed:
 		return true
 	}
 	dir := s.folder(f.job)
-	again := request{Job: f.job}
+	again := request{Job: f.job, Tell: f.out.shown != nil && s.untold.wants(s.Registry, f.out)}
 	if p != nil && s.kept.Add(1) <= int64(s.Keep) {
 		again.Dir = dir
 	} else if f.extra = s.keepSchedule(dir, f); p == nil {
@@ -188,6 +282,8 @@ func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) 
 		if again.Dir != "" {
 			return s.addDivergence(ctx, p, f)
 		}
+	case f.audited:
+		s.untold.add(s.Registry.samplesOf(f.job, planned, out))
 	}
 	return alive
 }

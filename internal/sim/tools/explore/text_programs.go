@@ -26,6 +26,7 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 		row("time", fmt.Sprintf("%v with faults, then up to %v for the clients to exit and the final checks to finish", schedule.Rounded(s.DurationNs), schedule.Rounded(s.HealNs)))
 	})
 	p.failures(o, all)
+	p.known(o)
 	if x.Story == nil {
 		for _, n := range o.Timeline { // what a worker process has written before it died
 			p.line("%s\n", strings.TrimSpace(n.Text))

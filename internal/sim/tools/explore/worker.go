@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // These are the messages between a sweep and its workers. They are JSON values on the
@@ -29,6 +30,8 @@ type (
 		Dir string `json:"dir,omitempty"`
 		// Watch asks for Outcome.Openings. Dir implies it.
 		Watch bool `json:"watch,omitempty"`
+		// Tell asks for the story of each violation.
+		Tell bool `json:"tell,omitempty"`
 		// Replay is a trace file whose run is repeated and compared, or "".
 		Replay string `json:"replay,omitempty"`
 	}
@@ -37,6 +40,7 @@ type (
 		Error   string     `json:"error,omitempty"`
 		Samples samples    `json:"samples"`
 		Shown   *known.Run `json:"shown,omitempty"` // see Outcome.shown
+		Stories []string   `json:"stories,omitempty"`
 		// PeakBytes is the largest resident memory of the worker so far.
 		PeakBytes int64 `json:"peakBytes"`
 		// Last means that the run hangs, so the worker ends after this reply.
@@ -94,10 +98,15 @@ func (r *Registry) answer(req request) reply {
 		r = &lifted
 	}
 	var out *Outcome
+	var told *story.Story
 	if req.Replay != "" {
 		out, err = r.replayed(req.Job, req.Replay)
 	} else if req.Dir != "" {
-		out, err = r.Record(s, req.Dir)
+		told, out, err = r.record(s, req.Dir)
+	} else if req.Tell {
+		quick := *r
+		quick.uncompared = true
+		told, out, err = quick.Watch(s, Recording{})
 	} else if req.Watch {
 		_, out, err = r.Watch(s, Recording{})
 	} else if out, err = r.Run(s, Recording{}); err != nil {
@@ -109,5 +118,8 @@ func (r *Registry) answer(req request) reply {
 	}
 	// The timeline is only needed for the report in Dir, which is already written.
 	out.Timeline = nil
-	return reply{Outcome: out, Samples: out.samples, Shown: out.shown, PeakBytes: processes.PeakMemory()}
+	if req.Tell {
+		out.stories = tell(told, out)
+	}
+	return reply{Outcome: out, Samples: out.samples, Shown: out.shown, Stories: out.stories, PeakBytes: processes.PeakMemory()}
 }

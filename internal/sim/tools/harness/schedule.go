@@ -25,6 +25,9 @@ func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 	for _, missed := range out.Missed {
 		t.Log("warning:", missed)
 	}
+	for _, name := range out.KnownNames() {
+		t.Logf("the known failure %s has occurred", name)
+	}
 	if out.Passed {
 		if out.Ops.OK == 0 {
 			t.Log("warning: no operation has succeeded") // shrinking may have made the run too short for one

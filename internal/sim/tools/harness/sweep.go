@@ -55,11 +55,20 @@ func runApart(t *testing.T, r *Tool) {
 		s.To = shortSeeds
 	}
 	report, err := s.Run(t.Context())
-	switch {
-	case err != nil:
+	if err != nil {
 		t.Fatal(err)
+	}
+	for _, m := range report.KnownMatches {
+		if m.Runs > 0 {
+			t.Logf("the known failure %s has occurred in %d of %d runs", m.Name, m.Runs, report.Seeds)
+		}
+	}
+	switch {
 	case len(report.Failures) > 0:
 		t.Error(smallest(t, r, dir, &report.Failures[0]))
+		if r.KnownFor != "" {
+			t.Logf("a failure that is listed in a file beside %s does not fail this test; sweep, and add it with sim known", r.KnownFor)
+		}
 		return
 	case report.NeverReached() != "":
 		t.Error(report.NeverReached())

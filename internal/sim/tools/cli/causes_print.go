@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
+)
+
+// Limits of what a sweep prints without --verbose. The page has everything.
+const (
+	twoScreens   = 100 // lines of the whole output
+	leastLines   = 40  // for the causes, however long the rest is
+	openingLines = 3   // of a story; they say what broke, which faults it needs, and what they did
+	widestLine   = 160 // characters
+)
+
+// The forms of a cause, from the shortest.
+const (
+	oneLine = iota
+	withOpening
+	withStory
+)
+
+// printCauses prints the causes in about the given number of lines. The rare ones get the most room.
+func printCauses(w io.Writer, r *explore.Report, f *sweepOutput, room int) {
+	texts, used := make([][]string, len(r.Causes)), 0
+	grow := func(i, form int) {
+		lines := causeLines(r, &r.Causes[i], form, f.verbose)
+		if more := len(lines) - len(texts[i]); used+more <= room || f.verbose || form == oneLine {
+			texts[i], used = lines, used+more
+		}
+	}
+	// A violation that only follows another one mostly has the same story.
+	order := make([]int, len(r.Causes))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return min(len(r.Causes[a].Needs.After), 1) - min(len(r.Causes[b].Needs.After), 1) })
+	for form := oneLine; form <= withStory; form++ {
+		for _, i := range order {
+			grow(i, form)
+		}
+	}
+	fmt.Fprintln(w, r.CausesTitle())
+	lines := slices.Concat(texts...)
+	fmt.Fprintf(w, "%s\n\n", strings.TrimRight(timeline.Printable(strings.Join(lines, "\n")), "\n"))
+	if f.saved {
+		fmt.Fprintf(w, "All stories, and a table of the failed runs: %s\n", filepath.Join(f.artefacts, explore.CausesPage))
+	}
+	if f.saved && r.File != "" {
+		fmt.Fprintf(w, "To count a cause apart from now on: %s NUMBER --reason TEXT%s\n", explore.Command(program(), "known", r.File), f.artefactsOption())
+	}
+}
+
+func (f *sweepOutput) artefactsOption() string {
+	if f.artefacts == usualArtefacts {
+		return ""
+	}
+	return " --artefacts " + quote(f.artefacts)
+}
+
+// causeLines returns the lines of a cause.
+func causeLines(r *explore.Report, c *explore.Cause, form int, wide bool) []string {
+	head := fmt.Sprintf("%3d. %s", c.Number, story.Count(len(c.Runs), "run"))
+	where := c.Path
+	if where == "" {
+		where = explore.SeedsText([]explore.Job{c.Smallest})
+	}
+	if form == oneLine {
+		return []string{fmt.Sprintf("%s: %s; %s: %s", head, explore.Clip(c.Message, widestLine), r.NeedsText(c), where)}
+	}
+	lines := []string{fmt.Sprintf("%s (%s), %s: %s", head, explore.SeedsText(c.Runs), r.NeedsText(c), where)}
+	told := strings.Split(strings.TrimRight(c.Story, "\n"), "\n")
+	if _, calls, panics := strings.Cut(c.Message, ", in "); panics && c.Pattern.Function.Words != "" {
+		told[0] += ", in " + calls
+	}
+	for i, line := range told {
+		if form == withOpening && i == openingLines {
+			break
+		}
+		if !wide && i > 0 {
+			line = explore.Clip(line, widestLine)
+		}
+		lines = append(lines, strings.TrimRight("     "+line, " "))
+	}
+	if form == withStory {
+		lines = append(lines, "")
+	}
+	return lines
+}
+
+// printKnown prints how often each known failure has occurred. Those with a warning get a line of their own.
+func printKnown(w io.Writer, r *explore.Report, all bool) {
+	if len(r.KnownMatches) == 0 {
+		return
+	}
+	t := NewTable(w, "Known failures, which do not fail the sweep")
+	var idle []string
+	for _, m := range r.KnownMatches {
+		if m.Runs == 0 && !all {
+			idle = append(idle, m.Name)
+		} else {
+			t.Row(m.Name, story.Count(m.Runs, "run"), strings.TrimSpace(m.Link+" "+m.Warning()))
+		}
+	}
+	if len(idle) > 0 && r.Shard.Of <= 1 { // another shard may have them
+		t.Row("matching no run, so perhaps fixed: " + strings.Join(idle, ", "))
+	}
+	t.End()
+}

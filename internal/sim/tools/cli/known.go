@@ -1,0 +1,168 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+const (
+	knownFlag = "known"
+	knownOff  = "off"
+)
+
+// chooseKnown sets the known failures of the registry: those of --known, or else those beside the cluster file, which may
+// be "". They stay nil if there is no such file.
+func (t *Tool) chooseKnown(c *cobra.Command, cluster string) (err error) {
+	files := t.Clusters.Known
+	path, _ := c.Flags().GetString(knownFlag) // "" if the command lacks the flag
+	switch {
+	case path == knownOff:
+		t.Registry.Known = known.List{}
+	case files == nil || c.Name() == "known":
+	case path != "":
+		if t.Registry.Known, err = files.Read(path); err == nil && t.Registry.Known == nil {
+			err = fmt.Errorf("--known: %s: no such file", path)
+		}
+	case cluster != "":
+		t.Registry.Known, err = files.Read(files.Path(cluster))
+	}
+	if err != nil {
+		return BadInputf("%w", err)
+	}
+	return nil
+}
+
+type knownFlags struct{ name, link, reason, artefacts string }
+
+func newKnown(t *Tool) *cobra.Command {
+	var f knownFlags
+	c := &cobra.Command{
+		Use:   "known CAUSE... --reason TEXT [--link URL]",
+		Short: "Add causes of the last sweep to the known failures",
+		Long: "Add causes of the last sweep to the known failures of a cluster file, which are in\n" +
+			"cluster.known.yaml for cluster.yaml. They are then counted apart, and no longer fail a\n" +
+			"run or a sweep. CAUSE is a number that sweep, merge or report has printed last, or all.\n\n" +
+			"The command prints the patterns that it adds. They match what the runs of a cause have\n" +
+			"in common; docs/simulate/known-failures.md says how to change them.",
+		Example: "  sim known cluster.yaml 2 --name lost-rename --link https://example.com/issues/12",
+		RunE:    func(c *cobra.Command, args []string) error { return f.run(c, t, args) },
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.name, "name", "", "the `NAME` of the failure (default some words of its message)")
+	flags.StringVar(&f.link, "link", "", "the `URL` of its report")
+	flags.StringVar(&f.reason, "reason", "", "a `TEXT` that says why it does not fail a sweep")
+	flags.StringVar(&f.artefacts, "artefacts", usualArtefacts, "the `FOLDER` that the sweep has written")
+	return c
+}
+
+func (f *knownFlags) run(c *cobra.Command, t *Tool, args []string) error {
+	cluster, files := t.Registry.File, t.Clusters.Known
+	f.name, f.link, f.reason = strings.TrimSpace(f.name), strings.TrimSpace(f.link), strings.TrimSpace(f.reason)
+	switch {
+	case cluster == "" || len(args) == 0:
+		return BadInputf("known takes a cluster file and the numbers of causes, as in: sim known cluster.yaml 2 --reason TEXT")
+	case f.link == "" && f.reason == "":
+		return BadInputf("known needs --link or --reason, so that others can tell why the failure does not fail a sweep")
+	}
+	causes, err := f.causes(cluster, args)
+	if err != nil {
+		return err
+	}
+	path, _ := c.Flags().GetString(knownFlag)
+	if path == "" || path == knownOff {
+		path = files.Path(cluster)
+	}
+	list, err := files.Read(path)
+	if err != nil {
+		return BadInputf("%w", err)
+	}
+	before := len(list)
+	for _, cause := range causes {
+		if i := slices.IndexFunc(list, func(old known.Failure) bool { return reflect.DeepEqual(old.Pattern, cause.Pattern) }); i >= 0 {
+			fmt.Fprintf(c.OutOrStdout(), "Cause %d is already known as %s.\n", cause.Number, list[i].Name)
+		} else {
+			list = append(list, known.Failure{Name: f.freeName(list, cause), Link: f.link, Reason: f.reason, Pattern: cause.Pattern})
+		}
+	}
+	if len(list) == before {
+		return nil
+	}
+	if err := files.Add(path, list[before:]); err != nil {
+		return BadInputf("%w", err)
+	}
+	fmt.Fprintf(c.OutOrStdout(), "Added to %s:\n", path)
+	for i := range list[before:] {
+		fmt.Fprintf(c.OutOrStdout(), "\n%s", list[before+i].YAML())
+	}
+	return nil
+}
+
+// causes returns the causes of the last sweep that the arguments name.
+func (f *knownFlags) causes(cluster string, args []string) (chosen []*explore.Cause, err error) {
+	path := filepath.Join(f.artefacts, explore.LastSweep)
+	if _, err := os.Stat(path); err != nil {
+		return nil, BadInputf("known: the last sweep has left no causes in %s; sweep first, or give its --artefacts", f.artefacts)
+	}
+	report, err := loadReport("known", path)
+	if err != nil {
+		return nil, err
+	}
+	given, err := os.Stat(cluster)
+	if err != nil {
+		return nil, BadInputf("known: %w", err)
+	}
+	if swept, err := os.Stat(report.File); !report.OwnGuest || err == nil && !os.SameFile(given, swept) {
+		return nil, BadInputf("known: the last sweep in %s was not one of %s; sweep that first", f.artefacts, cluster)
+	}
+	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(args, " "), ",", " ")) {
+		from, to := 1, len(report.Causes)
+		if !strings.EqualFold(word, "all") {
+			if from, err = strconv.Atoi(strings.TrimSuffix(word, ".")); err != nil || from < 1 || from > to {
+				return nil, BadInputf("known: there is no cause %q; the last sweep has the causes 1 to %d", word, to)
+			}
+			to = from
+		}
+		for n := from; n <= to; n++ {
+			cause := &report.Causes[n-1]
+			if cause.Oracle == explore.Nondeterminism {
+				return nil, BadInputf("known: cause %d is a run that differs when it is repeated, which cannot be a known failure", n)
+			}
+			chosen = append(chosen, cause)
+		}
+	}
+	return chosen, nil
+}
+
+var nameWord = regexp.MustCompile(`[a-z]{3,}`)
+
+// freeName returns a name for a cause that no failure of the list has.
+func (f *knownFlags) freeName(list known.List, cause *explore.Cause) string {
+	const mostWords = 5
+	first := f.name
+	if first == "" {
+		text := strings.TrimPrefix(cause.Message, "not true: ")
+		if function := cause.Pattern.Function.Words; function != "" {
+			text = "panic " + function
+		}
+		words := nameWord.FindAllString(strings.ToLower(text), mostWords)
+		if first = strings.Join(words, "-"); first == "" {
+			first = cause.Oracle
+		}
+	}
+	name := first
+	for n := 2; slices.ContainsFunc(list, func(old known.Failure) bool { return old.Name == name }); n++ {
+		name = fmt.Sprintf("%s-%d", first, n)
+	}
+	return name
+}

@@ -1,0 +1,232 @@
+package explore
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// Cause stands for the violations that have the same signature and need the same things. It is a guess at one bug.
+type Cause struct {
+	Number int `json:"number"` // from 1, the rarest first
+	Signature
+	Runs []Job `json:"runs"`
+	// Needs is what its shrunk runs need. If Effort is below Isolated, it is only what all its runs have.
+	Needs  Needs  `json:"needs"`
+	Effort Effort `json:"effort"`
+	// Pattern matches its runs, and is what sim known adds to the known failures.
+	Pattern known.Pattern `json:"pattern"`
+
+	// Smallest is the run that Story tells. Schedule is nil if no story was saved, as in the reports of older versions.
+	Smallest Job                `json:"smallest"`
+	Schedule *schedule.Schedule `json:"schedule,omitempty"`
+	Story    string             `json:"story"`
+	// Path is where SaveCauses has written the schedule.
+	Path string `json:"path,omitempty"`
+}
+
+// Effort says how far a schedule was shrunk.
+type Effort int
+
+// The efforts.
+const (
+	NotShrunk    Effort = iota
+	PartlyShrunk        // the time ended, or it was shrunk for another violation
+	Isolated            // without any one kind of its faults, or with the first value of a setting, the violation is gone
+	FullyShrunk         // see EndedSmallest
+)
+
+// Sample is the smallest schedule so far for one violation of a failed run.
+type Sample struct {
+	Job
+	Signature Signature         `json:"signature"`
+	Effort    Effort            `json:"effort"`
+	Schedule  schedule.Schedule `json:"schedule"`
+	Run       known.Run         `json:"run"`   // what the run of Schedule has shown
+	Index     int               `json:"index"` // of the violation in Run
+	Needs     Needs             `json:"needs"`
+	Story     string            `json:"story"`
+}
+
+// member is one violation of a failed run.
+type member struct {
+	*FailedRun
+	index  int
+	has    Needs
+	sample *Sample // or nil
+	tried  bool    // shrinking has had its turn
+}
+
+func (m *member) violation() *known.Violation { return &m.Violations[m.index] }
+
+func (m *member) effort() Effort {
+	if m.sample == nil {
+		return NotShrunk
+	}
+	return m.sample.Effort
+}
+
+// group has the violations with one signature that are new, or are the same known failure.
+type group struct {
+	Signature
+	known   string
+	members []*member
+}
+
+// groups returns the groups of all violations, in the order of their first runs.
+func (r *Report) groups() (all []*group) {
+	type id struct {
+		Signature
+		known string
+	}
+	byID, samples := map[id]*group{}, map[sampleID]*Sample{}
+	for i := range r.Samples {
+		s := r.Samples[i] // a copy, because the list changes while the groups are in use
+		samples[sampleID{s.Job, s.Signature}] = &s
+	}
+	for _, f := range r.allFailed() {
+		for i := range f.Violations {
+			at := id{signatureOf(&f.Violations[i]), f.Violations[i].Known}
+			g := byID[at]
+			if g == nil {
+				g = &group{Signature: at.Signature, known: at.known}
+				byID[at], all = g, append(all, g)
+			}
+			if n := len(g.members); n == 0 || g.members[n-1].Job != f.Job {
+				m := &member{FailedRun: f, index: i, has: needsOf(&f.Run, i), sample: samples[sampleID{f.Job, g.Signature}]}
+				m.tried, g.members = m.effort() >= Isolated, append(g.members, m)
+			}
+		}
+	}
+	return all
+}
+
+type sampleID struct {
+	Job
+	Signature
+}
+
+// part has the members of a group that have one cause.
+type part struct {
+	*group
+	isolated []*member // those whose samples have shown what the cause needs; none in the part that has the rest
+	runs     []*member
+	needs    Needs
+	pattern  known.Pattern // only the circumstances, until all parts are complete
+}
+
+// split divides a group by what its shrunk runs need. Each other run joins the first part whose needs it has. Those that
+// have the needs of none form a last part, and are the next ones to shrink.
+func (g *group) split(kinds []string) (parts []*part) {
+	isolated := slices.DeleteFunc(slices.Clone(g.members), func(m *member) bool { return m.effort() < Isolated })
+	slices.SortStableFunc(isolated, func(a, b *member) int { return cmp.Compare(a.sample.Needs.weight(), b.sample.Needs.weight()) })
+	for _, m := range isolated {
+		i := slices.IndexFunc(parts, func(p *part) bool { return !p.needs.differ(&m.sample.Needs) })
+		if i < 0 {
+			i, parts = len(parts), append(parts, &part{group: g, needs: m.sample.Needs})
+		}
+		p := parts[i]
+		p.needs, p.isolated, p.runs = p.needs.and(&m.sample.Needs), append(p.isolated, m), append(p.runs, m)
+	}
+	for _, p := range parts {
+		p.require(kinds)
+	}
+	parts = inOrderOfChoice(parts)
+	rest := &part{group: g}
+	for _, m := range g.members {
+		if m.effort() >= Isolated {
+			continue
+		}
+		to := rest
+		if i := slices.IndexFunc(parts, func(p *part) bool { return p.fits(m) }); i >= 0 {
+			to = parts[i]
+		}
+		to.runs = append(to.runs, m)
+	}
+	if len(rest.runs) > 0 {
+		rest.generalize(kinds)
+		parts = append(parts, rest)
+	}
+	return parts
+}
+
+// weight is larger for needs that fewer runs have.
+func (n *Needs) weight() int {
+	return 100*len(n.severeFaults()) + 10*len(n.Settings) + len(n.Faults)
+}
+
+// fits reports whether a run has the circumstances of a part, also as far as it was shrunk.
+func (p *part) fits(m *member) bool {
+	return p.pattern.Matches(&m.Run, m.index) && (m.sample == nil || p.pattern.Matches(&m.sample.Run, m.sample.Index))
+}
+
+// covers reports whether the pattern of p matches the smallest run of another part.
+func (p *part) covers(other *part) bool {
+	m := other.smallest()
+	if m.sample == nil {
+		return p.pattern.Matches(&m.Run, m.index)
+	}
+	return p.pattern.Matches(&m.sample.Run, m.sample.Index)
+}
+
+// inOrderOfChoice sorts parts for the runs that fit several: a special case comes before the general one, and otherwise the
+// part that more runs fit.
+func inOrderOfChoice(parts []*part) []*part {
+	special, fitting := map[*part]int{}, map[*part]int{}
+	for _, p := range parts {
+		for _, other := range parts {
+			if other != p && other.covers(p) {
+				special[p]++
+			}
+		}
+		for _, m := range p.members {
+			if p.fits(m) {
+				fitting[p]++
+			}
+		}
+	}
+	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Or(special[b]-special[a], fitting[b]-fitting[a]) })
+	return parts
+}
+
+// smallest returns the run that explains a part best.
+func (p *part) smallest() *member {
+	size := func(m *member) []int {
+		if m.sample == nil {
+			return []int{2, len(m.has.Faults), int(m.Events)}
+		}
+		return []int{int(min(max(Isolated-m.effort(), 0), 1)), len(m.sample.Schedule.Faults), -int(m.effort()), int(m.Events)}
+	}
+	return slices.MinFunc(p.runs, func(a, b *member) int { return slices.Compare(size(a), size(b)) })
+}
+
+// Conclude computes Causes and KnownMatches from the failed runs and their samples.
+func (r *Report) Conclude() {
+	groups := r.groups()
+	r.Causes, r.KnownMatches = nil, r.knownMatches(groups)
+	var all []*part
+	for _, g := range groups {
+		if g.known == "" {
+			all = append(all, complete(g.split(r.FaultKinds()), r.FaultKinds())...)
+		}
+	}
+	tellPanicsApart(all)
+	for _, p := range all {
+		m := p.smallest()
+		c := Cause{Signature: p.Signature, Needs: p.needs, Effort: m.effort(), Pattern: p.pattern, Smallest: m.Job, Story: m.violation().Message + "\n"}
+		if m.sample != nil {
+			c.Schedule, c.Story = &m.sample.Schedule, m.sample.Story
+		}
+		for _, m := range p.runs {
+			c.Runs = append(c.Runs, m.Job)
+		}
+		slices.SortFunc(c.Runs, r.compareJobs)
+		r.Causes = append(r.Causes, c)
+	}
+	slices.SortStableFunc(r.Causes, func(a, b Cause) int { return cmp.Or(len(a.Runs)-len(b.Runs), r.compareJobs(a.Runs[0], b.Runs[0])) })
+	for i := range r.Causes {
+		r.Causes[i].Number = i + 1
+	}
+}

@@ -1,0 +1,169 @@
+package explore
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/stack"
+)
+
+// The numbers of runs from which it is no chance that all of them have a mild fault, or the same value of a setting.
+const (
+	enoughForFault   = 4
+	enoughForSetting = 16
+)
+
+// wildcards turns the # of a signature into the * of a pattern.
+func wildcards(text string) known.Text {
+	return known.Text{Words: strings.TrimSpace(strings.ReplaceAll(text, "#", "*"))}
+}
+
+// require sets the circumstances that a run must have to join a part with shrunk runs. Those runs had them before they
+// were shrunk, too. The parameter has the kinds of faults that the sweep has injected.
+func (p *part) require(kinds []string) {
+	held := p.needs
+	for _, m := range p.isolated {
+		held = held.and(&m.has)
+	}
+	faults := slices.DeleteFunc(slices.Clone(held.Faults), func(kind string) bool { return !severe(kind) })
+	if len(faults) == 0 {
+		faults = held.Faults
+	}
+	p.pattern = known.Pattern{Faults: alternatives(faults, kinds), Settings: asLists(held.Settings)}
+	if held.After != "" {
+		p.pattern.After = []known.Text{wildcards(held.After)}
+	}
+	// Most files that a power loss changes do not matter. The one that does is in the most runs.
+	runsWith := map[string]int{}
+	for _, m := range p.members {
+		for _, file := range m.has.Files {
+			runsWith[file]++
+		}
+	}
+	byRuns := func(a, b string) int { return cmp.Compare(runsWith[b], runsWith[a]) }
+	p.needs.Files = slices.SortedStableFunc(slices.Values(p.needs.Files), byRuns)
+	if len(held.Files) > 0 {
+		p.pattern.Files = []known.Text{{Words: slices.MinFunc(held.Files, byRuns)}}
+	}
+	// A line number changes with each edit, so a place is only required where nothing else tells causes apart.
+	if len(held.Places) > 0 && slices.ContainsFunc(p.members, func(m *member) bool {
+		return m.effort() >= Isolated && len(m.sample.Needs.Places) > 0 && !slices.Contains(p.isolated, m) && p.fits(m)
+	}) {
+		p.pattern.Places = []known.Text{wildcards(held.Places[0])}
+	}
+}
+
+// generalize sets the needs and the circumstances of a part without shrunk runs: what all its runs have.
+func (p *part) generalize(kinds []string) {
+	p.needs = p.shared()
+	if len(p.runs) < enoughForSetting {
+		p.needs.Settings = nil
+	}
+	if len(p.runs) < enoughForFault {
+		p.needs.Files, p.needs.Places = nil, nil
+	}
+	p.pattern = known.Pattern{Faults: alternatives(slices.DeleteFunc(slices.Clone(p.needs.Faults), func(kind string) bool { return !severe(kind) }), kinds)}
+	if len(p.pattern.Faults) == 0 {
+		p.pattern.Faults = alternatives(p.needs.Faults, kinds)
+	}
+	if p.needs.After != "" {
+		p.pattern.After = []known.Text{wildcards(p.needs.After)}
+	}
+	if len(p.needs.Files) > 0 {
+		p.pattern.Files = []known.Text{{Words: p.needs.Files[0]}}
+	}
+}
+
+// shared returns what all runs of a part have, before and after they were shrunk.
+func (p *part) shared() Needs {
+	all := p.runs[0].has
+	for _, m := range p.runs {
+		all = all.and(&m.has)
+		if m.sample != nil {
+			all = all.and(new(needsOf(&m.sample.Run, m.sample.Index)))
+		}
+	}
+	return all
+}
+
+// alternatives returns, for each needed kind of fault, the injected kinds that include it.
+func alternatives(needed, injected []string) (all [][]string) {
+	for _, kind := range needed {
+		if slices.ContainsFunc(needed, func(other string) bool { return other != kind && (&Needs{Faults: []string{other}}).has(kind) }) {
+			continue
+		}
+		either := []string{kind}
+		for _, other := range injected {
+			if other != kind && (&Needs{Faults: []string{other}}).has(kind) {
+				either = append(either, other)
+			}
+		}
+		all = append(all, either)
+	}
+	return all
+}
+
+func asLists(settings map[string]string) (lists map[string][]string) {
+	for name, value := range settings {
+		if lists == nil {
+			lists = map[string][]string{}
+		}
+		lists[name] = []string{value}
+	}
+	return lists
+}
+
+// complete turns the circumstances of a group's parts into patterns that each match one cause.
+func complete(parts []*part, kinds []string) []*part {
+	patterns := make([]known.Pattern, len(parts))
+	for i, p := range parts {
+		own, all := p.pattern, p.shared()
+		for _, earlier := range parts[:i] {
+			taken := slices.ContainsFunc(p.runs, func(m *member) bool { return earlier.pattern.Matches(&m.Run, m.index) })
+			if p.covers(earlier) && !earlier.covers(p) && !taken {
+				own.Except = append(own.Except, earlier.pattern)
+			}
+		}
+		if len(p.runs) >= enoughForFault {
+			for _, either := range alternatives(all.Faults, kinds) {
+				if !slices.ContainsFunc(own.Faults, func(had []string) bool { return slices.Contains(had, either[0]) }) {
+					own.Faults = append(slices.Clip(own.Faults), either)
+				}
+			}
+		}
+		if len(p.runs) >= enoughForSetting && len(all.Settings) > 0 {
+			settings := asLists(all.Settings)
+			maps.Copy(settings, own.Settings)
+			own.Settings = settings
+		}
+		v := p.runs[0].violation()
+		own.Oracle, own.Promise = v.Oracle, wildcards(withoutNumbers(v.Promise()))
+		if calls := blamed(v); len(calls) > 0 {
+			own.Function = known.Text{Words: stack.Function(calls[0])}
+			if !strings.Contains(calls[0], " ") { // a program without symbols has only addresses
+				own.Stack = append(own.Stack, known.Text{Words: calls[0]})
+			}
+			if len(calls) > 1 {
+				own.Stack = append(own.Stack, known.Text{Words: stack.Function(calls[1])})
+			}
+		}
+		patterns[i] = own
+	}
+	for i, p := range parts {
+		p.pattern = patterns[i]
+	}
+	return parts
+}
+
+// tellPanicsApart adds the line to the pattern of a panic if another one is in the same function.
+func tellPanicsApart(all []*part) {
+	for _, p := range all {
+		calls := blamed(p.runs[0].violation())
+		if len(calls) > 0 && slices.ContainsFunc(all, func(other *part) bool { return other.group != p.group && p.covers(other) }) {
+			p.pattern.Stack = append(p.pattern.Stack, known.Text{Words: calls[0]})
+		}
+	}
+}

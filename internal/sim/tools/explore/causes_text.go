@@ -1,0 +1,216 @@
+package explore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/shell"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
+)
+
+// The files that SaveCauses writes besides the schedules.
+const (
+	CausesPage = "causes.html"
+	LastSweep  = "last-sweep.json"
+)
+
+// SaveCauses writes the smallest schedule of each cause, the page and the report itself into the folder of a sweep's
+// artefacts. Without causes, it removes the page and the report of an earlier sweep.
+func (r *Report) SaveCauses(dir string) error {
+	page, last := filepath.Join(dir, CausesPage), filepath.Join(dir, LastSweep)
+	if len(r.Causes) == 0 {
+		for _, path := range []string{page, last} {
+			if _, err := os.Stat(path); err != nil {
+				continue
+			}
+			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+		return nil
+	}
+	written := map[Job]int{}
+	for i := range r.Causes {
+		c := &r.Causes[i]
+		if c.Schedule == nil {
+			continue
+		}
+		name := "smallest.json"
+		if written[c.Smallest]++; written[c.Smallest] > 1 {
+			name = fmt.Sprintf("smallest-%d.json", written[c.Smallest])
+		}
+		path := filepath.Join(dir, fmt.Sprintf("%s-%d", filepath.Base(c.Smallest.Scenario), c.Smallest.Seed), name)
+		if err := WriteBytes(path, c.Schedule.JSON()); err != nil {
+			return err
+		}
+		c.Path = path
+	}
+	return errors.Join(WriteFile(page, r.WriteHTML), WriteFile(last, r.Write))
+}
+
+// SeedsText lists the first seeds of some runs, as in "whole 2, 4, 6, 8, 10, ...". It names a scenario where it changes.
+func SeedsText(jobs []Job) string {
+	var words []string
+	for i, job := range jobs[:min(len(jobs), maxFirst)] {
+		if i > 0 && job.Scenario == jobs[i-1].Scenario {
+			words = append(words, fmt.Sprint(job.Seed))
+		} else {
+			words = append(words, fmt.Sprintf("%s %d", job.Scenario, job.Seed))
+		}
+	}
+	if len(jobs) > maxFirst {
+		words = append(words, "...")
+	}
+	return strings.Join(words, ", ")
+}
+
+// CausesTitle says how many causes the failed runs have.
+func (r *Report) CausesTitle() string {
+	return fmt.Sprintf("%s of %s, the rarest first", story.Count(len(r.Causes), "cause"), story.Count(int(r.Failed), "failed run"))
+}
+
+// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or what is known instead.
+func (r *Report) NeedsText(c *Cause) string {
+	var text string
+	switch {
+	case c.Effort >= Isolated:
+		text = "needs " + c.Needs.String()
+	case len(c.Needs.Faults) == 0:
+		text = "not isolated"
+	default:
+		text = "not isolated, always with " + c.Needs.String()
+	}
+	if c.Needs.After == "" {
+		return text
+	}
+	var earlier []string
+	for i := range r.Causes {
+		if o := &r.Causes[i]; o.Pattern.Promise == wildcards(c.Needs.After) && slices.ContainsFunc(o.Runs, func(j Job) bool { return j == c.Smallest }) {
+			earlier = append(earlier, fmt.Sprint(o.Number))
+		}
+	}
+	if len(earlier) == 0 {
+		return text + "; after a known failure"
+	}
+	return text + "; after cause " + strings.Join(earlier, ", ")
+}
+
+// Repeat returns the options of sim run that make the smallest run of a cause.
+func (c *Cause) Repeat(quote func(string) string) string {
+	if c.Path != "" {
+		return "--schedule " + quote(c.Path)
+	}
+	return fmt.Sprintf("--seed %d --scenario %s", c.Smallest.Seed, quote(c.Smallest.Scenario))
+}
+
+// failedTable returns a row for each run with violations.
+func (r *Report) failedTable() (head []string, rows [][]string) {
+	causes := map[Job][]string{}
+	for i := range r.Causes {
+		for _, job := range r.Causes[i].Runs {
+			causes[job] = append(causes[job], fmt.Sprint(r.Causes[i].Number))
+		}
+	}
+	for _, f := range r.allFailed() {
+		var faults []string
+		for _, kind := range f.Faults {
+			faults = append(faults, kind.Text)
+		}
+		rows = append(rows, []string{
+			SeedsText([]Job{f.Job}), strings.Join(causes[f.Job], ", "), strings.Join(f.knownNames(), ", "), settingsText(f.Settings), strings.Join(faults, ", "),
+		})
+	}
+	return []string{"run", "causes", "known failures", "settings", "faults"}, rows
+}
+
+// knownTable returns a row for each known failure.
+func (r *Report) knownTable() (head []string, rows [][]string) {
+	for i := range r.KnownMatches {
+		m := &r.KnownMatches[i]
+		rows = append(rows, []string{m.Name, fmt.Sprint(m.Runs), m.Link, m.Warning()})
+	}
+	return []string{"name", "runs", "link", "warning"}, rows
+}
+
+// causeView is a cause on a page.
+type causeView struct {
+	Number                                 int
+	Title, About, Story, Command, Smallest string
+}
+
+func (r *Report) causeViews() (all []causeView) {
+	for i := range r.Causes {
+		c := &r.Causes[i]
+		v := causeView{
+			Number: c.Number, Title: c.Signature.String(), Story: strings.TrimRight(c.Story, "\n"),
+			About:   fmt.Sprintf("%s (%s); %s", story.Count(len(c.Runs), "run"), SeedsText(c.Runs), r.NeedsText(c)),
+			Command: Command("sim", "run", r.File) + " " + c.Repeat(shell.Quote),
+		}
+		if c.Schedule != nil {
+			v.Smallest = strings.TrimSpace(string(c.Schedule.JSON()))
+		}
+		all = append(all, v)
+	}
+	return all
+}
+
+// markdownRuns limits the table of failed runs in Markdown, because CI systems limit the size of a summary.
+const markdownRuns = 2000
+
+// causes prints the causes, the known failures and the failed runs.
+func (p *Markdown) causes(r *Report) {
+	block := func(kind, text string) {
+		fence := "```"
+		for strings.Contains(text, fence) {
+			fence += "`"
+		}
+		p.Line("%s%s\n%s\n%s\n", fence, kind, text, fence)
+	}
+	if len(r.Causes) > 0 {
+		p.Line("\n## %s", r.CausesTitle())
+	}
+	for _, c := range r.causeViews()[:min(len(r.Causes), 2*shownKinds)] {
+		p.Line("\n### Cause %d\n", c.Number)
+		block("text", c.Title+"\n"+c.About+"\n"+c.Command+"\n\n"+c.Story)
+		if c.Smallest != "" {
+			p.Line("<details><summary>The smallest schedule</summary>\n")
+			block("json", c.Smallest)
+			p.Line("</details>")
+		}
+	}
+	if more := len(r.Causes) - 2*shownKinds; more > 0 {
+		p.Line("\n%d more causes are in %s.", more, CausesPage)
+	}
+	head, rows := r.knownTable()
+	p.table("Known failures", head, rows)
+	head, rows = r.failedTable()
+	if more := len(rows) - markdownRuns; more > 0 {
+		rows = append(rows[:markdownRuns], []string{fmt.Sprintf("and %d more", more), "", "", "", ""})
+	}
+	p.table("Failed runs", head, rows)
+}
+
+// causesSuite returns a failed case for each cause, and a skipped one for each known failure that has occurred.
+func (r *Report) causesSuite() junitSuite {
+	suite := junitSuite{Name: "causes", Failures: uint64(len(r.Causes))}
+	for i, c := range r.causeViews() {
+		text := fmt.Sprintf("%s\n%s\n\n%s\n\n%s\n", c.About, c.Command, c.Story, c.Smallest)
+		suite.Cases = append(suite.Cases, junitCase{
+			Class: "sim.causes", Name: fmt.Sprintf("cause %d: %s", c.Number, Clip(c.Title, shownText)),
+			Failure: &junitFailure{Type: r.Causes[i].Oracle, Message: c.About, Text: text},
+		})
+	}
+	for _, m := range r.KnownMatches {
+		if m.Runs > 0 {
+			skipped := &junitSkipped{strings.TrimSpace(fmt.Sprintf("known, in %s %s %s", story.Count(m.Runs, "run"), m.Link, m.Warning()))}
+			suite.Cases = append(suite.Cases, junitCase{Class: "sim.known", Name: m.Name, Skipped: skipped})
+		}
+	}
+	suite.Tests = uint64(len(suite.Cases))
+	return suite
+}

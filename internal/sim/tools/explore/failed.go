@@ -1,0 +1,178 @@
+package explore
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+)
+
+// FailedRun is a run with violations. If all of them are known failures, it counts as passed.
+type FailedRun struct {
+	Job
+	Hash   Hash   `json:"hash"`
+	Events uint64 `json:"events"`
+	WallNs int64  `json:"wallNs"`
+	known.Run
+}
+
+// firstNew returns the first violation that is no known failure, or nil.
+func (f *FailedRun) firstNew() *known.Violation {
+	if i := slices.IndexFunc(f.Violations, func(v known.Violation) bool { return v.Known == "" }); i >= 0 {
+		return &f.Violations[i]
+	}
+	return nil
+}
+
+// knownNames returns the names of the run's known failures.
+func (f *FailedRun) knownNames() (names []string) {
+	for _, v := range f.Violations {
+		if v.Known != "" && !slices.Contains(names, v.Known) {
+			names = append(names, v.Known)
+		}
+	}
+	return names
+}
+
+// keptKnown is how many passing runs a report keeps for each known failure. It only counts the others.
+const keptKnown = 1000
+
+// addShown keeps what a run with violations has shown.
+func (r *Report) addShown(job Job, o *Outcome) {
+	f := FailedRun{Job: job, Hash: o.Hash, Events: o.Events, WallNs: o.WallNs}
+	if o.shown != nil {
+		f.Run = *o.shown
+	}
+	if o.Oracle() == Nondeterminism { // its other violations may not happen again
+		f.Violations = []known.Violation{o.Violations[0].shown()}
+	}
+	if len(f.Violations) == 0 {
+		return
+	}
+	r.countKnown(&f, 1)
+	if o.Passed && !slices.ContainsFunc(f.knownNames(), func(name string) bool { return r.KnownRuns[name] <= keptKnown }) {
+		return
+	}
+	at, _ := slices.BinarySearchFunc(r.FailedRuns, job, func(a FailedRun, j Job) int { return r.compareJobs(a.Job, j) })
+	r.FailedRuns = slices.Insert(r.FailedRuns, at, f)
+}
+
+// countKnown adds a run to the counts of known failures, or takes it out of them if n is -1.
+func (r *Report) countKnown(f *FailedRun, n int) {
+	for _, name := range f.knownNames() {
+		r.addKnownRuns(name, n)
+	}
+	if f.firstNew() == nil {
+		r.OnlyKnown += n
+	}
+}
+
+func (r *Report) addKnownRuns(name string, n int) {
+	if r.KnownRuns == nil {
+		r.KnownRuns = map[string]int{}
+	}
+	if r.KnownRuns[name] += n; r.KnownRuns[name] == 0 {
+		delete(r.KnownRuns, name)
+	}
+}
+
+// Judge applies a list of known failures to the runs of the report, in place of the list that it was made with. Runs in
+// the reports of older versions stay failed, because only their first violations are known.
+func (r *Report) Judge(list known.List) {
+	same := map[string]bool{}
+	for _, f := range list {
+		same[f.Name] = slices.ContainsFunc(r.Known, func(old known.Failure) bool { return old.Name == f.Name && reflect.DeepEqual(old.Pattern, f.Pattern) })
+	}
+	changed := slices.DeleteFunc(slices.Clone(list), func(f known.Failure) bool { return same[f.Name] })
+	judge := func(run *known.Run) {
+		for i := range run.Violations {
+			switch v := &run.Violations[i]; {
+			case v.Oracle == Nondeterminism || same[v.Known]:
+			case v.Known == "": // the other patterns have seen more of the run than the report has
+				v.Known = changed.Match(run, i)
+			default:
+				v.Known = list.Match(run, i)
+			}
+		}
+	}
+	before := map[Job]Failure{}
+	for _, f := range r.Failures {
+		before[f.Job] = f
+	}
+	for i := range r.FailedRuns {
+		f := &r.FailedRuns[i]
+		first := f.firstNew()
+		r.countKnown(f, -1)
+		judge(&f.Run)
+		r.countKnown(f, 1)
+		if v := f.firstNew(); v == nil {
+			delete(before, f.Job)
+		} else if v != first {
+			failure := before[f.Job]
+			failure.Job, failure.Hash, failure.Oracle, failure.Message = f.Job, f.Hash, v.Oracle, v.Message
+			before[f.Job] = failure
+		}
+	}
+	for i := range r.Samples {
+		judge(&r.Samples[i].Run)
+	}
+	r.Known, r.Failures, r.Kinds = list, []Failure{}, []FailureKind{}
+	if len(list) == 0 {
+		r.Known = nil
+	}
+	for _, f := range before {
+		r.Failures = append(r.Failures, f)
+		r.addKind(&f)
+	}
+	slices.SortFunc(r.Failures, func(a, b Failure) int { return r.compareJobs(a.Job, b.Job) })
+	r.Failed = uint64(len(r.Failures))
+	r.Passed = r.Seeds - r.Failed
+}
+
+// includeFailed adds the failed runs, the samples and the known failures of another report.
+func (r *Report) includeFailed(o *Report) {
+	r.FailedRuns, r.Samples = append(r.FailedRuns, o.FailedRuns...), append(r.Samples, o.Samples...)
+	slices.SortFunc(r.FailedRuns, func(a, b FailedRun) int { return r.compareJobs(a.Job, b.Job) })
+	r.OnlyKnown, r.ShrinkNs = r.OnlyKnown+o.OnlyKnown, r.ShrinkNs+o.ShrinkNs
+	for name, n := range o.KnownRuns {
+		r.addKnownRuns(name, n)
+	}
+	for _, f := range o.Known {
+		if !slices.ContainsFunc(r.Known, func(own known.Failure) bool { return own.Name == f.Name }) {
+			r.Known = append(r.Known, f)
+		}
+	}
+}
+
+// checkFailed returns an error if the failed runs or the samples that were read from a file are not possible.
+func (r *Report) checkFailed() error {
+	for i := range r.FailedRuns {
+		if f := &r.FailedRuns[i]; !r.covers(f.Job) || !r.Done.has(r.number(f.Job)) || len(f.Violations) == 0 || i > 0 && r.compareJobs(r.FailedRuns[i-1].Job, f.Job) >= 0 {
+			return fmt.Errorf("the failed run of seed %d of %q has no violation, is out of order, or the report does not cover it", f.Seed, f.Scenario)
+		}
+	}
+	for i := range r.Samples {
+		if s := &r.Samples[i]; s.Index < 0 || s.Index >= len(s.Run.Violations) {
+			return fmt.Errorf("the sample of seed %d of %q lacks its violation", s.Seed, s.Scenario)
+		}
+	}
+	return nil
+}
+
+// allFailed returns Report.FailedRuns and, as far as they are known, the failures from reports of older versions.
+func (r *Report) allFailed() (all []*FailedRun) {
+	has := map[Job]bool{}
+	for i := range r.FailedRuns {
+		all, has[r.FailedRuns[i].Job] = append(all, &r.FailedRuns[i]), true
+	}
+	for _, f := range r.Failures {
+		if !has[f.Job] {
+			message, _, _ := strings.Cut(f.Message, artefactsMark)
+			all = append(all, &FailedRun{Job: f.Job, Hash: f.Hash, Run: known.Run{Violations: []known.Violation{{Oracle: f.Oracle, Message: message}}}})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *FailedRun) int { return r.compareJobs(a.Job, b.Job) })
+	return all
+}
