@@ -83,7 +83,9 @@ func (f span) effect() effect {
 		e = f.onProcess("is killed")
 	case schedule.Stop, schedule.Upgrade, schedule.BatchLimit:
 		e = f.onProcess("is asked to stop")
-	case schedule.Pause, schedule.Suspend:
+	case schedule.Suspend:
+		e = effect{fmt.Sprintf("the process and the clocks of %s stand still for %v", f.s.machines(f.Nodes), schedule.Rounded(f.untilNs-f.AtNs)), delays}
+	case schedule.Pause:
 		e = f.onProcess(fmt.Sprintf("stands still for %v", schedule.Rounded(f.untilNs-f.AtNs)))
 		e.harm = min(e.harm, delays)
 	case schedule.LostDisk, schedule.SwapDisks, schedule.OldCopy:
