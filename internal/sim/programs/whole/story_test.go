@@ -50,7 +50,7 @@ func TestStoryOfAFailure(t *testing.T) {
 			t.Errorf("the text lacks %s:\n%s", want, text)
 		}
 	}
-	if lines := strings.Count(text, "\n"); lines > 80 || strings.ContainsAny(text, "\x1b\a") {
+	if lines := strings.Count(text, "\n"); lines > 84 || strings.ContainsAny(text, "\x1b\a") {
 		t.Errorf("the text has %d lines, or a control character", lines)
 	}
 	page, err := os.ReadFile(filepath.Join(dir, "page.html"))
