@@ -19,9 +19,10 @@ func TestASettingDoesNotMoveAFaultIntoTheWarmup(t *testing.T) {
 		s.Settings = map[string]string{"warmup": "2400ms"}
 		s.Faults = []schedule.Fault{{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: int64(3333 * time.Millisecond)}}
 		reset := func(s *schedule.Schedule) {
+			before := warmup(s)
 			s.Settings = map[string]string{"warmup": first}
-			for i := range s.Faults {
-				s.Faults[i].AtNs /= 2
+			for i := range s.Faults { // as with a cluster file, a shorter warmup makes the faults earlier
+				s.Faults[i].AtNs -= int64(max(before-warmup(s), 0))
 			}
 		}
 		best := Reduce(s, Edits{Warmup: warmup, Settings: []Edit{reset}}, 1, func(string) {}, func(c []schedule.Schedule) ([]bool, bool) {
