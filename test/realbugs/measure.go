@@ -117,21 +117,11 @@ func (b *bench) shrink(ctx context.Context, r *release, one *bug) error {
 		return err
 	}
 	run = r.Trimmed(run)
-	shown, why, err := r.shows(ctx, run, one)
-	if err != nil {
-		return err
-	}
-	if shown == nil {
-		return fmt.Errorf("%s; measure it again", why)
-	}
-	shrink := explore.Shrink{
-		Pool: r.pool(), Oracle: shown.Oracle, Runs: b.shrinkRuns, Edits: r.Edits,
-		Accept: func(candidate schedule.Schedule) bool {
-			shown, _, _ := r.shows(ctx, candidate, one) // after an error, the candidate is refused
-			return shown != nil
-		},
-	}
+	shrink := explore.Shrink{Pool: r.pool(one), Runs: b.shrinkRuns, Edits: r.Edits, Choose: func(v explore.Violation) bool { return v.Known != "" }}
 	small, err := shrink.Run(ctx, run)
+	if errors.Is(err, explore.ErrPasses) {
+		return fmt.Errorf("%w; measure it again", err)
+	}
 	if err != nil || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
