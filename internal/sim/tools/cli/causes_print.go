@@ -95,7 +95,7 @@ func causeLines(r *explore.Report, c *explore.Cause, form int, wide bool) []stri
 	return lines
 }
 
-// printKnown prints how often each known failure has occurred. Those with a warning get a line of their own.
+// printKnown prints how often each known failure has occurred. Unless all is set, those that have not share a line.
 func printKnown(w io.Writer, r *explore.Report, all bool) {
 	if len(r.KnownMatches) == 0 {
 		return
@@ -103,10 +103,13 @@ func printKnown(w io.Writer, r *explore.Report, all bool) {
 	t := NewTable(w, "Known failures, which do not fail the sweep")
 	var idle []string
 	for _, m := range r.KnownMatches {
-		if m.Runs == 0 && !all {
+		switch more := strings.TrimSpace(m.Link + " " + m.Warning()); {
+		case m.Runs == 0 && !all:
 			idle = append(idle, m.Name)
-		} else {
-			t.Row(m.Name, story.Count(m.Runs, "run"), strings.TrimSpace(m.Link+" "+m.Warning()))
+		case more == "":
+			t.Row(m.Name, story.Count(m.Runs, "run"))
+		default:
+			t.Row(m.Name, story.Count(m.Runs, "run")+"   "+more)
 		}
 	}
 	if len(idle) > 0 && r.Shard.Of <= 1 { // another shard may have them

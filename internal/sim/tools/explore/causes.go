@@ -73,6 +73,7 @@ type group struct {
 	Signature
 	known   string
 	members []*member
+	usual   *frequencies // of the whole report
 }
 
 // groups returns the groups of all violations, in the order of their first runs.
@@ -86,12 +87,14 @@ func (r *Report) groups() (all []*group) {
 		s := r.Samples[i] // a copy, because the list changes while the groups are in use
 		samples[sampleID{s.Job, s.Signature}] = &s
 	}
+	usual := &frequencies{with: map[string]int{}}
 	for _, f := range r.allFailed() {
+		usual.add(f)
 		for i := range f.Violations {
 			at := id{signatureOf(&f.Violations[i]), f.Violations[i].Known}
 			g := byID[at]
 			if g == nil {
-				g = &group{Signature: at.Signature, known: at.known}
+				g = &group{Signature: at.Signature, known: at.known, usual: usual}
 				byID[at], all = g, append(all, g)
 			}
 			if n := len(g.members); n == 0 || g.members[n-1].Job != f.Job {

@@ -3,6 +3,7 @@ package explore
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -10,11 +11,42 @@ import (
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
-// The numbers of runs from which it is no chance that all of them have a mild fault, or the same value of a setting.
-const (
-	enoughForFault   = 4
-	enoughForSetting = 16
-)
+// severalRuns is the number of runs from which it says something that all of them have the same file or kind of fault.
+const severalRuns = 4
+
+// frequencies says how many failed runs have each kind of fault, and each value of a setting.
+type frequencies struct {
+	runs int
+	with map[string]int // by the kind, or by name=value
+}
+
+func (u *frequencies) add(f *FailedRun) {
+	u.runs++
+	for _, kind := range f.Faults {
+		u.with[kind.Text]++
+	}
+	for name, value := range f.Settings {
+		u.with[name+"="+value]++
+	}
+}
+
+// noChance reports whether n runs would hardly all have one of these by chance, given how many other runs have one.
+func (u *frequencies) noChance(n int, either ...string) bool {
+	const hardly = 0.002
+	with := 0
+	for _, one := range either {
+		with += u.with[one]
+	}
+	share := float64(max(with-n, 0)+1) / float64(u.runs-n+2)
+	return math.Pow(min(share, 1), float64(n)) < hardly
+}
+
+// notable returns those of the settings that it is no chance for all runs of a part to have.
+func (p *part) notable(settings map[string]string) map[string]string {
+	settings = maps.Clone(settings)
+	maps.DeleteFunc(settings, func(name, value string) bool { return !p.usual.noChance(len(p.runs), name+"="+value) })
+	return settings
+}
 
 // wildcards turns the # of a signature into the * of a pattern.
 func wildcards(text string) known.Text {
@@ -59,10 +91,8 @@ func (p *part) require(kinds []string) {
 // generalize sets the needs and the circumstances of a part without shrunk runs: what all its runs have.
 func (p *part) generalize(kinds []string) {
 	p.needs = p.shared()
-	if len(p.runs) < enoughForSetting {
-		p.needs.Settings = nil
-	}
-	if len(p.runs) < enoughForFault {
+	p.needs.Settings = p.notable(p.needs.Settings)
+	if len(p.runs) < severalRuns {
 		p.needs.Files, p.needs.Places = nil, nil
 	}
 	p.pattern = known.Pattern{Faults: alternatives(slices.DeleteFunc(slices.Clone(p.needs.Faults), func(kind string) bool { return !severe(kind) }), kinds)}
@@ -118,44 +148,59 @@ func asLists(settings map[string]string) (lists map[string][]string) {
 
 // complete turns the circumstances of a group's parts into patterns that each match one cause.
 func complete(parts []*part, kinds []string) []*part {
-	patterns := make([]known.Pattern, len(parts))
+	for _, p := range parts {
+		p.narrow(kinds)
+	}
+	exceptions := make([][]known.Pattern, len(parts))
 	for i, p := range parts {
-		own, all := p.pattern, p.shared()
-		for _, earlier := range parts[:i] {
-			taken := slices.ContainsFunc(p.runs, func(m *member) bool { return earlier.pattern.Matches(&m.Run, m.index) })
-			if p.covers(earlier) && !earlier.covers(p) && !taken {
-				own.Except = append(own.Except, earlier.pattern)
+		for _, other := range parts {
+			if other != p && p.hides(other) && !other.hides(p) {
+				exceptions[i] = append(exceptions[i], other.pattern)
 			}
 		}
-		if len(p.runs) >= enoughForFault {
-			for _, either := range alternatives(all.Faults, kinds) {
-				if !slices.ContainsFunc(own.Faults, func(had []string) bool { return slices.Contains(had, either[0]) }) {
-					own.Faults = append(slices.Clip(own.Faults), either)
-				}
-			}
-		}
-		if len(p.runs) >= enoughForSetting && len(all.Settings) > 0 {
-			settings := asLists(all.Settings)
-			maps.Copy(settings, own.Settings)
-			own.Settings = settings
-		}
-		v := p.runs[0].violation()
-		own.Oracle, own.Promise = v.Oracle, wildcards(withoutNumbers(v.Promise()))
-		if calls := blamed(v); len(calls) > 0 {
-			own.Function = known.Text{Words: stack.Function(calls[0])}
-			if !strings.Contains(calls[0], " ") { // a program without symbols has only addresses
-				own.Stack = append(own.Stack, known.Text{Words: calls[0]})
-			}
-			if len(calls) > 1 {
-				own.Stack = append(own.Stack, known.Text{Words: stack.Function(calls[1])})
-			}
-		}
-		patterns[i] = own
 	}
 	for i, p := range parts {
-		p.pattern = patterns[i]
+		p.pattern.Except = exceptions[i]
+		p.describe()
 	}
 	return parts
+}
+
+// hides reports whether naming p would leave no run of another part, or match the smallest one.
+func (p *part) hides(other *part) bool {
+	all := !slices.ContainsFunc(other.runs, func(m *member) bool { return !p.pattern.Matches(&m.Run, m.index) })
+	return all || len(other.isolated) > 0 && p.covers(other)
+}
+
+// narrow adds to the pattern what so many runs have in common that it probably matters.
+func (p *part) narrow(kinds []string) {
+	own, all := &p.pattern, p.shared()
+	for _, either := range alternatives(all.Faults, kinds) {
+		if p.usual.noChance(len(p.runs), either...) && !slices.ContainsFunc(own.Faults, func(had []string) bool { return slices.Contains(had, either[0]) }) {
+			own.Faults = append(own.Faults, either)
+		}
+	}
+	if settings := asLists(p.notable(all.Settings)); settings != nil {
+		maps.Copy(settings, own.Settings)
+		own.Settings = settings
+	}
+}
+
+// describe adds the violation itself to the pattern.
+func (p *part) describe() {
+	own, v := &p.pattern, p.runs[0].violation()
+	own.Oracle, own.Promise = v.Oracle, wildcards(withoutNumbers(v.Promise()))
+	calls := blamed(v)
+	if len(calls) == 0 {
+		return
+	}
+	own.Function = known.Text{Words: stack.Function(calls[0])}
+	if !strings.Contains(calls[0], " ") { // a program without symbols has only addresses
+		own.Stack = append(own.Stack, known.Text{Words: calls[0]})
+	}
+	if len(calls) > 1 {
+		own.Stack = append(own.Stack, known.Text{Words: stack.Function(calls[1])})
+	}
 }
 
 // tellPanicsApart adds the line to the pattern of a panic if another one is in the same function.

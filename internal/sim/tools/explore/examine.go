@@ -26,7 +26,8 @@ type step int
 const (
 	explain    step = iota // no shrunk run explains it
 	explainFar             // likewise, but it follows another violation, whose samples may explain it too
-	reduce                 // it is the best sample of a cause, and gets its share of half of the time
+	trim                   // it is the best sample of a cause, and has several faults
+	reduce                 // likewise, but anything may change; it gets its share of half of the time
 	confirm                // it may have another cause than the one to which it was assigned
 	checkKnown             // its known failure may match several causes
 	finish                 // like reduce, with all the time that is left
@@ -38,7 +39,7 @@ type task struct {
 	step
 	*part
 	of      *member
-	limit   time.Duration // for reduce and finish
+	limit   time.Duration // of real time
 	workers int
 }
 
@@ -50,7 +51,7 @@ type examination struct {
 	parts    map[*group][]*part
 	deadline time.Time
 	busy     map[*member]bool
-	reduced  map[*member]step // the last one of reduce and finish
+	reduced  map[*member]step // the last one of trim, reduce and finish
 }
 
 // examine shrinks for at most the given time. Each worker has a task of its own.
@@ -135,6 +136,9 @@ func (e *examination) next(free int) *task {
 	for _, t := range all {
 		needed := 2 * time.Duration(t.of.WallNs)
 		t.limit, t.workers = left, 1
+		if t.step == trim {
+			t.limit = min(left, max(left*time.Duration(e.Pool.Workers)/time.Duration(2*waiting[trim]), 2*needed))
+		}
 		if t.step == reduce || t.step == finish {
 			t.workers = max(free/len(all), 1)
 			t.limit = min(left, left*time.Duration(e.Pool.Workers)/time.Duration(waiting[t.step]))
@@ -191,8 +195,8 @@ func (e *examination) tasksOf(p *part) (all []*task) {
 		want(confirmMore, p.untried())
 	}
 	if m := p.smallest(); m.effort() == Isolated {
-		for _, s := range []step{reduce, finish} {
-			if e.reduced[m] < s {
+		for _, s := range []step{trim, reduce, finish} {
+			if e.reduced[m] < s && (s != trim || len(m.sample.Schedule.Faults) > 1) {
 				want(s, m)
 			}
 		}
@@ -227,16 +231,16 @@ func (p *part) untried() *member {
 func (e *examination) prepare(t *task) *sampling {
 	w := &sampling{
 		registry: e.Registry, pool: e.Pool, job: t.of.Job, signature: t.Signature, known: t.known != "", has: t.of.has,
-		cost: time.Duration(t.of.WallNs), deadline: time.Now().Add(t.limit), whole: t.step == reduce || t.step == finish,
+		cost: time.Duration(t.of.WallNs), deadline: time.Now().Add(t.limit), step: t.step,
 	}
 	w.pool.Workers = t.workers
 	if from := cmp.Or(t.of.sample, e.untold.samples[sampleID{t.of.Job, t.Signature}]); from != nil {
 		w.best = new(*from)
 	}
-	if w.whole {
+	if t.step == trim || t.step == reduce || t.step == finish {
 		e.reduced[t.of] = t.step
 	}
-	if len(t.runs) >= enoughForFault {
+	if len(t.runs) >= severalRuns {
 		w.likely = new(t.shared())
 	}
 	return w

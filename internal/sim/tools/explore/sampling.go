@@ -26,7 +26,7 @@ type sampling struct {
 	likely    *Needs // what all runs of its cause have, if they are many
 	cost      time.Duration
 	deadline  time.Time
-	whole     bool // use Shrink, and not only isolate
+	step      step
 
 	proc   *process
 	best   *Sample
@@ -51,9 +51,12 @@ func (w *sampling) run(ctx context.Context) ([]Sample, error) {
 	if w.best == nil { // its story follows
 		w.best = &Sample{Job: w.job, Signature: w.signature, Schedule: original}
 	}
-	if w.whole {
+	switch w.step {
+	case reduce, finish:
 		w.shrink(ctx)
-	} else {
+	case trim:
+		w.reducer(bounded).removeFaults()
+	default:
 		w.isolate(bounded)
 	}
 	if w.best.Story == "" && !w.fails(bounded, w.best.Schedule) {
@@ -87,7 +90,8 @@ func (w *sampling) fails(ctx context.Context, s schedule.Schedule) bool {
 	i := slices.IndexFunc(all, func(one Sample) bool {
 		return one.Signature == w.signature && (w.known || one.Run.Violations[one.Index].Known == "")
 	})
-	if i < 0 {
+	// A fault that waited in vain in the original run may be injected in a smaller one, and then shows another bug.
+	if i < 0 || slices.ContainsFunc(all[i].Needs.Faults, func(kind string) bool { return severe(kind) && !w.has.has(kind) }) {
 		return false
 	}
 	all[i].Effort = w.best.Effort
@@ -98,9 +102,8 @@ func (w *sampling) fails(ctx context.Context, s schedule.Schedule) bool {
 	return true
 }
 
-// isolate finds the kinds of faults and the settings that the violation needs. That takes far fewer runs than Shrink does,
-// and is enough to tell causes apart.
-func (w *sampling) isolate(ctx context.Context) {
+// reducer returns a reducer for the best schedule. Unlike Shrink, it spends no runs on checking its result.
+func (w *sampling) reducer(ctx context.Context) *reducer {
 	r := &reducer{best: w.best.Schedule, width: 1, own: w.registry.Edits, seen: map[[sha256.Size]byte]bool{}}
 	r.firstWarmupNs = r.warmupNs(&r.best)
 	r.fresh(&r.best)
@@ -110,13 +113,22 @@ func (w *sampling) isolate(ctx context.Context) {
 		}
 		fails := w.fails(ctx, candidates[0])
 		if fails {
-			w.best.Effort = PartlyShrunk
+			w.best.Effort = max(w.best.Effort, PartlyShrunk)
 		}
 		return []bool{fails}, w.err == nil && ctx.Err() == nil
 	}
+	return r
+}
+
+// isolate finds the kinds of faults and the settings that the violation needs. That takes far fewer runs than Shrink does,
+// and is enough to tell causes apart.
+func (w *sampling) isolate(ctx context.Context) {
+	r := w.reducer(ctx)
 	only := func(keep func(kind string) bool) Edit {
 		return func(s *schedule.Schedule) {
-			s.Faults = slices.DeleteFunc(s.Faults, func(f schedule.Fault) bool { return !keep(f.Kind) })
+			s.Faults = slices.DeleteFunc(s.Faults, func(f schedule.Fault) bool {
+				return !keep(f.Kind) || !slices.ContainsFunc(w.has.Faults, func(injected string) bool { return includes(injected, f.Kind) })
+			})
 		}
 	}
 	if w.likely == nil || !r.edits([]Edit{only(func(kind string) bool {
@@ -124,8 +136,10 @@ func (w *sampling) isolate(ctx context.Context) {
 	})}) {
 		r.edits([]Edit{only(severe)})
 	}
-	for _, kind := range slices.Sorted(slices.Values(w.has.Faults)) {
-		r.edits([]Edit{only(func(other string) bool { return other != kind })})
+	for _, f := range r.best.Faults {
+		if slices.ContainsFunc(r.best.Faults, func(left schedule.Fault) bool { return left.Kind == f.Kind }) {
+			r.edits([]Edit{only(func(other string) bool { return other != f.Kind })})
+		}
 	}
 	r.edits([]Edit{func(s *schedule.Schedule) {
 		for i := range s.Faults {

@@ -67,11 +67,12 @@ type Sweep struct {
 	// and each new failure that did not end its worker process. It may exceed Keep.
 	kept atomic.Int64
 
-	before    int64 // the real time of the resumed report
-	began     time.Time
-	shrunkFor time.Duration // since began
-	reserve   atomic.Int64  // the part of Time that is kept for shrinking
-	untold    untold
+	before       int64 // the real time of the resumed report
+	began        time.Time
+	shrunkFor    time.Duration // since began
+	reserve      atomic.Int64  // the part of Time that is kept for shrinking
+	untold       untold
+	knownRepeats sync.Map // an *atomic.Int64 for each name
 }
 
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
@@ -260,7 +261,7 @@ func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) 
 	switch {
 	case f.out.Passed && p == nil: // a known failure has ended the worker
 		return false
-	case f.out.Passed && s.audited(f.job):
+	case f.out.Passed && (s.repeatsKnown(f.out) || s.audited(f.job)):
 		return s.audit(ctx, p, f)
 	case f.out.Passed:
 		return true

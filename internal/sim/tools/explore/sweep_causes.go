@@ -3,6 +3,7 @@ package explore
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -61,6 +62,18 @@ func (u *untold) fill(r *Report) {
 			}
 		}
 	}
+}
+
+// repeatsOfKnown is how many runs of each known failure are repeated like failed ones. The others are only audited.
+const repeatsOfKnown = 3
+
+// repeatsKnown reports whether a run is among the first ones of a known failure.
+func (s *Sweep) repeatsKnown(out *Outcome) (first bool) {
+	for _, name := range out.KnownNames() {
+		n, _ := s.knownRepeats.LoadOrStore(name, new(atomic.Int64))
+		first = n.(*atomic.Int64).Add(1) <= repeatsOfKnown || first
+	}
+	return first
 }
 
 // mayShrink returns how much of its share of the time a sweep has not used yet.
