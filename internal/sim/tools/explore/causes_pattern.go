@@ -14,6 +14,9 @@ import (
 // severalRuns is the number of runs from which it says something that all of them have the same file or kind of fault.
 const severalRuns = 4
 
+// fewFiles is the number of files up to which a single shrunk run says which of them matter.
+const fewFiles = 3
+
 // frequencies says how many failed runs have each kind of fault, and each value of a setting.
 type frequencies struct {
 	runs int
@@ -77,6 +80,9 @@ func (p *part) require(kinds []string) {
 	}
 	byRuns := func(a, b string) int { return cmp.Compare(runsWith[b], runsWith[a]) }
 	p.needs.Files = slices.SortedStableFunc(slices.Values(p.needs.Files), byRuns)
+	if len(p.needs.Files) > fewFiles && len(p.members) < severalRuns { // nothing says which one that is
+		p.needs.Files, held.Files = nil, nil
+	}
 	if len(held.Files) > 0 {
 		p.pattern.Files = []known.Text{{Words: slices.MinFunc(held.Files, byRuns)}}
 	}

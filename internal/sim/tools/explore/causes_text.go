@@ -80,10 +80,10 @@ func (r *Report) NeedsText(c *Cause) string {
 	switch {
 	case c.Effort >= Isolated:
 		text = "needs " + c.Needs.String()
-	case len(c.Needs.Faults) == 0:
+	case len(c.Runs) == 1 || len(c.Needs.Faults)+len(c.Needs.Settings) == 0:
 		text = "not isolated"
 	default:
-		text = "not isolated, always with " + c.Needs.String()
+		text = "not isolated, always with " + strings.TrimPrefix(c.Needs.String(), "no fault; ")
 	}
 	if c.Needs.After == "" {
 		return text

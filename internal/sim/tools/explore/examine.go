@@ -116,7 +116,7 @@ func (r *Report) setSample(s *Sample) {
 	r.Samples = append(r.Samples, *s)
 }
 
-// next returns the most important task that fits into the time, or nil. Among equal ones, rare causes come first.
+// next returns the most important task that fits into the time, or nil. Once each cause is isolated, rare ones come first.
 func (e *examination) next(free int) *task {
 	var all []*task
 	waiting := map[step]int{}
@@ -131,7 +131,12 @@ func (e *examination) next(free int) *task {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *task) int { return cmp.Or(cmp.Compare(a.step, b.step), len(a.runs)-len(b.runs)) })
+	slices.SortStableFunc(all, func(a, b *task) int {
+		if a.step == b.step && a.step <= explainFar { // so that as many causes as possible get their turn
+			return cmp.Compare(a.of.cost(), b.of.cost())
+		}
+		return cmp.Or(cmp.Compare(a.step, b.step), len(a.runs)-len(b.runs))
+	})
 	left := time.Until(e.deadline)
 	for _, t := range all {
 		needed := 2 * time.Duration(t.of.WallNs)
@@ -221,11 +226,13 @@ func (p *part) untried() *member {
 	if len(open) == 0 {
 		return nil
 	}
-	cost := func(m *member) uint64 { return uint64(len(m.has.Faults)+2) * (m.Events + 1) }
 	return slices.MinFunc(open, func(a, b *member) int {
-		return cmp.Or(alike[shapes[a]]-alike[shapes[b]], cmp.Compare(cost(a), cost(b)))
+		return cmp.Or(alike[shapes[a]]-alike[shapes[b]], cmp.Compare(a.cost(), b.cost()))
 	})
 }
+
+// cost estimates the work of isolating a run.
+func (m *member) cost() uint64 { return uint64(len(m.has.Faults)+2) * (m.Events + 1) }
 
 // prepare returns the work of a task, which shares nothing with the examination.
 func (e *examination) prepare(t *task) *sampling {

@@ -35,8 +35,9 @@ func needsOf(r *known.Run, i int) Needs {
 			n.Places = append(n.Places, innermost)
 		}
 	}
-	// A panic has a place of its own, whatever has happened before.
-	if first := &r.Violations[0]; i > 0 && blamed(v) == nil && v.Follows(first.AtNs) && withoutNumbers(first.Promise()) != withoutNumbers(v.Promise()) {
+	first := &r.Violations[0]
+	ownPanic := blamed(v) != nil && !slices.Equal(blamed(v), blamed(first)) // which is a bug whatever has happened before
+	if i > 0 && !ownPanic && v.Follows(first.AtNs) && withoutNumbers(first.Promise()) != withoutNumbers(v.Promise()) {
 		n.After = withoutNumbers(first.Promise())
 	}
 	return n
