@@ -126,7 +126,7 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 	sim(t, cli.Passed, "sim known cluster.yaml 1 --link https://example.com/1", "not true: an echo is complete")
 	sim(t, cli.Passed, sweep, "0 failed", "with known failures", "PASS")
 	run := fmt.Sprint("sim run cluster.yaml --seed ", first.Causes[0].Runs[0].Seed)
-	sim(t, cli.Passed, run, "with known failures: ", "echo-complete, at ")
+	sim(t, cli.Passed, run, "with known failures: ", "an-echo-is-complete, at ")
 	sim(t, cli.Violated, run+" --known off")
 
 	write(t, "cluster.yaml", strings.Replace(cluster, "cache=", "seventh cache=", 1))

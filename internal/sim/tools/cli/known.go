@@ -144,14 +144,14 @@ func (f *knownFlags) causes(cluster string, args []string) (chosen []*explore.Ca
 	return chosen, nil
 }
 
-var nameWord = regexp.MustCompile(`[a-z]{3,}`)
+var nameWord = regexp.MustCompile(`[a-z]{2,}`)
 
 // freeName returns a name for a cause that no failure of the list has.
 func (f *knownFlags) freeName(list known.List, cause *explore.Cause) string {
-	const mostWords = 5
+	const mostWords = 8
 	first := f.name
 	if first == "" {
-		text := strings.TrimPrefix(cause.Message, "not true: ")
+		text, _, _ := strings.Cut(strings.TrimPrefix(cause.Message, "not true: "), ", ")
 		if function := cause.Pattern.Function.Words; function != "" {
 			text = "panic " + function
 		}
