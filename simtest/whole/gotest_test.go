@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
@@ -24,6 +25,12 @@ const crash = `{
 func TestAScheduleWithoutTheBugPasses(t *testing.T) {
 	t.Setenv("SIM_SEEDS", "1..1000") // some of these would fail
 	whole.RunSchedule(t, "testdata/forgets.yaml", strings.Replace(crash, `"crash"`, `"pause"`, 1))
+}
+
+func TestAKnownFailureDoesNotFailATest(t *testing.T) {
+	shorttest.Skip(t)
+	whole.Run(t, "testdata/named.yaml")
+	whole.RunSchedule(t, "testdata/named.yaml", crash)
 }
 
 // TestForgets is the test of a user whose server has a bug. It only runs for TestShrinkWritesATestThatFails.

@@ -18,7 +18,8 @@ import (
 )
 
 // Run builds the programs of a cluster file, and runs them with ten seeds, or three with -short. If one fails, Run
-// looks for the smallest schedule that fails in the same way, and explains it.
+// looks for the smallest schedule that fails in the same way, and explains it. The known failures in
+// cluster.known.yaml, beside cluster.yaml, are only logged.
 //
 // SIM_SEEDS=1..1000 chooses other seeds, and a command of the simulator may follow -args, as in -args run --seed 7.
 // On a system that cannot run whole programs, the test is skipped.

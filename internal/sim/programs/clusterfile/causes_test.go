@@ -188,7 +188,7 @@ func TestShardsMergeTheirCauses(t *testing.T) {
 	sim(t, cli.Passed, sweep+"--shard 0/2 --report 0.json", "8 of 8: 8 passed")
 
 	write(t, "cluster.known.yaml", "- {name: wide, reason: x, message: {regexp: .}}\n- {name: gone, reason: x, promise: never}")
-	sim(t, cli.Passed, "sim merge cluster.yaml 0.json 1.json", "causes, as in whole ", "matching no run, so perhaps fixed: gone")
+	sim(t, cli.Passed, "sim merge cluster.yaml 0.json 1.json", "causes, as in whole ", "matching no run of this sweep: gone")
 }
 
 // TestAKnownFailureHidesNothing has a client that breaks one promise in two ways, after a dozen other promises.

@@ -113,7 +113,7 @@ func printKnown(w io.Writer, r *explore.Report, all bool) {
 		}
 	}
 	if len(idle) > 0 && r.Shard.Of <= 1 { // another shard may have them
-		t.Row("matching no run, so perhaps fixed: " + strings.Join(idle, ", "))
+		t.Row("matching no run of this sweep: " + strings.Join(idle, ", "))
 	}
 	t.End()
 }

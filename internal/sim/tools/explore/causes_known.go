@@ -54,7 +54,7 @@ func (g *group) examples(kinds []string) (all []Job) {
 func (m *KnownMatch) Warning() string {
 	switch {
 	case m.Runs == 0:
-		return "matches no run; remove it if its bug is fixed"
+		return "matches no run of this sweep; remove it once its bug is fixed"
 	case len(m.Causes) > 1:
 		return fmt.Sprintf("matches %d causes, as in %s; narrow it", len(m.Causes), SeedsText(m.Causes))
 	default:
