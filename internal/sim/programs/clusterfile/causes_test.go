@@ -186,6 +186,10 @@ func TestShardsMergeTheirCauses(t *testing.T) {
 	sim(t, cli.Violated, "sim merge 0.json 1.json")
 	sim(t, cli.Violated, "sim report merged.json --known off", fmt.Sprintf("failed=%d of 16", merged.Failed))
 	sim(t, cli.Passed, sweep+"--shard 0/2 --report 0.json", "8 of 8: 8 passed")
+	if err := os.Remove("cluster.known.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	sim(t, cli.Violated, "sim merge cluster.yaml merged.json", fmt.Sprintf("failed=%d of 16", merged.Failed))
 
 	write(t, "cluster.known.yaml", "- {name: wide, reason: x, message: {regexp: .}}\n- {name: gone, reason: x, promise: never}")
 	sim(t, cli.Passed, "sim merge cluster.yaml 0.json 1.json", "causes, as in whole ", "matching no run of this sweep: gone")
@@ -211,6 +215,8 @@ func main() {
 	write(t, "c.known.yaml", "- {name: usual, reason: x, promise: 'not true: promise *', message: in the usual way}")
 	write(t, "c.yaml", fmt.Sprintf(file, "again"))
 	sim(t, cli.Violated, "sim run c.yaml --seed 1", "in another way", "usual, at ")
+	sim(t, cli.Violated, "sim sweep c.yaml --seeds 1..1 --workers 1 --shrink 0% --known off --report before.json")
+	sim(t, cli.Violated, "sim report c.yaml before.json", "in another way")
 	write(t, "c.yaml", fmt.Sprintf(file, ""))
 	sim(t, cli.NothingProven, "sim sweep c.yaml --seeds 1..2 --workers 1", "2 of them with known failures", "it never holds")
 }

@@ -50,6 +50,9 @@ func printCauses(w io.Writer, r *explore.Report, f *sweepOutput, room int) {
 	fmt.Fprintln(w, r.CausesTitle())
 	lines := slices.Concat(texts...)
 	fmt.Fprintf(w, "%s\n\n", strings.TrimRight(timeline.Printable(strings.Join(lines, "\n")), "\n"))
+	if text := r.OutlookText(); text != "" {
+		fmt.Fprintln(w, text)
+	}
 	if f.saved {
 		fmt.Fprintf(w, "All stories, and a table of the failed runs: %s\n", filepath.Join(f.artefacts, explore.CausesPage))
 	}

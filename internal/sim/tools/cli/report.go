@@ -33,10 +33,10 @@ func newReport(r *explore.Registry) *cobra.Command {
 	return c
 }
 
-// loadJudged reads a report, and applies the registry's known failures if there is a file of them.
+// loadJudged reads a report, and applies the registry's known failures. A cluster file without a file of them has none.
 func loadJudged(what, path string, r *explore.Registry) (*explore.Report, error) {
 	report, err := loadReport(what, path)
-	if err == nil && r.Known != nil {
+	if err == nil && (r.Known != nil || r.File != "") {
 		report.Judge(r.Known)
 	}
 	return report, err

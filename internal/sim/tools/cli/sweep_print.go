@@ -30,7 +30,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string)
 		return
 	}
 	if len(r.Causes) > 0 {
-		const around = 6 // the lines before and after the causes
+		const around = 7 // the lines before and after the causes
 		printCauses(w, r, f, max(twoScreens-around-strings.Count(figures.String(), "\n"), leastLines))
 	} else { // the report is from an older version
 		printFailures(w, r)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -116,10 +117,14 @@ func (r *Registry) Repeat(s schedule.Schedule, trace string, first *Outcome) (di
 // may depend on something that the trace does not have.
 func (o *Outcome) Unlike(again *Outcome) string {
 	verdict := func(o *Outcome) string {
-		if o.Passed {
-			return "passed"
+		text := "passed"
+		if !o.Passed {
+			text = "failed with " + o.Oracle()
 		}
-		return "failed with " + o.Oracle()
+		if names := o.KnownNames(); len(names) > 0 {
+			text += " (known: " + strings.Join(names, ", ") + ")"
+		}
+		return text
 	}
 	switch {
 	case again.Hash != o.Hash:

@@ -34,7 +34,7 @@ type Effort int
 const (
 	NotShrunk    Effort = iota
 	PartlyShrunk        // the time ended, or it was shrunk for another violation
-	Isolated            // without any one kind of its faults, or with the first value of a setting, the violation is gone
+	Isolated            // the violation was gone without each kind of its faults, and with the first value of each setting
 	FullyShrunk         // see EndedSmallest
 )
 
@@ -61,6 +61,16 @@ type member struct {
 
 func (m *member) violation() *known.Violation { return &m.Violations[m.index] }
 
+// sampleIsOfAnother reports whether the violation is new, and the sample is of a similar one in its run that has since
+// become known.
+func (m *member) sampleIsOfAnother() bool {
+	if m.sample == nil || m.violation().Known != "" {
+		return false
+	}
+	name := m.sample.Run.Violations[m.sample.Index].Known
+	return name != "" && slices.ContainsFunc(m.Violations, func(v known.Violation) bool { return v.Known == name && groupOf(&v) == groupOf(m.violation()) })
+}
+
 func (m *member) effort() Effort {
 	if m.sample == nil {
 		return NotShrunk
@@ -68,7 +78,7 @@ func (m *member) effort() Effort {
 	return m.sample.Effort
 }
 
-// group has the violations with one signature that are new, or are the same known failure.
+// group has the violations with one signature that are new, or are the same known failure: see groupOf.
 type group struct {
 	Signature
 	known   string
@@ -84,14 +94,17 @@ func (r *Report) groups() (all []*group) {
 	}
 	byID, samples := map[id]*group{}, map[sampleID]*Sample{}
 	for i := range r.Samples {
-		s := r.Samples[i] // a copy, because the list changes while the groups are in use
-		samples[sampleID{s.Job, s.Signature}] = &s
+		s := r.Samples[i]                                          // a copy, because the list changes while the groups are in use
+		at := sampleID{s.Job, groupOf(&s.Run.Violations[s.Index])} // another build may have grouped it in another way
+		if old := samples[at]; old == nil || old.Effort < s.Effort {
+			samples[at] = &s
+		}
 	}
 	usual := &frequencies{with: map[string]int{}}
 	for _, f := range r.allFailed() {
 		usual.add(f)
 		for i := range f.Violations {
-			at := id{signatureOf(&f.Violations[i]), f.Violations[i].Known}
+			at := id{groupOf(&f.Violations[i]), f.Violations[i].Known}
 			g := byID[at]
 			if g == nil {
 				g = &group{Signature: at.Signature, known: at.known, usual: usual}
@@ -99,6 +112,9 @@ func (r *Report) groups() (all []*group) {
 			}
 			if n := len(g.members); n == 0 || g.members[n-1].Job != f.Job {
 				m := &member{FailedRun: f, index: i, has: needsOf(&f.Run, i), sample: samples[sampleID{f.Job, g.Signature}]}
+				if m.sampleIsOfAnother() {
+					m.sample = nil
+				}
 				m.tried, g.members = m.effort() >= Isolated, append(g.members, m)
 			}
 		}
@@ -218,7 +234,7 @@ func (r *Report) Conclude() {
 	tellPanicsApart(all)
 	for _, p := range all {
 		m := p.smallest()
-		c := Cause{Signature: p.Signature, Needs: p.needs, Effort: m.effort(), Pattern: p.pattern, Smallest: m.Job, Story: m.violation().Message + "\n"}
+		c := Cause{Signature: signatureOf(m.violation()), Needs: p.needs, Effort: m.effort(), Pattern: p.pattern, Smallest: m.Job, Story: m.violation().Message + "\n"}
 		if m.sample != nil {
 			c.Schedule, c.Story = &m.sample.Schedule, m.sample.Story
 		}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/stack"
@@ -195,7 +196,7 @@ func (p *part) narrow(kinds []string) {
 // describe adds the violation itself to the pattern.
 func (p *part) describe() {
 	own, v := &p.pattern, p.runs[0].violation()
-	own.Oracle, own.Promise = v.Oracle, wildcards(withoutNumbers(v.Promise()))
+	own.Oracle, own.Promise = p.wording()
 	calls := blamed(v)
 	if len(calls) == 0 {
 		return
@@ -207,6 +208,40 @@ func (p *part) describe() {
 	if len(calls) > 1 {
 		own.Stack = append(own.Stack, known.Text{Words: stack.Function(calls[1])})
 	}
+}
+
+// wording returns the narrowest oracle and promise that match all violations of a part. Only those of a crash can differ.
+func (p *part) wording() (oracle string, promise known.Text) {
+	oracle = p.runs[0].violation().Oracle
+	lines := map[string]bool{}
+	for _, m := range p.runs {
+		for i := range m.Violations {
+			v := &m.Violations[i]
+			if v.Known != p.known || groupOf(v) != p.Signature {
+				continue
+			}
+			if v.Oracle != oracle {
+				oracle = ""
+			}
+			line := withoutNumbers(v.Promise())
+			if utf8.RuneCountInString(v.Promise()) > keptMessage { // the report lacks its end
+				line = strings.TrimRight(line, ".#") + "#"
+			}
+			lines[line] = true
+		}
+	}
+	all := slices.Sorted(maps.Keys(lines))
+	for _, widen := range []func(string) string{anyReport, func(line string) string { return runtimeError.ReplaceAllString(line, "panic: #runtime#") }} {
+		if len(all) == 1 {
+			break
+		}
+		for i := range all {
+			all[i] = widen(all[i])
+		}
+		slices.Sort(all)
+		all = slices.Compact(all)
+	}
+	return oracle, wildcards(all[0])
 }
 
 // tellPanicsApart adds the line to the pattern of a panic if another one is in the same function.

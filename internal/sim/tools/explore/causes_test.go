@@ -163,3 +163,76 @@ func TestAReleasedReportResumesAndMerges(t *testing.T) {
 		t.Errorf("resumed: %v, %+v", err, r)
 	}
 }
+
+// reportWith returns a report with a failed run for each list of violations.
+func reportWith(runs ...[]known.Violation) *Report {
+	r := newReport("b", 1, uint64(len(runs)), Shard{}, []string{"x"})
+	for i, all := range runs {
+		job := r.job(uint64(i))
+		out := died(job, all[0].Oracle, all[0].Message)
+		out.shown = condensed(&known.Run{Violations: all})
+		r.add(job, out, failureOf(finished{job: job, out: out}, "dir"))
+	}
+	r.Conclude()
+	return r
+}
+
+func TestOneStackIsOneCause(t *testing.T) {
+	const (
+		again = "ends again and again, although the faults are over: it "
+		text  = "has crashed: panic: runtime error: slice bounds out of range [24:0]"
+		raw   = "has crashed: panic: (runtime.boundsError) 0xc0002f8d98"
+	)
+	crash := func(oracle, message, call string) known.Violation {
+		return known.Violation{Oracle: oracle, Message: message, Stack: []string{call, "db.Open db.go:1"}}
+	}
+	const key, logger = "db.readKey key.go:9", "logger.Panic logger.go:3"
+	r := reportWith(
+		[]known.Violation{crash("crash", "db-1 "+text, key), crash("exit", "db-1 "+again+raw, key)},
+		[]known.Violation{crash("crash", "db-2 "+raw, key)},
+		[]known.Violation{crash("exit", "db-3 "+again+text, key)},
+		[]known.Violation{crash("crash", "db-1 "+text, "db.readKey key.go:20")},
+		[]known.Violation{crash("crash", "db has crashed: panic: no index", logger), crash("exit", "db "+again+"has crashed: panic: no index", logger)},
+		[]known.Violation{crash("crash", "db has crashed: panic: no log", logger)},
+	)
+	if len(r.Causes) != 4 || len(r.Causes[3].Runs) != 3 {
+		t.Fatalf("the causes are %+v", r.Causes)
+	}
+	for _, c := range r.Causes {
+		if r.Judge(known.List{{Name: "n", Pattern: c.Pattern}}); int(r.Passed) != len(c.Runs) {
+			t.Errorf("%+v lets %d runs pass, and its cause has %d", c.Pattern, r.Passed, len(c.Runs))
+		}
+	}
+	if text := r.OutlookText(); !strings.HasPrefix(text, "3 of 6 runs") || !strings.Contains(text, " 50% ") {
+		t.Errorf("the outlook is %q", text)
+	}
+}
+
+func TestThePatternOfALongLineMatchesIt(t *testing.T) {
+	long := []known.Violation{{Oracle: "always", Message: strings.Repeat("word ", keptMessage)}}
+	if p := reportWith(long).Causes[0].Pattern; !p.Matches(&known.Run{Violations: long}, 0) {
+		t.Errorf("%+v does not match", p)
+	}
+}
+
+func TestAKnownFailureThatDoesNotRepeatIsNondeterminism(t *testing.T) {
+	first := passed(1)
+	first.Known = []Violation{{Oracle: "always", Known: "old"}}
+	if first.Unlike(passed(1)) == "" || first.Unlike(first) != "" {
+		t.Errorf("the difference is %q", first.Unlike(passed(1)))
+	}
+}
+
+func TestAReportStaysValidWithoutItsKnownFailures(t *testing.T) {
+	r, out, run := newReport("b", 1, 1, Shard{}, []string{"x"}), passed(1), shownWith("crash a=<!--")
+	run.Violations[0].Known = "old"
+	out.Known, out.Unproven, out.shown = []Violation{{Known: "old"}}, "no operation succeeded", &run
+	r.add(r.job(0), out, Failure{})
+	if r.Judge(nil); r.Failed != 1 || r.check() != nil {
+		t.Errorf("%d runs have failed: %v", r.Failed, r.check())
+	}
+	var page strings.Builder
+	if err := r.WriteMarkdown(&page); err != nil || !strings.Contains(page.String(), `a=\<!--`) {
+		t.Errorf("a setting begins a comment: %v\n%s", err, &page)
+	}
+}

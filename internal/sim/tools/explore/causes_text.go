@@ -74,6 +74,23 @@ func (r *Report) CausesTitle() string {
 	return fmt.Sprintf("%s of %s, the rarest first", story.Count(len(r.Causes), "cause"), story.Count(int(r.Failed), "failed run"))
 }
 
+// OutlookText estimates how many further runs will show a cause that the sweep has not seen, or returns "". That is about
+// the share of the runs whose cause is in no other run (the Good-Turing estimate).
+func (r *Report) OutlookText() string {
+	const leastAlone = 3 // fewer say too little
+	alone := map[Job]bool{}
+	for i := range r.Causes {
+		if runs := r.Causes[i].Runs; len(runs) == 1 {
+			alone[runs[0]] = true
+		}
+	}
+	if len(alone) < leastAlone {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d runs have a cause that no other run has, so expect a new cause in about %.2g%% of further runs.",
+		len(alone), r.Seeds, min(100*float64(len(alone))/float64(r.Seeds), 99))
+}
+
 // NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or what is known instead.
 func (r *Report) NeedsText(c *Cause) string {
 	var text string
@@ -90,7 +107,7 @@ func (r *Report) NeedsText(c *Cause) string {
 	}
 	var earlier []string
 	for i := range r.Causes {
-		if o := &r.Causes[i]; o.Pattern.Promise == wildcards(c.Needs.After) && slices.ContainsFunc(o.Runs, func(j Job) bool { return j == c.Smallest }) {
+		if o := &r.Causes[i]; o.Number != c.Number && o.Pattern.Promise.Is(c.Needs.After) && slices.ContainsFunc(o.Runs, func(j Job) bool { return j == c.Smallest }) {
 			earlier = append(earlier, fmt.Sprint(o.Number))
 		}
 	}
@@ -174,6 +191,9 @@ func (p *Markdown) causes(r *Report) {
 	if len(r.Causes) > 0 {
 		p.Line("\n## %s", r.CausesTitle())
 	}
+	if text := r.OutlookText(); text != "" {
+		p.Line("\n%s", text)
+	}
 	for _, c := range r.causeViews()[:min(len(r.Causes), 2*shownKinds)] {
 		p.Line("\n### Cause %d\n", c.Number)
 		block("text", c.Title+"\n"+c.About+"\n"+c.Command+"\n\n"+c.Story)
@@ -187,12 +207,24 @@ func (p *Markdown) causes(r *Report) {
 		p.Line("\n%d more causes are in %s.", more, CausesPage)
 	}
 	head, rows := r.knownTable()
-	p.table("Known failures", head, rows)
+	p.table("Known failures", head, literally(rows))
 	head, rows = r.failedTable()
 	if more := len(rows) - markdownRuns; more > 0 {
 		rows = append(rows[:markdownRuns], []string{fmt.Sprintf("and %d more", more), "", "", "", ""})
 	}
-	p.table("Failed runs", head, rows)
+	p.table("Failed runs", head, literally(rows))
+}
+
+var withoutMarkup = strings.NewReplacer(`\`, `\\`, "<", `\<`, "*", `\*`, "`", "\\`", "\r", " ")
+
+// literally escapes what Markdown would take for markup in the cells of a table, which have users' names and settings.
+func literally(rows [][]string) [][]string {
+	for _, cells := range rows {
+		for i := range cells {
+			cells[i] = withoutMarkup.Replace(cells[i])
+		}
+	}
+	return rows
 }
 
 // causesSuite returns a failed case for each cause, and a skipped one for each known failure that has occurred.

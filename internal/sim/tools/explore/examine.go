@@ -238,7 +238,7 @@ func (m *member) cost() uint64 { return uint64(len(m.has.Faults)+2) * (m.Events 
 func (e *examination) prepare(t *task) *sampling {
 	w := &sampling{
 		registry: e.Registry, pool: e.Pool, job: t.of.Job, signature: t.Signature, known: t.known != "", has: t.of.has,
-		cost: time.Duration(t.of.WallNs), deadline: time.Now().Add(t.limit), step: t.step,
+		names: t.of.knownNames(), cost: time.Duration(t.of.WallNs), deadline: time.Now().Add(t.limit), step: t.step,
 	}
 	w.pool.Workers = t.workers
 	if from := cmp.Or(t.of.sample, e.untold.samples[sampleID{t.of.Job, t.Signature}]); from != nil {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/known"
@@ -61,12 +62,8 @@ func (r *Registry) judged(s *schedule.Schedule, result *runs.Result) *Outcome {
 	if len(result.Violations) == 0 {
 		return outcomeOf(result)
 	}
-	type kind struct {
-		Signature
-		known string
-	}
 	shown, all, listed := r.shownBy(s, result), slices.Concat(result.Violations, result.Unlisted), len(result.Violations)
-	seen := map[kind]bool{}
+	seen, added := wordings{}, 0
 	var fresh, expected []checker.Violation
 	var named []Violation
 	shown.Violations = nil
@@ -74,12 +71,18 @@ func (r *Registry) judged(s *schedule.Schedule, result *runs.Result) *Outcome {
 		n := len(shown.Violations)
 		shown.Violations = append(shown.Violations, known.ViolationOf(v))
 		name := r.Known.Match(shown, n)
-		k := kind{signatureOf(&shown.Violations[n]), name}
-		if i >= listed && (seen[k] || n >= listed+mostAdded) {
+		shown.Violations[n].Known = name
+		nth := seen.add(&shown.Violations[n])
+		switch {
+		case i < listed:
+		case nth == 0 || added >= mostAdded:
 			shown.Violations = shown.Violations[:n]
 			continue
+		case nth > 1: // only a report needs it
+			continue
+		default:
+			added++
 		}
-		seen[k], shown.Violations[n].Known = true, name
 		if name == "" {
 			fresh = append(fresh, v)
 			continue
@@ -134,18 +137,42 @@ func (p *page) known(o *Outcome) {
 
 // Limits of what a report has about a run.
 const (
-	keptMessage = 1000 // characters
-	keptCalls   = 12
-	keptFiles   = 40
-	keptPlaces  = 8
+	keptMessage  = 1000 // characters
+	keptCalls    = 12
+	keptFiles    = 40
+	keptPlaces   = 8
+	keptWordings = 4
 )
 
-// condensed returns what a report keeps of a run: one violation and one file of each kind, and no timeline.
+// wordings has the different messages and stacks of each kind of violation. A pattern that is written after the sweep may
+// match only some of them, and must not hide the others.
+type wordings map[violationKind][]string
+
+type violationKind struct {
+	Signature
+	known string
+}
+
+// add returns the number of a violation's wording, from 1. It returns 0 if the wording is not new, or is one too many.
+func (w wordings) add(v *known.Violation) int {
+	kind := violationKind{signatureOf(v), v.Known}
+	if len(w[kind]) == keptWordings {
+		return 0
+	}
+	text := withoutNumbers(Clip(v.Message, keptMessage)) + strings.Join(v.Stack[:min(len(v.Stack), keptCalls)], "\n")
+	if slices.Contains(w[kind], text) {
+		return 0
+	}
+	w[kind] = append(w[kind], text)
+	return len(w[kind])
+}
+
+// condensed returns what a report keeps of a run: a few violations and one file of each kind, and no timeline.
 func condensed(r *known.Run) *known.Run {
 	c := &known.Run{Settings: r.Settings, Faults: r.Faults, Places: r.Places[:min(len(r.Places), keptPlaces)]}
+	seen := wordings{}
 	for _, v := range r.Violations {
-		signature := signatureOf(&v)
-		if !slices.ContainsFunc(c.Violations, func(o known.Violation) bool { return o.Known == v.Known && signatureOf(&o) == signature }) {
+		if seen.add(&v) > 0 {
 			v.Message, v.Stack = Clip(v.Message, keptMessage), v.Stack[:min(len(v.Stack), keptCalls)]
 			c.Violations = append(c.Violations, v)
 		}

@@ -179,8 +179,10 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 	r.Seeds++
 	if o.Passed {
 		r.Passed++
-		r.Unrecoverable.add(r, job, o.Unrecoverable)
-		r.Unproven.add(r, job, o.Unproven)
+		if len(o.Known) == 0 { // otherwise Judge may let it fail after all
+			r.Unrecoverable.add(r, job, o.Unrecoverable)
+			r.Unproven.add(r, job, o.Unproven)
+		}
 	} else {
 		r.Failed++
 		at, _ := slices.BinarySearchFunc(r.Failures, failure, func(a, b Failure) int { return r.compareJobs(a.Job, b.Job) })

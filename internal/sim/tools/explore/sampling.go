@@ -21,9 +21,10 @@ type sampling struct {
 	pool      Pool
 	job       Job
 	signature Signature
-	known     bool   // the violation is a known failure
-	has       Needs  // of the original run
-	likely    *Needs // what all runs of its cause have, if they are many
+	known     bool     // the violation is a known failure
+	has       Needs    // of the original run
+	names     []string // the known failures of that run
+	likely    *Needs   // what all runs of its cause have, if they are many
 	cost      time.Duration
 	deadline  time.Time
 	step      step
@@ -57,7 +58,7 @@ func (w *sampling) run(ctx context.Context) ([]Sample, error) {
 	case trim:
 		w.reducer(bounded).removeFaults()
 	default:
-		w.isolate(bounded)
+		w.isolate(w.reducer(bounded))
 	}
 	if w.best.Story == "" && !w.fails(bounded, w.best.Schedule) {
 		return nil, w.err
@@ -87,11 +88,8 @@ func (w *sampling) fails(ctx context.Context, s schedule.Schedule) bool {
 		return false
 	}
 	all := w.registry.samplesOf(w.job, s, out)
-	i := slices.IndexFunc(all, func(one Sample) bool {
-		return one.Signature == w.signature && (w.known || one.Run.Violations[one.Index].Known == "")
-	})
-	// A fault that waited in vain in the original run may be injected in a smaller one, and then shows another bug.
-	if i < 0 || slices.ContainsFunc(all[i].Needs.Faults, func(kind string) bool { return severe(kind) && !w.has.has(kind) }) {
+	i := slices.IndexFunc(all, w.accepts)
+	if i < 0 {
 		return false
 	}
 	all[i].Effort = w.best.Effort
@@ -100,6 +98,16 @@ func (w *sampling) fails(ctx context.Context, s schedule.Schedule) bool {
 		w.others[i].Effort = PartlyShrunk
 	}
 	return true
+}
+
+// accepts reports whether a sample of a smaller schedule still shows the same bug.
+func (w *sampling) accepts(s Sample) bool {
+	// A fault that waited in vain in the original run may be injected in a smaller one, and then shows another bug.
+	if s.Signature != w.signature || slices.ContainsFunc(s.Needs.Faults, func(kind string) bool { return severe(kind) && !w.has.has(kind) }) {
+		return false
+	}
+	slid := slices.ContainsFunc(s.Run.Violations, func(v known.Violation) bool { return v.Known != "" && !slices.Contains(w.names, v.Known) })
+	return w.known || s.Run.Violations[s.Index].Known == "" && !slid
 }
 
 // reducer returns a reducer for the best schedule. Unlike Shrink, it spends no runs on checking its result.
@@ -122,8 +130,7 @@ func (w *sampling) reducer(ctx context.Context) *reducer {
 
 // isolate finds the kinds of faults and the settings that the violation needs. That takes far fewer runs than Shrink does,
 // and is enough to tell causes apart.
-func (w *sampling) isolate(ctx context.Context) {
-	r := w.reducer(ctx)
+func (w *sampling) isolate(r *reducer) {
 	only := func(keep func(kind string) bool) Edit {
 		return func(s *schedule.Schedule) {
 			s.Faults = slices.DeleteFunc(s.Faults, func(f schedule.Fault) bool {
@@ -134,12 +141,12 @@ func (w *sampling) isolate(ctx context.Context) {
 	if w.likely == nil || !r.edits([]Edit{only(func(kind string) bool {
 		return slices.ContainsFunc(w.likely.Faults, func(likely string) bool { return (&Needs{Faults: []string{kind}}).has(likely) })
 	})}) {
-		r.edits([]Edit{only(severe)})
+		r.edits([]Edit{only(severe), only(func(string) bool { return true })})
 	}
-	for _, f := range r.best.Faults {
-		if slices.ContainsFunc(r.best.Faults, func(left schedule.Fault) bool { return left.Kind == f.Kind }) {
-			r.edits([]Edit{only(func(other string) bool { return other != f.Kind })})
-		}
+	for _, f := range r.best.Faults { // only a run that lacks nothing else shows that a kind is needed
+		r.edits([]Edit{func(s *schedule.Schedule) {
+			s.Faults = slices.DeleteFunc(s.Faults, func(other schedule.Fault) bool { return other.Kind == f.Kind })
+		}})
 	}
 	r.edits([]Edit{func(s *schedule.Schedule) {
 		for i := range s.Faults {
@@ -163,7 +170,7 @@ func (w *sampling) shrink(ctx context.Context) {
 	const checks = 6 // about as many runs follow the search
 	search := Shrink{
 		Pool: w.pool, Edits: w.registry.Edits, Time: time.Until(w.deadline) - checks*w.cost,
-		Choose: func(v Violation) bool { return v.Known == "" && SignatureOf(v) == w.signature },
+		Choose: func(v Violation) bool { return v.Known == "" && groupOf(new(v.shown())) == w.signature },
 	}
 	search.Time = max(search.Time, 1)
 	search.Pool.Command = func() (*exec.Cmd, error) { // after Ctrl-C, the search would still check its result
@@ -187,7 +194,10 @@ func (r *Registry) samplesOf(job Job, s schedule.Schedule, out *Outcome) (all []
 		return nil
 	}
 	for i := range out.shown.Violations {
-		one := Sample{Job: job, Signature: signatureOf(&out.shown.Violations[i]), Schedule: s, Run: *out.shown, Index: i, Story: out.stories[i]}
+		if repeats(out.shown, i) {
+			continue
+		}
+		one := Sample{Job: job, Signature: groupOf(&out.shown.Violations[i]), Schedule: s, Run: *out.shown, Index: i, Story: out.stories[i]}
 		one.Needs = needsOf(out.shown, i)
 		maps.DeleteFunc(one.Needs.Settings, func(name, value string) bool { return r.FirstSettings[name] == value })
 		if slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 || f.On != "" && f.Where == "" && f.Nth > 0 }) || len(s.Faults) > 2 {
@@ -198,6 +208,12 @@ func (r *Registry) samplesOf(job Job, s schedule.Schedule, out *Outcome) (all []
 	return all
 }
 
+// repeats reports whether an earlier violation of a run is in the same group.
+func repeats(r *known.Run, i int) bool {
+	name, signature := r.Violations[i].Known, groupOf(&r.Violations[i])
+	return slices.ContainsFunc(r.Violations[:i], func(v known.Violation) bool { return v.Known == name && groupOf(&v) == signature })
+}
+
 // mostStories limits the violations of one run that get a story. Each takes time if the run is long.
 const mostStories = 8
 
@@ -206,9 +222,11 @@ func tell(told *story.Story, out *Outcome) (stories []string) {
 	if out.shown == nil {
 		return nil
 	}
-	for n, v := range out.shown.Violations {
+	n := 0
+	for i, v := range out.shown.Violations {
 		var text strings.Builder
-		if x := explanationOf(told, &v); x != nil && n < mostStories {
+		if x := explanationOf(told, &v); x != nil && n < mostStories && !repeats(out.shown, i) {
+			n++
 			_ = x.Write(&text) // writing to memory cannot fail
 		} else if text.WriteString(v.Message + "\n"); len(v.Stack) > 0 {
 			text.WriteString("\nWhere it happened\n  " + strings.Join(v.Stack, "\n  ") + "\n")

@@ -28,14 +28,32 @@ func SignatureOf(v Violation) Signature {
 }
 
 func signatureOf(v *known.Violation) Signature {
-	message := withoutNumbers(v.Promise())
+	return Signature{v.Oracle, withoutNumbers(v.Promise()) + whereOf(v)}
+}
+
+// groupOf returns the signature under which a sweep counts a violation. A crash has the same one whichever oracle reports
+// it, and however Go has printed an error of its runtime. The text of any other panic counts, because a logger makes all its
+// panics with the same innermost calls.
+func groupOf(v *known.Violation) Signature {
+	line := withoutNumbers(v.Promise())
+	if blamed(v) == nil || !crashed.MatchString(line) {
+		return signatureOf(v)
+	}
+	return Signature{Crash, runtimeError.ReplaceAllString(anyReport(line), "panic: runtime error") + whereOf(v)}
+}
+
+// anyReport replaces by # whatever an oracle has put between the machine and its crash.
+func anyReport(line string) string { return crashed.ReplaceAllString(line, "$1# has crashed") }
+
+// whereOf returns the end of the signature of a panic, or "".
+func whereOf(v *known.Violation) (message string) {
 	if calls := blamed(v); len(calls) > 0 {
 		message += ", in " + calls[0]
 		if len(calls) > 1 {
 			message += " from " + stack.Function(calls[1])
 		}
 	}
-	return Signature{v.Oracle, message}
+	return message
 }
 
 // blamed returns the calls that tell a panic from others: the innermost one and its caller.
@@ -61,6 +79,10 @@ func kindOfFile(name string) string {
 var (
 	// panics matches the first line of a violation whose details are the stack of a crash.
 	panics = regexp.MustCompile(`\bpanic|has crashed`)
+	// crashed matches the beginning of "db has crashed", and of "db ends again and again: it has crashed".
+	crashed = regexp.MustCompile(`^(\S+?)#?(?: [^:]*: it)? has crashed`)
+	// runtimeError matches an error of Go's runtime. If a fatal error interrupts the panic, Go prints its type and not its text.
+	runtimeError = regexp.MustCompile(`panic: (?:runtime error|\(?runtime\.).*`)
 	// numbered matches a word with a digit.
 	numbered = regexp.MustCompile(`[[:alnum:]]*[0-9][[:alnum:]]*`)
 	// opaque matches digests and addresses: hexadecimal numbers that begin with 0x or are long. A

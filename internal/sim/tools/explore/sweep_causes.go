@@ -28,7 +28,7 @@ func (u *untold) wants(r *Registry, out *Outcome) (wanted bool) {
 	}
 	for i := range out.shown.Violations {
 		if v := &out.shown.Violations[i]; v.Known == "" {
-			signature := signatureOf(v)
+			signature := groupOf(v)
 			u.asked[signature]++
 			wanted = wanted || u.asked[signature] == 1 || r.OwnProcesses && u.asked[signature] <= storiesOfGroup
 		}
