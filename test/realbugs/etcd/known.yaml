@@ -1,9 +1,10 @@
 # How each bug looks. The names are the ids of bugs.yaml, and those of the schedules found/new-NAME.json.
+# With posix, a power loss can take the whole data folder, and that can look like most of these bugs.
 - name: "14382"
   reason: Listing alarms advances the applied index, but not the one in the database.
   oracle: crash
   message: failed to recover v3 backend from snapshot
-  settings: {members: 1}
+  settings: {members: 1, filesystem: journaling}
   log: ["client: list alarms: ", failed to find database snapshot file]
 
 - name: "14370"
@@ -35,11 +36,13 @@
 - name: "15271"
   reason: A member has restored a snapshot.
   message: a watch never goes back in revisions
+  settings: {filesystem: journaling}
   log: restored mvcc store
 
 - name: "15247"
   reason: A leader with a stalled disk was replaced.
   message: a lease that is renewed in time stays
+  settings: {filesystem: journaling}
   log: slow fdatasync
   timeline: [became leader at term, became leader at term]
 
@@ -50,6 +53,7 @@
 - name: "20221"
   reason: A member has restored a snapshot.
   message: a watch gets nothing older than its start
+  settings: {filesystem: journaling}
   log: restored mvcc store
 
 - name: "13766"
@@ -62,6 +66,7 @@
 - name: "20418"
   reason: A read was retried.
   message: {regexp: '(?s)sees every revision that was seen.*\(a (range|transaction) of [^)]*\) (follows|is refused)'}
+  settings: {filesystem: journaling}
   log: waiting for ReadIndex response took too long
 
 - {name: new-canceled-watch, link: ../new-bugs.md, message: "not true: an event has the previous value, unless that is compacted"}

@@ -1,4 +1,5 @@
 # How each bug looks. The names are the ids of bugs.yaml, and those of the schedules found/new-NAME.json.
+# With posix, a power loss can take the whole data folder, and that can look like most of these bugs.
 # The name of a promise ends in "also with periodic syncs" unless sync_interval is always, and in "also with damage on
 # a minority" if disks may be damaged.
 - name: "7676"
@@ -34,12 +35,13 @@
 - name: "7556"
   reason: A server has taken a stream for an orphan, because its snapshot of the metadata is damaged.
   promise: "not true: a stream exists until it is deleted*, also with damage on a minority"
+  settings: {filesystem: journaling}
   timeline: [{regexp: 'damage on nats-\d: (rot|end lost) in \S+/_meta_/snapshots/snap'}, Snapshot corrupt, Detected orphaned stream]
 
 - name: "8101"
   reason: A server has ended while it wrote a snapshot.
   promise: {regexp: 'ends again and again.*snapshot corrupt|every replica recovers after the faults(, also with periodic syncs)?$'}
-  settings: {damage: none}
+  settings: {damage: none, filesystem: journaling}
   log: Snapshot corrupt, too short
   timeline: [{regexp: 'creates \S+/snapshots/snap\.[\d.]+tmp'}, {regexp: '^(crash|power loss) of nats'}]
   within: 1s

@@ -14,7 +14,7 @@ settings:
   rpc-timeout: [10s, 1s]
   pre-vote: ["true", "true", "false"]
   warmup: [1s, 1s, 1s, 0s] # BootstrapCluster does not promise to survive a crash
-  filesystem: [journaling, journaling, journaling, posix]
+  filesystem: [journaling, journaling, journaling, posix] # the server does not sync its folder, so with posix it can lose its log
 servers:
   raft:
     build: ./server
