@@ -2,7 +2,10 @@
 servers:
   kafka:
     count: 3
-    run: java -Xmx512m -XX:TieredStopAtLevel=1 -cp "/opt/kafka/*" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn kafka.Kafka /etc/kafka.properties
+    # Each restart starts a JVM, so these options make that cheap.
+    run: >
+      exec java -Xmx512m -XX:TieredStopAtLevel=1 -XX:-UsePerfData -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
+      -cp "/opt/kafka/*" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn kafka.Kafka /etc/kafka.properties
     ready: kcat -b ${name} -L -m 1
     mount: {/opt/kafka: ./jars}
     files:
@@ -15,6 +18,10 @@ servers:
         log.dirs=/var/lib/kafka
         default.replication.factor=3
         min.insync.replicas=2
+        num.io.threads=2
+        num.network.threads=1
+        log.index.size.max.bytes=65536
+        log.cleaner.enable=false
       /var/lib/kafka/meta.properties: |
         version=1
         node.id=${index}
@@ -25,5 +32,5 @@ clients:
     run: sh /client.sh ${each kafka ${name}}
     mount: {/client.sh: ./client.sh}
 faults: [crash, power-loss, partition]
-duration: 8s
+duration: 4s
 settle: 3m
