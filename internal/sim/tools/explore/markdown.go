@@ -56,6 +56,8 @@ func (r *Report) headline() string {
 		return thousands(r.Seeds) + " runs, but nothing is proven: no client reached a server"
 	case r.Programs && r.Ops.OK == 0:
 		return thousands(r.Seeds) + " runs, but nothing is proven: no operation succeeded"
+	case r.NeverHeld() != "":
+		return thousands(r.Seeds) + " runs, but nothing is proven: a Sometimes held in no run"
 	case r.OnlyKnown > 0:
 		return thousands(r.Seeds) + " runs, no new failure"
 	default:

@@ -112,3 +112,10 @@ func TestTheHeadlineSaysThatNothingIsProven(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHeadlineNamesASometimesThatNeverHeld(t *testing.T) {
+	r := Report{Complete: true, Probes: map[string]ProbeCount{runs.Sometimes + "a retry": {}}}
+	if got := r.headline(); !strings.HasSuffix(got, "a Sometimes held in no run") {
+		t.Errorf("got %q", got)
+	}
+}
