@@ -71,7 +71,7 @@ func TestANewGuestIsSweptShrunkAndExplained(t *testing.T) {
 		}
 	}
 	run(cli.Passed, "sweep --scenario with-power --seeds 1..20 --workers 1 --artefacts DIR", "20 passed", "echo-kept")
-	run(cli.Violated, "sweep --scenario without-power --seeds 1..20 --workers 1 --artefacts DIR", "the file has # of # echoed bytes")
+	run(cli.Violated, "sweep --scenario without-power --seeds 1..20 --workers 1 --artefacts DIR", "1 cause of", "needs power-loss", "echoed bytes")
 	failed, _ := filepath.Glob(filepath.Join(dir, "without-power-*")) // the pattern is valid
 	if len(failed) == 0 {
 		t.Fatal("the sweep has saved no failed run")
