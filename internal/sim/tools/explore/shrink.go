@@ -38,8 +38,6 @@ type Shrink struct {
 	Runs   int           // number of runs after which the search ends; 0 means no limit
 	// Edits has the guest's own ways to make a schedule smaller.
 	Edits Edits
-	// Accept, unless it is nil, may refuse a smaller schedule although it fails with the same signature.
-	Accept func(schedule.Schedule) bool
 
 	// Progress is called after each round of runs.
 	Progress func(ShrinkProgress)
@@ -235,7 +233,7 @@ func (s *search) try(ctx context.Context, candidates []schedule.Schedule) ([]boo
 	fails := make([]bool, len(outs))
 	adopted := -1
 	for i, o := range outs {
-		fails[i] = s.accepts(&candidates[i], o)
+		fails[i] = s.accepts(o)
 		if _, there := s.among(o); !there {
 			s.refused[sha256.Sum256(candidates[i].JSON())] = true
 		}

@@ -4,16 +4,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
-// accepts reports whether a candidate may take the place of the best schedule. Its run must have no known failure that the
+// accepts reports whether the schedule of a run may take the place of the best one. The run must have no known failure that the
 // original lacks, because the preserved violation might then only follow from that.
-func (s *search) accepts(candidate *schedule.Schedule, o *Outcome) bool {
+func (s *search) accepts(o *Outcome) bool {
 	_, there := s.among(o)
 	slid := slices.ContainsFunc(o.Known, func(v Violation) bool { return !slices.Contains(s.known, v.Known) })
-	return there && !slid && (s.Accept == nil || s.Accept(*candidate))
+	return there && !slid
 }
 
 // among returns the violation of a run that is the one to preserve.
