@@ -59,7 +59,7 @@ var silent = map[string]struct {
 }{
 	"Errorf in a client": {func(t *testing.T, w *programs.World, _, _ string) {
 		w.Client("client", func(*programs.Machine) error { t.Errorf("my assertion\nhas two lines"); return nil })
-	}, `seed \d+ fails:\s+client: silent_test.go:\d+: my assertion\s+has two lines`},
+	}, `seed \d+ fails:\s+client: silent_test.go:\d+: my assertion\n(.*\n){2}\s+got +has two lines`},
 	"Errorf in a final check": {func(t *testing.T, w *programs.World, _, _ string) {
 		w.Finally("check", func(*programs.Machine) error { t.Errorf("my assertion"); return nil })
 	}, `final check: silent_test.go:\d+: my assertion`},
@@ -145,7 +145,7 @@ var silent = map[string]struct {
 			}
 			return nil
 		})
-	}, `no update is lost: the count is.*\s+At .*, a goroutine of server was delayed for .* before the lock at silent_test.go:\d+`},
+	}, `no update is lost: the count is.*\s+needs +slow places.*\s+effect .*\s+got +At .*, a goroutine of server was delayed for .* before the lock at silent_test.go:\d+`},
 }
 
 // TestSilent is the test of a user who has made a mistake. It only runs for TestNothingPassesInSilence.
