@@ -36,9 +36,6 @@ bugs:
     promise: A lease that is renewed in time stays
     bad: v3.5.12
     fixed: v3.5.21 # first in v3.5.13
-    missed: >-
-      No lease was lost. The leader's disk must stall for longer than a lease lives while that lease is renewed through the others,
-      and few seeds stall one member for so long without killing it. The client can notice a lost lease.
   - id: "18089"
     url: https://github.com/etcd-io/etcd/issues/18089
     promise: A watch gets every event, or an error

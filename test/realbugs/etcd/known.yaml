@@ -43,8 +43,7 @@
   reason: A leader with a stalled disk was replaced.
   message: a lease that is renewed in time stays
   settings: {filesystem: journaling}
-  log: slow fdatasync
-  timeline: [became leader at term, became leader at term]
+  timeline: [became leader at term, stalled disk, became leader at term]
 
 - name: "18089"
   reason: A compaction removes a deletion at its own revision.
