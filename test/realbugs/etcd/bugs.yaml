@@ -57,5 +57,7 @@ bugs:
     bad: v3.5.21
     fixed: v3.7.5 # first in v3.5.28
     missed: >-
-      No read was stale. A retried read and the delayed answers to its first attempt must reach a leader in one order just after
-      it was deposed. No schedule is known that does this.
+      A retried read and the delayed answers to its first attempt must reach a leader in one order just after
+      it was deposed.
+      Seed 398 has a stale read that matches the pattern, and v3.7.5 does not show it. It is not counted, because it ends with a power loss
+      that undoes the renaming of a snapshot, and so may be another bug.
