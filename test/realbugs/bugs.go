@@ -29,8 +29,9 @@ const knownName = "known.yaml"
 
 // system is a program with known bugs, as its file bugs.yaml describes it.
 type system struct {
-	Module string // whose release is exchanged
-	Bugs   []*bug
+	Module  string // whose release is exchanged
+	Install string // in place of Module: the script in the folder install that installs a release
+	Bugs    []*bug
 
 	known  known.List // from known.yaml
 	name   string
@@ -40,7 +41,9 @@ type system struct {
 // bug is a known bug, and how to recognize it.
 type bug struct {
 	ID, URL, Promise string
-	Bad, Fixed       string // releases; Fixed is empty for an open bug
+	Bad, Fixed       string // releases, to which a system with Install may add settings; Fixed is empty for an open bug
+	Kind             string // "setting" for documented behaviour; otherwise "defect" or empty
+	Note             string // corrects the report
 	Missed           string // where the bug gets lost, in case it is not found
 
 	system   *system
@@ -49,6 +52,14 @@ type bug struct {
 
 func (s *system) path(names ...string) string {
 	return filepath.Join(append([]string{home, s.name}, names...)...)
+}
+
+// benchmark returns the benchmark in which the system's bugs count.
+func (s *system) benchmark() benchmark {
+	if s.Install != "" {
+		return otherLanguages
+	}
+	return goPrograms
 }
 
 func (b *bug) String() string { return b.system.name + "/" + b.ID }
@@ -70,6 +81,7 @@ func (b *bug) criteria() string {
 var (
 	bugID   = regexp.MustCompile(`^\w[\w.-]*$`)
 	version = regexp.MustCompile(`^v\d+\.\d+\.\d+[\w.+-]*$`)
+	side    = regexp.MustCompile(`^\w[\w.+-]*( [\w.-]+=[^\s/|]*)*$`)
 )
 
 // readSystems reads all systems, in the order of their names.
@@ -101,8 +113,11 @@ func (s *system) read(path string) error {
 	if err := d.Decode(s); err != nil {
 		return err
 	}
-	if s.Module == "" {
-		return errors.New("module is missing")
+	if (s.Module == "") == (s.Install == "") {
+		return errors.New("it needs either module or install")
+	}
+	if _, err := os.Stat(s.scriptPath()); s.Install != "" && err != nil {
+		return err
 	}
 	for i, b := range s.Bugs {
 		if b == nil || !bugID.MatchString(b.ID) || slices.ContainsFunc(s.Bugs[:i], func(other *bug) bool { return other.ID == b.ID }) {
@@ -125,12 +140,20 @@ func (b *bug) check() error {
 	switch {
 	case b.URL == "" || b.Promise == "":
 		return errors.New("it needs a url and a promise")
-	case !version.MatchString(b.Bad) || b.Fixed != "" && !version.MatchString(b.Fixed):
+	case b.system.Module != "" && !b.sidesMatch(version):
 		return errors.New("bad and fixed must be releases such as v1.2.0; leave fixed out if the bug is open")
+	case !b.sidesMatch(side):
+		return errors.New(`bad and fixed must be a release and any settings, as in "7.0.4 appendonly=no"; leave fixed out if the bug is open`)
+	case !slices.Contains([]string{"", "defect", "setting"}, b.Kind):
+		return errors.New("kind must be defect or setting")
 	case len(b.patterns) == 0 && b.Missed == "":
 		return errors.New("it needs a pattern of this name in " + knownName + ", or missed with the reason why it cannot be measured")
 	}
 	return nil
+}
+
+func (b *bug) sidesMatch(form *regexp.Regexp) bool {
+	return form.MatchString(b.Bad) && (b.Fixed == "" || form.MatchString(b.Fixed))
 }
 
 // choose returns the systems that the arguments name, with the bugs that they name and that can be measured.
@@ -171,6 +194,9 @@ func (b *bench) byRelease(ctx context.Context, bugs []*bug, of func(*bug) string
 		if failed == nil {
 			failed = do(r, groups[version])
 			r.close()
+		} else if b.skipsMissing && errors.Is(failed, errNotInstalled) {
+			fmt.Fprintf(b.out, "%v: skipped: %v\n", groups[version], failed)
+			failed = nil
 		}
 		if err = errors.Join(err, failed); ctx.Err() != nil {
 			break

@@ -18,7 +18,7 @@ func (b *bench) compare(ctx context.Context, s *system) error {
 	return b.byRelease(ctx, s.Bugs, bad, func(r *release, bugs []*bug) error {
 		efforts := map[*bug][]effort{}
 		for i := range uint64(b.ranges) {
-			err := b.search(ctx, r, bugs, b.first+i*rangeDistance, b.budget, func(one *bug, e effort, _ *schedule.Schedule) error {
+			err := b.search(ctx, r, bugs, b.first+i*rangeDistance, b.budgetFor(s), func(one *bug, e effort, _ *schedule.Schedule) error {
 				efforts[one] = append(efforts[one], e)
 				fmt.Fprintf(b.log, "%v: from seed %d: %s\n", one, e.First, e.orMore())
 				return nil

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"slices"
@@ -79,6 +80,10 @@ func (r *release) showsSaved(ctx context.Context, path string, b *bug) (shown *e
 	if err != nil {
 		return nil, "", err
 	}
+	if len(r.settings) > 0 && s.Settings == nil {
+		s.Settings = map[string]string{}
+	}
+	maps.Copy(s.Settings, r.settings)
 	return r.shows(ctx, r.Trimmed(s), b)
 }
 

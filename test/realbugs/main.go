@@ -1,9 +1,10 @@
 // Realbugs measures how fast the simulator finds known bugs in releases of other people's programs. Each system has a
-// folder beside this file. README.md has the rules and the results, and "go run ./test/realbugs --help"
-// the commands.
+// folder beside this file. README.md and other-languages.md have the rules and the results, and
+// "go run ./test/realbugs --help" the commands.
 //
 //	bugs.go      the files bugs.yaml and known.yaml of a system
 //	release.go   a copy of a system with another release
+//	install.go   the releases and settings of a system that is no Go module
 //	search.go    sweeps a release until its bugs are found
 //	judge.go     decides whether a run has failed for the reason of a bug
 //	measure.go   the commands measure and confirm
@@ -15,6 +16,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,9 +39,9 @@ Run it in the root of the repository. Without a system, it takes all. All times 
   measure   the default: sweeps each bad release until its bugs are found, and then confirms them
   confirm   shrinks the saved schedule of each bug, and makes sure that the fixed release does not have the bug
   compare   only sweeps, with several ranges of seeds, and prints the median time to find; it saves nothing
-  replay    checks that each saved schedule still shows its bug, unless it is marked as stale
+  replay    checks that each saved schedule still shows its bug, unless it is stale or its release cannot be installed
   copy      makes the copies with the bad and fixed releases, and prints their cluster files for the commands of sim
-  page      writes the saved results into ` + pagePath + `
+  page      writes the saved results into README.md and other-languages.md in ` + home + `
 
 `
 
@@ -47,13 +49,17 @@ Run it in the root of the repository. Without a system, it takes all. All times 
 type bench struct {
 	out, log io.Writer // results and progress
 
-	budget     time.Duration
+	budget     time.Duration // 0 for that of the system's benchmark
 	first      uint64
 	shrinkRuns int
 	control    time.Duration // negative if it depends on the time to find
 	ranges     int
 	mark       bool
+
+	skipsMissing bool // it is no error if a release cannot be installed
 }
+
+func (b *bench) budgetFor(s *system) time.Duration { return cmp.Or(b.budget, s.benchmark().budget) }
 
 func main() {
 	if len(os.Args) == 2 && (os.Args[1] == explore.WorkerCommand || os.Args[1] == judgeCommand) {
@@ -91,10 +97,10 @@ func serve(command string) error {
 func run(ctx context.Context, args []string, out, log io.Writer) error {
 	b := &bench{out: out, log: log}
 	flags := pflag.NewFlagSet("realbugs", pflag.ContinueOnError)
-	flags.DurationVar(&b.budget, "budget", fullBudget, "time for the sweep of a bad release")
+	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, and 15m for other languages)")
 	flags.Uint64Var(&b.first, "first", 1, "the first seed")
 	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out, and keeps a saved schedule that shows the bug")
-	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget)")
+	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget; for other languages, the time to find)")
 	flags.IntVar(&b.ranges, "ranges", 5, "how many ranges of seeds compare sweeps; they begin a million apart")
 	flags.BoolVar(&b.mark, "mark", false, "replay marks each schedule as stale that does not show its bug, instead of failing")
 	flags.Usage = func() { fmt.Fprint(out, usage, flags.FlagUsages()) }
@@ -103,7 +109,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	} else if err != nil {
 		return err
 	}
-	if b.budget <= 0 || b.ranges < 1 || b.shrinkRuns < 0 || b.control < 0 {
+	if flags.Changed("budget") && b.budget <= 0 || b.ranges < 1 || b.shrinkRuns < 0 || b.control < 0 {
 		return errors.New("--budget and --ranges must be more than 0, and --shrink and --control must not be negative")
 	}
 	if !flags.Changed("control") {
@@ -114,10 +120,11 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	}
 	command, names := b.measure, flags.Args()
 	if flags.Arg(0) == "page" {
-		return writePage()
+		return errors.Join(goPrograms.writePage(), otherLanguages.writePage())
 	} else if named := commands[flags.Arg(0)]; named != nil {
 		command, names = named, names[1:]
 	}
+	b.skipsMissing = flags.Arg(0) == "replay"
 	systems, err := choose(names)
 	if err != nil {
 		return err

@@ -92,7 +92,8 @@ func inRepository(t *testing.T) {
 	write(t, home+"/db/cluster.yaml", "servers: {db: {build: ./server}}\nclients: {c: {build: ./client}}\nfaults: crash\nduration: 2s\n")
 	write(t, home+"/db/bugs.yaml", bugs)
 	write(t, home+"/db/known.yaml", patterns)
-	write(t, pagePath, "before\n"+pageBegin+pageEnd+"after\n")
+	write(t, goPrograms.page, "before\n"+pageBegin+pageEnd+"after\n")
+	write(t, otherLanguages.page, pageBegin+pageEnd)
 }
 
 // command runs a command line, and returns its output followed by its error.
@@ -119,7 +120,7 @@ func TestFromASweepToThePage(t *testing.T) {
 	expect(t, command(t, "db/real db/unfixed --budget 1m --shrink 10 --control 300ms"), "db/real: counts", "db/unfixed: does not count: the fixed release fails")
 	expect(t, command(t, "db/other --budget 100ms"), "db/other: not found", "other failures")
 	expect(t, command(t, "page"), "^$")
-	page, fresh, err := pages()
+	page, fresh, err := goPrograms.pages()
 	if err != nil || page != fresh {
 		t.Fatal(err, page, fresh)
 	}
@@ -136,7 +137,7 @@ func TestFromASweepToThePage(t *testing.T) {
 	expect(t, command(t, "replay db/real --mark"), "real.json: marked as stale: the run fails otherwise.*\n$")
 	expect(t, command(t, "replay db/real"), "real.json: stale\n$")
 	write(t, home+"/db/known.yaml", patterns)
-	_, page, _ = pages()
+	_, page, _ = goPrograms.pages()
 	expect(t, page, "For 1 of the bugs, only an earlier simulator", `real.*\*\*stale:\*\* \[1 server`)
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)

@@ -17,7 +17,7 @@ import (
 func (b *bench) measure(ctx context.Context, s *system) error {
 	var found []*bug
 	err := b.byRelease(ctx, s.Bugs, bad, func(r *release, bugs []*bug) error {
-		return b.search(ctx, r, bugs, b.first, b.budget, func(one *bug, e effort, run *schedule.Schedule) error {
+		return b.search(ctx, r, bugs, b.first, b.budgetFor(s), func(one *bug, e effort, run *schedule.Schedule) error {
 			before, err := one.result()
 			if err != nil {
 				return err
@@ -55,7 +55,7 @@ func (b *bench) found(ctx context.Context, r *release, one *bug, before, now *re
 // missed saves that a bug was not found, unless the sweep was too short to contradict what is saved.
 func (b *bench) missed(one *bug, before *result, e effort) error {
 	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
-	if before != nil && e.time() < fullBudget && (before.Search.Found || before.Search.time() > e.time()) {
+	if before != nil && e.time() < one.system.benchmark().budget && (before.Search.Found || before.Search.time() > e.time()) {
 		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
 		if e.time() < quick {
 			return nil
@@ -145,8 +145,10 @@ func (b *bench) checkFixed(ctx context.Context, r *release, bugs []*bug) error {
 			return err
 		}
 		results[one], saved.Control = saved, &control{Replayed: shown != nil}
-		if b.control < 0 {
-			budget = max(budget, min(max(5*saved.Search.time(), time.Minute), b.budget))
+		if b.control < 0 && one.system.benchmark() == otherLanguages {
+			budget = max(budget, saved.Search.time())
+		} else if b.control < 0 {
+			budget = max(budget, min(max(5*saved.Search.time(), time.Minute), b.budgetFor(one.system)))
 		}
 	}
 	return b.search(ctx, r, bugs, b.first, budget, func(one *bug, e effort, _ *schedule.Schedule) error {

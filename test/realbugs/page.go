@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
@@ -14,39 +15,40 @@ import (
 )
 
 const (
-	pagePath = "test/realbugs/README.md"
-
 	// pageBegin and pageEnd enclose what the command page replaces.
 	pageBegin = "<!-- go run ./test/realbugs page writes what follows -->\n"
 	pageEnd   = "<!-- end of what it writes -->\n"
 )
 
-func writePage() error {
-	_, fresh, err := pages()
+func (m benchmark) writePage() error {
+	_, fresh, err := m.pages()
 	if err != nil {
 		return err
 	}
-	return explore.WriteBytes(pagePath, []byte(fresh))
+	return explore.WriteBytes(m.page, []byte(fresh))
 }
 
 // pages returns the page as it is, and as it should be.
-func pages() (saved, fresh string, err error) {
+func (m benchmark) pages() (saved, fresh string, err error) {
 	systems, err := readSystems()
 	if err != nil {
 		return "", "", err
 	}
-	text, err := os.ReadFile(pagePath)
+	text, err := os.ReadFile(m.page)
 	if err != nil {
 		return "", "", err
 	}
 	before, rest, _ := strings.Cut(string(text), pageBegin)
 	_, after, found := strings.Cut(rest, pageEnd)
 	if !found {
-		return "", "", fmt.Errorf("%s needs the lines %q and %q", pagePath, pageBegin, pageEnd)
+		return "", "", fmt.Errorf("%s needs the lines %q and %q", m.page, pageBegin, pageEnd)
 	}
 	t := tally{count: map[standing]int{}, machines: map[string]bool{}}
 	var tables strings.Builder
 	for _, s := range systems {
+		if s.benchmark() != m {
+			continue
+		}
 		if len(s.Bugs) > 0 {
 			fmt.Fprintf(&tables, "\n### [%s](%[1]s)\n\n| bug | broken promise | bad release | time to find | shrunk schedule | control |\n|---|---|---|---|---|---|\n", s.name)
 		}
@@ -58,15 +60,17 @@ func pages() (saved, fresh string, err error) {
 			tables.WriteString(row)
 		}
 	}
-	return string(text), before + pageBegin + "\n" + t.score() + tables.String() + t.misses() + "\n" + pageEnd + after, nil
+	lists := section("Why the others are missed", t.lost) + section("Corrections of the reports", t.notes)
+	return string(text), before + pageBegin + "\n" + t.score(m.budget) + tables.String() + lists + "\n" + pageEnd + after, nil
 }
 
 // tally collects what the page says about all bugs together.
 type tally struct {
 	bugs, quick, stale int
+	settings           int // the counted rows that are no defects
 	count              map[standing]int
 	machines           map[string]bool
-	lost               []string
+	lost, notes        []string
 }
 
 // row returns the row of a bug, and adds it to the tally.
@@ -112,10 +116,24 @@ func (t *tally) row(b *bug) (string, error) {
 		}
 	}
 	if s != counted && b.Missed != "" {
-		t.lost = append(t.lost, fmt.Sprintf("- **%s %s.** %s\n", b.system.name, b.ID, oneLine(b.Missed)))
+		t.lost = append(t.lost, item(b, b.Missed))
+	}
+	if b.Note != "" {
+		t.notes = append(t.notes, item(b, b.Note))
+	}
+	name := fmt.Sprintf("[%s](%s)", b.ID, b.URL)
+	if b.Kind == "setting" {
+		name += " (a setting)"
+		if s == counted {
+			t.settings++
+		}
 	}
 	promise := strings.ReplaceAll(oneLine(b.Promise), "|", `\|`)
-	return fmt.Sprintf("| [%s](%s) | %s | %s | %s | %s | %s |\n", b.ID, b.URL, promise, b.Bad, took, shrunk, control), nil
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", name, promise, b.Bad, took, shrunk, control), nil
+}
+
+func item(b *bug, text string) string {
+	return fmt.Sprintf("- **%s %s.** %s\n", b.system.name, b.ID, oneLine(text))
 }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
@@ -155,8 +173,8 @@ func controlText(b *bug, c *control) string {
 	}
 }
 
-func (t *tally) score() string {
-	text := fmt.Sprintf("**%d of %d bugs are found** within %.0f minutes of one core each, and %d of these within %.0f.", t.count[counted], t.bugs, fullBudget.Minutes(), t.quick, quick.Minutes())
+func (t *tally) score(budget time.Duration) string {
+	text := fmt.Sprintf("**%d of %d bugs are found** within %.0f minutes of one core each, and %d of these within %.0f.", t.count[counted], t.bugs, budget.Minutes(), t.quick, quick.Minutes())
 	var others []string
 	for s, what := range []string{unmeasured: "not measured", givenUp: "not found in a shorter sweep", lost: "missed", unconfirmed: "found, but not confirmed"} {
 		if n := t.count[standing(s)]; n > 0 {
@@ -165,6 +183,9 @@ func (t *tally) score() string {
 	}
 	if len(others) > 0 {
 		text += " The others: " + strings.Join(others, "; ") + "."
+	}
+	if t.settings > 0 {
+		text += fmt.Sprintf("\nSettings, which are documented behaviour and no defects, account for %d of the finds.", t.settings)
 	}
 	if t.stale > 0 {
 		text += fmt.Sprintf("\nFor %d of the bugs, only an earlier simulator has shown that: their schedules are [stale](#stale-schedules).", t.stale)
@@ -175,9 +196,9 @@ func (t *tally) score() string {
 	return text + "\n"
 }
 
-func (t *tally) misses() string {
-	if len(t.lost) == 0 {
+func section(title string, items []string) string {
+	if len(items) == 0 {
 		return ""
 	}
-	return "\n### Why the others are missed\n\n" + strings.Join(t.lost, "")
+	return "\n### " + title + "\n\n" + strings.Join(items, "")
 }

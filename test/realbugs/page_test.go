@@ -7,10 +7,12 @@ import (
 
 func TestThePageHasTheSavedResults(t *testing.T) {
 	t.Chdir("../..")
-	if saved, fresh, err := pages(); err != nil {
-		t.Fatal(err)
-	} else if saved != fresh {
-		t.Errorf("%s is outdated; run: go run ./test/realbugs page", pagePath)
+	for _, m := range []benchmark{goPrograms, otherLanguages} {
+		if saved, fresh, err := m.pages(); err != nil {
+			t.Fatal(err)
+		} else if saved != fresh {
+			t.Errorf("%s is outdated; run: go run ./test/realbugs page", m.page)
+		}
 	}
 }
 
@@ -33,9 +35,13 @@ func TestOnlyConfirmedBugsCount(t *testing.T) {
 		"open":            {&result{Search: soon, Shrunk: true}, "", counted},
 		"fixed":           {&result{Search: soon, Shrunk: true, Control: clean}, "v1.0.0", counted},
 	} {
-		if got, why := c.result.judge(&bug{Fixed: c.fixed}); got != c.want {
+		if got, why := c.result.judge(&bug{Fixed: c.fixed, system: &system{}}); got != c.want {
 			t.Errorf("%s: %s", name, why)
 		}
+	}
+	late := &result{Search: after(16*time.Minute, true), Shrunk: true}
+	if got, why := late.judge(&bug{system: &system{Install: "db"}}); got != lost {
+		t.Errorf("in another language, after 16 minutes: %s", why)
 	}
 }
 

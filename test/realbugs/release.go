@@ -24,11 +24,14 @@ type release struct {
 	*explore.Registry
 	name  string // such as "etcd v3.5.4"
 	close func()
+
+	settings map[string]string // replace those of a saved schedule
 }
 
 // open builds a release of a system. The version "" is the one that its cluster file describes.
 func (b *bench) open(ctx context.Context, s *system, version string) (r *release, err error) {
 	r = &release{name: strings.TrimSpace(s.name + " " + version)}
+	_, r.settings = splitSide(version)
 	file := s.path("cluster.yaml")
 	if version != "" {
 		if file, err = s.copyWith(ctx, version); err != nil {
@@ -51,10 +54,10 @@ func (r *release) pool(bugs ...*bug) explore.Pool {
 
 var clientBuild = regexp.MustCompile(`(build:\s*["']?)\./client\b`)
 
-// copyWith copies the folder of a system, exchanges the release of its module, and returns the new cluster file. This
+// copyWith copies the folder of a system, exchanges its release, and returns the new cluster file. This
 // builds the client in the original folder, so that it is the same program for all releases.
 func (s *system) copyWith(ctx context.Context, version string) (string, error) {
-	dir := filepath.Join(copiesHome, s.name+"-"+version)
+	dir := filepath.Join(copiesHome, s.name+"-"+strings.ReplaceAll(version, " ", "-"))
 	if err := errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(s.path()))); err != nil {
 		return "", err
 	}
@@ -64,7 +67,11 @@ func (s *system) copyWith(ctx context.Context, version string) (string, error) {
 		return "", err
 	}
 	text = clientBuild.ReplaceAll(text, []byte("${1}../../../"+filepath.ToSlash(s.path("client"))))
-	if named := regexp.MustCompile(`(?m)^([^#\n]*` + regexp.QuoteMeta(s.Module) + `(?:/[\w./-]+)?)@[\w.+-]+`); named.Match(text) {
+	if s.Install != "" {
+		if text, err = s.withInstalled(ctx, text, version); err != nil {
+			return "", err
+		}
+	} else if named := regexp.MustCompile(`(?m)^([^#\n]*` + regexp.QuoteMeta(s.Module) + `(?:/[\w./-]+)?)@[\w.+-]+`); named.Match(text) {
 		text = named.ReplaceAll(text, []byte("${1}@"+version))
 	} else if err := s.require(ctx, dir, version); err != nil {
 		return "", err

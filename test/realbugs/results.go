@@ -13,11 +13,19 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
-// The limits of the benchmark, in processor time.
-const (
-	fullBudget = 30 * time.Minute
-	quick      = 3 * time.Minute
+// benchmark is a set of systems that have a page and a score together.
+type benchmark struct {
+	page   string
+	budget time.Duration // the processor time within which a bug must be found
+}
+
+var (
+	goPrograms     = benchmark{page: home + "/README.md", budget: 30 * time.Minute}
+	otherLanguages = benchmark{page: home + "/other-languages.md", budget: 15 * time.Minute}
 )
+
+// quick is the processor time within which a find is quick.
+const quick = 3 * time.Minute
 
 // result is what was measured for a bug.
 type result struct {
@@ -72,14 +80,15 @@ const (
 
 // judge returns how far a bug has got, and why. The result is nil if nothing was measured.
 func (r *result) judge(b *bug) (standing, string) {
+	budget := b.system.benchmark().budget
 	switch {
 	case r == nil:
 		return unmeasured, "not measured"
-	case !r.Search.Found && r.Search.time() < fullBudget:
+	case !r.Search.Found && r.Search.time() < budget:
 		return givenUp, "not found in a short sweep"
 	case !r.Search.Found:
 		return lost, "not found"
-	case r.Search.time() > fullBudget:
+	case r.Search.time() > budget:
 		return lost, "found too late"
 	case r.Control != nil && (r.Control.Replayed || r.Control.Search.Found):
 		return lost, "the fixed release fails in the same way"
