@@ -13,7 +13,8 @@
 //	value, err := client.Get(key)
 //	op.Done(err, value)
 //
-// Any goroutine may call any function. docs/simulate/checks.md is the manual.
+// Database, Queue and Set record the operations of other models. Load, Retry and Eventually are the loops that most
+// clients need. Any goroutine may call any function. docs/simulate/checks.md is the manual.
 package expect
 
 import (
@@ -28,13 +29,17 @@ import (
 // Always fails the run unless the condition holds. The program goes on. The name says what should be true, and should
 // be a constant: failures with the same name count as one kind. The details are printed as by fmt.Println.
 func Always(holds bool, name string, details ...any) {
-	l := connect()
+	connect().assert(holds, name, details...)
+}
+
+// assert reports an assertion, at the place where its caller was called. The link may be nil.
+func (l *link) assert(holds bool, name string, details ...any) {
 	switch {
 	case l == nil:
 	case holds:
 		l.sayOnce("always", name)
 	default:
-		_, file, line, _ := runtime.Caller(1)
+		_, file, line, _ := runtime.Caller(2)
 		l.say("broken", name, fmt.Sprintf("%s:%d", path.Base(file), line), strings.TrimSpace(fmt.Sprintln(details...)))
 	}
 }
@@ -63,13 +68,7 @@ func DuringFaults() context.Context {
 	if l == nil {
 		return over
 	}
-	l.faultsOnce.Do(func() {
-		ctx, end := context.WithCancel(context.Background())
-		l.faults = ctx
-		l.ask(end, "wait")
-		l.await("echo") // answers come in order, so the context has ended by now if the faults are over
-	})
-	return l.faults
+	return l.faults.get(l, "wait")
 }
 
 var over = func() context.Context {
@@ -78,7 +77,7 @@ var over = func() context.Context {
 	return ctx
 }()
 
-// Fault lets a fault strike a machine now, and returns when it has begun. The kind is one of a schedule, such as "crash",
+// Fault injects a fault into a machine now, and returns when it has begun. The kind is one of a schedule, such as "crash",
 // "power-loss" or "partition". The machine "" is that of the caller. The fault lasts for d, or the machine starts again
 // after d. When the faults are over, Fault does nothing.
 func Fault(kind, machine string, d time.Duration) {

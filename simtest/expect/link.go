@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 )
 
-// link is the connection of one process with the simulator. Package internal/sim/programs/expected describes the protocol.
+// link is the connection of one process with the simulator. docs/reference/lines.md describes the protocol.
 type link struct {
 	device io.ReadWriter
 	lastID atomic.Uint64
@@ -18,14 +18,33 @@ type link struct {
 	listenOnce sync.Once
 	waiting    sync.Map // for the id of each open question, the function to call when it is answered
 
-	faultsOnce sync.Once
-	faults     context.Context
+	faults, late phase
+}
+
+// phase is a part of the run, whose end the simulator announces.
+type phase struct {
+	once sync.Once
+	ctx  context.Context
+}
+
+// get returns a context that ends when the simulator answers the question.
+func (p *phase) get(l *link, question string) context.Context {
+	p.once.Do(func() {
+		ctx, end := context.WithCancel(context.Background())
+		p.ctx = ctx
+		l.ask(end, question)
+		l.await("echo") // answers come in order, so the context has ended by now if the phase is over
+	})
+	return p.ctx
 }
 
 func (l *link) newID() string { return strconv.FormatUint(l.lastID.Add(1), 10) }
 
-// say sends one line, in one write, so that the lines of several goroutines do not mix.
+// say sends one line, in one write, so that the lines of several goroutines do not mix. The link may be nil.
 func (l *link) say(verb string, words ...string) {
+	if l == nil {
+		return
+	}
 	line := []byte(verb)
 	for _, word := range words {
 		line = strconv.AppendQuote(append(line, ' '), word)

@@ -35,7 +35,7 @@ func begin(verb string, words ...string) Op {
 	return op
 }
 
-// OK ends an operation that was carried out. Get and Read pass what they have read.
+// OK ends an operation that was carried out. One that reads passes what it has read.
 func (op Op) OK(values ...string) { op.say("ok", values...) }
 
 // Failed ends an operation that certainly has no effect, neither now nor later.
@@ -54,7 +54,5 @@ func (op Op) Done(err error, values ...string) {
 }
 
 func (op Op) say(verb string, words ...string) {
-	if op.link != nil {
-		op.link.say(verb, append([]string{op.id}, words...)...)
-	}
+	op.link.say(verb, append([]string{op.id}, words...)...)
 }
