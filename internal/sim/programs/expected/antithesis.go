@@ -44,8 +44,8 @@ func (d *device) antithesis(line []byte) error {
 	var parsed struct {
 		Assertion *assertion `json:"antithesis_assert"`
 	}
-	if json.Unmarshal(line, &parsed) != nil {
-		return errProtocol
+	if err := json.Unmarshal(line, &parsed); err != nil {
+		return fmt.Errorf("it begins with a brace, but is not the JSON of Antithesis's SDK: %w", err)
 	}
 	a := parsed.Assertion
 	if a == nil || a.Message == needsCgo { // versions, events and hints for a fuzzer

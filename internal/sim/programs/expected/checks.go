@@ -15,7 +15,7 @@ const Device = "/dev/lockstep"
 // The names under which failures are reported, beside checker.Linearizability.
 const (
 	Always = "always" // an assertion does not hold
-	Misuse = "expect" // a program uses package expect wrongly
+	Misuse = "expect" // a program uses package expect or the device wrongly
 )
 
 // mostFailures limits the failed assertions and misuses that are reported for one run.
@@ -31,18 +31,24 @@ type Checks struct {
 	history  history
 	reported map[string]bool
 	over     bool     // the faults
+	overNs   int64    // since when
 	waiting  []func() // for the end of the faults
 	faults   uint64   // how many the programs have asked for
+
+	owners     map[operationID]*device // see device.owner
+	unfinished []*device               // those that have written a part of a line at some time
 }
 
 // Watch returns the checks of a run. Call it after the guest has set World.Load, because it adds to Close, End and
 // Counts. Once a program has recorded an operation, only such operations are counted.
 // Programs may ask for the kinds of faults that are possible.
 func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
-	c := &Checks{w: w, possible: possible, reported: map[string]bool{}}
+	c := &Checks{w: w, possible: possible, reported: map[string]bool{}, owners: map[operationID]*device{}}
 	guest := w.Load
 	w.Load.Close = func() {
-		c.over = true
+		if !c.over {
+			c.over, c.overNs = true, w.Now()
+		}
 		for _, answer := range c.waiting {
 			answer()
 		}
@@ -51,6 +57,7 @@ func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	}
 	w.Load.End = func() {
 		guest.End()
+		c.refuseUnfinished()
 		w.Unrecorded = c.history.clock == 0
 		c.history.judge(w.Found, w.Load.Names())
 	}
@@ -76,6 +83,20 @@ func (c *Checks) fail(oracle, title, text string) {
 	} else {
 		c.w.Found.Again(oracle, message)
 	}
+}
+
+// broken reports an assertion that does not hold.
+func (d *device) broken(title, place, details string) {
+	d.w.Record(d.addr, Traced, []byte(title))
+	d.w.Found.Count(Always, 1)
+	text := d.who()
+	if place != "" {
+		text += " at " + place
+	}
+	if details != "" {
+		text += ": " + details
+	}
+	d.fail(Always, title, text)
 }
 
 // sometimes notes that a condition must hold in some run of a sweep, and whether it does now.

@@ -20,8 +20,8 @@ func (idle) Start(p *world.Process) { p.Serve() }
 func (idle) Stop(p *world.Process)  { p.Exit(nil) }
 func (idle) Kill(*world.Process)    {}
 
-// simulate lets a client write a line each 100 ms, byte by byte, while faults may strike for two seconds. It returns
-// the answers with their times. In all but the SDK's lines, the words need no quotes, and _ is the empty word.
+// simulate lets a client write a line each 100 ms, byte by byte, while faults may be injected for two seconds. It returns
+// the answers with their times. In a line, _ is the empty word.
 func simulate(t *testing.T, lines ...string) (result *runs.Result, answers string) {
 	t.Helper()
 	s := schedule.Defaults(1)
@@ -41,9 +41,7 @@ func simulate(t *testing.T, lines ...string) (result *runs.Result, answers strin
 			}}
 		})
 		for i, line := range lines {
-			if verb, words, _ := strings.Cut(line, " "); !strings.HasPrefix(line, "{") {
-				line = verb + strings.ReplaceAll(` "`+strings.ReplaceAll(words, " ", `" "`)+`"`, "_", "")
-			}
+			line = strings.ReplaceAll(line, " _", ` ""`)
 			w.Kernel.After(time.Duration(i+1)*100*time.Millisecond, func() {
 				for _, b := range []byte(line + "\n") {
 					write([]byte{b})
@@ -95,12 +93,19 @@ func TestVerdicts(t *testing.T) {
 		{"a wrong order", "append 1 l a; ok 1; append 2 l b; ok 2; read 3 l; ok 3 b a", `"l" has "b" at index 0, too early`},
 		{"a log that shrinks", "append 1 l a; read 2 l; ok 2 a; read 3 l; ok 3", `read "l" -> length 1, ends with "a"` + "\n0.400000s to 0.500000s"},
 
-		{"two ends", "put 1 k a; ok 1; failed 1", "expect: client: an operation is ended twice"},
+		{"two ends", "put 1 k a; ok 1; failed 1", "expect: client: a line for /dev/lockstep is wrong: no operation with this id is open"},
 		{"a get without a value", "get 1 k; ok 1", "a Get needs one value"},
-		{"a put with one", "put 1 k a; ok 1 a", "only Get and Read take values"},
+		{"a put with one", "put 1 k a; ok 1 a", "only an operation that reads takes values"},
 		{"a new verb", "scan 1", "use the same version"},
-		{"a short line", "swap 1 k", "use the same version"},
-		{"no JSON", "{", "does not understand"},
+		{"a short line", "swap 1 k", "write swap ID KEY OLD VALUE, with \"\" for an empty word\nThe line is: swap 1 k"},
+		{"a long one", "always no money is lost", "too many words; write always NAME"},
+		{"an id twice", "put 1 k a; put 1 k b", "has not ended"},
+		{"another version", "version 1; version 2", "only knows version 1 of the format\nThe line is: version 2"},
+		{"an open quote", `always "x`, "word 2 has no closing quote"},
+		{"no duration", "fault 1 crash a 5", `"5" is no duration`},
+		{"lines as people write them", "\ufeffPUT\t1  k a\r; ; # a comment;   ok 1 \r; get 2 \"k\"; Ok 2 \"\\u0061\"", ""},
+		{"only a name", "broken x", "always: not true: x\nclient"},
+		{"no JSON", "{", "is not the JSON"},
 		{"an unknown fault", "fault 1 wall-jump a 1s", `there is no kind of fault "wall-jump"; there are crash, `},
 		{"a fault of a client", "fault 1 crash _ 1s", `"client" is not a machine that may fail; these are: a, b`},
 		{"a fault without effect", "fault 1 partition a 0s", "give it a positive duration"},

@@ -12,20 +12,21 @@ import (
 
 // fault begins a fault that a program has asked for, and then answers. That happens after the program's turn, because
 // the fault may kill it.
-func (d *device) fault(kind, machine, duration string, answer func()) {
-	f, err := d.newFault(kind, machine, duration)
+func (d *device) fault(words []string) error {
+	id, kind := words[0], words[1]
+	f, err := d.newFault(kind, words[2], words[3])
 	if err != nil {
-		d.misuse(fmt.Errorf("expect.Fault: %w", err))
-		answer()
-		return
+		d.answer(id)
+		return err
 	}
 	d.w.Kernel.After(0, func() {
 		targets := d.w.Targets(f)
 		if may := d.w.Kind(kind).May; may == nil || may(targets[0]) {
 			d.w.Begin(f, targets)
 		}
-		answer()
+		d.answer(id)
 	})
+	return nil
 }
 
 // newFault returns a valid fault. What only some kinds need, such as the latency of a slow disk, is drawn at random.
@@ -44,7 +45,7 @@ func (d *device) newFault(kind, machine, duration string) (*schedule.Fault, erro
 	f := schedule.Fault{Kind: kind, AtNs: d.w.Now(), ForNs: int64(lasts), Nodes: []uint64{uint64(slices.Index(machines, machine) + 1)}}
 	switch {
 	case err != nil:
-		return nil, errProtocol
+		return nil, fmt.Errorf("%q is no duration; write one such as 500ms or 2s", duration)
 	case !slices.Contains(kinds, kind):
 		return nil, fmt.Errorf("there is no kind of fault %q; there are %s", kind, strings.Join(kinds, ", "))
 	case f.Nodes[0] == 0:
