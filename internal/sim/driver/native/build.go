@@ -19,6 +19,7 @@ type Build struct {
 	Dir, Package string // where the go command runs, and the main package
 	Output       string
 	Tags, Flags  []string
+	Env          []string  // further variables for the go command
 	Log          io.Writer // gets what the go command prints, unless it is nil
 }
 
@@ -50,7 +51,7 @@ func (b Build) Run(ctx context.Context) error {
 	}
 	args := []string{"build", "-trimpath", "-buildvcs=false", "-overlay", changes, "-o", output, "-tags", strings.Join(slices.Concat(b.Tags, []string{"faketime"}), ",")}
 	c := exec.CommandContext(ctx, command, slices.Concat(args, overlay.CompilerFlags(""), b.Flags, []string{b.Package})...)
-	c.Env = append(os.Environ(), "CGO_ENABLED=0", "GOROOT="+goroot, "GOTOOLCHAIN=local")
+	c.Env = append(slices.Concat(os.Environ(), b.Env), "CGO_ENABLED=0", "GOROOT="+goroot, "GOTOOLCHAIN=local")
 	var out bytes.Buffer
 	c.Dir, c.Stdout = b.Dir, &out
 	if b.Log != nil {

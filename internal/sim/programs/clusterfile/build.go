@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/workloads"
 )
 
 // build is a program that must be built.
@@ -22,7 +23,9 @@ type build struct {
 	name  string // as the cluster file writes it
 	place string // file and line of that name
 
-	dir     string // where the go command runs; empty if the package has a version
+	workload string // the name of a ready client, whose sources are in sim
+
+	dir     string // where the go command runs; empty for a workload, and if the package has a version
 	pkg     string
 	version string
 	tags    []string
@@ -33,6 +36,9 @@ type build struct {
 
 // key names the folder of the build in the cache.
 func (b *build) key() string {
+	if b.workload != "" {
+		return buildcache.Build + buildcache.Digest([]byte(b.workload+" "+workloads.Digest()))
+	}
 	return buildcache.Build + buildcache.Digest(fmt.Appendf(nil, "%q %q %q %q %q %t", b.dir, b.pkg, b.version, b.tags, b.ldflags, b.cover))
 }
 
@@ -65,8 +71,15 @@ func (b *build) run(ctx context.Context, folder string) (sum string, err error) 
 	if b.ldflags != "" {
 		job.Flags = []string{"-ldflags=" + b.ldflags}
 	}
+	if b.dir == "" { // the module is in the cache, and the user's workspace and vendor folder do not concern it
+		job.Dir, job.Flags, job.Env = filepath.Join(folder, "module"), append(job.Flags, "-mod=readonly"), []string{alone}
+	}
+	if b.workload != "" {
+		if job.Dir, err = workloads.Unpack(b.workload, job.Dir); err != nil {
+			return "", err
+		}
+	}
 	if b.version != "" {
-		job.Dir, job.Flags = filepath.Join(folder, "module"), append(job.Flags, "-mod=readonly")
 		if err := b.fetch(ctx, job.Dir); err != nil {
 			return "", fmt.Errorf("%s: %s cannot be fetched; check the package and its version: %w", b.place, b.name, err)
 		}
@@ -140,7 +153,7 @@ func (b *build) list(ctx context.Context, dir, cgo, template string) ([]string, 
 
 // sources returns the folders and files that the program is built from, except those that never change.
 func (b *build) sources(ctx context.Context) ([]string, error) {
-	if b.version != "" {
+	if b.dir == "" {
 		return nil, nil
 	}
 	return b.list(ctx, b.dir, "0", `{{with .Module}}{{if or .Main .Replace}}{{.GoMod}}

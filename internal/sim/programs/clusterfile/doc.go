@@ -8,6 +8,7 @@
 //	keys.go       the keys that say what happens to the machines
 //	group.go      groups of machines, and their programs
 //	image.go      the key image, and how its programs are started
+//	workload.go   the key workload, which names a ready client
 //	machines.go   the machines that the groups have in one run
 //	settings.go   the settings that seeds draw
 //	files.go      the files that a machine has at first

@@ -42,11 +42,12 @@ type program struct {
 	Run             *command  `json:",omitzero"` // in place of a Binary
 	Traced          bool      `json:",omitzero"`
 	Image           *imageUse `json:",omitzero"`
+	Workload        *workload `json:",omitzero"`
 }
 
 var (
 	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir"})
+	groupKeys   = slices.Concat(programKeys, workloadKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
 	aliasName    = regexp.MustCompile(`^[\w.-]+$`)
@@ -69,6 +70,7 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 		if n := keys["count"]; n != nil {
 			g.Count = new(r.template(n, "count"))
 		}
+		r.checkWorkload(keys, what)
 		for _, v := range r.versions(g, keys) {
 			if r.err != nil {
 				return nil
@@ -122,7 +124,12 @@ func (r *reader) program(v version, builds map[string]*build) program {
 		return p
 	}
 	if v.keys["run"] == nil {
-		b := r.build(v)
+		var b *build
+		if v.keys["workload"] != nil {
+			p.Workload, b = r.workload(v.keys)
+		} else {
+			b = r.build(v)
+		}
 		p.Binary = b.key()
 		builds[p.Binary] = cmp.Or(builds[p.Binary], b)
 		return p
@@ -160,7 +167,7 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 	case len(all) > 0:
 		return all
 	case !namesProgram(keys):
-		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run, or an image", g.Name)
+		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run, an image, or for a client a workload", g.Name)
 		return nil
 	default:
 		return []version{{keys: keys}}
@@ -168,7 +175,7 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 }
 
 func namesProgram(keys map[string]*yaml.Node) bool {
-	return keys["build"] != nil || keys["run"] != nil || keys["image"] != nil
+	return keys["build"] != nil || keys["run"] != nil || keys["image"] != nil || keys["workload"] != nil
 }
 
 // build reads what is built for a version, and how.

@@ -102,6 +102,9 @@ func (r *reader) machine(g *group, s scope) whole.Machine {
 		if v.Run != nil {
 			p.Args = r.wordsOf(v.Run, s)
 		}
+		if v.Workload != nil {
+			p.Args = append(p.Args, r.flags(v.Workload, s)...)
+		}
 		if v.Line != nil {
 			p.Args = append(p.Args, r.commandLine(*v.Line, s)...)
 		}

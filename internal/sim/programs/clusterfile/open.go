@@ -119,7 +119,7 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 	sums, binaries := map[string]string{}, map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
 		b := f.builds[key]
-		b.cover = cover
+		b.cover = cover && b.workload == ""
 		locked, err := c.Enter(ctx, b.key(), buildcache.Exclusive, func() { fmt.Fprintf(log, "sim: waiting for another process that builds %s\n", b.name) })
 		if err != nil {
 			return nil, 0, err
