@@ -1,7 +1,9 @@
 package expected
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -30,13 +32,38 @@ type assertion struct {
 	Type      string `json:"assert_type"`
 	Message   string
 	Condition bool
-	Hit       bool // otherwise this is an entry of the catalog that Antithesis's instrumentor adds to a program
-	MustHit   bool `json:"must_hit"`
+	Hit       *bool // otherwise this is an entry of the catalog that Antithesis's instrumentor adds to a program
+	MustHit   bool  `json:"must_hit"`
 	Details   json.RawMessage
 	Location  struct {
 		File string
 		Line int `json:"begin_line"`
 	}
+}
+
+// place returns where the assertion stands, or "". The SDK for Java only knows that in an instrumented program.
+func (a *assertion) place() string {
+	if a.Location.Line == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", path.Base(a.Location.File), a.Location.Line)
+}
+
+// details returns the details in one line, or "" if there are none.
+func (a *assertion) details() string {
+	var line bytes.Buffer
+	if json.Compact(&line, a.Details) != nil || line.String() == "null" || line.String() == "{}" {
+		return ""
+	}
+	return line.String()
+}
+
+// continues reports whether text is the beginning of indented JSON, as jq and early versions of the SDK for Python write
+// it. Its first line and its last have only a brace.
+func continues(text []byte) bool {
+	first := text[:min(len(text), len("{\r\n"))]
+	first, _, _ = bytes.Cut(first, []byte{'\n'})
+	return string(bytes.TrimSuffix(first, []byte{'\r'})) == "{" && !bytes.HasSuffix(bytes.TrimRight(text, blanks), []byte("\n}"))
 }
 
 // antithesis carries out a line of the SDK.
@@ -51,20 +78,23 @@ func (d *device) antithesis(line []byte) error {
 	if a == nil || a.Message == needsCgo { // versions, events and hints for a fuzzer
 		return nil
 	}
-	place, details := fmt.Sprintf("%s:%d", path.Base(a.Location.File), a.Location.Line), string(a.Details)
-	if details == "null" || details == "{}" {
-		details = ""
+	if !slices.Contains([]string{"always", "sometimes", "reachability"}, a.Type) {
+		return errors.New("its assert_type must be always, sometimes or reachability")
 	}
+	if a.Hit == nil {
+		return errors.New(`it needs "hit": true, or false for an entry of a catalog`)
+	}
+	hit, place, details := *a.Hit, a.place(), a.details()
 	switch {
-	case a.Hit && a.Type == "always" && !a.Condition:
+	case hit && a.Type == "always" && !a.Condition:
 		d.broken("not true: "+a.Message, place, details)
-	case a.Hit && a.Type == "always":
+	case hit && a.Type == "always":
 		d.w.Found.Count(Always, 1)
-	case a.Hit && a.Type == "reachability" && !a.MustHit:
+	case hit && a.Type == "reachability" && !a.MustHit:
 		d.broken("reached, although it must not be: "+a.Message, place, details)
 	}
 	// What a dependency hopes to reach was written for its own tests, and a user can neither reach nor remove all of it.
-	holds := a.Hit && (a.Condition || a.Type != "sometimes")
+	holds := hit && (a.Condition || a.Type != "sometimes")
 	if a.MustHit && (holds || !d.inDependency(a.Location.File)) {
 		d.sometimes(a.Message, holds)
 	}
@@ -74,12 +104,15 @@ func (d *device) antithesis(line []byte) error {
 // versioned matches the path of a file in a module with a version, up to the end of that version.
 var versioned = regexp.MustCompile(`^(.*?)@v\d+\.\d+\.\d+[^/]*/`)
 
-// inDependency reports whether a source file belongs to a released module. With -trimpath, the go command also puts a
+// installed matches the path of a file that Cargo, pip or Debian has installed.
+var installed = regexp.MustCompile(`/(registry/src|git/checkouts|site-packages|dist-packages)/`)
+
+// inDependency reports whether a source file belongs to a released package. With -trimpath, the go command also puts a
 // version into the paths of a module that is replaced by a folder, but that is the user's own.
 func (d *device) inDependency(file string) bool {
 	match := versioned.FindStringSubmatch(file)
 	if match == nil {
-		return false
+		return installed.MatchString(file)
 	}
 	info := d.built()
 	return info == nil || !slices.ContainsFunc(append([]*debug.Module{&info.Main}, info.Deps...), func(m *debug.Module) bool {

@@ -52,6 +52,10 @@ func (d *device) write(b []byte) {
 		case !whole:
 			d.listUnfinished()
 			return
+		case continues(d.partial):
+			d.partial = append(d.partial, '\n')
+			d.listUnfinished()
+			continue
 		default:
 			err = d.line(d.partial)
 		}
@@ -93,7 +97,7 @@ func (d *device) listUnfinished() {
 func (c *Checks) refuseUnfinished() {
 	for _, d := range c.unfinished {
 		if len(bytes.Trim(d.partial, blanks)) > 0 && slices.Contains(c.w.Load.Names().Clients, d.who()) && !c.w.Found.Failed() {
-			d.refuse(errors.New("it does not end with a newline"))
+			d.refuse(errors.New("it is not finished; end it with a newline"))
 		}
 	}
 }

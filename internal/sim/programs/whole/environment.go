@@ -14,6 +14,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 )
 
+// antithesisFolder is where a traced program finds expected.AntithesisFile, unless its environment names another folder.
+const antithesisFolder = "/run/antithesis"
+
 // environment adds the usual variables to those of a program, unless it has them. The variable for Antithesis's SDK
 // replaces the program's own, because its assertions would otherwise be lost.
 func (m *Machine) environment(v *Program, traced bool) []string {
@@ -28,6 +31,9 @@ func (m *Machine) environment(v *Program, traced bool) []string {
 	if v.Image != nil {
 		defaults = append(slices.Clone(v.Image.Config.Env), "HOME="+v.Image.Account.Home)
 		defaults = slices.DeleteFunc(defaults, sets(expected.AntithesisVariable))
+	}
+	if traced { // most languages have no SDK, and write the assertions to this folder themselves
+		defaults = append(defaults, expected.AntithesisFolderVariable+"="+antithesisFolder)
 	}
 	all := slices.DeleteFunc(slices.Clone(v.Env), sets(expected.AntithesisVariable))
 	for _, usual := range append(defaults, "HOSTNAME="+m.Name, "PATH="+folders, expected.AntithesisVariable+"="+expected.Device) {

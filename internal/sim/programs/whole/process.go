@@ -49,7 +49,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	p := &process{r: r, m: m, program: v, seed: sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.starts)}
 	started := r.uptime(m) - clock.Monotonic()
 	m.starts++
-	paths, folders := checkDevices(v.Env)
+	paths, folders := checkDevices(m.environment(v, v.Traced))
 	devices := map[string]func(func([]byte)) func([]byte){}
 	for _, path := range paths {
 		devices[path] = func(reply func([]byte)) func([]byte) { return r.checks.Open(m.host.Addr, reply, built(v.Binary)) }
