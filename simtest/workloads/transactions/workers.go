@@ -1,0 +1,162 @@
+package transactions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/simtest/expect"
+)
+
+// client is the workload on one machine.
+type client struct {
+	*Workload
+	cluster
+	source
+
+	database expect.Database // unless only durability is promised
+	set      expect.Set      // if only durability is promised
+
+	acknowledged, readOthers func(bool)
+}
+
+// worker runs one transaction after the other.
+type worker struct {
+	*client
+	stale bool     // it only reads, from standbys
+	conn  *session // nil after an error
+}
+
+// Run runs the workload until the faults are over, and then makes the final checks.
+func (w *Workload) Run(driver Driver) {
+	host, _ := os.Hostname() // it does not fail in a simulation
+	c := &client{
+		Workload:     w,
+		cluster:      cluster{Driver: driver, addresses: w.Servers},
+		source:       source{load: expect.NewLoad(w.pause, w.timeout), host: host, seen: map[string]bool{}},
+		acknowledged: expect.Sometimes("a write is acknowledged"),
+	}
+	step, count := (*worker).add, w.workers
+	if w.Promise == Durable {
+		c.set = expect.NewSet("the writes of " + host)
+	} else {
+		level := w.Promise
+		if level == Linearizable {
+			level = expect.StrictSerializable
+		}
+		c.database = expect.NewDatabase("db", level)
+		c.readOthers = expect.Sometimes("a transaction reads what another one has written")
+		step = (*worker).transact
+		if len(w.Servers) > 1 || driver.Discover != nil {
+			count++
+		}
+	}
+	workers := make([]worker, count)
+	for i := range workers {
+		workers[i] = worker{client: c, stale: i == w.workers}
+	}
+	c.load.Workers(count, func(i int) { step(&workers[i]) })
+	for i := range workers {
+		workers[i].disconnect()
+	}
+	c.finish()
+}
+
+// transact draws a transaction and runs it. A repetition is a new transaction with new values.
+func (w *worker) transact() {
+	most := 5
+	if w.Promise == Linearizable {
+		most = 1
+	}
+	steps := w.transaction(most, w.stale)
+	if w.Batches { // writes are recorded before the batch is sent and reads afterwards, so that must be their order
+		slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.Kind, b.Kind) })
+	}
+	writes := slices.ContainsFunc(steps, Step.Writes)
+	w.repeat(writes, func(ctx context.Context) error {
+		t := &transaction{steps: w.withValues(steps...), between: w.pace(len(steps))}
+		if w.stale {
+			t.record = w.database.BeginStale()
+		} else {
+			t.record = w.database.Begin(w.conn.name)
+		}
+		err := w.conn.run(ctx, t)
+		if err == nil && !writes && t.hasFound() {
+			w.readOthers(true)
+		}
+		return err
+	})
+	if w.stale && expect.OneIn(50) {
+		w.disconnect() // to try another standby
+	}
+}
+
+// add appends one value to a list that only this machine uses. A repetition has the same value.
+func (w *worker) add() {
+	steps := w.withValues(Step{Kind: Append, Key: fmt.Sprint(w.host, "-", w.keyNumber()/10)})
+	w.repeat(true, func(ctx context.Context) error {
+		t, op := &transaction{steps: steps, between: w.pace(1)}, w.set.Add(unpadded(steps[0].Value))
+		err := w.conn.run(ctx, t)
+		if err != nil && !t.uncertain {
+			op.Failed()
+		} else {
+			op.Done(err)
+		}
+		return err
+	})
+}
+
+// pace returns what a transaction does between its steps. Half of them take their time, so that they overlap with
+// others although the network is fast.
+func (w *worker) pace(steps int) func(next int) {
+	slow, stallAt := !w.Batches && expect.OneIn(2), 1+rand.N(steps)
+	return func(next int) {
+		if slow && next > 0 {
+			time.Sleep(rand.N(w.pause/4 + 1))
+		}
+		if next == stallAt {
+			w.load.Stall()
+		}
+	}
+}
+
+// repeat makes a request, for which w.conn is connected.
+func (w *worker) repeat(writes bool, request func(context.Context) error) {
+	err := w.load.Repeat(func(ctx context.Context) (err error) {
+		if w.conn == nil {
+			if w.conn, err = w.find(ctx, w.stale); err != nil {
+				log.Print(strings.ReplaceAll(err.Error(), "\n", "; "))
+				time.Sleep(rand.N(500 * time.Millisecond))
+				return err
+			}
+		}
+		return w.check(request(ctx))
+	})
+	if err == nil && writes {
+		w.acknowledged(true)
+		w.load.FollowUp(func() { _ = w.check(w.load.Try(w.conn.Maintain)) }) // a server need not offer it
+	}
+}
+
+// check gives up the connection after an error that leaves its state in doubt.
+func (w *worker) check(err error) error {
+	if err != nil && !errors.Is(err, ErrAborted) {
+		log.Print(err)
+		w.disconnect()
+	}
+	return err
+}
+
+func (w *worker) disconnect() {
+	if w.conn != nil {
+		w.conn.Close()
+		w.conn = nil
+	}
+}
