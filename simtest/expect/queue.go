@@ -9,8 +9,8 @@ const (
 	AtMostOnce  Delivery = "at-most-once"  // no item is delivered twice
 	ExactlyOnce Delivery = "exactly-once"  // both
 
-	// InOrder means that each consumer first gets an item after those that were acknowledged before its Add began, and
-	// after the earlier ones of its producer.
+	// InOrder means that a consumer gets an item after those that were acknowledged before its Add began, and after the
+	// earlier ones of its producer that are acknowledged at all. An item that is added or delivered again may come late.
 	InOrder Delivery = "in-order"
 )
 
@@ -24,7 +24,7 @@ func NewSet(name string) Set { return Set{name} }
 func (s Set) Add(item string) Op { return begin("add", s.name, item) }
 
 // Members begins to read the whole set. Pass all items to OK. They must include each item that was acknowledged or read
-// before.
+// before, and none more often than it was added.
 func (s Set) Members() Op { return begin("members", s.name) }
 
 // Queue records the operations on a queue, or on one partition of a topic.
@@ -50,7 +50,8 @@ func (q Queue) Add(item, producer string) Op { return begin("add", q.name, item,
 func (q Queue) Take(consumer string) Op { return begin("take", q.name, consumer) }
 
 // Drain is a Take that goes on until the queue is empty. If it ends with OK, each item that was acknowledged before it
-// began must be taken by the end of the run. Only Drain and Members can show that an item is lost.
+// began must be taken by the end of the run. Only Drain and Members can show that an item is lost. A Drain of unknown
+// outcome may have removed any number of items, so no loss shows after it.
 func (q Queue) Drain(consumer string) Op { return begin("drain", q.name, consumer) }
 
 // Members begins to read a queue that keeps its items after they are taken, such as a topic, from its beginning to its

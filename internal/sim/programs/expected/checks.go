@@ -1,8 +1,12 @@
 package expected
 
 import (
+	"iter"
+	"maps"
+	"slices"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
@@ -16,6 +20,9 @@ const Device = "/dev/lockstep"
 const (
 	Always = "always" // an assertion does not hold
 	Misuse = "expect" // a program uses package expect or the device wrongly
+
+	Transactions = "transactions" // a database breaks its level of isolation, or loses a committed write
+	Delivery     = "delivery"     // a queue or a set breaks its promises
 )
 
 // mostFailures limits the failed assertions and misuses that are reported for one run.
@@ -35,6 +42,9 @@ type Checks struct {
 	waiting  []func() // for the end of the faults
 	faults   uint64   // how many the programs have asked for
 
+	databases map[string]*database
+	queues    map[string]*queue // and sets
+
 	owners     map[operationID]*device // see device.owner
 	unfinished []*device               // those that have written a part of a line at some time
 }
@@ -44,6 +54,7 @@ type Checks struct {
 // Programs may ask for the kinds of faults that are possible.
 func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	c := &Checks{w: w, possible: possible, reported: map[string]bool{}, owners: map[operationID]*device{}}
+	c.databases, c.queues = map[string]*database{}, map[string]*queue{}
 	guest := w.Load
 	w.Load.Close = func() {
 		if !c.over {
@@ -60,6 +71,8 @@ func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 		c.refuseUnfinished()
 		w.Unrecorded = c.history.clock == 0
 		c.history.judge(w.Found, w.Load.Names())
+		c.judgeDatabases()
+		c.judgeQueues()
 	}
 	w.Load.Counts = func() runs.OpCounts {
 		if c.history.clock == 0 {
@@ -85,6 +98,22 @@ func (c *Checks) fail(oracle, title, text string) {
 	}
 }
 
+// include reports a failure that was found at the end of the run. The first of its lines is the title.
+func (c *Checks) include(oracle string, atNs int64, lines ...string) {
+	c.w.Found.Include(checker.Violation{Oracle: oracle, AtNs: atNs, Message: strings.Join(lines, "\n")})
+}
+
+// sorted yields the elements of a map in the order of their names.
+func sorted[T any](byName map[string]T) iter.Seq2[string, T] {
+	return func(yield func(string, T) bool) {
+		for _, name := range slices.Sorted(maps.Keys(byName)) {
+			if !yield(name, byName[name]) {
+				return
+			}
+		}
+	}
+}
+
 // broken reports an assertion that does not hold.
 func (d *device) broken(title, place, details string) {
 	d.w.Record(d.addr, Traced, []byte(title))
@@ -104,10 +133,15 @@ func (d *device) sometimes(name string, holds bool) {
 	if holds && d.Holds != nil {
 		d.Holds(d.addr, name)
 	}
+	d.require(name, holds)
+}
+
+// require makes a sweep prove nothing unless a condition holds in one of its runs.
+func (c *Checks) require(name string, holds bool) {
 	name = runs.Sometimes + strings.ToValidUTF8(name, "?") // it becomes a key in JSON
-	n := d.w.Probes[name]
+	n := c.w.Probes[name]
 	if holds {
 		n++
 	}
-	d.w.Probes[name] = n
+	c.w.Probes[name] = n
 }

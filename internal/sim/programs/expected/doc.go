@@ -14,4 +14,5 @@
 //	history.go                     the recorded operations on keys and logs
 //	search.go                      porcupine's search for their order
 //	register.go, log.go            the models, and the words for what contradicts them
+//	transactions.go, queues.go     the lines for the models in internal/sim/models
 package expected

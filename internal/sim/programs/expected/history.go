@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/models/span"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -75,7 +75,7 @@ func (h *history) begin(verb string, words []string, by netmodel.Addr, nowNs int
 		}
 		h.byName[name], h.objects = of, append(h.objects, of)
 	}
-	h.clock += 2
+	h.countBegin()
 	o := &op{verb: verb, of: of, by: by, outcome: checker.Unknown, call: h.clock, ret: never, callNs: nowNs, retNs: -1}
 	if o.writes() {
 		o.value = words[len(words)-1]
@@ -84,17 +84,27 @@ func (h *history) begin(verb string, words []string, by netmodel.Addr, nowNs int
 		o.old = words[1]
 	}
 	of.ops = append(of.ops, o)
-	h.counts.Unknown++
-	h.counts.Unanswered++
 	return o
 }
 
-// end records a return.
-func (h *history) end(o *op, outcome checker.Outcome, values []string, nowNs int64) {
+// countBegin counts the call of an operation of any model.
+func (h *history) countBegin() {
+	h.clock += 2
+	h.counts.Unknown++
+	h.counts.Unanswered++
+}
+
+// countEnd counts its return.
+func (h *history) countEnd(outcome checker.Outcome) {
 	h.clock += 2
 	h.counts.Unknown--
 	h.counts.Unanswered--
 	h.counts.Add(outcome)
+}
+
+// end records a return.
+func (h *history) end(o *op, outcome checker.Outcome, values []string, nowNs int64) {
+	h.countEnd(outcome)
 	if o.outcome, o.retNs = outcome, nowNs; !o.ok() {
 		return
 	}
@@ -150,31 +160,27 @@ func (f *finding) message(names timeline.Names) string {
 	for _, o := range shown {
 		end := "the end"
 		if o.retNs >= 0 {
-			end = seconds(o.retNs)
+			end = span.Seconds(o.retNs)
 		}
-		lines = append(lines, fmt.Sprintf("%s to %s, %s: %s", seconds(o.callNs), end, nameOf(names, o.by), o))
+		lines = append(lines, fmt.Sprintf("%s to %s, %s: %s", span.Seconds(o.callNs), end, nameOf(names, o.by), o))
 	}
 	return strings.Join(lines, "\n")
 }
 
-func seconds(ns int64) string {
-	return fmt.Sprintf("%d.%06ds", ns/int64(time.Second), ns%int64(time.Second)/int64(time.Microsecond))
-}
-
 // String describes the operation and its outcome.
 func (o *op) String() string {
-	call, result := o.verb+" "+quote(o.of.name), "ok"
+	call, result := o.verb+" "+span.Quote(o.of.name), "ok"
 	switch o.verb {
 	case put, add:
-		call += " " + quote(o.value)
+		call += " " + span.Quote(o.value)
 	case swap:
-		call += " from " + quote(o.old) + " to " + quote(o.value)
+		call += " from " + span.Quote(o.old) + " to " + span.Quote(o.value)
 	case get:
-		result = quote(o.value)
+		result = span.Quote(o.value)
 	case read:
 		result = fmt.Sprintf("length %d", len(o.values))
 		if n := len(o.values); n > 0 {
-			result += ", ends with " + quote(o.values[n-1])
+			result += ", ends with " + span.Quote(o.values[n-1])
 		}
 	}
 	switch o.outcome {
@@ -185,15 +191,6 @@ func (o *op) String() string {
 	default:
 	}
 	return call + " -> " + result
-}
-
-// quote shortens a long value in the middle.
-func quote(value string) string {
-	const kept = 30
-	if len(value) > 3*kept {
-		return fmt.Sprintf("%q...%q", value[:kept], value[len(value)-kept:])
-	}
-	return fmt.Sprintf("%q", value)
 }
 
 // latest returns the operation that matches and was called last, or nil.

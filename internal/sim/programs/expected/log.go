@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/models/span"
 )
 
 // addRead notes what a read has returned. A log only grows, so of any two reads, one is the beginning of the other.
@@ -40,7 +41,7 @@ func judgeLog(of *object) *finding {
 		at := common(known, o.values)
 		return &finding{
 			title: "two reads of a log contradict each other",
-			text:  fmt.Sprintf("At index %d of %s, the first has %s, and the second %s", at, quote(of.name), quote(known[at]), quote(o.values[at])),
+			text:  fmt.Sprintf("At index %d of %s, the first has %s, and the second %s", at, span.Quote(of.name), span.Quote(known[at]), span.Quote(o.values[at])),
 			last:  o, with: []*op{of.longest, of.appendOf(known[at]), of.appendOf(o.values[at])},
 		}
 	}
@@ -95,7 +96,7 @@ func (of *object) lost(index map[string]int) *finding {
 		if len(missing) > 0 {
 			return &finding{
 				title: "a log lacks a value whose append was acknowledged",
-				text:  fmt.Sprintf("A read of %s lacks %s; it lacks %d in all", quote(of.name), quote(missing[0].value), len(missing)),
+				text:  fmt.Sprintf("A read of %s lacks %s; it lacks %d in all", span.Quote(of.name), span.Quote(missing[0].value), len(missing)),
 				last:  r, with: missing,
 			}
 		}
@@ -117,7 +118,7 @@ func (of *object) surplus() *finding {
 		}
 		f := &finding{
 			title: "a log has a value that no append explains",
-			text:  fmt.Sprintf("%s has %s at index %d", quote(of.name), quote(value), at),
+			text:  fmt.Sprintf("%s has %s at index %d", span.Quote(of.name), span.Quote(value), at),
 			last:  of.ops[slices.IndexFunc(of.ops, func(o *op) bool { return len(o.values) > at })],
 			with:  []*op{of.appendOf(value)},
 		}
@@ -146,11 +147,11 @@ func (of *object) disorder(last *op, index map[string]int) *finding {
 	longer := of.latest(func(o *op) bool { return o.ret < last.call && len(o.values) > before })
 	f := &finding{
 		title: "a log has an order that contradicts the times of the operations",
-		text:  fmt.Sprintf("No order of the operations on %s explains these", quote(of.name)),
+		text:  fmt.Sprintf("No order of the operations on %s explains these", span.Quote(of.name)),
 		last:  last, with: []*op{later, longer},
 	}
 	if later != nil {
-		f.text = fmt.Sprintf("%s has %s at index %d, too early for the time of its append", quote(of.name), quote(later.value), index[later.value])
+		f.text = fmt.Sprintf("%s has %s at index %d, too early for the time of its append", span.Quote(of.name), span.Quote(later.value), index[later.value])
 	}
 	if last.verb == add {
 		f.with = append(f.with, of.longest)

@@ -2,8 +2,10 @@ package expected
 
 import (
 	"errors"
+	"strconv"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/models/span"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -12,6 +14,8 @@ type operation interface {
 	// end records the outcome, with the values of an ok. After an error, the operation is still open.
 	end(d *device, outcome checker.Outcome, values []string) error
 }
+
+var errNoValues = errors.New("only an operation that reads takes values when it ends")
 
 // operationID names an operation among all of a run.
 type operationID struct {
@@ -30,6 +34,15 @@ func (d *device) begin(id string, o operation) error {
 	d.open[id], d.owners[operationID{d.addr, id}] = o, d
 	return nil
 }
+
+// beginSpan counts an operation that begins now, and returns its span.
+func (d *device) beginSpan() span.Span {
+	d.history.countBegin()
+	return span.Begin(d.who(), d.w.Now())
+}
+
+// local returns a name for a session, a producer or a consumer that no other machine has.
+func (d *device) local(name string) string { return strconv.Itoa(int(d.addr)) + " " + name }
 
 // owner returns the opening of the device in which the operation with this id is open. Ids belong to an opening, so
 // that the processes of a machine need not agree on them. But each echo of a shell is an opening of its own, so one that
@@ -85,7 +98,7 @@ func (o *op) end(d *device, outcome checker.Outcome, values []string) error {
 	case o.verb == get && outcome == checker.OK && len(values) != 1:
 		return errors.New(`a Get needs one value when it ends; pass "" for a missing key`)
 	case o.writes() && len(values) > 0:
-		return errors.New("only an operation that reads takes values when it ends")
+		return errNoValues
 	}
 	d.history.end(o, outcome, values, d.w.Now())
 	return nil

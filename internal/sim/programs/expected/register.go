@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/models/span"
 )
 
 // sees returns the value that a get or a swap needs to find.
@@ -61,12 +62,12 @@ func contradiction(of *object, last *op) *finding {
 	newer := func(o *op) bool { return o.ret < last.call && o.value != value }
 	f := &finding{
 		title: "a key has a value that no order of the operations explains",
-		text:  fmt.Sprintf("%s cannot be %s at %s, after these operations", quote(of.name), quote(value), seconds(last.retNs)),
+		text:  fmt.Sprintf("%s cannot be %s at %s, after these operations", span.Quote(of.name), span.Quote(value), span.Seconds(last.retNs)),
 		last:  last,
 		with:  []*op{source, of.latest(func(o *op) bool { return o.writes() && newer(o) }), of.latest(newer)},
 	}
 	if source == nil && value != "" {
-		f.text = fmt.Sprintf("Nobody has written %s to %s", quote(value), quote(of.name))
+		f.text = fmt.Sprintf("Nobody has written %s to %s", span.Quote(value), span.Quote(of.name))
 		f.with = nil
 		return f
 	}

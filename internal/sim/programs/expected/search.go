@@ -7,6 +7,8 @@ import (
 	"sort"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/lockstep-log/lockstep/internal/sim/models/span"
 )
 
 // state is what the operations so far have made of an object.
@@ -122,7 +124,7 @@ func (f *finding) unless(undecided bool) *finding {
 	if undecided {
 		f.title = notProven
 		f.text = fmt.Sprintf("Spread the operations on %s over more keys, let fewer of them overlap, or write each value only once. "+
-			"The search has found no order for the answers up to %s, and could not try all. It ended at these", quote(f.last.of.name), seconds(f.last.retNs))
+			"The search has found no order for the answers up to %s, and could not try all. It ended at these", span.Quote(f.last.of.name), span.Seconds(f.last.retNs))
 	}
 	return f
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/models/delivery"
+	"github.com/lockstep-log/lockstep/internal/sim/models/isolation"
 )
 
 // version is that of the format of the lines. New verbs do not change it, and the meaning of a line never changes.
@@ -44,6 +46,21 @@ var verbs = map[string]verb{
 	swap: {"ID KEY OLD VALUE", begins(swap)},
 	add:  {"ID LOG VALUE", begins(add)},
 	read: {"ID LOG", begins(read)},
+
+	"database":    {"NAME LEVEL", (*device).declareDatabase},
+	"begin":       {"ID DATABASE [SESSION]", beginsTransaction(isolation.Ordinary)},
+	"begin-stale": {"ID DATABASE", beginsTransaction(isolation.Stale)},
+	"begin-final": {"ID DATABASE", beginsTransaction(isolation.Final)},
+	"appends":     {"ID KEY VALUE", steps((*isolation.Transaction).Append)},
+	"puts":        {"ID KEY VALUE", steps((*isolation.Transaction).Put)},
+	"reads":       {"ID KEY VALUE...", (*device).reads},
+	"gets":        {"ID KEY VALUE", steps((*isolation.Transaction).Get)},
+
+	"queue":   {"NAME PROMISE...", (*device).declareQueue},
+	"add":     {"ID NAME ITEM [PRODUCER]", (*device).addItem},
+	"take":    {"ID QUEUE [CONSUMER]", takes(delivery.Take)},
+	"drain":   {"ID QUEUE [CONSUMER]", takes(delivery.Drain)},
+	"members": {"ID NAME", (*device).members},
 }
 
 // Asks reports whether a line of package expect is a question, whose sender waits for the answer.

@@ -40,6 +40,8 @@ const standstill = time.Minute
 var checks = []checker.Oracle{
 	{Name: expected.Always, About: "each assertion of a program holds (package expect)"},
 	{Name: checker.Linearizability, About: "the operations that programs have recorded are linearizable"},
+	{Name: expected.Transactions, About: "recorded transactions have the isolation that is promised, and no committed write is lost"},
+	{Name: expected.Delivery, About: "queues and sets lose, duplicate and reorder no items, as far as they promise that"},
 	{Name: expected.Misuse, About: "programs use package expect correctly"},
 	{Name: programs.OracleExit, About: "each client exits with code 0, and no server keeps exiting after the faults"},
 	{Name: explore.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
