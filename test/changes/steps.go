@@ -58,7 +58,7 @@ var steps = []step{
 	},
 	{
 		name: "any-program",
-		own:  []string{"examples/shop/"},
+		own:  []string{"examples/shop/", "docs/simulate/tutorial-postgres.md", "test/tutorial/"},
 		code: []string{"internal/sim/kernel/", "internal/sim/driver/ptrace/"},
 	},
 	{

@@ -1,7 +1,7 @@
-// Package tutorial_test follows the manual's tutorial as a new user does.
+// Package tutorial_test follows the manual's tutorials as a new user does.
 //
-// It reads the code blocks of the page in order. A block of Go or YAML is a file, and names it in a comment on its first
-// line. A diff changes a file. A console block has commands after "$ ", each followed by a part of its output.
+// It reads the code blocks of a page in order. A block of Go, Python or YAML is a file, and names it in a comment on its
+// first line. A diff changes a file. A console block has commands after "$ ", each followed by a part of its output.
 package tutorial_test
 
 import (
@@ -9,37 +9,52 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 )
 
 var (
 	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 	prompt    = regexp.MustCompile(`(?m)^\$ `)
+	firstSeed = regexp.MustCompile(`(?m)^FAIL .* first seed=(\d+)`)
 
-	// stable matches the lines of output that the text relies on. The others change with each detail of the simulator.
-	stable = regexp.MustCompile(`^(PASS|FAIL|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
 	// varying matches numbers, times and hashes.
 	varying = regexp.MustCompile(`\b[0-9a-f]{16}\b|\d+(\.\d+)?([mµ]?s\b)?`)
 )
 
 func TestTutorial(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the simulator and a module")
+	r := newReader(t, `^(PASS|FAIL|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
+	r.follow("tutorial.md")
+}
+
+func TestPostgresTutorial(t *testing.T) {
+	// Which seed fails, and by which fault, depends on the versions of the installed packages.
+	r := newReader(t, `^(PASS|FAIL|runs) |^client exits with code |is a repetition$`)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("programs of other languages need amd64")
 	}
-	if err := whole.Supported(); err != nil {
-		t.Skip(err)
+	const installed = `/usr/lib/postgresql/15/bin/postgres -V && /usr/bin/gunicorn -v && /usr/bin/python3 -c 'import flask, psycopg2'`
+	if out, err := exec.CommandContext(t.Context(), "sh", "-c", installed).CombinedOutput(); err != nil {
+		t.Skipf("a package that the page names is missing: %s", out)
 	}
-	r := newReader(t)
-	for _, block := range codeBlock.FindAllStringSubmatch(read(t, "../../docs/simulate/tutorial.md"), -1) {
+	r.run(`go -C "$LOCKSTEP" install ./cmd/sim && mkdir app`, "")
+	r.follow("tutorial-postgres.md")
+}
+
+// follow does what the code blocks of a page say.
+func (r *reader) follow(page string) {
+	t := r.t
+	for _, block := range codeBlock.FindAllStringSubmatch(read(t, "../../docs/simulate/"+page), -1) {
 		language, text := block[1], block[2]
 		first, rest, _ := strings.Cut(text, "\n")
 		_, file, _ := strings.Cut(first, " ")
 		switch language {
-		case "go", "yaml":
+		case "go", "python", "yaml":
 			r.write(file, text)
 		case "diff":
 			r.patch(file, rest)
@@ -62,17 +77,26 @@ type reader struct {
 	t        *testing.T
 	dir      string
 	env      []string
+	stable   *regexp.Regexp
 	compared int // lines of output
+
+	shownSeed, seed string // the first seed that has failed in a sweep, on the page and here
 }
 
-func newReader(t *testing.T) *reader {
+// newReader returns a reader who compares the lines of output that match stable, which are those that the text relies
+// on. The others change with each detail of the simulator.
+func newReader(t *testing.T, stable string) *reader {
 	t.Helper()
+	shorttest.Skip(t)
+	if err := whole.Supported(); err != nil {
+		t.Skip(err)
+	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	bin := t.TempDir()
-	return &reader{t: t, dir: t.TempDir(), env: append(os.Environ(),
+	return &reader{t: t, dir: t.TempDir(), stable: regexp.MustCompile(stable), env: append(os.Environ(),
 		"LOCKSTEP="+root, "GOBIN="+bin, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"),
 		"SIM_CACHE="+t.TempDir(), "TMPDIR="+t.TempDir(), "SIM_SEEDS=", "GOWORK=off",
 		"GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // links faster
@@ -122,18 +146,25 @@ func (r *reader) run(command, shown string) {
 		r.write("go.sum", read(r.t, "../../go.sum"))
 		command = "GOPROXY=off go list -mod=mod -test ./..."
 	}
+	if r.seed != "" {
+		command = strings.Replace(command, "--seed "+r.shownSeed+" ", "--seed "+r.seed+" ", 1)
+	}
 	c := exec.CommandContext(r.t.Context(), "sh", "-c", command)
 	c.Dir, c.Env = r.dir, r.env
 	out, err := c.CombinedOutput()
-	fails := strings.Contains(shown, "not true: ") && !strings.HasPrefix(command, "sim shrink")
+	r.t.Logf("$ %s\n%s", command, out)
+	fails := firstSeed.MatchString(shown) || strings.HasPrefix(command, "sim explain")
 	if (err != nil) != fails {
-		r.t.Fatalf("%s: got the error %v, but the page shows\n%s\nThe output:\n%s", command, err, shown, out)
+		r.t.Fatalf("%s: got the error %v, but the page shows\n%s", command, err, shown)
 	}
-	got := stableLines(string(out))
-	for _, want := range stableLines(shown) {
+	if a, b := firstSeed.FindStringSubmatch(shown), firstSeed.FindSubmatch(out); a != nil && b != nil {
+		r.shownSeed, r.seed = a[1], string(b[1])
+	}
+	got := r.stableLines(string(out))
+	for _, want := range r.stableLines(shown) {
 		i := slices.Index(got, want)
 		if i < 0 {
-			r.t.Fatalf("%s does not print %q, so update the page. The output:\n%s", command, want, out)
+			r.t.Fatalf("%s does not print %q, so update the page.", command, want)
 		}
 		got = got[i+1:]
 		r.compared++
@@ -141,9 +172,10 @@ func (r *reader) run(command, shown string) {
 }
 
 // stableLines returns the stable lines of an output, with single spaces, and with # for what varies.
-func stableLines(output string) (lines []string) {
+func (r *reader) stableLines(output string) (lines []string) {
 	for line := range strings.Lines(varying.ReplaceAllString(output, "#")) {
-		if line = strings.Join(strings.Fields(line), " "); stable.MatchString(line) {
+		line, _, _ = strings.Cut(line, " but nothing was proven about the faults") // that depends on the timing
+		if line = strings.Join(strings.Fields(line), " "); r.stable.MatchString(line) {
 			lines = append(lines, line)
 		}
 	}
