@@ -236,7 +236,7 @@ var oracleTable = [oracleCount]Oracle{
 		Meaning: "A snapshot contains something that was not committed.",
 	},
 	oRetention: {
-		Name: Retention, About: "records are deleted only by a command in the log, on all replicas alike and for good, and because of their age only if they are old enough",
+		Name: Retention, About: "records are deleted only by a command in the log, on all replicas alike and permanently, and because of their age only if they are old enough",
 		Meaning: "Records were deleted that had to be kept, or kept that had to be deleted.",
 	},
 	oDamageRepaired: {

@@ -77,11 +77,11 @@ const oraclesPageIntroduction = `# Oracles
 Each run of the [simulator](../simulate/simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
 Scenarios can have a check of their own, which has the scenario's name.
 
-The **subject** of an oracle is what a run must do to concern it. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
+An oracle with a **subject** concerns only those runs. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
 Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](../simulate/simulator.md#could-the-oracles-have-failed). This page is written from their declarations in the code.
 
-| oracle | what it promises | what a violation means | subject | excuses |
-|---|---|---|---|---|
+## Promises
+
 `
 
 // TestTheOraclesPageListsAllOracles checks that docs/reference/oracles.md is made from the declarations. To write it:
@@ -94,7 +94,14 @@ func TestTheOraclesPageListsAllOracles(t *testing.T) {
 		for _, e := range excuse.Of(o.Name) {
 			excuses = append(excuses, fmt.Sprintf("[%s](#%[1]s)", e.Name))
 		}
-		fmt.Fprintf(want, "| `%s` | %s | %s | %s | %s |\n", o.Name, o.About, o.Meaning, runs.SubjectOf(o.Name).Runs, strings.Join(excuses, ", "))
+		fmt.Fprintf(want, "- **`%s`**: %s.", o.Name, o.About)
+		if subject := runs.SubjectOf(o.Name).Runs; !strings.HasPrefix(subject, "every run") {
+			fmt.Fprintf(want, " Subject: %s.", subject)
+		}
+		if len(excuses) > 0 {
+			fmt.Fprintf(want, " Excuses: %s.", strings.Join(excuses, ", "))
+		}
+		want.WriteString("\n")
 	}
 	want.WriteString("\n## Excuses\n")
 	for _, e := range excuse.All() {

@@ -16,12 +16,12 @@ import (
 	"testing"
 )
 
-var updateBounds = flag.Bool("update", false, "write the tables of docs/reference/bounds.md anew")
+var updateBounds = flag.Bool("update", false, "rewrite the lists of keys in docs/reference/bounds.md")
 
-// generated matches a table of docs/reference/bounds.md: a comment with a directory and a struct type in it,
-// and the rows after the comment. If the comment ends with "keys", the rows are named by the keys
-// of the YAML file. Otherwise, the table omits fields that can be set in the YAML file.
-var generated = regexp.MustCompile(`(?m)^<!-- fields of (\S+) (\w+)( keys)? -->\n(\|.*\n)*`)
+// generated matches a list of docs/reference/bounds.md: a comment with a directory and a struct type in it,
+// and the items after the comment. If the comment ends with "keys", the items are named by the keys
+// of the YAML file. Otherwise, the list omits fields that can be set in the YAML file.
+var generated = regexp.MustCompile(`(?m)^<!-- fields of (\S+) (\w+)( keys)? -->\n(- .*\n)*`)
 
 // keyPrefixes lists, for each package, the prefixes that the YAML file may put before the name of a
 // field.
@@ -45,13 +45,13 @@ func TestBoundsPageHasTheCommentsOfTheFields(t *testing.T) {
 	for _, f := range append(fieldsOf(t, "adapter", "TuningConfig"), fieldsOf(t, "adapter", "Config")...) {
 		inFile[strings.ToLower(f.key)] = true
 	}
-	tables := 0
-	want := generated.ReplaceAllStringFunc(string(page), func(table string) string {
-		tables++
-		m := generated.FindStringSubmatch(table)
+	lists := 0
+	want := generated.ReplaceAllStringFunc(string(page), func(list string) string {
+		lists++
+		m := generated.FindStringSubmatch(list)
 		dir, keys := m[1], m[3] != ""
 		var b strings.Builder
-		fmt.Fprintf(&b, "<!-- fields of %s %s%s -->\n| %s | default | meaning |\n|---|---|---|\n", dir, m[2], m[3], map[bool]string{true: "key", false: "field"}[keys])
+		fmt.Fprintf(&b, "<!-- fields of %s %s%s -->\n", dir, m[2], m[3])
 		fields := fieldsOf(t, dir, m[2])
 		if len(fields) == 0 {
 			t.Errorf("%s has no struct type %s with fields", dir, m[2])
@@ -60,7 +60,10 @@ func TestBoundsPageHasTheCommentsOfTheFields(t *testing.T) {
 			hasKey := func(prefix string) bool { return inFile[prefix+strings.ToLower(f.name)] }
 			if keys || !slices.ContainsFunc(keyPrefixes[dir], hasKey) {
 				meaning, usual := f.describe(fields, keys)
-				fmt.Fprintf(&b, "| `%s` | %s | %s |\n", f.shown(keys), usual, meaning)
+				if usual != "" {
+					meaning += " Default: " + usual + "."
+				}
+				fmt.Fprintf(&b, "- `%s`: %s\n", f.shown(keys), meaning)
 			}
 		}
 		return b.String()
@@ -68,8 +71,8 @@ func TestBoundsPageHasTheCommentsOfTheFields(t *testing.T) {
 	if *updateBounds {
 		err = os.WriteFile(file, []byte(want), 0o644)
 	}
-	if err != nil || !*updateBounds && string(page) != want || tables == 0 {
-		t.Errorf("%s is out of date (%v, %d tables): run go test ./test/repo -run Bounds -update", file, err, tables)
+	if err != nil || !*updateBounds && string(page) != want || lists == 0 {
+		t.Errorf("%s is out of date (%v, %d lists): run go test ./test/repo -run Bounds -update", file, err, lists)
 	}
 }
 
@@ -89,9 +92,9 @@ var (
 	goName      = regexp.MustCompile(`\b[A-Z]\w*\b`)
 )
 
-// describe splits the field's comment into two cells of a table in docs/reference/bounds.md: the meaning and
-// the default. It omits the field's name at the beginning of the comment. It writes the names of
-// other fields in the same way as the table.
+// describe splits the field's comment into the meaning and the default, for
+// docs/reference/bounds.md. It omits the field's name at the beginning of the comment. It writes the names of
+// other fields in the same way as the list.
 func (f *configField) describe(fields []configField, keys bool) (meaning, usual string) {
 	meaning = f.text
 	if m := defaultPart.FindStringSubmatchIndex(meaning); m != nil {
@@ -105,7 +108,7 @@ func (f *configField) describe(fields []configField, keys bool) (meaning, usual 
 		meaning = strings.ToUpper(meaning[:1]) + meaning[1:]
 	}
 	clean := func(text string) string {
-		marked := goName.ReplaceAllStringFunc(text, func(word string) string {
+		return goName.ReplaceAllStringFunc(text, func(word string) string {
 			i := slices.IndexFunc(fields, func(o configField) bool { return o.name == word })
 			// A name of one word, such as Window, may be an ordinary word at the start of a sentence.
 			oneWord := word[1:] == strings.ToLower(word[1:])
@@ -114,7 +117,6 @@ func (f *configField) describe(fields []configField, keys bool) (meaning, usual 
 			}
 			return "`" + fields[i].shown(keys) + "`"
 		})
-		return strings.ReplaceAll(marked, "|", `\|`)
 	}
 	return clean(meaning), clean(usual)
 }

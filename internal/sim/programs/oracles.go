@@ -17,7 +17,7 @@ var (
 	diskFailed = excuse.Declare(excuse.Excuse{
 		Name: "disk-failed", Oracles: []string{world.OracleCrash},
 		When:  "a whole program crashes whose disk is damaged, or has refused it something and the crash is no runtime error",
-		Until: "its process has ended; for damage, " + excuse.EndOfRun,
+		Until: "its process has exited; for damage, " + excuse.EndOfRun,
 	})
 	diskDamaged = excuse.Declare(excuse.Excuse{
 		Name: "refuses-damage", Oracles: []string{OracleExit},

@@ -37,7 +37,7 @@ var (
 	OracleTransactionsEnd = runs.Declare(runs.Transactions, checker.Oracle{
 		Name:    "transactions-end",
 		About:   "an abandoned transaction ends soon after its timeout, readers then reach the end of the log, and its id can commit again",
-		Meaning: "A transaction hangs, so readers or producers wait for ever.",
+		Meaning: "A transaction hangs, so readers or producers wait forever.",
 	})
 )
 

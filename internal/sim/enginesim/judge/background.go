@@ -38,7 +38,7 @@ var (
 		return s.Workload.Compacted() && s.Workload.TombstonePPM > 0 && s.Engine.DeleteRetentionNs > 0
 	}}, checker.Oracle{
 		Name: "timely-tombstones", About: "compaction removes tombstones soon after delete.retention.ms",
-		Meaning: "A node keeps tombstones for ever, so its disk would become full.",
+		Meaning: "A node keeps tombstones forever, so its disk would become full.",
 	})
 	oracleTimelyRetention = runs.Declare(runs.Subject{Runs: "runs that limit the size or age of logs", In: func(s *schedule.Schedule) bool {
 		return (s.Engine.RetentionBytes > 0 || s.Engine.RetentionNs > 0) && s.Workload.CleanupPolicy != schedule.CleanupCompact

@@ -24,7 +24,7 @@ var oracleBackpressure = runs.Declare(runs.Subject{Runs: "runs with a quiet topi
 
 var groupDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "group-disturbed", Oracles: []string{oracleBackpressure}, For: 2 * time.Second,
-	When: "the group has had no leader yet, a pause or a slow disk has struck its leader or too many of its followers, or the run has had another kind of fault; memory is judged nevertheless",
+	When: "the group has had no leader yet, a pause or a slow disk has affected its leader or too many of its followers, or the run has had another kind of fault; memory is judged nevertheless",
 })
 
 // quietLimit is how long a batch for the quiet topic may take.

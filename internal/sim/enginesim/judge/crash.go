@@ -29,7 +29,7 @@ var (
 	machineUnsound = excuse.Declare(excuse.Excuse{
 		Name: "machine-unsound", Oracles: []string{world.OracleCrash},
 		When:  "a node refuses a command while a fault affects its machine, or after its disk has failed",
-		Until: "the fault and the process have ended; for damage, until the end of the run",
+		Until: "the fault is over and the process has exited; for damage, until the end of the run",
 	})
 )
 

@@ -61,7 +61,7 @@ var (
 	})
 	outrunByRetention = excuse.Declare(excuse.Excuse{
 		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
-		When: "the records of a snapshot were deleted while a replica fetched it", Until: "the replica begins again with a newer snapshot",
+		When: "the records of a snapshot were deleted while a replica fetched it", Until: "the replica starts over with a newer snapshot",
 	})
 )
 

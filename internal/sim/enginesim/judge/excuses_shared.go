@@ -31,7 +31,7 @@ var (
 	})
 	diskErred = excuse.Declare(excuse.Excuse{
 		Name: "disk-error", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors},
-		When: "the disk has returned an error to the process", Until: "the process ends",
+		When: "the disk has returned an error to the process", Until: "the process exits",
 	})
 	foreignDisk = excuse.Declare(excuse.Excuse{
 		Name: "foreign-disk", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors, oracleRehearsal},

@@ -30,7 +30,7 @@ var oracleOverload = runs.Declare(runs.KafkaClients, checker.Oracle{
 var (
 	processEnds = excuse.Declare(excuse.Excuse{
 		Name: "last-answers", Oracles: []string{oracleOverload},
-		When: "the process is ending, so the reasons for its last answers are not seen", Until: "it has ended",
+		When: "the process is exiting, so the reasons for its last answers are not seen", Until: "it has exited",
 	})
 	rulesChanged = excuse.Declare(excuse.Excuse{
 		Name: "rules-changed", Oracles: []string{accessmodel.Oracle},

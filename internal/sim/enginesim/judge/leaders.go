@@ -207,7 +207,7 @@ var clockUnfit = excuse.Declare(excuse.Excuse{
 
 var leaseGivenUp = excuse.Declare(excuse.Excuse{
 	Name: "lease-given-up", Oracles: []string{OracleLeases}, When: "an operator has let the cluster continue without the old leader's node",
-	Until: "its process ends",
+	Until: "its process exits",
 })
 
 // JudgeLeases is called when a replica has won an election. It checks that no leader of an earlier

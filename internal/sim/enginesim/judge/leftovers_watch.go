@@ -15,7 +15,7 @@ var (
 		Name: "work-time", Oracles: []string{Leftovers}, When: "the node has only just got its last request", For: 2 * time.Minute,
 	})
 	workerEnded = excuse.Declare(excuse.Excuse{
-		Name: "worker-ended", Oracles: []string{Leftovers}, When: "the process has ended while it had work in progress", Until: excuse.EndOfRun,
+		Name: "worker-ended", Oracles: []string{Leftovers}, When: "the process has exited while it had work in progress", Until: excuse.EndOfRun,
 	})
 )
 

@@ -26,7 +26,7 @@ var (
 	recoveryTime = excuse.Declare(excuse.Excuse{
 		Name: "recovery-time", Oracles: []string{checker.Convergence, checker.DamageRepaired, checker.ReplicasEqual, oraclePlacement},
 		When: "the faults, or the last step after them, have only just ended",
-		Plus: "the schedule's healNs, which begins anew with each of ten plans to rebalance, the time for moves and copies that the schedule slows down, and the round trips and syncs for the snapshots that replicas fetch",
+		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and copies that the schedule slows down, and the round trips and syncs for the snapshots that replicas fetch",
 	})
 )
 

@@ -25,7 +25,7 @@ var (
 var (
 	disturbed = excuse.Declare(excuse.Excuse{
 		Name: "coordinator-disturbed", Oracles: []string{checker.GroupProgress, checker.CommittedOffsets},
-		When: "a fault affects the coordinator or its followers, which suspends the time limits", Until: "the fault ends, when the time begins anew",
+		When: "a fault affects the coordinator or its followers, which suspends the time limits", Until: "the fault ends, when the time starts over",
 	})
 	answerTime = excuse.Declare(excuse.Excuse{
 		Name: "coordinator-answers", Oracles: progress, When: "a request has only just reached the coordinator",
@@ -58,7 +58,7 @@ var (
 	})
 	failedChange = excuse.Declare(excuse.Excuse{
 		Name: "failed-group-change", Oracles: []string{checker.GroupOwnership, checker.CommittedOffsets},
-		When: "a request whose replication was reported as failed still takes effect", For: 2 * time.Minute, Plus: "the time until a process ends",
+		When: "a request whose replication was reported as failed still takes effect", For: 2 * time.Minute, Plus: "the time until a process exits",
 	})
 	unreplicatedLeave = excuse.Declare(excuse.Excuse{
 		Name: "leave-not-replicated", Oracles: ownership,
