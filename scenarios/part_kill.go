@@ -58,7 +58,7 @@ func checkPartKill(r *cluster.Result) []checker.Violation {
 		next, elected := first(r, strike.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
 		switch {
 		case !elected:
-			v.fail(strike.AtNs, "no leader was elected after the strike")
+			v.fail(strike.AtNs, "no leader was elected after the fault")
 		case next.Node == away:
 			v.fail(next.AtNs, "node %d was elected, not one of the majority that was left", next.Node)
 		}

@@ -63,7 +63,7 @@ it always gives up once the cluster has not answered for that long.
 With --history, the command also records what it was given. At the end, also
 after an interrupt, it reads the same records once more and writes everything to
 a file that "sim check FILE" judges. It keeps all records in memory until then.
-It ends if the topic is deleted.`,
+It exits if the topic is deleted.`,
 		Args: oneTopic,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.beginning && !c.since.IsZero() {

@@ -60,7 +60,7 @@ a batch is unknown, for example because the node died before it answered, the
 batch is sent again without creating duplicates. The summary at the end gives
 the number of such batches.
 
-The command ends at the end of the input, at the first interrupt, or when the
+The command exits at the end of the input, at the first interrupt, or when the
 cluster has not acknowledged a batch within --timeout. It then reports how many
 lines were acknowledged, and which lines may or may not have been written. A
 second interrupt kills it.

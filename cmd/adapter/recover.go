@@ -86,7 +86,7 @@ func (a recoverAccepts) checkLoss(copies []string) error {
 		return usage{fmt.Errorf("nothing was changed: the copies of %s on this node are damaged or incomplete; look for better ones on other nodes. "+
 			"If there are none, repeat the command with --accept-data-loss --accept-broken-copies", broken)}
 	case !a.loss:
-		return usage{errors.New("nothing was changed; if the other nodes are lost for good, repeat the command with --accept-data-loss")}
+		return usage{errors.New("nothing was changed; if the other nodes are permanently lost, repeat the command with --accept-data-loss")}
 	}
 	return nil
 }

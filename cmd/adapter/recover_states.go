@@ -52,7 +52,7 @@ func showStates(out io.Writer, c *adapter.Config, r *engine.Remains) {
 		fmt.Fprintf(out, "\n%s: %s.\n", r.Copies[i].Name(), r.Copies[i].Problem)
 	}
 	if len(r.Missing) > 0 {
-		fmt.Fprintf(out, "\nThis node has no usable copy of %s. These states would begin anew.\n", metadata.Enumerate(r.Missing))
+		fmt.Fprintf(out, "\nThis node has no usable copy of %s. These states would start empty.\n", metadata.Enumerate(r.Missing))
 	} else if r.Stands() {
 		return
 	}

@@ -102,9 +102,9 @@ What led there (--all shows 2 more events)
     1.000000s  .    !   crash of db, for 300ms
     1.100000s  o    .   web cannot connect to db:5432: connection refused
     1.300000s  .    !   end of: crash of db, for 300ms
-    1.300000s  .    o   db begins again (process 2)
+    1.300000s  .    o   db restarts (process 2)
     1.300000s  .    o   db: ready
-    2.000000s  o    .   web ends: no more money
+    2.000000s  o    .   web exits: no more money
     2.000000s  -------- the failure
 `
 	if text != want {

@@ -63,9 +63,9 @@ func TestWarningOfFaultsThatNeverStrike(t *testing.T) {
 	r := run(t, dir, "run", "--schedule", "s.json")
 	lines := lastLines(r.errors, 9)
 	if r.code != cli.Passed || len(lines) != 3 ||
-		!strings.HasPrefix(lines[0], "warning: s.json: faults[0], partition at 5m0s, never struck: the phase with faults ends ") ||
+		!strings.HasPrefix(lines[0], "warning: s.json: faults[0], partition at 5m0s, was never injected: the phase with faults ends ") ||
 		!strings.HasSuffix(lines[1], "faults[2], pause at 2s, had no effect: it has no forNs, so it ended at once") ||
-		!strings.Contains(lines[2], `faults[3], crash at 1s, never struck: what it waits for, "start", did not happen`) {
+		!strings.Contains(lines[2], `faults[3], crash at 1s, was never injected: what it waits for, "start", did not happen`) {
 		t.Errorf("exit %d, %q\n%s", r.code, lines, r.out)
 	}
 }

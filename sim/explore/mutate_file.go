@@ -130,7 +130,7 @@ func (m *mutationFile) lines(r io.Reader, head mutationHead) (whole int64, err e
 		whole += int64(len(text))
 		switch {
 		case line.Head != nil && line.Head.Source != head.Source:
-			return 0, errors.New("its results belong to another version of the source; omit --resume to begin anew")
+			return 0, errors.New("its results belong to another version of the source; omit --resume to start over")
 		case line.Head != nil && !reflect.DeepEqual(*line.Head, head):
 			return 0, errors.New("its results belong to a hunt with other options (packages, scenario, draw, count or only)")
 		case line.Plain != nil:

@@ -206,7 +206,7 @@ func TestTriggersFireOrAreWarnedOf(t *testing.T) {
 	}
 	for on, want := range map[string]string{
 		"write": "crash of store, 1ms after a write", "sync": "crash of store, 1ms after a sync", "start": "crash of store, 1ms after its start",
-		"io": "crash of store, 1ms after an operation of the disk", "time": "crash of store, for", "rare": `never struck: "rare" occurs only in`,
+		"io": "crash of store, 1ms after an operation of the disk", "time": "crash of store, for", "rare": `was never injected: "rare" occurs only in`,
 	} {
 		file := saved(t, 1, func(s *schedule.Schedule) {
 			s.Faults = []schedule.Fault{

@@ -210,7 +210,7 @@ func (w *World) uses(what string, allowed bool, remedy string) (err error) {
 		w.real.used = append(w.real.used, what)
 		return nil
 	}
-	w.failWith(harness.Program, what+". No fault strikes there. "+remedy+", or allow it with World.AllowReal", where)
+	w.failWith(harness.Program, what+". No fault is injected there. "+remedy+", or allow it with World.AllowReal", where)
 	return err
 }
 

@@ -116,7 +116,7 @@ var silent = map[string]struct {
 
 	"log.Fatal in a machine": {func(_ *testing.T, w *programs.World, _, _ string) {
 		later(w, func() { log.Fatal("cannot open my database") })
-	}, `other ends again and again, although the faults are over: exit code 1, after it has logged: .*cannot open my database`},
+	}, `other exits again and again, although the faults are over: exit code 1, after it has logged: .*cannot open my database`},
 	"Exit in a client": {func(_ *testing.T, w *programs.World, _, _ string) {
 		w.Client("client", func(*programs.Machine) error {
 			fmt.Fprintln(os.Stderr, "usage: client SERVER")

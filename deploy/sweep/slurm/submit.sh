@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sweeps seeds with a Slurm job array, merges the reports, and ends with the exit code of "sim merge".
+# Sweeps seeds with a Slurm job array, merges the reports, and exits with the code of "sim merge".
 #
 #   deploy/sweep/slurm/submit.sh FOLDER SHARDS --seeds A..B [OPTION OF sim sweep]...
 #

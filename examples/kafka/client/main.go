@@ -25,7 +25,7 @@ import (
 
 const topic, partitions, replicas = "events", 3, 3
 
-var acknowledged = expect.Sometimes("a record is acknowledged while faults strike")
+var acknowledged = expect.Sometimes("a record is acknowledged during the faults")
 
 func main() {
 	createTopic()

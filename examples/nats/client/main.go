@@ -22,7 +22,7 @@ import (
 
 const subject = "events"
 
-var acknowledged = expect.Sometimes("a message is acknowledged while faults strike")
+var acknowledged = expect.Sometimes("a message is acknowledged during the faults")
 
 type message struct {
 	sequence uint64

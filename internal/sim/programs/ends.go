@@ -144,7 +144,7 @@ func (m *Machine) gaveUp(e End) {
 		return
 	}
 	if !w.Found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
-		m.violate(OracleExit, "ends again and again, although the faults are over: "+cmp.Or(e.Reason, "it "+e.How), e)
+		m.violate(OracleExit, "exits again and again, although the faults are over: "+cmp.Or(e.Reason, "it "+e.How), e)
 		m.run.stuck = true
 	}
 	m.ends.held = true

@@ -85,7 +85,7 @@ func strike(kind string) []schedule.Fault {
 }
 
 func TestWhichEndsFailARun(t *testing.T) {
-	const again = "exit: server ends again and again, although the faults are over: it ends"
+	const again = "exit: server exits again and again, although the faults are over: it ends"
 	once := func(kind EndKind) []plan { return []plan{{1500 * time.Millisecond, kind}, {}} }
 	always := func(kind EndKind) []plan { return []plan{{time.Second, kind}} }
 	afterLoss := func(kind EndKind) []plan { return []plan{{}, {time.Second, kind}, {}} }
@@ -143,7 +143,7 @@ func TestAFailedRunGoesOnWhereItCan(t *testing.T) {
 		"after a crash":                  {script{server: once, client: plan{40 * time.Second, Failed}}, "client ends"},
 		"to the end of its time":         {script{server: once, client: plan{time.Hour, Failed}}, "client has not ended"},
 		"for a while without a server":   {script{server: always, client: plan{30 * time.Second, Failed}}, "client ends"},
-		"but does not blame who waits":   {script{server: always, client: plan{time.Hour, Failed}}, "server ends again and again"},
+		"but does not blame who waits":   {script{server: always, client: plan{time.Hour, Failed}}, "server exits again and again"},
 		"unless the guest asks for that": {script{server: always, client: plan{time.Hour, Failed}, settings: Settings{WaitsForTheStuck: true}}, "client has not ended"},
 	} {
 		if all := c.simulate(t).Violations; len(all) == 0 || !strings.HasPrefix(all[len(all)-1].Message, c.last) {

@@ -71,21 +71,25 @@ const ConnectsTo = "connects to "
 func (m *Mark) OfProgram() string {
 	switch m.Kind {
 	case MarkLoad:
-		return "the clients begin"
+		return "the clients start"
 	case MarkServes:
 		if m.Term > 0 {
-			return fmt.Sprintf("begins again (process %d)", m.Term+1)
+			return fmt.Sprintf("restarts (process %d)", m.Term+1)
 		}
-		return "begins"
+		return "starts"
 	case MarkStopped:
-		if m.Text != "" {
-			return "ends: " + Printable(m.Text)
+		switch {
+		case m.Text == "":
+			return "exits"
+		case strings.HasPrefix(m.Text, "exits "), strings.HasPrefix(m.Text, "exits, "):
+			return Printable(m.Text)
+		default:
+			return "exits: " + Printable(m.Text)
 		}
-		return "ends"
 	case MarkHealed:
 		return "all faults are over"
 	case MarkConverged:
-		return "all clients and final checks have ended"
+		return "all clients and final checks have finished"
 	case MarkLogged:
 		return Plain(m.Text)
 	default:

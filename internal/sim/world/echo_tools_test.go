@@ -77,7 +77,7 @@ func TestANewGuestIsSweptShrunkAndExplained(t *testing.T) {
 		t.Fatal("the sweep has saved no failed run")
 	}
 	run(cli.Passed, "shrink DIR/"+filepath.Base(failed[0])+"/schedule.json --workers 1 -o DIR/small.json", "faults=8->1")
-	run(cli.Violated, "explain DIR/small.json --html DIR/page.html", "echo-kept", "power loss of machine-1", "machine-1 begins again")
+	run(cli.Violated, "explain DIR/small.json --html DIR/page.html", "echo-kept", "power loss of machine-1", "machine-1 restarts")
 	if page, err := os.ReadFile(filepath.Join(dir, "page.html")); err != nil || !strings.Contains(string(page), "echoed bytes") {
 		t.Errorf("the page does not show the violation: %v", err)
 	}

@@ -255,7 +255,7 @@ func (w *World) missed() (all []string) {
 		case f.On != "" && f.On != schedule.OnTime:
 			why = fmt.Sprintf("what it waits for, %q, did not happen before the phase with faults ended", f.On)
 		}
-		all = append(all, fmt.Sprintf("faults[%d], %s at %v, never struck: %s", i, f.Kind, schedule.Rounded(f.AtNs), why))
+		all = append(all, fmt.Sprintf("faults[%d], %s at %v, was never injected: %s", i, f.Kind, schedule.Rounded(f.AtNs), why))
 	}
 	return all
 }

@@ -7,7 +7,7 @@
   message: [a stream never reuses a sequence number, "got number 1, after"]
   faults: crash
   settings: {members: 1, filesystem: journaling}
-  timeline: [nats-1 begins again, nats-1 removes */__msgs__, Restored 0 messages]
+  timeline: [nats-1 * (process *), nats-1 removes */__msgs__, Restored 0 messages]
   within: 5s
 
 - &all-lose-power
@@ -40,7 +40,7 @@
 
 - name: "8101"
   reason: A server has ended while it wrote a snapshot.
-  promise: {regexp: 'ends again and again.*snapshot corrupt|every replica recovers after the faults(, also with periodic syncs)?$'}
+  promise: {regexp: 'again and again.*snapshot corrupt|every replica recovers after the faults(, also with periodic syncs)?$'}
   settings: {damage: none, filesystem: journaling}
   log: Snapshot corrupt, too short
   timeline: [{regexp: 'creates \S+/snapshots/snap\.[\d.]+tmp'}, {regexp: '^(crash|power loss) of nats'}]

@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
-var monitored = expect.Sometimes("a page for monitoring is read while faults strike")
+var monitored = expect.Sometimes("a page for monitoring is read during the faults")
 
 // get reads a page of a node's address for monitoring.
 func get(ctx context.Context, address, path string) error {

@@ -34,7 +34,7 @@ func main() {
 	mode := flag.String("tls", "off", "the setting tls.clients of the nodes")
 	authentication := flag.String("authentication", "none", "the setting security.authentication of the nodes")
 	damage := flag.String("damage", "none", "the key damage of the cluster file")
-	duration := flag.Duration("duration", 0, "for how long faults strike; with 0, the only load is one producer")
+	duration := flag.Duration("duration", 0, "for how long faults are injected; with 0, the only load is one producer")
 	flag.Parse()
 	useLogin, disksLast = *authentication == "required", *damage == "none"
 	hosts, useTLS = strings.Split(flag.Arg(0), ","), *mode == "require" || *mode == "accept" && chance(2)

@@ -20,7 +20,7 @@ import (
 
 var (
 	deleted = expect.Sometimes("records are deleted")
-	endRead = expect.Sometimes("the end of a log is read while faults strike")
+	endRead = expect.Sometimes("the end of a log is read during the faults")
 
 	longestKey = oneOf(10, 10, 1000, 30_000)
 )

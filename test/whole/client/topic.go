@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	acknowledged = expect.Sometimes("a record is acknowledged while faults strike")
+	acknowledged = expect.Sometimes("a record is acknowledged during the faults")
 	unanswered   = expect.Sometimes("the outcome of a produce is unknown")
 
 	started = time.Now()

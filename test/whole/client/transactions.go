@@ -19,7 +19,7 @@ var (
 	franzTransacts  = expect.Sometimes("franz-go commits a transaction")
 	saramaTransacts = expect.Sometimes("sarama commits a transaction")
 	aborted         = expect.Sometimes("a transaction with acknowledged records is aborted")
-	copied          = expect.Sometimes("records are copied in a transaction while faults strike")
+	copied          = expect.Sometimes("records are copied in a transaction during the faults")
 
 	readCommitted = kgo.FetchIsolationLevel(kgo.ReadCommitted())
 )

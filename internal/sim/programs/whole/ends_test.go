@@ -19,7 +19,7 @@ const endCases = "./testdata/ends"
 
 func TestAServerThatAlwaysGivesUpLateFails(t *testing.T) {
 	for _, lasts := range []time.Duration{10 * time.Second, 13 * time.Second, 16 * time.Second} {
-		wantFailure(t, simulate(t, cluster(program(t, endCases, "later")), 1, lasts), "exit", "ends again and again", "no peer has answered")
+		wantFailure(t, simulate(t, cluster(program(t, endCases, "later")), 1, lasts), "exit", "exits again and again", "no peer has answered")
 	}
 	if r := simulate(t, cluster(program(t, endCases, "once")), 1, 17*time.Second); !r.Passed {
 		t.Errorf("a server that has ended once fails: %+v", r.Violations)

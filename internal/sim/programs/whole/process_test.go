@@ -33,7 +33,7 @@ func TestEndsThatFailARun(t *testing.T) {
 	is := func(what string) Program { return program(t, processCases, what) }
 	run := func(c *Cluster) *runs.Result { return simulate(t, c, 1, time.Second) }
 	wantFailure(t, run(cluster(is("wait"), is("exit"))), "exit", "client-1 exits with code 3: no more luck")
-	wantFailure(t, run(cluster(is("exit"))), "exit", "server ends again and again", "no more luck")
+	wantFailure(t, run(cluster(is("exit"))), "exit", "server exits again and again", "no more luck")
 	wantFailure(t, run(cluster(is("panic"))), "crash", "server has crashed: panic: runtime error: invalid memory", "process/main.go:")
 	wantFailure(t, run(cluster(is("abort"))), "crash", "SIGABRT")
 	wantFailure(t, run(cluster(is("wait"), is("wait"))), "convergence", "client-1 has not ended", "process/main.go:")

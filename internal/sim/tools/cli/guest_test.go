@@ -115,7 +115,7 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 	run(cli.Violated, []string{"replay", in("crashes-2/trace.bin")}, "all equal")
 	run(cli.Passed, []string{"shrink", in("crashes-2/schedule.json"), "--workers", "1", "-o", in("small.json")}, "faults=3->1")
 	run(cli.Violated, []string{"explain", in("small.json"), "--oracle", "counts-up", "--html", in("page.html"), "--perfetto", in("trace.json")},
-		"got 1 after 1", "Point of no return: 1.00", "crash of [1]", "node 1 begins again", "client 0 gets an answer from node 1: 1")
+		"got 1 after 1", "Point of no return: 1.00", "crash of [1]", "node 1 restarts", "client 0 gets an answer from node 1: 1")
 	run(cli.Passed, []string{"list"}, "counter/overflow")
 	for name, want := range map[string]string{"sweep.md": "2 of 4 runs failed", "trace.json": "client 0"} {
 		b, err := os.ReadFile(in(name))

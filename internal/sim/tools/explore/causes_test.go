@@ -179,7 +179,7 @@ func reportWith(runs ...[]known.Violation) *Report {
 
 func TestOneStackIsOneCause(t *testing.T) {
 	const (
-		again = "ends again and again, although the faults are over: it "
+		again = "exits again and again, although the faults are over: it "
 		text  = "has crashed: panic: runtime error: slice bounds out of range [24:0]"
 		raw   = "has crashed: panic: (runtime.boundsError) 0xc0002f8d98"
 	)

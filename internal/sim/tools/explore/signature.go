@@ -79,7 +79,7 @@ func kindOfFile(name string) string {
 var (
 	// panics matches the first line of a violation whose details are the stack of a crash.
 	panics = regexp.MustCompile(`\bpanic|has crashed`)
-	// crashed matches the beginning of "db has crashed", and of "db ends again and again: it has crashed".
+	// crashed matches the beginning of "db has crashed", and of "db exits again and again: it has crashed".
 	crashed = regexp.MustCompile(`^(\S+?)#?(?: [^:]*: it)? has crashed`)
 	// runtimeError matches an error of Go's runtime. If a fatal error interrupts the panic, Go prints its type and not its text.
 	runtimeError = regexp.MustCompile(`panic: (?:runtime error|\(?runtime\.).*`)

@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	acknowledged = expect.Sometimes("a put is acknowledged while faults strike")
+	acknowledged = expect.Sometimes("a put is acknowledged during the faults")
 	unanswered   = expect.Sometimes("the outcome of a put is unknown")
 
 	hosts  = strings.Split(os.Args[1], ",")

@@ -53,7 +53,7 @@ const meanings = {
   members: "members or in-sync set",
   snapshot: "checkpoint or snapshot",
   boot: "has recovered",
-  crash: "its process ends",
+  crash: "its process exits",
   trouble: "damage or failure",
   other: "something else",
 };
@@ -62,8 +62,8 @@ const meanings = {
 const programMeanings = {
   logged: "a line of its log",
   connection: "opens a connection",
-  boot: "its process begins",
-  crash: "its process ends",
+  boot: "its process starts",
+  crash: "its process exits",
   trouble: "a connection fails",
 };
 
