@@ -52,7 +52,6 @@ func NewLoad(pause, timeout time.Duration) *Load {
 	if OneIn(2) {
 		l.extreme = OneOf(largest, smallest, fastest, slowest, manyKeys, oneKey)
 	}
-	l.followUpAt = time.Now().Add(untilFollowUp())
 	log.Print("load: ", l)
 	return l
 }
@@ -179,6 +178,9 @@ func (l *Load) beginQuiet() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
+	if l.followUpAt.IsZero() { // the time that the servers have needed to start does not count
+		l.followUpAt = now.Add(untilFollowUp())
+	}
 	if !l.followsUp || now.Before(l.followUpAt) {
 		return false
 	}
