@@ -37,12 +37,11 @@ type analysis struct {
 // read is what a transaction has seen of the others: a state without its own writes.
 type read struct {
 	by   *Transaction
+	key  *key
 	saw  *node
 	mine *value // the transaction's last write to the key, before or after the read
 	step int32
 }
-
-func (r read) key() *key { return r.by.steps[r.step].key }
 
 type keyFacts struct {
 	damaged bool     // an anomaly has made the order of its values meaningless
@@ -68,7 +67,8 @@ type nodeFacts struct {
 
 func (h *History) analyze(level Level, withStale bool, found []Anomaly) *analysis {
 	a := &analysis{
-		History: h, level: level, found: found, counts: make([]bool, len(h.transactions)),
+		History: h, level: level, found: found,
+		counts: make([]bool, len(h.transactions)), counted: make([]*Transaction, 0, len(h.transactions)), reads: make([]read, 0, h.readSteps),
 		ofKey: make([]keyFacts, len(h.keys)), ofValue: make([]valueFacts, h.values), ofNode: make([]nodeFacts, h.nodes),
 	}
 	a.findCommitted(withStale)
@@ -98,17 +98,17 @@ func (a *analysis) findCommitted(withStale bool) {
 	var todo []*Transaction
 	for _, t := range a.transactions {
 		if t.OK() && (t.role != Stale || withStale) {
-			a.counts[t.id], todo = true, append(todo, t)
+			a.counts[t.id], todo = true, append(todo[:0], t)
 		}
-	}
-	for len(todo) > 0 && a.level.strength >= committed {
-		t := todo[len(todo)-1]
-		todo = todo[:len(todo)-1]
-		for _, s := range t.steps {
-			for n := s.saw; n != nil && !a.ofNode[n.id].visited; n = n.parent {
-				a.ofNode[n.id].visited = true
-				if w := n.last.writer; w != nil && w.Outcome == checker.Unknown && !a.counts[w.id] {
-					a.counts[w.id], todo = true, append(todo, w)
+		for len(todo) > 0 && a.level.strength >= committed {
+			reader := todo[len(todo)-1]
+			todo = todo[:len(todo)-1]
+			for _, s := range reader.steps {
+				for n := s.saw; n != nil && !a.ofNode[n.id].visited; n = n.parent {
+					a.ofNode[n.id].visited = true
+					if w := n.last.writer; w != nil && w.Outcome == checker.Unknown && !a.counts[w.id] {
+						a.counts[w.id], todo = true, append(todo, w)
+					}
 				}
 			}
 		}

@@ -164,7 +164,7 @@ func (a *analysis) addAntiDependencies(r read, add func(edge)) {
 			add(edge{from: r.by.id, to: later.writer.id, relation: rw, step: r.step})
 		}
 	}
-	k, v := r.key(), r.saw.last
+	k, v := r.key, r.saw.last
 	facts, successor := &a.ofKey[k.id], a.ofValue[v.id].successor
 	precedes(successor)
 	precedes(a.ofValue[v.id].nextInSession)

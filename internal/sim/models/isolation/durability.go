@@ -10,7 +10,7 @@ func (a *analysis) checkDurability() {
 		if r.by.role != Final {
 			continue
 		}
-		k := r.key()
+		k := r.key
 		if a.ofKey[k.id].damaged {
 			continue
 		}
@@ -71,7 +71,7 @@ func (a *analysis) ordered(t, u *Transaction) bool {
 func (a *analysis) replacements() []*value {
 	source, replaced := make([]*value, a.values), make([]*value, a.values)
 	for _, r := range a.reads {
-		if r.mine != nil && !r.key().list && a.level.strength >= committed {
+		if r.mine != nil && !r.key.list && a.level.strength >= committed {
 			source[r.mine.id] = r.saw.last
 		}
 	}

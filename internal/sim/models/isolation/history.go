@@ -35,6 +35,7 @@ type History struct {
 	keys         []*key // by id
 	values       int32  // how many there are
 	nodes        int32
+	readSteps    int
 
 	byName   map[string]*key
 	sessions map[string]*Transaction // the last one that was acknowledged
@@ -89,6 +90,11 @@ type key struct {
 	empty        *node // the initial state, whose value nobody has written
 	values       map[string]*value
 	acknowledged []*value // the last write of each transaction, in the order of their ends
+
+	// Most of a list is as it was in the last read, so that is kept where it is fast to compare. The node for
+	// texts[:i] is path[i].
+	texts []string
+	path  []*node
 }
 
 // value is something that was written to a key, or read from it.
@@ -104,7 +110,6 @@ type value struct {
 // their memory. The parent of a register's state is the empty one.
 type node struct {
 	parent     *node
-	child      *node // the one that was read last
 	last       *value
 	id, length int32
 }
@@ -117,7 +122,7 @@ func (h *History) Begin(role Role, session string, s span.Span) *Transaction {
 	} else {
 		t.session, t.previous = session, h.sessions[session]
 	}
-	h.transactions = append(h.transactions, t)
+	t.steps, h.transactions = make([]step, 0, 4), append(h.transactions, t)
 	return t
 }
 
@@ -194,14 +199,14 @@ func (t *Transaction) read(name string, list bool, texts []string) error {
 	if err != nil {
 		return err
 	}
-	n := k.empty
-	for _, text := range texts {
-		if n.child == nil || n.child.last.text != text {
-			n.child = h.node(n, h.value(k, text))
+	for i, text := range texts {
+		if i >= len(k.texts) || k.texts[i] != text {
+			v := h.value(k, text)
+			k.texts, k.path = append(k.texts[:i], v.text), append(k.path[:i+1], h.node(k.path[i], v))
 		}
-		n = n.child
 	}
-	t.steps = append(t.steps, step{key: k, saw: n, own: h.written[use{t, k}]})
+	h.readSteps++
+	t.steps = append(t.steps, step{key: k, saw: k.path[len(texts)], own: h.written[use{t, k}]})
 	return nil
 }
 
@@ -211,6 +216,7 @@ func (h *History) key(name string, list bool) (*key, error) {
 	if k == nil {
 		k = &key{name: strings.Clone(name), id: int32(len(h.keys)), list: list, values: map[string]*value{}}
 		k.empty = &node{last: &value{id: h.values}, id: h.nodes}
+		k.path = []*node{k.empty}
 		h.values++
 		h.nodes++
 		h.byName[k.name], h.keys = k, append(h.keys, k)

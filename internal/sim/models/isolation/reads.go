@@ -20,7 +20,7 @@ func (a *analysis) collectReads() {
 				continue
 			}
 			a.anyRead = true
-			r := read{by: t, step: int32(i)}
+			r := read{by: t, key: s.key, step: int32(i)}
 			if mine := lastWrite[s.key.id]; mine != nil && mine.writer == t {
 				r.mine = mine
 			}
@@ -55,7 +55,7 @@ func (a *analysis) place(r read) {
 	for n := r.saw; n.parent != nil && !a.ofNode[n.id].placed; n = n.parent {
 		fresh = append(fresh, n)
 	}
-	k := r.key()
+	k := r.key
 	facts := &a.ofKey[k.id]
 	for _, n := range slices.Backward(fresh) {
 		v, position := n.last, a.ofNode[n.parent.id].position
@@ -76,7 +76,7 @@ func (a *analysis) place(r read) {
 
 // placeValue reports whether a value can be at a position of its list.
 func (a *analysis) placeValue(r read, v *value, position int32) bool {
-	k := r.key()
+	k := r.key
 	facts, earlier := &a.ofKey[k.id], a.ofValue[v.id].position
 	switch {
 	case earlier == position:
@@ -122,7 +122,7 @@ func (a *analysis) checkAppends() {
 
 // isWhole reports whether a read has seen a state that other transactions have left behind.
 func (a *analysis) isWhole(r read) bool {
-	k, v := r.key(), r.saw.last
+	k, v := r.key, r.saw.last
 	if a.ofKey[k.id].damaged {
 		return false
 	}
@@ -143,7 +143,7 @@ func (a *analysis) isWhole(r read) bool {
 func (a *analysis) keepRepeatable() {
 	first := make([]read, len(a.keys))
 	a.keepReads(func(r read) bool {
-		k := r.key()
+		k := r.key
 		if first[k.id].by != r.by {
 			first[k.id] = r
 			return true
