@@ -5,6 +5,7 @@ package expect
 import (
 	"bufio"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"strings"
 	"time"
@@ -82,6 +83,23 @@ func Visit(dial func(network, address string) (net.Conn, error), story string) {
 			expect.Append("log", values[i]).OK()
 		}
 		expect.Read("log").OK(values[:len(values)-1]...)
+	case "write-skew":
+		db, x := expect.NewDatabase("db", expect.Serializable), fmt.Sprint("x", rand.N(1000))
+		first, second := db.Begin(""), db.Begin("")
+		first.Read(x)
+		second.Get("y", "")
+		first.Put("y", "1")
+		second.Append(x, "2")
+		first.OK()
+		second.OK()
+	case "lost-item":
+		queue := expect.NewQueue("jobs", expect.AtLeastOnce)
+		queue.Add("job", "").OK()
+		queue.Drain("").OK()
+	case "unread":
+		write := expect.NewDatabase("db", expect.Serializable).Begin("")
+		write.Put("x", "1")
+		write.OK()
 	case "misuse":
 		expect.Fault("crash", "sever", time.Second)
 	}

@@ -42,6 +42,28 @@ func TestWhole(t *testing.T) {
 	}
 }
 
+// TestAnAnomalyIsOneCauseAndCanBeKnown sweeps seeds whose cycles have different keys.
+func TestAnAnomalyIsOneCauseAndCanBeKnown(t *testing.T) {
+	teller, err := filepath.Abs("testdata/teller")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const cluster = "servers:\n  server: {build: %[1]s, args: server fine}\nclients:\n  client: {build: %[1]s, args: client write-skew}\nfaults: none\nduration: 2s"
+	write("cluster.yaml", fmt.Sprintf(cluster, teller))
+	t.Setenv("CLUSTER", filepath.Join(dir, "cluster.yaml"))
+	sweep := []string{"sweep", "--seeds", "1..3", "--workers", "1", "--probes", "off"}
+	for promise, known := range map[string]bool{"a lost update": false, "write skew (G2-item)": true} {
+		write("cluster.known.yaml", "- {name: anomaly, reason: A test., oracle: transactions, promise: '*: "+promise+"'}")
+		tell(t, "TestWholeStory", "write-skew", !known, []string{map[bool]string{false: "1 cause", true: "only known failures"}[known]}, sweep...)
+	}
+}
+
 // TestAssertionsOfTheSDKAreNotLost runs a server with the variables of Antithesis, and one from a module of its own.
 func TestAssertionsOfTheSDKAreNotLost(t *testing.T) {
 	here, err := os.Getwd()

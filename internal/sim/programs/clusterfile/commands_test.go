@@ -269,7 +269,7 @@ func TestWhatCannotBeBuilt(t *testing.T) {
 
 func TestTheOraclesOfWholeProgramsAreKnown(t *testing.T) {
 	inCopy(t)
-	sim(t, cli.Passed, "sim list forgets.yaml", "\n  exit ", "\n  always ", "\n  convergence ", "\n  linearizability ")
+	sim(t, cli.Passed, "sim list forgets.yaml", "\n  exit ", "\n  always ", "\n  convergence ", "\n  linearizability ", "\n  transactions ", "\n  delivery ")
 	sim(t, cli.BadInput, "sim explain forgets.yaml --seed 1 --oracle exits", "unknown oracle")
 }
 

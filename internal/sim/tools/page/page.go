@@ -29,8 +29,11 @@ import (
 	"encoding/json"
 	"html/template"
 	"io"
+	"slices"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/models/isolation"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
@@ -91,13 +94,26 @@ func write(w io.Writer, p *Page, most int) error {
 	headline, rest, _ := strings.Cut(text, "\n")
 	word, class := verdict(p.Story)
 	return frame.Execute(w, map[string]any{
-		"Title": p.Title, "Headline": headline, "Text": rest,
+		"Title": p.Title, "Headline": headline, "Text": rest, "Cycle": cycleOf(p.Story, headline),
 		"Data":    template.HTML(data), // base64 contains no HTML
 		"Verdict": word, "Class": class,
 		"Policy":  "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-src 'self'; script-src " + allowed,
 		"Style":   template.CSS(read("style.css")),
 		"Program": template.JS(program),
 	})
+}
+
+// cycleOf returns the cycle of transactions in the violation that a headline is about, or nil.
+func cycleOf(s *story.Story, headline string) []isolation.Link {
+	if s == nil || len(s.ToExplain()) == 0 {
+		return nil
+	}
+	for _, v := range slices.Concat([]checker.Violation{s.Main()}, s.ToExplain()) {
+		if title, _, _ := strings.Cut(v.Message, "\n"); strings.Contains(headline, title) {
+			return isolation.CycleIn(v.Message)
+		}
+	}
+	return nil
 }
 
 // verdict returns the result of a run in a word or two, and the style in which the page shows it.
