@@ -47,7 +47,9 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 		}
 		return files, nil
 	}
-	description, err := json.Marshal(m)
+	// Each machine has a seed of its own, because the ids that commands draw must differ within a cluster.
+	seed := slices.IndexFunc(slices.Concat(c.Servers, c.Clients), func(other Machine) bool { return other.Name == m.Name })
+	description, err := json.Marshal([]any{m, seed})
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +60,7 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 	stored, err := os.ReadFile(path)
 	if err != nil || gob.NewDecoder(bytes.NewReader(stored)).Decode(&files) != nil {
 		begins(m.Name)
-		if files, err = runPrepare(*m, c.Cache); err != nil {
+		if files, err = runPrepare(*m, uint64(seed), c.Cache); err != nil {
 			return nil, err
 		}
 		var text bytes.Buffer
@@ -73,13 +75,13 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 	return files, nil
 }
 
-// runPrepare runs the command as the client of a world without faults and other programs. Its seed is always the same.
-func runPrepare(m Machine, cache string) ([]kernel.File, error) {
+// runPrepare runs the command as the client of a world without faults and other programs.
+func runPrepare(m Machine, seed uint64, cache string) ([]kernel.File, error) {
 	const limit = 10 * time.Minute
 	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env, Image: m.Versions[0].Image}}
 	m.Prepare, m.Ready, m.Once = nil, nil, false
 	c := &Cluster{Clients: []Machine{m}, Cache: cache}
-	s := schedule.Defaults(0)
+	s := schedule.Defaults(seed)
 	s.Nodes, s.Faults = 0, nil
 	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, runs.Options{}))

@@ -383,6 +383,18 @@ func TestAPowerLossTakesWhatATracedProgramHasNotSynced(t *testing.T) {
 	}
 }
 
+func TestEachMachineIsPreparedWithItsOwnRandomNumbers(t *testing.T) {
+	c := cluster(shell(`read id < /id; echo $id; exec sleep 9999`))
+	c.Cache = t.TempDir()
+	c.Servers[0].Prepare = []string{"/bin/sh", "-c", "od -An -tx8 -N8 /dev/urandom > /id"}
+	c.Servers = append(c.Servers, c.Servers[0])
+	c.Servers[1].Name = "other"
+	r := simulate(t, c, 1, time.Second)
+	if first, second := printed(r, "server"), printed(r, "other"); first == "" || second == "" || first == second {
+		t.Errorf("the ids are %q and %q", first, second)
+	}
+}
+
 func TestHardLinksSurvivePrepareAndOnlyASyncedOneAPowerLoss(t *testing.T) {
 	c := cluster(shell(`cd /data; if test -e synced; then stat -c '%n %h %s' *; else
 		rm first; ln second synced; echo more >> synced; sync synced .; ln synced unsynced; fi; exec sleep 9999`))
