@@ -5,14 +5,13 @@ servers:
   primary: &postgres
     prepare: |
       initdb -D /data --auth trust --no-sync --wal-segsize 1 &&
-      printf 'host %s all all trust\n' all replication >> /data/pg_hba.conf &&
-      echo 'create table acknowledged (n int primary key)' | postgres --single -D /data postgres
+      printf 'host %s all all trust\n' all replication >> /data/pg_hba.conf
     run: |
       rm -f /data/postmaster.pid
       exec postgres -D /data -h 0.0.0.0 -k '' -c synchronous_commit=${commit} -c recovery_init_sync_method=syncfs
     ready: pg_isready -h ${name}
     user: postgres
-    env: &env {PATH: "/usr/lib/postgresql/15/bin:/usr/bin", PGUSER: postgres, PGCONNECT_TIMEOUT: 3}
+    env: {PATH: "/usr/lib/postgresql/15/bin:/usr/bin", PGUSER: postgres, PGCONNECT_TIMEOUT: 3}
   standby:
     <<: *postgres
     prepare:
@@ -21,9 +20,10 @@ servers:
       rm -f /data/postmaster.pid
       exec postgres -D /data -h 0.0.0.0 -k '' -c recovery_init_sync_method=syncfs
 clients:
-  client:
-    run: sh /client.sh
-    mount: {/client.sh: ./client.sh}
-    env: *env
+  check:
+    workload: postgres
+    servers: [primary, standby]
+    promises: serializable
 faults: [crash, kill-child, power-loss, partition]
+warmup: 1s
 duration: 4s

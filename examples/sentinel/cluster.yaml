@@ -22,8 +22,10 @@ servers:
         sentinel down-after-milliseconds main 1000
         sentinel failover-timeout main 5000
 clients:
-  client:
-    run: python3 -u /client.py
-    mount: {/client.py: ./client.py}
+  check:
+    workload: redis
+    servers: ${each sentinel ${name}}
+    promises: durable
+    args: -sentinel main
 faults: [crash, partition, pause]
 warmup: 2s

@@ -87,7 +87,10 @@ func connect(ctx context.Context, config *pgx.ConnConfig, promise expect.Level) 
 	var readOnly string
 	err = pg.QueryRow(ctx, "show transaction_read_only", pgx.QueryExecModeExec).Scan(&readOnly)
 	if standby = readOnly == "on"; err == nil && !standby {
-		err = c.exec(ctx, "create table if not exists lockstep (k text primary key, v text not null)")
+		const create = "create table if not exists lockstep (k text primary key, v text not null)"
+		if err = c.exec(ctx, create); err != nil && !pg.IsClosed() { // it fails if another client is just as fast
+			err = c.exec(ctx, create)
+		}
 	}
 	if err != nil {
 		c.Close()

@@ -1,7 +1,7 @@
 # One PostgreSQL, at each of its levels. It keeps these promises, so every seed must pass.
 settings:
   level: [serializable, snapshot-isolation, read-committed]
-  args: [""]
+  isolation: [""] # check.sh sets a weaker one
 servers:
   db:
     prepare: |
@@ -19,6 +19,7 @@ clients:
     workload: postgres
     servers: db
     promises: ${level}
-    args: -workers 2 -password secret ${args}
+    args: -workers 3 -pause 60ms -password secret -isolation=${isolation}
     count: 2
-duration: 5s
+warmup: 1s # so that there is something to lose
+duration: 6s

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
@@ -23,6 +24,9 @@ type client struct {
 
 	database expect.Database // unless only durability is promised
 	set      expect.Set      // if only durability is promised
+
+	maintains bool // in this run, maintenance is frequent
+	lastError atomic.Value
 
 	acknowledged, readOthers func(bool)
 }
@@ -41,6 +45,7 @@ func (w *Workload) Run(driver Driver) {
 		Workload:     w,
 		cluster:      cluster{Driver: driver, addresses: w.Servers},
 		source:       source{load: expect.NewLoad(w.pause, w.timeout), host: host, seen: map[string]bool{}},
+		maintains:    expect.OneIn(2),
 		acknowledged: expect.Sometimes("a write is acknowledged"),
 	}
 	step, count := (*worker).add, w.workers
@@ -132,26 +137,44 @@ func (w *worker) repeat(writes bool, request func(context.Context) error) {
 	err := w.load.Repeat(func(ctx context.Context) (err error) {
 		if w.conn == nil {
 			if w.conn, err = w.find(ctx, w.stale); err != nil {
-				log.Print(strings.ReplaceAll(err.Error(), "\n", "; "))
+				w.logOnce(err)
 				time.Sleep(rand.N(500 * time.Millisecond))
 				return err
 			}
 		}
 		return w.check(request(ctx))
 	})
+	if err == nil {
+		w.lastError.Store("")
+	}
 	if err == nil && writes {
 		w.acknowledged(true)
-		w.load.FollowUp(func() { _ = w.check(w.load.Try(w.conn.Maintain)) }) // a server need not offer it
+		if w.maintains && expect.OneIn(30) {
+			w.maintain()
+		} else {
+			w.load.FollowUp(w.maintain)
+		}
 	}
+}
+
+func (w *worker) maintain() {
+	_ = w.check(w.load.Try(w.conn.Maintain)) // a server need not offer it
 }
 
 // check gives up the connection after an error that leaves its state in doubt.
 func (w *worker) check(err error) error {
 	if err != nil && !errors.Is(err, ErrAborted) {
-		log.Print(err)
+		w.logOnce(err)
 		w.disconnect()
 	}
 	return err
+}
+
+// logOnce logs an error on one line, unless it is the same as the last one and nothing has succeeded since.
+func (c *client) logOnce(err error) {
+	if text := strings.Join(strings.Fields(err.Error()), " "); c.lastError.Swap(text) != text {
+		log.Print(text)
+	}
 }
 
 func (w *worker) disconnect() {
