@@ -24,6 +24,21 @@ func useEverything() {
 	Append("l", "x").Done(errors.New("timeout"), "ignored")
 	Read("l").OK("x", "y")
 	Fault("crash", "a", time.Second)
+	db := NewDatabase("d", Serializable)
+	tx := db.Begin("s")
+	tx.Append("l", "x")
+	tx.Read("l", "x")
+	tx.Put("k", "a")
+	tx.Get("k", "a")
+	tx.OK()
+	db.BeginStale().Failed()
+	db.BeginFinal().Unknown()
+	q := NewQueue("q", AtLeastOnce, InOrder)
+	q.Add("x", "p")
+	q.Take("c")
+	q.Drain("c")
+	NewSet("s").Add("x")
+	NewSet("s").Members()
 	<-DuringFaults().Done()
 }
 
@@ -82,8 +97,25 @@ unknown "4"
 read "5" "l"
 ok "5" "x" "y"
 fault "6" "crash" "a" "1s"
-wait "7"
-echo "8"
+database "d" "serializable"
+begin "7" "d" "s"
+appends "7" "l" "x"
+reads "7" "l" "x"
+puts "7" "k" "a"
+gets "7" "k" "a"
+ok "7"
+begin-stale "8" "d"
+failed "8"
+begin-final "9" "d"
+unknown "9"
+queue "q" "at-least-once" "in-order"
+add "10" "q" "x" "p"
+take "11" "q" "c"
+drain "12" "q" "c"
+add "13" "s" "x"
+members "14" "s"
+wait "15"
+echo "16"
 `
 	if got := s.lines.String(); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)

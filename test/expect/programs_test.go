@@ -25,6 +25,8 @@ var stories = map[string][]string{
 	"lost-item":       {"an acknowledged item is lost", `client: add "job" -> ok`},
 	"unread":          {`held in no run: "a transaction that reads has committed"`},
 	"unreached":       {`a Sometimes held in no run: "the moon is blue"`},
+	"eventually":      nil,
+	"never":           {"not true: the moon turns blue", "client at story.go:", "it is white"},
 	"misuse":          {`"sever" is not a machine that may fail; these are: server`},
 	"sdk-always":      {"not true: the server is content", "server at story.go:", `{"mood":"bad"}`},
 	"sdk-unreachable": {"reached, although it must not be: a dead end"},

@@ -4,6 +4,8 @@ package expect
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -100,6 +102,15 @@ func Visit(dial func(network, address string) (net.Conn, error), story string) {
 		write := expect.NewDatabase("db", expect.Serializable).Begin("")
 		write.Put("x", "1")
 		write.OK()
+	case "eventually":
+		expect.Eventually("the time passes", func(context.Context) error {
+			if time.Since(began) < 10*time.Second {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+	case "never":
+		expect.Eventually("the moon turns blue", func(ctx context.Context) error { <-ctx.Done(); return errors.New("it is white") })
 	case "misuse":
 		expect.Fault("crash", "sever", time.Second)
 	}
