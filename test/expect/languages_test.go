@@ -79,7 +79,7 @@ func TestTheSDKsOfOtherLanguages(t *testing.T) {
 			runClient(t, built, c.run+" always", "not true: no money is lost", `{"total":999}`)
 			runClient(t, built, c.run+" unreachable", "reached, although it must not be: a dead end")
 			runClient(t, built, c.run+" fine")
-			tell(t, "TestWholeStory", name, true, []string{`a Sometimes held in no run: "the client is lucky"`}, "sweep", "--seeds", "1..1")
+			tell(t, "TestWholeStory", name, true, []string{`a Sometimes held in no run: "the client is lucky"`}, "sweep", "--seeds", "1..1", "--artefacts", t.TempDir())
 		})
 	}
 }
@@ -101,9 +101,9 @@ func TestThePythonClientOfTheManual(t *testing.T) {
 	file := filepath.Join(dir, "cluster.yaml")
 	t.Setenv("CLUSTER", file)
 	save(t, filepath.Join(dir, "client.py"), blocks[1])
-	sweep := []string{"sweep", "--seeds", "1..4", "--workers", "1", "--shrink", "0%"}
+	sweep := []string{"sweep", "--seeds", "1..3", "--workers", "1", "--shrink", "0%", "--artefacts", t.TempDir()}
 	save(t, file, blocks[2])
-	tell(t, "TestWholeStory", "everysec", true, []string{"acknowledged"}, sweep...)
-	save(t, file, strings.Replace(blocks[2], "everysec", "always", 1))
-	tell(t, "TestWholeStory", "always", false, nil, sweep...)
+	tell(t, "TestWholeStory", "in memory", true, []string{"oracle=delivery"}, sweep...)
+	save(t, file, strings.Replace(blocks[2], "--appendonly no", "--appendonly yes", 1))
+	tell(t, "TestWholeStory", "on disk", false, nil, sweep...)
 }

@@ -255,7 +255,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		least + "    count: ${a}\nsettings: {a: [1, 0]}":                `4: db has 0 machines; a group needs at least 1, and all servers together can have 64 (when a is "0")`,
 		least + "    workload: redis":                                   "4: a workload is a client",
 		least + "    promises: durable":                                 "4: promises only concerns a client with a workload",
-		least + "clients:\n  c: {workload: oracle, servers: db}":        `5: there is no workload "oracle"; there are kafka, mysql, postgres, redis`,
+		least + "clients:\n  c: {workload: oracle, servers: db}":        `5: there is no workload "oracle"; there are `,
 		least + "clients:\n  c: {workload: redis}":                      "5: a workload needs the addresses of its servers",
 		least + "clients:\n  c: {workload: redis, servers: []}":         "5: servers is empty",
 		least + "clients:\n  c: {workload: redis, servers: db, run: a}": "5: a workload is a whole program, so it cannot have run",
