@@ -58,8 +58,13 @@ var steps = []step{
 	},
 	{
 		name: "any-program",
-		own:  []string{"examples/shop/", "docs/simulate/tutorial-postgres.md", "test/tutorial/"},
+		own:  []string{"examples/shop/", "docs/simulate/tutorial-postgres.md", "test/tutorial/", "simtest/workloads/", "docs/simulate/checks.md"},
 		code: []string{"internal/sim/kernel/", "internal/sim/driver/ptrace/"},
+	},
+	{
+		name: "workloads",
+		own:  []string{"simtest/workloads/"},
+		code: []string{"simtest/expect/"},
 	},
 	{
 		name: "own-programs",

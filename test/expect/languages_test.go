@@ -56,8 +56,8 @@ func TestAShellWritesTheLines(t *testing.T) {
 
 // TestTheSDKsOfOtherLanguages installs each SDK, and runs a program that uses it. Python's has changed its format.
 func TestTheSDKsOfOtherLanguages(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("it needs pip, Maven and Cargo; set LOCKSTEP_LONG=1")
+	if os.Getenv("LOCKSTEP_SDKS") == "" {
+		t.Skip("it needs pip, Maven and Cargo; set LOCKSTEP_SDKS=1")
 	}
 	const python = "env PYTHONPATH=/built python3 /languages/sdk.py"
 	for name, c := range map[string]struct{ install, run string }{
