@@ -7,6 +7,8 @@
 // An item may be added more than once, as by a retry. It may then be delivered once for each attempt that has not failed,
 // and is never too late for the order.
 //
+// The order is judged for pairs of items that one consumer gets in takes that do not overlap, or that one read has.
+//
 // Time is linear in the size of the history. A read of all members is judged when it ends, and not kept.
 //
 //	history.go   the operations

@@ -57,7 +57,8 @@ func kindOfCycle(class strength, order relation, cycle []edge) kind {
 	}
 	if order == session {
 		name, words = name+"-session", words+" in a session"
-	} else if order == realtime {
+	}
+	if order == realtime {
 		name, words = name+"-realtime", words+" in real time"
 	}
 	return kind{name: name, words: words + " (" + name + ")", ordered: order != 0}

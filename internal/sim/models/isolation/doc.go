@@ -17,14 +17,15 @@
 //
 //   - Each anomaly that is reported has happened, whatever became of the transactions of unknown outcome. Such a
 //     transaction counts only if one that counts has read its write. The reads of all others are ignored.
-//   - If all keys are lists, and all committed appends are read, a history without anomalies is valid.
+//   - If all keys are lists, and all committed appends are read, a history without anomalies is valid. With read
+//     uncommitted, only the appends of acknowledged transactions are compared.
 //   - The same history gives the same anomalies, in the same words. Time and memory are linear in its size.
 //
 // # Limits
 //
 //   - A register does not tell the order of its writes. One value is known to follow another only if its writer has read
 //     the other, or if the level promises the order of their sessions or of real time. So two blind writes have no
-//     order, and neither G0 nor the loss of the later one shows.
+//     order otherwise, and neither G0 nor the loss of the later one shows.
 //   - There are no reads by predicate, so no phantoms, and repeatable read is the same as serializable.
 //   - An anomaly may hide others. A key whose reads contradict each other gives no edges, and transactions that are in a
 //     cycle are left out of the search for weaker kinds of cycles.

@@ -161,21 +161,22 @@ func (t *Transaction) writesTo(k *key) (first, last *value) {
 // reason returns a short label for an edge, and a sentence that says why it is there.
 func (a *analysis) reason(c *cast, e edge) (label, why string) {
 	t, u, k := a.transactions[e.from], a.transactions[e.to], a.keyOf(e)
-	switch {
-	case e.relation == session:
+	switch e.relation {
+	case session:
 		return "session", c.say("%s was acknowledged before %s began, in the same session", t, u)
-	case e.relation == realtime:
+	case realtime:
 		return "real time", c.say("%s was acknowledged before %s began", t, u)
-	case e.relation == wr:
+	case wr:
 		_, v := t.writesTo(k)
 		return c.say("wr %s", k), c.say("%s has written %s to %s, and %s has read that", t, v, k, u)
-	case e.relation == ww:
+	case ww:
 		v, _ := t.writesTo(k)
 		later := u.steps[e.step].own
 		if a.ofValue[later.id].position == 0 {
 			return c.say("ww %s", k), c.say("%s has appended %s to %s, and a read has that without %s's %s", t, v, k, u, later)
 		}
 		return c.say("ww %s", k), c.say("%s has appended %s to %s, and a read has %s's %s after it", t, v, k, u, later)
+	default: // rw
 	}
 	_, later := u.writesTo(k)
 	saw := t.steps[e.step].saw

@@ -69,6 +69,10 @@ func TestWords(t *testing.T) {
 			lists, "strict-serializable", "0-9 x= y+b; 1-2 x+a; 3-4 y=", "transactions are not strictly serializable: write skew in real time (G2-item-realtime)", "T3 before T1",
 		},
 		{lists, "serializable", "0-9 x= y+b; 1-2 x+a; 3-4 x=a y=", "transactions are not serializable: write skew (G2-item)", "T3 before T1"},
+		{ // the first transaction is only in a cycle of three
+			lists, "serializable", "0-9 x= y+b; 1-2 x+a; 3-4 x=a y=; 5-7 x=a z+c; 6-8 z= x+d", "transactions are not serializable: write skew (G2-item)",
+			`T2 before T1 (rw "2")`,
+		},
 		{lists, "serializable", "0-9 x= y+b; 1-2 x+a; 3-4 x=a y= stale", "", ""},
 		{lists, "serializable", "0-1 x+a y+b; 3-4 x=a y= stale", "transactions violate snapshot isolation: read skew (G-single)", "T2 (stale): "},
 		{lists, "serializable", "0-2 x= y+a ?; 1-3 y= x+b ?; 4-5 x=b", "", ""},

@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"cmp"
 	"runtime"
 	"testing"
 	"time"
@@ -9,7 +10,7 @@ import (
 )
 
 // BenchmarkTransactions records and checks 100,000 transactions, and then ten times as many. The processor time includes
-// the toy database that makes them. Run it with -cpu 1, and each history in a process of its own for its memory.
+// the toy database that makes them. Run it with GOMAXPROCS=1. The memory is only right for the first history of a process.
 func BenchmarkTransactions(b *testing.B) {
 	for _, c := range []struct {
 		name      string
@@ -32,9 +33,10 @@ func BenchmarkTransactions(b *testing.B) {
 			var small, large time.Duration
 			var memory int64
 			for b.Loop() {
-				if small += measure(100_000); memory == 0 {
-					memory = processes.PeakMemory()
+				for range 5 { // the short time varies more
+					small += measure(100_000) / 5
 				}
+				memory = cmp.Or(memory, processes.PeakMemory())
 				large += measure(1_000_000)
 			}
 			b.ReportMetric(100_000*float64(b.N)/small.Seconds(), "transactions/s")

@@ -140,6 +140,9 @@ func (db *toy) read(c *toyClient, k *toyKey) []string {
 		at -= (int(c.session[0]) + int(k.name[len(k.name)-1])) % 2 * 50
 	}
 	n, _ := slices.BinarySearch(k.commits, at+1)
+	if !db.swaps && !db.invents && !slices.ContainsFunc(c.steps, func(s toyStep) bool { return s.key == k }) {
+		return k.values[:n] // a copy would count in the benchmark
+	}
 	db.buffer = append(db.buffer[:0], k.values[:n]...)
 	if db.sometimes(db.swaps) && n > 1 {
 		db.buffer[0], db.buffer[1] = db.buffer[1], db.buffer[0]
