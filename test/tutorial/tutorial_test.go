@@ -33,6 +33,9 @@ func TestTutorial(t *testing.T) {
 }
 
 func TestPostgresTutorial(t *testing.T) {
+	if os.Getenv("LOCKSTEP_POSTGRES") == "" {
+		t.Skip("it takes minutes; set LOCKSTEP_POSTGRES=1")
+	}
 	// Which seed fails, and by which fault, depends on the versions of the installed packages.
 	r := newReader(t, `^(PASS|FAIL|runs) |^client exits with code |is a repetition$`)
 	if runtime.GOARCH != "amd64" {
