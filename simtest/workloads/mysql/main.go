@@ -84,6 +84,10 @@ func configure(address string) (server, error) {
 // conn is one connection. Unlike sql.DB, sql.Conn never reconnects or repeats a request.
 type conn struct{ sql *sql.Conn }
 
+// limits makes the server end a connection that the network has dropped in the middle of a transaction. Its locks would
+// otherwise block the final read for hours. With the second limit, such connections do not expire one after the other.
+const limits = "set session wait_timeout = 10, innodb_lock_wait_timeout = 5"
+
 func (s server) connect(ctx context.Context, promise expect.Level) (_ transactions.Conn, standby bool, err error) {
 	one, err := s.db.Conn(ctx)
 	if err != nil {
@@ -93,6 +97,11 @@ func (s server) connect(ctx context.Context, promise expect.Level) (_ transactio
 	var readOnly string
 	err = one.QueryRowContext(ctx, "select @@global.read_only").Scan(&readOnly)
 	standby = readOnly != "0" && readOnly != "OFF"
+	if err == nil {
+		if err = c.exec(ctx, limits); number(err) == 1193 { // a compatible server need not know these variables
+			err = nil
+		}
+	}
 	if err == nil {
 		err = c.exec(ctx, "set session transaction isolation level "+isolation.For(promise, standby))
 	}

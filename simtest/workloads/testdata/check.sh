@@ -45,6 +45,8 @@ check_mysql() {
     sh -eu test/realbugs/install/mariadb.sh 10.11 "$PWD/out/mariadb"
   fi
   passes mysql
+  # The locks of a transaction whose connection was silenced must not block the final read.
+  "$sim" run "$files/mysql.yaml" --schedule "$files/silence.json"
   fails mysql "$(weaker snapshot-isolation '""')" 'a lost update'
 }
 
