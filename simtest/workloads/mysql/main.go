@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/lockstep-log/lockstep/simtest/workloads/transactions"
 )

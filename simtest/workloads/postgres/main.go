@@ -14,7 +14,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/lockstep-log/lockstep/simtest/workloads/transactions"
 )

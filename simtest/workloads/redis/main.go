@@ -13,9 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/lockstep-log/lockstep/simtest/workloads/transactions"
+	"github.com/redis/go-redis/v9"
 )
 
 const about = `This workload writes lists and strings, and checks the answers against the promise. After the faults, every

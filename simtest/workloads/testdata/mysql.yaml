@@ -8,7 +8,8 @@ servers:
       mariadbd --no-defaults --basedir=/opt/release/usr --datadir=/data --socket=/tmp/socket --skip-grant-tables --skip-name-resolve
       --innodb-log-file-size=4M --innodb-buffer-pool-size=16M
     user: mysql
-    files: {/data/: }
+    files:
+      /data/:
     env: {PATH: /opt/release/usr/sbin, LD_LIBRARY_PATH: "/opt/release/usr/lib/x86_64-linux-gnu:/opt/release/lib/x86_64-linux-gnu"}
     mount: {/opt/release: ../../../out/mariadb} # check.sh unpacks it
 clients:

@@ -13,7 +13,7 @@ servers:
       exec postgres -D /data -h 0.0.0.0 -k '' -c shared_buffers=2MB -c max_connections=30 -c deadlock_timeout=50ms -c recovery_init_sync_method=syncfs
     ready: pg_isready -h db
     user: postgres
-    env: {PATH: "/usr/lib/postgresql/15/bin:/usr/bin"}
+    env: {PATH: "/usr/lib/postgresql/15/bin:/usr/bin", TZ: UTC}
 clients:
   check:
     workload: postgres
