@@ -58,7 +58,7 @@ func (h *History) Check(p Promises) (found []Finding, judged int) {
 		all = append(all, h.duplicated())
 	}
 	if p.InOrder {
-		all = append(all, cmp.Or(h.misread, h.misdelivered()))
+		all = append(all, cmp.Or(h.misread, h.misdelivered(!p.AtMostOnce)))
 	}
 	for _, f := range all {
 		if f != nil {
@@ -79,7 +79,7 @@ func (h *History) ShowsLoss() bool { return h.due() > 0 }
 
 // due returns how many of the known items must have been found.
 func (h *History) due() (due int) {
-	if drain, _ := h.lastDrain(); drain != nil {
+	if drain, unknown := h.lastDrain(); drain != nil && drain.due > unknown {
 		due = drain.due
 	}
 	for _, o := range h.ops {

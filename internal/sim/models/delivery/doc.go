@@ -2,7 +2,8 @@
 // are unexpected, lost, duplicated or reordered, as far as the promises forbid that.
 //
 // Each finding holds whatever became of the operations of unknown outcome. An add of unknown outcome may take effect at
-// any later time. A take of unknown outcome may have removed one item, and a drain any number.
+// any later time. A take of unknown outcome may have removed one item, and a drain any number. Unless
+// the queue delivers at most once, such items may come again, and late.
 //
 // An item may be added more than once, as by a retry. It may then be delivered once for each attempt that has not failed,
 // and is never too late for the order.

@@ -56,10 +56,21 @@ func (s *sequence) next(it *item, by *Op) (overtaker delivered) {
 }
 
 // misdelivered looks for a consumer that has got two items in the wrong order. An item that may have been delivered
-// before, to any consumer, may come again at any time.
-func (h *History) misdelivered() *Finding {
+// before, to any consumer, may come again at any time. If the queue may redeliver, that includes what the takes of
+// unknown outcome have got.
+func (h *History) misdelivered(redelivers bool) *Finding {
 	consumers, seen := map[string]*sequence{}, map[*item]bool{}
+	rest, unseen := h.ops, 0 // unseen is how many more items may have been delivered to the operations before rest
 	for _, o := range h.taken {
+		for ; redelivers && len(rest) > 0 && rest[0].began < o.ended; rest = rest[1:] {
+			switch earlier := rest[0]; {
+			case earlier.Outcome != checker.Unknown:
+			case earlier.verb == Take:
+				unseen++
+			case earlier.verb == Drain:
+				unseen = len(h.known)
+			}
+		}
 		s := consumers[o.party]
 		if s == nil {
 			s = &sequence{}
@@ -69,7 +80,10 @@ func (h *History) misdelivered() *Finding {
 			again := seen[it] || slices.ContainsFunc(it.takes, func(other *Op) bool { return other != o && other.began < o.ended })
 			seen[it] = true
 			if overtaker := s.next(it, o); overtaker.item != nil && !again {
-				return reordered(overtaker, delivered{it, o})
+				if unseen == 0 {
+					return reordered(overtaker, delivered{it, o})
+				}
+				unseen--
 			}
 		}
 	}

@@ -109,6 +109,32 @@ func (s script) orderly(first string, done uint) bool {
 	return false
 }
 
+// inOrder reports whether each reader's order is possible, for one of the things that the takes of unknown outcome may
+// have got before it. Such an item may come again at any time, like one whose add has no answer.
+func (s script) inOrder(from int) bool {
+	if from == len(s) {
+		return !slices.ContainsFunc(s.readers(), func(first string) bool { return !s.orderly(first, 0) })
+	}
+	o, choices := s[from], []string{""}
+	if o.outcome == checker.Unknown && o.verb == Take {
+		choices = strings.Split(letters, "")
+	} else if o.outcome == checker.Unknown && o.verb == Drain {
+		choices = []string{letters}
+	}
+	return slices.ContainsFunc(choices, func(got string) bool {
+		late := slices.Clone(s)
+		for _, item := range got {
+			before := s.any(func(r scripted) bool { return r.got(item) && r.end < o.begin })
+			for i := range late {
+				if late[i].adds(item) && late[i].outcome == checker.OK && !before {
+					late[i].outcome = checker.Unknown
+				}
+			}
+		}
+		return late.inOrder(from + 1)
+	})
+}
+
 // randomScript draws adds and what a reader gets. If plain, no item is added twice and no reads overlap.
 func randomScript(d dice.Dice, plain bool) (s script) {
 	reader := []Verb{Take, Members}[d.Below(2)]
@@ -184,7 +210,7 @@ func TestAgreesWithASearchOfAllOutcomes(t *testing.T) {
 		s := randomScript(d, plain)
 		h := s.history()
 		for _, p := range []Promises{{}, {AtLeastOnce: true}, {AtMostOnce: true}, {InOrder: true}} {
-			valid := s.possible(p, 0, "") && !(p.InOrder && slices.ContainsFunc(s.readers(), func(first string) bool { return !s.orderly(first, 0) }))
+			valid := s.possible(p, 0, "") && (!p.InOrder || s.inOrder(0))
 			found, _ := h.Check(p)
 			// The checker only compares pairs of items, whereas the search also follows an order through a missing one.
 			complete := func(first string) bool {

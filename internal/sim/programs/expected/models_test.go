@@ -13,6 +13,8 @@ const writeSkew = "begin 1 db; begin 2 db; reads 1 x; reads 2 y; appends 1 y a; 
 
 func TestTransactionsAndQueues(t *testing.T) {
 	const db, exact = "database db serializable; ", "queue q exactly-once in-order; "
+	const abc = "add 1 q a; ok 1; add 1 q b; ok 1; add 1 q c; ok 1; "
+	const again = "queue q at-least-once in-order; " + abc
 	for _, c := range []struct{ name, lines, want string }{
 		{"write skew", db + writeSkew, `transactions: transactions are not serializable: write skew (G2-item)
 Each of these transactions must precede the next, and the last one the first:
@@ -49,6 +51,11 @@ The queue "q" promises exactly-once and in-order.`},
 		{"a duplicate", exact + "add 1 q a; take 2 q; ok 2 a a", `"a" was delivered 2 times, but added at most once`},
 		{"a producer's order", exact + "add 1 q a p; add 2 q b p; ok 1; ok 2; take 3 q; ok 3 b a", `although their producer has added "a" first`},
 		{"no producer", exact + "add 1 q a; add 2 q b; ok 1; ok 2; take 3 q; ok 3 b a", ""},
+		{"a redelivery after a lost answer", again + "take 3 q; unknown 3; take 4 q; ok 4 c a", ""},
+		{"two after one lost answer", again + "take 3 q; unknown 3; take 4 q; ok 4 c a b", `"c" was delivered before "b"`},
+		{"two after a drain", again + "drain 3 q; take 4 q; ok 4 c a b", ""},
+		{"one before the lost answer", again + "take 4 q; ok 4 c a; take 3 q; unknown 3", `"c" was delivered before "a"`},
+		{"one that is forbidden", exact + abc + "take 3 q; unknown 3; take 4 q; ok 4 c a", `"c" was delivered before "a"`},
 		{"a set", "add 1 s a; members 2 s; ok 2 a; members 3 s; ok 3", "an item that was read before is lost"},
 		{"an unknown promise", "queue q fifo", "there is no such promise"},
 		{"other promises", exact + "queue q exactly-once", "was declared as exactly-once and in-order"},
@@ -94,6 +101,16 @@ func TestOnlyReadsProveSomething(t *testing.T) {
 			if slices.Contains(r.Oracles, checker.Verdict{Oracle: oracle, Checked: checked}) != (checked > 0) {
 				t.Errorf("%s: %v, want %d for %s", c.lines, r.Oracles, checked, oracle)
 			}
+		}
+	}
+}
+
+func TestADrainProvesNothingIfUnknownTakesExplainEachLoss(t *testing.T) {
+	const lines = "queue q at-least-once; add 1 q a; ok 1; add 2 q b; ok 2; take 3 q; unknown 3; drain 4 q; ok 4 a"
+	for more, want := range map[string]uint64{"": 1, "; take 5 q; unknown 5": 0} {
+		r, _ := simulate(t, strings.Split(lines+more, "; ")...)
+		if got := r.Probes[runs.Sometimes+"a drain or a read of all members could show a lost item"]; got != want || !r.Passed {
+			t.Errorf("%s: the probe has held %d times, want %d; %v", lines+more, got, want, r.Violations)
 		}
 	}
 }
