@@ -95,7 +95,7 @@ func (d *device) antithesis(line []byte) error {
 	}
 	// What a dependency hopes to reach was written for its own tests, and a user can neither reach nor remove all of it.
 	holds := hit && (a.Condition || a.Type != "sometimes")
-	if a.MustHit && (holds || !d.inDependency(a.Location.File)) {
+	if (a.MustHit || a.Type == "sometimes") && (holds || !d.inDependency(a.Location.File)) {
 		d.sometimes(a.Message, holds)
 	}
 	return nil

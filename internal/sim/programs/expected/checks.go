@@ -68,7 +68,7 @@ func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	}
 	w.Load.End = func() {
 		guest.End()
-		c.refuseUnfinished()
+		c.judgeUnfinished()
 		w.Unrecorded = c.history.clock == 0
 		c.history.judge(w.Found, w.Load.Names())
 		c.judgeDatabases()

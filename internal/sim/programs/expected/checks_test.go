@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 // idle is a guest whose servers do nothing.
@@ -24,6 +25,16 @@ func (idle) Kill(*world.Process)    {}
 // the answers with their times. In a line, _ is the empty word.
 func simulate(t *testing.T, lines ...string) (result *runs.Result, answers string) {
 	t.Helper()
+	var texts []string
+	for _, line := range lines {
+		texts = append(texts, strings.ReplaceAll(line, " _", ` ""`)+"\n")
+	}
+	return simulateOn(t, world.ClientAddr(0), texts...)
+}
+
+// simulateOn is like simulate, for any machine and any texts.
+func simulateOn(t *testing.T, addr netmodel.Addr, lines ...string) (result *runs.Result, answers string) {
+	t.Helper()
 	s := schedule.Defaults(1)
 	s.Nodes, s.Replication, s.MinISR, s.Workload.Clients, s.DurationNs = 2, 1, 1, 1, int64(2*time.Second)
 	result, err := world.Func(func(w *world.World) world.Guest {
@@ -32,7 +43,7 @@ func simulate(t *testing.T, lines ...string) (result *runs.Result, answers strin
 		}
 		w.Load.Counts = func() runs.OpCounts { return runs.OpCounts{OK: 99} }
 		w.Load.Unsettled = func() string { return map[bool]string{true: "lines are left"}[w.Now() < int64(len(lines))*1e8] }
-		write := Watch(w, (*schedule.Kind).ForPrograms).Open(world.ClientAddr(0), func(b []byte) {
+		write := Watch(w, (*schedule.Kind).ForPrograms).Open(addr, func(b []byte) {
 			answers += time.Duration(w.Now()).String() + ":" + string(b)
 		}, func() *debug.BuildInfo {
 			return &debug.BuildInfo{Deps: []*debug.Module{
@@ -41,9 +52,8 @@ func simulate(t *testing.T, lines ...string) (result *runs.Result, answers strin
 			}}
 		})
 		for i, line := range lines {
-			line = strings.ReplaceAll(line, " _", ` ""`)
 			w.Kernel.After(time.Duration(i+1)*100*time.Millisecond, func() {
-				for _, b := range []byte(line + "\n") {
+				for _, b := range []byte(line) {
 					write([]byte{b})
 				}
 			})
@@ -127,6 +137,22 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// A server may be killed in the middle of a line, so that is no mistake. But an assertion must not get lost.
+func TestAServersLastLineNeedsNoNewline(t *testing.T) {
+	for text, want := range map[string]string{
+		"broken x":                               "not true: x",
+		`Broken "no money`:                       "has no closing quote",
+		sdk("always", `"hit":true`, "b.go"):      "not true: m",
+		sdk("always", `"hit":true`, "b.go")[:40]: "",
+		"put 1 k":                                "",
+	} {
+		r, _ := simulateOn(t, 1, text)
+		if r.Passed != (want == "") || want != "" && !strings.Contains(r.Violations[0].Message, want) {
+			t.Errorf("%s: %v, want %q", text, r.Violations, want)
+		}
+	}
+}
+
 func TestSometimesBecomesAProbe(t *testing.T) {
 	const must, dependency = `"must_hit":true,"hit":`, "example.com/server@v1.0.0/a.go"
 	for _, c := range []struct {
@@ -135,6 +161,7 @@ func TestSometimesBecomesAProbe(t *testing.T) {
 	}{
 		{[]string{"sometimes m", "held n", "sometimes n"}, map[string]uint64{"sometimes/m": 0, "sometimes/n": 1}},
 		{[]string{sdk("sometimes", must+"true", "a.go")}, map[string]uint64{"sometimes/m": 0}},
+		{[]string{sdk("sometimes", `"hit":true`, "a.go")}, map[string]uint64{"sometimes/m": 0}},
 		{[]string{sdk("always", must+"false", "a.go")}, map[string]uint64{"sometimes/m": 0}},
 		{[]string{sdk("reachability", must+`true,"condition":true`, "a.go")}, map[string]uint64{"sometimes/m": 1}},
 		{[]string{sdk("sometimes", must+"true", dependency)}, nil},

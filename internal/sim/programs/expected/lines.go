@@ -2,6 +2,7 @@ package expected
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime/debug"
@@ -92,12 +93,23 @@ func (d *device) listUnfinished() {
 	}
 }
 
-// refuseUnfinished reports a last line without its end, whose check would otherwise be lost. A server may be killed
-// in the middle of a line, and a failed run may end while a client writes.
-func (c *Checks) refuseUnfinished() {
+// judgeUnfinished looks at each last line without its end, whose check would otherwise be lost. That is a mistake of a
+// client, unless a failed run has ended while it wrote. A server may be killed in the middle of a line, so only its
+// assertions count.
+func (c *Checks) judgeUnfinished() {
 	for _, d := range c.unfinished {
-		if len(bytes.Trim(d.partial, blanks)) > 0 && slices.Contains(c.w.Load.Names().Clients, d.who()) && !c.w.Found.Failed() {
-			d.refuse(errors.New("it is not finished; end it with a newline"))
+		line := bytes.Trim(d.partial, blanks)
+		name, _ := cutBare(string(line))
+		var err error
+		switch {
+		case len(line) == 0:
+		case strings.EqualFold(name, "broken") || line[0] == '{' && json.Valid(line):
+			err = d.line(bytes.TrimSpace(line))
+		case slices.Contains(c.w.Load.Names().Clients, d.who()) && !c.w.Found.Failed():
+			err = errors.New("it is not finished; end it with a newline")
+		}
+		if err != nil {
+			d.refuse(err)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestTheManualHasEachVerb(t *testing.T) {
 
 // FuzzSplit checks that any word survives the quoting of Go and of JSON, and that no line makes split panic.
 func FuzzSplit(f *testing.F) {
-	for _, word := range []string{"", "a b", `"`, `\`, `a"b`, "\xff\x00\n", "</\u2028>", "😀", `"\ud83d\ude00\/"`, `"a"b`, `"\q"`} {
+	for _, word := range []string{"", "a b", `"`, `\`, `a"b`, "\xff\x00\n", "caf\xe9 au lait", "</\u2028>", "😀", `"\ud83d\ude00\/"`, `"a"b`, `"\q"`} {
 		f.Add(word)
 	}
 	f.Fuzz(func(t *testing.T, word string) {
@@ -44,6 +44,9 @@ func FuzzSplit(f *testing.F) {
 		}
 		if word != "" && word[0] != '"' && !strings.ContainsAny(word, blanks) {
 			forms = append(forms, word)
+		}
+		if !strings.ContainsAny(word, "\"\\\n") { // as a shell quotes it
+			forms = append(forms, `"`+word+`"`)
 		}
 		for _, form := range forms {
 			if got, err := split("verb " + form + "\t" + form + "\r"); err != nil || !slices.Equal(got, []string{"verb", word, word}) {

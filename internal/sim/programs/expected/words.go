@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // blanks separate the words of a line. With the carriage return among them, a line may end as on Windows.
@@ -51,7 +52,7 @@ func cutQuoted(line string) (word, rest string, err error) {
 	if rest != "" && !strings.ContainsRune(blanks, rune(rest[0])) {
 		return "", "", errors.New(`goes on after its closing quote; write \" for a quote within it`)
 	}
-	if word, err = strconv.Unquote(quoted); err == nil {
+	if word, err = unescape(line[1:end]); err == nil {
 		return word, rest, nil
 	}
 	var text string // only JSON has \/ and pairs of surrogates
@@ -59,4 +60,28 @@ func cutQuoted(line string) (word, rest string, err error) {
 		return "", "", errors.New(`has an unknown escape; write \\ for a backslash`)
 	}
 	return text, rest, nil
+}
+
+// unescape replaces the escapes of Go. Unlike strconv.Unquote, it keeps bytes that are not UTF-8, as a bare word does.
+func unescape(text string) (string, error) {
+	var word []byte
+	for {
+		at := strings.IndexByte(text, '\\')
+		if at < 0 && word == nil {
+			return text, nil
+		}
+		if at < 0 {
+			return string(word) + text, nil
+		}
+		r, multibyte, rest, err := strconv.UnquoteChar(text[at:], '"')
+		if err != nil {
+			return "", err
+		}
+		if word = append(word, text[:at]...); multibyte {
+			word = utf8.AppendRune(word, r)
+		} else {
+			word = append(word, byte(r))
+		}
+		text = rest
+	}
 }
