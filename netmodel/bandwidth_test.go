@@ -243,3 +243,29 @@ func TestSlowLinksAllocateNothing(t *testing.T) {
 		t.Errorf("%v allocations for 150 frames", allocs)
 	}
 }
+
+func TestOnlyABusyLoopbackSlowsDown(t *testing.T) {
+	const base = 10 * time.Microsecond
+	s := newStory(t, 1, Link{Base: base}, 1, 2)
+	bounce := func(to Addr, times int) time.Duration {
+		began := s.Now()
+		for range times {
+			s.Transfer(1, to, 10, func() {})
+			s.settle()
+		}
+		return time.Duration(s.Now() - began)
+	}
+	if took := bounce(2, 3000); took != 3000*base {
+		t.Errorf("3000 packets to another machine take %v", took)
+	}
+	if took := bounce(1, 1000); took != 1000*base {
+		t.Errorf("the first 1000 packets on the loopback take %v", took)
+	}
+	if took := bounce(1, 3000); took < time.Second {
+		t.Errorf("3000 further packets on the loopback take only %v", took)
+	}
+	s.Run(s.Now() + 2e9)
+	if took := bounce(1, 1000); took != 1000*base {
+		t.Errorf("after a rest, 1000 packets on the loopback take %v", took)
+	}
+}

@@ -70,7 +70,7 @@ func (d *delivery) dispatch() bool {
 func (d *delivery) carry() sim.Time {
 	n, l := d.net, d.link
 	now := n.kernel.Now()
-	at := max(now, l.opens) + sim.Time(l.latency(d.bytes))
+	at := max(now, l.opens) + sim.Time(l.latency(d.bytes)) + l.congestion(now)
 	switch d.fate {
 	case Corrupted:
 		d.frame = l.damage(d.frame)

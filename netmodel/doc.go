@@ -73,6 +73,7 @@
 //     end notices when it sends something, and gets a reset once the machine is back. An end that has nothing to send
 //     asks every 15 seconds whether the other one exists, unless Conn.SetPatience says otherwise.
 //   - Reset breaks the connections of two machines at both ends. Silence lets them hang for good.
+//   - After 1,000 packets within one second, those from a machine to itself take 5 ms longer until that second ends.
 //   - Conn and Listener never wait. Their owner is notified when it can go on.
 //
 // # The trace

@@ -76,6 +76,25 @@ type link struct {
 
 	epoch uint64   // number of resets
 	opens sim.Time // time at which the connection is established again after the last reset
+
+	second  sim.Time // the second of simulated time in which a loopback was last used
+	packets int      // how many it has carried in that second
+}
+
+// congestion counts a packet on a loopback, and returns its further delay. A loopback takes almost no time, so a program
+// that repeats a request to itself without a pause would otherwise keep the simulated time from passing.
+func (l *link) congestion(now sim.Time) sim.Time {
+	const promptPackets, delay = 1000, sim.Time(5 * time.Millisecond)
+	if l.from != l.to {
+		return 0
+	}
+	if second := now / sim.Time(time.Second); second != l.second {
+		l.second, l.packets = second, 0
+	}
+	if l.packets++; l.packets <= promptPackets {
+		return 0
+	}
+	return delay
 }
 
 type pair struct{ from, to Addr }
