@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs the workloads for PostgreSQL, MySQL and Redis on Debian's servers. They must find nothing where a server keeps its
-# promise, find the anomaly where it does not, and name the cause of a mistake in the cluster file.
+# Runs the workloads for PostgreSQL, MySQL and Redis on Debian's servers, and that for Kafka on the adapter. They must find
+# nothing where a server keeps its promise, find the anomaly where it does not, and name the cause of a mistake in the
+# cluster file.
 #
 #   simtest/workloads/testdata/check.sh SIM [SEEDS [WORKLOAD...]]
 set -euo pipefail
@@ -59,7 +60,14 @@ check_redis() {
   fails redis 's/-workers 2/-sentinel main -sentinel-password secret/; s/servers: redis/&:6379/' 'the servers must be Sentinels'
 }
 
-[ ${#workloads[@]} -gt 0 ] || workloads=(postgres mysql redis)
+check_kafka() {
+  local short='s/^settle: .*/settle: 5s\nfaults: none/'
+  passes kafka
+  fails kafka "$short; s/:9092}/:9093}/" '9093: connect: connection refused'
+  fails kafka "$short; s/-workers 1/-replication-factor 4/" 'INVALID_REPLICATION_FACTOR'
+}
+
+[ ${#workloads[@]} -gt 0 ] || workloads=(postgres mysql redis kafka)
 for name in "${workloads[@]}"; do
   "check_$name"
 done

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"sync"
+
+	"github.com/lockstep-log/lockstep/simtest/expect"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// topic has what this machine knows about the records of a topic.
+type topic struct {
+	name       string
+	idempotent bool
+	queues     []expect.Queue // one for each partition
+	client     *kgo.Client    // for all but the load
+
+	mu      sync.Mutex
+	entries []map[int64]entry // for each partition and offset, what was first acknowledged or read there
+	reads   []partitionRead
+}
+
+// entry is a record at an offset.
+type entry struct {
+	offset       int64
+	item         string
+	acknowledged bool // otherwise it was read
+}
+
+func (e entry) String() string { return fmt.Sprintf("%s at offset %d", e.item, e.offset) }
+
+// partitionRead has the offsets that one reader got from a partition, which it read from the start.
+type partitionRead struct {
+	partition int
+	offsets   []int64
+}
+
+// newTopic returns when the topic exists.
+func newTopic(name string, idempotent bool) *topic {
+	t := &topic{name: name, idempotent: idempotent, client: newClient(kgo.DisableIdempotentWrite())}
+	// A group may get a record again, so a queue does not promise AtMostOnce. judge looks for duplicates instead.
+	promised := []expect.Delivery{expect.AtLeastOnce}
+	if idempotent {
+		promised = append(promised, expect.InOrder)
+	}
+	for p := range config.partitions {
+		t.queues = append(t.queues, expect.NewQueue(t.partitionName(p), promised...))
+		t.entries = append(t.entries, map[int64]entry{})
+	}
+	if !expect.Eventually("a topic can be created", func(ctx context.Context) error { return createTopic(ctx, t.client, name) }) {
+		os.Exit(1)
+	}
+	return t
+}
+
+func (t *topic) partitionName(p int) string { return fmt.Sprint(t.name, "-", p) }
+
+// newRecords draws a few records, and begins to add them to their queues. A value is a unique item, a space and padding.
+func (t *topic) newRecords(producer string) ([]*kgo.Record, map[*kgo.Record]expect.Op) {
+	records, adds := make([]*kgo.Record, 1+rand.N(4)), map[*kgo.Record]expect.Op{}
+	for i := range records {
+		key, item := rand.N(load.Keys(12, 10_000)), newName()
+		r := &kgo.Record{
+			Topic: t.name, Partition: int32(key % config.partitions), Key: fmt.Append(nil, key),
+			Value: append([]byte(item), bytes.Repeat([]byte(" "), load.Size(100, 20_000))...),
+		}
+		records[i], adds[r] = r, t.queues[r.Partition].Add(item, producer)
+	}
+	return records, adds
+}
+
+func itemOf(r *kgo.Record) string {
+	item, _, _ := bytes.Cut(r.Value, []byte(" "))
+	return string(item)
+}
+
+// isSeal reports whether a record only marks an offset up to which a reader must get. It is not part of a queue.
+func isSeal(r *kgo.Record) bool { return r.Key == nil }
+
+// seal appends a seal to each partition, and returns their offsets.
+func (t *topic) seal(ctx context.Context) ([]int64, error) {
+	seals := make([]*kgo.Record, config.partitions)
+	for p := range seals {
+		seals[p] = &kgo.Record{Topic: t.name, Partition: int32(p), Value: []byte("seal")}
+	}
+	if err := produce(ctx, t.client, seals, func(*kgo.Record, error) {}); err != nil {
+		return nil, fmt.Errorf("produce to %s: %w", t.name, err)
+	}
+	var offsets []int64
+	for _, r := range seals {
+		offsets = append(offsets, r.Offset)
+	}
+	return offsets, nil
+}
+
+// note remembers the offset of a record that was acknowledged or read.
+func (t *topic) note(r *kgo.Record, acknowledged bool) {
+	if r.Offset < 0 { // a broker need not know the offset of a repeated record
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := entry{offset: r.Offset, item: itemOf(r), acknowledged: acknowledged}
+	first, known := t.entries[r.Partition][r.Offset]
+	if known {
+		expect.Always(first.item == e.item, "no two records have the same offset", t.partitionName(int(r.Partition)), "had", first, "and then", e)
+	}
+	if !known || acknowledged && first.item == e.item {
+		t.entries[r.Partition][r.Offset] = e
+	}
+}
