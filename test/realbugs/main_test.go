@@ -138,7 +138,7 @@ func TestFromASweepToThePage(t *testing.T) {
 	expect(t, command(t, "replay db/real"), "real.json: stale\n$")
 	write(t, home+"/db/known.yaml", patterns)
 	_, page, _ = goPrograms.pages()
-	expect(t, page, "For 1 of the bugs, only an earlier simulator", `real.*\*\*stale:\*\* \[1 server`)
+	expect(t, page, `0 of 4 bugs are found.* 1 found only by \[an earlier version`, `real.* on \d+-\d+-\d+: .*\*\*stale:\*\* \[1 server`)
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
 }

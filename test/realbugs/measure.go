@@ -57,7 +57,7 @@ func (b *bench) missed(one *bug, before *result, e effort) error {
 	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
 	if before != nil && e.time() < one.system.benchmark().budget && (before.Search.Found || before.Search.time() > e.time()) {
 		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
-		if e.time() < quick {
+		if e.time() < time.Minute {
 			return nil
 		}
 		before.MissedSince = &e

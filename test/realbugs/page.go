@@ -66,11 +66,12 @@ func (m benchmark) pages() (saved, fresh string, err error) {
 
 // tally collects what the page says about all bugs together.
 type tally struct {
-	bugs, quick, stale int
-	settings           int // the counted rows that are no defects
-	count              map[standing]int
-	machines           map[string]bool
-	lost, notes        []string
+	bugs, quick int
+	earlier     int // the bugs that only earlier clients or simulators have found
+	settings    int // the counted rows that are no defects
+	count       map[standing]int
+	machines    map[string]bool
+	lost, notes []string
 }
 
 // row returns the row of a bug, and adds it to the tally.
@@ -79,40 +80,20 @@ func (t *tally) row(b *bug) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s, why := r.judge(b)
-	t.bugs++
-	t.count[s]++
-	took, shrunk, control := why, "", ""
-	if r != nil {
-		t.machines[r.Machine+", "+r.Date] = true
-		took = r.Search.String()
-		if r.Search.First != 1 {
-			took += fmt.Sprint(" from seed ", r.Search.First)
-		}
-		if s != counted {
-			took = fmt.Sprintf("**%s** (%s)", why, took)
-			if r.MissedSince != nil {
-				took += fmt.Sprintf("; now not in %v", r.MissedSince)
-			}
-		} else if r.MissedSince != nil {
-			took = fmt.Sprintf("earlier: %s; now not in %v", took, r.MissedSince)
-		} else if r.Search.time() <= quick {
-			t.quick++
-		}
+	stale, err := isStale(b.schedulePath())
+	if err != nil {
+		return "", err
 	}
+	s, took := t.add(b, r, stale)
+	shrunk, control := "", ""
 	if r != nil && r.Search.Found {
 		run, err := readSchedule(b.schedulePath())
 		if err != nil {
 			return "", err
 		}
 		shrunk, control = fmt.Sprintf("[%s](%s)", faultsText(&run), strings.TrimPrefix(filepath.ToSlash(b.schedulePath()), home+"/")), controlText(b, r.Control)
-		stale, err := isStale(b.schedulePath())
-		if err != nil {
-			return "", err
-		}
 		if stale {
 			shrunk = "**stale:** " + shrunk
-			t.stale++
 		}
 	}
 	if s != counted && b.Missed != "" {
@@ -130,6 +111,41 @@ func (t *tally) row(b *bug) (string, error) {
 	}
 	promise := strings.ReplaceAll(oneLine(b.Promise), "|", `\|`)
 	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", name, promise, b.Bad, took, shrunk, control), nil
+}
+
+// add counts a bug, and returns its standing and its time to find. An earlier result has its date.
+func (t *tally) add(b *bug, r *result, stale bool) (standing, string) {
+	s, why := r.judge(b)
+	t.bugs++
+	if r == nil {
+		t.count[s]++
+		return s, why
+	}
+	took := r.Search.String()
+	if r.Search.First != 1 {
+		took += fmt.Sprint(" from seed ", r.Search.First)
+	}
+	if s != counted {
+		took = fmt.Sprintf("**%s** (%s)", why, took)
+	}
+	earlier := stale || r.MissedSince != nil
+	if earlier {
+		took = fmt.Sprintf("on %s: %s", r.Date, took)
+	} else {
+		t.machines[r.Machine+", "+r.Date] = true
+	}
+	if r.MissedSince != nil {
+		took = fmt.Sprintf("not in %v; %s", r.MissedSince, took)
+	}
+	if s == counted && earlier {
+		t.earlier++
+		return s, took
+	}
+	t.count[s]++
+	if s == counted && r.Search.time() <= quick {
+		t.quick++
+	}
+	return s, took
 }
 
 func item(b *bug, text string) string {
@@ -176,6 +192,9 @@ func controlText(b *bug, c *control) string {
 func (t *tally) score(budget time.Duration) string {
 	text := fmt.Sprintf("**%d of %d bugs are found** within %.0f minutes of one core each, and %d of these within %.0f.", t.count[counted], t.bugs, budget.Minutes(), t.quick, quick.Minutes())
 	var others []string
+	if t.earlier > 0 {
+		others = append(others, fmt.Sprintf("%d found only by [an earlier version](README.md#stale-schedules)", t.earlier))
+	}
 	for s, what := range []string{unmeasured: "not measured", givenUp: "not found in a shorter sweep", lost: "missed", unconfirmed: "found, but not confirmed"} {
 		if n := t.count[standing(s)]; n > 0 {
 			others = append(others, fmt.Sprintf("%d %s", n, what))
@@ -186,9 +205,6 @@ func (t *tally) score(budget time.Duration) string {
 	}
 	if t.settings > 0 {
 		text += fmt.Sprintf("\nSettings, which are documented behaviour and no defects, account for %d of the finds.", t.settings)
-	}
-	if t.stale > 0 {
-		text += fmt.Sprintf("\nFor %d of the bugs, only an earlier simulator has shown that: their schedules are [stale](#stale-schedules).", t.stale)
 	}
 	if len(t.machines) > 0 {
 		text += "\nMeasured on " + strings.Join(slices.Sorted(maps.Keys(t.machines)), " and on ") + "."

@@ -37,8 +37,7 @@ type result struct {
 	Shrunk  bool     `json:"shrunk,omitempty"`
 	Control *control `json:"control,omitempty"`
 
-	// MissedSince is a later sweep that has not found the bug. It was too short to replace Search, but long enough to show
-	// that the bug is not found quickly.
+	// MissedSince is a later sweep that has not found the bug. It was too short to replace Search, but took at least a minute.
 	MissedSince *effort `json:"missedSince,omitempty"`
 }
 
