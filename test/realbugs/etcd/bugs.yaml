@@ -59,5 +59,5 @@ bugs:
     missed: >-
       A retried read and the delayed answers to its first attempt must reach a leader in one order just after
       it was deposed.
-      Seed 398 has a stale read that matches the pattern, and v3.7.5 does not show it. It is not counted, because it ends with a power loss
-      that undoes the renaming of a snapshot, and so may be another bug.
+      One run had a stale read that matches the pattern, and v3.7.5 did not show it. It is not counted, because it ended with a power loss
+      that undid the renaming of a snapshot, and so may be another bug.

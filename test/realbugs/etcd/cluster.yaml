@@ -53,4 +53,4 @@ warmup: ${warmup}
 filesystem: ${filesystem}
 duration: ${duration}
 sectors: atomic # etcd does not start again if a power loss has torn a sector of its log
-settle: 20m # the client gives up sooner, and says what it has waited for
+settle: 6m # members notice a silent connection only through TCP keep-alive

@@ -36,4 +36,4 @@ sectors: atomic
 warmup: ${warmup}
 filesystem: ${filesystem}
 duration: ${duration}
-settle: 15m
+settle: 7m

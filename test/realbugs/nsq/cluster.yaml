@@ -24,4 +24,4 @@ faults: [crash, stop, pause, slow-places, client-cut, reset, silence, clog, degr
 warmup: ${warmup}
 filesystem: ${filesystem}
 duration: ${duration}
-settle: 3m
+settle: 90s

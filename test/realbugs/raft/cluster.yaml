@@ -14,7 +14,7 @@ settings:
   rpc-timeout: [10s, 1s]
   pre-vote: ["true", "true", "false"]
   warmup: [1s, 1s, 1s, 0s] # BootstrapCluster does not promise to survive a crash
-  filesystem: [journaling, journaling, journaling, posix] # the server does not sync its folder, so with posix it can lose its log
+  filesystem: [journaling, journaling, journaling, posix]
 servers:
   raft:
     build: ./server
@@ -33,4 +33,4 @@ faults: [usual, flap, bridge, full-disk, fail-sync, sync-errors]
 warmup: ${warmup}
 filesystem: ${filesystem}
 duration: ${duration}
-settle: 10m
+settle: 100s # a leader waits for up to 10 s before it tries a follower again, and an exchange may take 10 more to time out

@@ -1,5 +1,4 @@
 # How each bug looks. The names are the ids of bugs.yaml, and those of the schedules found/new-NAME.json.
-# With posix, a power loss can take the whole data folder, and that can look like most of these bugs.
 - name: "612"
   reason: A follower has refused entries, and two goroutines of the leader's pipeline wait for each other.
   promise: {regexp: 'not true: (every follower catches up|a leader accepts commands)'}

@@ -8,12 +8,13 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/rpc"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,98 +23,78 @@ import (
 	"github.com/lockstep-log/lockstep/test/realbugs/badger/api"
 )
 
-const (
-	timeout  = 5 * time.Second
-	patience = time.Minute // for the recovery after the faults
-)
+const mostPadding = 32 << 10
 
 var (
-	groups     = oneOf(1, 3, 10) // the keys of a group have the same prefix
-	groupKeys  = oneOf(2, 8, 20)
-	accounts   = oneOf(2, 5, 20)
-	maxPadding = oneOf(20, 300, 1000, 4000)
+	load = expect.NewLoad(expect.OneOf(40*time.Millisecond, 150*time.Millisecond, 500*time.Millisecond), 5*time.Second)
+
+	groups       = load.Keys(expect.OneOf(1, 3, 10), 30) // the keys of a group have the same prefix
+	groupKeys    = load.Keys(expect.OneOf(2, 8, 20), 40)
+	accounts     = load.Keys(expect.OneOf(2, 5, 20), 200)
+	usualPadding = expect.OneOf(20, 300, 1000, 4000)
 
 	errNoEffect = errors.New("the request had no effect")
 )
 
 func main() {
-	load := someOf((*caller).get, (*caller).batch, (*caller).scan, (*caller).transfer, (*caller).audit, (*caller).count)
-	load = append(load, (*caller).update)
-	maintenance := someOf((*caller).collectGarbage, (*caller).flatten, (*caller).dropPrefix, (*caller).reopen)
-	deletes = rand.N(2) == 0
-
-	var group sync.WaitGroup
-	pause := oneOf(40*time.Millisecond, 150*time.Millisecond, 150*time.Millisecond, time.Second)
-	for range oneOf(1, 2, 4) {
-		group.Go(func() { repeat(load, pause) })
-	}
-	group.Go(func() { repeat(maintenance, oneOf(500*time.Millisecond, 2*time.Second, 5*time.Second)) })
-	group.Go(func() { repeat(someOf((*caller).expire), time.Second) })
-	group.Wait()
+	usual, rare, rarity := append(someOf(requests), updating), someOf(maintenance), expect.OneOf(3, 10, 30)
+	var others sync.WaitGroup
+	maintainer, expirer := new(caller), new(caller)
+	others.Go(func() {
+		load.Workers(min(len(rare), 1), func(int) {
+			if expect.OneIn(rarity) {
+				maintainer.do(expect.OneOf(rare...), someKeys())
+			}
+		})
+	})
+	others.Go(func() { load.Workers(expect.OneOf(0, 1), expirer.expire) })
+	callers := make([]caller, expect.OneOf(1, 2, 4))
+	load.Workers(len(callers), func(worker int) {
+		c, keys := &callers[worker], someKeys()
+		c.do(expect.OneOf(usual...), keys)
+		load.FollowUp(func() {
+			c.do(expect.OneOf(updating, deleting), keys)
+			c.do(expect.OneOf(maintenance...), keys)
+		})
+	})
+	others.Wait()
 
 	c := new(caller)
 	for g := range groups {
-		eventually("the store answers reads", func() error { return c.scanGroup(g) })
+		expect.Eventually("the store answers reads", func(ctx context.Context) error { return c.scan(ctx, []string{keyName(g, 0)}) })
 	}
-	eventually("the store answers reads", c.sumAccounts)
-	eventually("the store accepts writes", func() error { return c.transact(nil, []string{keyName(0, 0)}) })
-	eventually("the tables have the right checksums", func() error {
-		_, err := c.call("Verify", true)
-		return err
-	})
+	expect.Eventually("the store answers reads", func(ctx context.Context) error { return c.audit(ctx, nil) })
+	expect.Eventually("the store accepts writes", func(ctx context.Context) error { return c.update(ctx, []string{keyName(0, 0)}) })
+	expect.Eventually("the tables have the right checksums", func(ctx context.Context) error { return method("Verify", true)(c, ctx, nil) })
 }
-
-// operation makes one request.
-type operation func(*caller)
-
-// repeat calls random operations until the faults are over, with random pauses of up to maxPause.
-func repeat(operations []operation, maxPause time.Duration) {
-	c := new(caller)
-	for len(operations) > 0 && expect.DuringFaults().Err() == nil {
-		oneOf(operations...)(c)
-		time.Sleep(rand.N(maxPause))
-	}
-}
-
-// eventually repeats try until it succeeds, and fails the run if the patience ends first.
-func eventually(promise string, try func() error) {
-	err := try()
-	for end := time.Now().Add(patience); err != nil && time.Now().Before(end); err = try() {
-		time.Sleep(500 * time.Millisecond)
-	}
-	expect.Always(err == nil, promise, err)
-}
-
-func oneOf[T any](choices ...T) T { return choices[rand.N(len(choices))] }
 
 // someOf leaves out each operation in half of the runs.
-func someOf(operations ...operation) (chosen []operation) {
-	for _, o := range operations {
-		if rand.N(2) == 0 {
-			chosen = append(chosen, o)
-		}
-	}
-	return chosen
+func someOf(all []operation) []operation {
+	return slices.DeleteFunc(slices.Clone(all), func(operation) bool { return expect.OneIn(2) })
 }
 
-// caller makes one request at a time, and never repeats one.
+// caller makes one request at a time.
 type caller struct{ connection *rpc.Client }
 
-// call sends a request, and waits for its answer until the timeout.
-func (c *caller) call(method string, request any) ([]api.Pair, error) {
+func (c *caller) do(o operation, keys []string) {
+	o.succeeds(load.Repeat(func(ctx context.Context) error { return o.attempt(c, ctx, keys) }) == nil)
+}
+
+// call sends a request once, and waits for its answer until the context ends.
+func (c *caller) call(ctx context.Context, method string, request any) ([]api.Pair, error) {
 	if c.connection == nil {
-		conn, err := net.DialTimeout("tcp", os.Args[1], timeout)
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", os.Args[1])
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errNoEffect, err)
 		}
 		c.connection = rpc.NewClient(conn)
 	}
 	connection := c.connection
-	timer := time.AfterFunc(timeout, func() { _ = connection.Close() }) // which ends the call
+	keep := context.AfterFunc(ctx, func() { _ = connection.Close() }) // which ends the call
 	var answer api.Answer
 	err := connection.Call("Service."+method, request, &answer)
 	_, answered := errors.AsType[rpc.ServerError](err)
-	if !timer.Stop() || err != nil && !answered {
+	if !keep() || err != nil && !answered {
 		_ = connection.Close() // it is broken anyway
 		c.connection = nil
 	}

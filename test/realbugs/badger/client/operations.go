@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -16,33 +17,58 @@ import (
 	"github.com/lockstep-log/lockstep/test/realbugs/badger/api"
 )
 
-var (
-	committed   = expect.Sometimes("a transaction is committed")
-	read        = expect.Sometimes("a transaction only reads")
-	batched     = expect.Sometimes("a batch is written")
-	scanned     = expect.Sometimes("an iterator reaches its end")
-	transferred = expect.Sometimes("an amount is transferred")
-	audited     = expect.Sometimes("the accounts are summed")
-	counted     = expect.Sometimes("a sequence gives numbers")
-	expired     = expect.Sometimes("a key expires")
-	collected   = expect.Sometimes("a value log is rewritten")
-	flattened   = expect.Sometimes("the tree is flattened")
-	dropped     = expect.Sometimes("a prefix is dropped")
-	reopened    = expect.Sometimes("the store is reopened")
+// operation is a kind of request. Its attempt may work on the keys, and records all that it does, so it can be repeated.
+type operation struct {
+	attempt  func(c *caller, ctx context.Context, keys []string) error
+	succeeds func(bool)
+}
 
-	deletes bool         // whether some writes of this run are deletions
+var (
+	updating = operation{(*caller).update, expect.Sometimes("a transaction is committed")}
+	deleting = operation{(*caller).delete, expect.Sometimes("keys are deleted")}
+	requests = []operation{
+		deleting,
+		{(*caller).get, expect.Sometimes("a transaction only reads")},
+		{(*caller).batch, expect.Sometimes("a batch is written")},
+		{(*caller).scan, expect.Sometimes("an iterator reaches its end")},
+		{(*caller).transfer, expect.Sometimes("an amount is transferred")},
+		{(*caller).audit, expect.Sometimes("the accounts are summed")},
+		{(*caller).count, expect.Sometimes("a sequence gives numbers")},
+	}
+	maintenance = []operation{
+		{method("CollectGarbage", 1, 50), expect.Sometimes("a value log is rewritten")},
+		{method("Flatten", 1, 2), expect.Sometimes("the tree is flattened")},
+		{method("Reopen", true), expect.Sometimes("the store is reopened")},
+		{(*caller).dropPrefix, expect.Sometimes("a prefix is dropped")},
+	}
+	expired = expect.Sometimes("a key expires")
+
 	values  atomic.Int64 // each is written once
 	numbers sync.Map     // that the sequence has given
 )
 
-func prefix(group int) string { return fmt.Sprintf("group-%d/", group) }
+// method returns an attempt that calls a method with one of the arguments.
+func method(name string, arguments ...any) func(*caller, context.Context, []string) error {
+	return func(c *caller, ctx context.Context, _ []string) error {
+		_, err := c.call(ctx, name, expect.OneOf(arguments...))
+		return err
+	}
+}
 
-func keyName(group, i int) string { return fmt.Sprint(prefix(group), i) }
+func keyName(group, i int) string { return fmt.Sprintf("group-%d/%d", group, i) }
 
-// someKeys draws up to n different keys.
-func someKeys(n int) []string {
-	var keys []string
-	for range 1 + rand.N(n) {
+// groupOf returns the prefix of a key, and all keys with that prefix.
+func groupOf(key string) (prefix string, keys []string) {
+	prefix = key[:strings.Index(key, "/")+1]
+	for i := range groupKeys {
+		keys = append(keys, fmt.Sprint(prefix, i))
+	}
+	return prefix, keys
+}
+
+// someKeys draws a few different keys.
+func someKeys() (keys []string) {
+	for range 1 + rand.N(expect.OneOf(3, 3, 3, 20)) {
 		keys = append(keys, keyName(rand.N(groups), rand.N(groupKeys)))
 	}
 	slices.Sort(keys)
@@ -53,7 +79,7 @@ func someKeys(n int) []string {
 func padded(name string) string {
 	_, length, _ := strings.Cut(name, "+")
 	n, _ := strconv.Atoi(length) // a damaged name gives a value that differs
-	return name + strings.Repeat(" "+name, min(max(n, 0), maxPadding)/(len(name)+1))
+	return name + strings.Repeat(" "+name, min(max(n, 0), mostPadding)/(len(name)+1))
 }
 
 // nameOf checks a value, and returns its name.
@@ -63,12 +89,12 @@ func nameOf(p api.Pair) string {
 	return name
 }
 
-// beginWrites draws a new value for each key, and records that it is being written.
-func beginWrites(keys []string) (pairs []api.Pair, ops []expect.Op) {
+// beginWrites records that keys are being deleted, or given new values.
+func beginWrites(keys []string, deletes bool) (pairs []api.Pair, ops []expect.Op) {
 	for _, key := range keys {
-		name := fmt.Sprint(values.Add(1), "+", rand.N(maxPadding))
-		if deletes && rand.N(4) == 0 {
-			name = ""
+		name := ""
+		if !deletes {
+			name = fmt.Sprint(values.Add(1), "+", load.Size(usualPadding, mostPadding))
 		}
 		pairs, ops = append(pairs, api.Pair{Key: key, Value: padded(name)}), append(ops, expect.Put(key, name))
 	}
@@ -103,44 +129,54 @@ func beginReads(keys []string) func([]api.Pair, error) {
 	}
 }
 
-func (c *caller) get() { read(c.transact(someKeys(4), nil) == nil) }
-
-func (c *caller) update() {
-	committed(c.transact(oneOf(nil, someKeys(2)), someKeys(3)) == nil)
+func (c *caller) get(ctx context.Context, keys []string) error {
+	return c.transact(ctx, keys, nil, false)
 }
 
-func (c *caller) transact(reads, writes []string) error {
+func (c *caller) update(ctx context.Context, keys []string) error {
+	return c.transact(ctx, expect.OneOf(nil, someKeys()), keys, false)
+}
+
+func (c *caller) delete(ctx context.Context, keys []string) error {
+	return c.transact(ctx, nil, keys, true)
+}
+
+func (c *caller) transact(ctx context.Context, reads, writes []string, deletes bool) error {
 	endReads := beginReads(reads)
-	pairs, ops := beginWrites(writes)
-	found, err := c.call("Transact", api.Transaction{Reads: reads, Writes: pairs})
+	pairs, ops := beginWrites(writes, deletes)
+	found, err := c.call(ctx, "Transact", api.Transaction{Reads: reads, Writes: pairs})
 	endReads(found, err)
 	endWrites(ops, err)
 	return err
 }
 
-func (c *caller) batch() {
-	pairs, ops := beginWrites(someKeys(20))
-	_, err := c.call("Batch", pairs)
+func (c *caller) batch(ctx context.Context, keys []string) error {
+	pairs, ops := beginWrites(keys, false)
+	_, err := c.call(ctx, "Batch", pairs)
 	endWrites(ops, err)
-	batched(err == nil)
+	return err
 }
 
-func (c *caller) scan() { scanned(c.scanGroup(rand.N(groups)) == nil) }
+// dropPrefix counts as a deletion of each key by itself.
+func (c *caller) dropPrefix(ctx context.Context, keys []string) error {
+	prefix, group := groupOf(expect.OneOf(keys...))
+	_, ops := beginWrites(group, true)
+	_, err := c.call(ctx, "DropPrefix", prefix)
+	endWrites(ops, err)
+	return err
+}
 
-func (c *caller) scanGroup(group int) error {
-	var keys []string
-	for i := range groupKeys {
-		keys = append(keys, keyName(group, i))
-	}
-	endReads := beginReads(keys)
-	pairs, err := c.iterate(prefix(group))
+func (c *caller) scan(ctx context.Context, keys []string) error {
+	prefix, group := groupOf(expect.OneOf(keys...))
+	endReads := beginReads(group)
+	pairs, err := c.iterate(ctx, prefix)
 	endReads(pairs, err)
 	return err
 }
 
-func (c *caller) iterate(prefix string) ([]api.Pair, error) {
-	scan := api.Scan{Prefix: prefix, Reverse: rand.N(2) == 0, Prefetch: oneOf(0, 2, 100)}
-	pairs, err := c.call("Scan", scan)
+func (c *caller) iterate(ctx context.Context, prefix string) ([]api.Pair, error) {
+	scan := api.Scan{Prefix: prefix, Reverse: expect.OneIn(2), Prefetch: expect.OneOf(0, 2, 100)}
+	pairs, err := c.call(ctx, "Scan", scan)
 	if scan.Reverse {
 		slices.Reverse(pairs)
 	}
@@ -150,19 +186,17 @@ func (c *caller) iterate(prefix string) ([]api.Pair, error) {
 	return pairs, err
 }
 
-func (c *caller) transfer() {
+func (c *caller) transfer(ctx context.Context, _ []string) error {
 	account := func() string { return fmt.Sprint("account/", rand.N(accounts)) }
-	_, err := c.call("Transfer", api.Transfer{
-		From: account(), To: account(), Amount: 1 + rand.N(1000), Padding: strings.Repeat(".", rand.N(maxPadding)),
+	_, err := c.call(ctx, "Transfer", api.Transfer{
+		From: account(), To: account(), Amount: 1 + rand.N(1000), Padding: strings.Repeat(".", load.Size(usualPadding, mostPadding)),
 	})
-	transferred(err == nil)
+	return err
 }
 
-func (c *caller) audit() { audited(c.sumAccounts() == nil) }
-
-// sumAccounts checks that the balances cancel out. They do not if a transfer is torn, or has missed a conflict.
-func (c *caller) sumAccounts() error {
-	pairs, err := c.iterate("account/")
+// audit checks that the balances cancel out. They do not if a transfer is torn, or has missed a conflict.
+func (c *caller) audit(ctx context.Context, _ []string) error {
+	pairs, err := c.iterate(ctx, "account/")
 	sum := 0
 	for _, p := range pairs {
 		number, _, _ := strings.Cut(p.Value, " ")
@@ -174,54 +208,29 @@ func (c *caller) sumAccounts() error {
 	return err
 }
 
-func (c *caller) count() {
-	pairs, err := c.call("Count", 1+rand.N(5))
+func (c *caller) count(ctx context.Context, _ []string) error {
+	pairs, err := c.call(ctx, "Count", 1+rand.N(5))
 	for _, p := range pairs {
 		_, repeated := numbers.LoadOrStore(p.Value, true)
 		expect.Always(!repeated, "a sequence gives each number once", p.Value)
 	}
-	counted(err == nil)
+	return err
 }
 
-// expire overwrites a key with a value that expires. After that time, the key must have neither of its values.
-func (c *caller) expire() {
+// expire overwrites a key with a value that expires. After that time, the key must have neither of its values. No request
+// is repeated, because a first attempt that arrives late would undo the overwriting.
+func (c *caller) expire(int) {
 	const ttl = time.Second
 	key := fmt.Sprint("expiring/", values.Add(1))
-	for _, ttl := range []time.Duration{0, ttl} {
-		if _, err := c.call("Transact", api.Transaction{Writes: []api.Pair{{Key: key, Value: ttl.String()}}, TTL: ttl}); err != nil {
-			return
-		}
+	var found []api.Pair
+	done := func(t api.Transaction) bool {
+		return load.Try(func(ctx context.Context) (err error) { found, err = c.call(ctx, "Transact", t); return err }) == nil
 	}
+	written := done(api.Transaction{Writes: []api.Pair{{Key: key, Value: "lasting"}}}) &&
+		done(api.Transaction{Writes: []api.Pair{{Key: key, Value: "expiring"}}, TTL: ttl})
 	time.Sleep(2*ttl + rand.N(2*ttl)) // with room for the drift of clocks
-	if pairs, err := c.call("Transact", api.Transaction{Reads: []string{key}}); err == nil {
-		expect.Always(pairs[0].Value == "", "an expired key is gone", key, "has the value", pairs[0].Value)
+	if written && done(api.Transaction{Reads: []string{key}}) {
+		expect.Always(found[0].Value == "", "an expired key is gone", key, "has the value", found[0].Value)
 		expired(true)
 	}
-}
-
-func (c *caller) collectGarbage() {
-	_, err := c.call("CollectGarbage", oneOf(1, 50))
-	collected(err == nil)
-}
-
-func (c *caller) flatten() {
-	_, err := c.call("Flatten", oneOf(1, 2))
-	flattened(err == nil)
-}
-
-// dropPrefix counts as a deletion of each key by itself.
-func (c *caller) dropPrefix() {
-	group := rand.N(groups)
-	var ops []expect.Op
-	for i := range groupKeys {
-		ops = append(ops, expect.Put(keyName(group, i), ""))
-	}
-	_, err := c.call("DropPrefix", prefix(group))
-	endWrites(ops, err)
-	dropped(err == nil)
-}
-
-func (c *caller) reopen() {
-	_, err := c.call("Reopen", true)
-	reopened(err == nil)
 }

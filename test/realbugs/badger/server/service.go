@@ -8,9 +8,13 @@ import (
 	"sync"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/lockstep-log/lockstep/simtest/expect"
 
 	"github.com/lockstep-log/lockstep/test/realbugs/badger/api"
 )
+
+// load only serves to keep transactions and iterators open for a while, which no client can do through this interface.
+var load = expect.NewLoad(0, 0)
 
 // Service has the methods that clients call.
 type Service struct {
@@ -34,6 +38,7 @@ func (s *Service) Transact(t api.Transaction, answer *api.Answer) error {
 			}
 			answer.Pairs = append(answer.Pairs, api.Pair{Key: key, Value: value})
 		}
+		load.Stall()
 		if t.TTL == 0 {
 			return write(txn, t.Writes)
 		}
@@ -58,6 +63,7 @@ func (s *Service) Transfer(t api.Transfer, answer *api.Answer) error {
 			balance, _ := strconv.Atoi(number) // a missing account has 0
 			return txn.Set([]byte(account), fmt.Append(nil, balance+amount, " ", t.Padding))
 		}
+		load.Stall()
 		return errors.Join(add(t.From, -t.Amount), add(t.To, t.Amount))
 	})
 }
@@ -69,6 +75,7 @@ func (s *Service) Scan(scan api.Scan, answer *api.Answer) error {
 			Prefix: []byte(scan.Prefix), Reverse: scan.Reverse, PrefetchValues: scan.Prefetch > 0, PrefetchSize: scan.Prefetch,
 		})
 		defer it.Close()
+		load.Stall()
 		first := scan.Prefix
 		if scan.Reverse {
 			first += "\xff"

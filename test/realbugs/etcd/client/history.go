@@ -107,10 +107,10 @@ func (h *history) bounds() bounds {
 }
 
 // newValue returns the value for a request that may put it to the keys.
-func (h *history) newValue(size int, keys ...string) []byte {
+func (h *history) newValue(keys ...string) []byte {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	value := fmt.Sprintf("%-*d", size, len(h.writes))
+	value := fmt.Sprintf("%-*d", valueBytes(), len(h.writes))
 	h.writes = append(h.writes, &write{value: value, keys: keys})
 	return []byte(value)
 }
@@ -152,17 +152,17 @@ func (h *history) learn(c *change) {
 		r = &revision{}
 		h.revisions[c.revision] = r
 	}
-	for _, known := range r.changes {
-		if known.key != c.key {
-			oneHistory.check(known.write == c.write || known.write == 0 || c.write == 0, "%v contradicts %v", c, known)
+	for _, other := range r.changes {
+		if other.key != c.key {
+			oneHistory.check(other.write == c.write || other.write == 0 || c.write == 0, "%v contradicts %v", c, other)
 			continue
 		}
-		oneHistory.check(known.write == c.write, "%v contradicts %v", c, known)
-		if a, b := known.pair, c.pair; a != nil && b != nil {
+		oneHistory.check(other.write == c.write, "%v contradicts %v", c, other)
+		if a, b := other.pair, c.pair; a != nil && b != nil {
 			same := a.Version == b.Version && a.CreateRevision == b.CreateRevision && a.Lease == b.Lease
-			oneHistory.check(same, "%v is %v, but %v was %v", c, b, known, a)
+			oneHistory.check(same, "%v is %v, but %v was %v", c, b, other, a)
 		}
-		known.pair = cmp.Or(known.pair, c.pair)
+		other.pair = cmp.Or(other.pair, c.pair)
 		return
 	}
 	if r.complete {

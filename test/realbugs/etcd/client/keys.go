@@ -2,8 +2,10 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,46 +28,46 @@ var (
 	wasRead    = expect.Sometimes("a range has keys")
 	readPast   = expect.Sometimes("a past revision is read")
 	wasLoaded  = expect.Sometimes("a bulk load is complete")
+
+	loads atomic.Int64 // the writes that are left for bulk loads
 )
 
 func keyName(i int) string { return fmt.Sprintf("key/%03d", i) }
 
-func (c *call) anyKey() string { return keyName(c.IntN(c.keys)) }
-
-// anySpan draws one of the shared keys, or several.
-func (c *call) anySpan() span {
-	first := c.IntN(c.keys)
-	if c.chance(60) {
+// spanFrom draws one of the shared keys, or several.
+func spanFrom(first int) span {
+	if chance(60) {
 		return span{key: keyName(first)}
 	}
-	return span{keyName(first), keyName(first + int(c.between(1, float64(c.keys+1))))}
+	return span{keyName(first), keyName(first + int(between(1, float64(keys+1))))}
 }
 
 // pastRevision draws a revision that has existed. It prefers those near the two ends of what etcd still has.
-func (c *call) pastRevision() int64 {
-	b := c.history.bounds()
+func pastRevision() int64 {
+	b := known.bounds()
 	oldest, newest := max(b.compacted, 1), max(b.latest.revision, b.compacted)
-	choices := []int64{oldest - 1 + c.Int64N(3), newest - c.Int64N(3), oldest + c.Int64N(newest-oldest+1)}
-	return min(max(choices[c.IntN(len(choices))], 1), b.latest.revision)
+	choice := expect.OneOf(oldest-1+rand.Int64N(3), newest-rand.Int64N(3), oldest+rand.Int64N(newest-oldest+1))
+	return min(max(choice, 1), b.latest.revision)
 }
 
-func (c *call) put() {
-	request := c.newPut(c.anyKey())
-	if c.chance(10) {
-		request.Lease = c.lease.Load()
+// put draws a new value for each attempt, because all of them may be applied.
+func (c call) put() {
+	var lease int64
+	if chance(10) {
+		lease = lastLease.Load()
 	}
-	wasPut(c.sendPut(c.anyMember(), c.deadline(), request) == nil)
+	err := request(func(ctx context.Context, m *member) error { return sendPut(ctx, m, keyName(c.key), lease) })
+	if wasPut(err == nil); err == nil {
+		c.wrote(known.bounds().latest.revision)
+	}
 }
 
-func (c *call) newPut(key string) *pb.PutRequest {
-	return &pb.PutRequest{Key: []byte(key), Value: c.history.newValue(c.valueBytes, key), PrevKv: c.chance(30)}
-}
-
-func (c *call) sendPut(m *member, deadline time.Duration, request *pb.PutRequest) error {
-	before := c.history.bounds()
-	response, err := ask(deadline, m.Put, request)
+func sendPut(ctx context.Context, m *member, key string, lease int64) error {
+	put := &pb.PutRequest{Key: []byte(key), Value: known.newValue(key), Lease: lease, PrevKv: chance(30)}
+	before := known.bounds()
+	response, err := m.Put(ctx, put)
 	if err == nil {
-		c.history.answered(before, saw(m, "a put", response.Header.Revision), []step{{put: request, wasPut: response}})
+		known.answered(before, saw(m, "a put", response.Header.Revision), []step{{put: put, wasPut: response}})
 	}
 	return err
 }
@@ -74,25 +76,25 @@ func newDelete(s span) *pb.DeleteRangeRequest {
 	return &pb.DeleteRangeRequest{Key: []byte(s.key), RangeEnd: []byte(s.end), PrevKv: true}
 }
 
-func (c *call) delete() {
-	m, request, before := c.anyMember(), newDelete(c.anySpan()), c.history.bounds()
-	if response, err := ask(c.deadline(), m.DeleteRange, request); err == nil {
-		wasDeleted(response.Deleted > 0)
-		c.history.answered(before, saw(m, "a delete", response.Header.Revision), []step{{delete: request, wasDeleted: response}})
+func (c call) delete() {
+	deletion, before := newDelete(spanFrom(c.key)), known.bounds()
+	response, m, err := ask((*member).DeleteRange, deletion)
+	if wasDeleted(response.GetDeleted() > 0); err == nil {
+		known.answered(before, saw(m, "a delete", response.Header.Revision), []step{{delete: deletion, wasDeleted: response}})
+		c.wrote(response.Header.Revision)
 	}
 }
 
 // load puts many values as fast as the cluster takes them.
-func (c *call) load() {
+func (call) load() {
 	var left atomic.Int64
-	left.Store(int64(c.between(100, 8000)))
+	left.Store(int64(between(100, 8000)))
 	var callers sync.WaitGroup
-	for i := range len(c.members) * int(c.between(4, 64)) {
-		m, caller := c.members[i%len(c.members)], c.fork()
+	for range len(members) * int(between(4, 64)) {
 		callers.Go(func() {
-			for c.faults.Err() == nil && left.Add(-1) >= 0 && c.loads.Add(-1) >= 0 {
-				if caller.sendPut(m, c.patience, caller.newPut(caller.anyKey())) != nil {
-					wait(c.faults, 500*time.Millisecond)
+			for faults.Err() == nil && left.Add(-1) >= 0 && loads.Add(-1) >= 0 {
+				if request(func(ctx context.Context, m *member) error { return sendPut(ctx, m, keyName(rand.N(keys)), 0) }) != nil {
+					wait(faults, 500*time.Millisecond)
 				}
 			}
 		})
@@ -105,32 +107,37 @@ func newRange(s span) *pb.RangeRequest {
 	return &pb.RangeRequest{Key: []byte(s.key), RangeEnd: []byte(s.end)}
 }
 
-func (c *call) read() {
-	request := newRange(c.anySpan())
-	if c.chance(10) {
-		request = newRange(everything)
+func (c call) read() {
+	r := newRange(spanFrom(c.key))
+	if chance(10) {
+		r = newRange(everything)
 	}
-	request.Serializable = c.chance(20)
-	if c.chance(20) {
-		request.Revision = c.pastRevision()
+	r.Serializable = chance(20)
+	if chance(20) {
+		r.Revision = c.revision
 	}
-	if c.chance(20) {
-		request.Limit = 1 + c.Int64N(5)
+	if chance(20) {
+		r.Limit = 1 + rand.Int64N(5)
 	}
-	if c.chance(10) {
-		request.SortOrder = pb.RangeRequest_DESCEND
+	if chance(10) {
+		r.SortOrder = pb.RangeRequest_DESCEND
 	}
-	pairs, _ := c.sendRange(c.anyMember(), c.deadline(), request)
+	pairs, _ := requestRange(r)
 	wasRead(len(pairs) > 0)
-	readPast(len(pairs) > 0 && request.Revision != 0)
+	readPast(len(pairs) > 0 && r.Revision != 0)
 }
 
-func (c *call) sendRange(m *member, deadline time.Duration, request *pb.RangeRequest) ([]*mvccpb.KeyValue, error) {
-	before := c.history.bounds()
-	response, err := ask(deadline, m.Range, request)
+func requestRange(r *pb.RangeRequest) (pairs []*mvccpb.KeyValue, err error) {
+	err = request(func(ctx context.Context, m *member) error { pairs, err = sendRange(ctx, m, r); return err })
+	return pairs, err
+}
+
+func sendRange(ctx context.Context, m *member, request *pb.RangeRequest) ([]*mvccpb.KeyValue, error) {
+	before := known.bounds()
+	response, err := m.Range(ctx, request)
 	if err != nil {
 		w := saw(m, "a range", request.Revision)
-		keepsPast.check(!errors.Is(err, rpctypes.ErrGRPCCompacted) || request.Revision < c.history.bounds().compacting, "%v is refused as compacted", w)
+		keepsPast.check(!errors.Is(err, rpctypes.ErrGRPCCompacted) || request.Revision < known.bounds().compacting, "%v is refused as compacted", w)
 		linearizable.check(!errors.Is(err, rpctypes.ErrGRPCFutureRev) || request.Serializable, "%v is refused as a future one, after %v", w, before.latest)
 		return nil, err
 	}
@@ -140,7 +147,7 @@ func (c *call) sendRange(m *member, deadline time.Duration, request *pb.RangeReq
 	}
 	keepsPast.check(request.Revision == 0 || request.Revision >= before.compacted,
 		"%v has read revision %d after a compaction at %d", w, request.Revision, before.compacted)
-	c.history.answered(before, w, []step{{read: request, wasRead: response}})
+	known.answered(before, w, []step{{read: request, wasRead: response}})
 	return response.Kvs, nil
 }
 

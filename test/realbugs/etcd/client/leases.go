@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
@@ -20,6 +21,8 @@ const (
 var (
 	outlived   = expect.Sometimes("a lease is renewed beyond its first time to live")
 	wasRevoked = expect.Sometimes("a lease is revoked")
+
+	lastLease atomic.Int64 // that was granted
 )
 
 // lease has a key that nobody else writes.
@@ -32,37 +35,35 @@ type lease struct {
 }
 
 // holdLease gets a lease, renews it for a while, and then revokes or abandons it.
-func (c *call) holdLease() {
+func (call) holdLease() {
 	sent := time.Now()
-	grant, err := ask(c.patience, c.anyMember().LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(c.between(1, 5))})
+	grant, _, err := ask((*member).LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(between(1, 5))})
 	if err != nil {
 		return
 	}
 	l := &lease{id: grant.ID, key: fmt.Sprintf("lease/%016x", grant.ID), ttl: time.Duration(grant.TTL) * time.Second * 3 / 4}
-	l.safe, l.through = sent.Add(l.ttl), c.anyMember()
-	put := c.newPut(l.key)
-	put.Lease = l.id
-	if c.sendPut(c.anyMember(), l.ttl/2, put) != nil {
+	l.safe, l.through = sent.Add(l.ttl), anyMember()
+	if request(func(ctx context.Context, m *member) error { return sendPut(ctx, m, l.key, l.id) }) != nil {
 		return
 	}
-	c.lease.Store(l.id)
-	end, period := sent.Add(c.duration(time.Second, 30*time.Second)), c.duration(l.ttl/10, l.ttl/3)
-	for pause := period; time.Now().Before(end) && wait(c.faults, pause); {
+	lastLease.Store(l.id)
+	end, period := sent.Add(duration(time.Second, 30*time.Second)), duration(l.ttl/10, l.ttl/3)
+	for pause := period; time.Now().Before(end) && wait(faults, pause); {
 		pause = period
 		alive, err := l.renew(period)
 		outlived(alive && l.safe.Sub(sent) > 2*l.ttl)
 		switch {
 		case err != nil:
-			pause, l.through = max(period/10, 20*time.Millisecond), c.anyMember()
+			pause, l.through = max(period/10, 20*time.Millisecond), anyMember()
 		case !alive:
-			c.inspect(l, c.patience, true)
+			l.inspect(patience, true)
 			return
-		case c.chance(20):
-			c.inspect(l, period, c.chance(50) && c.saidExpired(l, period))
+		case chance(20):
+			l.inspect(period, false)
 		}
 	}
-	if c.chance(50) {
-		c.revoke(l)
+	if chance(50) {
+		l.revoke()
 	}
 }
 
@@ -88,15 +89,16 @@ func (l *lease) renew(deadline time.Duration) (alive bool, err error) {
 	return response.TTL > 0, nil
 }
 
-func (c *call) saidExpired(l *lease, deadline time.Duration) bool {
-	response, err := ask(deadline, c.anyMember().LeaseTimeToLive, &pb.LeaseTimeToLiveRequest{ID: l.id, Keys: true})
-	return err == nil && response.TTL == -1
-}
-
 // inspect reads the key of a lease, of which a member may just have said that it has expired.
-func (c *call) inspect(l *lease, deadline time.Duration, saidExpired bool) {
+func (l *lease) inspect(deadline time.Duration, saidExpired bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), deadline)
+	defer cancel()
+	if !saidExpired && chance(50) {
+		response, _ := anyMember().LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: l.id, Keys: true}) // nil after an error
+		saidExpired = response.GetTTL() == -1
+	}
 	asked := time.Now()
-	pairs, err := c.sendRange(c.anyMember(), deadline, newRange(span{key: l.key}))
+	pairs, err := sendRange(ctx, anyMember(), newRange(span{key: l.key}))
 	if err != nil {
 		return
 	}
@@ -109,16 +111,16 @@ func (c *call) inspect(l *lease, deadline time.Duration, saidExpired bool) {
 		l.key, gone.Sub(began).Seconds(), l.safe.Add(-l.ttl).Sub(began).Seconds(), l.ttl)
 }
 
-func (c *call) revoke(l *lease) {
-	m := c.anyMember()
-	if _, err := ask(c.deadline(), m.LeaseRevoke, &pb.LeaseRevokeRequest{ID: l.id}); err != nil {
+func (l *lease) revoke() {
+	_, m, err := ask((*member).LeaseRevoke, &pb.LeaseRevokeRequest{ID: l.id})
+	if err != nil {
 		return
 	}
 	wasRevoked(true)
 	at := time.Since(began).Seconds()
-	alive, _ := l.renew(c.patience)
+	alive, _ := l.renew(patience)
 	leaseRevokes.note(!alive, "%s is renewed after %s has revoked it at %.3fs", l.key, m.name, at)
-	pairs, _ := c.sendRange(c.anyMember(), c.patience, newRange(everything))
+	pairs, _ := requestRange(newRange(everything))
 	kept := slices.ContainsFunc(pairs, func(pair *mvccpb.KeyValue) bool { return pair.Lease == l.id })
 	leaseRevokes.note(!kept, "%s has keys after %s has revoked it at %.3fs", l.key, m.name, at)
 }

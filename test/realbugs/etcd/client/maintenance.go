@@ -34,69 +34,71 @@ var (
 	backedUp        = expect.Sometimes("a backup is complete")
 )
 
-func (c *call) compact() {
-	h, m, revision := c.history, c.anyMember(), c.pastRevision()
-	h.mu.Lock()
-	h.compacting = max(h.compacting, revision)
-	h.mu.Unlock()
-	_, err := ask(c.deadline(), m.Compact, &pb.CompactionRequest{Revision: revision, Physical: c.chance(30)})
-	linearizable.check(!errors.Is(err, rpctypes.ErrGRPCFutureRev), "%v is refused as a future one", saw(m, "a compaction", revision))
+func (c call) compact() {
+	known.mu.Lock()
+	known.compacting = max(known.compacting, c.revision)
+	known.mu.Unlock()
+	_, m, err := ask((*member).Compact, &pb.CompactionRequest{Revision: c.revision, Physical: chance(30)})
+	linearizable.check(!errors.Is(err, rpctypes.ErrGRPCFutureRev), "%v is refused as a future one", saw(m, "a compaction", c.revision))
 	if wasCompacted(err == nil); err == nil {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.compacted = max(h.compacted, revision)
+		known.mu.Lock()
+		defer known.mu.Unlock()
+		known.compacted = max(known.compacted, c.revision)
 	}
 }
 
-func (c *call) defragment() {
-	m := c.anyMember()
-	_, err := ask(c.deadline(), m.Defragment, &pb.DefragmentRequest{})
+func (call) defragment() {
+	_, _, err := ask((*member).Defragment, &pb.DefragmentRequest{})
 	wasDefragmented(err == nil)
 }
 
 // alarms numbers the alarms of a run. Each is raised for another member id, so a delayed request cannot affect a later one.
-type alarms struct {
+var alarms struct {
 	last   atomic.Uint64
 	raised atomic.Uint64 // the one that must not be disarmed now
 }
 
 // listAlarms also disarms those that were left behind.
-func (c *call) listAlarms() { _, _ = c.tidyAlarms(c.anyMember(), c.deadline()) }
+func (call) listAlarms() {
+	_ = request(func(ctx context.Context, m *member) error { _, err := tidyAlarms(ctx, m); return err })
+}
 
-func (c *call) tidyAlarms(m *member, deadline time.Duration) ([]*pb.AlarmMember, error) {
-	response, err := ask(deadline, m.Alarm, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})
+func tidyAlarms(ctx context.Context, m *member) ([]*pb.AlarmMember, error) {
+	response, err := m.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})
 	if alarmsListed(err == nil); err != nil {
 		return nil, err
 	}
 	for _, alarm := range response.Alarms {
 		noCorruption.check(alarm.Alarm != pb.AlarmType_CORRUPT, "%s lists %v", m.name, alarm)
-		if alarm.MemberID != c.alarms.raised.Load() {
-			err = errors.Join(err, c.setAlarm(m, pb.AlarmRequest_DEACTIVATE, alarm.MemberID))
+		if alarm.MemberID != alarms.raised.Load() {
+			err = errors.Join(err, setAlarm(pb.AlarmRequest_DEACTIVATE, alarm.MemberID))
 		}
 	}
 	return response.Alarms, err
 }
 
-func (c *call) setAlarm(m *member, action pb.AlarmRequest_AlarmAction, id uint64) error {
-	_, err := ask(c.patience, m.Alarm, &pb.AlarmRequest{Action: action, MemberID: id, Alarm: pb.AlarmType_NOSPACE})
+func setAlarm(action pb.AlarmRequest_AlarmAction, id uint64) error {
+	_, _, err := ask((*member).Alarm, &pb.AlarmRequest{Action: action, MemberID: id, Alarm: pb.AlarmType_NOSPACE})
 	return err
 }
 
-func (c *call) raiseAlarm() {
-	id := c.alarms.last.Add(1)
-	c.alarms.raised.Store(id)
-	if c.setAlarm(c.anyMember(), pb.AlarmRequest_ACTIVATE, id) == nil {
+func (c call) raiseAlarm() {
+	id := alarms.last.Add(1)
+	alarms.raised.Store(id)
+	if setAlarm(pb.AlarmRequest_ACTIVATE, id) == nil {
 		log.Printf("alarm %d is raised", id)
-		wait(c.faults, c.duration(10*time.Millisecond, 2*time.Second))
-		m := c.anyMember()
-		err := c.sendPut(m, c.patience, c.newPut(c.anyKey()))
-		alarmStays.check(err != nil, "%s accepts a put during alarm %d", m.name, id)
-		alarmRefused(errors.Is(err, rpctypes.ErrGRPCNoSpace))
-		listed, err := c.tidyAlarms(m, c.patience)
-		alarmStays.check(err != nil || slices.ContainsFunc(listed, func(a *pb.AlarmMember) bool { return a.MemberID == id }), "%s does not list alarm %d", m.name, id)
+		wait(faults, duration(10*time.Millisecond, 2*time.Second))
+		_ = request(func(ctx context.Context, m *member) error {
+			err := sendPut(ctx, m, keyName(c.key), 0)
+			alarmStays.check(err != nil, "%s accepts a put during alarm %d", m.name, id)
+			alarmRefused(errors.Is(err, rpctypes.ErrGRPCNoSpace))
+			listed, err := tidyAlarms(ctx, m)
+			alarmStays.check(err != nil || slices.ContainsFunc(listed, func(a *pb.AlarmMember) bool { return a.MemberID == id }), "%s does not list alarm %d", m.name, id)
+			return err
+		})
 	}
-	c.alarms.raised.Store(0)
-	for c.setAlarm(c.anyMember(), pb.AlarmRequest_DEACTIVATE, id) != nil && wait(c.faults, 100*time.Millisecond) {
+	alarms.raised.Store(0)
+	for setAlarm(pb.AlarmRequest_DEACTIVATE, id) != nil && wait(faults, 100*time.Millisecond) {
 	}
 }
 
@@ -105,68 +107,65 @@ type hash struct {
 	sum uint32
 }
 
-func (c *call) compareHashes() {
-	revision := c.pastRevision()
-	for _, m := range c.members {
-		_ = c.hash(m, c.deadline(), revision) // a member may be down, behind or compacted
+func (c call) compareHashes() {
+	for _, m := range members { // it may be down, behind or compacted
+		_ = load.Try(func(ctx context.Context) error { return compareHash(ctx, m, c.revision) })
 	}
 }
 
-// hash compares a member's hash with the earlier ones that cover the same revisions.
-func (c *call) hash(m *member, deadline time.Duration, revision int64) error {
-	response, err := ask(deadline, m.HashKV, &pb.HashKVRequest{Revision: revision})
+// compareHash compares a member's hash with the earlier ones that cover the same revisions.
+func compareHash(ctx context.Context, m *member, revision int64) error {
+	response, err := m.HashKV(ctx, &pb.HashKVRequest{Revision: revision})
 	if err != nil {
 		return err
 	}
-	h, covered, got := c.history, [2]int64{revision, response.CompactRevision}, hash{saw(m, "a hash", revision), response.Hash}
+	h, covered, got := known, [2]int64{revision, response.CompactRevision}, hash{saw(m, "a hash", revision), response.Hash}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	known, found := h.hashes[covered]
+	other, found := h.hashes[covered]
 	hashesCompared(found)
-	equalHashes.check(!found || known.sum == got.sum, "%v differs from %v, both compacted at %d", got.witness, known.witness, response.CompactRevision)
+	equalHashes.check(!found || other.sum == got.sum, "%v differs from %v, both compacted at %d", got.witness, other.witness, response.CompactRevision)
 	h.hashes[covered] = got
 	return nil
 }
 
 // status does not judge the leader and the term, which a member reads at different moments.
-func (c *call) status() {
-	m := c.anyMember()
-	if response, err := ask(c.deadline(), m.Status, &pb.StatusRequest{}); err == nil {
-		leaderNamed(response.Leader != 0)
-		c.history.mu.Lock()
-		defer c.history.mu.Unlock()
-		c.history.advance(saw(m, "a status", response.Header.Revision))
+func (call) status() {
+	response, m, err := ask((*member).Status, &pb.StatusRequest{})
+	if leaderNamed(response.GetLeader() != 0); err == nil {
+		known.mu.Lock()
+		defer known.mu.Unlock()
+		known.advance(saw(m, "a status", response.Header.Revision))
 	}
 }
 
-func (c *call) moveLeader() {
-	target, err := ask(c.deadline(), c.anyMember().Status, &pb.StatusRequest{})
+func (call) moveLeader() {
+	target, _, err := ask((*member).Status, &pb.StatusRequest{})
 	if err != nil || target.Leader == target.Header.MemberId {
 		return
 	}
-	for _, m := range c.members { // only the leader accepts it
-		if _, err := ask(c.deadline(), m.MoveLeader, &pb.MoveLeaderRequest{TargetID: target.Header.MemberId}); err == nil {
-			leaderMoved(true)
-			return
-		}
-	}
+	move := &pb.MoveLeaderRequest{TargetID: target.Header.MemberId}
+	leaderMoved(slices.ContainsFunc(members, func(m *member) bool { // only the leader accepts it
+		return load.Try(func(ctx context.Context) error { _, err := m.MoveLeader(ctx, move); return err }) == nil
+	}))
 }
 
 // backUp reads a snapshot of a member, which ends with its SHA-256.
-func (c *call) backUp() {
-	ctx, cancel := context.WithTimeout(context.Background(), c.deadline())
-	defer cancel()
-	m := c.anyMember()
-	stream, err := m.Snapshot(ctx, &pb.SnapshotRequest{})
-	var data []byte
-	for err == nil {
-		var response *pb.SnapshotResponse
-		response, err = stream.Recv()
-		data = append(data, response.GetBlob()...)
-	}
-	if backedUp(errors.Is(err, io.EOF)); stream != nil && errors.Is(err, io.EOF) {
+func (call) backUp() {
+	backedUp(request(func(ctx context.Context, m *member) error {
+		stream, err := m.Snapshot(ctx, &pb.SnapshotRequest{})
+		var data []byte
+		for ; err == nil; load.Stall() {
+			var response *pb.SnapshotResponse
+			response, err = stream.Recv()
+			data = append(data, response.GetBlob()...)
+		}
+		if stream == nil || !errors.Is(err, io.EOF) {
+			return err
+		}
 		end := max(len(data)-sha256.Size, 0)
 		sum := sha256.Sum256(data[:end])
 		wholeBackup.check(bytes.Equal(sum[:], data[end:]), "%s has sent %d bytes", m.name, len(data))
-	}
+		return nil
+	}) == nil)
 }

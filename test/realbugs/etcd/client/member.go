@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
@@ -47,21 +48,30 @@ func dial(address string) *member {
 
 func (m *member) close() { _ = m.connection.Close() } // it only fails if it is closed already
 
-func (c *call) anyMember() *member { return c.members[c.IntN(len(c.members))] }
+func anyMember() *member { return expect.OneOf(members...) }
 
-// deadline draws how long a request may take.
-func (c *call) deadline() time.Duration {
-	if c.chance(c.hasty) {
-		return c.duration(time.Millisecond, c.patience)
-	}
-	return c.patience
+// request is load.Repeat with a member that is drawn for each attempt. Unlike a cancellation, a short deadline is
+// something that the member knows of in advance.
+func request(attempt func(context.Context, *member) error) error {
+	return load.Repeat(func(ctx context.Context) error {
+		deadline := patience
+		if chance(hasty) {
+			deadline = duration(time.Millisecond, patience)
+		}
+		ctx, cancel := context.WithTimeout(ctx, deadline)
+		defer cancel()
+		return attempt(ctx, anyMember())
+	})
 }
 
-// ask sends a request once.
+// ask is request for a single message. It returns the result of the last attempt, and the member that was asked.
 func ask[Request, Response any](
-	deadline time.Duration, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
-) (Response, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), deadline)
-	defer cancel()
-	return method(ctx, request)
+	method func(*member, context.Context, Request, ...grpc.CallOption) (Response, error), message Request,
+) (response Response, asked *member, err error) {
+	err = request(func(ctx context.Context, m *member) error {
+		asked = m
+		response, err = method(m, ctx, message)
+		return err
+	})
+	return response, asked, err
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"math/rand/v2"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -18,33 +20,30 @@ var (
 )
 
 // transact sends a transaction that writes. Each branch begins by reading the compared key, which shows whether it is the right one.
-func (c *call) transact() {
-	compare := c.newCompare()
-	branch := func() []*pb.RequestOp {
-		writes := c.newWrites()
-		if c.chance(20) {
+func (c call) transact() {
+	c.requestTransaction(false, func() []*pb.RequestOp {
+		writes := newWrites()
+		if chance(20) {
 			writes = []*pb.RequestOp{{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: writes}}}}
 		}
-		ops := append([]*pb.RequestOp{rangeOp(span{key: string(compare.Key)}, false)}, writes...)
-		if c.chance(30) {
-			ops = append(ops, rangeOp(c.anySpan(), false))
+		ops := append([]*pb.RequestOp{rangeOp(span{key: keyName(c.key)}, false)}, writes...)
+		if chance(30) {
+			ops = append(ops, rangeOp(spanFrom(rand.N(keys)), false))
 		}
 		return ops
-	}
-	c.sendTransaction(&pb.TxnRequest{Compare: []*pb.Compare{compare}, Success: branch(), Failure: branch()}, false)
+	})
 }
 
 // readTogether sends a transaction that only reads.
-func (c *call) readTogether() {
-	compare, serializable := c.newCompare(), c.chance(30)
-	branch := func() []*pb.RequestOp {
-		ops := []*pb.RequestOp{rangeOp(span{key: string(compare.Key)}, serializable)}
-		for range c.IntN(4) {
-			ops = append(ops, rangeOp(c.anySpan(), serializable))
+func (c call) readTogether() {
+	serializable := chance(30)
+	readTogether(c.requestTransaction(serializable, func() []*pb.RequestOp {
+		ops := []*pb.RequestOp{rangeOp(span{key: keyName(c.key)}, serializable)}
+		for range rand.N(4) {
+			ops = append(ops, rangeOp(spanFrom(rand.N(keys)), serializable))
 		}
 		return ops
-	}
-	readTogether(c.sendTransaction(&pb.TxnRequest{Compare: []*pb.Compare{compare}, Success: branch(), Failure: branch()}, serializable))
+	}))
 }
 
 func rangeOp(s span, serializable bool) *pb.RequestOp {
@@ -54,15 +53,15 @@ func rangeOp(s span, serializable bool) *pb.RequestOp {
 }
 
 // newWrites draws up to four puts and deletes, each of another key.
-func (c *call) newWrites() (ops []*pb.RequestOp) {
-	var keys []string
-	for _, i := range c.Perm(c.keys)[:min(c.keys, c.IntN(5))] {
-		keys = append(keys, keyName(i))
+func newWrites() (ops []*pb.RequestOp) {
+	var names []string
+	for _, i := range rand.Perm(keys)[:min(keys, rand.N(5))] {
+		names = append(names, keyName(i))
 	}
-	value := c.history.newValue(c.valueBytes, keys...)
-	for _, key := range keys {
-		op := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: value, PrevKv: c.chance(30)}}}
-		if c.chance(30) {
+	value := known.newValue(names...)
+	for _, key := range names {
+		op := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: value, PrevKv: chance(30)}}}
+		if chance(30) {
 			op.Request = &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: newDelete(span{key: key})}
 		}
 		ops = append(ops, op)
@@ -71,11 +70,10 @@ func (c *call) newWrites() (ops []*pb.RequestOp) {
 }
 
 // newCompare draws a comparison with what was last seen of a key.
-func (c *call) newCompare() *pb.Compare {
-	key := c.anyKey()
-	last := c.history.lastPair(key)
-	compare := &pb.Compare{Key: []byte(key), Result: pb.Compare_CompareResult(c.IntN(4))}
-	switch c.IntN(4) {
+func newCompare(key string) *pb.Compare {
+	last := known.lastPair(key)
+	compare := &pb.Compare{Key: []byte(key), Result: pb.Compare_CompareResult(rand.N(4))}
+	switch rand.N(4) {
 	case 0:
 		compare.Target, compare.TargetUnion = pb.Compare_MOD, &pb.Compare_ModRevision{ModRevision: last.ModRevision}
 	case 1:
@@ -118,23 +116,26 @@ func holds(compare *pb.Compare, pairs []*mvccpb.KeyValue) bool {
 	}[compare.Result]
 }
 
-// sendTransaction reports whether the transaction was answered.
-func (c *call) sendTransaction(request *pb.TxnRequest, serializable bool) bool {
-	m, before := c.anyMember(), c.history.bounds()
-	response, err := ask(c.deadline(), m.Txn, request)
-	if err != nil {
-		return false
-	}
-	w := saw(m, "a transaction", response.Header.Revision)
-	if serializable {
-		before, w.source = bounds{}, "a serializable transaction"
-	}
-	steps := stepsOf(w, request, response)
-	rightBranch.check(response.Succeeded == holds(request.Compare[0], steps[0].wasRead.Kvs), "%v answers %v with %v", w, request.Compare, response)
-	succeeded(response.Succeeded)
-	failed(!response.Succeeded)
-	c.history.answered(before, w, steps)
-	return true
+// requestTransaction reports whether a transaction was answered. Its attempts have one comparison, but branches of their own.
+func (c call) requestTransaction(serializable bool, branch func() []*pb.RequestOp) bool {
+	compare := newCompare(keyName(c.key))
+	return request(func(ctx context.Context, m *member) error {
+		txn, before := &pb.TxnRequest{Compare: []*pb.Compare{compare}, Success: branch(), Failure: branch()}, known.bounds()
+		response, err := m.Txn(ctx, txn)
+		if err != nil {
+			return err
+		}
+		w := saw(m, "a transaction", response.Header.Revision)
+		if serializable {
+			before, w.source = bounds{}, "a serializable transaction"
+		}
+		steps := stepsOf(w, txn, response)
+		rightBranch.check(response.Succeeded == holds(compare, steps[0].wasRead.Kvs), "%v answers %v with %v", w, compare, response)
+		succeeded(response.Succeeded)
+		failed(!response.Succeeded)
+		known.answered(before, w, steps)
+		return nil
+	}) == nil
 }
 
 func stepsOf(w witness, request *pb.TxnRequest, response *pb.TxnResponse) (steps []step) {

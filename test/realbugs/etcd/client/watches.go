@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -62,86 +63,62 @@ func (w *watcher) wants(c *change) bool {
 	return w.span.has(c.key) && !slices.Contains(w.Filters, filter)
 }
 
-func (c *call) newWatcher(m *member, id int64) *watcher {
-	s, latest := everything, c.history.bounds().latest.revision
-	if c.chance(50) {
-		s = c.anySpan()
+func (c call) newWatcher(m *member, id int64) *watcher {
+	s, latest := everything, known.bounds().latest.revision
+	if chance(50) {
+		s = spanFrom(c.key)
 	}
-	request := &pb.WatchCreateRequest{Key: []byte(s.key), RangeEnd: []byte(s.end), WatchId: id, PrevKv: c.chance(30), ProgressNotify: c.chance(20)}
-	request.StartRevision = []int64{0, c.pastRevision(), latest + int64(c.between(1, 1000))}[c.IntN(3)]
-	if c.chance(10) {
-		request.Filters = append(request.Filters, pb.WatchCreateRequest_FilterType(c.IntN(2)))
+	request := &pb.WatchCreateRequest{Key: []byte(s.key), RangeEnd: []byte(s.end), WatchId: id, PrevKv: chance(30), ProgressNotify: chance(20)}
+	request.StartRevision = expect.OneOf(0, c.revision, latest+int64(between(1, 1000)))
+	if chance(10) {
+		request.Filters = append(request.Filters, pb.WatchCreateRequest_FilterType(rand.N(2)))
 	}
 	return &watcher{WatchCreateRequest: request, span: s, opened: saw(m, "a watch", latest)}
 }
 
-// watch has a stream with a few watches, on a connection of its own. It may read slowly, ask for progress and cancel watches.
-func (c *call) watch() {
-	m := dial(c.anyMember().address)
+// watch has a stream with a few watches, on a connection of its own. It may stop reading, ask for progress and cancel watches.
+func (c call) watch() {
+	m := dial(anyMember().address)
 	defer m.close()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	lifetime := time.AfterFunc(c.duration(200*time.Millisecond, time.Minute), cancel)
+	lifetime := time.AfterFunc(duration(200*time.Millisecond, time.Minute), cancel)
 	stream, err := m.Watch(ctx)
 	if err != nil {
 		return
 	}
 	var watchers []*watcher
-	for i := range int64(c.between(1, 5)) {
+	for i := range int64(between(1, 5)) {
 		watchers = append(watchers, c.newWatcher(m, i+1))
 		if stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: watchers[i].WatchCreateRequest}}) != nil {
 			return
 		}
 	}
-	if c.chance(25) {
-		go c.fork().steer(ctx, stream, len(watchers))
+	if chance(25) {
+		go steer(ctx, stream, len(watchers))
 	}
-	responses := make(chan *pb.WatchResponse)
-	go c.fork().receive(ctx, stream, responses)
-
-	var overdue <-chan time.Time
-	for written := c.written.Done(); written != nil || c.history.awaited(watchers) != ""; {
-		select {
-		case response, open := <-responses:
-			if !open {
-				return
+	defer context.AfterFunc(written, func() {
+		defer cancel()
+		lifetime.Stop()
+		expect.Eventually(string(watchCatchesUp), func(context.Context) error {
+			if ctx.Err() != nil {
+				return nil // the stream has ended
 			}
-			c.history.watched(m, watchers, response)
-		case <-written:
-			lifetime.Stop()
-			written, overdue = nil, time.After(time.Minute)
-		case <-overdue:
-			watchCatchesUp.note(false, "%s", c.history.awaited(watchers))
-			return
-		}
-	}
-}
-
-// receive passes on the responses of a stream. One receiver in three sometimes stops reading while faults strike.
-func (c *call) receive(ctx context.Context, stream pb.Watch_WatchClient, responses chan<- *pb.WatchResponse) {
-	defer close(responses)
-	for slow := c.chance(33); ; {
-		response, err := stream.Recv()
-		if err != nil {
-			return
-		}
-		select {
-		case responses <- response:
-		case <-ctx.Done():
-			return
-		}
-		if slow && c.chance(10) {
-			wait(c.faults, c.duration(10*time.Millisecond, 5*time.Second))
-		}
+			return known.awaited(watchers)
+		})
+	})()
+	for response, err := stream.Recv(); err == nil; response, err = stream.Recv() {
+		known.watched(m, watchers, response)
+		load.Stall()
 	}
 }
 
 // steer asks for progress, and sometimes cancels a watch.
-func (c *call) steer(ctx context.Context, stream pb.Watch_WatchClient, watchers int) {
-	for wait(ctx, c.duration(20*time.Millisecond, 2*time.Second)) && c.faults.Err() == nil {
+func steer(ctx context.Context, stream pb.Watch_WatchClient, watchers int) {
+	for wait(ctx, duration(20*time.Millisecond, 2*time.Second)) && faults.Err() == nil {
 		request := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}}
-		if c.chance(10) {
-			request.RequestUnion = &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: int64(1 + c.IntN(watchers))}}
+		if chance(10) {
+			request.RequestUnion = &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: int64(1 + rand.N(watchers))}}
 		}
 		if stream.Send(request) != nil {
 			return
@@ -249,7 +226,7 @@ func (h *history) missing(w *watcher, first, last int64, got []*change) *change 
 }
 
 // awaited says what one of the watches still has to get, if anything.
-func (h *history) awaited(watchers []*watcher) string {
+func (h *history) awaited(watchers []*watcher) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, w := range watchers {
@@ -257,11 +234,11 @@ func (h *history) awaited(watchers []*watcher) string {
 			continue
 		}
 		if w.next == 0 {
-			return fmt.Sprint(w, " is not created by ", w.opened.member)
+			return fmt.Errorf("%v is not created by %s", w, w.opened.member)
 		}
 		if c := h.missing(w, w.next, h.latest.revision, nil); c != nil {
-			return fmt.Sprint(w, " waits at ", w.opened.member, " for ", c)
+			return fmt.Errorf("%v waits at %s for %v", w, w.opened.member, c)
 		}
 	}
-	return ""
+	return nil
 }

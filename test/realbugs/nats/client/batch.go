@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -25,7 +26,7 @@ func (c *caller) publishBatch(s *stream) error {
 	}
 	s.batches, s.unplaced = append(s.batches, batch), append(s.unplaced, writes...)
 	var ack jetstream.PubAck
-	if err := c.unlocked(func() error { return c.sendBatch(batch, &ack) }); err != nil {
+	if err := c.once(func(ctx context.Context) error { return c.sendBatch(ctx, batch, &ack) }); err != nil {
 		return err
 	}
 	s.unplaced = slices.DeleteFunc(s.unplaced, func(w *write) bool { return slices.Contains(writes, w) })
@@ -36,7 +37,7 @@ func (c *caller) publishBatch(s *stream) error {
 }
 
 // sendBatch waits only for the answer to the last message, which commits the batch.
-func (c *caller) sendBatch(batch []*message, ack *jetstream.PubAck) error {
+func (c *caller) sendBatch(ctx context.Context, batch []*message, ack *jetstream.PubAck) error {
 	numbered := func(i int) *nats.Msg {
 		header := nats.Header{"Nats-Batch-Id": {batch[0].id}, "Nats-Batch-Sequence": {fmt.Sprint(i + 1)}}
 		return &nats.Msg{Subject: batch[i].subject, Data: batch[i].data(), Header: header}
@@ -48,7 +49,7 @@ func (c *caller) sendBatch(batch []*message, ack *jetstream.PubAck) error {
 	}
 	last := numbered(len(batch) - 1)
 	last.Header.Set("Nats-Batch-Commit", "1")
-	reply, err := c.conn.RequestMsg(last, timeout)
+	reply, err := c.conn.RequestMsgWithContext(ctx, last)
 	if err != nil {
 		return err
 	}

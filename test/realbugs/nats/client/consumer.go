@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/nats-io/nats.go/jetstream"
 )
 
 var errNothingFetched = errors.New("the consumer has no message")
 
-func (c *caller) consume(s *stream) error { return c.fetch(s, pick(1, 10), true) }
+func (c *caller) consume(s *stream) error { return c.fetch(s, expect.OneOf(1, 10), true) }
 
 // fetch gets messages from the stream's consumer, and acknowledges them. A sloppy reader rejects or ignores some.
 func (c *caller) fetch(s *stream, most int, sloppy bool) error {
@@ -21,7 +22,8 @@ func (c *caller) fetch(s *stream, most int, sloppy bool) error {
 	}
 	err = errNothingFetched
 	for m := range batch.Messages() {
-		err = c.receive(s, m, began, sloppy && oneIn(5))
+		c.load.Stall()
+		err = c.receive(s, m, began, sloppy && expect.OneIn(5))
 	}
 	return errors.Join(batch.Error(), err)
 }
@@ -43,10 +45,10 @@ func (c *caller) receive(s *stream, m jetstream.Msg, asked time.Time, neglect bo
 	s.check(ackIsFinal, at.consumed.IsZero() || asked.Before(at.consumed) || s.least.Replicas == 1,
 		"number %d, %s, came again after %v", meta.Sequence.Stream, at.id, time.Since(at.consumed))
 	if neglect {
-		return pick(m.Nak, m.InProgress)()
+		return expect.OneOf(m.Nak, m.InProgress)()
 	}
 	at.removable = at.removable || s.config.Retention != jetstream.LimitsPolicy
-	err = c.unlocked(func() error { return m.DoubleAck(background) })
+	err = c.once(m.DoubleAck)
 	if err == nil && at.consumed.IsZero() {
 		at.consumed = time.Now()
 	}

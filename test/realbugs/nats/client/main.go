@@ -4,11 +4,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"log"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
@@ -61,13 +61,13 @@ func main() {
 	}
 	for range w.firstStreams {
 		s := w.drawStream()
-		eventually(canCreate, s.name, func() error { return first.create(s) })
+		eventually(canCreate, s.name, func() error { return first.create(context.Background(), s) })
 	}
-	var callers sync.WaitGroup
+	var callers []*caller
 	for range w.callers {
-		callers.Go(func() { connect(w).work(expect.DuringFaults()) })
+		callers = append(callers, connect(w))
 	}
-	callers.Wait()
+	w.load.Workers(len(callers), func(worker int) { callers[worker].work() })
 	time.Sleep(w.rest)
 	for _, s := range w.streams {
 		first.verify(s)
@@ -76,23 +76,19 @@ func main() {
 	report()
 }
 
-// work makes bursts of requests until the faults are over.
-func (c *caller) work(faults context.Context) {
-	for faults.Err() == nil {
-		for range 1 + rand.N(c.burst) {
-			op, s := c.drawOperation()
-			if faults.Err() != nil {
-				return
-			}
-			err := op.do(c, s)
-			op.succeeds(err == nil)
-			if err != nil && !skipped(err) {
-				break
-			}
+// work makes a burst of requests, which ends at the first error or when the callers go quiet.
+func (c *caller) work() {
+	for left := 1 + rand.N(c.burst); left > 0 && expect.DuringFaults().Err() == nil; left-- {
+		op, s := c.drawOperation()
+		err := op.do(c, s)
+		if op.succeeds(err == nil); err != nil && !errors.Is(err, errSkipped) {
+			return
 		}
-		select {
-		case <-time.After(rand.N(2 * c.pause)):
-		case <-faults.Done():
+		if op == publishing {
+			c.load.FollowUp(func() {
+				_ = c.removeLast(s) // it has noted its outcome
+				left = 0
+			})
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/nats-io/nats.go/jetstream"
 )
 
@@ -23,10 +25,10 @@ type idleConsumer struct {
 func (c *caller) changeConsumers(s *stream) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if i := slices.IndexFunc(s.idle, func(one *idleConsumer) bool { return one.created && !one.doomed }); i >= 0 && oneIn(2) {
+	if i := slices.IndexFunc(s.idle, func(one *idleConsumer) bool { return one.created && !one.doomed }); i >= 0 && expect.OneIn(2) {
 		one := s.idle[i]
 		one.doomed = true
-		err := c.unlocked(func() error { return c.js.DeleteConsumer(background, s.name, one.name) })
+		err := c.repeat(func(ctx context.Context) error { return c.js.DeleteConsumer(ctx, s.name, one.name) })
 		one.gone = err == nil
 		log.Printf("deletion of consumer %s of %s: %s", one.name, s.name, outcome(err))
 		return err
@@ -36,8 +38,8 @@ func (c *caller) changeConsumers(s *stream) error {
 	}
 	one := &idleConsumer{name: fmt.Sprint("idle", len(s.idle)+1)}
 	s.idle = append(s.idle, one)
-	err := c.unlocked(func() error {
-		_, err := c.js.CreateConsumer(background, s.name, jetstream.ConsumerConfig{Durable: one.name})
+	err := c.once(func(ctx context.Context) error {
+		_, err := c.js.CreateConsumer(ctx, s.name, jetstream.ConsumerConfig{Durable: one.name})
 		return err
 	})
 	one.created = err == nil
@@ -47,7 +49,7 @@ func (c *caller) changeConsumers(s *stream) error {
 
 func (c *caller) verifyConsumers(s *stream) {
 	for _, one := range s.idle {
-		lookUp := func() error { _, err := c.js.Consumer(background, s.name, one.name); return err }
+		lookUp := func() error { _, err := c.js.Consumer(context.Background(), s.name, one.name); return err }
 		if one.gone {
 			eventually(consumerStaysDeleted, one.name+" of "+s.name, func() error { return absent(lookUp(), jetstream.ErrConsumerNotFound) })
 		} else if one.created && !one.doomed {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"log"
 
@@ -16,7 +17,7 @@ func (c *caller) createMirror(s *stream) error {
 	}
 	s.mirrored = true
 	config := jetstream.StreamConfig{Name: "MIRROR", Mirror: &jetstream.StreamSource{Name: s.name}, Replicas: drawReplicas()}
-	err := c.unlocked(func() error { _, err := c.js.CreateStream(background, config); return err })
+	err := c.repeat(func(ctx context.Context) error { _, err := c.js.CreateStream(ctx, config); return err })
 	if err == nil {
 		s.mirror = config.Name
 	}
@@ -31,11 +32,11 @@ func (c *caller) verifyMirror(s *stream, original *contents) {
 	}
 	var copied *contents
 	eventually(mirrorFollows, s.mirror, func() error {
-		handle, err := c.js.Stream(background, s.mirror)
+		info, err := c.info(s.mirror)
 		if err != nil {
 			return err
 		}
-		last := handle.CachedInfo().State.LastSeq
+		last := info.State.LastSeq
 		if n := len(original.sequences); n > 0 && last < original.sequences[n-1] && s.config.MaxAge == 0 {
 			return fmt.Errorf("it ends at number %d, and %s at %d", last, s.name, original.sequences[n-1])
 		}

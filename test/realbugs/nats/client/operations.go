@@ -49,7 +49,7 @@ func init() {
 		declare("change the leader of the metadata", 1, func(c *caller, _ *stream) error { return c.stepDownMetadata("") }),
 		declare("create or delete a consumer", 2, (*caller).changeConsumers),
 		declare("mirror a stream", 1, (*caller).createMirror),
-		declare("get a stream's info", 2, func(c *caller, s *stream) error { _, err := c.info(s); return err }),
+		declare("get a stream's info", 2, func(c *caller, s *stream) error { _, err := c.info(s.name); return err }),
 	}
 }
 
@@ -58,10 +58,7 @@ var (
 	keyUpdated = expect.Sometimes("a key is updated at its revision")
 
 	errSkipped = errors.New("the operation does not apply to this stream")
-	background = context.Background() // requests then have the default timeout
 )
-
-func skipped(err error) bool { return errors.Is(err, errSkipped) }
 
 // refused reports whether a request has certainly had no effect.
 func refused(err error) bool {
@@ -69,11 +66,18 @@ func refused(err error) bool {
 		errors.Is(err, nats.ErrReconnectBufExceeded) || errors.Is(err, jetstream.ErrKeyExists)
 }
 
-// unlocked makes a request while other callers go on.
-func (c *caller) unlocked(request func() error) error {
+// once makes a request while other callers go on.
+func (c *caller) once(request func(context.Context) error) error {
 	c.mu.Unlock()
 	defer c.mu.Lock()
-	return request()
+	return c.load.Try(request)
+}
+
+// repeat is like once for a request that does no harm if an attempt that has failed takes effect much later.
+func (c *caller) repeat(request func(context.Context) error) error {
+	c.mu.Unlock()
+	defer c.mu.Lock()
+	return c.load.Repeat(request)
 }
 
 func (c *caller) drawSubject(s *stream) string { return fmt.Sprint(s.prefix, "k", rand.N(c.subjects)) }
@@ -85,7 +89,7 @@ func (c *caller) publish(s *stream, careful bool) error {
 	defer c.mu.Unlock()
 	m := s.newMessage(c.drawSubject(s), c.drawSize())
 	err := c.send(s, m, careful)
-	for tries := 1; careful && s.bucket == "" && tries < 4 && (err != nil || oneIn(4)); tries++ {
+	for tries := 1; careful && s.bucket == "" && tries < 4 && (err != nil || expect.OneIn(4)); tries++ {
 		err = c.send(s, m, careful)
 	}
 	return err
@@ -107,16 +111,16 @@ func (c *caller) send(s *stream, m *message, careful bool) error {
 	s.unplaced = append(s.unplaced, w)
 	m.sent++
 	ack := &jetstream.PubAck{}
-	err := c.unlocked(func() (err error) {
+	err := c.once(func(ctx context.Context) (err error) {
 		switch {
 		case conditional:
-			ack.Sequence, err = s.kv.Update(background, key, m.data(), expected)
+			ack.Sequence, err = s.kv.Update(ctx, key, m.data(), expected)
 		case s.bucket != "":
-			ack.Sequence, err = s.kv.Put(background, key, m.data())
+			ack.Sequence, err = s.kv.Put(ctx, key, m.data())
 		case careful:
-			ack, err = c.js.Publish(background, m.subject, m.data(), jetstream.WithMsgID(m.id))
+			ack, err = c.js.Publish(ctx, m.subject, m.data(), jetstream.WithMsgID(m.id))
 		default:
-			ack, err = c.js.Publish(background, m.subject, m.data())
+			ack, err = c.js.Publish(ctx, m.subject, m.data())
 		}
 		return err
 	})
@@ -144,17 +148,17 @@ func (c *caller) get(s *stream) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sequence, subject := 1+rand.N(s.highest+1), c.drawSubject(s)
-	m := &jetstream.RawStreamMsg{}
-	err := c.unlocked(func() (err error) {
+	var m *jetstream.RawStreamMsg
+	err := c.repeat(func(ctx context.Context) (err error) {
 		switch {
-		case oneIn(2):
-			m, err = s.handle.GetMsg(background, sequence)
+		case expect.OneIn(2):
+			m, err = s.handle.GetMsg(ctx, sequence)
 		case s.bucket == "":
-			m, err = s.handle.GetLastMsgForSubject(background, subject)
+			m, err = s.handle.GetLastMsgForSubject(ctx, subject)
 		default:
 			var entry jetstream.KeyValueEntry
-			if entry, err = s.kv.Get(background, subject[len(s.prefix):]); err == nil {
-				m.Sequence, m.Subject, m.Data = entry.Revision(), subject, entry.Value()
+			if entry, err = s.kv.Get(ctx, subject[len(s.prefix):]); err == nil {
+				m = &jetstream.RawStreamMsg{Sequence: entry.Revision(), Subject: subject, Data: entry.Value()}
 			}
 		}
 		return err
@@ -176,20 +180,37 @@ func (c *caller) deleteMessage(s *stream) error {
 	if len(left) == 0 {
 		return errSkipped
 	}
-	sequence := pick(pick(left...), pick(left...), left[0], left[len(left)-1])
+	return c.remove(s, expect.OneOf(expect.OneOf(left...), expect.OneOf(left...), left[0], left[len(left)-1]))
+}
+
+func (c *caller) remove(s *stream, sequence uint64) error {
 	at := s.slots[sequence]
 	at.removable = true
-	remove := pick(s.handle.DeleteMsg, s.handle.DeleteMsg, s.handle.SecureDeleteMsg)
-	err := c.unlocked(func() error { return remove(background, sequence) })
-	at.deleted = err == nil
+	remove := expect.OneOf(s.handle.DeleteMsg, s.handle.DeleteMsg, s.handle.SecureDeleteMsg)
+	err := c.repeat(func(ctx context.Context) error { return remove(ctx, sequence) })
+	at.deleted = at.deleted || err == nil
 	return err
+}
+
+// removeLast removes the last message that was acknowledged: alone, with its subject, or with all before it.
+func (c *caller) removeLast(s *stream) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case s.bucket != "" || expect.OneIn(3):
+		return c.sendPurge(s, purge{subject: s.slots[s.highest].subject})
+	case expect.OneIn(2):
+		return c.sendPurge(s, purge{below: s.highest + 1})
+	default:
+		return c.remove(s, s.highest)
+	}
 }
 
 // markKey deletes or purges a key, which writes a message whose number the client is not told.
 func (c *caller) markKey(s *stream, subject string, mark func(context.Context, string, ...jetstream.KVDeleteOpt) error) error {
 	w := &write{subject: subject}
 	s.unplaced = append(s.unplaced, w)
-	err := c.unlocked(func() error { return mark(background, subject[len(s.prefix):]) })
+	err := c.once(func(ctx context.Context) error { return mark(ctx, subject[len(s.prefix):]) })
 	if err == nil || refused(err) {
 		w.ended = time.Now()
 	}
@@ -197,34 +218,40 @@ func (c *caller) markKey(s *stream, subject string, mark func(context.Context, s
 }
 
 // purge purges a stream or one subject: completely, below a sequence number, or but for the last messages.
-func (c *caller) purge(s *stream) (err error) {
+func (c *caller) purge(s *stream) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := &purge{began: time.Now()}
-	s.purges = append(s.purges, p)
-	var options []jetstream.StreamPurgeOpt
-	if s.bucket != "" || oneIn(3) {
+	var p purge
+	if s.bucket != "" || expect.OneIn(3) {
 		p.subject = c.drawSubject(s)
-		options = append(options, jetstream.WithPurgeSubject(p.subject))
 	}
 	switch kind := rand.N(4); {
 	case s.bucket != "":
 	case kind == 0 && s.highest > 0:
 		p.below = 2 + rand.N(s.highest)
-		options = append(options, jetstream.WithPurgeSequence(p.below))
 	case kind == 1:
-		p.keep = pick[uint64](1, 10)
-		options = append(options, jetstream.WithPurgeKeep(p.keep))
+		p.keep = expect.OneOf[uint64](1, 10)
 	}
+	// Each attempt is a purge of its own, because one without an answer may take effect after the others.
+	return c.load.Repeat(func(context.Context) error { return c.sendPurge(s, p) })
+}
+
+func (c *caller) sendPurge(s *stream, p purge) (err error) {
+	p.began, s.purges = time.Now(), append(s.purges, &p)
 	if s.bucket != "" {
 		err = c.markKey(s, p.subject, s.kv.Purge)
 	} else {
-		err = c.unlocked(func() error { return s.handle.Purge(background, options...) })
+		err = c.once(func(ctx context.Context) error {
+			return s.handle.Purge(ctx, func(r *jetstream.StreamPurgeRequest) error {
+				r.Subject, r.Sequence, r.Keep = p.subject, p.below, p.keep
+				return nil
+			})
+		})
 	}
 	if err == nil {
 		p.ended = time.Now()
 	} else if refused(err) {
-		s.purges = slices.DeleteFunc(s.purges, func(other *purge) bool { return other == p })
+		s.purges = slices.DeleteFunc(s.purges, func(other *purge) bool { return other == &p })
 	}
 	log.Printf("purge of %s, subject %q, below %d, keeping %d: %v", s.name, p.subject, p.below, p.keep, outcome(err))
 	return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log"
@@ -12,131 +13,84 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// promise is something that JetStream promises. One that is broken often breaks later ones, too, so they are reported
-// in this order.
-type promise int
+// promise is something that JetStream promises.
+type promise struct{ name, breach string }
 
-const (
-	streamStays promise = iota
-	replicasAgree
-	replicasComplete
-	freshSequence
-	messageStays
-	oneMessage
-	wasPublished
-	batchIsAtomic
-	staysRemoved
-	streamStaysDeleted
-	consumerStays
-	consumerStaysDeleted
-	storedOnce
-	revisionCompared
-	withinLimits
-	infoAgrees
-	ackIsFinal
-	canCreate
-	canPublish
-	canRead
-	replicaRecovers
-	allDelivered
-	mirrorFollows
-	sameRemovals
-	sameLimits
-	promises
+// A promise that is broken often breaks later ones, too, so they are reported in this order.
+var (
+	streamStays          = promised("a stream exists until it is deleted")
+	replicasAgree        = promised("all replicas have the same message under a sequence number")
+	replicasComplete     = promised("no replica lacks a message that another has")
+	freshSequence        = promised("a stream never reuses a sequence number")
+	messageStays         = promised("an acknowledged message stays in its stream")
+	oneMessage           = promised("all readers get the same message for a sequence number")
+	wasPublished         = promised("a stored message is one that was published and not refused")
+	batchIsAtomic        = promised("a batch is stored completely or not at all")
+	staysRemoved         = promised("a deleted or purged message does not return")
+	streamStaysDeleted   = promised("a deleted stream does not return")
+	consumerStays        = promised("a durable consumer exists until it is deleted")
+	consumerStaysDeleted = promised("a deleted consumer does not return")
+	storedOnce           = promised("a message with an id is stored once")
+	revisionCompared     = promised("an update of a key succeeds only at the expected revision")
+	withinLimits         = promised("a stream keeps its limits")
+	infoAgrees           = promised("a stream's info agrees with its messages")
+	ackIsFinal           = promised("a replicated consumer does not deliver a message after it has confirmed its acknowledgement")
+	canCreate            = promised("a stream can be created after the faults")
+	canPublish           = promised("a stream accepts messages after the faults")
+	canRead              = promised("a stream can be read after the faults")
+	replicaRecovers      = promised("every replica recovers after the faults")
+	allDelivered         = promised("a consumer gets every message")
+	mirrorFollows        = promised("a mirror gets every message of its stream")
+	sameRemovals         = promised("all replicas remove the same messages")
+	sameLimits           = promised("all replicas remove the same messages when limits change")
 )
 
-var names = [promises]string{
-	streamStays:          "a stream exists until it is deleted",
-	replicasAgree:        "all replicas have the same message under a sequence number",
-	replicasComplete:     "no replica lacks a message that another has",
-	batchIsAtomic:        "a batch is stored completely or not at all",
-	consumerStays:        "a durable consumer exists until it is deleted",
-	consumerStaysDeleted: "a deleted consumer does not return",
-	mirrorFollows:        "a mirror gets every message of its stream",
-	sameRemovals:         "all replicas remove the same messages",
-	sameLimits:           "all replicas remove the same messages when limits change",
-	freshSequence:        "a stream never reuses a sequence number",
-	messageStays:         "an acknowledged message stays in its stream",
-	oneMessage:           "all readers get the same message for a sequence number",
-	wasPublished:         "a stored message is one that was published and not refused",
-	staysRemoved:         "a deleted or purged message does not return",
-	streamStaysDeleted:   "a deleted stream does not return",
-	storedOnce:           "a message with an id is stored once",
-	revisionCompared:     "an update of a key succeeds only at the expected revision",
-	withinLimits:         "a stream keeps its limits",
-	infoAgrees:           "a stream's info agrees with its messages",
-	ackIsFinal:           "a replicated consumer does not deliver a message after it has confirmed its acknowledgement",
-	canCreate:            "a stream can be created after the faults",
-	canPublish:           "a stream accepts messages after the faults",
-	canRead:              "a stream can be read after the faults",
-	replicaRecovers:      "every replica recovers after the faults",
-	allDelivered:         "a consumer gets every message",
+var (
+	promises []*promise
+	breaches sync.Mutex
+)
+
+func promised(name string) *promise {
+	promises = append(promises, &promise{name: name})
+	return promises[len(promises)-1]
 }
 
-// verdicts has the first breach of each promise.
-var verdicts struct {
-	sync.Mutex
-	breach [promises]string
-}
-
-// check notes a breach unless the condition holds.
-func (p promise) check(holds bool, format string, args ...any) {
-	if holds {
-		return
-	}
-	verdicts.Lock()
-	defer verdicts.Unlock()
-	if verdicts.breach[p] == "" {
-		verdicts.breach[p] = fmt.Sprintf(format, args...)
-		log.Printf("error: not true that %s: %s", names[p], verdicts.breach[p])
+// check notes the first breach of a promise.
+func (p *promise) check(holds bool, format string, args ...any) {
+	breaches.Lock()
+	defer breaches.Unlock()
+	if !holds && p.breach == "" {
+		p.breach = fmt.Sprintf(format, args...)
+		log.Printf("error: not true that %s: %s", p.name, p.breach)
 	}
 }
 
-// report fails the run for each breach. The names say under which conditions the promise was made: without
-// sync_interval: always, NATS says that a power loss may take recent messages.
+// report fails the run for each breach, when all callers have ended. The details name the settings, because NATS says
+// that a power loss may take recent messages unless sync_interval is always.
 func report() {
-	conditions := ""
-	if *syncing != "always" {
-		conditions += ", also with periodic syncs"
-	}
-	if damaged() {
-		conditions += ", also with damage on a minority"
-	}
-	verdicts.Lock()
-	defer verdicts.Unlock()
-	for p, breach := range verdicts.breach {
-		expect.Always(breach == "", names[p]+conditions, breach)
+	for _, p := range promises {
+		expect.Always(p.breach == "", p.name, p.breach, fmt.Sprintf("(sync_interval: %s, damage: %v)", *syncing, damaged()))
 	}
 }
 
-// patience is how long anything may take once the faults are over. Servers need up to 90 s to give up a silent route.
-const patience = 3 * time.Minute
-
-// retry calls try until it succeeds, or has failed for some time without faults.
-func retry(limit time.Duration, try func() error) error {
-	since := time.Now()
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 4*time.Second) {
-		err := try()
-		if expect.DuringFaults().Err() == nil {
-			since = time.Now()
+// eventually is expect.Eventually, but ends the client if that fails. A stream that stays unknown breaks another promise,
+// which is certain sooner: servers need up to 90 s to give up a silent route. Each request has a timeout of its own.
+func eventually(p *promise, what string, attempt func() error) {
+	lastKnown, lost := time.Now(), false
+	held := expect.Eventually(p.name, func(context.Context) error {
+		err := attempt()
+		if !errors.Is(err, jetstream.ErrStreamNotFound) || expect.DuringFaults().Err() == nil {
+			lastKnown = time.Now()
 		}
-		if err == nil || time.Since(since) > limit {
-			return err
+		lost = time.Since(lastKnown) > 2*time.Minute
+		streamStays.check(!lost, "%s: %v", what, err)
+		if err == nil || lost {
+			return nil
 		}
-		time.Sleep(pause)
+		return fmt.Errorf("%s: %w", what, err)
+	})
+	if !held || lost {
+		report()
+		os.Exit(0)
 	}
-}
-
-// eventually ends the client with a breach of the promise if try never succeeds.
-func eventually(p promise, what string, try func() error) {
-	err := retry(patience, try)
-	if err == nil {
-		return
-	}
-	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		p = streamStays
-	}
-	p.check(false, "%s, after %v: %v", what, patience, err)
-	report()
-	os.Exit(0)
 }

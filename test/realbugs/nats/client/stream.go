@@ -96,7 +96,7 @@ func (s *stream) allow(c jetstream.StreamConfig) {
 }
 
 // check is promise.check for a stream that is meant to last.
-func (s *stream) check(p promise, holds bool, format string, args ...any) {
+func (s *stream) check(p *promise, holds bool, format string, args ...any) {
 	if !holds && !s.doomed {
 		p.check(false, "%s: %s", s.name, fmt.Sprintf(format, args...))
 	}

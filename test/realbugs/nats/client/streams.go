@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"log"
@@ -11,20 +12,20 @@ import (
 )
 
 // create creates a stream or a bucket, with its consumer if the run consumes. Only then do callers use it.
-func (c *caller) create(s *stream) (err error) {
+func (c *caller) create(ctx context.Context, s *stream) (err error) {
 	if s.bucket != "" {
-		s.kv, err = c.js.CreateKeyValue(background, jetstream.KeyValueConfig{
+		s.kv, err = c.js.CreateKeyValue(ctx, jetstream.KeyValueConfig{
 			Bucket: s.bucket, Replicas: s.config.Replicas, History: uint8(s.config.MaxMsgsPerSubject),
 			Compression: s.config.Compression != jetstream.NoCompression,
 		})
 		if err == nil {
-			s.handle, err = c.js.Stream(background, s.name)
+			s.handle, err = c.js.Stream(ctx, s.name)
 		}
 	} else {
-		s.handle, err = c.js.CreateStream(background, s.config)
+		s.handle, err = c.js.CreateStream(ctx, s.config)
 	}
 	if err == nil && slices.Contains(c.mix, consuming) {
-		s.consumer, err = s.handle.CreateConsumer(background, jetstream.ConsumerConfig{Durable: "reader", AckWait: 5 * time.Second})
+		s.consumer, err = s.handle.CreateConsumer(ctx, jetstream.ConsumerConfig{Durable: "reader", AckWait: 5 * time.Second})
 	}
 	if err != nil {
 		s.doubt = s.doubt || !refused(err)
@@ -49,7 +50,8 @@ func (c *caller) createAnother(*stream) error {
 	if full {
 		return errSkipped
 	}
-	return c.create(c.drawStream())
+	s := c.drawStream()
+	return c.load.Repeat(func(ctx context.Context) error { return c.create(ctx, s) })
 }
 
 // deleteStream deletes a stream other than the first.
@@ -60,7 +62,7 @@ func (c *caller) deleteStream(s *stream) error {
 		return errSkipped
 	}
 	s.doomed = true
-	err := c.unlocked(func() error { return c.js.DeleteStream(background, s.name) })
+	err := c.repeat(func(ctx context.Context) error { return c.js.DeleteStream(ctx, s.name) })
 	s.gone = err == nil
 	log.Printf("deletion of %s: %s", s.name, outcome(err))
 	return err
@@ -82,7 +84,7 @@ func (c *caller) update(s *stream, change func(*jetstream.StreamConfig)) error {
 	change(&config)
 	s.allow(config)
 	s.updated = true
-	err := c.unlocked(func() error { _, err := c.js.UpdateStream(background, config); return err })
+	err := c.repeat(func(ctx context.Context) error { _, err := c.js.UpdateStream(ctx, config); return err })
 	log.Printf("update of %s to %s: %s", s.name, describe(config), outcome(err))
 	return err
 }
@@ -93,11 +95,13 @@ func (c *caller) request(subject string, body, answer any) error {
 	if err != nil {
 		return err
 	}
-	reply, err := c.conn.Request("$JS.API."+subject, data, timeout)
-	if err != nil {
-		return err
-	}
-	return decode(reply.Data, answer)
+	return c.load.Try(func(ctx context.Context) error {
+		reply, err := c.conn.RequestWithContext(ctx, "$JS.API."+subject, data)
+		if err != nil {
+			return err
+		}
+		return decode(reply.Data, answer)
+	})
 }
 
 // decode returns the error in a reply of JetStream, or fills in the answer unless that is nil.
@@ -127,10 +131,7 @@ func prefer(server string) map[string]any {
 	return map[string]any{"placement": map[string]string{"preferred": server}}
 }
 
-func (c *caller) info(s *stream) (*jetstream.StreamInfo, error) {
-	handle, err := c.js.Stream(background, s.name)
-	if err != nil {
-		return nil, err
-	}
-	return handle.CachedInfo(), nil
+func (c *caller) info(name string) (info *jetstream.StreamInfo, err error) {
+	err = c.request("STREAM.INFO."+name, struct{}{}, &info)
+	return info, err
 }

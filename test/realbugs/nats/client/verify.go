@@ -34,7 +34,7 @@ func (c *caller) verify(s *stream) {
 		c.verifyDeletion(s)
 		return
 	}
-	eventually(canRead, s.name, func() error { _, err := c.info(s); return err })
+	eventually(canRead, s.name, func() error { _, err := c.info(s.name); return err })
 	// Once this is acknowledged, every earlier request has taken effect or never will.
 	eventually(canPublish, s.name, func() error {
 		c.mu.Lock()
@@ -67,9 +67,13 @@ func (c *caller) verify(s *stream) {
 func onReplica(what string, try func() error) bool {
 	if !damaged() {
 		eventually(replicaRecovers, what, try)
-	} else if err := retry(10*time.Second, try); err != nil {
-		log.Printf("%s is not checked: %v", what, err)
-		return false
+		return true
+	}
+	for end := time.Now().Add(10 * time.Second); try() != nil; time.Sleep(time.Second) {
+		if time.Now().After(end) {
+			log.Printf("%s is not checked", what)
+			return false
+		}
 	}
 	return true
 }
@@ -79,7 +83,7 @@ func (c *caller) verifyDeletion(s *stream) {
 		return
 	}
 	eventually(streamStaysDeleted, s.name, func() error {
-		_, err := c.info(s)
+		_, err := c.info(s.name)
 		return absent(err, jetstream.ErrStreamNotFound)
 	})
 }
@@ -98,7 +102,7 @@ func replicas(info *jetstream.StreamInfo) []string {
 
 // readReplica makes a server the leader and reads the stream. It returns nil if the stream has left that server.
 func (c *caller) readReplica(s *stream, server string) (*contents, error) {
-	info, err := c.info(s)
+	info, err := c.info(s.name)
 	if err != nil || !slices.Contains(replicas(info), server) {
 		return nil, err
 	}
@@ -114,11 +118,10 @@ func (c *caller) readReplica(s *stream, server string) (*contents, error) {
 
 // readAll reads the messages of s from the leader of the named stream, which is s or its mirror.
 func (c *caller) readAll(s *stream, name string) (*contents, error) {
-	handle, err := c.js.Stream(background, name)
+	info, err := c.info(name)
 	if err != nil {
 		return nil, err
 	}
-	info := handle.CachedInfo()
 	all := &contents{server: replicas(info)[0], info: info, messages: map[uint64]stored{}}
 	if all.server == "" {
 		return nil, errors.New("the stream has no leader")

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,21 +17,19 @@ var (
 	paused    = expect.Sometimes("a topic or a channel is paused or resumed")
 	usedSpare = expect.Sometimes("a channel is created, emptied or deleted")
 	restarted = expect.Sometimes("nsqd has started again")
-
-	web = http.Client{Timeout: 2 * time.Second}
 )
 
 // request calls the HTTP interface. The channel may be "".
-func request(method, path, topic, channel string, body []byte) ([]byte, error) {
+func request(ctx context.Context, method, path, topic, channel string, body []byte) ([]byte, error) {
 	query := url.Values{"topic": {topic}, "format": {"json"}}
 	if channel != "" {
 		query.Set("channel", channel)
 	}
-	r, err := http.NewRequest(method, fmt.Sprintf("http://%s:4151%s?%s", *host, path, query.Encode()), bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("http://%s:4151%s?%s", *host, path, query.Encode()), bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	response, err := web.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return nil, err
 	}
@@ -41,23 +40,26 @@ func request(method, path, topic, channel string, body []byte) ([]byte, error) {
 	return answer, errors.Join(err, response.Body.Close())
 }
 
+// post makes a request that may be repeated.
 func post(path, topic, channel string) error {
-	_, err := request(http.MethodPost, path, topic, channel, nil)
-	return err
+	return load.Repeat(func(ctx context.Context) error {
+		_, err := request(ctx, http.MethodPost, path, topic, channel, nil)
+		return err
+	})
 }
 
-func pauseOrResume() {
-	t, verb := oneOf(topics...), oneOf("pause", "unpause", "unpause")
-	paused(oneOf(
-		func() error { return post("/topic/"+verb, t.name, "") },
-		func() error { return post("/channel/"+verb, t.name, oneOf(t.channels...).name) },
-	)() == nil)
+func pauseOrResume(t *topic) {
+	if verb := expect.OneOf("pause", "unpause", "unpause"); expect.OneIn(2) {
+		paused(post("/topic/"+verb, t.name, "") == nil)
+	} else {
+		paused(post("/channel/"+verb, t.name, expect.OneOf(t.channels...).name) == nil)
+	}
 }
 
 // useSpareChannel changes a channel that nobody consumes, which must not disturb the others.
-func useSpareChannel() {
-	if t := oneOf(topics...); !t.buffers {
-		usedSpare(post("/channel/"+oneOf("create", "empty", "delete"), t.name, oneOf("spare", "spare#ephemeral")) == nil)
+func useSpareChannel(t *topic) {
+	if !t.buffers {
+		usedSpare(post("/channel/"+expect.OneOf("create", "empty", "delete"), t.name, expect.OneOf("spare", "spare#ephemeral")) == nil)
 	}
 }
 
@@ -67,16 +69,23 @@ type watcher struct {
 	since  time.Time // whatever began later has reached the process that has the marker
 }
 
-func (w *watcher) look() error {
+// watch goes on while the workers are quiet, because a restart that is noticed late excuses more losses.
+func (w *watcher) watch() {
+	for ; expect.DuringFaults().Err() == nil; time.Sleep(200 * time.Millisecond) {
+		_ = load.Try(w.look) // nsqd may be down
+	}
+}
+
+func (w *watcher) look(ctx context.Context) error {
 	if w.marker != "" {
-		stats, err := request(http.MethodGet, "/stats", w.marker, "", nil)
+		stats, err := request(ctx, http.MethodGet, "/stats", w.marker, "", nil)
 		if err != nil || bytes.Contains(stats, []byte(w.marker)) {
 			return err
 		}
 		restarted(true)
 	}
 	marker := fmt.Sprintf("marker-%d#ephemeral", time.Now().UnixNano())
-	err := post("/topic/create", marker, "")
+	_, err := request(ctx, http.MethodPost, "/topic/create", marker, "", nil)
 	if err == nil {
 		w.marker, w.since = marker, time.Now()
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -54,7 +55,7 @@ func (c *channel) subscribe(config *nsq.Config) (*nsq.Consumer, error) {
 	return consumer, nil
 }
 
-func (c *channel) consumeForAWhile() {
+func (c *channel) consumeForAWhile(int) {
 	if consumer, err := c.subscribe(newConfig()); err == nil {
 		select {
 		case <-time.After(rand.N(10 * time.Second)):
@@ -62,17 +63,19 @@ func (c *channel) consumeForAWhile() {
 		}
 		consumer.Stop()
 	}
+	time.Sleep(expect.OneOf(0, rand.N(4*time.Second)))
 }
 
 func (c *channel) handle(delivery *nsq.Message) error {
 	delivery.DisableAutoResponse()
+	load.Stall() // the connection is not read meanwhile
 	redelivered(delivery.Attempts > 1)
 	c.topic.mu.Lock()
 	m := c.topic.byBody[string(delivery.Body)]
 	c.topic.mu.Unlock()
 	expect.Always(m != nil, "a message is delivered as it was published", fmt.Sprintf("%s of %s has %.60q", c.name, c.topic.name, delivery.Body))
-	if len(hesitations) > 0 && expect.DuringFaults().Err() == nil && rand.N(8) == 0 {
-		oneOf(hesitations...)(delivery)
+	if len(hesitations) > 0 && expect.DuringFaults().Err() == nil && expect.OneIn(8) {
+		expect.OneOf(hesitations...)(delivery)
 		return nil
 	}
 	c.topic.mu.Lock()
@@ -84,7 +87,7 @@ func (c *channel) handle(delivery *nsq.Message) error {
 }
 
 func requeue(delivery *nsq.Message) {
-	delivery.RequeueWithoutBackoff(oneOf(0, rand.N(2*time.Second)))
+	delivery.RequeueWithoutBackoff(expect.OneOf(0, rand.N(2*time.Second)))
 	requeued(true)
 }
 
@@ -100,49 +103,40 @@ func ignore(delivery *nsq.Message) {
 }
 
 // drain consumes what is left, and checks that nothing is missing that NSQ promises to deliver.
-func (c *channel) drain(process *watcher) {
+func (c *channel) drain(runningSince time.Time) {
 	config := newConfig()
 	config.MaxInFlight = 200
-	eventually("nsqd accepts consumers", func() error {
+	expect.Eventually("nsqd accepts consumers", func(context.Context) error {
 		_, err := c.subscribe(config)
 		return err
 	})
-	var recent, old []int
-	waits := 0
-	_ = retry(func() error { // the checks below say what is missing
-		if waits++; waits%20 == 1 { // a request to pause may arrive late
+	for i, promise := range []string{"a running nsqd delivers every message", "a message on disk survives a restart"} {
+		expect.Eventually(promise, func(context.Context) error {
+			// A request to pause may arrive late. If these fail, messages stay missing.
 			_ = errors.Join(post("/topic/unpause", c.topic.name, ""), post("/channel/unpause", c.topic.name, c.name))
-		}
-		if recent, old = c.missing(process.since); len(recent)+len(old) > 0 {
-			return errors.New("messages are missing")
-		}
-		return nil
-	})
-	expect.Always(len(recent) == 0, "a running nsqd delivers every message", c.describe(recent))
-	expect.Always(len(old) == 0, "a message on disk survives a restart", c.describe(old))
+			return c.missing(runningSince, i == 0)
+		})
+	}
 }
 
-// missing returns the numbers of the messages that are still due: those that the running process has acknowledged, and
-// older ones that were never only in memory.
-func (c *channel) missing(runningSince time.Time) (recent, old []int) {
+// missing returns an error if messages are still due: either the recent ones, which the running process has
+// acknowledged, or the older ones that were never only in memory.
+func (c *channel) missing(runningSince time.Time, recent bool) error {
 	c.topic.mu.Lock()
 	defer c.topic.mu.Unlock()
 	onDisk := *memQueueSize == 0 && c.firstConsumed.After(runningSince)
+	var due []int
 	for _, m := range c.topic.messages {
-		isRecent := m.sent.After(runningSince)
 		switch {
-		case !m.acknowledged, !isRecent && (!onDisk || m.deferred):
+		case !m.acknowledged, m.sent.After(runningSince) != recent, !recent && (!onDisk || m.deferred):
 		case c.finished[m]:
 			survived(runningSince.Sub(m.sent) > time.Second)
-		case isRecent:
-			recent = append(recent, m.number)
 		default:
-			old = append(old, m.number)
+			due = append(due, m.number)
 		}
 	}
-	return recent, old
-}
-
-func (c *channel) describe(missing []int) string {
-	return fmt.Sprintf("%s of %s misses %d, beginning with %v", c.name, c.topic.name, len(missing), missing[:min(len(missing), 5)])
+	if len(due) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s of %s misses %d, beginning with %v", c.name, c.topic.name, len(due), due[:min(len(due), 5)])
 }

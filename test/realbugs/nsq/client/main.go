@@ -6,90 +6,62 @@
 package main
 
 import (
+	"context"
 	"flag"
 	"fmt"
-	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
 )
 
-// patience is how long the channels may take to deliver everything after the faults.
-const patience = time.Minute
-
 var (
 	host         = flag.String("host", "localhost", "`name` of the machine with nsqd")
 	memQueueSize = flag.Int("mem-queue-size", 10000, "the setting of nsqd")
 
-	topics     []*topic
-	maxPadding = oneOf(10, 200, 200, 3000)
+	load         = expect.NewLoad(expect.OneOf(40*time.Millisecond, 200*time.Millisecond, 500*time.Millisecond), 2*time.Second)
+	usualPadding = expect.OneOf(10, 200, 200, 3000)
 )
 
 func main() {
 	flag.Parse()
-	for i := range oneOf(1, 1, 3) {
+	var topics []*topic
+	for i := range load.Keys(expect.OneOf(1, 1, 3), 8) {
 		topics = append(topics, newTopic(fmt.Sprint("topic-", i)))
 	}
 	var group sync.WaitGroup
 	var process watcher
-	group.Go(func() { repeat([]func(){func() { _ = process.look() }}, 400*time.Millisecond) }) // nsqd may be down
-	pause := oneOf(40*time.Millisecond, 200*time.Millisecond, time.Second)
+	group.Go(process.watch)
+	for _, t := range topics {
+		for _, c := range t.channels {
+			group.Go(func() { load.Workers(c.consumers, c.consumeForAWhile) })
+		}
+	}
 	ways := append(someOf((*producer).publishMany, (*producer).publishDeferred, (*producer).publishOverHTTP), (*producer).publish)
-	for range oneOf(1, 2, 4) {
-		p := newProducer()
-		group.Go(func() { repeat([]func(){func() { oneOf(ways...)(p, oneOf(topics...)) }}, pause) })
-	}
-	group.Go(func() { repeat(someOf(pauseOrResume, useSpareChannel), oneOf(time.Second, 4*time.Second)) })
+	administration, rarity := someOf(pauseOrResume, useSpareChannel), expect.OneOf(10, 40)
+	producers := make([]producer, expect.OneOf(1, 2, 4))
+	load.Workers(len(producers), func(worker int) {
+		t := expect.OneOf(topics...)
+		expect.OneOf(ways...)(&producers[worker], t)
+		load.FollowUp(func() { expect.OneOf(pauseOrResume, useSpareChannel)(t) })
+		if len(administration) > 0 && expect.OneIn(rarity) {
+			expect.OneOf(administration...)(t)
+		}
+	})
+	group.Wait()
+
+	expect.Eventually("nsqd answers", process.look)
 	for _, t := range topics {
+		expect.Eventually("nsqd accepts messages", func(context.Context) error { return new(producer).send(t, 1, 0) })
 		for _, c := range t.channels {
-			for range c.consumers {
-				group.Go(func() { repeat([]func(){c.consumeForAWhile}, oneOf(100*time.Millisecond, 4*time.Second)) })
-			}
+			group.Go(func() { c.drain(process.since) })
 		}
 	}
 	group.Wait()
-
-	eventually("nsqd answers", process.look)
-	for _, t := range topics {
-		eventually("nsqd accepts messages", func() error { return newProducer().send(t, 1, 0) })
-		for _, c := range t.channels {
-			group.Go(func() { c.drain(&process) })
-		}
-	}
-	group.Wait()
 }
-
-// repeat calls random operations until the faults are over, with random pauses of up to maxPause.
-func repeat(operations []func(), maxPause time.Duration) {
-	for len(operations) > 0 && expect.DuringFaults().Err() == nil {
-		oneOf(operations...)()
-		time.Sleep(rand.N(maxPause))
-	}
-}
-
-// retry repeats try until it succeeds or the patience ends.
-func retry(try func() error) error {
-	err := try()
-	for end := time.Now().Add(patience); err != nil && time.Now().Before(end); err = try() {
-		time.Sleep(100 * time.Millisecond)
-	}
-	return err
-}
-
-func eventually(promise string, try func() error) {
-	err := retry(try)
-	expect.Always(err == nil, promise, err)
-}
-
-func oneOf[T any](choices ...T) T { return choices[rand.N(len(choices))] }
 
 // someOf leaves out each choice in half of the runs.
-func someOf[T any](choices ...T) (chosen []T) {
-	for _, c := range choices {
-		if rand.N(2) == 0 {
-			chosen = append(chosen, c)
-		}
-	}
-	return chosen
+func someOf[T any](choices ...T) []T {
+	return slices.DeleteFunc(choices, func(T) bool { return expect.OneIn(2) })
 }

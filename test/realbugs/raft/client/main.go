@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,59 +22,48 @@ import (
 var (
 	servers []string
 
-	keys        = oneOf(4, 16)
-	maxPadding  = oneOf(0, 0, 200, 200, 8000)
-	burstSize   = oneOf(3, 8)
-	burstLength = oneOf(time.Millisecond, 10*time.Millisecond)
-	timeout     = oneOf(300*time.Millisecond, time.Second, 3*time.Second)
+	load = expect.NewLoad(expect.OneOf(100*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond, time.Second),
+		expect.OneOf(300*time.Millisecond, time.Second, 3*time.Second))
+	keys         = load.Keys(expect.OneOf(4, 16), 64)
+	usualPadding = expect.OneOf(1, 1, 200, 200, 8000)
+	burstSize    = expect.OneOf(3, 8)
+	burstLength  = expect.OneOf(time.Millisecond, 10*time.Millisecond)
 )
 
 func main() {
 	servers = strings.Split(os.Args[1], ",")
-	load := append(someOf((*caller).burst, (*caller).swap, (*caller).barrierRead, (*caller).verifiedRead), (*caller).put)
-	administration := someOf((*caller).snapshot, (*caller).reload, (*caller).transfer)
-
+	rare := someOf(administration)
 	var group sync.WaitGroup
 	switch rand.N(4) { // not both, because the voters that run must remain a majority
 	case 0:
-		administration = append(administration, (*caller).changeMembership)
+		rare = append(rare, changing)
 	case 1:
 		group.Go(newCaller().shutDownOne)
 	}
-	pause := oneOf(100*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond, time.Second, 3*time.Second)
-	for range oneOf(1, 2, 4) {
-		group.Go(func() { repeat(load, pause) })
+	work := func(operations []operation, rarity int) {
+		c := newCaller()
+		load.Workers(min(len(operations), 1), func(int) {
+			if key := keyName(rand.N(keys)); expect.OneIn(rarity) {
+				c.do(expect.OneOf(operations...), key)
+				load.FollowUp(func() { c.do(expect.OneOf(administration...), key) })
+			}
+		})
 	}
-	group.Go(func() { repeat(administration, oneOf(200*time.Millisecond, time.Second, 4*time.Second)) })
-	group.Go(func() { repeat([]operation{(*caller).observe}, time.Second) })
+	usual := append(someOf(requests), putting)
+	for range expect.OneOf(1, 2, 4) {
+		group.Go(func() { work(usual, 1) })
+	}
+	group.Go(func() { work(rare, expect.OneOf(1, 3, 10)) })
+	group.Go(func() { work([]operation{observing}, 3) })
 	group.Wait()
 
 	c := newCaller()
 	_ = c.leaderWorks() && c.followersCatchUp() && c.keysAreReadable() && c.eachCanLead() && c.futuresEnd() // each reports its failure
 }
 
-// operation makes one request.
-type operation func(*caller)
-
-// repeat calls random operations until the faults are over, with random pauses of up to maxPause.
-func repeat(operations []operation, maxPause time.Duration) {
-	c := newCaller()
-	for len(operations) > 0 && expect.DuringFaults().Err() == nil {
-		oneOf(operations...)(c)
-		time.Sleep(rand.N(maxPause))
-	}
-}
-
-func oneOf[T any](choices ...T) T { return choices[rand.N(len(choices))] }
-
 // someOf leaves out each operation in half of the runs.
-func someOf(operations ...operation) (chosen []operation) {
-	for _, o := range operations {
-		if rand.N(2) == 0 {
-			chosen = append(chosen, o)
-		}
-	}
-	return chosen
+func someOf(all []operation) []operation {
+	return slices.DeleteFunc(slices.Clone(all), func(operation) bool { return expect.OneIn(2) })
 }
 
 func keyName(i int) string { return fmt.Sprint("key-", i) }

@@ -10,9 +10,13 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+	"github.com/lockstep-log/lockstep/simtest/expect"
 
 	"github.com/lockstep-log/lockstep/test/realbugs/raft/api"
 )
+
+// load only serves to make the machine stop reading its commands for a while, which no client can do.
+var load = expect.NewLoad(0, 0)
 
 // machine is the replicated map. It implements raft.FSM.
 type machine struct {
@@ -29,6 +33,9 @@ type state struct {
 
 // Apply executes an api.Command, and returns an api.Answer.
 func (m *machine) Apply(entry *raft.Log) any {
+	if expect.OneIn(10) { // otherwise most runs would have a server that hardly applies anything
+		load.Stall()
+	}
 	var c api.Command
 	if err := json.Unmarshal(entry.Data, &c); err != nil {
 		panic(err) // only commands are ever appended

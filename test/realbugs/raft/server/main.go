@@ -1,5 +1,4 @@
-// Server replicates a map with hashicorp/raft, and offers the library's interface with net/rpc. It knows nothing of the
-// simulator.
+// Server replicates a map with hashicorp/raft, and offers the library's interface with net/rpc.
 package main
 
 import (
@@ -11,6 +10,7 @@ import (
 	"net/rpc"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -93,6 +93,9 @@ func start(m *machine, address string, all raft.Configuration) (*raft.Raft, erro
 	if err != nil {
 		return nil, err
 	}
+	if err := syncFolders(*dir); err != nil {
+		return nil, err
+	}
 	transport, err := raft.NewTCPTransportWithConfig(address, nil, &raft.NetworkTransportConfig{
 		Logger: c.Logger, MaxPool: 3, MaxRPCsInFlight: *rpcsInFlight, Timeout: *rpcTimeout,
 	})
@@ -104,4 +107,16 @@ func start(m *machine, address string, all raft.Configuration) (*raft.Raft, erro
 		return nil, err
 	}
 	return raft.NewRaft(c, m, store, store, snapshots, transport)
+}
+
+// syncFolders makes the names in a folder durable, and those that lead to it.
+func syncFolders(path string) error {
+	folder, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(folder.Sync(), folder.Close()); err != nil || filepath.Dir(path) == path {
+		return err
+	}
+	return syncFolders(filepath.Dir(path))
 }
