@@ -13,5 +13,5 @@ bugs:
     fixed: "11.3"
     missed: >-
       The search had half of its 15 minutes. The simulator can show the loss: a script that inserts rows once loses all
-      of them, with a failed sync and a power loss aimed by hand. With the workload, 20 such runs lost nothing, probably
+      of them, with a failed sync and a power loss aimed by hand. With the workload, 14 such runs lost nothing, probably
       because its updates and `VACUUM` write the same few pages again.
