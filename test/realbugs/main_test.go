@@ -170,3 +170,11 @@ func TestACopyHasAnotherReleaseAndTheSameClient(t *testing.T) {
 	expect(t, command(t, "copy db/real"), "error: .*no program .* is built with example.com/db v1.0.0")
 	expect(t, command(t, "copy db/unreal"), `error: "db/unreal" is no command, system or bug`)
 }
+
+func TestALaterSweepIsAddedToTheMissSinceAnEarlierFind(t *testing.T) {
+	r := &result{Search: effort{First: 1, Seeds: 5, ProcessorMs: 5, Found: true}, MissedSince: &effort{First: 1, Seeds: 100, ProcessorMs: 100}}
+	got := r.plus(effort{First: 101, Seeds: 2, ProcessorMs: 2, Found: true})
+	if want := (effort{First: 1, Seeds: 102, ProcessorMs: 102, Found: true}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

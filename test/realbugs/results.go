@@ -60,10 +60,17 @@ func newResult(b *bug, e effort) *result {
 
 // plus adds a saved miss to a sweep of later seeds. Otherwise one could try ranges until one of them begins with a find.
 func (r *result) plus(e effort) effort {
-	if r == nil || r.Search.Found || e.First < r.Search.First+r.Search.Seeds {
+	if r == nil {
 		return e
 	}
-	return effort{r.Search.First, r.Search.Seeds + e.Seeds, r.Search.ProcessorMs + e.ProcessorMs, e.Found}
+	latest := r.Search
+	if r.MissedSince != nil {
+		latest = *r.MissedSince
+	}
+	if latest.Found || e.First < latest.First+latest.Seeds {
+		return e
+	}
+	return effort{First: latest.First, Seeds: latest.Seeds + e.Seeds, ProcessorMs: latest.ProcessorMs + e.ProcessorMs, Found: e.Found}
 }
 
 // standing is how far a bug has got. Only counted bugs are in the score.
