@@ -10,7 +10,7 @@ case $1 in
   assertion) say broken '"no money is lost"' shell.sh '"the total is 999"' ;;
   operation) say get 2 key && say ok 2 old ;;
   line) say always no money is lost ;;
-  newline) printf 'broken "no money is lost"' >/dev/lockstep ;;
+  newline) printf 'get 2 key' >/dev/lockstep ;;
   fault) echo fault 3 crash nobody 1s >&3 && read -r answer <&3 ;;
   late) echo late 4 >&3 && read -r answer <&3 && say broken '"the server recovers"' ;;
   folder) echo '{"antithesis_assert": {"assert_type": "always", "hit": true, "condition": false, "message": "no money is lost"}}' >>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl" ;;
