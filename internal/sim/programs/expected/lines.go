@@ -8,7 +8,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -121,17 +120,7 @@ func (d *device) refuse(reason error) {
 	if len(d.partial) > shown {
 		line += "..."
 	}
-	d.fail(Misuse, fmt.Sprintf("%s: a line for %s is wrong: %v", d.who(), Device, reason), "The line is: "+printable(line))
-}
-
-// printable replaces what a terminal would not show as text.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r != '\t' && unicode.IsControl(r) {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, strings.TrimRight(s, blanks))
+	d.fail(Misuse, fmt.Sprintf("%s: a line for %s is wrong: %v", d.who(), Device, reason), "The line is: "+timeline.Printable(strings.TrimRight(line, blanks)))
 }
 
 // who returns the name of the machine.
