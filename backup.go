@@ -1,19 +1,17 @@
 package lockstep
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"sync"
-	"sync/atomic"
-	"time"
 
+	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/backup"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/internal/shell"
 )
 
 // Backup writes the states of all partitions to w, for [Restore]. They are the states of one moment during the
@@ -23,95 +21,74 @@ import (
 // Commands wait while the leaders save their states, but not for w. The node keeps all encoded states in memory until
 // they are written. If Backup returns an error, Restore refuses what it has written.
 func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
-	keys, err := n.PartitionKeys(ctx)
+	return n.inner.Backup(ctx, w)
+}
+
+// Restore prepares a new cluster with the states that [Node.Backup] has written. Call it for node 1, and then start
+// all nodes with [Start]. The others need empty directories, and get their copies from node 1. Until then, node 1
+// has the only copy. The nodes may have other addresses than before, and there may be more or fewer of them.
+//
+// Restore changes nothing if the backup is damaged, if the type S cannot read it, if Config.Dir has the data of a node,
+// or if one of the other nodes runs with data. Nodes of the old cluster never take part in the new one.
+func Restore[S State[C, R], C, R any](ctx context.Context, cfg Config, from io.Reader, newState func() S) error {
+	if err := restore(ctx, &cfg, from, newState); err != nil {
+		return fmt.Errorf("lockstep: restore: %w", err)
+	}
+	return nil
+}
+
+func restore[S State[C, R], C, R any](ctx context.Context, cfg *Config, from io.Reader, newState func() S) error {
+	kind, err := replicated.NewKind(newState, cfg.Version)
 	if err != nil {
 		return err
 	}
-	for hold := firstHold; ; hold = min(2*hold, lastHold) {
-		began := time.Now()
-		b, err := n.collect(ctx, keys, hold)
-		if err != nil {
-			return err
+	c, err := cfg.checked()
+	if err != nil {
+		return err
+	}
+	if cfg.Node != 1 {
+		return fmt.Errorf("Config.Node is %d; call Restore only for node 1, and start the others with empty directories", cfg.Node)
+	}
+	b, err := backup.Read(from)
+	if err != nil {
+		return err
+	}
+	if partitions := max(cfg.Partitions, 1); partitions != len(b.States) {
+		return fmt.Errorf("Config.Partitions is %d, and the backup has %d; this number cannot be changed", partitions, len(b.States))
+	}
+	for i, saved := range b.States {
+		if _, err := kind.Load(saved); err != nil {
+			return fmt.Errorf("this program cannot read state %d: %w", i, err)
 		}
-		if b != nil {
-			if err := b.Write(w); err != nil {
-				return fmt.Errorf("lockstep: write the backup: %w", err)
+	}
+	c.NewMachine = kind.NewMachine
+	return adapter.Restore(ctx, c, b)
+}
+
+// Recover is the last resort after a majority of the nodes was lost for good. It lets the stopped node of cfg continue
+// alone at its next [Start], and gives up all others. Commands that only they had are lost, although they were
+// acknowledged. The result is a new cluster, as after [Restore]: the other nodes join it with empty directories, and
+// never with their old ones.
+//
+// Recover changes nothing if another node runs with data, if this one works without the others, or if it lacks a
+// whole copy of a state. The command "adapter recover" does the same. It also shows what a node has, and can accept
+// incomplete copies.
+func Recover(ctx context.Context, cfg Config) error {
+	c, err := cfg.checked()
+	if err == nil {
+		err = adapter.Recover(ctx, c, func(r engine.Remains) error {
+			if lacks := r.Lacks(); len(lacks) > 0 {
+				return fmt.Errorf("this node has no whole copy of %s; look for a better node with \"adapter recover --dir %s\", which can also accept the loss",
+					metadata.Enumerate(lacks), shell.Quote(cfg.Dir))
+			}
+			if r.Stands() {
+				return errors.New("this node works without the others, so it needs no recovery; start it")
 			}
 			return nil
-		}
-		// Commands get at least half of the time, also if no attempt ever succeeds.
-		if pause(ctx, time.Since(began)+2*retryPause) != nil {
-			return endedWhile(ctx, "the states have changed during each attempt to read them at one moment")
-		}
-	}
-}
-
-// These limit how long commands wait for a backup, in its first attempt and in later ones. They only wait that long if
-// saving the states takes that long, or if the node that makes the backup fails.
-const (
-	firstHold = 2 * time.Second
-	lastHold  = time.Minute
-)
-
-// settleRounds limits how often an attempt renews its holds while it waits for the states to come to rest.
-const settleRounds = 16
-
-// collect returns the states of one moment, or nil if one of them has changed too early.
-//
-// If each partition has the same index in two reads, and all first reads have ended before any second one begins, all
-// had these indexes in between. Holding commands back only makes that likely.
-func (n *Node[S, C, R]) collect(ctx context.Context, keys []string, hold time.Duration) (*backup.Backup, error) {
-	sameIndex := func(a, b replicated.Answer) bool { return a.Index == b.Index }
-	var held []replicated.Answer
-	for round, settled := 0, len(keys) == 1; !settled && round < settleRounds; round++ { // commands that were under way end first
-		again, err := n.askAll(ctx, keys, "a hold for a backup", func(e *engine.Node, g env.GroupID, done func(replicated.Answer)) {
-			e.Hold(g, hold, func(r engine.ProposeResponse) { done(replicated.Answer{Code: r.Err, Group: g, Index: r.Index}) })
-		})
-		if err != nil {
-			return nil, err
-		}
-		settled, held = slices.EqualFunc(held, again, sameIndex), again
-	}
-	b := &backup.Backup{Time: time.Now()}
-	var cluster atomic.Uint64
-	states, err := n.askAll(ctx, keys, "a read of the whole state", func(e *engine.Node, g env.GroupID, done func(replicated.Answer)) {
-		term := e.Status(g).LeaderEpoch
-		if term <= 0 {
-			done(replicated.Answer{Code: engine.LeaderNotAvailable})
-			return
-		}
-		if s := e.Cluster(); s != nil {
-			cluster.Store(s.Cluster())
-		}
-		n.kind.Fetch(e, g, fetchTime, func(a replicated.Answer) {
-			a.Term = uint64(term)
-			done(a)
-		})
-	})
-	if err != nil || held != nil && !slices.EqualFunc(held, states, sameIndex) {
-		return nil, err
-	}
-	b.Cluster = cluster.Load()
-	for _, a := range states {
-		b.Term, b.States = max(b.Term, a.Term), append(b.States, a.Result)
-	}
-	return b, nil
-}
-
-// fetchTime limits one attempt to get a state, which may be large. An attempt also ends if the leader changes.
-const fetchTime = 10 * time.Minute
-
-// askAll sends a request that changes nothing to the states of all keys at the same time.
-func (n *Node[S, C, R]) askAll(ctx context.Context, keys []string, text string, serve func(*engine.Node, env.GroupID, func(replicated.Answer))) ([]replicated.Answer, error) {
-	r := reading(text, func(e *engine.Node, g env.GroupID, _ time.Duration, done func(replicated.Answer)) { serve(e, g, done) })
-	answers, errs := make([]replicated.Answer, len(keys)), make([]error, len(keys))
-	var all sync.WaitGroup
-	for i, key := range keys {
-		all.Go(func() {
-			answers[i], errs[i] = n.ask(ctx, key, r)
-			errs[i] = cmp.Or(errs[i], answers[i].Err)
 		})
 	}
-	all.Wait()
-	return answers, cmp.Or(errs...)
+	if err != nil {
+		return fmt.Errorf("lockstep: %w", err)
+	}
+	return nil
 }

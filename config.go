@@ -1,7 +1,6 @@
 package lockstep
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep-log/lockstep/adapter"
+	"github.com/lockstep-log/lockstep/internal/embedded"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
@@ -85,14 +85,11 @@ func Local(dir string, nodes int) []Config {
 	return all
 }
 
-// topic is the name under which the commands of package adapter show the states.
-const topic = replicated.Topic
-
 // adapter returns the configuration for package adapter.
 func (c *Config) adapter() (a adapter.Config, err error) {
 	a = adapter.Config{
 		Cluster: 1, Node: uint64(max(c.Node, 0)), Data: filepath.Join(c.Dir, replicated.DataDir), Listen: c.Listen, Admin: c.Admin, Log: "info",
-		TLS: c.TLS, Tuning: c.Tuning, StateVersion: uint64(c.Version), StateTopic: topic,
+		TLS: c.TLS, Tuning: c.Tuning, StateVersion: uint64(c.Version), StateTopic: replicated.Topic,
 	}
 	switch {
 	case len(c.Nodes) == 0:
@@ -122,20 +119,19 @@ func (c *Config) adapter() (a adapter.Config, err error) {
 	return a, nil
 }
 
+// checked returns a valid configuration for package adapter.
+func (c *Config) checked() (adapter.Config, error) {
+	a, err := c.adapter()
+	if err != nil {
+		return a, err
+	}
+	return a, a.Validate()
+}
+
 // logger returns Config.Log or its default.
 func (c *Config) logger() *slog.Logger {
 	if c.Log != nil {
 		return c.Log
 	}
-	return slog.New(warnings{slog.Default().Handler()})
+	return embedded.DefaultLog()
 }
-
-// warnings passes on only warnings and errors.
-type warnings struct{ slog.Handler }
-
-func (w warnings) Enabled(ctx context.Context, l slog.Level) bool {
-	return l >= slog.LevelWarn && w.Handler.Enabled(ctx, l)
-}
-
-func (w warnings) WithAttrs(a []slog.Attr) slog.Handler { return warnings{w.Handler.WithAttrs(a)} }
-func (w warnings) WithGroup(name string) slog.Handler   { return warnings{w.Handler.WithGroup(name)} }

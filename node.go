@@ -1,63 +1,67 @@
 package lockstep
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"hash/fnv"
-	"sync/atomic"
-	"time"
 
-	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/embedded"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
-// State is what a type needs to be replicated: C is the type of its commands, and R of their results.
-// Usually, the method belongs to a pointer, such as *Bank. The fields of the type, of C and of R are stored
-// and sent as they are, including those that are not exported. Start refuses what cannot be stored, such as
-// functions and interfaces.
-//
-// A state that a node has saved and read behaves as before: shared maps and slices, pointers to fields, cycles
-// and time zones are kept. If something is not, such as a pointer to a global variable, the node logs a warning
-// that names the field. States, commands and results may contain messages of Protocol Buffers.
-// docs/replicate/values.md has the details. Tags change how a field is stored:
-//
-//	Title string       `lockstep:"Name"`   // renamed: it is still stored as Name
-//	_     []int        `lockstep:"Scores"` // removed: older values of Scores are dropped
-//	log   *slog.Logger `lockstep:"-"`      // left out: it may have any type
-//
-// Each of these methods replaces a default:
-//
-//   - MarshalBinary() ([]byte, error) and UnmarshalBinary([]byte) error choose another encoding. Equal states
-//     must have equal bytes. UnmarshalBinary is called on a new first state.
-//   - Snapshot() S returns a copy that later commands do not change. From time to time, a node saves the state,
-//     and its commands wait meanwhile. With this method, they wait only for Snapshot, and the copy is saved.
-//   - Upgrade(version int) is called when new rules begin to apply: see Config.Version.
-//   - Fingerprint() uint64 returns a checksum of the state, by which its copies are compared, live and in the
-//     simulator. The default is one of the encoded state. If the method changes, increase Config.Version.
-type State[C, R any] interface {
-	// Apply carries out a command. If it returns an error, it should leave the state unchanged.
-	Apply(command C) (R, error)
-}
-
 // Node is a node of a cluster that replicates the state S.
 type Node[S State[C, R], C, R any] struct {
-	kind   *replicated.Kind[S, C, R]
-	host   replicated.Host
-	groups atomic.Pointer[[]env.GroupID]
-	copies copies[S]
-	doubts doubts
-	live   *live // nil if the node is simulated
+	inner *embedded.Node[S, C, R]
+}
 
-	proposals, reads *meter
+// Start starts a node, and returns once its port is open and it has read its saved states. If the program cannot
+// read one of them, the error matches ErrCannotServe, and the data is unchanged. If there is nothing in the directory
+// Config.Dir, the node joins the cluster: as a new node, or in place of an earlier one that has lost its disk.
+// Requests wait until a majority of the nodes runs.
+//
+// The function newState returns the first state. It must return an equal one on every node, and in every later
+// version of the program: a node that joins may begin with it, and apply all commands since then. The method
+// Upgrade can change the states that exist (see [State]).
+//
+// The context only limits the start. Call Stop to end the node.
+func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState func() S) (*Node[S, C, R], error) {
+	kind, err := replicated.NewKind(newState, cfg.Version)
+	if err != nil {
+		return nil, fmt.Errorf("lockstep: %w", err)
+	}
+	kind.StopOnDifference = cfg.StopOnDifference
+	c, err := cfg.adapter()
+	if err != nil {
+		return nil, fmt.Errorf("lockstep: %w", err)
+	}
+	inner, err := embedded.Start(ctx, embedded.Config{Adapter: c, Dir: cfg.Dir, Partitions: max(cfg.Partitions, 1), Log: cfg.logger()}, kind)
+	if err != nil {
+		return nil, err
+	}
+	return &Node[S, C, R]{inner: inner}, nil
 }
 
 // Attach returns a Node that sends its requests to the given host. Package simtest uses it for simulated
 // nodes.
 func Attach[S State[C, R], C, R any](kind *replicated.Kind[S, C, R], host replicated.Host) *Node[S, C, R] {
-	return &Node[S, C, R]{kind: kind, host: host}
+	return &Node[S, C, R]{inner: embedded.Attach(kind, host)}
+}
+
+// Stop ends the node cleanly. If ctx ends first, Stop returns, and the node ends in the background. Nothing
+// is lost in either case. A node that is not stopped recovers as after a crash. In the simulator, Stop does
+// nothing.
+func (n *Node[S, C, R]) Stop(ctx context.Context) error {
+	return n.inner.Stop(ctx)
+}
+
+// Wait waits until the node has ended or cannot serve. It returns nil after Stop, or the reason why the node has
+// ended itself, such as a broken disk.
+//
+// If the error matches ErrCannotServe, the node runs until Stop is called: it serves its other states, and gives
+// the reason to /readyz and to "adapter status".
+//
+// In the simulator, a program ends together with its node, and Wait ends the goroutine.
+func (n *Node[S, C, R]) Wait() error {
+	return n.inner.Wait()
 }
 
 // Propose replicates a command, applies it, and returns what Apply has returned. The key selects the state
@@ -67,13 +71,7 @@ func Attach[S State[C, R], C, R any](kind *replicated.Kind[S, C, R], host replic
 // Apply nor ErrOutcomeUnknown, the command was not applied. Such an error is ErrUnreadable: during an upgrade, a
 // command must not use what the program of some node lacks.
 func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (result R, err error) {
-	began := n.proposals.begin()
-	defer func() { n.proposals.end(began, err) }()
-	entry, err := n.encode("", command)
-	if err != nil {
-		return result, err
-	}
-	return n.propose(ctx, key, command, entry, nil)
+	return n.inner.Propose(ctx, key, command)
 }
 
 // ProposeOnce is like Propose, but applies a command with the same id only once. A repeated call gets the
@@ -88,75 +86,7 @@ func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (res
 // If the id was used for another command, this one is dropped, and gets the result of the other one. The nodes
 // count and log that. docs/replicate/once.md has the details.
 func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command C) (result R, err error) {
-	if id == "" {
-		return result, errors.New("lockstep: the id of a command is empty")
-	}
-	began := n.proposals.begin()
-	defer func() { n.proposals.end(began, err) }()
-	entry, err := n.encode(id, command)
-	if err != nil {
-		return result, err
-	}
-	group, err := n.group(ctx, key)
-	if err != nil {
-		return result, err
-	}
-	doubted := doubtID{group, replicated.KeyOf(id)}
-	result, err = n.propose(ctx, key, command, entry, n.doubts.begin(doubted))
-	n.doubts.end(doubted, outcomeOf(err))
-	return result, err
-}
-
-// encode returns the log entry for a command. The id is empty if the command has none.
-func (n *Node[S, C, R]) encode(id string, command C) ([]byte, error) {
-	entry, err := n.kind.Command(id, command)
-	if err != nil {
-		return nil, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
-	}
-	return entry, n.kind.CheckOwn(entry)
-}
-
-// propose replicates the entry of a command. If the command has no id, tries is nil, and an attempt that may have been
-// applied is the last one.
-func (n *Node[S, C, R]) propose(ctx context.Context, key string, command C, entry []byte, tries *replicated.Attempts) (result R, err error) {
-	var unreadable refusals
-	doubt := false
-	a, err := n.ask(ctx, key, request{
-		serve: func(e *engine.Node, g env.GroupID, timeout time.Duration, done func(replicated.Answer)) {
-			if a, refused := n.kind.Unreadable(e, entry); refused {
-				done(a)
-			} else if tries != nil {
-				n.kind.ProposeOnce(e, g, entry, tries, timeout, done)
-			} else {
-				n.kind.Propose(e, g, entry, timeout, done)
-			}
-		},
-		again: func(a replicated.Answer) bool {
-			doubt = doubt || a.Unknown
-			return !unreadable.final(a) && (!a.Unknown || tries != nil)
-		},
-		text:   func() string { return fmt.Sprintf("%+v", command) },
-		result: func(a replicated.Answer) (string, bool) { return n.kind.ResultText(a.Result) },
-	})
-	if a.Code == engine.InvalidRecord && a.Err != nil || err != nil && !a.Unknown && unreadable.last != nil {
-		err = errors.Join(cmp.Or(a.Err, unreadable.last), err)
-	}
-	switch {
-	case err != nil && (doubt || a.Unknown):
-		return result, fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
-	case err != nil:
-		return result, err
-	case a.Unknown:
-		return result, ErrOutcomeUnknown
-	}
-	result, err = n.kind.Result(a.Result)
-	switch _, refused := errors.AsType[*replicated.Refusal](err); {
-	case err == nil, refused:
-		return result, err
-	case errors.Is(err, ErrForgotten):
-		return result, fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
-	}
-	return result, fmt.Errorf("%w: its result cannot be read: %w", ErrOutcomeUnknown, err)
+	return n.inner.ProposeOnce(ctx, key, id, command)
 }
 
 // Read calls f with the state, and returns the error of f. The state has every command whose result was
@@ -169,88 +99,50 @@ func (n *Node[S, C, R]) propose(ctx context.Context, key string, command C, entr
 // state from the node that leads, unless it has not changed since the last Read. For a large state that
 // changes often, this is slow: read it on another node, or propose a command that returns what you need.
 func (n *Node[S, C, R]) Read(ctx context.Context, key string, f func(S) error) error {
-	began := n.reads.begin()
-	v, err := n.view(ctx, key, reading("a read", n.kind.Read))
-	if n.reads.end(began, err); err != nil {
-		return err
-	}
-	return v.use(f)
+	return n.inner.Read(ctx, key, f)
 }
 
-// attemptTime limits one attempt to carry out a request, and retryPause is the pause after an attempt that
-// certainly had no effect.
-const (
-	attemptTime = 10 * time.Second
-	retryPause  = 10 * time.Millisecond
-)
-
-// request is a request for a state. Its function serve runs on the event loop of a node, and again decides
-// whether the request is repeated after a failure. The others describe it and its result.
-type request struct {
-	serve  func(e *engine.Node, g env.GroupID, timeout time.Duration, done func(replicated.Answer))
-	again  func(replicated.Answer) bool
-	text   func() string
-	result func(replicated.Answer) (text string, changed bool)
+// ReadStale is like Read, but calls f with this node's copy of the state as it is. It asks no other node, so it
+// is quicker, and works without a majority. The copy may lack any number of the last commands, even those that
+// the caller has proposed itself. After a restart of the node, it may be older than before.
+//
+// A node without a copy fetches one as Read does, but at most once a second. If no other node answers, it uses
+// the one that it has fetched last.
+func (n *Node[S, C, R]) ReadStale(ctx context.Context, key string, f func(S) error) error {
+	return n.inner.ReadStale(ctx, key, f)
 }
 
-// ask sends a request to the node. If it returns an error, Answer.Unknown says whether the request may have
-// had an effect.
-func (n *Node[S, C, R]) ask(ctx context.Context, key string, r request) (a replicated.Answer, err error) {
-	group, err := n.group(ctx, key)
-	if err != nil {
-		return a, err
-	}
-	for why := ""; ; {
-		if ctx.Err() != nil {
-			return replicated.Answer{}, endedWhile(ctx, why)
-		}
-		timeout := attemptTime
-		if end, limited := ctx.Deadline(); limited {
-			timeout = min(timeout, time.Until(end))
-		}
-		a, err = n.host.Ask(ctx, replicated.Request{
-			Serve: func(e *engine.Node, done func(replicated.Answer)) { r.serve(e, group, timeout, done) },
-			Text:  r.text, Result: r.result,
-		})
-		if a.Code != engine.None {
-			why = explainAnswer(a)
-		}
-		switch {
-		case err == nil && a.Code == engine.None:
-			return a, nil
-		case a.Code == engine.MessageTooLarge:
-			return a, ErrTooLarge
-		case errors.Is(err, ErrStopped):
-			return a, err
-		case ctx.Err() != nil:
-			return a, endedWhile(ctx, why)
-		case !r.again(a):
-			return a, err
-		}
-		_ = pause(ctx, retryPause)
-	}
+// WaitUntil returns nil when the condition holds for the state, or an error when ctx ends or the node stops. It
+// calls the condition at once, with a state as Read finds it, and again after commands were applied. It does
+// not poll. The rules for the function of Read apply to the condition, which may also copy what it has found.
+//
+// Several commands may be applied between two calls. So wait for something that lasts, such as a counter that
+// has passed a value. When WaitUntil returns, further commands may have changed the state again.
+//
+// A node without a copy fetches the whole state for each call of the condition (see Read).
+func (n *Node[S, C, R]) WaitUntil(ctx context.Context, key string, condition func(S) bool) error {
+	return n.inner.WaitUntil(ctx, key, condition)
 }
 
-// group returns the raft group of the state that a key selects.
-func (n *Node[S, C, R]) group(ctx context.Context, key string) (env.GroupID, error) {
-	groups := n.groups.Load()
-	if groups == nil {
-		all, err := n.host.Groups(ctx)
-		if err != nil {
-			return 0, err
-		}
-		groups = &all
-		n.groups.Store(groups)
-	}
-	return (*groups)[partitionOf(key, len(*groups))], nil
+// PartitionKeys returns one key for each state (see Config.Partitions), in the order of their numbers. Use them
+// to visit all states, with Read or any other method. The states are independent, so they are not seen at the
+// same moment. In a new cluster, PartitionKeys waits until the states exist.
+func (n *Node[S, C, R]) PartitionKeys(ctx context.Context) ([]string, error) {
+	return n.inner.PartitionKeys(ctx)
 }
 
-// partitionOf returns the number of the state that a key selects.
-func partitionOf(key string, partitions int) uint32 {
-	if partitions == 1 {
-		return 0
-	}
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(key)) // writing to a hash never fails
-	return h.Sum32() % uint32(partitions)
+// WhileLeading runs work that only one node may do, such as sending mails. Whenever this node begins to lead
+// the state of the key, it calls f. The state then has every command that was acknowledged before. The
+// context of f ends when this node does not lead any more. WhileLeading waits until f has returned, and calls
+// it again when the node leads again.
+//
+// WhileLeading returns when ctx ends or the node stops, or with the error of f if the context of f has not
+// ended.
+//
+// A node may notice late that it does not lead any more, for example if its machine was suspended. So for a
+// while, f may run on two nodes. If that does harm, use the term, which is higher for each new leader: put it
+// into the commands of f, and into its requests to other systems. Whoever receives them remembers the highest
+// term, and refuses lower ones.
+func (n *Node[S, C, R]) WhileLeading(ctx context.Context, key string, f func(ctx context.Context, term uint64) error) error {
+	return n.inner.WhileLeading(ctx, key, f)
 }

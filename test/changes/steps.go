@@ -91,7 +91,7 @@ var steps = []step{
 	{
 		name: "upgrades",
 		own:  []string{"cmd/adapter/released*", "cmd/adapter/testdata/", "scripts/released.sh", "go.mod"},
-		code: []string{"*.go", "adapter/", "engine/", "proto/", "internal/replicated/", "internal/stable/"},
+		code: []string{"*.go", "adapter/", "engine/", "proto/", "internal/embedded/", "internal/replicated/", "internal/stable/"},
 	},
 	{
 		name: "regressions",

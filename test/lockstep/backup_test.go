@@ -45,7 +45,7 @@ func through[S lockstep.State[C, R], C, R any](n *lockstep.Node[S, C, R], m medd
 
 // private returns an unexported field of a node. A method for that would become a part of the released API.
 func private[T any](node any, name string) T {
-	field := reflect.ValueOf(node).Elem().FieldByName(name)
+	field := reflect.ValueOf(node).Elem().FieldByName("inner").Elem().FieldByName(name)
 	readable := reflect.NewAt(field.Type(), field.Addr().UnsafePointer())
 	return *readable.Interface().(*T)
 }

@@ -30,8 +30,8 @@ const floors = `
 	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
 	9: internal/sim/programs/clusterfile internal/sim/programs/compose internal/sim/tools/harness adapter internal/sim/enginesim/judge
-	10: simtest/whole simtest/programs . sim/cluster
-	11: internal/sim/enginesim/options sim/requests
+	10: simtest/whole simtest/programs internal/embedded sim/cluster
+	11: . internal/sim/enginesim/options sim/requests
 	12: internal/live scenarios sim/story
 	13: adapter/bench internal/sim/enginesim/enginetools sim/page sim/perfetto
 	14: sim/explore
@@ -44,6 +44,7 @@ const floors = `
 	adapter/... !> sim/... netmodel diskmodel scenarios
 	cmd/adapter !> sim/... netmodel diskmodel scenarios
 	.           !> sim/... netmodel diskmodel scenarios
+	internal/embedded !> sim/... netmodel diskmodel scenarios
 
 	# The kernel knows drivers only through its interfaces.
 	internal/sim/kernel !> internal/sim/driver/...

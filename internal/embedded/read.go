@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"context"
@@ -13,12 +13,7 @@ import (
 // staleFor is how long ReadStale uses a fetched copy before it asks for a newer one, and how long it waits for that.
 const staleFor = time.Second
 
-// ReadStale is like Read, but calls f with this node's copy of the state as it is. It asks no other node, so it
-// is quicker, and works without a majority. The copy may lack any number of the last commands, even those that
-// the caller has proposed itself. After a restart of the node, it may be older than before.
-//
-// A node without a copy fetches one as Read does, but at most once a second. If no other node answers, it uses
-// the one that it has fetched last.
+// ReadStale calls f with this node's copy of the state as it is.
 func (n *Node[S, C, R]) ReadStale(ctx context.Context, key string, f func(S) error) error {
 	began := n.reads.begin()
 	v, err := n.staleView(ctx, key)
@@ -55,14 +50,7 @@ func (n *Node[S, C, R]) staleView(ctx context.Context, key string) (view[S], err
 	return v, nil
 }
 
-// WaitUntil returns nil when the condition holds for the state, or an error when ctx ends or the node stops. It
-// calls the condition at once, with a state as Read finds it, and again after commands were applied. It does
-// not poll. The rules for the function of Read apply to the condition, which may also copy what it has found.
-//
-// Several commands may be applied between two calls. So wait for something that lasts, such as a counter that
-// has passed a value. When WaitUntil returns, further commands may have changed the state again.
-//
-// A node without a copy fetches the whole state for each call of the condition (see Read).
+// WaitUntil calls the condition after each change of the state, until it holds.
 func (n *Node[S, C, R]) WaitUntil(ctx context.Context, key string, condition func(S) bool) error {
 	v, err := n.view(ctx, key, reading("a read", n.kind.Read))
 	for holds := false; err == nil; v, err = n.viewAfter(ctx, key, v.index) {
@@ -89,15 +77,14 @@ func (n *Node[S, C, R]) viewAfter(ctx context.Context, key string, index uint64)
 	}
 }
 
-// PartitionKeys returns one key for each state (see Config.Partitions), in the order of their numbers. Use them
-// to visit all states, with Read or any other method. The states are independent, so they are not seen at the
-// same moment. In a new cluster, PartitionKeys waits until the states exist.
+// PartitionKeys returns one key for each state, in the order of their numbers.
 func (n *Node[S, C, R]) PartitionKeys(ctx context.Context) ([]string, error) {
 	if _, err := n.group(ctx, ""); err != nil {
 		return nil, err
 	}
 	keys := make([]string, len(*n.groups.Load()))
-	for i, missing := 0, len(keys); missing > 0; i++ {
+	missing := len(keys)
+	for i := 0; missing > 0; i++ {
 		key := strconv.Itoa(i)
 		if p := partitionOf(key, len(keys)); keys[p] == "" {
 			keys[p] = key

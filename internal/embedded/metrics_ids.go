@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"fmt"
@@ -63,5 +63,6 @@ func (m *idMeter) reuse(id string) {
 	// The event loop must not wait for the program's logger.
 	go m.log.Warn("an id of ProposeOnce was used again for another command, which is dropped and gets the first result; give each command an id of its own",
 		"id", fmt.Sprintf("%.200s", id), "notLogged", m.unlogged)
-	m.logged, m.unlogged = time.Now(), 0
+	m.logged = time.Now()
+	m.unlogged = 0
 }

@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"context"
@@ -41,7 +41,8 @@ func (c *copies[S]) get(ctx context.Context, g env.GroupID, index uint64, fetch 
 			c.byGroup[g] = one
 		}
 		if one.index >= index && one.index > 0 {
-			s, has = one.state, one.index
+			s = one.state
+			has = one.index
 			c.mu.Unlock()
 			return s, has, nil
 		}
@@ -74,7 +75,9 @@ func (c *copies[S]) update(one *copied[S], fetch func() (S, uint64, error)) (S, 
 	if err == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock() // before the function above
-		one.state, one.index, one.asked = s, index, time.Now()
+		one.state = s
+		one.index = index
+		one.asked = time.Now()
 	}
 	return s, index, err
 }

@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"context"
@@ -13,10 +13,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
-
-// ErrCannotServe means that the program cannot serve a state of its node: Apply has panicked, or the program cannot read
-// the state or a command, or its Config does not fit the cluster. Start and Wait return it together with the reason.
-var ErrCannotServe = errors.New("lockstep: the node cannot serve")
 
 // health says whether a live node can serve its states.
 type health struct {

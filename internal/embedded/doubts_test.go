@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"fmt"
@@ -10,7 +10,8 @@ import (
 func TestCallsWithOneIDShareTheirAttempts(t *testing.T) {
 	var d doubts
 	id := doubtID{key: "invoice"}
-	first, second := d.begin(id), d.begin(id)
+	first := d.begin(id)
+	second := d.begin(id)
 	d.end(id, unknown)
 	d.end(id, unknown)
 	if later := d.begin(id); second != first || later != first {

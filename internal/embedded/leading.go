@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"context"
@@ -20,18 +20,7 @@ const (
 
 var errNotLeading = errors.New("lockstep: this node does not lead any more")
 
-// WhileLeading runs work that only one node may do, such as sending mails. Whenever this node begins to lead
-// the state of the key, it calls f. The state then has every command that was acknowledged before. The
-// context of f ends when this node does not lead any more. WhileLeading waits until f has returned, and calls
-// it again when the node leads again.
-//
-// WhileLeading returns when ctx ends or the node stops, or with the error of f if the context of f has not
-// ended.
-//
-// A node may notice late that it does not lead any more, for example if its machine was suspended. So for a
-// while, f may run on two nodes. If that does harm, use the term, which is higher for each new leader: put it
-// into the commands of f, and into its requests to other systems. Whoever receives them remembers the highest
-// term, and refuses lower ones.
+// WhileLeading calls f whenever this node begins to lead the state of the key.
 func (n *Node[S, C, R]) WhileLeading(ctx context.Context, key string, f func(ctx context.Context, term uint64) error) error {
 	for done := uint64(0); ; { // the term in which f has returned by itself
 		term, err := n.leads(ctx, key, done)

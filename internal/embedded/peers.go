@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"encoding/json"
@@ -17,10 +17,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
-// ErrUnreadable means that a command was not proposed, because the program of some node could not read it. During an
-// upgrade, this is so for a command that uses a new field, until all nodes run the new program.
-var ErrUnreadable = replicated.ErrUnreadable
-
 // peerFile keeps what the node knows about the commands of the other nodes. If the file is lost, the node takes those
 // that do not answer to have its own commands.
 type peerFile struct {
@@ -36,7 +32,7 @@ type peerFile struct {
 }
 
 func openPeerFile(cfg *Config, schema string) *peerFile {
-	f := &peerFile{name: filepath.Join(cfg.Dir, "lockstep-commands.json"), log: cfg.logger()}
+	f := &peerFile{name: filepath.Join(cfg.Dir, "lockstep-commands.json"), log: cfg.Log}
 	var known replicated.Schemas
 	b, err := os.ReadFile(f.name)
 	if err == nil {

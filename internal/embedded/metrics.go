@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"context"
@@ -66,7 +66,8 @@ func newMeter(request string, possible ...outcome) *meter {
 
 // meters returns the meters of a live node, and what its port for HTTP collects.
 func meters() (proposals, reads *meter, all []prometheus.Collector) {
-	proposals, reads = newMeter("proposal", succeeded, rejected, unknown, timedOut, failed), newMeter("read", succeeded, timedOut, failed)
+	proposals = newMeter("proposal", succeeded, rejected, unknown, timedOut, failed)
+	reads = newMeter("read", succeeded, timedOut, failed)
 	return proposals, reads, []prometheus.Collector{proposals.counts, proposals.seconds, reads.counts, reads.seconds}
 }
 

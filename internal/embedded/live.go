@@ -1,11 +1,10 @@
-package lockstep
+package embedded
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -15,123 +14,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
-
-// Start starts a node, and returns once its port is open and it has read its saved states. If the program cannot
-// read one of them, the error matches ErrCannotServe, and the data is unchanged. If there is nothing in the directory
-// Config.Dir, the node joins the cluster: as a new node, or in place of an earlier one that has lost its disk.
-// Requests wait until a majority of the nodes runs.
-//
-// The function newState returns the first state. It must return an equal one on every node, and in every later
-// version of the program: a node that joins may begin with it, and apply all commands since then. The method
-// Upgrade can change the states that exist (see [State]).
-//
-// The context only limits the start. Call Stop to end the node.
-func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState func() S) (*Node[S, C, R], error) {
-	kind, err := replicated.NewKind(newState, cfg.Version)
-	if err != nil {
-		return nil, fmt.Errorf("lockstep: %w", err)
-	}
-	kind.StopOnDifference, kind.Warn = cfg.StopOnDifference, warnOfFields(cfg.logger(), kind.Warnings())
-	kind.Live = goroutines(cfg.logger())
-	c, err := cfg.adapter()
-	if err != nil {
-		return nil, fmt.Errorf("lockstep: %w", err)
-	}
-	c.NewMachine = kind.NewMachine
-	if err := c.Validate(); err != nil {
-		return nil, fmt.Errorf("lockstep: %w", err)
-	}
-	l := newLive(max(cfg.Partitions, 1))
-	n := Attach(kind, l)
-	n.live = l
-	n.proposals, n.reads, c.Metrics = meters()
-	ids := newIDMeter(cfg.logger())
-	kind.Live.Reused, c.Metrics = ids.reuse, append(c.Metrics, ids.collectors()...)
-	c.CannotServe = l.health.obstacle(kind.Live)
-	c.Program = kind.Schema()
-	l.peers = openPeerFile(&cfg, c.Program)
-	kind.Peers = l.peers.Peers
-	go l.run(c, cfg.logger())
-	go l.eachSecond(func(n *adapter.Node) {
-		findHanging(n, cfg.logger())
-		l.health.check(n)
-		l.peers.review(n)
-	})
-	if err := l.awaitStates(ctx); err != nil {
-		l.cancel()
-		<-l.ended // the caller may start a node on the same directory and port again
-		switch {
-		case l.err == nil:
-			return nil, err
-		case errors.Is(err, ErrStopped):
-			return nil, fmt.Errorf("lockstep: %w", l.err)
-		}
-		return nil, fmt.Errorf("lockstep: %w: %w", err, l.err)
-	}
-	l.peers.started.Store(true)
-	go n.tend(ids)
-	return n, nil
-}
-
-// tend lets new rules begin in each state, and updates the metrics of its ids, until the node ends.
-func (n *Node[S, C, R]) tend(meter *idMeter) {
-	l := n.live
-	groups, err := l.Groups(l.ctx)
-	if err != nil {
-		if l.ctx.Err() == nil && !errors.Is(err, ErrStopped) {
-			l.health.misfit.Store(&err)
-		}
-		return
-	}
-	l.eachSecond(func(running *adapter.Node) {
-		running.Do(func(e *engine.Node) {
-			for partition, g := range groups {
-				n.kind.Upgrade(e, g)
-				ids, reach, hasCopy := n.kind.Remembered(e, g)
-				meter.show(partition, ids, reach, hasCopy)
-			}
-		})
-	})
-}
-
-// Stop ends the node cleanly. If ctx ends first, Stop returns, and the node ends in the background. Nothing
-// is lost in either case. A node that is not stopped recovers as after a crash. In the simulator, Stop does
-// nothing.
-func (n *Node[S, C, R]) Stop(ctx context.Context) error {
-	if n.live == nil {
-		return nil
-	}
-	n.live.cancel()
-	select {
-	case <-n.live.ended:
-		return n.live.err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-// Wait waits until the node has ended or cannot serve. It returns nil after Stop, or the reason why the node has
-// ended itself, such as a broken disk.
-//
-// If the error matches ErrCannotServe, the node runs until Stop is called: it serves its other states, and gives
-// the reason to /readyz and to "adapter status".
-//
-// In the simulator, a program ends together with its node, and Wait ends the goroutine.
-func (n *Node[S, C, R]) Wait() error {
-	if n.live == nil {
-		runtime.Goexit()
-	}
-	select {
-	case <-n.live.ended:
-	case <-n.live.health.failed:
-	}
-	select {
-	case <-n.live.ended:
-		return n.live.err
-	default:
-		return n.live.health.err
-	}
-}
 
 // live runs a node of package adapter, and implements replicated.Host. The node starts again after some
 // failures, such as a full disk.
@@ -181,7 +63,8 @@ func (l *live) run(c adapter.Config, log *slog.Logger) {
 func (l *live) node(ctx context.Context) (*adapter.Node, error) {
 	for {
 		l.mu.Lock()
-		n, changed := l.current, l.changed
+		n := l.current
+		changed := l.changed
 		l.mu.Unlock()
 		if n != nil {
 			return n, nil
@@ -247,7 +130,7 @@ func (l *live) Groups(ctx context.Context) (groups []env.GroupID, err error) {
 			return nil, err
 		}
 		all, err := adapter.Ask(ctx, n, func(e *engine.Node, done func([]engine.PartitionStatus)) {
-			e.AskMetadata([]string{topic}, time.Second, func(m engine.MetadataResponse) { done(m.Partitions) })
+			e.AskMetadata([]string{replicated.Topic}, time.Second, func(m engine.MetadataResponse) { done(m.Partitions) })
 		})
 		missing := false
 		for _, p := range all {
@@ -262,7 +145,7 @@ func (l *live) Groups(ctx context.Context) (groups []env.GroupID, err error) {
 			return groups, nil
 		case err == nil && missing:
 			// An error may pass, for example while no majority of the nodes runs.
-			_ = n.PrepareTopic(ctx, topic, l.partitions)
+			_ = n.PrepareTopic(ctx, replicated.Topic, l.partitions)
 		}
 		groups = nil
 		select {

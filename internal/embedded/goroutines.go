@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"log/slog"
@@ -29,7 +29,7 @@ func goroutines(log *slog.Logger) *replicated.Live {
 		Slow: func() {
 			go func() {
 				log.Warn("commands are waiting for a read or a save of their state; functions of Read must end soon, and must not call the node",
-					"waited", replicated.SlowUse, "stack", runningCode("/internal/replicated.", ".view[...].use"))
+					"waited", replicated.SlowUse, "stack", runningCode("/internal/replicated.", "/internal/embedded.view[...].use"))
 			}()
 		},
 	}

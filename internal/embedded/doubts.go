@@ -1,4 +1,4 @@
-package lockstep
+package embedded
 
 import (
 	"container/list"
