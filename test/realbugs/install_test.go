@@ -47,7 +47,7 @@ func TestReleasesAndSettingsOfAnInstalledSystem(t *testing.T) {
 - {id: untidy, url: u, promise: p, kind: setting, bad: 1 tidy=no, fixed: 1 tidy=yes}`)
 	expect(t, command(t, "lock --budget 1m --shrink 5"), "lock/old: counts", "lock/untidy: counts")
 	_, page, _ := otherLanguages.pages()
-	expect(t, page, "2 of 2 bugs are found.* within 15 minutes", "account for 1 of", `untidy.*\(a setting\).* 1 tidy=yes: not in`, "The report is wrong")
+	expect(t, page, "2 of 2 bugs are found.* slowest find took", "account for 1 of", `untidy.*\(a setting\).* 1 tidy=yes: not in`, "The report is wrong")
 	_, page, _ = goPrograms.pages()
 	expect(t, page, "0 of 4 bugs")
 	installs, _ := os.ReadFile(home + "/install/installs") // an error shows below

@@ -124,7 +124,7 @@ func TestFromASweepToThePage(t *testing.T) {
 	if err != nil || page != fresh {
 		t.Fatal(err, page, fresh)
 	}
-	expect(t, page, "^before\n", "after\n$", `1 of 4 bugs are found.* 1 not measured; 1 not found in a shorter sweep; 1 missed`,
+	expect(t, page, "^before\n", "after\n$", `1 of 4 bugs are found.* 1 not measured; 1 not found in a short sweep; 1 missed`,
 		`real.*\[1 server; .*crash\].*v1.2.0: not in`, "unfixed.*v1.1.0: the schedule shows the bug", "No comet strikes", "The release is gone")
 	expect(t, command(t, "compare db/real --ranges 3"), "from seed 2000001", `db/real: median \d`)
 
@@ -138,7 +138,7 @@ func TestFromASweepToThePage(t *testing.T) {
 	expect(t, command(t, "replay db/real"), "real.json: stale\n$")
 	write(t, home+"/db/known.yaml", patterns)
 	_, page, _ = goPrograms.pages()
-	expect(t, page, `0 of 4 bugs are found.* 1 found only by \[an earlier version`, `real.* on \d+-\d+-\d+: .*\*\*stale:\*\* \[1 server`)
+	expect(t, page, `0 of 4 bugs are found.* 2 not measured`, `real.* not measured .*\*\*stale:\*\* \[1 server`)
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
 }

@@ -44,31 +44,29 @@ func (m benchmark) pages() (saved, fresh string, err error) {
 		return "", "", fmt.Errorf("%s needs the lines %q and %q", m.page, pageBegin, pageEnd)
 	}
 	t := tally{count: map[standing]int{}, machines: map[string]bool{}}
-	var tables strings.Builder
+	var table strings.Builder
+	table.WriteString("\n| system | bug | broken promise | bad release | time to find | shrunk schedule | control |\n|---|---|---|---|---|---|---|\n")
 	for _, s := range systems {
 		if s.benchmark() != m {
 			continue
-		}
-		if len(s.Bugs) > 0 {
-			fmt.Fprintf(&tables, "\n### [%s](%[1]s)\n\n| bug | broken promise | bad release | time to find | shrunk schedule | control |\n|---|---|---|---|---|---|\n", s.name)
 		}
 		for _, b := range s.Bugs {
 			row, err := t.row(b)
 			if err != nil {
 				return "", "", err
 			}
-			tables.WriteString(row)
+			table.WriteString(row)
 		}
 	}
 	lists := section("Why the others are missed", t.lost) + section("Corrections of the reports", t.notes)
-	return string(text), before + pageBegin + "\n" + t.score(m.budget) + tables.String() + lists + "\n" + pageEnd + after, nil
+	return string(text), before + pageBegin + "\n" + t.score() + table.String() + lists + "\n" + pageEnd + after, nil
 }
 
 // tally collects what the page says about all bugs together.
 type tally struct {
-	bugs, quick int
-	earlier     int // the bugs that only earlier clients or simulators have found
-	settings    int // the counted rows that are no defects
+	bugs        int
+	slowest     time.Duration // of the counted finds
+	settings    int           // the counted rows that are no defects
 	count       map[standing]int
 	machines    map[string]bool
 	lost, notes []string
@@ -94,6 +92,7 @@ func (t *tally) row(b *bug) (string, error) {
 		shrunk, control = fmt.Sprintf("[%s](%s)", faultsText(&run), strings.TrimPrefix(filepath.ToSlash(b.schedulePath()), home+"/")), controlText(b, r.Control)
 		if stale {
 			shrunk = "**stale:** " + shrunk
+			control = ""
 		}
 	}
 	if s != counted && b.Missed != "" {
@@ -110,41 +109,35 @@ func (t *tally) row(b *bug) (string, error) {
 		}
 	}
 	promise := strings.ReplaceAll(oneLine(b.Promise), "|", `\|`)
-	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", name, promise, b.Bad, took, shrunk, control), nil
+	return fmt.Sprintf("| [%s](%[1]s) | %s | %s | %s | %s | %s | %s |\n", b.system.name, name, promise, b.Bad, took, shrunk, control), nil
 }
 
-// add counts a bug, and returns its standing and its time to find. An earlier result has its date.
+// add counts a bug, and returns its standing and its time to find. Only the newest sweep counts, and a find does not
+// if its schedule is stale.
 func (t *tally) add(b *bug, r *result, stale bool) (standing, string) {
+	switch {
+	case r != nil && r.MissedSince != nil:
+		r = &result{Search: *r.MissedSince}
+	case stale && r != nil && r.Search.Found:
+		r = nil
+	}
 	s, why := r.judge(b)
 	t.bugs++
+	t.count[s]++
 	if r == nil {
-		t.count[s]++
 		return s, why
 	}
 	took := r.Search.String()
 	if r.Search.First != 1 {
 		took += fmt.Sprint(" from seed ", r.Search.First)
 	}
+	if r.Machine != "" {
+		t.machines[r.Machine] = true
+	}
 	if s != counted {
-		took = fmt.Sprintf("**%s** (%s)", why, took)
+		return s, fmt.Sprintf("**%s** (%s)", why, took)
 	}
-	earlier := stale || r.MissedSince != nil
-	if earlier {
-		took = fmt.Sprintf("on %s: %s", r.Date, took)
-	} else {
-		t.machines[r.Machine+", "+r.Date] = true
-	}
-	if r.MissedSince != nil {
-		took = fmt.Sprintf("not in %v; %s", r.MissedSince, took)
-	}
-	if s == counted && earlier {
-		t.earlier++
-		return s, took
-	}
-	t.count[s]++
-	if s == counted && r.Search.time() <= quick {
-		t.quick++
-	}
+	t.slowest = max(t.slowest, r.Search.time())
 	return s, took
 }
 
@@ -189,13 +182,13 @@ func controlText(b *bug, c *control) string {
 	}
 }
 
-func (t *tally) score(budget time.Duration) string {
-	text := fmt.Sprintf("**%d of %d bugs are found** within %.0f minutes of one core each, and %d of these within %.0f.", t.count[counted], t.bugs, budget.Minutes(), t.quick, quick.Minutes())
-	var others []string
-	if t.earlier > 0 {
-		others = append(others, fmt.Sprintf("%d found only by [an earlier version](README.md#stale-schedules)", t.earlier))
+func (t *tally) score() string {
+	text := fmt.Sprintf("**%d of %d bugs are found.**", t.count[counted], t.bugs)
+	if t.count[counted] > 0 {
+		text += fmt.Sprintf(" The slowest find took %.1f minutes of one core.", t.slowest.Minutes())
 	}
-	for s, what := range []string{unmeasured: "not measured", givenUp: "not found in a shorter sweep", lost: "missed", unconfirmed: "found, but not confirmed"} {
+	var others []string
+	for s, what := range []string{unmeasured: "not measured", givenUp: "not found in a short sweep", lost: "missed", unconfirmed: "found, but not confirmed"} {
 		if n := t.count[standing(s)]; n > 0 {
 			others = append(others, fmt.Sprintf("%d %s", n, what))
 		}

@@ -24,9 +24,6 @@ var (
 	otherLanguages = benchmark{page: home + "/other-languages.md", budget: 15 * time.Minute}
 )
 
-// quick is the processor time within which a find is quick.
-const quick = 3 * time.Minute
-
 // result is what was measured for a bug.
 type result struct {
 	Criteria string `json:"criteria"` // see bug.criteria

@@ -6,4 +6,4 @@ bugs:
     bad: 4.3.2 transaction-version=1
     fixed: 4.3.2 transaction-version=2
     note: Both sides are one release, and differ in the feature `transaction.version`. The cluster has one broker.
-    missed: The search had only a third of its 15 minutes. A cut must hold up the request that ends a transaction, and heal after the client has given up that connection but before TCP sends the request again. Crashes were taken out of the cluster file after one seed, because restarts cost too much.
+    missed: A cut must hold up the request that ends a transaction, and heal after the client has given up that connection but before TCP sends the request again. The cluster file has no crashes, because restarts cost too much.

@@ -7,4 +7,4 @@ bugs:
     bad: 4.3.2 eligible-leaders=0
     fixed: 4.3.2 eligible-leaders=1
     note: The setting is the feature `eligible.leader.replicas.version`, here of 4.3.2 in place of 4.1.2. The cluster has two replicas in place of three, with `min.insync.replicas=2`.
-    missed: The search had less than a third of its 15 minutes, and a seed takes over half a minute, most of it for the starts of JVMs. One broker must be out of sync when the other loses power, and no second power loss may follow.
+    missed: A seed takes over half a minute, most of it for the starts of JVMs. One broker must be out of sync when the other loses power, and no second power loss may follow.

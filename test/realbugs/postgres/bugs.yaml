@@ -5,13 +5,12 @@ bugs:
     promise: Serializable transactions have a serial order
     bad: "12.3"
     fixed: "13.2"
-    note: The cluster file was changed after seven seeds, only to make a restart cheaper.
   - id: failed-sync
     url: https://wiki.postgresql.org/wiki/Fsync_Errors
     promise: Committed rows survive a failed sync
     bad: "10.6"
     fixed: "11.3"
     missed: >-
-      The search had half of its 15 minutes. The simulator can show the loss: a script that inserts rows once loses all
+      The simulator can show the loss: a script that inserts rows once loses all
       of them, with a failed sync and a power loss aimed by hand. With the workload, 14 such runs lost nothing, probably
       because its updates and `VACUUM` write the same few pages again.

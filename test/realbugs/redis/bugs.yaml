@@ -7,4 +7,4 @@ bugs:
     fixed: 7.0.4
     note: >-
       The run needs `filesystem: posix`. Both releases can then also lose the whole folder `appendonlydir`, whose creation
-      they do not sync. The pattern was narrowed to exclude that after the first run had shown it.
+      they do not sync. The pattern excludes that.

@@ -6,7 +6,7 @@ bugs:
     bad: 3.51.2
     fixed: 3.53.4
     missed: >-
-      The sweep was stopped early. A checkpointer must be held up between two reads of shared memory, while another process
+      A checkpointer must be held up between two reads of shared memory, while another process
       commits. The simulator switches processes only at system calls, and `slow-places` delays them only at
       `pthread_mutex_lock`. A trial with delays after system calls found nothing in two minutes either, so it is not shown
       that the client would notice the bug.
