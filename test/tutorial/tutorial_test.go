@@ -1,4 +1,4 @@
-// Package tutorial_test follows the manual's tutorials as a new user does.
+// Package tutorial_test follows the README and the manual's tutorials as a new user does.
 //
 // It reads the code blocks of a page in order. A block of Go, Python or YAML is a file, and names it in a comment on its
 // first line. A diff changes a file. A console block has commands after "$ ", each followed by a part of its output.
