@@ -282,8 +282,8 @@
 //     requests if there are too many (Backlog). On a follower they are limited by the journal,
 //     which is on the same disk.
 //   - Without a pool, the log keeps the files of these segments open: those written since the last
-//     checkpoint, and four more for readers. A pool limits open segments; checkpoints, indexes and
-//     the two files that an install or a repair uses are not counted.
+//     checkpoint, and four more for readers. A pool limits open segments and the indexes that
+//     readers load. The one or two other files of a start, checkpoint, scrub, install or repair are not counted.
 //   - In two cases, Open needs space to write the newest checkpoint again: if a file of this
 //     checkpoint is missing or too short, and if an older checkpoint still has files. If the disk
 //     is full, Open then returns env.ErrNoSpace, and succeeds once there is space. In the first

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"errors"
 	"io"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -10,7 +11,7 @@ import (
 // memory after they were read.
 const maxReadable = 4
 
-// handle is a segment's file. The file is opened when it is needed, and may be closed and opened
+// handle is the file of a segment or an index. The file is opened when it is needed, and may be closed and opened
 // again. Operations that are requested while the file is being opened keep their order.
 type handle struct {
 	log     *Log
@@ -23,6 +24,7 @@ type handle struct {
 	file    env.File
 	waiting []func(env.File, error)
 	pending int // number of operations that have begun and not ended
+	parked  int // how many of them wait for an index file, and let the pool close this file meanwhile
 
 	// writes is the number of writes that have begun, and `synced` is the number of them that a
 	// sync has covered. The file is not closed while the two differ, because an error of the
@@ -106,10 +108,10 @@ func (h *handle) leavePool() {
 // done ends one use of the file. After the last use of a retired file, it closes the file.
 func (h *handle) done() {
 	h.pending--
-	if !h.idle() {
+	if !h.unused() {
 		return
 	}
-	if h.retired {
+	if h.retired && h.idle() {
 		h.close()
 		return
 	}
@@ -117,6 +119,9 @@ func (h *handle) done() {
 		pool.idled()
 	}
 }
+
+// unused reports whether the pool may close the file to make room for another one.
+func (h *handle) unused() bool { return h.pending == h.parked && !h.opening }
 
 // retire closes the file for good when its operations have ended, and then calls the function
 // `freed`.
@@ -185,6 +190,34 @@ func (l *Log) flush() {
 	s := l.active()
 	l.write(s, piece{p: p, off: s.issued, from: from})
 	s.issued += int64(len(p))
+}
+
+// readIndexFile reads an index file of a segment that the caller holds. The file needs a place in the pool, which
+// may be that of the segment: otherwise readers could hold all places, and each wait for a second one. A failed
+// read is tried once more.
+func (l *Log) readIndexFile(t *env.Task, s *segment, name string) ([]byte, error) {
+	held := s.file
+	held.parked++
+	defer func() { held.parked-- }()
+	p, err := l.readPooled(t, name)
+	if err != nil && !errors.Is(err, env.ErrNotExist) {
+		return l.readPooled(t, name)
+	}
+	return p, err
+}
+
+// readPooled reads a whole file as soon as the pool has room for it.
+func (l *Log) readPooled(t *env.Task, name string) ([]byte, error) {
+	if err := l.stopped(); err != nil {
+		return nil, err
+	}
+	h := &handle{log: l, name: l.store.Path(name)}
+	defer h.close()
+	f, err := env.AwaitResult(t, h.use)
+	if err != nil {
+		return nil, err
+	}
+	return t.ReadFile(f)
 }
 
 // readSegment reads n bytes of a segment at off. It also returns bytes whose write is still under

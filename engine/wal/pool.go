@@ -95,7 +95,7 @@ func (p *Pool) evict() {
 	}
 	var oldest *handle
 	for e := p.open.Front(); e != nil && oldest == nil; e = e.Next() {
-		if h := e.Value.(*handle); h.idle() && !h.place.syncs {
+		if h := e.Value.(*handle); h.unused() && !h.place.syncs {
 			oldest = h
 		}
 	}
@@ -123,7 +123,7 @@ func (p *Pool) shut(h *handle, done func()) {
 		switch {
 		case err != nil:
 			h.log.failed(err)
-		case h.idle() && !h.dirty():
+		case h.unused() && !h.dirty():
 			h.release()
 		}
 		done()

@@ -229,7 +229,7 @@ func (l *Log) loadIndex(t *env.Task, s *segment, e extent) *index {
 	if !s.hasIndexFile {
 		return nil
 	}
-	p, err := l.store.ReadFile(t, e.indexFile())
+	p, err := l.readIndexFile(t, s, e.indexFile())
 	if err != nil {
 		return nil
 	}
