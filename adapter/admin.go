@@ -26,15 +26,15 @@ func (n *Node) serveAdmin(l net.Listener) {
 	mux.HandleFunc("GET /healthz", n.health)
 	mux.HandleFunc("GET /readyz", n.readiness)
 	mux.HandleFunc("GET /status", n.cfg.guardNames(l.Addr(), n.statusPage))
-	n.admin = newAdminServer(mux, n.log)
+	n.admin = newAdminServer(mux, &n.adminConns, n.log)
 	// The error of Serve does not matter, because it only says that the server was closed.
 	n.serves.Go(func() { _ = n.admin.Serve(l) })
 }
 
-func newAdminServer(h http.Handler, log *slog.Logger) *http.Server {
+func newAdminServer(h http.Handler, open *httpConnections, log *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler: h, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
-		ConnState: new(httpConnections).changed,
+		ConnState: open.changed,
 		ErrorLog:  slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
 }

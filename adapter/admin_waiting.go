@@ -33,7 +33,7 @@ func (a *waitingAdmin) say(c *Config, log *slog.Logger, why string) {
 	for _, path := range []string{"/healthz", "/readyz", "/metrics"} {
 		mux.HandleFunc("GET "+path, answer)
 	}
-	a.server = newAdminServer(mux, log)
+	a.server = newAdminServer(mux, new(httpConnections), log)
 	// The error of Serve does not matter, because it only says that the server was closed.
 	a.serves.Go(func() { _ = a.server.Serve(l) })
 }

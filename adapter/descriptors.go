@@ -53,6 +53,9 @@ const shortFor = 10 * time.Second
 
 // shortOf describes the resource that the system lacks. It returns "" if there is no shortage.
 func (n *Node) shortOf() string {
+	if why := n.diskHangs(); why != "" {
+		return why
+	}
 	if _, err := n.disk.Shortage(); err != nil {
 		return err.Error()
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/adapter/rpc"
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/engine"
@@ -44,7 +43,9 @@ type OffsetStatus struct {
 // details returns what people watch of this node. It must not be called on the event loop.
 func (n *Node) details() *clientpb.Details {
 	d := &clientpb.Details{Differences: n.differingReplicas()}
-	d.DiskFreeBytes, d.DiskSizeBytes, _ = osenv.Room(n.cfg.Data)
+	room := n.room.Load()
+	d.DiskFreeBytes = room.freeBytes
+	d.DiskSizeBytes = room.sizeBytes
 	_, memory := processes.Of(os.Getpid())
 	d.MemoryBytes = uint64(memory)
 	served := n.served()

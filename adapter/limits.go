@@ -3,7 +3,6 @@ package adapter
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -48,10 +47,11 @@ func (n *Node) watchLimits() {
 		case <-n.ctx.Done():
 			return
 		}
-		free, _, known := osenv.Room(n.cfg.Data)
+		room := n.room.Load()
 		var all []engine.Bound
 		n.loop.Call(func() {
-			if all = n.engine.Bounds(); known && free < lowDiskBytes {
+			all = n.engine.Bounds()
+			if room.known && room.freeBytes < lowDiskBytes {
 				n.prepareGroups()
 			}
 			if n.engine.Stalled() && time.Since(stallLogged) >= warnEvery {

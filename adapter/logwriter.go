@@ -5,6 +5,7 @@ import (
 	"io"
 	"os/signal"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -20,6 +21,9 @@ const (
 	// logEnd is the maximum time for which Close waits until the last lines are written.
 	logEnd = time.Second
 )
+
+// droppedLines counts the log lines that this process has dropped. Its nodes may share a log.
+var droppedLines atomic.Uint64
 
 // logWriter writes lines in the background.
 type logWriter struct {
@@ -52,6 +56,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	case w.lines <- append([]byte(nil), line...):
 	default:
 		w.dropped++
+		droppedLines.Add(1)
 	}
 	return len(line), nil
 }

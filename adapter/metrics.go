@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/adapter/rpc"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // metrics collects the metrics of a node when they are requested. It has counters (of events,
@@ -23,7 +24,7 @@ type metrics struct {
 
 	sent, sentBytes, received, receivedBytes *prometheus.Desc
 	dropped, sessions, refused               *prometheus.Desc
-	refusedConnections                       *prometheus.Desc
+	refusedConnections, droppedOther         *prometheus.Desc
 	kafkaRequests, kafkaClosed, kafkaSeconds *prometheus.Desc
 	kafkaThrottled, followerBytes            *prometheus.Desc
 	kafkaOpen, kafkaRefused                  *prometheus.Desc
@@ -69,6 +70,7 @@ func newMetrics(n *Node) *metrics {
 	m.received = desc("network_received_frames_total", "Frames received from peers, by lane.", "lane")
 	m.receivedBytes = desc("network_received_bytes_total", "Bytes of frames received from peers, by lane.", "lane")
 	m.dropped = desc("network_dropped_frames_total", "Frames that were dropped instead of sent or accepted, by reason.", "reason")
+	m.droppedOther = desc("dropped_total", "Messages between nodes, requests, answers, connections and log lines that were dropped, by reason.", "what", "reason")
 	m.sessions = desc("network_sessions_total", "Sessions with peers that were accepted, including reconnects.")
 	m.refusedConnections = desc("network_refused_connections_total", "Client connections, and requests on them, that were refused because too many were open.")
 	m.refused = desc("network_refused_streams_total", "Streams from peers that this node refused.")
@@ -116,6 +118,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	counter(out, m.ackedBatches, t.events[env.EventProduceAcked].Load())
 	counter(out, m.ackedRecords, t.records.Load())
 	m.collectServed(out)
+	m.collectDropped(out)
 	m.collectNetwork(out, m.node.network.Stats())
 	for dir, s := range m.node.disk.Stats() {
 		m.collectDisk(out, dir, &s)
@@ -165,23 +168,30 @@ func (m *metrics) collectServed(out chan<- prometheus.Metric) {
 }
 
 func (m *metrics) collectNetwork(out chan<- prometheus.Metric, s rpc.Stats) {
-	var full uint64
 	for lane := range env.Lanes {
 		counter(out, m.sent, s.Sent[lane], lane.String())
 		counter(out, m.sentBytes, s.SentBytes[lane], lane.String())
 		counter(out, m.received, s.Received[lane], lane.String())
 		counter(out, m.receivedBytes, s.ReceivedBytes[lane], lane.String())
-		full += s.DroppedFull[lane]
 	}
-	counter(out, m.dropped, full, "queue_full")
-	counter(out, m.dropped, s.DroppedUnknown, "unknown_peer")
-	counter(out, m.dropped, s.DroppedDown, "peer_down")
-	counter(out, m.dropped, s.DroppedTooLarge, "too_large")
-	counter(out, m.dropped, s.DroppedEarly, "early")
 	counter(out, m.sessions, s.Sessions)
 	counter(out, m.refused, s.Refused)
 	refused, _ := m.node.budgets.Refused()
 	counter(out, m.refusedConnections, refused)
+}
+
+func (m *metrics) collectDropped(out chan<- prometheus.Metric) {
+	all, ok := m.node.dropped()
+	if !ok {
+		return
+	}
+	for r := range drops.Reasons {
+		if words := r.Describe(); words.What == drops.Frames {
+			counter(out, m.dropped, all[r].Total, words.Label)
+		} else {
+			counter(out, m.droppedOther, all[r].Total, words.What, words.Label)
+		}
+	}
 }
 
 func (m *metrics) collectDisk(out chan<- prometheus.Metric, dir string, s *osenv.DirStats) {

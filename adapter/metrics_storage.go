@@ -5,14 +5,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // storageMetrics describe the state of the disk, and the work that keeps the data on it intact.
 type storageMetrics struct {
-	free, size, reserve                         *prometheus.Desc
+	free, size, reserve, stalled                *prometheus.Desc
 	full, waits, backlog, openFiles, damaged    *prometheus.Desc
 	files, window, blockingFiles, blockingBytes *prometheus.Desc
 	shipped, switched, busy                     *prometheus.Desc
@@ -31,6 +30,7 @@ var boundUnits = []string{"connections", "bytes", "files", "checkpoints", "trans
 
 func (m *storageMetrics) describe(desc func(name, help string, labels ...string) *prometheus.Desc) {
 	m.full = desc("disk_full", "1 if the disk is full; the node accepts no records until there is room.")
+	m.stalled = desc("disk_stalled_seconds", "For how long file operations have been pending while none has completed.")
 	m.free = desc("disk_free_bytes", "Free space of the file system with the data directory.")
 	m.size = desc("disk_size_bytes", "Size of the file system with the data directory.")
 	m.reserve = desc("disk_reserve_bytes", "What consumer groups and transactions can still write if the disk is full.")
@@ -72,9 +72,10 @@ func (m *storageMetrics) collect(out chan<- prometheus.Metric, n *Node) {
 	counter(out, m.replaced, events(env.EventReplica))
 	waits, _ := n.disk.Shortage()
 	counter(out, m.waits, waits)
-	if free, size, ok := osenv.Room(n.cfg.Data); ok {
-		gauge(out, m.free, float64(free))
-		gauge(out, m.size, float64(size))
+	gauge(out, m.stalled, n.disk.Stalled().Seconds())
+	if room := n.room.Load(); room.known {
+		gauge(out, m.free, float64(room.freeBytes))
+		gauge(out, m.size, float64(room.sizeBytes))
 	}
 	var s engine.StorageStatus
 	if !n.loop.Call(func() { s = n.engine.Storage() }) {

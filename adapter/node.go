@@ -46,6 +46,9 @@ type Node struct {
 	tracer  *tracer
 	started time.Time
 
+	room       atomic.Pointer[diskRoom] // the latest result of measureRoom
+	adminConns httpConnections
+
 	kafkaPorts []kafka.Port                  // one for each of Config.listeners
 	keys       map[secure.Files]*secure.Keys // the certificates of the node and of its listeners
 
@@ -83,6 +86,9 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
+	if c.NewMachine != nil { // the commands have a logWriter instead
+		log = impatient(log)
+	}
 	n := &Node{
 		cfg: c, log: log, loop: osenv.NewLoop(0), tracer: &tracer{log: log}, started: time.Now(),
 		recovered: make(chan struct{}), kafkaOpened: make(chan struct{}), ready: make(chan struct{}), failed: make(chan error, 1),
@@ -109,6 +115,7 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 		return nil, err
 	}
 	n.disk.OnShortage = n.logShortage
+	n.measureRoom()
 	n.run(&ports)
 	n.warnIfOpen()
 	if err := c.checkRacks(); err != nil {
@@ -224,6 +231,8 @@ func (n *Node) run(p *ports) {
 	}
 	n.serves.Go(n.awaitReady)
 	n.serves.Go(n.watchLimits)
+	n.watchDisk()
+	n.watchDrops()
 	if n.cfg.servesKafka() {
 		n.serves.Go(n.watchListeners)
 	}

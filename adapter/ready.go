@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,6 +61,9 @@ func (n *Node) ownObstacle() string {
 	case n.stopping:
 		return "the node is stopping"
 	case !n.engine.Ready():
+		if why := n.diskHangs(); why != "" {
+			return why
+		}
 		if n.disk.NoRoom() != nil {
 			return "the disk has no room for the files that the node needs to start"
 		}
@@ -70,7 +74,7 @@ func (n *Node) ownObstacle() string {
 	case n.wasRemoved():
 		return "the node was removed from the cluster; stop its process"
 	}
-	if why := n.stateObstacle(); why != "" {
+	if why := cmp.Or(n.engine.DiskObstacle(), n.stateObstacle()); why != "" {
 		return why
 	}
 	if s := n.engine.Cluster(); s != nil {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/adapter/internal/dropping"
 	"github.com/lockstep-log/lockstep/adapter/kafka"
 	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
@@ -266,9 +267,14 @@ func (n *Node) protect() {
 		return
 	}
 	checker := login.New(n.loginUsers())
+	var failedLogins dropping.LogLimit
 	n.protection = &protection{checker, &rpc.Guard{
 		Checker: checker, SuperUsers: n.cfg.superUsers(), NodeSecrets: n.secrets,
-		Refused: func(user string) { n.log.Warn("a client could not log in", "user", user) },
+		Refused: func(user string) {
+			if failedLogins.Allows() {
+				n.log.Warn("a client could not log in", "user", user)
+			}
+		},
 	}}
 	n.budgets.Protect(n.protection.guard)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/varints"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // Clients can ask any node for the leader of a partition. A node without a replica of the partition
@@ -121,7 +122,11 @@ func (m *managed) receiveLeaders(from env.NodeID, data []byte) {
 		for range r.Count(math.MaxInt) {
 			l.isr = append(l.isr, env.NodeID(r.Uvarint()))
 		}
-		if was := m.leadersElsewhere[g]; !r.Bad && l.epoch >= was.epoch && !m.wasDeleted(g) {
+		if r.Bad {
+			m.n.drop(drops.MessageMalformed, from)
+			break
+		}
+		if was := m.leadersElsewhere[g]; l.epoch >= was.epoch && !m.wasDeleted(g) {
 			m.leadersElsewhere[g] = l
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // nodes returns the nodes of the cluster that this node knows, including this node.
@@ -116,10 +117,14 @@ func (m *managed) guide(to env.NodeID) {
 // receiveVoter handles a message from the method sendVoters of another node. The message contains
 // the address of a voter in the metadata group. This node can then ask that voter about the
 // cluster.
-func (m *managed) receiveVoter(data []byte) {
+func (m *managed) receiveVoter(from env.NodeID, data []byte) {
 	c, err := metadata.DecodeCommand(data)
 	one, ok := c.(metadata.RegisterNode)
-	if err != nil || !ok || m.home.serves() && m.home.leader() != 0 {
+	if err != nil || !ok {
+		m.n.drop(drops.MessageMalformed, from)
+		return
+	}
+	if m.home.serves() && m.home.leader() != 0 {
 		return
 	}
 	m.guides = merge(m.guides, NodeInfo{ID: one.Node, Address: one.Address, Rack: one.Rack})

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // question is a request of this node to the controller. The field `command` is a command whose answer
@@ -150,7 +151,7 @@ func (m *managed) reply(data []byte, done func(*wire.Control)) {
 func (m *managed) receive(from env.NodeID, o *wire.Control) {
 	switch {
 	case o.IsNodeHint():
-		m.receiveVoter(o.Data)
+		m.receiveVoter(from, o.Data)
 	case o.Kind == wire.ControlAnswer:
 		m.settleQuestion(o.ID, o)
 	case o.Kind == wire.ControlLeads:
@@ -169,6 +170,8 @@ func (m *managed) receive(from env.NodeID, o *wire.Control) {
 	case m.home.replica.Leading():
 		if c, err := metadata.DecodeCommand(o.Data); err == nil {
 			m.accept(c)
+		} else {
+			m.n.drop(drops.MessageMalformed, from)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // ErrTopology is returned if the data directory was formatted for a different topology. For
@@ -66,6 +67,8 @@ type Node struct {
 	rewrites env.Lock // held by the log that is compacted now
 
 	checkpoints CheckpointStats
+	dropped     drops.Counts
+	stalls      env.StallReporter // nil if the disk is none
 
 	// The lists `replicated` and `unreplicated` have the partitions of this node, sorted by group.
 	// The map byGroup has only the replicated ones.
@@ -153,6 +156,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 		byName: map[topicPartition]*Partition{},
 	}
 	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
+	n.stalls, _ = e.Disk.(env.StallReporter)
 	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom}
 	n.window.byTopic = map[string]*topicQueue{}
 	n.settings = newSettings(&n.cfg)

@@ -76,15 +76,15 @@ func (a *announced) forget(node env.NodeID) {
 // receive stores the announcement of another node, and reports whether the settings in it differ
 // from those that the node announced before. If `data` is empty, the other node runs the first
 // release of this program.
-func (a *announced) receive(from env.NodeID, data []byte, now time.Duration) (changed bool) {
+func (a *announced) receive(from env.NodeID, data []byte, now time.Duration) (changed bool, err error) {
 	if len(data) == 0 {
 		known := len(a.nodes)
 		a.forget(from)
-		return len(a.nodes) < known
+		return len(a.nodes) < known, nil
 	}
 	note, err := announce.Decode(data)
 	if err != nil {
-		return false
+		return false, err
 	}
 	i, found := slices.BinarySearchFunc(a.nodes, from, compareAnnouncement)
 	if !found {
@@ -99,7 +99,7 @@ func (a *announced) receive(from env.NodeID, data []byte, now time.Duration) (ch
 	}
 	one.ahead = append(one.ahead, sample)
 	one.ahead = one.ahead[max(0, len(one.ahead)-maxClockSamples):]
-	return changed
+	return changed, nil
 }
 
 // offset returns the wall clock of the other node minus the monotonic clock of this node. Each
@@ -124,6 +124,7 @@ func (n *Node) announce(to env.NodeID) {
 	if !n.retired {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}
+	note.DiskStalls = n.diskStall() >= diskStallsAfter
 	n.tellOffline(&note)
 	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})
 }

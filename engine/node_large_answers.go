@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // The answer to a request that was passed on may be larger than a message between nodes, for example if it
@@ -43,6 +44,7 @@ func (n *Node) answerPiece() int { return min(n.cfg.MaxBatchBytes, maxAnswerPiec
 func (n *Node) hold(to env.NodeID, answer *wire.Control) {
 	u := &n.unsent
 	for len(u.answers) > 0 && u.bytes+len(answer.Data) > unsentBytes {
+		n.drop(drops.MessageQueueFull, u.answers[0].to)
 		u.drop(0)
 	}
 	u.answers = append(u.answers, unsentAnswer{to, answer, n.env.Clock.Monotonic() + pieceTime})
@@ -55,9 +57,10 @@ func (u *unsent) drop(i int) {
 }
 
 // expire drops the answers that nobody fetches any more.
-func (u *unsent) expire(now time.Duration) {
+func (u *unsent) expire(now time.Duration, dropped *drops.Counts) {
 	for i, a := range slices.Backward(u.answers) {
 		if now >= a.deadline {
+			dropped.Add(drops.MessageLate, uint64(a.to))
 			u.drop(i)
 		}
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,6 +11,13 @@ import (
 // electedWithin is how long a node stays ready while the metadata group could elect a controller, but has none.
 const electedWithin = 10 * time.Second
 
+// DiskHangsAfter is how long a disk must complete none of its pending operations to count as hanging.
+const DiskHangsAfter = 30 * time.Second
+
+// diskStallsAfter is when a node announces that its disk completes nothing. It is well below DiskHangsAfter, so
+// that nodes whose shared storage stops learn of each other in time.
+const diskStallsAfter = 10 * time.Second
+
 // Readiness calls `done` with the reason why clients should use other nodes, or with "" if there is none.
 // It calls `done` within the timeout, unless the node is killed.
 //
@@ -17,6 +25,10 @@ const electedWithin = 10 * time.Second
 // and a replica without a vote continues to name its last leader. So each call asks the controller, which
 // answers only if a majority still follows it.
 func (n *Node) Readiness(timeout time.Duration, done func(why string)) {
+	if why := n.DiskObstacle(); why != "" {
+		done(why)
+		return
+	}
 	if n.space.out && n.othersHaveRoom() {
 		done("the disk is full")
 		return
@@ -38,10 +50,36 @@ func (n *Node) Readiness(timeout time.Duration, done func(why string)) {
 	})
 }
 
+// DiskObstacle returns a reason for Readiness if this node's disk hangs while that of another node works, and
+// otherwise "". If all disks hang, clients gain nothing from another node, and can still read what is in memory.
+func (n *Node) DiskObstacle() string {
+	stall := n.diskStall()
+	if stall < DiskHangsAfter || !slices.ContainsFunc(n.nodes(), n.otherDiskWorks) {
+		return ""
+	}
+	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk, and stop no other node", stall.Truncate(time.Second))
+}
+
+func (n *Node) diskStall() time.Duration {
+	if n.stalls == nil {
+		return 0
+	}
+	return n.stalls.Stalled()
+}
+
+// otherDiskWorks reports whether a node is another one that runs and announces no stall. Older versions never
+// announce one.
+func (n *Node) otherDiskWorks(other NodeInfo) bool {
+	if other.ID == n.cfg.Node || !n.hears(other.ID, n.env.Clock.Monotonic()) {
+		return false
+	}
+	one := n.announced.of(other.ID)
+	return one == nil || !one.note.DiskStalls
+}
+
 func (n *Node) othersHaveRoom() bool {
-	now := n.env.Clock.Monotonic()
 	return slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
-		return other.ID != n.cfg.Node && n.hears(other.ID, now) && !n.isFull(other.ID)
+		return n.otherDiskWorks(other) && !n.isFull(other.ID)
 	})
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // peers has the newest known process of every other node. A node has a new process after each
@@ -64,19 +66,18 @@ func (ps peers) admit(f *wire.Frame, now time.Duration) (fresh, ok bool) {
 // or node, or that come from an earlier process of their sender or from a snapshot of its disk. If a
 // message is for a group that has no replica on this node, Receive does not create one.
 func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
-	if !n.Ready() {
-		return
-	}
-	frame, err := wire.DecodeSums(b, &n.sums)
-	if err != nil || frame.Cluster != n.cfg.Cluster || frame.To != n.cfg.Node || frame.From != from {
+	frame, ok := n.decode(from, b)
+	if !ok {
 		return
 	}
 	if n.wentBack(&frame) || !n.trusts(&frame) {
+		n.drop(drops.FrameOutdated, from)
 		return
 	}
 	now := n.env.Clock.Monotonic()
 	fresh, ok := n.peers.admit(&frame, now)
 	if !ok {
+		n.drop(drops.FrameOutdated, from)
 		if p := n.peers[from]; p.disk == frame.Disk {
 			n.remind(from, p.disk, p.incarnation)
 		}
@@ -99,6 +100,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		}
 	}
 	if n.suspects(&frame, now) {
+		n.drop(drops.FrameOutdated, from)
 		return
 	}
 	for _, m := range frame.Messages {
@@ -110,17 +112,50 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 			detach(m.Raft.GetEntries(), len(b))
 			p.noteArrears(from, m.Raft, now)
 			p.replica.Step(from, frame.Disk, m)
+		default:
+			n.drop(drops.MessageNoReplica, from)
 		}
 	}
 }
+
+// decode returns the frame in b, and whether it is intact and meant for this node.
+func (n *Node) decode(from env.NodeID, b []byte) (wire.Frame, bool) {
+	if !n.Ready() {
+		n.drop(drops.FrameEarly, from)
+		return wire.Frame{}, false
+	}
+	frame, err := wire.DecodeSums(b, &n.sums)
+	switch {
+	case errors.Is(err, wire.ErrChecksum), errors.Is(err, wire.ErrTruncated):
+		n.drop(drops.FrameDamaged, from)
+	case err != nil:
+		n.drop(drops.FrameMalformed, from)
+	case frame.Cluster != n.cfg.Cluster || frame.To != n.cfg.Node || frame.From != from:
+		n.drop(drops.FrameForeign, from)
+	default:
+		return frame, true
+	}
+	return wire.Frame{}, false
+}
+
+func (n *Node) drop(why drops.Reason, peer env.NodeID) { n.dropped.Add(why, uint64(peer)) }
+
+// Dropped counts the frames and messages that the node has dropped since its start, by reason.
+func (n *Node) Dropped() drops.Counts { return n.dropped }
 
 // receiveStatus handles a report in which a node announces itself.
 func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 	now := n.env.Clock.Monotonic()
 	n.space.heard(from, o.Code == wire.Full, now)
 	first := n.announced.of(from) == nil
-	if n.isMember(from) && n.announced.receive(from, o.Data, now) {
-		n.compareSettings()
+	if n.isMember(from) {
+		changed, err := n.announced.receive(from, o.Data, now)
+		if err != nil {
+			n.drop(drops.MessageMalformed, from)
+		}
+		if changed {
+			n.compareSettings()
+		}
 	}
 	if first && n.announced.of(from) != nil {
 		for _, p := range n.replicated {
@@ -169,7 +204,7 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 			if o.Kind == wire.ControlCommand {
 				n.receiveRequest(f.From, m.Group, o)
 			} else {
-				n.receiveAnswer(m.Group, o)
+				n.receiveAnswer(f.From, m.Group, o)
 			}
 		case o.Kind == wire.ControlCommand && m.Group != metadataGroup:
 			if p != nil {
@@ -182,6 +217,7 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 	default:
 	}
 	if p == nil {
+		n.drop(drops.MessageNoReplica, f.From)
 		return
 	}
 	switch o.Kind {

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // borderWorld returns the first of three nodes, which runs alone, and a frame that it accepts. The
@@ -79,12 +80,46 @@ func TestForeignFramesAreDropped(t *testing.T) {
 		if !h.untouched() {
 			t.Errorf("%s: accepted", name)
 		}
+		if h.node.Dropped() == (drops.Counts{}) {
+			t.Errorf("%s: not counted", name)
+		}
 	}
 	_, h, good := borderWorld(t)
 	h.receive(2, wire.AppendFrame(nil, &good))
 	if h.untouched() {
 		t.Error("the unchanged frame is refused, so the test proves nothing")
 	}
+}
+
+func TestDropsAreCountedByReason(t *testing.T) {
+	_, h, good := borderWorld(t)
+	var want drops.Counts
+	expect := func(why drops.Reason, frame []byte) {
+		t.Helper()
+		h.receive(2, frame)
+		want.Add(why, 2)
+		if got := h.node.Dropped(); got != want {
+			t.Fatalf("%s: got %v, want %v", why.Describe().Cause, got, want)
+		}
+	}
+	changed := func(change func(*wire.Frame)) []byte {
+		f := good
+		change(&f)
+		return wire.AppendFrame(nil, &f)
+	}
+	with := func(m wire.Message) []byte {
+		return changed(func(f *wire.Frame) { f.Messages = []wire.Message{m} })
+	}
+	h.receive(2, wire.AppendFrame(nil, &good))
+	flipped := wire.AppendFrame(nil, &good)
+	flipped[len(flipped)-1] ^= 1
+	expect(drops.FrameDamaged, flipped)
+	expect(drops.FrameDamaged, flipped[:9])
+	expect(drops.FrameForeign, changed(func(f *wire.Frame) { f.Cluster++ }))
+	expect(drops.FrameOutdated, changed(func(f *wire.Frame) { f.Incarnation-- }))
+	expect(drops.MessageNoReplica, with(entryFor(2, 1, "lost")))
+	expect(drops.MessageMalformed, with(wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Data: []byte{1}}}))
+	expect(drops.MessageLate, with(wire.Message{Group: 1, Own: &wire.Control{Kind: wire.ControlAnswer, ID: 5}}))
 }
 
 func TestNoDamagedFrameReachesAGroup(t *testing.T) {

@@ -26,6 +26,7 @@ func (n *Node) recover(t *env.Task) error {
 	j.ShareSums(&n.sums)
 	if n.cfg.Idle.IdleAfter != 0 {
 		n.idle = replica.NewIdle(n.env, n.cfg.idle(replica.Life(j.Disk(), j.Incarnation())), n.replicaOf, n.Send)
+		n.idle.Dropped = &n.dropped
 		n.idle.ShareHeartbeats(n.cfg.ElectionTicks, n.answersSharedHeartbeats)
 	}
 	groups := j.Groups()

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // Execute, ReadIndex and FetchState serve requests to a user's own state machine on every node. A node
@@ -252,10 +253,11 @@ func (n *Node) isFirst(from env.NodeID, id uint64) bool {
 }
 
 // receiveAnswer handles the answer to a request that this node has passed on.
-func (n *Node) receiveAnswer(g env.GroupID, o *wire.Control) {
+func (n *Node) receiveAnswer(from env.NodeID, g env.GroupID, o *wire.Control) {
 	q := &n.passedOn
 	i, found := slices.BinarySearchFunc(q.waiting, o.ID, func(p passed, id uint64) int { return cmp.Compare(p.id, id) })
 	if !found {
+		n.drop(drops.MessageLate, from)
 		return // the request has timed out
 	}
 	data := slices.Clone(o.Data)

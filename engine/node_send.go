@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // outbox collects the messages that the node sends in one turn of its event loop. They are grouped by
@@ -26,10 +27,11 @@ type peerOutbox struct {
 // may always be added, and so may any message if the outbox is empty. To make room for an append,
 // makeRoom drops chunks of files, the newest first. The receiver requests these chunks again. If
 // there is still no room, the append itself is dropped, and raft sends it again.
-func (p *peerOutbox) makeRoom(lane env.Lane, size, limit int) bool {
+func (p *peerOutbox) makeRoom(lane env.Lane, size, limit int, dropped *drops.Counts) bool {
 	if lane == env.Append {
 		bulk := p.lanes[env.Bulk]
 		for len(bulk) > 0 && p.bytes+size > limit {
+			dropped.Add(drops.MessageQueueFull, uint64(p.node))
 			last := len(bulk) - 1
 			p.bytes -= wire.SizeHint(bulk[last])
 			bulk[last] = wire.Message{}
@@ -55,7 +57,8 @@ func (o *outbox) peer(node env.NodeID) *peerOutbox {
 // Send implements replica.Host.
 func (n *Node) Send(to env.NodeID, m wire.Message) {
 	p, lane := n.outbox.peer(to), wire.LaneOf(m)
-	if !p.makeRoom(lane, wire.SizeHint(m), n.cfg.OutboxBytes) {
+	if !p.makeRoom(lane, wire.SizeHint(m), n.cfg.OutboxBytes, &n.dropped) {
+		n.drop(drops.MessageQueueFull, to)
 		return
 	}
 	p.lanes[lane] = append(p.lanes[lane], m)

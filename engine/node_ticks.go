@@ -19,7 +19,7 @@ func (n *Node) onTick() {
 	n.coordinate()
 	n.retryTransfers(n.env.Clock.Monotonic())
 	n.giveUpRequests(func(p passed) bool { return n.isLate(p, n.env.Clock.Monotonic()) })
-	n.unsent.expire(n.env.Clock.Monotonic())
+	n.unsent.expire(n.env.Clock.Monotonic(), &n.dropped)
 	n.trackSilence(n.env.Clock.Monotonic())
 	if n.managed != nil {
 		n.managed.tick(n.env.Clock.Monotonic())

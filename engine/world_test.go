@@ -50,6 +50,9 @@ type host struct {
 	rand    *sim.Rand
 	events  []env.Event
 
+	stalled  time.Duration // what the disk reports as an env.StallReporter
+	mostOpen int           // the largest number of files of groups that a process has had open at once
+
 	wallAhead time.Duration // how far the host's wall clock is ahead of the world's time
 }
 
@@ -107,7 +110,7 @@ func (h *host) env() env.Env {
 	h.loop = eventloop.New(h.w.k)
 	h.loop.TimersFirst = h.w.timersFirst
 	return env.Env{
-		Clock: clock{h.loop, h}, Network: network{h.w.net.Attach(h.id, h.loop.Do), h}, Disk: h.disk.Mount(h.loop.Do),
+		Clock: clock{h.loop, h}, Network: network{h.w.net.Attach(h.id, h.loop.Do), h}, Disk: &observedDisk{Disk: h.disk.Mount(h.loop.Do), h: h},
 		Tracer: tracer{h}, Entropy: h.rand,
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/drops"
 	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
@@ -69,6 +70,7 @@ func (c *connection) answered(a *answer, r *kafka.Response) {
 		a.records = r.RecordBytes()
 		if a.claim = c.listener.answers.Claim(a.records); !a.claim.TryFill() && a.records > smallBytes {
 			a.records, a.omitted = 0, firstBatchBytes(r)
+			c.listener.dropped.Add(drops.AnswerNoRoom)
 			r.OmitRecords()
 			r.Release()
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 const (
@@ -100,6 +101,7 @@ func (c *connection) secure() error {
 		return errGone
 	default:
 		c.listener.counters.add(func(s *Stats) { s.Broken++ })
+		c.listener.dropped.Add(drops.ConnectionHandshake)
 		c.listener.refusals.Add(c.socket.RemoteAddr(), err)
 		return errEnded
 	}
@@ -120,10 +122,25 @@ var (
 	errGone = fmt.Errorf("%w: the client has closed it", errEnded)
 )
 
-// report writes to the log why a connection is closed.
+// report counts and logs why a connection is closed.
 func (c *connection) report(err error) {
 	c.listener.counters.add(func(s *Stats) { s.Broken++ })
-	c.listener.cfg.Log.Warn("the connection of a Kafka client was closed", "client", c.socket.RemoteAddr(), "listener", c.port.shown(), "reason", err)
+	c.listener.dropped.Add(dropReason(err))
+	if c.listener.warnings.Allows() {
+		c.listener.cfg.Log.Warn("the connection of a Kafka client was closed", "client", c.socket.RemoteAddr(), "listener", c.port.shown(), "reason", err)
+	}
+}
+
+func dropReason(err error) drops.Reason {
+	switch {
+	case errors.Is(err, errUnread):
+		return drops.ConnectionUnread
+	case errors.Is(err, errRefused):
+		return drops.ConnectionRefusedRecords
+	case errors.Is(err, errMidRequest), errors.Is(err, errSlow):
+		return drops.ConnectionCutOff
+	}
+	return drops.ConnectionBadRequest
 }
 
 // next receives a request and passes it to the node.
@@ -235,15 +252,17 @@ func (c *connection) await() (size int, key int16, err error) {
 	}
 }
 
+var errMidRequest = errors.New("in the middle of a request")
+
 // cutOff returns the reason why a connection ended in the middle of a request.
 func cutOff(err error) error {
 	switch {
 	case errors.Is(err, net.ErrClosed):
 		return errEnded // the socket was closed because an answer could not be sent
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return errors.New("the client stopped in the middle of a request")
+		return fmt.Errorf("the client stopped %w", errMidRequest)
 	}
-	return fmt.Errorf("the connection ended in the middle of a request: %w", err)
+	return fmt.Errorf("the connection ended %w: %w", errMidRequest, err)
 }
 
 // readWithin limits how long the next reads may take. It returns false if the listener closes.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lockstep-log/lockstep/adapter/internal/dropping"
 	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/adapter/secure"
@@ -83,6 +84,8 @@ type Listener struct {
 	loop     *osenv.Loop
 	server   *kafka.Server // its methods must only be called on the event loop
 	counters *counters
+	dropped  dropping.Counters
+	warnings dropping.LogLimit // for failed connections
 	refusals *secure.Refusals
 	closing  chan struct{}  // closed when the listener closes
 	requests *memory.Budget // counts the bytes of requests that are not answered yet
@@ -146,7 +149,9 @@ func (s *Listener) ServePort(l net.Listener, index int) error {
 			return nil
 		}
 		if err != nil {
-			s.cfg.Log.Warn("a Kafka client could not connect", "listener", p.shown(), "reason", err)
+			if s.warnings.Allows() {
+				s.cfg.Log.Warn("a Kafka client could not connect", "listener", p.shown(), "reason", err)
+			}
 			<-time.After(acceptPause)
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // Use is how much of a limit is in use, in bytes.
@@ -101,6 +102,9 @@ func (s *Listener) Stats() Stats {
 	out.RequestBytes, out.FieldBytes, out.AnswerBytes = Use(s.requests.Use()), Use(s.fields.Use()), Use(s.answers.Use())
 	return out
 }
+
+// Dropped counts the connections and answers that the listener has dropped. It may be called from any goroutine.
+func (s *Listener) Dropped() drops.Counts { return s.dropped.Load() }
 
 // countedNode passes requests to a kafka.Node, and counts the operations on partitions and their
 // results.

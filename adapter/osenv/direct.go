@@ -35,7 +35,7 @@ func (f *File) writeThrough(write, sync *operation) bool {
 	if !whole || sync.file != f || f.closed || f.failed != nil || f.queue.dirty || f.direct.refused {
 		return false
 	}
-	err := f.direct.write(f.os, write.p, write.off)
+	err := f.disk.progress.during(depthSync, func() error { return f.direct.write(f.os, write.p, write.off) })
 	switch {
 	case errors.Is(err, errNoDirect):
 		f.direct.close()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -22,6 +23,7 @@ type Disk struct {
 	lock        *os.File
 	drainEvent  func() // the method `drain`, stored as a func value so that it is allocated only once
 	tally       tally
+	progress    progress
 	closing     chan struct{} // closed by Close to end the pauses of waiting operations
 	abandoned   atomic.Bool   // Close has ended such a pause, so no further operation may run
 	copyOnWrite bool          // the data directory is on Btrfs: overwriting needs new space unless an attribute of the file prevents it
@@ -35,6 +37,9 @@ type Disk struct {
 	open   map[*File]struct{} // open files, until their Close has been executed
 	queues map[inode]*queue   // the queues of these files
 	names  names
+	// spent has files that were only read, and wait for a worker to close them. The next Open closes them first, so
+	// that a caller who closes one file for each that it opens needs no further descriptors.
+	spent []*File
 	// draining holds the operations whose callbacks are being called. It is swapped with
 	// `finished`, to reuse the memory of both.
 	draining []operation
@@ -111,7 +116,12 @@ func (d *Disk) Open(name string, mode env.OpenMode, done func(env.File, error)) 
 	}
 	var opened *os.File
 	var info fs.FileInfo
+	spent := d.spent
+	d.spent = nil
 	act := func() (err error) {
+		for _, f := range spent {
+			f.closeDescriptor()
+		}
 		if opened, info, err = openRegular(d.root, name, flags); err == nil && d.copyOnWrite && mode != env.OpenExisting && info.Size() == 0 {
 			writeInPlace(opened)
 		}
@@ -149,6 +159,7 @@ func (d *Disk) forget(f *File) {
 		return
 	}
 	delete(d.open, f)
+	d.spent = slices.DeleteFunc(d.spent, func(other *File) bool { return other == f })
 	d.names.forget(f)
 	if f.queue.handles--; f.queue.handles == 0 {
 		delete(d.queues, f.inode)

@@ -2,6 +2,7 @@ package osenv
 
 import (
 	"os"
+	"sync"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -16,7 +17,13 @@ type File struct {
 	opened string // name under which the file was opened, for error messages
 	queue  *queue // shared by all handles of the file; guarded by Disk.mu
 
-	name string // must only be used on the event loop
+	closing  sync.Once
+	closeErr error
+
+	// These fields must only be used on the event loop.
+	name    string
+	pending int  // operations whose callbacks have not been called
+	written bool // closing the file may have to wait for the device
 
 	// Only workers, the goroutines for disk operations, may use these fields.
 	closed   bool
@@ -64,10 +71,20 @@ func (f *File) DropCache(n int64) {
 
 // Close implements env.File.
 func (f *File) Close() {
+	if f.pending == 0 && !f.written {
+		f.disk.spent = append(f.disk.spent, f)
+	}
 	f.push(operation{verb: verbClose, done: func(error) { f.disk.forget(f) }})
 }
 
+// closeDescriptor returns once the descriptor is closed, by this worker or by another one.
+func (f *File) closeDescriptor() {
+	f.closing.Do(func() { f.closeErr = f.os.Close() })
+}
+
 func (f *File) push(op operation) {
+	f.pending++
+	f.written = f.written || op.verb == verbWrite
 	op.file = f
 	f.disk.push(f.queue, op)
 }
@@ -102,7 +119,8 @@ func (f *File) execute(op *operation) (err error) {
 	case verbClose:
 		f.closed = true
 		f.direct.close()
-		err = f.os.Close()
+		f.closeDescriptor()
+		err = f.closeErr
 	default:
 		panic("osenv: " + string(op.verb) + " is not an operation on a file")
 	}
@@ -161,13 +179,19 @@ func (f *File) writeOut() error {
 	if unsynced.to-unsynced.from <= writeOutBytes {
 		return nil
 	}
-	return unsynced.pieces(writerOut(f.os))
+	write := writerOut(f.os)
+	if write == nil {
+		return nil
+	}
+	return unsynced.pieces(func(off, n int64) error {
+		// Each part is progress, so that a long sync on a slow disk is no stall.
+		return f.disk.progress.during(depthSync, func() error { return write(off, n) })
+	})
 }
 
-// pieces calls the function `write` for each part of the extent. If the function is nil (see
-// writerOut), the method does nothing, because the sync that follows writes everything.
+// pieces calls the function `write` for each part of the extent.
 func (e extent) pieces(write func(off, n int64) error) (err error) {
-	for ; write != nil && e.from < e.to && err == nil; e.from += writeOutBytes {
+	for ; e.from < e.to && err == nil; e.from += writeOutBytes {
 		err = write(e.from, min(e.to-e.from, writeOutBytes))
 	}
 	return err

@@ -117,7 +117,7 @@ func TestLargeFilesAreWrittenBeforeASync(t *testing.T) {
 	}
 	defer r.Close()
 	defer w.Close()
-	if f := (&File{os: w, unsynced: extent{0, much}}); f.writeOut() != nil || f.unsynced != (extent{}) {
+	if f := (&File{disk: new(Disk), os: w, unsynced: extent{0, much}}); f.writeOut() != nil || f.unsynced != (extent{}) {
 		t.Errorf("a file that cannot be written out beforehand: unsynced %v", f.unsynced)
 	}
 }

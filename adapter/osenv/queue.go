@@ -73,6 +73,9 @@ type operation struct {
 
 // complete calls the callback. It must be called on the event loop.
 func (op *operation) complete() {
+	if op.file != nil {
+		op.file.pending--
+	}
 	switch {
 	case op.done != nil:
 		op.done(op.err)

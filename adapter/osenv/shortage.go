@@ -56,7 +56,8 @@ func (op *operation) grows() bool {
 
 // retry executes an operation. As long as the operation fails and its method `waits` returns true,
 // it is repeated after a pause.
-func (d *Disk) retry(op *operation, name string, execute func() error) {
+func (d *Disk) retry(op *operation, name string, call func() error) {
+	execute := func() error { return d.progress.during(op.verb.depth(), call) }
 	for op.err = execute(); op.err != nil && op.waits() && d.pause(); op.err = execute() {
 		d.noteShortage(mapError(op.verb, name, op.err))
 	}

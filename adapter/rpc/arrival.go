@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/tap"
 
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
+	"github.com/lockstep-log/lockstep/internal/drops"
 	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
@@ -47,6 +48,7 @@ type arrival struct {
 	cancel   context.CancelFunc
 	timer    *time.Timer // cancels a single request after arrivalTime; nil for a stream
 	fromPeer atomic.Bool // the stream is not counted
+	dropped  atomic.Bool // countDrop has counted the stream
 
 	// Only gRPC's reading goroutine uses these fields.
 	prefix     [prefixBytes]byte
@@ -81,7 +83,7 @@ func (b *Budgets) beginArrival(ctx context.Context, info *tap.Info) (context.Con
 	ctx, cancel := context.WithCancel(ctx) // it also ends with its parent, when the request is answered
 	a, id := &arrival{conn: c, ctx: ctx, cancel: cancel}, c.opening
 	if singleRequests[info.FullMethodName] {
-		a.timer = time.AfterFunc(b.arrivalTime, cancel)
+		a.timer = time.AfterFunc(b.arrivalTime, func() { a.drop(drops.RequestStalled) })
 	}
 	c.mu.Lock()
 	c.streams[id] = a
@@ -98,7 +100,11 @@ func (a *arrival) count(data []byte, padding int) bool {
 			if data, a.prefixRead = data[n:], a.prefixRead+n; a.prefixRead < prefixBytes {
 				break
 			}
-			size := int(min(uint64(binary.BigEndian.Uint32(a.prefix[1:])), uint64(a.conn.messageBytes)))
+			announced := uint64(binary.BigEndian.Uint32(a.prefix[1:]))
+			if announced > uint64(a.conn.messageBytes) {
+				a.countDrop(drops.RequestTooLarge) // gRPC refuses it
+			}
+			size := int(min(announced, uint64(a.conn.messageBytes)))
 			a.last, a.prefixRead = &message{missing: size, most: 2*size + spareBytes}, 0
 		}
 		n := min(len(data), a.last.missing)
@@ -121,7 +127,7 @@ func (a *arrival) add(n, padding int) bool {
 		return ok
 	}
 	if !a.grow(m, grow) {
-		a.cancel()
+		a.drop(drops.RequestStalled)
 	}
 	if a.ended() {
 		m.claim.Release() // the method end may have come first
@@ -155,6 +161,19 @@ func (a *arrival) grow(m *message, bytes int) bool {
 	return ok
 }
 
+// drop cancels the stream.
+func (a *arrival) drop(why drops.Reason) {
+	a.countDrop(why)
+	a.cancel()
+}
+
+// countDrop counts the first reason for which the node gives up a stream that has not ended by itself.
+func (a *arrival) countDrop(why drops.Reason) {
+	if !a.ended() && !a.dropped.Swap(true) {
+		a.conn.dropped.Add(why)
+	}
+}
+
 // ended reports whether the stream has ended or was canceled. Only then may a frame be dropped, and all later ones
 // are dropped, too. So a handler never gets a message with a gap.
 func (a *arrival) ended() bool {
@@ -167,7 +186,7 @@ func (a *arrival) note(m *message, n, bytes int) (grow int, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if a.ended() || m.bytes+bytes > m.most {
-		a.cancel()
+		a.drop(drops.RequestStalled)
 		return 0, false
 	}
 	if m.bytes == 0 {
@@ -210,10 +229,11 @@ func (a *arrival) awaitClient(m *message) {
 			a.awaitClient(m) // the handler works through earlier messages
 		case unread:
 			// The client probably reads no answers. gRPC would then keep the messages of a canceled stream.
+			a.countDrop(drops.ConnectionUnread)
 			_ = a.conn.socket.Close() // an error means that it was closed meanwhile
 			a.cancel()
 		default:
-			a.cancel()
+			a.drop(drops.RequestStalled)
 		}
 	})
 }

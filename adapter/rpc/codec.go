@@ -17,6 +17,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/adapter/rpc/raftpb"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // codec is gRPC's standard codec, except that it copies large frames and record batches less often. The
@@ -123,6 +124,18 @@ func (c codec) marshalAnswer(r *clientpb.FetchResponse) (mem.BufferSlice, error)
 
 // Unmarshal implements encoding.CodecV2. v must be an empty message.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
+	err := c.decode(data, v)
+	if err != nil && c.budgets != nil {
+		why := drops.RequestMalformed
+		if _, fromPeer := v.(*raftpb.Envelope); fromPeer {
+			why = drops.FrameMalformed
+		}
+		c.budgets.connections.dropped.Add(why)
+	}
+	return err
+}
+
+func (c codec) decode(data mem.BufferSlice, v any) error {
 	if data.Len() <= copiedBytes {
 		return c.CodecV2.Unmarshal(data, v)
 	}

@@ -14,8 +14,10 @@ import (
 	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"github.com/lockstep-log/lockstep/adapter/internal/dropping"
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/adapter/rpc/raftpb"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // A process has a limited number of file descriptors, and needs some of them for its files. So the
@@ -41,6 +43,8 @@ const (
 
 // connections are the open connections of a server.
 type connections struct {
+	dropped dropping.Counters
+
 	guard     *Guard // nil if clients need not log in
 	limit     int    // maximum number of client connections; 0 means no limit
 	onRefused func()
@@ -95,6 +99,7 @@ func (a *connections) close(address string) {
 	c := a.open[address]
 	a.mu.Unlock()
 	if c != nil {
+		a.dropped.Add(drops.ConnectionUnread)
 		_ = c.Close() // an error means that it was closed meanwhile
 	}
 }
@@ -207,7 +212,7 @@ func (a *connections) unary(ctx context.Context, r any, info *grpc.UnaryServerIn
 	if err := a.admit(ctx, info.FullMethod); err != nil {
 		return nil, err
 	}
-	ctx, err := a.guard.admit(ctx, info.FullMethod)
+	ctx, err := a.identify(ctx, info.FullMethod)
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +220,7 @@ func (a *connections) unary(ctx context.Context, r any, info *grpc.UnaryServerIn
 }
 
 func (a *connections) stream(service any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-	ctx, err := a.guard.admit(s.Context(), info.FullMethod)
+	ctx, err := a.identify(s.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}
@@ -272,4 +277,13 @@ func (l listener) Accept() (net.Conn, error) {
 		}
 		_ = c.Close() // the connection is closed at once, so that the client notices the refusal
 	}
+}
+
+// identify is Guard.admit, and counts the senders that it does not recognize.
+func (a *connections) identify(ctx context.Context, method string) (context.Context, error) {
+	ctx, err := a.guard.admit(ctx, method)
+	if status.Code(err) == codes.Unauthenticated {
+		a.dropped.Add(drops.RequestUnauthenticated)
+	}
+	return ctx, err
 }

@@ -112,7 +112,7 @@ func (d *directReceiver) end() {
 
 // run waits for the connection, and calls put with the frames that arrive on it, until put returns false or ctx
 // ends.
-func (d *directReceiver) run(ctx context.Context, maxBytes int, put func(frames [][]byte, bytes int) bool) {
+func (d *directReceiver) run(ctx context.Context, maxBytes int, count *counters, put func(frames [][]byte, bytes int) bool) {
 	var conn net.Conn
 	select {
 	case conn = <-d.conns:
@@ -131,6 +131,7 @@ func (d *directReceiver) run(ctx context.Context, maxBytes int, put func(frames 
 	for {
 		frames, bytes, err := readFrames(r, maxBytes)
 		if errors.Is(err, errLargeFrame) {
+			count.oversized.Add(1)
 			// If the connection were closed with unread data, the peer might lose the answer.
 			_ = conn.SetDeadline(time.Now().Add(keepaliveTimeout))
 			if _, err := conn.Write(binary.LittleEndian.AppendUint64(nil, uint64(maxBytes))); err == nil {

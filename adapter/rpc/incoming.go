@@ -3,12 +3,16 @@ package rpc
 import (
 	"bufio"
 	"encoding/binary"
+	"errors"
 	"net"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc/credentials"
 
+	"github.com/lockstep-log/lockstep/adapter/internal/dropping"
+	"github.com/lockstep-log/lockstep/adapter/secure"
+	"github.com/lockstep-log/lockstep/internal/drops"
 	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
@@ -18,7 +22,8 @@ import (
 // gRPC only when there is memory for it. arrival.go counts the messages of one stream.
 
 const (
-	prefaceBytes     = 24
+	clientPreface    = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+	prefaceBytes     = len(clientPreface)
 	frameHeaderBytes = 9
 	largestFrame     = 16 << 10 // gRPC ends a connection with a larger frame
 
@@ -33,6 +38,7 @@ const (
 type countingCredentials struct {
 	credentials.TransportCredentials
 	budget       *memory.Budget
+	dropped      *dropping.Counters
 	messageBytes int // gRPC refuses larger messages
 }
 
@@ -40,11 +46,14 @@ type countingCredentials struct {
 func (c countingCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	secured, info, err := c.TransportCredentials.ServerHandshake(conn)
 	if err != nil {
+		if !secure.Ended(err) && !errors.Is(err, credentials.ErrConnDispatched) {
+			c.dropped.Add(drops.ConnectionHandshake)
+		}
 		return nil, nil, err
 	}
 	from := info.(authInfo)
 	from.incoming = &incoming{
-		Conn: secured, socket: conn, budget: c.budget, messageBytes: c.messageBytes,
+		Conn: secured, socket: conn, budget: c.budget, dropped: c.dropped, messageBytes: c.messageBytes,
 		reader: bufio.NewReaderSize(secured, 2*largestFrame), left: prefaceBytes, streams: map[uint32]*arrival{},
 	}
 	return from.incoming, from, nil
@@ -58,11 +67,13 @@ type incoming struct {
 	net.Conn
 	socket       net.Conn // without TLS, so that closing it never waits for the client
 	budget       *memory.Budget
+	dropped      *dropping.Counters
 	messageBytes int
 
 	// Only gRPC's reading goroutine uses these fields. It also calls beginArrival, after it has read the headers of
 	// a stream and before it reads on.
 	reader  *bufio.Reader
+	begun   bool          // the preface was looked at
 	left    int           // what gRPC has not read yet of the present frame
 	opening uint32        // the stream of the last headers
 	blocked time.Duration // how much of blockingTime is used up
@@ -75,6 +86,16 @@ type incoming struct {
 
 // Read implements net.Conn. It never reads past the end of a frame.
 func (c *incoming) Read(p []byte) (int, error) {
+	if !c.begun {
+		c.begun = true
+		preface, err := c.reader.Peek(prefaceBytes)
+		if string(preface) != clientPreface[:len(preface)] {
+			c.dropped.Add(drops.ConnectionHandshake) // gRPC ends the connection
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
 	if c.left == 0 {
 		if err := c.nextFrame(); err != nil {
 			return 0, err

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/lockstep-log/lockstep/adapter/internal/dropping"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/adapter/rpc/raftpb"
 	"github.com/lockstep-log/lockstep/adapter/secure"
@@ -31,6 +32,7 @@ type Network struct {
 	// waits.
 	deliverNow func() bool
 	refusal    atomic.Value // why this node last refused a stream of another node, a string
+	refusals   dropping.LogLimit
 
 	ctx    context.Context // parent context of all sessions
 	cancel context.CancelFunc

@@ -71,14 +71,17 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 		ctx, cancel := context.WithCancel(stream.Context())
 		defer cancel()
 		defer direct.end()
-		go direct.run(ctx, n.cfg.FrameBytes+messageBytes+envelopeSlack, func(frames [][]byte, bytes int) bool {
+		go direct.run(ctx, n.cfg.FrameBytes+messageBytes+envelopeSlack, &n.counters, func(frames [][]byte, bytes int) bool {
 			if check() != nil {
+				n.counters.unknown.Add(uint64(len(frames)))
 				return false // the peer opens a new session, and then gets the reason
 			}
 			direct.mu.Lock()
 			first, ok := false, !direct.ended
 			if ok {
 				first, ok = n.inbox.add(notice{kind: noticeFrames, peer: p, lane: lane, frames: frames, bytes: bytes})
+			} else {
+				n.counters.down.Add(uint64(len(frames)))
 			}
 			direct.mu.Unlock()
 			return ok && (!first || n.deliverNow())
@@ -87,12 +90,21 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	if err := stream.Send(&raftpb.Accepted{Process: n.process}); err != nil {
 		return err
 	}
+	return n.receiveFrames(p, lane, stream, check)
+}
+
+// receiveFrames passes the frames of an accepted stream to the inbox, until the stream ends or check fails.
+func (n *Network) receiveFrames(p *peer, lane env.Lane, stream inStream, check func() error) error {
 	for {
 		e, err := stream.Recv()
 		if err != nil {
+			if status.Code(err) == codes.ResourceExhausted {
+				n.counters.oversized.Add(1)
+			}
 			return err
 		}
 		if err := check(); err != nil {
+			n.counters.unknown.Add(uint64(len(e.GetFrames())))
 			return err
 		}
 		frames := e.GetFrames()
@@ -129,7 +141,8 @@ func (n *Network) checkHello(first *raftpb.Envelope) (*peer, error) {
 // the last logged one, because the peer tries again and again.
 func (n *Network) refuse(code codes.Code, reason string) error {
 	n.counters.refused.Add(1)
-	if n.refusal.Swap(reason) != any(reason) {
+	if n.refusal.Load() != any(reason) && n.refusals.Allows() {
+		n.refusal.Store(reason)
 		n.cfg.Log.Warn("refused a peer", "reason", reason)
 	}
 	return status.Error(code, reason)

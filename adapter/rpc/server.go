@@ -40,7 +40,7 @@ func NewServerTLS(frameBytes int, b *Budgets, t *TLS) *grpc.Server {
 	largest := frameBytes + messageBytes + envelopeSlack
 	creds, options := t.serverOptions()
 	return grpc.NewServer(append(options,
-		grpc.Creds(countingCredentials{creds, b.incoming, largest}),
+		grpc.Creds(countingCredentials{TransportCredentials: creds, budget: b.incoming, dropped: &b.connections.dropped, messageBytes: largest}),
 		grpc.ReadBufferSize(0), // the type incoming has the buffer
 		grpc.MaxRecvMsgSize(largest),
 		grpc.MaxHeaderListSize(headerBytes),

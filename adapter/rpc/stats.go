@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // Stats counts frames since the network was created.
@@ -34,6 +35,8 @@ type counters struct {
 	sent, sentBytes, received, receivedBytes, full [env.Lanes]atomic.Uint64
 
 	unknown, down, tooLarge, early, sessions, refused atomic.Uint64
+
+	oversized atomic.Uint64 // received frames that exceed this node's limit
 }
 
 // Stats returns the counters. It may be called from any goroutine.
@@ -56,3 +59,19 @@ func (n *Network) Stats() Stats {
 	}
 	return s
 }
+
+// Dropped counts the frames that the network has dropped. It may be called from any goroutine.
+func (n *Network) Dropped() (all drops.Counts) {
+	s := n.Stats()
+	for _, full := range s.DroppedFull {
+		all[drops.FrameQueueFull].Total += full
+	}
+	all[drops.FrameUnknownPeer].Total = s.DroppedUnknown
+	all[drops.FramePeerDown].Total = s.DroppedDown
+	all[drops.FrameTooLarge].Total = s.DroppedTooLarge + n.counters.oversized.Load()
+	all[drops.FrameEarly].Total = s.DroppedEarly
+	return all
+}
+
+// Dropped counts the requests and connections that the server with these budgets has dropped.
+func (b *Budgets) Dropped() drops.Counts { return b.connections.dropped.Load() }

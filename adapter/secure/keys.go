@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,6 +16,9 @@ import (
 type Keys struct {
 	files Files
 	log   *slog.Logger
+
+	latest  atomic.Pointer[content] // for those who cannot wait for mu
+	overdue atomic.Int32            // calls of reload that nobody waits for any more
 
 	mu      sync.Mutex
 	content *content
@@ -40,13 +44,38 @@ func Open(files Files, log *slog.Logger) (*Keys, error) {
 	if k.content, err = files.read(); err != nil {
 		return nil, err
 	}
+	k.latest.Store(k.content)
 	k.warnOfExpiry()
 	return k, nil
 }
 
-// current returns the content of the files. If the files have changed, it reads them again. As long
-// as the changed files cannot be used, it returns their previous content.
+// diskPatience is how long a handshake waits for the disk with the files.
+const diskPatience = time.Second
+
+// current is like reload, but returns the previous content while the disk hangs. A node must still be able to
+// tell others about that.
 func (k *Keys) current() *content {
+	if k.overdue.Load() > 0 {
+		return k.latest.Load()
+	}
+	loaded := make(chan *content, 1)
+	go func() { loaded <- k.reload() }()
+	select {
+	case c := <-loaded:
+		return c
+	case <-time.After(diskPatience):
+	}
+	k.overdue.Add(1)
+	go func() {
+		<-loaded
+		k.overdue.Add(-1)
+	}()
+	return k.latest.Load()
+}
+
+// reload returns the content of the files. If the files have changed, it reads them again. As long
+// as the changed files cannot be used, it returns their previous content.
+func (k *Keys) reload() *content {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now := k.files.stamps()
@@ -63,6 +92,7 @@ func (k *Keys) current() *content {
 		return k.content
 	}
 	k.content, k.read, k.failed, k.logged = next, now, time.Time{}, ""
+	k.latest.Store(next)
 	k.log.Info("the TLS files have changed: new connections use their new content")
 	k.warnOfExpiry()
 	return k.content

@@ -74,6 +74,22 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full"
           description: "The node accepts no records until there is room."
 
+      - alert: LockstepDiskHangs
+        expr: lockstep_disk_stalled_seconds >= 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has completed nothing for {{ $value | humanizeDuration }}"
+          description: "Its replicas do not advance. Check the disk, and stop no other node."
+
+      - alert: LockstepDamagedFrames
+        expr: increase(lockstep_network_dropped_frames_total{reason=~"damaged|malformed|foreign"}[15m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops {{ $labels.reason }} frames of other nodes"
+          description: "They are not stored. The node's log says what to check."
+
       - alert: LockstepSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(lockstep_disk_sync_seconds_bucket{directory="journal"}[5m]))) > 0.1
         for: 10m

@@ -49,6 +49,7 @@
 //	  5  from the controller: its term and the ids of the nodes that are offline (uvarints)
 //	  6  what a program with its own state machine says about itself (engine.Config.Program)
 //	  7  further listeners for Kafka clients: for each a name and an address, both with a uvarint length
+//	  8  no value; present while the sender's disk stalls
 //
 // A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1
 // and 2. So a later version may add fields and extend these two, and every version can read the

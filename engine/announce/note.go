@@ -96,6 +96,8 @@ type Note struct {
 	Program string
 	// Listeners are the sender's further addresses for Kafka clients.
 	Listeners []Listener
+	// DiskStalls means that the sender's disk has completed none of its pending operations for a while.
+	DiskStalls bool
 }
 
 // Setting returns the value of a setting, and whether the note has it.
@@ -117,6 +119,7 @@ const (
 	offlineField   = 5
 	programField   = 6
 	listenersField = 7
+	stallField     = 8
 )
 
 // Append appends the note's encoding to dst.
@@ -146,6 +149,9 @@ func (n *Note) Append(dst []byte) []byte {
 	}
 	if len(n.Listeners) > 0 {
 		dst = appendBytes(dst, listenersField, encodeListeners(n.Listeners))
+	}
+	if n.DiskStalls {
+		dst = appendBytes(dst, stallField, nil)
 	}
 	return dst
 }
@@ -194,6 +200,8 @@ func (n *Note) read(key uint64, value []byte) error {
 		n.Kafka = string(value)
 	case programField:
 		n.Program = string(value)
+	case stallField:
+		n.DiskStalls = true
 	case listenersField:
 		return n.readListeners(value)
 	case offlineField:
@@ -219,5 +227,6 @@ func (n *Note) read(key uint64, value []byte) error {
 // Equal reports whether two notes are equal.
 func (n *Note) Equal(other *Note) bool {
 	return n.Wall == other.Wall && n.Features == other.Features && n.Kafka == other.Kafka && slices.Equal(n.Settings, other.Settings) &&
-		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program && slices.Equal(n.Listeners, other.Listeners)
+		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program && slices.Equal(n.Listeners, other.Listeners) &&
+		n.DiskStalls == other.DiskStalls
 }

@@ -3,6 +3,7 @@ package env
 import (
 	"errors"
 	"io/fs"
+	"time"
 )
 
 // Errors of Disk and File, to be matched with errors.Is. Any other error must be treated as ErrIO.
@@ -89,6 +90,13 @@ type File interface {
 	// Close releases the file after all earlier operations have completed. It does not sync. Later
 	// operations fail with ErrClosed.
 	Close()
+}
+
+// StallReporter is a Disk that knows whether its operations advance.
+type StallReporter interface {
+	// Stalled returns for how long operations have been pending while none has completed. It does not wait for
+	// the disk.
+	Stalled() time.Duration
 }
 
 // CacheDropper is a File that takes advice about the operating system's cache.

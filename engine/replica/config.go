@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // These errors are the answers to proposals and reads. A proposal that fails was not written and
@@ -93,6 +94,7 @@ type Staged struct {
 // Limits have the same meaning as in engine.Config.
 type Config struct {
 	Checkpointed func(took time.Duration) // called when a checkpoint is durable; may be nil
+	Dropped      *drops.Counts            // counts the messages that Step drops; may be nil
 
 	Env     env.Env
 	Host    Host

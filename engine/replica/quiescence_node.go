@@ -7,12 +7,15 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // Idle manages the quiescent replicas of one node. Package quiet decides which replicas are
 // quiescent, and explains why each of them wakes in time. Idle carries out these decisions. It also
 // exchanges heartbeats with the other nodes. These heartbeats are called beats.
 type Idle struct {
+	Dropped *drops.Counts // counts the heartbeats that cannot be decoded; may be nil
+
 	env       env.Env
 	cfg       quiet.Config
 	groups    *quiet.Groups
@@ -122,6 +125,7 @@ func (i *Idle) wakeBeforeLag(node env.NodeID, silent time.Duration) {
 func (i *Idle) Receive(from env.NodeID, disk, incarnation uint64, o *wire.Control) {
 	b, err := quiet.Decode(o.Data)
 	if err != nil {
+		i.Dropped.Add(drops.MessageMalformed, uint64(from))
 		return // another version of the program has sent the heartbeat
 	}
 	i.addNode(from)

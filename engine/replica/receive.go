@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
 )
 
 // SmallAppendBytes is how much entry data an append may carry while the disk is full. It is enough
@@ -36,10 +37,12 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 	m := w.Raft
 	sender := env.ReplicaID(m.GetFrom())
 	if r.rn != nil && r.precedesTakeOver(sender) {
+		r.cfg.Dropped.Add(drops.MessageRefused, uint64(from))
 		r.tellRemoved(from, sender)
 		return
 	}
 	if r.rn == nil || m.GetTo() != uint64(r.cfg.Self) || from == 0 || !acceptable(m.GetType()) || r.acknowledgesNothing(m) || !r.admitsSender(from, disk, sender) {
+		r.cfg.Dropped.Add(drops.MessageRefused, uint64(from))
 		return
 	}
 	// Raft puts this pointer into its response, which may wait for the disk. The decoded one would keep all
@@ -55,11 +58,15 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 		switch {
 		case !r.mayReachRaft(from, disk, w), r.lacksAcknowledged(m), r.contradictsCommitted(m), r.isAhead(m):
 			return
-		case r.postponesRejection(m), m.GetType() == raftpb.MsgApp && r.cfg.Journal.Congested():
+		case r.postponesRejection(m):
+			return
+		case m.GetType() == raftpb.MsgApp && r.cfg.Journal.Congested():
+			r.cfg.Dropped.Add(drops.MessageNoRoom, uint64(from))
 			return
 		case m.GetType() == raftpb.MsgSnap:
 			r.handleSnapshot(from, m)
 		case m.GetType() == raftpb.MsgApp && !r.cutToRoom(m):
+			r.cfg.Dropped.Add(drops.MessageNoRoom, uint64(from))
 			return // there is no room for any entry; raft sends the message again
 		default:
 			r.noteLate(m)

@@ -123,6 +123,16 @@ func slow(metric, label, value string) change {
 	}
 }
 
+// rises returns a change that adds 1 per minute to a counter.
+func rises(metric string) change {
+	return func(s *series, minute int) float64 {
+		if s.labels.Get(labels.MetricName) != metric {
+			return s.value
+		}
+		return s.value + float64(minute)
+	}
+}
+
 // faults maps each alert to a change of the metrics that must make the alert fire.
 var faults = map[string]change{
 	"LockstepNodeDown":                set("up", 0),
@@ -135,6 +145,8 @@ var faults = map[string]change{
 	"LockstepDiskAlmostFull":          set("lockstep_disk_free_bytes", 1),
 	"LockstepLimitAlmostReached":      set("lockstep_bound_used_items", 90_000),
 	"LockstepDiskFull":                set("lockstep_disk_full", 1),
+	"LockstepDiskHangs":               set("lockstep_disk_stalled_seconds", 40),
+	"LockstepDamagedFrames":           rises("lockstep_network_dropped_frames_total"),
 	"LockstepSlowDisk":                slow("lockstep_disk_sync_seconds_bucket", "directory", "journal"),
 	"LockstepSlowProduce":             slow("lockstep_kafka_request_seconds_bucket", "request", "Produce"),
 	"LockstepConsumerStuck":           set("lockstep_partition_high_watermark", 1000),

@@ -1,0 +1,90 @@
+package osenv
+
+import (
+	"sync"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// depth is how far a system call has to go towards the device. Caches go on serving shallow calls while the device
+// hangs, so a completed call counts as progress only for calls that are no deeper.
+type depth int
+
+const (
+	depthLookup depth = iota
+	depthRead
+	depthWrite
+	depthSync
+	depths
+)
+
+func (v verb) depth() depth {
+	switch v {
+	case verbSync, verbSyncDir:
+		return depthSync
+	case verbWrite, verbTruncate, verbRename, verbRemove, verbMkdir:
+		return depthWrite
+	case verbRead, verbOpen, verbList:
+		return depthRead
+	default:
+		return depthLookup
+	}
+}
+
+// progress follows the running system calls of a disk.
+type progress struct {
+	mu      sync.Mutex
+	running [depths]int
+	since   [depths]time.Time // when the running calls began to wait, or last saw progress
+}
+
+func (p *progress) begin(d depth) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.running[d] == 0 {
+		p.since[d] = time.Now()
+	}
+	p.running[d]++
+}
+
+func (p *progress) end(d depth) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.running[d]--
+	now := time.Now()
+	for shallower := range d + 1 {
+		p.since[shallower] = now
+	}
+}
+
+// during follows one call.
+func (p *progress) during(d depth, call func() error) error {
+	p.begin(d)
+	defer p.end(d)
+	return call()
+}
+
+var _ env.StallReporter = (*Disk)(nil)
+
+// Stalled implements env.StallReporter. Waiting for space or descriptors is no stall (see Shortage). It may be
+// called from any goroutine.
+func (d *Disk) Stalled() (longest time.Duration) {
+	p := &d.progress
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for at, running := range p.running {
+		if running > 0 {
+			longest = max(longest, time.Since(p.since[at]))
+		}
+	}
+	return longest
+}
+
+// Room is the function Room for the data directory. It waits for the disk, and Stalled includes that wait. It may
+// be called from any goroutine.
+func (d *Disk) Room() (free, size uint64, ok bool) {
+	d.progress.begin(depthLookup)
+	defer d.progress.end(depthLookup)
+	return Room(d.root.Name())
+}
