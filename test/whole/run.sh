@@ -4,7 +4,7 @@
 #   test/whole/run.sh 1..1000 [FLAGS]   divides these seeds among the cluster files, sweeps them, and prints the coverage
 #   test/whole/run.sh                   only makes the files in out/_whole that the cluster files need
 #
-# The flags are those of sim sweep. It needs the whole git history.
+# The flags are those of sim sweep. It needs the whole git history, and curl.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -30,7 +30,7 @@ set_up() {
   grep -v '^//go:build' test/whole/store/machine.go | tee "$out/store/machine.go" >"$out/released/commands/store/machine.go"
   sed 's/${index}/3/' test/whole/node.yaml >"$out/node-3.yaml"
   go -C test/whole run ./certificates "$PWD/$out/tls"
-  go build -o "$out/sim" ./cmd/sim
+  go build -o "$out/" ./cmd/sim ./cmd/adapter
 }
 
 # coverage prints how many statements of today's packages any of the given profiles has executed.
@@ -69,5 +69,6 @@ for share in today:25 upgrade:22 old-node:22 first-start:12 store-machines:17 st
   "$out/sim" sweep "test/whole/$name.yaml" --seeds "$from..$to" --cover "$out/$name.cover" --artefacts "out/artefacts/whole-$name" \
     --probes "$demands" "$@" || failed=1
 done
+"$out/sim" run test/whole/hanging-disk.yaml --seed 1 || failed=1
 coverage "${profiles[@]}" </dev/null
 exit "$failed"
