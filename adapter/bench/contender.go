@@ -23,13 +23,15 @@ const (
 	Replicated   = "raft, 1 copy"
 	RemoteAlone  = "unreplicated, gRPC"
 	Remote       = "raft, 1 copy, gRPC"
+	FranzAlone   = "unreplicated, franz-go"
+	Franz        = "raft, 1 copy, franz-go"
 )
 
 // turn holds the measurements of one contender in all rounds, with a fixed number of requests in
 // flight.
 type turn struct {
 	name     string
-	inFlight int
+	inFlight int // 0 if the client decides
 	contender
 	stats func() osenv.DirStats // returns the contender's disk operations so far
 	times []time.Duration       // duration of each round
@@ -42,6 +44,9 @@ func (t *turn) run(batches int) error {
 	disk := t.stats() // before the time starts, because it may have to wait for the disk
 	started, cpu := time.Now(), osenv.ProcessorTime()
 	if err := t.produce(batches, t.inFlight); err != nil {
+		if t.inFlight == 0 {
+			return fmt.Errorf("%s: %w", t.name, err)
+		}
 		return fmt.Errorf("%s, %d in flight: %w", t.name, t.inFlight, err)
 	}
 	t.times = append(t.times, time.Since(started))

@@ -16,9 +16,10 @@ type Report struct {
 
 // Speed is the speed and the cost of one contender.
 type Speed struct {
-	Name     string `json:"name"`
-	InFlight int    `json:"inFlight"`
-	Bytes    Spread `json:"bytesPerSecond"`
+	Name       string `json:"name"`
+	InFlight   int    `json:"inFlight"` // 0 if the client decides
+	Partitions int    `json:"partitions"`
+	Bytes      Spread `json:"bytesPerSecond"`
 	// The following fields are costs: CPU time and syncs for each batch, and bytes written for each
 	// acknowledged byte. Unlike the speed, they do not depend on what other programs do on the machine.
 	// Syncs and bytes written include the background work while the contender was measured.
@@ -31,10 +32,11 @@ type Speed struct {
 
 // Ratio compares the speeds of two contenders in each round.
 type Ratio struct {
-	Name     string `json:"name"`
-	Against  string `json:"against"`
-	InFlight int    `json:"inFlight"`
-	Ratio    Spread `json:"ratio"`
+	Name       string `json:"name"`
+	Against    string `json:"against"`
+	InFlight   int    `json:"inFlight"` // 0 if the client decides
+	Partitions int    `json:"partitions"`
+	Ratio      Spread `json:"ratio"`
 	// Undisturbed is the ratio between the speeds of the two contenders in the fastest tenth of
 	// their rounds. These are the rounds that other programs disturbed least.
 	Undisturbed float64 `json:"undisturbed"`
@@ -59,8 +61,8 @@ func SpreadOf(all []float64) Spread {
 }
 
 // target has the minimum ratios between the speeds of two contenders. The field `one` is the ratio
-// for a single request in flight, and `many` is the ratio for 16 or more. There is no target for 2
-// to 15 requests. The value 0 means no target.
+// for a single request in flight, and `many` is the ratio for 16 or more, or as many as the client
+// likes. There is no target for 2 to 15 requests. The value 0 means no target.
 type target struct {
 	name, against string
 	one, many     float64
@@ -80,35 +82,38 @@ var targets = []target{
 	{RemoteAlone, Plain, 0, 0},
 	{Remote, Plain, 0, 0},
 	{Remote, RemoteAlone, 0, 0},
+	{name: Franz, against: FranzAlone, many: 0.80},
 }
 
 func (t *target) of(inFlight int) float64 {
 	switch {
 	case inFlight == 1:
 		return t.one
-	case inFlight >= 16:
+	case inFlight >= 16, inFlight == 0:
 		return t.many
 	}
 	return 0
 }
 
-func (b *comparison) report() Report {
+func (b *comparison) report(r *Report) {
 	bytes := float64(b.TurnBytes / int64(b.BatchBytes) * int64(b.BatchBytes))
-	r := Report{BatchBytes: b.BatchBytes, TurnBytes: b.TurnBytes, Rounds: b.Rounds}
 	for _, group := range b.groups {
 		byName := map[string]*turn{}
 		for _, t := range group {
 			byName[t.name] = t
-			r.Speeds = append(r.Speeds, t.speed(bytes, float64(b.TurnBytes/int64(b.BatchBytes)), b.Rounds+1))
+			speed := t.speed(bytes, float64(b.TurnBytes/int64(b.BatchBytes)), b.Rounds+1)
+			speed.Partitions = b.partitions
+			r.Speeds = append(r.Speeds, speed)
 		}
 		for _, want := range targets {
 			t, base := byName[want.name], byName[want.against]
 			if t != nil && base != nil {
-				r.Ratios = append(r.Ratios, t.against(base, &want))
+				ratio := t.against(base, &want)
+				ratio.Partitions = b.partitions
+				r.Ratios = append(r.Ratios, ratio)
 			}
 		}
 	}
-	return r
 }
 
 // speed summarizes the measurements of a contender. bytes and batches are the amounts that the contender

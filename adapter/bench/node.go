@@ -17,7 +17,7 @@ const (
 	aloneTopic = "unreplicated"
 )
 
-// keptBytes is the retention of the logs. With it, the amount of data on the disk stays
+// keptBytes is the retention of a topic. With it, the amount of data on the disk stays
 // constant, as on a disk that has been in use for a long time.
 const keptBytes = 256 << 20
 
@@ -35,14 +35,15 @@ func refusal(code engine.Code) error {
 }
 
 // newNode returns a node with both topics, which is not formatted yet.
-func newNode(dir string, tuning adapter.TuningConfig) (*live.Node, error) {
+func newNode(dir string, partitions int, tuning adapter.TuningConfig) (*live.Node, error) {
 	c, err := live.New(dir, "", 1)
 	if err != nil {
 		return nil, err
 	}
+	kept := keptBytes / int64(partitions)
 	c.Static(
-		adapter.TopicConfig{Name: raftTopic, Partitions: 1, Replicas: 1, MinISR: 1, RetentionBytes: keptBytes},
-		adapter.TopicConfig{Name: aloneTopic, Partitions: 1, Replicas: 1, MinISR: 1, Unreplicated: true, RetentionBytes: keptBytes},
+		adapter.TopicConfig{Name: raftTopic, Partitions: partitions, Replicas: 1, MinISR: 1, RetentionBytes: kept},
+		adapter.TopicConfig{Name: aloneTopic, Partitions: partitions, Replicas: 1, MinISR: 1, Unreplicated: true, RetentionBytes: kept},
 	)
 	c[0].Config.Tuning = tuning
 	return c[0], nil

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine/record"
@@ -36,6 +38,9 @@ type Config struct {
 	WarmBytes int64
 	// RPC enables measuring a client over gRPC as well.
 	RPC bool
+	// Partitions lists numbers of partitions. For each, franz-go with its defaults produces to topics
+	// of that size. If it is empty, franz-go is not measured.
+	Partitions []int
 	// Tuning changes the node's settings, for experiments.
 	Tuning adapter.TuningConfig
 	// Progress is called after each round; it may be nil.
@@ -73,6 +78,11 @@ func (c *Config) validate() error {
 			return fmt.Errorf("%w: %d requests in flight; use 1 to 1024", adapter.ErrInput, n)
 		}
 	}
+	for _, n := range c.Partitions {
+		if n < 1 || n > 1024 {
+			return fmt.Errorf("%w: %d partitions; use 1 to 1024", adapter.ErrInput, n)
+		}
+	}
 	return nil
 }
 
@@ -84,31 +94,57 @@ func Compare(ctx context.Context, c Config) (r Report, err error) {
 	if err := c.validate(); err != nil {
 		return r, err
 	}
-	dir, err := makeDir(c.Dir)
-	if err != nil {
-		return r, err
+	r = Report{BatchBytes: c.BatchBytes, TurnBytes: c.TurnBytes, Rounds: c.Rounds}
+	batch := randomBatch(c.BatchBytes)
+	b := &comparison{Config: c, batch: batch, partitions: 1}
+	if err := b.measure(ctx, b.open, &r); err != nil {
+		return Report{}, err
 	}
-	defer removeDir(dir, &err)
-	b := &comparison{Config: c, batch: randomBatch(c.BatchBytes)}
-	defer b.close()
-	if err := b.open(ctx, dir); err != nil {
-		return r, err
+	// Each number of partitions gets a node of its own. On a shared node, the checkpoints of one
+	// topic would fall into the turns of another.
+	for i, partitions := range c.Partitions {
+		b := &comparison{Config: c, batch: batch, partitions: partitions, roundsBefore: (i + 1) * c.Rounds}
+		if err := b.measure(ctx, b.openFranz, &r); err != nil {
+			return Report{}, err
+		}
 	}
-	if err := b.takeRounds(ctx); err != nil {
-		return r, err
-	}
-	return b.report(), nil
+	return r, nil
 }
 
-// comparison is the state of one call of Compare.
+// measure lets open create contenders in a new directory, and adds their results to r.
+func (b *comparison) measure(ctx context.Context, open func(context.Context, string) error, r *Report) (err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	dir, err := makeDir(b.Dir)
+	if err != nil {
+		return err
+	}
+	defer removeDir(dir, &err)
+	defer b.close()
+	if err := open(ctx, dir); err != nil {
+		return err
+	}
+	if err := b.takeRounds(ctx); err != nil {
+		return err
+	}
+	b.report(r)
+	return nil
+}
+
+// comparison has one node, and the contenders that take turns while it runs.
 type comparison struct {
 	Config
-	batch  []byte
-	plain  *plain
-	kept   *plain
-	bare   *bare
-	node   *adapter.Node
-	client *adapter.Client
+	partitions   int // of each topic
+	roundsBefore int // rounds of earlier comparisons, for Progress
+
+	batch   []byte
+	plain   *plain
+	kept    *plain
+	bare    *bare
+	node    *adapter.Node
+	client  *adapter.Client
+	kafka   *kgo.Client
+	warming contender // produces WarmBytes
 	// groups contains the contenders for each number of requests in flight.
 	groups [][]*turn
 }
@@ -126,7 +162,7 @@ func randomBytes(size int) []byte {
 	return p
 }
 
-// open creates the contenders.
+// open creates the contenders that keep a fixed number of batches in flight.
 func (b *comparison) open(ctx context.Context, dir string) (err error) {
 	if b.plain, err = openPlain(dir, b.batch); err != nil {
 		return err
@@ -137,17 +173,11 @@ func (b *comparison) open(ctx context.Context, dir string) (err error) {
 	if b.bare, err = openBare(dir, b.batch, slices.Max(b.InFlight)); err != nil {
 		return err
 	}
-	n, err := newNode(dir, b.Tuning)
+	n, err := b.startNode(ctx, dir)
 	if err != nil {
 		return err
 	}
-	if err = (live.Cluster{n}).Start(ctx); err != nil {
-		return err
-	}
-	b.node = n.Local
-	if err = awaitLeader(ctx, b.node, b.batch); err != nil {
-		return err
-	}
+	b.warming = &inProcess{node: b.node, topic: raftTopic, batch: b.batch}
 	if b.RPC {
 		if b.client, err = connect(ctx, n); err != nil {
 			return err
@@ -179,7 +209,22 @@ func (b *comparison) open(ctx context.Context, dir string) (err error) {
 	return nil
 }
 
+func (b *comparison) startNode(ctx context.Context, dir string) (*live.Node, error) {
+	n, err := newNode(dir, b.partitions, b.Tuning)
+	if err != nil {
+		return nil, err
+	}
+	if err := (live.Cluster{n}).Start(ctx); err != nil {
+		return nil, err
+	}
+	b.node = n.Local
+	return n, awaitLeader(ctx, b.node, b.batch)
+}
+
 func (b *comparison) close() {
+	if b.kafka != nil {
+		b.kafka.Close()
+	}
 	if b.client != nil {
 		b.client.Close()
 	}
@@ -214,16 +259,18 @@ func (b *comparison) rest() {
 // machine that has run for a long time. On some machines, disk space that has never been used is slower.
 func (b *comparison) settle() error {
 	b.rest()
+	if b.kept == nil {
+		return nil
+	}
 	return errors.Join(b.kept.forget(), b.bare.forget())
 }
 
 // warmUp produces until the node's journal reuses its files instead of creating new ones. A node
 // that has run for a while is in the same state.
 func (b *comparison) warmUp() error {
-	p := &inProcess{node: b.node, topic: raftTopic, batch: b.batch}
 	for done := int64(0); done < b.WarmBytes; {
 		n := 4 << 20 / b.BatchBytes
-		err := p.produce(max(n, 1), 16)
+		err := b.warming.produce(max(n, 1), 16)
 		switch {
 		case errors.Is(err, errRefused): // the disk cannot keep up, so wait before the next attempt
 			b.rest()
@@ -260,7 +307,7 @@ func (b *comparison) takeRounds(ctx context.Context) error {
 			}
 		}
 		if b.Progress != nil {
-			b.Progress(round, b.Rounds)
+			b.Progress(b.roundsBefore+round, (1+len(b.Partitions))*b.Rounds)
 		}
 	}
 	for _, group := range b.groups {

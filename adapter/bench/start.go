@@ -76,7 +76,7 @@ func Start(ctx context.Context, c StartConfig) (r StartReport, err error) {
 		return r, err
 	}
 	defer removeDir(dir, &err)
-	if s.node, err = newNode(dir, s.Tuning); err != nil {
+	if s.node, err = newNode(dir, 1, s.Tuning); err != nil {
 		return r, err
 	}
 	if err = s.node.Format(ctx); err != nil {

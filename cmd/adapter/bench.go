@@ -104,6 +104,7 @@ func benchProduceCommand() *cobra.Command {
 	cmd.Flags().IntVar(&c.BatchBytes, "batch", 64<<10, "size of a batch in `bytes`")
 	cmd.Flags().Int64Var(&c.TurnBytes, "turn", 256<<20, "`bytes` that each contender acknowledges per round")
 	cmd.Flags().IntSliceVar(&c.InFlight, "in-flight", []int{1, 16}, "number of `requests` in flight; each value is measured")
+	cmd.Flags().IntSliceVar(&c.Partitions, "partitions", []int{1, 16}, "number of `partitions` to which franz-go produces with its defaults; each value is measured")
 	cmd.Flags().IntVar(&c.Rounds, "rounds", 5, "number of `rounds`")
 	cmd.Flags().BoolVar(&c.RPC, "rpc", false, "also measure a client that connects over gRPC and loopback")
 	return cmd
@@ -125,14 +126,29 @@ func printProduce(w io.Writer, r *bench.Report) {
 	fmt.Fprintln(w, "WHAT\tIN FLIGHT\tMB/s\tQUARTILES\tMIN..MAX\tCPU/BATCH\tSYNCS/BATCH\tBYTES/BYTE")
 	for _, s := range r.Speeds {
 		b := s.Bytes
-		fmt.Fprintf(w, "%s\t%d\t%.0f\t%.0f..%.0f\t%.0f..%.0f\t%.0f us\t%.2f\t%.2f\n", s.Name, s.InFlight, b.Median/1e6, b.Low/1e6, b.High/1e6, b.Min/1e6, b.Max/1e6,
+		fmt.Fprintf(w, "%s\t%s\t%.0f\t%.0f..%.0f\t%.0f..%.0f\t%.0f us\t%.2f\t%.2f\n", rowName(s.Name, s.Partitions), inFlightText(s.InFlight), b.Median/1e6, b.Low/1e6, b.High/1e6, b.Min/1e6, b.Max/1e6,
 			s.ProcessorMicros.Median, s.Syncs, s.Written)
 	}
 	fmt.Fprintln(w, "\nWHAT\tAGAINST\tIN FLIGHT\tRATIO\tQUARTILES\tMIN..MAX\tUNDISTURBED\tTARGET")
 	for _, s := range r.Ratios {
 		x := s.Ratio
-		fmt.Fprintf(w, "%s\t%s\t%d\t%.2f\t%.2f..%.2f\t%.2f..%.2f\t%.2f\t%s\n", s.Name, s.Against, s.InFlight, x.Median, x.Low, x.High, x.Min, x.Max, s.Undisturbed, verdict(s.Target, s.Met))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%.2f\t%.2f..%.2f\t%.2f..%.2f\t%.2f\t%s\n", rowName(s.Name, s.Partitions), s.Against, inFlightText(s.InFlight),
+			x.Median, x.Low, x.High, x.Min, x.Max, s.Undisturbed, verdict(s.Target, s.Met))
 	}
+}
+
+func rowName(contender string, partitions int) string {
+	if partitions > 1 {
+		return fmt.Sprintf("%s, %d partitions", contender, partitions)
+	}
+	return contender
+}
+
+func inFlightText(requests int) string {
+	if requests == 0 {
+		return "default"
+	}
+	return strconv.Itoa(requests)
 }
 
 // verdict formats a target and whether it was met.
