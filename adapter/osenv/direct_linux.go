@@ -42,12 +42,20 @@ func (d *direct) align(p []byte) []byte {
 	return d.aligned[skip : skip+len(p)]
 }
 
-// makeBuffer returns a huge page of the heap, or nil if no huge page is available.
+const (
+	hugePageBytes = 2 << 20
+	// bufferBytes holds the largest batch of a journal with the default settings.
+	bufferBytes = 2 * hugePageBytes
+)
+
+// makeBuffer returns huge pages of the heap, or nil if none are available.
 func makeBuffer() []byte {
-	p := make([]byte, 2*bufferBytes)
-	skip := bufferBytes - int(uintptr(unsafe.Pointer(unsafe.SliceData(p)))%bufferBytes)
+	p := make([]byte, bufferBytes+hugePageBytes)
+	skip := hugePageBytes - int(uintptr(unsafe.Pointer(unsafe.SliceData(p)))%hugePageBytes)
 	p = p[skip : skip+bufferBytes : skip+bufferBytes]
-	p[0] = 0 // MADV_COLLAPSE only works on memory that is already in use
+	for at := 0; at < len(p); at += hugePageBytes {
+		p[at] = 0 // MADV_COLLAPSE only works on memory that is already in use
+	}
 	if errors.Join(unix.Madvise(p, unix.MADV_HUGEPAGE), unix.Madvise(p, unix.MADV_COLLAPSE)) != nil {
 		return nil
 	}
