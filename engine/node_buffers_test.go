@@ -32,3 +32,28 @@ func TestCommandsAllocateNothing(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+// TestCommandsOfMixedSizes checks that batches of different sizes, as a producer to several
+// partitions sends them, reuse buffers that they fill at least by half.
+func TestCommandsOfMixedSizes(t *testing.T) {
+	var c commands
+	for range 2 * freeCommands { // an earlier load has left buffers that fit nothing
+		c.give(make([]byte, 0, 2<<10))
+	}
+	sizes := [...]int{1 << 20, 70 << 10, 900 << 10, 100, 300 << 10, 1 << 20, 1 << 20}
+	window := func() {
+		var taken [len(sizes)][]byte
+		for i, n := range sizes {
+			taken[i] = c.take(n)
+			if room := cap(taken[i]); room < n || room/2 > n {
+				t.Fatalf("a buffer of %d bytes for a command of %d", room, n)
+			}
+		}
+		for _, b := range taken {
+			c.give(b)
+		}
+	}
+	if n := testing.AllocsPerRun(20, window); n != 0 {
+		t.Errorf("%v allocations for %d commands", n, len(sizes))
+	}
+}
