@@ -24,13 +24,15 @@ func TestCompare(t *testing.T) {
 	dir := t.TempDir()
 	r, err := bench.Compare(t.Context(), bench.Config{
 		Dir: dir, BatchBytes: 8 << 10, TurnBytes: 256 << 10, InFlight: []int{1, 4}, Rounds: 2, WarmBytes: 1 << 20, RPC: true, Tuning: small,
+		Partitions: []int{1, 3},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Compare measures 7 contenders with one request in flight, but only 6 with four requests in flight.
 	// The contender bench.Kept is omitted there, because it cannot have more than one request in flight.
-	if len(r.Speeds) != 13 || len(r.Ratios) != 20 {
+	// Each number of partitions adds two contenders with franz-go, and their ratio.
+	if len(r.Speeds) != 17 || len(r.Ratios) != 22 {
 		t.Fatalf("%d speeds and %d ratios", len(r.Speeds), len(r.Ratios))
 	}
 	for _, s := range r.Speeds {
@@ -55,6 +57,9 @@ func TestCompare(t *testing.T) {
 			t.Errorf("%+v", x)
 		}
 	}
+	if x := r.Ratios[21]; x.Name != bench.Franz || x.Against != bench.FranzAlone || x.Partitions != 3 || x.Target != 0.8 {
+		t.Errorf("the last ratio: %+v", x)
+	}
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) > 0 {
 		t.Errorf("remaining files: %v, %v", left, err)
@@ -64,6 +69,7 @@ func TestCompare(t *testing.T) {
 func TestCompareRefuses(t *testing.T) {
 	for name, c := range map[string]bench.Config{
 		"large batches":  {BatchBytes: 2 << 20},
+		"no partitions":  {Partitions: []int{0}},
 		"empty turns":    {TurnBytes: 1},
 		"none in flight": {InFlight: []int{0}},
 	} {

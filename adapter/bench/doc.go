@@ -24,7 +24,8 @@
 // measurement, its file was filled with zeros and synced. The loop overwrites this file again and
 // again, so it keeps only the newest PlainBytes. No program with one request in flight can be
 // faster on this disk. The contender in bare.go shows the cost of a node's event loop and disk
-// without the engine: it copies each batch once and writes it. The node appends all records to
+// without the engine: it copies each batch once and writes it. It never waits for its log, so it
+// does not show what the second write costs in the long run. The node appends all records to
 // logs, and deletes the oldest ones when a log exceeds its retention. The node writes a replicated
 // batch twice, to the journal and to the log. A turn takes longer if the node also writes to the
 // log, syncs checkpoints or creates files during the turn.
@@ -34,5 +35,6 @@
 //
 // Requests are made on the node's event loop, as in a program that embeds the node. With
 // Config.RPC, two more contenders send the same requests over gRPC and loopback. Their client uses
-// the same processors as the node.
+// the same processors as the node. So does franz-go, which Config.Partitions adds (franz.go). It
+// makes its own batches, so its costs "per batch" are those of Config.BatchBytes of values.
 package bench
