@@ -15,11 +15,11 @@ import (
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
-// TestRegressionsNamePlantedBugs checks that the planted bugs in regressions/README.md exist, and that each patch
+// TestRegressionsNamePlantedBugs checks that the planted bugs in the tables of schedules exist, and that each patch
 // beside the schedules is used and matches the source.
 func TestRegressionsNamePlantedBugs(t *testing.T) {
 	named := namedBugs(t)
-	for _, m := range loadBugs(t, engineBugs) {
+	for _, m := range loadBugs(t, engineBugs, falseAlarms) {
 		if !slices.ContainsFunc(named, func(o explore.Mutant) bool { return o.File == m.File }) {
 			t.Errorf("no schedule names %s as its proof", m.File)
 		}
@@ -57,6 +57,9 @@ func TestRegressionsFindTheirBugs(t *testing.T) {
 		case c.Seed > 1:
 			replaceSeed(t, c.Scenario, c.Seed)
 			t.Logf("%s now has the seed %d: %s", c.Scenario, c.Seed, c.Message)
+			for _, v := range runSaved(t, c.Scenario).Violations {
+				t.Errorf("with its new seed, %s also fails without a planted bug: %v", c.Scenario, v)
+			}
 		}
 	}
 }
@@ -65,12 +68,12 @@ func TestRegressionsFindTheirBugs(t *testing.T) {
 // the program in testdata/regressions knows as a scenario.
 func namedBugs(t *testing.T) (named []explore.Mutant) {
 	t.Helper()
-	known := slices.Concat(loadBugs(t, engineBugs), loadBugs(t, "mutants"))
-	for _, r := range readRegressions(t, engineBugs) {
+	known := loadBugs(t, engineBugs, falseAlarms, "mutants")
+	for _, r := range allRegressions(t) {
 		for _, id := range r.bugs {
 			i := slices.IndexFunc(known, func(m explore.Mutant) bool { return m.ID == id })
 			if i < 0 {
-				t.Errorf("%s: no patch in the folders regressions and mutants has the id %s", r.file, id)
+				t.Errorf("%s: no patch beside the schedules or in the folder mutants has the id %s", r.file, id)
 				continue
 			}
 			m := known[i]
@@ -81,13 +84,16 @@ func namedBugs(t *testing.T) (named []explore.Mutant) {
 	return named
 }
 
-func loadBugs(t *testing.T, dir string) []explore.Mutant {
+func loadBugs(t *testing.T, dirs ...string) (all []explore.Mutant) {
 	t.Helper()
-	bugs, err := explore.LoadMutants(dir)
-	if err != nil {
-		t.Fatal(err)
+	for _, dir := range dirs {
+		bugs, err := explore.LoadMutants(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, bugs...)
 	}
-	return bugs
+	return all
 }
 
 // applies returns an error if a patch does not match the source.

@@ -29,12 +29,12 @@ type regression struct {
 }
 
 // TestRegressions runs the schedules that once revealed a bug or raised a false alarm, and checks that they pass now.
-// Each one about the engine must name a proof, and reach the probes among these.
+// Each one must name a proof, and reach the probes among these.
 func TestRegressions(t *testing.T) {
 	shorttest.Skip(t)
-	engine := readRegressions(t, engineBugs)
+	all := allRegressions(t)
 	reached := map[string][]string{} // the schedules that reach each probe
-	for _, r := range slices.Concat(engine, readRegressions(t, falseAlarms)) {
+	for _, r := range all {
 		t.Run(r.name, func(t *testing.T) {
 			result := runSaved(t, r.file)
 			for _, v := range result.Violations {
@@ -53,7 +53,7 @@ func TestRegressions(t *testing.T) {
 			}
 		})
 	}
-	for _, r := range engine {
+	for _, r := range all {
 		if err := r.checkProof(reached); err != nil {
 			t.Errorf("%s: %v", r.file, err)
 		}
@@ -66,7 +66,7 @@ const mostReaching = 3
 // checkProof returns an error if the schedule names no proof, or a probe that says nothing about its bug.
 func (r regression) checkProof(reached map[string][]string) error {
 	if len(r.probes)+len(r.bugs) == 0 {
-		return fmt.Errorf("its row in %s/README.md names no planted bug and no probe; a mistake of the simulator belongs in %s", engineBugs, falseAlarms)
+		return fmt.Errorf("its row in %s/README.md names no planted bug and no probe", path.Dir(r.file))
 	}
 	known := cluster.Probes()
 	for _, name := range r.probes {
@@ -107,6 +107,11 @@ var (
 	proofItem     = regexp.MustCompile("probe `([^`]+)`|bug `([^`]+)`|\\[patch\\]\\(([^)]+)\\.patch\\)")
 )
 
+func allRegressions(t *testing.T) []regression {
+	t.Helper()
+	return slices.Concat(readRegressions(t, engineBugs), readRegressions(t, falseAlarms))
+}
+
 // readRegressions returns the schedules of a folder, and checks that they are those in the table of its README.md.
 func readRegressions(t *testing.T, dir string) (all []regression) {
 	t.Helper()
@@ -126,9 +131,7 @@ func readRegressions(t *testing.T, dir string) (all []regression) {
 			continue
 		}
 		files = slices.Delete(files, i, i+1)
-		if dir == engineBugs {
-			r.readProof(row[2])
-		}
+		r.readProof(row[2])
 		all = append(all, r)
 	}
 	for _, file := range files {

@@ -1,4 +1,4 @@
-// Command regressions is the simulator with one more scenario for each schedule in the folder regressions, under the
+// Command regressions is the simulator with one more scenario for each schedule below the folder regressions, under the
 // path of its file. TestRegressionsFindTheirBugs builds it with planted bugs, and starts it in the folder scenarios.
 //
 // Seed 1 of such a scenario is the schedule as it was saved. Any other seed replaces the seed in the schedule.
@@ -20,8 +20,12 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	falseAlarms, err := filepath.Glob("regressions/false-alarms/*.json")
+	if err != nil {
+		log.Fatal(err)
+	}
 	registry := explore.Standard()
-	for _, file := range files {
+	for _, file := range append(files, falseAlarms...) {
 		registry.Scenarios = append(registry.Scenarios, scenarios.Scenario{
 			Name: filepath.ToSlash(file),
 			Schedule: func(seed uint64) cluster.Schedule {
