@@ -34,7 +34,7 @@
 //
 //	journal.go     Journal and its calls: Append, Checkpointed, Retain, Close
 //	phase.go       what the journal is doing, and which changes of its phase are valid
-//	queue.go       appends that wait to be written
+//	queue.go       appends that wait to be written, and the share of each group
 //	writer.go      builds batches from the queue: one write and one sync for all groups
 //	deferred.go    commit indexes and checkpoints, which wait for the next batch
 //	seal.go        the empty batch that is written when the journal is idle

@@ -53,6 +53,8 @@ type group struct {
 	putsState      bool   // the next batch has a record with nothing but the group's hard state
 	lastBatch      uint64 // number of the last batch with a request of the group
 	pendingResets  int    // number of Restarts, Adopts and Fences in the queue
+	waiting        int    // number of all its requests in the queue
+	lastTurn       int64  // turn of its newest request; see queue
 
 	specialRecord fileRange // where the last Restart, Adopt or Fence was written
 	adoptedIn     uint64    // number of the file with the last Adopt; 0 if there was none

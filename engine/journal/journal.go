@@ -200,6 +200,16 @@ func (j *Journal) Pressure() bool {
 	return used > limit
 }
 
+// MaxBatchBytes returns the length of a full write.
+func (j *Journal) MaxBatchBytes() int64 { return int64(j.cfg.MaxBatchBytes) }
+
+// Backlogged reports whether more than a full write waits for the disk. Further appends would then only
+// wait longer.
+func (j *Journal) Backlogged() bool { return j.queue.bytes+j.space.expected > j.MaxBatchBytes() }
+
+// Queued reports whether appends of the group wait for a write that has not begun.
+func (j *Journal) Queued(id env.GroupID) bool { return j.group(id).waiting > 0 }
+
 // requestOverheadBytes is the memory that a waiting append takes beside its entries, with raft's responses.
 const requestOverheadBytes = 1 << 10
 

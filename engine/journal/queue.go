@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -21,6 +22,7 @@ type request struct {
 	checkpoint  checkpoint
 	replica     env.ReplicaID // id of the new replica; only for recordAdopt
 	reason      error         // why the replica is fenced; only for recordFence
+	turn        int64         // see queue
 	done        func()
 }
 
@@ -52,12 +54,19 @@ func (r *request) bytes() int64 {
 	return int64(n)
 }
 
-// queue is a first-in, first-out list that reuses its memory. Journal.Pressure and
-// Journal.Congested limit it.
+// queue holds the requests that wait for a batch, and reuses its memory. Journal.Pressure, Journal.Backlogged
+// and Journal.Congested limit it.
+//
+// If the requests need several batches, the groups get equal shares of the bytes, so that a vote or a quiet topic
+// does not wait for the backlog of other groups. This is self-clocked fair queueing: the turn of a request is its
+// length, added to the turn of the group's previous request or to the last turn served, whichever is later. The
+// requests of one group therefore keep their order, and none waits for ever.
 type queue struct {
 	items []request
 	head  int
 	bytes int64 // length of all waiting requests; one that is partly written counts in full
+
+	served int64 // the latest turn of a request that has left the queue
 }
 
 func (q *queue) waiting() []request    { return q.items[q.head:] }
@@ -66,8 +75,19 @@ func (q *queue) clear()                { clear(q.items); q.items, q.head, q.byte
 func (q *queue) front(n int) []request { return q.items[q.head : q.head+n] }
 
 func (q *queue) push(r request) {
+	bytes := r.bytes()
+	r.turn = max(r.group.lastTurn, q.served) + max(bytes, 1)
+	r.group.lastTurn = r.turn
+	r.group.waiting++
 	q.items = append(q.items, r)
-	q.bytes += r.bytes()
+	q.bytes += bytes
+}
+
+// share puts the requests into the order of their turns.
+func (q *queue) share() {
+	slices.SortFunc(q.waiting(), func(a, b request) int {
+		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.group.id, b.group.id))
+	})
 }
 
 // remove removes the requests of a group. It must not be called while a batch is built, because the
@@ -85,7 +105,10 @@ func (q *queue) remove(g *group) {
 // drop removes the first n requests.
 func (q *queue) drop(n int) {
 	for i := range q.front(n) {
-		q.bytes -= q.items[q.head+i].bytes()
+		r := &q.items[q.head+i]
+		q.bytes -= r.bytes()
+		q.served = max(q.served, r.turn)
+		r.group.waiting--
 	}
 	clear(q.items[q.head : q.head+n])
 	q.head += n

@@ -87,6 +87,10 @@ func (j *Journal) flush() {
 			return
 		}
 		p := j.plan()
+		if p.requests < j.queue.len() {
+			j.queue.share()
+			p = j.plan()
+		}
 		if p.records > 0 {
 			j.write(p)
 			return
