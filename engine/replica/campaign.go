@@ -26,6 +26,9 @@ type campaigning struct {
 	// firstRepeats is the number of repeated campaigns for a new group (first_election.go).
 	firstRepeats int
 	firstLost    bool // the first voter of this new group has lost its replica (first_election.go)
+
+	unsavedVote *raftpb.Message // the newest vote, while it waits for the journal (election_writes.go)
+	votedAt     time.Duration
 }
 
 // leaderGone is called when the node of the leader seems to be gone. The replica forgets the leader
@@ -119,7 +122,7 @@ func (r *Replica) jitter() time.Duration {
 // campaignAfter plans a campaign that begins after the time `wait`. The new plan replaces an earlier
 // one. When the time has passed, the replica does not campaign in any of these cases:
 //
-//   - It has a leader.
+//   - It has a leader, or is writing a vote.
 //   - Its promise to a leader (a lease) is still in force.
 //   - The function `still` returns false.
 func (r *Replica) campaignAfter(wait time.Duration, still func() bool) {
@@ -127,7 +130,7 @@ func (r *Replica) campaignAfter(wait time.Duration, still func() bool) {
 	planned := r.campaign.planned
 	r.env.Clock.AfterFunc(wait, func() {
 		r.guard(func() {
-			if planned == r.campaign.planned && r.leader == 0 && still() {
+			if planned == r.campaign.planned && r.leader == 0 && !r.savesVote() && still() {
 				r.campaignNow()
 			}
 		})

@@ -14,8 +14,9 @@ import (
 // disk was replaced after the controller had placed the group on the node.
 
 // firstVoterWait is how long the other members wait for the first voter to campaign. When very many
-// groups are created at once, some nodes may start their replicas seconds later than others.
-const firstVoterWait = 5 * time.Second
+// groups are created at once, some nodes may start their replicas seconds later than others. The wait must
+// leave time for an election within the 5 s that are required, because the first voter's disk may hang.
+const firstVoterWait = 3 * time.Second
 
 // isNewGroup reports whether this is a new group of a managed cluster. A group counts as new if
 // this replica is in term 0 and has an empty log.

@@ -39,6 +39,7 @@ type proposal struct {
 	data     []byte
 	term     uint64
 	index    uint64
+	began    time.Duration
 	deadline time.Duration
 	applied  bool
 	result   machine.Result
@@ -83,7 +84,8 @@ func (r *Replica) propose(data []byte, space bool, timeout time.Duration, done f
 		done(Outcome{Err: err})
 		return
 	}
-	r.proposals.queued = append(r.proposals.queued, &proposal{owner: r, data: data, deadline: r.now() + min(timeout, maxTimeout), done: done})
+	now := r.now()
+	r.proposals.queued = append(r.proposals.queued, &proposal{owner: r, data: data, began: now, deadline: now + min(timeout, maxTimeout), done: done})
 	r.proposals.bytes += uint64(len(data))
 	r.cfg.Journal.Expect(int64(len(data)))
 	r.requestFlush()

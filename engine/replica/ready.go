@@ -191,6 +191,7 @@ func (r *Replica) whenDurable(m *raftpb.Message) func() {
 	if len(m.Responses) == 0 {
 		return nil
 	}
+	r.noteVotes(m.Responses)
 	return func() { r.stored(m.Responses) }
 }
 
@@ -202,6 +203,7 @@ func (r *Replica) stored(responses []*raftpb.Message) {
 	r.guard(func() {
 		for _, m := range responses {
 			r.traceResponse(m)
+			r.noteDurable(m)
 			if m.GetTo() == uint64(r.cfg.Self) {
 				r.stepOwn(m)
 			} else {

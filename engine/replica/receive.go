@@ -60,7 +60,7 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 			return
 		case r.postponesRejection(m):
 			return
-		case m.GetType() == raftpb.MsgApp && r.cfg.Journal.Congested():
+		case m.GetType() == raftpb.MsgApp && r.cfg.Journal.Congested() && !r.completesElection(m):
 			r.cfg.Dropped.Add(drops.MessageNoRoom, uint64(from))
 			return
 		case m.GetType() == raftpb.MsgSnap:
