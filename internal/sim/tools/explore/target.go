@@ -2,9 +2,11 @@ package explore
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -23,8 +25,17 @@ type Target struct {
 	Samples uint64     `json:"samples"`
 
 	PlanMet *bool `json:"planMet"` // whether the measured value meets Plan; nil without samples
-	Met     *bool `json:"met"`     // whether the measured value meets Target; nil without samples
+	Met     *bool `json:"met"`     // whether the measured value meets Plan and Target; nil without samples
+
+	// MissedBy is a run that has missed Plan: the slowest one, or else the first.
+	MissedBy Job `json:"missedBy,omitzero"`
 }
+
+// The overhead cannot be measured in virtual time, so its row points to the page with the result of live nodes.
+const (
+	overheadMetric = "performance overhead"
+	overheadPage   = "see docs/reference/performance.md#the-six-requirements"
+)
 
 // planLimitMs is the longest time that any election or failover may take.
 const planLimitMs = 5000
@@ -36,16 +47,37 @@ func (r *Report) judgeTargets() []Target {
 	}
 	m := &r.Metrics
 	lost, isr := r.verdict(checker.LostWrite), r.verdict(checker.ISRAccuracy)
+	loss := Target{Metric: "data loss", Plan: "0", Target: "0", Unit: "records", MissedBy: r.firstViolator(checker.LostWrite)}
+	var firstFailed Job
+	if len(r.Failures) > 0 {
+		firstFailed = r.Failures[0].Job
+	}
 	return []Target{
 		times("leader election", "p99 < 1.5 s", m.ElectionMs, func(q *Quantiles) bool { return q.P99 < 1500 }),
 		times("failover, connection closed", "p50 < 0.2 s, p99 < 1 s", m.DisconnectedMs, func(q *Quantiles) bool { return q.P50 < 200 && q.P99 < 1000 }),
 		times("failover, silence", "p99 < 2 s", m.SilencedMs, func(q *Quantiles) bool { return q.P99 < 2000 }),
-		value(Target{Metric: "data loss", Plan: "0", Target: "0", Unit: "records"}, float64(m.DataLoss), lost.Checked, m.DataLoss == 0),
-		// This row has no measured value, because the overhead cannot be measured in virtual time.
-		{Metric: "performance overhead", Plan: "< 20%", Target: "< 10%"},
-		share("ISR accuracy", isr.Checked-min(uint64(isr.Violations), isr.Checked), isr.Checked),
-		share("test pass rate", r.Passed, r.Seeds),
+		value(loss, float64(m.DataLoss), lost.Checked, m.DataLoss == 0),
+		{Metric: overheadMetric, Plan: "< 20%", Target: "< 10%"},
+		share("ISR accuracy", isr.Checked-min(uint64(isr.Violations), isr.Checked), isr.Checked, r.firstViolator(checker.ISRAccuracy)),
+		share("test pass rate", r.Passed, r.Seeds, firstFailed),
+		// This row also has the failovers after a handover, and those of clients with long timeouts.
+		times("failover, any cause", "p99 < 2 s", m.FailoverMs, func(q *Quantiles) bool { return q.P99 < 2000 }),
 	}
+}
+
+// firstViolator returns the first run in which an oracle has reported a violation, or the zero value.
+func (r *Report) firstViolator(oracle string) Job {
+	for i := range r.FailedRuns {
+		if f := &r.FailedRuns[i]; slices.ContainsFunc(f.Violations, func(v known.Violation) bool { return v.Oracle == oracle }) {
+			return f.Job
+		}
+	}
+	for _, f := range r.Failures { // reports of older versions have only these
+		if f.Oracle == oracle {
+			return f.Job
+		}
+	}
+	return Job{}
 }
 
 // shownTargets returns the targets for a page. Programs have no elections and failovers, so their pages show none.
@@ -78,23 +110,29 @@ func (r *Report) verdict(oracle string) Verdict {
 
 func times(metric, target string, d *Distribution, met func(*Quantiles) bool) Target {
 	t := Target{Metric: metric, Plan: "< 5 s", Target: target}
-	if d != nil {
-		q := d.Quantiles
-		t.Times, t.Samples, t.PlanMet, t.Met = &q, q.Samples, new(q.Max < planLimitMs), new(met(&q))
+	if d == nil {
+		return t
+	}
+	t.Times = new(d.Quantiles)
+	t.Samples = d.Samples
+	t.PlanMet = new(d.Max < planLimitMs)
+	t.Met = new(*t.PlanMet && met(t.Times))
+	if !*t.PlanMet {
+		t.MissedBy = d.Longest
 	}
 	return t
 }
 
 func value(t Target, v float64, samples uint64, met bool) Target {
-	if samples > 0 {
+	if samples > 0 || !met {
 		t.Value, t.Samples, t.PlanMet, t.Met = &v, samples, new(met), new(met)
 	}
 	return t
 }
 
 // share returns a target for a metric that counts correct results. The goal is 100%.
-func share(metric string, right, all uint64) Target {
-	t := Target{Metric: metric, Plan: "100%", Target: "100%", Unit: "%"}
+func share(metric string, right, all uint64, missedBy Job) Target {
+	t := Target{Metric: metric, Plan: "100%", Target: "100%", Unit: "%", MissedBy: missedBy}
 	return value(t, 100*float64(right)/float64(max(all, 1)), all, right == all)
 }
 
@@ -112,6 +150,8 @@ func (t *Target) Cells() []string {
 		for _, ms := range []float64{t.Times.P50, t.Times.P99, t.Times.Max} {
 			cells = append(cells, schedule.Rounded(int64(ms*float64(time.Millisecond))).String())
 		}
+	case t.Metric == overheadMetric:
+		return append(cells, "", "", "", "", overheadPage)
 	case t.Value == nil:
 		return append(cells, "no sample", "", "", "", "")
 	case t.Unit == "%":
@@ -134,13 +174,16 @@ func percentText(pct float64, all bool) string {
 	return "100%"
 }
 
+// word returns the verdict. In reports of older versions, Met may be true although the required value is missed.
 func (t *Target) word() string {
 	switch {
-	case *t.Met:
+	case *t.PlanMet && *t.Met:
 		return "met"
 	case *t.PlanMet:
 		return "required value met, target missed"
-	default:
+	case t.MissedBy == Job{}:
 		return "missed"
+	default:
+		return fmt.Sprintf("missed (%s, seed %d)", t.MissedBy.Scenario, t.MissedBy.Seed)
 	}
 }

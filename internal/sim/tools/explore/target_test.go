@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 )
 
 // TestTargetsWithoutSamples checks that a metric without samples shows neither a value nor a
@@ -12,6 +14,9 @@ func TestTargetsWithoutSamples(t *testing.T) {
 	for _, target := range newReport("b", 1, 10, Shard{}, []string{"x"}).judgeTargets() {
 		if target.Times != nil || target.Value != nil || target.Samples != 0 || target.Met != nil || target.PlanMet != nil {
 			t.Errorf("%s: %+v", target.Metric, target)
+		}
+		if target.Metric == overheadMetric {
+			continue
 		}
 		if cells := target.Cells(); cells[3] != "no sample" || len(cells) != len(TargetColumns()) || slices.Max(cells[4:]) != "" {
 			t.Errorf("%s: %q", target.Metric, cells)
@@ -35,15 +40,38 @@ func TestTargetsAreJudged(t *testing.T) {
 	want := [][]string{
 		{"leader election", "< 5 s", "p99 < 1.5 s", "100ms", "1.4s", "1.4s", "2", "met"},
 		{"failover, connection closed", "< 5 s", "p50 < 0.2 s, p99 < 1 s", "100ms", "1.2s", "1.2s", "2", "required value met, target missed"},
-		{"failover, silence", "< 5 s", "p99 < 2 s", "5s", "5s", "5s", "1", "missed"},
+		{"failover, silence", "< 5 s", "p99 < 2 s", "5s", "5s", "5s", "1", "missed (x, seed 1)"},
 		{"data loss", "0", "0", "0 records", "", "", "50", "met"},
-		{"performance overhead", "< 20%", "< 10%", "no sample", "", "", "", ""},
+		{"performance overhead", "< 20%", "< 10%", "", "", "", "", overheadPage},
 		{"ISR accuracy", "100%", "100%", "< 100%", "", "", "1,000,000", "missed"},
 		{"test pass rate", "100%", "100%", "100%", "", "", "1", "met"},
+		{"failover, any cause", "< 5 s", "p99 < 2 s", "no sample", "", "", "", ""},
 	}
 	for i, target := range r.judgeTargets() {
 		if got := target.Cells(); !slices.Equal(got, want[i]) {
 			t.Errorf("got  %q\nwant %q", got, want[i])
+		}
+	}
+}
+
+// One slow sample misses a requirement, however good the quantiles are.
+func TestAMissedRequirementNamesItsSeed(t *testing.T) {
+	r := newReport("b", 1, 10, Shard{}, []string{"x"})
+	all := func(ns []int64) samples {
+		return samples{ElectionNs: ns, FailoverNs: ns, DisconnectedNs: ns, SilencedNs: ns}
+	}
+	r.add(Job{"x", 1}, &Outcome{Passed: true, samples: all(slices.Repeat([]int64{1}, 1000))}, Failure{})
+	bad := Job{"x", 7}
+	r.add(bad, &Outcome{
+		samples: all([]int64{int64(13 * time.Second)}),
+		Metrics: Metrics{DataLoss: 1},
+		shown:   &known.Run{Violations: []known.Violation{{Oracle: "crash"}, {Oracle: "lost-write"}, {Oracle: "isr-accuracy"}}},
+		Oracles: []Verdict{{Name: "isr-accuracy", Checked: 9, Violations: 1}, {Name: "lost-write", Checked: 9, Violations: 1}},
+	}, Failure{Job: bad, Oracle: "crash"})
+	for _, target := range r.judgeTargets() {
+		cells := target.Cells()
+		if target.Metric != overheadMetric && (*target.Met || cells[len(cells)-1] != "missed (x, seed 7)") {
+			t.Errorf("met: %v, %q", *target.Met, cells)
 		}
 	}
 }
