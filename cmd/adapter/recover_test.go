@@ -94,10 +94,10 @@ func TestTheLastOfThreeNodesIsRecovered(t *testing.T) {
 }
 
 // TestReleasedDataIsRecovered checks that "adapter recover" also works with a data directory of
-// the last two releases, in both kinds of cluster.
+// each release since the third, in both kinds of cluster.
 func TestReleasedDataIsRecovered(t *testing.T) {
 	onlyLive(t)
-	for _, release := range []string{thirdRelease, newestRelease} {
+	for _, release := range []string{thirdRelease, fourthRelease, newestRelease} {
 		t.Run(release, func(t *testing.T) { recoverReleasedData(t, released(t, release)) })
 	}
 }

@@ -8,6 +8,12 @@ func (k *kafkaUse) newFeatures(step int, _ bool) {
 	k.noReplicasDiffer(step)
 }
 
+// featuresAfterFourthRelease is like newFeatures, for an upgrade from the fourth release.
+func (k *kafkaUse) featuresAfterFourthRelease(step int, _ bool) {
+	k.t.Helper()
+	k.noReplicasDiffer(step)
+}
+
 // featuresAfterThirdRelease is like newFeatures, for an upgrade from the third release.
 func (k *kafkaUse) featuresAfterThirdRelease(step int, upgraded bool) {
 	k.t.Helper()

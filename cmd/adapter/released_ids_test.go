@@ -12,12 +12,12 @@ import (
 )
 
 // TestReleasedIDsAreForgottenAlike repeats commands of ProposeOnce after loads that push their ids out. While a node
-// runs the newest release, and after a rollback, all copies must forget what that release forgets. After the upgrade,
+// runs the fourth release, and after a rollback, all copies must forget what that release forgets. After the upgrade,
 // they have its ids and follow the new rules, and a node that returns to the release must stop instead of differing.
 func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	old, today := buildProgram(t, "payments", releasedSource(t, newestRelease)), buildProgram(t, "payments", "../..")
+	old, today := buildProgram(t, "payments", releasedSource(t, fourthRelease)), buildProgram(t, "payments", "../..")
 	c := payments{startPrograms(t, old)}
 	c.pay(0, "released", 1)
 
@@ -52,6 +52,32 @@ func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 	c.start(2, today)
 	c.pay(2, "upgraded", 1)
 	c.awaitEqualCopies()
+}
+
+// TestReleasedIDsAreKept checks that today's version and the newest release read each other's states and commands of
+// format 2, in which large results do not push an id out.
+func TestReleasedIDsAreKept(t *testing.T) {
+	onlyLive(t)
+	t.Parallel()
+	old := buildProgram(t, "payments", releasedSource(t, newestRelease))
+	today := buildProgram(t, "payments", "../..")
+	c := payments{startPrograms(t, old)}
+	c.awaitEqualCopies()
+	for step, next := range []string{today, old} {
+		id := fmt.Sprint("step ", step)
+		for node := range c.processes {
+			c.pay(node, id, 1)
+		}
+		c.largeResults(1, id)
+		c.replace(next, os.Interrupt, 0) // it reads the saved state
+		c.pay(0, id+", mixed", 1)
+		c.replace(next, os.Kill, 1, 2) // they apply the entries of their journals
+		for node := range c.processes {
+			c.pay(node, id, 1)
+			c.pay(node, id+", mixed", 1)
+		}
+		c.awaitEqualCopies()
+	}
 }
 
 // payments is a cluster of the program testdata/payments.

@@ -27,10 +27,10 @@ import (
 // topics, users, access rules, quotas, and transactions that are committed, aborted or open.
 func TestReleasedKafkaDataIsOpenedWhole(t *testing.T) {
 	onlyLive(t)
-	for _, release := range []string{secondRelease, thirdRelease, newestRelease} {
-		binary := released(t, release)
+	for _, release := range []string{secondRelease, thirdRelease, fourthRelease, newestRelease} {
 		for _, end := range []string{"killed", "stopped"} {
 			t.Run(release+", "+end, func(t *testing.T) {
+				binary := released(t, release)
 				t.Parallel()
 				k := startKafkaUse(t, binary)
 				k.work()

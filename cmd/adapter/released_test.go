@@ -24,10 +24,11 @@ const (
 	firstRelease  = "1e04403"
 	secondRelease = "8fbb8ade"
 	thirdRelease  = "741a8ce1"
-	newestRelease = "74781e88"
+	fourthRelease = "74781e88"
+	newestRelease = "acc26355"
 )
 
-var releases = []string{firstRelease, secondRelease, thirdRelease, newestRelease}
+var releases = []string{firstRelease, secondRelease, thirdRelease, fourthRelease, newestRelease}
 
 // released builds a released version, and returns the path of its adapter command.
 func released(t *testing.T, commit string) string {
@@ -83,11 +84,11 @@ func releasedCommand(t *testing.T, n *live.Node, binary, line string) {
 func TestReleasedDataIsOpenedWhole(t *testing.T) {
 	onlyLive(t)
 	for _, release := range releases {
-		binary := released(t, release)
 		for _, managed := range []bool{false, true} {
 			for _, end := range []string{"killed", "stopped"} {
 				kind := map[bool]string{false: "static", true: "managed"}[managed]
 				t.Run(release+", "+kind+", "+end, func(t *testing.T) {
+					binary := released(t, release)
 					t.Parallel()
 					nodes := releasedCluster(t, binary, managed)
 					if managed {
