@@ -98,6 +98,8 @@ func (t *tracer) Trace(e env.Event) {
 		t.log.Info("synced the files that recovery has read", "bytes", e.Length)
 	case env.EventFenced:
 		t.logFenced(e)
+	case env.EventPanicked:
+		t.log.Error("recovered from a panic", "reason", e.Text, "stack", e.Stack)
 	case env.EventRecovered, env.EventCheckpoint:
 		t.logReplica(slog.LevelDebug, eventName(e.Kind), e, "index", e.Index)
 	default:
@@ -239,5 +241,6 @@ func eventNames() []string {
 		env.EventClock:           "clock",
 		env.EventCompacted:       "compacted",
 		env.EventDiffers:         "differs",
+		env.EventPanicked:        "panicked",
 	}
 }

@@ -52,6 +52,7 @@ const (
 	EventCompacted
 	EventTimeTold
 	EventDiffers
+	EventPanicked
 )
 
 // An observer of the nodes adds events of these kinds, because a node cannot report them itself.
@@ -86,7 +87,7 @@ var eventKindNames = names{
 	EventDurableEnd: "durableEnd",
 	EventLeaseRead:  "leaseRead", EventLeaseRevoked: "leaseRevoked", EventTransfer: "transfer",
 	EventQuiet: "quiet", EventWoken: "woken", EventClock: "clock", EventCompacted: "compacted",
-	EventTimeTold: "timeTold", EventDiffers: "differs",
+	EventTimeTold: "timeTold", EventDiffers: "differs", EventPanicked: "panicked",
 	EventCrashed: "crashed", EventLost: "lost",
 	EventDiskLost: "diskLost", EventServed: "served", EventTakenOver: "takenOver",
 }

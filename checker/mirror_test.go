@@ -68,7 +68,7 @@ func constantsFrom(t *testing.T, file, first string) (names []string) {
 func TestEventFieldsAreThoseOfEnv(t *testing.T) {
 	ours := reflect.TypeFor[checker.Event]()
 	for f := range reflect.TypeFor[env.Event]().Fields() {
-		if _, ok := ours.FieldByName(f.Name); !ok && f.Name != "Data" { // the simulator's own models read the data
+		if _, ok := ours.FieldByName(f.Name); !ok && f.Name != "Data" && f.Name != "Cause" { // only the simulator's own oracles read these
 			t.Errorf("checker.Event has no field %s, env.Event has", f.Name)
 		}
 	}

@@ -254,7 +254,7 @@ func (m *Monitor) Observe(e Event) {
 	case EventStopped, EventTornTail, EventResynced, EventReadBack, EventISR, EventNone,
 		EventSnapshotSent, EventSnapshotResumed, EventSnapshotFailed, EventUnrepairable,
 		EventFull, EventSpace, EventScrubbed, EventTimeTold,
-		EventLeaseRead, EventLeaseRevoked, EventTransfer, EventWoken, EventClock, EventCompacted, EventDiffers:
+		EventLeaseRead, EventLeaseRevoked, EventTransfer, EventWoken, EventClock, EventCompacted, EventDiffers, EventPanicked:
 	case EventTakenOver:
 		m.takenOver(&e)
 	case EventServed, EventDurableEnd:

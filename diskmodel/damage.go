@@ -71,6 +71,17 @@ func (d *Disk) Damaged() []Damage {
 	return out
 }
 
+// Straying lists the files with a lost or misdirected write that is still in the page cache. Damaged shows such
+// a write only after it has left the cache.
+func (d *Disk) Straying() (names []string) {
+	for _, n := range d.files {
+		if n.named().at.set() && slices.ContainsFunc(n.changes, func(c change) bool { return c.fate != fateNone }) {
+			names = append(names, n.path())
+		}
+	}
+	return names
+}
+
 // Hidden reports whether unsynced bytes in the page cache cover all of a damaged range, so that the
 // next sync of the file repairs it.
 func (d *Disk) Hidden(at Damage) bool {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/ship"
@@ -158,6 +159,7 @@ func (p *partition) recover(t *env.Task, rec journal.Recovered) error {
 	err := p.replica.Recover(t, rec)
 	p.recovering = false
 	if p.replica.Fenced() != nil {
+		panics.Trace(p.node.env.Tracer, err)
 		// The replica was fenced during its recovery. Node.Fenced could not start the replacement
 		// then, because the recovery was still using the replica.
 		p.replace()

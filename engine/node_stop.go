@@ -163,7 +163,7 @@ func (n *Node) fail(err error) {
 	if n.stopped {
 		return
 	}
-	n.env.Tracer.Trace(env.Event{Kind: env.EventStopped, Text: err.Error()})
+	n.env.Tracer.Trace(env.Event{Kind: env.EventStopped, Text: err.Error(), Cause: err})
 	n.kill()
 	if len(n.stops) > 0 {
 		n.env.Clock.Post(func() { n.end(err) })

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -149,6 +150,7 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 	for !p.ended {
 		p.buildMachine(0)
 		c, err := env.AwaitResult(t, p.machine.Open)
+		panics.Trace(p.node.env.Tracer, err)
 		if err != nil && !p.node.Ready() {
 			return nil, nil //nolint:nilnil,nilerr // the node stops and has closed the log, whose files may be good
 		}

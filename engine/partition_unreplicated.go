@@ -85,7 +85,7 @@ func (u *unreplicated) start(t *env.Task) error {
 		u.startLater()
 	case direct.Own(err):
 		p.enter(phaseFenced, err)
-		p.trace(env.Event{Kind: env.EventFenced, Text: err.Error()})
+		p.trace(env.Event{Kind: env.EventFenced, Text: err.Error(), Cause: err})
 	default:
 		return fmt.Errorf("engine: open unreplicated group %d: %w", p.spec.Group, err)
 	}

@@ -152,6 +152,8 @@ const (
 	// found that other replicas differ from its own. Fields: Term, Index (applied), Text (how they
 	// differ; empty if they are equal again).
 	EventDiffers
+	// EventPanicked: the node has recovered from a panic, and fences no replica for it. Fields: Text, Stack, Cause.
+	EventPanicked
 	// EventKinds is the number of kinds.
 	EventKinds
 )
@@ -196,6 +198,9 @@ type Event struct {
 	// Stack is only for people. It differs between builds and machines, so traces, hashes and
 	// messages must not contain it.
 	Stack string
+	// Cause is the error that Text describes, for errors.Is and errors.As. It is set in EventFenced,
+	// EventStopped and EventPanicked, and in a follower's EventSnapshotFailed.
+	Cause error
 
 	// The members of the group; set only in EventMembers.
 	Voters, Outgoing, Learners []ReplicaID

@@ -1,8 +1,10 @@
 package memstate
 
 import (
+	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/internal/stable"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Digest implements machine.Comparer. The sum is State.Fingerprint. If the state is a Snapshotter, it is a
@@ -13,7 +15,7 @@ func (m *Machine[S]) Digest(done func(machine.Digest)) {
 	}
 	var d machine.Digest
 	var save func(dst []byte) []byte
-	unlessPanic(func() {
+	err := catchPanic(func() {
 		if s, ok := any(m.state).(Snapshotter); ok {
 			save = s.Snapshot()
 		}
@@ -21,14 +23,18 @@ func (m *Machine[S]) Digest(done func(machine.Digest)) {
 			d = machine.Digest{Version: m.digestVersion, Sum: m.fingerprint()}
 		}
 	})
-	if save == nil {
+	finish := func() {
+		panics.Trace(m.tracer, err)
 		done(d)
+	}
+	if save == nil {
+		finish()
 		return
 	}
 	version, size := m.digestVersion+1, len(m.store.durable.state())
 	m.background(func() {
-		unlessPanic(func() { d = machine.Digest{Version: version, Sum: stable.Sum(save(make([]byte, 0, size)))} })
-	}, func() { done(d) })
+		err = catchPanic(func() { d = machine.Digest{Version: version, Sum: stable.Sum(save(make([]byte, 0, size)))} })
+	}, finish)
 }
 
 // fingerprint also serves programs that are never simulated, whose State.Fingerprint may just return 0.
@@ -42,8 +48,13 @@ func (m *Machine[S]) fingerprint() uint64 {
 // StopsOnDifference implements machine.Comparer.
 func (m *Machine[S]) StopsOnDifference() bool { return m.stops }
 
-// unlessPanic calls f and ignores its panic, because a comparison must not end a replica that works.
-func unlessPanic(f func()) {
-	defer func() { _ = recover() }()
+// catchPanic calls f and returns its panic, because a comparison must not end a replica that works.
+func catchPanic(f func()) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = stack.Recovered(v)
+		}
+	}()
 	f()
+	return nil
 }

@@ -4,12 +4,20 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // Export implements machine.Exporter. The result has the bytes that State.Save has written.
 func (m *Machine[S]) Export(done func(machine.Result)) {
+	m.export(func(r machine.Result) {
+		panics.Trace(m.tracer, r.Err)
+		done(r)
+	})
+}
+
+func (m *Machine[S]) export(done func(machine.Result)) {
 	if r := m.store.durable; m.stream != nil && (r.index != m.index || r.leftOut > 0) {
 		m.exportStream(done)
 		return

@@ -47,8 +47,9 @@ type Config[S State] struct {
 // Machine keeps one State durable and equal on all replicas. All methods must be called on the
 // event loop. The package comment lists what a Machine promises.
 type Machine[S State] struct {
-	store store
-	fresh func() S
+	store  store
+	fresh  func() S
+	tracer env.Tracer
 
 	opened bool
 	busy   bool // a checkpoint or a restore is under way
@@ -79,6 +80,7 @@ func New[S State](e env.Env, tasks *env.Tasks, cfg Config[S], fail func(error)) 
 	if m.background = cfg.Background; m.background == nil {
 		m.background = m.inBackground
 	}
+	m.tracer = e.Tracer
 	s := &m.store
 	s.Store = checkpoints.Store[*record]{
 		Dir: checkpoints.Dir{Disk: e.Disk, Name: cfg.Dir, Stopped: s.stopped}, Format: &recordFormat,

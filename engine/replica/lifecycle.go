@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
@@ -148,13 +149,14 @@ func (r *Replica) guard(f func()) {
 // again, and all waiting requests are answered.
 func (r *Replica) Fence(err error) {
 	if r.life.fenced != nil || r.life.stage == killed {
+		panics.Trace(r.env.Tracer, err)
 		return
 	}
 	r.life.fenced = err
 	r.stopRaft(fenced)
 	r.leases.end()
 	r.endQuiescence()
-	r.trace(env.Event{Kind: env.EventFenced, Term: r.term, Text: err.Error(), Stack: stack.Of(err)})
+	r.trace(env.Event{Kind: env.EventFenced, Term: r.term, Text: err.Error(), Stack: stack.Of(err), Cause: err})
 	r.sendings.stopLeading(r)
 	r.abandon(r.outOfService())
 	r.cfg.Host.Fenced(r, err)

@@ -128,7 +128,7 @@ func (r *Replica) filesStaged(files *Staged, err error) {
 		}
 	}
 	if err != nil {
-		r.trace(env.Event{Kind: env.EventSnapshotFailed, Index: in.ref.Index, Text: err.Error()})
+		r.trace(env.Event{Kind: env.EventSnapshotFailed, Index: in.ref.Index, Text: err.Error(), Cause: err})
 		r.sendStatus(codeOf(err))
 		r.endInstall()
 		return
@@ -252,7 +252,7 @@ func (r *Replica) restored(m *raftpb.Message, c machine.Checkpoint, err error) {
 		state, err = decodeMeta(c.Meta)
 	}
 	if err != nil {
-		r.trace(env.Event{Kind: env.EventSnapshotFailed, Index: at.GetIndex(), Text: NotInstalled + err.Error()})
+		r.trace(env.Event{Kind: env.EventSnapshotFailed, Index: at.GetIndex(), Text: NotInstalled + err.Error(), Cause: err})
 		r.reopen()
 		return
 	}

@@ -168,21 +168,15 @@ func detectableEnd(r *view.Replica, file string) int64 {
 	return noted.Pos
 }
 
-// damaged records that a fault has damaged a file, or the whole disk if name is empty. From then on, certain
+// damaged records that a fault has damaged a file, or the whole disk if name is empty. Until the repair, certain
 // failures of the affected replicas do not count as violations. It returns the group of the file, or 0.
 func (h *host) damaged(name, what string) env.GroupID {
 	area, group := schedule.AreaOf(name)
 	h.c.probes.ReachIf(what == "name lost", probes.NameTaken)
 	h.c.probes.ReachIf(what == "disk lost", probes.DiskLost)
 	h.c.probes.ReachIf(area == AreaJournal && (what == LostWrite || what == MisdirectedWrite), probes.JournalStrayed)
-	if group == 0 {
-		h.Damage.Node = true
-		return 0
-	}
-	if h.Damage.Groups == nil {
-		h.Damage.Groups = map[env.GroupID]bool{}
-	}
-	h.Damage.Groups[group] = true
+	h.Damage.Add(group)
+	h.repairs.damaged(group, h.Boots())
 	return group
 }
 

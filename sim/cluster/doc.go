@@ -62,13 +62,15 @@
 // were durable, damage can look like an incomplete write. Only unreadable sectors, lost names and lost ends
 // are injected there, because these can always be detected.
 //
-// Until the second phase, a replica with damaged files may be fenced, and its in-sync state is not
+// Damage stops excusing when the replica is repaired or replaced: for 300 ms, the disk has had no damaged
+// bytes that the replica needs, and the replica has served and been in sync (damage_end.go). Until then,
+// the replica may be fenced for damage, but never for a panic, and its in-sync state is not
 // judged. Its group still has to work. After the replica's node is healed, the replica must work
 // again: either its files were repaired, or it was replaced under a fresh id, has caught up and has
 // a vote. A node that lost its disk is formatted again, as an operator would do.
 //
 // An unreplicated partition (Schedule.Unreplicated, Fault.Unreplicated) has only one copy, and the
-// atlas does not protect it. Damage to that copy permanently excuses two things: the partition may
+// atlas does not protect it. Damage to that copy excuses two things: the partition may
 // lack records that it reports as lost, and it may serve nothing while the damage is on the disk.
 // Missing records that are not reported, changed records and failures of other partitions remain
 // violations. As in the journal, no damage is injected that looks like an incomplete write.

@@ -43,6 +43,8 @@ type host struct {
 
 	release *Release // what the next process runs; nil unless World.Install was called
 
+	repairs repairs
+
 	requests []*request // client requests without an answer
 
 	written   []world.Extent // recent writes; forgetDurable removes those that have become durable
@@ -77,6 +79,7 @@ func (h *host) formatAs(mode engine.FormatMode, done func(error)) {
 // start runs the engine on the current content of the disk.
 func (h *host) start(of *world.Process) {
 	c, p := h.c, h.adopt(of)
+	h.followRepairs()
 	c.judge.Readiness.Begins(p.Process)
 	p.watchPlaces()
 	ports, cfg := p.ports(), c.engineConfig(h.ID)

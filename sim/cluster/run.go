@@ -134,6 +134,9 @@ func (c *Cluster) sample() {
 	if c.Schedule.Managed {
 		c.tracker.follow()
 	}
+	for _, h := range c.hosts {
+		h.followRepairs()
+	}
 	c.judge.Sample()
 	for _, g := range c.Groups {
 		if g.MayDiffer && !g.Deleted {

@@ -29,7 +29,7 @@ func (t *tracer) Trace(e env.Event) {
 
 // digest adds an env.Event to the trace, as a sim.Event. The field A of the sim.Event contains the
 // node and the kind of the env.Event, B contains the group, and C the term. The recorded bytes
-// contain all other fields of the env.Event except the stack, which differs between builds.
+// contain all other fields of the env.Event except the stack, which differs between builds, and the cause.
 func (p *process) digest(e *env.Event) {
 	b := p.buf[:0]
 	b = append(b, byte(e.Role))
@@ -64,20 +64,18 @@ func (p *process) follow(e *env.Event) {
 		p.host.machine.Trigger(OnWrite)
 	case env.EventRecycled:
 		p.host.recycled(e.File)
+	case env.EventReplica:
+		p.host.repairs.replacedIn(e.Group, p.Host.Boots())
 	case env.EventBooted:
 		p.Announced = e.Incarnation()
 	case env.EventFull, env.EventSpace:
 		p.Full = e.Kind == env.EventFull
 		p.host.noteFull()
 	case env.EventFenced:
-		reason := e.Text
 		if c.judge.Events.Fenced(p.Process, e) {
 			c.count.fenced++
-			if e.Stack != "" {
-				reason += "\n" + e.Stack // no violation is reported, so only this text shows the stack
-			}
 		}
-		c.world.Mark(Mark{Kind: MarkFenced, Node: uint64(p.Host.ID), Group: uint64(e.Group), Text: reason})
+		c.world.Mark(Mark{Kind: MarkFenced, Node: uint64(p.Host.ID), Group: uint64(e.Group), Text: e.Text})
 	case env.EventCompacted:
 		p.compacted(c.Groups[e.Group-1], e)
 	default: // other events change nothing here
@@ -120,13 +118,14 @@ func (p *process) ensureMember(id env.GroupID) *view.Member {
 
 // offline is the env.Tracer of a process that changes the disk but does not serve clients, such as
 // the command that lets a node continue alone. It only records which bytes were written, because a
-// power loss may destroy them. No oracle needs the other events, because such a process makes no
+// power loss may destroy them. Only panics are judged, because such a process makes no
 // promises to other nodes.
 type offline process
 
 func (t *offline) Trace(e env.Event) {
 	p := (*process)(t)
 	p.digest(&e)
+	p.c.judge.Events.JudgePanic(p.Host, &e)
 	switch e.Kind {
 	case env.EventWritten:
 		p.host.recordWrite(e.File, e.Offset, e.Length)

@@ -56,10 +56,7 @@ func (t *tracker) loseUnreplicated(h *view.Host) {
 		if g.Unreplicated != nil && g.Members[0].Host == h {
 			*g.Unreplicated = view.UnreplicatedLog{Lost: true, LostNs: t.c.Now()}
 			t.c.judge.Logs.Lost(g)
-			if h.Damage.Groups == nil {
-				h.Damage.Groups = map[env.GroupID]bool{}
-			}
-			h.Damage.Groups[g.ID] = true
+			h.Damage.Add(g.ID)
 		}
 	}
 }

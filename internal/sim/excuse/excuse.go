@@ -40,6 +40,9 @@ type Excuse struct {
 	// excuse that has it may be extended by its caller.
 	Plus string
 
+	// EngineLimit marks an excuse that this engine needs, although another correct one could do without it.
+	EngineLimit bool
+
 	first int // index in Tally.costs for the first of Oracles
 }
 
@@ -85,6 +88,14 @@ func All() []*Excuse {
 // Of returns the excuses of an oracle, by name.
 func Of(oracle string) []*Excuse {
 	return slices.DeleteFunc(All(), func(e *Excuse) bool { return !slices.Contains(e.Oracles, oracle) })
+}
+
+// Label returns the name of an excuse for reports, with a mark if it is a limit of the engine.
+func Label(name string) string {
+	if slices.ContainsFunc(declared, func(e *Excuse) bool { return e.Name == name && e.EngineLimit }) {
+		return name + " (limit of the engine)"
+	}
+	return name
 }
 
 // Unless says in words when an oracle is excused. It returns "" if it never is.

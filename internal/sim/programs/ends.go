@@ -77,7 +77,7 @@ func (m *Machine) Judge(e End) {
 	case e.Kind == Killed:
 		m.violate(world.OracleCrash, e.How, e)
 	case e.Kind == Aborted || e.Kind == Broke:
-		excused := m.diskDamaged() || e.Kind == Aborted && m.diskFailed()
+		excused := e.Kind == Aborted && m.DiskIsBad()
 		if !found.Excuses(world.OracleCrash, diskFailed, excused) {
 			m.violate(world.OracleCrash, e.How, e)
 		}

@@ -16,7 +16,7 @@ var OracleExit = runs.Declare(runs.Unmeasured, checker.Oracle{
 var (
 	diskFailed = excuse.Declare(excuse.Excuse{
 		Name: "disk-failed", Oracles: []string{world.OracleCrash},
-		When:  "a whole program crashes whose disk is damaged, or has refused it something and the crash is no runtime error",
+		When:  "a whole program aborts without a runtime error, and its disk is damaged or has refused it something",
 		Until: "its process has exited; for damage, " + excuse.EndOfRun,
 	})
 	diskDamaged = excuse.Declare(excuse.Excuse{

@@ -31,7 +31,11 @@ func (c *Events) judgeDamageReport(h *view.Host, e *env.Event) {
 	// The journal distinguishes bytes that an earlier process failed to sync from damage. A segment is still good if the
 	// disk was only full, but a checkpoint may then be incomplete.
 	area, _ := schedule.AreaOf(e.File)
-	if !c.maySeeDamage(h, e.Group, area != schedule.AreaSegment, area != schedule.AreaJournal) {
+	g := e.Group
+	if area == schedule.AreaJournal {
+		g = 0 // the damaged records of a replica may outlast it
+	}
+	if !c.maySeeDamage(h, g, area != schedule.AreaSegment, area != schedule.AreaJournal) {
 		c.found.Rule(HonestDamage, fmt.Sprintf("node %d reports damage in %s at %d, but its disk is good: %s", h.ID, e.File, e.Offset, e.Text))
 	}
 }
@@ -47,7 +51,7 @@ func (c *Events) foundNoDamage(h *view.Host, g env.GroupID) {
 // file can suffer from any error of the present process, and from a failure of the disk in any process.
 func (c *Events) maySeeDamage(h *view.Host, g env.GroupID, byErrors, byFailures bool) bool {
 	f, disk := c.found, h.Disk().Stats()
-	return f.Excuses(HonestDamage, dataDamaged, h.Damage.Affects(g)) || f.Excuses(HonestDamage, foreignDisk, h.Foreign()) ||
+	return f.Excuses(HonestDamage, dataDamaged, h.Damage.Lasts(g)) || f.Excuses(HonestDamage, foreignDisk, h.Foreign()) ||
 		f.Excuses(HonestDamage, diskErred, byErrors && h.Refused()) ||
 		f.Excuses(HonestDamage, diskFailedEarlier, byFailures && disk.ReadErrors+disk.DeviceErrors+disk.FailedSyncs > 0)
 }

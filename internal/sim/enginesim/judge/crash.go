@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,24 +11,21 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
 // The oracle crash is declared in package world, which finds panics. Nothing excuses these. This file has its rules for
-// nodes that stop themselves, fence a replica or refuse a command.
+// nodes that stop themselves, fence a replica or refuse a command. An excuse needs both a fault and an error that
+// this fault can cause (crash_cause.go).
 
 var (
 	noRoom = excuse.Declare(excuse.Excuse{
 		Name: "no-room", Oracles: []string{world.OracleCrash},
-		When: "a snapshot cannot be installed or a disk cannot be formatted for lack of room", Until: "the next attempt",
+		When: "a start, a command or the installation of a snapshot fails for lack of room, which the disk has refused", Until: "the process exits",
 	})
 	replicaUnwanted = excuse.Declare(excuse.Excuse{
 		Name: "replica-unwanted", Oracles: []string{world.OracleCrash},
-		When: "the fenced replica is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
-	})
-	machineUnsound = excuse.Declare(excuse.Excuse{
-		Name: "machine-unsound", Oracles: []string{world.OracleCrash},
-		When:  "a node refuses a command while a fault affects its machine, or after its disk has failed",
-		Until: "the fault is over and the process has exited; for damage, until the end of the run",
+		When: "a replica is fenced as removed or new, and is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
 	})
 )
 
@@ -38,58 +34,97 @@ func (c *Events) mayFail(e *excuse.Excuse, holds bool) bool {
 	return c.found.Excuses(world.OracleCrash, e, holds)
 }
 
+// crashed reports a failure that nothing excuses.
+func (c *Events) crashed(what string, err error) {
+	c.found.ViolateWith(world.OracleCrash, fmt.Sprintf("%s, although no fault explains it: %v", what, err), stack.Of(err))
+}
+
+func (c *Events) diskErred(h *view.Host, why cause) bool {
+	return c.mayFail(diskErred, why.has(byDiskError) && h.Refused())
+}
+
+func (c *Events) lackedRoom(h *view.Host, why cause) bool {
+	return c.mayFail(noRoom, why.has(byNoRoom) && h.RefusedRoom())
+}
+
+// JudgePanic reports a panic or a failed assertion that has caused an event. It is also for the events that no other
+// oracle gets, such as those of a node on an old copy of its disk.
+func (c *Events) JudgePanic(h *view.Host, e *env.Event) {
+	if e.Cause != nil && isBug(e.Cause) {
+		c.found.ViolateWith(world.OracleCrash, fmt.Sprintf("node %d: %s", h.ID, e.Text), stack.Of(e.Cause))
+	}
+}
+
 // judgeInstall is called when a replica could not fetch or install a snapshot.
 func (c *Events) judgeInstall(p *view.Process, e *env.Event) {
-	why, refused := strings.CutPrefix(e.Text, replica.NotInstalled)
-	if refused && !c.mayFail(diskErred, p.Host.Refused()) && !c.mayFail(dataDamaged, p.Host.Damage.Groups[e.Group]) &&
-		!c.mayFail(noRoom, strings.Contains(why, env.ErrNoSpace.Error())) {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d although its disk is neither damaged nor full: %s", p.Host.ID, e.Group, e.Index, why))
+	h := p.Host
+	if !strings.HasPrefix(e.Text, replica.NotInstalled) {
+		c.JudgePanic(h, e)
+		return
+	}
+	why := causeOf(e.Cause)
+	if !c.diskErred(h, why) && !c.lackedRoom(h, why) && !c.mayFail(dataDamaged, why.has(byDamage) && h.Damage.LastsInFiles(e.Group)) {
+		c.crashed(fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d", h.ID, e.Group, e.Index), e.Cause)
 	}
 }
 
 // Fenced is called when a node has fenced a replica. It reports whether a fault explains that.
 func (c *Events) Fenced(p *view.Process, e *env.Event) (explained bool) {
-	if strings.HasPrefix(e.Text, replica.ErrRemoved.Error()) {
+	why := causeOf(e.Cause)
+	if why.has(byRemoval) {
 		c.monitor.ObserveRelease(checker.Release{AtNs: c.Now(), Group: uint64(e.Group), Node: uint64(p.Host.ID), Replica: uint64(e.Replica)})
 	}
-	if explained = c.fencedWithCause(p, e); !explained {
-		c.found.ViolateWith(world.OracleCrash, fmt.Sprintf("node %d fenced its replica of group %d although its disk was never damaged: %s", p.Host.ID, e.Group, e.Text), e.Stack)
+	if explained = c.mayFence(p.Host, c.Groups[e.Group-1], e.Replica, why); !explained {
+		c.crashed(fmt.Sprintf("node %d fenced its replica of group %d", p.Host.ID, e.Group), e.Cause)
 	}
 	return explained
 }
 
-// fencedWithCause reports whether a fault explains why a node has fenced a replica. A fenced replica is
-// out of service.
-func (c *Events) fencedWithCause(p *view.Process, e *env.Event) bool {
-	if strings.Contains(e.Text, replica.ErrPhase.Error()) {
-		return false // ErrPhase means that the replica's state was contradictory: always a bug
-	}
-	g, h := c.Groups[e.Group-1], p.Host
+// mayFence reports whether a fault explains why a node has fenced a replica.
+func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cause) bool {
 	if g.Unreplicated != nil {
-		return c.mayFail(dataDamaged, g.Members[0].Damaged())
+		return c.mayFail(dataDamaged, why.has(byDamage) && h.Damage.LastsInFiles(g.ID))
 	}
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
-	return c.mayFail(givenUp, h.GivenUp) || c.mayFail(replicaUnwanted, notChosen(g, e) || c.Schedule.Managed && (g.Deleted || !votes)) ||
-		c.mayFail(diskErred, h.Refused()) || c.mayFail(dataDamaged, h.Damage.Affects(e.Group))
+	unwanted := why.has(byRemoval|byNoID) && c.Schedule.Managed && (g.Deleted || !votes)
+	notChosen := why.has(byRemoval) && id < g.Since
+	ofDamage := byDamage | byRemoval // the group removes a replica that it replaces
+	if h.Damage.Node {
+		ofDamage |= byNoID | byOldCopy
+	}
+	if c.Believed.HeardNs != 0 {
+		ofDamage |= byContradiction
+	}
+	return c.mayFail(givenUp, why.has(byOldCopy|byRemoval) && h.GivenUp) || c.mayFail(replicaUnwanted, unwanted || notChosen) ||
+		c.diskErred(h, why) || c.mayFail(dataDamaged, why.has(ofDamage) && h.Damage.Lasts(g.ID))
 }
 
-// Failed is called when a node has stopped itself, although the cluster has not given it up.
+// Failed is called when a node has stopped itself, although the cluster has not given it up. A full disk may keep a
+// node from starting, but must not stop one that serves.
 func (c *Events) Failed(h *view.Host, err error) {
-	if !c.mayFail(diskErred, h.Refused()) && !c.mayFail(dataDamaged, h.Damage.Node) && !c.mayFail(foreignDisk, h.Foreign()) {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d stopped itself although no fault explains it: %v", h.ID, err))
+	why := causeOf(err)
+	if !c.mayStop(h, why) && (h.Serves() || !c.lackedRoom(h, why)) {
+		c.crashed(fmt.Sprintf("node %d stopped itself", h.ID), err)
 	}
+}
+
+func (c *Events) mayStop(h *view.Host, why cause) bool {
+	return c.diskErred(h, why) || c.mayFail(dataDamaged, why.has(byDamage|byOldCopy) && h.Damage.LastsInJournal()) ||
+		c.mayFail(foreignDisk, why.has(byForeignDisk|byDamage) && h.Foreign()) || // the other disk may be empty or damaged
+		c.mayFail(givenUp, why.has(byOldCopy) && h.GivenUp)
 }
 
 // Refuses is called when a node has not done what an operator wanted, such as a clean stop. `what` says so.
 func (c *Events) Refuses(h *view.Host, what string, err error) {
-	if !c.mayFail(machineUnsound, !h.Sound()) {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("%s, although nothing is wrong with its machine: %v", what, err))
+	why := causeOf(err)
+	if !c.mayStop(h, why) && !c.lackedRoom(h, why) && !c.mayFail(dataDamaged, why.has(byDamage) && h.Damage.LastsAnywhere()) {
+		c.crashed(what, err)
 	}
 }
 
 // NotFormatted is called when a node could not format a new disk.
 func (c *Events) NotFormatted(h *view.Host, err error) {
-	if !c.mayFail(noRoom, errors.Is(err, env.ErrNoSpace) && h.RefusedRoom()) && !c.mayFail(diskErred, h.Refused()) {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d cannot be formatted again: %v", h.ID, err))
+	if why := causeOf(err); !c.lackedRoom(h, why) && !c.diskErred(h, why) {
+		c.crashed(fmt.Sprintf("node %d cannot be formatted again", h.ID), err)
 	}
 }

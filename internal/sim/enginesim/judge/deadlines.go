@@ -219,7 +219,7 @@ func (c *Deadlines) listUnfinished() {
 			case m.Applied >= g.Leader.Current().Applied || r.AppliedIndex() >= g.Leader.AppliedIndex(): // the first test is cheaper
 			default:
 				d := c.add(oracleCatchingUp, "the replica of group %[1]d on node %[2]v, which is behind its leader,", g, r.Host.ID, sim.Mix(m.Applied, *c.outrun.of(m)))
-				d.excused = c.found.Excuses(oracleCatchingUp, logRepaired, r.Damaged() && r.Host.Status(g.ID).State == engine.StateRepairing)
+				d.excused = c.found.Excuses(oracleCatchingUp, logRepaired, r.StillDamaged() && r.Host.Status(g.ID).State == engine.StateRepairing)
 			}
 		}
 	}

@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
@@ -51,6 +49,7 @@ var (
 	stopUnsaved = excuse.Declare(excuse.Excuse{
 		Name: "stop-unsaved", Oracles: []string{oracleDifferenceNoticed},
 		When: "a replica has only just stopped on a sound machine, so that a restart may undo the stop", For: 2 * time.Second,
+		EngineLimit: true,
 	})
 	batchUncomparable = excuse.Declare(excuse.Excuse{
 		Name: "batch-uncomparable", Oracles: []string{oracleDifferenceNoticed},
@@ -289,9 +288,4 @@ func (c *Differences) unnoticedDifference(g *view.Group) string {
 		}
 	}
 	return ""
-}
-
-// notChosen reports whether an event is the end of a replica that an operator has not chosen.
-func notChosen(g *view.Group, e *env.Event) bool {
-	return e.Replica < g.Since && strings.HasPrefix(e.Text, replica.ErrRemoved.Error())
 }

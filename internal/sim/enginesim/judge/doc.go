@@ -9,7 +9,7 @@
 //	                  excuses_shared.go has the excuses that oracles of several files use
 //	tables.go         the state of oracles about groups, processes and replicas; timer.go has their time limits
 //
-//	nodes.go          what single nodes report and store; also crash.go, events.go, alarm.go and state.go
+//	nodes.go          what single nodes report and store; also crash*.go, events.go, alarm.go and state.go
 //	leaders.go        elections and leases; outages.go measures elections and failovers
 //	quiescence.go     idle groups
 //	voters.go         changes of members

@@ -6,6 +6,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
+const untilRepaired = "the replica is repaired or replaced"
+
 // These excuses serve the oracles of several files. All others stand beside their oracles.
 var (
 	givenUp = excuse.Declare(excuse.Excuse{
@@ -27,7 +29,7 @@ var (
 			world.OracleCrash, HonestDamage, OracleHonestErrors, OracleLogState, checker.Compaction, checker.ISRAccuracy,
 			checker.Membership, checker.TopicExists, oracleCheckpointFiles, oracleRehearsal,
 		},
-		When: "a fault has damaged the journal of the node or the files of the replica", Until: excuse.EndOfRun,
+		When: "a fault has damaged the journal of the node or the files of the replica", Until: untilRepaired,
 	})
 	diskErred = excuse.Declare(excuse.Excuse{
 		Name: "disk-error", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors},

@@ -58,7 +58,7 @@ func (c *Files) judgeCheckpointFiles(p *view.Process, s *diskmodel.Step) {
 	area, _ := schedule.AreaOf(s.Name)
 	added, removed := checkpointOf(s.To), checkpointOf(s.Name)
 	if added == "" && removed == "" && area != schedule.AreaSegment && !strings.Contains(s.To, ".log") ||
-		c.found.Excuses(oracleCheckpointFiles, dataDamaged, p.Host.Damage.Groups[id]) {
+		c.found.Excuses(oracleCheckpointFiles, dataDamaged, p.Host.Damage.LastsInFiles(id)) {
 		return
 	}
 	files, problem := possiblyNewest(p.Host, dir), ""
@@ -136,7 +136,7 @@ func (c *Files) judgeReliance(p *view.Process, e *env.Event) {
 	disk, dir := p.Host.Disk(), fmt.Sprint(groupsDir, "/", e.Group)
 	files := possiblyNewest(p.Host, dir)
 	if len(files) == 0 || c.found.Excuses(oracleCheckpointFiles, ownFiles, c.OwnMachine) ||
-		c.found.Excuses(oracleCheckpointFiles, dataDamaged, p.Host.Damage.Groups[e.Group]) {
+		c.found.Excuses(oracleCheckpointFiles, dataDamaged, p.Host.Damage.LastsInFiles(e.Group)) {
 		return
 	}
 	newest, problem := checkpointOf(files[len(files)-1].Name), ""

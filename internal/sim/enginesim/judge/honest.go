@@ -230,7 +230,7 @@ func (c *Answers) hasStorage(p *view.Process, g *view.Group) (truth string, judg
 	case ago == 0:
 		return "", true
 	case c.found.Allows(OracleHonestErrors, roomLacked, ago, 0), c.mayErr(diskErred, h.Refused()), c.mayErr(foreignDisk, h.Foreign()),
-		c.mayErr(dataDamaged, h.Damage.Affects(g.ID)):
+		c.mayErr(dataDamaged, h.Damage.Lasts(g.ID)):
 		return "", false
 	}
 	return "its disk is neither damaged nor full and has not failed", true
@@ -240,7 +240,7 @@ func (c *Answers) hasStorage(p *view.Process, g *view.Group) (truth string, judg
 // or damaged, or because the disks of too many members are full. Other oracles have this as an excuse of their own.
 func (c *Answers) lacksStorage(p *view.Process, g *view.Group) bool {
 	h := p.Host
-	return h.Refused() || h.Foreign() || h.Damage.Affects(g.ID) || roomLackedAgo(p, g) <= fullMemory
+	return h.Refused() || h.Foreign() || h.Damage.Lasts(g.ID) || roomLackedAgo(p, g) <= fullMemory
 }
 
 // fullMemory is how long other nodes may believe that a disk is full after its node has reported it.

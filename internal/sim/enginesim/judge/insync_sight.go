@@ -39,7 +39,7 @@ func (c *InSync) LookAtAll() {
 // judged, such as the metadata group.
 func (c *InSync) lookAt(g *view.Group) *Sight {
 	if g.Unreplicated != nil || g.IsMetadata || g.Deleted || !c.Working(g) || g.Leader.Current().Applied < g.Leader.Current().OwnFirst ||
-		c.found.Excuses(checker.ISRAccuracy, dataDamaged, g.Leader.Damaged()) {
+		c.found.Excuses(checker.ISRAccuracy, dataDamaged, g.Leader.StillDamaged()) {
 		c.tenures.of(g).End()
 		return nil
 	}
@@ -50,7 +50,7 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 		LagNs: g.LagNs, UnheardNs: c.Quiescence.unheardNs(), ToleranceNs: c.tolerance(), Excuses: &c.found.Tally,
 	}
 	for _, r := range g.Members {
-		m := Member{Node: r.Host.ID, Log: &r.Truth, Healthy: r.Host.Awake(), Fenced: r.Fenced(), Damaged: r.Damaged()}
+		m := Member{Node: r.Host.ID, Log: &r.Truth, Healthy: r.Host.Awake(), Fenced: r.Fenced(), Damaged: r.StillDamaged()}
 		if r.Host != leader {
 			// The leader learns from the follower's messages which entries the follower has. So only
 			// the link from the follower to the leader is checked. If the other direction is cut, the

@@ -93,6 +93,8 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Coordinators.applied(p, e)
 	case env.EventDamaged:
 		c.Events.judgeDamageReport(p.Host, e)
+	case env.EventPanicked:
+		c.Events.JudgePanic(p.Host, e)
 	case env.EventScrubbed:
 		c.Events.foundNoDamage(p.Host, e.Group)
 	default: // package checker gets the other events first

@@ -318,7 +318,7 @@ func (c *Logs) CompareFiles(p *view.Process, g *view.Group) {
 		return
 	}
 	end, index := c.model(g).Compacted()
-	if index == c.model(g).compared || log.AppliedIndex() < index || c.found.Excuses(checker.Compaction, dataDamaged, p.Host.Damage.Affects(g.ID)) {
+	if index == c.model(g).compared || log.AppliedIndex() < index || c.found.Excuses(checker.Compaction, dataDamaged, p.Host.Damage.Lasts(g.ID)) {
 		return
 	}
 	var all []byte

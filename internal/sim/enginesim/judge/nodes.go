@@ -106,7 +106,7 @@ func (c *Events) judgeReopened(h *view.Host) {
 		if !stored || g.IsMetadata || g.Unreplicated != nil || g.Deleted || *c.dropped.of(g) || newest != nil && placed(newest, g) == nil {
 			continue
 		}
-		if f.Excuses(checker.TopicExists, dataDamaged, h.Damage.Affects(g.ID)) || f.Excuses(checker.TopicExists, membersChange, g.Joint) ||
+		if f.Excuses(checker.TopicExists, dataDamaged, h.Damage.Lasts(g.ID)) || f.Excuses(checker.TopicExists, membersChange, g.Joint) ||
 			f.Excuses(checker.TopicExists, continuedAlone, c.TakenNs != 0 || g.Since != 0) {
 			continue
 		}

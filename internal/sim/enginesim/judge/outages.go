@@ -209,7 +209,7 @@ func (c *Outages) electorate(left, chosen []*view.Replica) bool {
 	}
 	for i, r := range left {
 		apart := func(o *view.Replica) bool { return !c.Connected(r.Host, o.Host) }
-		if r.Host.Fit() && !r.Damaged() && !r.Fenced() && !slices.ContainsFunc(chosen, apart) && c.electorate(left[i+1:], append(chosen, r)) {
+		if r.Host.Fit() && !r.StillDamaged() && !r.Fenced() && !slices.ContainsFunc(chosen, apart) && c.electorate(left[i+1:], append(chosen, r)) {
 			return true
 		}
 	}
@@ -265,7 +265,7 @@ func (c *Outages) clique(g *view.Group, chosen []*view.Host, next, need int, abl
 	}
 	for i := next; i < len(g.Members); i++ {
 		h := g.Members[i].Host
-		if g.Members[i].Damaged() || g.Members[i].Fenced() || slices.Contains(chosen, h) || !able(h) || !c.connectedToAll(h, chosen) {
+		if g.Members[i].StillDamaged() || g.Members[i].Fenced() || slices.Contains(chosen, h) || !able(h) || !c.connectedToAll(h, chosen) {
 			continue
 		}
 		if c.clique(g, append(chosen, h), i+1, need, able) {

@@ -75,7 +75,7 @@ func (c *Recovery) mayNotRepair() bool {
 func (c *Recovery) Unreadable(g *view.Group) bool {
 	r := g.Members[0]
 	return c.found.Excuses(checker.Convergence, onlyCopyDamaged,
-		g.UnreplicatedHost() == nil && (r.Damaged() || r.Host.LostNs() != 0 || r.Host.ForcedOut || r.Host.GivenUp))
+		g.UnreplicatedHost() == nil && (r.StillDamaged() || r.Host.LostNs() != 0 || r.Host.ForcedOut || r.Host.GivenUp))
 }
 
 // damagesOnlyCopy reports whether the damage is to the only copy of an unreplicated log.

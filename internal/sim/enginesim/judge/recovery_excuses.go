@@ -50,7 +50,7 @@ var (
 	})
 	onlyCopyDamaged = excuse.Declare(excuse.Excuse{
 		Name: "only-copy-damaged", Oracles: []string{checker.Convergence},
-		When: "the only copy of an unreplicated log was damaged or lost, and the log says so", Until: excuse.EndOfRun,
+		When: "the only copy of an unreplicated log was damaged or lost, and the log says so", Until: "the log serves again",
 	})
 	onlyQuorum = excuse.Declare(excuse.Excuse{
 		Name: "only-quorum-healed", Oracles: []string{checker.Convergence},
@@ -62,7 +62,7 @@ var (
 	})
 	damagedSettings = excuse.Declare(excuse.Excuse{
 		Name: "settings-after-damage", Oracles: []string{checker.Convergence},
-		When: "a log with outdated settings is on a disk that was damaged", Until: excuse.EndOfRun,
+		When: "a log with outdated settings is on a disk that was damaged", Until: untilRepaired,
 	})
 	filesUnknown = excuse.Declare(excuse.Excuse{
 		Name: "files-unknown", Oracles: []string{checker.Convergence},

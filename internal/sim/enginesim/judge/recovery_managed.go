@@ -100,7 +100,7 @@ func (c *Recovery) outdatedSettings(s *metadata.State, p *metadata.Partition) st
 		}
 		has := log.Settings()
 		outdated := has.SegmentBytes != segmentBytes || has.RetentionBytes != g.Part.RetentionBytes || has.RetentionMs != g.Part.RetentionMs
-		if outdated && !c.found.Excuses(checker.Convergence, damagedSettings, r.Damaged()) {
+		if outdated && !c.found.Excuses(checker.Convergence, damagedSettings, r.StillDamaged()) {
 			return fmt.Sprintf("the log on node %d has segments of %d bytes, and keeps %d bytes for %d ms; its topic says %d, %d and %d", r.Host.ID,
 				has.SegmentBytes, has.RetentionBytes, has.RetentionMs, segmentBytes, g.Part.RetentionBytes, g.Part.RetentionMs)
 		}

@@ -88,13 +88,13 @@ func (c *Rehearsals) consider(p *view.Process, bytes uint64) {
 		return
 	}
 	r := rehearsal.AfterPowerLoss(h, c.draw.Uint64())
-	if b := c.processes.of(p); !h.Damage.Node {
+	if b := c.processes.of(p); !h.Damage.LastsInJournal() {
 		r.MayDamage(b.file, b.proven)
 	}
 	found, err := r.Recover()
 	if err == nil {
 		c.judgeRehearsal(p, r, found)
-	} else if !f.Excuses(oracleRehearsal, dataDamaged, h.Damage.Node || r.Damaged) {
+	} else if !f.Excuses(oracleRehearsal, dataDamaged, h.Damage.LastsInJournal() || r.Damaged) {
 		f.Rule(oracleRehearsal, fmt.Sprintf("node %d: after %s, the journal would not open: %v", h.ID, r.Story, err))
 	}
 }
@@ -116,7 +116,7 @@ func (c *Rehearsals) judgeRehearsal(p *view.Process, r *rehearsal.Rehearsal, fou
 			rule(one.Group, one.Replica, "serves again, although it has asked to be replaced")
 		case standing == checker.GivenUp || r.Damaged && one.Fenced != "":
 			rule(one.Group, one.Replica, "")
-		case c.found.Excuses(oracleRehearsal, dataDamaged, h.Damage.Node):
+		case c.found.Excuses(oracleRehearsal, dataDamaged, h.Damage.LastsInJournal()):
 		case one.Fenced == "":
 			rule(one.Group, one.Replica, promises.BrokenBy(one))
 		case standing == checker.Serving && c.takesPart(p, env.GroupID(one.Group)):
@@ -124,7 +124,7 @@ func (c *Rehearsals) judgeRehearsal(p *view.Process, r *rehearsal.Rehearsal, fou
 		}
 	}
 	for _, m := range p.Members {
-		if m == nil || r.Damaged || h.Damage.Node || !c.takesPart(p, m.Group.ID) {
+		if m == nil || r.Damaged || h.Damage.LastsInJournal() || !c.takesPart(p, m.Group.ID) {
 			continue
 		}
 		group, id := uint64(m.Group.ID), uint64(m.ID)

@@ -89,7 +89,7 @@ func (c *Reserve) judgeReserve() {
 // otherTrouble reports whether a node has hardly any reserve, or something else is wrong than that disks are full.
 func (c *Reserve) otherTrouble() bool {
 	return slices.ContainsFunc(c.Present(), func(h *view.Host) bool {
-		return !h.Awake() || c.Clocks.clockOff(h) || h.Damage.Any() || h.Process.Node.Storage().ReserveBytes < c.Journals.FileBytes/8
+		return !h.Awake() || c.Clocks.clockOff(h) || h.Damage.LastsAnywhere() || h.Process.Node.Storage().ReserveBytes < c.Journals.FileBytes/8
 	}) ||
 		c.InForce(func(f *schedule.Fault) bool { return f.Kind != schedule.FullDisk }) ||
 		slices.ContainsFunc(c.Groups, func(g *view.Group) bool { return !g.Deleted && g.Unreplicated == nil && !c.Working(g) })

@@ -25,7 +25,7 @@ func (c *Logs) judgeSegments(p *view.Process, g *view.Group) {
 	}
 	f := c.found
 	log, ok := p.Node.Log(g.ID)
-	if !ok || f.Excuses(OracleLogState, segmentsCompacted, c.Schedule.Workload.Compacted()) || f.Excuses(OracleLogState, dataDamaged, p.Host.Damage.Affects(g.ID)) ||
+	if !ok || f.Excuses(OracleLogState, segmentsCompacted, c.Schedule.Workload.Compacted()) || f.Excuses(OracleLogState, dataDamaged, p.Host.Damage.Lasts(g.ID)) ||
 		f.Excuses(OracleLogState, adminTopic, strings.HasPrefix(g.Part.Topic, clients.AdminTopics)) {
 		return
 	}

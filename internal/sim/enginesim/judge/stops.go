@@ -28,7 +28,7 @@ var (
 	})
 	stopsUnsound = excuse.Declare(excuse.Excuse{
 		Name: "stop-on-unsound-machine", Oracles: []string{oracleCleanStop},
-		When: "another fault is in force on the machine, or its disk has failed or was damaged", Until: "the process is killed",
+		When: "another fault is in force on the machine, or its disk has failed or is damaged", Until: "the process is killed",
 	})
 )
 

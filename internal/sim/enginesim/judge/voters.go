@@ -110,7 +110,7 @@ func (c *Voters) judgeDropped(g *view.Group) {
 			continue
 		}
 		k.countedNs = g.MembersChangedNs
-		if c.found.Excuses(checker.Membership, givenUp, r.Host.GivenUp) || c.found.Excuses(checker.Membership, dataDamaged, r.Host.Damage.Any()) {
+		if c.found.Excuses(checker.Membership, givenUp, r.Host.GivenUp) || c.found.Excuses(checker.Membership, dataDamaged, r.Host.Damage.LastsAnywhere()) {
 			continue
 		}
 		problem := ""

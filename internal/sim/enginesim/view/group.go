@@ -124,6 +124,9 @@ func (r *Replica) Damaged() bool {
 	return d.Groups[r.Group.ID] || d.Node && r.Group.Unreplicated == nil
 }
 
+// StillDamaged reports whether the replica was damaged, and has not been repaired or replaced since.
+func (r *Replica) StillDamaged() bool { return r.Damaged() && r.Host.Damage.Lasts(r.Group.ID) }
+
 // AppliedIndex returns the replica's applied index. For the metadata group, the index comes from the
 // events of the replica, because the status of a node does not include this group.
 func (r *Replica) AppliedIndex() uint64 {

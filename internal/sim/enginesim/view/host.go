@@ -67,10 +67,11 @@ func (h *Host) Fit() bool {
 	return h.Awake() && h.SlowNs() <= int64(Slowest) && !h.Foreign() && !h.Unaware && !h.Excused(schedule.Elections)
 }
 
-// Sound reports whether no fault but a stop is in force on the host, and its disk has never failed its process.
+// Sound reports whether no fault but a stop is in force on the host, its disk has never failed its process, and all
+// damage is repaired.
 func (h *Host) Sound() bool {
 	return !slices.ContainsFunc(h.Faults(), func(f *schedule.Fault) bool { return f.Kind != schedule.Stop }) && !h.Paused() &&
-		!h.Refused() && !h.RefusedRoom() && !h.Foreign() && !h.Damage.Any()
+		!h.Refused() && !h.RefusedRoom() && !h.Foreign() && !h.Damage.LastsAnywhere()
 }
 
 // OpenDamage returns the damage that is not repaired yet. It omits files whose directory entry was
@@ -86,19 +87,6 @@ func (h *Host) OpenDamage() []diskmodel.Damage {
 	}
 	return slices.DeleteFunc(all, func(d diskmodel.Damage) bool { return nameless[d.Name] })
 }
-
-// Damage says which replicas on a host may have lost data because faults have damaged the disk. A
-// repair does not change this. See the comment of package sim/cluster, "What damage excuses".
-type Damage struct {
-	Node   bool // the journal or the whole disk is damaged, which affects every replica on it
-	Groups map[env.GroupID]bool
-}
-
-// Affects reports whether the host's replica of a group may have lost data.
-func (d *Damage) Affects(id env.GroupID) bool { return d.Node || d.Groups[id] }
-
-// Any reports whether anything was destroyed.
-func (d *Damage) Any() bool { return d.Node || len(d.Groups) > 0 }
 
 // Process is one process of a node.
 type Process struct {
