@@ -33,7 +33,7 @@ func Check(h *History, o Options) Report {
 	j.impossible(h)
 	for _, p := range partitions(h) {
 		if j.incomplete(p) {
-			j.unread(p)
+			j.unread(p, h.Meta.Complete)
 			continue
 		}
 		j.gapless(p)

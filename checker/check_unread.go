@@ -9,10 +9,11 @@ func (j *judge) incomplete(p *partition) (lost bool) {
 }
 
 // unread judges a partition that has lost a part of its log for good. The remaining records must be
-// in order. Every acknowledged record must be there or be reported as lost. All clients must have
+// in order, in whole batches and not duplicated. Every acknowledged record must be there or be reported as lost. All clients must have
 // seen the same value at an offset. Linearizability cannot be judged without the lost part.
-func (j *judge) unread(p *partition) {
+func (j *judge) unread(p *partition, complete bool) {
 	j.unreadGaps(p)
+	j.written(p, complete)
 	j.acknowledged(p)
 	for _, o := range p.fetches {
 		j.contiguous(p, o)

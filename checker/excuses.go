@@ -22,7 +22,7 @@ var (
 	})
 	logIncomplete = excuse.Declare(excuse.Excuse{
 		Name:    "log-incomplete",
-		Oracles: []string{Duplicate, AbortedRead, MonotoneHighWatermark, Linearizability, Retention, ProducerOrder, Compaction},
+		Oracles: []string{AbortedRead, MonotoneHighWatermark, Linearizability, Retention, ProducerOrder, Compaction},
 		When:    "a partition with a single copy has lost a part of its log", Until: excuse.EndOfRun,
 	})
 	tombstoneUnacknowledged = excuse.Declare(excuse.Excuse{
@@ -32,6 +32,7 @@ var (
 	tombstoneInBatch = excuse.Declare(excuse.Excuse{
 		Name: "tombstone-in-batch", Oracles: []string{Compaction},
 		When: "a tombstone that stays too long shares its batch with other records", Until: excuse.EndOfRun,
+		EngineLimit: true,
 	})
 )
 

@@ -54,7 +54,8 @@ func TestDigests(t *testing.T) {
 	checkDigests(t, func() unsimulated { return unsimulated{newTally()} })
 	state := &gradual{tally: newTally()}
 	l := fresh(t, 1)
-	m := memstate.New(env.Env{Disk: l.mount, Clock: l}, l.tasks, memstate.Config[*gradual]{Dir: "groups/8", New: func() *gradual { return state }}, l.must)
+	var traced panicCounter
+	m := memstate.New(env.Env{Disk: l.mount, Clock: l, Tracer: &traced}, l.tasks, memstate.Config[*gradual]{Dir: "groups/8", New: func() *gradual { return state }}, l.must)
 	l.await(func(done func()) { m.Format(nil, func(error) { done() }) })
 	l.await(func(done func()) { m.Open(func(machine.Checkpoint, error) { done() }) })
 	state.broken = true
@@ -65,4 +66,17 @@ func TestDigests(t *testing.T) {
 			}
 		})
 	})
+	m.Apply(history(1)[0])
+	l.await(func(done func()) { m.Export(func(machine.Result) { done() }) })
+	if traced != 2 {
+		t.Errorf("%d panics were reported, want those of the digest and the export", traced)
+	}
+}
+
+type panicCounter int
+
+func (n *panicCounter) Trace(e env.Event) {
+	if e.Kind == env.EventPanicked && e.Cause != nil {
+		*n++
+	}
 }

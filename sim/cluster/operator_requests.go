@@ -31,7 +31,7 @@ func (op *operator) fetchStates(draw *sim.Rand) {
 	}
 	c.call(c.operatorClient(), node, clients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
 		n.FetchState(g.ID, operatorPatience, func(r engine.ProposeResponse) {
-			c.judge.Events.JudgeFetched(g, applied, &r)
+			c.judge.Events.JudgeFetched(c.Hosts[node-1], g, applied, &r)
 			reply(clients.OverheadBytes+len(r.Result.Data), func() {})
 		})
 	}, func(error) {})

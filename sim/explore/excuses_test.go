@@ -72,13 +72,33 @@ func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 	}
 }
 
+// TestImportantExcusesHaveBorderTests checks that each excuse of the most important oracles has a test in which a
+// violation just outside it is reported.
+func TestImportantExcusesHaveBorderTests(t *testing.T) {
+	var tests []byte
+	for _, dir := range []string{"enginesim/judge", "programs"} {
+		code, err := os.ReadFile("../../internal/sim/" + dir + "/excuse_borders_test.go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		tests = append(tests, code...)
+	}
+	for _, oracle := range []string{"crash", checker.LostWrite, checker.Linearizability} {
+		for _, e := range excuse.Of(oracle) {
+			if row := fmt.Sprintf("\texcuse: %q, oracle: %q,", e.Name, oracle); !bytes.Contains(tests, []byte(row)) {
+				t.Errorf("no excuse_borders_test.go has a case with%s", row)
+			}
+		}
+	}
+}
+
 const oraclesPageIntroduction = `# Oracles
 
 Each run of the [simulator](../simulate/simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
 Scenarios can have a check of their own, which has the scenario's name.
 
 An oracle with a **subject** concerns only those runs. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
-Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](../simulate/simulator.md#could-the-oracles-have-failed). This page is written from their declarations in the code.
+Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](../simulate/simulator.md#could-the-oracles-have-failed). A **limit of the engine** is an excuse that another correct engine could do without. This page is written from their declarations in the code.
 
 ## Promises
 
@@ -106,6 +126,9 @@ func TestTheOraclesPageListsAllOracles(t *testing.T) {
 	want.WriteString("\n## Excuses\n")
 	for _, e := range excuse.All() {
 		fmt.Fprintf(want, "\n### %s\n\nApplies to `%s` if %s. It holds %s.\n", e.Name, strings.Join(e.Oracles, "`, `"), e.When, e.End())
+		if e.EngineLimit {
+			want.WriteString("**Limit of the engine.**\n")
+		}
 	}
 	page, err := os.ReadFile(file)
 	if *update {

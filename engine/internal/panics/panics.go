@@ -1,4 +1,3 @@
-// Package panics reports the recovered panics that neither fence a replica nor stop the node, so that none stays hidden.
 package panics
 
 import (

@@ -36,6 +36,8 @@ type Metrics struct {
 	FailoverMs     *Quantiles   `json:"failoverMs"`
 	DataLoss       int          `json:"dataLoss"`       // acknowledged records missing in the final log
 	ISRAccuracyPct *Thousandths `json:"isrAccuracyPct"` // share of the reported in-sync states that are true, in percent
+	// ExcusedLoss counts the acknowledged records that were lost with an excuse, such as with their only copy.
+	ExcusedLoss int `json:"excusedLoss,omitempty"`
 }
 
 // The names in Result.Counters that say whether the clients of simulated programs have reached a server.

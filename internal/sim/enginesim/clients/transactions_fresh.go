@@ -31,10 +31,12 @@ var (
 	clocksFarApart = excuse.Declare(excuse.Excuse{
 		Name: "clocks-far-apart", Oracles: []string{OracleRoomForIDs},
 		When: "two clocks are or were more than a minute apart", Until: excuse.EndOfRun,
+		EngineLimit: true,
 	})
 	idForgottenEarly = excuse.Declare(excuse.Excuse{
 		Name: "id-forgotten-early", Oracles: []string{OracleRoomForIDs},
 		When: "an id is forgotten too early", Plus: "as much as two clocks are or were apart",
+		EngineLimit: true,
 	})
 	roomTime = excuse.Declare(excuse.Excuse{
 		Name: "room-for-new-ids", Oracles: []string{OracleRoomForIDs},

@@ -88,11 +88,13 @@ var (
 	compactionPaused = excuse.Declare(excuse.Excuse{
 		Name: "compaction-paused", Oracles: []string{OracleBackground, oracleTombstones},
 		When: "the leader's process has found its own disk full, or those of half of the voters", For: 10 * time.Minute,
+		EngineLimit: true,
 	})
 	compactionsRepeated = excuse.Declare(excuse.Excuse{
 		Name: "compactions-repeated", Oracles: []string{OracleBackground, oracleTombstones},
-		When: "the leader has applied several compactions without having written their files, as a new replica does, and still lacks some",
-		Plus: "0.5 s for each of them, because that is how often each one looks for the files of the one before it",
+		When:        "the leader has applied several compactions without having written their files, as a new replica does, and still lacks some",
+		Plus:        "0.5 s for each of them, because that is how often each one looks for the files of the one before it",
+		EngineLimit: true,
 	})
 )
 

@@ -21,7 +21,10 @@ type Clocks struct {
 
 // wallErrors has the largest errors that the wall clock of a host has had: how far it was ahead of the true time, and
 // how far behind it.
-type wallErrors struct{ aheadNs, behindNs int64 }
+type wallErrors struct {
+	aheadNs, behindNs int64
+	offAtNs           sim.Time // when the clock was last wrong by more than leadersError
+}
 
 // learntTime says which time a process has learnt after its start: see learnTime.
 type learntTime struct {
@@ -134,6 +137,9 @@ func (c *Clocks) LookAtClocks() {
 	for _, h := range present {
 		offset := h.Clock().Wall(now) - world.EpochNs - now
 		c.of(h).aheadNs, c.of(h).behindNs = max(c.of(h).aheadNs, offset), max(c.of(h).behindNs, -offset)
+		if max(offset, -offset) > leadersError {
+			c.of(h).offAtNs = now
+		}
 		if i, known := slices.BinarySearch(c.majority.seen, offset); !known && offset > 0 {
 			c.majority.seen = slices.Insert(c.majority.seen, i, offset)
 		}
@@ -252,7 +258,21 @@ func (c *Clocks) driftNs() int64 {
 	return c.Now() / million * worst
 }
 
+// leadersError is how wrong a wall clock may be without costing its node the leadership.
+const leadersError = int64(20 * time.Second)
+
 // clockOff reports whether the wall clock of a host may be so wrong that the node should not lead.
 func (c *Clocks) clockOff(h *view.Host) bool {
-	return max(c.of(h).aheadNs, c.of(h).behindNs) > int64(20*time.Second)
+	return max(c.of(h).aheadNs, c.of(h).behindNs) > leadersError
+}
+
+// halfWereOff reports whether clockOff holds for half of the nodes. The cluster remembers their time for a day.
+func (c *Clocks) halfWereOff() bool {
+	right := slices.DeleteFunc(slices.Clone(c.Present()), c.clockOff)
+	return 2*len(right) <= len(c.Present())
+}
+
+// stillOff is like clockOff, but forgives the clock of a minority when it has been right for 30 s.
+func (c *Clocks) stillOff(h *view.Host) bool {
+	return c.clockOff(h) && (c.Now()-c.of(h).offAtNs <= int64(30*time.Second) || c.halfWereOff())
 }

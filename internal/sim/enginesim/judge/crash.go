@@ -63,7 +63,8 @@ func (c *Events) judgeInstall(p *view.Process, e *env.Event) {
 		return
 	}
 	why := causeOf(e.Cause)
-	if !c.diskErred(h, why) && !c.lackedRoom(h, why) && !c.mayFail(dataDamaged, why.has(byDamage) && h.Damage.LastsInFiles(e.Group)) {
+	// A segment that the replica meant to keep was not fetched, so it is missing if it turns out to be damaged.
+	if !c.diskErred(h, why) && !c.lackedRoom(h, why) && !c.mayFail(dataDamaged, why.has(byDamage|byMissingFile) && h.Damage.LastsInFiles(e.Group)) {
 		c.crashed(fmt.Sprintf("node %d cannot install a staged snapshot of group %d at index %d", h.ID, e.Group, e.Index), e.Cause)
 	}
 }

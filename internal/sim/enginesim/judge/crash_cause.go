@@ -22,6 +22,7 @@ const byBug cause = 0
 
 const (
 	byDamage        cause = 1 << iota // stored data is wrong or missing
+	byMissingFile                     // a file does not exist
 	byDiskError                       // a read, a write or a sync has failed
 	byNoRoom                          // the disk is full
 	byForeignDisk                     // the files are those of another node
@@ -36,6 +37,7 @@ var causeErrors = []struct {
 	errors []error
 }{
 	{byDamage, []error{journal.ErrDamaged, journal.ErrNotFormatted, wal.ErrDamaged, wal.ErrNotFormatted, wal.ErrUnread, replica.ErrDamaged}},
+	{byMissingFile, []error{env.ErrNotExist}},
 	{byDiskError, []error{env.ErrIO}},
 	{byNoRoom, []error{env.ErrNoSpace}},
 	{byForeignDisk, []error{journal.ErrForeign}},

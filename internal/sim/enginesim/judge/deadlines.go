@@ -62,6 +62,7 @@ var (
 	outrunByRetention = excuse.Declare(excuse.Excuse{
 		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
 		When: "the records of a snapshot were deleted while a replica fetched it", Until: "the replica starts over with a newer snapshot",
+		EngineLimit: true,
 	})
 )
 
@@ -163,7 +164,7 @@ func (c *Deadlines) excused(n *dutyName) bool {
 	leaderless := g != nil && g.Unreplicated == nil && !c.Working(g) ||
 		c.Schedule.Managed && n.oracle == OracleDeadlines && !c.Working(c.Groups[view.MetadataGroup-1])
 	return c.found.Excuses(n.oracle, dutyWithoutLeader, leaderless) ||
-		c.found.Excuses(n.oracle, anyDamage, c.Schedule.Beyond && c.Damages() > 0 && (n.what == replacing || c.Healed()))
+		c.found.Excuses(n.oracle, anyDamage, c.Recovery.beyondRepair() && (n.what == replacing || c.Healed()))
 }
 
 // stepTime returns the part of the time for a step of a duty that depends on the run.

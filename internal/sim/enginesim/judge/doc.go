@@ -28,7 +28,7 @@
 //	passed_on.go      commands and reads that any node takes
 //	logs.go           compares logs with their model; also segments.go and transactions.go
 //	retention.go      timestamps and deletions; clocks.go has what time nodes may believe
-//	history.go        what is judged at the end of a run; tombstones.go has how long these must stay
+//	history*.go       what is judged at the end of a run; tombstones.go has how long these must stay
 //	coordinators.go   tells the model of consumer groups what happens
 //
 //	background*.go    retention and compaction that are late; also checkpoints.go

@@ -41,6 +41,7 @@ const (
 var appendTooLarge = excuse.Declare(excuse.Excuse{
 	Name: "append-too-large", Oracles: []string{oracleFollowerReads},
 	When: "an append was too large for a follower, and no other one has told the follower that it is behind", For: behindFor,
+	EngineLimit: true,
 })
 
 // missedAppends is what a replica could learn of its leader's commits since an append was first too large for it.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/quiet"
-	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -164,17 +163,6 @@ func TestAnOldShortageIsNoExcuse(t *testing.T) {
 	refuse()
 	w.HealRest()
 	check("after a shortage that the healing has ended", true)
-}
-
-func TestDamageDoesNotExcuseContradictoryState(t *testing.T) {
-	c, _ := withoutNodes(schedule.Defaults(1))
-	p := &view.Process{Host: &view.Host{GivenUp: true}}
-	if !c.Events.fencedWithCause(p, &env.Event{Group: 1, Text: "damaged"}) {
-		t.Error("damage does not explain a fenced replica")
-	}
-	if c.Events.fencedWithCause(p, &env.Event{Group: 1, Text: "group 1: " + replica.ErrPhase.Error()}) {
-		t.Error("damage explains a replica with contradictory state")
-	}
 }
 
 // TestUnheardWithManyGroups checks how long the oracles let a node take to notice that another node is

@@ -48,6 +48,7 @@ var (
 	producersForgotten = excuse.Declare(excuse.Excuse{
 		Name: "producers-forgotten", Oracles: []string{checker.ProducerOrder, checker.Duplicate},
 		When: "limits or old timestamps may make the log forget an idempotent producer", Until: "the log has the leader's time; with limits, until the end of the run",
+		EngineLimit: true,
 	})
 )
 
@@ -62,6 +63,8 @@ type logHistory struct {
 	model          model
 	expired        []checker.Expiry
 	trims          []int64     // the offsets below which records were deleted
+	start          int64       // the highest start offset of the present log
+	losses         []diskLoss  // of an unreplicated log, oldest first
 	compactionEnds Compactions // all compactions, earliest first
 }
 
@@ -88,7 +91,12 @@ func (c *Logs) Committed(g *view.Group) (index uint64, known bool) {
 }
 
 // Lost is called when an unreplicated log was lost with its disk.
-func (c *Logs) Lost(g *view.Group) { *c.model(g) = model{ended: c.model(g).ended} }
+func (c *Logs) Lost(g *view.Group) {
+	*c.model(g) = model{ended: c.model(g).ended}
+	l := c.groups.of(g)
+	l.losses = append(l.losses, diskLoss{atNs: c.Now(), start: l.start})
+	l.start = 0
+}
 
 // compareLog is called when a replica has applied an entry. It compares the state of the replica with the
 // model, which gets the entry if no other replica has applied it before.
@@ -157,7 +165,9 @@ func (c *Logs) compareUnreplicated(m *view.Member, e *env.Event) {
 }
 
 func (c *Logs) trimmed(g *view.Group, e *env.Event) {
-	if l := c.groups.of(g); !slices.Contains(l.trims, e.Offset) {
+	l := c.groups.of(g)
+	l.start = max(l.start, e.Offset)
+	if !slices.Contains(l.trims, e.Offset) {
 		l.trims = append(l.trims, e.Offset)
 	}
 }

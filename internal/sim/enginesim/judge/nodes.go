@@ -155,8 +155,8 @@ func (c *Events) MeasureJournal(h *view.Host, s diskmodel.Step) {
 }
 
 // JudgeFetched checks that a fetched state can be loaded, and has what the leader had applied before the request.
-func (c *Events) JudgeFetched(g *view.Group, applied uint64, r *engine.ProposeResponse) {
-	if r.Err != engine.None || c.found.Excuses(checker.SnapshotSafety, continuedAlone, c.TakenNs != 0) {
+func (c *Events) JudgeFetched(h *view.Host, g *view.Group, applied uint64, r *engine.ProposeResponse) {
+	if r.Err != engine.None || c.found.Excuses(checker.SnapshotSafety, continuedAlone, c.TakenNs != 0 && h.GivenUp) {
 		return
 	}
 	var err error

@@ -25,11 +25,13 @@ var (
 	progressForgotten = excuse.Declare(excuse.Excuse{
 		Name: "progress-forgotten", Oracles: []string{oracleOldCopy},
 		When: "the node has restarted, and had less than two seconds or no sound disk to store what it had seen", Until: excuse.EndOfRun,
+		EngineLimit: true,
 	})
 	progressUnreported = excuse.Declare(excuse.Excuse{
 		Name: "progress-unreported", Oracles: []string{oracleOldCopy},
-		When:  "the node has seen the other one ahead only between a restart and its first write, when it reports no position of its journal",
-		Until: excuse.EndOfRun,
+		When:        "the node has seen the other one ahead only between a restart and its first write, when it reports no position of its journal",
+		Until:       excuse.EndOfRun,
+		EngineLimit: true,
 	})
 	snapshotBlurred = excuse.Declare(excuse.Excuse{
 		Name: "snapshot-blurred", Oracles: []string{oracleOldCopy},

@@ -49,7 +49,8 @@ func (c *Passed) NewCommand() []byte {
 // committed up to the given index before the request.
 func (c *Passed) Answered(g *view.Group, node env.NodeID, command []byte, committed uint64, r *engine.ProposeResponse) {
 	promises := r.Err == engine.None || command != nil && !r.Unknown
-	if promises && !c.found.Excuses(oraclePassedOn, continuedAlone, c.TakenNs != 0) {
+	// After a takeover, the model does not follow commands. Indexes still grow, except on the nodes that were given up.
+	if promises && !c.found.Excuses(oraclePassedOn, continuedAlone, c.TakenNs != 0 && (command != nil || c.Hosts[node-1].GivenUp)) {
 		c.ruleLog(oraclePassedOn, g, node, "a request that was passed on", c.wrongAnswer(command, committed, r))
 	}
 }

@@ -29,6 +29,7 @@ var (
 	returnTime = excuse.Declare(excuse.Excuse{
 		Name: "returns-in-vain", Oracles: []string{oraclePreferred},
 		When: "the last phase has only just begun to wait for a leader, which may have tried in vain before", For: 6 * time.Minute,
+		EngineLimit: true,
 	})
 	returnUnwatched = excuse.Declare(excuse.Excuse{
 		Name: "late-return", Oracles: []string{oraclePreferred},
@@ -37,7 +38,9 @@ var (
 	})
 	leaderClockOff = excuse.Declare(excuse.Excuse{
 		Name: "leader-clock-off", Oracles: []string{oraclePreferred},
-		When: "the wall clock of the leader, of the preferred leader or of half of the nodes has been wrong by more than 20 s", Until: excuse.EndOfRun,
+		When:        "the wall clock of the leader, of the preferred leader or of half of the nodes has been wrong by more than 20 s",
+		Until:       "it has been right for 30 s; for half of the nodes, " + excuse.EndOfRun,
+		EngineLimit: true,
 	})
 )
 
@@ -63,15 +66,14 @@ func (c *Deadlines) awaitedLeader(g *view.Group, p *metadata.Partition) (to *vie
 	if leader == nil || leader == to || !slices.Contains(leader.Status(g.ID).ISR, to.ID) {
 		return nil, false
 	}
-	return to, c.found.Excuses(oraclePreferred, leaderClockOff, c.Clocks.clockOff(to) || c.Clocks.clockOff(leader))
+	return to, c.found.Excuses(oraclePreferred, leaderClockOff, c.Clocks.stillOff(to) || c.Clocks.stillOff(leader))
 }
 
 // WatchReturns returns a function that reports whether the wait for the preferred leaders is over, because each
 // partition has had its own, or because one is late. It returns nil if they need not return: that needs a managed
 // cluster, and a majority of right wall clocks, because a node does not get to lead while its clock differs from the others.
 func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
-	right := slices.DeleteFunc(slices.Clone(c.Present()), c.Clocks.clockOff)
-	if !c.Schedule.Managed || c.found.Excuses(oraclePreferred, leaderClockOff, 2*len(right) <= len(c.Present())) {
+	if !c.Schedule.Managed || c.found.Excuses(oraclePreferred, leaderClockOff, c.Clocks.halfWereOff()) {
 		return nil
 	}
 	waiting, until := slices.Clone(c.Groups), c.Now()+returnTime.Limit(0)

@@ -30,6 +30,7 @@ var (
 	voteNotAwaited = excuse.Declare(excuse.Excuse{
 		Name: "vote-not-awaited", Oracles: []string{oracleReadiness},
 		When: "a replica has caught up, but has no vote 20 s after its node began to serve", Until: "the node starts again",
+		EngineLimit: true,
 	})
 )
 

@@ -64,10 +64,14 @@ func (c *Recovery) Hidden(r *view.Replica) bool {
 	})
 }
 
+// beyondRepair reports whether some damage lasts in a run that may leave no good copy.
+func (c *Recovery) beyondRepair() bool {
+	return c.Schedule.Beyond && slices.ContainsFunc(c.Hosts, func(h *view.Host) bool { return h.Damage.LastsAnywhere() })
+}
+
 // mayNotRepair reports whether the schedule excuses all damage from being repaired.
 func (c *Recovery) mayNotRepair() bool {
-	const oracle = checker.DamageRepaired
-	return c.found.Excuses(oracle, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0) || c.found.Excuses(oracle, anyDamage, c.Schedule.Beyond)
+	return c.found.Excuses(checker.DamageRepaired, anyDamage, c.beyondRepair())
 }
 
 // Unreadable reports whether an unreplicated log need not be read at the end of the run. It does not serve, and is
@@ -110,7 +114,10 @@ func (c *Recovery) JudgeDamage() {
 }
 
 func (c *Recovery) mayStay(d checker.Damage) bool {
-	return c.damagesOnlyCopy(d) || !c.stillDamaged(c.Hosts[d.Node-1], d.File)
+	h := c.Hosts[d.Node-1]
+	forgotten := h.Process == nil || h.Process.BeganNs > d.AtNs
+	return c.damagesOnlyCopy(d) || !c.stillDamaged(h, d.File) ||
+		c.found.Excuses(checker.DamageRepaired, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0 && forgotten)
 }
 
 // LostBatch returns a proof that no disk has some batch of a group's log any more, if Schedule.Beyond allows

@@ -38,11 +38,11 @@ var (
 	})
 	anyDamage = excuse.Declare(excuse.Excuse{
 		Name: "any-damage", Oracles: append([]string{checker.DamageRepaired}, dutyOracles...),
-		When: "disks are damaged, and the schedule allows so much of that that no good copy may be left", Until: excuse.EndOfRun,
+		When: "disks are damaged, and the schedule allows so much of that that no good copy may be left", Until: "all replicas are repaired or replaced",
 	})
 	noScrub = excuse.Declare(excuse.Excuse{
 		Name: "no-scrub", Oracles: []string{checker.Convergence, checker.DamageRepaired},
-		When: "a file is damaged, and nodes do not scrub their files, so that they may never find that", Until: excuse.EndOfRun,
+		When: "a file is damaged, and nodes do not scrub their files, so that they may never find that", Until: "the running process has found it",
 	})
 	harmlessDamage = excuse.Declare(excuse.Excuse{
 		Name: "harmless-damage", Oracles: []string{checker.Convergence},

@@ -22,6 +22,7 @@ var oracleTransactionAge = runs.Declare(runs.Transactions, checker.Oracle{
 var ageBeginsAnew = excuse.Declare(excuse.Excuse{
 	Name: "age-begins-anew", Oracles: []string{oracleTransactionAge},
 	When: "the age changes at a restart or a snapshot", Until: "the next entry",
+	EngineLimit: true,
 })
 
 // shownOldest is what a replica has said about its oldest open transaction, after an entry.

@@ -65,7 +65,10 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	if !r.Programs {
 		t.Row("elections", fmt.Sprintf("%d; %s", r.Elections, explore.DistributionText(r.Metrics.ElectionMs)))
 		t.Row("failover", explore.DistributionText(r.Metrics.FailoverMs))
-		t.Row("data loss", fmt.Sprintf("%d records", r.Metrics.DataLoss))
+		t.Row("data loss", explore.LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
+		if limits := r.EngineLimits(); limits != "" {
+			t.Row(explore.LimitsTitle, limits)
+		}
 	}
 	if r.Audited > 0 {
 		t.Row("audit", fmt.Sprintf("%d runs repeated, %d of them with another hash", r.Audited, r.Nondeterministic()))

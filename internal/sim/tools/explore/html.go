@@ -127,7 +127,7 @@ func (r *Report) tiles() []tile {
 	}
 	return append(all,
 		tile{lifetime(r.VirtualNs), fmt.Sprintf("of cluster time, simulated in %v", time.Duration(r.ElapsedNs).Round(time.Second))},
-		tile{thousands(uint64(max(r.Metrics.DataLoss, 0))), fmt.Sprintf("acknowledged records lost in %s operations", thousands(uint64(max(r.Ops.Total(), 0))))})
+		tile{thousands(uint64(max(r.Metrics.DataLoss, 0))), fmt.Sprintf("acknowledged records lost in %s operations%s", thousands(uint64(max(r.Ops.Total(), 0))), excusedLossText(r.Metrics.ExcusedLoss))})
 }
 
 // lifetime formats a long time with its largest unit, such as "3.5 days".

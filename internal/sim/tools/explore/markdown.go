@@ -124,7 +124,10 @@ func (p *Markdown) figures(r *Report) {
 	if !r.Programs {
 		p.Row("elections", fmt.Sprintf("%d; %s", r.Elections, DistributionText(r.Metrics.ElectionMs)))
 		p.Row("failover", DistributionText(r.Metrics.FailoverMs))
-		p.Row("data loss", fmt.Sprintf("%d acknowledged records", r.Metrics.DataLoss))
+		p.Row("data loss", LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
+		if limits := r.EngineLimits(); limits != "" {
+			p.Row(LimitsTitle, limits)
+		}
 	}
 	p.Row("audit of determinism", fmt.Sprintf("%s runs repeated, %d of them with another hash", thousands(r.Audited), r.Nondeterministic()))
 	if r.PeakWorkerBytes > 0 {

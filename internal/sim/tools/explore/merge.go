@@ -202,6 +202,7 @@ func (m *SweepMetrics) merge(o *SweepMetrics) {
 	m.DisconnectedMs = m.DisconnectedMs.merge(o.DisconnectedMs)
 	m.SilencedMs = m.SilencedMs.merge(o.SilencedMs)
 	m.DataLoss += o.DataLoss
+	m.ExcusedLoss += o.ExcusedLoss
 }
 
 // checkMerged checks a report that was read from a file. It returns an error if the parts are invalid

@@ -160,6 +160,8 @@ type Metrics struct {
 	FailoverMs     *Quantiles `json:"failoverMs"`
 	DataLoss       int        `json:"dataLoss"` // number of acknowledged records that are lost
 	ISRAccuracyPct *float64   `json:"isrAccuracyPct"`
+	// ExcusedLoss counts the acknowledged records that were lost with an excuse, such as with their only copy.
+	ExcusedLoss int `json:"excusedLoss,omitempty"`
 }
 
 // Quantiles are the quantiles of a measured time, in milliseconds.
@@ -188,7 +190,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Unrecorded: r.Unrecorded,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs),
-			DataLoss: r.Metrics.DataLoss,
+			DataLoss: r.Metrics.DataLoss, ExcusedLoss: r.Metrics.ExcusedLoss,
 		},
 		samples: samples{r.ElectionNs, r.FailoverNs, r.DisconnectedNs, r.SilencedNs},
 	}

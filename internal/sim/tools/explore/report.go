@@ -115,6 +115,8 @@ type SweepMetrics struct {
 	DisconnectedMs *Distribution `json:"disconnectedMs,omitempty"`
 	SilencedMs     *Distribution `json:"silencedMs,omitempty"`
 	DataLoss       int           `json:"dataLoss"`
+	// ExcusedLoss counts the acknowledged records that were lost with an excuse, such as with their only copy.
+	ExcusedLoss int `json:"excusedLoss,omitempty"`
 }
 
 // Failure is one failed run.
@@ -210,6 +212,7 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 	m.DisconnectedMs = m.DisconnectedMs.add(job, times.DisconnectedNs)
 	m.SilencedMs = m.SilencedMs.add(job, times.SilencedNs)
 	m.DataLoss += o.Metrics.DataLoss
+	m.ExcusedLoss += o.Metrics.ExcusedLoss
 }
 
 // addCounts adds the counts in another report to those in r.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
@@ -153,7 +154,7 @@ func (r *Report) Costliest() (head []string, rows [][]string) {
 	}
 	slices.SortStableFunc(all, func(a, b cost) int { return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(b.Checks, a.Checks)) })
 	for _, c := range all[:min(len(all), shownExcuses)] {
-		rows = append(rows, []string{c.Name, c.oracle, thousands(c.Runs), thousands(c.Checks)})
+		rows = append(rows, []string{excuse.Label(c.Name), c.oracle, thousands(c.Runs), thousands(c.Checks)})
 	}
 	return []string{"excuse", "oracle", "runs in which it could not fail", "skipped checks"}, rows
 }

@@ -83,7 +83,10 @@ func (p *page) happened(o *Outcome) {
 		row("operations", OpsText(o.Ops))
 		row("elections", fmt.Sprintf("%d; %s", o.Elections, QuantilesText(o.Metrics.ElectionMs)))
 		row("failovers", QuantilesText(o.Metrics.FailoverMs))
-		row("data loss", fmt.Sprintf("%d acknowledged records", o.Metrics.DataLoss))
+		row("data loss", LossText(o.Metrics.DataLoss, o.Metrics.ExcusedLoss))
+		if limits := limitsIn(sharesOf(Job{}, o)); limits != "" {
+			row(LimitsTitle, limits)
+		}
 		row("ISR accuracy", accuracy(o.Metrics.ISRAccuracyPct))
 		row("faults", Counts(o.Faults))
 		row("time", fmt.Sprintf("%v virtual, %v real, %d events recorded", schedule.Rounded(o.VirtualNs), schedule.Rounded(o.WallNs), o.Events))

@@ -55,6 +55,7 @@ var (
 	// lateRemoval lasts as long as the replication of a removal may take while the disks of a majority stand still.
 	lateRemoval = excuse.Declare(excuse.Excuse{
 		Name: "late-removal", Oracles: offsets, When: "members have used a group after the coordinator may have decided to remove its offsets", For: 20 * time.Second,
+		EngineLimit: true,
 	})
 	failedChange = excuse.Declare(excuse.Excuse{
 		Name: "failed-group-change", Oracles: []string{checker.GroupOwnership, checker.CommittedOffsets},
@@ -63,6 +64,7 @@ var (
 	unreplicatedLeave = excuse.Declare(excuse.Excuse{
 		Name: "leave-not-replicated", Oracles: ownership,
 		When: "a member is told that it has left, and the coordinator may have given up the replication, after four seconds or for lack of room", Until: "the next answer",
+		EngineLimit: true,
 	})
 	rebalancing = excuse.Declare(excuse.Excuse{
 		Name: "classic-rebalance", Oracles: []string{checker.GroupOwnership, checker.CommittedOffsets},

@@ -18,8 +18,9 @@ var (
 	})
 	partialCompaction = excuse.Declare(excuse.Excuse{
 		Name: "partial-compaction", Oracles: []string{logState, logAnswers, checker.Compaction},
-		When:  "a compaction may have kept replaced records, because it has several plans or a node runs an older release",
-		Until: "a complete compaction has ended",
+		When:        "a compaction may have kept replaced records, because it has several plans or a node runs an older release",
+		Until:       "a complete compaction has ended",
+		EngineLimit: true,
 	})
 	untimedRecords = excuse.Declare(excuse.Excuse{
 		Name: "untimed-records", Oracles: []string{logState, checker.Compaction},

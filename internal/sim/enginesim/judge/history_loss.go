@@ -1,0 +1,66 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// diskLoss is the loss of an unreplicated log with its disk.
+type diskLoss struct {
+	atNs  sim.Time
+	start int64 // the records below this offset had been deleted before
+}
+
+// ExcusedLoss counts the acknowledged records that the logs lack, and that the oracle lost-write excuses because of a
+// fault. It leaves out what retention, compaction or the deletion of a topic may have removed.
+func (c *Logs) ExcusedLoss(ops []checker.Op, logs []checker.Log, abandoned func(topic string) bool) (lost int) {
+	for i := range logs {
+		if !abandoned(logs[i].Topic) {
+			lost += c.excusedIn(&logs[i], ops)
+		}
+	}
+	return lost
+}
+
+func (c *Logs) excusedIn(log *checker.Log, ops []checker.Op) (lost int) {
+	start := max(log.StartOffset, log.CompactedTo)
+	var losses []diskLoss
+	if g := c.unreplicatedOf(log.Topic, log.Partition); g != nil {
+		losses = c.groups.of(g).losses
+		start = max(start, c.groups.of(g).start) // a log that does not serve has not told its start
+	}
+	if len(losses) == 0 && len(log.Unread) == 0 && c.TakenNs == 0 && c.Believed.HeardNs == 0 {
+		return 0
+	}
+	kept := make(map[string]bool, len(log.Records))
+	for _, r := range log.Records {
+		kept[r.Value] = true
+	}
+	for i := range ops {
+		o := &ops[i]
+		if o.Kind != checker.Produce || o.Outcome != checker.OK || o.Topic != log.Topic || o.Partition != log.Partition {
+			continue
+		}
+		from, excused := start, c.mayBeForgotten(o)
+		if at := slices.IndexFunc(losses, func(l diskLoss) bool { return o.CallNs <= l.atNs }); at >= 0 {
+			from = losses[at].start
+			excused = true
+		}
+		for k, value := range o.Values {
+			offset := o.Offset + int64(k)
+			reported := slices.ContainsFunc(log.Unread, func(u checker.OffsetRange) bool { return u.Base <= offset && offset < u.End })
+			if (excused || reported) && offset >= from && !kept[value] {
+				lost++
+			}
+		}
+	}
+	return lost
+}
+
+// mayBeForgotten reports whether a takeover or an old copy of a disk excuses the loss of an acknowledged produce.
+func (c *Logs) mayBeForgotten(o *checker.Op) bool {
+	takenOver := c.TakenNs != 0 && o.CallNs <= c.TakenNs && c.Schedule.MinISR < c.Schedule.Replication
+	return takenOver || (c.Believed.HeardNs != 0 && o.ReturnNs >= c.Believed.CopiedNs)
+}
