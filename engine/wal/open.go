@@ -167,7 +167,7 @@ func (l *Log) recommit(t *env.Task, names []string, existing int, damaged []stri
 // wrong length, adopt returns a *DamageError and does not load the state.
 func (l *Log) adopt(t *env.Task, c *stored, names []string) error {
 	l.durable = *c
-	l.bad = nil
+	var bad []BadFile // not l.bad, to which readers of the old log may still add
 	if err := l.loadLeftovers(t, names); err != nil {
 		return err
 	}
@@ -185,13 +185,18 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string) error {
 		case l.dead:
 			return ErrStopped // the log was closed meanwhile, so `err` says nothing about the file
 		case err != nil:
-			l.bad = append(l.bad, l.badSegment(e, -1, err))
+			bad = append(bad, l.badSegment(e, -1, err))
 		}
 		segments[i] = s
 	}
-	if len(l.bad) > 0 {
-		return &DamageError{Bad: slices.Clone(l.bad)}
+	if len(bad) > 0 {
+		l.bad = bad
+		return &DamageError{Bad: slices.Clone(bad)}
 	}
+	// Damage stays known only in the files that a snapshot keeps.
+	l.bad = slices.DeleteFunc(l.bad, func(b BadFile) bool {
+		return !l.opened || !slices.ContainsFunc(segments, func(s *segment) bool { return l.store.Path(s.fileName()) == b.File })
+	})
 	l.trimUnlisted(names)
 	l.become(c.checkpoint, segments)
 	return nil

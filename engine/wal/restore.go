@@ -196,7 +196,7 @@ func (l *Log) replace(t *env.Task) error {
 		return err
 	}
 	for _, s := range l.segments {
-		s.verified = true // the segment was verified by fetchSegments or by the source
+		s.verified = !l.isBad(s.Base) // the segment was verified by fetchSegments or by the source
 	}
 	for _, s := range leftovers {
 		s.file.retire(nil)

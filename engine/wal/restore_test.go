@@ -279,3 +279,28 @@ func TestAnOlderIndexIsNoDamage(t *testing.T) {
 		}
 	}
 }
+
+// TestDamageFoundDuringARestore lets a reader meet damage at each step of a restore. The log must not stop. It must
+// remember the damage if the snapshot keeps the file, and only then.
+func TestDamageFoundDuringARestore(t *testing.T) {
+	h := makeHistory(31, 120)
+	_, m, source := donor(t, h)
+	for steps, late := 0, false; !late; steps++ {
+		_, p := fresh(t, 52, 1)
+		p.apply(h, 70)
+		p.checkpoint("")
+		p.scrub()
+		name := p.log.Segments()[0].Name
+		p.mount.names[name].data[30] ^= 1
+		restored := false
+		p.log.Restore(m, source, func(_ machine.Checkpoint, err error) { restored = err == nil })
+		p.steps(steps)
+		late = restored
+		p.log.Read(0, p.log.EndOffset(), 1, func([]byte, error) {})
+		p.until(func() bool { return restored })
+		remains := len(p.damaged) > 0 && p.log.Segments()[0].Name == name
+		if bad := p.log.Bad(); (len(bad) > 0) != remains {
+			t.Fatalf("after %d steps, %v was found and %v is remembered", steps, p.damaged, bad)
+		}
+	}
+}
