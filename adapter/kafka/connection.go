@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/internal/drops"
+	"github.com/lockstep-log/lockstep/internal/memory"
 )
 
 const (
@@ -41,7 +42,8 @@ type connection struct {
 	reader   *bufio.Reader // only used by the goroutine that reads
 	client   secure.Identity
 	session  session
-	largest  int // size of the largest request that has arrived; only used by the goroutine that reads
+	requests memory.Connection // its part of Listener.requests
+	largest  int               // size of the largest request that has arrived; only used by the goroutine that reads
 
 	fetches kafka.FetchSession // only used on the event loop
 	fetched bool               // a fetch has arrived; only used by the goroutine that reads

@@ -54,7 +54,7 @@ func (s *share) release() {
 // ones of its own connection. takeSmall returns false if the connection has ended.
 func (s *share) takeSmall(size int) bool {
 	c := s.c
-	if s.body = c.listener.requests.Claim(size); s.body.TryFill() {
+	if s.body = c.listener.requests.ClaimFor(&c.requests, size); s.body.TryFill() {
 		return true
 	}
 	c.mu.Lock()
@@ -72,7 +72,7 @@ func (s *share) takeSmall(size int) bool {
 // receive reads the rest of a request and decodes it. The caller must release the share, also after an error.
 func (c *connection) receive(s *share, key int16, size int) (*kafka.Request, error) {
 	if size > smallBytes {
-		s.body = c.listener.requests.Claim(size)
+		s.body = c.listener.requests.ClaimFor(&c.requests, size)
 	}
 	b, err := c.read(s.body, size)
 	if err != nil {

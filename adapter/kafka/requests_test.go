@@ -82,6 +82,11 @@ func TestSmallRequestsAlwaysGetThrough(t *testing.T) {
 	greedy, stuck := s.dial(), frame(produceRequest(-1, make([]byte, 60<<10)), 1)
 	go func() { _, _ = greedy.Write(bytes.Repeat(stuck, 40)) }()
 	fit := uint64(limit / len(stuck))
+	half := fit/2 + 1
+	s.await("one connection has half of the budget", func(s kafka.Stats) bool { return s.Requests["Produce"] == half+1 })
+	for range fit - half {
+		s.dial().send(produceRequest(-1, make([]byte, 60<<10)), 1)
+	}
 	s.await("the budget is full", func(s kafka.Stats) bool { return s.Requests["Produce"] == fit+1 })
 	c := s.dial()
 	c.works()

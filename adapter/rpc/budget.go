@@ -76,8 +76,8 @@ const roomTime = time.Second
 // takeSoon takes n bytes for a request. If they are not free, it waits for its turn, because Kafka
 // clients wait too and would otherwise take all memory that becomes free. After roomTime, it returns
 // false. Otherwise the caller must release the claim.
-func (b *Budgets) takeSoon(ctx context.Context, n int) (*memory.Claim, bool) {
-	claim := b.requests.Claim(n)
+func (b *Budgets) takeSoon(ctx context.Context, stream *memory.Connection, n int) (*memory.Claim, bool) {
+	claim := b.requests.ClaimFor(stream, n)
 	if claim.TryFill() {
 		return claim, true
 	}

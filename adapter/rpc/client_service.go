@@ -91,7 +91,7 @@ func call[R any](ctx context.Context, loop *osenv.Loop, ask func(done func(R))) 
 
 // Produce implements clientpb.ClientServer.
 func (s *ClientService) Produce(ctx context.Context, r *clientpb.ProduceRequest) (*clientpb.ProduceResponse, error) {
-	claim, ok := s.budgets.takeSoon(ctx, len(r.GetBatch()))
+	claim, ok := s.budgets.takeSoon(ctx, nil, len(r.GetBatch()))
 	if !ok {
 		refused := engine.ProduceResponse{Err: engine.ThrottlingQuotaExceeded, BaseOffset: -1, LeaderEpoch: -1}
 		s.counts.count("produce", refused.Err, 0, 0)

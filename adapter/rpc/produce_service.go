@@ -53,6 +53,7 @@ type produced struct {
 // take reads requests until the stream ends.
 func (p *produced) take(ctx context.Context, stream producing) error {
 	s := p.service
+	var held memory.Connection
 	for {
 		r, err := stream.Recv()
 		if err != nil {
@@ -65,7 +66,7 @@ func (p *produced) take(ctx context.Context, stream producing) error {
 		case <-s.loop.Done():
 			return errGone
 		}
-		claim, ok := s.budgets.takeSoon(ctx, len(r.GetBatch()))
+		claim, ok := s.budgets.takeSoon(ctx, &held, len(r.GetBatch()))
 		if !ok {
 			p.done(r, engine.ProduceResponse{Err: engine.ThrottlingQuotaExceeded, BaseOffset: -1, LeaderEpoch: -1})
 			continue

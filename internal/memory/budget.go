@@ -1,7 +1,7 @@
 // Package memory limits how much memory the clients of a node use together, no matter on which port
 // they connect.
 //
-// A Claim says how much a request or an answer needs in the end, and takes the memory step by step. Three
+// A Claim says how much a request or an answer needs in the end, and takes the memory step by step. Four
 // rules keep one client from stopping the others:
 //
 //   - A claim takes a step only while all that it still needs is free. So the claim that took the last step
@@ -9,6 +9,8 @@
 //   - New claims wait behind those that wait already, so small ones cannot starve a large one. But they may
 //     pass with a sixteenth of the limit, so a large one cannot stop them either.
 //   - If memory is missing, it is taken back from clients that have kept it waiting for the time Patience.
+//   - Once half of the memory is used, a Connection that holds much of it waits for its own claims. So requests that
+//     pile up behind a slow partition leave room for those of other connections.
 package memory
 
 import (
@@ -28,6 +30,8 @@ const (
 	reclaimEvery = 250 * time.Millisecond
 	// passingShare says which part of the limit is for claims that pass waiting ones.
 	passingShare = 16
+	// connectionShare says which part of the free memory a Connection may hold and still begin a claim.
+	connectionShare = 8
 )
 
 // Budget limits how many bytes are in use at the same time. Its methods, and those of its claims, may be
@@ -49,6 +53,9 @@ type waiter struct {
 	bytes   int64 // what the claim is to hold; 0 for Room
 	granted chan struct{}
 }
+
+// blocks reports whether new claims have to wait behind this one.
+func (w *waiter) blocks() bool { return w.bytes > 0 && !w.claim.waitsForOwn() }
 
 // Use is how much of a limit is in use, in bytes.
 type Use struct{ Bytes, Limit int64 }
@@ -75,7 +82,7 @@ func (b *Budget) Room(n int, end <-chan struct{}) bool { return b.wait(b.Claim(n
 // take lets a claim hold the given bytes if the rules allow it. `behind` says that an earlier claim waits.
 // The caller must hold mu.
 func (b *Budget) take(c *Claim, bytes int64, behind bool) bool {
-	if b.used-c.held+c.total > b.limit {
+	if b.used-c.held+c.total > b.limit || c.waitsForOwn() {
 		return false
 	}
 	if behind && c.held == 0 && bytes > 0 {
@@ -84,13 +91,13 @@ func (b *Budget) take(c *Claim, bytes int64, behind bool) bool {
 		}
 		b.passing, c.passed = b.passing+c.total, true
 	}
-	b.used, c.held = b.used+bytes-c.held, bytes
+	c.hold(bytes)
 	return true
 }
 
 // queued reports whether a claim waits for memory. The caller must hold mu.
 func (b *Budget) queued() bool {
-	return slices.ContainsFunc(b.waiting, func(w *waiter) bool { return w.bytes > 0 })
+	return slices.ContainsFunc(b.waiting, (*waiter).blocks)
 }
 
 func (b *Budget) wait(c *Claim, bytes int64, end <-chan struct{}) bool {
@@ -132,7 +139,7 @@ func (b *Budget) grant() {
 			close(w.granted)
 			continue
 		}
-		behind, kept = behind || w.bytes > 0, append(kept, w)
+		behind, kept = behind || w.blocks(), append(kept, w)
 	}
 	clear(b.waiting[len(kept):])
 	b.waiting = kept

@@ -9,6 +9,7 @@ import (
 type Claim struct {
 	budget *Budget
 	total  int64
+	owner  *Connection // may be nil
 
 	// Budget.mu guards these fields.
 	held   int64
@@ -26,6 +27,35 @@ func (b *Budget) Claim(total int) *Claim {
 		return nil
 	}
 	return &Claim{budget: b, total: min(int64(total), b.limit-b.limit/passingShare)}
+}
+
+// Connection counts what the claims of one connection or stream hold of one budget. The zero value is ready to use.
+type Connection struct {
+	held int64 // guarded by Budget.mu
+}
+
+// ClaimFor is like Claim, for a request of the given connection, which may be nil.
+func (b *Budget) ClaimFor(owner *Connection, total int) *Claim {
+	c := b.Claim(total)
+	if c != nil {
+		c.owner = owner
+	}
+	return c
+}
+
+// waitsForOwn reports whether the claim cannot begin because its connection holds too much. The caller must hold mu.
+func (c *Claim) waitsForOwn() bool {
+	b := c.budget
+	return c.owner != nil && c.held == 0 && b.used > b.limit/2 && c.owner.held > (b.limit-b.used)/connectionShare
+}
+
+// hold sets what the claim holds. The caller must hold mu.
+func (c *Claim) hold(bytes int64) {
+	c.budget.used += bytes - c.held
+	if c.owner != nil {
+		c.owner.held += bytes - c.held
+	}
+	c.held = bytes
 }
 
 // Grow waits until the claim holds n bytes. If the channel `end` is closed first, it returns false.
@@ -77,7 +107,7 @@ func (c *Claim) Release() {
 	if b.wake(c); c.passed {
 		b.passing -= c.total
 	}
-	b.used -= c.held
-	c.held, c.passed = 0, false
+	c.hold(0)
+	c.passed = false
 	b.grant()
 }
