@@ -158,7 +158,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
 	n.stalls, _ = e.Disk.(env.StallReporter)
 	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom}
-	n.window.byTopic = map[string]*topicQueue{}
+	n.window.routes = map[uint64]*route{}
 	n.settings = newSettings(&n.cfg)
 	n.wallTime.own = wallOffset(e.Clock)
 	n.turn.end, n.ticked, n.release.next = n.endTurn, n.onTick, n.onReleased

@@ -10,23 +10,19 @@ import (
 // the event loop, the network and the journal, where heartbeats and other topics have to wait behind it. Here it
 // waits in the memory of its requests, and the topics take turns. The batches that have gathered for a partition
 // are proposed together, so overload makes each of them cheaper.
+// node_produce_shares.go divides the window.
 type produceWindow struct {
-	used    int64 // sum of admission.cost over the partitions that are not stuck
-	turns   []*topicQueue
-	byTopic map[string]*topicQueue // the same queues
-	posted  bool                   // admitWaiting will run in this turn of the event loop
-}
-
-// topicQueue has the partitions of a topic for which batches wait. It is never empty.
-type topicQueue struct {
-	topic      string
-	partitions []*partition
+	load
+	routes map[uint64]*route
+	turns  []*route // those in which partitions wait
+	posted bool     // admitWaiting will run in this turn of the event loop
 }
 
 // admission is a partition's share of the produceWindow.
 type admission struct {
 	waiting []parked
-	queued  bool  // the partition is in a topicQueue
+	flow    *flow // nil while the partition has no batches
+	queued  bool  // the partition is in flow.turns
 	cost    int64 // of the batches that were admitted and are not answered
 	// A partition is stuck if none of these batches was acknowledged for stuckAfter, as when it lacks a majority. It
 	// then takes no room from the others, and its waiting batches get no turn.
@@ -59,9 +55,15 @@ func (n *Node) admitBatch(p *partition, code Code, r ProduceRequest, done func(P
 		return
 	}
 	a, w := &p.admission, &n.window
+	first := len(a.waiting) == 0
+	if first {
+		w.join(p, &r)
+	}
 	switch {
-	case len(a.waiting) == 0 && (len(w.turns) == 0 && w.used < n.windowLimit() || !p.leads()):
-		p.produceInWindow(r, done)
+	case first && (n.admitsAtOnce(a.flow.route, batchCost(&r)) || !p.leads()):
+		p.produceInWindow(r, false, done)
+	case first && n.mayPass(a.flow, batchCost(&r)):
+		p.produceInWindow(r, true, done)
 	case len(a.waiting) >= n.cfg.MaxWaiters:
 		done(p.produced(ThrottlingQuotaExceeded, -1))
 	default:
@@ -72,27 +74,45 @@ func (n *Node) admitBatch(p *partition, code Code, r ProduceRequest, done func(P
 	}
 }
 
-// produceInWindow carries out a request, and counts it until it is answered.
-func (p *partition) produceInWindow(r ProduceRequest, done func(ProduceResponse)) {
+func batchCost(r *ProduceRequest) int64 { return int64(len(r.Batch)) + batchCostBytes }
+
+// admitsAtOnce reports whether a route has room that no waiting batch is about to take.
+func (n *Node) admitsAtOnce(r *route, cost int64) bool {
+	return len(r.turns) == 0 && !n.window.posted && n.routeHasRoom(r, cost)
+}
+
+// produceInWindow carries out a request, and counts it until it is answered. `passes` is true if it was admitted
+// only because its topic is quiet.
+func (p *partition) produceInWindow(r ProduceRequest, passes bool, done func(ProduceResponse)) {
 	n, a := p.node, &p.admission
+	began, via := n.env.Clock.Monotonic(), a.flow.route
 	if a.cost == 0 {
-		a.movedAt = n.env.Clock.Monotonic()
+		a.movedAt = began
 	}
-	cost, withoutPermit := int64(len(r.Batch))+batchCostBytes, p.permits.waiting
+	cost, withoutPermit := batchCost(&r), p.permits.waiting
 	n.window.update(a, cost, a.stuck)
+	if passes {
+		via.passing += cost
+	}
+	release := func(stuck bool) {
+		n.window.update(a, -cost, stuck)
+		if passes {
+			via.passing -= cost
+		}
+		cost = 0
+	}
 	n.produce(p, None, r, func(response ProduceResponse) {
 		if response.Err == None {
 			a.movedAt = n.env.Clock.Monotonic()
+			via.acknowledged(a.movedAt, a.movedAt-began, passes && cost > 0)
 		}
-		n.window.update(a, -cost, a.stuck && response.Err != None)
-		cost = 0
+		release(a.stuck && response.Err != None)
 		p.queueForTurn()
 		done(response)
 	})
 	if p.permits.waiting > withoutPermit {
 		// The batch waits for the coordinator of its transaction, which must not hold up other producers.
-		n.window.update(a, -cost, a.stuck)
-		cost = 0
+		release(a.stuck)
 	}
 	if a.cost > 0 {
 		n.needTicks(p)
@@ -101,33 +121,30 @@ func (p *partition) produceInWindow(r ProduceRequest, done func(ProduceResponse)
 
 // update changes the cost of a partition, and whether it is stuck.
 func (w *produceWindow) update(a *admission, change int64, stuck bool) {
-	w.used -= a.counted()
+	w.count(a, -1)
 	a.cost += change
 	a.stuck = stuck && a.cost > 0
-	w.used += a.counted()
-}
-
-func (a *admission) counted() int64 {
-	if a.cost == 0 || a.stuck {
-		return 0
-	}
-	return a.cost + partitionCostBytes
+	w.count(a, 1)
 }
 
 // queueForTurn puts the partition at the end of its topic's queue if batches wait, and lets the queues advance.
 func (p *partition) queueForTurn() {
 	n, a, w := p.node, &p.admission, &p.node.window
-	if len(a.waiting) > 0 && !a.queued && !a.stuck {
-		topic := p.spec.Topic
-		if a.waiting[0].request.ManyTopics {
-			topic = ""
+	switch {
+	case a.queued, a.stuck:
+	case len(a.waiting) > 0:
+		w.join(p, &a.waiting[0].request)
+		f, r := a.flow, a.flow.route
+		if len(r.turns) == 0 {
+			w.turns = append(w.turns, r)
 		}
-		q := w.byTopic[topic]
-		if q == nil {
-			q = &topicQueue{topic: topic}
-			w.byTopic[topic], w.turns = q, append(w.turns, q)
+		if len(f.turns) == 0 {
+			r.turns = append(r.turns, f)
 		}
-		q.partitions, a.queued = append(q.partitions, p), true
+		f.turns = append(f.turns, p)
+		a.queued = true
+	case a.cost == 0:
+		w.leave(a)
 	}
 	if len(w.turns) > 0 && !w.posted {
 		w.posted = true
@@ -135,35 +152,60 @@ func (p *partition) queueForTurn() {
 	}
 }
 
-// next removes the partition whose turn it is from the queues.
-func (w *produceWindow) next() *partition {
-	q := w.turns[0]
-	p := q.partitions[0]
-	w.turns, q.partitions, p.admission.queued = w.turns[1:], q.partitions[1:], false
-	if len(q.partitions) > 0 {
-		w.turns = append(w.turns, q)
-	} else {
-		delete(w.byTopic, q.topic)
+// nextInTurn removes the partition whose turn it is from the queues. It returns nil if no route has room.
+func (n *Node) nextInTurn() *partition {
+	w := &n.window
+	i := slices.IndexFunc(w.turns, func(r *route) bool {
+		waiting := r.turns[0].turns[0].admission.waiting
+		return len(waiting) == 0 || n.routeHasRoom(r, batchCost(&waiting[0].request))
+	})
+	if i < 0 {
+		return nil
+	}
+	r := w.turns[i]
+	f := r.turns[0]
+	p := f.turns[0]
+	p.admission.queued = false
+	f.turns = f.turns[1:]
+	r.turns = r.turns[1:]
+	w.turns = slices.Delete(w.turns, i, i+1)
+	if len(f.turns) > 0 {
+		r.turns = append(r.turns, f)
+	}
+	if len(r.turns) > 0 {
+		w.turns = append(w.turns, r)
 	}
 	return p
 }
 
 // admitWaiting gives partitions their turns while the window has room.
 func (n *Node) admitWaiting() {
-	w := &n.window
-	for n.Ready() && len(w.turns) > 0 && w.used < n.windowLimit() {
-		p := w.next()
-		a, now := &p.admission, n.env.Clock.Monotonic()
-		for bytes := 0; len(a.waiting) > 0 && !a.stuck && bytes < turnBytes && n.Ready(); {
-			first := a.waiting[0]
-			a.waiting[0], a.waiting = parked{}, a.waiting[1:]
-			bytes += len(first.request.Batch) + batchCostBytes
-			first.request.Timeout = max(first.deadline-now, time.Millisecond)
-			p.produceInWindow(first.request, first.done)
+	for n.Ready() {
+		p := n.nextInTurn()
+		if p == nil {
+			break
 		}
+		p.takeTurn()
 		p.queueForTurn()
 	}
-	w.posted = false
+	n.window.posted = false
+}
+
+// takeTurn admits the oldest waiting batches. If the window is full, the turn ends with the share of the route.
+func (p *partition) takeTurn() {
+	n, a := p.node, &p.admission
+	now, full := n.env.Clock.Monotonic(), n.window.used >= n.windowLimit()
+	for bytes := int64(0); len(a.waiting) > 0 && !a.stuck && bytes < turnBytes && n.Ready(); {
+		first := a.waiting[0]
+		cost := batchCost(&first.request)
+		if full && bytes > 0 && !n.routeHasRoom(a.flow.route, cost) {
+			return
+		}
+		a.waiting[0], a.waiting = parked{}, a.waiting[1:]
+		bytes += cost
+		first.request.Timeout = max(first.deadline-now, time.Millisecond)
+		p.produceInWindow(first.request, false, first.done)
+	}
 }
 
 // tickAdmission notices that the partition is stuck, and refuses the batches that need not wait any longer.
