@@ -133,5 +133,5 @@ func (p *partition) room(from, n int64) bool {
 		}
 		next = r.Offset + 1
 	}
-	return false
+	return p.log.CompactedTo-max(next, from) >= n
 }

@@ -101,6 +101,9 @@ func (p *partition) index() {
 		p.gapless = p.gapless && records[i].Offset == p.log.StartOffset+int64(i)
 		p.end = max(p.end, records[i].Offset+1)
 	}
+	if p.log.CompactedTo > p.end { // compaction has removed the last records, and no client has seen them
+		p.gapless, p.end = false, p.log.CompactedTo
+	}
 	if p.gapless {
 		return
 	}

@@ -70,7 +70,7 @@ func (p *partition) compact(nowMs int64) {
 	case set.Compact && (log.Planned() || now >= p.compaction.after):
 		p.propose(log.NextCompaction(nowMs, p.node.unixMs(p.node.clusterTime().Latest), wal.CompactionSettings{
 			MinDirtyMillionths: set.MinDirtyRatio, DeleteRetentionMs: set.DeleteRetentionMs, MinLagMs: set.MinLagMs,
-			Plain: p.node.EveryNodeKnows(announce.PlainRewrites),
+			Plain: p.node.EveryNodeKnows(announce.PlainRewrites), Whole: p.node.EveryNodeKnows(announce.WholeCompaction),
 		}), &p.compaction.proposing)
 	}
 }

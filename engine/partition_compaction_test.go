@@ -104,7 +104,6 @@ func TestAPolicyChangesDuringACompaction(t *testing.T) {
 	for i := range 150 {
 		w.produceBatch("a", 0, keyed("x", strings.Repeat(fmt.Sprint(i%10), 20_000)))
 	}
-	w.sleep(3 * time.Second)
 	w.produceBatch("a", 0, keyed("x", "end"))
 	log := w.nodes[0].node.Machine(w.nodes[0].node.Cluster().Topic("a").Group(0)).(*wal.Log)
 	w.until(log.Planned, "a plan")

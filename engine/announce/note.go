@@ -58,6 +58,9 @@ const (
 	Stamps
 	// SharedHeartbeats means that the program answers lists of heartbeats (wire.ControlHeartbeats).
 	SharedHeartbeats
+	// WholeCompaction means that the program can compact the last segment of a log once that segment has ended,
+	// and knows batches from which compaction has removed all records.
+	WholeCompaction
 
 	featureCount
 )

@@ -84,6 +84,19 @@ func (f *Filter) KeepPlain(batch []byte, maxBytes int, keep func(Keyed) bool) (k
 	return f.out, removed, nil
 }
 
+// Emptied returns a batch without records that covers the same offsets as the given one. From such a batch,
+// consumers learn that they have reached the end of a log whose last records were removed.
+func Emptied(batch []byte, timeMs int64) []byte {
+	b := append([]byte(nil), batch[:HeaderBytes]...)
+	b[attributesAt+1] &^= codecMask
+	binary.BigEndian.PutUint32(b[lengthAt:], HeaderBytes-prefixBytes)
+	binary.BigEndian.PutUint64(b[baseTimestampAt:], uint64(timeMs))
+	binary.BigEndian.PutUint64(b[maxTimestampAt:], uint64(timeMs))
+	binary.BigEndian.PutUint32(b[countAt:], 0)
+	seal(b)
+	return b
+}
+
 // part is one of the batches into which a batch is divided.
 type part struct {
 	at    int   // where the part begins in Filter.out

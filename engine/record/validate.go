@@ -29,7 +29,7 @@ const (
 	plainOnly leniency = iota
 	withTransactions
 	withMarkers
-	withGaps // compaction may have removed some of the records, but not all
+	withGaps // compaction may have removed some or all of the records
 )
 
 // ValidateCompacted is like ValidateStored. It also accepts a batch from which compaction has removed
@@ -86,7 +86,7 @@ func (h *Header) acceptable(accept leniency) error {
 		return ErrTransactional
 	case h.Attributes&codecMask > highestKnownCodec:
 		return fmt.Errorf("%w: %d", ErrCodec, h.Attributes&codecMask)
-	case h.Count < 1 || h.removed() < 0 || h.removed() > 0 && accept < withGaps:
+	case h.Count < 0, h.LastOffsetDelta < 0, h.removed() < 0, h.removed() > 0 && accept < withGaps:
 		return fmt.Errorf("%w: %d records, last offset delta %d", ErrCount, h.Count, h.LastOffsetDelta)
 	case h.BaseOffset < 0 || h.BaseOffset > math.MaxInt64-int64(h.LastOffsetDelta)-1:
 		return fmt.Errorf("%w: base offset %d, %d records", ErrOffset, h.BaseOffset, h.Count)

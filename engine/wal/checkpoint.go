@@ -71,7 +71,7 @@ func (l *Log) capture(meta []byte) checkpoint {
 	for _, j := range swaps {
 		c.unfinished = appendUnfinished(c.unfinished, j)
 	}
-	if s := l.active(); s != nil {
+	if s := l.active(); s != nil && !s.Compacted { // a compacted segment never grows, and may have no index yet
 		c.lastEntry = s.index.last()
 	}
 	return c

@@ -76,6 +76,10 @@ type plan struct {
 	spanMs int64
 }
 
+// allTombstones is the value of plan.deleted with which even the last record of the plan is removed. It needs
+// announce.WholeCompaction.
+const allTombstones = math.MaxInt64
+
 // retentionSpans is into how many segments compaction divides the records of Settings.RetentionMs.
 const retentionSpans = 8
 
@@ -125,6 +129,9 @@ func (l *Log) accept(p plan) error {
 	if p.plain {
 		c.usePlain()
 		p.batchBytes, p.spanMs = set.MaxBatchBytes, min((set.RetentionMs+retentionSpans-1)/retentionSpans, math.MaxUint32)
+	}
+	if p.end == l.state.end {
+		l.flush() // the compaction reads the last segment from its file
 	}
 	c.plan = p
 	l.startPlanned()
@@ -180,6 +187,9 @@ type CompactionSettings struct {
 	// Plain is true if all nodes know announce.PlainRewrites. Compaction then removes records from
 	// compressed batches, too, if the others become longer without compression.
 	Plain bool
+	// Whole is true if all nodes know announce.WholeCompaction. The last segment is then compacted as soon
+	// as it has ended, and not only when a batch has begun another one.
+	Whole bool
 }
 
 // NextCompaction returns the command that continues the compaction of the log, or nil if there is
@@ -214,7 +224,7 @@ func (l *Log) NextCompaction(nowMs, latestMs int64, set CompactionSettings) []by
 		p.deleted = c.marked
 	}
 	var dirty, all int64
-	for _, s := range l.segments[:max(0, len(l.segments)-1)] {
+	for _, s := range l.compactable(set.Whole) {
 		if s.End > l.decidedTo() || set.MinLagMs > 0 && s.MaxTime > nowMs-set.MinLagMs {
 			break
 		}
@@ -232,13 +242,25 @@ func (l *Log) NextCompaction(nowMs, latestMs int64, set CompactionSettings) []by
 	if p.end == 0 || !enough && !expired && !late && c.round.done == 0 {
 		return nil
 	}
+	if p.plain && p.deleted >= p.end && (set.Whole || p.end == l.state.end) {
+		p.deleted = allTombstones
+	}
 	return appendPlanCommand(nil, p)
+}
+
+// compactable returns the segments that a plan may include. If the last one is compacted already, all nodes have
+// known announce.WholeCompaction, even if one of them is down now.
+func (l *Log) compactable(whole bool) []*segment {
+	if s := l.active(); s == nil || s.Compacted || (whole && l.Sealed()) {
+		return l.segments
+	}
+	return l.segments[:len(l.segments)-1]
 }
 
 const millionth = 1_000_000
 
 // Seal returns a command that ends the active segment, or nil if the segment is younger than
-// segmentMs. Compaction never changes the active segment, so a log that grows slowly would
+// segmentMs. Compaction never changes a segment that may grow, so a log that grows slowly would
 // otherwise not be compacted for a long time. Only the leader calls Seal.
 func (l *Log) Seal(nowMs, segmentMs int64) []byte {
 	s := l.active()

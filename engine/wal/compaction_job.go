@@ -366,8 +366,8 @@ func (c *compactor) copy(batch []byte, h *record.Header) error {
 }
 
 // reduce removes the records that are not needed any more from a batch. The rest may be several
-// batches. The last record of the plan always stays, so that the last new segment ends at the same
-// offset as the plan.
+// batches. The last new segment must end at the same offset as the plan. So the last record stays or,
+// with allTombstones, at least the header of its batch.
 func (c *compactor) reduce(batch []byte, h *record.Header) (kept []byte, removed int, err error) {
 	p := &c.job.plan
 	if c.aborted.hides(h) {
@@ -377,9 +377,17 @@ func (c *compactor) reduce(batch []byte, h *record.Header) (kept []byte, removed
 		return nil, int(h.Count), nil
 	}
 	if p.plain {
-		return c.filter.KeepPlain(batch, int(min(p.batchBytes, p.segmentBytes)), func(r record.Keyed) bool {
-			return c.needed(r) || r.Offset == p.end-1
+		kept, removed, err = c.filter.KeepPlain(batch, int(min(p.batchBytes, p.segmentBytes)), func(r record.Keyed) bool {
+			return c.needed(r) || (r.Offset == p.end-1 && p.deleted != allTombstones)
 		})
+		if err == nil && len(kept) == 0 && h.NextOffset() == p.end {
+			timeMs := h.MaxTimestamp
+			if s := c.newestFile(); s != nil {
+				timeMs = s.MaxTime // an empty batch must not delay the retention of other records
+			}
+			kept = record.Emptied(batch, timeMs)
+		}
+		return kept, removed, err
 	}
 	kept, removed, err = c.filter.Keep(batch, c.needed)
 	if h.NextOffset() == p.end && removed > 0 {

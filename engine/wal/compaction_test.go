@@ -32,6 +32,7 @@ type compacted struct {
 
 	// plainFrom is the number of entries from which on all nodes know announce.PlainRewrites.
 	plainFrom int
+	whole     bool // all nodes know announce.WholeCompaction
 }
 
 func newCompacted(t *testing.T, seed uint64) *compacted {
@@ -84,7 +85,7 @@ func (c *compacted) lead(p *process) {
 	command := p.log.Seal(c.nowMs, 500)
 	if command == nil {
 		command = p.log.NextCompaction(c.nowMs, c.nowMs, wal.CompactionSettings{
-			MinDirtyMillionths: 200_000, DeleteRetentionMs: 1000, Plain: len(c.h) >= c.plainFrom,
+			MinDirtyMillionths: 200_000, DeleteRetentionMs: 1000, Plain: len(c.h) >= c.plainFrom, Whole: c.whole,
 		})
 	}
 	if command != nil {
@@ -128,6 +129,7 @@ func TestCompaction(t *testing.T) {
 	for seed := range uint64(seeds) {
 		c := newCompacted(t, seed)
 		c.plainFrom = []int{0, 100, math.MaxInt}[seed%3]
+		c.whole = seed%4 < 2 && c.plainFrom < math.MaxInt
 		for range 500 {
 			i := c.rng.IntN(len(c.replicas))
 			p := c.replicas[i]

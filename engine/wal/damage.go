@@ -147,7 +147,7 @@ func (l *Log) Repair(t *env.Task, base int64, staged machine.Giver) error {
 		return fmt.Errorf("%w: the segment that begins at %d was removed", env.ErrNotExist, base)
 	}
 	var err error
-	if s.Bytes == b.Bytes && (!l.opened || s != l.active()) {
+	if s.Bytes == b.Bytes && (!l.opened || s != l.active() || s.Compacted) {
 		err = l.replaceFile(t, s, staged)
 	} else {
 		err = l.overwrite(t, s, b, staged)

@@ -249,7 +249,8 @@
 //	     1      1  kind 5: encoding version, 1 or 2. In version 2, a batch that loses records is always
 //	               written without compression. In version 1, it keeps them if it would become longer.
 //	     2      8  kind 5: the end offset of the last segment to compact
-//	    10      8  kind 5: tombstones below this offset are removed
+//	    10      8  kind 5: tombstones below this offset are removed; 2^63-1: all, even if one is
+//	               the last record
 //	    18      8  kind 5: the leader's time of day in ms since the Unix epoch
 //	    26      8  kind 5: two numbers s and n (4 each); only keys whose hash modulo n is s are
 //	               compacted
@@ -265,7 +266,8 @@
 //	     1     16  kind 9: the earliest and the latest time that it may be for the leader, in ms
 //	               since the Unix epoch (8 each); zeros if it does not know
 //
-// Kinds 4 to 9, and version 2 of kind 5, are proposed only when all nodes of the cluster know them.
+// Kinds 4 to 9, and version 2 of kind 5, are proposed only when all nodes of the cluster know them. So are
+// plans that include the last segment or remove the last record.
 //
 // # Limits and known gaps
 //
@@ -309,8 +311,8 @@
 //     compressed, so the log may grow. If they need more than Settings.MaxBatchBytes or
 //     Settings.SegmentBytes, they are divided into several batches. But a single record may need
 //     more than that.
-//   - The last record that a compaction reads always stays until the next one, even if it is a marker
-//     or was aborted.
+//   - The last record that a compaction reads stays until more are compacted, even if it is a marker
+//     or was aborted. But an expired tombstone leaves only a batch without records, as in Kafka.
 //   - A replica that has applied a swap serves no committed reads of these offsets until it has the new
 //     segments ([ErrCompacting]). This applies only to logs that have had a transaction.
 //   - A committed read needs the indexes of the later segments that abort its batches. If such an index

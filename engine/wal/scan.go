@@ -112,7 +112,7 @@ func verified(p []byte, next, left int64, terms []termStart, compacted bool) (re
 	return validate(p[:h.Bytes], compacted)
 }
 
-// validate checks a whole batch. If `compacted` is true, some records may be missing, but not all.
+// validate checks a whole batch. If `compacted` is true, records may be missing.
 func validate(batch []byte, compacted bool) (record.Header, error) {
 	if compacted {
 		return record.ValidateCompacted(batch)

@@ -107,7 +107,7 @@ func (l *Log) segmentAt(offset int64) *segment {
 	return l.segments[i]
 }
 
-// active returns the segment that grows, or nil if the log has no segments.
+// active returns the last segment, or nil if there is none. If it has ended (Sealed), it may be a compacted one.
 func (l *Log) active() *segment {
 	if len(l.segments) == 0 {
 		return nil

@@ -54,6 +54,9 @@ func (l *Log) standIn(j *compactionJob, from int64, swapped []extent) {
 	j.swapped = swapped
 	l.forget(j.replaces)
 	l.tail.forget(j.plan.end)
+	if end == len(l.segments) {
+		l.ages.begin() // the new last segment also has batches of other segments
+	}
 	for _, e := range swapped {
 		e.Interval, e.Generation = j.plan.interval, j.generation
 		s := l.newSegment(e)

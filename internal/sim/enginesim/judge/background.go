@@ -90,6 +90,11 @@ var (
 		When: "the leader's process has found its own disk full, or those of half of the voters", For: 10 * time.Minute,
 		EngineLimit: true,
 	})
+	versionUnknown = excuse.Declare(excuse.Excuse{
+		Name: "version-unknown", Oracles: []string{OracleBackground},
+		When:  "the last segment has ended, but a node may run a release that cannot compact it",
+		Until: "the leader has heard the version of every node",
+	})
 	compactionsRepeated = excuse.Declare(excuse.Excuse{
 		Name: "compactions-repeated", Oracles: []string{OracleBackground, oracleTombstones},
 		When:        "the leader has applied several compactions without having written their files, as a new replica does, and still lacks some",
@@ -185,6 +190,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		return
 	}
 	_, compacted := c.model(g).Compacted()
+	segments = c.closed(g, log, segments)
 	compacted += work.sealed.look(log.StartOffset(), segments)
 	c.judgeJob(g, compactionJob, excuse.Task{Due: c.dirty(g, segments), Progress: compacted, PlusNs: int64(rewrite)})
 	c.judgeJob(g, tombstoneJob, c.tombstoneTask(g, learnTheTime+2*rewrite))
@@ -217,8 +223,9 @@ func (s *sealed) look(start int64, segments []wal.SegmentInfo) uint64 {
 	if s.end > 0 && start >= s.end {
 		s.deleted++
 	}
-	if s.end = 0; len(segments) > 1 {
-		s.end = segments[len(segments)-2].End
+	s.end = 0
+	if len(segments) > 0 {
+		s.end = segments[len(segments)-1].End
 	}
 	return s.deleted
 }

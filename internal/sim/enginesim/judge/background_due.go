@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
@@ -35,13 +36,24 @@ func (c *Jobs) exceeds(g *view.Group, set wal.Settings, segments []wal.SegmentIn
 	return set.RetentionMs > 0 && !untimed && largest != math.MinInt64 && largest < beforeMs
 }
 
+// closed returns the segments that compaction has to cover. The last one is among them once it has ended, although
+// no record follows it.
+func (c *Jobs) closed(g *view.Group, log view.Log, segments []wal.SegmentInfo) []wal.SegmentInfo {
+	clean, _ := c.model(g).Compacted()
+	known := clean == log.EndOffset() || g.Leader.Host.Process.Node.EveryNodeKnows(announce.WholeCompaction)
+	if len(segments) == 0 || (log.Sealed() && !c.found.Excuses(OracleBackground, versionUnknown, !known)) {
+		return segments
+	}
+	return segments[:len(segments)-1]
+}
+
 // dirty reports whether the sealed segments of a log have enough records that were never compacted.
 func (c *Jobs) dirty(g *view.Group, segments []wal.SegmentInfo) bool {
 	clean, _ := c.model(g).Compacted()
 	behind, _ := c.Clocks.behindNs(g.Leader.Host)
 	youngMs := (world.EpochNs+c.Now()-behind-g.Leader.Host.Clock().WallLost()-c.Clocks.slackNs())/million - c.compactionLag()
 	all, dirty := int64(0), int64(0)
-	for _, s := range segments[:max(len(segments)-1, 0)] {
+	for _, s := range segments {
 		if largest, untimed := c.model(g).Largest(s.Base, s.End); s.End > c.model(g).Decided() || c.compactionLag() > 0 && (untimed || largest > youngMs) {
 			break
 		}
@@ -99,7 +111,7 @@ func (c *Jobs) tombstoneTask(g *view.Group, limit time.Duration) excuse.Task {
 // keptTombstone returns the index of the oldest compaction that has a tombstone before its end.
 func (c *Jobs) keptTombstone(g *view.Group) (index int, found bool) {
 	for i, end := range c.Logs.groups.of(g).compactionEnds {
-		if c.Schedule.Engine.DeleteRetentionNs > 0 && c.model(g).Tombstone(end.Offset-1) {
+		if c.Schedule.Engine.DeleteRetentionNs > 0 && c.model(g).KeptTombstone(end.Offset) {
 			return i, true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/isr"
@@ -23,6 +24,7 @@ type Node struct {
 
 type reader interface {
 	Ready() bool
+	EveryNodeKnows(announce.Feature) bool
 	Check() error
 	CatchingUp() string
 	Status(env.GroupID) engine.PartitionStatus

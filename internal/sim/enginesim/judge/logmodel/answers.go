@@ -3,6 +3,7 @@ package logmodel
 import (
 	"fmt"
 	"math"
+	"slices"
 )
 
 // Moment is the state of the log when a request arrived.
@@ -191,6 +192,9 @@ func (p *Partition) wrongBatch(asked *Moment, b *Batch, bytes []byte) string {
 	all, err := p.reader.Read(bytes)
 	if err != nil {
 		return err.Error()
+	}
+	if len(all[0].Records) == 0 && slices.ContainsFunc(p.between(b.Base, b.Next), func(r Record) bool { return p.certain(&r, asked) }) {
+		return "it is empty, but the log has records there"
 	}
 	largest := int64(math.MinInt64)
 	for i := range all[0].Records {

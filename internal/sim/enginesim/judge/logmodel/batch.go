@@ -134,7 +134,7 @@ func (r *Reader) records(raw *kmsg.RecordBatch) ([]Record, error) {
 			Key: string(one.Key), Keyed: one.Key != nil, Tombstone: one.Value == nil, Content: content(&one),
 		})
 	}
-	if len(b) > 0 || len(all) == 0 {
+	if len(b) > 0 || raw.NumRecords < 0 || raw.LastOffsetDelta < 0 {
 		return nil, fmt.Errorf("%w: %d bytes after %d records", errBatch, len(b), len(all))
 	}
 	return all, nil

@@ -27,6 +27,7 @@ type plan struct {
 	nowMs        int64
 	shares       uint32 // number of plans among which the keys are divided
 	plain        bool   // records are removed from every batch, even if the others then need more room
+	empties      bool   // the last record may be removed, too
 }
 
 // covered says when the log below an offset was first compacted.
@@ -70,6 +71,9 @@ func (p *Partition) plans(index uint64, body []byte) (wrong string) {
 	if next.end <= 0 || next.end > p.Decided() || next.shares == 0 {
 		return fmt.Sprintf("a plan to compact the log up to %d, whose transactions have ended up to %d, in %d parts", next.end, p.Decided(), next.shares)
 	}
+	if next.deleted == math.MaxInt64 {
+		next.deleted, next.empties = next.end, true
+	}
 	p.plan = next
 	return ""
 }
@@ -109,7 +113,7 @@ func (p *Partition) swap(index uint64, body []byte) (wrong string) {
 
 // remove marks the records that the compaction removes. These are all records with a newer one of the same
 // key, those without a key, tombstones that are old enough, aborted records and markers. The last record
-// always stays, and its whole batch if that is aborted. The result
+// stays unless the plan says otherwise, and its whole batch if that is aborted. The result
 // says whether tombstones stay, at or after the offset `from`, that a later compaction has to remove.
 func (p *Partition) remove(index uint64, from int64, c *plan) (tombstones bool) {
 	newest := map[string]int64{}
@@ -129,7 +133,7 @@ func (p *Partition) remove(index uint64, from int64, c *plan) (tombstones bool) 
 		case r.removed != 0:
 		case needed:
 			tombstones = tombstones || r.Tombstone && r.Offset >= from
-		case r.Offset < last:
+		case r.Offset < last, c.empties && !r.fate.hidden():
 			r.removed = index
 		}
 	}
@@ -148,6 +152,15 @@ func (p *Partition) Tombstone(below int64) bool {
 		}
 	}
 	return false
+}
+
+// KeptTombstone reports whether a compaction up to an offset has left a tombstone that has to go in time. Its last
+// record counts only at the end of the log, because elsewhere a leader may follow the rule of earlier releases.
+func (p *Partition) KeptTombstone(end int64) bool {
+	if end < p.end {
+		end--
+	}
+	return p.Tombstone(end)
 }
 
 // Leaves compares the batches that a compaction has written with the records that it must leave. The
