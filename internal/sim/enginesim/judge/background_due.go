@@ -86,7 +86,7 @@ func (c *Jobs) segmentTask(g *view.Group, log view.Log, segments []wal.SegmentIn
 		return excuse.Task{}
 	}
 	newest, work := segments[len(segments)-1], c.groups.of(g)
-	if log.Sealed() && (work.ended.Base != newest.Base || work.ended.End == 0) {
+	if log.Sealed() && work.ended.Name != newest.Name { // a compacted segment may begin where an earlier one did
 		work.ended = newest
 	}
 	ended := log.Sealed() && newest.End <= work.ended.End // the log may say so, and write to the segment all the same
