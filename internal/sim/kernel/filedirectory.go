@@ -71,7 +71,7 @@ func sysGetdents(p *Process, c *Call, d *description) {
 	case dir.names != nil:
 		dir.putEntries(c)
 	default:
-		p.files.naming.add(func(next func()) {
+		p.lookUp(filePath{from: p.cwd, text: "/" + dir.name}, unix.O_RDONLY, func(next func()) {
 			dir.entry = p.current(dir.entry)
 			name, named := dir.present()
 			listed := func(names []string, err error) {

@@ -34,7 +34,7 @@ func sysOpenat(p *Process, c *Call) {
 		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
 	}
-	p.files.naming.add(func(next func()) {
+	p.lookUp(path, flags, func(next func()) {
 		e, err := openable(p, path, flags)
 		switch {
 		case err != 0:
@@ -57,6 +57,19 @@ func sysOpenat(p *Process, c *Call) {
 		}
 		next()
 	})
+}
+
+// lookUp runs a job that opens or lists a path, after the earlier calls that use names. But as in Linux, reading
+// /proc and /sys does not wait for a stalled disk.
+func (p *Process) lookUp(path filePath, flags int, job func(next func())) {
+	ofKernel := strings.HasPrefix(path.text, "/proc/") || strings.HasPrefix(path.text, "/sys/")
+	if ofKernel && flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) == 0 {
+		if e, _ := p.resolve(path, true); !e.onDisk {
+			job(func() {})
+			return
+		}
+	}
+	p.files.naming.add(job)
 }
 
 // openable resolves the path of an open, and checks that the flags fit what is there.
