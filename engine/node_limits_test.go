@@ -77,7 +77,10 @@ func TestHugeTimeouts(t *testing.T) {
 
 func TestProposalsOfATurnAreBoundedInBytes(t *testing.T) {
 	const size, limit = 60_000, 1 << 20
-	w := newWorld(t, 3, func(c *engine.Config) { c.MaxUncommitted = limit })
+	w := newWorld(t, 3, func(c *engine.Config) {
+		c.MaxUncommitted = limit
+		c.ProduceWindowBytes = 0 // the window would let the batches wait for the journal
+	})
 	w.formatAndStart()
 	l := w.leader()
 	b := batch(strings.Repeat("x", size))

@@ -37,6 +37,9 @@ const (
 	// turnBytes ends a partition's turn.
 	turnBytes  = 256 << 10
 	stuckAfter = time.Second
+	// replicationReserve is the end of a batch's timeout, at most half of it, in which the batch is refused if it
+	// still waits. Otherwise an overloaded node would replicate each batch just too late for its answer.
+	replicationReserve = time.Second
 	// narrowest is the factor by which the window shrinks at most.
 	narrowest = 128
 )
@@ -59,20 +62,25 @@ func (n *Node) admitBatch(p *partition, code Code, r ProduceRequest, done func(P
 	if first {
 		w.join(p, &r)
 	}
+	next := first && !p.backlogged()
 	switch {
-	case first && (n.admitsAtOnce(a.flow.route, batchCost(&r)) || !p.leads()):
+	case next && (n.admitsAtOnce(a.flow.route, batchCost(&r)) || !p.leads()):
 		p.produceInWindow(r, false, done)
-	case first && n.mayPass(a.flow, batchCost(&r)):
+	case next && n.mayPass(a.flow, batchCost(&r)):
 		p.produceInWindow(r, true, done)
 	case len(a.waiting) >= n.cfg.MaxWaiters:
 		done(p.produced(ThrottlingQuotaExceeded, -1))
 	default:
 		timeout := min(orDefault(r.Timeout, n.cfg.ProduceTimeout), maxWait)
-		a.waiting = append(a.waiting, parked{request: r, deadline: n.env.Clock.Monotonic() + timeout, done: done})
+		r.Timeout = min(timeout/2, replicationReserve) // takeTurn adds what is left of the wait
+		a.waiting = append(a.waiting, parked{request: r, deadline: n.env.Clock.Monotonic() + timeout - r.Timeout, done: done})
 		p.queueForTurn()
 		n.needTicks(p)
 	}
 }
+
+// backlogged reports whether the partition gets no turn, because its earlier entries wait for disks.
+func (p *partition) backlogged() bool { return p.leads() && p.replica.Backlogged() }
 
 func batchCost(r *ProduceRequest) int64 { return int64(len(r.Batch)) + batchCostBytes }
 
@@ -131,7 +139,7 @@ func (w *produceWindow) update(a *admission, change int64, stuck bool) {
 func (p *partition) queueForTurn() {
 	n, a, w := p.node, &p.admission, &p.node.window
 	switch {
-	case a.queued, a.stuck:
+	case a.queued, a.stuck, len(a.waiting) > 0 && p.backlogged():
 	case len(a.waiting) > 0:
 		w.join(p, &a.waiting[0].request)
 		f, r := a.flow, a.flow.route
@@ -195,7 +203,7 @@ func (n *Node) admitWaiting() {
 func (p *partition) takeTurn() {
 	n, a := p.node, &p.admission
 	now, full := n.env.Clock.Monotonic(), n.window.used >= n.windowLimit()
-	for bytes := int64(0); len(a.waiting) > 0 && !a.stuck && bytes < turnBytes && n.Ready(); {
+	for bytes := int64(0); len(a.waiting) > 0 && !a.stuck && bytes < turnBytes && n.Ready() && !p.backlogged(); {
 		first := a.waiting[0]
 		cost := batchCost(&first.request)
 		if full && bytes > 0 && !n.routeHasRoom(a.flow.route, cost) {
@@ -203,7 +211,7 @@ func (p *partition) takeTurn() {
 		}
 		a.waiting[0], a.waiting = parked{}, a.waiting[1:]
 		bytes += cost
-		first.request.Timeout = max(first.deadline-now, time.Millisecond)
+		first.request.Timeout = max(first.request.Timeout+first.deadline-now, time.Millisecond)
 		p.produceInWindow(first.request, false, first.done)
 	}
 }
@@ -230,12 +238,16 @@ func (p *partition) tickAdmission(now time.Duration) {
 		return now >= w.deadline
 	})
 	p.refuse(late, ThrottlingQuotaExceeded)
+	p.queueForTurn() // a backlog may have ended without an answer
 }
 
 // failWaitingBatches refuses all batches that wait for their turn.
 func (p *partition) failWaitingBatches(code Code) {
 	waiting := p.admission.waiting
 	p.admission.waiting = nil
+	if len(waiting) > 0 {
+		p.queueForTurn()
+	}
 	p.refuse(waiting, code)
 }
 

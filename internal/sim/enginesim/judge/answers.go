@@ -36,7 +36,7 @@ func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engin
 	asked := c.arrives(p, checker.Produce, r.Topic, r.Partition, r.Timeout)
 	asked.transactional = r.TransactionalID != ""
 	producing := c.producing.of(p)
-	asked.behindOthers = *producing > 0
+	asked.behindOthers = *producing > 0 || replicatesLate(p, asked.group)
 	*producing++
 	return func(a *engine.ProduceResponse) {
 		*producing--
@@ -160,7 +160,7 @@ type clientRequest struct {
 	askedNs       int64       // what the clock of the node showed when the request arrived
 	timeoutNs     int64       // the timeout in the request, or 0
 	transactional bool
-	behindOthers  bool // a produce that arrived while the node had not answered an earlier one
+	behindOthers  bool // a produce that arrived while the node was not done with an earlier one
 	follower      bool // the client has named a rack, and a node that does not lead has answered
 }
 

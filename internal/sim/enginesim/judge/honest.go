@@ -183,8 +183,19 @@ func backlogged(p *view.Process) bool {
 
 // missedTurn reports whether the time of a batch has run out while it may have waited for room in the produce window.
 // The window need not be full: it shrinks with the room in the journal, and a stuck partition gets no turn.
+// The last second of the timeout, but at most half of it, is reserved for replication.
 func missedTurn(p *view.Process, a *clientAnswer) bool {
-	return took(p, a) >= a.timeoutNs && (a.behindOthers || usesHalf(p, "ProduceWindowBytes"))
+	mayWaitNs := a.timeoutNs - min(a.timeoutNs/2, int64(time.Second))
+	return took(p, a) >= mayWaitNs && (a.behindOthers || usesHalf(p, "ProduceWindowBytes"))
+}
+
+// replicatesLate reports whether a leader still replicates entries whose requests have timed out.
+func replicatesLate(p *view.Process, g *view.Group) bool {
+	if g == nil {
+		return false
+	}
+	r := p.Node.Replica(g.ID)
+	return r != nil && r.InDoubt()
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the

@@ -42,6 +42,7 @@ type Raft interface {
 	Self() env.ReplicaID
 	Term() uint64
 	Leased() bool
+	InDoubt() bool
 	Promised() time.Duration
 	Stopped() bool
 	Fenced() error
