@@ -151,6 +151,10 @@
 //     costs them 4 s. If clients have the default timeout of 1 s or less, there are also separate
 //     metrics for two kinds of failovers: after the leader's process has ended, and after the
 //     leader has become unreachable.
+//   - Left out: an election or a failover of 5 s or more is not judged if less than 5 s of it passed
+//     without an injected delay, which is a slowed disk of a running member or a degraded link between
+//     two of them. Reports print the number of these, and the maximum with them. Load, and the
+//     queues of the engine, never leave a sample out.
 //   - Missing leaders: if the election clock runs for longer than an election can take on the
 //     group's links and disks, that is a violation of "leadership", even in the first phase and
 //     without requests. On fast links and disks the limit is 5 s. If idle groups become quiescent,

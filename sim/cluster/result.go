@@ -49,8 +49,9 @@ func (c *Cluster) result() *Result {
 	r, o := c.world.Result(report), c.judge.Outages
 	r.Unrecoverable, r.Elections, r.Probes, r.ISR, r.HistoryChecked = c.proof, int(c.count.elections), c.probed(ops), report.ISR, checked
 	r.ElectionNs, r.FailoverNs, r.DisconnectedNs, r.SilencedNs = o.ElectionNs, o.FailoverNs, o.DisconnectedNs, o.SilencedNs
+	r.LeftOutNs = o.LeftOutNs
 	r.Metrics = Metrics{
-		ElectionMs: QuantilesOf(o.ElectionNs), FailoverMs: QuantilesOf(o.FailoverNs),
+		ElectionMs: QuantilesOf(o.ElectionNs), FailoverMs: QuantilesOf(o.FailoverNs), LeftOutMs: QuantilesOf(o.LeftOutNs),
 		ISRAccuracyPct: (*Thousandths)(report.ISR.AccuracyMilliPercent()),
 	}
 	if v, ok := report.Verdict(checker.LostWrite); ok {

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
@@ -29,6 +30,9 @@ func (n *OpCounts) Add(o checker.Outcome) {
 	}
 }
 
+// RequiredRecovery is the time that every election and failover must stay below.
+const RequiredRecovery = 5 * time.Second
+
 // Metrics has the metrics of one run. Package sim/cluster defines them under "Metrics". A metric
 // without samples is nil.
 type Metrics struct {
@@ -36,6 +40,8 @@ type Metrics struct {
 	FailoverMs     *Quantiles   `json:"failoverMs"`
 	DataLoss       int          `json:"dataLoss"`       // acknowledged records missing in the final log
 	ISRAccuracyPct *Thousandths `json:"isrAccuracyPct"` // share of the reported in-sync states that are true, in percent
+	// LeftOutMs has the elections and failovers that injected delays made too long. No other metric has them.
+	LeftOutMs *Quantiles `json:"leftOutMs,omitempty"`
 	// ExcusedLoss counts the acknowledged records that were lost with an excuse, such as with their only copy.
 	ExcusedLoss int `json:"excusedLoss,omitempty"`
 }
@@ -108,6 +114,7 @@ type Result struct {
 	// has their quantiles for this run. A report combines the durations of many runs.
 	ElectionNs []int64 `json:"-"`
 	FailoverNs []int64 `json:"-"`
+	LeftOutNs  []int64 `json:"-"` // see Metrics.LeftOutMs
 	// DisconnectedNs has the durations of the failovers that began when the leader's process ended,
 	// which closes its connections. SilencedNs has the durations of the failovers that began when
 	// the leader became unreachable. Both are empty if clients wait longer for an answer than they

@@ -20,6 +20,8 @@ type Outages struct {
 	// These are the durations of failovers: DisconnectedNs has those that began when the leader's
 	// process ended, and SilencedNs has those that began when the leader became unreachable.
 	DisconnectedNs, SilencedNs []int64
+	// LeftOutNs has the elections and failovers that are in no other list, because injected delays made them too long.
+	LeftOutNs []int64
 
 	groups []*outage // the index is the group id - 1
 }
@@ -45,34 +47,6 @@ type outage struct {
 	timer    timer
 	election stopwatch
 	failover stopwatch // time from the loss of a leader until clients are served again
-}
-
-// stopwatch measures how long a group needs for an election or a failover. While faults make the
-// election or the failover impossible, the stopwatch does not run. It starts from 0 when the election
-// or the failover becomes possible.
-type stopwatch struct {
-	on    bool
-	since sim.Time // when the measured event became possible; -1 if it is not possible now
-}
-
-// look starts the stopwatch if the measured event, such as an election, has become possible. It
-// resets the stopwatch if the event is not possible at present.
-func (w *stopwatch) look(now sim.Time, possible func() bool) {
-	switch {
-	case !w.on:
-	case !possible():
-		w.since = -1
-	case w.since < 0:
-		w.since = now
-	}
-}
-
-// sample stops the stopwatch and returns the measured time. It reports false if the stopwatch was
-// not running.
-func (w *stopwatch) sample(now sim.Time) (ns int64, ok bool) {
-	ns, ok = now-w.since, w.on && w.since >= 0
-	w.on = false
-	return ns, ok
 }
 
 // loss is the way in which a group lost its leader. It determines how soon followers and clients
@@ -111,10 +85,21 @@ func (c *Outages) ReassessGroup(g *view.Group) {
 		o.leading, o.loss = false, c.lossOf(g)
 		o.election, o.failover = stopwatch{on: true, since: -1}, stopwatch{on: true, since: -1}
 	}
+	delayed := func() bool { return c.delayed(g) }
 	if !working {
-		o.election.look(c.Now(), func() bool { return c.electable(g) })
+		o.election.look(c.Now(), func() bool { return c.electable(g) }, delayed)
 	}
-	o.failover.look(c.Now(), func() bool { return c.servable(g, working) })
+	o.failover.look(c.Now(), func() bool { return c.servable(g, working) }, delayed)
+}
+
+// delayed reports whether a fault slows the disk of a running member down, or degrades a link between two of them.
+func (c *Outages) delayed(g *view.Group) bool {
+	return slices.ContainsFunc(g.Members, func(a *view.Replica) bool {
+		degraded := func(b *view.Replica) bool {
+			return a != b && b.Host.Awake() && c.Link(a.Host.Addr(), b.Host.Addr()).Degraded()
+		}
+		return a.Host.Awake() && (a.Host.SlowNs() > 0 || slices.ContainsFunc(g.Members, degraded))
+	})
 }
 
 // lossOf returns how the group has lost its last leader.
@@ -135,7 +120,11 @@ func (c *Outages) lossOf(g *view.Group) loss {
 func (c *Outages) electionOver(g *view.Group) {
 	o := c.of(g)
 	if ns, ok := o.election.sample(c.Now()); ok && g.Term > o.term {
-		c.ElectionNs = append(c.ElectionNs, ns)
+		if o.election.leavesOut(ns) {
+			c.LeftOutNs = append(c.LeftOutNs, ns)
+		} else {
+			c.ElectionNs = append(c.ElectionNs, ns)
+		}
 	}
 	if g.Term == o.term {
 		o.failover.on = false
@@ -153,6 +142,10 @@ func (c *Outages) Acknowledged(g *view.Group, node env.NodeID, ops func() []chec
 	now := c.Now()
 	if ns, ok := o.failover.sample(now); ok {
 		ns = waitedNs(ops(), &g.Part, now-ns, now)
+		if o.failover.leavesOut(ns) {
+			c.LeftOutNs = append(c.LeftOutNs, ns)
+			return
+		}
 		c.FailoverNs = append(c.FailoverNs, ns)
 		c.classify(o.loss, ns)
 	}

@@ -65,6 +65,7 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	if !r.Programs {
 		t.Row("elections", fmt.Sprintf("%d; %s", r.Elections, explore.DistributionText(r.Metrics.ElectionMs)))
 		t.Row("failover", explore.DistributionText(r.Metrics.FailoverMs))
+		t.Row("left out", r.LeftOutText())
 		t.Row("data loss", explore.LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
 		if limits := r.EngineLimits(); limits != "" {
 			t.Row(explore.LimitsTitle, limits)

@@ -124,6 +124,7 @@ func (p *Markdown) figures(r *Report) {
 	if !r.Programs {
 		p.Row("elections", fmt.Sprintf("%d; %s", r.Elections, DistributionText(r.Metrics.ElectionMs)))
 		p.Row("failover", DistributionText(r.Metrics.FailoverMs))
+		p.Row("left out", r.LeftOutText())
 		p.Row("data loss", LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
 		if limits := r.EngineLimits(); limits != "" {
 			p.Row(LimitsTitle, limits)

@@ -201,6 +201,7 @@ func (m *SweepMetrics) merge(o *SweepMetrics) {
 	m.FailoverMs = m.FailoverMs.merge(o.FailoverMs)
 	m.DisconnectedMs = m.DisconnectedMs.merge(o.DisconnectedMs)
 	m.SilencedMs = m.SilencedMs.merge(o.SilencedMs)
+	m.LeftOutMs = m.LeftOutMs.merge(o.LeftOutMs)
 	m.DataLoss += o.DataLoss
 	m.ExcusedLoss += o.ExcusedLoss
 }

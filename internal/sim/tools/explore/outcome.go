@@ -121,6 +121,7 @@ type samples struct {
 	FailoverNs     []int64 `json:"failoverNs,omitempty"`
 	DisconnectedNs []int64 `json:"disconnectedNs,omitempty"`
 	SilencedNs     []int64 `json:"silencedNs,omitempty"`
+	LeftOutNs      []int64 `json:"leftOutNs,omitempty"`
 }
 
 // Violation is a violation that an oracle reported.
@@ -160,6 +161,8 @@ type Metrics struct {
 	FailoverMs     *Quantiles `json:"failoverMs"`
 	DataLoss       int        `json:"dataLoss"` // number of acknowledged records that are lost
 	ISRAccuracyPct *float64   `json:"isrAccuracyPct"`
+	// LeftOutMs has the elections and failovers that injected delays made too long. No other metric has them.
+	LeftOutMs *Quantiles `json:"leftOutMs,omitempty"`
 	// ExcusedLoss counts the acknowledged records that were lost with an excuse, such as with their only copy.
 	ExcusedLoss int `json:"excusedLoss,omitempty"`
 }
@@ -189,10 +192,12 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
 		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Unrecorded: r.Unrecorded,
 		Metrics: Metrics{
-			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs),
+			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs), LeftOutMs: quantilesOf(r.Metrics.LeftOutMs),
 			DataLoss: r.Metrics.DataLoss, ExcusedLoss: r.Metrics.ExcusedLoss,
 		},
-		samples: samples{r.ElectionNs, r.FailoverNs, r.DisconnectedNs, r.SilencedNs},
+		samples: samples{
+			ElectionNs: r.ElectionNs, FailoverNs: r.FailoverNs, DisconnectedNs: r.DisconnectedNs, SilencedNs: r.SilencedNs, LeftOutNs: r.LeftOutNs,
+		},
 	}
 	if pct := r.Metrics.ISRAccuracyPct; pct != nil {
 		o.Metrics.ISRAccuracyPct = new(float64(*pct) / 1000)

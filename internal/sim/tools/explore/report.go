@@ -115,6 +115,8 @@ type SweepMetrics struct {
 	DisconnectedMs *Distribution `json:"disconnectedMs,omitempty"`
 	SilencedMs     *Distribution `json:"silencedMs,omitempty"`
 	DataLoss       int           `json:"dataLoss"`
+	// LeftOutMs has the elections and failovers that injected delays made too long. No other metric has them.
+	LeftOutMs *Distribution `json:"leftOutMs,omitempty"`
 	// ExcusedLoss counts the acknowledged records that were lost with an excuse, such as with their only copy.
 	ExcusedLoss int `json:"excusedLoss,omitempty"`
 }
@@ -211,6 +213,7 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 	m.FailoverMs = m.FailoverMs.add(job, times.FailoverNs)
 	m.DisconnectedMs = m.DisconnectedMs.add(job, times.DisconnectedNs)
 	m.SilencedMs = m.SilencedMs.add(job, times.SilencedNs)
+	m.LeftOutMs = m.LeftOutMs.add(job, times.LeftOutNs)
 	m.DataLoss += o.Metrics.DataLoss
 	m.ExcusedLoss += o.Metrics.ExcusedLoss
 }
@@ -341,7 +344,7 @@ func (r *Report) check() error {
 }
 
 func (m *SweepMetrics) check() error {
-	return errors.Join(m.ElectionMs.check(), m.FailoverMs.check(), m.DisconnectedMs.check(), m.SilencedMs.check())
+	return errors.Join(m.ElectionMs.check(), m.FailoverMs.check(), m.DisconnectedMs.check(), m.SilencedMs.check(), m.LeftOutMs.check())
 }
 
 // covers reports whether a job belongs to the sweep.

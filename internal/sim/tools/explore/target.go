@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -37,8 +38,17 @@ const (
 	overheadPage   = "see docs/reference/performance.md#the-six-requirements"
 )
 
-// planLimitMs is the longest time that any election or failover may take.
-const planLimitMs = 5000
+// LeftOutText says how many elections and failovers are not judged, and what the longest time is with them.
+func (r *Report) LeftOutText() string {
+	m := &r.Metrics
+	if m.LeftOutMs == nil {
+		return "no election or failover"
+	}
+	var all *Distribution
+	all = all.merge(m.ElectionMs).merge(m.FailoverMs).merge(m.LeftOutMs)
+	return fmt.Sprintf("%d of the elections and failovers, for injected delays; unfiltered maximum %v (%s, seed %d)",
+		m.LeftOutMs.Samples, time.Duration(all.Max)*time.Millisecond, all.Longest.Scenario, all.Longest.Seed)
+}
 
 // judgeTargets compares the report's metrics with their targets.
 func (r *Report) judgeTargets() []Target {
@@ -115,7 +125,7 @@ func times(metric, target string, d *Distribution, met func(*Quantiles) bool) Ta
 	}
 	t.Times = new(d.Quantiles)
 	t.Samples = d.Samples
-	t.PlanMet = new(d.Max < planLimitMs)
+	t.PlanMet = new(d.Max < float64(runs.RequiredRecovery.Milliseconds()))
 	t.Met = new(*t.PlanMet && met(t.Times))
 	if !*t.PlanMet {
 		t.MissedBy = d.Longest

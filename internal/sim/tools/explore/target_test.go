@@ -75,3 +75,14 @@ func TestAMissedRequirementNamesItsSeed(t *testing.T) {
 		}
 	}
 }
+
+func TestSamplesThatAreLeftOutAreShown(t *testing.T) {
+	const second = int64(time.Second)
+	r := newReport("b", 1, 10, Shard{}, []string{"x"})
+	r.add(Job{"x", 3}, &Outcome{Passed: true, samples: samples{ElectionNs: []int64{second}, LeftOutNs: []int64{6 * second, 8 * second}}}, Failure{})
+	var merged Report
+	merged.Metrics.merge(&r.Metrics)
+	if got := merged.LeftOutText(); got != "2 of the elections and failovers, for injected delays; unfiltered maximum 8s (x, seed 3)" {
+		t.Error(got)
+	}
+}

@@ -83,6 +83,9 @@ func (p *page) happened(o *Outcome) {
 		row("operations", OpsText(o.Ops))
 		row("elections", fmt.Sprintf("%d; %s", o.Elections, QuantilesText(o.Metrics.ElectionMs)))
 		row("failovers", QuantilesText(o.Metrics.FailoverMs))
+		if o.Metrics.LeftOutMs != nil {
+			row("left out", "for injected delays, "+QuantilesText(o.Metrics.LeftOutMs))
+		}
 		row("data loss", LossText(o.Metrics.DataLoss, o.Metrics.ExcusedLoss))
 		if limits := limitsIn(sharesOf(Job{}, o)); limits != "" {
 			row(LimitsTitle, limits)
