@@ -63,9 +63,8 @@ func (x *transfer) readFrom(node env.NodeID) func(*env.Task, int64, int) ([]byte
 		}
 		piece := x.file
 		piece.Bytes = off + int64(n)
-		d := x.s.download(x.group, Ref{}, piece, []env.NodeID{node}, off)
-		x.fetching = d
-		defer func() { x.fetching = nil; d.close() }()
+		d := x.download(Ref{}, piece, []env.NodeID{node}, off)
+		defer d.close()
 		b := make([]byte, 0, n)
 		for len(b) < n {
 			data, err := d.take(t, x.check)

@@ -12,7 +12,7 @@ type Config struct {
 	// ChunkBytes is the size of the pieces in which a file is fetched. Default 256 KiB; simulations
 	// use 512 bytes to 4 KiB.
 	ChunkBytes int
-	// Window limits how many pieces of one file are requested and not written yet. Default 4.
+	// Window limits how many pieces of one transfer are requested and not written yet. Default 4.
 	Window int
 	// ChunkTimeout is how long a node waits for a piece before it requests the piece again. After
 	// two timeouts in a row, it requests the piece from another node. Default 2 s.
@@ -33,9 +33,9 @@ type Config struct {
 	// "busy". Default half of ServeQueue.
 	PeerQueue int
 
-	// StageSyncBytes is how many bytes of a file are written between two syncs. After a crash, at
-	// most this many bytes of each file are fetched again. Default 4 MiB; simulations use 1 to 64
-	// KiB.
+	// StageSyncBytes is how many bytes of a file are written between two syncs. A value below
+	// Window*ChunkBytes counts as that product. After a crash, at most this many bytes of each file
+	// are fetched again. Default 4 MiB; simulations use 1 to 64 KiB.
 	StageSyncBytes int64
 	// StageBytes limits how many bytes of a snapshot are fetched. Files that the state machine
 	// already has do not count. If the snapshot is larger, Stage fails with ErrTooLarge. Default 0:
@@ -65,6 +65,17 @@ func (c Config) WithDefaults() Config {
 	c.StagesAtOnce = cmp.Or(c.StagesAtOnce, 2)
 	c.RepairsAtOnce = cmp.Or(c.RepairsAtOnce, 4)
 	return c
+}
+
+// syncBytes returns how many bytes are written between two syncs. The pieces of a window arrive
+// together, so syncs between them would cost more time than fetching them again.
+func (c Config) syncBytes() int64 {
+	return max(c.StageSyncBytes, int64(c.Window)*int64(c.ChunkBytes))
+}
+
+// piecesAtOnce returns how much of the window a file can use.
+func (c Config) piecesAtOnce(fileBytes int64) int {
+	return int(min((fileBytes-1)/int64(c.ChunkBytes)+1, int64(c.Window)))
 }
 
 // MaxChunkBytes is the largest number of bytes that one request may ask for. An answer of this size

@@ -111,11 +111,11 @@ func TestResumeCostsLittle(t *testing.T) {
 	}
 }
 
-// TestManySmallFiles transfers many small files, and checks that only a few of them are fetched
+// TestManySmallFiles transfers many small files, and checks that at most one batch is fetched
 // again after a crash. None of them is long enough for its progress to be recorded.
 func TestManySmallFiles(t *testing.T) {
 	w := newWorld(t, 28, 2, small)
-	sizes := make([]int, 40)
+	sizes := make([]int, 200)
 	for i := range sizes {
 		sizes[i] = 250
 	}
@@ -123,11 +123,12 @@ func TestManySmallFiles(t *testing.T) {
 	w.replicate(files)
 	ref := w.offer(10)
 	w.stage(ref, nil)
-	w.until(func() bool { return w.host(1).p.ship.Progress(group) > 9000 })
+	w.until(func() bool { return w.host(1).p.ship.Progress(group) > 45_000 })
 	w.host(1).crash(true, diskmodel.LoseAll)
 	w.host(1).boot()
-	if o := w.mustStage(ref, files); o.staged.Resumed < 7500 {
-		t.Errorf("%d bytes kept of 9,000", o.staged.Resumed)
+	const batchBytes = 8 * 4 * 300 // eight windows
+	if o := w.mustStage(ref, files); o.staged.Resumed < 45_000-batchBytes {
+		t.Errorf("%d bytes kept of 45,000", o.staged.Resumed)
 	}
 }
 

@@ -9,6 +9,7 @@
 //	serve.go              sends files
 //	download.go           receives one file
 //	transfer.go           receives a whole snapshot, or the file of a repair
+//	fetch_files.go        receives several files at once
 //	assemble.go           puts a file together from damaged copies
 //	part.go, progress.go  incomplete files, which survive a crash
 //	registry.go           which files were verified
@@ -77,12 +78,15 @@
 //
 // First the manifest is written to stage.manifest.tmp, synced and renamed, and the directory is
 // synced. Then the files are fetched in the order of the manifest. The pieces of a file are
-// appended to its part (stage.part.FILE). After every StageSyncBytes bytes the part is synced, and
-// the directory, too, if the part is new. Then one of the two slots of stage.progress (see
-// Progress) is written and synced. It records how much of the part is durable. When the part is
-// complete and its checksum is right, the part is synced and renamed to stage.file.FILE. The
-// directory is synced after every StageSyncBytes bytes of complete files, and after the last file.
-// The snapshot is then staged.
+// appended to its part (stage.part.FILE). When the part is complete and its checksum is right, it
+// is synced and renamed to stage.file.FILE.
+//
+// The sync interval is StageSyncBytes, but at least Window*ChunkBytes. A file that is longer than
+// that is fetched alone. After every interval its part is synced, and the directory, too, if the
+// part is new. Then one of the two slots of stage.progress (see Progress) is written and synced. It
+// records how much of the part is durable. Shorter files are fetched eight at a time, in batches of
+// up to eight intervals. After a batch or a long file, the directory is synced if at least one
+// interval of complete files is new, or if no file is left. The snapshot is then staged.
 //
 // After a crash, or when another snapshot is staged, these existing files are reused:
 //
@@ -158,7 +162,9 @@
 // # Limits
 //
 // [Config] lists all limits, with their units and defaults, and says what happens when they are
-// reached. For each transfer, the fetching node holds at most Window+1 pieces in memory. To serve
+// reached. For each transfer, the fetching node has at most nine files open. They share Window
+// requests, and hold at most 2*Window fetched pieces in memory. A file whose beginning is read from
+// this node's disk needs a buffer of one piece or 256 KiB. To serve
 // other nodes, a node holds at most four pieces in memory, and the manifests that it offers. A
 // directory has room for one snapshot: a call of Stage for another snapshot ends the running
 // transfer with ErrSuperseded, and reuses the files that this transfer has staged.
@@ -169,9 +175,9 @@
 //     manifest describes. The files and their names are durable.
 //   - Stage and Fetch call the function `done` once, on the event loop, and only after they have
 //     returned. They do not call it if the node stops or Close is called first.
-//   - After a crash, at most these bytes are fetched again: StageSyncBytes of the current file, the
-//     files that were completed since the last SyncDir (together at most StageSyncBytes bytes, plus
-//     one file), and the pieces that were on their way.
+//   - After a crash, at most these bytes are fetched again: one sync interval of a long file or
+//     one batch, the files that were completed since the last SyncDir (together at most one
+//     interval, plus one long file), and the pieces that were on their way.
 //   - In any period a node sends at most SendBytes per second, and requests at most ReceiveBytes
 //     per second, plus one piece in each direction.
 //

@@ -36,20 +36,19 @@ const mostDoublings = 3
 // A download requests the pieces of one file and returns them in order. It verifies each piece by
 // its own checksum. The caller verifies the whole file.
 type download struct {
+	pace
 	s     *Ship
+	x     *transfer
 	group env.GroupID
 	ref   Ref              // identifies the manifest to fetch; zero for any other file
 	file  machine.FileInfo // the file to fetch; its name is empty for the manifest
 
-	sources     []env.NodeID  // nodes that may still deliver this file
-	current     int           // index in sources of the node that is asked now
-	failures    int           // failures of the current source since the last piece arrived
-	misses      int           // failed attempts with any source since the last piece arrived
-	busy        int           // "busy" answers since the last piece; many of them count as a failure
-	answers     error         // why nodes were removed from `sources`; nil if none was
-	doublings   uint          // how many times the timeout is doubled, because the link is slow
-	fastAnswers int           // answers in a row that took at most a quarter of the timeout
-	typical     time.Duration // time within which recent answers arrived; 0 before the first answer
+	sources  []env.NodeID // nodes that may still deliver this file
+	current  int          // index in sources of the node that is asked now
+	failures int          // failures of the current source since the last piece arrived
+	misses   int          // failed attempts with any source since the last piece arrived
+	busy     int          // "busy" answers since the last piece; many of them count as a failure
+	answers  error        // why nodes were removed from `sources`; nil if none was
 
 	next   int64    // offset of the first byte for which there is no piece yet
 	pieces []*piece // the next pieces that the method `take` returns, in order; at most Window
@@ -63,6 +62,13 @@ type download struct {
 	// file's checksum is then wrong, it is unknown which copy is damaged.
 	mixed    bool
 	restarts int // how often the download has started from the beginning again
+}
+
+// pace determines how long a download waits for an answer.
+type pace struct {
+	doublings   uint          // how many times the timeout is doubled, because the link is slow
+	fastAnswers int           // answers in a row that took at most a quarter of the timeout
+	typical     time.Duration // time within which recent answers arrived; 0 before the first answer
 }
 
 // piece is a part of the file that is being fetched.
@@ -101,17 +107,19 @@ func (d *download) question(id uint64) (*piece, question) {
 	return nil, question{}
 }
 
-func (s *Ship) download(g env.GroupID, ref Ref, f machine.FileInfo, sources []env.NodeID, from int64) *download {
-	d := &download{s: s, group: g, ref: ref, file: f, sources: sources, next: from, mixed: from > 0}
+func (x *transfer) download(ref Ref, f machine.FileInfo, sources []env.NodeID, from int64) *download {
+	d := &download{s: x.s, x: x, group: x.group, ref: ref, file: f, sources: sources, next: from, mixed: from > 0}
 	if len(sources) == 0 {
 		d.err = fmt.Errorf("%w: no other node has it", ErrSources)
 	}
-	s.downloads = append(s.downloads, d)
+	x.s.downloads = append(x.s.downloads, d)
+	x.fetching = append(x.fetching, d)
 	return d
 }
 
 func (d *download) close() {
 	d.stopTimer()
+	d.x.fetching = slices.DeleteFunc(d.x.fetching, func(o *download) bool { return o == d })
 	d.s.downloads = slices.DeleteFunc(d.s.downloads, func(o *download) bool { return o == d })
 }
 
@@ -427,10 +435,7 @@ func (d *download) accept(p *piece, q question, from env.NodeID, o *wire.Control
 	p.data = o.Data
 	d.typical = max(took, d.typical-d.typical/8, 1)
 	d.countOvertaken(p, q)
-	// The source has room for another request now, so a piece that it has refused need not wait any longer.
-	if i := slices.IndexFunc(d.pieces, func(o *piece) bool { return o.refused && !o.asked && o.data == nil }); i >= 0 {
-		d.pieces[i].due, d.pieces[i].refused = d.pieces[i].allowed, false
-	}
+	d.x.delivered(from)
 	if d.doublings == 0 || took > d.timeout()/4 {
 		d.fastAnswers = 0
 	} else if d.fastAnswers++; d.fastAnswers >= d.s.cfg.Window {

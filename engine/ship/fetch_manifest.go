@@ -83,9 +83,8 @@ func (x *transfer) fetchManifest(t *env.Task) ([]byte, error) {
 }
 
 func (x *transfer) fetchManifestOf(t *env.Task, nodes []env.NodeID) ([]byte, error) {
-	d := x.s.download(x.group, x.ref, machine.FileInfo{Bytes: x.ref.Bytes, Sum: x.ref.Sum}, nodes, 0)
-	x.fetching = d
-	defer func() { x.fetching = nil; d.close() }()
+	d := x.download(x.ref, machine.FileInfo{Bytes: x.ref.Bytes, Sum: x.ref.Sum}, nodes, 0)
+	defer d.close()
 	check := func() error {
 		if x.stopped == nil && x.offered[0] != nodes[0] {
 			return errOffered

@@ -87,6 +87,9 @@ func (x *transfer) findWhole(t *env.Task, info machine.FileInfo) (there, grown b
 		x.reused(info.Bytes)
 		return true, false, nil
 	}
+	if x.absent[info.Name] {
+		return false, false, nil
+	}
 	f, err := t.Open(x.s.env.Disk, path, env.OpenExisting)
 	if errors.Is(err, env.ErrNotExist) {
 		return false, false, nil
@@ -177,7 +180,7 @@ func (p *part) resume(t *env.Task, grown bool) error {
 	return t.Truncate(p.file, p.have)
 }
 
-// append writes the next bytes. After every StageSyncBytes bytes it makes the progress durable.
+// append writes the next bytes. After every Config.syncBytes bytes it makes the progress durable.
 func (p *part) append(t *env.Task, data []byte) error {
 	if err := t.WriteAt(p.file, data, p.have); err != nil {
 		return err
@@ -185,7 +188,7 @@ func (p *part) append(t *env.Task, data []byte) error {
 	p.have += int64(len(data))
 	p.sum = crc32.Update(p.sum, castagnoli, data)
 	p.x.gained(int64(len(data)))
-	if p.have-p.synced < p.x.s.cfg.StageSyncBytes || p.have == p.info.Bytes {
+	if p.have-p.synced < p.x.s.cfg.syncBytes() || p.have == p.info.Bytes {
 		return nil
 	}
 	return p.save(t)

@@ -80,6 +80,11 @@ func (g *Staged) read(t *env.Task, file string, off int64, n int) ([]byte, error
 	return nil, fmt.Errorf("ship: %s at %d: %w", file, off, err)
 }
 
+// Verified reports whether the file that Give would move was found to have the length and checksum of f.
+func (g *Staged) Verified(f machine.FileInfo) bool {
+	return !g.void && g.s.registry.has(g.at.whole(f.Name), f)
+}
+
 // Give implements machine.Giver.
 func (g *Staged) Give(file, to string, done func(error)) {
 	if g.void {

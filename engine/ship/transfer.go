@@ -34,7 +34,10 @@ type transfer struct {
 	progress progress
 	manifest machine.Manifest
 	kept     []bool // for each file of the manifest: whether the state machine has it
-	fetching *download
+	// absent has the names of the manifest's files that no earlier transfer has completed.
+	absent   map[string]bool
+	window   window
+	fetching []*download
 	holders  []env.NodeID // nodes that have a copy of the file that was fetched last, perhaps a damaged one
 	bytes    int64        // number of bytes staged
 	// verified is the number of bytes that were read to verify existing files. Ship.Progress returns
@@ -45,11 +48,9 @@ type transfer struct {
 	// that the state machine had.
 	resumed int64
 	unnamed int64 // bytes of the files that were completed since the last SyncDir
-	// doublings and fastAnswers determine how long a download waits for an answer. Each download
-	// begins with the values from the end of the previous one, because a small file has too few
-	// answers to measure the link's speed.
-	doublings   uint
-	fastAnswers int
+	// pace is handed from one download to the next, because a small file has too few answers to
+	// measure the link's speed.
+	pace pace
 }
 
 // equal reports whether x and o do the same work, so that one of them is enough for the callers of
@@ -72,10 +73,13 @@ func (x *transfer) join(o *transfer) {
 	x.first = o.first
 	x.offered = slices.Insert(slices.DeleteFunc(x.offered, func(n env.NodeID) bool { return n == o.first }), 0, o.first)
 	x.s.env.Clock.Post(func() {
-		if x.fetching != nil && !x.s.closed {
-			x.fetching.prefer(x.first)
-			x.fetching.resume()
+		if x.s.closed {
+			return
 		}
+		for _, d := range x.fetching {
+			d.prefer(x.first)
+		}
+		x.resume()
 	})
 }
 
@@ -90,17 +94,23 @@ func (x *transfer) reused(n int64) {
 func (x *transfer) stop(why error) {
 	if x.stopped == nil {
 		x.stopped = why
-		x.s.env.Clock.Post(func() {
-			if x.fetching != nil && !x.s.closed {
-				x.fetching.resume()
-			}
-		})
+		x.s.env.Clock.Post(x.resume)
+	}
+}
+
+// resume wakes the tasks that wait for pieces.
+func (x *transfer) resume() {
+	for _, d := range slices.Clone(x.fetching) {
+		if !x.s.closed {
+			d.resume()
+		}
 	}
 }
 
 // run is the task that carries out the transfer.
 func (x *transfer) run(t *env.Task) {
 	x.progress = progress{at: x.at, disk: x.s.env.Disk}
+	x.window.free = x.s.cfg.Window
 	var err error
 	switch {
 	case x.clearOnly:
@@ -167,8 +177,7 @@ func classify(err error) error {
 	return asDiskError(err)
 }
 
-// stage fetches a snapshot: first the manifest, then one file after the other. At the end it syncs
-// the directory, so that the names of the new files are durable.
+// stage fetches a snapshot: first the manifest, then the files that the state machine lacks.
 func (x *transfer) stage(t *env.Task) error {
 	if err := x.getManifest(t); err != nil {
 		return err
@@ -185,14 +194,13 @@ func (x *transfer) stage(t *env.Task) error {
 	if err := x.progress.load(t); err != nil {
 		return err
 	}
+	var files []machine.FileInfo
 	for i, f := range x.manifest.Files {
 		if !x.kept[i] {
-			if err := x.get(t, f); err != nil {
-				return err
-			}
+			files = append(files, f)
 		}
 	}
-	return t.SyncDir(x.s.env.Disk, x.at.dir)
+	return x.getAll(t, files)
 }
 
 // repair fetches the file x.file, which replaces a damaged one.
@@ -212,66 +220,15 @@ func (x *transfer) repair(t *env.Task) error {
 	return t.SyncDir(x.s.env.Disk, x.at.dir)
 }
 
-// get fetches one file, unless it is complete already.
-func (x *transfer) get(t *env.Task, info machine.FileInfo) error {
-	if err := x.check(); err != nil {
-		return err
-	}
-	p, err := x.openPart(t, info)
-	if p == nil || err != nil {
-		return err
-	}
-	defer p.close()
-	d := x.s.download(x.group, Ref{}, info, x.sources(), p.have)
-	x.fetching = d
-	d.doublings, d.fastAnswers = x.doublings, x.fastAnswers
-	defer func() {
-		x.fetching, x.holders, x.doublings, x.fastAnswers = nil, d.holders, d.doublings, d.fastAnswers
-		d.close()
-	}()
-	for {
-		for p.have < info.Bytes {
-			data, err := d.take(t, x.check)
-			if err != nil {
-				return err
-			}
-			if err := p.append(t, data); err != nil {
-				return err
-			}
-		}
-		if p.sum == info.Sum {
-			// The download of the next file begins with the node x.first. If that node is down,
-			// each further download would have to wait for its timeouts. So the node that delivered
-			// this file becomes x.first. There is one exception: if x.first has answered that it
-			// cannot deliver this file, x.first stays the same. A node that answers causes no
-			// timeouts.
-			if slices.Contains(d.sources, x.first) {
-				x.first = d.sources[d.current]
-			}
-			return p.finish(t)
-		}
-		if err := p.restart(t); err != nil {
-			return err
-		}
-		if err := d.restart(); err != nil {
-			return err
-		}
-	}
-}
-
-// complete marks a verified and synced part as complete, by renaming it. It also syncs the directory after every
-// StageSyncBytes bytes of complete files. Without these syncs, a crash could lose the names of many small files.
+// complete marks a verified and synced part as complete, by renaming it.
 func (x *transfer) complete(t *env.Task, info machine.FileInfo) error {
 	whole := x.at.whole(info.Name)
 	if err := x.s.registry.rename(t, x.at.part(info.Name), whole); err != nil {
 		return err
 	}
 	x.s.registry.read(whole, info)
-	if x.unnamed += info.Bytes; x.unnamed < x.s.cfg.StageSyncBytes {
-		return nil
-	}
-	x.unnamed = 0
-	return t.SyncDir(x.s.env.Disk, x.at.dir)
+	x.unnamed += info.Bytes
+	return nil
 }
 
 // sources returns the nodes to ask: first x.first, if it is set, and then the other nodes of the
@@ -308,15 +265,18 @@ func (x *transfer) keepOwn(t *env.Task) error {
 }
 
 // sweep removes staged files that this snapshot does not need. It runs before the files are
-// fetched, to make room for them.
+// fetched, to make room for them. It also fills x.absent.
 func (x *transfer) sweep(t *env.Task) error {
 	names, err := t.List(x.s.env.Disk, x.at.dir)
 	if err != nil {
 		return err
 	}
+	x.absent = map[string]bool{}
 	wanted := map[string]bool{manifestName: true, progressName: true}
 	for i, f := range x.manifest.Files {
 		if !x.kept[i] {
+			_, listed := slices.BinarySearch(names, x.at.prefix+wholePrefix+f.Name)
+			x.absent[f.Name] = !listed
 			wanted[x.at.prefix+wholePrefix+f.Name] = true
 			wanted[x.at.prefix+partPrefix+f.Name] = true
 		}

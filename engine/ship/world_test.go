@@ -73,10 +73,14 @@ type process struct {
 }
 
 func newWorld(t tester, seed uint64, nodes int, cfg ship.Config) *world {
+	return newWorldWithDisks(t, seed, nodes, cfg, diskmodel.DefaultConfig())
+}
+
+func newWorldWithDisks(t tester, seed uint64, nodes int, cfg ship.Config, disk diskmodel.Config) *world {
 	w := &world{t: t, k: sim.New(seed)}
 	w.net = netmodel.New(w.k, netmodel.DefaultConfig())
 	for i := range nodes {
-		h := &host{w: w, id: env.NodeID(i + 1), disk: diskmodel.New(w.k, uint64(i+1), diskmodel.DefaultConfig()), cfg: cfg}
+		h := &host{w: w, id: env.NodeID(i + 1), disk: diskmodel.New(w.k, uint64(i+1), disk), cfg: cfg}
 		w.hosts = append(w.hosts, h)
 		h.boot()
 		w.task(h, func(t *env.Task) {
