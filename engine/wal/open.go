@@ -56,7 +56,7 @@ func (l *Log) recover(t *env.Task) error {
 	if err != nil {
 		return err
 	}
-	if err := l.adopt(t, newest, names); err != nil {
+	if err := l.adopt(t, newest, names, false); err != nil {
 		return err
 	}
 	if checkpoints.IsDurable(ids, lost) {
@@ -164,8 +164,9 @@ func (l *Log) recommit(t *env.Task, names []string, existing int, damaged []stri
 }
 
 // adopt makes c the durable checkpoint and loads its state. If a segment is missing or has the
-// wrong length, adopt returns a *DamageError and does not load the state.
-func (l *Log) adopt(t *env.Task, c *stored, names []string) error {
+// wrong length, adopt returns a *DamageError and does not load the state. If the caller has
+// verified the segments, adopt does not open the sealed ones that are in names.
+func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error {
 	l.durable = *c
 	var bad []BadFile // not l.bad, to which readers of the old log may still add
 	if err := l.loadLeftovers(t, names); err != nil {
@@ -181,13 +182,16 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string) error {
 		if active {
 			s.index, s.unloaded = &index{prior: c.lastEntry + 1}, &e
 		}
+		segments[i] = s
+		if verified && !active && slices.Contains(names, e.fileName()) {
+			continue
+		}
 		switch err := l.checkLength(t, s, active); {
 		case l.dead:
 			return ErrStopped // the log was closed meanwhile, so `err` says nothing about the file
 		case err != nil:
 			bad = append(bad, l.badSegment(e, -1, err))
 		}
-		segments[i] = s
 	}
 	if len(bad) > 0 {
 		l.bad = bad

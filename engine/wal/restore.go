@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -89,6 +90,7 @@ func (l *Log) admit(m machine.Manifest) (checkpoint, error) {
 // generation each file has on this disk. The parameter `compacted` is the generation for new files
 // of compacted segments. See restore for the two errors.
 func (l *Log) fetchSegments(t *env.Task, c *checkpoint, compacted uint32, from machine.Source) (refused, failed error) {
+	var missing []extent
 	for i := range c.segments {
 		e := &c.segments[i]
 		generation, kept, full, failed := l.reuse(t, *e)
@@ -102,20 +104,44 @@ func (l *Log) fetchSegments(t *env.Task, c *checkpoint, compacted uint32, from m
 		if e.Generation = c.generation; e.Compacted {
 			e.Generation = compacted
 		}
-		refused, failed := l.fetchSegment(t, *e, from)
-		if refused != nil || failed != nil {
-			return refused, failed
-		}
+		missing = append(missing, *e)
 	}
-	return nil, nil
+	atOnce := 1 // other sources need not expect concurrent reads
+	if _, ok := from.(verifiedGiver); ok {
+		atOnce = segmentsAtOnce
+	}
+	refused = t.Each(len(missing), atOnce, func(t *env.Task, i int) error {
+		active := missing[i].Base == c.segments[len(c.segments)-1].Base
+		refusal, failure := l.fetchSegment(t, missing[i], active, from)
+		failed = cmp.Or(failed, failure)
+		return cmp.Or(failure, refusal)
+	})
+	if failed != nil {
+		return nil, failed
+	}
+	return refused, nil
+}
+
+// segmentsAtOnce limits the segments of a snapshot that are installed concurrently.
+const segmentsAtOnce = 8
+
+// A verifiedGiver knows the lengths and checksums of its files, as ship.Staged does.
+type verifiedGiver interface {
+	machine.Giver
+	Verified(f machine.FileInfo) bool
 }
 
 // fetchSegment gets one segment from the source. If the source is a machine.Giver that has the file on
-// this disk, the file is only renamed. Otherwise its bytes are copied. See restore for the two errors.
-func (l *Log) fetchSegment(t *env.Task, e extent, from machine.Source) (refused, failed error) {
+// this disk, the file is only renamed. Otherwise its bytes are copied. A sealed segment that the source has
+// verified is not opened, because opens wait for all operations on directories. See restore for the two errors.
+func (l *Log) fetchSegment(t *env.Task, e extent, active bool, from machine.Source) (refused, failed error) {
 	if giver, ok := from.(machine.Giver); ok {
+		source, knows := from.(verifiedGiver)
+		verified := knows && source.Verified(e.info())
 		err := t.AwaitError(func(done func(error)) { giver.Give(e.manifestName(), l.store.Path(e.fileName()), done) })
 		switch {
+		case err == nil && verified && !active:
+			return nil, nil
 		case err == nil:
 			return l.measure(t, e)
 		case errors.Is(err, env.ErrNoSpace):
@@ -192,11 +218,12 @@ func (l *Log) replace(t *env.Task) error {
 		return err
 	}
 	leftovers := l.leftovers
-	if err := l.adopt(t, &l.durable, names); err != nil {
+	// The segments were verified by fetchSegments or by the source.
+	if err := l.adopt(t, &l.durable, names, true); err != nil {
 		return err
 	}
 	for _, s := range l.segments {
-		s.verified = !l.isBad(s.Base) // the segment was verified by fetchSegments or by the source
+		s.verified = !l.isBad(s.Base)
 	}
 	for _, s := range leftovers {
 		s.file.retire(nil)
