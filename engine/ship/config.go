@@ -74,8 +74,9 @@ func (c Config) syncBytes() int64 {
 }
 
 // piecesAtOnce returns how much of the window a file can use.
-func (c Config) piecesAtOnce(fileBytes int64) int {
-	return int(min((fileBytes-1)/int64(c.ChunkBytes)+1, int64(c.Window)))
+func (c Config) piecesAtOnce(missingBytes int64) int {
+	chunk := int64(c.ChunkBytes)
+	return int((min(missingBytes, int64(c.Window)*chunk) + chunk - 1) / chunk)
 }
 
 // MaxChunkBytes is the largest number of bytes that one request may ask for. An answer of this size

@@ -163,7 +163,7 @@
 //
 // [Config] lists all limits, with their units and defaults, and says what happens when they are
 // reached. For each transfer, the fetching node has at most nine files open. They share Window
-// requests, and hold at most 2*Window fetched pieces in memory. A file whose beginning is read from
+// requests, and hold at most Window+8 fetched pieces in memory. A file whose beginning is read from
 // this node's disk needs a buffer of one piece or 256 KiB. To serve
 // other nodes, a node holds at most four pieces in memory, and the manifests that it offers. A
 // directory has room for one snapshot: a call of Stage for another snapshot ends the running

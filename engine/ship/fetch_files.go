@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 )
 
-// filesAtOnce limits the files that one transfer fetches concurrently.
+// filesAtOnce limits the files that one transfer fetches or verifies concurrently.
 const filesAtOnce = 8
 
 // getAll fetches files in batches, and makes their names durable. The files of a batch share one
@@ -84,9 +84,9 @@ func (x *transfer) get(t *env.Task, info machine.FileInfo) error {
 
 // receive fetches the missing bytes of a part, until its checksum is right.
 func (x *transfer) receive(t *env.Task, p *part) error {
-	pieces := x.s.cfg.piecesAtOnce(p.info.Bytes)
-	x.window.acquire(t, pieces)
-	defer x.window.release(pieces)
+	share := share{of: &x.window}
+	defer share.shrink(0)
+	share.grow(t, x.s.cfg.piecesAtOnce(p.info.Bytes-p.have))
 	if err := x.check(); err != nil {
 		return err
 	}
@@ -94,7 +94,6 @@ func (x *transfer) receive(t *env.Task, p *part) error {
 	d.pace = x.pace
 	defer func() {
 		x.holders = d.holders
-		x.pace = d.pace
 		d.close()
 	}()
 	for {
@@ -103,17 +102,13 @@ func (x *transfer) receive(t *env.Task, p *part) error {
 			if err != nil {
 				return err
 			}
+			x.learn(d)
+			share.shrink(x.s.cfg.piecesAtOnce(p.info.Bytes - p.have - int64(len(data))))
 			if err := p.append(t, data); err != nil {
 				return err
 			}
 		}
 		if p.sum == p.info.Sum {
-			// The next download begins with the node that delivered this file, so that it does not
-			// wait for the timeouts of a node that is down. But if x.first has answered that it
-			// cannot deliver this file, it is up, and stays the first.
-			if slices.Contains(d.sources, x.first) {
-				x.first = d.sources[d.current]
-			}
 			return nil
 		}
 		if err := p.restart(t); err != nil {
@@ -122,6 +117,17 @@ func (x *transfer) receive(t *env.Task, p *part) error {
 		if err := d.restart(); err != nil {
 			return err
 		}
+		share.grow(t, x.s.cfg.piecesAtOnce(p.info.Bytes))
+	}
+}
+
+// learn lets later downloads begin with the pace and the source of d, so that they do not wait for
+// the timeouts of a node that is down. But if x.first has answered that it cannot deliver the file,
+// it is up, and stays the first.
+func (x *transfer) learn(d *download) {
+	x.pace = d.pace
+	if slices.Contains(d.sources, x.first) {
+		x.first = d.sources[d.current]
 	}
 }
 
@@ -154,17 +160,29 @@ type window struct {
 	wake func()   // resumes that task; nil if it does not wait
 }
 
-func (w *window) acquire(t *env.Task, pieces int) {
+// A share is the part of a window that one file holds.
+type share struct {
+	of     *window
+	pieces int
+}
+
+// grow waits until the window has room. The share must be empty, or two files could wait for each other.
+func (s *share) grow(t *env.Task, pieces int) {
+	w := s.of
 	w.turn.Acquire(t)
 	defer w.turn.Release()
 	for w.free < pieces {
 		t.Await(func(done func()) { w.wake = done })
 	}
 	w.free -= pieces
+	s.pieces = pieces
 }
 
-func (w *window) release(pieces int) {
-	w.free += pieces
+// shrink keeps the given number of pieces, and hands the others back.
+func (s *share) shrink(pieces int) {
+	w := s.of
+	w.free += s.pieces - pieces
+	s.pieces = pieces
 	if wake := w.wake; wake != nil {
 		w.wake = nil
 		wake()

@@ -76,6 +76,7 @@ func (x *transfer) join(o *transfer) {
 		if x.s.closed {
 			return
 		}
+		x.first = o.first // a download may have changed it meanwhile
 		for _, d := range x.fetching {
 			d.prefer(x.first)
 		}
@@ -250,9 +251,10 @@ func (x *transfer) keepOwn(t *env.Task) error {
 	if !keeps || !verifies {
 		return nil
 	}
-	for i, claims := range keeper.Keeps(x.manifest) {
-		if !claims {
-			continue
+	claims := keeper.Keeps(x.manifest)
+	return t.Each(len(claims), filesAtOnce, func(t *env.Task, i int) error {
+		if !claims[i] {
+			return nil
 		}
 		if err := x.check(); err != nil {
 			return err
@@ -260,8 +262,8 @@ func (x *transfer) keepOwn(t *env.Task) error {
 		intact, err := env.AwaitResult(t, func(done func(bool, error)) { verifier.Verify(x.manifest.Files[i], done) })
 		x.kept[i] = intact && err == nil // a file that cannot be verified is fetched
 		x.verified += x.manifest.Files[i].Bytes
-	}
-	return nil
+		return nil
+	})
 }
 
 // sweep removes staged files that this snapshot does not need. It runs before the files are
