@@ -35,6 +35,7 @@ func (c *entryChange) follows(earlier *entryChange) bool {
 func (d *Disk) see(c entryChange) {
 	d.touch(c.from.dir)
 	d.touch(c.to.dir)
+	d.touchName(c.node)
 	if c.from.set() {
 		delete(c.from.dir.dir.entries, c.from.base)
 		c.from.dir.dir.names = nil
@@ -44,6 +45,7 @@ func (d *Disk) see(c entryChange) {
 		entries := c.to.dir.dir.entries
 		if old := entries[c.to.base]; old != nil {
 			old.at = entry{}
+			d.touchName(old)
 			d.removed = true
 		}
 		entries[c.to.base] = c.node

@@ -17,6 +17,7 @@ type node struct {
 	handles int
 	opening int   // value of Disk.openings when the file last got a handle while it had none
 	stamp   Stamp // only programs have stamps. A power loss does not undo them
+	times   otherTimes
 	// entryLost is set if LoseEntry has removed the node's durable name.
 	entryLost bool
 	// The directory entry of this node, as processes see it (at) and on the medium (durableAt).

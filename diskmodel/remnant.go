@@ -118,7 +118,7 @@ func (f fork) copyOf(n *node) *node {
 	if c := f.copies[n]; c != nil {
 		return c
 	}
-	c := &node{id: n.id, name: n.name, stamp: n.stamp}
+	c := &node{id: n.id, name: n.name, stamp: n.stamp, times: n.times}
 	f.copies[n] = c
 	switch {
 	case n.dir != nil:

@@ -1,6 +1,7 @@
 package diskmodel
 
 import (
+	"cmp"
 	"io/fs"
 	"time"
 )
@@ -36,6 +37,28 @@ func StatFile(f ProgramFile, done func(Info, error)) {
 // touch notes that the present operation has changed a file or a directory.
 func (d *Disk) touch(n *node) {
 	if n != nil && !d.stamp.Time.IsZero() {
+		n.times = otherTimes{accessed: cmp.Or(n.times.accessed, n.stamp.Time)}
 		n.stamp.Time = d.stamp.Time
 	}
+}
+
+// touchName notes that the present operation has given a name to a file or a directory, or has taken one away.
+func (d *Disk) touchName(n *node) {
+	if !d.stamp.Time.IsZero() {
+		n.resolved().times.changed = d.stamp.Time
+	}
+}
+
+// otherTimes has the atime and the ctime of a node. A zero stands for the time of the stamp.
+type otherTimes struct{ accessed, changed time.Time }
+
+// Times returns when the inode was last read, and when its content, names or attributes last changed.
+func (i Inode) Times() (accessed, changed time.Time) {
+	n := i.node
+	return cmp.Or(n.times.accessed, n.stamp.Time), cmp.Or(n.times.changed, n.stamp.Time)
+}
+
+// SetTimes replaces what Times returns. The disk itself does not note reads or calls of Restamp.
+func (i Inode) SetTimes(accessed, changed time.Time) {
+	i.node.times = otherTimes{accessed: accessed, changed: changed}
 }
