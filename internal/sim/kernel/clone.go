@@ -102,6 +102,7 @@ func (p *Process) inherit(parent *Process, task Task) {
 			p.duplicate(fd.description, number, fd.closeOnExec)
 		}
 	}
+	p.root = parent.root
 	p.mappings = slices.Clone(parent.mappings)
 	for _, m := range p.mappings {
 		m.retain()

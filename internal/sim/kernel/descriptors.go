@@ -84,6 +84,8 @@ func (p *Process) install(o object, flags int) int64 {
 	fd := p.duplicate(d, 0, flags&unix.O_CLOEXEC != 0)
 	if fd < 0 {
 		o.close(d)
+	} else {
+		p.notifyOpened(d)
 	}
 	return fd
 }
@@ -119,6 +121,7 @@ func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 
 // release closes a descriptor that is open.
 func (p *Process) release(number int) {
 	fd := p.descriptors[number]
+	p.notifyClosing(fd.description)
 	p.unlockProcess(entryOf(fd.description))
 	if e := entryOf(fd.description); len(fd.fds) == 1 && !e.onDisk { // the files of the disk do that when they are closed
 		p.unlockDescription(e, fd.description)

@@ -16,6 +16,7 @@
 //	descriptors.go, poll.go, stream.go  descriptors, who waits until they are ready, and a driver's shortcut for them
 //	epoll.go, poll_select.go            further ways to wait for them
 //	file*.go, path*.go, special*.go     files on the disk, their names, and /proc, /dev and /etc
+//	fileram.go, inotify*.go             /dev/shm; watches of files
 //	root*.go                            the real files or the image below the disk, and how programs change them
 //	mapping*.go                         mapped files
 //	socket*.go and the protocols        TCP, UDP, Unix sockets and pipes

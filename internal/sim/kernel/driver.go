@@ -92,7 +92,8 @@ type Clone struct {
 	Stack, TLS uint64
 }
 
-// Mapper is a Task whose program can map files and shared memory. All addresses are from FirstAddress up to twice that.
+// Mapper is a Task whose program can map files and shared memory. All addresses are from FirstAddress up to twice that,
+// or belong to the Task as a Loader.
 type Mapper interface {
 	// Map maps the machine's Memory, from an offset on. The protection and the flags are those of mmap.
 	Map(address, bytes uint64, protection, flags int, offset int64)
@@ -104,6 +105,10 @@ type Mapper interface {
 type Loader interface {
 	// MapReal carries out a call of mmap for a real file, which the program cannot change, and returns its result.
 	MapReal(c *Call, file Executable) int64
+	// Owns reports whether a range is among the addresses that the program may use outside of the kernel's.
+	Owns(address, bytes uint64) bool
+	// IsFree reports whether the Loader owns a range, and nothing is mapped there.
+	IsFree(address, bytes uint64) bool
 	// Maps returns the text of /proc/self/maps.
 	Maps() string
 }

@@ -20,23 +20,28 @@ import (
 type Executable struct {
 	io.ReaderAt
 
-	Name string // its path on the machine
+	Name string // its path for the process
 	Real string // its path on the real machine; empty for a file of the disk
 }
 
 // Executable opens a program or its dynamic loader. That takes no time.
 func (p *Process) Executable(name string) (Executable, error) {
 	e, err := p.existing(p.pathOf([]byte(name)), 0)
+	if absolute, reachable := p.pathTo(e.name); reachable {
+		name = absolute
+	}
 	switch {
 	case err != 0:
 		return Executable{}, err
 	case e.kind() != unix.S_IFREG || p.may(e, unix.X_OK) != 0:
 		return Executable{}, unix.EACCES
+	case e.ram != nil && e.size() > 0:
+		return Executable{ReaderAt: io.NewSectionReader(e.ram.files[e.inode].mirror, 0, e.size()), Name: name}, nil
 	case e.onDisk:
 		if f := p.files.open[e.inode]; f != nil {
 			f.collect(0, FileBytes)
 		}
-		return Executable{ReaderAt: inodeReader{e.inode}, Name: "/" + e.name}, nil
+		return Executable{ReaderAt: inodeReader{e.inode}, Name: name}, nil
 	case !e.isOfHost():
 		return Executable{}, unix.ENOEXEC
 	}
@@ -44,7 +49,7 @@ func (p *Process) Executable(name string) (Executable, error) {
 	if failed != nil {
 		return Executable{}, unix.EACCES
 	}
-	return Executable{ReaderAt: content, Name: "/" + e.name, Real: e.special.host.path}, nil
+	return Executable{ReaderAt: content, Name: name, Real: e.special.host.path}, nil
 }
 
 type inodeReader struct{ inode diskmodel.Inode }
@@ -176,7 +181,7 @@ func (p *Process) replace(t *Thread, program Program, task Task) {
 	p.threads, t.ID, t.clearID = []*Thread{t}, p.ID, 0
 	old := p.task
 	old.Kill()
-	p.removeMappings(FirstAddress, FirstAddress)
+	p.removeMappings(0, allAddresses)
 	p.task, p.program, p.specials = task, program, nil
 	p.tasks[slices.Index(p.tasks, old)] = task
 	old.Close()

@@ -10,32 +10,27 @@ func sysFallocate(p *Process, c *Call, d *description) {
 	r, is := d.object.(*regular)
 	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
 	keepsSize, how := mode&unix.FALLOC_FL_KEEP_SIZE != 0, mode&^unix.FALLOC_FL_KEEP_SIZE
-	var memory *sharedFile
-	if o, is := d.object.(*openShared); is {
-		memory = o.special.memory
-	}
+	done := p.notifying(entryOf(d), ending(c))
 	switch {
 	case off < 0 || length <= 0:
 		c.Fail(unix.EINVAL)
 	case !d.writable():
 		c.Fail(unix.EBADF)
-	case !is && mode == 0 && memory != nil:
-		c.Fail(memory.resize(max(memory.size, off+length)))
 	case !is:
 		c.Fail(unix.ENODEV)
 	case length > FileBytes-off:
 		c.Fail(unix.EFBIG)
 	case how == 0:
-		r.allocate(off+length, keepsSize, ending(c))
+		r.allocate(off+length, keepsSize, done)
 	case how == unix.FALLOC_FL_PUNCH_HOLE && keepsSize:
-		r.erase(off, off+length, ending(c))
+		r.erase(off, off+length, done)
 	case how == unix.FALLOC_FL_ZERO_RANGE:
 		r.erase(off, off+length, func(err error) {
 			if err != nil {
-				ending(c)(err)
+				done(err)
 				return
 			}
-			r.allocate(off+length, keepsSize, ending(c))
+			r.allocate(off+length, keepsSize, done)
 		})
 	default:
 		c.refuse("this mode of fallocate", unix.EOPNOTSUPP)
@@ -44,8 +39,17 @@ func sysFallocate(p *Process, c *Call, d *description) {
 
 // allocate gives the file room up to an offset, so that writing there works on a full disk.
 func (r *regular) allocate(end int64, keepsSize bool, done func(error)) {
+	if r.ram != nil && end > MemoryBytes {
+		done(unix.ENOSPC)
+		return
+	}
 	if !keepsSize {
 		r.resize(end, false, done)
+		return
+	}
+	if content, inRAM := r.handle.(*ramContent); inRAM {
+		content.reserved = max(content.reserved, int64(wholePages(uint64(end))))
+		done(nil)
 		return
 	}
 	r.inTurn(func(next func()) {
@@ -60,6 +64,12 @@ func (r *regular) allocate(end int64, keepsSize bool, done func(error)) {
 
 // erase overwrites those of the bytes [from, to) that the file has with zeros.
 func (r *regular) erase(from, to int64, done func(error)) {
+	if r.ram != nil {
+		r.mirror.erase(from, to)
+		r.m.noteWrite(r.inode)
+		done(nil)
+		return
+	}
 	r.inTurn(func(next func()) {
 		r.zero(from, min(to, r.size()), func(err error) {
 			done(err)

@@ -101,9 +101,7 @@ func (all *fileLocks) lock(c *Call, wanted fileLock, waits bool) {
 // above those of the disk.
 func wholeFile(e entry) fileLock { return fileLock{inode: e.stat().Ino, to: math.MaxInt64} }
 
-func (e entry) isLockable() bool {
-	return e.onDisk || e.special != nil && (e.special.host != nil || e.special.memory != nil)
-}
+func (e entry) isLockable() bool { return e.onDisk || e.isOfHost() }
 
 // unlockDescription gives up the lock of flock that a description has, if any.
 func (m *Machine) unlockDescription(e entry, d *description) {

@@ -8,17 +8,52 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// openFile is a file of the disk that a process has open or mapped. All of its descriptions and mappings share it.
+// openFile is a regular file that a process has open or mapped. All of its descriptions and mappings share it.
 type openFile struct {
 	entry
 
 	m      *Machine
-	handle diskmodel.ProgramFile
+	handle fileContent
 	users  int
 	jobs   jobs
-	mirror *mirror // nil until the file is mapped
+	mirror *mirror // for a file of the disk, nil until it is mapped
+}
+
+// fileContent is a diskmodel.ProgramFile or a ramContent.
+type fileContent interface {
+	ReadAt(into []byte, off int64, done func(n int, err error))
+	Write(data []byte, off int64, done func(at int64, n int, err error))
+	Truncate(size int64, done func(error))
+	Close()
+}
+
+// openEntry opens a file, or makes it with the stamp if the name is free. The caller must be in its naming turn, and
+// must drop the file.
+func (m *Machine) openEntry(e entry, stamp diskmodel.Stamp, done func(*openFile, error)) {
+	mode := env.OpenExisting
+	if !e.exists() {
+		mode = env.OpenNew
+	}
+	m.setStamp(stamp)
+	m.diskOf(e).Open(e.name, mode, func(opened env.File, err error) {
+		if err != nil {
+			done(nil, err)
+			return
+		}
+		if !e.exists() {
+			m.created(e.name)
+		}
+		handle := opened.(diskmodel.ProgramFile)
+		if e.ram == nil {
+			done(m.adopt(handle), nil)
+			return
+		}
+		handle.Close()
+		done(m.openInRAM(diskmodel.InodeOf(handle)))
+	})
 }
 
 // adopt returns the openFile for a handle that the disk has just opened. The caller must drop it.
@@ -39,12 +74,13 @@ func (f *openFile) drop() {
 	if f.users--; f.users > 0 {
 		return
 	}
-	if f.mirror != nil {
+	if f.mirror != nil && f.ram == nil {
 		f.collect(0, FileBytes)
 		f.mirror.free()
 	}
 	f.handle.Close()
 	delete(f.m.files.open, f.inode)
+	f.m.deleteIfUnused(f.entry)
 }
 
 // inTurn runs a job after the earlier ones of the file, and keeps the file open until the job has called next.
@@ -59,8 +95,6 @@ func (f *openFile) inTurn(job func(next func())) {
 	})
 }
 
-func (f *openFile) size() int64 { return f.inode.Info().Bytes }
-
 // collect passes what the program has stored in mappings of the bytes [from, to) on to the page cache.
 func (f *openFile) collect(from, to int64) {
 	if f.mirror != nil {
@@ -74,7 +108,7 @@ func (f *openFile) writeAt(data []byte, off int64, done func(int, error)) {
 		done(0, unix.EFBIG)
 		return
 	}
-	if f.m.diskAtLimit() {
+	if f.ram == nil && f.m.diskAtLimit() {
 		name, _ := f.present()
 		f.m.Refused(fmt.Sprintf("more than %d MiB on a disk", DiskBytes>>20), func() string { return "a write to /" + name })
 		done(0, unix.ENOSPC)
@@ -115,10 +149,15 @@ func (f *openFile) resize(size int64, mayCut bool, done func(error)) {
 // sync makes the bytes [from, to) durable, with what was stored in their mappings, for the descriptor that has the watch.
 // Later calls do not wait for it.
 func (f *openFile) sync(watch *diskmodel.SyncWatch, from, to int64, done func(error)) {
+	handle, hasMedium := f.handle.(diskmodel.ProgramFile)
+	if !hasMedium {
+		done(nil)
+		return
+	}
 	f.inTurn(func(next func()) {
 		f.collect(from, to)
 		f.users++
-		diskmodel.SyncRange(f.handle, watch, from, to, func(err error) {
+		diskmodel.SyncRange(handle, watch, from, to, func(err error) {
 			done(err)
 			f.drop()
 		})

@@ -11,13 +11,20 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 )
 
-// regular is the object of an open file of the disk.
+// regular is the object of an open file of the disk or the RAM disk.
 type regular struct {
 	*openFile
 	alwaysReady
 
-	offset int64
-	watch  *diskmodel.SyncWatch
+	offset   int64
+	watch    *diskmodel.SyncWatch
+	openedAs string // the name that the program has used
+}
+
+func (r *regular) location() entry {
+	e := r.entry
+	e.name = r.openedAs
+	return e
 }
 
 // positioned is an object with an offset. Its transfers use and advance this offset if theirs is atOffset.
@@ -78,6 +85,9 @@ func (r *regular) readFrom(c *Call, d *description, into buffers, off int64) {
 		}
 		end := off + max(min(int64(into.total()), r.size()-off), 0)
 		r.readPieces(c, into, off, end, func(reached int64, err error) {
+			if reached > off {
+				r.m.noteAccess(d)
+			}
 			if advances {
 				r.offset = reached
 			}
@@ -143,12 +153,15 @@ func (r *regular) writeTo(c *Call, d *description, data []byte, off int64) {
 			next()
 			return
 		}
-		syncs, paid := flags&unix.O_DSYNC != 0, func() {} // O_SYNC includes this bit
+		syncs, paid := flags&unix.O_DSYNC != 0 && r.ram == nil, func() {} // O_SYNC includes this bit
 		if syncs {
 			paid = r.inode.OweSyncRange(off, off+int64(len(data)))
 		}
 		r.writeAt(data, off, func(n int, err error) {
 			defer next()
+			if n > 0 {
+				r.m.notify(r.location(), unix.IN_MODIFY)
+			}
 			before, after := r.offset, off+int64(n)
 			if advances && n > 0 {
 				r.offset = after
@@ -254,9 +267,7 @@ func init() {
 	}))
 	define(unix.SYS_FTRUNCATE, onFile(func(_ *Process, c *Call, d *description) {
 		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
-			r.resize(int64(c.Args[1]), true, ending(c))
-		} else if o, is := d.object.(*openShared); is && d.writable() {
-			c.Fail(o.special.memory.resize(int64(c.Args[1])))
+			r.resize(int64(c.Args[1]), true, r.m.notifying(r.location(), ending(c)))
 		} else if v, is := d.object.(*device); is && !v.ended { // one of Config.Devices, which programs may take for a file
 			c.Return(0)
 		} else {

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -44,6 +45,10 @@ type fileSystem struct {
 	pipes  map[diskmodel.Inode]*namedPipe // those that are open
 	locks  fileLocks
 	random *sim.Rand
+	ram    *ramDisk
+
+	watches fileWatches
+	renames uint32 // the cookie of the last one
 }
 
 // File is a file that a machine has at first.
@@ -128,6 +133,8 @@ func (m *Machine) Files() (all []File) {
 func (m *Machine) mount() {
 	m.Disk.SetMaxFileBytes(FileBytes)
 	m.files = fileSystem{disk: m.Disk.MountProgram(m.Do), open: map[diskmodel.Inode]*openFile{}, pipes: map[diskmodel.Inode]*namedPipe{}}
+	m.files.ram = m.newRAMDisk()
+	m.files.watches = fileWatches{}
 	m.stamp()
 }
 
@@ -147,8 +154,8 @@ func changesDisk(p *Process, c *Call) bool {
 		if d == nil {
 			return false
 		}
-		_, is := d.object.(*regular)
-		return is
+		r, is := d.object.(*regular)
+		return is && r.ram == nil
 	case unix.SYS_OPENAT:
 		return c.Int(2)&(unix.O_CREAT|unix.O_TRUNC) != 0
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE,
@@ -170,16 +177,49 @@ func (m *Machine) diskAtLimit() bool {
 func (m *Machine) fileTime() time.Time { return time.Unix(0, m.Clock.Wall()).UTC() }
 
 // stamp must be called before an operation that changes the disk.
-func (m *Machine) stamp() { diskmodel.SetStamp(m.files.disk, diskmodel.Stamp{Time: m.fileTime()}) }
+func (m *Machine) stamp() { m.setStamp(diskmodel.Stamp{Time: m.fileTime()}) }
+
+func (m *Machine) setStamp(s diskmodel.Stamp) {
+	diskmodel.SetStamp(m.files.disk, s)
+	diskmodel.SetStamp(m.files.ram.mounted, s)
+}
+
+// diskOf returns the disk that has an entry, or would get it.
+func (m *Machine) diskOf(e entry) diskmodel.ProgramDisk {
+	if e.ram != nil {
+		return e.ram.mounted
+	}
+	return m.files.disk
+}
+
+// inNamingTurn runs a job that uses the operations on names, after the earlier ones. If its path avoids the disk,
+// it does not wait for them, because the disk may hang.
+func (p *Process) inNamingTurn(path filePath, job func(next func())) {
+	queue := &p.files.naming
+	if queue.busy && p.avoidsDisk(path, false) && p.avoidsDisk(path, true) {
+		queue = new(jobs)
+	}
+	queue.add(func(next func()) {
+		job(next)
+		p.files.ram.finish()
+	})
+}
+
+// avoidsDisk reports whether a path leads to the RAM disk or to a special file, such as one in /proc.
+func (p *Process) avoidsDisk(path filePath, follow bool) bool {
+	e, err := p.resolve(path, follow)
+	if err != 0 {
+		return strings.HasPrefix(path.text, "/proc/") || strings.HasPrefix(path.text, "/sys/")
+	}
+	if !e.exists() {
+		e = p.find(parentName(e.name))
+	}
+	return p.files.ram.covers(e.name) || (e.special != nil && !e.isOfHost() && !e.isGenerated())
+}
 
 // newStamp returns the stamp for a file that the process makes.
 func (p *Process) newStamp(mode uint32, link string) diskmodel.Stamp {
 	return diskmodel.Stamp{Time: p.fileTime(), Perm: permissions(mode), Link: link, UID: p.user.effective(), GID: p.group.effective()}
-}
-
-// stampNew must be called before an operation that makes a file or a directory.
-func (p *Process) stampNew(mode uint32) {
-	diskmodel.SetStamp(p.files.disk, p.newStamp(mode, ""))
 }
 
 // jobs runs system calls one after the other, like a lock of the kernel. So what a call has checked still holds when
@@ -240,6 +280,16 @@ func diskErrno(err error) unix.Errno {
 
 // ending returns a function that ends a call whose only result is its error.
 func ending(c *Call) func(error) { return func(err error) { c.Fail(diskErrno(err)) } }
+
+// onSuccess returns a callback that calls done, and before that, if there is no error, succeeded.
+func onSuccess(done func(error), succeeded func()) func(error) {
+	return func(err error) {
+		if err == nil {
+			succeeded()
+		}
+		done(err)
+	}
+}
 
 func init() {
 	// Go falls back to other calls if these are missing.

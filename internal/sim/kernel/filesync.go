@@ -16,7 +16,7 @@ func sysFsync(p *Process, c *Call, d *description) {
 		o.sync(o.watch, 0, math.MaxInt64, ending(c))
 	case *directory:
 		o.sync(c, d)
-	case *openHost, *openShared:
+	case *openHost:
 		c.Return(0)
 	default:
 		c.Fail(unix.EINVAL)
@@ -30,7 +30,7 @@ func (m *Machine) syncDisk(done func(error)) {
 }
 
 func sysSyncfs(p *Process, c *Call, d *description) {
-	if !entryOf(d).onDisk {
+	if e := entryOf(d); !e.onDisk || e.ram != nil {
 		c.Return(0)
 		return
 	}

@@ -41,10 +41,8 @@ const (
 )
 
 func (p *Process) futexAt(address uint64) futexKey {
-	if address >= FirstAddress && address < 2*FirstAddress {
-		if parts, covered := p.mappings.within(address, 4); covered && !parts[0].private {
-			return futexKey{offset: uint64(parts[0].mirror.base + parts[0].offset)}
-		}
+	if parts, covered := p.mappings.within(address, 4); covered && !parts[0].private {
+		return futexKey{offset: uint64(parts[0].mirror.base + parts[0].offset)}
 	}
 	return futexKey{process: p, offset: address}
 }

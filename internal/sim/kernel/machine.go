@@ -92,7 +92,7 @@ const MemoryBytes = 4 << 30
 
 // NewMachine returns a machine without processes. It mounts the disk. The caller must call Close.
 func NewMachine(c Config) (*Machine, error) {
-	m := &Machine{Config: c, lastID: FirstID - 1, futexes: futexes{}, shared: sharedMemory{files: map[string]*special{}}}
+	m := &Machine{Config: c, lastID: FirstID - 1, futexes: futexes{}}
 	if err := m.memory.open(); err != nil {
 		return nil, fmt.Errorf("the memory of a simulated machine cannot be made: %w", err)
 	}

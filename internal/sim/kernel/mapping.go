@@ -60,7 +60,8 @@ func (m mapping) forbids(protection int) bool {
 
 // watch must be called before the program gets the mapping's protection.
 func (m mapping) watch() {
-	if m.protection&unix.PROT_WRITE != 0 && m.file != nil && !m.private {
+	mayWrite := m.protection&unix.PROT_WRITE != 0 || (!m.readOnly && !isKernelRange(m.address, m.bytes))
+	if mayWrite && m.file != nil && m.file.ram == nil && !m.private {
 		m.mirror.watch()
 	}
 }
@@ -72,7 +73,7 @@ func wholePages(bytes uint64) uint64 { return (bytes + pageBytes - 1) &^ (pageBy
 func (s addressSpace) vacancy(bytes uint64) uint64 {
 	const alignment = 64 << 10
 	address := uint64(FirstAddress)
-	for _, m := range s {
+	for _, m := range s.from(address) {
 		if address+bytes < m.address {
 			break
 		}
@@ -99,10 +100,27 @@ func (s *addressSpace) split(address uint64) int {
 	return i
 }
 
+// from returns the mappings that end after an address.
+func (s addressSpace) from(address uint64) addressSpace {
+	i, _ := slices.BinarySearchFunc(s, address+1, func(m mapping, a uint64) int { return cmp.Compare(m.end(), a) })
+	return s[i:]
+}
+
+// cut takes a range out of the address space. The caller must release the mappings that were there.
+func (s *addressSpace) cut(address, bytes uint64) []mapping {
+	from, to := s.split(address), s.split(address+bytes)
+	gone := slices.Clone((*s)[from:to])
+	*s = slices.Delete(*s, from, to)
+	return gone
+}
+
 // within returns copies of the mappings in a range, cut to it, and whether they cover it.
 func (s addressSpace) within(address, bytes uint64) (parts []mapping, covered bool) {
 	missing := bytes
-	for _, m := range s {
+	for _, m := range s.from(address) {
+		if m.address >= address+bytes {
+			break
+		}
 		if from, to := max(m.address, address), min(m.end(), address+bytes); from < to {
 			m.address, m.bytes, m.offset = from, to-from, m.offset+int64(from-m.address)
 			parts, missing = append(parts, m), missing-m.bytes
@@ -120,7 +138,7 @@ func (p *Process) addMapping(m mapping) int64 {
 		return -int64(unix.ENOMEM)
 	}
 	flags := unix.MAP_SHARED
-	if m.private {
+	if m.private || (m.readOnly && !isKernelRange(m.address, m.bytes)) { // there, nobody would refuse an mprotect
 		flags = unix.MAP_PRIVATE | unix.MAP_NORESERVE
 	}
 	m.watch()
@@ -131,65 +149,48 @@ func (p *Process) addMapping(m mapping) int64 {
 }
 
 func (p *Process) removeMappings(address, bytes uint64) {
-	from, to := p.mappings.split(address), p.mappings.split(address+bytes)
-	gone := slices.Clone(p.mappings[from:to])
-	p.mappings = slices.Delete(p.mappings, from, to)
-	for _, m := range gone {
+	for _, m := range p.mappings.cut(address, bytes) {
 		p.task.(Mapper).Unmap(m.address, m.bytes)
 		m.release()
 	}
 }
 
+const fixedFlags = unix.MAP_FIXED | unix.MAP_FIXED_NOREPLACE
+
 func sysMmap(p *Process, c *Call) {
 	flags := c.Int(3)
 	m := mapping{bytes: wholePages(c.Args[1]), protection: c.Int(2)}
-	fixed := flags&unix.MAP_FIXED != 0
-	if fixed {
-		m.address = c.Args[0]
-	}
+	fixed := flags&fixedFlags != 0
 	_, maps := p.task.(Mapper)
 	switch {
 	case !maps:
 		c.unknown()
-	case c.Args[1] == 0 || (m.address|c.Args[5])%pageBytes != 0 || flags&(unix.MAP_SHARED|unix.MAP_PRIVATE) == 0:
+	case c.Args[1] == 0 || (fixed && c.Args[0]%pageBytes != 0) || c.Args[5]%pageBytes != 0 || flags&(unix.MAP_SHARED|unix.MAP_PRIVATE) == 0:
 		c.Fail(unix.EINVAL)
 	case c.Args[1] > slotBytes || c.Args[5] > slotBytes-m.bytes || flags&unix.MAP_HUGETLB != 0:
 		c.Fail(unix.ENOMEM)
 	case flags&unix.MAP_SYNC != 0 && flags&unix.MAP_ANONYMOUS == 0:
 		c.Fail(unix.EOPNOTSUPP) // or the program would take the disk for persistent memory, and never sync
-	case flags&unix.MAP_ANONYMOUS == 0 && mapsReal(p, c):
-	case flags&unix.MAP_FIXED_NOREPLACE != 0 || fixed && (m.address < FirstAddress || m.address > 2*FirstAddress-m.bytes):
-		c.refuse("a mapping at an address that the program has chosen", unix.ENOMEM)
+	case fixed && !p.canMapAt(c.Args[0], m.bytes):
+		c.refuse("a mapping at an address that the simulator keeps for itself", unix.ENOMEM)
 	case flags&unix.MAP_ANONYMOUS == 0:
 		m.offset, m.private = int64(c.Args[5]), flags&unix.MAP_SHARED == 0
 		mapFile(p, c, m)
 	default:
-		_, forks := p.task.(Cloner)
-		m.shared = flags&unix.MAP_SHARED != 0
-		m.private = forks && !m.shared
-		if m.mirror = p.memory.newMirror(); m.mirror == nil {
-			c.Fail(unix.ENOMEM)
-		} else {
-			c.Return(p.addMapping(m))
-		}
+		mapAnonymous(p, c, m)
 	}
 }
 
-// mapsReal carries out mmap if it is for a file of the Root. The kernel need not know of that mapping.
-func mapsReal(p *Process, c *Call) bool {
-	d := p.descriptors.get(c.Int(4))
-	if d == nil {
-		return false
+func mapAnonymous(p *Process, c *Call, m mapping) {
+	_, forks := p.task.(Cloner)
+	m.shared = c.Int(3)&unix.MAP_SHARED != 0
+	m.private = forks && !m.shared
+	m.readOnly = m.readOnly && m.shared
+	if m.mirror = p.memory.newMirror(); m.mirror == nil {
+		c.Fail(unix.ENOMEM)
+		return
 	}
-	o, is := d.object.(*openHost)
-	switch {
-	case !is:
-	case c.Int(3)&unix.MAP_SHARED != 0 && c.Int(2)&unix.PROT_WRITE != 0:
-		c.Fail(unix.EACCES)
-	default:
-		c.Return(p.task.(Loader).MapReal(c, Executable{ReaderAt: o.content, Name: "/" + o.name, Real: o.special.host.path}))
-	}
-	return is
+	p.finishMmap(c, m)
 }
 
 func mapFile(p *Process, c *Call, m mapping) {
@@ -198,16 +199,18 @@ func mapFile(p *Process, c *Call, m mapping) {
 		return
 	}
 	r, is := d.object.(*regular)
-	inMemory, isInMemory := d.object.(*openShared)
+	host, isReal := d.object.(*openHost)
+	isZero := !is && entryOf(d).name == "dev/zero"
 	m.readOnly = !d.writable()
 	switch {
-	case !is && !isInMemory:
+	case !is && !isReal && !isZero:
 		c.Fail(unix.ENODEV)
 	case !d.readable() || m.forbids(m.protection):
 		c.Fail(unix.EACCES)
-	case isInMemory:
-		m.mirror, m.shared = inMemory.special.memory.mirror, !m.private
-		c.Return(p.addMapping(m))
+	case isReal:
+		mapReal(p, c, m, host)
+	case isZero:
+		mapAnonymous(p, c, m)
 	default:
 		r.inTurn(func(next func()) {
 			if p.ended { // it was killed while the call waited
@@ -216,7 +219,8 @@ func mapFile(p *Process, c *Call, m mapping) {
 				c.Fail(err)
 			} else {
 				m.file, m.mirror, m.syncs = r.openFile, r.mirror, r.watch
-				c.Return(p.addMapping(m))
+				p.noteRead(r.entry)
+				p.finishMmap(c, m)
 			}
 			next()
 		})
@@ -282,7 +286,7 @@ func sysMsync(p *Process, c *Call, address, bytes uint64) {
 	}
 	parts, covered := p.mappings.within(address, bytes)
 	waiting, failure := 1, unix.Errno(0)
-	if !covered {
+	if !covered && !p.isOfLoader(address, bytes) {
 		failure = unix.ENOMEM
 	}
 	done := func(err error) {
@@ -322,7 +326,7 @@ func sysMadvise(p *Process, c *Call, address, bytes uint64) {
 // onPages returns the handler of a call that begins with an address and a length.
 func onPages(h func(p *Process, c *Call, address, bytes uint64)) handler {
 	return func(p *Process, c *Call) {
-		if c.Args[0]%pageBytes != 0 || max(c.Args[0], c.Args[1]) >= 1<<62 {
+		if c.Args[0]%pageBytes != 0 || max(c.Args[0], c.Args[1]) >= allAddresses {
 			c.Fail(unix.EINVAL)
 			return
 		}

@@ -91,6 +91,11 @@ func mustMirror(err error) {
 	}
 }
 
+// ReadAt implements io.ReaderAt. A mirror has no end.
+func (m *mirror) ReadAt(into []byte, off int64) (int, error) {
+	return unix.Pread(m.file.fd, into, m.base+off)
+}
+
 // write changes bytes that the page cache has, too.
 func (m *mirror) write(data []byte, off int64) {
 	for done := 0; done < len(data); {

@@ -78,6 +78,7 @@ func init() {
 	}, None, None, Fixed(4))
 	defineOld(unix.SYS_PIPE, 0, unix.SYS_PIPE2, a, 0)
 	defineOld(unix.SYS_EVENTFD, 0, unix.SYS_EVENTFD2, a, 0)
+	defineOld(unix.SYS_INOTIFY_INIT, 0, unix.SYS_INOTIFY_INIT1, 0)
 	defineOld(unix.SYS_FORK, 0, unix.SYS_CLONE, int(unix.SIGCHLD), 0)
 	defineOld(unix.SYS_VFORK, 0, unix.SYS_CLONE, unix.CLONE_VM|unix.CLONE_VFORK|int(unix.SIGCHLD), 0)
 	defineOld(unix.SYS_OPEN, 1, unix.SYS_OPENAT, cwd, a, b, c)

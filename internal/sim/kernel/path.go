@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"io/fs"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -13,11 +14,13 @@ import (
 
 // entry is what a path leads to: something on the disk, a special file, or a free name in a directory that exists.
 type entry struct {
-	name    string // as the disk has it: without links, dots and a leading slash
-	onDisk  bool
+	name    string   // as the disk has it: without links, dots and a leading slash
+	onDisk  bool     // whether it has an inode, on the disk or on the RAM disk
+	ram     *ramDisk // nil unless it is on the RAM disk, or is a free name there
 	inode   diskmodel.Inode
 	special *special
 	number  uint64 // for the copy of a directory of the Root, the inode's number of the original, which tools compare
+	granted uint32 // for the copy of a mounted directory, see hostFile.granted
 	slash   bool   // whether the path ended with a slash
 }
 
@@ -51,6 +54,14 @@ func (e entry) kind() uint32 {
 
 func (e entry) isDirectory() bool { return e.kind() == unix.S_IFDIR }
 
+// size returns the length of an entry that has an inode.
+func (e entry) size() int64 {
+	if e.ram != nil {
+		return e.ram.content(e.inode).size
+	}
+	return e.inode.Info().Bytes
+}
+
 // target returns the content of a symbolic link.
 func (e entry) target() string {
 	if e.special != nil {
@@ -76,6 +87,17 @@ func childName(dir, base string) string {
 	return dir + "/" + base
 }
 
+// lookup returns what the disk or the RAM disk has under a name.
+func (m *Machine) lookup(name string) entry {
+	e, ram := entry{name: name}, m.files.ram
+	e.inode, e.onDisk = m.Disk.Lookup(name)
+	if ram.covers(name) || (!e.onDisk && slices.Contains(networkFiles, name)) {
+		e.inode, e.onDisk = ram.tree.Lookup(name)
+		e.ram = ram
+	}
+	return e
+}
+
 // find returns the entry with a name of the disk. The disk hides special files, except the machine's devices, and
 // both hide the files of the Root, except those that are mounted in place of a special one.
 func (p *Process) find(name string) entry {
@@ -83,15 +105,18 @@ func (p *Process) find(name string) entry {
 		return entry{name: name}
 	}
 	s := p.specialFile(name)
-	if inode, found := p.Disk.Lookup(name); found && (s == nil || s.device == nil) {
-		e := entry{name: name, onDisk: true, inode: inode}
-		if p.program.Root != nil && e.isDirectory() && p.original(name).isDirectory() {
-			e.number = rootNumber(name)
+	e := p.lookup(name)
+	if e.onDisk && (s == nil || s.device == nil) {
+		if e.ram == nil && e.isDirectory() {
+			e.inheritFrom(p.original(name))
 		}
 		return e
 	}
-	if s == nil || s.text != nil && p.program.Root.isMountPoint(name) {
+	if s == nil || (s.text != nil && p.program.Root.isMountPoint(name)) {
 		s = p.original(name)
+	}
+	if s == nil && p.files.ram.covers(name) {
+		return e
 	}
 	return entry{name: name, special: s}
 }
@@ -138,7 +163,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 	at, rest := p.current(path.from), path.text
 	var named bool
 	if at.name, named = at.present(); rest[0] == '/' {
-		at = p.find("")
+		at = p.rootDirectory()
 	} else if !named && rest != "." {
 		return entry{}, unix.ENOENT
 	}
@@ -154,7 +179,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			return entry{}, unix.EACCES
 		case len(part) > unix.NAME_MAX:
 			return entry{}, unix.ENAMETOOLONG
-		case part == ".":
+		case part == "." || (part == ".." && at.name == p.rootDirectory().name):
 			continue
 		case part == "..":
 			at = p.find(parentName(at.name))
@@ -169,7 +194,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			return entry{}, unix.ELOOP
 		}
 		if rest = next.target() + rest; rest[0] == '/' {
-			at = p.find("")
+			at = p.rootDirectory()
 		}
 	}
 	at.slash = rest != ""
@@ -225,14 +250,19 @@ func changeDirectory(p *Process, c *Call, to entry, err unix.Errno) {
 }
 
 func sysGetcwd(p *Process, c *Call) {
-	switch name, named := p.cwd.present(); {
+	name, named := p.cwd.present()
+	text, reachable := p.pathTo(name)
+	if !reachable {
+		text = "(unreachable)/" + name
+	}
+	switch {
 	case !named:
 		c.Fail(unix.ENOENT)
-	case uint64(len(name)+2) > c.Args[1]:
+	case uint64(len(text)+1) > c.Args[1]:
 		c.Fail(unix.ERANGE)
 	default:
-		c.Put(c.Args[0], []byte("/"+name+"\x00"))
-		c.Return(int64(len(name) + 2))
+		c.Put(c.Args[0], []byte(text+"\x00"))
+		c.Return(int64(len(text) + 1))
 	}
 }
 
@@ -243,6 +273,7 @@ func sysReadlinkat(p *Process, c *Call) {
 	case e.kind() != unix.S_IFLNK || c.Int(3) <= 0:
 		c.Fail(unix.EINVAL)
 	default:
+		p.noteRead(e)
 		c.Return(int64(buffers{{c.Args[2], c.Args[3]}}.put(c, []byte(e.target()))))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 )
 
-// sysLinkat gives a file of the disk or of sharedFolder a further name. A real file is copied to the disk first.
+// sysLinkat gives a file a further name. A real file is copied to the disk first.
 func sysLinkat(p *Process, c *Call) {
 	fromPath, toPath, flags := pathAt(p, c, 1), pathAt(p, c, 3), c.Int(4)
 	if flags&^(unix.AT_SYMLINK_FOLLOW|unix.AT_EMPTY_PATH) != 0 {
@@ -20,7 +20,7 @@ func sysLinkat(p *Process, c *Call) {
 	if flags&unix.AT_SYMLINK_FOLLOW == 0 {
 		flags |= unix.AT_SYMLINK_NOFOLLOW
 	}
-	changeNames(p, c, func(done func(error)) unix.Errno {
+	changeNames(p, c, toPath, func(done func(error)) unix.Errno {
 		from, fromErr := p.existing(fromPath, flags)
 		to, toErr := p.resolve(toPath, false)
 		switch err := cmp.Or(fromErr, toErr); {
@@ -30,11 +30,7 @@ func sysLinkat(p *Process, c *Call) {
 			return unix.EEXIST
 		case to.slash:
 			return unix.ENOENT
-		case p.isShared(from) && p.isShared(to): // this is how sem_open makes its file
-			p.shared.name(to.name, from.special)
-			done(nil)
-			return 0
-		case p.isShared(to) || !from.onDisk && !from.isOfHost():
+		case from.ram != to.ram || (!from.onDisk && !from.isOfHost() && !from.isGenerated()):
 			return unix.EXDEV
 		}
 		return linkOnDisk(p, from, to, done)
@@ -53,7 +49,10 @@ func linkOnDisk(p *Process, from, to entry, done func(error)) unix.Errno {
 	if err != 0 || !named {
 		return cmp.Or(err, unix.ENOENT)
 	}
-	diskmodel.Link(p.files.disk, name, to.name, done)
+	if from.ram != to.ram { // the copy of one of the networkFiles
+		return unix.EXDEV
+	}
+	diskmodel.Link(p.diskOf(to), name, to.name, onSuccess(done, func() { p.linked(from, to.name) }))
 	return 0
 }
 

@@ -10,13 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // changeNames runs a job that makes, moves or removes a name. The job either returns an error, or sees to it that done
 // is called. Both end the call.
-func changeNames(p *Process, c *Call, job func(done func(error)) unix.Errno) {
-	p.files.naming.add(func(next func()) {
+func changeNames(p *Process, c *Call, path filePath, job func(done func(error)) unix.Errno) {
+	p.inNamingTurn(path, func(next func()) {
 		done := func(err error) {
 			c.Fail(diskErrno(err))
 			next()
@@ -34,7 +33,7 @@ func sysOpenat(p *Process, c *Call) {
 		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
 	}
-	p.lookUp(path, flags, func(next func()) {
+	p.inNamingTurn(path, func(next func()) {
 		e, err := openable(p, path, flags)
 		switch {
 		case err != 0:
@@ -43,8 +42,6 @@ func sysOpenat(p *Process, c *Call) {
 			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags&(unix.O_PATH|unix.O_CLOEXEC)))
 		case e.isDirectory():
 			c.Return(p.install(&directory{m: p.Machine, entry: e}, flags))
-		case p.isShared(e):
-			openSharedFile(p, c, e, flags)
 		case e.isOfHost():
 			openHostFile(p, c, e, flags)
 		case e.special != nil:
@@ -59,19 +56,6 @@ func sysOpenat(p *Process, c *Call) {
 	})
 }
 
-// lookUp runs a job that opens or lists a path, after the earlier calls that use names. But as in Linux, reading
-// /proc and /sys does not wait for a stalled disk.
-func (p *Process) lookUp(path filePath, flags int, job func(next func())) {
-	ofKernel := strings.HasPrefix(path.text, "/proc/") || strings.HasPrefix(path.text, "/sys/")
-	if ofKernel && flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) == 0 {
-		if e, _ := p.resolve(path, true); !e.onDisk {
-			job(func() {})
-			return
-		}
-	}
-	p.files.naming.add(job)
-}
-
 // openable resolves the path of an open, and checks that the flags fit what is there.
 func openable(p *Process, path filePath, flags int) (entry, unix.Errno) {
 	creates := flags&unix.O_CREAT != 0
@@ -83,7 +67,6 @@ func openable(p *Process, path filePath, flags int) (entry, unix.Errno) {
 		err = unix.EISDIR
 	case kind == 0 && !creates:
 		err = unix.ENOENT
-	case kind == 0 && p.isShared(e):
 	case kind == 0:
 		err = p.mayChangeName(e)
 	case exclusive:
@@ -135,6 +118,9 @@ func (p *Process) mayChangeName(e entry) unix.Errno {
 
 // mayRemove checks that the process may take the name of an entry away.
 func (p *Process) mayRemove(e entry) unix.Errno {
+	if e.ram != nil && !e.ram.covers(parentName(e.name)) { // it is a mount point
+		return unix.EBUSY
+	}
 	if !e.onDisk && !e.isOfHost() {
 		return unix.EROFS
 	}
@@ -142,28 +128,22 @@ func (p *Process) mayRemove(e entry) unix.Errno {
 }
 
 func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
-	mode := env.OpenExisting
-	if !e.exists() {
-		mode = env.OpenNew
-	}
-	p.stampNew(uint32(c.Args[3]) &^ p.umask & 0o7777)
-	p.files.disk.Open(e.name, mode, func(handle env.File, err error) {
+	p.openEntry(e, p.newStamp(uint32(c.Args[3])&^p.umask&0o7777, ""), func(f *openFile, err error) {
 		defer next()
 		if err != nil {
 			c.Fail(diskErrno(err))
 			return
 		}
-		f := p.adopt(handle.(diskmodel.ProgramFile))
 		opened := func(err error) {
 			if err != nil {
 				f.drop()
 				c.Fail(diskErrno(err))
 				return
 			}
-			c.Return(p.install(&regular{openFile: f, watch: f.inode.WatchSyncs()}, flags&^(unix.O_CREAT|unix.O_EXCL|unix.O_TRUNC)))
+			c.Return(p.install(&regular{openFile: f, openedAs: e.name, watch: f.inode.WatchSyncs()}, flags&^(unix.O_CREAT|unix.O_EXCL|unix.O_TRUNC)))
 		}
 		if flags&unix.O_TRUNC != 0 && e.exists() {
-			f.resize(0, true, opened)
+			f.resize(0, true, p.notifying(e, opened))
 		} else {
 			opened(nil)
 		}
@@ -172,9 +152,9 @@ func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
 
 func sysTruncate(p *Process, c *Call) {
 	path, size := p.pathOf(c.In[0]), int64(c.Args[1])
-	changeNames(p, c, func(done func(error)) unix.Errno {
+	changeNames(p, c, path, func(done func(error)) unix.Errno {
 		e, err := p.existing(path, 0)
-		if err == 0 && e.isOfHost() && !e.isDirectory() {
+		if err == 0 && (e.isOfHost() || e.isGenerated()) && !e.isDirectory() {
 			e, err = accessible(p, e, unix.O_WRONLY)
 		}
 		switch {
@@ -187,13 +167,12 @@ func sysTruncate(p *Process, c *Call) {
 		case p.may(e, unix.W_OK) != 0:
 			return unix.EACCES
 		default:
-			p.files.disk.Open(e.name, env.OpenExisting, func(handle env.File, err error) {
+			p.openEntry(e, diskmodel.Stamp{Time: p.fileTime()}, func(f *openFile, err error) {
 				if err != nil {
 					done(err)
 					return
 				}
-				f := p.adopt(handle.(diskmodel.ProgramFile))
-				f.resize(size, true, done)
+				f.resize(size, true, p.notifying(e, done))
 				f.drop()
 			})
 			return 0
@@ -203,11 +182,11 @@ func sysTruncate(p *Process, c *Call) {
 
 func sysMkdirat(p *Process, c *Call) {
 	path := pathAt(p, c, 1)
-	changeNames(p, c, func(done func(error)) unix.Errno {
+	changeNames(p, c, path, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err == 0 {
-			p.stampNew(uint32(c.Args[2]) &^ p.umask & 0o1777)
-			p.files.disk.Mkdir(e.name, done)
+			p.setStamp(p.newStamp(uint32(c.Args[2])&^p.umask&0o1777, ""))
+			p.diskOf(e).Mkdir(e.name, onSuccess(done, func() { p.created(e.name) }))
 		}
 		return err
 	})
@@ -224,17 +203,16 @@ func sysSymlinkat(p *Process, c *Call) {
 
 // makeEmptyFile carries out a call that makes a file of which only the stamp matters.
 func makeEmptyFile(p *Process, c *Call, path filePath, mode fs.FileMode, link string) {
-	changeNames(p, c, func(done func(error)) unix.Errno {
+	changeNames(p, c, path, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err != 0 || e.slash {
 			return cmp.Or(err, unix.ENOENT)
 		}
 		stamp := p.newStamp(0, link)
 		stamp.Perm = mode
-		diskmodel.SetStamp(p.files.disk, stamp)
-		p.files.disk.Open(e.name, env.OpenNew, func(handle env.File, err error) {
+		p.openEntry(e, stamp, func(f *openFile, err error) {
 			if err == nil {
-				handle.Close()
+				f.drop()
 			}
 			done(err)
 		})
@@ -252,8 +230,15 @@ func makeSocketFile(p *Process, path string) (uint64, unix.Errno) {
 	}
 	stamp := p.newStamp(0o777&^p.umask, "")
 	stamp.Perm |= fs.ModeSocket
-	inode, _ := p.Disk.Make(e.name, stamp)
-	return inode.Number(), 0
+	disk := p.Disk
+	if e.ram != nil {
+		disk = e.ram.tree
+	}
+	if e.inode, e.onDisk = disk.Make(e.name, stamp); !e.onDisk {
+		return 0, unix.EADDRINUSE
+	}
+	p.created(e.name)
+	return e.stat().Ino, 0
 }
 
 // findSocketFile returns the number of the inode of a Unix socket's file.
@@ -262,7 +247,7 @@ func findSocketFile(p *Process, path string) (uint64, unix.Errno) {
 	if err != 0 || e.kind() != unix.S_IFSOCK {
 		return 0, cmp.Or(err, unix.ECONNREFUSED)
 	}
-	return e.inode.Number(), p.may(e, unix.W_OK)
+	return e.stat().Ino, p.may(e, unix.W_OK)
 }
 
 func sysUnlinkat(p *Process, c *Call) {
@@ -271,7 +256,7 @@ func sysUnlinkat(p *Process, c *Call) {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	changeNames(p, c, func(done func(error)) unix.Errno {
+	changeNames(p, c, path, func(done func(error)) unix.Errno {
 		switch e, err := p.resolve(path, false); {
 		case err != 0 || !e.exists():
 			return cmp.Or(err, unix.ENOENT)
@@ -285,10 +270,6 @@ func sysUnlinkat(p *Process, c *Call) {
 			return unix.ENOTEMPTY
 		case e.name == "":
 			return unix.EBUSY
-		case p.isShared(e):
-			p.shared.name(e.name, nil)
-			done(nil)
-			return 0
 		default:
 			if err := p.mayRemove(e); err != 0 {
 				return err
@@ -296,7 +277,8 @@ func sysUnlinkat(p *Process, c *Call) {
 			if err := p.detach(e); err != 0 {
 				return err
 			}
-			p.files.disk.Remove(e.name, done)
+			e = p.lookup(e.name) // it may be a copy now
+			p.diskOf(e).Remove(e.name, onSuccess(done, func() { p.removed(e) }))
 			return 0
 		}
 	})
@@ -308,7 +290,7 @@ func sysRenameat(p *Process, c *Call, flags int) {
 		return
 	}
 	fromPath, toPath := pathAt(p, c, 1), pathAt(p, c, 3)
-	changeNames(p, c, func(done func(error)) unix.Errno {
+	changeNames(p, c, fromPath, func(done func(error)) unix.Errno {
 		from, fromErr := p.resolve(fromPath, false)
 		to, toErr := p.resolve(toPath, false)
 		dotted := func(path filePath) bool { return len(path.lastPart()) <= 2 && strings.Trim(path.lastPart(), ".") == "" }
@@ -317,6 +299,8 @@ func sysRenameat(p *Process, c *Call, flags int) {
 			return cmp.Or(err, unix.ENOENT)
 		case dotted(fromPath) || dotted(toPath):
 			return unix.EBUSY
+		case p.files.ram.covers(from.name) != p.files.ram.covers(to.name):
+			return unix.EXDEV
 		case flags != 0 && to.exists():
 			return unix.EEXIST
 		case !from.isDirectory() && (from.slash || to.slash):
@@ -325,7 +309,7 @@ func sysRenameat(p *Process, c *Call, flags int) {
 			return unix.EXDEV
 		case p.mayRemove(from) != 0 || p.mayChangeName(to) != 0:
 			return cmp.Or(p.mayRemove(from), p.mayChangeName(to))
-		case from.name == to.name:
+		case from.id() == to.id():
 			done(nil)
 		case strings.HasPrefix(to.name, from.name+"/"):
 			return unix.EINVAL
@@ -341,13 +325,20 @@ func sysRenameat(p *Process, c *Call, flags int) {
 			return unix.ENOTEMPTY
 		case p.detach(from) != 0 || p.detach(to) != 0:
 			return unix.EACCES
-		case to.isDirectory():
-			diskmodel.ReplaceDirectory(p.files.disk, from.name, to.name, done)
 		default:
-			p.files.disk.Rename(from.name, to.name, done)
+			p.rename(p.lookup(from.name), p.lookup(to.name), done)
 		}
 		return 0
 	})
+}
+
+func (m *Machine) rename(from, to entry, done func(error)) {
+	done = onSuccess(done, func() { m.renamed(from, to) })
+	if to.isDirectory() {
+		diskmodel.ReplaceDirectory(m.diskOf(from), from.name, to.name, done)
+	} else {
+		m.diskOf(from).Rename(from.name, to.name, done)
+	}
 }
 
 func init() {

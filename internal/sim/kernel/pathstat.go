@@ -5,7 +5,6 @@ package kernel
 import (
 	"cmp"
 	"io/fs"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -28,28 +27,42 @@ func permissions(mode uint32) fs.FileMode {
 	return perm
 }
 
-// stat describes an entry that exists. Everything has one time: that of its last change.
+// linuxMode is the reverse of permissions.
+func linuxMode(perm fs.FileMode) uint32 {
+	mode := uint32(perm.Perm())
+	for _, bit := range modeBits {
+		if perm&bit.mode != 0 {
+			mode |= bit.linux
+		}
+	}
+	return mode
+}
+
+// stat describes an entry that exists.
 func (e entry) stat() unix.Stat_t {
+	if e.isGenerated() {
+		return e.generatedStat()
+	}
 	if e.special != nil {
 		return e.special.stat()
 	}
 	info := e.inode.Info()
-	s := unix.Stat_t{Dev: 1, Ino: cmp.Or(e.number, e.inode.Number()), Mode: e.kind() | uint32(info.Stamp.Perm.Perm()), Blksize: pageBytes}
+	s := unix.Stat_t{Dev: 1, Ino: cmp.Or(e.number, e.inode.Number()), Mode: e.kind() | linuxMode(info.Stamp.Perm), Blksize: pageBytes}
 	s.Uid, s.Gid = info.Stamp.UID, info.Stamp.GID
-	for _, bit := range modeBits {
-		if info.Stamp.Perm&bit.mode != 0 {
-			s.Mode |= bit.linux
-		}
-	}
 	setCount(&s.Nlink, e.inode.Links())
-	if s.Size = info.Bytes + int64(len(info.Stamp.Link)); info.Directory {
+	if s.Size = e.size() + int64(len(info.Stamp.Link)); info.Directory {
 		s.Size = pageBytes
 	}
 	s.Blocks = (max(s.Size, e.inode.Allocated()) + pageBytes - 1) / pageBytes * (pageBytes / sectorBytes)
-	if t := info.Stamp.Time; !t.IsZero() {
-		s.Mtim = unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())}
+	accessed, changed := e.inode.Times()
+	s.Atim = fileTimespec(accessed)
+	s.Mtim = fileTimespec(info.Stamp.Time)
+	s.Ctim = fileTimespec(changed)
+	if e.ram != nil {
+		s.Dev = ramDevice
+		s.Ino += ramNumbers
+		s.Blocks = max(s.Blocks, e.ram.content(e.inode).reserved/sectorBytes)
 	}
-	s.Atim, s.Ctim = s.Mtim, s.Mtim
 	return s
 }
 
@@ -100,16 +113,10 @@ func (p *Process) restamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
 	if err := p.owns(p.current(e)); err != 0 {
 		return err
 	}
-	return p.changeStamp(e, change)
-}
-
-// changeStamp is restamp for a process that need not be the owner.
-func (p *Process) changeStamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
 	e, err := p.copyUp(p.current(e))
 	if err == 0 && e.onDisk {
-		stamp := e.inode.Info().Stamp
-		change(&stamp)
-		e.inode.Restamp(stamp)
+		p.changeInode(e.inode, change)
+		p.notify(e, unix.IN_ATTRIB)
 	}
 	return err
 }
@@ -149,22 +156,6 @@ func fchownat(p *Process, c *Call, e entry) unix.Errno {
 	return p.chown(e, uint32(c.Args[2]), uint32(c.Args[3]))
 }
 
-func utimensat(p *Process, c *Call, e entry) unix.Errno {
-	switch changed := ValueOf[[2]unix.Timespec](c.In[2])[1]; {
-	case c.Args[2] == 0 || changed.Nsec == unix.UTIME_NOW:
-		if now := p.current(e); p.owns(now) != 0 && p.may(now, unix.W_OK) != 0 {
-			return unix.EACCES
-		}
-		return p.changeStamp(e, func(s *diskmodel.Stamp) { s.Time = p.fileTime() })
-	case changed.Nsec == unix.UTIME_OMIT:
-	case changed.Nsec < 0 || changed.Nsec >= int64(time.Second):
-		return unix.EINVAL
-	default:
-		return p.restamp(e, func(s *diskmodel.Stamp) { s.Time = time.Unix(changed.Unix()).UTC() })
-	}
-	return 0
-}
-
 // shownBytes is the size that a disk claims. It is more than DiskBytes, because servers plan for more than they write
 // in a simulation, and do not start on a small disk.
 const shownBytes = 64 << 30
@@ -178,8 +169,14 @@ func sysStatfs(p *Process, c *Call, e entry) {
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX, Files: 1 << 22, Ffree: 1 << 22,
 		Blocks: shownBytes / pageBytes, Bfree: uint64(free / pageBytes), Bavail: uint64(free / pageBytes),
 	}
-	if e.special != nil && !e.isOfHost() {
+	if e.special != nil && !e.isOfHost() && !e.isGenerated() {
 		s = unix.Statfs_t{Type: unix.PROC_SUPER_MAGIC, Bsize: pageBytes, Frsize: pageBytes, Namelen: unix.NAME_MAX}
+	}
+	if e.ram != nil {
+		s.Type = unix.TMPFS_MAGIC
+		s.Blocks = MemoryBytes / pageBytes
+		s.Bfree = uint64(e.ram.freeBytes() / pageBytes)
+		s.Bavail = s.Bfree
 	}
 	if _, inside := below(e.name, cgroupFolder); inside && e.special != nil {
 		s.Type = unix.CGROUP2_SUPER_MAGIC

@@ -32,7 +32,7 @@ type Process struct {
 
 	credentials
 	descriptors  descriptors
-	cwd          entry
+	cwd, root    entry
 	specials     map[string]*special // nil until they are needed
 	mappings     addressSpace
 	signals      processSignals
@@ -105,7 +105,7 @@ func (p *Process) exit(how Exit) {
 		}
 	}
 	p.stop()
-	p.removeMappings(FirstAddress, FirstAddress)
+	p.removeMappings(0, allAddresses)
 	p.alarm.stop()
 	deleteTimers(p)
 	p.releaseParent()

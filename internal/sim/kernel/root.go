@@ -31,7 +31,7 @@ type Root struct {
 type Mount struct {
 	At, From string
 	// Owner is nil for installed files, which belong to root and keep their permissions and times. The others belong to
-	// this user, and get fixed ones, because these differ between checkouts.
+	// this user, and get a fixed time and their MountedMode, because checkouts differ in these.
 	Owner *User
 	// Image replaces all other fields. Only the first mount can have one.
 	Image Image
@@ -82,6 +82,9 @@ type hostFile struct {
 	owner User
 	size  int64
 	time  time.Time
+	// granted has the accesses, such as R_OK, that everybody has whatever the mode says. A program that changes its
+	// user can so still read its mounts, whose owner the cluster file cannot choose.
+	granted uint32
 
 	names   func() []string
 	content func() (io.ReaderAt, error)
@@ -171,13 +174,11 @@ func describeHostFile(realPath string, owner *User) *special {
 		return nil
 	}
 	h := &hostFile{path: realPath, size: info.Size(), time: info.ModTime()}
-	s := &special{mode: uint32(info.Mode().Perm()), host: h}
+	s := &special{mode: linuxMode(info.Mode()), host: h}
 	if owner != nil {
 		h.owner, h.time = *owner, mountedTime
-		s.mode = 0o644
-		if info.Mode()&0o100 != 0 {
-			s.mode = 0o755
-		}
+		s.mode = linuxMode(MountedMode(info.Mode()))
+		h.granted = s.mode >> 6 &^ unix.W_OK & 7
 	}
 	switch info.Mode().Type() {
 	case 0:
@@ -221,6 +222,7 @@ type openHost struct {
 	entry
 	alwaysReady
 
+	m       *Machine
 	content io.ReaderAt
 	offset  int64
 }
@@ -231,12 +233,14 @@ func openHostFile(p *Process, c *Call, e entry, flags int) {
 		c.Fail(unix.EACCES)
 		return
 	}
-	c.Return(p.install(&openHost{entry: e, content: content}, flags))
+	c.Return(p.install(&openHost{entry: e, m: p.Machine, content: content}, flags))
 }
 
 func (o *openHost) read(c *Call, d *description, into buffers) { o.readFrom(c, d, into, atOffset) }
 
-func (o *openHost) readFrom(c *Call, _ *description, into buffers, off int64) {
+func (o *openHost) stat() unix.Stat_t { return o.m.statOpen(o.entry) }
+
+func (o *openHost) readFrom(c *Call, d *description, into buffers, off int64) {
 	advances := off == atOffset
 	if advances {
 		off = o.offset
@@ -245,6 +249,9 @@ func (o *openHost) readFrom(c *Call, _ *description, into buffers, off int64) {
 	n, _ := o.content.ReadAt(data, off) // a file that has become shorter ends there
 	if advances {
 		o.offset += int64(n)
+	}
+	if n > 0 {
+		o.m.noteAccess(d)
 	}
 	c.Return(int64(into.put(c, data[:n])))
 }

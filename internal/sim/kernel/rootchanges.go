@@ -70,6 +70,9 @@ func copyOf(name string, s *special) File {
 
 // copyUp puts a copy of a real file or directory on the disk, so that a program can change it.
 func (p *Process) copyUp(e entry) (entry, unix.Errno) {
+	if e.isGenerated() {
+		return p.copyGenerated(e)
+	}
 	if !e.isOfHost() {
 		return e, 0
 	}
@@ -79,7 +82,7 @@ func (p *Process) copyUp(e entry) (entry, unix.Errno) {
 	if now := p.find(e.name); now.onDisk {
 		return now, 0
 	}
-	if parent, err := p.copyUp(p.find(parentName(e.name))); err != 0 || !parent.onDisk {
+	if parent, err := p.copyUp(p.find(parentName(e.name))); err != 0 || !parent.onDisk || parent.ram != nil {
 		return e, unix.EROFS
 	}
 	f := copyOf(e.name, e.special)
@@ -89,8 +92,42 @@ func (p *Process) copyUp(e entry) (entry, unix.Errno) {
 			return e, unix.EACCES
 		}
 	}
-	place(p.Disk, f)
-	return p.find(e.name), 0
+	return p.placeCopy(p.Disk, f), 0
+}
+
+// placeCopy puts a copy on a disk, where it takes over the watches of its original.
+func (p *Process) placeCopy(d *diskmodel.Disk, f File) entry {
+	place(d, f)
+	e := p.find(f.Path)
+	p.files.watches.passToCopy(e)
+	return e
+}
+
+// inheritFrom gives a directory of the disk what it keeps of its original, which may be nil.
+func (e *entry) inheritFrom(original *special) {
+	if !original.isDirectory() {
+		return
+	}
+	e.number = rootNumber(e.name)
+	if e.inode.Info().Stamp.Perm == permissions(original.mode) {
+		e.granted = original.host.granted
+	}
+}
+
+// statOpen describes an open entry. A real one shows the attributes of the copy that it may have got since.
+func (m *Machine) statOpen(e entry) unix.Stat_t {
+	s := e.stat()
+	if !e.isOfHost() {
+		return s
+	}
+	copied := m.lookup(e.name)
+	if !copied.onDisk || m.lookup(whiteout(e.name)).onDisk {
+		return s
+	}
+	now := copied.stat()
+	now.Ino = s.Ino
+	now.Size = s.Size // the descriptor still reads the original
+	return now
 }
 
 // IsCopied reports whether a file of a disk has the content of the Root's file with the same name. The Root may be nil.

@@ -37,12 +37,7 @@ func describeImageFile(f *ImageFile) *special {
 		return nil
 	}
 	h := &hostFile{path: f.Real, owner: f.Owner, size: f.Size, time: f.Time, links: f.Links}
-	s := &special{mode: uint32(f.Mode.Perm()), host: h}
-	for _, bit := range modeBits {
-		if f.Mode&bit.mode != 0 {
-			s.mode |= bit.linux
-		}
-	}
+	s := &special{mode: linuxMode(f.Mode), host: h}
 	switch {
 	case f.Mode.IsDir():
 		s.mode |= unix.S_IFDIR

@@ -24,7 +24,6 @@ type special struct {
 	device func(reply func([]byte)) (write func([]byte))
 	same   *description // for an entry of /proc/self/fd that is opened by duplicating this
 	host   *hostFile    // for a file of a Root
-	memory *sharedFile  // for a file in memory
 }
 
 // isDirectory may be called for nil.
@@ -37,9 +36,6 @@ func (s *special) stat() unix.Stat_t {
 		setCount(&stat.Nlink, max(h.links, 1))
 		stat.Mtim = unix.Timespec{Sec: h.time.Unix()}
 		stat.Atim, stat.Ctim = stat.Mtim, stat.Mtim
-	}
-	if f := s.memory; f != nil {
-		stat.Size, stat.Uid, stat.Gid = f.size, f.owner.UID, f.owner.GID
 	}
 	stat.Blocks = (stat.Size + sectorBytes - 1) / sectorBytes
 	return stat
@@ -103,7 +99,6 @@ func makeSpecialFiles(p *Process) map[string]*special {
 	if p.program.Root != nil {
 		delete(all, executable)
 		all[ownDirectory+"/exe"], all["dev/fd"] = link(fixedText(p.program.Path)), link(fixedText("/proc/self/fd"))
-		all[sharedFolder] = &special{mode: unix.S_IFDIR | unix.S_ISVTX | 0o777}
 		all[p.ownThreads()] = &special{mode: unix.S_IFDIR | 0o555}
 		all[ownDirectory+"/maps"] = &special{mode: unix.S_IFREG | 0o444, text: func() string { return p.task.(Loader).Maps() }}
 		for fd, name := range []string{"stdin", "stdout", "stderr"} {
@@ -142,9 +137,6 @@ func (m *Machine) fillRandomly(data []byte) {
 
 // specialFile returns the special file with a name, or nil.
 func (p *Process) specialFile(name string) *special {
-	if strings.HasPrefix(name, sharedFolder+"/") {
-		return p.shared.files[name]
-	}
 	if !strings.HasPrefix(name, "proc/") {
 		return p.specialFiles()[name]
 	}
@@ -197,10 +189,8 @@ func (p *Process) specialNames(dir string) (names []string) {
 			names = append(names, path.Base(name))
 		}
 	}
-	if dir == sharedFolder {
-		for name := range p.shared.files { //lockstep:unordered the caller sorts
-			names = append(names, path.Base(name))
-		}
+	if dir == parentName(sharedFolder) {
+		names = append(names, path.Base(sharedFolder))
 	}
 	return append(names, p.program.Root.names(dir)...)
 }

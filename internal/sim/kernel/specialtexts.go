@@ -65,7 +65,7 @@ func specialTexts(p *Process) map[string]func() string {
 		"proc/loadavg": fmt.Sprintf("0.00 0.00 0.00 1/1 %d\n", p.ID),
 		"proc/meminfo": fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\n", machineKiB, machineKiB-residentKiB) +
 			"Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n",
-		"proc/mounts":                     "/dev/root / ext4 rw 0 0\n",
+		"proc/mounts":                     "/dev/root / ext4 rw 0 0\nshm /dev/shm tmpfs rw 0 0\n",
 		"proc/stat":                       fmt.Sprintf("cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\nbtime %d\n", booted),
 		"proc/sys/kernel/hostname":        p.Host.Name + "\n",
 		"proc/sys/net/core/somaxconn":     "4096\n",
@@ -79,7 +79,7 @@ func specialTexts(p *Process) map[string]func() string {
 		ownDirectory + "/cmdline":     strings.Join(p.program.Args, "\x00") + "\x00",
 		ownDirectory + "/comm":        command + "\n",
 		ownDirectory + "/environ":     strings.Join(p.program.Env, "\x00") + "\x00",
-		ownDirectory + "/mountinfo":   "1 1 0:1 / / rw - ext4 /dev/root rw\n",
+		ownDirectory + "/mountinfo":   "1 1 0:1 / / rw - ext4 /dev/root rw\n3 1 0:3 / /dev/shm rw - tmpfs shm rw\n",
 		ownDirectory + "/net/netstat": "IpExt: InOctets OutOctets\nIpExt: 0 0\n",
 		ownDirectory + "/limits": fmt.Sprintf("%-26s%-21s%-21s%s\n", "Limit", "Soft Limit", "Hard Limit", "Units") +
 			fmt.Sprintf("%-26s%-21d%-21[2]d%s\n", "Max open files", Descriptors, "files") +

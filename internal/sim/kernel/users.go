@@ -62,7 +62,10 @@ func (c *credentials) may(e entry, access uint32) unix.Errno {
 	if c.isRoot() && s.Mode&0o111 != 0 {
 		return 0
 	}
-	return c.allows(s.Mode, s.Uid, s.Gid, access)
+	if e.isOfHost() {
+		e.granted = e.special.host.granted
+	}
+	return c.allows(s.Mode, s.Uid, s.Gid, access&^e.granted)
 }
 
 // allows checks an access by the permissions and the owner alone.

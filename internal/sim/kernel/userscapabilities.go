@@ -45,22 +45,7 @@ func sysCapset(p *Process, c *Call) {
 	c.Return(0)
 }
 
-// sysChroot only knows the root itself, with which chroot --userspec changes the user.
-func sysChroot(p *Process, c *Call) {
-	switch e, err := p.existing(p.pathOf(c.In[0]), 0); {
-	case err != 0:
-		c.Fail(err)
-	case !p.isRoot():
-		c.Fail(unix.EPERM)
-	case e.name != "":
-		c.refuse("chroot to another directory than /", unix.EPERM)
-	default:
-		c.Return(0)
-	}
-}
-
 func init() {
 	define(unix.SYS_CAPGET, sysCapget, Fixed(8))
 	define(unix.SYS_CAPSET, sysCapset, None, Fixed(24))
-	define(unix.SYS_CHROOT, sysChroot, String)
 }

@@ -153,9 +153,39 @@ func (t *thread) mapAnonymous(args [6]uint64) int64 {
 	result := t.real(unix.SYS_MMAP, address, args[1], args[2], realFlags(args[3]))
 	if result > 0 {
 		t.p.space.add(address, wholePages(args[1]))
+		t.displace(address, args[1])
 	}
 	return result
 }
+
+// unmap carries out munmap for a range in which the kernel has mappings.
+func (t *thread) unmap(address, bytes uint64) int64 {
+	result := t.real(unix.SYS_MUNMAP, address, bytes)
+	if result == 0 {
+		t.p.space.remove(address, wholePages(bytes))
+		t.displace(address, bytes)
+	}
+	return result
+}
+
+// isUnknownToKernel reports whether a range is the program's own, and has no file that the kernel has mapped.
+func (t *thread) isUnknownToKernel(address, bytes uint64) bool {
+	return isPrivate(address, bytes) && !t.of.Process.HasMappings(address, bytes)
+}
+
+// displace notes that a range has lost what was mapped there. If that concerns the kernel, the turn ends.
+func (t *thread) displace(address, bytes uint64) {
+	if t.of.Process.HasMappings(address, bytes) {
+		t.displaced = &span{from: address, to: address + wholePages(bytes)}
+	}
+}
+
+// Owns implements kernel.Loader, like IsFree.
+func (*process) Owns(address, bytes uint64) bool {
+	return isPrivate(address, bytes) && address >= lowestAddress && address <= lastAddress-bytes
+}
+
+func (p *process) IsFree(address, bytes uint64) bool { return p.space.isFree(address, bytes) }
 
 // MapReal implements kernel.Loader.
 func (p *process) MapReal(c *kernel.Call, file kernel.Executable) int64 {
@@ -206,6 +236,7 @@ func (t *thread) remap(args [6]uint64) int64 {
 	if result > 0 {
 		s.remove(from, old)
 		s.add(to, wanted)
+		t.displace(to, wanted)
 	}
 	return result
 }
@@ -243,10 +274,16 @@ func (p *process) Maps() string {
 
 // Map implements kernel.Mapper, like Unmap and Protect.
 func (p *process) Map(address, bytes uint64, protection, flags int, offset int64) {
+	p.space.add(address, bytes)
 	p.changeMemory(unix.SYS_MMAP, address, bytes, uint64(protection), uint64(flags|unix.MAP_FIXED), memoryFD, uint64(offset))
 }
 
-func (p *process) Unmap(address, bytes uint64) { p.changeMemory(unix.SYS_MUNMAP, address, bytes) }
+func (p *process) Unmap(address, bytes uint64) {
+	if p.id != 0 && isPrivate(address, bytes) { // a killed child of vfork leaves the space to its parent
+		p.space.remove(address, bytes)
+	}
+	p.changeMemory(unix.SYS_MUNMAP, address, bytes)
+}
 
 func (p *process) Protect(address, bytes uint64, protection int) {
 	p.changeMemory(unix.SYS_MPROTECT, address, bytes, uint64(protection))

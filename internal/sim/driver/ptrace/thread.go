@@ -24,6 +24,7 @@ type thread struct {
 	calledAt  time.Duration      // when the kernel got it
 	owed      time.Duration      // how long it must pause before it goes on
 	fault     *kernel.SignalInfo // at which it has stopped
+	displaced *span              // where the turn has removed mappings of the kernel; may be nil
 	doomed    bool               // the frame of a handler cannot be written or read
 	spins     int                // how many turns in a row have ended in a loop that waits
 	stack     signalStack

@@ -113,7 +113,7 @@ func (t *thread) args() [6]uint64 {
 // passes reports whether Linux may carry out the call at which the thread has stopped.
 func (t *thread) passes(number uint64) bool {
 	args := t.args()
-	if number != unix.SYS_MUNMAP || !isPrivate(args[0], args[1]) || args[0]%pageBytes != 0 {
+	if number != unix.SYS_MUNMAP || !t.isUnknownToKernel(args[0], args[1]) || args[0]%pageBytes != 0 {
 		return false
 	}
 	t.p.space.remove(args[0], wholePages(args[1]))
@@ -128,7 +128,9 @@ func (t *thread) answer(number uint64) (pause time.Duration, ends bool) {
 	switch {
 	case number == unix.SYS_MMAP && isPrivateMapping(args):
 		result = t.mapAnonymous(args)
-	case number == unix.SYS_MREMAP && isPrivate(args[0], args[1]):
+	case number == unix.SYS_MUNMAP && isPrivate(args[0], args[1]):
+		result = t.unmap(args[0], args[1])
+	case number == unix.SYS_MREMAP && t.isUnknownToKernel(args[0], args[1]):
 		result = t.remap(args)
 	case number == unix.SYS_BRK:
 		result = t.brk(args[0])
@@ -149,7 +151,7 @@ func (t *thread) answer(number uint64) (pause time.Duration, ends bool) {
 	}
 	t.regs.Rax = uint64(result)
 	t.p.shared.now += int64(callCost)
-	return 0, false
+	return 0, t.displaced != nil
 }
 
 func (t *thread) archPrctl(args [6]uint64) int64 {
@@ -172,6 +174,10 @@ func (t *thread) archPrctl(args [6]uint64) int64 {
 // Deliver implements kernel.Task.
 func (p *process) Deliver(of *kernel.Thread) {
 	t := p.of[of]
+	if gone := t.displaced; gone != nil {
+		t.displaced = nil
+		of.Process.ForgetMappings(gone.from, gone.to-gone.from)
+	}
 	if info := t.fault; info != nil {
 		t.fault = nil
 		of.Fault(*info)

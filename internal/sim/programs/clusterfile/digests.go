@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
@@ -97,6 +98,16 @@ func endsWord(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune("
 // mostMountedFiles limits a mount, all of which is read to find out whether it has changed.
 const mostMountedFiles = 200_000
 
+// hashMode writes the mode that a machine sees. The usual ones are left out, as in the digests of older schedules.
+func hashMode(sum io.Writer, mode fs.FileMode) {
+	if mode.IsRegular() {
+		fmt.Fprintln(sum, mode&0o100)
+	}
+	if seen := kernel.MountedMode(mode); seen != 0o644 && seen != 0o755 {
+		fmt.Fprintln(sum, seen)
+	}
+}
+
 // hashTree writes the names and the contents of a file or a folder, as a machine sees them.
 func hashTree(sum io.Writer, root string) error {
 	files := 0
@@ -110,11 +121,11 @@ func hashTree(sum io.Writer, root string) error {
 		}
 		target, _ := os.Readlink(name) // empty unless it is a link
 		fmt.Fprintf(sum, "%q %q\n", name[len(root):], target)
+		if info, err := entry.Info(); err == nil && target == "" {
+			hashMode(sum, info.Mode())
+		}
 		if !entry.Type().IsRegular() {
 			return nil
-		}
-		if info, err := entry.Info(); err == nil {
-			fmt.Fprintln(sum, info.Mode()&0o100)
 		}
 		f, err := os.Open(name)
 		if err != nil {

@@ -22,13 +22,21 @@ func TestFilesBehaveAsOnLinux(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, fileCases).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	onLinux := exec.CommandContext(t.Context(), binary, "conformance")
+	onLinux := exec.CommandContext(t.Context(), binary, "conformance", ".")
 	onLinux.Dir = t.TempDir()
 	out, err := onLinux.CombinedOutput()
 	if err != nil || !strings.HasSuffix(string(out), "\nend\n") {
 		t.Fatalf("on Linux: %v\n%s", err, out)
 	}
-	want, got := strings.Split(string(out), "\n"), strings.Split(runProgram(t, fileCases, "conformance"), "\n")
+	for _, folder := range []string{"/tmp", "/dev/shm"} {
+		t.Run(filepath.Base(folder), func(t *testing.T) {
+			compareLines(t, strings.Split(runProgram(t, fileCases, "conformance", folder), "\n"), strings.Split(string(out), "\n"))
+		})
+	}
+}
+
+func compareLines(t *testing.T, got, want []string) {
+	t.Helper()
 	if len(got) != len(want) {
 		t.Fatalf("the simulated program prints %d lines, and the real one %d:\n%s", len(got), len(want), strings.Join(got, "\n"))
 	}

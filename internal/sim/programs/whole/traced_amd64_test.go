@@ -77,7 +77,11 @@ func TestAProgramInCFindsWhatItFindsOnLinux(t *testing.T) {
 }
 
 func conforms(t *testing.T, compiler string) {
-	p := compiled(t, compiler, "conformance")
+	compareWithLinux(t, compiled(t, compiler, "conformance"), "/tmp")
+}
+
+// compareWithLinux runs a program on real Linux and below a folder of a simulated machine, and compares what it prints.
+func compareWithLinux(t *testing.T, p Program, folder string) {
 	onLinux := exec.CommandContext(t.Context(), p.Binary)
 	onLinux.Dir = t.TempDir()
 	out, err := onLinux.Output()
@@ -86,7 +90,7 @@ func conforms(t *testing.T, compiler string) {
 	}
 	want := strings.Split(strings.ReplaceAll(string(out), " \n", "\n"), "\n")
 	for _, user := range []string{"root", "somebody"} {
-		c := cluster(idle, shell("mkdir /tmp/empty; cd /tmp/empty; exec /test/conformance"))
+		c := cluster(idle, shell("cd "+folder+"; mkdir empty; cd empty; exec /test/conformance"))
 		c.Clients[0].User, c.Clients[0].Mounts = user, []Mount{{At: "/test/conformance", From: p.Binary}}
 		output, _ := succeeds(t, c, 1)
 		got := strings.Split(output, "\n")

@@ -30,7 +30,7 @@ func conformance() {
 		{"content", content}, {"paths", paths}, {"renames", renames}, {"directories", directories},
 		{"attributes", attributes}, {"locks", locks}, {"mappings", mappings}, {"races", races},
 		{"vectors", vectors}, {"arguments", arguments}, {"room", room}, {"large", large}, {"clocks", clocks}, {"links", links},
-		{"pipes", namedPipes},
+		{"pipes", namedPipes}, {"watches", watches},
 	} {
 		show("#", part.name)
 		check(os.Mkdir("conformance-"+part.name, 0o777))
@@ -368,4 +368,16 @@ func clocks() {
 		late := read(clock) - until
 		show(err, late >= 0 && late < time.Minute)
 	}
+}
+
+// watches waits in Go's poller, as fsnotify does.
+func watches() {
+	fd := must(unix.InotifyInit1(unix.IN_NONBLOCK | unix.IN_CLOEXEC))
+	f, event := os.NewFile(uintptr(fd), "inotify"), make([]byte, 64)
+	show(unix.InotifyAddWatch(fd, ".", unix.IN_CLOSE_WRITE))
+	for _, name := range []string{"first", "second"} {
+		time.AfterFunc(10*time.Millisecond, func() { write(name, "text") })
+		show(event[:must(f.Read(event))])
+	}
+	show(f.Close())
 }

@@ -11,6 +11,7 @@ import (
 func main() {
 	switch os.Args[1] {
 	case "conformance":
+		check(os.Chdir(os.Args[2]))
 		conformance()
 	case "special":
 		special()
