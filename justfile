@@ -13,6 +13,7 @@ test *ARGS='./...':
 # Linters and formatters, as CI runs them.
 lint *ARGS:
     go run {{golangci}} run {{ARGS}}
+    go run ./test/plain
 
 # Format all files as the linters want them.
 format:

@@ -1,0 +1,153 @@
+// Plain is the part of the linter that concerns only new code. It reports two kinds of statements that are hard to read:
+//
+//   - an assignment of several values to several variables, such as a, b, c = x, y, z, unless it swaps them
+//   - && and || in one expression without brackets
+//
+// Code that commit acc26355 already had is left alone, even if it has moved. Run it in the root of a clone with its history:
+//
+//	go run ./test/plain
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// base is the last commit before these rules.
+const base = "acc26355"
+
+func main() {
+	found, err := newFindings()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "plain:", err)
+		os.Exit(2)
+	}
+	for _, f := range found {
+		fmt.Printf("%s: %s: %s\n", f.at, f.advice, f.code)
+	}
+	if len(found) > 0 {
+		os.Exit(1)
+	}
+}
+
+// finding is a piece of code that breaks a rule.
+type finding struct {
+	at     token.Position
+	code   string
+	advice string
+}
+
+// newFindings returns the findings in the changed files, without those that these files had at the base.
+func newFindings() ([]finding, error) {
+	old, err := findIn(func(name string) ([]byte, error) { return git("show", base+":"+name) }, changed("MD"))
+	if err != nil {
+		return nil, err
+	}
+	now, err := findIn(os.ReadFile, changed("MA"), []string{"ls-files", "-z", "--others", "--exclude-standard"})
+	return without(now, old), err
+}
+
+// changed returns the arguments with which git lists the files that have changed in one of the given ways.
+func changed(ways string) []string {
+	return []string{"diff", "-z", "--name-only", "--no-renames", "--diff-filter=" + ways, base}
+}
+
+// without removes one finding with the same code for each old one.
+func without(now, old []finding) []finding {
+	had := map[string]int{}
+	for _, f := range old {
+		had[f.code]++
+	}
+	return slices.DeleteFunc(now, func(f finding) bool {
+		had[f.code]--
+		return had[f.code] >= 0
+	})
+}
+
+// findIn returns the findings in the Go files that some commands of git list.
+func findIn(read func(name string) ([]byte, error), commands ...[]string) ([]finding, error) {
+	var all []finding
+	for _, args := range commands {
+		names, err := git(args...)
+		if err != nil {
+			return nil, err
+		}
+		for name := range strings.SplitSeq(string(names), "\x00") {
+			if !strings.HasSuffix(name, ".go") {
+				continue
+			}
+			source, err := read(name)
+			if err != nil {
+				return nil, err
+			}
+			found, err := find(name, source)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, found...)
+		}
+	}
+	return all, nil
+}
+
+func git(args ...string) ([]byte, error) {
+	cmd := exec.Command("git", args...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", cmd, err)
+	}
+	return out, nil
+}
+
+// find returns the findings in one file.
+func find(name string, source []byte) (found []finding, err error) {
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, name, source, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil || ast.IsGenerated(file) {
+		return nil, err
+	}
+	for node := range ast.Preorder(file) {
+		f := finding{at: files.Position(node.Pos())}
+		switch n := node.(type) {
+		case *ast.AssignStmt:
+			if len(n.Rhs) > 1 && !swaps(n) {
+				f.code = fmt.Sprintf("%s %s %s", strings.Join(texts(n.Lhs), ", "), n.Tok, strings.Join(texts(n.Rhs), ", "))
+				f.advice = "write one assignment for each variable"
+			}
+		case *ast.BinaryExpr:
+			if n.Op == token.LOR && (isAnd(n.X) || isAnd(n.Y)) {
+				f.code = types.ExprString(n)
+				f.advice = "put brackets around the part with &&"
+			}
+		}
+		if f.advice != "" {
+			found = append(found, f)
+		}
+	}
+	return found, nil
+}
+
+// swaps reports whether both sides of an assignment have the same operands.
+func swaps(a *ast.AssignStmt) bool {
+	return slices.Equal(slices.Sorted(slices.Values(texts(a.Lhs))), slices.Sorted(slices.Values(texts(a.Rhs))))
+}
+
+func isAnd(e ast.Expr) bool {
+	b, ok := e.(*ast.BinaryExpr)
+	return ok && b.Op == token.LAND
+}
+
+func texts(list []ast.Expr) (all []string) {
+	for _, e := range list {
+		all = append(all, types.ExprString(e))
+	}
+	return all
+}
