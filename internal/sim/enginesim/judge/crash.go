@@ -25,7 +25,7 @@ var (
 	})
 	replicaUnwanted = excuse.Declare(excuse.Excuse{
 		Name: "replica-unwanted", Oracles: []string{world.OracleCrash},
-		When: "a replica is fenced as removed or new, and is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
+		When: "a replica is fenced as removed, new or half deleted from a full disk, and is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
 	})
 )
 
@@ -87,7 +87,9 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 		return c.mayFail(dataDamaged, why.has(byDamage) && h.Damage.LastsInFiles(g.ID))
 	}
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
-	unwanted := why.has(byRemoval|byNoID) && c.Schedule.Managed && (g.Deleted || !votes)
+	// On a full disk, a node deletes the files of an unwanted replica before the journal can record its end.
+	halfDeleted := why.has(byDamage) && h.Disk().Stats().NoSpace > 0
+	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (g.Deleted || !votes)
 	notChosen := why.has(byRemoval) && id < g.Since
 	ofDamage := byDamage | byRemoval // the group removes a replica that it replaces
 	if h.Damage.Node {

@@ -83,6 +83,14 @@ var borders = []struct {
 		},
 	},
 	{
+		excuse: "replica-unwanted", oracle: "crash",
+		inside: []step{(*scene).fillDisk, (*scene).loseVote, fences(wal.ErrNotFormatted)},
+		outside: [][]step{
+			{(*scene).fillDisk, fences(wal.ErrNotFormatted)},
+			{(*scene).loseVote, fences(wal.ErrNotFormatted)},
+		},
+	},
+	{
 		excuse: "before-lost-disk", oracle: "lost-write",
 		inside: []step{losesWrite(faultNs), (*scene).loseOnlyCopy},
 		outside: [][]step{
