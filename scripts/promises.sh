@@ -77,11 +77,19 @@ keys() {
 }
 
 # runs prints a line that begins with $1 unless today's simulator makes the run that the other arguments describe. The
-# verdict does not matter (exit codes 0, 1 and 4), because a corrected model may give another one.
+# verdict does not matter (exit codes 0, 1 and 4), because a corrected model may give another one. An error that the
+# release gives, too, is no difference: many cluster files need servers that this machine may lack.
 runs() {
-  local code=0
+  local code=0 old_code=0 error
   "$new/sim" run "${@:2}" >"$new/run" 2>&1 </dev/null || code=$?
-  case $code in 0 | 1 | 4) ;; *) echo "$1: exit code $code: $(tail -n 1 "$new/run")" ;; esac
+  case $code in 0 | 1 | 4) return ;; esac
+  error=$(tail -n 1 "$new/run")
+  "$old/bin/sim" run "${@:2}" >"$new/run" 2>&1 </dev/null || old_code=$?
+  if [ "$old_code" = "$code" ] && [ "$(tail -n 1 "$new/run")" = "$error" ]; then
+    echo "not run, because the release gives the same error: $1: $error" >&2
+  else
+    echo "$1: exit code $code: $error"
+  fi
 }
 
 # schedules runs a schedule of each released scenario, and the schedules that the release has saved for the engine.
