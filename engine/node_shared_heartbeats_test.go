@@ -132,3 +132,21 @@ func TestAStuckFollowerDoesNotKeepTheTurnToCatchUp(t *testing.T) {
 		t.Errorf("the other partition has not caught up: %+v", s)
 	}
 }
+
+func TestALostAppendDoesNotWasteATurnToCatchUp(t *testing.T) {
+	w := awake(t, 1)
+	w.startWithOneLeader()
+	var sent []int64 // the first append, the one of the turn, and its repetition
+	w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
+		if to != 3 || m.Group != 1 || len(m.Raft.GetEntries()) == 0 {
+			return false
+		}
+		sent = append(sent, w.k.Now())
+		return len(sent) < 3
+	})
+	w.produce("t", 0, "x")
+	w.until(func() bool { return len(sent) >= 3 }, "third append")
+	if waited := time.Duration(sent[2] - sent[1]); waited > 400*time.Millisecond {
+		t.Errorf("the append is repeated after %v", waited)
+	}
+}

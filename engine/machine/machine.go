@@ -94,7 +94,7 @@ type Beginner interface {
 type Verifier interface {
 	// Verify reads the whole file, unless this process has verified it before. It calls done with
 	// ok = true if the file is intact, and with an error if it could not find out. Restore uses a
-	// verified file without reading it again.
+	// verified file without reading it again. It may be called for other files before done was called.
 	Verify(file FileInfo, done func(ok bool, err error))
 }
 

@@ -87,7 +87,10 @@ func (r *Replica) reviewCatchUp(f *sharedFollower, peer *sharedPeer) {
 		*c = catchUp{match: match, target: r.lastIndex}
 	}
 	peer.catchUps.nextBytes += cost
-	if !c.sent { // raft may have had to wait for a read from the journal
+	// Raft may have had to wait for a read from the journal. Or the entries or their acknowledgement were lost. They
+	// are repeated only once in a turn, because the follower may just be slow.
+	patience := r.cfg.ElectionTicks / 2
+	if !c.sent || (c.stalledTicks >= patience && c.stalledTicks < patience+r.roundTicks()) {
 		r.transmit(peer.node, raftHeartbeat(r.heartbeatTo(f.id)))
 	}
 }
