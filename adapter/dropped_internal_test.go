@@ -38,7 +38,8 @@ func TestAHangingLoggerHoldsUpANodeOnlyOnce(t *testing.T) {
 		for i := range logLines + 5 {
 			log.Info("line", "number", i)
 		}
-		if waited, lost := time.Since(began), droppedLines.Load()-before; waited != logPatience || lost != 5 {
+		waited := time.Since(began)
+		if lost := droppedLines.Load() - before; waited != logPatience || lost != 5 {
 			t.Errorf("waited for %v, and dropped %d lines", waited, lost)
 		}
 		lines := bufio.NewScanner(r)

@@ -102,7 +102,8 @@ func (p *partition) index() {
 		p.end = max(p.end, records[i].Offset+1)
 	}
 	if p.log.CompactedTo > p.end { // compaction has removed the last records, and no client has seen them
-		p.gapless, p.end = false, p.log.CompactedTo
+		p.gapless = false
+		p.end = p.log.CompactedTo
 	}
 	if p.gapless {
 		return

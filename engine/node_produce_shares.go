@@ -49,7 +49,8 @@ const (
 
 // routeKey is equal for partitions that need the same acknowledgements, whatever the order of their replicas.
 func (p *partition) routeKey() uint64 {
-	key, voters := uint64(0), 0
+	key := uint64(0)
+	voters := 0
 	for _, m := range p.replica.Membership().Members {
 		if !m.Learner {
 			hash := uint64(m.Node) * 0x9e3779b97f4a7c15
@@ -121,7 +122,8 @@ func (w *produceWindow) count(a *admission, sign int64) {
 
 // routeHasRoom reports whether a route may replicate another batch with the given cost.
 func (n *Node) routeHasRoom(r *route, cost int64) bool {
-	w, limit := &n.window, n.windowLimit()
+	w := &n.window
+	limit := n.windowLimit()
 	share := limit / int64(len(w.routes))
 	switch {
 	case r.stuck > 0 && w.stuck >= max(2*n.cfg.ProduceWindowBytes, leastStuckBytes):
@@ -139,7 +141,8 @@ func (n *Node) routeHasRoom(r *route, cost int64) bool {
 
 // mayPass reports whether a batch need not wait for room, because its topic is quiet and others have taken the room.
 func (n *Node) mayPass(f *flow, cost int64) bool {
-	r, routes := f.route, int64(len(n.window.routes))
+	r := f.route
+	routes := int64(len(n.window.routes))
 	quiet := n.cfg.ProduceWindowBytes / quietShare
 	if len(f.turns) > 0 || f.stuck > 0 || f.used+cost > quiet || (routes == 1 && len(r.flows) == 1) {
 		return false

@@ -34,7 +34,8 @@ func behindSlowLink(topics int, each int32) (all []copied) {
 
 func leaderWithSlowLink(t *testing.T, disks diskmodel.Config, all []copied) *host {
 	w := newWorldOn(t, 3, disks, func(c *engine.Config) {
-		c.ProduceWindowBytes, c.ISRLag = 512<<10, time.Minute
+		c.ProduceWindowBytes = 512 << 10
+		c.ISRLag = time.Minute
 		c.Journal.PendingBytes = 10 << 20
 		c.Topology.Partitions = nil
 		for i, p := range all {
@@ -69,7 +70,8 @@ func (h *host) offer(to copied, batches, bytes int) *int {
 
 // timeFor returns the virtual time until a partition has acknowledged some batches.
 func (h *host) timeFor(to copied, batches, bytes int) time.Duration {
-	began, acknowledged := h.w.k.Now(), h.offer(to, batches, bytes)
+	began := h.w.k.Now()
+	acknowledged := h.offer(to, batches, bytes)
 	h.w.until(func() bool { return *acknowledged == batches }, "acknowledgement")
 	return time.Duration(h.w.k.Now() - began)
 }
@@ -83,7 +85,8 @@ func TestASlowFollowerDelaysOnlyItsPartitions(t *testing.T) {
 		"the same topic":  append(behindSlowLink(1, 2), copied{topic: "busy0", partition: 2, follower: 2}),
 	} {
 		t.Run(name, func(t *testing.T) {
-			h, healthy := leaderWithSlowLink(t, diskmodel.DefaultConfig(), all), all[len(all)-1]
+			h := leaderWithSlowLink(t, diskmodel.DefaultConfig(), all)
+			healthy := all[len(all)-1]
 			alone := h.timeFor(healthy, 40, 50_000)
 			for _, p := range all[:len(all)-1] {
 				h.offer(p, 100, 50_000)
@@ -102,7 +105,8 @@ func TestASlowFollowerDelaysOnlyItsPartitions(t *testing.T) {
 }
 
 func TestStuckPartitionsLeaveMemoryToOthers(t *testing.T) {
-	slow, healthy := behindSlowLink(1, 50), copied{topic: "other", follower: 2}
+	slow := behindSlowLink(1, 50)
+	healthy := copied{topic: "other", follower: 2}
 	h := leaderWithSlowLink(t, diskmodel.DefaultConfig(), append(slow, healthy))
 	h.w.loseIf(func(_, to env.NodeID, m wire.Message) bool { return to == 3 && m.Raft.GetType() == raftpb.MsgApp })
 	for _, p := range slow {
@@ -115,10 +119,12 @@ func TestStuckPartitionsLeaveMemoryToOthers(t *testing.T) {
 }
 
 func TestAQuietTopicSharesASlowLinkWithABusyOne(t *testing.T) {
-	busy, quiet := behindSlowLink(1, 1), copied{topic: "quiet", follower: 3}
+	busy := behindSlowLink(1, 1)
+	quiet := copied{topic: "quiet", follower: 3}
 	h := leaderWithSlowLink(t, diskmodel.DefaultConfig(), append(busy, quiet))
 	const bytes = 50_000
-	began, acknowledged := h.w.k.Now(), h.offer(busy[0], 500, bytes)
+	began := h.w.k.Now()
+	acknowledged := h.offer(busy[0], 500, bytes)
 	var all time.Duration
 	for i := range 13 {
 		if took := h.timeFor(quiet, 1, 100); i >= 3 {

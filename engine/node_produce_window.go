@@ -93,11 +93,13 @@ func (n *Node) admitsAtOnce(r *route, cost int64) bool {
 // only because its topic is quiet.
 func (p *partition) produceInWindow(r ProduceRequest, passes bool, done func(ProduceResponse)) {
 	n, a := p.node, &p.admission
-	began, via := n.env.Clock.Monotonic(), a.flow.route
+	began := n.env.Clock.Monotonic()
+	via := a.flow.route
 	if a.cost == 0 {
 		a.movedAt = began
 	}
-	cost, withoutPermit := batchCost(&r), p.permits.waiting
+	cost := batchCost(&r)
+	withoutPermit := p.permits.waiting
 	n.window.update(a, cost, a.stuck)
 	if passes {
 		via.passing += cost
@@ -142,7 +144,8 @@ func (p *partition) queueForTurn() {
 	case a.queued, a.stuck, len(a.waiting) > 0 && p.backlogged():
 	case len(a.waiting) > 0:
 		w.join(p, &a.waiting[0].request)
-		f, r := a.flow, a.flow.route
+		f := a.flow
+		r := a.flow.route
 		if len(r.turns) == 0 {
 			w.turns = append(w.turns, r)
 		}
@@ -201,8 +204,10 @@ func (n *Node) admitWaiting() {
 
 // takeTurn admits the oldest waiting batches. If the window is full, the turn ends with the share of the route.
 func (p *partition) takeTurn() {
-	n, a := p.node, &p.admission
-	now, full := n.env.Clock.Monotonic(), n.window.used >= n.windowLimit()
+	n := p.node
+	a := &p.admission
+	now := n.env.Clock.Monotonic()
+	full := n.window.used >= n.windowLimit()
 	for bytes := int64(0); len(a.waiting) > 0 && !a.stuck && bytes < turnBytes && n.Ready() && !p.backlogged(); {
 		first := a.waiting[0]
 		cost := batchCost(&first.request)

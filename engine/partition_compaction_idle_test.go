@@ -45,7 +45,10 @@ func (w *world) wantRecords(want ...string) {
 }
 
 func quiescentCluster(t *testing.T) *world {
-	w := newManaged(t, 3, func(c *engine.Config) { c.RetentionEvery, c.Idle = time.Second, engine.DefaultConfig().Idle })
+	w := newManaged(t, 3, func(c *engine.Config) {
+		c.RetentionEvery = time.Second
+		c.Idle = engine.DefaultConfig().Idle
+	})
 	w.formatAndStart()
 	w.active(3)
 	return w

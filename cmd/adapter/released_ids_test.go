@@ -17,7 +17,8 @@ import (
 func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	old, today := buildProgram(t, "payments", releasedSource(t, fourthRelease)), buildProgram(t, "payments", "../..")
+	old := buildProgram(t, "payments", releasedSource(t, fourthRelease))
+	today := buildProgram(t, "payments", "../..")
 	c := payments{startPrograms(t, old)}
 	c.pay(0, "released", 1)
 

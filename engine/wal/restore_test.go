@@ -285,7 +285,8 @@ func TestAnOlderIndexIsNoDamage(t *testing.T) {
 func TestDamageFoundDuringARestore(t *testing.T) {
 	h := makeHistory(31, 120)
 	_, m, source := donor(t, h)
-	for steps, late := 0, false; !late; steps++ {
+	late := false
+	for steps := 0; !late; steps++ {
 		_, p := fresh(t, 52, 1)
 		p.apply(h, 70)
 		p.checkpoint("")

@@ -139,7 +139,8 @@ func (b *Budget) grant() {
 			close(w.granted)
 			continue
 		}
-		behind, kept = behind || w.blocks(), append(kept, w)
+		behind = behind || w.blocks()
+		kept = append(kept, w)
 	}
 	clear(b.waiting[len(kept):])
 	b.waiting = kept

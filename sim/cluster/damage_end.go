@@ -102,7 +102,8 @@ func (h *host) registered() bool {
 // hasWhole reports whether the node's replica of a group serves without known damage and its leader counts on it, or
 // whether the node has no replica and needs none.
 func (h *host) hasWhole(g *view.Group) bool {
-	s, r := h.Status(g.ID), h.Process.Node.Replica(g.ID)
+	s := h.Status(g.ID)
+	r := h.Process.Node.Replica(g.ID)
 	votes := slices.Contains(hostsOf(g.Members), h.Host) || slices.Contains(hostsOf(g.Outgoing), h.Host)
 	switch {
 	case r == nil && s.State == "":

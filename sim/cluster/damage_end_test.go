@@ -42,10 +42,12 @@ func TestDamageStopsExcusing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := short(3)
 			s.Managed = test.managed
-			s.Engine.SegmentBytes, s.Engine.CheckpointBytes = 4<<10, 2<<10
+			s.Engine.SegmentBytes = 4 << 10
+			s.Engine.CheckpointBytes = 2 << 10
 			s.Engine.ScrubBytesPerSecond = test.scrub
 			c := afterLoad(t, s)
-			h, g := c.hosts[0], c.GroupOf(0).ID
+			h := c.hosts[0]
+			g := c.GroupOf(0).ID
 			p := h.Process
 			excused := func() bool { return c.judge.Events.Fenced(p, &env.Event{Group: g, Cause: wal.ErrDamaged}) }
 			test.harm(h, g)

@@ -142,7 +142,8 @@ func sysMemfdCreate(p *Process, c *Call) {
 	if c.Int(1)&unix.MFD_CLOEXEC != 0 {
 		flags |= unix.O_CLOEXEC
 	}
-	r, name := p.files.ram, "memfd:"+strings.ReplaceAll(string(c.In[0]), "/", "")
+	r := p.files.ram
+	name := "memfd:" + strings.ReplaceAll(string(c.In[0]), "/", "")
 	inode, _ := r.tree.Make(name, p.newStamp(0o777, "")) // no such name is ever kept
 	p.stamp()
 	r.mounted.Remove(name, func(error) {})

@@ -153,7 +153,8 @@ func (r *regular) writeTo(c *Call, d *description, data []byte, off int64) {
 			next()
 			return
 		}
-		syncs, paid := flags&unix.O_DSYNC != 0 && r.ram == nil, func() {} // O_SYNC includes this bit
+		syncs := flags&unix.O_DSYNC != 0 && r.ram == nil
+		paid := func() {} // O_SYNC includes this bit
 		if syncs {
 			paid = r.inode.OweSyncRange(off, off+int64(len(data)))
 		}

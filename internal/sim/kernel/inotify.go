@@ -135,7 +135,8 @@ func (n *inotify) watch(file fileID, mask uint32) int64 {
 
 func sysInotifyAddWatch(p *Process, c *Call, d *description) {
 	const contradicting = unix.IN_MASK_ADD | unix.IN_MASK_CREATE
-	mask, flags := uint32(c.Args[2]), 0
+	mask := uint32(c.Args[2])
+	flags := 0
 	if mask&unix.IN_DONT_FOLLOW != 0 {
 		flags = unix.AT_SYMLINK_NOFOLLOW
 	}

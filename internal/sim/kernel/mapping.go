@@ -108,7 +108,8 @@ func (s addressSpace) from(address uint64) addressSpace {
 
 // cut takes a range out of the address space. The caller must release the mappings that were there.
 func (s *addressSpace) cut(address, bytes uint64) []mapping {
-	from, to := s.split(address), s.split(address+bytes)
+	from := s.split(address)
+	to := s.split(address + bytes)
 	gone := slices.Clone((*s)[from:to])
 	*s = slices.Delete(*s, from, to)
 	return gone

@@ -55,7 +55,8 @@ func (p *Process) ForgetMappings(address, bytes uint64) {
 
 // finishMmap adds the mapping where a call of mmap wants it, and ends the call.
 func (p *Process) finishMmap(c *Call, m mapping) {
-	wish, flags := c.Args[0]&^(pageBytes-1), c.Int(3)
+	wish := c.Args[0] &^ (pageBytes - 1)
+	flags := c.Int(3)
 	switch {
 	case p.isVacant(wish, m.bytes):
 		m.address = wish

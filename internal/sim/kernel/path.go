@@ -89,7 +89,8 @@ func childName(dir, base string) string {
 
 // lookup returns what the disk or the RAM disk has under a name.
 func (m *Machine) lookup(name string) entry {
-	e, ram := entry{name: name}, m.files.ram
+	e := entry{name: name}
+	ram := m.files.ram
 	e.inode, e.onDisk = m.Disk.Lookup(name)
 	if ram.covers(name) || (!e.onDisk && slices.Contains(networkFiles, name)) {
 		e.inode, e.onDisk = ram.tree.Lookup(name)

@@ -30,7 +30,8 @@ func (p *Process) copyGenerated(e entry) (entry, unix.Errno) {
 	if now := p.find(e.name); now.onDisk {
 		return now, 0
 	}
-	file, text := File{Path: e.name, Perm: 0o644, Time: mountedTime}, []byte(e.special.text())
+	file := File{Path: e.name, Perm: 0o644, Time: mountedTime}
+	text := []byte(e.special.text())
 	if !slices.Contains(networkFiles, e.name) {
 		if _, err := p.copyUp(p.find("etc")); err != 0 {
 			return e, err

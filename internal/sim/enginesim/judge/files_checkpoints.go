@@ -57,7 +57,7 @@ func (c *Files) judgeCheckpointFiles(p *view.Process, s *diskmodel.Step) {
 	}
 	area, _ := schedule.AreaOf(s.Name)
 	added, removed := checkpointOf(s.To), checkpointOf(s.Name)
-	if added == "" && removed == "" && area != schedule.AreaSegment && !strings.Contains(s.To, ".log") ||
+	if (added == "" && removed == "" && area != schedule.AreaSegment && !strings.Contains(s.To, ".log")) ||
 		c.found.Excuses(oracleCheckpointFiles, dataDamaged, p.Host.Damage.LastsInFiles(id)) {
 		return
 	}

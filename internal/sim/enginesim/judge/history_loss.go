@@ -43,7 +43,8 @@ func (c *Logs) excusedIn(log *checker.Log, ops []checker.Op) (lost int) {
 		if o.Kind != checker.Produce || o.Outcome != checker.OK || o.Topic != log.Topic || o.Partition != log.Partition {
 			continue
 		}
-		from, excused := start, c.mayBeForgotten(o)
+		from := start
+		excused := c.mayBeForgotten(o)
 		if at := slices.IndexFunc(losses, func(l diskLoss) bool { return o.CallNs <= l.atNs }); at >= 0 {
 			from = losses[at].start
 			excused = true

@@ -16,8 +16,10 @@ func (s *scene) answer(atNs int64, o checker.Op) {
 	o.Client = int(o.Seq)
 	o.Topic = "t"
 	o.Outcome = checker.OK
-	o.Call, o.Return = 2*o.Seq, 2*o.Seq+1
-	o.CallNs, o.ReturnNs = atNs, atNs
+	o.Call = 2 * o.Seq
+	o.Return = 2*o.Seq + 1
+	o.CallNs = atNs
+	o.ReturnNs = atNs
 	s.history.Ops = append(s.history.Ops, o)
 }
 
@@ -64,7 +66,8 @@ func emits(kinds ...checker.EventKind) step {
 		for _, kind := range kinds {
 			e := checker.Event{Kind: kind, Node: 1, Group: 1, Replica: 1}
 			if kind == checker.EventProduceAcked {
-				e.Term, e.Index = 1, 5
+				e.Term = 1
+				e.Index = 5
 			}
 			s.Feed(e)
 		}

@@ -72,7 +72,8 @@ func (p *Partition) plans(index uint64, body []byte) (wrong string) {
 		return fmt.Sprintf("a plan to compact the log up to %d, whose transactions have ended up to %d, in %d parts", next.end, p.Decided(), next.shares)
 	}
 	if next.deleted == math.MaxInt64 {
-		next.deleted, next.empties = next.end, true
+		next.deleted = next.end
+		next.empties = true
 	}
 	p.plan = next
 	return ""

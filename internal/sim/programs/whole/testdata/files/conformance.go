@@ -373,7 +373,8 @@ func clocks() {
 // watches waits in Go's poller, as fsnotify does.
 func watches() {
 	fd := must(unix.InotifyInit1(unix.IN_NONBLOCK | unix.IN_CLOEXEC))
-	f, event := os.NewFile(uintptr(fd), "inotify"), make([]byte, 64)
+	f := os.NewFile(uintptr(fd), "inotify")
+	event := make([]byte, 64)
 	show(unix.InotifyAddWatch(fd, ".", unix.IN_CLOSE_WRITE))
 	for _, name := range []string{"first", "second"} {
 		time.AfterFunc(10*time.Millisecond, func() { write(name, "text") })
