@@ -250,6 +250,20 @@ func (c *coordinator) unstored(all []*commit, group string) string {
 	return ""
 }
 
+// keepsAMember reports whether a group has had a member all the time between two states. Otherwise it may have been
+// empty in between, and then anybody may commit.
+func keepsAMember(before, after *groups.Group) bool {
+	if before.Consumers == nil || after.Consumers == nil {
+		return false // only an empty group changes its protocol
+	}
+	for _, m := range before.Consumers.Members {
+		if after.Consumers.Find(m.ID) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // mayNot returns why a client may not commit an offset, or "".
 func (c *coordinator) mayNot(t *talk, r *request, have *groups.Group, topic string, partition int32) string {
 	q, before := r.body.(*kmsg.OffsetCommitRequest), r.before
@@ -269,7 +283,7 @@ func (c *coordinator) mayNot(t *talk, r *request, have *groups.Group, topic stri
 	}
 	was, s := before.Consumers.Find(q.MemberID), have.Consumers.Find(q.MemberID)
 	if q.Generation < 0 || s == nil && was == nil {
-		if members(before) > 0 && members(have) > 0 {
+		if members(before) > 0 && members(have) > 0 && (q.Generation >= 0 || keepsAMember(before, have)) {
 			return "there is no such member"
 		}
 		return ""
