@@ -153,8 +153,9 @@
 //     leader has become unreachable.
 //   - Left out: an election or a failover of 5 s or more is not judged if less than 5 s of it passed
 //     without an injected delay, which is a slowed disk of a running member or a degraded link between
-//     two of them. Reports print the number of these, and the maximum with them. Load, and the
-//     queues of the engine, never leave a sample out.
+//     two of them. For clients with a timeout above the default, so is the time in which the new
+//     leader works and no produce has reached it: they still wait for a lost request. Reports print
+//     the number of these samples, and the maximum with them. The queues of the engine leave none out.
 //   - Missing leaders: if the election clock runs for longer than an election can take on the
 //     group's links and disks, that is a violation of "leadership", even in the first phase and
 //     without requests. On fast links and disks the limit is 5 s. If idle groups become quiescent,

@@ -38,6 +38,7 @@ func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engin
 	producing := c.producing.of(p)
 	asked.behindOthers = *producing > 0 || replicatesLate(p, asked.group)
 	*producing++
+	c.Outages.produceArrives(asked.group, p)
 	return func(a *engine.ProduceResponse) {
 		*producing--
 		c.Retention.judgeAppendTime(a)

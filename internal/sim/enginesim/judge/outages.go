@@ -36,6 +36,7 @@ func (c *Outages) of(g *view.Group) *outage {
 // outage measures how long a group has no working leader.
 type outage struct {
 	leading  bool          // whether ReassessGroup found a working leader when it was last called
+	asked    bool          // whether a produce has reached a leader since the last one was lost
 	term     uint64        // term of the last working leader
 	loss     loss          // how the last working leader was lost
 	hindered uint64        // how many elections had begun when a fault last made them impossible
@@ -83,13 +84,35 @@ func (c *Outages) ReassessGroup(g *view.Group) {
 	case !working && o.leading:
 		o.slowed = doublingsLeft(o.slowed, time.Duration(c.Now()-o.ended))
 		o.leading, o.loss = false, c.lossOf(g)
+		o.asked = false
 		o.election, o.failover = stopwatch{on: true, since: -1}, stopwatch{on: true, since: -1}
 	}
 	delayed := func() bool { return c.delayed(g) }
 	if !working {
 		o.election.look(c.Now(), func() bool { return c.electable(g) }, delayed)
 	}
-	o.failover.look(c.Now(), func() bool { return c.servable(g, working) }, delayed)
+	o.failover.look(c.Now(), func() bool { return c.servable(g, working) }, func() bool {
+		return delayed() || (working && !o.asked && c.patientClients())
+	})
+}
+
+// patientClients reports whether clients wait longer for an answer than they do by default. If a fault swallows their
+// requests, they take seconds to ask the new leader.
+func (c *Outages) patientClients() bool {
+	return c.Schedule.Workload.AttemptTimeoutNs > schedule.Defaults(0).Workload.AttemptTimeoutNs
+}
+
+// produceArrives is called when a node gets a request to produce. The group is nil if there is no such partition.
+func (c *Outages) produceArrives(g *view.Group, p *view.Process) {
+	if g == nil {
+		return
+	}
+	o := c.of(g)
+	if m := p.Known(g); o.failover.on && !o.asked && m != nil && m.Role == env.Leader && (o.leading || m.Term > o.term) {
+		o.asked = true
+		o.failover.advance(c.Now())
+		o.failover.delayed = c.delayed(g)
+	}
 }
 
 // delayed reports whether a fault slows the disk of a running member down, or degrades a link between two of them.
@@ -157,7 +180,7 @@ func (c *Outages) Acknowledged(g *view.Group, node env.NodeID, ops func() []chec
 // so classify adds nothing.
 func (c *Outages) classify(l loss, ns int64) {
 	switch {
-	case c.Schedule.Workload.AttemptTimeoutNs > schedule.Defaults(0).Workload.AttemptTimeoutNs:
+	case c.patientClients():
 	case l == disconnected:
 		c.DisconnectedNs = append(c.DisconnectedNs, ns)
 	case l == silenced:

@@ -28,6 +28,8 @@ type Target struct {
 	PlanMet *bool `json:"planMet"` // whether the measured value meets Plan; nil without samples
 	Met     *bool `json:"met"`     // whether the measured value meets Plan and Target; nil without samples
 
+	// Excused counts the records that were lost with an excuse. They are not part of Value.
+	Excused int `json:"excused,omitempty"`
 	// MissedBy is a run that has missed Plan: the slowest one, or else the first.
 	MissedBy Job `json:"missedBy,omitzero"`
 }
@@ -57,7 +59,7 @@ func (r *Report) judgeTargets() []Target {
 	}
 	m := &r.Metrics
 	lost, isr := r.verdict(checker.LostWrite), r.verdict(checker.ISRAccuracy)
-	loss := Target{Metric: "data loss", Plan: "0", Target: "0", Unit: "records", MissedBy: r.firstViolator(checker.LostWrite)}
+	loss := Target{Metric: "data loss", Plan: "0", Target: "0", Unit: "records", Excused: m.ExcusedLoss, MissedBy: r.firstViolator(checker.LostWrite)}
 	var firstFailed Job
 	if len(r.Failures) > 0 {
 		firstFailed = r.Failures[0].Job
@@ -166,6 +168,8 @@ func (t *Target) Cells() []string {
 		return append(cells, "no sample", "", "", "", "")
 	case t.Unit == "%":
 		cells = append(cells, percentText(*t.Value, *t.Met), "", "")
+	case t.Excused > 0:
+		cells = append(cells, fmt.Sprintf("%.0f %s (%s excused)", *t.Value, t.Unit, thousands(uint64(t.Excused))), "", "")
 	default:
 		cells = append(cells, fmt.Sprintf("%.0f %s", *t.Value, t.Unit), "", "")
 	}
