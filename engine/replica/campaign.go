@@ -29,6 +29,9 @@ type campaigning struct {
 
 	unsavedVote *raftpb.Message // the newest vote, while it waits for the journal (election_writes.go)
 	votedAt     time.Duration
+
+	preVoteAt   time.Duration // when this replica became a pre-candidate
+	preVoteTook time.Duration // how long a candidate has waited for its pre-votes; 0 in other roles
 }
 
 // leaderGone is called when the node of the leader seems to be gone. The replica forgets the leader
@@ -189,10 +192,25 @@ func (r *Replica) campaignAgain() {
 		return
 	}
 	wait := time.Duration(r.elections.every())*r.electionTimeout()/4<<r.campaign.repeats + time.Duration(r.rank(0))*rankStep + r.jitter()
+	// Votes take at least as long as pre-votes. On slow links, an earlier repetition would make them void, and
+	// the ranks must be further apart.
+	wait += time.Duration(1+r.rank(0)) * r.campaign.preVoteTook
 	r.campaignAfter(wait, func() bool {
 		r.campaign.repeats++
 		return r.role == env.Candidate || r.role == env.PreCandidate
 	})
+}
+
+// timePreVote is called before the replica takes another role or term.
+func (r *Replica) timePreVote(next env.Role) {
+	c := &r.campaign
+	c.preVoteTook = 0
+	switch {
+	case next == env.PreCandidate:
+		c.preVoteAt = r.now()
+	case next == env.Candidate && r.role == env.PreCandidate:
+		c.preVoteTook = min(r.now()-c.preVoteAt, r.electionTimeout())
+	}
 }
 
 // maxRepeats is how many times a failed campaign is repeated earlier than raft would repeat it.

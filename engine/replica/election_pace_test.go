@@ -21,6 +21,7 @@ func TestSlowGroupElectsALeader(t *testing.T) {
 		"everything a little":   {50 * time.Millisecond, 50 * time.Millisecond, 3 * time.Second},
 		"slow disks":            {500 * time.Millisecond, 0, 20 * time.Second},
 		"very slow disks":       {1500 * time.Millisecond, 0, 40 * time.Second},
+		"between continents":    {0, 100 * time.Millisecond, 3 * time.Second},
 		"slow links":            {0, 300 * time.Millisecond, 25 * time.Second},
 		"very slow links":       {0, time.Second, 40 * time.Second},
 		"slow disks, and links": {300 * time.Millisecond, 300 * time.Millisecond, 20 * time.Second},

@@ -59,7 +59,7 @@ func (r *Replica) Backlogged() bool {
 		return false
 	}
 	j := r.cfg.Journal
-	if j.Backlogged() && (len(r.proposals.queued) > 0 || j.Queued(r.cfg.Group)) {
+	if j.Backlogged() && (len(r.proposals.queued) > 0 || (r.applied < r.lastIndex && j.Queued(r.cfg.Group))) {
 		return true
 	}
 	unapplied := r.waiters.queue[r.waiters.applied:]

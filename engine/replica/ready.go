@@ -133,6 +133,7 @@ func (r *Replica) stateChanged(rd raft.Ready) {
 	}
 	r.noteActivity()
 	r.sharing = sharing{}
+	r.timePreVote(role)
 	if term != r.term {
 		r.termEnds()
 	}
