@@ -36,7 +36,7 @@ func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engin
 	asked := c.arrives(p, checker.Produce, r.Topic, r.Partition, r.Timeout)
 	asked.transactional = r.TransactionalID != ""
 	producing := c.producing.of(p)
-	asked.behindOthers = *producing > 0 || replicatesLate(p, asked.group)
+	asked.behindOthers = *producing > 0 || replicates(p, asked.group)
 	*producing++
 	c.Outages.produceArrives(asked.group, p)
 	return func(a *engine.ProduceResponse) {

@@ -27,7 +27,7 @@ import (
 //     that the request allows.
 //   - UNKNOWN_TOPIC_OR_PARTITION: there is no such partition.
 //   - THROTTLING_QUOTA_EXCEEDED: the node has used at least half of the limit for such requests, or a
-//     batch has waited behind others for all the time that its request allows.
+//     batch has waited behind others until its request leaves no time to replicate it.
 //   - NOT_ENOUGH_REPLICAS: fewer than min ISR replicas are in sync.
 //   - OFFSET_OUT_OF_RANGE: the answer also says where the log ends, so that a consumer can go on.
 //   - NOT_ENOUGH_REPLICAS_AFTER_APPEND and REQUEST_TIMED_OUT: the time that the request allows is
@@ -186,16 +186,16 @@ func backlogged(p *view.Process) bool {
 // The last second of the timeout, but at most half of it, is reserved for replication.
 func missedTurn(p *view.Process, a *clientAnswer) bool {
 	mayWaitNs := a.timeoutNs - min(a.timeoutNs/2, int64(time.Second))
-	return took(p, a) >= mayWaitNs && (a.behindOthers || usesHalf(p, "ProduceWindowBytes"))
+	return took(p, a) >= mayWaitNs && (a.behindOthers || replicates(p, a.group) || usesHalf(p, "ProduceWindowBytes"))
 }
 
-// replicatesLate reports whether a leader still replicates entries whose requests have timed out.
-func replicatesLate(p *view.Process, g *view.Group) bool {
+// replicates reports whether a leader has entries that it has not applied yet, whether or not a request waits for them.
+func replicates(p *view.Process, g *view.Group) bool {
 	if g == nil {
 		return false
 	}
-	r := p.Node.Replica(g.ID)
-	return r != nil && r.InDoubt()
+	m := p.Leading(g)
+	return m != nil && m.Applied < m.Truth.End
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the

@@ -42,7 +42,6 @@ type Raft interface {
 	Self() env.ReplicaID
 	Term() uint64
 	Leased() bool
-	InDoubt() bool
 	Promised() time.Duration
 	Stopped() bool
 	Fenced() error
