@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 
 	"golang.org/x/sys/unix"
@@ -33,6 +34,11 @@ type fileContent interface {
 // openEntry opens a file, or makes it with the stamp if the name is free. The caller must be in its naming turn, and
 // must drop the file.
 func (m *Machine) openEntry(e entry, stamp diskmodel.Stamp, done func(*openFile, error)) {
+	if f := m.opened(e.inode); f != nil && e.inode.Links() == 0 { // see namelessTarget
+		f.users++
+		done(f, nil)
+		return
+	}
 	mode := env.OpenExisting
 	if !e.exists() {
 		mode = env.OpenNew
@@ -54,6 +60,11 @@ func (m *Machine) openEntry(e entry, stamp diskmodel.Stamp, done func(*openFile,
 		handle.Close()
 		done(m.openInRAM(diskmodel.InodeOf(handle)))
 	})
+}
+
+// opened returns the openFile of an inode, or nil.
+func (m *Machine) opened(inode diskmodel.Inode) *openFile {
+	return cmp.Or(m.files.open[inode], m.files.ram.files[inode])
 }
 
 // adopt returns the openFile for a handle that the disk has just opened. The caller must drop it.

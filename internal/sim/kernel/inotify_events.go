@@ -147,7 +147,7 @@ func (m *Machine) deleteIfUnused(e entry) {
 	if e.ram != nil {
 		e.ram.freeIfUnused(e.inode)
 	}
-	if e.onDisk && (e.inode.Links() > 0 || m.files.open[e.inode] != nil || m.files.ram.files[e.inode] != nil) {
+	if e.onDisk && (e.inode.Links() > 0 || m.opened(e.inode) != nil) {
 		return
 	}
 	m.files.watches.tell(e.id(), fileEvent{mask: unix.IN_DELETE_SELF})

@@ -5,6 +5,7 @@ package kernel
 import (
 	"io/fs"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -191,6 +192,10 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			at = next
 			continue
 		}
+		if file, is := p.namelessTarget(next); is {
+			at = file
+			continue
+		}
 		if links++; links > mostLinks {
 			return entry{}, unix.ELOOP
 		}
@@ -200,6 +205,24 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 	}
 	at.slash = rest != ""
 	return at, 0
+}
+
+// namelessTarget returns the open file behind a link in /proc/PID/fd, if no path leads to it. That is how programs
+// load a library from memfd_create.
+func (p *Process) namelessTarget(link entry) (entry, bool) {
+	owner := p.subjectOf(link.name)
+	number, inside := below(link.name, owner.ownDescriptors())
+	fd, err := strconv.Atoi(number)
+	if !inside || err != nil || owner.descriptors.get(fd) == nil {
+		return entry{}, false
+	}
+	r, is := owner.descriptors.get(fd).object.(*regular)
+	if !is || r.inode.Links() > 0 {
+		return entry{}, false
+	}
+	e := r.entry
+	e.name = link.name
+	return e, true
 }
 
 // existing is resolve for a path that must exist. It knows the flags AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH.

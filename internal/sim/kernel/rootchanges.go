@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -59,7 +60,7 @@ func (p *Process) current(e entry) entry {
 
 // copyOf describes the copy of a file of the Root, without its content.
 func copyOf(name string, s *special) File {
-	f := File{Path: name, Perm: permissions(s.mode), Owner: s.host.owner, Time: s.host.time}
+	f := File{Path: name, Perm: permissions(s.mode), Owner: s.host.owner, Time: s.host.time.Truncate(time.Second)}
 	if s.isDirectory() {
 		f.Perm |= fs.ModeDir
 	} else if s.text != nil {

@@ -90,6 +90,10 @@ func TestAWatchOfAMountedFolderSeesItsFirstChange(t *testing.T) {
 	wantOutput(t, c, "system(args[2]), 64 bytes: [1 2 a] [1 200 b]\n")
 }
 
+func TestAFullQueueOfEventsEndsWithAnOverflow(t *testing.T) {
+	wantOutput(t, cluster(idle, inC(t, "files", "overflow")), "16385 events, the last is -1 4000\n")
+}
+
 func TestChrootConfinesAProcessAndItsChildren(t *testing.T) {
 	c := cluster(idle, shell(`PATH=$PATH:/usr/sbin; mkdir -p /jail/d; cp --parents $(ldd /bin/sh | grep -o '/[^ ]*') /bin/sh /jail
 		echo inside >/jail/f; echo outside >/f; ln -s /f /jail/link

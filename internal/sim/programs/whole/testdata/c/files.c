@@ -223,8 +223,36 @@ static void reserved_addresses(const char *program, int reservation) {
 	SHOW(zeros[0]++);
 }
 
+// reopen opens a file that has no name, as dlopen does for a library in memory.
+static void reopen(int fd) {
+	char link[32];
+	sprintf(link, "/proc/self/fd/%d", fd);
+	write(fd, "x", 1);
+	int again = open(link, O_RDONLY);
+	close(fd);
+	SHOW(lseek(again, 0, SEEK_CUR));
+	SHOW(byte_at(again, 0));
+}
+
+// overflow causes more events than the queue holds.
+static void overflow(void) {
+	int fd = make("o"), count = 0;
+	watcher = inotify_init1(IN_NONBLOCK);
+	inotify_add_watch(watcher, "o", IN_ATTRIB);
+	inotify_add_watch(watcher, ".", IN_ATTRIB);
+	for (int i = 0; i < 8200; i++) fchmod(fd, 0600);
+	static struct inotify_event all[30000];
+	long end = read(watcher, all, sizeof all) / sizeof *all;
+	for (long i = 0; i < end; i += 1 + all[i].len / sizeof *all) count++;
+	printf("%d events, the last is %d %x\n", count, all[end - 1].wd, all[end - 1].mask);
+}
+
 int main(int count, char **args) {
 	setvbuf(stdout, 0, _IOLBF, 0);
+	if (count == 2) {
+		overflow();
+		return 0;
+	}
 	if (count == 3) { // a folder to watch, and a command
 		watcher = inotify_init1(IN_NONBLOCK);
 		inotify_add_watch(watcher, args[1], IN_CREATE | IN_MODIFY | IN_DELETE);
@@ -235,5 +263,9 @@ int main(int count, char **args) {
 	watches();
 	reserved_addresses(args[0], MAP_PRIVATE);
 	reserved_addresses(args[0], MAP_SHARED);
+	int removed = make("r");
+	unlink("r");
+	reopen(removed);
+	reopen(memfd_create("r", 0));
 	puts("done");
 }
