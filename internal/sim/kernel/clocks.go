@@ -11,27 +11,57 @@ import (
 // Uptime returns what the monotonic clock shows. It counts from the start of the machine, and not from that of the process.
 func (m *Machine) Uptime() time.Duration { return m.Started + m.Clock.Monotonic() }
 
-// readClock returns the nanoseconds that a clock shows, and false if there is no such clock. The processor time of a
-// process or a thread is the age of the process.
-func (p *Process) readClock(id int) (int64, bool) {
+// readClock returns the nanoseconds that a clock shows to a thread, and false if there is no such clock.
+func (t *Thread) readClock(id int) (int64, bool) {
+	p := t.Process
 	switch id {
 	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_TAI:
 		return p.Clock.Wall(), true
 	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME:
 		return int64(p.Uptime()), true
-	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
-		return int64(p.Clock.Monotonic() - p.born), true
+	case unix.CLOCK_PROCESS_CPUTIME_ID:
+		return int64(p.worked), true
+	case unix.CLOCK_THREAD_CPUTIME_ID:
+		return int64(t.worked), true
 	}
-	if id < 0 { // the processor time of a certain process or thread
-		return int64(p.Clock.Monotonic() - p.born), true
+	// A negative id has the complement of the id of a process or thread, above three bits that say which it is.
+	const ofThread = 4
+	if owner := ^id >> 3; owner != 0 {
+		t = p.threadWith(owner)
 	}
-	return 0, false
+	switch {
+	case t == nil:
+		return 0, false
+	case id&ofThread != 0:
+		return int64(t.worked), true
+	}
+	return int64(t.Process.worked), true
+}
+
+// tick is the unit of the call times.
+const tick = 10 * time.Millisecond
+
+func usageOf(worked time.Duration) unix.Rusage {
+	return unix.Rusage{Utime: unix.NsecToTimeval(int64(worked)), Maxrss: residentKiB}
+}
+
+func sysGetrusage(p *Process, c *Call) {
+	switch c.Int(0) {
+	case unix.RUSAGE_SELF:
+		answer(c, 1, usageOf(p.worked))
+	case unix.RUSAGE_THREAD:
+		answer(c, 1, usageOf(c.thread.worked))
+	case unix.RUSAGE_CHILDREN:
+		answer(c, 1, usageOf(p.childrenWorked))
+	default:
+		c.Fail(unix.EINVAL)
+	}
 }
 
 // onClock returns the handler of a call whose first argument is a clock. The function gets what that shows.
 func onClock(h func(p *Process, c *Call, nowNs int64)) handler {
 	return func(p *Process, c *Call) {
-		now, exists := p.readClock(c.Int(0))
+		now, exists := c.thread.readClock(c.Int(0))
 		if !exists {
 			c.Fail(unix.EINVAL)
 			return
@@ -69,6 +99,11 @@ func sleep(p *Process, c *Call, arg int, passedNs int64) {
 
 func init() {
 	timespec := Fixed(16)
+	define(unix.SYS_GETRUSAGE, sysGetrusage)
+	define(unix.SYS_TIMES, func(p *Process, c *Call) {
+		c.Put(c.Args[0], BytesOf(&unix.Tms{Utime: int64(p.worked / tick), Cutime: int64(p.childrenWorked / tick)}))
+		c.Return(int64(p.Uptime() / tick))
+	})
 	define(unix.SYS_GETTIMEOFDAY, func(p *Process, c *Call) {
 		answer(c, 0, unix.NsecToTimeval(int64(time.Duration(p.Clock.Wall()).Truncate(time.Microsecond))))
 	})

@@ -27,8 +27,9 @@ type Process struct {
 	origin  *Process  // see Origin
 	job     int       // the id of its process group
 	session int
-	vforked *Call         // the call of the parent that waits until this process exits or executes a program
-	born    time.Duration // what Clock.Monotonic showed when the process began
+	vforked *Call // the call of the parent that waits until this process exits or executes a program
+
+	worked, childrenWorked time.Duration // the processor time of its threads, and of the children that have ended
 
 	credentials
 	descriptors  descriptors
@@ -47,7 +48,7 @@ type Process struct {
 
 func (m *Machine) newProcess(program Program) *Process {
 	id := m.newID()
-	p := &Process{Machine: m, ID: id, job: id, session: id, program: program, name: "program", born: m.Clock.Monotonic()}
+	p := &Process{Machine: m, ID: id, job: id, session: id, program: program, name: "program"}
 	if len(program.Args) > 0 {
 		p.name = path.Base(program.Args[0])
 	}
@@ -160,6 +161,9 @@ func (p *Process) endInfo() SignalInfo {
 
 // reap forgets a process that has ended.
 func (p *Process) reap() {
+	if p.parent != nil {
+		p.parent.childrenWorked += p.worked + p.childrenWorked
+	}
 	p.processes = slices.DeleteFunc(p.processes, func(other *Process) bool { return other == p })
 	p.tasks = slices.DeleteFunc(p.tasks, func(task Task) bool { return task == p.task })
 	p.task.Close()
@@ -210,7 +214,7 @@ func sysWait4(p *Process, c *Call) {
 		}
 		child.reap()
 		c.Put(c.Args[1], BytesOf(&child.status))
-		c.Put(c.Args[3], BytesOf(&unix.Rusage{}))
+		c.Put(c.Args[3], BytesOf(new(usageOf(child.worked+child.childrenWorked))))
 		c.Return(int64(child.ID))
 	})
 }

@@ -26,11 +26,6 @@ func init() {
 
 	define(unix.SYS_PRLIMIT64, sysPrlimit, None, None, Fixed(16))
 	define(unix.SYS_GETRLIMIT, func(p *Process, c *Call) { answer(c, 1, limit(p, c.Int(0))) })
-	define(unix.SYS_GETRUSAGE, func(_ *Process, c *Call) { answer(c, 1, unix.Rusage{}) })
-	define(unix.SYS_TIMES, func(p *Process, c *Call) {
-		c.Put(c.Args[0], BytesOf(&unix.Tms{}))
-		c.Return(int64(p.Uptime() / (10 * time.Millisecond)))
-	})
 	define(unix.SYS_GETCPU, func(_ *Process, c *Call) {
 		c.Put(c.Args[0], make([]byte, 4))
 		answer(c, 1, int32(0))

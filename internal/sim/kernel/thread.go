@@ -21,9 +21,10 @@ type Thread struct {
 
 	waiting    []*Call // the calls that a signal can interrupt
 	signals    threadSignals
-	clearID    uint64 // the address at which its id is cleared when it exits
-	robustList uint64 // the address of its robustHead, or 0
-	unknown    int    // how many unknown calls it has made in a row
+	clearID    uint64        // the address at which its id is cleared when it exits
+	robustList uint64        // the address of its robustHead, or 0
+	unknown    int           // how many unknown calls it has made in a row
+	worked     time.Duration // its processor time, which is the time of its turns
 	ended      bool
 
 	last    Turn
@@ -80,8 +81,11 @@ func (t *Thread) begin() {
 	now, before := p.Uptime(), t.last.Now
 	t.again = false
 	t.last = p.task.Run(t, Clocks{Now: now, Wall: p.Clock.Wall(), Horizon: now + undisturbed})
+	worked := t.last.Now - max(now, before)
+	t.worked += worked
+	p.worked += worked
 	if still { // work takes time all the same
-		p.Kernel.After(t.last.Now-max(now, before), func() { p.Do(t.endTurn) })
+		p.Kernel.After(worked, func() { p.Do(t.endTurn) })
 		return
 	}
 	p.Clock.AfterFunc(t.last.Now-now, t.endTurn)

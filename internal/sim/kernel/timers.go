@@ -76,7 +76,7 @@ func (t *intervalTimer) setFor(p *Process, c *Call, clock int, expired func()) {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	if now, _ := p.readClock(clock); first > 0 && c.Int(1)&unix.TIMER_ABSTIME != 0 {
+	if now, _ := c.thread.readClock(clock); first > 0 && c.Int(1)&unix.TIMER_ABSTIME != 0 {
 		first = max(first-time.Duration(now), 1)
 	}
 	old := t.setting(p.Clock)

@@ -91,7 +91,7 @@ func workEdits() []overlay.Edit {
 	const place = "lockstepRuntime.LockstepPlace()"
 	return append(overlay.Atomics(place),
 		first("runtime/proc.go", "Gosched()", "faketime += simYieldCost"),
-		first("runtime/time.go", "time_runtimeNano() int64", "LockstepStep()"),
+		first("runtime/time.go", "time_runtimeNano() int64", "simReadClock()"),
 		first("runtime/chan.go", "chansend1(c *hchan, elem unsafe.Pointer)", "LockstepPlace()"),
 		first("runtime/chan.go", "chanrecv1(c *hchan, elem unsafe.Pointer)", "LockstepPlace()"),
 		first("runtime/chan.go", "chanrecv2(c *hchan, elem unsafe.Pointer) (received bool)", "LockstepPlace()"),

@@ -24,6 +24,7 @@
 //	tracer.go, stub.go     a run's use of ptrace; the stub and the filter
 //	thread.go, process.go  real threads and processes
 //	turn.go, polling.go    a turn, and the calls that the driver answers itself; the delay of busy loops
+//	clock.go, limits.go    what a reading of the clock costs; the limits of memory
 //	loader.go, space.go    loading a program; its addresses
 //	frames.go              signal handlers
 //	code.go, functions.go, instructions.go, cpuid.go, spin.go, slow.go, stacks.go   all that looks at machine code

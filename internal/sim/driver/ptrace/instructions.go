@@ -173,6 +173,7 @@ func (t *thread) emulate(s stop) bool {
 	default:
 		return false
 	}
+	t.p.chargeReading()
 	t.p.shared.now += int64(callCost) // a loop that waits for the counter must not need too many stops
 	ticks := uint64(t.p.shared.now)   // at 1 GHz
 	t.regs.Rax, t.regs.Rdx = ticks&0xffffffff, ticks>>32

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -26,6 +27,8 @@ type process struct {
 	space   *space
 	polling polling
 	failed  bool // the real machine has not given it the memory that the kernel has asked for
+
+	readingsPaidAt time.Duration // when the process will have earned the long readings of the clock that it has had
 }
 
 var _ interface {

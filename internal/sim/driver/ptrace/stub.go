@@ -41,6 +41,8 @@ type shared struct {
 	wall    int64 // how far the wall clock is ahead of it
 	turnEnd int64
 
+	readings, mostDoublings int64 // see clock.go
+
 	slowFactor, slowBelow uint64 // see isDrawn
 
 	calls [128]realCall
@@ -78,7 +80,7 @@ const (
 	stubLock
 	stubFunctions
 
-	functionBytes = 160
+	functionBytes = 256
 	codeOffset    = 0x800 // in the stub
 )
 

@@ -29,13 +29,25 @@ next:
 
 // READ_CLOCK lets a little time pass, and leaves the monotonic clock in AX and the shared page in R8. When the turn has
 // lasted long enough, it jumps to the label ask, so that a loop which only watches the clock lets others run.
+// clock.go explains the time that passes.
 #define READ_CLOCK \
-	MOVQ $const_sharedAddress, R8; \
-	MOVQ shared_now(R8), AX;       \
-	ADDQ $const_clockCostNs, AX;   \
-	CMPQ AX, shared_turnEnd(R8);   \
-	JGE  ask;                      \
-	MOVQ AX, shared_now(R8)
+	MOVQ    $const_sharedAddress, R8;       \
+	MOVQ    shared_readings(R8), DX;        \
+	LEAQ    -const_plainReadings(DX), CX;   \
+	INCQ    DX;                             \
+	MOVL    $const_plainReadings, AX;       \
+	CMPQ    CX, shared_mostDoublings(R8);   \
+	CMOVQGE AX, DX;                         \
+	XORL    AX, AX;                         \
+	TESTQ   CX, CX;                         \
+	CMOVQLT AX, CX;                         \
+	MOVL    $const_clockCostNs, AX;         \
+	SHLQ    CX, AX;                         \
+	ADDQ    shared_now(R8), AX;             \
+	CMPQ    AX, shared_turnEnd(R8);         \
+	JGE     ask;                            \
+	MOVQ    DX, shared_readings(R8);        \
+	MOVQ    AX, shared_now(R8)
 
 // SPLIT_SECONDS turns the nanoseconds in AX into seconds in AX and the rest in DX.
 #define SPLIT_SECONDS \

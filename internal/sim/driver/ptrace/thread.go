@@ -27,6 +27,7 @@ type thread struct {
 	displaced *span              // where the turn has removed mappings of the kernel; may be nil
 	doomed    bool               // the frame of a handler cannot be written or read
 	spins     int                // how many turns in a row have ended in a loop that waits
+	readings  int64              // shared.readings between its turns
 	stack     signalStack
 	trace     [2]uint64 // for kernel.Turn.Trace
 }

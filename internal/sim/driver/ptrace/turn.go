@@ -36,7 +36,9 @@ func (p *process) Run(of *kernel.Thread, at kernel.Clocks) kernel.Turn {
 	case t.call == nil && t.owed > 0:
 		pause, t.owed = t.owed, 0
 	case t.call == nil: // otherwise it was woken while it waits
+		s.readings, s.mostDoublings = t.readings, p.mostDoublings()
 		pause, turn.Exit = t.run()
+		t.readings = s.readings
 	}
 	// The cost varies, so that the order of threads depends on the seed.
 	p.now = time.Duration(s.now) + callCost/2 + time.Duration(p.random.Int64N(int64(callCost)))
@@ -147,6 +149,7 @@ func (t *thread) answer(number uint64) (pause time.Duration, ends bool) {
 	default:
 		t.call, t.delivered = &kernel.Call{Number: uintptr(number), Args: args}, false
 		t.trace[1] = number | sim.Mix(t.regs.Rip, t.regs.Rsp, args[0])<<16 // further arguments may be leftovers in registers
+		t.p.countCall(t.call)
 		return 0, true
 	}
 	t.regs.Rax = uint64(result)
