@@ -215,3 +215,11 @@ func (p *Process) place(c *Call) string {
 	}
 	return ""
 }
+
+// bitOf returns a truth value as C has it.
+func bitOf(is bool) int32 {
+	if is {
+		return 1
+	}
+	return 0
+}

@@ -36,6 +36,10 @@ func sysClone(p *Process, c *Call) {
 		c.refuse(fmt.Sprintf("more than %d threads and processes on a machine", MostThreads), unix.EAGAIN)
 		return
 	}
+	if p.hasMostThreads() {
+		c.Fail(unix.EAGAIN)
+		return
+	}
 	var child *Thread
 	switch how.Flags &^ furtherFlags {
 	case threadFlags:
@@ -78,7 +82,9 @@ func sysClone(p *Process, c *Call) {
 
 func (m *Machine) countThreads() (n int) {
 	for _, p := range m.processes {
-		n += len(p.threads)
+		if !p.ended {
+			n += len(p.threads)
+		}
 	}
 	return n
 }
@@ -97,12 +103,14 @@ func (p *Process) inherit(parent *Process, task Task) {
 	p.parent, p.origin, p.job, p.session = parent, parent.Origin(), parent.job, parent.session
 	p.name, p.driver, p.credentials, p.cwd = parent.name, parent.driver, parent.credentials, parent.cwd
 	p.signals.actions = parent.signals.actions
+	p.limits[unix.RLIMIT_NOFILE].Cur = mostDescriptors // the parent may have some above its limit
 	for number, fd := range parent.descriptors {
 		if fd != nil {
 			p.duplicate(fd.description, number, fd.closeOnExec)
 		}
 	}
 	p.root = parent.root
+	p.limits = parent.limits
 	p.mappings = slices.Clone(parent.mappings)
 	for _, m := range p.mappings {
 		m.retain()

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"fmt"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -32,7 +33,7 @@ type controller interface {
 	control(c *Call, d *description)
 }
 
-// Descriptors is the number of descriptors that a process can have.
+// Descriptors is the limit of descriptors with which a machine begins. A Streamer has no more, whatever its limit.
 const Descriptors = 8192
 
 // description is an open file description, which the duplicates of a descriptor share, also in other processes.
@@ -90,12 +91,23 @@ func (p *Process) install(o object, flags int) int64 {
 	return fd
 }
 
-// duplicate gives a description the lowest free descriptor from a number on.
-func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 {
+// freeDescriptor returns the lowest free descriptor from a number on, and whether the process may have it.
+func (p *Process) freeDescriptor(number int) (_ int, exists bool) {
 	for p.descriptors.get(number) != nil {
 		number++
 	}
-	if number < 0 || number >= Descriptors || p.ended { // the process may have been killed while the disk opened a file
+	exists = number < p.descriptorLimit()
+	if _, streams := p.task.(Streamer); streams && exists && number >= Descriptors {
+		p.Refused(fmt.Sprint("more than ", Descriptors, " descriptors for a program with build (use run)"), p.Name)
+		return number, false
+	}
+	return number, exists
+}
+
+// duplicate gives a description the lowest free descriptor from a number on.
+func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 {
+	number, exists := p.freeDescriptor(number)
+	if !exists || p.ended { // the process may have been killed while the disk opened a file
 		return -int64(unix.EMFILE)
 	}
 	for len(p.descriptors) <= number {
@@ -263,7 +275,7 @@ func sysDup3(p *Process, c *Call, d *description) {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	if to < 0 || to >= Descriptors {
+	if to < 0 || to >= p.descriptorLimit() {
 		c.Fail(unix.EBADF)
 		return
 	}
@@ -276,7 +288,7 @@ func sysDup3(p *Process, c *Call, d *description) {
 func sysFcntl(p *Process, c *Call, d *description) {
 	switch c.Int(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
-		if c.Int(2) < 0 || c.Int(2) >= Descriptors {
+		if c.Int(2) < 0 || c.Int(2) >= p.descriptorLimit() {
 			c.Fail(unix.EINVAL)
 			return
 		}

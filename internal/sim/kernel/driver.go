@@ -113,6 +113,12 @@ type Loader interface {
 	Maps() string
 }
 
+// Limiter is a Task that obeys the limits of memory and of the stack.
+type Limiter interface {
+	// ApplyLimits is called when Process.Limit may have changed.
+	ApplyLimits()
+}
+
 // Debugger is a Task that knows where its program is.
 type Debugger interface {
 	// Stacks returns the stacks of all threads or goroutines.

@@ -84,8 +84,11 @@ type Machine struct {
 	ended       bool
 }
 
-// FirstID is the id of the first process of a machine.
-const FirstID = 100
+// FirstID is the id of the first process of a machine, as in a container.
+const FirstID = 1
+
+// secondID is where the other ids begin.
+const secondID = 101
 
 // MemoryBytes is the memory that a machine says it has. Drivers end a process that uses more.
 const MemoryBytes = 4 << 30
@@ -107,6 +110,7 @@ func (m *Machine) Start(d Driver, program Program, delay time.Duration) (*Proces
 	p := m.newProcess(program)
 	p.driver, p.cwd = d, p.find("")
 	p.credentials = credentials{user: sameIDs(program.User.UID), group: sameIDs(program.User.GID), groups: program.Groups, umask: usualUmask}
+	p.limits = usualLimits(program)
 	t := p.newThread(p.ID)
 	task, err := p.load(t)
 	if err != nil {
@@ -145,6 +149,9 @@ func (p *Process) load(t *Thread) (task Task, err error) {
 
 func (m *Machine) newID() int {
 	m.lastID++
+	if m.lastID > FirstID {
+		m.lastID = max(m.lastID, secondID)
+	}
 	return m.lastID
 }
 

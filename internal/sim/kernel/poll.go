@@ -78,7 +78,7 @@ func (c *Call) awaitReady(all []*description, timeout time.Duration, check func(
 
 // pollDescriptors carries out poll or ppoll.
 func pollDescriptors(p *Process, c *Call, timeout time.Duration) {
-	if c.Args[1] > Descriptors {
+	if c.Args[1] > p.Limit(unix.RLIMIT_NOFILE) {
 		c.Fail(unix.EINVAL)
 		return
 	}

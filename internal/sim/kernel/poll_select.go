@@ -13,7 +13,7 @@ var selected = [3]events{canRead | hungUp | inError, canWrite | inError, unix.PO
 
 // selectSets carries out select or pselect6. The function left, which may be nil, tells the program the rest of its timeout.
 func selectSets(p *Process, c *Call, timeout time.Duration, left func(time.Duration)) {
-	count := min(c.Int(0), Descriptors)
+	count := min(c.Int(0), max(Descriptors, len(p.descriptors)))
 	if count < 0 {
 		c.Fail(unix.EINVAL)
 		return

@@ -23,7 +23,7 @@ type Process struct {
 	driver  Driver
 	task    Task
 	threads []*Thread // that have not called exit; never empty
-	parent  *Process  // nil if there is none, or if it has ended
+	parent  *Process  // nil if there is none
 	origin  *Process  // see Origin
 	job     int       // the id of its process group
 	session int
@@ -32,6 +32,8 @@ type Process struct {
 	worked, childrenWorked time.Duration // the processor time of its threads, and of the children that have ended
 
 	credentials
+	limits       limits
+	adopts       bool // it is a subreaper
 	descriptors  descriptors
 	cwd, root    entry
 	specials     map[string]*special // nil until they are needed
@@ -68,10 +70,13 @@ func (p *Process) User() User { return p.owner() }
 func (p *Process) owner() User { return User{UID: p.user.effective(), GID: p.group.effective()} }
 
 func (p *Process) parentID() int {
-	if p.parent == nil {
-		return 1
+	switch {
+	case p.parent != nil:
+		return p.parent.ID
+	case p.origin != nil:
+		return FirstID
 	}
-	return p.parent.ID
+	return 0 // it was started from outside
 }
 
 // Task returns the driver's side of the process.
@@ -116,15 +121,24 @@ func (p *Process) exit(how Exit) {
 	p.tellParent()
 }
 
-// leaveChildren makes the children orphans, for which nobody waits.
+// reaper returns who adopts the children of the process. It may be nil for the descendants of a command that the
+// simulator has started beside the first process, which that must not notice.
+func (p *Process) reaper() *Process {
+	ancestor := p.parent
+	for ancestor != nil && ancestor.ID != FirstID && !ancestor.adopts {
+		ancestor = ancestor.parent
+	}
+	return ancestor
+}
+
 func (p *Process) leaveChildren() {
 	for _, child := range slices.Clone(p.processes) {
 		if child.parent != p {
 			continue
 		}
-		child.parent = nil
+		child.parent = p.reaper()
 		if child.ended {
-			child.reap()
+			child.tellParent()
 		}
 		child.signal(SignalInfo{Signal: child.orphanSignal, PID: int32(p.ID)}, nil)
 	}
@@ -177,7 +191,7 @@ func (p *Process) chosenBy(caller *Process, id int) bool {
 	case id == 0:
 		return p.job == caller.job
 	case id == -1:
-		return p != caller
+		return p != caller && p.ID != FirstID
 	}
 	return p.job == -id
 }

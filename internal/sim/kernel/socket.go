@@ -158,7 +158,9 @@ func sysListen(p *Process, c *Call, s socket) {
 
 func sysAccept4(p *Process, c *Call, s socket) {
 	a, can := s.(acceptor)
-	switch {
+	switch _, hasRoom := p.freeDescriptor(0); {
+	case !hasRoom: // the connection goes on waiting
+		c.Fail(unix.EMFILE)
 	case !can:
 		c.Fail(unix.EOPNOTSUPP)
 	case !s.options().listens || c.Int(3)&^socketFlags != 0:

@@ -42,7 +42,9 @@ func specialTexts(p *Process) map[string]func() string {
 			}
 			return hosts.String()
 		},
-		"proc/uptime": func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },
+		"proc/uptime":            func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },
+		ownDirectory + "/limits": p.limits.text,
+		"proc/sys/fs/nr_open":    fixedText(fmt.Sprintln(mostDescriptors)),
 		ownDirectory + "/stat": func() string {
 			return fmt.Sprintf("%d (%s) R %d %d %d 0 -1 0 0 0 0 0 0 0 0 0 20 0 %d 0 0 %d %d 18446744073709551615%s\n",
 				p.ID, command, p.parentID(), p.job, p.session, len(p.threads), virtualKiB<<10, residentKiB/4, strings.Repeat(" 0", 27))
@@ -81,10 +83,7 @@ func specialTexts(p *Process) map[string]func() string {
 		ownDirectory + "/environ":     strings.Join(p.program.Env, "\x00") + "\x00",
 		ownDirectory + "/mountinfo":   "1 1 0:1 / / rw - ext4 /dev/root rw\n3 1 0:3 / /dev/shm rw - tmpfs shm rw\n",
 		ownDirectory + "/net/netstat": "IpExt: InOctets OutOctets\nIpExt: 0 0\n",
-		ownDirectory + "/limits": fmt.Sprintf("%-26s%-21s%-21s%s\n", "Limit", "Soft Limit", "Hard Limit", "Units") +
-			fmt.Sprintf("%-26s%-21d%-21[2]d%s\n", "Max open files", Descriptors, "files") +
-			fmt.Sprintf("%-26s%-21s%-21[2]s%s\n", "Max address space", "unlimited", "bytes"),
-		ownDirectory + "/statm": fmt.Sprintf("%d %d 0 0 0 0 0\n", virtualKiB/4, residentKiB/4),
+		ownDirectory + "/statm":       fmt.Sprintf("%d %d 0 0 0 0 0\n", virtualKiB/4, residentKiB/4),
 	} {
 		texts[name] = fixedText(text)
 	}

@@ -16,16 +16,14 @@ func init() {
 		constants[number] = FirstID
 	}
 	for _, number := range []uintptr{
-		unix.SYS_GETUID, unix.SYS_GETEUID, unix.SYS_GETGID, unix.SYS_GETEGID, unix.SYS_GETGROUPS, unix.SYS_SETRLIMIT, unix.SYS_SETPGID,
+		unix.SYS_GETUID, unix.SYS_GETEUID, unix.SYS_GETGID, unix.SYS_GETEGID, unix.SYS_GETGROUPS, unix.SYS_SETPGID,
 		unix.SYS_SCHED_YIELD, unix.SYS_SCHED_SETAFFINITY, unix.SYS_SETPRIORITY, unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK,
 		unix.SYS_SETUID, unix.SYS_SETGID, unix.SYS_SETGROUPS, unix.SYS_SETREUID, unix.SYS_SETREGID, unix.SYS_SETRESUID, unix.SYS_SETRESGID,
 	} {
 		constants[number] = 0
 	}
-	constants[unix.SYS_GETPPID], constants[unix.SYS_GETPRIORITY] = 1, 20
+	constants[unix.SYS_GETPPID], constants[unix.SYS_GETPRIORITY] = 0, 20
 
-	define(unix.SYS_PRLIMIT64, sysPrlimit, None, None, Fixed(16))
-	define(unix.SYS_GETRLIMIT, func(p *Process, c *Call) { answer(c, 1, limit(p, c.Int(0))) })
 	define(unix.SYS_GETCPU, func(_ *Process, c *Call) {
 		c.Put(c.Args[0], make([]byte, 4))
 		answer(c, 1, int32(0))
@@ -70,15 +68,17 @@ func init() {
 	})
 }
 
-// StackBytes is the size of the stack of a process's first thread.
-const StackBytes = 8 << 20
-
 // sysPrctl has the options that servers use. Most only describe a process.
 func sysPrctl(p *Process, c *Call) {
 	switch c.Int(0) {
 	case unix.PR_SET_NAME, unix.PR_SET_DUMPABLE, unix.PR_SET_NO_NEW_PRIVS, unix.PR_SET_TIMERSLACK, unix.PR_SET_THP_DISABLE,
 		unix.PR_GET_THP_DISABLE, unix.PR_SET_PTRACER, unix.PR_CAPBSET_DROP, unix.PR_GET_SECUREBITS, unix.PR_CAP_AMBIENT:
 		c.Return(0)
+	case unix.PR_SET_CHILD_SUBREAPER:
+		p.adopts = c.Args[1] != 0
+		c.Return(0)
+	case unix.PR_GET_CHILD_SUBREAPER:
+		answer(c, 1, bitOf(p.adopts))
 	case unix.PR_SET_KEEPCAPS:
 		p.keepsCapabilities = c.Args[1] != 0 && p.mayChangeIDs()
 		c.Return(0)
@@ -104,25 +104,6 @@ func sysPrctl(p *Process, c *Call) {
 	default:
 		c.refuse(fmt.Sprint("the option ", c.Int(0), " of prctl"), unix.EINVAL)
 	}
-}
-
-func limit(p *Process, resource int) unix.Rlimit {
-	if resource == unix.RLIMIT_NOFILE {
-		return unix.Rlimit{Cur: Descriptors, Max: Descriptors}
-	}
-	if resource == unix.RLIMIT_STACK && p.program.Root != nil {
-		return unix.Rlimit{Cur: StackBytes, Max: StackBytes}
-	}
-	return unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
-}
-
-// sysPrlimit keeps the limits as they are.
-func sysPrlimit(p *Process, c *Call) {
-	old := limit(p, c.Int(1))
-	if c.Args[2] != 0 && ValueOf[unix.Rlimit](c.In[2]).Cur < old.Cur && c.Int(1) != unix.RLIMIT_CORE {
-		c.ignore(fmt.Sprint("a lower limit of the resource ", c.Int(1), " (setrlimit)"))
-	}
-	answer(c, 3, old)
 }
 
 func sysUname(p *Process, c *Call) {

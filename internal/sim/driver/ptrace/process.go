@@ -35,6 +35,7 @@ var _ interface {
 	kernel.Cloner
 	kernel.Mapper
 	kernel.Loader
+	kernel.Limiter
 	kernel.Debugger
 	kernel.Delayer
 } = (*process)(nil)
@@ -57,6 +58,7 @@ func (d *driver) Start(t *kernel.Thread, program kernel.Program) (kernel.Task, e
 		}
 		return nil, err
 	}
+	p.ApplyLimits()
 	return p, nil
 }
 
@@ -98,13 +100,6 @@ func (p *process) spawn(memory int) (err error) {
 		return fmt.Errorf("a real process cannot map memory: %w", unix.Errno(-result))
 	}
 	return t.confine()
-}
-
-// limitMemory sets the real limit of the process. The stacks of threads come on top, because little of them is ever used.
-func (p *process) limitMemory() {
-	const most = kernel.MemoryBytes + kernel.MostThreads*kernel.StackBytes
-	limit := unix.Rlimit{Cur: min(kernel.MemoryBytes+p.space.stacks, most), Max: most}
-	_ = unix.Prlimit(p.id, unix.RLIMIT_DATA, &limit, nil) // it fails if the user has a lower limit already
 }
 
 // overflows reports whether the machine has more than kernel.MemoryBytes of shared memory and mapped files, to which no

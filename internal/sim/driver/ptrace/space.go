@@ -19,6 +19,7 @@ import (
 type space struct {
 	used   []span // sorted; neighbours are joined
 	heap   uint64 // the end of the memory of brk
+	stack  uint64 // the lowest address of the first thread's stack
 	stacks uint64 // the bytes that were mapped for the stacks of threads
 	code   []code
 	saved  map[uint64][]byte // the vector registers that handlers have interrupted, by the addresses of their frames
@@ -35,11 +36,11 @@ const (
 )
 
 func newSpace() *space {
-	return &space{heap: heapAddress, saved: map[uint64][]byte{}, used: []span{{kernel.FirstAddress, freeAddress}, {heapAddress, stackEnd}}}
+	return &space{heap: heapAddress, stack: stackAddress, saved: map[uint64][]byte{}, used: []span{{kernel.FirstAddress, freeAddress}, {heapAddress, stackEnd}}}
 }
 
 func (s *space) clone() *space {
-	return &space{used: slices.Clone(s.used), heap: s.heap, stacks: s.stacks, code: slices.Clone(s.code), saved: maps.Clone(s.saved)}
+	return &space{used: slices.Clone(s.used), heap: s.heap, stack: s.stack, stacks: s.stacks, code: slices.Clone(s.code), saved: maps.Clone(s.saved)}
 }
 
 func wholePages(bytes uint64) uint64 { return (bytes + pageBytes - 1) &^ (pageBytes - 1) }
@@ -218,7 +219,7 @@ func (t *thread) remap(args [6]uint64) int64 {
 	switch {
 	case old == 0 || flags&^(unix.MREMAP_MAYMOVE|unix.MREMAP_FIXED) != 0 || flags&unix.MREMAP_FIXED != 0 && !isPrivate(args[4], wanted):
 		return -int64(unix.EINVAL)
-	case s.isFree(from, pageBytes) || from >= wholePages(s.heap) && from < stackAddress: // musl finds the end of the stack so
+	case s.isFree(from, pageBytes) || from >= wholePages(s.heap) && from < s.stack: // musl finds the end of the stack so
 		return -int64(unix.EFAULT)
 	case flags&unix.MREMAP_FIXED != 0:
 		to = args[4]
@@ -264,7 +265,7 @@ func (p *process) Maps() string {
 	var text strings.Builder
 	for _, one := range p.space.used {
 		if one.to == stackEnd {
-			fmt.Fprintf(&text, "%x-%x rw-p 00000000 00:00 0 [stack]\n", uint64(stackAddress), one.to)
+			fmt.Fprintf(&text, "%x-%x rw-p 00000000 00:00 0 [stack]\n", p.space.stack, one.to)
 		} else {
 			fmt.Fprintf(&text, "%x-%x rw-p 00000000 00:00 0\n", one.from, one.to)
 		}
