@@ -86,6 +86,9 @@ func (c *Conn) Room() (bytes int, open bool) {
 	return bufferBytes - len(c.out), true
 }
 
+// Unconfirmed returns how many of the written bytes the other end has not acknowledged.
+func (c *Conn) Unconfirmed() int { return len(c.out) }
+
 // Broken reports whether the connection was refused or reset, or has timed out.
 func (c *Conn) Broken() bool { return c.err != nil }
 

@@ -27,7 +27,7 @@ type piece struct {
 }
 
 // present reports whether the machine of this end still knows the connection. If it does not know it, and has
-// power, it sends a reset.
+// power, it sends a reset. A connection for which the backlog has no room is not present yet.
 func (c *Conn) present() bool {
 	switch {
 	case c.net.stack(c.local.Addr).off:
@@ -37,7 +37,7 @@ func (c *Conn) present() bool {
 		return false
 	}
 	c.accepted()
-	return true
+	return c.listener == nil
 }
 
 // arrived is called when data has reached the machine.

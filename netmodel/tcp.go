@@ -129,6 +129,7 @@ type Listener struct {
 	addr Addr
 	binding
 	waiting []*Conn
+	most    int    // that may wait; 0 without SetBacklog
 	notify  func() // called when a connection waits
 	closed  bool
 }
@@ -157,6 +158,24 @@ func (l *Listener) Endpoint() Endpoint { return Endpoint{l.addr, l.port} }
 
 // Waiting returns how many connections wait for Accept.
 func (l *Listener) Waiting() int { return len(l.waiting) }
+
+// SetBacklog sets how many connections may wait for Accept. As on Linux, the packets of further ones are dropped, so they
+// are sent again later.
+func (l *Listener) SetBacklog(most int) { l.most = max(most, 1) }
+
+// admits reports whether there is room for a new connection. Within a machine, Linux completes a handshake at once, so
+// there those count too that are under way.
+func (l *Listener) admits(c *Conn) bool {
+	n := len(l.waiting)
+	if l.most > 0 && c.local.Addr == l.addr {
+		for _, other := range l.net.stack(l.addr).conns {
+			if other.listener == l && other.remote.Addr == l.addr {
+				n++
+			}
+		}
+	}
+	return n < cmp.Or(l.most, backlog)
+}
 
 // Accept returns the next connection, or nil if none waits.
 func (l *Listener) Accept() *Conn {
@@ -233,7 +252,7 @@ func (n *Net) asked(c *Conn) {
 	case l == nil:
 		n.packet(c.remote.Addr, c.local.Addr, 0, 0, func() { c.fail(ErrRefused) })
 		return
-	case len(l.waiting) >= backlog:
+	case !l.admits(c):
 		return
 	default:
 		c.peer = n.newConn(m, c.remote, c.local)
@@ -274,6 +293,9 @@ func (c *Conn) accepted() {
 	l := c.listener
 	if l == nil || c.gone {
 		return
+	}
+	if l.most > 0 && len(l.waiting) >= l.most {
+		return // confirm asks again
 	}
 	c.listener = nil
 	if l.closed {

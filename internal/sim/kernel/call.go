@@ -180,10 +180,7 @@ func (p *Process) handle(c *Call) {
 // unknown refuses a call that the simulator does not have, or not for this driver.
 func (c *Call) unknown() {
 	const mostInARow = 10_000
-	what := fmt.Sprint("system call ", c.Number)
-	if name, known := missingNames[c.Number]; known {
-		what += " (" + name + ")"
-	}
+	what := DescribeCall(c.Number)
 	c.thread.unknown++
 	if c.thread.unknown > mostInARow && c.process().program.Root != nil {
 		hang := fmt.Sprintf("it repeats %s without end, which the simulator does not have", what)
@@ -197,6 +194,17 @@ func (c *Call) unknown() {
 func (c *Call) refuse(what string, err unix.Errno) {
 	c.process().Refused(what, c.caller)
 	c.Fail(err)
+}
+
+// decline is refuse for what libraries try as a matter of routine, and do without.
+func (c *Call) decline(what string, err unix.Errno) {
+	c.process().Declined(what)
+	c.Fail(err)
+}
+
+// declined returns the handler of a call that is always declined.
+func declined(err unix.Errno) handler {
+	return func(_ *Process, c *Call) { c.decline(DescribeCall(c.Number), err) }
 }
 
 // ignore reports an option that Linux would obey. The call must not have ended.

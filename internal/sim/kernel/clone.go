@@ -48,7 +48,7 @@ func sysClone(p *Process, c *Call) {
 		forked := p.newProcess(p.program)
 		child = forked.newThread(forked.ID)
 	default:
-		c.refuse(fmt.Sprintf("clone with the flags %#x", how.Flags), unix.EINVAL)
+		c.refuse("clone with the flags "+cloneNames.ofBits(int(how.Flags&^furtherFlags)), unix.EINVAL)
 		return
 	}
 	task, err := cloner.Clone(c, child, how)
@@ -61,6 +61,7 @@ func sysClone(p *Process, c *Call) {
 	if child.Process != p {
 		child.Process.inherit(p, task)
 	}
+	child.attributes = c.thread.attributes
 	child.signals.mask = c.thread.signals.mask
 	id := BytesOf(new(int32(child.ID)))
 	if how.Flags&unix.CLONE_PARENT_SETTID != 0 {

@@ -308,6 +308,9 @@ func sysFcntl(p *Process, c *Call, d *description) {
 		c.Return(int64(d.flags))
 	case unix.F_SETFL:
 		const changeable = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
+		if c.Int(2)&unix.O_ASYNC != 0 {
+			c.ignore("a request for SIGIO (O_ASYNC)")
+		}
 		d.flags = d.flags&^changeable | c.Int(2)&changeable
 		if w, waits := d.object.(waitable); waits {
 			w.changed(d)
@@ -318,47 +321,13 @@ func sysFcntl(p *Process, c *Call, d *description) {
 			o.control(c, d)
 			return
 		}
-		c.Fail(unix.EINVAL)
+		c.refuseCommand()
 	}
 }
 
-// The requests of ioctl that concern no terminal.
-const (
-	unreadBytes    = unix.TIOCINQ // FIONREAD
-	setNonBlocking = 0x5421       // FIONBIO
-	setSignalling  = 0x5452       // FIOASYNC
-	keepOnExec     = 0x5450       // FIONCLEX
-	closeOnExec    = 0x5451       // FIOCLEX
-)
-
-func sysIoctl(p *Process, c *Call, d *description) {
-	switch request := c.Int(1); request {
-	case keepOnExec, closeOnExec:
-		p.descriptors[c.Int(0)].closeOnExec = request == closeOnExec
-		c.Return(0)
-	case setNonBlocking:
-		if on, ok := load[int32](c, c.Args[2]); ok {
-			d.flags &^= unix.O_NONBLOCK
-			if on != 0 {
-				d.flags |= unix.O_NONBLOCK
-			}
-			if w, waits := d.object.(waitable); waits {
-				w.changed(d)
-			}
-			c.Return(0)
-		}
-	case setSignalling:
-		c.ignore("a request for SIGIO")
-		c.Return(0)
-	case unreadBytes:
-		if o, has := d.object.(interface{ available() int }); has {
-			answer(c, 2, int32(o.available()))
-			return
-		}
-		c.Fail(unix.ENOTTY)
-	default:
-		c.Fail(unix.ENOTTY)
-	}
+// refuseCommand refuses a call of fcntl.
+func (c *Call) refuseCommand() {
+	c.refuse("the command "+fcntlNames.of(c.Int(1))+" of fcntl for this kind of file", unix.EINVAL)
 }
 
 func sysCloseRange(p *Process, c *Call) {

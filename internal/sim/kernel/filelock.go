@@ -143,10 +143,8 @@ func (r *regular) control(c *Call, _ *description) {
 	switch c.Int(1) {
 	case unix.F_SETLK, unix.F_SETLKW, unix.F_GETLK:
 		r.lockRange(c)
-	case unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
-		c.refuse("a lock with F_OFD_SETLK", unix.EINVAL)
 	default:
-		c.Fail(unix.EINVAL)
+		c.refuseCommand()
 	}
 }
 

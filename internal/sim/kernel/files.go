@@ -294,8 +294,8 @@ func onSuccess(done func(error), succeeded func()) func(error) {
 func init() {
 	// Go falls back to other calls if these are missing.
 	for _, number := range []uintptr{unix.SYS_COPY_FILE_RANGE, unix.SYS_STATX} {
-		define(number, func(_ *Process, c *Call) { c.Fail(unix.ENOSYS) })
+		define(number, declined(unix.ENOSYS))
 	}
-	define(unix.SYS_SPLICE, func(_ *Process, c *Call) { c.Fail(unix.EINVAL) })
+	define(unix.SYS_SPLICE, declined(unix.EINVAL))
 	constants[unix.SYS_UMASK] = usualUmask
 }

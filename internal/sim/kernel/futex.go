@@ -3,7 +3,6 @@
 package kernel
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -39,6 +38,12 @@ const (
 	futexPrivate  = 128
 	futexRealTime = 256
 )
+
+// futexNames has the operations that are refused.
+var futexNames = names{
+	5: "FUTEX_WAKE_OP", 6: "FUTEX_LOCK_PI", 7: "FUTEX_UNLOCK_PI", 8: "FUTEX_TRYLOCK_PI",
+	11: "FUTEX_WAIT_REQUEUE_PI", 12: "FUTEX_CMP_REQUEUE_PI", 13: "FUTEX_LOCK_PI2",
+}
 
 func (p *Process) futexAt(address uint64) futexKey {
 	if parts, covered := p.mappings.within(address, 4); covered && !parts[0].private {
@@ -93,7 +98,7 @@ func sysFutex(p *Process, c *Call) {
 			c.Return(int64(woken + p.futexes.move(key, p.futexAt(c.Args[4]), c.Int(3))))
 		}
 	default:
-		c.refuse(fmt.Sprint("the operation ", operation, " of futex"), unix.ENOSYS)
+		c.refuse("the operation "+futexNames.of(operation)+" of futex", unix.ENOSYS)
 	}
 }
 

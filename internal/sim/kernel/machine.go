@@ -61,6 +61,8 @@ type Config struct {
 	Changing func(place string)
 	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.
 	Refused func(what string, caller func() string)
+	// Declined is like Refused, for what is no reason for a warning, because libraries try it and do without it.
+	Declined func(what string)
 	// Ignored is like Refused, for an option that is accepted and has no effect.
 	Ignored func(what string, caller func() string)
 }

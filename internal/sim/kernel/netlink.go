@@ -4,7 +4,6 @@ package kernel
 
 import (
 	"encoding/binary"
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -16,12 +15,6 @@ type netlinkSocket struct {
 	mailbox
 	socketOptions
 }
-
-// The indexes of the interfaces.
-const (
-	loopbackIndex = 1
-	ethernetIndex = 2
-)
 
 func (s *netlinkSocket) bind(*Process, []byte) unix.Errno { return 0 }
 
@@ -59,43 +52,42 @@ func (s *netlinkSocket) send(c *Call, data, _ []byte, _ int) {
 	}
 	switch lists := request.Flags&unix.NLM_F_DUMP != 0; {
 	case lists && request.Type == unix.RTM_GETLINK:
-		answer(unix.RTM_NEWLINK, netlinkInterfaces(s.m.IP)...)
+		answer(unix.RTM_NEWLINK, netlinkInterfaces(s.m)...)
 	case lists && request.Type == unix.RTM_GETADDR:
-		answer(unix.RTM_NEWADDR, netlinkAddresses(s.m.IP, data[unix.SizeofNlMsghdr])...)
+		answer(unix.RTM_NEWADDR, netlinkAddresses(s.m, data[unix.SizeofNlMsghdr])...)
 	case lists && request.Type == unix.RTM_GETROUTE:
 		answer(unix.RTM_NEWROUTE, netlinkRoutes(s.m.IP, data[unix.SizeofNlMsghdr])...)
 	default:
-		c.refuse(fmt.Sprint("a netlink request of type ", request.Type), unix.EOPNOTSUPP)
+		c.refuse("this netlink request of type "+routingNames.of(int(request.Type)), unix.EOPNOTSUPP)
 		return
 	}
 	answer(unix.NLMSG_DONE, make([]byte, 4))
 	c.Return(int64(len(data)))
 }
 
-func netlinkInterfaces(ip netip.Addr) [][]byte {
-	describe := func(info unix.IfInfomsg, name string, mtu uint32, hardware []byte) []byte {
-		info.Flags |= unix.IFF_UP | unix.IFF_RUNNING
-		return slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFLA_IFNAME, []byte(name+"\x00")),
-			netlinkAttribute(unix.IFLA_MTU, BytesOf(&mtu)), netlinkAttribute(unix.IFLA_ADDRESS, hardware))
+func netlinkInterfaces(m *Machine) (all [][]byte) {
+	for _, i := range m.interfaces() {
+		info := unix.IfInfomsg{Type: i.kind, Index: i.index, Flags: uint32(i.flags)}
+		all = append(all, slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFLA_IFNAME, []byte(i.name+"\x00")),
+			netlinkAttribute(unix.IFLA_MTU, BytesOf(&i.mtu)), netlinkAttribute(unix.IFLA_ADDRESS, i.hardware[:])))
 	}
-	loopback := unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: loopbackIndex, Flags: unix.IFF_LOOPBACK}
-	ethernet := unix.IfInfomsg{Type: unix.ARPHRD_ETHER, Index: ethernetIndex, Flags: unix.IFF_BROADCAST}
-	return [][]byte{
-		describe(loopback, "lo", 65536, make([]byte, 6)),
-		describe(ethernet, "eth0", 1500, append([]byte{2, 0}, ip.AsSlice()...)),
-	}
+	return all
 }
 
 // netlinkAddresses describes the addresses of one family, or all for AF_UNSPEC.
-func netlinkAddresses(ip netip.Addr, family uint8) (all [][]byte) {
+func netlinkAddresses(m *Machine, family uint8) (all [][]byte) {
 	add := func(info unix.IfAddrmsg, ip netip.Addr) {
+		if ip.IsLoopback() {
+			info.Scope = unix.RT_SCOPE_HOST
+		}
 		if family == unix.AF_UNSPEC || family == info.Family {
 			all = append(all, slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFA_ADDRESS, ip.AsSlice())))
 		}
 	}
-	add(unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 8, Scope: unix.RT_SCOPE_HOST, Index: loopbackIndex}, loopback4)
-	add(unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 16, Index: ethernetIndex}, ip)
-	add(unix.IfAddrmsg{Family: unix.AF_INET6, Prefixlen: 128, Scope: unix.RT_SCOPE_HOST, Index: loopbackIndex}, netip.IPv6Loopback())
+	for _, i := range m.interfaces() {
+		add(unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: uint8(i.prefix.Bits()), Index: uint32(i.index)}, i.prefix.Addr())
+	}
+	add(unix.IfAddrmsg{Family: unix.AF_INET6, Prefixlen: 128, Index: loopbackIndex}, netip.IPv6Loopback())
 	return all
 }
 

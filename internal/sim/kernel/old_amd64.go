@@ -3,7 +3,6 @@
 package kernel
 
 import (
-	"maps"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -47,7 +46,6 @@ func init() {
 		a, b, c oldArgument = 0, 1, 2
 		cwd                 = unix.AT_FDCWD
 	)
-	maps.Copy(callNames, map[uintptr]string{unix.SYS_POLL: "poll", unix.SYS_SELECT: "select", unix.SYS_EPOLL_WAIT: "epoll_wait", unix.SYS_PAUSE: "pause"})
 	define(unix.SYS_DUP2, onDescriptor(func(p *Process, c *Call, d *description) {
 		if c.Int(0) == c.Int(1) {
 			c.Return(int64(c.Int(1)))

@@ -115,7 +115,7 @@ type pipeEnd struct {
 func sysPipe2(p *Process, c *Call) {
 	flags := c.Int(1)
 	if flags&^(unix.O_NONBLOCK|unix.O_CLOEXEC) != 0 {
-		c.refuse("a pipe with other flags than O_NONBLOCK and O_CLOEXEC", unix.EINVAL)
+		c.refuse("pipe2 with O_DIRECT or a newer flag", unix.EINVAL)
 		return
 	}
 	both := p.newPoller()
@@ -160,6 +160,30 @@ func (e *pipeEnd) poll() (has events) {
 		has |= hungUp
 	}
 	return has
+}
+
+// control reads and sets the capacity.
+func (e *pipeEnd) control(c *Call, _ *description) {
+	const mostBytes = 1 << 20 // as in fs.pipe-max-size
+	size := pageBytes
+	for size < c.Int(2) {
+		size *= 2
+	}
+	switch {
+	case c.Int(1) == unix.F_GETPIPE_SZ:
+		c.Return(int64(e.end.limit))
+	case c.Int(1) != unix.F_SETPIPE_SZ:
+		c.refuseCommand()
+	case size > mostBytes:
+		c.Fail(unix.EPERM)
+	case size < e.end.Available()+e.end.other.Available():
+		c.Fail(unix.EBUSY)
+	default:
+		e.end.limit, e.end.other.limit = size, size
+		e.end.other.notify()
+		e.updateAll()
+		c.Return(int64(size))
+	}
 }
 
 func (e *pipeEnd) stat() unix.Stat_t {

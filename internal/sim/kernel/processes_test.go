@@ -19,14 +19,14 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// play runs a script as the first process of a machine. The script must return within a virtual minute.
-func play(t *testing.T, s script) {
+// newMachine returns a machine without processes, and its queue of events. The function gets all reports.
+func newMachine(t *testing.T, reported func(what string)) (*kernel.Machine, *sim.Kernel) {
 	t.Helper()
 	w := world.New(schedule.Schedule{Seed: 1}, runs.Options{})
 	disk := diskmodel.New(w.Kernel, 1, diskmodel.DefaultConfig())
 	kernel.Furnish(disk, kernel.User{}, nil)
 	host := kernel.Host{Name: "a", IP: netip.MustParseAddr("10.0.0.1"), Addr: 1}
-	differs := func(what string, _ func() string) { t.Error("the kernel lacks", what) }
+	differs := func(what string, _ func() string) { reported(what) }
 	m, err := kernel.NewMachine(kernel.Config{
 		Host: host, Hosts: []kernel.Host{host}, Kernel: w.Kernel, Net: w.Net, Disk: disk, Clock: w.TrueClock(), Started: time.Second,
 		Do:         func(f func()) { f() },
@@ -37,11 +37,24 @@ func play(t *testing.T, s script) {
 		Connection: func(string) {},
 		Heard:      func(netmodel.Addr) {},
 		Changing:   func(string) {},
+		Declined:   reported,
 		Refused:    differs, Ignored: differs,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return m, w.Kernel
+}
+
+// play runs a script as the first process of a machine. The script must return within a virtual minute.
+func play(t *testing.T, s script) {
+	t.Helper()
+	playReporting(t, func(what string) { t.Error("the kernel lacks", what) }, s)
+}
+
+func playReporting(t *testing.T, reported func(what string), s script) {
+	t.Helper()
+	m, events := newMachine(t, reported)
 	defer m.Close()
 	returned := false
 	whole := script(func(a *actor) {
@@ -51,7 +64,7 @@ func play(t *testing.T, s script) {
 	if _, err := m.Start(whole, kernel.Program{}, 0); err != nil {
 		t.Fatal(err)
 	}
-	w.Kernel.Run(sim.Time(time.Minute))
+	events.Run(sim.Time(time.Minute))
 	if !returned {
 		t.Error("the first process has not come to its end")
 	}

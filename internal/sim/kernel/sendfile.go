@@ -10,7 +10,7 @@ func sysSendfile(p *Process, c *Call) {
 	const mostBytes = 1 << 20
 	to, from := p.descriptors.get(c.Int(0)), p.descriptors.get(c.Int(1))
 	if p.program.Root == nil {
-		c.Fail(unix.ENOSYS)
+		c.decline(DescribeCall(c.Number), unix.ENOSYS)
 		return
 	}
 	if to == nil || from == nil || !from.readable() {
@@ -19,7 +19,7 @@ func sysSendfile(p *Process, c *Call) {
 	}
 	file, isFile := from.object.(positioned)
 	if _, isSocket := to.object.(socket); !isFile || !isSocket {
-		c.Fail(unix.EINVAL) // programs then read and write
+		c.decline("sendfile other than from a file to a socket", unix.EINVAL)
 		return
 	}
 	off, _ := file.seek(0, unix.SEEK_CUR)

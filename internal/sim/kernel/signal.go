@@ -328,7 +328,7 @@ func (c *Call) sent(arg int, code int32) (info SignalInfo, ok bool) {
 		return info, false
 	}
 	if signal != 0 && stopping.has(signal) && !c.process().signals.passed {
-		c.ignore("a signal that stops a process")
+		c.ignore(unix.SignalName(unix.Signal(signal)) + ", which would stop a process")
 	}
 	return SignalInfo{Signal: signal, Code: code, PID: int32(c.process().ID), UID: int32(c.process().user[0])}, true
 }

@@ -3,7 +3,6 @@
 package kernel
 
 import (
-	"fmt"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -86,9 +85,15 @@ func init() {
 	}), none, none, length)
 	define(unix.SYS_GETPEERNAME, onSocket(sysGetpeername), none, none, length)
 	define(unix.SYS_SENDTO, onSocket(func(_ *Process, c *Call, s socket) {
+		if !checkFlags(c, s, c.Int(3)) {
+			return
+		}
 		s.send(c, c.In[1], c.In[4], c.Int(3))
 	}), none, bytes, none, none, bytes)
 	define(unix.SYS_RECVFROM, onSocket(func(_ *Process, c *Call, s socket) {
+		if !checkFlags(c, s, c.Int(3)) {
+			return
+		}
 		sender := addressIn(c, 4)
 		s.receive(receipt{c, buffers{{c.Args[1], c.Args[2]}}, c.Int(3), func(from []byte, _ int32) { sender.put(c, from) }})
 	}), none, none, none, none, none, length)
@@ -106,7 +111,7 @@ func sysSocket(p *Process, c *Call) {
 	case internet && o.kind == unix.SOCK_DGRAM && (o.protocol == 0 || o.protocol == unix.IPPROTO_UDP):
 		s = p.newUDP(o.family)
 	case internet && o.protocol == unix.IPPROTO_MPTCP: // Go tries this for each listener, and then takes TCP
-		c.Fail(unix.EPROTONOSUPPORT)
+		c.decline(o.describe(), unix.EPROTONOSUPPORT)
 		return
 	case o.family == unix.AF_UNIX && o.kind == unix.SOCK_STREAM:
 		s = p.newUnixStream()
@@ -115,7 +120,7 @@ func sysSocket(p *Process, c *Call) {
 	case o.family == unix.AF_NETLINK && o.protocol == unix.NETLINK_ROUTE:
 		s = &netlinkSocket{mailbox: mailbox{poller: p.newPoller()}, socketOptions: o}
 	default:
-		c.refuse(fmt.Sprintf("a socket of family %d, type %d and protocol %d", o.family, o.kind, o.protocol), unix.EPROTONOSUPPORT)
+		c.refuse(o.describe(), unix.EPROTONOSUPPORT)
 		return
 	}
 	c.Return(p.install(s, unix.O_RDWR|c.Int(1)&socketFlags))
@@ -138,7 +143,7 @@ func installPair(p *Process, c *Call, address uint64, objects [2]object, flags [
 	c.Return(0)
 }
 
-// mostWaiting is how many connections may wait for accept.
+// mostWaiting limits the backlog of listen, as net.core.somaxconn does.
 const mostWaiting = 4096
 
 func sysListen(p *Process, c *Call, s socket) {
@@ -147,11 +152,8 @@ func sysListen(p *Process, c *Call, s socket) {
 		c.Fail(unix.EOPNOTSUPP)
 		return
 	}
+	s.options().backlog = int(min(uint32(c.Args[1]), mostWaiting))
 	err := a.listen()
-	// Go asks for the most that is possible. Nearly all other programs ask for less, so that is not worth a report.
-	if backlog := c.Int(1); err == 0 && backlog >= 0 && backlog < mostWaiting && p.program.Root == nil {
-		c.ignore(fmt.Sprint("a backlog of listen below ", mostWaiting))
-	}
 	s.options().listens = err == 0
 	c.Fail(err)
 }
@@ -197,7 +199,27 @@ func sysGetpeername(p *Process, c *Call, s socket) {
 	c.Return(0)
 }
 
+// checkFlags reports the flags of a call that sends or receives which the socket lacks. It returns false if the call has failed.
+func checkFlags(c *Call, s socket, flags int) bool {
+	ignored := unix.MSG_ZEROCOPY | unix.MSG_MORE | unix.MSG_OOB
+	if s.options().kind == unix.SOCK_STREAM {
+		ignored = unix.MSG_ZEROCOPY | unix.MSG_TRUNC
+	}
+	switch {
+	case flags&unix.MSG_FASTOPEN != 0:
+		c.refuse("the flag MSG_FASTOPEN", unix.EOPNOTSUPP)
+	case flags&unix.MSG_ERRQUEUE != 0: // the options that would fill this queue are reported
+		c.Fail(unix.EAGAIN)
+	case flags&ignored != 0:
+		c.ignore("the flag " + messageFlagNames.ofBits(flags&ignored))
+	}
+	return !c.ended
+}
+
 func sysSendmsg(p *Process, c *Call, s socket) {
+	if !checkFlags(c, s, c.Int(2)) {
+		return
+	}
 	h := ValueOf[messageHeader](c.In[1])
 	switch stream, isStream := s.(*unixStream); {
 	case h.controlBytes == 0:
@@ -214,6 +236,9 @@ func sysSendmsg(p *Process, c *Call, s socket) {
 }
 
 func sysRecvmsg(p *Process, c *Call, s socket) {
+	if !checkFlags(c, s, c.Int(2)) {
+		return
+	}
 	h, at := ValueOf[messageHeader](c.In[1]), c.Args[1]
 	sender := nameSpace{h.name, at + uint64(unsafe.Offsetof(h.nameBytes)), h.nameBytes}
 	s.receive(receipt{c, buffersOf(c.In[3]), c.Int(2), func(from []byte, flags int32) {

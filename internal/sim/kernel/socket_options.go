@@ -18,6 +18,7 @@ import (
 type socketOptions struct {
 	family, kind, protocol int
 	listens                bool
+	backlog                int
 	values                 map[socketOption][]byte
 }
 
@@ -121,36 +122,86 @@ func (o *socketOptions) obeys(option socketOption, value []byte) bool {
 	return off
 }
 
-// socketOptionNames has the names of the options that programs often set, and that are ignored.
-var socketOptionNames = map[socketOption]string{
-	{unix.SOL_SOCKET, unix.SO_REUSEADDR}: "SO_REUSEADDR",
-	{unix.SOL_SOCKET, unix.SO_REUSEPORT}: "SO_REUSEPORT",
-	{unix.SOL_SOCKET, unix.SO_LINGER}:    "SO_LINGER with a time",
-	{unix.SOL_SOCKET, unix.SO_RCVBUF}:    "SO_RCVBUF",
-	{unix.SOL_SOCKET, unix.SO_SNDBUF}:    "SO_SNDBUF",
-	{unix.IPPROTO_TCP, unix.TCP_NODELAY}: "TCP_NODELAY set to 0",
-	{unix.IPPROTO_TCP, unix.TCP_CORK}:    "TCP_CORK",
-	{unix.IPPROTO_IP, unix.IP_TOS}:       "IP_TOS",
-	{unix.IPPROTO_IP, unix.IP_TTL}:       "IP_TTL",
-	{unix.IPPROTO_IP, unix.IP_PKTINFO}:   "IP_PKTINFO",
+// socketOptionNames has the names of the options by their levels.
+var socketOptionNames = map[int]names{
+	unix.SOL_SOCKET: socketLevelNames, unix.IPPROTO_TCP: tcpLevelNames, unix.IPPROTO_UDP: udpLevelNames,
+	unix.IPPROTO_IP: ipLevelNames, unix.IPPROTO_IPV6: ipv6LevelNames,
+	unix.SOL_NETLINK: {unix.NETLINK_ADD_MEMBERSHIP: "NETLINK_ADD_MEMBERSHIP", unix.NETLINK_EXT_ACK: "NETLINK_EXT_ACK", unix.NETLINK_GET_STRICT_CHK: "NETLINK_GET_STRICT_CHK"},
 }
 
 func (option socketOption) String() string {
-	return cmp.Or(socketOptionNames[option], fmt.Sprintf("%d of the level %d", option.name, option.level))
+	name := socketOptionNames[option.level][uint64(option.name)]
+	return "the socket option " + cmp.Or(name, fmt.Sprintf("%d of the level %d", option.name, option.level))
+}
+
+// ignoredValues says which values are ignored, for the options of which others work.
+var ignoredValues = map[socketOption]string{
+	{unix.SOL_SOCKET, unix.SO_LINGER}:    " with a time",
+	{unix.IPPROTO_TCP, unix.TCP_NODELAY}: " set to 0",
+}
+
+// usualValues has what getsockopt tells about further options before they are set.
+var usualValues = map[socketOption][]int32{
+	keepAlive: {0}, reusePort: {0}, receiveTimeout: {0, 0, 0, 0}, sendTimeout: {0, 0, 0, 0},
+
+	{unix.SOL_SOCKET, unix.SO_REUSEADDR}:        {0},
+	{unix.SOL_SOCKET, unix.SO_BROADCAST}:        {0},
+	{unix.SOL_SOCKET, unix.SO_OOBINLINE}:        {0},
+	{unix.SOL_SOCKET, unix.SO_LINGER}:           {0, 0},
+	{unix.SOL_SOCKET, unix.SO_RCVLOWAT}:         {1},
+	{unix.SOL_SOCKET, unix.SO_SNDLOWAT}:         {1},
+	{unix.SOL_SOCKET, unix.SO_INCOMING_NAPI_ID}: {0},
+	{unix.IPPROTO_TCP, unix.TCP_NODELAY}:        {0},
+	{unix.IPPROTO_TCP, unix.TCP_CORK}:           {0},
+	{unix.IPPROTO_TCP, unix.TCP_QUICKACK}:       {1},
+	{unix.IPPROTO_TCP, unix.TCP_MAXSEG}:         {1448},
+	{unix.IPPROTO_IP, unix.IP_TOS}:              {0},
+	{unix.IPPROTO_IP, unix.IP_TTL}:              {64},
+	{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:       {0},
+	{unix.IPPROTO_IPV6, unix.IPV6_TCLASS}:       {0},
+	{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS}: {64},
+}
+
+// usualValue returns an option that was not set. If the simulator does not know it, it says so and returns zeros.
+func usualValue(c *Call, s socket, option socketOption) (value []byte) {
+	if t, is := s.(*tcpSocket); is && option == (socketOption{unix.IPPROTO_TCP, unix.TCP_INFO}) {
+		c.ignore(option.String() + ", except for the state")
+		return BytesOf(&unix.TCPInfo{State: t.state()})
+	}
+	for _, number := range usualValues[option] {
+		value = append(value, BytesOf(&number)...)
+	}
+	if value == nil {
+		c.ignore(option.String())
+		return make([]byte, 4)
+	}
+	return value
+}
+
+// describe names a kind of socket for a report.
+func (o *socketOptions) describe() string {
+	var protocols names
+	switch o.family {
+	case unix.AF_INET, unix.AF_INET6:
+		protocols = protocolNames
+	case unix.AF_NETLINK:
+		protocols = netlinkNames
+	}
+	return fmt.Sprintf("a socket of family %s, type %s and protocol %s", familyNames.of(o.family), socketTypeNames.of(o.kind), protocols.of(o.protocol))
 }
 
 func sysSetsockopt(p *Process, c *Call, s socket) {
-	if c.Int(1) == unix.IPPROTO_UDP { // programs ask whether Linux splits and joins datagrams for them
-		c.Fail(unix.ENOPROTOOPT)
+	o, option := s.options(), socketOption{c.Int(1), c.Int(2)}
+	if option.level == unix.IPPROTO_UDP { // programs ask whether Linux splits and joins datagrams for them
+		c.decline(option.String(), unix.ENOPROTOOPT)
 		return
 	}
-	o, option := s.options(), socketOption{c.Int(1), c.Int(2)}
 	if err := option.check(c.In[3]); err != 0 {
 		c.Fail(err)
 		return
 	}
 	if !o.obeys(option, c.In[3]) {
-		c.ignore("the socket option " + option.String())
+		c.ignore(option.String() + ignoredValues[option])
 	}
 	if o.values == nil {
 		o.values = map[socketOption][]byte{}
@@ -164,11 +215,11 @@ func sysSetsockopt(p *Process, c *Call, s socket) {
 }
 
 func sysGetsockopt(p *Process, c *Call, s socket) {
-	if c.Int(1) == unix.IPPROTO_UDP {
-		c.Fail(unix.ENOPROTOOPT)
+	option := socketOption{c.Int(1), c.Int(2)}
+	if option.level == unix.IPPROTO_UDP {
+		c.decline(option.String(), unix.ENOPROTOOPT)
 		return
 	}
-	option := socketOption{c.Int(1), c.Int(2)}
 	value := s.options().values[option]
 	if _, is := tcpNumbers[option]; is {
 		value = BytesOf(new(s.options().number(option)))
@@ -177,7 +228,7 @@ func sysGetsockopt(p *Process, c *Call, s socket) {
 		value = socketLevelValue(p, s, c.Int(2), value)
 	}
 	if value == nil {
-		value = make([]byte, 4)
+		value = usualValue(c, s, option)
 	}
 	space := addressIn(c, 3)
 	space.put(c, value[:min(uint32(len(value)), space.bytes)])

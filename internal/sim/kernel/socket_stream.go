@@ -207,7 +207,7 @@ func (s *byteStream) send(c *Call, data, _ []byte, flags int) {
 		c.Fail(unix.EPIPE)
 		return
 	case flags&unix.MSG_OOB != 0:
-		c.refuse("sending urgent data", unix.EOPNOTSUPP)
+		c.refuse("sending urgent data (MSG_OOB)", unix.EOPNOTSUPP)
 		return
 	}
 	whole := s.blocks(flags) || c.Posted

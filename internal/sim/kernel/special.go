@@ -89,6 +89,7 @@ func makeSpecialFiles(p *Process) map[string]*special {
 		executable:         {mode: unix.S_IFREG | 0o555},
 		p.ownDescriptors(): {mode: unix.S_IFDIR | 0o555},
 
+		"proc/net":            link(fixedText("self/net")),
 		"proc/self":           link(fixedText(strconv.Itoa(p.ID))),
 		ownDirectory + "/exe": link(fixedText("/" + executable)),
 		ownDirectory + "/cwd": link(func() string {

@@ -21,7 +21,7 @@ func fixedText(text string) func() string { return func() string { return text }
 
 // specialTexts returns the special files that have text, by their names.
 func specialTexts(p *Process) map[string]func() string {
-	ownDirectory, command, booted := p.ownDirectory(), fmt.Sprintf("%.15s", p.Name()), p.bootedAt.Unix()
+	ownDirectory, booted := p.ownDirectory(), p.bootedAt.Unix()
 	users, groups := p.program.User.passwd()
 	texts := map[string]func() string{
 		"etc/hosts": func() string {
@@ -43,15 +43,16 @@ func specialTexts(p *Process) map[string]func() string {
 			return hosts.String()
 		},
 		"proc/uptime":            func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },
+		ownDirectory + "/comm":   func() string { return p.threads[0].command() + "\n" },
 		ownDirectory + "/limits": p.limits.text,
 		"proc/sys/fs/nr_open":    fixedText(fmt.Sprintln(mostDescriptors)),
 		ownDirectory + "/stat": func() string {
 			return fmt.Sprintf("%d (%s) R %d %d %d 0 -1 0 0 0 0 0 0 0 0 0 20 0 %d 0 0 %d %d 18446744073709551615%s\n",
-				p.ID, command, p.parentID(), p.job, p.session, len(p.threads), virtualKiB<<10, residentKiB/4, strings.Repeat(" 0", 27))
+				p.ID, p.threads[0].command(), p.parentID(), p.job, p.session, len(p.threads), virtualKiB<<10, residentKiB/4, strings.Repeat(" 0", 27))
 		},
 		ownDirectory + "/status": func() string {
 			line := func(i ids) string { return fmt.Sprintf("%d\t%d\t%d\t%[2]d", i[0], i[1], i[2]) }
-			return fmt.Sprintf("Name:\t%s\nState:\tR (running)\nTgid:\t%d\nPid:\t%[2]d\nPPid:\t%d\n", command, p.ID, p.parentID()) +
+			return fmt.Sprintf("Name:\t%s\nState:\tR (running)\nTgid:\t%d\nPid:\t%[2]d\nPPid:\t%d\n", p.threads[0].command(), p.ID, p.parentID()) +
 				fmt.Sprintf("Uid:\t%s\nGid:\t%s\n", line(p.user), line(p.group)) +
 				fmt.Sprintf("VmSize:\t%d kB\nVmRSS:\t%d kB\nThreads:\t%d\n", virtualKiB, residentKiB, len(p.threads))
 		},
@@ -77,16 +78,15 @@ func specialTexts(p *Process) map[string]func() string {
 		"sys/devices/system/cpu/online":   "0\n",
 		"sys/devices/system/cpu/present":  "0\n",
 
-		ownDirectory + "/cgroup":      "0::/\n",
-		ownDirectory + "/cmdline":     strings.Join(p.program.Args, "\x00") + "\x00",
-		ownDirectory + "/comm":        command + "\n",
-		ownDirectory + "/environ":     strings.Join(p.program.Env, "\x00") + "\x00",
-		ownDirectory + "/mountinfo":   "1 1 0:1 / / rw - ext4 /dev/root rw\n3 1 0:3 / /dev/shm rw - tmpfs shm rw\n",
-		ownDirectory + "/net/netstat": "IpExt: InOctets OutOctets\nIpExt: 0 0\n",
-		ownDirectory + "/statm":       fmt.Sprintf("%d %d 0 0 0 0 0\n", virtualKiB/4, residentKiB/4),
+		ownDirectory + "/cgroup":    "0::/\n",
+		ownDirectory + "/cmdline":   strings.Join(p.program.Args, "\x00") + "\x00",
+		ownDirectory + "/environ":   strings.Join(p.program.Env, "\x00") + "\x00",
+		ownDirectory + "/mountinfo": "1 1 0:1 / / rw - ext4 /dev/root rw\n3 1 0:3 / /dev/shm rw - tmpfs shm rw\n",
+		ownDirectory + "/statm":     fmt.Sprintf("%d %d 0 0 0 0 0\n", virtualKiB/4, residentKiB/4),
 	} {
 		texts[name] = fixedText(text)
 	}
+	addNetworkTexts(texts, p)
 	if p.program.Root != nil {
 		addCgroup(texts, ownDirectory)
 	}

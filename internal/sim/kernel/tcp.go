@@ -39,6 +39,15 @@ func (l *listener) notify() {
 	}
 }
 
+// applyBacklogs gives the port the room of all its sockets. On Linux, each holds one more than its backlog.
+func (l *listener) applyBacklogs() {
+	most := 0
+	for _, s := range l.sockets {
+		most += s.backlog + 1
+	}
+	l.SetBacklog(most)
+}
+
 func (m *Machine) newTCP(family int) *tcpSocket {
 	s := &tcpSocket{byteStream: byteStream{poller: m.newPoller(), posts: true}}
 	s.socketOptions = socketOptions{family: family, kind: unix.SOCK_STREAM, protocol: unix.IPPROTO_TCP}
@@ -80,22 +89,27 @@ func (s *tcpSocket) stopListening() {
 	l := s.listener
 	s.listener = nil
 	l.sockets = slices.DeleteFunc(l.sockets, func(other *tcpSocket) bool { return other == s })
+	l.applyBacklogs()
 	if len(l.sockets) == 0 {
 		delete(s.m.network.reused, s.local)
 		l.Close()
 	}
 }
 
-func (s *tcpSocket) listen() unix.Errno {
+func (s *tcpSocket) listen() (err unix.Errno) {
 	switch {
 	case s.conn != nil:
 		return unix.EINVAL
 	case s.listener != nil:
-		return 0
 	case s.local.IsValid():
-		return s.listenAt(s.local)
+		err = s.listenAt(s.local)
+	default:
+		err = s.listenAt(s.anywhere())
 	}
-	return s.listenAt(s.anywhere())
+	if err == 0 {
+		s.listener.applyBacklogs()
+	}
+	return err
 }
 
 func (s *tcpSocket) accept(c *Call, got func(socket)) {

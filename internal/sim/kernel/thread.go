@@ -21,6 +21,7 @@ type Thread struct {
 
 	waiting    []*Call // the calls that a signal can interrupt
 	signals    threadSignals
+	attributes attributes
 	clearID    uint64        // the address at which its id is cleared when it exits
 	robustList uint64        // the address of its robustHead, or 0
 	unknown    int           // how many unknown calls it has made in a row

@@ -33,17 +33,27 @@ func (t *intervalTimer) stop() {
 	*t = intervalTimer{}
 }
 
+// shortestPeriod is how often a timer wakes the simulator at most. A faster one expires several times at once.
+const shortestPeriod = 20 * time.Microsecond
+
 // set arms the timer, unless the first time is 0 or forever.
-func (t *intervalTimer) set(clock env.Clock, first, interval time.Duration, expired func()) {
+func (t *intervalTimer) set(clock env.Clock, first, interval time.Duration, expired func(times uint64)) {
 	t.stop()
-	if first <= 0 {
-		return
+	if first > 0 {
+		t.interval = max(interval, 0)
+		t.arm(clock, first, 1, expired)
 	}
-	t.due, t.interval = clock.Monotonic()+first, max(interval, 0)
-	t.timer = clock.AfterFunc(first, func() {
+}
+
+func (t *intervalTimer) arm(clock env.Clock, after time.Duration, times uint64, expired func(times uint64)) {
+	t.due = clock.Monotonic() + after
+	t.timer = clock.AfterFunc(after, func() {
 		t.timer = nil
-		t.set(clock, interval, interval, expired)
-		expired()
+		if t.interval > 0 {
+			next := max(shortestPeriod/t.interval, 1)
+			t.arm(clock, next*t.interval, uint64(next), expired)
+		}
+		expired(times)
 	})
 }
 
@@ -68,7 +78,7 @@ func (t *intervalTimer) setting(clock env.Clock) unix.ItimerSpec {
 }
 
 // setFor carries out timerfd_settime or timer_settime, which have the same arguments.
-func (t *intervalTimer) setFor(p *Process, c *Call, clock int, expired func()) {
+func (t *intervalTimer) setFor(p *Process, c *Call, clock int, expired func(times uint64)) {
 	setting := ValueOf[unix.ItimerSpec](c.In[2])
 	first, firstErr := timeoutOf(setting.Value)
 	interval, intervalErr := timeoutOf(setting.Interval)
@@ -86,8 +96,8 @@ func (t *intervalTimer) setFor(p *Process, c *Call, clock int, expired func()) {
 
 func sysTimerfdSettime(p *Process, c *Call, t *timerFile) {
 	t.count = 0
-	t.setFor(p, c, t.clock, func() {
-		t.count++
+	t.setFor(p, c, t.clock, func(times uint64) {
+		t.count += times
 		t.readable()
 	})
 }
@@ -105,7 +115,7 @@ func onTimerFile(h func(*Process, *Call, *timerFile)) handler {
 // setAlarm sets the timer that sends SIGALRM.
 func setAlarm(p *Process, first, interval time.Duration) {
 	const sentByKernel = 0x80
-	p.alarm.set(p.Clock, first, interval, func() { p.signal(SignalInfo{Signal: int32(unix.SIGALRM), Code: sentByKernel}, nil) })
+	p.alarm.set(p.Clock, first, interval, func(uint64) { p.signal(SignalInfo{Signal: int32(unix.SIGALRM), Code: sentByKernel}, nil) })
 }
 
 func alarmSetting(p *Process) unix.Itimerval {
@@ -114,11 +124,17 @@ func alarmSetting(p *Process) unix.Itimerval {
 
 func sysSetitimer(p *Process, c *Call) {
 	if c.Int(0) != unix.ITIMER_REAL {
-		c.refuse("a timer of processor time", unix.EINVAL)
+		c.refuse("a timer of processor time (ITIMER_VIRTUAL or ITIMER_PROF)", unix.EINVAL)
 		return
 	}
 	old, setting := alarmSetting(p), ValueOf[unix.Itimerval](c.In[1])
-	setAlarm(p, time.Duration(setting.Value.Nano()), time.Duration(setting.Interval.Nano()))
+	first, firstErr := timeoutOf(unix.Timespec{Sec: setting.Value.Sec, Nsec: setting.Value.Usec * 1000})
+	interval, intervalErr := timeoutOf(unix.Timespec{Sec: setting.Interval.Sec, Nsec: setting.Interval.Usec * 1000})
+	if firstErr != 0 || intervalErr != 0 {
+		c.Fail(unix.EINVAL)
+		return
+	}
+	setAlarm(p, first, interval)
 	answer(c, 2, old)
 }
 
@@ -189,7 +205,7 @@ func deleteTimers(p *Process) {
 func init() {
 	define(unix.SYS_TIMER_CREATE, onClock(sysTimerCreate), None, Fixed(24))
 	define(unix.SYS_TIMER_SETTIME, onSignalTimer(func(p *Process, c *Call, t *signalTimer) {
-		t.setFor(p, c, t.clock, func() { p.signal(t.info, t.to) })
+		t.setFor(p, c, t.clock, func(uint64) { p.signal(t.info, t.to) })
 	}), None, None, Fixed(32))
 	define(unix.SYS_TIMER_GETTIME, onSignalTimer(func(p *Process, c *Call, t *signalTimer) { answer(c, 1, t.setting(p.Clock)) }))
 	define(unix.SYS_TIMER_DELETE, onSignalTimer(func(p *Process, c *Call, t *signalTimer) {

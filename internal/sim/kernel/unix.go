@@ -112,7 +112,7 @@ func sysSocketpair(p *Process, c *Call) {
 		a.other, b.other = b, a
 		pair = [2]object{a, b}
 	default:
-		c.refuse(fmt.Sprint("a pair of sockets of type ", kind), unix.EPROTONOSUPPORT)
+		c.refuse("a pair of sockets of type "+socketTypeNames.of(kind), unix.EPROTONOSUPPORT)
 		return
 	}
 	flags := unix.O_RDWR | c.Int(1)&socketFlags
@@ -128,10 +128,9 @@ type unixStream struct {
 	end      *localEnd  // nil without a connection
 	other    *unixStream
 	waiting  []*unixStream // for accept
+	dialling waiters       // the calls of connect for which the backlog has no room
 	rights   []rights      // that were sent to it
 }
-
-const unixBacklog = 4096
 
 func (m *Machine) newUnixStream() *unixStream {
 	s := &unixStream{byteStream: byteStream{poller: m.newPoller()}}
@@ -171,20 +170,39 @@ func (s *unixStream) accept(c *Call, got func(socket)) {
 		got(next)
 		return true
 	})
+	s.dialling.retryInOrder()
 	s.m.network.settle()
 }
 
 func (s *unixStream) connect(c *Call, address []byte) {
 	listener, err := findUnix[*unixStream](c.process(), address)
+	if err != 0 {
+		c.Fail(err)
+		return
+	}
+	listener.dialling.attempt(c, func() bool {
+		if err := s.enter(c, listener); err != unix.EAGAIN || !s.d.blocks() {
+			c.Fail(err)
+		}
+		return c.ended
+	})
+	if s.writing.timeout > 0 {
+		c.limit(s.writing.timeout, func() { c.Fail(unix.EAGAIN) })
+	}
+}
+
+// enter adds a connection to the queue of a listener.
+func (s *unixStream) enter(c *Call, listener *unixStream) (err unix.Errno) {
 	switch {
-	case err != 0:
+	case s.d == nil:
+		err = unix.EBADF
 	case !listener.listens:
 		err = unix.ECONNREFUSED
 	case s.end != nil:
 		err = unix.EISCONN
 	case s.listens:
 		err = unix.EINVAL
-	case len(listener.waiting) > unixBacklog:
+	case len(listener.waiting) > listener.backlog:
 		err = unix.EAGAIN
 	default:
 		accepted := s.m.newUnixStream()
@@ -194,7 +212,7 @@ func (s *unixStream) connect(c *Call, address []byte) {
 		listener.readable()
 		s.updateAll()
 	}
-	c.Fail(err)
+	return err
 }
 
 func (s *unixStream) poll() events {
@@ -232,6 +250,7 @@ func (s *unixStream) shutdown(reading, writing bool) unix.Errno {
 
 func (s *unixStream) close(*description) {
 	s.unregister(s.m)
+	s.dialling.fail(unix.ECONNREFUSED)
 	for _, r := range s.rights {
 		r.drop()
 	}

@@ -31,6 +31,7 @@ const (
 	MarkFile       // the program on Node has changed the name or the size of a file; Text is as for MarkConnection
 	MarkRefused    // the disk of Node has refused an operation; Text is as for MarkConnection
 	MarkLost       // a power loss has undone a change on the disk of Node; Text is as for MarkConnection
+	MarkDeclined   // the program on Node has tried an optional feature that the simulator lacks; Text is as for MarkConnection
 )
 
 // Mark is one event in the timeline of a run, for the checks of scenarios. A Note describes such

@@ -55,7 +55,7 @@ func Notes(marks []Mark, loadedNs int64) []Note {
 			n.Text = fmt.Sprintf("node %d fenced its replica of group %d: %s", m.Node, m.Group, m.Text)
 		case MarkHealed, MarkCoreSettled, MarkRestHealed, MarkUnrecoverable, MarkConverged:
 			n.Text = m.phase()
-		case MarkLogged, MarkConnection, MarkFile, MarkRefused, MarkLost: // the text says everything
+		case MarkLogged, MarkConnection, MarkFile, MarkRefused, MarkLost, MarkDeclined: // the text says everything
 		case MarkPanic:
 			n.Text = fmt.Sprintf("node %d panicked: %s", m.Node, m.Text)
 		}

@@ -3,7 +3,6 @@
 package native
 
 import (
-	"fmt"
 	"syscall"
 	"time"
 	"unsafe"
@@ -89,7 +88,7 @@ func (p *process) Deliver(t *kernel.Thread) {
 // escaped gets a call that a function has made in assembly, and that has failed with ENOSYS.
 func (p *process) escaped(number uintptr, function string) {
 	if m := p.thread.Process.Machine; !m.Escaped(number) {
-		m.Refused(fmt.Sprint("system call ", number, " in assembly"), func() string { return function })
+		m.Refused(kernel.DescribeCall(number)+" in assembly", func() string { return function })
 	}
 }
 

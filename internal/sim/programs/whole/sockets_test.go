@@ -130,7 +130,7 @@ func TestSocketOptionsWithoutEffectAreReported(t *testing.T) {
 		what, _, _ := strings.Cut(line, "; the caller is main.options")
 		got = append(got, strings.TrimPrefix(what, "the simulator ignores the socket option "))
 	}
-	if want := []string{"SO_RCVBUF", "12 of the level 6"}; !slices.Equal(got, want) {
+	if want := []string{"SO_RCVBUF", "TCP_QUICKACK"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -22,6 +22,14 @@ func (p *process) refuse(what string, caller func() string) {
 // ignore reports an option that has no effect in the simulator.
 func (p *process) ignore(what string, caller func() string) { p.warn("ignores "+what, caller) }
 
+// decline notes in the timeline, once, what a library has tried and usually does without.
+func (p *process) decline(what string) {
+	if !p.r.refused[what] {
+		p.r.refused[what] = true
+		p.r.tell(p.m, timeline.MarkDeclined, "has to do without "+what+", which the simulator does not have")
+	}
+}
+
 // warn says once what the simulator does differently from Linux.
 func (p *process) warn(what string, caller func() string) {
 	if p.r.refused[what] {

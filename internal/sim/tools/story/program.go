@@ -37,7 +37,7 @@ func (programs) Teller(s *Story) (func(*Event) string, *States) {
 // addMarks makes events of what the programs have done. The faults are events already.
 func (s *Story) addMarks(marks []timeline.Mark) {
 	for i := range marks {
-		if m := &marks[i]; m.Node != 0 {
+		if m := &marks[i]; m.Node != 0 && m.Kind != timeline.MarkDeclined {
 			s.Events = append(s.Events, Event{AtNs: m.AtNs, Kind: OfProgram, Mark: m})
 		}
 	}

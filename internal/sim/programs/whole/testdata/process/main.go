@@ -31,6 +31,7 @@ var cases = map[string]func(){
 	"abort":   abort,
 	"append":  appendData,
 	"atomics": atomics,
+	"measure": measure,
 	"poll":    poll,
 }
 
@@ -65,6 +66,19 @@ func spin() {
 	var lock atomic.Int32
 	time.AfterFunc(time.Millisecond, func() { lock.Store(1) })
 	for !lock.CompareAndSwap(1, 2) {
+	}
+}
+
+// measure doubles its work until that takes a millisecond.
+func measure() {
+	for rounds := 16; rounds < 1<<26; rounds *= 2 {
+		began := time.Now()
+		for range rounds {
+		}
+		if time.Since(began) > time.Millisecond {
+			fmt.Println("calibrated")
+			return
+		}
 	}
 }
 
