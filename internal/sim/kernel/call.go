@@ -152,6 +152,16 @@ func Constant(number uintptr) (result int32, is bool) {
 	return result, is
 }
 
+// IgnoredIfConstant reports whether a call loses its effect if a driver answers it with its Constant.
+func IgnoredIfConstant(number uintptr) bool {
+	switch number {
+	case unix.SYS_SETUID, unix.SYS_SETGID, unix.SYS_SETGROUPS, unix.SYS_SETREUID, unix.SYS_SETREGID, unix.SYS_SETRESUID,
+		unix.SYS_SETRESGID, unix.SYS_UMASK, unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK:
+		return true
+	}
+	return false
+}
+
 // define adds a system call, and says what its arguments point to.
 func define(number uintptr, h handler, in ...Input) {
 	if handlers[number] != nil {

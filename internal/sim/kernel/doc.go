@@ -11,6 +11,7 @@
 //
 //	machine.go, process.go, thread.go   the three things; clone.go and exec.go make further ones; users.go has their owners
 //	call.go, wait.go, signal.go         a call, how it waits, and what interrupts it; inputs.go reads its arguments
+//	limits.go, prctl.go, scheduling.go  what a process can set about itself; names*.go has the names for reports
 //	futex.go, eventfd.go, timers.go     futexes, event descriptors and timers; shared.go has shared memory
 //	futex_robust.go, semaphore.go       robust mutexes, and the semaphores of System V
 //	descriptors.go, poll.go, stream.go  descriptors, who waits until they are ready, and a driver's shortcut for them
@@ -19,5 +20,5 @@
 //	fileram.go, inotify*.go             /dev/shm; watches of files
 //	root*.go                            the real files or the image below the disk, and how programs change them
 //	mapping*.go                         mapped files
-//	socket*.go and the protocols        TCP, UDP, Unix sockets and pipes
+//	socket*.go and the protocols        TCP, UDP, Unix sockets and pipes; netdevice.go has the interfaces
 package kernel

@@ -20,6 +20,7 @@ func sysFallocate(p *Process, c *Call, d *description) {
 		c.Fail(unix.ENODEV)
 	case length > FileBytes-off:
 		c.Fail(unix.EFBIG)
+	case !keepsSize && off+length > r.size() && c.exceedsFileLimit(uint64(off+length)):
 	case how == 0:
 		r.allocate(off+length, keepsSize, done)
 	case how == unix.FALLOC_FL_PUNCH_HOLE && keepsSize:
@@ -33,7 +34,7 @@ func sysFallocate(p *Process, c *Call, d *description) {
 			r.allocate(off+length, keepsSize, done)
 		})
 	default:
-		c.refuse("this mode of fallocate", unix.EOPNOTSUPP)
+		c.refuse("fallocate with "+allocationNames.ofBits(mode), unix.EOPNOTSUPP)
 	}
 }
 

@@ -153,8 +153,12 @@ func (r *regular) writeTo(c *Call, d *description, data []byte, off int64) {
 			next()
 			return
 		}
-		syncs := flags&unix.O_DSYNC != 0 && r.ram == nil
-		paid := func() {} // O_SYNC includes this bit
+		if data = c.withinFileLimit(data, off); data == nil {
+			next()
+			return
+		}
+		syncs := flags&unix.O_DSYNC != 0 && r.ram == nil // O_SYNC includes this bit
+		paid := func() {}
 		if syncs {
 			paid = r.inode.OweSyncRange(off, off+int64(len(data)))
 		}
@@ -268,6 +272,9 @@ func init() {
 	}))
 	define(unix.SYS_FTRUNCATE, onFile(func(_ *Process, c *Call, d *description) {
 		if r, is := d.object.(*regular); is && d.writable() && int64(c.Args[1]) >= 0 {
+			if int64(c.Args[1]) > r.size() && c.exceedsFileLimit(c.Args[1]) {
+				return
+			}
 			r.resize(int64(c.Args[1]), true, r.m.notifying(r.location(), ending(c)))
 		} else if v, is := d.object.(*device); is && !v.ended { // one of Config.Devices, which programs may take for a file
 			c.Return(0)

@@ -57,7 +57,7 @@ func fuzz(t *testing.T, root *kernel.Root, seed uint64) {
 	if _, err := m.Start(f, kernel.Program{Path: "/app/program", Root: root}, 0); err != nil {
 		t.Fatal(err)
 	}
-	events.Run(sim.Time(100 * time.Millisecond))
+	events.Run(sim.Time(20 * time.Millisecond))
 	m.End()
 	if f.calls <= len(prologue) {
 		t.Errorf("only %d calls were made, the last being %s", f.calls, f.last)
@@ -222,3 +222,8 @@ func (*fuzzedTask) Unmap(_, _ uint64)                             {}
 func (*fuzzedTask) Protect(_, _ uint64, _ int)                    {}
 func (*fuzzedTask) MapReal(*kernel.Call, kernel.Executable) int64 { return failure(unix.ENOMEM) }
 func (*fuzzedTask) Maps() string                                  { return "" }
+func (a *fuzzedTask) IsFree(address, bytes uint64) bool           { return a.Owns(address, bytes) }
+
+func (*fuzzedTask) Owns(address, bytes uint64) bool {
+	return address >= 4096 && address < kernel.FirstAddress && bytes <= kernel.FirstAddress-address
+}

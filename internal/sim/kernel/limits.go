@@ -83,6 +83,24 @@ func (p *Process) hasMostThreads() bool {
 	return n >= p.Limit(unix.RLIMIT_NPROC) && p.user[0] != 0 && !p.isRoot()
 }
 
+// exceedsFileLimit reports whether RLIMIT_FSIZE forbids a size. If so, the call fails, and the thread gets SIGXFSZ.
+func (c *Call) exceedsFileLimit(size uint64) bool {
+	if size <= c.process().Limit(unix.RLIMIT_FSIZE) {
+		return false
+	}
+	c.raise(unix.SIGXFSZ)
+	c.Fail(unix.EFBIG)
+	return true
+}
+
+// withinFileLimit returns the part of a write that RLIMIT_FSIZE permits. If that is nothing, the call fails.
+func (c *Call) withinFileLimit(data []byte, off int64) []byte {
+	if c.exceedsFileLimit(uint64(off) + 1) {
+		return nil
+	}
+	return data[:min(uint64(len(data)), c.process().Limit(unix.RLIMIT_FSIZE)-uint64(off))]
+}
+
 // obeysLimit reports whether the present limit of a resource has the effect that it has on Linux.
 func (p *Process) obeysLimit(resource int) bool {
 	_, limitsMemory := p.task.(Limiter)

@@ -172,7 +172,11 @@ func sysTruncate(p *Process, c *Call) {
 					done(err)
 					return
 				}
-				f.resize(size, true, p.notifying(e, done))
+				if size > f.size() && c.exceedsFileLimit(uint64(size)) {
+					done(unix.EFBIG)
+				} else {
+					f.resize(size, true, p.notifying(e, done))
+				}
 				f.drop()
 			})
 			return 0
@@ -286,7 +290,7 @@ func sysUnlinkat(p *Process, c *Call) {
 
 func sysRenameat(p *Process, c *Call, flags int) {
 	if flags&^unix.RENAME_NOREPLACE != 0 {
-		c.refuse("renameat2 with other flags than RENAME_NOREPLACE", unix.EINVAL)
+		c.refuse("renameat2 with RENAME_EXCHANGE or RENAME_WHITEOUT", unix.EINVAL)
 		return
 	}
 	fromPath, toPath := pathAt(p, c, 1), pathAt(p, c, 3)

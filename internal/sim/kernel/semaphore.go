@@ -247,7 +247,7 @@ func sysSemctl(p *Process, c *Call, s *semaphoreSet) {
 	case command == semSetAll:
 		s.setAll(p, c)
 	case command < semGetPID || command > semSetValue:
-		c.refuse("this command of semctl", unix.EINVAL)
+		c.refuse("the command "+semctlNames.of(c.Int(2))+" of semctl", unix.EINVAL)
 	case number < 0 || number >= len(s.all):
 		c.Fail(unix.EINVAL)
 	case command == semSetValue:

@@ -95,7 +95,7 @@ func sysShmctl(p *Process, c *Call, s *segment) {
 		perm := unix.SysvIpcPerm{Key: int32(s.key), Uid: s.owner.UID, Gid: s.owner.GID, Cuid: s.owner.UID, Cgid: s.owner.GID, Mode: s.mode}
 		answer(c, 2, unix.SysvShmDesc{Perm: perm, Segsz: uint64(s.size), Cpid: int32(s.creator), Nattch: uint64(s.mirror.users - 1)})
 	default:
-		c.refuse("this command of shmctl", unix.EINVAL)
+		c.refuse("the command "+shmctlNames.of(c.Int(1))+" of shmctl", unix.EINVAL)
 	}
 }
 

@@ -157,9 +157,16 @@ func (c *Call) brokenPipe() {
 	case unix.SYS_SENDMSG:
 		flags = c.Int(2)
 	}
-	if p := c.process(); flags&unix.MSG_NOSIGNAL == 0 && !p.signals.passed {
-		// The process must not end in the middle of the work of its pipe, so the next turn finds the signal.
-		c.thread.signals.pending = append(c.thread.signals.pending, SignalInfo{Signal: int32(unix.SIGPIPE), PID: int32(p.ID)})
+	if flags&unix.MSG_NOSIGNAL == 0 {
+		c.raise(unix.SIGPIPE)
+	}
+}
+
+// raise sends a signal to the thread of a call that fails. The process must not end in the middle of the work of a pipe or
+// a file, so the next turn finds the signal.
+func (c *Call) raise(signal unix.Signal) {
+	if p := c.process(); !p.signals.passed {
+		c.thread.signals.pending = append(c.thread.signals.pending, SignalInfo{Signal: int32(signal), PID: int32(p.ID)})
 	}
 }
 

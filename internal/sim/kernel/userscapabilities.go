@@ -42,6 +42,9 @@ func sysCapset(p *Process, c *Call) {
 		c.Fail(unix.EPERM)
 		return
 	}
+	if p.mayChangeIDs() {
+		p.Declined("single capabilities (capset)")
+	}
 	c.Return(0)
 }
 

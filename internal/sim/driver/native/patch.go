@@ -41,6 +41,7 @@ func edits() []overlay.Edit { return slices.Concat(turnEdits(), workEdits(), cal
 
 // turnEdits make a program run in turns, and repeat.
 func turnEdits() []overlay.Edit {
+	argument := map[string]string{"amd64": "rdi", "arm64": "regs[0]"}[runtime.GOARCH]
 	result := map[string]string{"amd64": "rax", "arm64": "regs[0]"}[runtime.GOARCH]
 	return []overlay.Edit{
 		whole("runtime/lockstep_shared.go", strings.Replace(sharedSource, "package native", "package runtime", 1)),
@@ -75,7 +76,8 @@ func turnEdits() []overlay.Edit {
 		instead("runtime/sigqueue.go", "sigInitIgnored(s uint32)", "return"),
 		first("runtime/signal_unix.go", "sighandler(sig uint32, info *siginfo, ctxt unsafe.Pointer, gp *g)",
 			"if simHandles(sig, &sigctxt{info, ctxt}, gp) { return }"),
-		replace("runtime/signal_linux_"+runtime.GOARCH+".go", "", "\nfunc (c *sigctxt) simReturn(x int64) { c.regs()."+result+" = uint64(x) }\n"),
+		replace("runtime/signal_linux_"+runtime.GOARCH+".go", "", "\nfunc (c *sigctxt) simReturn(x int64) { c.regs()."+result+" = uint64(x) }\n"+
+			"func (c *sigctxt) simArgument() uint64 { return c.regs()."+argument+" }\n"),
 
 		// The seed decides all that is random, also the order of goroutines. The heap stays clear of FirstAddress.
 		replace("runtime/rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{}; byteorder.LEPutUint64(seed[:], sim.seed); globalRand.state.Init(*seed)\n"),

@@ -120,6 +120,7 @@ func (p *process) describe() {
 		}
 		if result, is := kernel.Constant(number); is {
 			m.constants[number] = result + 1
+			m.ignored[number] = kernel.IgnoredIfConstant(number)
 		}
 	}
 }

@@ -44,6 +44,7 @@ type simMemory struct {
 	filter       [128]uint64           // for seccomp
 	inputs       [simNumbers][6]uint16 // what each argument of each call points to
 	constants    [simNumbers]int32     // the result of a call plus 1, if it is always the same
+	ignored      [simNumbers]bool      // the next such call is to be reported
 
 	streams [simDescriptors]simStream
 	buffers [simDescriptors][simBufferBytes]byte
@@ -88,11 +89,12 @@ type simRecord struct {
 	bytes     [6]uint32 // length of the data of each argument
 }
 
-// The kinds of records. The first five come from the program, and the others go to it.
+// The kinds of records. The first six come from the program, and the others go to it.
 const (
 	simCalls   = iota // the goroutine waits for the result; without a goroutine, it has got one already
 	simPrints         // the runtime has printed the data
 	simEscapes        // the function named by the data has made the call directly, in assembly
+	simIgnores        // the call `number` has got a constant result, and has had no effect
 	simDelays         // the place named by the data has delayed a goroutine for the first time
 	simCallers        // the data has a line "file:line" for each of the callers whose hash is args[0]
 

@@ -78,6 +78,8 @@ func (p *process) Deliver(t *kernel.Thread) {
 			p.Printed(in[0])
 		case simEscapes:
 			p.escaped(uintptr(r.number), string(in[0]))
+		case simIgnores:
+			t.Process.Ignored(kernel.DescribeCall(uintptr(r.number)), t.Process.Name)
 		case simDelays:
 			p.Delayed(string(in[0]))
 		}

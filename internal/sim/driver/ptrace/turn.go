@@ -169,6 +169,7 @@ func (t *thread) archPrctl(args [6]uint64) int64 {
 	case getGS:
 		t.p.Write(args[1], kernel.BytesOf(&t.regs.Gs_base))
 	default:
+		t.of.Process.Declined("other options of arch_prctl than those for FS and GS")
 		return -int64(unix.EINVAL)
 	}
 	return 0

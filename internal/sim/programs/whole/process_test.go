@@ -60,7 +60,7 @@ func TestRunsRepeat(t *testing.T) {
 	for seed := range uint64(3) {
 		a, b := simulate(t, c, seed, time.Second), simulate(t, c, seed, time.Second)
 		text := printed(a, "client-1")
-		if !a.Passed || a.Hash != b.Hash || text != printed(b, "client-1") || text == before || strings.Count(text, " 100 100 1\n") != 20 {
+		if !a.Passed || a.Hash != b.Hash || text != printed(b, "client-1") || text == before || strings.Count(text, " 1 1 1\n") != 20 {
 			t.Fatalf("seed %d: %+v\n%s\n%s", seed, a.Violations, text, printed(b, "client-1"))
 		}
 		before = text
@@ -71,7 +71,7 @@ func TestWhatIsNotOfferedIsRefusedOnce(t *testing.T) {
 	got := runProgram(t, processCases, "refused")
 	for want, times := range map[string]int{
 		"function not implemented\n": 3, "the caller is main.refused at ": 2, "refuses starting the program /bin/true": 1,
-		"in assembly; the caller is golang.org/x/sys/unix.RawSyscallNoError": 1, "\n-38\n": 1,
+		"in assembly; the caller is golang.org/x/sys/unix.RawSyscallNoError": 1, "\n-38\n": 1, "(setgid); the caller": 1,
 	} {
 		if strings.Count(got, want) != times {
 			t.Errorf("want %q %d times in:\n%s", want, times, got)

@@ -138,6 +138,20 @@ static void descriptors(void) {
 	SHOW(fork());
 }
 
+static void file_size(void) {
+	int fd = creat("limited", 0644);
+	signal(SIGXFSZ, SIG_IGN);
+	SHOW(set_soft(RLIMIT_CORE, 0));
+	SHOW(set_soft(RLIMIT_FSIZE, 3));
+	SHOW(write(fd, "hello", 5));
+	SHOW(write(fd, "lo", 2));
+	SHOW(ftruncate(fd, 4));
+	SHOW(truncate("limited", 4));
+	SHOW(fallocate(fd, 0, 0, 4));
+	signal(SIGXFSZ, SIG_DFL);
+	SHOW(write(fd, "lo", 2));
+}
+
 static void memory(void) {
 	SHOW(set_soft(RLIMIT_STACK, 32 << 20));
 	volatile char *deep = alloca(20 << 20);
@@ -222,6 +236,7 @@ int main(void) {
 	setvbuf(stdout, 0, _IOLBF, 0);
 	in_child(clocks);
 	in_child(descriptors);
+	in_child(file_size);
 	in_child(memory);
 	in_child(orphans);
 	in_child(interfaces);

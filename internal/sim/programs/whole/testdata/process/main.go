@@ -113,6 +113,7 @@ func refused() {
 		_, _, errno := unix.Syscall(unix.SYS_KEYCTL, 0, 0, 0)
 		fmt.Println(errno)
 	}
+	fmt.Println(syscall.Setgid(1000))
 	fmt.Println(exec.Command("/bin/true").Run())
 	result, _ := unix.RawSyscallNoError(unix.SYS_TIMES, 0, 0, 0)
 	fmt.Println(int64(result))
