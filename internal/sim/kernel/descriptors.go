@@ -93,6 +93,10 @@ func (p *Process) install(o object, flags int) int64 {
 
 // freeDescriptor returns the lowest free descriptor from a number on, and whether the process may have it.
 func (p *Process) freeDescriptor(number int) (_ int, exists bool) {
+	for p.descriptors.get(p.usedBelow) != nil {
+		p.usedBelow++
+	}
+	number = max(number, p.usedBelow)
 	for p.descriptors.get(number) != nil {
 		number++
 	}
@@ -139,6 +143,7 @@ func (p *Process) release(number int) {
 		p.unlockDescription(e, fd.description)
 	}
 	p.descriptors[number] = nil
+	p.usedBelow = min(p.usedBelow, number)
 	fd.close()
 }
 

@@ -17,6 +17,9 @@ type counter struct {
 }
 
 func (e *counter) poll() events {
+	if e.count == math.MaxUint64-1 {
+		return canRead
+	}
 	if e.count > 0 {
 		return canRead | canWrite
 	}
@@ -34,6 +37,9 @@ func (e *counter) read(c *Call, _ *description, into buffers) {
 			taken = min(taken, 1)
 		}
 		if taken > 0 {
+			if e.count == math.MaxUint64-1 {
+				defer e.writable()
+			}
 			e.count -= taken
 			c.Return(int64(into.put(c, BytesOf(&taken))))
 		}

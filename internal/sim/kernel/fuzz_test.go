@@ -23,7 +23,7 @@ import (
 func TestNoArgumentsMakeTheKernelPanic(t *testing.T) {
 	seeds := uint64(300)
 	if os.Getenv("LOCKSTEP_LONG") != "" {
-		seeds = 20_000
+		seeds = 50_000
 	}
 	folder := t.TempDir()
 	if err := os.WriteFile(filepath.Join(folder, "program"), make([]byte, 5000), 0o755); err != nil {
@@ -82,8 +82,8 @@ func (f *fuzzer) Start(*kernel.Thread, kernel.Program) (kernel.Task, error) {
 }
 
 func (f *fuzzer) number() uint64 {
-	switch f.IntN(8) {
-	case 0:
+	switch f.IntN(10) {
+	case 0, 5:
 		return 0
 	case 1:
 		return 1<<f.IntN(64) - f.Uint64N(2)
@@ -107,6 +107,10 @@ func (f *fuzzer) argument(old any) any {
 		return oneOf(f, paths)
 	case []byte:
 		changed := slices.Clone(old)
+		if f.IntN(2) == 0 { // a length that is slightly wrong
+			changed[f.IntN(min(len(old), 32))&^7] += byte(f.IntN(7) - 3)
+			return changed
+		}
 		for range 1 + f.IntN(4) {
 			width := 2 << f.IntN(3)
 			copy(changed[f.IntN(len(old))&^(width-1):], words(f.number())[:width])
@@ -138,6 +142,9 @@ func (f *fuzzer) nextCall() template {
 // anyCall also reaches the calls that have no template.
 func (f *fuzzer) anyCall() template {
 	number := f.IntN(kernel.Numbers + 1)
+	if number == unix.SYS_GETRANDOM && f.IntN(20) > 0 { // it would take a fifth of the time
+		return f.anyCall()
+	}
 	c := template{number, 0, 0, 0, 0, 0, 0}
 	for i, input := range kernel.Inputs(uintptr(number)) {
 		if input == kernel.String {

@@ -63,6 +63,9 @@ func (c *Call) readHeader(i int) (ok bool) {
 }
 
 func readBytes(task Task, address, n uint64) ([]byte, bool) {
+	if n >= pieceBytes && !task.Read(address+pieceBytes-1, []byte{0}) { // such a length is usually a mistake
+		return nil, false
+	}
 	data := make([]byte, min(n, pieceBytes))
 	return data, task.Read(address, data)
 }

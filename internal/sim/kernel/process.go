@@ -35,6 +35,7 @@ type Process struct {
 	limits       limits
 	adopts       bool // it is a subreaper
 	descriptors  descriptors
+	usedBelow    int // no lower descriptor is free
 	cwd, root    entry
 	specials     map[string]*special // nil until they are needed
 	mappings     addressSpace

@@ -13,13 +13,10 @@ import (
 // onThread returns the handler of a call in which an argument is the id of a thread, or 0 for the caller.
 func onThread(arg int, h func(*Call, *Thread)) handler {
 	return func(p *Process, c *Call) {
-		switch t := p.threadWith(cmp.Or(c.Int(arg), c.thread.ID)); {
-		case c.Int(arg) < 0:
-			c.Fail(unix.EINVAL)
-		case t == nil:
-			c.Fail(unix.ESRCH)
-		default:
+		if t := p.threadWith(cmp.Or(c.Int(arg), c.thread.ID)); t != nil {
 			h(c, t)
+		} else {
+			c.Fail(unix.ESRCH)
 		}
 	}
 }

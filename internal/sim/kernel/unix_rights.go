@@ -33,7 +33,8 @@ func sendRights(p *Process, c *Call, s *unixStream, h messageHeader) {
 	}
 	sent := rights{offset: s.other.end.arrived}
 	for _, message := range messages {
-		numbers, _ := unix.ParseUnixRights(&message) // credentials are dropped, as for a receiver that has not asked for them
+		message.Data = message.Data[:len(message.Data)&^3] // Linux ignores a part of a descriptor
+		numbers, _ := unix.ParseUnixRights(&message)       // credentials are dropped, as for a receiver that has not asked for them
 		for _, number := range numbers {
 			d := p.descriptors.get(number)
 			if d == nil {
