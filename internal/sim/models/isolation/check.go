@@ -32,6 +32,9 @@ type analysis struct {
 	ofKey   []keyFacts
 	ofValue []valueFacts
 	ofNode  []nodeFacts
+
+	later      map[*value][]*inference // by their earlier value
+	inferences int                     // how many were made
 }
 
 // read is what a transaction has seen of the others: a state without its own writes.
@@ -67,7 +70,7 @@ type nodeFacts struct {
 
 func (h *History) analyze(level Level, withStale bool, found []Anomaly) *analysis {
 	a := &analysis{
-		History: h, level: level, found: found,
+		History: h, level: level, found: found, later: map[*value][]*inference{},
 		counts: make([]bool, len(h.transactions)), counted: make([]*Transaction, 0, len(h.transactions)), reads: make([]read, 0, h.readSteps),
 		ofKey: make([]keyFacts, len(h.keys)), ofValue: make([]valueFacts, h.values), ofNode: make([]nodeFacts, h.nodes),
 	}
@@ -83,7 +86,14 @@ func (h *History) analyze(level Level, withStale bool, found []Anomaly) *analysi
 		a.keepRepeatable()
 		a.keepReads(a.losesNoUpdate)
 	}
-	a.findCycles(a.dependencies())
+	a.collectUnplaced()
+	g := a.dependencies()
+	a.findCycles(g)
+	// An inference assumes that the level holds, so none is made after an anomaly.
+	for round := 0; round < mostRounds && len(a.found) == 0 && a.inferOrders(g); round++ {
+		g = a.dependencies()
+		a.findCycles(g)
+	}
 	return a
 }
 

@@ -50,6 +50,8 @@ func (s *search) follow(state int32, e *edge) int32 {
 	switch {
 	case e.relation&s.relations == 0 || s.excluded[e.to] || e.relation == rw && state&1 == 1:
 		return -1
+	case e.ordered && s.relations&(session|realtime) == 0:
+		return -1
 	case e.relation == onward:
 		return 2*e.to + state&1
 	case e.relation == rw && s.alternate:

@@ -20,6 +20,8 @@ type edge struct {
 	from, to int32
 	step     int32 // for rw, the read of from; for wr and ww, the read or write of to
 	relation relation
+	inferred bool // it follows from an inference
+	ordered  bool // it is a ww or rw edge that needs the order of sessions or of real time
 }
 
 // graph has the edges of vertex v at edges[first[v]:first[v+1]].
@@ -38,7 +40,6 @@ func (a *analysis) dependencies() *graph {
 	if a.level.order == realtime {
 		vertices += int32(len(a.acknowledged))
 	}
-	a.collectUnplaced()
 	for i := range a.ofKey {
 		a.ofKey[i].hub = vertices
 		vertices += int32(len(a.ofKey[i].unplaced))
@@ -86,6 +87,7 @@ func (a *analysis) collectUnplaced() {
 }
 
 func (a *analysis) eachEdge(add func(edge)) {
+	a.addInferred(add)
 	a.addOrder(add)
 	for _, k := range a.keys {
 		if facts := &a.ofKey[k.id]; !facts.damaged {
@@ -159,14 +161,16 @@ const mostDirect = 16
 
 // addAntiDependencies adds edges from a reader to those who have changed what it has read.
 func (a *analysis) addAntiDependencies(r read, add func(edge)) {
+	ordered := false
 	precedes := func(later *value) {
 		if later != nil && later.writer != r.by {
-			add(edge{from: r.by.id, to: later.writer.id, relation: rw, step: r.step})
+			add(edge{from: r.by.id, to: later.writer.id, relation: rw, step: r.step, ordered: ordered})
 		}
 	}
 	k, v := r.key, r.saw.last
 	facts, successor := &a.ofKey[k.id], a.ofValue[v.id].successor
 	precedes(successor)
+	ordered = !k.list && v.writer != nil
 	precedes(a.ofValue[v.id].nextInSession)
 
 	later := 0 // the first of the unplaced writes that are known to follow v
@@ -187,6 +191,6 @@ func (a *analysis) addAntiDependencies(r read, add func(edge)) {
 		later = rank
 	}
 	if later < len(facts.unplaced) {
-		add(edge{from: r.by.id, to: facts.hub + int32(later), relation: rw, step: r.step})
+		add(edge{from: r.by.id, to: facts.hub + int32(later), relation: rw, step: r.step, ordered: ordered})
 	}
 }

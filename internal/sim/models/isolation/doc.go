@@ -13,6 +13,10 @@
 // A level forbids some cycles. Snapshot isolation allows only those with two rw edges in a row (Cerone and Gotsman,
 // "Analysing Snapshot Isolation", 2016).
 //
+// No read shows the order of the writes to a register, or of unread appends. From snapshot isolation upwards, it is
+// inferred: if the graph puts a read or write of one value before that of another, the key had them in this order. That
+// gives more edges, and so more orders. From read committed upwards, a final read also orders the writes that it must see.
+//
 // # Promises
 //
 //   - Each anomaly that is reported has happened, whatever became of the transactions of unknown outcome. Such a
@@ -23,9 +27,8 @@
 //
 // # Limits
 //
-//   - A register does not tell the order of its writes. One value is known to follow another only if its writer has read
-//     the other, or if the level promises the order of their sessions or of real time. So two blind writes have no
-//     order otherwise, and neither G0 nor the loss of the later one shows.
+//   - An order of two writes is only inferred from a short path. If both orders are possible, neither is tried, so a
+//     history with registers or unread appends may be invalid without an anomaly.
 //   - There are no reads by predicate, so no phantoms, and repeatable read is the same as serializable.
 //   - An anomaly may hide others. A key whose reads contradict each other gives no edges, and transactions that are in a
 //     cycle are left out of the search for weaker kinds of cycles.
@@ -36,6 +39,7 @@
 //	check.go, reads.go       the analysis, and the anomalies that need no graph
 //	durability.go            what final transactions must see
 //	dependencies.go          the edges
+//	infer.go, infer_past.go  the order of writes that no read shows
 //	cycles.go                the search for cycles
 //	anomaly.go, explain.go   the kinds of anomalies, and the words for them
 package isolation

@@ -14,7 +14,7 @@ func (a *analysis) checkDurability() {
 		if a.ofKey[k.id].damaged {
 			continue
 		}
-		due := k.acknowledged[:sort.Search(len(k.acknowledged), func(i int) bool { return !k.acknowledged[i].writer.precedes(r.by) })]
+		due := k.acknowledgedBefore(r.by)
 		var lost *value
 		if k.list {
 			if inRead == nil {
@@ -36,6 +36,11 @@ func (a *analysis) checkDurability() {
 				lost.writer, lost, k, r.by, k.text(r.saw))
 		}
 	}
+}
+
+// acknowledgedBefore returns the writes that were acknowledged before t began.
+func (k *key) acknowledgedBefore(t *Transaction) []*value {
+	return k.acknowledged[:sort.Search(len(k.acknowledged), func(i int) bool { return !k.acknowledged[i].writer.precedes(t) })]
 }
 
 // firstWithout returns the first of the values that does not have a mark, or nil.

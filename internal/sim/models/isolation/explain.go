@@ -21,13 +21,18 @@ const (
 type cast struct {
 	transactions []*Transaction
 	keys         []*key
+	inCycle      int // if not 0, the transactions after so many only explain an edge, and are called U1, U2 and so on
 }
 
 func (c *cast) name(t *Transaction) string {
 	if !slices.Contains(c.transactions, t) {
 		c.transactions = append(c.transactions, t)
 	}
-	return fmt.Sprint("T", slices.Index(c.transactions, t)+1)
+	n := slices.Index(c.transactions, t) + 1
+	if c.inCycle > 0 && n > c.inCycle {
+		return fmt.Sprint("U", n-c.inCycle)
+	}
+	return fmt.Sprint("T", n)
 }
 
 // say formats a sentence with %s for each argument, which may be a transaction, a key or a value.
@@ -102,12 +107,14 @@ func (a *analysis) reportCycle(k kind, cycle []edge) {
 	}
 	earliest := slices.Index(cycle, slices.MinFunc(cycle, func(e, f edge) int { return cmp.Compare(e.from, f.from) }))
 	cycle = slices.Concat(cycle[earliest:], cycle[:earliest])
-	c := &cast{}
+	c := &cast{inCycle: min(len(cycle), mostEdges+1)}
+	for _, e := range cycle[:c.inCycle] {
+		c.name(a.transactions[e.from])
+	}
 	var reasons []string
 	for _, e := range cycle[:min(len(cycle), mostEdges)] {
 		pair := c.say("%s before %s", a.transactions[e.from], a.transactions[e.to])
-		label, why := a.reason(c, e)
-		reasons = append(reasons, fmt.Sprintf("%s (%s): %s.", pair, label, why))
+		reasons = append(reasons, fmt.Sprintf("%s (%s): %s.", pair, a.label(c, e), a.reason(c, e)))
 	}
 	if more := len(cycle) - mostEdges; more > 0 {
 		reasons = append(reasons, fmt.Sprintf("Further steps of this kind lead back to T1: %d.", more))
@@ -124,7 +131,7 @@ func (a *analysis) abridge(cycle []edge) []edge {
 		last, e := &short[len(short)-1], cycle[i]
 		sameKey := a.keyOf(*last) == a.keyOf(e)
 		switch {
-		case last.from == e.to:
+		case last.from == e.to, last.inferred, e.inferred:
 			short = append(short, e)
 		case sameKey && last.relation == ww && e.relation&(ww|wr) != 0, last.relation == session && e.relation == session:
 			e.from = last.from
@@ -158,24 +165,36 @@ func (t *Transaction) writesTo(k *key) (first, last *value) {
 	return first, last
 }
 
-// reason returns a short label for an edge, and a sentence that says why it is there.
-func (a *analysis) reason(c *cast, e edge) (label, why string) {
+// label returns a few words for an edge.
+func (a *analysis) label(c *cast, e edge) string {
+	words := [...]string{ww: "ww", wr: "wr", rw: "rw", session: "session", realtime: "real time"}[e.relation]
+	if k := a.keyOf(e); k != nil {
+		return c.say("%s %s", words, k)
+	}
+	return words
+}
+
+// reason returns a sentence that says why an edge is there.
+func (a *analysis) reason(c *cast, e edge) (why string) {
+	if e.inferred {
+		return a.inferredReason(c, e)
+	}
 	t, u, k := a.transactions[e.from], a.transactions[e.to], a.keyOf(e)
 	switch e.relation {
 	case session:
-		return "session", c.say("%s was acknowledged before %s began, in the same session", t, u)
+		return c.say("%s was acknowledged before %s began, in the same session", t, u)
 	case realtime:
-		return "real time", c.say("%s was acknowledged before %s began", t, u)
+		return c.say("%s was acknowledged before %s began", t, u)
 	case wr:
 		_, v := t.writesTo(k)
-		return c.say("wr %s", k), c.say("%s has written %s to %s, and %s has read that", t, v, k, u)
+		return c.say("%s has written %s to %s, and %s has read that", t, v, k, u)
 	case ww:
 		v, _ := t.writesTo(k)
 		later := u.steps[e.step].own
 		if a.ofValue[later.id].position == 0 {
-			return c.say("ww %s", k), c.say("%s has appended %s to %s, and a read has that without %s's %s", t, v, k, u, later)
+			return c.say("%s has appended %s to %s, and a read has that without %s's %s", t, v, k, u, later)
 		}
-		return c.say("ww %s", k), c.say("%s has appended %s to %s, and a read has %s's %s after it", t, v, k, u, later)
+		return c.say("%s has appended %s to %s, and a read has %s's %s after it", t, v, k, u, later)
 	default: // rw
 	}
 	_, later := u.writesTo(k)
@@ -190,7 +209,40 @@ func (a *analysis) reason(c *cast, e edge) (label, why string) {
 	default:
 		why = c.say("%s has read %s from %s, which was acknowledged before %s began and put %s there", t, saw.last, k, u, later)
 	}
-	return c.say("rw %s", k), why
+	return why
+}
+
+// inferredReason says why an inferred edge is there, and how the order of its two values is known.
+func (a *analysis) inferredReason(c *cast, e edge) string {
+	t, u, k := a.transactions[e.from], a.transactions[e.to], a.keyOf(e)
+	first := sighting{by: t}
+	if e.relation == rw {
+		first.value = t.steps[e.step].saw.last
+	} else {
+		_, first.value = t.writesTo(k)
+	}
+	_, later := u.writesTo(k)
+	i := a.inferred(first.value, later)
+	what := c.say("%s has %s, and %s has written %s to %s later", t, first, u, later, k)
+	if i.path == nil {
+		return c.say("%s, because the final transaction %s must see %s and has %s", what, i.later.by, first.value, i.later)
+	}
+	var steps []string
+	for _, step := range i.path[:min(len(i.path), mostSteps)] {
+		steps = append(steps, c.say("%s, %s", a.transactions[step.from], a.label(c, step)))
+	}
+	if len(i.path) > mostSteps {
+		steps = append(steps, "...")
+	}
+	return c.say("%s, because %s, which has %s, precedes %s, which has %s (%s, %s)",
+		what, i.earlier.by, i.earlier, i.later.by, i.later, strings.Join(steps, ", "), i.later.by)
+}
+
+func (s sighting) String() string {
+	if s.writes() {
+		return "written " + span.Quote(s.value.text)
+	}
+	return "read " + span.Quote(s.value.text)
 }
 
 // Link is a transaction of a cycle, with the edge that leaves it.

@@ -121,6 +121,7 @@ func TestAgreesWithASearchOfAllOrders(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			kinds, valid, invalid := map[string]int{}, 0, 0
+			missed := 0
 			dice.Check(t, func(d dice.Dice) {
 				s := randomScript(d, c.registers, c.exact || c.registers && d.OneIn(2))
 				h := s.history()
@@ -136,6 +137,12 @@ func TestAgreesWithASearchOfAllOrders(t *testing.T) {
 					} else {
 						invalid++
 					}
+					if len(found) == 0 && level.strength >= snapshot && !s.valid(level) {
+						missed++
+					}
+					if len(found) > 0 && level.order != 0 && strings.Contains(found[0].Title, level.unordered().broken+":") && s.valid(level.unordered()) {
+						d.Fatalf("the title blames a level that allows it: %v\n%+v", found, s)
+					}
 					for _, a := range found {
 						kinds[a.Name]++
 						if problem := misnamed(a); problem != "" {
@@ -144,7 +151,10 @@ func TestAgreesWithASearchOfAllOrders(t *testing.T) {
 					}
 				}
 			})
-			t.Log(valid, "valid,", invalid, "invalid:", kinds)
+			t.Log(valid, "valid,", invalid, "invalid,", missed, "missed:", kinds)
+			if missed > invalid/1000 {
+				t.Errorf("%d of %d invalid histories have no anomaly", missed, invalid)
+			}
 			if valid < invalid/3 || invalid < valid/4 || len(kinds) < 10 {
 				t.Errorf("the histories prove little: %d are valid, and %d have %v", valid, invalid, slices.Sorted(maps.Keys(kinds)))
 			}
@@ -168,6 +178,8 @@ func misnamed(a Anomaly) string {
 	}
 	name := map[[2]bool]string{{false, false}: "G0", {true, false}: "G1c"}[[2]bool{count["wr"] > 0, count["rw"] > 0}]
 	switch {
+	case count["rw"] == 0 && strings.Contains(a.Text, ", because "):
+		name = "cyclic-versions"
 	case adjacent:
 		name = "G2-item"
 	case count["rw"] > 1:
@@ -176,6 +188,11 @@ func misnamed(a Anomaly) string {
 		name = "G-single"
 	}
 	name += strings.Repeat("-session", min(count["se"], 1)) + strings.Repeat("-realtime", min(count["re"], 1))
+	if strings.Contains(a.Text, ", because ") || strings.Contains(a.Text, "which was acknowledged") { // the order may be behind an edge
+		if a.Name == name+"-session" || a.Name == name+"-realtime" {
+			return ""
+		}
+	}
 	if name != a.Name && a.Name != "lost-update" {
 		return "it is " + name
 	}
