@@ -47,6 +47,11 @@ func newCheck() *cobra.Command {
 			}
 			a := &checked{History: args[0], Source: h.Meta.Source, Ops: len(h.Ops), Report: checker.Check(h, checker.Options{Porcupine: true})}
 			a.Passed = a.Report.Passed()
+			code := checkCode(h, a)
+			if code == NothingProven {
+				a.Passed = false
+				a.Report.Violations = []checker.Violation{{Oracle: explore.NothingProven, Message: "no operation succeeded"}}
+			}
 			if a.Report.Violations == nil {
 				// An empty list is written as [] in JSON, and nil as null.
 				a.Report.Violations = []checker.Violation{}
@@ -64,7 +69,7 @@ func newCheck() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return core.ExitWith(checkCode(h, a))
+			return core.ExitWith(code)
 		},
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")

@@ -196,8 +196,14 @@ func TestNothingProven(t *testing.T) {
 	s := healthy(5)
 	s.Workload.Clients = 0
 	write(t, dir, "s.json", s.JSON())
-	if r := run(t, dir, "run", "--schedule", "s.json"); r.code != cli.NothingProven {
+	if r := run(t, dir, "run", "--schedule", "s.json", "--html", "run.html", "--history", "h.jsonl"); r.code != cli.NothingProven {
 		t.Errorf("code %d, want %d: %s", r.code, cli.NothingProven, lastLines(r.out, 2))
+	}
+	if r := run(t, dir, "check", "h.jsonl", "--html", "check.html"); r.code != cli.NothingProven || strings.Contains(r.out, "PASS") {
+		t.Errorf("check: code %d: %s", r.code, r.out)
+	}
+	if page, err := os.ReadFile(filepath.Join(dir, "run.html")); err != nil || !bytes.Contains(page, []byte(">failed<")) {
+		t.Errorf("the page does not show the failure: %v", err)
 	}
 	if r := run(t, dir, "run", "--schedule", "s.json", "--bisect"); r.code != 125 {
 		t.Errorf("code %d with --bisect, want 125", r.code)

@@ -22,12 +22,12 @@ import (
 
 // Exit codes; see the comment of package sim/cli.
 const (
-	Passed           = 0
-	Violated         = 1
+	Passed           = explore.ExitPassed
+	Violated         = explore.ExitViolated
 	BadInput         = 2
-	Nondeterministic = 3
-	NothingProven    = 4
-	Interrupted      = 130
+	Nondeterministic = explore.ExitNondeterministic
+	NothingProven    = explore.ExitNothingProven
+	Interrupted      = explore.ExitInterrupted
 
 	bisectSkip = 125
 )

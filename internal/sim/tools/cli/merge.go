@@ -69,14 +69,14 @@ func (f *mergeFlags) run(c *cobra.Command, r *explore.Registry, paths []string) 
 	if err != nil {
 		return err
 	}
+	f.whole = f.shards > 0 || c.Context().Err() != nil
 	f.conclude(c, r, report)
 	if f.file != "" {
 		if err := explore.WriteFile(f.file, report.Write); err != nil {
 			return BadInputf("-o: %w", err)
 		}
 	}
-	f.whole = f.shards > 0
-	if text := unevenShards(report); text != "" && f.whole {
+	if text := unevenShards(report); text != "" && f.shards > 0 {
 		fmt.Fprintf(c.ErrOrStderr(), "sim: merge: %s\n", text)
 	}
 	if text := unfinished(report); text != "" {

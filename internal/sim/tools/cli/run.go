@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 type runFlags struct {
@@ -107,12 +108,15 @@ func (f *runFlags) run(c *cobra.Command, r *explore.Registry) error {
 			return BadInputf("--schedule-out: %w", err)
 		}
 	}
-	out, err := f.record(r, s)
+	told, out, err := f.record(r, s)
 	if err != nil {
 		return err
 	}
 	code, err := f.judge(r, s, out)
 	if err != nil {
+		return err
+	}
+	if err := f.draw(told, out, code); err != nil {
 		return err
 	}
 	if err := f.print(c.OutOrStdout(), r, s, out); err != nil {
@@ -131,28 +135,36 @@ func (f *runFlags) run(c *cobra.Command, r *explore.Registry) error {
 	return ExitWith(code)
 }
 
-// record makes the run and writes the files that were asked for.
-func (f *runFlags) record(r *explore.Registry, s schedule.Schedule) (*explore.Outcome, error) {
+// record makes the run, and writes its trace and history if they were asked for. There is a story only if pictures need
+// one, and the run has ended.
+func (f *runFlags) record(r *explore.Registry, s schedule.Schedule) (told *story.Story, out *explore.Outcome, err error) {
 	files := explore.Recording{Trace: f.trace, History: f.history}
-	if !f.pictures.wanted() {
-		run := r.RunForText
-		if f.json {
-			run = r.Run
-		}
-		out, err := run(s, files)
-		if err != nil {
-			return nil, BadInputf("run: %w", err)
-		}
-		return out, nil
+	switch {
+	case f.pictures.wanted():
+		told, out, err = r.Watch(s, files)
+	case f.json:
+		out, err = r.Run(s, files)
+	default:
+		out, err = r.RunForText(s, files)
 	}
-	told, out, err := r.Watch(s, files)
 	if err != nil {
-		return nil, BadInputf("run: %w", err)
+		return nil, nil, BadInputf("run: %w", err)
 	}
+	return told, out, nil
+}
+
+// draw writes the pictures of a run, with the violation that judge may have added.
+func (f *runFlags) draw(told *story.Story, out *explore.Outcome, code int) error {
 	if told == nil {
-		return out, nil // the run panicked or hangs; out describes this
+		return nil
 	}
-	return out, f.pictures.write(told, "")
+	text := ""
+	if code == Nondeterministic || code == NothingProven {
+		v := out.Violations[0]
+		told.Violations = append([]checker.Violation{{Oracle: v.Oracle, Message: v.Message}}, told.Violations...)
+		text = fmt.Sprintf("%s (%s)", v.Message, v.Oracle)
+	}
+	return f.pictures.write(told, text)
 }
 
 func (f *runFlags) checkOracle(r *explore.Registry) error {

@@ -160,9 +160,16 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 	return f.end(c, r, report)
 }
 
-// conclude computes and saves the causes of a report that was read from files.
+// demands returns what the options and the registry demand of a sweep.
+func (f *sweepOutput) demands(r *explore.Registry) explore.Demands {
+	off := f.probes == probesOff
+	return explore.Demands{Complete: f.whole, SometimesOptional: off, ProbesOptional: off || r.ProbesOptional}
+}
+
+// conclude computes the result and saves the causes of a report that was read from files.
 func (f *sweepOutput) conclude(c *cobra.Command, r *explore.Registry, report *explore.Report) {
 	report.File = cmp.Or(r.File, report.File)
+	report.Decide(f.demands(r))
 	if len(report.FailedRuns)+len(report.Known) > 0 {
 		report.Conclude()
 		f.noteSaved(c, report.SaveCauses(f.artefacts))
@@ -194,62 +201,17 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 		}
 	}
 	report.File = cmp.Or(r.File, report.File) // here, the file may have another path than for the sweep
-	missed := f.missed(r, report)
 	if f.json {
 		if err := PrintJSON(c.OutOrStdout(), report); err != nil {
 			return err
 		}
 	} else {
-		printSweep(c.OutOrStdout(), report, f, missed)
+		printSweep(c.OutOrStdout(), report, f)
 	}
-	code := sweepCode(report, missed, f.whole || c.Context().Err() != nil)
-	if code == NothingProven && len(missed) > 0 {
-		return &exit{code, fmt.Errorf("%s: %s", c.Name(), strings.Join(missed, "; "))}
+	if untested := report.Result.Untested; len(untested) > 0 {
+		return &exit{report.Result.ExitCode, fmt.Errorf("%s: %s", c.Name(), strings.Join(untested, "; "))}
 	}
-	return ExitWith(code)
-}
-
-// missed says what a sweep should have tested but did not: the servers, rare situations (see runs.Probe.Required), and
-// oracles that could rarely have failed. If the registry says that probes are optional, only those of the programs count.
-func (f *sweepOutput) missed(r *explore.Registry, report *explore.Report) (problems []string) {
-	if never := report.NeverReached(); never != "" {
-		problems = append(problems, never)
-	} else if report.Programs && report.Ops.OK == 0 {
-		problems = append(problems, "nothing is proven, because no operation succeeded in any run")
-	}
-	if f.probes != probesOn {
-		return problems
-	}
-	if never := report.NeverHeld(); never != "" {
-		problems = append(problems, never)
-	}
-	if r.ProbesOptional {
-		return problems
-	}
-	if probes := report.Missed(); len(probes) > 0 {
-		problems = append(problems, "required probes never reached: "+strings.Join(probes, ", "))
-	}
-	if weak := report.Weak(); len(weak) > 0 {
-		problems = append(problems, "oracles that could fail in fewer than half of the runs with their subject: "+strings.Join(weak, ", "))
-	}
-	return problems
-}
-
-// sweepCode returns the exit code for a report. If the parameter `whole` is true, an incomplete
-// report gives an error code, too.
-func sweepCode(r *explore.Report, missed []string, whole bool) int {
-	switch {
-	case r.Nondeterministic() > 0:
-		return Nondeterministic
-	case r.Failed > 0:
-		return Violated
-	case whole && !r.Complete:
-		return Interrupted
-	case r.Ops.OK == 0, len(missed) > 0:
-		return NothingProven
-	default:
-		return Passed
-	}
+	return ExitWith(report.Result.ExitCode)
 }
 
 // sweep checks the flags and returns the sweep that they describe.
@@ -293,7 +255,7 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit, Shrink: shrink,
 		Pool:       explore.Pool{Command: r.SelfCommand, Workers: f.workers, Budget: explore.Budget{Wall: f.timeout, MemoryBytes: f.memory << 20}},
 		ReportPath: f.report, SaveEvery: 2 * time.Second,
-		Artefacts: f.artefacts, Keep: f.keep, MaxFailures: f.maxFailures,
+		Artefacts: f.artefacts, Keep: f.keep, MaxFailures: f.maxFailures, Demands: f.demands(r),
 	}
 	if f.resume {
 		sweep.Resume, err = readReport(f.report)

@@ -19,14 +19,14 @@ const (
 	shownMessage  = 120 // maximum length of a message, in characters
 )
 
-// printSweep prints a report. The parameter "missed" says what the sweep should have tested but did not.
-func printSweep(w io.Writer, r *explore.Report, f *sweepOutput, missed []string) {
+// printSweep prints a report that has its result.
+func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 	var figures strings.Builder
 	printFigures(&figures, r, f)
 	printKnown(&figures, r, f.verbose)
 	fmt.Fprint(w, figures.String())
 	if r.Failed == 0 {
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", sweepWord(r, missed), seedsText(r), r.Seeds, r.Hashes)
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes)
 		return
 	}
 	if len(r.Causes) > 0 {
@@ -141,17 +141,6 @@ func seedsText(r *explore.Report) string {
 		text += " shard=" + r.Shard.String()
 	}
 	return text
-}
-
-func sweepWord(r *explore.Report, missed []string) string {
-	switch {
-	case !r.Complete:
-		return "STOPPED"
-	case r.Ops.OK == 0, len(missed) > 0:
-		return "NOTHING PROVEN"
-	default:
-		return "PASS"
-	}
 }
 
 // probesSeeds is the minimum number of runs for printing two parts of a report. The first part

@@ -181,13 +181,6 @@ const markdownRuns = 2000
 
 // causes prints the causes, the known failures and the failed runs.
 func (p *Markdown) causes(r *Report) {
-	block := func(kind, text string) {
-		fence := "```"
-		for strings.Contains(text, fence) {
-			fence += "`"
-		}
-		p.Line("%s%s\n%s\n%s\n", fence, kind, text, fence)
-	}
 	if len(r.Causes) > 0 {
 		p.Line("\n## %s", r.CausesTitle())
 	}
@@ -196,10 +189,10 @@ func (p *Markdown) causes(r *Report) {
 	}
 	for _, c := range r.causeViews()[:min(len(r.Causes), 2*shownKinds)] {
 		p.Line("\n### Cause %d\n", c.Number)
-		block("text", c.Title+"\n"+c.About+"\n"+c.Command+"\n\n"+c.Story)
+		p.block("text", c.Title+"\n"+c.About+"\n"+c.Command+"\n\n"+c.Story)
 		if c.Smallest != "" {
 			p.Line("<details><summary>The smallest schedule</summary>\n")
-			block("json", c.Smallest)
+			p.block("json", c.Smallest)
 			p.Line("</details>")
 		}
 	}
@@ -207,24 +200,12 @@ func (p *Markdown) causes(r *Report) {
 		p.Line("\n%d more causes are in %s.", more, CausesPage)
 	}
 	head, rows := r.knownTable()
-	p.table("Known failures", head, literally(rows))
+	p.table("Known failures", head, rows)
 	head, rows = r.failedTable()
 	if more := len(rows) - markdownRuns; more > 0 {
 		rows = append(rows[:markdownRuns], []string{fmt.Sprintf("and %d more", more), "", "", "", ""})
 	}
-	p.table("Failed runs", head, literally(rows))
-}
-
-var withoutMarkup = strings.NewReplacer(`\`, `\\`, "<", `\<`, "*", `\*`, "`", "\\`", "\r", " ")
-
-// literally escapes what Markdown would take for markup in the cells of a table, which have users' names and settings.
-func literally(rows [][]string) [][]string {
-	for _, cells := range rows {
-		for i := range cells {
-			cells[i] = withoutMarkup.Replace(cells[i])
-		}
-	}
-	return rows
+	p.table("Failed runs", head, rows)
 }
 
 // causesSuite returns a failed case for each cause, and a skipped one for each known failure that has occurred.

@@ -81,6 +81,7 @@ func (r *Report) addKnownRuns(name string, n int) {
 // Judge applies a list of known failures to the runs of the report, in place of the list that it was made with. Runs in
 // the reports of older versions stay failed, because only their first violations are known.
 func (r *Report) Judge(list known.List) {
+	r.Result = nil
 	same := map[string]bool{}
 	for _, f := range list {
 		same[f.Name] = slices.ContainsFunc(r.Known, func(old known.Failure) bool { return old.Name == f.Name && reflect.DeepEqual(old.Pattern, f.Pattern) })

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
 //go:embed sweep.html
@@ -22,7 +23,8 @@ var sweepPage = template.Must(template.New("sweep").Parse(sweepHTML))
 // older versions do not say what was explored, so their pages are shorter.
 func (r *Report) WriteHTML(w io.Writer) error {
 	p := &sweepView{
-		Title: r.headline(), Failed: r.Failed > 0, Programs: r.Programs, Several: len(r.Scenarios) > 1, About: r.about(),
+		Title: r.headline(), Failed: r.result().ExitCode != ExitPassed, Untested: r.result().Untested,
+		Programs: r.Programs, Several: len(r.Scenarios) > 1, About: r.about(),
 		Tiles: r.tiles(), Kinds: r.failedKinds(), MoreKinds: max(len(r.Kinds)-shownKinds, 0),
 		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend,
 	}
@@ -49,13 +51,19 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		excuses.Head, excuses.Rows = r.Costliest()
 		p.Tables = []plainTable{oracles, excuses}
 	}
-	return sweepPage.Execute(w, p)
+	var page strings.Builder
+	if err := sweepPage.Execute(&page, p); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, timeline.Printable(page.String())) // the template escapes markup, but no control characters
+	return err
 }
 
 // sweepView has everything that sweep.html shows.
 type sweepView struct {
 	Title     string
 	Failed    bool
+	Untested  []string
 	Programs  bool
 	Several   bool // the sweep has several scenarios
 	About     string

@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"strings"
 )
 
 type (
@@ -42,7 +43,8 @@ type (
 const junitCases = 10_000
 
 // WriteJUnit writes the report as JUnit XML, with a suite for each scenario and a case for
-// each seed. A last suite has the causes and the known failures; the totals count only runs.
+// each seed. A further suite has the causes and the known failures, which the totals do not count. If the sweep fails
+// although no run has, a last suite says why.
 func (r *Report) WriteJUnit(w io.Writer) error {
 	suites := make([]junitSuite, len(r.Scenarios))
 	for i, name := range r.Scenarios {
@@ -71,13 +73,20 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 	if causes := r.causesSuite(); causes.Tests > 0 {
 		suites = append(suites, causes)
 	}
+	all := junitSuites{Name: "sim sweep", Tests: r.Seeds, Failures: r.Failed, Time: fmt.Sprintf("%.3f", float64(r.ElapsedNs)/1e9), Suites: suites}
+	if result := r.result(); result.ExitCode != ExitPassed && r.Failed == 0 {
+		failure := &junitFailure{Type: result.Verdict, Message: r.headline(), Text: strings.Join(result.Untested, "\n")}
+		cases := []junitCase{{Class: "sim.sweep", Name: "result", Failure: failure}}
+		all.Suites = append(all.Suites, junitSuite{Name: "sweep", Tests: 1, Failures: 1, Cases: cases})
+		all.Tests++
+		all.Failures++
+	}
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}
 	e := xml.NewEncoder(w)
 	e.Indent("", "  ")
-	seconds := fmt.Sprintf("%.3f", float64(r.ElapsedNs)/1e9)
-	if err := e.Encode(junitSuites{Name: "sim sweep", Tests: r.Seeds, Failures: r.Failed, Time: seconds, Suites: suites}); err != nil {
+	if err := e.Encode(all); err != nil {
 		return err
 	}
 	_, err := io.WriteString(w, "\n")

@@ -18,6 +18,9 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	p := &Markdown{}
 	p.Line("# Sweep of %s: %s", orUnknown(r.Origin.Began.Format(time.DateOnly), r.Origin.Began.IsZero()), r.headline())
 	p.Line("")
+	for _, why := range r.result().Untested {
+		p.Line("- %s\n", literally(why))
+	}
 	p.figures(r)
 	p.targets(r)
 	if len(r.FailedRuns)+len(r.Known) > 0 {
@@ -45,26 +48,6 @@ func orUnknown(s string, unknown bool) string {
 	return s
 }
 
-// headline returns the result of the sweep in a few words.
-func (r *Report) headline() string {
-	switch {
-	case r.Failed > 0:
-		return thousands(r.Failed) + " of " + thousands(r.Seeds) + " runs failed"
-	case !r.Complete:
-		return fmt.Sprintf("%s of %s runs, then stopped", thousands(r.Seeds), thousands(r.total()))
-	case r.NeverReached() != "":
-		return thousands(r.Seeds) + " runs, but nothing is proven: no client reached a server"
-	case r.Programs && r.Ops.OK == 0:
-		return thousands(r.Seeds) + " runs, but nothing is proven: no operation succeeded"
-	case r.NeverHeld() != "":
-		return thousands(r.Seeds) + " runs, but nothing is proven: a Sometimes held in no run"
-	case r.OnlyKnown > 0:
-		return thousands(r.Seeds) + " runs, no new failure"
-	default:
-		return thousands(r.Seeds) + " runs, all passed"
-	}
-}
-
 // Markdown is a page with tables.
 type Markdown struct{ Text strings.Builder }
 
@@ -85,56 +68,56 @@ func (p *Markdown) table(title string, head []string, rows [][]string) {
 		return
 	}
 	p.Line("\n## %s\n", title)
-	p.Row(head...)
+	p.textRow(head...)
 	p.Line("|%s", strings.Repeat("---|", len(head)))
 	for _, cells := range rows {
-		p.Row(cells...)
+		p.textRow(cells...)
 	}
 }
 
 func (p *Markdown) figures(r *Report) {
-	p.Row("what", "figure")
+	p.textRow("what", "figure")
 	p.Line("|---|---|")
 	o := &r.Origin
 	if !o.Began.IsZero() {
-		p.Row("begun", o.Began.Format("2006-01-02 15:04 MST"))
-		p.Row("version", o.version())
-		p.Row("built with", fmt.Sprintf("%s for %s, %d cores; binary %s", o.Go, o.Platform, o.Cores, r.Build))
+		p.textRow("begun", o.Began.Format("2006-01-02 15:04 MST"))
+		p.textRow("version", o.version())
+		p.textRow("built with", fmt.Sprintf("%s for %s, %d cores; binary %s", o.Go, o.Platform, o.Cores, r.Build))
 	}
 	for _, command := range o.Commands {
-		p.Row("command", "`"+command+"`")
+		p.Row("command", codeSpan(command))
 	}
 	for _, part := range r.Parts {
-		p.Row("part", part.String())
+		p.textRow("part", part.String())
 	}
 	shard := ""
 	if r.Shard != (Shard{}) {
 		shard = fmt.Sprintf(", shard %v", r.Shard)
 	}
-	p.Row("seeds", fmt.Sprintf("%d to %d%s, each over %s", r.From, r.To, shard, strings.Join(r.Scenarios, ", ")))
-	p.Row("runs", r.RunsText())
+	p.textRow("seeds", fmt.Sprintf("%d to %d%s, each over %s", r.From, r.To, shard, strings.Join(r.Scenarios, ", ")))
+	p.textRow("runs", r.RunsText())
 	virtual := time.Duration(r.VirtualNs).Round(time.Second)
-	p.Row("virtual time", fmt.Sprintf("%v in all clusters together, %s events recorded", virtual, thousands(r.Events)))
-	p.Row("real time", fmt.Sprintf("%v: %.1f runs and %.0f virtual seconds per second",
+	p.textRow("virtual time", fmt.Sprintf("%v in all clusters together, %s events recorded", virtual, thousands(r.Events)))
+	p.textRow("real time", fmt.Sprintf("%v: %.1f runs and %.0f virtual seconds per second",
 		time.Duration(r.ElapsedNs).Round(time.Second), r.SeedsPerSecond, r.VirtualPerReal))
-	p.Row("operations", r.OpsText())
+	p.textRow("operations", r.OpsText())
 	if text := r.UnprovenText(); text != "" {
-		p.Row("availability", text)
+		p.textRow("availability", text)
 	}
 	if !r.Programs {
-		p.Row("elections", fmt.Sprintf("%d; %s", r.Elections, DistributionText(r.Metrics.ElectionMs)))
-		p.Row("failover", DistributionText(r.Metrics.FailoverMs))
-		p.Row("left out", r.LeftOutText())
-		p.Row("data loss", LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
+		p.textRow("elections", fmt.Sprintf("%d; %s", r.Elections, DistributionText(r.Metrics.ElectionMs)))
+		p.textRow("failover", DistributionText(r.Metrics.FailoverMs))
+		p.textRow("left out", r.LeftOutText())
+		p.textRow("data loss", LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
 		if limits := r.EngineLimits(); limits != "" {
-			p.Row(LimitsTitle, limits)
+			p.textRow(LimitsTitle, limits)
 		}
 	}
-	p.Row("audit of determinism", fmt.Sprintf("%s runs repeated, %d of them with another hash", thousands(r.Audited), r.Nondeterministic()))
+	p.textRow("audit of determinism", fmt.Sprintf("%s runs repeated, %d of them with another hash", thousands(r.Audited), r.Nondeterministic()))
 	if r.PeakWorkerBytes > 0 {
-		p.Row("memory", fmt.Sprintf("at most %d MiB in a worker process", r.PeakWorkerBytes>>20))
+		p.textRow("memory", fmt.Sprintf("at most %d MiB in a worker process", r.PeakWorkerBytes>>20))
 	}
-	p.Row("hashes", r.Hashes.String())
+	p.textRow("hashes", r.Hashes.String())
 }
 
 func (p *Markdown) targets(r *Report) {
@@ -225,13 +208,9 @@ func (p *Markdown) commands(r *Report) {
 	if r.Origin.Commit == "" || len(r.Origin.Commands) == 0 {
 		return
 	}
-	p.Line("\n## Repeat this sweep\n\n```")
-	p.Line("git checkout %s", r.Origin.Commit)
-	p.Line("go build -buildvcs=true -o out/sim ./cmd/sim")
-	for _, command := range r.Origin.Commands {
-		p.Line("%s", command)
-	}
-	p.Line("```\n\nThe line `hashes` is a digest of all runs. It is the same on every machine and with any number of workers.")
+	p.Line("\n## Repeat this sweep\n")
+	p.block("", "git checkout "+r.Origin.Commit+"\ngo build -buildvcs=true -o out/sim ./cmd/sim\n"+strings.Join(r.Origin.Commands, "\n"))
+	p.Line("The line `hashes` is a digest of all runs. It is the same on every machine and with any number of workers.")
 }
 
 func countRows[N int | uint64](counts map[string]N) [][]string {

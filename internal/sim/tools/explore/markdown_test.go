@@ -114,7 +114,7 @@ func TestTheHeadlineSaysThatNothingIsProven(t *testing.T) {
 }
 
 func TestTheHeadlineNamesASometimesThatNeverHeld(t *testing.T) {
-	r := Report{Complete: true, Probes: map[string]ProbeCount{runs.Sometimes + "a retry": {}}}
+	r := Report{Complete: true, Ops: Ops{OK: 1}, Probes: map[string]ProbeCount{runs.Sometimes + "a retry": {}}}
 	if got := r.headline(); !strings.HasSuffix(got, "a Sometimes held in no run") {
 		t.Errorf("got %q", got)
 	}

@@ -140,7 +140,7 @@ func (r *Report) NeverHeld() string {
 	if len(never) == 0 || r.Shard.Of > 1 {
 		return ""
 	}
-	return "nothing is proven, because a Sometimes held in no run: " + strings.Join(never, ", ")
+	return notProven + "a Sometimes held in no run: " + strings.Join(never, ", ")
 }
 
 // NeverReached says that no client has reached a server, so that the sweep has proven nothing. It returns "" if one has,
@@ -149,6 +149,6 @@ func (r *Report) NeverReached() string {
 	if r.Counters[runs.WithClients] == 0 || r.Counters[runs.WithContact] > 0 {
 		return ""
 	}
-	return "nothing is proven, because no client reached a server in any run: no connection between them was accepted, and no datagram was read. " +
+	return notProven + "no client reached a server in any run: no connection between them was accepted, and no datagram was read. " +
 		"Check the addresses, and that the clients retry until the servers answer"
 }

@@ -37,6 +37,8 @@ type Report struct {
 	// OwnGuest says that these were whole programs, each in a process of its own. Such a report has no Targets.
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	Complete bool `json:"complete"`
+	// Result is nil while the sweep runs, and in reports of older versions.
+	Result *SweepResult `json:"result,omitempty"`
 
 	Seeds    uint64    `json:"seeds"` // number of runs that ended, one for each seed and scenario
 	Passed   uint64    `json:"passed"`

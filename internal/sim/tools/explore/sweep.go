@@ -54,6 +54,8 @@ type Sweep struct {
 
 	// Command is the command line of the sweep, for the report.
 	Command string
+	// Demands decides the result. If the sweep is interrupted, it also has to be complete.
+	Demands Demands
 
 	// Progress is called after each run, on the goroutine that called Run.
 	Progress func(*Report)
@@ -98,6 +100,12 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 		report.Conclude()
 	}
 	report.Explored = report.explore()
+	demands := s.Demands
+	demands.Complete = demands.Complete || ctx.Err() != nil
+	demands.ProbesOptional = demands.ProbesOptional || s.Registry.ProbesOptional
+	if err == nil {
+		report.Decide(demands)
+	}
 	if s.Artefacts != "" {
 		s.Unsaved = report.SaveCauses(s.Artefacts)
 	}
@@ -190,6 +198,7 @@ func (s *Sweep) begin() (*Report, error) {
 			s.Resume.Judge(s.Registry.Known)
 		}
 		s.Resume.Causes, s.Resume.KnownMatches = nil, nil
+		s.Resume.Result = nil
 		s.Resume.Origin = s.Resume.Origin.and(originOf(s.Command))
 		return s.Resume, err
 	}

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
@@ -27,7 +28,7 @@ func Text(w io.Writer, s schedule.Schedule, o *Outcome, all bool) error {
 	t.opening(o)
 	if o.Programs {
 		t.programs(&s, o, all)
-		_, err := io.WriteString(w, t.text.String())
+		_, err := io.WriteString(w, timeline.Printable(t.text.String()))
 		return err
 	}
 	t.cluster(&s)
@@ -41,7 +42,7 @@ func Text(w io.Writer, s schedule.Schedule, o *Outcome, all bool) error {
 	}
 	t.oracles(o)
 	t.line("%s", VerdictLine(o))
-	_, err := io.WriteString(w, t.text.String())
+	_, err := io.WriteString(w, timeline.Printable(t.text.String()))
 	return err
 }
 
