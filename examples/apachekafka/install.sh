@@ -29,7 +29,7 @@ END
 # A simulated run lists the classes that a broker loads, and the JVM then makes an archive of them. That archive is only
 # valid for jars with the same time, so they get the time that all mounted files have.
 TZ=UTC touch -t 202001010000 ./*.jar
-sed -e "s|\./jars|$PWD|" -e 's|^faults:.*|faults: none|' -e 's|^duration:.*|duration: 3s|' \
+sed -e "s|\./jars|$PWD|" -e '/^settings:/d' -e '/^  power:/d' -e 's|^faults:.*|faults: none|' -e 's|^duration:.*|duration: 3s|' \
   -e 's|@options kafka.Kafka|@options -XX:DumpLoadedClassList=/dev/stdout kafka.Kafka|' "$here/cluster.yaml" >"$work/cluster.yaml"
 go -C "$here/../.." run ./cmd/sim run "$work/cluster.yaml" --seed 1 --verbose >"$work/log" || { tail -n 30 "$work/log" >&2; exit 1; }
 sed -nE 's,.* broker-1: (@lambda.*|[a-z]+/[^ ]*)$,\1,p' "$work/log" >"$work/classes"
