@@ -20,10 +20,11 @@ import (
 const about = `This workload produces records with acks=all and reads them while faults are injected. After the faults, it reads
 every partition from its start. Each promise adds checks, and includes durability:
 
-  durability    no record that was acknowledged or read is lost, or changes its offset
+  durability    no record that was acknowledged or read is lost, or changes its offset, key, value or headers
   idempotence   no record is stored twice, and those of one producer keep their order
   groups        a consumer group gets every record, and resumes at the offsets that it has committed
-  transactions  a transaction is whole or absent, as its producer was told, for all read_committed readers
+  transactions  a transaction is whole or absent, as its producer was told, for all read_committed readers;
+                a producer cannot commit once its successor has started
 
 A server is HOST or HOST:PORT, without TLS or SASL. The workload creates the topics "records" and "transactions", and
 uses the group "readers".

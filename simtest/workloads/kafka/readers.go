@@ -31,11 +31,9 @@ func (t *topic) watch() {
 			return true
 		})
 		client.Close()
-		t.mu.Lock()
 		for p := range offsets {
-			t.reads = append(t.reads, partitionRead{p, offsets[p]})
+			t.noteRead(partitionRead{partition: p, offsets: offsets[p]})
 		}
-		t.mu.Unlock()
 		if !duringFaults() {
 			return
 		}
@@ -55,13 +53,14 @@ func (t *topic) readAll(ctx context.Context) ([][]*kgo.Record, error) {
 	logs, reached := make([][]*kgo.Record, config.partitions), make([]bool, config.partitions)
 	err = consume(ctx, client, func(records []*kgo.Record) bool {
 		for _, r := range records {
+			verify(r)
 			logs[r.Partition] = append(logs[r.Partition], r)
 			reached[r.Partition] = r.Offset >= ends[r.Partition]
 		}
 		return slices.Contains(reached, false)
 	})
 	if err != nil {
-		p := slices.Index(reached, false)
+		p := max(slices.Index(reached, false), 0) // an error may come together with the last seal
 		return nil, fmt.Errorf("read %s up to offset %d: %w", t.partitionName(p), ends[p], err)
 	}
 	return logs, nil
@@ -120,16 +119,16 @@ func (t *topic) compare(p int, records []*kgo.Record) {
 	expect.Always(len(read) == 0, "a record that was read stays at its offset", name, "lacks", summary(read))
 	for _, r := range t.reads {
 		if r.partition == p && len(r.offsets) > 0 {
-			skipped := skippedBy(r.offsets, records)
+			skipped := r.skipped(records)
 			expect.Always(len(skipped) == 0, "readers of committed records skip none", "a reader of", name, "has skipped", summary(skipped))
 		}
 	}
 }
 
-// skippedBy returns the records that lie before the last of the given offsets, but at none of them.
-func skippedBy(offsets []int64, records []*kgo.Record) (skipped []entry) {
+// skipped returns the records that the reader has passed without getting them.
+func (read partitionRead) skipped(records []*kgo.Record) (skipped []entry) {
 	for _, r := range records {
-		if i, found := slices.BinarySearch(offsets, r.Offset); !found && i < len(offsets) {
+		if i, found := slices.BinarySearch(read.offsets, r.Offset); !found && i < len(read.offsets) && r.Offset >= read.from {
 			skipped = append(skipped, entry{offset: r.Offset, item: itemOf(r)})
 		}
 	}

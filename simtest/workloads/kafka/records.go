@@ -77,13 +77,19 @@ func (p *producer) step() {
 
 // readBack reads from the offset of an acknowledged record, which may lie in the middle of a batch.
 func (p *producer) readBack(r *kgo.Record) {
+	if r.Offset < 0 { // the broker has not told it
+		return
+	}
 	client := newClient(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{r.Topic: {r.Partition: kgo.NewOffset().At(r.Offset)}}))
 	defer client.Close()
 	failed("read "+itemOf(r), load.Try(func(ctx context.Context) error {
 		return consume(ctx, client, func(records []*kgo.Record) bool {
+			read := partitionRead{partition: int(r.Partition), from: r.Offset}
 			for _, got := range records {
 				p.topic.note(got, false)
+				read.offsets = append(read.offsets, got.Offset)
 			}
+			p.topic.noteRead(read)
 			return false
 		})
 	}))

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -33,9 +32,10 @@ type entry struct {
 
 func (e entry) String() string { return fmt.Sprintf("%s at offset %d", e.item, e.offset) }
 
-// partitionRead has the offsets that one reader got from a partition, which it read from the start.
+// partitionRead has the offsets that one reader got from a partition.
 type partitionRead struct {
 	partition int
+	from      int64 // where it began
 	offsets   []int64
 }
 
@@ -59,33 +59,24 @@ func newTopic(name string, idempotent bool) *topic {
 
 func (t *topic) partitionName(p int) string { return fmt.Sprint(t.name, "-", p) }
 
-// newRecords draws a few records, and begins to add them to their queues. A value is a unique item, a space and padding.
+// newRecords draws a few records, and begins to add them to their queues.
 func (t *topic) newRecords(producer string) ([]*kgo.Record, map[*kgo.Record]expect.Op) {
 	records, adds := make([]*kgo.Record, 1+rand.N(4)), map[*kgo.Record]expect.Op{}
 	for i := range records {
 		key, item := rand.N(load.Keys(12, 10_000)), newName()
-		r := &kgo.Record{
-			Topic: t.name, Partition: int32(key % config.partitions), Key: fmt.Append(nil, key),
-			Value: append([]byte(item), bytes.Repeat([]byte(" "), load.Size(100, 20_000))...),
-		}
+		r := newRecord(item, key, load.Size(100, maxPadding))
+		r.Topic = t.name
+		r.Partition = int32(key % config.partitions)
 		records[i], adds[r] = r, t.queues[r.Partition].Add(item, producer)
 	}
 	return records, adds
 }
 
-func itemOf(r *kgo.Record) string {
-	item, _, _ := bytes.Cut(r.Value, []byte(" "))
-	return string(item)
-}
-
-// isSeal reports whether a record only marks an offset up to which a reader must get. It is not part of a queue.
-func isSeal(r *kgo.Record) bool { return r.Key == nil }
-
 // seal appends a seal to each partition, and returns their offsets.
 func (t *topic) seal(ctx context.Context) ([]int64, error) {
 	seals := make([]*kgo.Record, config.partitions)
 	for p := range seals {
-		seals[p] = &kgo.Record{Topic: t.name, Partition: int32(p), Value: []byte("seal")}
+		seals[p] = &kgo.Record{Topic: t.name, Partition: int32(p), Value: []byte(sealValue)}
 	}
 	if err := produce(ctx, t.client, seals, func(*kgo.Record, error) {}); err != nil {
 		return nil, fmt.Errorf("produce to %s: %w", t.name, err)
@@ -97,8 +88,18 @@ func (t *topic) seal(ctx context.Context) ([]int64, error) {
 	return offsets, nil
 }
 
-// note remembers the offset of a record that was acknowledged or read.
+// noteRead remembers what a reader has got, so that compare can find what it has skipped.
+func (t *topic) noteRead(r partitionRead) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.reads = append(t.reads, r)
+}
+
+// note remembers the offset of a record that was acknowledged or read, and verifies one that was read.
 func (t *topic) note(r *kgo.Record, acknowledged bool) {
+	if !acknowledged {
+		verify(r)
+	}
 	if r.Offset < 0 { // a broker need not know the offset of a repeated record
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -18,7 +19,7 @@ const transactionTimeout = 5 * time.Second
 type outcome int
 
 const (
-	aborted   outcome = iota // no commit was requested
+	aborted   outcome = iota // no commit was requested, or only after the producer was fenced
 	unknown                  // a commit was requested, and has returned an error
 	committed                // the commit was acknowledged
 )
@@ -77,12 +78,12 @@ func (p *transactor) step() {
 		err = p.transact()
 	}
 	if failed(p.id, err) {
-		p.replace()
+		p.replace(p.newClient())
 		return
 	}
 	// The start of a successor must not change how the last transaction has ended.
 	load.FollowUp(func() {
-		p.replace()
+		p.replace(p.newClient())
 		failed(p.id, load.Try(p.start))
 	})
 }
@@ -93,9 +94,9 @@ func (p *transactor) start(ctx context.Context) error {
 	return err
 }
 
-func (p *transactor) replace() {
+func (p *transactor) replace(successor *kgo.Client) {
 	p.client.Close()
-	p.client = p.newClient()
+	p.client = successor
 }
 
 // transact sends the records of a transaction that has begun, and ends it.
@@ -105,10 +106,20 @@ func (p *transactor) transact() error {
 	for _, r := range records {
 		x.items = append(x.items, itemOf(r))
 	}
-	sent := p.send(records)
+	var sent error
+	fenced := false
+	if expect.OneIn(8) {
+		successor := p.newClient()
+		defer p.replace(successor)
+		fenced, sent = p.sendAndFence(records, successor)
+	} else {
+		sent = p.send(records)
+	}
 	commit := !failed(fmt.Sprint(p.id, " sends ", x.items), sent) && !expect.OneIn(4)
 	err := p.end(commit)
 	switch {
+	case commit && fenced:
+		expect.Always(err != nil, "a fenced producer cannot commit", p.id, "has committed", x.items, "after its successor had started")
 	case commit && err == nil:
 		x.outcome = committed
 	case commit:
@@ -128,7 +139,27 @@ func (p *transactor) transact() error {
 	p.history = append(p.history, x)
 	p.commits(x.outcome == committed && duringFaults())
 	p.aborts(x.outcome == aborted && sent == nil && err == nil)
+	if fenced {
+		return nil // errors are expected, and the successor goes on
+	}
 	return err
+}
+
+// sendAndFence starts a successor after some or all of the records, and lets the old producer send the rest. It reports
+// whether that one is certainly fenced.
+func (p *transactor) sendAndFence(records []*kgo.Record, successor *kgo.Client) (fenced bool, err error) {
+	early := 1 + rand.N(len(records))
+	if err := p.send(records[:early]); err != nil {
+		return false, err
+	}
+	fenced = !failed("fence "+p.id, load.Try(func(ctx context.Context) error {
+		_, _, err := successor.ProducerID(ctx)
+		return err
+	}))
+	if early < len(records) {
+		err = p.send(records[early:])
+	}
+	return fenced, err
 }
 
 // send produces records in one or two rounds. It pauses after each, so that most faults meet an open transaction.

@@ -146,10 +146,14 @@ func (c conn) Do(ctx context.Context, step transactions.Step, found func(...stri
 	default:
 		var text string
 		err := c.sql.QueryRowContext(ctx, "select v from lockstep where k = ?", step.Key).Scan(&text)
-		if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		switch {
+		case errors.Is(err, sql.ErrNoRows):
+			found()
+		case err != nil:
 			return classify(err)
+		default:
+			found(strings.Split(text, " ")...)
 		}
-		found(strings.Fields(text)...)
 		return nil
 	}
 }

@@ -114,10 +114,14 @@ func (c *conn) Do(ctx context.Context, step transactions.Step, found func(...str
 	default:
 		var text string
 		err := c.pg.QueryRow(ctx, "select v from lockstep where k = $1", step.Key).Scan(&text)
-		if err != nil && !errors.Is(err, pgx.ErrNoRows) {
+		switch {
+		case errors.Is(err, pgx.ErrNoRows):
+			found()
+		case err != nil:
 			return classify(err)
+		default:
+			found(strings.Split(text, " ")...)
 		}
-		found(strings.Fields(text)...)
 		return nil
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -167,22 +168,46 @@ func (c *conn) Commit(ctx context.Context) error {
 		}
 	}
 	answers, err := batch.Exec(ctx)
+	for _, answer := range answers { // Exec returns only the error of the first command
+		err = cmp.Or(err, answer.Err())
+	}
+	if err != nil && c.refusedAll(answers) {
+		return fmt.Errorf("%w: %w", transactions.ErrRefused, err)
+	}
 	if err != nil {
-		return cmp.Or(ctx.Err(), err) // always of unknown outcome, because Redis does not roll back
+		return cmp.Or(ctx.Err(), err) // of unknown outcome, because Redis does not roll back
 	}
 	for i, answer := range answers {
 		switch answer := answer.(type) {
 		case *redis.StringSliceCmd:
 			c.found[i](answer.Val()...)
 		case *redis.SliceCmd:
-			value, _ := answer.Val()[0].(string)
-			c.found[i](strings.Fields(value)...)
+			if value, exists := answer.Val()[0].(string); exists {
+				c.found[i](value)
+			} else {
+				c.found[i]()
+			}
 		}
 	}
 	if writes && *wait > 0 {
 		return c.waitForReplicas(ctx)
 	}
 	return nil
+}
+
+// refusedAll reports whether each write has an error that Redis gives before it runs a command. Other errors prove
+// nothing: a proxy also answers with ERR when it has lost its server.
+func (c *conn) refusedAll(answers []redis.Cmder) bool {
+	refusals := []string{"EXECABORT", "READONLY", "OOM", "MISCONF", "NOREPLICAS", "WRONGTYPE"}
+	if len(c.steps) == 1 { // otherwise these may be the answer to MULTI, and the commands then run on their own
+		refusals = append(refusals, "LOADING", "BUSY", "MASTERDOWN", "NOAUTH", "NOPERM")
+	}
+	for i, step := range c.steps {
+		if step.Writes() && !hasPrefix(answers[i].Err(), refusals...) {
+			return false
+		}
+	}
+	return true
 }
 
 func (c *conn) waitForReplicas(ctx context.Context) error {
@@ -206,10 +231,13 @@ func (c *conn) Maintain(ctx context.Context) error {
 
 // classify marks the errors that come from a mistake in the cluster file.
 func classify(err error) error {
-	for _, prefix := range []string{"NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "AUTH", "invalid password", "DB index"} {
-		if redis.HasErrorPrefix(err, prefix) {
-			return fmt.Errorf("%w: %w", transactions.ErrSetup, err)
-		}
+	if hasPrefix(err, "NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "AUTH", "invalid password", "DB index") {
+		return fmt.Errorf("%w: %w", transactions.ErrSetup, err)
 	}
 	return err
+}
+
+// hasPrefix reports whether an error comes from the server, and begins with one of the prefixes.
+func hasPrefix(err error, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return redis.HasErrorPrefix(err, prefix) })
 }

@@ -41,6 +41,9 @@ var (
 	// ErrAborted means that the server has refused the transaction, which therefore never commits.
 	ErrAborted = errors.New("aborted")
 
+	// ErrRefused is like ErrAborted, but the connection is closed, because another server may have taken over.
+	ErrRefused = errors.New("refused")
+
 	// ErrSetup means that no later attempt will succeed, as with a wrong password.
 	ErrSetup = errors.New("check the workload's servers and args")
 )

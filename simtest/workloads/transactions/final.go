@@ -32,14 +32,15 @@ func (c *client) finish() {
 		}
 		found(t.hasFound())
 		for _, step := range steps {
-			all = append(all, t.found[step.Key]...)
+			for _, value := range t.found[step.Key] {
+				all = append(all, member(step.Key, value))
+			}
 		}
 		recovered = recovered && expect.Eventually("each standby has what the primary has", func(ctx context.Context) error {
 			return c.compareStandbys(ctx, t)
 		})
 	}
-	slices.Sort(all)
-	members.OK(slices.Compact(all)...) // a repeated append may have been carried out twice
+	members.OK(all...) // the set allows one copy for each attempt that has not failed
 }
 
 // reachAll writes to the primary, and waits until each server shows that write.
@@ -79,8 +80,7 @@ func (c *client) readFinal(ctx context.Context, t *transaction) error {
 	return primary.run(ctx, t)
 }
 
-// compareStandbys checks that the lists of the other servers begin with those of a final read. They may be longer,
-// because other machines may still write.
+// compareStandbys checks that the other servers have what a final read has found, or what the primary has by now.
 func (c *client) compareStandbys(ctx context.Context, final *transaction) error {
 	return c.eachOther(ctx, final.server, func(s *session) error {
 		t := &transaction{steps: final.steps}
@@ -90,14 +90,26 @@ func (c *client) compareStandbys(ctx context.Context, final *transaction) error 
 		if err := s.run(ctx, t); err != nil {
 			return err
 		}
-		for _, step := range t.steps {
-			want, got := final.found[step.Key], t.found[step.Key]
-			if step.Kind == Read && !slices.Equal(want, got[:min(len(want), len(got))]) {
-				return fmt.Errorf("%s is %v on %s, but %v on %s", step.Key, want, final.server, got, s.address)
-			}
+		if compare(final, t) == nil {
+			return nil
 		}
-		return nil
+		again := &transaction{steps: final.steps} // other machines may have written since
+		if err := c.readFinal(ctx, again); err != nil {
+			return err
+		}
+		return compare(again, t)
 	})
+}
+
+// compare returns the first difference between two reads of the same keys.
+func compare(primary, standby *transaction) error {
+	for _, step := range primary.steps {
+		want, got := primary.found[step.Key], standby.found[step.Key]
+		if !slices.Equal(want, got) {
+			return fmt.Errorf("%s is %v on %s, but %v on %s", step.Key, want, primary.server, got, standby.server)
+		}
+	}
+	return nil
 }
 
 // eachOther calls do with a connection to each server but one, until it fails.

@@ -92,7 +92,7 @@ func (c *cluster) find(ctx context.Context, standby bool) (*session, error) {
 // exitIfHopeless ends the program after a mistake in the cluster file. Once a server has let it in, the same error may
 // be the effect of a fault.
 func (c *cluster) exitIfHopeless(err error) error {
-	if lookup, ok := errors.AsType[*net.DNSError](err); ok && !lookup.IsTimeout && c.sessions.Load() == 0 {
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound && c.sessions.Load() == 0 {
 		log.Fatalf("%v: no machine is called %s", ErrSetup, lookup.Name)
 	}
 	if errors.Is(err, ErrSetup) && c.sessions.Load() == 0 {
@@ -117,7 +117,7 @@ func (s *session) run(ctx context.Context, t *transaction) error {
 	err := s.runSteps(ctx, t)
 	if err == nil {
 		err = s.Commit(ctx)
-		t.uncertain = err != nil && !errors.Is(err, ErrAborted)
+		t.uncertain = err != nil && !errors.Is(err, ErrAborted) && !errors.Is(err, ErrRefused)
 	} else if errors.Is(err, ErrAborted) {
 		if failed := s.Rollback(ctx); failed != nil {
 			err = failed // which makes the caller close the connection
@@ -163,9 +163,9 @@ func (t *transaction) wait(next int) {
 	}
 }
 
-func (t *transaction) saw(step Step, padded []string) {
-	values := make([]string, len(padded))
-	for i, value := range padded {
+func (t *transaction) saw(step Step, stored []string) {
+	values := make([]string, len(stored))
+	for i, value := range stored {
 		values[i] = unpadded(value)
 	}
 	t.found[step.Key] = values

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"testing"
 )
 
@@ -27,6 +28,7 @@ func TestOnlyACommitWithoutAnAnswerIsUncertain(t *testing.T) {
 		{conn: failing{do: ErrAborted}, usable: true},
 		{conn: failing{do: ErrAborted, rollback: io.EOF}},
 		{conn: failing{commit: ErrAborted}, usable: true},
+		{conn: failing{commit: ErrRefused}},
 		{conn: failing{commit: io.EOF}, uncertain: true},
 	} {
 		attempt := &transaction{steps: []Step{{Kind: Put, Key: "k", Value: "v"}}}
@@ -37,13 +39,27 @@ func TestOnlyACommitWithoutAnAnswerIsUncertain(t *testing.T) {
 	}
 }
 
-func TestDamagedPaddingMakesAnotherValue(t *testing.T) {
-	if got := unpadded("a.1=" + padding[:9]); got != "a.1" {
-		t.Errorf("a whole value is recorded as %q", got)
-	}
-	for _, damaged := range []string{"a.1", "a.1=", "a.1=" + padding[:9] + "\x00", "a.1=" + padding[1:9]} {
-		if unpadded(damaged) == "a.1" {
-			t.Errorf("%q is recorded like a whole value", damaged)
+func TestAnyDamageMakesAnotherValue(t *testing.T) {
+	for _, size := range []int{9, maxPadding} {
+		whole := padded("a.1", size)
+		if got := unpadded(whole); got != "a.1" {
+			t.Errorf("a whole value is recorded as %q", got)
 		}
+		all := []string{whole + " ", "a.1=-1=", "a.1=99999=", "a.1" + padded("a.2", size)[3:]}
+		for i := range len(whole) {
+			all = append(all, whole[:i], whole[:i]+whole[i+1:], whole[:i]+"\x00"+whole[i+1:])
+		}
+		for _, damaged := range all {
+			if unpadded(damaged) == "a.1" {
+				t.Fatalf("%q is recorded like a whole value", damaged)
+			}
+		}
+	}
+}
+
+func TestACanceledLookupIsNoWrongName(t *testing.T) {
+	canceled := &net.DNSError{Name: "db", Err: "operation was canceled", UnwrapErr: context.Canceled}
+	if err := new(cluster).exitIfHopeless(canceled); !errors.Is(err, context.Canceled) {
+		t.Error(err)
 	}
 }

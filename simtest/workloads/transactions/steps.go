@@ -2,8 +2,10 @@ package transactions
 
 import (
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -116,22 +118,33 @@ func (s *source) withValues(steps ...Step) []Step {
 }
 
 func (s *source) newValue() string {
-	return fmt.Sprintf("%s.%d=%s", s.host, s.values.Add(1), padding[:s.load.Size(16, len(padding))])
+	return padded(fmt.Sprint(s.host, ".", s.values.Add(1)), s.load.Size(16, maxPadding))
 }
+
+const maxPadding = 4096
 
 // padding gives values their size. It is hard to compress, and the same on all machines.
 var padding = func() string {
-	text, random := make([]byte, 4096), rand.New(rand.NewPCG(0, 0))
+	text, random := make([]byte, 2*maxPadding), rand.New(rand.NewPCG(0, 0))
 	for i := range text {
 		text[i] = 'a' + byte(random.IntN(26))
 	}
 	return string(text)
 }()
 
-// unpadded returns a value as it is recorded. Damaged padding stays, so the checker sees a value that nobody wrote.
+// padded returns a value such as "client.7=3=xkq". Its name and size determine the rest, so any reader can verify it.
+func padded(name string, size int) string {
+	from := crc32.ChecksumIEEE([]byte(name)) % maxPadding
+	return fmt.Sprintf("%s=%d=%s", name, size, padding[from:][:size])
+}
+
+// unpadded returns a value as it is recorded. A damaged value keeps its padding, so the checker sees one that nobody wrote.
 func unpadded(value string) string {
-	if name, rest, _ := strings.Cut(value, "="); rest != "" && strings.HasPrefix(padding, rest) {
-		return name
+	name, rest, _ := strings.Cut(value, "=")
+	digits, _, _ := strings.Cut(rest, "=")
+	size, err := strconv.Atoi(digits)
+	if err != nil || size < 0 || size > maxPadding || value != padded(name, size) {
+		return value + " (damaged)"
 	}
-	return value + " (damaged)"
+	return name
 }

@@ -107,7 +107,8 @@ func (w *worker) transact() {
 func (w *worker) add() {
 	steps := w.withValues(Step{Kind: Append, Key: fmt.Sprint(w.host, "-", w.keyNumber()/10)})
 	w.repeat(true, func(ctx context.Context) error {
-		t, op := &transaction{steps: steps, between: w.pace(1)}, w.set.Add(unpadded(steps[0].Value))
+		t := &transaction{steps: steps, between: w.pace(1)}
+		op := w.set.Add(member(steps[0].Key, unpadded(steps[0].Value)))
 		err := w.conn.run(ctx, t)
 		if err != nil && !t.uncertain {
 			op.Failed()
@@ -117,6 +118,9 @@ func (w *worker) add() {
 		return err
 	})
 }
+
+// member returns the item of the set that stands for a value in a list.
+func member(key, value string) string { return value + " in " + key }
 
 // pace returns what a transaction does between its steps. Half of them take their time, so that they overlap with
 // others although the network is fast.

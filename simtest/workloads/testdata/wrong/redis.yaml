@@ -1,0 +1,13 @@
+# A store with a flaw. check.sh sets the flaw and the promise.
+settings:
+  flaw: [none]
+  level: [durable]
+servers:
+  store:
+    run: /usr/bin/python3 -S /app/store.py ${flaw}
+    mount: {/app: ./}
+clients:
+  check: {workload: redis, servers: "store:6379,store:6380", promises: "${level}"}
+faults: none
+duration: 2s
+settle: 10s
