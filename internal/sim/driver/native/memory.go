@@ -3,9 +3,12 @@
 package native
 
 import (
+	"errors"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/internal/sim/driver/host"
 )
 
 // Write implements kernel.Task. The program copies the data itself, at the beginning of its next turn.
@@ -21,6 +24,10 @@ func (p *process) Read(address uint64, into []byte) bool {
 	}
 	local := []unix.Iovec{{Base: &into[0], Len: uint64(len(into))}}
 	n, err := unix.ProcessVMReadv(p.pid, local, []unix.RemoteIovec{{Base: uintptr(address), Len: len(into)}}, 0)
+	errno, _ := errors.AsType[unix.Errno](err)
+	if denial := host.Denial("process_vm_readv", errno); denial != nil {
+		p.thread.Process.Failed(denial)
+	}
 	return err == nil && n == len(into)
 }
 

@@ -82,6 +82,7 @@ func turnEdits() []overlay.Edit {
 		// The seed decides all that is random, also the order of goroutines. The heap stays clear of FirstAddress.
 		replace("runtime/rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{}; byteorder.LEPutUint64(seed[:], sim.seed); globalRand.state.Init(*seed)\n"),
 		replace("runtime/proc.go", "const randomizeScheduler = raceenabled", "const randomizeScheduler = true"),
+		replace("runtime/runtime1.go", "argslice[i] = gostringnocopy(", "argslice[i] = gostring("), // in a container, the first stack has a random address
 		replace("runtime/malloc.go", "randomizeHeapBase = goexperiment.", "randomizeHeapBase = false && goexperiment."),
 		replace("runtime/mem_linux.go", "mmap(nil, n, _PROT_READ", "mmap(simAddress(nil, n), n, _PROT_READ"),
 		replace("runtime/mem_linux.go", "mmap(v, n, _PROT_NONE, _MAP_ANON|_MAP_PRIVATE,", "mmap(simAddress(v, n), n, _PROT_NONE, _MAP_ANON|_MAP_PRIVATE,"),

@@ -147,7 +147,7 @@ var lastingThread = sync.OnceValue(func() chan<- func() {
 	work := make(chan func())
 	go func() {
 		runtime.LockOSThread()
-		// Programs inherit this from the thread. Without it, the addresses of their arguments differ between runs.
+		// Programs inherit this from the thread. Without it, the addresses of their first stacks differ between runs.
 		const noRandomAddresses = 0x40000
 		_, _, _ = syscall.RawSyscall(unix.SYS_PERSONALITY, noRandomAddresses, 0, 0) // a container may forbid it
 		for f := range work {

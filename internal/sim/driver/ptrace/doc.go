@@ -22,6 +22,7 @@
 // # Files
 //
 //	tracer.go, stub.go     a run's use of ptrace; the stub and the filter
+//	container.go           running below another seccomp filter
 //	thread.go, process.go  real threads and processes
 //	turn.go, polling.go    a turn, and the calls that the driver answers itself; the delay of busy loops
 //	clock.go, limits.go    what a reading of the clock costs; the limits of memory

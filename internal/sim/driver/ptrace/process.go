@@ -86,7 +86,7 @@ func (p *process) spawn(memory int) (err error) {
 	t := p.first
 	p.group = p.id
 	t.setID(p.id)
-	const options = unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP | unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK
+	const options = unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP | unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACESYSGOOD
 	if t.wait() != atTrap || unix.PtraceSetOptions(t.id, options) != nil {
 		return errNoTracing
 	}

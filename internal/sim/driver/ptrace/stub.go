@@ -175,7 +175,7 @@ var stubFile = sync.OnceValues(func() (int, error) {
 })
 
 // filter is the seccomp program. It stops a thread at each system call, except for those of the stub, and for mprotect
-// and madvise outside of the kernel's addresses.
+// and madvise outside of the kernel's addresses. passBeforeCall must agree with it.
 var filter = sync.OnceValue(func() []bpf.RawInstruction {
 	const number, architecture, callerLow, callerHigh, firstArgumentHigh = 0, 4, 8, 12, 20 // in seccomp_data
 	load := func(offset uint32) bpf.Instruction { return bpf.LoadAbsolute{Off: offset, Size: 4} }

@@ -25,6 +25,9 @@ type Tracer struct {
 
 // NewTracer returns a Tracer, which the caller must close.
 func NewTracer() (*Tracer, error) {
+	if err := checkHost(); err != nil {
+		return nil, err
+	}
 	stub, err := stubFile()
 	if err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ func (t *thread) run() (pause time.Duration, exit *kernel.Exit) {
 	t.spins = 0
 	var watch watchdog
 	for t.setRegs(&t.regs); ; {
-		s := t.resume(unix.PTRACE_CONT)
+		s := t.resume(runRequest())
 		if s == atTimer {
 			if s = watch.look(t); watch.hangs() {
 				t.getRegs(&t.regs)
@@ -65,16 +65,16 @@ func (t *thread) run() (pause time.Duration, exit *kernel.Exit) {
 		if s == atEnd {
 			return 0, &kernel.Exit{Status: syscall.WaitStatus(unix.SIGKILL), Lost: true}
 		}
-		if s != atCall && s != inSpin && !s.isFault() { // a signal from the real machine means nothing
+		if s != atCall && s != beforeCall && s != inSpin && !s.isFault() { // a signal from the real machine means nothing
 			continue
 		}
 		t.getRegs(&t.regs)
 		number := t.regs.Orig_rax
 		t.regs.Orig_rax = noCall
 		switch {
-		case s == atCall && t.passes(number):
+		case s == atCall && t.passes(number), s == beforeCall && t.passBeforeCall(number):
 			continue
-		case s == atCall:
+		case s == atCall, s == beforeCall:
 			if pause, ends := t.answer(number); ends {
 				return pause, nil
 			}

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/driver/host"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
@@ -27,6 +28,9 @@ var prepared sync.Map
 
 // Prepare runs the commands Prepare of all machines, unless the cache has their results. It calls begins before each.
 func (c *Cluster) Prepare(begins func(machine string)) error {
+	if err := host.Check(); err != nil {
+		return err
+	}
 	for _, m := range slices.Concat(c.Servers, c.Clients) {
 		if _, err := c.firstFiles(&m, begins); err != nil {
 			return err
