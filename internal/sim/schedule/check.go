@@ -100,6 +100,7 @@ func (s *Schedule) Validate() error {
 	s.Network.check(&c)
 	s.Disk.check(&c)
 	s.Clock.check(&c)
+	s.checkDate(&c)
 	s.Locks.check(&c)
 	s.Engine.check(&c)
 	if c.err == nil && s.Managed && s.Engine.SmallNodes > 0 {

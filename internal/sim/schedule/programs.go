@@ -9,6 +9,9 @@ import (
 // MaxMachines is how many machines that may fail a run of programs can have.
 const MaxMachines = 64
 
+// MaxWholeClients is how many clients a run of whole programs can have. Their addresses differ only in the last byte.
+const MaxWholeClients = 254
+
 // TriggersOfPrograms has the values of Fault.On whose events occur in any program.
 var TriggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
 
@@ -21,7 +24,7 @@ func (s Schedule) ForPrograms() Schedule {
 	return Schedule{
 		Version: s.Version, Seed: s.Seed, Scenario: s.Scenario, Programs: true,
 		Nodes: s.Nodes, DurationNs: s.DurationNs, HealNs: s.HealNs, MaxEvents: s.MaxEvents, Settings: s.Settings, Digests: s.Digests, Shrunk: s.Shrunk,
-		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks,
+		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks, Date: s.Date,
 		Engine: engine, Workload: WorkloadSpec{Clients: s.Workload.Clients}, Faults: s.Faults,
 	}
 }

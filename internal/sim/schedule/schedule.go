@@ -96,6 +96,9 @@ type Schedule struct {
 	// Settings has values for the settings of a cluster file. Those that it lacks have their first value. Only runs of
 	// whole programs use it.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Date is the time at which a run of whole programs begins, in a form that ParseDate accepts. If it is empty, and
+	// for all other guests, that is 2024-01-01.
+	Date string `json:"date,omitempty"`
 	// Digests identifies the whole programs, mounts and images with which the schedule was made. It has no effect on the
 	// run. The tools warn if they now have others.
 	Digests map[string]string `json:"digests,omitempty"`

@@ -19,7 +19,6 @@ const (
 	usualSettle   = 2 * time.Minute
 	longestTime   = 24 * time.Hour // the limit of schedules
 
-	mostClients   = 254 // their addresses differ only in the last byte
 	mostFileBytes = 4 << 20
 )
 
@@ -71,7 +70,7 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors", "damage", "rollback")
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors", "damage", "rollback", "date")
 	f := &file{builds: map[string]*build{}}
 	f.Servers, f.Clients = r.groups(keys["servers"], "servers", f.builds), r.groups(keys["clients"], "clients", f.builds)
 	if len(f.Servers) == 0 {

@@ -29,6 +29,8 @@ type group struct {
 	Prepare, Ready *command      `json:",omitzero"`
 	Faults         []string      `json:",omitzero"` // nil unless some group of the file has its own, and file.Keys is nil
 	Aliases        []string      `json:",omitzero"`
+	Timing         whole.Timing  `json:",omitzero"`
+	Ports          []template    `json:",omitzero"`
 	Once           bool          `json:",omitzero"`
 
 	key, faults *yaml.Node
@@ -47,7 +49,7 @@ type program struct {
 
 var (
 	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, workloadKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir"})
+	groupKeys   = slices.Concat(programKeys, workloadKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir", "ports"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
 	aliasName    = regexp.MustCompile(`^[\w.-]+$`)
@@ -78,7 +80,10 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 			g.Versions = append(g.Versions, r.program(v, builds))
 		}
 		g.Files, g.Mounts, g.User = r.files(keys["files"]), r.mounts(keys["mount"]), r.user(keys["user"], g)
-		g.Prepare, g.Ready, g.faults = r.command(keys["prepare"], "prepare"), r.command(keys["ready"], "ready"), keys["faults"]
+		g.Prepare = r.command(keys["prepare"], "prepare")
+		g.Ready, g.Timing = r.ready(keys["ready"])
+		g.Ports = r.listOfPorts(keys["ports"])
+		g.faults = keys["faults"]
 		g.Aliases, g.Once = r.aliases(keys["aliases"]), r.boolean(keys["once"], "once", false)
 		g.Workdir = r.workdir(keys["workdir"])
 		r.checkUseOf(g, keys, what)
@@ -100,7 +105,7 @@ func (r *reader) aliases(n *yaml.Node) (all []string) {
 
 // checkUseOf refuses keys that would have no effect on the group.
 func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
-	for _, key := range []string{"ready", "faults", "once"} {
+	for _, key := range []string{"ready", "ports", "faults", "once"} {
 		if n := keys[key]; n != nil && what == "clients" {
 			r.fail(n, "only servers can have %s, because a client never fails and nobody waits for it", key)
 		} else if n != nil && g.Once && key != "once" {

@@ -83,6 +83,7 @@ func saveImage(t *testing.T, version string) {
 		i, err = mutate.Config(i, v1.Config{
 			Entrypoint: []string{"/entry"}, Cmd: []string{"sh", "-c", "echo usual $A $B as $(id -un) in $(pwd)"},
 			Env: []string{"PATH=/tools", "A=image", "B=image"}, WorkingDir: "/data", StopSignal: "SIGINT",
+			ExposedPorts: map[string]struct{}{"5432/tcp": {}},
 		})
 	}
 	if err == nil {
@@ -189,4 +190,11 @@ func TestMistakesWithImagesAreNamed(t *testing.T) {
 		write(t, "c.yaml", "servers: {db: {"+keys+"}}\n")
 		sim(t, cli.BadInput, "sim run c.yaml --seed 1", want)
 	}
+}
+
+func TestAutoWaitsForThePortsOfTheImage(t *testing.T) {
+	inCopy(t)
+	saveImage(t, "1")
+	write(t, "c.yaml", "faults: none\nduration: 1s\nservers: {db: {image: db.tar, run: sleep 999, ports: auto}}\nclients: {c: {run: exit 3}}\n")
+	sim(t, cli.Violated, "sim run c.yaml --seed 1 --verbose", "has waited 30s for it to listen")
 }

@@ -17,6 +17,8 @@ import (
 type keys struct {
 	Warmup, Settle, Filesystem, Sectors, Rollback *template
 
+	Date *template `json:",omitzero"`
+
 	Faults        []template
 	FaultsOfGroup map[string][]template
 }
@@ -25,7 +27,7 @@ func (r *reader) keys(nodes map[string]*yaml.Node, servers []*group) *keys {
 	one := func(key string) *template { return r.optional(nodes[key], key) }
 	k := &keys{
 		Warmup: one("warmup"), Settle: one("settle"), Filesystem: one("filesystem"), Sectors: one("sectors"), Rollback: one("rollback"),
-		Faults: r.listOfFaults(nodes["faults"]), FaultsOfGroup: map[string][]template{},
+		Date: one("date"), Faults: r.listOfFaults(nodes["faults"]), FaultsOfGroup: map[string][]template{},
 	}
 	for _, g := range servers {
 		if g.faults != nil {
@@ -61,7 +63,7 @@ func (f *file) keepFixedKeys() {
 	for _, list := range k.FaultsOfGroup {
 		all = append(all, list...)
 	}
-	for _, t := range []*template{k.Warmup, k.Settle, k.Filesystem, k.Sectors, k.Rollback} {
+	for _, t := range []*template{k.Warmup, k.Settle, k.Filesystem, k.Sectors, k.Rollback, k.Date} {
 		if t != nil {
 			all = append(all, *t)
 		}
@@ -94,6 +96,7 @@ func (r *reader) applyKeys(f *file, t *whole.Trial, s scope) {
 	t.Cluster.StrictNames = r.choice(k.Filesystem, s, "there is no file system %q; write journaling, which is like ext4 and XFS, or posix", "journaling", "posix") == "posix"
 	t.Cluster.AtomicSectors = r.choice(k.Sectors, s, "sectors cannot be %q; write tearing or atomic", "tearing", "atomic") == "atomic"
 	t.NoRollback = r.choice(k.Rollback, s, "rollback cannot be %q; write true or false", "true", "false") == "false"
+	t.Cluster.Date = r.date(k.Date, s)
 	if k.Warmup != nil && t.Warmup+t.Duration > longestTime {
 		r.fail(k.Warmup.at, "warmup and duration together are more than 24h; shorten one")
 	}
@@ -135,6 +138,18 @@ func (r *reader) duration(t *template, s scope, key string, usual time.Duration)
 		r.fail(t.at, "%s is %v; give a time from 1ms to 24h, such as %v", key, d, max(usual, time.Second))
 	}
 	return d
+}
+
+// date returns the value for whole.Cluster.Date.
+func (r *reader) date(t *template, s scope) string {
+	if t == nil {
+		return ""
+	}
+	date, err := schedule.ParseDate(r.expand(*t, s))
+	if err != nil {
+		r.fail(t.at, "date: %w", err)
+	}
+	return date.Format(time.RFC3339Nano)
 }
 
 // applyFaults sets the kinds of faults. If groups have their own, seeds draw from the kinds of all groups.

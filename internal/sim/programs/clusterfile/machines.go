@@ -26,7 +26,7 @@ type crowd struct {
 func (r *reader) machines(f *file, settings map[string]string) (servers, clients []whole.Machine) {
 	s := scope{settings: settings, used: r.used, budget: &r.budget}
 	s.groups = append(r.crowds(f.Servers, "servers", whole.ServerIP, schedule.MaxMachines, s),
-		r.crowds(f.Clients, "clients", whole.ClientIP, mostClients, s)...)
+		r.crowds(f.Clients, "clients", whole.ClientIP, schedule.MaxWholeClients, s)...)
 	r.distinctNames(s.groups)
 	for i, g := range s.groups {
 		for _, s.member = range g.members {
@@ -94,6 +94,8 @@ func (r *reader) machine(g *group, s scope) whole.Machine {
 		r.spend(g.key, itemBytes+len(alias), 0)
 	}
 	m.Prepare, m.Ready = r.wordsOf(g.Prepare, s), r.wordsOf(g.Ready, s)
+	m.Timing = g.Timing
+	m.Ports = r.ports(g.Ports, s)
 	for _, v := range g.Versions {
 		if !r.spend(g.key, itemBytes*(1+len(v.Args)+len(v.Env)), machineWork) {
 			return m

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -40,6 +41,25 @@ type Config struct {
 	Entrypoint, Cmd, Env         []string
 	User, WorkingDir, StopSignal string
 	Volumes                      map[string]struct{}
+	ExposedPorts                 map[string]struct{} `json:",omitempty"`
+}
+
+// TCPPorts returns the TCP ports among some that are written as for EXPOSE, such as 80, 53/udp or 7000-7005/tcp. They
+// are sorted.
+func TCPPorts(exposed []string) (ports []uint16) {
+	for _, text := range exposed {
+		from, to, _ := strings.Cut(strings.TrimSuffix(strings.ToLower(text), "/tcp"), "-")
+		first, errOfFirst := strconv.ParseUint(from, 10, 16)
+		last, errOfLast := strconv.ParseUint(cmp.Or(to, from), 10, 16)
+		if errOfFirst != nil || errOfLast != nil {
+			continue
+		}
+		for port := max(first, 1); port <= last; port++ {
+			ports = append(ports, uint16(port))
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
 }
 
 // configFile is what this package needs of the configuration of an image.

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -17,6 +18,9 @@ type Cluster struct {
 	StrictNames   bool // the file systems have no journal, and promise no more than POSIX does
 	AtomicSectors bool // no power loss tears a sector
 	Damage        Damage
+
+	// Date is the value of Schedule.Date for seeds.
+	Date string `json:",omitzero"`
 
 	// Cache is a folder for the disks that Machine.Prepare leaves. It must be another one if a mounted file has changed.
 	Cache string `json:"-"`
@@ -52,8 +56,22 @@ type Machine struct {
 	Ready   []string // a command that succeeds when a server is ready; may be nil
 	Faults  []string // the kinds that seeds may inject on a server; nil for all
 
+	Timing Timing `json:",omitzero"` // of Ready
+	// Ports, unless it is nil, makes the faults and the clients wait until the server listens on one of these TCP ports.
+	// If it is empty, they are those that the image exposes, or else any.
+	Ports []uint16 `json:",omitzero"`
+
 	Aliases []string `json:",omitzero"` // further names for its address
 	Once    bool     `json:",omitzero"` // the server is ready when its program has succeeded, which does not start again
+}
+
+// Timing says when the command Ready runs. The fields are those of Docker's health checks, and 0 means the default.
+type Timing struct {
+	Interval      time.Duration // before each try; by default, the first one begins at once
+	Timeout       time.Duration // of a try
+	StartPeriod   time.Duration // for so long after a start, StartInterval replaces Interval
+	StartInterval time.Duration
+	Retries       int // the run waits at least for so many tries after StartPeriod
 }
 
 // isAwaited reports whether later groups and the faults wait until the server is ready.

@@ -32,7 +32,7 @@ func (c *Cluster) Prepare(begins func(machine string)) error {
 		return err
 	}
 	for _, m := range slices.Concat(c.Servers, c.Clients) {
-		if _, err := c.firstFiles(&m, begins); err != nil {
+		if _, err := c.firstFiles(&m, c.Date, begins); err != nil {
 			return err
 		}
 	}
@@ -40,7 +40,7 @@ func (c *Cluster) Prepare(begins func(machine string)) error {
 }
 
 // firstFiles returns what a new disk of the machine has.
-func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []kernel.File, err error) {
+func (c *Cluster) firstFiles(m *Machine, date string, begins func(machine string)) (files []kernel.File, err error) {
 	if m.Prepare == nil {
 		v := &m.Versions[0]
 		for _, f := range m.Files {
@@ -53,7 +53,7 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 	}
 	// Each machine has a seed of its own, because the ids that commands draw must differ within a cluster.
 	seed := slices.IndexFunc(slices.Concat(c.Servers, c.Clients), func(other Machine) bool { return other.Name == m.Name })
-	description, err := json.Marshal([]any{m, seed})
+	description, err := json.Marshal([]any{m, seed, date})
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 	stored, err := os.ReadFile(path)
 	if err != nil || gob.NewDecoder(bytes.NewReader(stored)).Decode(&files) != nil {
 		begins(m.Name)
-		if files, err = runPrepare(*m, uint64(seed), c.Cache); err != nil {
+		if files, err = runPrepare(*m, uint64(seed), date, c.Cache); err != nil {
 			return nil, err
 		}
 		var text bytes.Buffer
@@ -80,13 +80,14 @@ func (c *Cluster) firstFiles(m *Machine, begins func(machine string)) (files []k
 }
 
 // runPrepare runs the command as the client of a world without faults and other programs.
-func runPrepare(m Machine, seed uint64, cache string) ([]kernel.File, error) {
+func runPrepare(m Machine, seed uint64, date, cache string) ([]kernel.File, error) {
 	const limit = 10 * time.Minute
 	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env, Image: m.Versions[0].Image}}
 	m.Prepare, m.Ready, m.Once = nil, nil, false
-	c := &Cluster{Clients: []Machine{m}, Cache: cache}
+	c := &Cluster{Clients: []Machine{m}, Cache: cache, Date: date}
 	s := schedule.Defaults(seed)
 	s.Nodes, s.Faults = 0, nil
+	s.Date = date
 	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, runs.Options{}))
 	defer r.close()
@@ -100,7 +101,7 @@ func runPrepare(m Machine, seed uint64, cache string) ([]kernel.File, error) {
 	case r.err != nil:
 		return nil, fmt.Errorf("prepare: %w", r.err)
 	case len(violations) > 0:
-		return nil, fmt.Errorf("prepare: %s\n%s", violations[0].Message, violations[0].Details)
+		return nil, fmt.Errorf("prepare: %s%s\n%s", violations[0].Message, r.explainDate(c, nil), violations[0].Details)
 	case !ends:
 		return nil, fmt.Errorf("prepare: the command of %s does not end%s\n%s", m.Name, client.retries(), r.stacks())
 	}

@@ -65,7 +65,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		kernel.Furnish(disk, m.user(v), slices.Concat(folders, m.files))
 	}
 	p.system, err = kernel.NewMachine(kernel.Config{
-		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: clock, Started: started,
+		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: r.dated(clock), Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices, Output: p.wrote, Failed: r.abandon, Declined: p.decline,
 		Heard: func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },

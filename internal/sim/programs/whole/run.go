@@ -85,7 +85,11 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	if r.err != nil {
 		return nil, r.err
 	}
-	return r.w.Result(r.w.ProgramsReport()), nil
+	result := r.w.Result(r.w.ProgramsReport())
+	if len(result.Violations) > 0 {
+		result.Violations[0].Message += r.explainDate(c, result.Timeline)
+	}
+	return result, nil
 }
 
 // check returns an error if the schedule is not possible with these machines.
@@ -126,7 +130,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Guest = r
 	w.Contact.Wanted = len(r.clients) > 0
 	w.Load.Begin, w.Load.Counts, w.Load.Stacks = r.startClients, r.counts, r.stacks
-	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return m.isAwaited() }) {
+	if slices.ContainsFunc(c.Servers, func(m Machine) bool { return m.isAwaited() || m.Ports != nil }) {
 		w.Load.Boot = r.boot
 		w.Load.Lasts = func() time.Duration { return time.Duration(w.Schedule.DurationNs) }
 	}
@@ -153,7 +157,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 // furnish finds the first files of each machine.
 func (r *run) furnish(c *Cluster) (err error) {
 	for _, m := range slices.Concat(r.servers, r.clients) {
-		if m.files, err = c.firstFiles(m.Machine, func(string) {}); err != nil {
+		if m.files, err = c.firstFiles(m.Machine, r.w.Schedule.Date, func(string) {}); err != nil {
 			return err
 		}
 	}

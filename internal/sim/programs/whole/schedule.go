@@ -48,6 +48,7 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	}
 	s := search.Schedule(seed)
 	s.Scenario, s.Digests = schedule.WholeScenario, t.Digests
+	s.Date = t.Cluster.Date
 	t.Cluster.confine(&s)
 	return s
 }

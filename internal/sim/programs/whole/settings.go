@@ -123,6 +123,9 @@ func (t *Trial) obey(s *schedule.Schedule, before *Trial) {
 	if t.Settle != before.Settle {
 		s.HealNs = int64(t.Settle)
 	}
+	if t.Cluster.Date != before.Cluster.Date {
+		s.Date = t.Cluster.Date
+	}
 	later := int64(t.Warmup - before.Warmup)
 	if s.DurationNs+later > 0 {
 		s.DurationNs += later
