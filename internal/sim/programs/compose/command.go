@@ -8,8 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	composecli "github.com/compose-spec/compose-go/v2/cli"
 	"github.com/compose-spec/compose-go/v2/types"
@@ -70,10 +72,16 @@ func (f *initFlags) run(c *cobra.Command, paths []string) error {
 	}
 	file, err := convert(p, f.clients, folder)
 	if err != nil {
-		return err
+		return inFiles(p.ComposeFiles, err)
 	}
-	file.notes = append(file.notes, warnings...)
-	if err := explore.WriteBytes(output, file.text()); err != nil {
+	for _, warning := range warnings {
+		if name := unsetVariable.FindStringSubmatch(warning); name != nil {
+			file.add(important, "", "Variables that are not set are replaced by nothing", name[1])
+		} else {
+			file.add(ordinary, "", warning)
+		}
+	}
+	if err := explore.WriteBytes(output, file.text(time.Now())); err != nil {
 		return err
 	}
 	file.printNotes(c.ErrOrStderr())
@@ -119,9 +127,23 @@ func load(ctx context.Context, paths, profiles []string) (p *types.Project, warn
 		return nil, nil, errors.New("there is no compose.yaml in this folder or above it; name the file")
 	}
 	p, err = options.LoadProject(ctx)
+	if err != nil {
+		return nil, nil, inFiles(options.ConfigPaths, err)
+	}
 	slices.Sort(log)
-	return p, slices.Compact(log), err
+	return p, log, nil
 }
+
+// inFiles puts the names of the compose files before an error that names none of them.
+func inFiles(paths []string, err error) error {
+	if slices.ContainsFunc(paths, func(path string) bool { return strings.Contains(err.Error(), filepath.Base(path)) }) {
+		return err
+	}
+	return fmt.Errorf("%s: %w", strings.Join(paths, ", "), err)
+}
+
+// unsetVariable matches a warning of compose-go.
+var unsetVariable = regexp.MustCompile(`^The "(.*)" variable is not set`)
 
 // logged is a logrus.Hook that collects the warnings which matter for the cluster file.
 type logged []string

@@ -62,7 +62,7 @@ func TestAProjectBecomesAClusterFileThatLoads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := read(t, "cluster.yaml"); got != want {
+		if got := dateLine.ReplaceAllString(read(t, "cluster.yaml"), ""); got != want {
 			t.Fatalf("got\n%s", got)
 		}
 		for _, line := range strings.Split(want, "\n")[1:] {
@@ -99,7 +99,7 @@ func TestWhatDockerIgnoresIsLeftOut(t *testing.T) {
 	if _, err := simInit(t); err != nil {
 		t.Fatal(err)
 	}
-	if got := read(t, "cluster.yaml"); !strings.HasSuffix(got, "  db:\n    image: db\n    run: [serve]\n") {
+	if got := read(t, "cluster.yaml"); !strings.HasSuffix(got, "  db:\n    image: db\n    run: [serve]\n    ports: auto\n") {
 		t.Errorf("got\n%s", got)
 	}
 }

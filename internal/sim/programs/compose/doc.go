@@ -4,6 +4,9 @@
 //	command.go  the flags, and reading and writing the files
 //	project.go  which services become which groups, in which order
 //	service.go  the keys of a group
+//	image.go    images that the project builds
+//	start.go    health checks, ports and jobs
+//	notes.go    what is said about all that is not carried over
 //	mounts.go   volumes, configs and secrets
 //	text.go     the text of the cluster file
 package compose

@@ -47,6 +47,9 @@ func (g *group) volume(c contents, v types.ServiceVolumeConfig) {
 	at := path.Join("/", v.Target)
 	switch v.Type {
 	case types.VolumeTypeBind:
+		if shared := g.sharedPath(v); shared != "" {
+			g.warn("What a machine writes to %s is not shared, because each has a disk of its own.", relative(g.file.folder, shared))
+		}
 		if _, err := os.Stat(v.Source); !errors.Is(err, fs.ErrNotExist) || isOfSystem(v.Source) {
 			g.mount(c, at, v.Source)
 			return
@@ -54,13 +57,13 @@ func (g *group) volume(c contents, v types.ServiceVolumeConfig) {
 		g.note("%s is an empty folder, because %s does not exist.", at, relative(g.file.folder, v.Source))
 	case types.VolumeTypeVolume:
 		if v.Source != "" && g.sharesVolume(v.Source) {
-			g.note("The volume %s is not shared, because each machine has a disk of its own.", v.Source)
+			g.warn("The volume %s is not shared, because each machine has a disk of its own.", v.Source)
 		} else if slices.ContainsFunc(g.Volumes, func(outer types.ServiceVolumeConfig) bool {
 			return outer.Type == types.VolumeTypeBind && strings.HasPrefix(at, path.Join("/", outer.Target)+"/")
 		}) {
 			g.note("%s is inside a mount, so it has the files of that, and not those of the image.", at)
 		} else if g.file.project.Volumes[v.Source].External {
-			g.note("%s lacks the data of the external volume %s.", at, v.Source)
+			g.file.add(ordinary, g.Name, "The data of external volumes is left out", v.Source)
 		}
 	case types.VolumeTypeTmpfs:
 		if at == "/dev/shm" { // a machine has it in memory
@@ -85,6 +88,30 @@ func (g *group) sharesVolume(name string) bool {
 	return containers > 1
 }
 
+// sharedPath returns the real path that a bind mount has in common with one of another container, if either may write
+// to it. Otherwise it returns "".
+func (g *group) sharedPath(v types.ServiceVolumeConfig) string {
+	own := filepath.Clean(v.Source)
+	within := func(inner, outer string) bool {
+		return strings.HasPrefix(inner+string(filepath.Separator), outer+string(filepath.Separator))
+	}
+	for _, other := range g.file.groups {
+		if other == g && g.GetScale() == 1 {
+			continue
+		}
+		for _, w := range other.Volumes {
+			switch theirs := filepath.Clean(w.Source); {
+			case w.Type != types.VolumeTypeBind || (v.ReadOnly && w.ReadOnly) || isOfSystem(own) || isOfSystem(theirs):
+			case within(own, theirs):
+				return own
+			case within(theirs, own):
+				return theirs
+			}
+		}
+	}
+	return ""
+}
+
 // isOfSystem reports whether a real path gives access to the running system, as the socket of Docker does.
 func isOfSystem(source string) bool {
 	return source == "/" || slices.ContainsFunc([]string{"/proc/", "/sys/", "/dev/", "/run/", "/var/run/"}, func(top string) bool {
@@ -96,12 +123,12 @@ func isOfSystem(source string) bool {
 func (g *group) mount(c contents, at, source string) {
 	from := relative(g.file.folder, source)
 	if isOfSystem(source) {
-		g.note("%s is left out, because a machine cannot reach the real system.", at)
+		g.warn("%s is left out, because a machine cannot reach the real system.", at)
 		return
 	}
 	switch info, err := os.Stat(source); {
 	case err != nil:
-		g.note("%s is left out: %v.", at, err)
+		g.warn("%s is left out: %v.", at, err)
 	case !info.IsDir() && !info.Mode().IsRegular():
 		g.note("%s is left out, because %s is neither a file nor a folder.", at, from)
 	case strings.Contains(at+from, "${") || strings.Contains(from, `\`) || strings.TrimSpace(from) != from:
@@ -120,7 +147,7 @@ func (g *group) fileObject(c contents, folder string, use types.FileReferenceCon
 	value, isSet := g.file.project.Environment[object.Environment]
 	switch {
 	case bool(object.External):
-		g.note("%s is left out, because %s is external.", at, use.Source)
+		g.warn("%s is left out, because %s is external.", at, use.Source)
 		return
 	case object.File != "":
 		g.mount(c, at, object.File)
@@ -128,9 +155,9 @@ func (g *group) fileObject(c contents, folder string, use types.FileReferenceCon
 		c.files[at] = g.quoted(object.Content)
 	case isSet:
 		c.files[at] = g.quoted(value)
-		g.note("The value of %s is written into the cluster file, as the text of %s.", object.Environment, at)
+		g.warn("The value of %s is written into the cluster file, as the text of %s.", object.Environment, at)
 	default:
-		g.note("%s is left out, because the variable %s is not set.", at, object.Environment)
+		g.warn("%s is left out, because the variable %s is not set.", at, object.Environment)
 		return
 	}
 	if use.UID != "" || use.GID != "" || use.Mode != nil {

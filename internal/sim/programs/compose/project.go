@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // file is the cluster file of a project.
@@ -17,7 +19,7 @@ type file struct {
 	project *types.Project
 	folder  string   // in which the file will be
 	groups  []*group // in the order in which they start
-	notes   []string // what was not carried over, unless it concerns one group
+	notes   []*note
 }
 
 // group is a service as a group of the cluster file.
@@ -27,16 +29,8 @@ type group struct {
 	file   *file
 	name   string // differs from Name if that is not valid in a cluster file
 	client bool
+	job    bool     // it runs once
 	keys   []string // lines of YAML
-	notes  []string
-}
-
-func (f *file) note(format string, args ...any) {
-	f.notes = append(f.notes, fmt.Sprintf(format, args...))
-}
-
-func (g *group) note(format string, args ...any) {
-	g.notes = append(g.notes, fmt.Sprintf(format, args...))
 }
 
 // convert returns the cluster file for a folder. The named services become clients, and the others servers.
@@ -51,6 +45,9 @@ func convert(p *types.Project, clients []string, folder string) (*file, error) {
 	}
 	f := &file{project: p, folder: folder}
 	f.chooseServices(clients)
+	if err := f.checkLimits(); err != nil {
+		return nil, err
+	}
 	for _, name := range clients {
 		if f.find(name) == nil {
 			return nil, fmt.Errorf("--client %s: there is no such service that runs; the services are %s", name, strings.Join(p.ServiceNames(), ", "))
@@ -60,7 +57,10 @@ func convert(p *types.Project, clients []string, folder string) (*file, error) {
 		return nil, errors.New("no service is left to be a server; name fewer with --client, or more with --profile")
 	}
 	if len(clients) == 0 {
-		f.note("There is no client, so only crashes fail a run. Add one that checks your service, or name a service with --client.")
+		f.add(important, "", "There is no client, so only crashes fail a run. Add one that checks your service, or name a service with --client.")
+	}
+	for _, g := range f.groups {
+		g.job = g.isJob()
 	}
 	f.order()
 	f.nameGroups()
@@ -76,19 +76,42 @@ func (f *file) chooseServices(clients []string) {
 	for _, name := range p.ServiceNames() {
 		switch s := p.Services[name]; {
 		case s.Image == "" && s.Build == nil:
-			f.note("The service %s is left out, because it has no image.", name)
+			f.add(important, "", "Services without an image are left out", name)
 		case s.GetScale() == 0:
-			f.note("The service %s is left out, because it has no replicas.", name)
+			f.add(harmless, "", "Services without replicas are left out", name)
 		default:
 			f.groups = append(f.groups, &group{ServiceConfig: s, file: f, client: slices.Contains(clients, name)})
 		}
 	}
 	for _, name := range p.DisabledServiceNames() {
-		f.note("The service %s is left out; --profile %s adds it.", name, strings.Join(p.DisabledServices[name].Profiles, " or "))
+		f.add(ordinary, "", "Left out without --profile "+strings.Join(p.DisabledServices[name].Profiles, " or "), name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Jobs)) {
-		f.note("The job %s is left out.", name)
+		f.add(important, "", "The entries of jobs are left out", name)
 	}
+}
+
+// checkLimits returns an error if a cluster file cannot have so many machines.
+func (f *file) checkLimits() error {
+	servers, clients := 0, 0
+	for _, g := range f.groups {
+		sum, most := &servers, schedule.MaxMachines
+		if g.client {
+			sum, most = &clients, schedule.MaxWholeClients
+		}
+		if n := g.GetScale(); n < 0 || n > most {
+			return fmt.Errorf("%s has %d replicas, and 0 to %d are possible; change that in an override file", g.Name, n, most)
+		}
+		*sum += g.GetScale()
+	}
+	const tooMany = "there would be %d %s, and a cluster can have %d; lower the replicas, or move services to a profile"
+	if servers > schedule.MaxMachines {
+		return fmt.Errorf(tooMany, servers, "servers", schedule.MaxMachines)
+	}
+	if clients > schedule.MaxWholeClients {
+		return fmt.Errorf(tooMany, clients, "clients", schedule.MaxWholeClients)
+	}
+	return nil
 }
 
 // find returns the group of a service, or nil.
@@ -99,15 +122,20 @@ func (f *file) find(service string) *group {
 	return nil
 }
 
-// order puts each group after all that it depends on. compose-go has refused cycles.
+// order puts each group after all that it depends on. compose-go has refused cycles. Jobs come as late as
+// possible, because all later groups wait for them, and they may need a server without saying so.
 func (f *file) order() {
 	depths := map[string]int{}
 	var depth func(service string) int
 	depth = func(service string) int {
 		if depths[service] == 0 {
-			depths[service] = 1
+			step := 1
+			if g := f.find(service); g != nil && g.job {
+				step = len(f.project.Services) + 1
+			}
+			depths[service] = step
 			for other := range f.project.Services[service].DependsOn { //lockstep:unordered finds a maximum
-				depths[service] = max(depths[service], depth(other)+1)
+				depths[service] = max(depths[service], depth(other)+step)
 			}
 		}
 		return depths[service]
@@ -123,18 +151,23 @@ func (g *group) awaited(condition string) bool {
 // laterPeer returns a server that starts later although this one may need it to be healthy, or nil. Compose starts the
 // members of a cluster together, and a health check may need their quorum.
 func (g *group) laterPeer() *group {
-	texts := slices.Concat([]string(g.Entrypoint), g.Command, g.Environment.ToMapping().Values())
-	words := strings.FieldsFunc(strings.Join(texts, " "), func(c rune) bool { return !inHostName(c) })
 	groups := g.file.groups
 	waiting := map[string]bool{g.Name: true} // for g, directly or not
 	for _, later := range groups[slices.Index(groups, g)+1:] {
 		waiting[later.Name] = slices.ContainsFunc(later.GetDependencies(), func(name string) bool { return waiting[name] })
-		named := slices.ContainsFunc(later.hostNames(), func(name string) bool { return slices.Contains(words, name) })
-		if !later.client && !waiting[later.Name] && (named || g.Image != "" && later.Image == g.Image) {
+		sameImage := g.Image != "" && later.Image == g.Image
+		if !later.client && !waiting[later.Name] && (sameImage || g.mentions(later)) {
 			return later
 		}
 	}
 	return nil
+}
+
+// mentions reports whether the command or the environment has a host name of another service.
+func (g *group) mentions(other *group) bool {
+	texts := slices.Concat([]string(g.Entrypoint), g.Command, g.Environment.ToMapping().Values())
+	words := strings.FieldsFunc(strings.Join(texts, " "), func(c rune) bool { return !inHostName(c) })
+	return other != g && slices.ContainsFunc(other.hostNames(), func(name string) bool { return slices.Contains(words, name) })
 }
 
 func inHostName(c rune) bool {

@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -10,8 +9,6 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
-
-	"github.com/lockstep-log/lockstep/internal/shell"
 )
 
 // convert writes the keys of the group, and notes what they leave out.
@@ -23,7 +20,7 @@ func (g *group) convert() {
 	g.command()
 	if n := g.GetScale(); n > 1 {
 		g.set("count", fmt.Sprint(n))
-		g.note("The name %s leads to the first replica. The replicas are called %s-1 and so on.", g.Name, g.name)
+		g.note("The name of the service leads to the first replica. The replicas have the name of the group with -1, -2 and so on.")
 	}
 	g.aliases()
 	if g.User != "" {
@@ -40,16 +37,6 @@ func (g *group) convert() {
 	g.noteOtherKeys()
 }
 
-func (g *group) image() {
-	if g.Build == nil {
-		g.set("image", scalar(g.Image))
-		return
-	}
-	archive, tag := "./"+g.name+".tar", cmp.Or(g.Image, strings.ToLower(g.file.project.Name+"-"+g.Name))
-	g.set("image", archive)
-	g.note("sim builds no images. Make this one beside the cluster file: docker compose build %s && docker save -o %s %s", g.Name, archive, shell.Quote(tag))
-}
-
 func (g *group) command() {
 	if slices.Equal(g.Entrypoint, []string{""}) { // Docker takes this for none
 		g.Entrypoint = types.ShellCommand{}
@@ -61,7 +48,7 @@ func (g *group) command() {
 	case len(whole) > 0:
 		g.set("run", g.list(whole))
 	case g.Entrypoint != nil:
-		g.note("The empty entrypoint is not carried over, because there is no command. Write one with run.")
+		g.warn("The empty entrypoint is not carried over, because there is no command. Write one with run.")
 	}
 }
 
@@ -108,7 +95,7 @@ func (g *group) environment() {
 	for _, name := range slices.Sorted(maps.Keys(g.Environment)) {
 		switch value := g.Environment[name]; {
 		case value == nil:
-			g.note("The variable %s is left out, because it has no value here.", name)
+			g.file.add(ordinary, g.Name, "Variables that have no value here are left out", name)
 		case name == "" || strings.ContainsAny(name, "= \x00") || strings.Contains(name, "${") || strings.Contains(*value, "\x00"):
 			g.note("The variable %q is left out, because a cluster file cannot have it.", name)
 		default:
@@ -118,75 +105,37 @@ func (g *group) environment() {
 	g.setBlock("env", lines)
 }
 
-// start writes what later groups wait for.
-func (g *group) start() {
-	for _, name := range slices.Sorted(maps.Keys(g.DependsOn)) {
-		if other := g.file.find(name); other != nil && other.client {
-			g.note("It does not wait for %s, because all clients start together, after the servers.", name)
-		}
-	}
-	check := g.healthCheck()
-	switch peer := g.laterPeer(); {
-	case g.client:
-		if check != nil {
-			g.note("healthcheck is not carried over, because nobody waits for a client.")
-		}
-	case g.awaited(types.ServiceConditionCompletedSuccessfully):
-		g.set("once", "true")
-	case check != nil && peer != nil:
-		g.keys = append(g.keys, "# ready: "+g.list(check))
-		g.note("ready is commented out, because the check may need %s, which would only start after it.", peer.Name)
-	case check != nil:
-		g.set("ready", g.list(check))
-	case g.awaited(types.ServiceConditionHealthy):
-		g.note("Nobody waits for it, because the HEALTHCHECK of an image is not used. Write that command as ready.")
-	}
-}
-
-// healthCheck returns the command of the service's health check, or nil.
-func (g *group) healthCheck() []string {
-	h := g.HealthCheck
-	switch {
-	case h == nil || h.Disable || len(h.Test) < 2:
-		return nil
-	case h.Test[0] == "CMD":
-		return h.Test[1:]
-	case h.Test[0] == "CMD-SHELL":
-		return slices.Concat([]string{"/bin/sh", "-c"}, h.Test[1:])
-	}
-	return nil
-}
-
 // handled has the keys of a service that are carried over, or that have a note of their own.
 var handled = []string{
 	"name", "image", "build", "entrypoint", "command", "environment", "env_file", "user", "working_dir", "volumes", "configs", "secrets",
 	"healthcheck", "depends_on", "scale", "deploy", "deploy.replicas", "container_name", "hostname", "links", "networks", "profiles", "extends",
+	"ports", "expose", "restart", "deploy.restart_policy",
 }
 
-// needless has the keys that a simulated machine does without: all its ports are open, it restarts, and its log is kept.
-var needless = []string{"ports", "expose", "restart", "deploy.restart_policy", "logging", "labels", "pull_policy", "develop"}
+// needless has the keys that a simulated machine does without.
+var needless = []string{"logging", "labels", "pull_policy", "develop"}
+
+// sharing has the keys by which a container uses a part of another one, or of the host.
+var sharing = []string{"volumes_from", "network_mode", "ipc", "pid"}
 
 func (g *group) noteOtherKeys() {
 	keys := keysOf(reflect.ValueOf(g.ServiceConfig), "")
 	if g.Deploy != nil {
 		keys = append(keys, keysOf(reflect.ValueOf(*g.Deploy), "deploy.")...)
 	}
-	var unneeded, lost []string
 	for _, key := range keys {
-		if slices.Contains(needless, key) {
-			unneeded = append(unneeded, key)
-		} else if !slices.Contains(handled, key) {
-			lost = append(lost, key)
+		switch {
+		case slices.Contains(handled, key):
+		case slices.Contains(needless, key):
+			g.file.add(harmless, "", "Not needed in the simulator", key)
+		case slices.Contains(sharing, key):
+			g.warn("Not carried over: %s. Machines share no files, processes or addresses.", key)
+		default:
+			g.note("Not carried over: %s.", key)
 		}
 	}
 	if len(g.Networks) > 1 || len(g.Networks) == 1 && !reflect.DeepEqual(g.Networks, map[string]*types.ServiceNetworkConfig{"default": nil}) {
 		g.note("Of networks, only aliases are carried over. All machines share one network, and sim chooses their addresses.")
-	}
-	if len(lost) > 0 {
-		g.note("Not carried over: %s.", strings.Join(lost, ", "))
-	}
-	if len(unneeded) > 0 {
-		g.note("Not needed in the simulator: %s.", strings.Join(unneeded, ", "))
 	}
 }
 

@@ -3,10 +3,11 @@ package compose
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -68,12 +69,17 @@ func oneLine(note string) string {
 	}, note)
 }
 
-func (f *file) text() []byte {
+func (f *file) text(now time.Time) []byte {
 	var b bytes.Buffer
 	b.WriteString("# Written by sim init. Variables and env_file were replaced by their values, so look for secrets before you commit it.\n")
-	for _, note := range f.notes {
-		fmt.Fprintln(&b, "#", oneLine(note))
+	notes := f.sortedNotes()
+	for _, n := range notes {
+		if len(n.services) != 1 {
+			fmt.Fprintln(&b, "#", n.line(len(n.services)))
+		}
 	}
+	// The date is ahead, so that a new certificate is valid even for a machine whose clock is behind.
+	fmt.Fprintln(&b, "date:", now.UTC().Truncate(time.Minute).Add(time.Hour).Format(time.RFC3339))
 	for _, section := range []string{"servers", "clients"} {
 		heading := section + ":\n"
 		for _, g := range f.groups {
@@ -82,8 +88,10 @@ func (f *file) text() []byte {
 			}
 			fmt.Fprintf(&b, "%s  %s:\n", heading, scalar(g.name))
 			heading = ""
-			for _, note := range g.notes {
-				fmt.Fprintln(&b, "    #", oneLine(note))
+			for _, n := range notes {
+				if slices.Equal(n.services, []string{g.Name}) {
+					fmt.Fprintln(&b, "    #", n.sentence())
+				}
 			}
 			for _, line := range g.keys {
 				fmt.Fprintln(&b, "   ", line)
@@ -91,15 +99,4 @@ func (f *file) text() []byte {
 		}
 	}
 	return b.Bytes()
-}
-
-func (f *file) printNotes(w io.Writer) {
-	for _, g := range f.groups {
-		for _, note := range g.notes {
-			fmt.Fprintf(w, "sim: %s: %s\n", g.Name, oneLine(note))
-		}
-	}
-	for _, note := range f.notes {
-		fmt.Fprintln(w, "sim:", oneLine(note))
-	}
 }
