@@ -56,6 +56,10 @@ var Check = sync.OnceValue(func() error {
 		{Name: "madvise", Number: unix.SYS_MADVISE},
 		{Name: "mprotect", Number: unix.SYS_MPROTECT},
 		{Name: "munmap", Number: unix.SYS_MUNMAP},
+		{Name: "clone", Number: unix.SYS_CLONE, Args: [3]uintptr{unix.CLONE_THREAD}}, // invalid without CLONE_SIGHAND
+		{Name: "dup3", Number: unix.SYS_DUP3, Args: invalid},
+		{Name: "chdir", Number: unix.SYS_CHDIR},
+		{Name: "getppid", Number: unix.SYS_GETPPID},
 		{Name: "setpgid", Number: unix.SYS_SETPGID, Args: invalid},
 		{Name: "setitimer", Number: unix.SYS_SETITIMER, Args: invalid},
 		{Name: "prlimit64", Number: unix.SYS_PRLIMIT64},

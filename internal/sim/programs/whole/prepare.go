@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/host"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
+	"github.com/lockstep-log/lockstep/internal/sim/driver/ptrace"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -28,7 +29,7 @@ var prepared sync.Map
 
 // Prepare runs the commands Prepare of all machines, unless the cache has their results. It calls begins before each.
 func (c *Cluster) Prepare(begins func(machine string)) error {
-	if err := host.Check(); err != nil {
+	if err := c.checkHost(); err != nil {
 		return err
 	}
 	for _, m := range slices.Concat(c.Servers, c.Clients) {
@@ -37,6 +38,23 @@ func (c *Cluster) Prepare(begins func(machine string)) error {
 		}
 	}
 	return nil
+}
+
+// checkHost returns an error if the real machine cannot run the cluster. A sweep would otherwise report a failure for
+// each seed.
+func (c *Cluster) checkHost() error {
+	if err := host.Check(); err != nil {
+		return err
+	}
+	isTraced := func(m Machine) bool { return m.Ready != nil || m.mayHaveChildren() }
+	if !slices.ContainsFunc(slices.Concat(c.Servers, c.Clients), isTraced) {
+		return nil
+	}
+	tracer, err := ptrace.NewTracer()
+	if err == nil {
+		tracer.Close()
+	}
+	return err
 }
 
 // firstFiles returns what a new disk of the machine has.

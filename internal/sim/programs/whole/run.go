@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/driver/host"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/ptrace"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
@@ -64,9 +63,6 @@ type machine struct {
 
 // Run runs a schedule. It is a runs.Func.
 func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
-	if err := host.Check(); err != nil {
-		return nil, err
-	}
 	if err := c.check(&s); err != nil {
 		return nil, err
 	}

@@ -14,9 +14,6 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // confinedRun is a run in a process for which some system calls fail, as in a container.
@@ -28,7 +25,7 @@ type confinedRun struct {
 // confinedVariable gives a confinedRun to a child of the test.
 const confinedVariable = "WHOLE_CONFINED_RUN"
 
-// outcome returns the hash and the output of the run, or its error.
+// outcome returns the hash and the output of the run, or the error that prevents it.
 func (c confinedRun) outcome(t *testing.T) string {
 	t.Helper()
 	text, _ := json.Marshal(c) // it has only plain values
@@ -68,14 +65,13 @@ func runConfined(t *testing.T, text string) {
 	if len(c.Denied) > 0 {
 		deny(t, c.Denied)
 	}
-	s := schedule.Defaults(1).ForPrograms()
-	s.Nodes = 1
-	s.DurationNs = int64(time.Millisecond)
-	if r, err := cluster(idle, c.Client).Run(s, runs.Options{}); err != nil {
+	cl := cluster(idle, c.Client)
+	if err := cl.Prepare(func(string) {}); err != nil {
 		fmt.Println(err)
-	} else {
-		fmt.Println("passed:", r.Passed, r.Hash, printed(r, "client-1"))
+		return
 	}
+	r := simulate(t, cl, 1, time.Millisecond)
+	fmt.Println("passed:", r.Passed, r.Hash, printed(r, "client-1"))
 }
 
 func TestARunIsTheSameInAContainer(t *testing.T) {
@@ -103,7 +99,7 @@ func TestARunIsTheSameInAContainer(t *testing.T) {
 func TestADeniedCallOfTheSimulatorIsNamed(t *testing.T) {
 	for name, number := range map[string]uint32{
 		"process_vm_readv": unix.SYS_PROCESS_VM_READV, "process_vm_writev": unix.SYS_PROCESS_VM_WRITEV, "ptrace": unix.SYS_PTRACE,
-		"memfd_create": unix.SYS_MEMFD_CREATE, "fallocate": unix.SYS_FALLOCATE, "mremap": unix.SYS_MREMAP, "setitimer": unix.SYS_SETITIMER,
+		"memfd_create": unix.SYS_MEMFD_CREATE, "fallocate": unix.SYS_FALLOCATE, "mremap": unix.SYS_MREMAP, "dup3": unix.SYS_DUP3, "setitimer": unix.SYS_SETITIMER,
 	} {
 		got := confinedRun{Client: shell("true"), Denied: map[uint32]unix.Errno{number: unix.EPERM}}.outcome(t)
 		if !strings.Contains(got, "denies the system call "+name+",") {
