@@ -161,6 +161,7 @@ func (z *zone) String() string {
 type presence struct {
 	member      string
 	asked, seen uint64
+	mayReturn   bool // a member of the consumer protocol keeps its id if it joins again
 }
 
 // replaced checks that a static member cannot commit after another process has taken its place.
@@ -173,12 +174,12 @@ func (j *judge) replaced(c *Consumers) {
 	for i := range c.Assignments {
 		a := &c.Assignments[i]
 		key := static{a.Group, a.Instance}
-		present[key] = append(present[key], presence{a.Member, a.Asked, a.Stamp})
+		present[key] = append(present[key], presence{member: a.Member, asked: a.Asked, seen: a.Stamp})
 	}
 	for i := range c.Tenures {
 		t := &c.Tenures[i]
 		key := static{t.Group, t.Instance}
-		present[key] = append(present[key], presence{t.Member, t.Asked, t.First})
+		present[key] = append(present[key], presence{member: t.Member, asked: t.Asked, seen: t.First, mayReturn: true})
 	}
 	for i := range c.Offsets {
 		o := &c.Offsets[i]
@@ -202,7 +203,8 @@ func successor(all []presence, of string, at uint64) string {
 		}
 	}
 	for _, p := range all {
-		if p.member != of && p.asked > first && p.seen < at {
+		returns := func(o presence) bool { return o.member == of && o.mayReturn && o.seen > p.asked && o.seen < at }
+		if p.member != of && p.asked > first && p.seen < at && !slices.ContainsFunc(all, returns) {
 			return p.member
 		}
 	}

@@ -134,6 +134,14 @@ func TestCorrectConsumers(t *testing.T) {
 			Assignments: []checker.Assignment{static(3, 4, "a"), static(1, 5, "b")},
 			Offsets:     []checker.OffsetOp{with(committed(6, 7, 1, 1), func(o *checker.OffsetOp) { o.Instance = "i" })},
 		},
+		"a replaced member of the consumer protocol joins again": {
+			Tenures: []checker.Tenure{
+				{Group: "g", Place: placesOf(0)[0], Member: "a", Instance: "i", First: 1, Last: 1},
+				{Group: "g", Place: placesOf(0)[0], Member: "b", Instance: "i", Asked: 2, First: 3, Last: 3},
+				{Group: "g", Place: placesOf(0)[0], Member: "a", Instance: "i", Asked: 4, First: 5, Last: 5},
+			},
+			Offsets: []checker.OffsetOp{with(committed(6, 7, 1, 1), func(o *checker.OffsetOp) { o.Instance = "i" })},
+		},
 		"a partition that was given up": {Tenures: []checker.Tenure{had(1, 3, "a", 0), had(4, 8, "b", 0), had(2, 9, "a", 1), had(9, 9, "a", 0)}},
 		"the older of two claims": {Assignments: []checker.Assignment{
 			{Stamp: 1, Group: "g", Member: "a", Generation: 6, Claimed: placesOf(0), ClaimedIn: 3},
