@@ -37,8 +37,8 @@ func (r *Replica) pace() int {
 
 // skipsTick reports whether the replica skips this tick. A follower makes up for the skipped tick
 // at its next tick, unless a message of the leader arrives first. A leader does not make up for a
-// skipped tick: it sends one heartbeat less, and if its followers do not answer, it notices this a
-// little later.
+// skipped tick: it sends one heartbeat less. It skips none while no majority answers, because its followers may
+// still hear it, and can elect no other leader before it has stepped down.
 func (r *Replica) skipsTick() bool {
 	i := r.cfg.Idle
 	if i == nil {
@@ -51,8 +51,24 @@ func (r *Replica) skipsTick() bool {
 	}
 	if r.role != env.Leader {
 		r.leases.heldTicks = min(r.leases.heldTicks+1, r.cfg.ElectionTicks)
+		return true
 	}
-	return true
+	return r.majorityAnswers()
+}
+
+// majorityAnswers reports whether a leader has lately heard from most voters, including itself.
+func (r *Replica) majorityAnswers() bool {
+	lead := 0
+	for _, m := range r.members.Members {
+		switch {
+		case m.Learner:
+		case m.ID == r.cfg.Self || r.answers(m.ID):
+			lead++
+		default:
+			lead--
+		}
+	}
+	return lead > 0
 }
 
 // needsNoTick reports whether the replica may skip a tick, because it has no work in progress.

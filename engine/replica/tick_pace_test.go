@@ -166,3 +166,19 @@ func TestGroupsStayQuiescentUntilADeadMemberMustLeaveTheInSyncSet(t *testing.T) 
 		t.Errorf("its member is in sync in %d of %d groups, after the lag limit", with, groups)
 	}
 }
+
+// A leader that can send but not receive keeps its followers from electing another one, until it steps down.
+func TestCrowdedLeaderThatHearsNothingStepsDown(t *testing.T) {
+	for seed := range uint64(5) {
+		c := newClusterOn(t, 3, 3, seed+1, withQuiescence, func(c *cluster) { c.idle.Crowd = 1 })
+		c.produce(3)
+		c.waitQuiescent()
+		l := c.leader()
+		c.drop = func(_, to env.NodeID) bool { return to == l.id }
+		c.until(func() bool { return !l.r.Resting() }, "waking")
+		c.run(2*l.r.electionTimeout() + c.tick)
+		if l.r.role == env.Leader {
+			t.Errorf("seed %d: it still leads", seed+1)
+		}
+	}
+}
