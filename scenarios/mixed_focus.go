@@ -91,16 +91,22 @@ func drawEnd(s *cluster.Schedule, draw *sim.Rand) {
 // drawChores gives most clusters work after the faults. A job that is never due cannot be late, so in most runs even a
 // light load is enough for several checkpoints, and writes tombstones until its end.
 func drawChores(s *cluster.Schedule, draw *sim.Rand) {
-	const batchOverhead, checkpoints = 70, 8
+	const checkpoints = 8
 	w := &s.Workload
 	s.Chores = draw.Chance(9, 10) || w.Compacted()
-	perLog := w.ProducesPerMinute * (s.DurationNs / int64(time.Second)) / 60 * int64(w.ValueBytes+batchOverhead) / int64(s.Partitions)
 	if draw.Chance(2, 3) {
-		s.Engine.CheckpointBytes = min(s.Engine.CheckpointBytes, max(perLog/checkpoints, 256))
+		s.Engine.CheckpointBytes = min(s.Engine.CheckpointBytes, max(bytesPerLog(s)/checkpoints, 256))
 		if w.TombstonePPM > 0 {
 			w.TombstonePPM = max(w.TombstonePPM, 200_000)
 		}
 	}
+}
+
+// bytesPerLog estimates how much the load writes to each partition, if each batch has one record.
+func bytesPerLog(s *cluster.Schedule) int64 {
+	const batchOverhead = 70
+	w := &s.Workload
+	return w.ProducesPerMinute * (s.DurationNs / int64(time.Second)) / 60 * int64(w.ValueBytes+batchOverhead) / int64(s.Partitions)
 }
 
 // largeValue is the size of records from which logs grow to megabytes without bursts.

@@ -47,7 +47,7 @@ func drawLimits(s *cluster.Schedule, draw *sim.Rand) {
 	limits := slices.DeleteFunc(schedule.Limits(), isFrequent)
 	for range 1 << draw.Pick(5) {
 		l := pick(draw, limits...)
-		if value := pick(draw, l.Values...); suits(l.Name, &s.Workload) {
+		if value := pick(draw, l.Values...); suits(l.Name, value, s) {
 			if s.Limits == nil {
 				s.Limits = map[string]int64{}
 			}
@@ -93,11 +93,12 @@ func isFrequent(l schedule.Limit) bool {
 
 // suits reports whether nodes can take a load in spite of a low limit. They rightly refuse large batches if they may hold
 // only a few bytes, and the snapshot of a long log if it is larger than they may fetch.
-func suits(limit string, w *cluster.WorkloadSpec) bool {
+func suits(limit string, value int64, s *cluster.Schedule) bool {
+	w := &s.Workload
 	if w.ValueBytes >= largeValue {
 		return !strings.HasSuffix(limit, "Bytes")
 	}
-	return limit != "Ship.StageBytes" || w.MaxBurst == 0
+	return limit != "Ship.StageBytes" || (w.MaxBurst == 0 && bytesPerLog(s)*int64(w.MaxRecords) < value)
 }
 
 // drawTopicSettings gives the topics of some managed clusters settings that Kafka's clients can give.
