@@ -57,9 +57,9 @@ func mustWait(err error) bool {
 	return errors.Is(err, env.ErrNoSpace) || errors.Is(err, journal.ErrClosed)
 }
 
-// eachNewLog is Task.Each for logs that are created while the node serves. An error that stops the node
+// eachLog is Task.Each for logs that are opened or created. An error that stops the node
 // does so at once, because Each waits for the other logs, and then returns only the first error.
-func (n *Node) eachNewLog(t *env.Task, count int, body func(t *env.Task, i int) error) error {
+func (n *Node) eachLog(t *env.Task, count int, body func(t *env.Task, i int) error) error {
 	return t.Each(count, atOnce, func(t *env.Task, i int) error {
 		err := body(t, i)
 		if err != nil && !mustWait(err) {
@@ -135,7 +135,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	if err := makeMachineDirs(t, n.env.Disk, genesis); err != nil {
 		return err
 	}
-	err := n.eachNewLog(t, len(fresh), func(t *env.Task, i int) error { return fresh[i].format(t, genesis[i].Replica) })
+	err := n.eachLog(t, len(fresh), func(t *env.Task, i int) error { return fresh[i].format(t, genesis[i].Replica) })
 	if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 		p.build(genesis[i].Replica)
 	}
 	n.host(fresh...)
-	return n.eachNewLog(t, len(fresh), func(t *env.Task, i int) error {
+	return n.eachLog(t, len(fresh), func(t *env.Task, i int) error {
 		if !n.Ready() || n.outdated {
 			return journal.ErrClosed
 		}

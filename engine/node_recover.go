@@ -75,7 +75,7 @@ func (n *Node) open(t *env.Task, groups []journal.Recovered) error {
 	}
 	n.managed.checkState()
 	groups = slices.DeleteFunc(slices.Clone(groups), func(g journal.Recovered) bool { return g.Replica == control.Alone })
-	return t.Each(len(groups)-1, atOnce, func(t *env.Task, i int) error {
+	return n.eachLog(t, len(groups)-1, func(t *env.Task, i int) error {
 		p := n.replicated[i+1]
 		if p.follow(n.managed.state); p.placed == nil {
 			p.spec.Groups = n.storesGroups(t, p.spec.Group)

@@ -41,7 +41,7 @@ func (n *Node) openUnreplicated(t *env.Task) error {
 		}
 		p.build(0)
 	}
-	return t.Each(len(n.unreplicated), atOnce, func(t *env.Task, i int) error { return n.unreplicated[i].start(t) })
+	return n.eachLog(t, len(n.unreplicated), func(t *env.Task, i int) error { return n.unreplicated[i].start(t) })
 }
 
 // build makes the log. It ignores the given replica id, because an unreplicated partition takes its

@@ -89,7 +89,7 @@ func (c *Files) judgeFailedSync(h *view.Host) {
 		return
 	}
 	own := c.processes.of(h.Process)
-	// A node that starts opens several groups at once, and reports an error only when the work on all of them has ended.
+	// Work on several files at once may report an error only when all of its operations have ended.
 	waits := h.Paused() || h.SlowNs() > 0 || len(h.Under(schedule.StallDisk)) > 0
 	if c.late(&own.stops, oracleSyncedFiles, stopsSoon, excuse.Task{NowNs: c.Now(), Due: own.failed != "" && !waits}) {
 		c.found.Violate(oracleSyncedFiles, fmt.Sprintf("node %d goes on although a sync of %s has failed", h.ID, own.failed))
