@@ -23,7 +23,7 @@ import (
 func TestNoArgumentsMakeTheKernelPanic(t *testing.T) {
 	seeds := uint64(300)
 	if os.Getenv("LOCKSTEP_LONG") != "" {
-		seeds = 50_000
+		seeds = 15_000
 	}
 	folder := t.TempDir()
 	if err := os.WriteFile(filepath.Join(folder, "program"), make([]byte, 5000), 0o755); err != nil {

@@ -294,6 +294,8 @@ func sysReadlinkat(p *Process, c *Call) {
 	switch e, err := p.existing(pathAt(p, c, 1), unix.AT_SYMLINK_NOFOLLOW); {
 	case err != 0:
 		c.Fail(err)
+	case e.special.socketLink() != nil && c.Int(3) > 0:
+		c.Return(int64(buffers{{c.Args[2], c.Args[3]}}.put(c, e.special.socketLink())))
 	case e.kind() != unix.S_IFLNK || c.Int(3) <= 0:
 		c.Fail(unix.EINVAL)
 	default:

@@ -153,3 +153,15 @@ func (m *Machine) unixTable() string {
 	})
 	return string(text)
 }
+
+// socketLink returns what readlink tells about a socket in /proc/self/fd, or nil for any other file. By it, programs find
+// the owners of the sockets in /proc/net.
+func (s *special) socketLink() []byte {
+	if s == nil || s.same == nil {
+		return nil
+	}
+	if _, is := s.same.object.(socket); !is {
+		return nil
+	}
+	return fmt.Appendf(nil, "socket:[%d]", s.same.object.stat().Ino)
+}

@@ -215,6 +215,13 @@ static void backlogs(void) {
 	SHOW(connects(third, 100));
 	sprintf(line, ": 0100007F:%04X 00000000:0000 0A 00000000:00000002 ", ntohs(at.sin_port));
 	SHOW(has_line("/proc/net/tcp", line));
+	char link[100] = "";
+	long inode = -1;
+	sprintf(line, "/proc/self/fd/%d", server);
+	readlink(line, link, sizeof link - 1);
+	SHOW(sscanf(link, "socket:[%ld]", &inode));
+	sprintf(line, " 0 %ld ", inode);
+	SHOW(has_line("/proc/net/tcp", line));
 	accept(server, 0, 0);
 	SHOW(connects(third, 20000));
 
