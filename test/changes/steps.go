@@ -62,6 +62,10 @@ var steps = []step{
 		code: []string{"internal/sim/kernel/", "internal/sim/driver/ptrace/"},
 	},
 	{
+		name: "linux",
+		own:  []string{"test/linux/"},
+	},
+	{
 		name: "workloads",
 		own:  []string{"simtest/workloads/"},
 		code: []string{"simtest/expect/"},
