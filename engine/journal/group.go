@@ -62,6 +62,9 @@ type group struct {
 	fenced error // why the replica is fenced; nil if it serves
 	unread bool  // fenced only until the process ends, because the disk could not read some bytes
 	blank  bool  // fenced, because the journal knows no replica of the group on this disk
+
+	// fenceUnwritten says that Open has fenced the group after it wrote the head, so that no file may have the fence.
+	fenceUnwritten bool
 }
 
 // stateFor returns the hard state for a new record. If `changed` is true, the term and the vote

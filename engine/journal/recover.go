@@ -451,6 +451,7 @@ func (r *recovery) fillWindow(g *group) {
 		entries, err := v.someEntries(r.t, next, v.log.last)
 		if err != nil {
 			g.fence(err)
+			g.fenceUnwritten = true
 			return
 		}
 		tail = append(tail, entries...)

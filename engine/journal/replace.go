@@ -68,9 +68,10 @@ func (j *Journal) Adopt(id env.GroupID, replica env.ReplicaID, checkpointID, ind
 // this process, the permanent fence replaces it.
 func (j *Journal) Fence(id env.GroupID, reason error) {
 	g := j.group(id)
-	if j.stopped() || g.view.fenced && !g.unread {
+	if j.stopped() || (g.view.fenced && !g.unread && !g.fenceUnwritten) {
 		return
 	}
+	g.fenceUnwritten = false
 	g.view.fenced = true
 	g.view.release()
 	j.pushSpecial(request{group: g, special: recordFence, reason: reason})
