@@ -32,11 +32,11 @@ func sysClone(p *Process, c *Call) {
 		c.unknown()
 		return
 	}
-	if p.countThreads() >= MostThreads {
+	if countThreads(p.Machine) >= MostThreads {
 		c.refuse(fmt.Sprintf("more than %d threads and processes on a machine", MostThreads), unix.EAGAIN)
 		return
 	}
-	if p.hasMostThreads() {
+	if hasMostThreads(p) {
 		c.Fail(unix.EAGAIN)
 		return
 	}
@@ -81,7 +81,7 @@ func sysClone(p *Process, c *Call) {
 	child.planTurn(0)
 }
 
-func (m *Machine) countThreads() (n int) {
+func countThreads(m *Machine) (n int) {
 	for _, p := range m.processes {
 		if !p.ended {
 			n += len(p.threads)

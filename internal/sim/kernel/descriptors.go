@@ -86,13 +86,13 @@ func (p *Process) install(o object, flags int) int64 {
 	if fd < 0 {
 		o.close(d)
 	} else {
-		p.notifyOpened(d)
+		notifyOpened(p.Machine, d)
 	}
 	return fd
 }
 
 // freeDescriptor returns the lowest free descriptor from a number on, and whether the process may have it.
-func (p *Process) freeDescriptor(number int) (_ int, exists bool) {
+func freeDescriptor(p *Process, number int) (_ int, exists bool) {
 	for p.descriptors.get(p.usedBelow) != nil {
 		p.usedBelow++
 	}
@@ -100,7 +100,7 @@ func (p *Process) freeDescriptor(number int) (_ int, exists bool) {
 	for p.descriptors.get(number) != nil {
 		number++
 	}
-	exists = number < p.descriptorLimit()
+	exists = number < descriptorLimit(p)
 	if _, streams := p.task.(Streamer); streams && exists && number >= Descriptors {
 		p.Refused(fmt.Sprint("more than ", Descriptors, " descriptors for a program with build (use run)"), p.Name)
 		return number, false
@@ -110,7 +110,7 @@ func (p *Process) freeDescriptor(number int) (_ int, exists bool) {
 
 // duplicate gives a description the lowest free descriptor from a number on.
 func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 {
-	number, exists := p.freeDescriptor(number)
+	number, exists := freeDescriptor(p, number)
 	if !exists || p.ended { // the process may have been killed while the disk opened a file
 		return -int64(unix.EMFILE)
 	}
@@ -137,7 +137,7 @@ func (p *Process) duplicate(d *description, number int, closeOnExec bool) int64 
 // release closes a descriptor that is open.
 func (p *Process) release(number int) {
 	fd := p.descriptors[number]
-	p.notifyClosing(fd.description)
+	notifyClosing(p.Machine, fd.description)
 	p.unlockProcess(entryOf(fd.description))
 	if e := entryOf(fd.description); len(fd.fds) == 1 && !e.onDisk { // the files of the disk do that when they are closed
 		p.unlockDescription(e, fd.description)
@@ -280,7 +280,7 @@ func sysDup3(p *Process, c *Call, d *description) {
 		c.Fail(unix.EINVAL)
 		return
 	}
-	if to < 0 || to >= p.descriptorLimit() {
+	if to < 0 || to >= descriptorLimit(p) {
 		c.Fail(unix.EBADF)
 		return
 	}
@@ -293,7 +293,7 @@ func sysDup3(p *Process, c *Call, d *description) {
 func sysFcntl(p *Process, c *Call, d *description) {
 	switch c.Int(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
-		if c.Int(2) < 0 || c.Int(2) >= p.descriptorLimit() {
+		if c.Int(2) < 0 || c.Int(2) >= descriptorLimit(p) {
 			c.Fail(unix.EINVAL)
 			return
 		}

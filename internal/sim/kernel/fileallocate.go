@@ -10,7 +10,7 @@ func sysFallocate(p *Process, c *Call, d *description) {
 	r, is := d.object.(*regular)
 	mode, off, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
 	keepsSize, how := mode&unix.FALLOC_FL_KEEP_SIZE != 0, mode&^unix.FALLOC_FL_KEEP_SIZE
-	done := p.notifying(entryOf(d), ending(c))
+	done := notifying(p.Machine, entryOf(d), ending(c))
 	switch {
 	case off < 0 || length <= 0:
 		c.Fail(unix.EINVAL)
@@ -67,7 +67,7 @@ func (r *regular) allocate(end int64, keepsSize bool, done func(error)) {
 func (r *regular) erase(from, to int64, done func(error)) {
 	if r.ram != nil {
 		r.mirror.erase(from, to)
-		r.m.noteWrite(r.inode)
+		noteWrite(r.m, r.inode)
 		done(nil)
 		return
 	}

@@ -38,7 +38,7 @@ func (*directory) write(c *Call, _ *description, _ []byte)            { c.Fail(u
 func (*directory) writeTo(c *Call, _ *description, _ []byte, _ int64) { c.Fail(unix.EBADF) }
 func (dir *directory) close(d *description)                           { dir.m.unlockDescription(dir.entry, d) }
 
-func (dir *directory) stat() unix.Stat_t { return dir.m.statOpen(dir.entry) }
+func (dir *directory) stat() unix.Stat_t { return statOpen(dir.m, dir.entry) }
 
 func (dir *directory) seek(off int64, whence int) (int64, unix.Errno) {
 	if off == 0 && whence == unix.SEEK_SET {
@@ -77,7 +77,7 @@ func sysGetdents(p *Process, c *Call, d *description) {
 	case dir.names != nil:
 		dir.putEntries(c)
 	default:
-		p.inNamingTurn(filePath{from: dir.entry, text: "."}, func(next func()) {
+		inNamingTurn(p, filePath{from: dir.entry, text: "."}, func(next func()) {
 			dir.entry = p.current(dir.entry)
 			name, named := dir.present()
 			listed := func(names []string, err error) {
@@ -87,14 +87,14 @@ func sysGetdents(p *Process, c *Call, d *description) {
 					return
 				}
 				dir.names = p.listed(slices.Concat([]string{".", ".."}, names, p.specialNames(name)))
-				p.noteAccess(d)
+				noteAccess(p.Machine, d)
 				dir.putEntries(c)
 			}
 			switch {
 			case !named:
 				listed(nil, unix.ENOENT)
 			case dir.onDisk:
-				p.diskOf(dir.entry).List(name, listed)
+				diskOf(p.Machine, dir.entry).List(name, listed)
 			default:
 				listed(nil, nil)
 			}

@@ -33,7 +33,7 @@ type fileContent interface {
 
 // openEntry opens a file, or makes it with the stamp if the name is free. The caller must be in its naming turn, and
 // must drop the file.
-func (m *Machine) openEntry(e entry, stamp diskmodel.Stamp, done func(*openFile, error)) {
+func openEntry(m *Machine, e entry, stamp diskmodel.Stamp, done func(*openFile, error)) {
 	if f := m.opened(e.inode); f != nil && e.inode.Links() == 0 { // see namelessTarget
 		f.users++
 		done(f, nil)
@@ -43,14 +43,14 @@ func (m *Machine) openEntry(e entry, stamp diskmodel.Stamp, done func(*openFile,
 	if !e.exists() {
 		mode = env.OpenNew
 	}
-	m.setStamp(stamp)
-	m.diskOf(e).Open(e.name, mode, func(opened env.File, err error) {
+	setStamp(m, stamp)
+	diskOf(m, e).Open(e.name, mode, func(opened env.File, err error) {
 		if err != nil {
 			done(nil, err)
 			return
 		}
 		if !e.exists() {
-			m.created(e.name)
+			noteCreated(m, e.name)
 		}
 		handle := opened.(diskmodel.ProgramFile)
 		if e.ram == nil {
@@ -58,7 +58,7 @@ func (m *Machine) openEntry(e entry, stamp diskmodel.Stamp, done func(*openFile,
 			return
 		}
 		handle.Close()
-		done(m.openInRAM(diskmodel.InodeOf(handle)))
+		done(openInRAM(m, diskmodel.InodeOf(handle)))
 	})
 }
 
@@ -91,7 +91,7 @@ func (f *openFile) drop() {
 	}
 	f.handle.Close()
 	delete(f.m.files.open, f.inode)
-	f.m.deleteIfUnused(f.entry)
+	deleteIfUnused(f.m, f.entry)
 }
 
 // inTurn runs a job after the earlier ones of the file, and keeps the file open until the job has called next.

@@ -36,7 +36,7 @@ type ramDisk struct {
 	hidden  bool                          // whether the machine was given files in sharedFolder, which then is on its disk
 }
 
-func (m *Machine) newRAMDisk() *ramDisk {
+func newRAMDisk(m *Machine) *ramDisk {
 	r := &ramDisk{events: sim.New(0), files: map[diskmodel.Inode]*openFile{}}
 	r.tree = diskmodel.New(r.events, 0, diskmodel.Config{})
 	r.mounted = r.tree.MountProgram(func(f func()) { f() })
@@ -86,7 +86,7 @@ func (r *ramDisk) freeIfUnused(inode diskmodel.Inode) {
 }
 
 // openInRAM opens a regular file of the RAM disk. The caller must drop it.
-func (m *Machine) openInRAM(inode diskmodel.Inode) (*openFile, error) {
+func openInRAM(m *Machine, inode diskmodel.Inode) (*openFile, error) {
 	r := m.files.ram
 	f := r.files[inode]
 	if f == nil {
@@ -121,7 +121,7 @@ func (r *ramContent) ReadAt(into []byte, off int64, done func(int, error)) {
 
 func (r *ramContent) Write(data []byte, off int64, done func(int64, int, error)) {
 	r.size = max(r.size, off+int64(len(data)))
-	r.file.m.noteWrite(r.file.inode)
+	noteWrite(r.file.m, r.file.inode)
 	done(off, len(data), nil)
 }
 
@@ -130,7 +130,7 @@ func (r *ramContent) Truncate(size int64, done func(error)) {
 		r.reserved = 0
 	}
 	r.size = size
-	r.file.m.noteWrite(r.file.inode)
+	noteWrite(r.file.m, r.file.inode)
 	done(nil)
 }
 
@@ -148,7 +148,7 @@ func sysMemfdCreate(p *Process, c *Call) {
 	p.stamp()
 	r.mounted.Remove(name, func(error) {})
 	r.finish()
-	f, err := p.openInRAM(inode)
+	f, err := openInRAM(p.Machine, inode)
 	if err != nil {
 		c.Fail(unix.ENOMEM)
 		return

@@ -86,7 +86,7 @@ func (r *regular) readFrom(c *Call, d *description, into buffers, off int64) {
 		end := off + max(min(int64(into.total()), r.size()-off), 0)
 		r.readPieces(c, into, off, end, func(reached int64, err error) {
 			if reached > off {
-				r.m.noteAccess(d)
+				noteAccess(r.m, d)
 			}
 			if advances {
 				r.offset = reached
@@ -275,7 +275,7 @@ func init() {
 			if int64(c.Args[1]) > r.size() && c.exceedsFileLimit(c.Args[1]) {
 				return
 			}
-			r.resize(int64(c.Args[1]), true, r.m.notifying(r.location(), ending(c)))
+			r.resize(int64(c.Args[1]), true, notifying(r.m, r.location(), ending(c)))
 		} else if v, is := d.object.(*device); is && !v.ended { // one of Config.Devices, which programs may take for a file
 			c.Return(0)
 		} else {

@@ -133,7 +133,7 @@ func (m *Machine) Files() (all []File) {
 func (m *Machine) mount() {
 	m.Disk.SetMaxFileBytes(FileBytes)
 	m.files = fileSystem{disk: m.Disk.MountProgram(m.Do), open: map[diskmodel.Inode]*openFile{}, pipes: map[diskmodel.Inode]*namedPipe{}}
-	m.files.ram = m.newRAMDisk()
+	m.files.ram = newRAMDisk(m)
 	m.files.watches = fileWatches{}
 	m.stamp()
 }
@@ -177,15 +177,15 @@ func (m *Machine) diskAtLimit() bool {
 func (m *Machine) fileTime() time.Time { return time.Unix(0, m.Clock.Wall()).UTC() }
 
 // stamp must be called before an operation that changes the disk.
-func (m *Machine) stamp() { m.setStamp(diskmodel.Stamp{Time: m.fileTime()}) }
+func (m *Machine) stamp() { setStamp(m, diskmodel.Stamp{Time: m.fileTime()}) }
 
-func (m *Machine) setStamp(s diskmodel.Stamp) {
+func setStamp(m *Machine, s diskmodel.Stamp) {
 	diskmodel.SetStamp(m.files.disk, s)
 	diskmodel.SetStamp(m.files.ram.mounted, s)
 }
 
 // diskOf returns the disk that has an entry, or would get it.
-func (m *Machine) diskOf(e entry) diskmodel.ProgramDisk {
+func diskOf(m *Machine, e entry) diskmodel.ProgramDisk {
 	if e.ram != nil {
 		return e.ram.mounted
 	}
@@ -194,9 +194,9 @@ func (m *Machine) diskOf(e entry) diskmodel.ProgramDisk {
 
 // inNamingTurn runs a job that uses the operations on names, after the earlier ones. If its path avoids the disk,
 // it does not wait for them, because the disk may hang.
-func (p *Process) inNamingTurn(path filePath, job func(next func())) {
+func inNamingTurn(p *Process, path filePath, job func(next func())) {
 	queue := &p.files.naming
-	if queue.busy && p.avoidsDisk(path, false) && p.avoidsDisk(path, true) {
+	if queue.busy && avoidsDisk(p, path, false) && avoidsDisk(p, path, true) {
 		queue = new(jobs)
 	}
 	queue.add(func(next func()) {
@@ -206,7 +206,7 @@ func (p *Process) inNamingTurn(path filePath, job func(next func())) {
 }
 
 // avoidsDisk reports whether a path leads to the RAM disk or to a special file, such as one in /proc.
-func (p *Process) avoidsDisk(path filePath, follow bool) bool {
+func avoidsDisk(p *Process, path filePath, follow bool) bool {
 	e, err := p.resolve(path, follow)
 	if err != 0 {
 		return strings.HasPrefix(path.text, "/proc/") || strings.HasPrefix(path.text, "/sys/")

@@ -65,7 +65,7 @@ func (all fileWatches) passToCopy(e entry) {
 }
 
 // tellDirectory passes an event to the watches of the directory that has a name.
-func (m *Machine) tellDirectory(name string, event fileEvent) {
+func tellDirectory(m *Machine, name string, event fileEvent) {
 	if name != "" && len(m.files.watches) > 0 {
 		event.name = path.Base(name)
 		m.files.watches.tell(m.lookup(parentName(name)).id(), event)
@@ -84,25 +84,25 @@ func (m *Machine) notify(e entry, mask uint32) {
 	event := e.event(mask)
 	event.unlinked = !named
 	if e.ram == nil || parentName(name) != "" { // a file of memfd_create is in no directory
-		m.tellDirectory(name, event)
+		tellDirectory(m, name, event)
 	}
 	m.files.watches.tell(e.id(), event)
 }
 
 // notifying returns a callback for a change of a file's content that causes IN_MODIFY if the change succeeds.
-func (m *Machine) notifying(e entry, done func(error)) func(error) {
+func notifying(m *Machine, e entry, done func(error)) func(error) {
 	return onSuccess(done, func() { m.notify(e, unix.IN_MODIFY) })
 }
 
 // notifyOpened is called for a new description.
-func (m *Machine) notifyOpened(d *description) {
+func notifyOpened(m *Machine, d *description) {
 	if d.flags&unix.O_PATH == 0 {
 		m.notify(entryOf(d), unix.IN_OPEN)
 	}
 }
 
 // notifyClosing is called before a descriptor of the description is closed.
-func (m *Machine) notifyClosing(d *description) {
+func notifyClosing(m *Machine, d *description) {
 	switch {
 	case len(d.fds) > 1 || d.flags&unix.O_PATH != 0:
 	case d.writable():
@@ -112,38 +112,38 @@ func (m *Machine) notifyClosing(d *description) {
 	}
 }
 
-// created is called when a name has been made.
-func (m *Machine) created(name string) {
-	m.tellDirectory(name, m.lookup(name).event(unix.IN_CREATE))
+// noteCreated is called when a name has been made.
+func noteCreated(m *Machine, name string) {
+	tellDirectory(m, name, m.lookup(name).event(unix.IN_CREATE))
 }
 
-// linked is called when a file has got a further name.
-func (m *Machine) linked(e entry, name string) {
+// noteLinked is called when a file has got a further name.
+func noteLinked(m *Machine, e entry, name string) {
 	m.files.watches.tell(e.id(), e.event(unix.IN_ATTRIB))
-	m.created(name)
+	noteCreated(m, name)
 }
 
-// removed is called when the name of an entry has been removed.
-func (m *Machine) removed(e entry) {
+// noteRemoved is called when the name of an entry has been removed.
+func noteRemoved(m *Machine, e entry) {
 	if !e.isDirectory() {
 		m.files.watches.tell(e.id(), e.event(unix.IN_ATTRIB))
 	}
-	m.deleteIfUnused(e)
-	m.tellDirectory(e.name, e.event(unix.IN_DELETE))
+	deleteIfUnused(m, e)
+	tellDirectory(m, e.name, e.event(unix.IN_DELETE))
 }
 
-// renamed is called after a rename, with the entries as they were before it.
-func (m *Machine) renamed(from, to entry) {
+// noteRenamed is called after a rename, with the entries as they were before it.
+func noteRenamed(m *Machine, from, to entry) {
 	m.files.renames++
-	m.tellDirectory(from.name, fileEvent{mask: from.event(unix.IN_MOVED_FROM).mask, cookie: m.files.renames})
-	m.tellDirectory(to.name, fileEvent{mask: from.event(unix.IN_MOVED_TO).mask, cookie: m.files.renames})
+	tellDirectory(m, from.name, fileEvent{mask: from.event(unix.IN_MOVED_FROM).mask, cookie: m.files.renames})
+	tellDirectory(m, to.name, fileEvent{mask: from.event(unix.IN_MOVED_TO).mask, cookie: m.files.renames})
 	m.files.watches.tell(to.id(), to.event(unix.IN_ATTRIB))
 	m.files.watches.tell(from.id(), fileEvent{mask: unix.IN_MOVE_SELF})
-	m.deleteIfUnused(to)
+	deleteIfUnused(m, to)
 }
 
 // deleteIfUnused is called when a file has lost a name or its last user. If it has neither, its watches end.
-func (m *Machine) deleteIfUnused(e entry) {
+func deleteIfUnused(m *Machine, e entry) {
 	if e.ram != nil {
 		e.ram.freeIfUnused(e.inode)
 	}

@@ -70,10 +70,10 @@ func (all *limits) text() string {
 func (p *Process) Limit(resource int) uint64 { return p.limits[resource].Cur }
 
 // descriptorLimit is above the number of each new descriptor.
-func (p *Process) descriptorLimit() int { return int(p.Limit(unix.RLIMIT_NOFILE)) }
+func descriptorLimit(p *Process) int { return int(p.Limit(unix.RLIMIT_NOFILE)) }
 
 // hasMostThreads reports whether RLIMIT_NPROC forbids another thread or process.
-func (p *Process) hasMostThreads() bool {
+func hasMostThreads(p *Process) bool {
 	var n uint64
 	for _, other := range p.processes {
 		if other.user[0] == p.user[0] {
@@ -102,7 +102,7 @@ func (c *Call) withinFileLimit(data []byte, off int64) []byte {
 }
 
 // obeysLimit reports whether the present limit of a resource has the effect that it has on Linux.
-func (p *Process) obeysLimit(resource int) bool {
+func obeysLimit(p *Process, resource int) bool {
 	_, limitsMemory := p.task.(Limiter)
 	switch limit := p.Limit(resource); resource {
 	case unix.RLIMIT_CPU, unix.RLIMIT_MEMLOCK, unix.RLIMIT_SIGPENDING:
@@ -135,7 +135,7 @@ func exchangeLimit(p *Process, c *Call, resource int, value []byte, oldAt uint64
 		if limiter, can := p.task.(Limiter); can {
 			limiter.ApplyLimits()
 		}
-		if !p.obeysLimit(resource) {
+		if !obeysLimit(p, resource) {
 			c.ignore("a lower " + resources[resource].name + " (setrlimit)")
 		}
 	}

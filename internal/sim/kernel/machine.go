@@ -171,7 +171,7 @@ func (m *Machine) End() {
 	m.ended = true
 	running := m.Processes()
 	for _, p := range running {
-		p.freezeConnections()
+		freezeConnections(p)
 	}
 	clear(m.futexes) // nobody is woken any more
 	for _, p := range running {
@@ -183,7 +183,7 @@ func (m *Machine) End() {
 }
 
 // freezeConnections decides now which connections are reset, because the network asks when the streams are gone.
-func (p *Process) freezeConnections() {
+func freezeConnections(p *Process) {
 	for _, fd := range p.descriptors {
 		if fd == nil {
 			continue

@@ -172,7 +172,7 @@ func sysMmap(p *Process, c *Call) {
 		c.Fail(unix.ENOMEM)
 	case flags&unix.MAP_SYNC != 0 && flags&unix.MAP_ANONYMOUS == 0:
 		c.Fail(unix.EOPNOTSUPP) // or the program would take the disk for persistent memory, and never sync
-	case fixed && !p.canMapAt(c.Args[0], m.bytes):
+	case fixed && !canMapAt(p, c.Args[0], m.bytes):
 		c.refuse("a mapping at an address that the simulator keeps for itself", unix.ENOMEM)
 	case flags&unix.MAP_ANONYMOUS == 0:
 		m.offset, m.private = int64(c.Args[5]), flags&unix.MAP_SHARED == 0
@@ -191,7 +191,7 @@ func mapAnonymous(p *Process, c *Call, m mapping) {
 		c.Fail(unix.ENOMEM)
 		return
 	}
-	p.finishMmap(c, m)
+	finishMmap(p, c, m)
 }
 
 func mapFile(p *Process, c *Call, m mapping) {
@@ -220,8 +220,8 @@ func mapFile(p *Process, c *Call, m mapping) {
 				c.Fail(err)
 			} else {
 				m.file, m.mirror, m.syncs = r.openFile, r.mirror, r.watch
-				p.noteRead(r.entry)
-				p.finishMmap(c, m)
+				noteRead(p.Machine, r.entry)
+				finishMmap(p, c, m)
 			}
 			next()
 		})
@@ -287,7 +287,7 @@ func sysMsync(p *Process, c *Call, address, bytes uint64) {
 	}
 	parts, covered := p.mappings.within(address, bytes)
 	waiting, failure := 1, unix.Errno(0)
-	if !covered && !p.isOfLoader(address, bytes) {
+	if !covered && !isOfLoader(p, address, bytes) {
 		failure = unix.ENOMEM
 	}
 	done := func(err error) {

@@ -20,13 +20,13 @@ func isKernelRange(address, bytes uint64) bool {
 }
 
 // canMapAt reports whether a mapping can replace whatever is in a range.
-func (p *Process) canMapAt(address, bytes uint64) bool {
+func canMapAt(p *Process, address, bytes uint64) bool {
 	loader, loads := p.task.(Loader)
 	return isKernelRange(address, bytes) || (loads && loader.Owns(address, bytes))
 }
 
 // isVacant reports whether a mapping fits into a range without replacing anything.
-func (p *Process) isVacant(address, bytes uint64) bool {
+func isVacant(p *Process, address, bytes uint64) bool {
 	if isKernelRange(address, bytes) {
 		return !p.HasMappings(address, bytes)
 	}
@@ -35,7 +35,7 @@ func (p *Process) isVacant(address, bytes uint64) bool {
 }
 
 // isOfLoader reports whether a range belongs to the process's Loader, which has mapped something there.
-func (p *Process) isOfLoader(address, bytes uint64) bool {
+func isOfLoader(p *Process, address, bytes uint64) bool {
 	loader, loads := p.task.(Loader)
 	return loads && loader.Owns(address, bytes) && !loader.IsFree(address, bytes)
 }
@@ -54,11 +54,11 @@ func (p *Process) ForgetMappings(address, bytes uint64) {
 }
 
 // finishMmap adds the mapping where a call of mmap wants it, and ends the call.
-func (p *Process) finishMmap(c *Call, m mapping) {
+func finishMmap(p *Process, c *Call, m mapping) {
 	wish := c.Args[0] &^ (pageBytes - 1)
 	flags := c.Int(3)
 	switch {
-	case p.isVacant(wish, m.bytes):
+	case isVacant(p, wish, m.bytes):
 		m.address = wish
 	case flags&unix.MAP_FIXED_NOREPLACE != 0:
 		m.retain()
@@ -93,5 +93,5 @@ func mapReal(p *Process, c *Call, m mapping, o *openHost) {
 	}
 	m.shared = !m.private
 	m.mirror.write(content, m.offset)
-	p.finishMmap(c, m)
+	finishMmap(p, c, m)
 }

@@ -27,19 +27,19 @@ const (
 	ethernetIndex = 2
 )
 
-func (m *Machine) ethernet() netInterface {
+func ethernetOf(m *Machine) netInterface {
 	return netInterface{
 		name: "eth0", index: ethernetIndex, kind: unix.ARPHRD_ETHER, flags: unix.IFF_UP | unix.IFF_RUNNING | unix.IFF_BROADCAST,
 		mtu: 1500, hardware: [6]byte(append([]byte{2, 0}, m.IP.AsSlice()...)), prefix: netip.PrefixFrom(m.IP, 16),
 	}
 }
 
-func (m *Machine) interfaces() []netInterface {
+func interfacesOf(m *Machine) []netInterface {
 	loopback := netInterface{
 		name: "lo", index: loopbackIndex, kind: unix.ARPHRD_LOOPBACK, flags: unix.IFF_UP | unix.IFF_RUNNING | unix.IFF_LOOPBACK,
 		mtu: 65536, prefix: netip.PrefixFrom(loopback4, 8),
 	}
-	return []netInterface{loopback, m.ethernet()}
+	return []netInterface{loopback, ethernetOf(m)}
 }
 
 func (i netInterface) mask() (mask [4]byte) {
@@ -100,7 +100,7 @@ func interfaceIoctl(p *Process, c *Call) {
 		listInterfaces(p, c)
 		return
 	}
-	if _, known := p.ethernet().describe(request); !known {
+	if _, known := ethernetOf(p.Machine).describe(request); !known {
 		c.refuse(c.ioctlName(), unix.ENOTTY)
 		return
 	}
@@ -108,7 +108,7 @@ func interfaceIoctl(p *Process, c *Call) {
 	if !ok {
 		return
 	}
-	for _, i := range p.interfaces() {
+	for _, i := range interfacesOf(p.Machine) {
 		meant := i.name == unix.ByteSliceToString(asked.name[:])
 		if request == unix.SIOCGIFNAME {
 			meant = i.index == ValueOf[int32](asked.value[:])
@@ -132,7 +132,7 @@ func listInterfaces(p *Process, c *Call) {
 		return
 	}
 	var list []byte
-	for _, i := range p.interfaces() {
+	for _, i := range interfacesOf(p.Machine) {
 		r, _ := i.describe(unix.SIOCGIFADDR)
 		if room.address == 0 || len(list)+len(BytesOf(&r)) <= int(room.bytes) {
 			list = append(list, BytesOf(&r)...)

@@ -66,7 +66,7 @@ func (s *netlinkSocket) send(c *Call, data, _ []byte, _ int) {
 }
 
 func netlinkInterfaces(m *Machine) (all [][]byte) {
-	for _, i := range m.interfaces() {
+	for _, i := range interfacesOf(m) {
 		info := unix.IfInfomsg{Type: i.kind, Index: i.index, Flags: uint32(i.flags)}
 		all = append(all, slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFLA_IFNAME, []byte(i.name+"\x00")),
 			netlinkAttribute(unix.IFLA_MTU, BytesOf(&i.mtu)), netlinkAttribute(unix.IFLA_ADDRESS, i.hardware[:])))
@@ -84,7 +84,7 @@ func netlinkAddresses(m *Machine, family uint8) (all [][]byte) {
 			all = append(all, slices.Concat(BytesOf(&info), netlinkAttribute(unix.IFA_ADDRESS, ip.AsSlice())))
 		}
 	}
-	for _, i := range m.interfaces() {
+	for _, i := range interfacesOf(m) {
 		add(unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: uint8(i.prefix.Bits()), Index: uint32(i.index)}, i.prefix.Addr())
 	}
 	add(unix.IfAddrmsg{Family: unix.AF_INET6, Prefixlen: 128, Index: loopbackIndex}, netip.IPv6Loopback())

@@ -60,7 +60,7 @@ func (m *Machine) route(ip netip.Addr) (_ Host, exists bool) {
 }
 
 // nameOf returns an address as the story shows it.
-func (m *Machine) nameOf(a netip.AddrPort) string {
+func nameOf(m *Machine, a netip.AddrPort) string {
 	if h, exists := m.route(a.Addr()); exists && !a.Addr().IsLoopback() {
 		return fmt.Sprintf("%s:%d", h.Name, a.Port())
 	}

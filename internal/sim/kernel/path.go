@@ -165,7 +165,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 	at, rest := p.current(path.from), path.text
 	var named bool
 	if at.name, named = at.present(); rest[0] == '/' {
-		at = p.rootDirectory()
+		at = rootDirectory(p)
 	} else if !named && rest != "." {
 		return entry{}, unix.ENOENT
 	}
@@ -181,7 +181,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			return entry{}, unix.EACCES
 		case len(part) > unix.NAME_MAX:
 			return entry{}, unix.ENAMETOOLONG
-		case part == "." || (part == ".." && at.name == p.rootDirectory().name):
+		case part == "." || (part == ".." && at.name == rootDirectory(p).name):
 			continue
 		case part == "..":
 			at = p.find(parentName(at.name))
@@ -192,7 +192,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			at = next
 			continue
 		}
-		if file, is := p.namelessTarget(next); is {
+		if file, is := namelessTarget(p, next); is {
 			at = file
 			continue
 		}
@@ -200,7 +200,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 			return entry{}, unix.ELOOP
 		}
 		if rest = next.target() + rest; rest[0] == '/' {
-			at = p.rootDirectory()
+			at = rootDirectory(p)
 		}
 	}
 	at.slash = rest != ""
@@ -209,7 +209,7 @@ func (p *Process) resolve(path filePath, follow bool) (entry, unix.Errno) {
 
 // namelessTarget returns the open file behind a link in /proc/PID/fd, if no path leads to it. That is how programs
 // load a library from memfd_create.
-func (p *Process) namelessTarget(link entry) (entry, bool) {
+func namelessTarget(p *Process, link entry) (entry, bool) {
 	owner := p.subjectOf(link.name)
 	number, inside := below(link.name, owner.ownDescriptors())
 	fd, err := strconv.Atoi(number)
@@ -299,7 +299,7 @@ func sysReadlinkat(p *Process, c *Call) {
 	case e.kind() != unix.S_IFLNK || c.Int(3) <= 0:
 		c.Fail(unix.EINVAL)
 	default:
-		p.noteRead(e)
+		noteRead(p.Machine, e)
 		c.Return(int64(buffers{{c.Args[2], c.Args[3]}}.put(c, []byte(e.target()))))
 	}
 }

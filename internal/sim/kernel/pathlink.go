@@ -52,7 +52,7 @@ func linkOnDisk(p *Process, from, to entry, done func(error)) unix.Errno {
 	if from.ram != to.ram { // the copy of one of the networkFiles
 		return unix.EXDEV
 	}
-	diskmodel.Link(p.diskOf(to), name, to.name, onSuccess(done, func() { p.linked(from, to.name) }))
+	diskmodel.Link(diskOf(p.Machine, to), name, to.name, onSuccess(done, func() { noteLinked(p.Machine, from, to.name) }))
 	return 0
 }
 

@@ -15,7 +15,7 @@ import (
 // changeNames runs a job that makes, moves or removes a name. The job either returns an error, or sees to it that done
 // is called. Both end the call.
 func changeNames(p *Process, c *Call, path filePath, job func(done func(error)) unix.Errno) {
-	p.inNamingTurn(path, func(next func()) {
+	inNamingTurn(p, path, func(next func()) {
 		done := func(err error) {
 			c.Fail(diskErrno(err))
 			next()
@@ -33,7 +33,7 @@ func sysOpenat(p *Process, c *Call) {
 		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
 	}
-	p.inNamingTurn(path, func(next func()) {
+	inNamingTurn(p, path, func(next func()) {
 		e, err := openable(p, path, flags)
 		switch {
 		case err != 0:
@@ -128,7 +128,7 @@ func (p *Process) mayRemove(e entry) unix.Errno {
 }
 
 func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
-	p.openEntry(e, p.newStamp(uint32(c.Args[3])&^p.umask&0o7777, ""), func(f *openFile, err error) {
+	openEntry(p.Machine, e, p.newStamp(uint32(c.Args[3])&^p.umask&0o7777, ""), func(f *openFile, err error) {
 		defer next()
 		if err != nil {
 			c.Fail(diskErrno(err))
@@ -143,7 +143,7 @@ func openRegular(p *Process, c *Call, e entry, flags int, next func()) {
 			c.Return(p.install(&regular{openFile: f, openedAs: e.name, watch: f.inode.WatchSyncs()}, flags&^(unix.O_CREAT|unix.O_EXCL|unix.O_TRUNC)))
 		}
 		if flags&unix.O_TRUNC != 0 && e.exists() {
-			f.resize(0, true, p.notifying(e, opened))
+			f.resize(0, true, notifying(p.Machine, e, opened))
 		} else {
 			opened(nil)
 		}
@@ -167,7 +167,7 @@ func sysTruncate(p *Process, c *Call) {
 		case p.may(e, unix.W_OK) != 0:
 			return unix.EACCES
 		default:
-			p.openEntry(e, diskmodel.Stamp{Time: p.fileTime()}, func(f *openFile, err error) {
+			openEntry(p.Machine, e, diskmodel.Stamp{Time: p.fileTime()}, func(f *openFile, err error) {
 				if err != nil {
 					done(err)
 					return
@@ -175,7 +175,7 @@ func sysTruncate(p *Process, c *Call) {
 				if size > f.size() && c.exceedsFileLimit(uint64(size)) {
 					done(unix.EFBIG)
 				} else {
-					f.resize(size, true, p.notifying(e, done))
+					f.resize(size, true, notifying(p.Machine, e, done))
 				}
 				f.drop()
 			})
@@ -189,8 +189,8 @@ func sysMkdirat(p *Process, c *Call) {
 	changeNames(p, c, path, func(done func(error)) unix.Errno {
 		e, err := p.vacant(path)
 		if err == 0 {
-			p.setStamp(p.newStamp(uint32(c.Args[2])&^p.umask&0o1777, ""))
-			p.diskOf(e).Mkdir(e.name, onSuccess(done, func() { p.created(e.name) }))
+			setStamp(p.Machine, p.newStamp(uint32(c.Args[2])&^p.umask&0o1777, ""))
+			diskOf(p.Machine, e).Mkdir(e.name, onSuccess(done, func() { noteCreated(p.Machine, e.name) }))
 		}
 		return err
 	})
@@ -214,7 +214,7 @@ func makeEmptyFile(p *Process, c *Call, path filePath, mode fs.FileMode, link st
 		}
 		stamp := p.newStamp(0, link)
 		stamp.Perm = mode
-		p.openEntry(e, stamp, func(f *openFile, err error) {
+		openEntry(p.Machine, e, stamp, func(f *openFile, err error) {
 			if err == nil {
 				f.drop()
 			}
@@ -241,7 +241,7 @@ func makeSocketFile(p *Process, path string) (uint64, unix.Errno) {
 	if e.inode, e.onDisk = disk.Make(e.name, stamp); !e.onDisk {
 		return 0, unix.EADDRINUSE
 	}
-	p.created(e.name)
+	noteCreated(p.Machine, e.name)
 	return e.stat().Ino, 0
 }
 
@@ -282,7 +282,7 @@ func sysUnlinkat(p *Process, c *Call) {
 				return err
 			}
 			e = p.lookup(e.name) // it may be a copy now
-			p.diskOf(e).Remove(e.name, onSuccess(done, func() { p.removed(e) }))
+			diskOf(p.Machine, e).Remove(e.name, onSuccess(done, func() { noteRemoved(p.Machine, e) }))
 			return 0
 		}
 	})
@@ -330,18 +330,18 @@ func sysRenameat(p *Process, c *Call, flags int) {
 		case p.detach(from) != 0 || p.detach(to) != 0:
 			return unix.EACCES
 		default:
-			p.rename(p.lookup(from.name), p.lookup(to.name), done)
+			renameEntry(p.Machine, p.lookup(from.name), p.lookup(to.name), done)
 		}
 		return 0
 	})
 }
 
-func (m *Machine) rename(from, to entry, done func(error)) {
-	done = onSuccess(done, func() { m.renamed(from, to) })
+func renameEntry(m *Machine, from, to entry, done func(error)) {
+	done = onSuccess(done, func() { noteRenamed(m, from, to) })
 	if to.isDirectory() {
-		diskmodel.ReplaceDirectory(m.diskOf(from), from.name, to.name, done)
+		diskmodel.ReplaceDirectory(diskOf(m, from), from.name, to.name, done)
 	} else {
-		m.diskOf(from).Rename(from.name, to.name, done)
+		diskOf(m, from).Rename(from.name, to.name, done)
 	}
 }
 

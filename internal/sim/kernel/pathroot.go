@@ -6,7 +6,7 @@ import "golang.org/x/sys/unix"
 
 // rootDirectory returns the directory at which the absolute paths of the process begin. If that was removed, the
 // entry does not exist.
-func (p *Process) rootDirectory() entry {
+func rootDirectory(p *Process) entry {
 	name, named := p.current(p.root).present()
 	if !named {
 		return entry{name: name}
@@ -16,7 +16,7 @@ func (p *Process) rootDirectory() entry {
 
 // pathTo returns the absolute path under which the process finds a name, and false if that is outside of its root.
 func (p *Process) pathTo(name string) (string, bool) {
-	rest, inside := below(name, p.rootDirectory().name)
+	rest, inside := below(name, rootDirectory(p).name)
 	return "/" + rest, inside
 }
 

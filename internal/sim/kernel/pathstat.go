@@ -115,7 +115,7 @@ func (p *Process) restamp(e entry, change func(*diskmodel.Stamp)) unix.Errno {
 	}
 	e, err := p.copyUp(p.current(e))
 	if err == 0 && e.onDisk {
-		p.changeInode(e.inode, change)
+		changeInode(p.Machine, e.inode, change)
 		p.notify(e, unix.IN_ATTRIB)
 	}
 	return err

@@ -18,7 +18,7 @@ func fileTimespec(t time.Time) unix.Timespec {
 }
 
 // noteRead sets the atime of an entry by the rule of relatime: once after each change, and once a day.
-func (m *Machine) noteRead(e entry) {
+func noteRead(m *Machine, e entry) {
 	if !e.onDisk {
 		return
 	}
@@ -30,21 +30,21 @@ func (m *Machine) noteRead(e entry) {
 }
 
 // noteAccess is called when a program has read from an open file or directory.
-func (m *Machine) noteAccess(d *description) {
+func noteAccess(m *Machine, d *description) {
 	e := entryOf(d)
 	if d.flags&unix.O_NOATIME == 0 {
-		m.noteRead(e)
+		noteRead(m, e)
 	}
 	m.notify(e, unix.IN_ACCESS)
 }
 
 // noteWrite sets the mtime and the ctime after a write that the disk has not seen.
-func (m *Machine) noteWrite(inode diskmodel.Inode) {
-	m.changeInode(inode, func(s *diskmodel.Stamp) { s.Time = m.fileTime() })
+func noteWrite(m *Machine, inode diskmodel.Inode) {
+	changeInode(m, inode, func(s *diskmodel.Stamp) { s.Time = m.fileTime() })
 }
 
 // changeInode changes the attributes of an inode, and sets its ctime.
-func (m *Machine) changeInode(inode diskmodel.Inode, change func(*diskmodel.Stamp)) {
+func changeInode(m *Machine, inode diskmodel.Inode, change func(*diskmodel.Stamp)) {
 	accessed, _ := inode.Times()
 	inode.SetTimes(cmp.Or(accessed, mountedTime), m.fileTime())
 	stamp := inode.Info().Stamp
@@ -53,7 +53,7 @@ func (m *Machine) changeInode(inode diskmodel.Inode, change func(*diskmodel.Stam
 }
 
 // wantedTime returns what an argument of utimensat asks for, which is zero if the time is to stay.
-func (m *Machine) wantedTime(t unix.Timespec) (_ time.Time, valid bool) {
+func wantedTime(m *Machine, t unix.Timespec) (_ time.Time, valid bool) {
 	switch t.Nsec {
 	case unix.UTIME_OMIT:
 		return time.Time{}, true
@@ -68,8 +68,8 @@ func utimensat(p *Process, c *Call, e entry) unix.Errno {
 	if c.Args[2] != 0 {
 		asked = ValueOf[[2]unix.Timespec](c.In[2])
 	}
-	accessed, accessedValid := p.wantedTime(asked[0])
-	modified, modifiedValid := p.wantedTime(asked[1])
+	accessed, accessedValid := wantedTime(p.Machine, asked[0])
+	modified, modifiedValid := wantedTime(p.Machine, asked[1])
 	switch {
 	case !accessedValid || !modifiedValid:
 		return unix.EINVAL
@@ -85,7 +85,7 @@ func utimensat(p *Process, c *Call, e entry) unix.Errno {
 	if err != 0 || !e.onDisk {
 		return err
 	}
-	p.changeInode(e.inode, func(s *diskmodel.Stamp) { s.Time = cmp.Or(modified, s.Time) })
+	changeInode(p.Machine, e.inode, func(s *diskmodel.Stamp) { s.Time = cmp.Or(modified, s.Time) })
 	before, changed := e.inode.Times()
 	e.inode.SetTimes(cmp.Or(accessed, before), changed)
 	switch {

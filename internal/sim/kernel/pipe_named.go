@@ -131,7 +131,7 @@ func (e *namedEnd) write(c *Call, d *description, data []byte) {
 		if n > 0 {
 			f.data = append(f.data, data[c.done:][:n]...)
 			c.done += n
-			e.m.noteWrite(e.entry.inode)
+			noteWrite(e.m, e.entry.inode)
 			e.m.network.later(f.wakeReaders)
 		}
 		if c.done == len(data) || c.done > 0 && !d.blocks() {

@@ -118,13 +118,13 @@ func (p *Process) exit(how Exit) {
 	p.releaseParent()
 	p.status = unix.WaitStatus(how.Status)
 	p.Exited(p, how)
-	p.leaveChildren()
+	leaveChildren(p)
 	p.tellParent()
 }
 
-// reaper returns who adopts the children of the process. It may be nil for the descendants of a command that the
+// reaperOf returns who adopts the children of the process. It may be nil for the descendants of a command that the
 // simulator has started beside the first process, which that must not notice.
-func (p *Process) reaper() *Process {
+func reaperOf(p *Process) *Process {
 	ancestor := p.parent
 	for ancestor != nil && ancestor.ID != FirstID && !ancestor.adopts {
 		ancestor = ancestor.parent
@@ -132,12 +132,12 @@ func (p *Process) reaper() *Process {
 	return ancestor
 }
 
-func (p *Process) leaveChildren() {
+func leaveChildren(p *Process) {
 	for _, child := range slices.Clone(p.processes) {
 		if child.parent != p {
 			continue
 		}
-		child.parent = p.reaper()
+		child.parent = reaperOf(p)
 		if child.ended {
 			child.tellParent()
 		}

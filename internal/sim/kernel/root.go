@@ -238,7 +238,7 @@ func openHostFile(p *Process, c *Call, e entry, flags int) {
 
 func (o *openHost) read(c *Call, d *description, into buffers) { o.readFrom(c, d, into, atOffset) }
 
-func (o *openHost) stat() unix.Stat_t { return o.m.statOpen(o.entry) }
+func (o *openHost) stat() unix.Stat_t { return statOpen(o.m, o.entry) }
 
 func (o *openHost) readFrom(c *Call, d *description, into buffers, off int64) {
 	advances := off == atOffset
@@ -251,7 +251,7 @@ func (o *openHost) readFrom(c *Call, d *description, into buffers, off int64) {
 		o.offset += int64(n)
 	}
 	if n > 0 {
-		o.m.noteAccess(d)
+		noteAccess(o.m, d)
 	}
 	c.Return(int64(into.put(c, data[:n])))
 }

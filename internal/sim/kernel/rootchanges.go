@@ -72,7 +72,7 @@ func copyOf(name string, s *special) File {
 // copyUp puts a copy of a real file or directory on the disk, so that a program can change it.
 func (p *Process) copyUp(e entry) (entry, unix.Errno) {
 	if e.isGenerated() {
-		return p.copyGenerated(e)
+		return copyGenerated(p, e)
 	}
 	if !e.isOfHost() {
 		return e, 0
@@ -93,11 +93,11 @@ func (p *Process) copyUp(e entry) (entry, unix.Errno) {
 			return e, unix.EACCES
 		}
 	}
-	return p.placeCopy(p.Disk, f), 0
+	return placeCopy(p, p.Disk, f), 0
 }
 
 // placeCopy puts a copy on a disk, where it takes over the watches of its original.
-func (p *Process) placeCopy(d *diskmodel.Disk, f File) entry {
+func placeCopy(p *Process, d *diskmodel.Disk, f File) entry {
 	place(d, f)
 	e := p.find(f.Path)
 	p.files.watches.passToCopy(e)
@@ -116,7 +116,7 @@ func (e *entry) inheritFrom(original *special) {
 }
 
 // statOpen describes an open entry. A real one shows the attributes of the copy that it may have got since.
-func (m *Machine) statOpen(e entry) unix.Stat_t {
+func statOpen(m *Machine, e entry) unix.Stat_t {
 	s := e.stat()
 	if !e.isOfHost() {
 		return s

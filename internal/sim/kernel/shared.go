@@ -67,8 +67,8 @@ func sysShmat(p *Process, c *Call, s *segment) {
 	if c.Int(2)&round != 0 {
 		m.address &^= pageBytes - 1
 	}
-	replaces := c.Int(2)&remap != 0 && p.canMapAt(m.address, m.bytes)
-	if m.address%pageBytes != 0 || (m.address != 0 && !replaces && !p.isVacant(m.address, m.bytes)) {
+	replaces := c.Int(2)&remap != 0 && canMapAt(p, m.address, m.bytes)
+	if m.address%pageBytes != 0 || (m.address != 0 && !replaces && !isVacant(p, m.address, m.bytes)) {
 		c.Fail(unix.EINVAL)
 		return
 	}

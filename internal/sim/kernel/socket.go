@@ -107,16 +107,16 @@ func sysSocket(p *Process, c *Call) {
 	var s socket
 	switch {
 	case internet && o.kind == unix.SOCK_STREAM && (o.protocol == 0 || o.protocol == unix.IPPROTO_TCP):
-		s = p.newTCP(o.family)
+		s = newTCP(p.Machine, o.family)
 	case internet && o.kind == unix.SOCK_DGRAM && (o.protocol == 0 || o.protocol == unix.IPPROTO_UDP):
-		s = p.newUDP(o.family)
+		s = newUDP(p.Machine, o.family)
 	case internet && o.protocol == unix.IPPROTO_MPTCP: // Go tries this for each listener, and then takes TCP
 		c.decline(o.describe(), unix.EPROTONOSUPPORT)
 		return
 	case o.family == unix.AF_UNIX && o.kind == unix.SOCK_STREAM:
-		s = p.newUnixStream()
+		s = newUnixStream(p.Machine)
 	case o.family == unix.AF_UNIX && o.kind == unix.SOCK_DGRAM:
-		s = p.newUnixDatagrams()
+		s = newUnixDatagrams(p.Machine)
 	case o.family == unix.AF_NETLINK && o.protocol == unix.NETLINK_ROUTE:
 		s = &netlinkSocket{mailbox: mailbox{poller: p.newPoller()}, socketOptions: o}
 	default:
@@ -160,7 +160,7 @@ func sysListen(p *Process, c *Call, s socket) {
 
 func sysAccept4(p *Process, c *Call, s socket) {
 	a, can := s.(acceptor)
-	switch _, hasRoom := p.freeDescriptor(0); {
+	switch _, hasRoom := freeDescriptor(p, 0); {
 	case !hasRoom: // the connection goes on waiting
 		c.Fail(unix.EMFILE)
 	case !can:

@@ -26,7 +26,7 @@ func (e entry) generatedStat() unix.Stat_t {
 }
 
 // copyGenerated is copyUp for a generated file.
-func (p *Process) copyGenerated(e entry) (entry, unix.Errno) {
+func copyGenerated(p *Process, e entry) (entry, unix.Errno) {
 	if now := p.find(e.name); now.onDisk {
 		return now, 0
 	}
@@ -37,10 +37,10 @@ func (p *Process) copyGenerated(e entry) (entry, unix.Errno) {
 			return e, err
 		}
 		file.Data = text
-		return p.placeCopy(p.Disk, file), 0
+		return placeCopy(p, p.Disk, file), 0
 	}
-	e = p.placeCopy(p.files.ram.tree, file)
-	f, err := p.openInRAM(e.inode)
+	e = placeCopy(p, p.files.ram.tree, file)
+	f, err := openInRAM(p.Machine, e.inode)
 	if err != nil {
 		return e, diskErrno(err)
 	}

@@ -14,16 +14,16 @@ import (
 // addNetworkTexts adds /proc/net and /sys/class/net. The counters of traffic are 0.
 func addNetworkTexts(texts map[string]func() string, p *Process) {
 	folder := p.ownDirectory() + "/net/"
-	texts[folder+"tcp"] = func() string { return p.inetTable(unix.AF_INET, unix.SOCK_STREAM) }
-	texts[folder+"tcp6"] = func() string { return p.inetTable(unix.AF_INET6, unix.SOCK_STREAM) }
-	texts[folder+"udp"] = func() string { return p.inetTable(unix.AF_INET, unix.SOCK_DGRAM) }
-	texts[folder+"udp6"] = func() string { return p.inetTable(unix.AF_INET6, unix.SOCK_DGRAM) }
-	texts[folder+"unix"] = p.unixTable
-	texts[folder+"dev"] = p.deviceTable
-	texts[folder+"route"] = p.routeTable
+	texts[folder+"tcp"] = func() string { return inetTable(p.Machine, unix.AF_INET, unix.SOCK_STREAM) }
+	texts[folder+"tcp6"] = func() string { return inetTable(p.Machine, unix.AF_INET6, unix.SOCK_STREAM) }
+	texts[folder+"udp"] = func() string { return inetTable(p.Machine, unix.AF_INET, unix.SOCK_DGRAM) }
+	texts[folder+"udp6"] = func() string { return inetTable(p.Machine, unix.AF_INET6, unix.SOCK_DGRAM) }
+	texts[folder+"unix"] = func() string { return unixTable(p.Machine) }
+	texts[folder+"dev"] = func() string { return deviceTable(p.Machine) }
+	texts[folder+"route"] = func() string { return routeTable(p.Machine) }
 	texts[folder+"if_inet6"] = fixedText("00000000000000000000000000000001 01 80 10 80       lo\n")
 	texts[folder+"netstat"] = fixedText("IpExt: InOctets OutOctets\nIpExt: 0 0\n")
-	for _, i := range p.interfaces() {
+	for _, i := range interfacesOf(p.Machine) {
 		folder := "sys/class/net/" + i.name + "/"
 		texts[folder+"address"] = func() string { return strings.ReplaceAll(fmt.Sprintf("% x\n", i.hardware), " ", ":") }
 		texts[folder+"ifindex"] = fixedText(fmt.Sprintln(i.index))
@@ -32,17 +32,17 @@ func addNetworkTexts(texts map[string]func() string, p *Process) {
 	}
 }
 
-func (m *Machine) deviceTable() string {
+func deviceTable(m *Machine) string {
 	text := []byte("Inter-|   Receive                                                |  Transmit\n" +
 		" face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed\n")
-	for _, i := range m.interfaces() {
+	for _, i := range interfacesOf(m) {
 		text = fmt.Appendf(text, "%6s:%s\n", i.name, strings.Repeat("       0", 16))
 	}
 	return string(text)
 }
 
-func (m *Machine) routeTable() string {
-	i := m.ethernet()
+func routeTable(m *Machine) string {
+	i := ethernetOf(m)
 	mask := i.mask()
 	return "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n" +
 		fmt.Sprintf("%s\t%s\t00000000\t0001\t0\t0\t0\t%s\t0\t0\t0\n", i.name, hexWords(i.prefix.Masked().Addr().AsSlice()), hexWords(mask[:]))
@@ -57,7 +57,7 @@ func hexWords(ip []byte) (text []byte) {
 }
 
 // eachSocket visits the sockets of a family that are open, each with the oldest process that has it.
-func (m *Machine) eachSocket(family int, visit func(socket, *Process)) {
+func eachSocket(m *Machine, family int, visit func(socket, *Process)) {
 	seen := map[socket]bool{}
 	for _, p := range m.processes {
 		for _, fd := range p.descriptors {
@@ -126,9 +126,9 @@ func inetColumns(s socket) string {
 	return ""
 }
 
-func (m *Machine) inetTable(family, kind int) string {
+func inetTable(m *Machine, family, kind int) string {
 	lines := []string{"  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"}
-	m.eachSocket(family, func(s socket, p *Process) {
+	eachSocket(m, family, func(s socket, p *Process) {
 		if columns := inetColumns(s); columns != "" && s.options().kind == kind {
 			const line = "%4d: %s 00:00000000 00000000 %5d        0 %d 1 0000000000000000 0\n"
 			lines = append(lines, fmt.Sprintf(line, len(lines)-1, columns, p.user.effective(), s.stat().Ino))
@@ -137,10 +137,10 @@ func (m *Machine) inetTable(family, kind int) string {
 	return strings.Join(lines, "")
 }
 
-func (m *Machine) unixTable() string {
+func unixTable(m *Machine) string {
 	const acceptsFlag, unconnected, connected = 0x10000, 1, 3
 	text := []byte("Num       RefCount Protocol Flags    Type St Inode Path\n")
-	m.eachSocket(unix.AF_UNIX, func(s socket, _ *Process) {
+	eachSocket(m, unix.AF_UNIX, func(s socket, _ *Process) {
 		o, state := s.options(), unconnected
 		if s.peer() != nil {
 			state = connected

@@ -48,7 +48,7 @@ func (l *listener) applyBacklogs() {
 	l.SetBacklog(most)
 }
 
-func (m *Machine) newTCP(family int) *tcpSocket {
+func newTCP(m *Machine, family int) *tcpSocket {
 	s := &tcpSocket{byteStream: byteStream{poller: m.newPoller(), posts: true}}
 	s.socketOptions = socketOptions{family: family, kind: unix.SOCK_STREAM, protocol: unix.IPPROTO_TCP}
 	s.failed = s.tellLoss
@@ -123,7 +123,7 @@ func (s *tcpSocket) accept(c *Call, got func(socket)) {
 			return false
 		}
 		s.m.Heard(conn.Remote().Addr)
-		t := s.m.newTCP(s.family)
+		t := newTCP(s.m, s.family)
 		t.values = maps.Clone(s.values)
 		applyTimeouts(t)
 		t.local, t.remote = addressOf(conn.IP(), conn.Local()), addressOf(conn.FromIP(), conn.Remote())
@@ -213,11 +213,11 @@ func (c *dialledConn) Write(b []byte) (int, error) {
 func (s *tcpSocket) tellDialled(to netip.AddrPort, err unix.Errno) {
 	if err != 0 {
 		s.failed = nil // there was no connection to lose
-		s.m.Connection(fmt.Sprintf("cannot connect to %s: %v", s.m.nameOf(to), err))
+		s.m.Connection(fmt.Sprintf("cannot connect to %s: %v", nameOf(s.m, to), err))
 		return
 	}
 	s.failed = s.tellLoss
-	s.m.Connection(timeline.ConnectsTo + s.m.nameOf(to))
+	s.m.Connection(timeline.ConnectsTo + nameOf(s.m, to))
 }
 
 // tellLoss tells that the connection was reset or has timed out. Other errors are the program's own doing.

@@ -25,7 +25,7 @@ const (
 	udpBytes6 = 65527
 )
 
-func (m *Machine) newUDP(family int) *udpSocket {
+func newUDP(m *Machine, family int) *udpSocket {
 	s := &udpSocket{mailbox: mailbox{poller: m.newPoller()}}
 	s.socketOptions = socketOptions{family: family, kind: unix.SOCK_DGRAM, protocol: unix.IPPROTO_UDP}
 	return s

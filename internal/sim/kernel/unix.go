@@ -103,12 +103,12 @@ func sysSocketpair(p *Process, c *Call) {
 		c.Fail(unix.EOPNOTSUPP)
 		return
 	case kind == unix.SOCK_STREAM:
-		a, b := p.newUnixStream(), p.newUnixStream()
+		a, b := newUnixStream(p.Machine), newUnixStream(p.Machine)
 		a.identity, b.identity = p.identity(), p.identity()
 		a.join(b)
 		pair = [2]object{a, b}
 	case kind == unix.SOCK_DGRAM:
-		a, b := p.newUnixDatagrams(), p.newUnixDatagrams()
+		a, b := newUnixDatagrams(p.Machine), newUnixDatagrams(p.Machine)
 		a.other, b.other = b, a
 		pair = [2]object{a, b}
 	default:
@@ -132,7 +132,7 @@ type unixStream struct {
 	rights   []rights      // that were sent to it
 }
 
-func (m *Machine) newUnixStream() *unixStream {
+func newUnixStream(m *Machine) *unixStream {
 	s := &unixStream{byteStream: byteStream{poller: m.newPoller()}}
 	s.family, s.kind, s.most = unix.AF_UNIX, unix.SOCK_STREAM, s.untilRights
 	return s
@@ -205,7 +205,7 @@ func (s *unixStream) enter(c *Call, listener *unixStream) (err unix.Errno) {
 	case len(listener.waiting) > listener.backlog:
 		err = unix.EAGAIN
 	default:
-		accepted := s.m.newUnixStream()
+		accepted := newUnixStream(s.m)
 		accepted.path, accepted.identity, s.identity = listener.path, listener.identity, c.process().identity()
 		s.join(accepted)
 		listener.waiting = append(listener.waiting, accepted)
@@ -277,7 +277,7 @@ type unixDatagrams struct {
 	writeShut bool
 }
 
-func (m *Machine) newUnixDatagrams() *unixDatagrams {
+func newUnixDatagrams(m *Machine) *unixDatagrams {
 	s := &unixDatagrams{mailbox: mailbox{poller: m.newPoller()}}
 	s.family, s.kind = unix.AF_UNIX, unix.SOCK_DGRAM
 	return s
