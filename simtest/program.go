@@ -17,6 +17,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/sim"
@@ -128,6 +129,9 @@ func (p *program) bubble(t *testing.T, f func(*testing.T)) {
 // patience is how long a program may compute, in real time, until it waits for something again.
 const patience = 10 * time.Second
 
+// usualTurn is the part of patience that is not measured exactly, because that would cost more than most turns.
+const usualTurn = time.Second
+
 // advance lets the program run up to the present time, and then takes its requests. On a paused machine it
 // only keeps the function do for later.
 func (p *program) advance(do func()) {
@@ -160,16 +164,18 @@ func (p *program) advance(do func()) {
 func (p *program) run(do func()) {
 	p.turn++
 	if p.late == nil {
-		p.late = time.NewTimer(patience)
+		p.late = time.NewTimer(usualTurn)
 	} else {
-		p.late.Reset(patience)
+		p.late.Reset(usualTurn)
 	}
 	p.w.Program(p.node, sim.Mix(p.boot, p.turn), func() {
 		p.commands <- command{p.clock, p.waited && p.w.MachineClocks(), do}
 		select {
 		case <-p.idle:
 		case <-p.late.C:
-			panic(standstill())
+			if _, ok := processes.Await(p.idle, patience-usualTurn); !ok {
+				panic(standstill())
+			}
 		}
 	})
 	p.waited = false

@@ -20,8 +20,9 @@
 //     worker processes, which are this binary, started with the command "worker".
 //   - If a run panics, hangs or uses too much memory, the seed fails with the oracle name Crash,
 //     Hang or Memory, and the sweep continues, if necessary with a new worker.
-//   - A run hangs if it records no event for some seconds of real time, or if it exceeds the time
-//     limit of a sweep. In the first case its outcome has the stack.
+//   - A run hangs if it records no event for some seconds of real time, if its simulated time
+//     stands still for minutes, or if it exceeds Budget.Wall.
+//     In the first case its outcome has the stack.
 //   - A file that this package writes is complete or does not exist: it is written under a
 //     temporary name and renamed. Devices and pipes are written directly. The results file of a
 //     MutationHunt is an exception, because each result is appended to it.

@@ -58,7 +58,7 @@ func newShrink(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
 	flags.DurationVar(&f.time, "time", time.Minute, "time limit of the search, 5m with a cluster file; 0 means none")
 	flags.IntVar(&f.runs, "runs", 0, "make at most `N` runs; 0 means no limit")
-	flags.DurationVar(&f.runTime, "run-timeout", 20*time.Second, "real time after which a run counts as hanging, 2m with a cluster file; runs after the first get at most 20 times what that took")
+	flags.DurationVar(&f.runTime, "run-timeout", 0, "real time after which a run counts as hanging (default: only when its simulation stands still); runs after the first get at most 20 times what that took")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object that contains the schedule")
 	return c
@@ -80,13 +80,8 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 	if err != nil {
 		return err
 	}
-	if r.OwnProcesses { // each run takes long
-		if !c.Flags().Changed("time") {
-			f.time = 5 * time.Minute
-		}
-		if !c.Flags().Changed("run-timeout") {
-			f.runTime = explore.DefaultBudget().Wall
-		}
+	if r.OwnProcesses && !c.Flags().Changed("time") { // each run takes long
+		f.time = 5 * time.Minute
 	}
 	defer Interruptible(c)()
 	shown := NewProgress(c.ErrOrStderr(), nil, 0)
@@ -126,7 +121,7 @@ func (f *shrinkFlags) read(c *cobra.Command, r *explore.Registry, args []string)
 	switch {
 	case f.workers < 1 || f.workers > 1024:
 		return schedule.Schedule{}, BadInputf("--workers %d: it must be from 1 to 1024", f.workers)
-	case f.time < 0 || f.runs < 0 || f.runTime <= 0:
+	case f.time < 0 || f.runs < 0 || (f.runTime <= 0 && c.Flags().Changed("run-timeout")):
 		return schedule.Schedule{}, BadInputf("--time %v, --runs %d, --run-timeout %v: none may be negative, and --run-timeout must be more than 0", f.time, f.runs, f.runTime)
 	case len(args) == 0 && !c.Flags().Changed("seed"):
 		return schedule.Schedule{}, BadInputf("nothing to shrink: give --seed N, or the FILE of a schedule")

@@ -136,13 +136,16 @@ func newSweep(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.shrink, "shrink", fmt.Sprintf("%d%%", explore.UsualShrinkShare*100/explore.AuditAll), "spend at most this `SHARE` of the sweep's time on shrinking failed runs, to tell their causes apart")
 	flags.IntVar(&f.keep, "keep", 20, "save the traces and histories of the first `N` failures; schedules are saved of all")
 	flags.IntVar(&f.maxFailures, "max-failures", 0, "stop after `N` failures; 0 means never")
-	flags.DurationVar(&f.timeout, "seed-timeout", explore.DefaultBudget().Wall, "real time after which a run counts as hanging")
+	flags.DurationVar(&f.timeout, "seed-timeout", 0, "real time after which a run counts as hanging (default: only when its simulation stands still)")
 	flags.Int64Var(&f.memory, "worker-memory", explore.DefaultBudget().MemoryBytes>>20, "memory limit of a worker process, in `MiB`")
 	f.sweepOutput.flags(c)
 	return c
 }
 
 func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
+	if f.timeout <= 0 && c.Flags().Changed("seed-timeout") {
+		return BadInputf("--seed-timeout %v: the time must be more than 0", f.timeout)
+	}
 	sweep, err := f.sweep(r)
 	if err != nil {
 		return err
@@ -235,8 +238,8 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 		return nil, BadInputf("--workers %d: it must be from 1 to 1024", f.workers)
 	case f.keep < 0 || f.maxFailures < 0:
 		return nil, BadInputf("--keep and --max-failures must not be negative")
-	case f.timeout <= 0 || f.memory < 64 || f.memory > 1<<20:
-		return nil, BadInputf("--seed-timeout %v, --worker-memory %d: the time must be more than 0 and the memory from 64 to %d MiB", f.timeout, f.memory, 1<<20)
+	case f.memory < 64 || f.memory > 1<<20:
+		return nil, BadInputf("--worker-memory %d: it must be from 64 to %d MiB", f.memory, 1<<20)
 	case f.resume && f.report == "":
 		return nil, BadInputf("--resume needs --report FILE, the report to continue from")
 	}

@@ -99,7 +99,7 @@ func (r *Registry) Repeat(s schedule.Schedule, trace string, first *Outcome) (di
 	var out *Outcome
 	job := Job{s.Scenario, s.Seed}
 	if r.Alone {
-		out, err = elsewhere(request{Job: job, Schedule: &s, Replay: trace})
+		out, err = r.elsewhere(request{Job: job, Schedule: &s, Replay: trace})
 	} else {
 		out, err = r.replayed(job, trace)
 	}

@@ -21,7 +21,7 @@ func newCrew(p Pool) *crew { return &crew{pool: p, procs: make([]*process, p.Wor
 
 // limitWall lowers the time limit of the following runs.
 func (c *crew) limitWall(wall time.Duration) {
-	c.pool.Budget.Wall = min(c.pool.Budget.Wall, wall)
+	c.pool.Budget.limitWall(wall)
 	for _, p := range c.procs {
 		if p != nil {
 			p.budget = c.pool.Budget

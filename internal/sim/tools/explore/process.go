@@ -16,8 +16,9 @@ import (
 
 // Budget limits a run. If the run exceeds it, its worker is killed.
 type Budget struct {
-	Wall        time.Duration // maximum real time of the run
-	MemoryBytes int64         // maximum resident memory of the worker
+	// Wall is the maximum real time of the run. With 0, it may take any time, as long as its simulated time passes.
+	Wall        time.Duration
+	MemoryBytes int64 // maximum resident memory of the worker
 	// Processor is the maximum processor time of the run. 0 means no limit. Unlike Wall, it does
 	// not depend on what else the machine does.
 	Processor time.Duration
@@ -25,7 +26,18 @@ type Budget struct {
 
 // DefaultBudget is enough for a slow and busy machine. Usually a run takes well below a
 // second and 300 MB.
-func DefaultBudget() Budget { return Budget{Wall: 2 * time.Minute, MemoryBytes: 2 << 30} }
+func DefaultBudget() Budget { return Budget{MemoryBytes: 2 << 30} }
+
+// limitWall lowers Wall.
+func (b *Budget) limitWall(wall time.Duration) {
+	if b.Wall == 0 || wall < b.Wall {
+		b.Wall = wall
+	}
+}
+
+// longestStall is for how long a worker without Budget.Wall may compute or be blocked while no simulated time passes. The
+// checks after a run need some of that. A worker notices most hangs much earlier by itself, and can say where they are.
+const longestStall = 2 * time.Minute
 
 // recycleBytes returns the peak memory above which a worker is replaced after a run. Otherwise a later
 // run could be killed because of memory that earlier runs used.
@@ -41,6 +53,9 @@ type process struct {
 	budget  Budget
 	peak    int64 // largest memory of the worker so far, in bytes
 	spent   bool  // the worker has ended after a run (reply.Alone), and another one makes the next run
+
+	patience  time.Duration // see longestStall
+	heartbeat func()        // passes the worker's heartbeats on; may be nil
 }
 
 // ErrWorker means that a worker process cannot be started, which is not the fault of a run.
@@ -49,7 +64,7 @@ var ErrWorker = errors.New("cannot start a worker process")
 
 // startProcess starts a worker and waits for its first message.
 func startProcess(cmd *exec.Cmd, budget Budget) (*process, error) {
-	p := &process{budget: budget}
+	p := &process{budget: budget, patience: longestStall}
 	if err := p.start(cmd); err != nil {
 		return nil, err
 	}
@@ -113,11 +128,17 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 	if err := p.renew(); err != nil {
 		return nil, false, err
 	}
+	req.Heartbeats = p.budget.Wall == 0
 	if err := p.encode.Encode(req); err != nil {
 		return p.dead(req.Job), false, nil
 	}
-	late := time.NewTimer(p.budget.Wall)
-	defer late.Stop()
+	stall := processes.Stall{PID: p.cmd.Process.Pid, Every: p.patience / (4 * looks)}
+	var late, look <-chan time.Time
+	if req.Heartbeats {
+		look = time.Tick(stall.Every)
+	} else {
+		late = time.After(p.budget.Wall)
+	}
 	used := time.NewTicker(200 * time.Millisecond)
 	defer used.Stop()
 	before, _ := processes.Of(p.cmd.Process.Pid)
@@ -126,6 +147,13 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 		case r, ok := <-p.replies:
 			if !ok {
 				return p.dead(req.Job), false, nil
+			}
+			if r.Heartbeat {
+				stall.Reset()
+				if p.heartbeat != nil {
+					p.heartbeat()
+				}
+				continue
 			}
 			p.peak = max(p.peak, r.PeakBytes)
 			if r.Error != "" || r.Outcome == nil {
@@ -147,7 +175,12 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 				p.kill()
 				return died(req.Job, Hang, fmt.Sprintf("no result after %v of processor time", limit)), false, nil
 			}
-		case <-late.C:
+		case <-look:
+			if stall.Look() >= p.patience {
+				p.kill()
+				return died(req.Job, Hang, fmt.Sprintf("the run stands still: no simulated time has passed for %v of real time", p.patience)), false, nil
+			}
+		case <-late:
 			p.kill()
 			return died(req.Job, Hang, fmt.Sprintf("no result after %v", p.budget.Wall)), false, nil
 		case <-ctx.Done():

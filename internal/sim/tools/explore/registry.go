@@ -74,7 +74,8 @@ type Registry struct {
 	// FirstSettings has the most ordinary value of each setting of a cluster file.
 	FirstSettings map[string]string
 
-	uncompared bool // stories do without the run that has no faults
+	heartbeat  func() // nil unless request.Heartbeats is set
+	uncompared bool   // stories do without the run that has no faults
 }
 
 // StartsProcesses reports whether each run needs new processes, which takes time.

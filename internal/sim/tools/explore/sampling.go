@@ -75,7 +75,7 @@ func (w *sampling) fails(ctx context.Context, s schedule.Schedule) bool {
 		if w.proc, w.err = w.pool.start(); w.err != nil {
 			return false
 		}
-		w.proc.budget.Wall = min(w.proc.budget.Wall, max(candidateFactor*w.cost, 5*leastCandidateLimit))
+		w.proc.budget.limitWall(max(candidateFactor*w.cost, 5*leastCandidateLimit))
 	}
 	out, alive, err := w.proc.ask(ctx, request{Job: w.job, Schedule: &s, Tell: true})
 	if !alive {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/stack"
@@ -18,14 +20,8 @@ import (
 // event usually takes microseconds.
 const defaultStandstill = 10 * time.Second
 
-// looks is the number of checks during Registry.Standstill. A run counts as hanging if this many
-// checks in a row find no new event. A single check would not be enough: if the whole process is
-// suspended for a long time, the next check finds no new event, although the run does not hang.
+// looks is the least number of checks for new events during Registry.Standstill.
 const looks = 10
-
-// looksAtPrograms takes the place of looks for programs with a processor of their own. An endless loop in them leaves
-// this processor to others only every ten seconds.
-const looksAtPrograms = 2
 
 // blocked is set when a run hangs. Such a run cannot be stopped from outside, so its goroutine
 // remains, and no other simulation may run in this process.
@@ -47,17 +43,25 @@ func Simulated() string {
 var used atomic.Bool
 
 // elsewhere makes a run in another process.
-func elsewhere(run request) (*Outcome, error) {
+func (r *Registry) elsewhere(run request) (*Outcome, error) {
 	pool := Pool{Command: SelfCommand, Budget: DefaultBudget()}
 	p, err := pool.start()
 	if err != nil {
 		return nil, err
 	}
+	p.heartbeat = r.heartbeat
 	out, alive, err := p.ask(context.Background(), run)
 	if alive {
 		p.retire()
 	}
 	return out, err
+}
+
+// advanced tells the process that waits for this worker that simulated time has passed.
+func (r *Registry) advanced() {
+	if r.heartbeat != nil {
+		r.heartbeat()
+	}
 }
 
 var errBlocked = errors.New("an earlier run in this process hangs, so that no other run is possible")
@@ -95,7 +99,7 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 		return nil, nil, errBlocked
 	}
 	if r.Alone && used.Swap(true) {
-		out, err := elsewhere(request{Job: Job{s.Scenario, s.Seed}, Schedule: &s, LiftNs: options.LiftNs, Watch: options.Observer.Lost != nil})
+		out, err := r.elsewhere(request{Job: Job{s.Scenario, s.Seed}, Schedule: &s, LiftNs: options.LiftNs, Watch: options.Observer.Lost != nil})
 		return nil, out, err
 	}
 	defer simulatedNs.Store(0)
@@ -107,27 +111,30 @@ func (r *Registry) guarded(s schedule.Schedule, options runs.Options) (result *r
 	if limit <= 0 {
 		limit = defaultStandstill
 	}
-	look := time.NewTicker(max(limit/looks, 1))
+	stall := processes.Stall{PID: os.Getpid(), Every: min(max(limit/looks, 1), time.Second)}
+	look := time.NewTicker(stall.Every)
 	defer look.Stop()
-	needed := looks
-	if r.Alone {
-		needed = looksAtPrograms
-	}
-	since := time.Now()
-	for recorded, still := uint64(0), 0; ; {
+	var recorded uint64
+	var reached int64
+	for {
 		select {
 		case e := <-ended:
 			return e.result, e.out, e.err
 		case <-look.C:
 		}
+		if now := simulatedNs.Load(); now != reached {
+			reached = now
+			r.advanced()
+		}
 		if now := p.recorded.Load(); now != recorded {
-			recorded, still, since = now, 0, time.Now()
+			recorded = now
+			stall.Reset()
 			continue
 		}
-		if still++; still < needed || time.Since(since) < limit {
+		if stall.Look() < limit {
 			continue
 		}
-		still = 0
+		stall.Reset()
 		if where := stack.InEvent(goroutines(), simulation); where != "" && p.recorded.Load() == recorded {
 			blocked.Store(true)
 			out := hung(Job{s.Scenario, s.Seed}, limit, &p.last, where)

@@ -64,6 +64,13 @@ func scriptedWorker(script string) {
 			for {
 				o.Events++
 			}
+		case req.Scenario == "slow":
+			for range 300 {
+				time.Sleep(10 * time.Millisecond) //nolint:forbidigo // the run must outlast the patience of its sweep
+				if req.Heartbeats {
+					say(reply{Heartbeat: true})
+				}
+			}
 		case req.Scenario == "gated":
 			for req.Seed == 2 && !exists(script) {
 				time.Sleep(time.Millisecond) //nolint:forbidigo // wait here, because another process opens the gate

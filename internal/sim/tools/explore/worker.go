@@ -34,6 +34,8 @@ type (
 		Tell bool `json:"tell,omitempty"`
 		// Replay is a trace file whose run is repeated and compared, or "".
 		Replay string `json:"replay,omitempty"`
+		// Heartbeats asks for a heartbeat about once a second, as long as simulated time passes.
+		Heartbeats bool `json:"heartbeats,omitempty"`
 	}
 	reply struct {
 		Outcome *Outcome   `json:"outcome,omitempty"`
@@ -48,10 +50,15 @@ type (
 		// Alone means that the worker ends after this reply, and that another one takes its place. Either a process
 		// can make only one run, or the runs have leaked much memory.
 		Alone bool `json:"alone,omitempty"`
+		// Heartbeat means that the run goes on, and that its reply is still to come.
+		Heartbeat bool `json:"heartbeat,omitempty"`
 	}
 )
 
 const workerVersion = 1
+
+// heartbeatLine is encoded in advance, because the caches of package json are shared with simulated goroutines.
+var heartbeatLine = []byte(`{"heartbeat":true}` + "\n")
 
 // Worker reads requests from its input, makes the requested runs and writes the replies. It returns
 // when the input ends or a run hangs.
@@ -74,6 +81,10 @@ func (r *Registry) Worker(in io.Reader, out io.Writer) error {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("worker: unreadable request: %w", err)
+		}
+		r.heartbeat = nil
+		if req.Heartbeats {
+			r.heartbeat = func() { _, _ = out.Write(heartbeatLine) } // the reply meets the same error
 		}
 		a := r.answer(req)
 		a.Last = blocked.Load()

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
 // Cleanups takes the functions of t.Cleanup away from a test, so that they can be called at the end of a run. Mocks
@@ -121,15 +123,14 @@ func (a *Assertions) cleanUp(f func(), limit time.Duration) error {
 	}
 	done := make(chan error, 1)
 	go func() { done <- a.Check(func() error { f(); return nil }) }()
-	select {
-	case err := <-done:
-		if err != nil {
-			return fmt.Errorf("t.Cleanup: %w", err)
-		}
-		return nil
-	case <-time.After(limit):
+	err, returned := processes.Await(done, limit)
+	if !returned {
 		return ErrCleanupWaits
 	}
+	if err != nil {
+		return fmt.Errorf("t.Cleanup: %w", err)
+	}
+	return nil
 }
 
 // cleanupsVariable is an environment variable with a folder. A worker leaves a file there if a cleanup fails that
