@@ -107,8 +107,8 @@ type Outcome struct {
 	shown *known.Run
 	// stories has the story of each violation in shown, if a sweep has asked for them.
 	stories []string
-	// withoutFaults is set if whole programs have failed under faults. Its first call repeats the run without them.
-	withoutFaults func() *runs.Result
+	// withoutFaults is set if programs have failed under faults. Its first call repeats the run without them.
+	withoutFaults func() *Outcome
 
 	// samples contains the measured times from which Metrics are computed. A sweep collects the
 	// samples of all its runs.

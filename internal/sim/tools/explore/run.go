@@ -74,8 +74,8 @@ func (r *Registry) recorded(s schedule.Schedule, rec Recording, options runs.Opt
 	outcome.Programs = !r.Partitions
 	if outcome.Programs {
 		outcome.ran = result
-		if r.OwnProcesses && !r.uncompared && !outcome.Passed && len(s.Faults) > 0 {
-			outcome.withoutFaults = sync.OnceValue(func() *runs.Result { return r.withoutFaults(s) })
+		if r.StartsProcesses() && !r.uncompared && !outcome.Passed && len(s.Faults) > 0 {
+			outcome.withoutFaults = sync.OnceValue(func() *Outcome { return r.withoutFaults(s) })
 		}
 	}
 	if result == nil {

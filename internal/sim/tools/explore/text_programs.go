@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
@@ -50,21 +49,35 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 // story returns the story of a run of programs that took place in this process.
 func (o *Outcome) story(recorder *story.Recorder) *story.Story {
 	s := recorder.Story(o.ran)
-	if o.withoutFaults != nil && o.withoutFaults() != nil {
-		story.CompareLogs(s, o.withoutFaults().Timeline)
+	if o.withoutFaults == nil || o.withoutFaults() == nil {
+		return s
+	}
+	calm := o.withoutFaults()
+	if calm.Passed && calm.ran != nil {
+		story.CompareLogs(s, calm.ran.Timeline)
+	}
+	if len(calm.Faults) > 0 { // the programs have asked for them
+		return s
+	}
+	for _, v := range o.Violations {
+		if SignatureOf(v).fails(calm) {
+			s.Faultless = append(s.Faultless, v.Message)
+		}
 	}
 	return s
 }
 
-// withoutFaults runs a schedule without its faults. The result is nil unless that run passes.
-func (r *Registry) withoutFaults(s schedule.Schedule) *runs.Result {
+// withoutFaults runs a schedule without its faults. It returns nil if that is not possible.
+func (r *Registry) withoutFaults(s schedule.Schedule) *Outcome {
 	s.Faults = nil
 	options := r.Options
 	options.Sink, options.WithoutPorcupine, options.ForComparison = nil, true, true
-	if result, out, err := r.guarded(s, options); err == nil && out.Passed {
-		return result
+	result, out, err := r.guarded(s, options)
+	if err != nil {
+		return nil
 	}
-	return nil
+	out.ran = result
+	return out
 }
 
 // explanation returns what sim explain says about a run's first violation, without the parts that need further runs.

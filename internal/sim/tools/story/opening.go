@@ -23,6 +23,8 @@ type Opening struct {
 	// Needed means that shrinking has shown that the violation needs each of these faults.
 	Needed bool   `json:"needed,omitempty"`
 	Effect string `json:"effect,omitempty"` // what the faults did
+	// Faultless means that the violation also occurs without any fault.
+	Faultless bool `json:"faultless,omitempty"`
 }
 
 // Lines returns the lines without their ends. All but the first are indented, and begin with a label.
@@ -31,7 +33,7 @@ func (o Opening) Lines() []string {
 		return []string{o.Promise}
 	}
 	label := "injected"
-	if o.Needed {
+	if o.Needed || o.Faultless {
 		label = "needs"
 	}
 	return []string{o.Promise, Labelled(label, o.Faults), Labelled("effect", o.Effect)}
@@ -45,6 +47,12 @@ func Labelled(label, text string) string { return fmt.Sprintf("  %-8s  %s", labe
 // OpeningOf returns the opening for a violation of a story.
 func OpeningOf(s *Story, v *checker.Violation) Opening {
 	o := Opening{Promise: timeline.Printable(s.narrator().Promise(s, v))}
+	if slices.Contains(s.Faultless, v.Message) {
+		return Opening{
+			Promise: "it also fails without faults: " + o.Promise, Faultless: true,
+			Faults: "no fault", Effect: "none that matters, so look at the programs and their set-up",
+		}
+	}
 	if !s.watched {
 		return o
 	}

@@ -41,6 +41,8 @@ type Story struct {
 	// ShrunkFor is the message of the violation that needs each fault of the run, as shrinking has shown. It is empty
 	// for other runs.
 	ShrunkFor string
+	// Faultless has the messages of the violations that the same run has without its faults, too.
+	Faultless []string
 
 	usual      map[string]bool // the shapes of the lines that are logged without faults; nil if they are not known
 	watched    bool            // a Recorder has seen the run, so its faults and what they did are known
