@@ -56,6 +56,7 @@ type Stats struct {
 	BytesRead, BytesWritten        uint64
 	WrittenBack                    uint64 // write-backs of a file that exceeded Config.DirtyBytes
 	Throttled                      uint64 // operations that were delayed by SetThrottle
+	Slowed, Stalled                uint64 // likewise by SetSlow, and by Stall
 
 	Crashes     uint64 // number of process crashes, including those by power losses
 	PowerLosses uint64

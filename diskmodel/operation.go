@@ -154,6 +154,9 @@ func (op *operation) begin() {
 	if d.onBegin != nil && !op.closed() {
 		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to})
 	}
+	if slow > 0 {
+		d.stats.Slowed++
+	}
 	l := &d.config.Entry
 	bytes := int64(len(op.p))
 	switch op.kind {
@@ -185,6 +188,7 @@ func (op *operation) expired() {
 	d := op.disk
 	if now := d.kernel.Now(); now < d.stalledTo {
 		op.held = true
+		d.stats.Stalled++
 		op.queue.timer = d.kernel.At(d.stalledTo, op.expire)
 		return
 	}

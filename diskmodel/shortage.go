@@ -37,6 +37,16 @@ func (d *Disk) SetShortage(s Shortage) {
 	}
 }
 
+// RefusesDescriptor reports whether a shortage keeps a program from opening something other than a file, such as a
+// socket. Stats counts that like a file that could not be opened.
+func (d *Disk) RefusesDescriptor() bool {
+	if d.shortage != Descriptors {
+		return false
+	}
+	d.stats.NoSpace++
+	return true
+}
+
 // lacks returns the shortage that affects an operation. The result `grows` is true if the operation
 // makes a file longer or creates a name.
 func (op *operation) lacks() (short env.Shortage, grows bool) {

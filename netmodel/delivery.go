@@ -182,6 +182,7 @@ func (d *delivery) record(fate Fate, delay sim.Time) {
 }
 
 func (l *link) record(lane env.Lane, fate Fate, delay sim.Time, bytes int, sum uint64) {
+	l.uses++
 	l.net.kernel.RecordSum(sim.KindMessage, uint64(l.from), uint64(l.to), traceWord(lane, fate, delay), bytes, sum)
 }
 

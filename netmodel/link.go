@@ -68,6 +68,7 @@ type link struct {
 	pieces   *sim.Rand               // for SplitPPM and JoinPPM; nil until it is needed
 	latest   [env.Lanes + 1]sim.Time // arrival time of the last frame of each lane
 	pipe     pipe
+	uses     uint64 // see Net.Uses
 
 	clog    sim.Timer // pending while the link is clogged
 	clogEnd sim.Time
@@ -109,6 +110,15 @@ func (n *Net) link(from, to Addr) *link {
 		n.made = append(n.made, l)
 	}
 	return l
+}
+
+// Uses returns a number that grows whenever a message in one direction is sent, held back or lost, and whenever Reset
+// or Silence finds something to break. If it stays the same during a fault of the link, nobody has felt that fault.
+func (n *Net) Uses(from, to Addr) uint64 {
+	if l := n.links[pair{from, to}]; l != nil {
+		return l.uses
+	}
+	return 0
 }
 
 // latency draws the delay of a message of the given length.

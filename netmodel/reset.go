@@ -1,6 +1,10 @@
 package netmodel
 
-import "github.com/lockstep-log/lockstep/sim"
+import (
+	"slices"
+
+	"github.com/lockstep-log/lockstep/sim"
+)
 
 // Reset breaks the connection between two addresses, like a TCP reset that reaches both ends. All
 // messages under way between them are lost in both directions, also those held by a clog or waiting
@@ -16,6 +20,7 @@ func (n *Net) Reset(a, b Addr) {
 	there.reset(max(opens, there.opens))
 	back.reset(max(opens, back.opens))
 	if from, to := n.port(a), n.port(b); from != nil && to != nil && from.knows(to) && !n.severed(a, b) {
+		there.uses++
 		from.forget(b)
 		n.notify(a, to, false)
 		n.notify(b, from, false)
@@ -31,6 +36,9 @@ func (n *Net) Reset(a, b Addr) {
 func (l *link) reset(opens sim.Time) {
 	l.epoch++ // messages in flight belong to the old epoch, so they are dropped when they arrive
 	l.opens = opens
+	if slices.Max(l.latest[:notices]) > l.net.kernel.Now() {
+		l.uses++
+	}
 	// Messages on the new connection must not wait for late messages of the old one.
 	clear(l.latest[:notices])
 	l.discard(WasReset, func(*delivery) bool { return true })

@@ -102,6 +102,7 @@ func (n *Net) resetConns(a, b Addr) {
 	if m := n.stacks[a]; m != nil {
 		for _, c := range slices.Clone(m.conns) {
 			if c.remote.Addr == b {
+				n.link(a, b).uses++
 				c.fail(ErrReset)
 				if c.peer != nil {
 					c.peer.fail(ErrReset)
@@ -117,7 +118,10 @@ func (n *Net) Silence(a, b Addr) {
 	for _, one := range [...][2]Addr{{a, b}, {b, a}} {
 		if m := n.stacks[one[0]]; m != nil {
 			for _, c := range m.conns {
-				c.silent = c.silent || c.remote.Addr == one[1] && c.dialled == nil && c.listener == nil
+				if !c.silent && c.remote.Addr == one[1] && c.dialled == nil && c.listener == nil {
+					c.silent = true
+					n.link(one[0], one[1]).uses++
+				}
 			}
 		}
 	}

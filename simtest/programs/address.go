@@ -146,6 +146,9 @@ func (m *Machine) bind(protocol, n networkName, address string, open func(netmod
 		return failed(nil, err)
 	}
 	at := all[max(0, slices.IndexFunc(all, func(a netip.AddrPort) bool { return a.Addr().Is4() }))]
+	if err := m.needDescriptor("socket"); err != nil {
+		return failed(n.addr(at), err)
+	}
 	ip, bound := at.Addr(), netmodel.IP(at.Addr().String())
 	switch {
 	case ip.IsValid() && !ip.IsUnspecified():

@@ -49,6 +49,9 @@ func (m *Machine) dial(ctx context.Context, n networkName, address string) (net.
 		if ctx.Err() != nil {
 			return nil, failed(n.addr(a), contextError(ctx))
 		}
+		if err := m.needDescriptor("socket"); err != nil {
+			return nil, failed(n.addr(a), err)
+		}
 		c, err := connect(ctx, n, n.destination(a))
 		if err == nil {
 			return c, nil
@@ -57,6 +60,14 @@ func (m *Machine) dial(ctx context.Context, n networkName, address string) (net.
 	}
 	m.dialled(n.destination(all[0]), first)
 	return nil, first
+}
+
+// needDescriptor returns the error of a system call that opens a socket during a shortage of descriptors.
+func (m *Machine) needDescriptor(call string) error {
+	if m.rules.Device().RefusesDescriptor() {
+		return os.NewSyscallError(call, syscall.EMFILE)
+	}
+	return nil
 }
 
 // noRouteAfter is how long Linux looks for a machine with an address.

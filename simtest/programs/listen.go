@@ -52,6 +52,10 @@ func (l *listener) Accept() (net.Conn, error) {
 		case l.accept.passed:
 			return nil, l.failed("accept", os.ErrDeadlineExceeded)
 		}
+		if err := l.p.m.needDescriptor("accept4"); err != nil {
+			l.pause()
+			return nil, l.failed("accept", err)
+		}
 		if tcp := l.tcp.Accept(); tcp != nil {
 			ip, from := netip.MustParseAddr(string(tcp.IP())), tcp.Remote()
 			c := &conn{
@@ -61,6 +65,18 @@ func (l *listener) Accept() (net.Conn, error) {
 			tcp.SetNotify(c.wake)
 			return c, nil
 		}
+		l.cond.Wait()
+	}
+}
+
+// pause lets a little time pass. Otherwise a server that repeats a failed Accept at once would never see the end of the fault.
+func (l *listener) pause() {
+	over := false
+	l.p.w.sim.Kernel.After(time.Millisecond, func() {
+		over = true
+		l.wake()
+	})
+	for !over {
 		l.cond.Wait()
 	}
 }

@@ -172,6 +172,9 @@ func define(number uintptr, h handler, in ...Input) {
 
 // handle carries out a system call.
 func (p *Process) handle(c *Call) {
+	if p.lacksDescriptor(c) {
+		return
+	}
 	if changesDisk(p, c) {
 		p.Changing(p.place(c))
 	}

@@ -61,7 +61,7 @@ func init() {
 	})
 	define(unix.SYS_POLL, func(p *Process, c *Call) { pollDescriptors(p, c, c.milliseconds(2)) })
 	define(unix.SYS_EPOLL_WAIT, func(p *Process, c *Call) { epollWait(p, c, c.milliseconds(3)) })
-	define(unix.SYS_EPOLL_CREATE, func(p *Process, c *Call) { epollCreate(p, c, 0) })
+	defineOld(unix.SYS_EPOLL_CREATE, 0, unix.SYS_EPOLL_CREATE1, 0)
 	define(unix.SYS_SELECT, sysSelect, None, None, None, None, Fixed(16))
 	define(unix.SYS_GETPGRP, func(p *Process, c *Call) { c.Return(int64(p.job)) })
 	define(unix.SYS_PAUSE, func(_ *Process, c *Call) { c.await(wait{interrupted: c.failInterrupted}) })

@@ -38,25 +38,16 @@ const (
 
 // ends is what is known about the ends of a server's processes.
 type ends struct {
-	late    int      // how often the server has given up after the faults
-	lasted  sim.Time // how long the last process ran that has given up on a sound disk
-	gaveUp  bool     // a process has given up, and none has succeeded since
-	damaged bool     // a fault has damaged or replaced the disk
-	held    bool     // the server has given up too often, and is not started again
+	damaged bool // a fault has damaged or replaced the disk
+	crashed bool // a crash has failed the run
 
 	// A fault has last killed a child of this process, at this time.
 	lostChild   *world.Process
 	lostChildAt sim.Time
 }
 
-const (
-	// provingTime is how long the last process of a server must have run when the run ends.
-	provingTime = 3 * time.Second
-	// mostLateEnds is how often a server may give up after the faults. The first end may still be due to them.
-	mostLateEnds = 2
-	// followingTime is for how long after the loss of a child the exit of a server counts as a part of that fault.
-	followingTime = 10 * time.Second
-)
+// followingTime is for how long after the loss of a child the exit of a server counts as a part of that fault.
+const followingTime = 10 * time.Second
 
 // Judge reports an end that fails the run by itself: any but a success of a client, and a crash of a server. The guest
 // calls it as soon as it knows of the end, and then calls Exit.
@@ -68,6 +59,7 @@ func (m *Machine) Judge(e End) {
 	switch {
 	case e.Kind == Hung:
 		m.violate(world.OracleHang, e.How, e)
+		m.ends.crashed = true
 		m.run.stuck = true
 	case m.Client != nil:
 		if e.Kind != Succeeded {
@@ -75,16 +67,18 @@ func (m *Machine) Judge(e End) {
 			m.run.stuck = true
 		}
 	case e.Kind == Killed:
+		m.ends.crashed = true
 		m.violate(world.OracleCrash, e.How, e)
 	case e.Kind == Aborted || e.Kind == Broke:
 		excused := e.Kind == Aborted && m.DiskIsBad()
 		if !found.Excuses(world.OracleCrash, diskFailed, excused) {
+			m.ends.crashed = true
 			m.violate(world.OracleCrash, e.How, e)
 		}
 	}
 }
 
-// Exit ends the machine's process. A server starts again, unless it has given up too often after the faults.
+// Exit ends the machine's process. A server starts again, unless it keeps crashing after the faults.
 func (m *Machine) Exit(e End) {
 	text := cmp.Or(e.Reason, e.How)
 	if m.Client != nil {
@@ -97,7 +91,7 @@ func (m *Machine) Exit(e End) {
 	if m.GivesUp(e) {
 		m.gaveUp(e)
 	} else if e.Kind == Succeeded {
-		m.ends.gaveUp = false
+		m.restarts = restarts{}
 	}
 	var err error
 	if text != "" {
@@ -127,50 +121,6 @@ func (m *Machine) FollowsChild(e End) bool {
 		return false
 	}
 	return (e.Kind == Succeeded || e.Kind == Failed) && m.run.w.Now()-m.ends.lostChildAt <= sim.Time(followingTime)
-}
-
-// gaveUp counts such an end. A server may give up because of a fault, but not again and again afterwards.
-func (m *Machine) gaveUp(e End) {
-	w := m.run.w
-	m.ends.gaveUp = true
-	if !m.DiskIsBad() {
-		m.ends.lasted = w.Now() - m.Server.Process().BeganNs
-	}
-	if !w.Healed() {
-		return
-	}
-	m.ends.late++
-	if m.ends.late <= mostLateEnds {
-		return
-	}
-	if !w.Found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
-		m.violate(OracleExit, "exits again and again, although the faults are over: "+cmp.Or(e.Reason, "it "+e.How), e)
-		m.run.stuck = true
-	}
-	m.ends.held = true
-	m.Server.Hold()
-}
-
-// keepsRunning reports whether a server's process has run for long enough. While the run has time, it must also outlast
-// the last one that gave up, because a program may do so only after a timeout.
-func (m *Machine) keepsRunning() bool {
-	r, p := m.run, m.Server.Process()
-	if p == nil {
-		return false
-	}
-	if r.settings.ServersMayFinish {
-		if !m.Server.Serves() {
-			return false
-		}
-		if !m.ends.gaveUp {
-			return true
-		}
-	}
-	enough := sim.Time(provingTime) + m.ends.lasted
-	if r.w.Now() >= r.deadline {
-		enough = min(enough, sim.Time(max(provingTime, r.settings.LongestProof)))
-	}
-	return r.w.Now()-p.BeganNs >= enough
 }
 
 // DiskIsBad reports whether the disk of a server is damaged, or has refused its present process something.

@@ -37,8 +37,9 @@ type Machine struct {
 	Server *world.Machine // nil for a client
 	Client *world.Client  // nil for a server
 
-	run  *Run
-	ends ends
+	run      *Run
+	ends     ends
+	restarts restarts
 }
 
 // New gives a world its clients and the rules for users' programs. It sets Load.Names, Load.Recover, Load.Unsettled,
@@ -53,6 +54,8 @@ func New(w *world.World, names timeline.Names, s Settings) *Run {
 	for _, m := range w.Machines {
 		r.Servers = append(r.Servers, &Machine{Host: m, Name: names.Of(m.Addr()), Server: m, run: r})
 	}
+	w.Rules.Programs = true
+	w.Rules.RestartDelay = func(m *world.Machine) time.Duration { return r.Of(m).restartDelay() }
 	w.Rules.Clients = 0
 	for _, name := range names.Clients {
 		r.AddClient(name)
@@ -98,8 +101,10 @@ func (r *Run) recover() {
 	w.Load.Close()
 	limit := w.Schedule.HealNs
 	r.deadline = w.Now() + limit
-	problem, settled := w.Settle(w.Load.Unsettled, func(sim.Time) sim.Time { return r.deadline })
+	problem, settled := w.Settle(w.Load.Unsettled, func(sim.Time) sim.Time { return r.end() })
+	loops := r.reportLoops()
 	switch {
+	case loops && (!r.settings.WaitsForTheStuck || r.RunningClient() == nil): // that explains why the run has not settled
 	case !settled:
 		message := fmt.Sprintf("%s, %v after the faults%s", problem, time.Duration(limit), r.Suspicion())
 		w.Found.ViolateWith(checker.Convergence, message, w.Load.Stacks())
@@ -122,7 +127,7 @@ func (r *Run) unsettled() string {
 		return m.Name + " has not ended"
 	}
 	for _, m := range r.Servers {
-		if !m.ends.held && !m.keepsRunning() {
+		if m.unproven() {
 			return m.Name + " does not keep running" + m.Server.Because()
 		}
 	}

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -22,8 +23,9 @@ type script struct {
 	settings Settings
 	faults   []schedule.Fault
 	locks    schedule.Locks
-	server   []plan // for each process; the last one is repeated
-	client   plan   // default: it succeeds after a second
+	server   []plan        // for each process; the last one is repeated
+	client   plan          // default: it succeeds after a second
+	settle   time.Duration // default: 40 s
 	at       map[time.Duration]func(*Run)
 
 	run    *Run
@@ -53,11 +55,11 @@ func (s *script) follow(m *Machine, p plan, do func(func())) {
 	})
 }
 
-// simulate has faults for five seconds, and then 40 seconds to settle.
+// simulate has faults for five seconds, and then the time to settle.
 func (s *script) simulate(t *testing.T) *runs.Result {
 	t.Helper()
 	sch := schedule.Draw(1, 1, 1, 5*time.Second, nil)
-	sch.Faults, sch.Locks, sch.HealNs = s.faults, s.locks, int64(40*time.Second)
+	sch.Faults, sch.Locks, sch.HealNs = s.faults, s.locks, int64(cmp.Or(s.settle, 40*time.Second))
 	if s.client.after == 0 {
 		s.client.after = time.Second
 	}
@@ -111,7 +113,7 @@ func TestWhichEndsFailARun(t *testing.T) {
 		"too late to count":        {script{server: []plan{{18 * time.Second, Failed}}, client: plan{20 * time.Second, Succeeded}}, ""},
 		"too late, but no proof": {
 			script{server: []plan{{18 * time.Second, Failed}}, client: plan{20 * time.Second, Succeeded}, settings: Settings{LongestProof: 20 * time.Second}},
-			"convergence: server does not keep running",
+			again,
 		},
 
 		"a server aborts":           {script{server: once(Aborted)}, "crash: server ends"},

@@ -53,6 +53,15 @@ func (f *Findings) ViolateWith(oracle, message, details string) {
 	f.Include(checker.Violation{Oracle: oracle, Message: message, Details: details, AtNs: f.now()})
 }
 
+// AsOf calls report, and gives an earlier time to the violations that it adds.
+func (f *Findings) AsOf(atNs int64, report func()) {
+	before := len(f.found)
+	report()
+	for i := before; i < len(f.found); i++ {
+		f.found[i].AtNs = atNs
+	}
+}
+
 // mostAgain limits the violations that Again keeps.
 const mostAgain = 10_000
 

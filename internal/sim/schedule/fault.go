@@ -64,7 +64,8 @@ type Fault struct {
 	Direction string `json:"direction,omitempty"`
 
 	// Clients says whether a partition or a reset also affects the links between the targets and
-	// the clients. In simtest/programs, it also says whether slow places delay the clients.
+	// the clients. For programs, that holds for all KindsForClients.
+	// In simtest/programs, it also says whether slow places delay the clients.
 	Clients bool `json:"clients,omitempty"`
 
 	// LatencyNs is added to each message of a degraded link or to each

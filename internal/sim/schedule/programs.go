@@ -15,6 +15,9 @@ const MaxWholeClients = 254
 // TriggersOfPrograms has the values of Fault.On whose events occur in any program.
 var TriggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
 
+// KindsForClients has the faults of the network that Fault.Clients extends to the clients of programs.
+var KindsForClients = []string{Partition, OneWay, Flap, Reset, Silence, Clog, Degrade}
+
 // ForPrograms returns the schedule without the fields that only the engine uses. It gives programs the same run.
 func (s Schedule) ForPrograms() Schedule {
 	engine := Engine{TurnNs: s.Engine.TurnNs} // the world uses TurnNs and RestartNs for any guest

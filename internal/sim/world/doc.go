@@ -35,6 +35,7 @@
 //	phases.go, heal.go    the phases of a run
 //	fault.go              the kinds of faults; fault_*.go has what each does
 //	fault_fire.go         when they strike, and whom
+//	fault_effect.go       whether they have hit anything
 //	hang.go               finds runs that would never end
 //	progress.go           whether anything succeeded while faults lasted
 //	timeline.go           what happened, for people; observe.go tells the tools more

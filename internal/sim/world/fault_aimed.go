@@ -57,6 +57,7 @@ func (m *Machine) Reach(on, place string) {
 		}
 		named := *a.fault
 		named.Where = place
+		w.plannedAs[&named] = a.fault
 		for i := range w.Schedule.Faults {
 			if &w.Schedule.Faults[i] == a.fault {
 				w.wheres[i] = place

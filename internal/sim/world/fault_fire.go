@@ -18,6 +18,7 @@ type activeFault struct {
 	fault   *schedule.Fault
 	targets []*Machine
 	strike  *runs.Strike
+	effect  *effect
 	over    bool
 }
 
@@ -95,7 +96,7 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 			return
 		}
 	}
-	w.faults[f.Kind]++
+	effect := w.watchEffect(f, targets)
 	w.begun = append(w.begun, f)
 	w.recordFault(f, targets, 0)
 	strike := &runs.Strike{Kind: f.Kind, Text: w.Tell(schedule.Text, f, targets) + victims, Nodes: IDs(targets), AtNs: w.Now()}
@@ -109,9 +110,10 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 	w.Inflict(f, targets)
 	w.Watch.Changed()
 	if w.kinds[f.Kind].End == nil {
+		w.measure(effect, targets)
 		return
 	}
-	a := &activeFault{fault: f, targets: targets, strike: strike}
+	a := &activeFault{fault: f, targets: targets, strike: strike, effect: effect}
 	w.active = append(w.active, a)
 	w.Kernel.After(time.Duration(f.ForNs), func() { w.undo(a) })
 }
@@ -133,6 +135,7 @@ func (w *World) undo(a *activeFault) {
 		return
 	}
 	a.over, a.strike.EndNs = true, w.Now()
+	w.measure(a.effect, a.targets)
 	if !w.kinds[a.fault.Kind].Incidental {
 		w.underFaults.end(w.Now(), w.Load.Counts().OK)
 	}
@@ -238,9 +241,9 @@ func (w *World) missed() (all []string) {
 	for i := range w.Schedule.Faults {
 		f := &w.Schedule.Faults[i]
 		why := "no node matched its targets at that time"
-		switch {
-		case struck[f] && schedule.Idle(f):
-			all = append(all, fmt.Sprintf("faults[%d], %s at %v, had no effect: it has no forNs, so it ended at once", i, f.Kind, schedule.Rounded(f.AtNs)))
+		switch none := w.whyNever(f); {
+		case none != "":
+			all = append(all, fmt.Sprintf("faults[%d], %s at %v, had no effect: %s", i, f.Kind, schedule.Rounded(f.AtNs), none))
 			continue
 		case !struck[f] && w.inVain[f]:
 			why = "its target " + w.kinds[f.Kind].NoVictim

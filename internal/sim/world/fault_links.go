@@ -19,15 +19,15 @@ func init() {
 	kinds[schedule.Clog] = healed(beginClog, endClog)
 }
 
-func beginRing(w *World, f *schedule.Fault, targets []*Machine) { w.ring(f, targets, +1) }
+func beginRing(w *World, f *schedule.Fault, targets []*Machine) { w.ring(f, targets, w.cutting(+1)) }
 
-func endRing(w *World, f *schedule.Fault, targets []*Machine) { w.ring(f, targets, -1) }
+func endRing(w *World, f *schedule.Fault, targets []*Machine) { w.ring(f, targets, w.cutting(-1)) }
 
-// ring arranges the targets in a ring, sorted by id, and cuts the links between targets that are not
-// neighbours. If f.Direction is set, it also cuts the links between neighbours in one direction. If `by`
-// is -1, ring heals all these links instead. In a ring of five without a direction, each machine still
+// ring arranges the targets in a ring, sorted by id, and calls cut for the links between targets that are not
+// neighbours. If f.Direction is set, it also does so for the links between neighbours in one direction.
+// In a ring of five without a direction, each machine still
 // reaches a majority, but no two machines reach the same majority.
-func (w *World) ring(f *schedule.Fault, targets []*Machine, by int) {
+func (w *World) ring(f *schedule.Fault, targets []*Machine, cut func(from, to netmodel.Addr)) {
 	around := slices.SortedFunc(slices.Values(targets), func(a, b *Machine) int { return cmp.Compare(a.ID, b.ID) })
 	n := len(around)
 	for i, from := range around {
@@ -36,19 +36,21 @@ func (w *World) ring(f *schedule.Fault, targets []*Machine, by int) {
 			switch {
 			case from == to, next && f.Direction != schedule.DirectionIn, before && f.Direction != schedule.DirectionOut:
 			default:
-				w.cut(from.Addr(), to.Addr(), by)
+				cut(from.Addr(), to.Addr())
 			}
 		}
 	}
 }
 
-func beginBridge(w *World, f *schedule.Fault, targets []*Machine) { w.bridge(f, targets, +1) }
+func beginBridge(w *World, f *schedule.Fault, targets []*Machine) {
+	w.bridge(f, targets, w.cutting(+1))
+}
 
-func endBridge(w *World, f *schedule.Fault, targets []*Machine) { w.bridge(f, targets, -1) }
+func endBridge(w *World, f *schedule.Fault, targets []*Machine) { w.bridge(f, targets, w.cutting(-1)) }
 
-// bridge divides the machines that are not targets into two halves, and cuts all links between the
-// halves. With by = -1 it heals these links.
-func (w *World) bridge(f *schedule.Fault, targets []*Machine, by int) {
+// bridge divides the machines that are not targets into two halves, and calls cut for all links between the
+// halves.
+func (w *World) bridge(f *schedule.Fault, targets []*Machine, cut func(from, to netmodel.Addr)) {
 	var others []*Machine
 	for _, m := range w.Machines {
 		if !slices.Contains(targets, m) {
@@ -60,8 +62,8 @@ func (w *World) bridge(f *schedule.Fault, targets []*Machine, by int) {
 	half := len(others) / 2
 	for _, a := range others[:half] {
 		for _, b := range others[half:] {
-			w.cut(a.Addr(), b.Addr(), by)
-			w.cut(b.Addr(), a.Addr(), by)
+			cut(a.Addr(), b.Addr())
+			cut(b.Addr(), a.Addr())
 		}
 	}
 }
@@ -166,12 +168,12 @@ func endClog(w *World, f *schedule.Fault, targets []*Machine) {
 // clogged calls the function `act` for each link that a Clog fault affects. The two directions
 // between two machines are separate links.
 func (w *World) clogged(f *schedule.Fault, targets []*Machine, act func(from, to netmodel.Addr)) {
-	w.between(targets, func(t, o *Machine) {
+	w.peers(f, targets, func(t, o netmodel.Addr) {
 		if f.Direction != schedule.DirectionIn {
-			act(t.Addr(), o.Addr())
+			act(t, o)
 		}
 		if f.Direction != schedule.DirectionOut {
-			act(o.Addr(), t.Addr())
+			act(o, t)
 		}
 	})
 }

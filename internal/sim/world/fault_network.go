@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 func init() {
@@ -32,17 +33,18 @@ func (w *World) partition(f *schedule.Fault, targets []*Machine, by int) {
 
 func beginOneWay(w *World, f *schedule.Fault, targets []*Machine) {
 	w.count.oneWayPartitions++
-	w.oneWay(f, targets, +1)
+	w.oneWay(f, targets, w.cutting(+1))
 }
 
-func endOneWay(w *World, f *schedule.Fault, targets []*Machine) { w.oneWay(f, targets, -1) }
+func endOneWay(w *World, f *schedule.Fault, targets []*Machine) { w.oneWay(f, targets, w.cutting(-1)) }
 
-func (w *World) oneWay(f *schedule.Fault, targets []*Machine, by int) {
-	w.between(targets, func(t, o *Machine) {
+// oneWay calls act for each link that a OneWay fault cuts.
+func (w *World) oneWay(f *schedule.Fault, targets []*Machine, act func(from, to netmodel.Addr)) {
+	w.peers(f, targets, func(t, o netmodel.Addr) {
 		if f.Direction == schedule.DirectionIn {
-			w.cut(o.Addr(), t.Addr(), by)
+			act(o, t)
 		} else {
-			w.cut(t.Addr(), o.Addr(), by)
+			act(t, o)
 		}
 	})
 }
@@ -61,24 +63,30 @@ func (w *World) cutClients(targets []*Machine, by int) {
 }
 
 func beginDegrade(w *World, f *schedule.Fault, targets []*Machine) {
-	w.degrade(targets, func(l *Link) { l.degradedBy = append(l.degradedBy, f) })
+	w.degrade(f, targets, func(l *Link) { l.degradedBy = append(l.degradedBy, f) })
 }
 
 func endDegrade(w *World, f *schedule.Fault, targets []*Machine) {
-	w.degrade(targets, func(l *Link) { l.forget(f) })
+	w.degrade(f, targets, func(l *Link) { l.forget(f) })
 }
 
-// degrade changes each link that begins or ends at a target. The function `edit` adds or removes a
-// fault of the link. Then the method computes the link's new properties.
-func (w *World) degrade(targets []*Machine, edit func(*Link)) {
+// degrade lets `edit` add a fault to each of its links, or remove it, and then computes their new properties.
+func (w *World) degrade(f *schedule.Fault, targets []*Machine, edit func(*Link)) {
+	w.degraded(f, targets, func(from, to netmodel.Addr) {
+		l := w.Link(from, to)
+		edit(l)
+		w.Net.SetLink(from, to, w.Effective(l))
+	})
+}
+
+// degraded calls act for each link that a Degrade fault affects. These include the links between its targets.
+func (w *World) degraded(f *schedule.Fault, targets []*Machine, act func(from, to netmodel.Addr)) {
 	for _, a := range w.Machines {
 		for _, b := range w.Machines {
-			if a == b || !slices.Contains(targets, a) && !slices.Contains(targets, b) {
-				continue
+			if a != b && (slices.Contains(targets, a) || slices.Contains(targets, b)) {
+				act(a.Addr(), b.Addr())
 			}
-			l := w.Link(a.Addr(), b.Addr())
-			edit(l)
-			w.Net.SetLink(a.Addr(), b.Addr(), w.Effective(l))
 		}
 	}
+	w.clientPeers(f, targets, bothWays(act))
 }

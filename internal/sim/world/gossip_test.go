@@ -133,8 +133,8 @@ func TestAGuestRecoversFromFaultsOfAllKinds(t *testing.T) {
 		if !r.Passed {
 			t.Fatalf("seed %d: %v\n%s", seed, r.Violations, anyFaults(seed).JSON())
 		}
-		for kind, n := range r.Faults {
-			struck[kind] += n
+		for _, f := range r.Strikes {
+			struck[f.Kind]++
 		}
 		o.Observer = runs.Observer{Frame: func(_, _ env.NodeID, _ env.Lane, _ []byte) {}, Clock: func(int64, uint64, int64, int64) {}}
 		if again, err := run(anyFaults(seed), o); err != nil || again.Hash != r.Hash || again.VirtualNs != r.VirtualNs {

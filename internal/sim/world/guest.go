@@ -38,6 +38,7 @@ func FuncWith(possible func(*schedule.Kind) bool, newGuest func(*World) Guest) r
 		}
 		w := New(s, o)
 		defer w.Enter()()
+		w.Rules.Programs = true
 		w.Guest = newGuest(w)
 		w.Run()
 		return w.Result(w.ProgramsReport()), nil
@@ -118,6 +119,11 @@ type Watch struct {
 type Rules struct {
 	// Clients is the number of addresses that clients use, from netmodel.ClientBase on.
 	Clients int
+	// Programs means that the guest is not the engine, whose oracles count on quick links to clients. Fault.Clients then
+	// also extends one-way, clog and degrade, and only faults with an effect are counted.
+	Programs bool
+	// RestartDelay returns after how long a program that has given up starts again.
+	RestartDelay func(*Machine) time.Duration
 	// MaxMarks limits the timeline, unless it is 0. Later marks are dropped.
 	MaxMarks int
 	// Targets returns the machines that have the role of a fault, such as the leader. Func refuses such faults.
@@ -168,5 +174,7 @@ func (w *World) setDefaults() {
 		Prepare: func(*Machine) bool { return false },
 		Waits:   func(*Machine, time.Duration) bool { return false },
 		Network: func(_ *Process, n env.Network) env.Network { return n },
+
+		RestartDelay: func(*Machine) time.Duration { return time.Duration(w.Schedule.Engine.RestartNs) },
 	}
 }

@@ -66,6 +66,7 @@ func (w *World) abandon(a *activeFault) {
 		return
 	}
 	a.over, a.strike.EndNs = true, w.Now()
+	w.measure(a.effect, a.targets)
 	w.recordFault(a.fault, a.targets, 1)
 	w.Watch.FaultEnds(a.fault, a.targets)
 }

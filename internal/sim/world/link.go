@@ -112,3 +112,34 @@ func (w *World) between(targets []*Machine, f func(target, other *Machine)) {
 		}
 	}
 }
+
+// peers calls act for each pair of a target and a machine that is not a target, and then does what clientPeers does.
+func (w *World) peers(f *schedule.Fault, targets []*Machine, act func(target, other netmodel.Addr)) {
+	w.between(targets, func(t, o *Machine) { act(t.Addr(), o.Addr()) })
+	w.clientPeers(f, targets, act)
+}
+
+// clientPeers calls act for each pair of a target and a client, if the fault extends to the clients of programs.
+func (w *World) clientPeers(f *schedule.Fault, targets []*Machine, act func(target, client netmodel.Addr)) {
+	if !w.Rules.Programs || (!f.Clients && f.Kind != schedule.ClientCut) {
+		return
+	}
+	for _, t := range targets {
+		for n := range w.Rules.Clients {
+			act(t.Addr(), ClientAddr(n))
+		}
+	}
+}
+
+// bothWays returns a function that calls act for both directions between two addresses.
+func bothWays(act func(from, to netmodel.Addr)) func(a, b netmodel.Addr) {
+	return func(a, b netmodel.Addr) {
+		act(a, b)
+		act(b, a)
+	}
+}
+
+// cutting returns a function that calls cut.
+func (w *World) cutting(by int) func(from, to netmodel.Addr) {
+	return func(from, to netmodel.Addr) { w.cut(from, to, by) }
+}

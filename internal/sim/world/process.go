@@ -155,7 +155,7 @@ func (p *Process) restartLater() {
 	w.count.selfStops++
 	m.Crash()
 	m.restarting = true
-	w.Kernel.After(time.Duration(w.Schedule.Engine.RestartNs), func() {
+	w.Kernel.After(w.Rules.RestartDelay(m), func() {
 		m.restarting = false
 		m.StartUnlessDown()
 	})

@@ -31,8 +31,13 @@ func (w *World) Result(report checker.Report) *runs.Result {
 		Seed: w.Schedule.Seed, Scenario: w.Schedule.Scenario, Hash: w.Kernel.Hash(), VirtualNs: w.Now(), Events: w.Kernel.Recorded(),
 		Passed: report.Passed() && len(report.Violations) == 0, Violations: append([]checker.Violation{}, report.Violations...),
 		Oracles: report.Verdicts, Excused: report.Excused, Unproven: w.unproven(), Ops: w.Load.Counts(),
-		Faults: w.faults, Missed: w.missed(), Strikes: w.strikes, Wheres: w.wheres, Counters: w.counters(), Probes: w.Probes, SlowPlaces: w.SlowPlaces,
+		Missed: w.missed(), Strikes: w.strikes, Wheres: w.wheres, Counters: w.counters(), Probes: w.Probes, SlowPlaces: w.SlowPlaces,
 		LoadedNs: w.loadedNs, HealedNs: w.healedNs, Timeline: w.marks, Notes: w.notes(), Names: w.Load.Names(),
+	}
+	faults, withoutEffect := w.countFaults()
+	r.Faults = faults
+	if withoutEffect > 0 {
+		r.Counters["faultsWithoutEffect"] = withoutEffect
 	}
 	r.Unlisted, r.Unrecorded = w.unlisted, w.Unrecorded
 	for _, m := range w.Machines {

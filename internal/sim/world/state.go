@@ -32,6 +32,9 @@ type State struct {
 // Now returns the true time since the run began.
 func (s *State) Now() sim.Time { return s.k.Now() }
 
+// Booted reports whether the machines have booted, so that the load and the faults have begun.
+func (s *State) Booted() bool { return s.loading }
+
 // Healed reports whether the faults of the schedule have ended.
 func (s *State) Healed() bool { return s.healed }
 

@@ -43,7 +43,11 @@ func (w *World) Tell(describe func(f *schedule.Fault, targets string) string, f 
 	case len(nodes) == 0:
 		return describe(f, "")
 	case len(names.Machines) > 0:
-		return strings.Replace(describe(f, names.List(nodes)), "all other nodes", "all other machines", 1)
+		list := names.List(nodes)
+		if f.Clients && f.Kind != schedule.Partition && slices.Contains(schedule.KindsForClients, f.Kind) { // a partition says so itself
+			list += " (also with the clients)"
+		}
+		return strings.Replace(describe(f, list), "all other nodes", "all other machines", 1)
 	}
 	return describe(f, "node"+timeline.Plural(nodes)+" "+timeline.Join(nodes))
 }

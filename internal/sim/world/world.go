@@ -45,9 +45,10 @@ type World struct {
 	flapping    []*flapping
 	swaps       []swap // present swaps of disks between machines
 	strikes     []*runs.Strike
-	wheres      map[int]string           // see runs.Result.Wheres
-	inVain      map[*schedule.Fault]bool // the faults that have found no Kind.Victim
-	faults      map[string]int           // how often each kind has struck
+	wheres      map[int]string                      // see runs.Result.Wheres
+	inVain      map[*schedule.Fault]bool            // the faults that have found no Kind.Victim
+	plannedAs   map[*schedule.Fault]*schedule.Fault // the originals of the copies that name their places
+	effects     []*effect
 	underFaults underFaults
 	marks       []timeline.Mark
 	unlisted    []checker.Violation // see runs.Result
@@ -58,8 +59,8 @@ func New(s schedule.Schedule, o runs.Options) *World {
 	k := sim.New(s.Seed)
 	w := &World{
 		State:  State{Schedule: &s, k: k, clientLinks: map[[2]netmodel.Addr]*Link{}},
-		Kernel: k, Found: runs.NewFindings(k.Now), options: o, kinds: maps.Clone(kinds), faults: map[string]int{}, wheres: map[int]string{},
-		inVain: map[*schedule.Fault]bool{},
+		Kernel: k, Found: runs.NewFindings(k.Now), options: o, kinds: maps.Clone(kinds), wheres: map[int]string{},
+		inVain: map[*schedule.Fault]bool{}, plannedAs: map[*schedule.Fault]*schedule.Fault{},
 		Probes: map[string]uint64{},
 	}
 	k.SetSink(o.Sink)

@@ -207,8 +207,8 @@ func TestEachKindOfFaultCanBeAskedFor(t *testing.T) {
 		if !k.ForPrograms() {
 			continue
 		}
-		if r, _ := simulate(t, "fault 1 "+k.Name+" a 1s"); !r.Passed || r.Faults[k.Name] != 1 {
-			t.Errorf("%s: %v, %v", k.Name, r.Faults, r.Violations)
+		if r, _ := simulate(t, "fault 1 "+k.Name+" a 1s"); !r.Passed || len(r.Strikes) != 1 || r.Strikes[0].Kind != k.Name {
+			t.Errorf("%s: %v, %v", k.Name, r.Strikes, r.Violations)
 		}
 	}
 }

@@ -53,6 +53,7 @@ func (d *device) newFault(kind, machine, duration string) (*schedule.Fault, erro
 	case lasts < 0 || schedule.Idle(&f):
 		return nil, fmt.Errorf("a fault %q cannot last for %v; give it a positive duration", kind, lasts)
 	}
+	f.Clients = len(machines) == 1 && slices.Contains(schedule.KindsForClients, kind) // a single server has no other links
 	d.faults++
 	if draw := schedule.KindOf(kind).Draw; draw != nil {
 		draw(&f, sim.NewRand(d.w.Schedule.Seed, "asked", d.faults))

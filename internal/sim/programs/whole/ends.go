@@ -4,6 +4,7 @@ package whole
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
@@ -54,7 +55,7 @@ func (p *process) noticeHopeless(e programs.End) {
 	switch {
 	case m.server == nil || p.r.abandoned:
 		return
-	case m.isAwaited() && !m.probe.passed && m.starts >= mostEarlyStarts:
+	case m.isAwaited() && !m.probe.passed && m.starts >= mostEarlyStarts && !p.r.mayWaitForAnother(m):
 		when = "is never ready"
 	case p.program.Traced && isMissing(p.last.Status) && m.starts == 1 && !m.rules.DiskIsBad():
 		when = "cannot start"
@@ -63,6 +64,12 @@ func (p *process) noticeHopeless(e programs.End) {
 	}
 	w.Found.ViolateWith(programs.OracleExit, fmt.Sprintf("%s %s: it %s", m.Name, when, e.How), e.Details)
 	p.r.abandon(nil)
+}
+
+// mayWaitForAnother reports whether a server that exits before it is ready may only need one that is still starting.
+func (r *run) mayWaitForAnother(m *machine) bool {
+	starting := func(o *machine) bool { return o != m && o.starts > 0 && !o.probe.passed }
+	return slices.ContainsFunc(r.servers, starting) && m.rules.MayTryAgain()
 }
 
 // howItEnded tells the end of the first process from its status, and from what Go's runtime has printed.

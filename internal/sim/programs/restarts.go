@@ -1,0 +1,180 @@
+package programs
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// restarts is what is known about the processes of a server that have given up.
+type restarts struct {
+	gaveUp      bool     // a process has given up, and none has succeeded since
+	first, last sim.Time // when
+	lasted      sim.Time // how long the last one ran on a sound disk; after the faults, the longest one
+	inARow      int      // how many have ended soon after their starts, while no faults were injected
+	late        int      // how many have given up after the faults
+	longestLate sim.Time // the longest life of those that have also begun then
+	held        bool     // the server is not started again
+
+	// A server that loops has been ending like this since that time.
+	loop   End
+	loopAt sim.Time
+}
+
+const (
+	// provingTime is by how much the last process of a server must outlast those that gave up.
+	provingTime = 3 * time.Second
+	// mostLateEnds is how often a server may give up after the faults before that counts as a loop.
+	mostLateEnds = 2
+	// steadyTime is how long a process must run for the back-off to begin anew.
+	steadyTime = 10 * time.Second
+	// leastTries is how many of the longest delays fit into the time to settle. So a program that can never start costs
+	// about twenty starts, however long that time is.
+	leastTries = 16
+)
+
+// gaveUp counts the end of a server that should have gone on. That is no failure yet, because it may rely on its restarts
+// to wait for another server.
+func (m *Machine) gaveUp(e End) {
+	w, s := m.run.w, &m.restarts
+	began := m.Server.Process().BeganNs
+	life := w.Now() - began
+	s.gaveUp = true
+	s.first = cmp.Or(s.first, w.Now())
+	s.last = w.Now()
+	if !m.DiskIsBad() {
+		if w.Healed() && began >= w.HealedNs() {
+			s.longestLate = max(s.longestLate, life)
+		}
+		s.lasted = max(life, s.longestLate)
+	}
+	// Among faults, a server that stayed down for longer would only be tested less.
+	if life >= sim.Time(steadyTime) || (w.Booted() && s.late == 0) {
+		s.inARow = 0
+	}
+	s.inARow++
+	if !w.Healed() {
+		return
+	}
+	s.late++
+	if !m.loops() {
+		return
+	}
+	if s.loopAt == 0 || !alike(s.loop, e) {
+		s.loop = e
+		s.loopAt = w.Now()
+	}
+	if m.ends.crashed { // the run has failed anyway
+		m.reportLoop()
+		m.Server.Hold()
+	}
+}
+
+var numbers = regexp.MustCompile(`\w*\d\w*`)
+
+// alike reports whether two ends differ only in numbers.
+func alike(a, b End) bool {
+	return numbers.ReplaceAllString(a.How+a.Reason, "#") == numbers.ReplaceAllString(b.How+b.Reason, "#")
+}
+
+// loops reports whether a server has given up again and again after the faults.
+func (m *Machine) loops() bool { return m.restarts.late > mostLateEnds }
+
+// restartDelay doubles with each exit in a row. The last try still comes early enough to prove itself in time.
+func (m *Machine) restartDelay() time.Duration {
+	w := m.run.w
+	least := w.Schedule.Engine.RestartNs
+	most := w.Schedule.HealNs / leastTries
+	if w.Healed() {
+		most = min(most, m.run.deadline-sim.Time(provingTime)-w.Now())
+	}
+	delay := least
+	for i := 1; i < m.restarts.inARow && delay < most; i++ {
+		delay = min(2*delay, most)
+	}
+	return time.Duration(delay)
+}
+
+// MayTryAgain reports whether a server that gives up while the machines boot has time left for further starts.
+func (m *Machine) MayTryAgain() bool {
+	w := m.run.w
+	return w.Now()-m.restarts.first+2*sim.Time(m.restartDelay()) < w.Schedule.HealNs
+}
+
+// reportLoop fails the run because of a server that has not got out of its loop. The violation has the time at which the
+// loop began, so that it comes before those of the clients that have waited in vain.
+func (m *Machine) reportLoop() {
+	found, s := m.run.w.Found, &m.restarts
+	s.held = true
+	if found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
+		return
+	}
+	found.AsOf(s.loopAt, func() {
+		m.violate(OracleExit, "exits again and again, although the faults are over: "+cmp.Or(s.loop.Reason, "it "+s.loop.How), s.loop)
+	})
+	m.run.stuck = true
+}
+
+// reportLoops must be called at the end of the run. It returns true if a loop has failed it.
+func (r *Run) reportLoops() (failed bool) {
+	for _, m := range r.Servers {
+		if m.loops() && !m.restarts.held && !m.keepsRunning() {
+			m.reportLoop()
+			failed = failed || !m.diskDamaged()
+		}
+	}
+	return failed
+}
+
+// unproven reports whether the run has to wait for a server. One that refuses a damaged disk need never run again.
+func (m *Machine) unproven() bool {
+	refuses := m.loops() && m.diskDamaged()
+	return !m.restarts.held && !refuses && !m.keepsRunning()
+}
+
+// keepsRunning reports whether a server's process has run for long enough.
+func (m *Machine) keepsRunning() bool {
+	r, p := m.run, m.Server.Process()
+	if p == nil {
+		return false
+	}
+	if r.settings.ServersMayFinish {
+		if !m.Server.Serves() {
+			return false
+		}
+		if !m.restarts.gaveUp {
+			return true
+		}
+	}
+	return r.w.Now()-p.BeganNs >= m.proof()
+}
+
+// proof returns how long a server's process must run. It must outlast those that gave up, because a program may do so
+// only after a timeout. Unless the server loops, less is enough when the time to settle is over.
+func (m *Machine) proof() sim.Time {
+	r := m.run
+	enough := sim.Time(provingTime) + m.restarts.lasted
+	if r.w.Now() >= r.deadline && !m.loops() {
+		return min(enough, sim.Time(max(provingTime, r.settings.LongestProof)))
+	}
+	return enough
+}
+
+// end returns when the run must have settled. If only servers have yet to prove themselves at the deadline, their
+// present tries may go on, so that a short time to settle blames no healthy one.
+func (r *Run) end() sim.Time {
+	tooLate := func(m *Machine) bool { return m.unproven() && m.restarts.last >= r.deadline }
+	if r.w.Now() < r.deadline || r.RunningClient() != nil || slices.ContainsFunc(r.Servers, tooLate) {
+		return r.deadline
+	}
+	end := r.deadline
+	for _, m := range r.Servers {
+		if m.unproven() {
+			end = max(end, r.deadline+sim.Time(r.settings.StopTime)+r.w.Schedule.Engine.RestartNs+m.proof())
+		}
+	}
+	return end
+}
