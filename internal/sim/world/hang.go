@@ -16,7 +16,7 @@ import (
 const OracleHang = "hang"
 
 var _ = runs.Declare(runs.Unmeasured, checker.Oracle{
-	Name: OracleHang, About: "a run neither stands still nor works without end, and ends within its limit of real time (sweep --seed-timeout)",
+	Name: OracleHang, About: "a run neither stands still nor works without end, and ends within sweep --seed-timeout, if that is given",
 	Meaning: "The nodes worked without end, although the clients did not ask for so much.",
 })
 
