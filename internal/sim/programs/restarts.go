@@ -101,7 +101,8 @@ func (m *Machine) restartDelay() time.Duration {
 // MayTryAgain reports whether a server that gives up while the machines boot has time left for further starts.
 func (m *Machine) MayTryAgain() bool {
 	w := m.run.w
-	return w.Now()-m.restarts.first+2*sim.Time(m.restartDelay()) < w.Schedule.HealNs
+	try := sim.Time(m.restartDelay()) + m.restarts.lasted
+	return w.Now()-m.restarts.first+2*try < w.Schedule.HealNs
 }
 
 // reportLoop fails the run because of a server that has not got out of its loop. The violation has the time at which the
