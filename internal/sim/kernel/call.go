@@ -172,7 +172,7 @@ func define(number uintptr, h handler, in ...Input) {
 
 // handle carries out a system call.
 func (p *Process) handle(c *Call) {
-	if p.lacksDescriptor(c) {
+	if lacksDescriptor(p, c) {
 		return
 	}
 	if changesDisk(p, c) {

@@ -13,7 +13,7 @@ import (
 const refusedAcceptTime = time.Millisecond
 
 // lacksDescriptor fails a call that opens something other than a file during a shortage, and reports whether it did.
-func (p *Process) lacksDescriptor(c *Call) bool {
+func lacksDescriptor(p *Process, c *Call) bool {
 	if !opensDescriptor(c) || !p.Disk.RefusesDescriptor() {
 		return false
 	}
