@@ -34,8 +34,9 @@ func unprovenLeader() Scenario {
 						AtNs: after(251 * time.Millisecond), ForNs: int64(3 * time.Second), Kind: cluster.SlowDisk, Role: cluster.RoleShortestLog, Count: 3,
 						LatencyNs: int64(draw.Duration(200*time.Millisecond, 300*time.Millisecond)),
 					},
+					// The follower first writes its vote, and soon after that the first entry of its term.
 					cluster.Fault{
-						AtNs: after(draw.Duration(1200*time.Millisecond, 2400*time.Millisecond)), ForNs: int64(2500 * time.Millisecond),
+						AtNs: after(251 * time.Millisecond), On: cluster.OnWrite, Nth: 3, ForNs: int64(2500 * time.Millisecond),
 						Kind: cluster.Partition, Role: cluster.RoleLongestLog,
 					},
 				)
