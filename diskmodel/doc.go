@@ -39,6 +39,7 @@
 //   - Unsynced directory changes survive or are lost in the same way. A change that depends on a
 //     lost one is lost, too. After a rename, the file has either the old or the new name, and never
 //     both. A file whose name does not survive is lost, even if its bytes were synced.
+//   - A chosen mode, such as LoseBytes, takes one definite thing and leaves the rest.
 //   - SetFileSystem rules out some of these outcomes: with a journal, names and lengths survive in
 //     order, and with atomic sectors, a sector keeps a prefix of the writes to it.
 //

@@ -64,7 +64,7 @@ func (d *Disk) settleUpTo(upTo uint64) {
 }
 
 // loseJournal decides where a power loss ends the journal, and returns the sequence number of the first change in it
-// that is lost. It commits those before, and undoes the other changes of names.
+// that is lost.
 func (d *Disk) loseJournal(mode LossMode, report *LossReport) (firstLost uint64) {
 	var ends []uint64
 	for _, c := range d.entryChanges {
@@ -83,13 +83,18 @@ func (d *Disk) loseJournal(mode LossMode, report *LossReport) (firstLost uint64)
 	if r := d.keyed("disk.entries", 0); resolve(mode, r) != LoseAll {
 		firstLost = ends[r.Pick(len(ends))]
 	}
+	d.endJournal(firstLost, report)
+	return firstLost
+}
+
+// endJournal commits the changes before firstLost, and undoes the other changes of names.
+func (d *Disk) endJournal(firstLost uint64, report *LossReport) {
 	d.commit(min(firstLost-1, d.sequence))
 	for i := range d.entryChanges {
 		report.LostEntries++
 		d.tellLostEntry(&d.entryChanges[i])
 	}
 	d.entryChanges, d.truncated = nil, nil
-	return firstLost
 }
 
 // loseAfterJournal removes the changes of a file that depend on the lost end of the journal: its truncations, what was

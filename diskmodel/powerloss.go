@@ -11,12 +11,21 @@ type LossMode uint8
 
 // The modes of PowerLoss.
 const (
-	LossAny    LossMode = iota // one of the other modes, drawn for each file
+	LossAny    LossMode = iota // one of the next four modes, drawn for each file
 	LoseAll                    // no change survives
 	KeepPrefix                 // a prefix of the changes survives
 	// KeepSubset keeps a random subset; a write may also lose some of its sectors.
 	KeepSubset
 	TornSector // a prefix of the changes survives; the last write in it is torn within a sector
+
+	// The following modes are chosen outcomes, which LossAny produces only rarely. All that they do not name survives,
+	// unless the rules of the file system tie it to what is lost.
+
+	LoseBytes      // one file loses all its unsynced writes
+	ZeroBytes      // like LoseBytes, but the file keeps its new length if FileSystem.ZeroTails allows that
+	LoseNames      // unsynced creations, renames and removals are lost
+	LoseWriteEnd   // the last write loses its end
+	LoseWriteStart // the last write loses its first sectors
 	lossModes
 )
 
@@ -25,7 +34,10 @@ func (m LossMode) String() string {
 	if m >= lossModes {
 		return "loss?"
 	}
-	return [...]string{"any", "lose-all", "keep-prefix", "keep-subset", "torn-sector"}[m]
+	return [...]string{
+		"any", "lose-all", "keep-prefix", "keep-subset", "torn-sector",
+		"lose-bytes", "zero-bytes", "lose-names", "lose-write-end", "lose-write-start",
+	}[m]
 }
 
 // LossReport counts what one power loss lost.
@@ -39,23 +51,22 @@ type LossReport struct {
 
 // PowerLoss models a power loss of the machine. First the process ends as in Crash. Then the mode
 // decides which unsynced changes survive.
-func (d *Disk) PowerLoss(mode LossMode) LossReport {
+func (d *Disk) PowerLoss(mode LossMode) LossReport { return d.PowerLossOf(mode, nil) }
+
+// PowerLossOf is like PowerLoss, but a chosen mode strikes only files whose path match accepts, unless match is nil.
+func (d *Disk) PowerLossOf(mode LossMode, match func(path string) bool) LossReport {
 	d.Crash()
 	d.kernel.Record(sim.KindDisk, d.entity, uint64(opPowerLoss)<<traceKindShift, uint64(mode), nil)
 	var report LossReport
-	var firstLost uint64
-	if d.fileSystem.Journaling {
-		firstLost = d.loseJournal(mode, &report)
-	} else {
+	strike := func(l loss) { l.strike(mode) }
+	switch {
+	case mode.Chosen():
+		d.loseChosen(mode, match, &report)
+	case d.fileSystem.Journaling:
+		d.strikeFiles(d.loseJournal(mode, &report), &report, strike)
+	default:
 		d.loseEntries(mode, &report)
-	}
-	d.keepReachable(&report)
-	for _, n := range d.files {
-		l := loss{d, n, d.keyed("disk.loss", n.id), &report}
-		if d.fileSystem.Journaling {
-			l.loseAfterJournal(firstLost)
-		}
-		l.strike(mode)
+		d.strikeFiles(0, &report, strike)
 	}
 	d.stats.PowerLosses++
 	d.stats.LostWrites += uint64(report.LostWrites)
@@ -73,34 +84,55 @@ type loss struct {
 	report *LossReport
 }
 
-// strike applies the power loss to the file: only the surviving bytes remain, and they count as
-// synced from then on.
+// strikeFiles applies the power loss to the files, after the names are decided. It calls strike for each file with
+// unsynced changes. Only the surviving bytes remain, and they count as synced from then on.
+func (d *Disk) strikeFiles(firstLost uint64, report *LossReport, strike func(loss)) {
+	d.keepReachable(report)
+	for _, n := range d.files {
+		l := loss{disk: d, node: n, rand: d.keyed("disk.loss", n.id), report: report}
+		if d.fileSystem.Journaling {
+			l.loseAfterJournal(firstLost)
+		}
+		if len(n.changes) > 0 {
+			report.Unsynced += len(n.changes)
+			strike(l)
+		}
+		n.forget()
+		n.diverged = false
+		n.unwritten = nil
+		n.failures = syncFailures{}
+		n.cache.become(&n.durable, &d.pages)
+	}
+}
+
+// strike draws which unsynced changes of the file survive.
 func (l loss) strike(mode LossMode) {
 	n := l.node
-	if len(n.changes) > 0 {
-		l.report.Unsynced += len(n.changes)
-		switch resolve(mode, l.rand) {
-		case LoseAll:
-			l.report.LostWrites += len(n.changes)
-			l.tell(n.changes...)
-		case KeepSubset:
-			if l.disk.fileSystem.AtomicSectors {
-				l.keepSectorsInOrder()
-			} else {
-				l.keepSubset()
-			}
-			if l.disk.fileSystem.ZeroTails && !n.truncated() && l.rand.Chance(1, 2) {
-				n.durable.grow(n.cache.size)
-			}
-		case TornSector:
-			l.keepPrefix(true)
-		default:
-			l.keepPrefix(false)
+	switch resolve(mode, l.rand) {
+	case LoseAll:
+		l.report.LostWrites += len(n.changes)
+		l.tell(n.changes...)
+	case KeepSubset:
+		if l.disk.fileSystem.AtomicSectors {
+			l.keepSectorsInOrder()
+		} else {
+			l.keepSubset()
 		}
+		if l.disk.fileSystem.ZeroTails && !n.truncated() && l.rand.Chance(1, 2) {
+			n.durable.grow(n.cache.size)
+		}
+	case TornSector:
+		l.keepPrefix(true)
+	default:
+		l.keepPrefix(false)
 	}
-	n.forget()
-	n.diverged, n.unwritten, n.failures = false, nil, syncFailures{}
-	n.cache.become(&n.durable, &l.disk.pages)
+}
+
+// keep lets changes survive whole.
+func (l loss) keep(changes []change) {
+	for _, ch := range changes {
+		l.node.apply(ch, 0, ch.n, &l.disk.pages)
+	}
 }
 
 // resolve returns the given mode, or a random other mode if the given one is LossAny.
@@ -117,9 +149,7 @@ func (l loss) keepPrefix(torn bool) {
 	if torn {
 		kept = l.rand.Pick(len(changes))
 	}
-	for _, ch := range changes[:kept] {
-		l.node.apply(ch, 0, ch.n, &l.disk.pages)
-	}
+	l.keep(changes[:kept])
 	if torn && !changes[kept].truncate {
 		l.tear(changes[kept])
 		l.tell(changes[kept+1:]...)
@@ -238,12 +268,21 @@ func (d *Disk) loseEntries(mode LossMode, report *LossReport) {
 	if mode == KeepPrefix || mode == TornSector {
 		prefix = r.Pick(len(changes) + 1)
 	}
+	d.loseEntriesIf(func(i int) bool {
+		if mode == KeepSubset {
+			return r.Chance(1, 2)
+		}
+		return i >= prefix
+	}, report)
+}
+
+// loseEntriesIf loses the unsynced changes of directory entries whose indexes isLost accepts, and those that depend on
+// them. The others become durable.
+func (d *Disk) loseEntriesIf(isLost func(i int) bool, report *LossReport) {
+	changes := d.entryChanges
 	lost := make([]bool, len(changes))
 	for i := range changes {
-		lost[i] = i >= prefix
-		if mode == KeepSubset {
-			lost[i] = r.Chance(1, 2)
-		}
+		lost[i] = isLost(i)
 		for j := 0; j < i && !lost[i]; j++ {
 			lost[i] = lost[j] && changes[i].follows(&changes[j])
 		}

@@ -44,8 +44,21 @@ func mixed() Scenario {
 			if withPlaces(seed) {
 				drawPlaces(&s, sim.NewRand(seed, "mixed.places", 0))
 			}
+			chooseLosses(&s, sim.NewRand(seed, "mixed.losses", 0))
 			return s
 		},
+	}
+}
+
+// chooseLosses lets the power losses of some runs take one thing and leave the rest, which a random loss rarely does.
+func chooseLosses(s *cluster.Schedule, draw *sim.Rand) {
+	if !draw.Chance(1, 4) {
+		return
+	}
+	for i := range s.Faults {
+		if f := &s.Faults[i]; f.Kind == cluster.PowerLoss {
+			f.Mode = pick(draw, "bytes", "names", "write-end", "write-start")
+		}
 	}
 }
 

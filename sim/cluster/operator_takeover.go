@@ -23,7 +23,7 @@ func (op *operator) beginTakeOver(f *Fault, targets []*host) {
 	for _, h := range c.present() {
 		h.machine.Hold()
 		h.GivenUp = h != last
-		h.machine.PowerLoss(f.Mode)
+		h.machine.PowerLossBy(f)
 	}
 	op.takeOver(last, sim.NewRand(c.Schedule.Seed, "take-over", uint64(f.AtNs)))
 }

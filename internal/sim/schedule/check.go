@@ -319,7 +319,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 	c.between(at+".sectors", int64(f.Sectors), 0, maxSectors)
 	c.between(at+".shift", f.Shift, -maxSectors, maxSectors)
 	c.between(at+".periodNs", f.PeriodNs, 0, maxTime)
-	c.oneOf(at+".mode", f.Mode, "", "all", "prefix", "subset", "torn", "any")
+	c.loss(at, f)
 	c.oneOf(at+".of", f.Of, "", OfDescriptors, OfInodes, OfCopies)
 	c.oneOf(at+".direction", f.Direction, "", DirectionIn, DirectionOut)
 	c.ppm(at+".lossPPM", f.LossPPM)

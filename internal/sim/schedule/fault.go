@@ -55,8 +55,12 @@ type Fault struct {
 	// Mode says what a power loss does to unsynced writes. "all" destroys all of them, "prefix"
 	// keeps only the first ones, and "subset" destroys a random part. "torn" is like "prefix", but
 	// only a part of the last kept write remains. "any" and "" choose one of these at random for
-	// each file.
+	// each file. The other modes take one thing and leave the rest: "bytes" the writes of one file,
+	// "zeros" those but not the length that they gave it, "names" the changes of names, and "write-end"
+	// and "write-start" that part of the last write.
 	Mode string `json:"mode,omitempty"`
+	// File limits those modes to the files whose paths end with this pattern, in the syntax of path.Match.
+	File string `json:"file,omitempty"`
 
 	// Direction is "in" or "out", as seen from the targets. OneWay and Clog affect only messages in
 	// this direction. In a Ring, "out" lets each target send only to the next one, and "in" only to

@@ -71,15 +71,6 @@ func triggerText(f *Fault) string {
 	return fmt.Sprintf(", %v after %s", Rounded(f.DelayNs), what)
 }
 
-// lossText describes Fault.Mode.
-func lossText(f *Fault) string {
-	return ", " + map[string]string{
-		"": "some unsynced writes lost", "any": "some unsynced writes lost", "all": "all unsynced writes lost",
-		"prefix": "only the first unsynced writes kept", "subset": "a random part of the unsynced writes lost",
-		"torn": "an unsynced write torn",
-	}[f.Mode]
-}
-
 // linkText describes the parameters of a degraded link.
 func linkText(f *Fault) string {
 	var b strings.Builder

@@ -155,7 +155,7 @@ func beginBadRead(w *World, f *schedule.Fault, targets []*Machine) {
 func beginLostEntry(w *World, f *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
 		m.down++
-		m.PowerLoss(f.Mode)
+		m.PowerLossBy(f)
 		if at := w.chooseSectors(f, m); len(at) > 0 && m.disk.LoseEntry(at[0].File) {
 			w.Damaged(m, at[0].File, "name lost", 0)
 		}
@@ -166,7 +166,7 @@ func beginLostEntry(w *World, f *schedule.Fault, targets []*Machine) {
 func beginLostEnd(w *World, f *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
 		m.down++
-		m.PowerLoss(f.Mode)
+		m.PowerLossBy(f)
 		if at := w.chooseSectors(f, m); len(at) > 0 && m.disk.LoseEnd(at[0].File, at[0].Off) {
 			w.Damaged(m, at[0].File, "end lost", at[0].Off)
 		}

@@ -147,7 +147,7 @@ func (w *World) moveDisks(f *schedule.Fault, targets []*Machine) {
 	}
 	for _, m := range moved {
 		m.down++
-		m.PowerLoss(f.Mode)
+		m.PowerLossBy(f)
 	}
 	for i, m := range w.Machines {
 		m.disk, m.foreign = wanted[i], wanted[i] != m.ownDisk

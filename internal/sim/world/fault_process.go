@@ -31,7 +31,7 @@ func beginPowerLoss(w *World, f *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
 		m.down++
 		w.count.powerLosses++
-		m.PowerLoss(f.Mode)
+		m.PowerLossBy(f)
 	}
 }
 

@@ -92,32 +92,29 @@ func (m *Machine) Crash() {
 	m.w.Watch.Changed()
 }
 
-// lossModes maps the modes of a power loss in a schedule to those of the disk model.
-var lossModes = map[string]diskmodel.LossMode{
-	"": diskmodel.LossAny, "any": diskmodel.LossAny, "all": diskmodel.LoseAll,
-	"prefix": diskmodel.KeepPrefix, "subset": diskmodel.KeepSubset, "torn": diskmodel.TornSector,
-}
-
 // PowerLoss turns the machine off. It also works if no process runs. The mode is that of Fault.Mode.
-func (m *Machine) PowerLoss(mode string) {
+func (m *Machine) PowerLoss(mode string) { m.PowerLossBy(&schedule.Fault{Mode: mode}) }
+
+// PowerLossBy is like PowerLoss, with the mode and the file that a fault names.
+func (m *Machine) PowerLossBy(f *schedule.Fault) {
 	m.unpowered = true
 	m.w.Watch.LosesPower(m)
 	m.EndProcess()
 	m.disk.Crash()
-	m.w.Watch.LosesWrites(m, func() { m.loseWrites(mode) })
+	m.w.Watch.LosesWrites(m, func() { m.loseWrites(f) })
 	m.w.Net.PowerOff(m.ID)
 	m.w.Watch.Changed()
 }
 
 // loseWrites destroys unsynced writes, and tells those who want to know which.
-func (m *Machine) loseWrites(mode string) {
+func (m *Machine) loseWrites(f *schedule.Fault) {
 	watch, observe := m.w.Watch.Lost, m.w.options.Observer.Lost
 	var lost []diskmodel.Lost
 	if watch != nil || observe != nil {
 		m.disk.ObserveLoss(func(l diskmodel.Lost) { lost = append(lost, l) })
 		defer m.disk.ObserveLoss(nil)
 	}
-	m.w.count.loss(m.disk.PowerLoss(lossModes[mode]))
+	m.w.count.loss(m.disk.PowerLossOf(f.LossMode(), f.FileMatcher()))
 	if watch != nil {
 		watch(m, lost)
 	}

@@ -33,7 +33,7 @@ func milderThan(f *schedule.Fault) (all []schedule.Fault) {
 	if f.Kind == schedule.Clog && f.Direction == "" {
 		all = append(all, directed(*f)...)
 	}
-	if f.Kind == schedule.PowerLoss {
+	if f.Kind == schedule.PowerLoss && !f.LossMode().Chosen() { // a chosen outcome takes the least already
 		for _, mode := range lossModes {
 			if mode == f.Mode {
 				break
@@ -64,6 +64,7 @@ func converted(kind string, f *schedule.Fault) []schedule.Fault {
 		}
 	case schedule.PowerLoss:
 		p.Mode = f.Mode
+		p.File = f.File
 	case schedule.SlowDisk:
 		p.LatencyNs = int64(100 * time.Millisecond) // the most that seeds draw
 	}
