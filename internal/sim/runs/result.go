@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -101,6 +102,16 @@ type Result struct {
 	// schedule.Fault.Places.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
 
+	// Steps has the steps of whole programs, in the order of their first occurrences, and Servers has their servers.
+	Steps   []StepCount   `json:"steps,omitempty"`
+	Servers []ServerCount `json:"servers,omitempty"`
+	// Messages has the named messages of whole programs, in the order of their times. Of a busy run it has only those
+	// around the beginning of each fault, and the last ones.
+	Messages []timeline.Message `json:"-"`
+	// Pinned has the faults for which the run has chosen a step, by their index in the schedule, in a form that names
+	// the step. See schedule.Schedule.Pin.
+	Pinned map[int]schedule.Fault `json:"pinned,omitempty"`
+
 	// Concerned names the oracles whose subject the run has. Such an oracle could have failed if it has made a check.
 	Concerned []string `json:"concerned,omitempty"`
 	// Excused says how many checks each excuse has cost each oracle.
@@ -176,6 +187,12 @@ type Strike struct {
 	Phases PhaseSet
 	AtNs   int64
 	EndNs  int64 // when the fault ended; 0 if there was nothing to undo
+
+	// Step is the step at which the fault was aimed, or nil. Text names it, too.
+	Step *timeline.Step
+	// Outcome says in a word or two what the fault has done at Step. For a message that is "lost", "cut short", "held",
+	// "silence", or a kind with its target, as in "crash of sender" and "pause of receiver". For a disk it is the kind.
+	Outcome string
 }
 
 // Probe is a rare situation that should occur at least once in a sweep, which is a series of many

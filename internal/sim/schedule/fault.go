@@ -164,6 +164,8 @@ const (
 	OnInstallIO     = "install-io"
 	OnCall          = "call"
 	OnLog           = "log"
+	OnStep          = "step"
+	OnRecoveryStep  = "recovery-step"
 	OnRare          = "rare" // an event of a kind that the run has seldom seen so far
 	DirectionIn     = "in"
 	DirectionOut    = "out"

@@ -1,0 +1,22 @@
+package runs
+
+import "github.com/lockstep-log/lockstep/internal/sim/timeline"
+
+// StepCount says what has happened at one step in a run.
+type StepCount struct {
+	timeline.Step
+
+	Seen uint64 `json:"seen"` // how often it occurred, in any phase
+	// Reachable means that it occurred between the warmup and the end of the faults, and that the cluster file permits
+	// a fault there. A step with hits is reachable.
+	Reachable bool `json:"reachable,omitempty"`
+	// Hits counts the faults that were aimed at it, by Strike.Outcome.
+	Hits map[string]int `json:"hits,omitempty"`
+}
+
+// ServerCount says whether faults have ended the process of a server in a run.
+type ServerCount struct {
+	Name      string `json:"name"`
+	Stoppable bool   `json:"stoppable,omitempty"` // the cluster file permits a crash, a power loss or a clean stop
+	Stopped   int    `json:"stopped,omitempty"`   // by how many faults
+}
