@@ -160,3 +160,11 @@ func (q *queue[T]) pop() T {
 	}
 	return first
 }
+
+// remember stores the name of a prepared statement. A client that never closes them loses the names of the older ones.
+func remember[K comparable](names map[K]string, key K, name string) {
+	if len(names) >= maxEntries {
+		clear(names)
+	}
+	names[key] = name
+}

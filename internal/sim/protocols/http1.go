@@ -36,7 +36,15 @@ const (
 	httpUntilClose
 )
 
+// opensHTTP1 waits for the end of a first word only if it may become a common method.
 func opensHTTP1(head []byte) verdict {
+	if consistsOf(head, isUpper) && !strings.Contains(" GET HEAD POST PUT PATCH DELETE OPTIONS CONNECT", " "+string(head)) {
+		return no
+	}
+	return isRequestLine(head)
+}
+
+func isRequestLine(head []byte) verdict {
 	method := span(head, isUpper)
 	if method == 0 || method > maxMethodBytes || beginsWith(head[method:], " ") == no {
 		return no
@@ -64,7 +72,7 @@ func (h *http1) client(head []byte, out *output) int {
 	if head[0] == '\r' || head[0] == '\n' {
 		return 1
 	}
-	if opensHTTP1(head) == no || h.waiting.full() {
+	if isRequestLine(head) == no || h.waiting.full() {
 		return unreadable
 	}
 	line, size := firstLine(head)

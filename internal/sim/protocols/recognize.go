@@ -23,6 +23,12 @@ var openings = []struct {
 	reader     func() reader
 }{
 	{fromClient: true, matches: opensHTTP1, reader: func() reader { return new(http1) }},
+	{fromClient: true, matches: opensHTTP2, reader: newHTTP2},
+	{fromClient: false, matches: opensHTTP2Server, reader: newHTTP2},
+	{fromClient: true, matches: opensPostgres, reader: newPostgres},
+	{fromClient: false, matches: opensMySQL, reader: newMySQL},
+	{fromClient: true, matches: opensRedis, reader: func() reader { return new(redis) }},
+	{fromClient: true, matches: opensKafka, reader: func() reader { return new(kafka) }},
 }
 
 // recognize returns the reader for a connection that begins with head, or nil. It is undecided if it needs more bytes.

@@ -19,6 +19,8 @@ func isLower(c byte) bool  { return 'a' <= c && c <= 'z' }
 func isLetter(c byte) bool { return isUpper(c) || isLower(c) }
 func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
 
+func isWordByte(c byte) bool { return isLetter(c) || isDigit(c) || c == '_' }
+
 // span returns how many bytes at the start of text are accepted.
 func span[T string | []byte](text T, accept func(byte) bool) int {
 	for i := range len(text) {
