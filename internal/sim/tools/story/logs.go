@@ -23,6 +23,7 @@ const (
 // CompareLogs tells a story what the programs log in the same run without faults. Lines of other kinds then matter more.
 func CompareLogs(s *Story, withoutFaults []timeline.Mark) {
 	s.usual = map[string]bool{}
+	withoutFaults = joinStacks(withoutFaults)
 	for i := range withoutFaults {
 		if m := &withoutFaults[i]; m.Kind == timeline.MarkLogged {
 			s.usual[ShapeOf(m.OfProgram())] = true
@@ -53,6 +54,8 @@ func ShapeOf(text string) string {
 type clue struct {
 	event   int
 	text    string
+	level   timeline.Level
+	first   bool // see firstErrors
 	score   int
 	names   string // a word of the violation that the line has, too
 	unusual bool   // the run without faults has no such line
@@ -63,12 +66,16 @@ type clue struct {
 // short, there are none, and `long` is false.
 func (s *Story) clues(v *checker.Violation, to int) (all []clue, long bool) {
 	var lines []clue
+	printed := 0
+	firsts := s.firstErrors(to)
 	for i := range s.Events[:to] {
 		if m := s.Events[i].Mark; m != nil && m.Kind == timeline.MarkLogged {
-			lines = append(lines, clue{event: i, text: m.OfProgram()})
+			text := m.OfProgram()
+			printed += 1 + strings.Count(text, stackIndent)
+			lines = append(lines, clue{event: i, text: text, level: levelOf(text), first: slices.Contains(firsts, i)})
 		}
 	}
-	if len(lines) < longLogs {
+	if printed < longLogs {
 		return nil, false
 	}
 	s.findNames(v, lines)
@@ -83,7 +90,8 @@ func (s *Story) clues(v *checker.Violation, to int) (all []clue, long bool) {
 		if !known {
 			at, places[shape], all = len(all), len(all), append(all, c)
 		}
-		if c.alike = all[at].alike + 1; c.score >= all[at].score {
+		c.alike = all[at].alike + 1
+		if c.first || (c.score >= all[at].score && !all[at].first) {
 			all[at] = c
 		}
 		all[at].alike = c.alike
@@ -98,7 +106,7 @@ func (s *Story) clues(v *checker.Violation, to int) (all []clue, long bool) {
 
 // score says how telling a line is for a failure at the given time. It is 0 for an ordinary line.
 func (s *Story) score(c *clue, failureNs int64) int {
-	score := [...]int{timeline.Warning: 20, timeline.Error: 35, timeline.Fatal: 100}[timeline.LevelOf(c.text)]
+	score := [...]int{timeline.Warning: 20, timeline.Error: 35, timeline.Fatal: 100}[c.level]
 	if c.unusual {
 		score += 20
 	} else if s.usual != nil {
@@ -123,7 +131,8 @@ func (s *Story) findNames(v *checker.Violation, lines []clue) {
 		}
 	}
 	for i := range lines {
-		for _, w := range words(lines[i].text) {
+		message, _, _ := strings.Cut(lines[i].text, stackIndent) // the numbers in a stack name nothing
+		for _, w := range words(message) {
 			if in, named := has[w]; named && (len(in) == 0 || in[len(in)-1] != i) {
 				has[w] = append(in, i)
 			}
@@ -156,7 +165,10 @@ func WriteDecisive(b *strings.Builder, x *Explanation) {
 		return
 	}
 	b.WriteString("What stands out in the logs\n")
-	for _, c := range all[:min(len(all), mostDecisive)] {
+	for rank, c := range all {
+		if rank >= mostDecisive && !c.first {
+			continue
+		}
 		var why []string
 		if c.names != "" {
 			why = append(why, "names "+c.names)

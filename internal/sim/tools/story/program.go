@@ -36,6 +36,7 @@ func (programs) Teller(s *Story) (func(*Event) string, *States) {
 
 // addMarks makes events of what the programs have done. The faults are events already.
 func (s *Story) addMarks(marks []timeline.Mark) {
+	marks = joinStacks(marks)
 	for i := range marks {
 		if m := &marks[i]; m.Node != 0 && m.Kind != timeline.MarkDeclined {
 			s.Events = append(s.Events, Event{AtNs: m.AtNs, Kind: OfProgram, Mark: m})
@@ -230,9 +231,18 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 	if most == 0 {
 		return lines, 0
 	}
+	chosen := s.weightiest(v, lines, weights, most)
+	return chosen, len(lines) - len(chosen)
+}
+
+// weightiest returns, in their order, at most `most` lines that probably matter most for a violation.
+func (s *Story) weightiest(v *checker.Violation, lines []Line, weights []int, most int) []Line {
+	firsts := s.firstErrors(s.upTo(v))
 	late, lost := s.weighLogs(v, lines, weights), lastLost // the last requests, lines of the logs and lost writes matter most
 	for i, l := range slices.Backward(lines) {
 		switch e := &s.Events[l.Event]; {
+		case slices.Contains(firsts, l.Event):
+			weights[i] = firstErrorWeight
 		case late > 0 && (e.Attempt != nil || e.Mark != nil && e.Mark.Kind == timeline.MarkLogged):
 			weights[i] = max(weights[i], lastLoggedWeight+late)
 			late--
@@ -252,10 +262,11 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 	for _, i := range kept {
 		chosen = append(chosen, lines[i])
 	}
-	return chosen, len(lines) - len(chosen)
+	return chosen
 }
 
 const (
+	firstErrorWeight = 300
 	lastLogged       = 8 // lines of logs before the failure that matter more than most faults
 	lastLoggedWeight = 150
 	lastLost         = 4 // changes that power losses have undone, and that matter as much as faults
