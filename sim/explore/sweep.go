@@ -35,8 +35,8 @@ type Sweep struct {
 	Artefacts string
 	Keep      int
 	// Audit is the share of passing runs that are repeated, in runs per million. A repeated run
-	// must give the same hash again. AuditAll repeats all passing runs. Failing runs are always
-	// repeated, unless they ended their worker process.
+	// must give the same hash again. AuditAll repeats all passing runs. The same share of failing runs
+	// is repeated, and also those that Keep asks for and the first of each kind.
 	Audit uint64
 	// MaxFailures is the number of failures after which the sweep stops. 0 means never.
 	MaxFailures int

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -29,21 +30,20 @@ const (
 
 // printCauses prints the causes in about the given number of lines. The rare ones get the most room.
 func printCauses(w io.Writer, r *explore.Report, f *sweepOutput, room int) {
-	texts, used := make([][]string, len(r.Causes)), 0
+	causes := r.Following(0)
+	texts := make([][]string, len(causes))
+	used := 0
 	grow := func(i, form int) {
-		lines := causeLines(r, &r.Causes[i], form, f.verbose)
+		lines := slices.Concat(causeLines(r, causes[i], form, f.verbose), consequenceLines(r, causes[i], f.verbose))
+		if form == withStory {
+			lines = append(lines, "")
+		}
 		if more := len(lines) - len(texts[i]); used+more <= room || f.verbose || form == oneLine {
 			texts[i], used = lines, used+more
 		}
 	}
-	// A violation that only follows another one mostly has the same story.
-	order := make([]int, len(r.Causes))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return min(len(r.Causes[a].Needs.After), 1) - min(len(r.Causes[b].Needs.After), 1) })
 	for form := oneLine; form <= withStory; form++ {
-		for _, i := range order {
+		for i := range causes {
 			grow(i, form)
 		}
 	}
@@ -92,8 +92,23 @@ func causeLines(r *explore.Report, c *explore.Cause, form int, wide bool) []stri
 		}
 		lines = append(lines, strings.TrimRight("     "+line, " "))
 	}
-	if form == withStory {
-		lines = append(lines, "")
+	return lines
+}
+
+// consequenceLines returns a line for each consequence of a cause, or with `all` its story.
+func consequenceLines(r *explore.Report, cause *explore.Cause, all bool) (lines []string) {
+	const most = 8
+	later := r.Following(cause.Number)
+	for i, c := range later {
+		if all {
+			lines = append(lines, "", "     then "+strings.TrimLeft(strings.Join(causeLines(r, c, withStory, true), "\n     "), " "))
+			continue
+		}
+		if i == most {
+			return append(lines, fmt.Sprintf("     and %d more, which --verbose shows", len(later)-i))
+		}
+		where := cmp.Or(c.Path, explore.SeedsText([]explore.Job{c.Smallest}))
+		lines = append(lines, fmt.Sprintf("     then %d. %s: %s: %s", c.Number, story.Count(len(c.Runs), "run"), explore.Clip(c.Message, widestLine), where))
 	}
 	return lines
 }

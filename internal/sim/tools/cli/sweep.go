@@ -80,7 +80,7 @@ func newSweep(r *explore.Registry) *cobra.Command {
 		Short: "Run a range of seeds in worker processes",
 		Long: "Run a range of seeds in worker processes.\n\n" +
 			"For each failing run the sweep saves the schedule and a report in a folder of\n" +
-			"--artefacts, and for the first ones (--keep) also the trace and the history. If a\n" +
+			"--artefacts, and for a few of each kind (--keep) also the trace and the history. If a\n" +
 			"run crashes, hangs or uses too much memory, its seed counts as failed and the sweep\n" +
 			"continues. Ctrl-C saves the report and stops; --resume continues from that report.\n\n" +
 			"Causes: the sweep groups all violations by their messages and stacks. In a share of its\n" +
@@ -102,8 +102,9 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"a Slurm array later, number the tasks from 0 and give --shard-count: start with\n" +
 			"sbatch --array=0-9 ... --shard-count 10, and repeat task 3 with --array=3 and the\n" +
 			"same --shard-count.\n\n" +
-			"Determinism: a share of the runs (--audit) and every failed run are repeated. If the\n" +
-			"second run has another hash, the seed fails as nondeterminism, and the exit code is 3.\n\n" +
+			"Determinism: a share of the runs (--audit) and the first failed runs of each kind are\n" +
+			"repeated. If the second run has another hash, the seed fails as nondeterminism, and the\n" +
+			"exit code is 3.\n\n" +
 			"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
 			"was injected, such as during an election, and how likely the next run is to show\n" +
 			"behaviour that no run has shown yet. A sweep of 200 or more runs prints the whole\n" +
@@ -127,14 +128,14 @@ func newSweep(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.seeds, "seeds", "", "run the seeds `A..B`, both included; with --time also A.. without an end (default 1..)")
 	flags.DurationVar(&f.time, "time", 0, "start no new seed after this time, such as 10m; 0 means no limit")
 	flags.StringVar(&f.shard, "shard", "", "run only shard `I/N`: the seeds whose remainder, divided by N, is I")
-	flags.StringVar(&f.audit, "audit", "2%", "repeat this `SHARE` of the passing runs and compare the hashes")
+	flags.StringVar(&f.audit, "audit", "2%", "repeat this `SHARE` of the runs and compare the hashes")
 	flags.Uint64Var(&f.shardCount, "shard-count", 0, "in a job array: the number `N` of shards, instead of the size of the array")
 	f.scenarioChoice.flags(c, r, fmt.Sprintf("run the scenario `NAME`; %q runs every seed with each scenario that sim list shows without + (default %q)", allScenarios, r.Names()[0]), allScenarios)
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.StringVar(&f.report, "report", "", "save the JSON report in this `FILE`, repeatedly while the sweep runs")
 	flags.BoolVar(&f.resume, "resume", false, "continue from the file of --report, if it exists")
 	flags.StringVar(&f.shrink, "shrink", fmt.Sprintf("%d%%", explore.UsualShrinkShare*100/explore.AuditAll), "spend at most this `SHARE` of the sweep's time on shrinking failed runs, to tell their causes apart")
-	flags.IntVar(&f.keep, "keep", 20, "save the traces and histories of the first `N` failures; schedules are saved of all")
+	flags.IntVar(&f.keep, "keep", 20, "save the traces and histories of the first `N` failures; without this option, at most three of each kind count")
 	flags.IntVar(&f.maxFailures, "max-failures", 0, "stop after `N` failures; 0 means never")
 	flags.DurationVar(&f.timeout, "seed-timeout", 0, "real time after which a run counts as hanging (default: only when its simulation stands still)")
 	flags.Int64Var(&f.memory, "worker-memory", explore.DefaultBudget().MemoryBytes>>20, "memory limit of a worker process, in `MiB`")
@@ -150,6 +151,7 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if err != nil {
 		return err
 	}
+	sweep.KeepFew = !c.Flags().Changed("keep")
 	sweep.Command = commandLine(c, r)
 	defer Interruptible(c)()
 	progress := NewProgress(c.ErrOrStderr(), sweep.Resume, f.time)

@@ -58,6 +58,9 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	if shrinking := time.Duration(r.ShrinkNs).Round(10 * time.Millisecond); shrinking > 0 {
 		t.Row("shrinking", fmt.Sprintf("%v of that time; --shrink sets its share", shrinking))
 	}
+	if r.Failed > 0 && r.RepeatNs > 0 && r.ElapsedNs > 0 {
+		t.Row("new seeds", fmt.Sprintf("%.0f%% of the time", 100-100*float64(r.ShrinkNs+r.RepeatNs)/float64(r.ElapsedNs)))
+	}
 	t.Row("operations", r.OpsText())
 	if text := r.UnprovenText(); text != "" {
 		t.Row("availability", text)

@@ -10,7 +10,9 @@ import (
 
 // Cause stands for the violations that have the same signature and need the same things. It is a guess at one bug.
 type Cause struct {
-	Number int `json:"number"` // from 1, the rarest first
+	Number int `json:"number"` // from 1, the rarest first, and consequences last
+	// Follows is the number of the cause of which this one is probably a consequence, or 0.
+	Follows int `json:"follows,omitempty"`
 	Signature
 	Runs []Job `json:"runs"`
 	// Needs is what its shrunk runs need. If Effort is below Isolated, it is only what all its runs have.
@@ -53,10 +55,11 @@ type Sample struct {
 // member is one violation of a failed run.
 type member struct {
 	*FailedRun
-	index  int
-	has    Needs
-	sample *Sample // or nil
-	tried  bool    // shrinking has had its turn
+	index   int
+	has     Needs
+	sample  *Sample // or nil
+	tried   bool    // shrinking has had its turn
+	follows bool    // it is new, and not among the leadingGroups of its run
 }
 
 func (m *member) violation() *known.Violation { return &m.Violations[m.index] }
@@ -103,6 +106,7 @@ func (r *Report) groups() (all []*group) {
 	usual := &frequencies{with: map[string]int{}}
 	for _, f := range r.allFailed() {
 		usual.add(f)
+		leading := leadingGroups(&f.Run)
 		for i := range f.Violations {
 			at := id{groupOf(&f.Violations[i]), f.Violations[i].Known}
 			g := byID[at]
@@ -112,6 +116,7 @@ func (r *Report) groups() (all []*group) {
 			}
 			if n := len(g.members); n == 0 || g.members[n-1].Job != f.Job {
 				m := &member{FailedRun: f, index: i, has: needsOf(&f.Run, i), sample: samples[sampleID{f.Job, g.Signature}]}
+				m.follows = g.known == "" && !slices.Contains(leading, g.Signature)
 				if m.sampleIsOfAnother() {
 					m.sample = nil
 				}
@@ -214,9 +219,9 @@ func inOrderOfChoice(parts []*part) []*part {
 func (p *part) smallest() *member {
 	size := func(m *member) []int {
 		if m.sample == nil {
-			return []int{2, len(m.has.Faults), int(m.Events)}
+			return []int{2, oneIf(m.follows), len(m.has.Faults), int(m.Events)}
 		}
-		return []int{int(min(max(Isolated-m.effort(), 0), 1)), len(m.sample.Schedule.Faults), -int(m.effort()), int(m.Events)}
+		return []int{int(min(max(Isolated-m.effort(), 0), 1)), oneIf(m.sample.Needs.After != ""), len(m.sample.Schedule.Faults), -int(m.effort()), int(m.Events)}
 	}
 	return slices.MinFunc(p.runs, func(a, b *member) int { return slices.Compare(size(a), size(b)) })
 }
@@ -232,20 +237,20 @@ func (r *Report) Conclude() {
 		}
 	}
 	tellPanicsApart(all)
-	for _, p := range all {
-		m := p.smallest()
-		c := Cause{Signature: signatureOf(m.violation()), Needs: p.needs, Effort: m.effort(), Pattern: p.pattern, Smallest: m.Job, Story: m.violation().Message + "\n"}
-		if m.sample != nil {
-			c.Schedule, c.Story = &m.sample.Schedule, m.sample.Story
-		}
-		for _, m := range p.runs {
-			c.Runs = append(c.Runs, m.Job)
-		}
-		slices.SortFunc(c.Runs, r.compareJobs)
-		r.Causes = append(r.Causes, c)
+	r.Causes = r.causesOf(all)
+}
+
+// causeOf returns the cause of a part, without its number.
+func (r *Report) causeOf(p *part) Cause {
+	m := p.smallest()
+	c := Cause{Signature: signatureOf(m.violation()), Needs: p.needs, Effort: m.effort(), Pattern: p.pattern, Smallest: m.Job, Story: m.violation().Message + "\n"}
+	if m.sample != nil {
+		c.Schedule = &m.sample.Schedule
+		c.Story = m.sample.Story
 	}
-	slices.SortStableFunc(r.Causes, func(a, b Cause) int { return cmp.Or(len(a.Runs)-len(b.Runs), r.compareJobs(a.Runs[0], b.Runs[0])) })
-	for i := range r.Causes {
-		r.Causes[i].Number = i + 1
+	for _, m := range p.runs {
+		c.Runs = append(c.Runs, m.Job)
 	}
+	slices.SortFunc(c.Runs, r.compareJobs)
+	return c
 }

@@ -71,7 +71,7 @@ func SeedsText(jobs []Job) string {
 
 // CausesTitle says how many causes the failed runs have.
 func (r *Report) CausesTitle() string {
-	return fmt.Sprintf("%s of %s, the rarest first", story.Count(len(r.Causes), "cause"), story.Count(int(r.Failed), "failed run"))
+	return fmt.Sprintf("%s of %s, the rarest first", story.Count(len(r.Following(0)), "cause"), story.Count(int(r.Failed), "failed run"))
 }
 
 // OutlookText estimates how many further runs will show a cause that the sweep has not seen, or returns "". That is about
@@ -79,8 +79,8 @@ func (r *Report) CausesTitle() string {
 func (r *Report) OutlookText() string {
 	const leastAlone = 3 // fewer say too little
 	alone := map[Job]bool{}
-	for i := range r.Causes {
-		if runs := r.Causes[i].Runs; len(runs) == 1 {
+	for _, c := range r.Following(0) {
+		if runs := c.Runs; len(runs) == 1 {
 			alone[runs[0]] = true
 		}
 	}
@@ -101,6 +101,9 @@ func (r *Report) NeedsText(c *Cause) string {
 		text = "not isolated"
 	default:
 		text = "not isolated, always with " + strings.TrimPrefix(c.Needs.String(), "no fault; ")
+	}
+	if c.Follows != 0 {
+		return fmt.Sprintf("%s; after cause %d", text, c.Follows)
 	}
 	if c.Needs.After == "" {
 		return text
@@ -158,11 +161,12 @@ func (r *Report) knownTable() (head []string, rows [][]string) {
 type causeView struct {
 	Number                                 int
 	Title, About, Story, Command, Smallest string
+	Consequences                           []causeView
 }
 
-func (r *Report) causeViews() (all []causeView) {
-	for i := range r.Causes {
-		c := &r.Causes[i]
+// causeViews returns the views of Following(number).
+func (r *Report) causeViews(number int) (all []causeView) {
+	for _, c := range r.Following(number) {
 		v := causeView{
 			Number: c.Number, Title: c.Signature.String(), Story: strings.TrimRight(c.Story, "\n"),
 			About:   fmt.Sprintf("%s (%s); %s", story.Count(len(c.Runs), "run"), SeedsText(c.Runs), r.NeedsText(c)),
@@ -171,9 +175,22 @@ func (r *Report) causeViews() (all []causeView) {
 		if c.Schedule != nil {
 			v.Smallest = strings.TrimSpace(string(c.Schedule.JSON()))
 		}
+		if number == 0 && c.Number != 0 {
+			v.Consequences = r.causeViews(c.Number)
+		}
 		all = append(all, v)
 	}
 	return all
+}
+
+// text returns the story of a cause with its command, and then those of its consequences.
+func (c *causeView) text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n%s\n\n%s", c.About, c.Command, c.Story)
+	for _, later := range c.Consequences {
+		fmt.Fprintf(&b, "\n\nThen %d. %s\n%s", later.Number, later.Title, later.text())
+	}
+	return b.String()
 }
 
 // markdownRuns limits the table of failed runs in Markdown, because CI systems limit the size of a summary.
@@ -187,7 +204,8 @@ func (p *Markdown) causes(r *Report) {
 	if text := r.OutlookText(); text != "" {
 		p.Line("\n%s", text)
 	}
-	for _, c := range r.causeViews()[:min(len(r.Causes), 2*shownKinds)] {
+	views := r.causeViews(0)
+	for _, c := range views[:min(len(views), 2*shownKinds)] {
 		p.Line("\n### Cause %d\n", c.Number)
 		p.block("text", c.Title+"\n"+c.About+"\n"+c.Command+"\n\n"+c.Story)
 		if c.Smallest != "" {
@@ -195,8 +213,13 @@ func (p *Markdown) causes(r *Report) {
 			p.block("json", c.Smallest)
 			p.Line("</details>")
 		}
+		for _, later := range c.Consequences[:min(len(c.Consequences), shownKinds)] {
+			p.Line("\nThen %d. %s\n\n<details><summary>Its story</summary>\n", later.Number, literally(later.Title))
+			p.block("text", later.text())
+			p.Line("</details>")
+		}
 	}
-	if more := len(r.Causes) - 2*shownKinds; more > 0 {
+	if more := len(views) - 2*shownKinds; more > 0 {
 		p.Line("\n%d more causes are in %s.", more, CausesPage)
 	}
 	head, rows := r.knownTable()
@@ -210,9 +233,9 @@ func (p *Markdown) causes(r *Report) {
 
 // causesSuite returns a failed case for each cause, and a skipped one for each known failure that has occurred.
 func (r *Report) causesSuite() junitSuite {
-	suite := junitSuite{Name: "causes", Failures: uint64(len(r.Causes))}
-	for i, c := range r.causeViews() {
-		text := fmt.Sprintf("%s\n%s\n\n%s\n\n%s\n", c.About, c.Command, c.Story, c.Smallest)
+	suite := junitSuite{Name: "causes", Failures: uint64(len(r.Following(0)))}
+	for i, c := range r.causeViews(0) {
+		text := fmt.Sprintf("%s\n\n%s\n", c.text(), c.Smallest)
 		suite.Cases = append(suite.Cases, junitCase{
 			Class: "sim.causes", Name: fmt.Sprintf("cause %d: %s", c.Number, Clip(c.Title, shownText)),
 			Failure: &junitFailure{Type: r.Causes[i].Oracle, Message: c.About, Text: text},

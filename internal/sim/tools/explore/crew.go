@@ -15,6 +15,7 @@ type crew struct {
 	pool  Pool
 	procs []*process
 	watch bool // see request.Watch
+	tell  bool // see request.Tell
 }
 
 func newCrew(p Pool) *crew { return &crew{pool: p, procs: make([]*process, p.Workers)} }
@@ -51,7 +52,7 @@ func (c *crew) one(ctx context.Context, worker int, s *schedule.Schedule) (*Outc
 		c.procs[worker] = p
 	}
 	p := c.procs[worker]
-	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s, Watch: c.watch})
+	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s, Watch: c.watch, Tell: c.tell})
 	switch {
 	case !alive:
 		c.procs[worker] = nil

@@ -162,11 +162,15 @@ func (e *examination) next(free int) *task {
 	return nil
 }
 
+// slow reports whether the runs of a part do not end or do not repeat, so that a sweep leaves them alone.
+func (p *part) slow() bool {
+	v := p.runs[0].violation()
+	return slices.Contains([]string{Hang, Memory, Nondeterminism}, v.Oracle) || strings.HasPrefix(v.Message, workerDied)
+}
+
 // tasksOf returns what could be done next for a part. Only one of its runs is shrunk at a time.
 func (e *examination) tasksOf(p *part) (all []*task) {
-	v := p.runs[0].violation()
-	slow := slices.Contains([]string{Hang, Memory, Nondeterminism}, v.Oracle) || strings.HasPrefix(v.Message, workerDied)
-	if slow || slices.ContainsFunc(p.runs, func(m *member) bool { return e.busy[m] }) {
+	if p.slow() || slices.ContainsFunc(p.runs, func(m *member) bool { return e.busy[m] }) {
 		return nil
 	}
 	tried := func(among []*member) (n int) {
@@ -188,12 +192,16 @@ func (e *examination) tasksOf(p *part) (all []*task) {
 		}
 		return all
 	}
+	if p.onlyFollows() { // one run may show that it also happens alone
+		if tried(p.runs) == 0 && tried(p.members) < samplesOfCause {
+			want(explainFar, p.untried())
+		}
+		return all
+	}
 	switch n := tried(p.runs); {
 	case tried(p.members) >= samplesOfGroup || n >= samplesOfCause:
-	case len(p.isolated) == 0 && p.needs.After == "":
-		want(explain, p.untried())
 	case len(p.isolated) == 0:
-		want(explainFar, p.untried())
+		want(explain, p.untried())
 	case n == 1:
 		want(confirm, p.untried())
 	default:
@@ -227,7 +235,7 @@ func (p *part) untried() *member {
 		return nil
 	}
 	return slices.MinFunc(open, func(a, b *member) int {
-		return cmp.Or(alike[shapes[a]]-alike[shapes[b]], cmp.Compare(a.cost(), b.cost()))
+		return cmp.Or(oneIf(a.follows)-oneIf(b.follows), alike[shapes[a]]-alike[shapes[b]], cmp.Compare(a.cost(), b.cost()))
 	})
 }
 

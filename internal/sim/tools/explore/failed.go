@@ -137,6 +137,7 @@ func (r *Report) includeFailed(o *Report) {
 	r.FailedRuns, r.Samples = append(r.FailedRuns, o.FailedRuns...), append(r.Samples, o.Samples...)
 	slices.SortFunc(r.FailedRuns, func(a, b FailedRun) int { return r.compareJobs(a.Job, b.Job) })
 	r.OnlyKnown, r.ShrinkNs = r.OnlyKnown+o.OnlyKnown, r.ShrinkNs+o.ShrinkNs
+	r.RepeatNs += o.RepeatNs
 	for name, n := range o.KnownRuns {
 		r.addKnownRuns(name, n)
 	}

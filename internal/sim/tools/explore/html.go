@@ -29,7 +29,9 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend,
 	}
 	if len(r.Causes) > 0 {
-		p.Kinds, p.CausesTitle, p.Causes = nil, r.CausesTitle(), r.causeViews()
+		p.Kinds = nil
+		p.CausesTitle = r.CausesTitle()
+		p.Causes = r.causeViews(0)
 	}
 	p.Failures = []plainTable{{Title: "Known failures"}, {Title: "Failed runs"}}
 	p.Failures[0].Head, p.Failures[0].Rows = r.knownTable()

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"time"
 )
 
 // Pool runs jobs in worker processes, several at a time.
@@ -57,7 +58,8 @@ type finished struct {
 	extra string // why the files of a failure could not be saved, or ""
 	peak  int64  // largest memory of the worker so far, in bytes
 
-	audited bool // whether the run was repeated
+	audited  bool          // whether the run was repeated
+	followed time.Duration // how long its followUp took
 }
 
 // followUp is called after each job, before the worker of this job gets the next one. So it can
@@ -143,9 +145,11 @@ func (p *Pool) work(ctx context.Context, queue <-chan Job, ends chan<- finished,
 		if err != nil {
 			return err
 		}
+		ended := time.Now()
 		if follow != nil && !follow(ctx, proc, &f) {
 			proc = nil
 		}
+		f.followed = time.Since(ended)
 		if proc != nil && proc.peak > p.Budget.recycleBytes() {
 			proc.retire()
 			proc = nil

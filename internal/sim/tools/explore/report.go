@@ -59,6 +59,7 @@ type Report struct {
 	KnownRuns map[string]int `json:"knownRuns,omitempty"`
 	OnlyKnown int            `json:"onlyKnown,omitempty"` // number of passed runs that have known failures
 	ShrinkNs  int64          `json:"shrinkNs,omitempty"`  // the part of ElapsedNs in which runs were shrunk
+	RepeatNs  int64          `json:"repeatNs,omitempty"`  // the part in which they were repeated and saved
 
 	// Unrecoverable counts the runs that passed although the cluster did not recover, and lists the
 	// first of them. In these runs, recovery was proven to be impossible.

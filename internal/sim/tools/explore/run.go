@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -127,7 +128,7 @@ func (r *Registry) record(s schedule.Schedule, dir string) (*story.Story, *Outco
 	if err := WriteBytes(path(ScheduleName), s.JSON()); err != nil {
 		return nil, nil, err
 	}
-	told, out, err := r.Watch(s, Recording{Trace: path(traceName), History: path("history.jsonl")})
+	told, out, err := r.Watch(s, Recording{Trace: path(traceName), History: path(historyName)})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -136,7 +137,7 @@ func (r *Registry) record(s schedule.Schedule, dir string) (*story.Story, *Outco
 		if out.Programs && len(told.Violations) > 0 {
 			p.Text = explanation(told)
 		}
-		if err := WriteFile(path("page.html"), func(w io.Writer) error { return html.Write(w, p) }); err != nil {
+		if err := WriteFile(path(pageName), func(w io.Writer) error { return html.Write(w, p) }); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -146,7 +147,12 @@ func (r *Registry) record(s schedule.Schedule, dir string) (*story.Story, *Outco
 // ScheduleName is the name of the schedule's file in the folder of a failed run.
 const ScheduleName = "schedule.json"
 
-const traceName = "trace.bin"
+// The files that only a recorded run has.
+const (
+	traceName   = "trace.bin"
+	historyName = "history.jsonl"
+	pageName    = "page.html"
+)
 
 // traceFile writes the trace of a run to a file. After an error it ignores further events, and the
 // method `commit` returns the error.
@@ -198,6 +204,7 @@ func (t *traceFile) discard() {
 	}
 }
 
+// writeHistory writes an empty history for a guest that keeps none.
 func writeHistory(path string, h *checker.History) error {
-	return WriteFile(path, func(w io.Writer) error { return checker.WriteHistory(w, h) })
+	return WriteFile(path, func(w io.Writer) error { return checker.WriteHistory(w, cmp.Or(h, &checker.History{})) })
 }

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -41,9 +42,11 @@ type Sweep struct {
 	// Keep is the number of these failures.
 	Artefacts string
 	Keep      int
+	// KeepFew saves the traces of only a few failures of each kind, because each trace costs another run.
+	KeepFew bool
 	// Audit is the share of passing runs that are repeated, in runs per million. A repeated run
-	// must give the same hash again. AuditAll repeats all passing runs. Failing runs are always
-	// repeated, unless they ended their worker process.
+	// must give the same hash again. AuditAll repeats all passing runs. The same share of failing runs
+	// is repeated, and also those that Keep asks for and the first of each kind.
 	Audit uint64
 	// MaxFailures is the number of failures after which the sweep stops. 0 means never.
 	MaxFailures int
@@ -65,16 +68,16 @@ type Sweep struct {
 	// Unsaved is set by Run if the causes could not be written to Artefacts. The report has them nevertheless.
 	Unsaved error
 
-	// kept is the number of failures that count towards Keep: all failures in the resumed report,
-	// and each new failure that did not end its worker process. It may exceed Keep.
+	// kept is the number of failures that count towards Keep: those of the resumed report, and each new one that was
+	// repeated. It may exceed Keep.
 	kept atomic.Int64
 
-	before       int64 // the real time of the resumed report
-	began        time.Time
-	shrunkFor    time.Duration // since began
-	reserve      atomic.Int64  // the part of Time that is kept for shrinking
-	untold       untold
-	knownRepeats sync.Map // an *atomic.Int64 for each name
+	before    int64 // the real time of the resumed report
+	began     time.Time
+	shrunkFor time.Duration // since began
+	reserve   atomic.Int64  // the part of Time that is kept for shrinking
+	untold    untold
+	repeats   repetitions
 }
 
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
@@ -84,7 +87,11 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.repeats.begin(report)
 	s.kept.Store(int64(len(report.Failures)))
+	if s.KeepFew {
+		s.kept.Store(int64(len(s.repeats.ofGroup)))
+	}
 	s.before, s.began, s.shrunkFor = report.ElapsedNs, time.Now(), 0
 	for more := true; more && err == nil && ctx.Err() == nil; {
 		if more, err = s.search(ctx, report); err == nil {
@@ -93,7 +100,7 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 		// If shrinking has not needed the time that was kept for it, more seeds get that.
 		more = more && s.left() > s.Time/100
 	}
-	s.untold.fill(report)
+	err = cmp.Or(err, s.tellCauses(ctx, report))
 	s.tick(report)
 	report.Complete = report.Seeds == report.total()
 	if len(report.FailedRuns)+len(report.Known) > 0 {
@@ -132,6 +139,7 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 		if f.out.shown != nil {
 			keepTimeFor(&FailedRun{Run: *f.out.shown})
 		}
+		report.RepeatNs += int64(f.followed) / int64(s.Pool.Workers)
 		if f.audited {
 			report.Audited++
 		}
@@ -236,7 +244,7 @@ func (s *Sweep) jobs(r Report) iter.Seq[Job] {
 	return func(yield func(Job) bool) {
 		handed := false
 		for n := range r.total() {
-			if s.Time > 0 && handed && n%each == 0 && s.left() <= time.Duration(s.reserve.Load()) {
+			if s.Time > 0 && handed && n%each == 0 && s.left() <= max(time.Duration(s.reserve.Load())-s.repeats.excess(s.Time), 0) {
 				return
 			}
 			if done.has(n) {
@@ -254,11 +262,8 @@ func (s *Sweep) folder(job Job) string {
 	return filepath.Join(s.Artefacts, fmt.Sprintf("%s-%d", job.Scenario, job.Seed))
 }
 
-// keep is called after each run. If a run passed, it is repeated only if it has to be audited. If a
-// run failed, it is repeated to check that the hash and the verdict are the same, and its schedule is saved. For the
-// first s.Keep failures, the trace and the history of the repeated run are saved, too. If a run
-// ended its worker process, the run is not repeated, and only the schedule and the worker's output
-// are saved.
+// keep is called after each run. It repeats the run if the audit, Keep or its violations ask for that, and saves the
+// schedule of a failed one. A run that has ended its worker process is never repeated.
 func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) {
 	var planned schedule.Schedule
 	if !f.out.Passed {
@@ -267,20 +272,35 @@ func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) 
 	if !f.out.Passed && f.out.shown == nil && len(f.out.Violations) > 0 {
 		s.Registry.judgeUnended(&planned, f.out)
 	}
-	switch {
-	case f.out.Passed && p == nil: // a known failure has ended the worker
-		return false
-	case f.out.Passed && (s.repeatsKnown(f.out) || s.audited(f.job)):
-		return s.audit(ctx, p, f)
-	case f.out.Passed:
-		return true
+	granted := p != nil && s.repeats.grant(f.out)
+	asked := s.audited(f.job) || (!f.out.Passed && !s.KeepFew && s.kept.Load() < int64(s.Keep))
+	if p == nil || (!granted && !asked) {
+		if !f.out.Passed {
+			f.extra = s.keepSchedule(s.folder(f.job), f)
+		}
+		return p != nil
 	}
+	began := time.Now()
+	if f.out.Passed {
+		alive = s.audit(ctx, p, f)
+	} else {
+		alive = s.repeatFailed(ctx, p, f, planned, granted || !s.KeepFew)
+	}
+	if !asked {
+		s.repeats.spend(time.Since(began) / time.Duration(s.Pool.Workers))
+	}
+	return alive
+}
+
+// repeatFailed checks that a failed run has the same hash and verdict again, and gets its stories. If `record` is set and
+// Keep allows it, it saves the trace, the history and the page, too.
+func (s *Sweep) repeatFailed(ctx context.Context, p *process, f *finished, planned schedule.Schedule, record bool) (alive bool) {
 	dir := s.folder(f.job)
-	again := request{Job: f.job, Tell: f.out.shown != nil && s.untold.wants(s.Registry, f.out)}
-	if p != nil && s.kept.Add(1) <= int64(s.Keep) {
+	again := request{Job: f.job, Tell: f.out.shown != nil && s.untold.wants(f.out)}
+	if record && s.kept.Add(1) <= int64(s.Keep) {
 		again.Dir = dir
-	} else if f.extra = s.keepSchedule(dir, f); p == nil {
-		return false
+	} else {
+		f.extra = s.keepSchedule(dir, f)
 	}
 	out, alive, err := p.ask(ctx, again)
 	f.audited = err == nil && alive
@@ -303,6 +323,9 @@ func (s *Sweep) keep(ctx context.Context, p *process, f *finished) (alive bool) 
 // saved.
 func (s *Sweep) keepSchedule(dir string, f *finished) string {
 	f.out.Programs = !s.Registry.Partitions // a worker that has died could not say so
+	for _, name := range []string{traceName, historyName, pageName} {
+		_ = os.Remove(filepath.Join(dir, name)) // an earlier sweep may have left that of another run
+	}
 	schedule, err := s.Registry.Schedule(f.job)
 	if err == nil {
 		err = os.MkdirAll(dir, 0o755)

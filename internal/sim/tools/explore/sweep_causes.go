@@ -1,10 +1,12 @@
 package explore
 
 import (
+	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // untold has the stories that a sweep gets when it repeats its failed runs. They cost no further run, so each cause has a
@@ -15,23 +17,16 @@ type untold struct {
 	samples map[sampleID]*Sample
 }
 
-// storiesOfGroup is for how many runs of one signature a sweep of whole programs asks for stories. The runs of other guests
-// take much longer with a story, so only the first one gets it.
-const storiesOfGroup = 100
-
-// wants reports whether the repetition of a failed run should bring its stories.
-func (u *untold) wants(r *Registry, out *Outcome) (wanted bool) {
+// wants reports whether the repetition of a failed run should bring its stories, which take time.
+func (u *untold) wants(out *Outcome) (wanted bool) {
 	u.Lock()
 	defer u.Unlock()
 	if u.asked == nil {
-		u.asked, u.samples = map[Signature]int{}, map[sampleID]*Sample{}
+		u.asked = map[Signature]int{}
 	}
-	for i := range out.shown.Violations {
-		if v := &out.shown.Violations[i]; v.Known == "" {
-			signature := groupOf(v)
-			u.asked[signature]++
-			wanted = wanted || u.asked[signature] == 1 || r.OwnProcesses && u.asked[signature] <= storiesOfGroup
-		}
+	for _, signature := range leadingGroups(out.shown) {
+		u.asked[signature]++
+		wanted = wanted || u.asked[signature] <= repeatsOfGroup
 	}
 	return wanted
 }
@@ -39,13 +34,17 @@ func (u *untold) wants(r *Registry, out *Outcome) (wanted bool) {
 func (u *untold) add(all []Sample) {
 	u.Lock()
 	defer u.Unlock()
+	if u.samples == nil {
+		u.samples = map[sampleID]*Sample{}
+	}
 	for i := range all {
 		u.samples[sampleID{all[i].Job, all[i].Signature}] = &all[i]
 	}
 }
 
-// fill gives a story to each cause that has none. No run may be going on.
-func (u *untold) fill(r *Report) {
+// fill gives a story to each cause that has none. It returns a run of each cause for which it has none either, apart from
+// consequences. No run may be going on.
+func (u *untold) fill(r *Report) (lacking []Job) {
 	for _, g := range r.groups() {
 		if g.known != "" {
 			continue
@@ -57,29 +56,54 @@ func (u *untold) fill(r *Report) {
 			for _, m := range p.runs {
 				m.sample = u.samples[sampleID{m.Job, g.Signature}]
 			}
-			if s := p.smallest().sample; s != nil {
-				r.setSample(s)
+			if m := p.smallest(); m.sample != nil {
+				r.setSample(m.sample)
+			} else if !m.follows && m.WallNs > 0 && !p.slow() && !slices.Contains(lacking, m.Job) {
+				lacking = append(lacking, m.Job)
 			}
 		}
 	}
+	return lacking
 }
 
-// repeatsOfKnown is how many runs of each known failure are repeated like failed ones. The others are only audited.
-const repeatsOfKnown = 3
-
-// repeatsKnown reports whether a run is among the first ones of a known failure.
-func (s *Sweep) repeatsKnown(out *Outcome) (first bool) {
-	for _, name := range out.KnownNames() {
-		n, _ := s.knownRepeats.LoadOrStore(name, new(atomic.Int64))
-		first = n.(*atomic.Int64).Add(1) <= repeatsOfKnown || first
+// tellCauses gives the causes their stories. If shrinking has split a cause off whose runs were not repeated, it repeats one.
+func (s *Sweep) tellCauses(ctx context.Context, r *Report) error {
+	lacking := s.untold.fill(r)
+	if len(lacking) == 0 || s.shrunkFor == 0 || ctx.Err() != nil {
+		return nil
 	}
-	return first
+	began := time.Now()
+	var schedules []schedule.Schedule
+	for _, job := range lacking[:min(len(lacking), promptGroups)] {
+		planned, err := s.Registry.Schedule(job)
+		if err != nil {
+			return err
+		}
+		schedules = append(schedules, planned)
+	}
+	workers := newCrew(s.Pool)
+	workers.tell = true
+	defer workers.retire()
+	for batch := range slices.Chunk(schedules, s.Pool.Workers) {
+		outs, err := workers.run(ctx, batch)
+		if err != nil { // these causes keep only their messages
+			break
+		}
+		for i, out := range outs {
+			s.untold.add(s.Registry.samplesOf(lacking[i], batch[i], out))
+		}
+		lacking = lacking[len(batch):]
+	}
+	r.RepeatNs += int64(time.Since(began))
+	s.untold.fill(r)
+	return nil
 }
 
 // mayShrink returns how much of its share of the time a sweep has not used yet.
 func (s *Sweep) mayShrink(r *Report) time.Duration {
 	share := float64(s.Shrink) / AuditAll
-	return time.Duration(share/(1-share)*float64(r.ElapsedNs-r.ShrinkNs)) - time.Duration(r.ShrinkNs)
+	used := time.Duration(r.ShrinkNs) + s.repeats.excess(time.Duration(r.ElapsedNs))
+	return time.Duration(share/(1-share)*float64(time.Duration(r.ElapsedNs)-used)) - used
 }
 
 // reserveFor returns how long before its end a sweep with a time limit should stop starting seeds, because of a failed run.
