@@ -52,6 +52,9 @@ func kindOf(e *story.Event) kind {
 	case story.FaultBegan, story.FaultEnded:
 		return fault
 	case story.OfProgram:
+		if e.Sent != nil && e.Sent.Fate == "" {
+			return connection
+		}
 		return kindOfProgram(e.Mark)
 	default:
 		return kindOfEngine(e.Engine.Kind)

@@ -7,6 +7,7 @@
 //
 //   - page.go: writes the page and limits its size. page.html is the template of the page.
 //   - data.go: the data of the run, in columns. kinds.go groups the kinds of events.
+//   - sequence.go: the diagram of the requests around a fault.
 //   - script/: the program of the page. data.js unpacks the columns, model.js answers questions
 //     about them, lanes.js decides where everything is drawn. The other files draw the run and
 //     handle the reader's input.
@@ -94,7 +95,7 @@ func write(w io.Writer, p *Page, most int) error {
 	headline, rest, _ := strings.Cut(text, "\n")
 	word, class := verdict(p.Story)
 	return frame.Execute(w, map[string]any{
-		"Title": p.Title, "Headline": headline, "Text": rest, "Cycle": cycleOf(p.Story, headline),
+		"Title": p.Title, "Headline": headline, "Text": rest, "Cycle": cycleOf(p.Story, headline), "Sequence": sequenceOf(p.Story, headline),
 		"Data":    template.HTML(data), // base64 contains no HTML
 		"Verdict": word, "Class": class,
 		"Policy":  "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-src 'self'; script-src " + allowed,
@@ -105,12 +106,20 @@ func write(w io.Writer, p *Page, most int) error {
 
 // cycleOf returns the cycle of transactions in the violation that a headline is about, or nil.
 func cycleOf(s *story.Story, headline string) []isolation.Link {
+	if v := violationOf(s, headline); v != nil {
+		return isolation.CycleIn(v.Message)
+	}
+	return nil
+}
+
+// violationOf returns the violation that a headline is about, or nil.
+func violationOf(s *story.Story, headline string) *checker.Violation {
 	if s == nil || len(s.ToExplain()) == 0 {
 		return nil
 	}
 	for _, v := range slices.Concat([]checker.Violation{s.Main()}, s.ToExplain()) {
 		if title, _, _ := strings.Cut(v.Message, "\n"); strings.Contains(headline, title) {
-			return isolation.CycleIn(v.Message)
+			return &v
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@
 //   - narrator.go: who knows what the events mean. program.go is the narrator for any guest; package enginestory has
 //     the one for the engine's nodes.
 //   - opening.go: the first three lines. effect*.go say what a fault did, and disk.go has the words for disks.
+//   - requests.go: the few messages around a fault.
 //   - logs.go: which lines of long logs may explain a failure. logs_*.go find stacks and errors in them.
 //   - line.go: events in words. text.go: the parts of sim explain that all narrators share.
 //   - state.go: the state of each replica after any event, if the run has replicas.

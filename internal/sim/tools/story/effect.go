@@ -37,9 +37,29 @@ type span struct {
 	untilNs int64
 }
 
-// effects says what faults did. If not all are known to be needed, it tells only of the most harmful, and among equals
-// of the last.
-func (s *Story) effects(faults []*runs.Strike, v *checker.Violation, needed bool) string {
+// telling returns the faults whose effects a story tells. If not all are known to be needed, that is only the most
+// harmful, and among equals the last.
+func (s *Story) telling(faults []*runs.Strike, v *checker.Violation) (all []span) {
+	endNs := cmp.Or(v.AtNs, s.EndNs)
+	var harms []harm
+	for i, f := range faults {
+		all = append(all, span{Strike: f, s: s, v: v, untilNs: min(cmp.Or(f.EndNs, endNs), endNs)})
+		harms = append(harms, all[i].effect().harm)
+	}
+	most := 1
+	if s.needsAll(v) {
+		most = 3
+	}
+	for len(all) > most {
+		at := slices.Index(harms, slices.Min(harms))
+		all = slices.Delete(all, at, at+1)
+		harms = slices.Delete(harms, at, at+1)
+	}
+	return all
+}
+
+// effects says what the telling ones of some faults did.
+func (s *Story) effects(faults []*runs.Strike, v *checker.Violation) string {
 	endNs := cmp.Or(v.AtNs, s.EndNs)
 	if len(faults) == 0 {
 		if e := (span{&runs.Strike{}, s, v, endNs}).onMessages(); e.harm == interrupts {
@@ -47,22 +67,10 @@ func (s *Story) effects(faults []*runs.Strike, v *checker.Violation, needed bool
 		}
 		return "none"
 	}
-	all := make([]effect, len(faults))
-	for i, f := range faults {
-		all[i] = span{f, s, v, min(cmp.Or(f.EndNs, endNs), endNs)}.effect()
-	}
-	most := 1
-	if needed {
-		most = 3
-	}
-	for len(all) > most {
-		least := slices.MinFunc(all, func(a, b effect) int { return cmp.Compare(a.harm, b.harm) })
-		at := slices.Index(all, least)
-		all = slices.Delete(all, at, at+1)
-	}
+	all := s.telling(faults, v)
 	var texts []string
-	for _, e := range all {
-		texts = append(texts, e.text)
+	for _, f := range all {
+		texts = append(texts, f.effect().text)
 	}
 	text := strings.Join(texts, "; ")
 	if len(all) < len(faults) {
@@ -71,7 +79,7 @@ func (s *Story) effects(faults []*runs.Strike, v *checker.Violation, needed bool
 	return text
 }
 
-func (f span) effect() effect {
+func (f span) effectOfKind() effect {
 	if e := f.damage(); e.text != "" {
 		return e
 	}

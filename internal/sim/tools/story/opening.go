@@ -56,16 +56,25 @@ func OpeningOf(s *Story, v *checker.Violation) Opening {
 	if !s.watched {
 		return o
 	}
-	var faults []*runs.Strike
+	faults := s.faultsBefore(v)
+	o.Needed = s.needsAll(v)
+	o.Faults = oneLine(s.listFaults(faults))
+	o.Effect = oneLine(s.effects(faults, v))
+	return o
+}
+
+func (s *Story) faultsBefore(v *checker.Violation) (faults []*runs.Strike) {
 	for i := range s.Events[:s.upTo(v)] {
 		if e := &s.Events[i]; e.Kind == FaultBegan {
 			faults = append(faults, e.Fault)
 		}
 	}
-	o.Needed = s.ShrunkFor != "" && s.ShrunkFor == v.Message
-	o.Faults = oneLine(s.listFaults(faults))
-	o.Effect = oneLine(s.effects(faults, v, o.Needed))
-	return o
+	return faults
+}
+
+// needsAll reports whether shrinking has shown that a violation needs each fault of the run.
+func (s *Story) needsAll(v *checker.Violation) bool {
+	return s.ShrunkFor != "" && s.ShrunkFor == v.Message
 }
 
 func oneLine(text string) string { return timeline.Printable(strings.ReplaceAll(text, "\n", " ")) }

@@ -210,7 +210,7 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 		}
 		if e.Mark == nil || !slices.Contains(repeating, e.Mark.Kind) {
 			clear(said)
-		} else {
+		} else if e.Sent == nil {
 			id := saying{e.Mark.Node, whole}
 			to, connects := strings.CutPrefix(l.Text, timeline.ConnectsTo)
 			if connects {
@@ -251,6 +251,7 @@ func (s *Story) weightiest(v *checker.Violation, lines []Line, weights []int, mo
 			lost--
 		}
 	}
+	s.weighRequests(v, lines, weights, most)
 	order := make([]int, len(lines))
 	for i := range order {
 		order[i] = i
@@ -293,7 +294,7 @@ func weightOfProgram(e *Event, near bool) int {
 		return 80
 	case e.Attempt != nil:
 		return 30
-	case e.Kind != OfProgram:
+	case e.Kind != OfProgram, e.Sent != nil:
 		return 0
 	}
 	switch e.Mark.Kind {

@@ -137,6 +137,7 @@ func (r *Recorder) Story(result *runs.Result) *Story {
 	}
 	if s.OfPrograms() {
 		s.addMarks(result.Timeline)
+		s.addRequests(result.Messages)
 	} else {
 		s.Events = append(s.Events, r.events...)
 	}
@@ -153,9 +154,15 @@ func Order(s *Story) {
 	// Faults come first among the events of one moment, because they cause the other events. Answers
 	// come before requests, because a client may send its next request in the moment in which it gets
 	// an answer.
-	rank := [...]int{OfNode: 3, Requested: 2, Answered: 1, FaultBegan: 0, FaultEnded: 0, OfProgram: 4}
+	ranks := [...]int{OfNode: 3, Requested: 2, Answered: 1, FaultBegan: 0, FaultEnded: 0, OfProgram: 4}
+	rank := func(e *Event) int {
+		if e.Sent != nil && e.Sent.Fate != "" { // its fault has waited for it
+			return -1
+		}
+		return ranks[e.Kind]
+	}
 	slices.SortStableFunc(s.Events, func(a, b Event) int {
-		return cmp.Or(cmp.Compare(a.AtNs, b.AtNs), cmp.Compare(rank[a.Kind], rank[b.Kind]))
+		return cmp.Or(cmp.Compare(a.AtNs, b.AtNs), cmp.Compare(rank(&a), rank(&b)))
 	})
 	slices.SortStableFunc(s.Violations, func(a, b checker.Violation) int {
 		if (a.AtNs == 0) != (b.AtNs == 0) {

@@ -79,6 +79,7 @@ type Event struct {
 	Attempt *runs.Attempt
 	Fault   *runs.Strike
 	Mark    *timeline.Mark
+	Sent    *timeline.Message // the request or answer of a whole program, if Mark describes one
 	// Causes are the indexes of the direct causes of this event. They are smaller than the event's
 	// own index.
 	Causes []int32

@@ -210,6 +210,9 @@ function showTogether(app) {
 
 // Makes the lines of the explanation that begin with a time clickable.
 function linkExplanation(app) {
+  for (const row of document.querySelectorAll("#sequence .jump")) {
+    row.addEventListener("click", () => app.goTo(parseFloat(row.textContent) * 1e6));
+  }
   const why = byId("why");
   if (!why) return;
   const lines = why.textContent.split("\n");
