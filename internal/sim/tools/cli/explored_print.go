@@ -25,6 +25,24 @@ func printExplored(w io.Writer, r *explore.Report, all bool) {
 	}
 }
 
+// printTried prints how many steps faults have hit, and what is left. Where runs have failed, their causes get the room.
+func printTried(w io.Writer, r *explore.Report, all bool) {
+	if r.Tried == nil {
+		return
+	}
+	most := 12
+	if all {
+		most = len(r.Tried.Steps)
+	} else if r.Failed > 0 {
+		most = 3
+	}
+	t := NewTable(w, r.Tried.Title())
+	for _, cells := range r.Tried.Gaps(most) {
+		t.Row(cells...)
+	}
+	t.End()
+}
+
 // matrixText returns a table as lines of text, with a row for each kind of fault and a column for
 // each protocol phase. A dot means that no such fault happened in that phase.
 func matrixText(m *explore.Matrix) string {

@@ -55,7 +55,7 @@ func (f *sweepOutput) flags(c *cobra.Command) {
 	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
 	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
 	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
-	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, and also list the probes, faults, counters and oracles that did not occur")
+	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, and also list the steps that were not hit and the probes, faults, counters and oracles that did not occur")
 }
 
 func (f *sweepOutput) check() error {
@@ -108,7 +108,8 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
 			"was injected, such as during an election, and how likely the next run is to show\n" +
 			"behaviour that no run has shown yet. A sweep of 200 or more runs prints the whole\n" +
-			"table, and --html draws it. sim list explains the phases.\n\n" +
+			"table, and --html draws it. sim list explains the phases. For a cluster file, it says\n" +
+			"instead which steps faults have hit; --verbose names all the others.\n\n" +
 			"Probes: a sweep of 200 or more runs lists the probes it reached, those it reached in\n" +
 			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
 			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +

@@ -89,6 +89,7 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	default:
 		printEngine(w, r, f)
 	}
+	printTried(w, r, f.verbose)
 	printSometimes(w, r, brief)
 	printExits(w, r, f.verbose)
 }

@@ -26,7 +26,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		Title: r.headline(), Failed: r.result().ExitCode != ExitPassed, Untested: r.result().Untested,
 		Programs: r.Programs, Several: len(r.Scenarios) > 1, About: r.about(),
 		Tiles: r.tiles(), Kinds: r.failedKinds(), MoreKinds: max(len(r.Kinds)-shownKinds, 0),
-		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend,
+		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend, Tried: r.triedView(),
 	}
 	if len(r.Causes) > 0 {
 		p.Kinds = nil
@@ -42,7 +42,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		cells := target.Cells()
 		p.Targets = append(p.Targets, append(cells, make([]string, len(p.TargetColumns)-len(cells))...))
 	}
-	if r.Explored != nil {
+	if r.Explored != nil && !r.Programs {
 		p.Explored, p.Phases = r.Explored, runs.GroupPhases()
 		p.Columns, p.Families = r.heatmap()
 		p.Curve = newCurve(r.Discoveries(), r.Seeds)
@@ -77,7 +77,8 @@ type sweepView struct {
 	Causes      []causeView // they take the place of Kinds
 	Failures    []plainTable
 
-	Explored *Exploration // nil in old reports, which have no Columns, Families and Curve either
+	Tried    *triedView
+	Explored *Exploration // nil for programs and in old reports, which have no Columns, Families and Curve either
 	Phases   []runs.GroupPhase
 	Columns  []string
 	Families []heatFamily
@@ -122,7 +123,10 @@ func (r *Report) about() string {
 
 func (r *Report) tiles() []tile {
 	var all []tile
-	if e := r.Explored; e != nil {
+	if t := r.Tried; t != nil {
+		all = append(all, tile{fmt.Sprintf("%d of %d", t.Hit, t.Reachable), "steps were hit by faults"})
+	}
+	if e := r.Explored; e != nil && !r.Programs {
 		if next := e.NextText(); next != "" {
 			all = append(all, tile{next, "likely that the next run shows new behaviour"})
 		}

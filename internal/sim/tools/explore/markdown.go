@@ -33,6 +33,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 		p.excuses(NothingDuringFaults, "reason", &r.Unproven)
 	}
 	p.table("Faults", []string{"kind", "times"}, countRows(r.Faults))
+	p.tried(r.Tried)
 	p.explored(r)
 	p.oracles(r)
 	p.probes(r)
@@ -157,9 +158,9 @@ func (p *Markdown) excuses(title, why string, u *Excuses) {
 	p.table(title, []string{"run", why}, rows)
 }
 
-// explored prints what the sweep has covered. It prints nothing for reports of older versions.
+// explored prints what the sweep has covered. It prints nothing for programs, or for reports of older versions.
 func (p *Markdown) explored(r *Report) {
-	if r.Explored == nil {
+	if r.Explored == nil || r.Programs {
 		return
 	}
 	p.table("Explored", []string{"what", "figure"}, r.Explored.Cells())

@@ -94,6 +94,9 @@ type Outcome struct {
 	Wheres map[int]string `json:"wheres,omitempty"`
 	// SlowPlaces has the places that have delayed a goroutine of a whole program.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
+	// Steps and Servers say where the faults of whole programs have hit.
+	Steps   []runs.StepCount   `json:"steps,omitempty"`
+	Servers []runs.ServerCount `json:"servers,omitempty"`
 
 	// Unrecorded says that the programs have recorded no operation, so that Ops counts their connections and syncs.
 	Unrecorded bool `json:"unrecorded,omitempty"`
@@ -191,6 +194,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
 		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Unrecorded: r.Unrecorded,
+		Steps: r.Steps, Servers: r.Servers,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs), LeftOutMs: quantilesOf(r.Metrics.LeftOutMs),
 			DataLoss: r.Metrics.DataLoss, ExcusedLoss: r.Metrics.ExcusedLoss,

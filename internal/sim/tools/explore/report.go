@@ -90,6 +90,8 @@ type Report struct {
 	Struck map[string]map[string]ProbeCount `json:"struck,omitzero"`
 	// Explored is computed from Probes and Struck whenever the report is saved.
 	Explored *Exploration `json:"explored,omitempty"`
+	// Tried is only in the reports of whole programs.
+	Tried *Tried `json:"tried,omitempty"`
 
 	Oracles []Verdict `json:"oracles"`
 	// Shares says for each oracle, by name, how often it could have failed. Reports of older versions do not have it.
@@ -202,7 +204,7 @@ func (r *Report) add(job Job, o *Outcome, failure Failure) {
 	}
 	r.addCounts(&Report{
 		Programs: o.Programs, VirtualNs: o.VirtualNs, Events: o.Events, Elections: o.Elections, Ops: o.Ops,
-		Faults: o.Faults, Counters: o.Counters, Oracles: o.Oracles, Shares: sharesOf(job, o),
+		Faults: o.Faults, Counters: o.Counters, Oracles: o.Oracles, Shares: sharesOf(job, o), Tried: triedBy(job, o),
 	})
 	r.addProbes(job, o.Probes)
 	for kind, phases := range o.Struck {
@@ -228,6 +230,7 @@ func (r *Report) addCounts(o *Report) {
 	r.Events += o.Events
 	r.Elections += o.Elections
 	r.Ops.add(o.Ops)
+	r.addTried(o.Tried)
 	r.UnrecordedOps += o.UnrecordedOps
 	for kind, n := range o.Faults {
 		r.Faults[kind] += n
@@ -337,7 +340,7 @@ func (r *Report) check() error {
 	if err := r.Metrics.check(); err != nil {
 		return err
 	}
-	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares(), r.checkFailed()); err != nil {
+	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares(), r.checkFailed(), r.checkTried()); err != nil {
 		return err
 	}
 	if err := r.Done.check(r.Shard.Count(r.From, r.To) * uint64(len(r.Scenarios))); err != nil {
