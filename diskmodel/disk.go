@@ -12,6 +12,7 @@ type Disk struct {
 	kernel *sim.Kernel
 	entity uint64
 	config Config
+	origin Origin // see SetOrigin
 
 	fileSystem FileSystem
 	sequence   uint64  // the sequence number of the newest change of a file or a directory

@@ -43,7 +43,22 @@ type Step struct {
 	// RequestedNs is when the process asked for the operation. BegunNs is when the disk began it, after
 	// the earlier operations on the same file.
 	RequestedNs, BegunNs int64
+
+	Origin Origin
 }
+
+// Origin says who has asked for an operation.
+type Origin struct {
+	Process int
+	Site    string // the place in its code
+}
+
+// SetOrigin sets the origin of the operations that are asked for from now on. Those that the callback of an operation
+// asks for inherit its origin.
+func (d *Disk) SetOrigin(o Origin) { d.origin = o }
+
+// Origin returns the origin that an operation would get now.
+func (d *Disk) Origin() Origin { return d.origin }
 
 // Observe sets a function f. The disk calls f after it has carried out an operation, and before the
 // process gets the result. So a test can end a process at a chosen operation: if f calls Crash,
@@ -52,7 +67,7 @@ type Step struct {
 // for these. f is not called for operations on a closed file either. Observe(nil) removes f.
 func (d *Disk) Observe(f func(Step)) { d.observer = f }
 
-// ObserveBegin sets a function f that is called when the disk begins an operation. The step has only its kind and its
+// ObserveBegin sets a function f that is called when the disk begins an operation. The step has only its kind, origin and
 // names. f returns the part of the delay of SetSlow that this operation is spared, and must not use the disk.
 // ObserveBegin(nil) removes f.
 func (d *Disk) ObserveBegin(f func(Step) (spared time.Duration)) { d.onBegin = f }
@@ -68,7 +83,7 @@ func (op *operation) path() string {
 func (op *operation) step() Step {
 	s := Step{
 		Kind: StepKind(op.kind), Name: op.path(), To: op.to, Off: op.off, Bytes: int(op.n), Made: op.made, Err: op.err,
-		RequestedNs: op.requestedAt, BegunNs: op.begunAt, Reopened: op.reopened,
+		RequestedNs: op.requestedAt, BegunNs: op.begunAt, Reopened: op.reopened, Origin: op.origin,
 	}
 	switch op.kind {
 	case opWrite:

@@ -78,6 +78,7 @@ type operation struct {
 	name    string
 	to      string
 	stamp   Stamp
+	origin  Origin
 	opening int // see node.opening
 
 	// These fields are for syncs.
@@ -134,6 +135,7 @@ func (m *mount) operation(kind opKind, q *queue) *operation {
 	}
 	op.process, op.queue, op.kind, op.requestedAt, op.stamp = m, q, kind, d.kernel.Now(), m.stamp
 	op.cover.end = forever
+	op.origin = d.origin
 	return op
 }
 
@@ -152,7 +154,7 @@ func (op *operation) begin() {
 	op.begunAt = d.kernel.Now()
 	slow := d.slow
 	if d.onBegin != nil && !op.closed() {
-		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to})
+		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to, Origin: op.origin})
 	}
 	if slow > 0 {
 		d.stats.Slowed++
@@ -222,6 +224,7 @@ func (op *operation) reported() {
 	if done.process.dead {
 		return
 	}
+	done.disk.origin = done.origin
 	if done.injected {
 		done.disk.stats.Errors++
 	}

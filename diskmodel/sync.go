@@ -90,6 +90,7 @@ func (op *operation) syncDir() {
 	fails := d.syncFails()
 	switch {
 	case op.syncsAll:
+		d.stats.Syncs++
 		op.flushAll(fails)
 	case !d.fileSystem.Journaling:
 		d.syncEntriesUpTo(op.dir, op.cover.upTo, fails)
@@ -104,7 +105,6 @@ func (op *operation) syncDir() {
 // flushAll makes the covered changes of all files and directories durable. If it fails, the names stay unsynced.
 func (op *operation) flushAll(fails bool) {
 	d, c := op.disk, op.cover
-	d.stats.Syncs++
 	if !fails {
 		d.settleUpTo(c.upTo)
 	}
@@ -133,6 +133,12 @@ func SyncAllNow(d ProgramDisk) {
 	op.syncsAll = true
 	op.carryOut()
 	op.recycle()
+}
+
+// WriteBack makes all changes durable at once, as the operating system does when some time has passed.
+func (d *Disk) WriteBack() {
+	all := operation{disk: d, cover: cover{upTo: d.sequence, end: forever}}
+	all.flushAll(false)
 }
 
 // SyncRange is like Sync for the pages that have the bytes [off, end), as for a write with O_DSYNC or for msync. If w

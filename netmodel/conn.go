@@ -28,6 +28,10 @@ type Conn struct {
 	err    error // why the connection has broken
 	told   bool  // Read or Write has returned err
 
+	tap       Tap        // may be nil
+	barriers  []*barrier // in the order of their positions
+	truncated bool       // CloseAt has ended the data
+
 	sending
 	receiving
 	pieces
@@ -136,6 +140,9 @@ func (c *Conn) Write(b []byte) (int, error) {
 		c.beginWaiting()
 		c.add(b[:n])
 		c.pushLater()
+		if c.tap != nil {
+			c.tap.Wrote(c, c.written-int64(n), b[:n])
+		}
 	}
 	return n, nil
 }
@@ -146,6 +153,9 @@ func (c *Conn) CloseWrite() {
 		c.beginWaiting()
 		c.fin = true
 		c.pushLater()
+		if c.tap != nil {
+			c.tap.Closed(c, c.written)
+		}
 	}
 }
 
@@ -179,8 +189,8 @@ func (c *Conn) Abort() {
 
 // refuse sends a reset to the other end.
 func (c *Conn) refuse() {
-	if p := c.peer; p != nil {
-		c.transmit(0, 0, func() { p.fail(ErrReset) })
+	if c.peer != nil {
+		c.transmit(0, 0, c.landReset)
 	}
 }
 

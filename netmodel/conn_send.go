@@ -104,12 +104,7 @@ func (c *Conn) segment(from int64, data []byte, last bool) {
 	if len(data) > 0 {
 		sum = sim.Sum(data)
 	}
-	c.transmit(len(data), sum, func() {
-		if p := c.peer; p.present() {
-			p.arrived(from, data, last)
-			p.acknowledged(got, limit, false)
-		}
-	})
+	c.transmit(len(data), sum, func() { c.land(piece{from: from, data: data, last: last}, got, limit) })
 }
 
 // acknowledged is called when the other end has everything before the position upTo, and room for everything

@@ -33,7 +33,8 @@ type Net struct {
 	idle   []*delivery
 	stats  Stats
 
-	stacks map[Addr]*stack // those that have listened or dialled
+	stacks    map[Addr]*stack // those that have listened or dialled
+	connected func(*Conn) Tap // see SetTap; may be nil
 }
 
 // Stats counts frames and transfers.

@@ -287,6 +287,10 @@ func (c *Conn) established() {
 	c.transmit(0, 0, c.peer.accepted)
 	if done := c.dialled; done != nil {
 		c.dialled = nil
+		if c.net.connected != nil {
+			c.tap = c.net.connected(c)
+			c.peer.tap = c.tap
+		}
 		c.open()
 		done(nil)
 	}

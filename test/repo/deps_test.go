@@ -26,7 +26,7 @@ const floors = `
 	3: simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis internal/sim/models/span internal/sim/programs/image/sources internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/transactions
 	4: internal/sim/models/delivery internal/sim/models/isolation internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
 	5: internal/sim/known internal/sim/driver/ptrace internal/sim/driver/native internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
-	6: engine internal/sim/programs internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
+	6: engine internal/sim/steps internal/sim/programs internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
 	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
 	9: internal/sim/programs/clusterfile internal/sim/programs/compose internal/sim/tools/harness adapter internal/sim/enginesim/judge

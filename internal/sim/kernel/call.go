@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lockstep-log/lockstep/diskmodel"
 )
 
 // Call is a system call. It ends with Return or Fail, which may come at any later time.
@@ -175,9 +177,12 @@ func (p *Process) handle(c *Call) {
 	if lacksDescriptor(p, c) {
 		return
 	}
+	origin := diskmodel.Origin{Process: p.ID}
 	if changesDisk(p, c) {
-		p.Changing(p.place(c))
+		origin.Site = p.place(c)
+		p.Changing(origin.Site)
 	}
+	p.Disk.SetOrigin(origin)
 	if c.Number < Numbers && handlers[c.Number] != nil {
 		c.thread.unknown = 0
 		handlers[c.Number](p, c)

@@ -97,7 +97,10 @@ func (f *openFile) drop() {
 // inTurn runs a job after the earlier ones of the file, and keeps the file open until the job has called next.
 func (f *openFile) inTurn(job func(next func())) {
 	f.users++
+	origin := f.m.Disk.Origin()
 	f.jobs.add(func(next func()) {
+		defer f.m.Disk.SetOrigin(f.m.Disk.Origin())
+		f.m.Disk.SetOrigin(origin)
 		f.m.stamp()
 		job(func() {
 			next()

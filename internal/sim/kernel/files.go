@@ -199,7 +199,10 @@ func inNamingTurn(p *Process, path filePath, job func(next func())) {
 	if queue.busy && avoidsDisk(p, path, false) && avoidsDisk(p, path, true) {
 		queue = new(jobs)
 	}
+	origin := p.Disk.Origin()
 	queue.add(func(next func()) {
+		defer p.Disk.SetOrigin(p.Disk.Origin())
+		p.Disk.SetOrigin(origin)
 		job(next)
 		p.files.ram.finish()
 	})

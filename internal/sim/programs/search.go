@@ -21,6 +21,8 @@ type Search struct {
 	NoRollback    bool       // no seed takes an upgrade back
 	AtomicSectors bool       // no power loss tears a sector
 
+	// Steps is for programs whose steps are known. FewSteps aims more seeds at them, and is for clusters without replicas.
+	Steps, FewSteps bool
 	// ManyPieces lets most seeds split and join the writes to a connection. Otherwise few do, because each piece costs
 	// a switch to the process that reads it.
 	ManyPieces bool
@@ -62,9 +64,18 @@ func (t *Search) Schedule(seed uint64) schedule.Schedule {
 	if t.AtomicSectors {
 		keepSectorsWhole(seed, s.Faults)
 	}
+	if t.Steps {
+		callsAsSteps(s.Faults)
+	}
+	if t.onlySteps(seed) {
+		s.Faults = append(s.Faults, chosen.atSteps(seed)...)
+	}
 	s.DurationNs += int64(t.Warmup)
 	for i := range s.Faults {
 		s.Faults[i].AtNs += int64(t.Warmup)
+	}
+	if t.Steps {
+		chosen.syncFirst(&s)
 	}
 	schedule.SortFaults(s.Faults)
 	return s
@@ -72,7 +83,7 @@ func (t *Search) Schedule(seed uint64) schedule.Schedule {
 
 // faults chooses how a seed searches: with the scattered faults of schedule.Draw and crash points, or with a swarm.
 func (t *Search) faults(seed uint64, plain []string, scattered []schedule.Fault) []schedule.Fault {
-	if len(plain) == 0 {
+	if len(plain) == 0 || t.onlySteps(seed) {
 		return nil
 	}
 	draw := sim.NewRand(seed, "search", 0)
@@ -96,9 +107,8 @@ func (t *Search) faults(seed uint64, plain []string, scattered []schedule.Fault)
 // it. The disks tear none anyway.
 func keepSectorsWhole(seed uint64, faults []schedule.Fault) {
 	draw, modes := sim.NewRand(seed, "atomic sectors", 0), []string{"all", "prefix", "subset"}
-	cutPower := []string{schedule.PowerLoss, schedule.LostEntry, schedule.LostEnd, schedule.SwapDisks}
 	for i := range faults {
-		if f := &faults[i]; slices.Contains(cutPower, f.Kind) && !slices.Contains(modes, f.Mode) {
+		if f := &faults[i]; f.CutsPower() && !slices.Contains(modes, f.Mode) {
 			f.Mode = modes[draw.Pick(len(modes))]
 		}
 	}

@@ -110,7 +110,7 @@ type Result struct {
 	Messages []timeline.Message `json:"-"`
 	// Pinned has the faults for which the run has chosen a step, by their index in the schedule, in a form that names
 	// the step. See schedule.Schedule.Pin.
-	Pinned map[int]schedule.Fault `json:"pinned,omitempty"`
+	Pinned map[int]schedule.Fault `json:"pinned,omitzero"`
 
 	// Concerned names the oracles whose subject the run has. Such an oracle could have failed if it has made a check.
 	Concerned []string `json:"concerned,omitempty"`

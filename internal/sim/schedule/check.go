@@ -94,6 +94,7 @@ func (s *Schedule) Validate() error {
 	}
 	c.between("durationNs", s.DurationNs, 1, maxTime)
 	c.between("healNs", s.HealNs, 1, maxTime)
+	c.between("syncedNs", s.SyncedNs, 0, maxTime)
 	c.between("maxEvents", s.MaxEvents, 0, maxBytes)
 	c.oneOf("heal", s.Heal, "", HealAll, HealQuorum)
 	c.oneOf("restart", s.Restart, "", Stop, Crash, PowerLoss)
@@ -308,7 +309,8 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 		c.between(fmt.Sprintf("%s.nodes[%d]", at, i), int64(min(n, math.MaxInt64)), 1, int64(s.Nodes+s.Joiners))
 	}
 	c.oneOf(at+".role", f.Role, "", RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll)
-	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog)
+	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog, OnStep, OnRecoveryStep)
+	c.oneOf(at+".side", f.Side, "", SideSender, SideReceiver)
 	c.between(at+".child", int64(f.Child), 0, maxNth)
 	c.between(at+".nth", int64(f.Nth), 0, maxNth)
 	c.between(at+".bytesPerSecond", f.BytesPerSecond, 0, maxBytes)
@@ -337,18 +339,21 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 // nonsense returns a field with a value that makes no sense for the fault's kind, for example because
 // the fault would do nothing or could not begin.
 func (f *Fault) nonsense(k *Kind, s *Schedule) (field, problem string) {
+	if field, problem = f.checkStep(); problem != "" {
+		return field, problem
+	}
 	nodes := slices.Sorted(slices.Values(f.Nodes))
 	switch {
 	case k.Runs == Managed && !s.Managed:
 		return ".kind", fmt.Sprintf("%q needs a managed cluster", f.Kind)
-	case len(f.Nodes) == 0 && f.Role == "" && !k.Topics:
+	case len(f.Nodes) == 0 && f.Role == "" && !k.Topics && !f.AtStep():
 		return "", "names neither nodes nor a role"
 	case len(slices.Compact(nodes)) < len(f.Nodes):
 		return ".nodes", "a node is listed twice"
 	case f.On != "" && f.On != OnTime && k.Together:
 		return ".on", "a fault of this kind is injected into all targets at once and cannot wait for an event"
-	case f.Where != "" && f.On != OnCall && f.On != OnLog:
-		return ".where", `this needs "on" with "call" or "log"`
+	case f.Where != "" && f.On != OnCall && f.On != OnLog && !f.AtStep():
+		return ".where", `this needs "on" with "step", "call" or "log"`
 	case f.Area == AreaTail && f.Kind != BadRead:
 		return ".area", "only bad-read can damage the end of the journal"
 	case k.Check != nil:

@@ -39,6 +39,9 @@ type Fault struct {
 	//   - "call": a node or a whole program has begun a call that changes the disk. Each place in its code counts once
 	//   - "log": a whole program has logged a line, or a Sometimes has held for the first time, also in a client. Lines that
 	//     differ only in numbers and fields count once
+	//   - "step": a whole program connects, sends a message or changes its disk. The fault begins only once, on the target
+	//     that takes part. Without Where, the run chooses a step, about one in Nth
+	//   - "recovery-step": the same, after another fault has struck a machine that takes part
 	//
 	// If DelayNs is 0 and the event is the end of an operation, the fault begins before the process
 	// gets the result of the operation.
@@ -46,8 +49,12 @@ type Fault struct {
 	Nth     int    `json:"nth,omitempty"`
 	DelayNs int64  `json:"delayNs,omitempty"`
 	// Where is for the events "call" and "log". If it is set, only those count whose place or line contains it, and they
-	// count each time.
+	// count each time. For steps, it is the name of one, from which the groups and the call site may be left out.
 	Where string `json:"where,omitempty"`
+	// Side limits a fault at a step to messages whose "sender", or whose "receiver", is a target.
+	Side string `json:"side,omitempty"`
+	// Closes lets a reset at a step look like an orderly close to the receiver, as behind a proxy.
+	Closes bool `json:"closes,omitempty"`
 	// HoldsSyncs makes the syncs that a program begins after the event wait until the fault begins. So others have time
 	// to see what is not durable yet.
 	HoldsSyncs bool `json:"holdsSyncs,omitempty"`
@@ -93,6 +100,7 @@ type Fault struct {
 	// removing files makes room. If this capacity is 0, no file can grow, even after other files
 	// were removed. For a batch limit, Bytes is the size of the largest batch, and for a frame limit
 	// the size of the largest frame. For a change of a topic, it is the size of segments, unless it is 0.
+	// For a reset, a silence or a clog at a step, so many bytes of the message arrive first, but never all.
 	Bytes int64 `json:"bytes,omitempty"`
 
 	// Of is the resource that is used up in a shortage: "descriptors", "inodes" or "copies". The

@@ -30,6 +30,11 @@ var lossModes = []lossMode{
 // ModeName returns the value of Fault.Mode for a mode of the disk model.
 func ModeName(mode diskmodel.LossMode) string { return lossModes[mode].name }
 
+// CutsPower reports whether the fault turns machines off and keeps their disks, so that Mode matters.
+func (f *Fault) CutsPower() bool {
+	return slices.Contains([]string{PowerLoss, LostEntry, LostEnd, SwapDisks}, f.Kind)
+}
+
 // LossMode returns the mode of the disk model that Mode names.
 func (f *Fault) LossMode() diskmodel.LossMode {
 	i := slices.IndexFunc(lossModes, func(m lossMode) bool { return m.name == f.Mode })

@@ -27,7 +27,7 @@ func (s Schedule) ForPrograms() Schedule {
 	return Schedule{
 		Version: s.Version, Seed: s.Seed, Scenario: s.Scenario, Programs: true,
 		Nodes: s.Nodes, DurationNs: s.DurationNs, HealNs: s.HealNs, MaxEvents: s.MaxEvents, Settings: s.Settings, Digests: s.Digests, Shrunk: s.Shrunk,
-		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks, Date: s.Date,
+		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks, Date: s.Date, SyncedNs: s.SyncedNs,
 		Engine: engine, Workload: WorkloadSpec{Clients: s.Workload.Clients}, Faults: s.Faults,
 	}
 }
@@ -45,7 +45,7 @@ func (s *Schedule) prepareForPrograms(possible func(*Kind) bool) error {
 			return onlyForWhole(i, f)
 		case !possible(KindOf(f.Kind)):
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the nodes of a Lockstep cluster", i, f.Kind)
-		case len(f.Nodes) == 0 && f.Role != RoleAll:
+		case len(f.Nodes) == 0 && f.Role != RoleAll && (f.Role != "" || !f.AtStep()):
 			return fmt.Errorf("schedule: faults[%d].nodes: programs have no roles, so name the machines", i)
 		case len(f.Nodes) > 0 && slices.Max(f.Nodes) > uint64(s.Nodes):
 			return fmt.Errorf("schedule: faults[%d].nodes: there is no machine %d, because programs have no joiners", i, slices.Max(f.Nodes))
@@ -68,7 +68,7 @@ func (s *Schedule) refuseWhatIsForPrograms() error {
 			return fmt.Errorf("schedule: faults[%d].kind: %q is only for the connections of programs, see docs/simulate/simulating.md", i, f.Kind)
 		case KindOf(f.Kind).mostlyWhole():
 			return onlyForWhole(i, f)
-		case f.On == OnLog:
+		case f.On == OnLog || f.AtStep():
 			return fmt.Errorf("schedule: faults[%d].on: %q is only for whole programs, so the command needs their cluster file", i, f.On)
 		case f.Area == AreaAnyKind:
 			return fmt.Errorf("schedule: faults[%d].area: %q is only for programs; for nodes, name the kind of file, such as %q", i, f.Area, AreaJournal)

@@ -63,6 +63,9 @@ type Schedule struct {
 	DurationNs int64 `json:"durationNs"` // length of the phase in which faults are injected
 	HealNs     int64 `json:"healNs"`     // time limit for the recovery after the faults
 
+	// SyncedNs is a time, counted like Fault.AtNs, at which all disks write their unsynced changes back. 0 means never.
+	SyncedNs int64 `json:"syncedNs,omitempty"`
+
 	// MaxEvents ends the phase with faults before DurationNs, soon after the trace has so many events. It limits the
 	// real time of a run, but does not depend on the machine. 0 means no limit.
 	MaxEvents int64 `json:"maxEvents,omitempty"`

@@ -8,6 +8,9 @@ import (
 
 // Title names a fault and its targets, as in "clean stop of node 1".
 func Title(f *Fault, targets string) string {
+	if f.OnConnection() {
+		return connectionTitle(f)
+	}
 	k := KindOf(f.Kind)
 	title := k.Title
 	if title == "" {
@@ -40,7 +43,7 @@ func Text(f *Fault, targets string) string {
 // triggerText describes the event that a fault waited for. It returns "" if the fault had a fixed
 // time.
 func triggerText(f *Fault) string {
-	if f.On == OnTime {
+	if f.On == OnTime || f.OnConnection() {
 		return "" // the timeline shows when the fault has begun
 	}
 	what := map[string]string{
@@ -52,6 +55,10 @@ func triggerText(f *Fault) string {
 		OnCall:       "a system call", OnLog: "a line of the log",
 	}[f.On]
 	switch {
+	case f.AtStep() && f.DelayNs == 0:
+		return ", at " + stepText(f)
+	case f.AtStep():
+		what = stepText(f)
 	case f.Where != "" && f.On == OnCall:
 		what = "the call at " + f.Where
 	case f.Where != "":

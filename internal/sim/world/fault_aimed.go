@@ -19,16 +19,16 @@ type aimed struct {
 // counts reports whether a place counts for the fault.
 func (a *aimed) counts(place string) bool {
 	if a.fault.Where != "" {
-		return names(a.fault.Where, place)
+		return NamesPlace(a.fault.Where, place)
 	}
 	seen := a.seen[place]
 	a.seen[place] = true
 	return !seen && place != ""
 }
 
-// names reports whether a place contains a text. A number at the end of the text must be whole, so "a.go:12" does not
+// NamesPlace reports whether a place contains a text. A number at the end of the text must be whole, so "a.go:12" does not
 // name line 123.
-func names(text, place string) bool {
+func NamesPlace(text, place string) bool {
 	digit := func(c byte) bool { return '0' <= c && c <= '9' }
 	for {
 		i := strings.Index(place, text)

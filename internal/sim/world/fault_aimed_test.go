@@ -8,7 +8,7 @@ func TestWhereNamesWholeLines(t *testing.T) {
 		place: true, "wal.go:812": true, "wal.go:8": true, "raft.go:247": true, "raft.go:": true, "server/": true,
 		"wal.go:81": false, "raft.go:24": false, "log.go": false,
 	} {
-		if got := names(text, place); got != want {
+		if got := NamesPlace(text, place); got != want {
 			t.Errorf("%q names the place: %v, want %v", text, got, want)
 		}
 	}

@@ -95,7 +95,7 @@ func (w *World) watchEffect(f *schedule.Fault, targets []*Machine) *effect {
 
 // measure must be called when a fault ends.
 func (w *World) measure(e *effect, targets []*Machine) {
-	if g, has := gauges[e.fault.Kind]; has && w.Rules.Programs && g.read(w, e.fault, targets) == e.before {
+	if g, has := gauges[e.fault.Kind]; has && w.Rules.Programs && !e.fault.OnConnection() && g.read(w, e.fault, targets) == e.before {
 		e.none = g.none
 	}
 }
@@ -121,7 +121,7 @@ func (w *World) whyNever(f *schedule.Fault) (why string) {
 			return ""
 		}
 	}
-	if why != "" && !f.Clients && w.Rules.Programs && slices.Contains(schedule.KindsForClients, f.Kind) {
+	if why != "" && !f.Clients && !f.OnConnection() && w.Rules.Programs && slices.Contains(schedule.KindsForClients, f.Kind) {
 		why += `; "clients": true extends it to the clients`
 	}
 	return why

@@ -31,9 +31,11 @@ type armed struct {
 
 // plan plans the start of each fault. The field AtNs of a fault is counted from the time of this call.
 func (w *World) plan() {
+	w.planWriteBack()
 	for i := range w.Schedule.Faults {
-		f := &w.Schedule.Faults[i]
-		w.Kernel.After(time.Duration(f.AtNs), func() { w.fire(f) })
+		if f := &w.Schedule.Faults[i]; !f.AtStep() {
+			w.Kernel.After(time.Duration(f.AtNs), func() { w.fire(f) })
+		}
 	}
 }
 
@@ -44,7 +46,7 @@ func (w *World) fire(f *schedule.Fault) {
 		return
 	}
 	targets := w.Targets(f)
-	if may := w.kinds[f.Kind].May; may != nil {
+	if may := w.kindOf(f).May; may != nil {
 		targets = slices.DeleteFunc(targets, func(m *Machine) bool { return !may(m) })
 	}
 	if len(targets) == 0 && !schedule.KindOf(f.Kind).Topics {
@@ -88,7 +90,7 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 		return
 	}
 	victims := ""
-	if w.kinds[f.Kind].Victim != nil {
+	if w.kindOf(f).Victim != nil {
 		targets, victims = w.victims(f, targets)
 		if len(targets) == 0 {
 			w.count.skipped++
@@ -100,16 +102,18 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 	w.begun = append(w.begun, f)
 	w.recordFault(f, targets, 0)
 	strike := &runs.Strike{Kind: f.Kind, Text: w.Tell(schedule.Text, f, targets) + victims, Nodes: IDs(targets), AtNs: w.Now()}
+	strike.Step = w.aims[f].Step
+	strike.Outcome = w.aims[f].Outcome
 	w.strikes = append(w.strikes, strike)
 	w.Mark(timeline.Mark{Kind: timeline.MarkFault, Text: strike.Text, Nodes: strike.Nodes})
 	w.Watch.Changing()
-	w.Watch.FaultBegins(f, targets, w.kinds[f.Kind].End != nil, strike)
-	if !w.kinds[f.Kind].Incidental {
+	w.Watch.FaultBegins(f, targets, w.kindOf(f).End != nil, strike)
+	if !w.kindOf(f).Incidental {
 		w.underFaults.begin(w.Now(), w.Load.Counts().OK)
 	}
 	w.Inflict(f, targets)
 	w.Watch.Changed()
-	if w.kinds[f.Kind].End == nil {
+	if w.kindOf(f).End == nil {
 		w.measure(effect, targets)
 		return
 	}
@@ -122,7 +126,7 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 func (w *World) victims(f *schedule.Fault, targets []*Machine) (having []*Machine, text string) {
 	var names []string
 	for _, m := range targets {
-		if name := w.kinds[f.Kind].Victim(f, m); name != "" {
+		if name := w.kindOf(f).Victim(f, m); name != "" {
 			having, names = append(having, m), append(names, name)
 		}
 	}
@@ -136,7 +140,7 @@ func (w *World) undo(a *activeFault) {
 	}
 	a.over, a.strike.EndNs = true, w.Now()
 	w.measure(a.effect, a.targets)
-	if !w.kinds[a.fault.Kind].Incidental {
+	if !w.kindOf(a.fault).Incidental {
 		w.underFaults.end(w.Now(), w.Load.Counts().OK)
 	}
 	w.Watch.Changing()
@@ -237,6 +241,7 @@ func (w *World) missed() (all []string) {
 	struck := map[*schedule.Fault]bool{}
 	for _, f := range w.begun {
 		struck[f] = true
+		struck[w.plannedAs[f]] = true
 	}
 	for i := range w.Schedule.Faults {
 		f := &w.Schedule.Faults[i]
@@ -246,14 +251,16 @@ func (w *World) missed() (all []string) {
 			all = append(all, fmt.Sprintf("faults[%d], %s at %v, had no effect: %s", i, f.Kind, schedule.Rounded(f.AtNs), none))
 			continue
 		case !struck[f] && w.inVain[f]:
-			why = "its target " + w.kinds[f.Kind].NoVictim
+			why = "its target " + w.kindOf(f).NoVictim
 		case struck[f] || w.wheres[i] != "":
 			continue
 		case f.AtNs >= w.Schedule.DurationNs || w.loadedNs+f.AtNs >= w.healedNs || f.On == schedule.OnTime && w.loadedNs+f.AtNs+f.DelayNs >= w.healedNs:
 			why = fmt.Sprintf("the phase with faults ends %v after the start", schedule.Rounded(w.healedNs))
+		case f.AtStep():
+			why = w.Rules.WhyNoStep(f)
 		case w.Rules.Triggers != nil && f.On != "" && !slices.Contains(w.Rules.Triggers, f.On):
 			why = fmt.Sprintf("%q occurs only in the nodes of a Lockstep cluster; programs have %q", f.On, w.Rules.Triggers)
-		case w.kinds[f.Kind].May != nil:
+		case w.kindOf(f).May != nil:
 			why = "the nodes that would have remained had damaged disks or were too few, or no node matched its targets at that time"
 		case f.On != "" && f.On != schedule.OnTime:
 			why = fmt.Sprintf("what it waits for, %q, did not happen before the phase with faults ended", f.On)

@@ -130,6 +130,8 @@ type Rules struct {
 	Targets func(*schedule.Fault) []*Machine
 	// Triggers has the values of Fault.On whose events occur in this guest. If it is nil, all do.
 	Triggers []string
+	// WhyNoStep returns why a fault that waits for a step has not begun.
+	WhyNoStep func(*schedule.Fault) string
 	// ReportsWrites means that the guest calls Machine.Trigger for the writes that faults should wait for. Otherwise
 	// all writes count.
 	ReportsWrites bool
@@ -175,6 +177,7 @@ func (w *World) setDefaults() {
 		Waits:   func(*Machine, time.Duration) bool { return false },
 		Network: func(_ *Process, n env.Network) env.Network { return n },
 
+		WhyNoStep:    func(*schedule.Fault) string { return "only the programs of a cluster file have steps" },
 		RestartDelay: func(*Machine) time.Duration { return time.Duration(w.Schedule.Engine.RestartNs) },
 	}
 }

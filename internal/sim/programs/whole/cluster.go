@@ -1,6 +1,7 @@
 package whole
 
 import (
+	"cmp"
 	"io/fs"
 	"net/netip"
 	"slices"
@@ -27,6 +28,10 @@ type Cluster struct {
 
 	// Coverage, unless it is nil, collects what the programs execute.
 	Coverage *Coverage `json:"-"`
+
+	// These are copied from the Trial, so that a run can say which of its steps seeds can reach.
+	faults []string
+	warmup time.Duration
 }
 
 func (c *Cluster) names() timeline.Names {
@@ -38,6 +43,18 @@ func (c *Cluster) names() timeline.Names {
 		names.Clients = append(names.Clients, m.Name)
 	}
 	return names
+}
+
+// groups is like names, with the group of each machine.
+func (c *Cluster) groups() timeline.Names {
+	var groups timeline.Names
+	for _, m := range c.Servers {
+		groups.Machines = append(groups.Machines, cmp.Or(m.Group, m.Name))
+	}
+	for _, m := range c.Clients {
+		groups.Clients = append(groups.Clients, cmp.Or(m.Group, m.Name))
+	}
+	return groups
 }
 
 // Machine is a machine with one program.

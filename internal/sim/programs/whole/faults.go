@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/steps"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -29,16 +30,44 @@ func (r *run) defineFaults() {
 	r.w.Define(schedule.KillChild, world.Kind{Begin: r.killChildren, Victim: r.nameChild, NoVictim: "had no child process that was running"})
 }
 
-// child returns the process that a fault of the kind KillChild would kill now, or nil. All descendants of the first process
+// watchSteps lets faults strike at messages and at operations of the disks.
+func (r *run) watchSteps(c *Cluster) {
+	config := steps.Config{Groups: c.groups(), Warmup: c.warmup, IsChild: func(server *world.Machine, id int) bool {
+		return id != kernel.FirstID && r.childWithID(server, id) != nil
+	}}
+	for _, m := range c.Servers {
+		config.Permitted = append(config.Permitted, slices.DeleteFunc(slices.Clone(c.faults), func(kind string) bool { return !m.allows(kind) }))
+	}
+	r.steps = steps.Watch(r.w, config)
+}
+
+// children returns the processes that a fault of the kind KillChild can kill now. All descendants of the first process
 // count, also those whose parent has exited, unless another fault has chosen them.
-func (r *run) child(f *schedule.Fault, target *world.Machine) *kernel.Process {
+func (r *run) children(target *world.Machine) []*kernel.Process {
 	p := r.of(target).process
 	if p == nil || target.Paused() {
 		return nil
 	}
-	children := slices.DeleteFunc(p.system.Processes(), func(other *kernel.Process) bool {
+	return slices.DeleteFunc(p.system.Processes(), func(other *kernel.Process) bool {
 		return other == p.first || other.Origin() != p.first || slices.Contains(p.victims, other)
 	})
+}
+
+func (r *run) childWithID(target *world.Machine, id int) *kernel.Process {
+	for _, child := range r.children(target) {
+		if child.ID == id {
+			return child
+		}
+	}
+	return nil
+}
+
+// child returns the one that a fault would kill now, or nil. At a step, that is the process which has made it.
+func (r *run) child(f *schedule.Fault, target *world.Machine) *kernel.Process {
+	if f.AtStep() {
+		return r.childWithID(target, r.w.AimOf(f).Process)
+	}
+	children := r.children(target)
 	if len(children) == 0 {
 		return nil
 	}

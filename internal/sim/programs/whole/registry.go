@@ -97,7 +97,10 @@ func (t *Trial) run(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
 		}
 	}
 	s.Workload.Clients = len(t.Cluster.Clients)
-	return t.Cluster.Run(s, o)
+	c := t.Cluster
+	c.faults = t.Faults
+	c.warmup = t.Warmup
+	return c.Run(s, o)
 }
 
 // mayUpgrade reports whether a target of an upgrade has its version.

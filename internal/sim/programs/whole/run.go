@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/steps"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -27,6 +28,7 @@ func Supported() error { return nil }
 type run struct {
 	w     *world.World
 	rules *programs.Run
+	steps *steps.Tracker
 
 	servers, clients []*machine
 	hosts            []kernel.Host
@@ -82,6 +84,7 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 		return nil, r.err
 	}
 	result := r.w.Result(r.w.ProgramsReport())
+	r.steps.Complete(result)
 	if len(result.Violations) > 0 {
 		result.Violations[0].Message += r.explainDate(c, result.Timeline)
 	}
@@ -147,6 +150,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
 	r.checks.Holds = r.rules.Says
 	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall})
+	r.watchSteps(c)
 	return r
 }
 
@@ -174,6 +178,7 @@ func (r *run) Start(p *world.Process) {
 		return
 	}
 	p.Serve()
+	r.steps.Starts(p.Machine)
 	r.start(m, p.Clock(), p.Loop.Do, p.Machine.Device())
 	r.applySlowPlaces(m)
 }

@@ -38,6 +38,7 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		Servers: len(t.Cluster.Servers), Clients: len(t.Cluster.Clients), Kinds: t.Faults,
 		Warmup: t.Warmup, Duration: t.Duration, Settle: t.Settle,
 		NoRollback: t.NoRollback, AtomicSectors: t.Cluster.AtomicSectors,
+		Steps: true, FewSteps: !t.Cluster.hasReplicas(),
 	}
 	for _, m := range t.Cluster.Servers {
 		var versions []string
@@ -51,6 +52,12 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	s.Date = t.Cluster.Date
 	t.Cluster.confine(&s)
 	return s
+}
+
+// hasReplicas reports whether a group has several servers.
+func (c *Cluster) hasReplicas() bool {
+	groups := c.groups().Machines
+	return len(slices.Compact(groups)) < len(c.Servers)
 }
 
 // confine moves the faults of a schedule to the servers whose groups allow them, and removes those that none allows.

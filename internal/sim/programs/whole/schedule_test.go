@@ -52,7 +52,7 @@ func TestWhatSeedsDraw(t *testing.T) {
 			}
 		}
 	}
-	for _, what := range append(trial.Faults, "rollback", "late operation", "restart", schedule.OnCall, schedule.OnLog) {
+	for _, what := range append(trial.Faults, "rollback", "late operation", "restart", schedule.OnStep, schedule.OnRecoveryStep, schedule.OnLog) {
 		if seeds[what] < 30 {
 			t.Errorf("%d of 1200 seeds have %s", seeds[what], what)
 		}
@@ -136,7 +136,8 @@ func TestSeedsKeepTheirSchedules(t *testing.T) {
 			}
 		}
 	}
-	if got, want := fmt.Sprintf("%.8x", sum.Sum(nil)), "7ae3bdc731db7087"; got != want {
+	const want = "6df645e142fc94aa"
+	if got := fmt.Sprintf("%.8x", sum.Sum(nil)); got != want {
 		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
 }

@@ -130,6 +130,9 @@ func (t *Trial) obey(s *schedule.Schedule, before *Trial) {
 	if s.DurationNs+later > 0 {
 		s.DurationNs += later
 	}
+	if s.SyncedNs > 0 {
+		s.SyncedNs = max(s.SyncedNs+later, 0)
+	}
 	var kept []schedule.Fault
 	versions := map[uint64]int{} // of the servers, after the upgrades so far
 	for _, f := range s.Faults {

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
@@ -92,6 +93,8 @@ type Outcome struct {
 
 	// Wheres has the places at which faults have struck that waited for a call or a line, by their index in the schedule.
 	Wheres map[int]string `json:"wheres,omitempty"`
+	// Pinned has the steps that the run has chosen for its faults: see schedule.Schedule.Pin.
+	Pinned map[int]schedule.Fault `json:"pinned,omitzero"`
 	// SlowPlaces has the places that have delayed a goroutine of a whole program.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
 	// Steps and Servers say where the faults of whole programs have hit.
@@ -193,7 +196,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		Seed: r.Seed, Scenario: r.Scenario, Hash: Hash(r.Hash), Passed: r.Passed, Violations: []Violation{}, Unrecoverable: r.Unrecoverable, Unproven: r.Unproven,
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
-		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Unrecorded: r.Unrecorded,
+		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Pinned: r.Pinned, Unrecorded: r.Unrecorded,
 		Steps: r.Steps, Servers: r.Servers,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs), LeftOutMs: quantilesOf(r.Metrics.LeftOutMs),

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -24,7 +25,17 @@ func faultEdits(n int, areas bool) []Edit {
 // make it wait for fewer occurrences of the event, or remove the delay after the event.
 func triggerEdits() []func(f *schedule.Fault) {
 	return []func(f *schedule.Fault){
-		func(f *schedule.Fault) { f.On, f.Nth, f.Where, f.DelayNs, f.HoldsSyncs = "", 0, "", 0, false },
+		func(f *schedule.Fault) {
+			if f.AtStep() { // a step says more than a time does, and without its call site it survives a rebuild
+				f.Where, _, _ = strings.Cut(f.Where, " at ")
+				return
+			}
+			f.On = ""
+			f.Nth = 0
+			f.Where = ""
+			f.DelayNs = 0
+			f.HoldsSyncs = false
+		},
 		func(f *schedule.Fault) { f.HoldsSyncs = false },
 		func(f *schedule.Fault) { f.Nth, f.DelayNs = 0, 0 },
 		func(f *schedule.Fault) { f.Nth = 0 },
@@ -45,6 +56,12 @@ func kindEdits() []func(f *schedule.Fault) {
 		func(f *schedule.Fault) { f.DriftPPM /= 2 },
 		func(f *schedule.Fault) { f.SlowPPM /= 2 },
 		func(f *schedule.Fault) { f.Child = 0 },
+		func(f *schedule.Fault) { f.Closes = false },
+		func(f *schedule.Fault) {
+			if f.OnConnection() {
+				f.Bytes = 0
+			}
+		},
 	}
 }
 

@@ -50,7 +50,10 @@ func milderThan(f *schedule.Fault) (all []schedule.Fault) {
 func converted(kind string, f *schedule.Fault) []schedule.Fault {
 	p := schedule.Fault{
 		AtNs: f.AtNs, ForNs: f.ForNs, Kind: kind, Nodes: f.Nodes, Role: f.Role, Group: f.Group, Count: f.Count,
-		On: f.On, Nth: f.Nth, Where: f.Where, DelayNs: f.DelayNs, HoldsSyncs: f.HoldsSyncs, Clients: f.Clients,
+		On: f.On, Nth: f.Nth, Where: f.Where, Side: f.Side, DelayNs: f.DelayNs, HoldsSyncs: f.HoldsSyncs, Clients: f.Clients,
+	}
+	if f.OnConnection() {
+		p.Bytes = f.Bytes
 	}
 	if schedule.KindOf(kind).Damages {
 		p.Area = f.Area

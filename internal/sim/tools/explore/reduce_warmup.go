@@ -15,11 +15,12 @@ func (r *reducer) warmupNs(s *schedule.Schedule) int64 {
 	return max(r.firstWarmupNs, int64(r.own.Warmup(s)))
 }
 
-// early counts the faults in the warmup. Only a schedule that was written by hand begins with any.
+// early counts the faults in the warmup, and the power losses before the disks are synced.
+// Only a schedule that was written by hand begins with any.
 func (r *reducer) early(s *schedule.Schedule) (n int) {
 	warmupNs := r.warmupNs(s)
 	for i := range s.Faults {
-		if s.Faults[i].AtNs < warmupNs {
+		if f := &s.Faults[i]; f.AtNs < warmupNs || (f.AtNs < s.SyncedNs && f.CutsPower()) {
 			n++
 		}
 	}

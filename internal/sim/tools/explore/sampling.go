@@ -52,6 +52,10 @@ func (w *sampling) run(ctx context.Context) ([]Sample, error) {
 	if w.best == nil { // its story follows
 		w.best = &Sample{Job: w.job, Signature: w.signature, Schedule: original}
 	}
+	// A first run names the steps, which must not change when other faults are removed.
+	if slices.ContainsFunc(w.best.Schedule.Faults, func(f schedule.Fault) bool { return f.Unpinned() }) && !w.fails(bounded, w.best.Schedule) {
+		return nil, w.err
+	}
 	switch w.step {
 	case reduce, finish:
 		w.shrink(ctx)
@@ -197,7 +201,7 @@ func (r *Registry) samplesOf(job Job, s schedule.Schedule, out *Outcome) (all []
 		if repeats(out.shown, i) {
 			continue
 		}
-		one := Sample{Job: job, Signature: groupOf(&out.shown.Violations[i]), Schedule: s, Run: *out.shown, Index: i, Story: out.stories[i]}
+		one := Sample{Job: job, Signature: groupOf(&out.shown.Violations[i]), Schedule: s.Pin(out.Pinned), Run: *out.shown, Index: i, Story: out.stories[i]}
 		one.Needs = needsOf(out.shown, i)
 		maps.DeleteFunc(one.Needs.Settings, func(name, value string) bool { return r.FirstSettings[name] == value })
 		if slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 || f.On != "" && f.Where == "" && f.Nth > 0 }) || len(s.Faults) > 2 {

@@ -146,6 +146,7 @@ type search struct {
 	programs bool                       // see Outcome.Programs
 	places   []string                   // the slow places that have delayed the original run
 	wheres   map[int]string             // of the original run; see Outcome.Wheres
+	pinned   map[int]schedule.Fault     // of the original run; see Outcome.Pinned
 	progress ShrinkProgress
 	err      error // error that ended the search; nil if it ended without an error
 }
@@ -187,6 +188,7 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 	}
 	s.known = o.KnownNames()
 	s.programs, s.places, s.wheres = o.Programs, o.SlowPlaces, o.Wheres
+	s.pinned = o.Pinned
 	s.found.Before = sizeOf(&original, o)
 	s.progress.Before, s.progress.Now = s.found.Before, s.found.Before
 	return nil
@@ -194,25 +196,27 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 
 // namePlaces replaces the share of slow places by the names of those that have delayed the original run, so that they
 // can be removed one by one. It also names the call or the line at which each aimed fault has struck, because its number
-// would change with the other faults. It returns the original if the failure does not survive that.
+// would change with the other faults. If the failure does not survive that, it only names the steps.
 func (s *search) namePlaces(ctx context.Context, original schedule.Schedule) schedule.Schedule {
+	pinned := original.Pin(s.pinned)
 	if len(s.wheres) == 0 && (len(s.places) == 0 || !slices.ContainsFunc(original.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 })) {
-		return original
+		return pinned
 	}
 	named := Edited(original, func(c *schedule.Schedule) {
 		for i := range c.Faults {
 			if f := &c.Faults[i]; f.SlowPPM > 0 && len(s.places) > 0 {
 				f.SlowPPM, f.Places = 0, s.places
-			} else if s.wheres[i] != "" && f.Where == "" {
+			} else if s.wheres[i] != "" && f.Where == "" && !f.AtStep() {
 				f.Nth, f.Where = 0, s.wheres[i]
 			}
 		}
+		*c = c.Pin(s.pinned)
 	})
 	s.progress.Pass = "name the call sites"
 	if fails, ok := s.try(ctx, []schedule.Schedule{named}); ok && fails[0] {
 		return named
 	}
-	return original
+	return pinned
 }
 
 // try runs schedules for the reducer, and reports which of them still fail: see reducer.try.

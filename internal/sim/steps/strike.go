@@ -1,0 +1,166 @@
+package steps
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/netmodel"
+)
+
+// waiting is a fault of the schedule whose step has not come yet.
+type waiting struct {
+	*schedule.Fault
+
+	index   int
+	pattern pattern
+	count   int  // of the occurrences that it names
+	unfit   bool // it could not have begun at one of them
+}
+
+// pass begins the faults that have waited for an occurrence.
+func (t *Tracker) pass(o *occurrence) {
+	var open bool
+	o.atNs, open = t.w.FaultTime()
+	if !open {
+		return
+	}
+	o.byChild = o.process != 0 && t.config.IsChild(t.w.Machines[o.from-1], o.process)
+	if !o.step.Reachable && o.atNs >= int64(t.config.Warmup) {
+		o.step.Reachable = t.permits(o, o.from) || t.permits(o, o.to)
+	}
+	if len(t.waiting) == 0 {
+		return
+	}
+	t.passed++
+	for _, w := range t.takeDue(o) {
+		f := *w.Fault
+		if f.Unpinned() {
+			t.complete(&f, o, o.target(&f))
+			f = t.pin(f, o)
+			t.pinned[w.index] = f
+		}
+		t.strike(f, w.index, *o)
+	}
+	t.remember(o)
+}
+
+// permits reports whether seeds may aim a fault on a machine at an occurrence.
+func (t *Tracker) permits(o *occurrence, machine netmodel.Addr) bool {
+	return t.server(machine) != nil && slices.ContainsFunc(t.config.Permitted[machine-1], func(kind string) bool {
+		f := schedule.Fault{Kind: kind, On: schedule.OnStep, Nodes: []uint64{uint64(machine)}}
+		return slices.Contains(schedule.KindsAtSteps, kind) && o.target(&f) != 0 && o.suits(&f)
+	})
+}
+
+// takeDue removes the faults that begin at an occurrence from the waiting ones. The run chooses at most one of them.
+func (t *Tracker) takeDue(o *occurrence) (due []*waiting) {
+	c := t.chanceOf(o)
+	for _, w := range t.waiting {
+		if o.atNs < w.AtNs || (w.On == schedule.OnRecoveryStep && c.struckNs < w.AtNs) {
+			continue
+		}
+		begins := false
+		switch target := o.target(w.Fault); {
+		case w.Unpinned():
+			begins = target != 0 && len(due) == 0 && t.chooses(w, o, target, c)
+		case !w.pattern.matches(o.step):
+		case target == 0:
+			w.unfit = true
+		default:
+			w.count++
+			begins = w.count >= w.Nth
+		}
+		if begins {
+			due = append(due, w)
+		}
+	}
+	t.waiting = slices.DeleteFunc(t.waiting, func(w *waiting) bool { return slices.Contains(due, w) })
+	return due
+}
+
+// strike begins a fault at an occurrence. Only at the end of an operation may that happen at once. Otherwise a system
+// call is under way, and the fault gets the next event, which still comes before a message can arrive.
+func (t *Tracker) strike(f schedule.Fault, index int, o occurrence) {
+	target := t.w.Machines[o.target(&f)-1]
+	f.AtNs = o.atNs // the trace has it, and must not depend on how the fault has found its step
+	f.Where = o.step.String()
+	o.step.faults[f.Kind]++
+	aim := world.Aim{Index: index, Step: &o.step.Step, Outcome: f.Kind, Process: o.process}
+	fate := "is followed by the " + t.w.Tell(schedule.Title, &f, []*world.Machine{target})
+	if f.OnConnection() {
+		f.Bytes = o.cut(f.Bytes)
+		aim.Kind = o.onConnection(&f)
+		aim.Outcome, fate = outcomeOnConnection(&f)
+	} else if !o.step.OnDisk() {
+		aim.Outcome += " of " + o.side(target.Addr())
+	}
+	begin := func() {
+		if !t.w.BeginAimed(&f, target, aim) {
+			return
+		}
+		o.step.Reachable = true
+		o.step.Hits[aim.Outcome]++
+		if o.message != nil {
+			o.message.Fate = fate
+		}
+	}
+	if f.HoldsSyncs {
+		target.Device().HoldSyncs(t.w.Now() + f.DelayNs)
+	}
+	if o.moment == afterOperation && f.DelayNs == 0 {
+		begin()
+	} else {
+		t.w.Kernel.After(time.Duration(f.DelayNs), begin)
+	}
+}
+
+func (o *occurrence) side(machine netmodel.Addr) string {
+	if machine == o.from {
+		return schedule.SideSender
+	}
+	return schedule.SideReceiver
+}
+
+// cut limits the bytes of a message that pass a fault, so that at least the last one does not.
+func (o *occurrence) cut(bytes int64) int64 { return min(bytes, max(o.bytes-1, 0)) }
+
+// onConnection returns what a fault does to the connection of a message.
+func (o *occurrence) onConnection(f *schedule.Fault) *world.Kind {
+	position := o.position + f.Bytes
+	var release func()
+	kind := &world.Kind{Begin: func(*world.World, *schedule.Fault, []*world.Machine) {
+		switch {
+		case f.Kind == schedule.Clog:
+			release = o.end.HoldAt(position)
+		case f.Kind == schedule.Silence && f.Bytes == 0:
+			o.end.SilenceAt(position + o.bytes)
+		case f.Kind == schedule.Silence:
+			o.end.SilenceAt(position)
+		case f.Closes:
+			o.end.CloseAt(position)
+		default:
+			o.end.ResetAt(position)
+		}
+	}}
+	if f.Kind == schedule.Clog {
+		kind.End = func(*world.World, *schedule.Fault, []*world.Machine) { release() }
+	}
+	return kind
+}
+
+// outcomeOnConnection returns runs.Strike.Outcome and timeline.Message.Fate.
+func outcomeOnConnection(f *schedule.Fault) (outcome, fate string) {
+	switch {
+	case f.Kind == schedule.Clog:
+		return "held", "is held up for " + schedule.Rounded(f.ForNs).String()
+	case f.Kind == schedule.Silence && f.Bytes > 0:
+		return "silence", "is cut short by silence"
+	case f.Kind == schedule.Silence:
+		return "silence", "is followed by silence"
+	case f.Bytes > 0:
+		return "cut short", "is cut short, and its connection ends"
+	}
+	return "lost", "is lost with its connection"
+}

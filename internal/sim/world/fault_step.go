@@ -1,0 +1,63 @@
+package world
+
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+)
+
+// Aim ties a fault to the occurrence of a step at which it begins. The world does not know steps, and leaves the faults
+// that wait for one to the guest: see package steps.
+type Aim struct {
+	Index   int // of the fault in the schedule
+	Step    *timeline.Step
+	Outcome string // see runs.Strike
+	Process int    // the id of the process that has made the step
+	Kind    *Kind  // replaces what the fault's kind does, unless it is nil
+}
+
+// BeginAimed is Begin for the copy of a fault that has found its step. It reports whether the fault has begun.
+func (w *World) BeginAimed(f *schedule.Fault, target *Machine, aim Aim) bool {
+	planned := &w.Schedule.Faults[aim.Index]
+	w.plannedAs[f] = planned
+	w.aims[f] = aim
+	before := len(w.begun)
+	if may := w.kindOf(f).May; may == nil || may(target) {
+		w.Begin(f, []*Machine{target})
+	}
+	w.inVain[planned] = w.inVain[f]
+	begun := len(w.begun) > before
+	if begun && aim.Step.Site != "" {
+		w.wheres[aim.Index] = aim.Step.Site
+	}
+	return begun
+}
+
+// AimOf returns the aim of a fault that begins or has begun. Without one, the result is the zero value.
+func (w *World) AimOf(f *schedule.Fault) Aim { return w.aims[f] }
+
+// FaultTime returns the present time as Fault.AtNs counts it, and whether a fault may begin now.
+func (w *World) FaultTime() (ns int64, open bool) {
+	return w.Now() - w.loadedNs, w.loading && !w.healed && !w.lifted
+}
+
+// kindOf returns what a fault does.
+func (w *World) kindOf(f *schedule.Fault) Kind {
+	if own := w.aims[f].Kind; own != nil {
+		return *own
+	}
+	return w.kinds[f.Kind]
+}
+
+// planWriteBack carries out Schedule.SyncedNs.
+func (w *World) planWriteBack() {
+	if w.Schedule.SyncedNs == 0 {
+		return
+	}
+	w.Kernel.After(time.Duration(w.Schedule.SyncedNs), func() {
+		for _, m := range w.Machines {
+			m.disk.WriteBack()
+		}
+	})
+}
