@@ -131,7 +131,7 @@ func (n *Node) fenceAll(t *env.Task, why error) {
 		p.replica.Fence(why)
 		n.journal.Fence(p.spec.Group, why)
 	}
-	if len(n.replicated) > 0 { // the journal writes the records of all groups in one order
+	if len(n.replicated) > 0 { // Drained waits for the other groups, too
 		t.Await(func(done func()) { n.journal.Drained(n.replicated[0].spec.Group, done) })
 	}
 }

@@ -83,6 +83,14 @@ func (q *queue) push(r request) {
 	q.bytes += bytes
 }
 
+// pushBehindAll adds a request that passes none of those that wait.
+func (q *queue) pushBehindAll(r request) {
+	for i := range q.waiting() {
+		r.group.lastTurn = max(r.group.lastTurn, q.items[q.head+i].turn)
+	}
+	q.push(r)
+}
+
 // share puts the requests into the order of their turns.
 func (q *queue) share() {
 	slices.SortFunc(q.waiting(), func(a, b request) int {

@@ -49,3 +49,20 @@ func TestSmallAppendsDoNotStarveALargeOne(t *testing.T) {
 		t.Errorf("%d small appends have passed the large one", passed)
 	}
 }
+
+// A node that is an old copy fences all its groups, and waits only once.
+func TestDrainedWaitsForTheBacklogOfOtherGroups(t *testing.T) {
+	const backlog = 40
+	n := newNode(t, 1, smallConfig(), 2)
+	n.open()
+	durable := 0
+	for i := uint64(1); i <= backlog; i++ {
+		n.j.Append(2, journal.HardState{Term: 1}, span(i, i, 1, strings.Repeat("w", large)), func() { durable++ })
+	}
+	before := -1
+	n.j.Drained(1, func() { before = durable })
+	n.run(func() bool { return before >= 0 })
+	if before != backlog {
+		t.Errorf("%d of %d appends are durable", before, backlog)
+	}
+}

@@ -63,7 +63,7 @@ func (j *Journal) Adopt(id env.GroupID, replica env.ReplicaID, checkpointID, ind
 }
 
 // Fence fences a group because its replica may have lost an entry or a vote. The fence is
-// permanent: it is durable with the next batch, and only Adopt ends it. If the group already has a
+// permanent: it is written like the group's entries, and only Adopt ends it. If the group already has a
 // permanent fence, Fence does nothing. If the group has a temporary fence, which would end with
 // this process, the permanent fence replaces it.
 func (j *Journal) Fence(id env.GroupID, reason error) {
@@ -77,12 +77,13 @@ func (j *Journal) Fence(id env.GroupID, reason error) {
 	j.pushSpecial(request{group: g, special: recordFence, reason: reason})
 }
 
-// Drained calls `done` once everything appended to the group so far is durable.
+// Drained calls `done` once everything appended so far is durable, also to other groups. It does not call `done` if
+// the given group ends before that.
 func (j *Journal) Drained(id env.GroupID, done func()) {
 	if j.stopped() {
 		return
 	}
-	j.queue.push(request{group: j.group(id), done: done})
+	j.queue.pushBehindAll(request{group: j.group(id), done: done})
 	j.flushSoon()
 }
 
