@@ -125,8 +125,9 @@ func (n *Node) routeHasRoom(r *route, cost int64) bool {
 	w := &n.window
 	limit := n.windowLimit()
 	share := limit / int64(len(w.routes))
+	mostStuck := max(2*n.cfg.ProduceWindowBytes, leastStuckBytes)
 	switch {
-	case r.stuck > 0 && w.stuck >= max(2*n.cfg.ProduceWindowBytes, leastStuckBytes):
+	case w.stuck >= mostStuck && r.stuck >= mostStuck/int64(len(w.routes)):
 		// Behind a very slow follower, one partition after the other gets stuck. They would use up
 		// Journal.PendingBytes, and the node would refuse the batches of all topics.
 		return false

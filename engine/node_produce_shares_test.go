@@ -105,14 +105,19 @@ func TestASlowFollowerDelaysOnlyItsPartitions(t *testing.T) {
 }
 
 func TestStuckPartitionsLeaveMemoryToOthers(t *testing.T) {
-	slow := behindSlowLink(1, 50)
+	slow := behindSlowLink(1, 100)
 	healthy := copied{topic: "other", follower: 2}
-	h := leaderWithSlowLink(t, diskmodel.DefaultConfig(), append(slow, healthy))
-	h.w.loseIf(func(_, to env.NodeID, m wire.Message) bool { return to == 3 && m.Raft.GetType() == raftpb.MsgApp })
+	neighbour := copied{topic: "other", partition: 1, follower: 2} // gets stuck, too, but with little
+	h := leaderWithSlowLink(t, diskmodel.DefaultConfig(), append(slow, healthy, neighbour))
+	h.w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
+		return (to == 3 || int(m.Group) == len(slow)+2) && m.Raft.GetType() == raftpb.MsgApp
+	})
 	for _, p := range slow {
 		h.offer(p, 5, 60_000)
 	}
-	h.w.sleep(25 * time.Second)
+	h.w.sleep(50 * time.Second)
+	h.offer(neighbour, 1, 100)
+	h.w.sleep(1500 * time.Millisecond)
 	if took := h.timeFor(healthy, 1, 100); took > 20*time.Millisecond {
 		t.Errorf("one record took %v", took)
 	}
