@@ -227,7 +227,7 @@ func (p *partition) ask(t *env.Task, old env.ReplicaID) env.ReplicaID {
 	for a.grant == 0 && !p.ended {
 		p.reportLost(a)
 		t.Await(func(done func()) {
-			timer := n.env.Clock.AfterFunc(n.cfg.LostEvery, done)
+			timer := n.env.Clock.AfterFunc(p.lossReportEvery(), done)
 			a.wake = func() {
 				if timer.Stop() {
 					done()
@@ -281,4 +281,14 @@ func (p *partition) lost(from env.NodeID, o *wire.Control) {
 		Kind: wire.ControlGrant, From: grant.Old, To: grant.New, ID: grant.Nonce,
 		Disk: grant.Disk, Incarnation: grant.Incarnation, Index: grant.Index,
 	}})
+}
+
+// lossReportEvery returns how often the node asks for a fresh id of the replica. Without the metadata, it cannot
+// serve the partitions that it leads, so a long Config.LostEvery does not apply to that group.
+func (p *partition) lossReportEvery() time.Duration {
+	n := p.node
+	if n.managed != nil && p == n.managed.home {
+		return min(n.cfg.LostEvery, time.Second)
+	}
+	return n.cfg.LostEvery
 }
