@@ -25,7 +25,12 @@ func unprovenLeader() Scenario {
 				AttemptTimeoutNs: int64(100 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
 			}
 			draw := sim.NewRand(seed, "unproven-leader", 0)
+			hidesCommits := seed%2 == 0
 			for at := 3 * time.Second; at < 46*time.Second; at += draw.Duration(6*time.Second, 7*time.Second) {
+				if hidesCommits && at > 25*time.Second {
+					hideCommits(&s, at)
+					continue
+				}
 				after := func(d time.Duration) int64 { return int64(at + d) }
 				s.Faults = append(s.Faults,
 					cluster.Fault{AtNs: after(0), ForNs: int64(250 * time.Millisecond), Kind: cluster.Partition, Role: cluster.RoleLeader, Count: 2},
@@ -45,4 +50,15 @@ func unprovenLeader() Scenario {
 		},
 		Check: checkReached("unproven-leader", "replication/suffix-truncated"),
 	}
+}
+
+// hideCommits lets a leader acknowledge records although its followers do not hear that these are committed. Until the
+// next leader has committed an entry, it must not list offsets, because it would leave these records out.
+func hideCommits(s *cluster.Schedule, at time.Duration) {
+	const lasts = int64(3 * time.Second)
+	s.Workload.ListsPerMinute = 4800
+	s.Faults = append(s.Faults,
+		cluster.Fault{AtNs: int64(at), ForNs: lasts, Kind: cluster.SlowDisk, Role: cluster.RoleAll, LatencyNs: int64(15 * time.Millisecond)},
+		cluster.Fault{AtNs: int64(at + 200*time.Millisecond), ForNs: lasts, Kind: cluster.OneWay, Role: cluster.RoleLeader},
+	)
 }
