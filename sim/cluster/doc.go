@@ -152,8 +152,8 @@
 //     metrics for two kinds of failovers: after the leader's process has ended, and after the
 //     leader has become unreachable.
 //   - Left out: an election or a failover of 5 s or more is not judged if less than 5 s of it passed
-//     without an injected delay, which is a slowed disk of a running member or a degraded link between
-//     two of them. For clients with a timeout above the default, so is the time in which the new
+//     without an injected delay, which is a slowed disk or a degraded link of a member that leads, stands
+//     for election, or is needed for an acknowledgement. For clients with a timeout above the default, so is the time in which the new
 //     leader works and no produce has reached it: they still wait for a lost request. Reports print
 //     the number of these samples, and the maximum with them. The queues of the engine leave none out.
 //   - Missing leaders: if the election clock runs for longer than an election can take on the

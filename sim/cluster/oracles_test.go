@@ -231,14 +231,15 @@ func TestWrongErrorIsFound(t *testing.T) {
 func TestQueuedBatchesUseALimit(t *testing.T) {
 	s := Defaults(1)
 	s.DurationNs = int64(2 * time.Second)
+	s.Partitions = 30 // further batches of one partition would wait for their turn
 	s.Engine.JournalFileBytes, s.Engine.JournalMaxBytes, s.Engine.MaxBatchBytes = 64<<10, 512<<10, 16<<10
 	c := afterLoad(t, s)
 	leader := c.GroupOf(0).LeaderHost()
 	b := record.NewBuilder(world.EpochNs / million)
 	b.Add(world.EpochNs/million, nil, make([]byte, 10<<10))
 	batch, refused := b.Build(), 0
-	for range 10 {
-		c.host(leader.ID).process.watched().Produce(engine.ProduceRequest{Topic: Topic, Batch: batch, LeaderEpoch: -1}, func(a engine.ProduceResponse) {
+	for p := range int32(s.Partitions) { // the node leads ten of them
+		c.host(leader.ID).process.watched().Produce(engine.ProduceRequest{Topic: Topic, Partition: p, Batch: batch, LeaderEpoch: -1}, func(a engine.ProduceResponse) {
 			if a.Err == engine.ThrottlingQuotaExceeded {
 				refused++
 			}

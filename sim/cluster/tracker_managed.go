@@ -76,6 +76,7 @@ func (t *tracker) configure(g *view.Group, s *metadata.State, p *metadata.Partit
 	c := t.c
 	before := slices.Clone(g.Targets)
 	g.Targets = g.Targets[:0]
+	g.TargetsVersion = p.WishVersion
 	for _, id := range p.Wish {
 		g.Targets = append(g.Targets, c.Hosts[id-1])
 	}

@@ -92,8 +92,9 @@ var (
 	})
 	versionUnknown = excuse.Declare(excuse.Excuse{
 		Name: "version-unknown", Oracles: []string{OracleBackground},
-		When:  "the last segment has ended, but a node may run a release that cannot compact it",
-		Until: "the leader has heard the version of every node",
+		When:        "the last segment has ended, but a node may run a release that cannot compact it",
+		Until:       "the leader has heard the version of every node",
+		EngineLimit: true,
 	})
 	compactionsRepeated = excuse.Declare(excuse.Excuse{
 		Name: "compactions-repeated", Oracles: []string{OracleBackground, oracleTombstones},

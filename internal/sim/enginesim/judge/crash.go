@@ -88,7 +88,7 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 	}
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
 	// On a full disk, a node deletes the files of an unwanted replica before the journal can record its end.
-	halfDeleted := why.has(byDamage) && h.Disk().Stats().NoSpace > 0
+	halfDeleted := why.has(byDamage) && h.Disk().Stats().NoSpace > 0 && (g.Deleted || !slices.Contains(g.Targets, h))
 	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (g.Deleted || !votes)
 	notChosen := why.has(byRemoval) && id < g.Since
 	ofDamage := byDamage | byRemoval // the group removes a replica that it replaces

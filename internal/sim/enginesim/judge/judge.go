@@ -137,6 +137,7 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 	case env.EventApply:
 		if c.Schedule.Managed && e.Group == view.MetadataGroup {
 			c.Published.judgePublished(p, false)
+			c.Readiness.metadataApplied(p)
 		}
 	case env.EventRetention:
 		c.Retention.expires(p, c.Groups[e.Group-1], e)

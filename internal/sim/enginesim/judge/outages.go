@@ -115,14 +115,29 @@ func (c *Outages) produceArrives(g *view.Group, p *view.Process) {
 	}
 }
 
-// delayed reports whether a fault slows the disk of a running member down, or degrades a link between two of them.
+// delayed reports whether the group depends on a member that a fault delays: that member leads or stands for
+// election, or the others are too few.
 func (c *Outages) delayed(g *view.Group) bool {
-	return slices.ContainsFunc(g.Members, func(a *view.Replica) bool {
-		degraded := func(b *view.Replica) bool {
-			return a != b && b.Host.Awake() && c.Link(a.Host.Addr(), b.Host.Addr()).Degraded()
+	some := false
+	for _, r := range g.Members {
+		if !c.slowed(g, r.Host) {
+			continue
 		}
-		return a.Host.Awake() && (a.Host.SlowNs() > 0 || slices.ContainsFunc(g.Members, degraded))
-	})
+		if m := r.Current(); m != nil && m.Role != env.Follower {
+			return true
+		}
+		some = true
+	}
+	prompt := func(h *view.Host) bool { return h.Fit() && !c.slowed(g, h) }
+	return some && !c.clique(g, nil, 0, max(g.Quorum(), g.Part.MinISR), prompt)
+}
+
+// slowed reports whether a fault slows the disk of a running host down, or degrades its link to a running member.
+func (c *Outages) slowed(g *view.Group, h *view.Host) bool {
+	degraded := func(r *view.Replica) bool {
+		return r.Host != h && r.Host.Awake() && c.Link(h.Addr(), r.Host.Addr()).Degraded()
+	}
+	return h.Awake() && (h.SlowNs() > 0 || slices.ContainsFunc(g.Members, degraded))
 }
 
 // lossOf returns how the group has lost its last leader.

@@ -63,6 +63,19 @@ func (c *Readiness) Begins(p *view.Process) {
 	}
 }
 
+// metadataApplied is called when a node has applied an entry of the metadata. The node stops waiting for a replica
+// that moves away, even if it moves back before the next regular look.
+func (c *Readiness) metadataApplied(p *view.Process) {
+	r := c.processes.of(p)
+	if len(r.owed) == 0 || p.Node == nil || p.Node.Cluster() == nil {
+		return
+	}
+	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool {
+		placed := p.Node.Cluster().Partition(o.group.ID)
+		return placed != nil && placed.WishVersion > o.group.TargetsVersion && !slices.Contains(placed.Wish, p.Host.ID)
+	})
+}
+
 // placedOn reports whether a host should have a replica of a replicated partition.
 func placedOn(g *view.Group, h *view.Host) bool {
 	if g.Deleted || g.IsMetadata || g.Unreplicated != nil {

@@ -51,10 +51,11 @@ func newVoters(c *Judge) *Voters {
 // lookAtReach records since when nodes cannot exchange messages.
 func (c *Voters) lookAtReach() {
 	now := c.Now()
+	talks := func(h *view.Host) bool { return h.Awake() || h.HandsOver() }
 	for _, a := range c.Hosts {
 		for i, b := range c.Hosts {
 			switch {
-			case a.Awake() && b.Awake() && c.Connected(a, b):
+			case talks(a) && talks(b) && c.Connected(a, b):
 				c.apart[a.ID-1][i] = 0
 			case c.apart[a.ID-1][i] == 0:
 				c.apart[a.ID-1][i] = now

@@ -35,6 +35,8 @@ type Group struct {
 	Joint            bool             // the newest configuration is joint
 	Outgoing         []*Replica       // the old voters of a joint configuration; their majority is still needed
 	Targets          []*Host          // the nodes that should have the partition's replicas
+	// TargetsVersion is the index of the entry of the metadata that has set Targets.
+	TargetsVersion uint64
 
 	CompactedTo int64    // offset up to which the log was compacted; 0 if it never was
 	Compactions uint64   // log index of the newest compaction; 0 if there was none
