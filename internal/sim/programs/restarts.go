@@ -98,11 +98,14 @@ func (m *Machine) restartDelay() time.Duration {
 	return time.Duration(delay)
 }
 
+// LeastWait is for how long a server may exit while the machines boot, if it may be waiting for another.
+const LeastWait = 30 * time.Second
+
 // MayTryAgain reports whether a server that gives up while the machines boot has time left for further starts.
 func (m *Machine) MayTryAgain() bool {
 	w := m.run.w
 	try := sim.Time(m.restartDelay()) + m.restarts.lasted
-	return w.Now()-m.restarts.first+2*try < w.Schedule.HealNs
+	return w.Now()-m.restarts.first+2*try < max(w.Schedule.HealNs, sim.Time(LeastWait))
 }
 
 // reportLoop fails the run because of a server that has not got out of its loop. The violation has the time at which the

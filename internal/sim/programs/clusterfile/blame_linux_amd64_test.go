@@ -35,6 +35,11 @@ duration: 1s
 `
 	write(t, "c.yaml", file)
 	sim(t, cli.NothingProven, "sim run c.yaml --seed 1 --verbose", "finds it ready")
+	readyEarly := strings.Replace(file, "sleep 999}", `sleep 999, ready: "true"}`, 1)
+	for _, other := range []string{file + "settle: 2s\n", readyEarly} {
+		write(t, "c.yaml", strings.Replace(other, "= 6", "= 5", 1))
+		sim(t, cli.NothingProven, "sim run c.yaml --seed 1 --verbose", "api: the simulator finds it ready")
+	}
 	write(t, "c.yaml", strings.Replace(file, "= 6", "= 0", 1))
 	sim(t, cli.Violated, "sim run c.yaml --seed 1", "api is never ready: it exits with code 1")
 }

@@ -21,6 +21,7 @@ func (r *run) ended(p *process) {
 	m, e := p.m.rules, p.howItEnded()
 	if p.m.Once && e.Kind == programs.Succeeded {
 		p.m.probe.passed = true
+		p.m.probe.since = r.w.Now()
 		m.Server.Process().Exit(nil)
 		return
 	}
@@ -67,8 +68,12 @@ func (p *process) noticeHopeless(e programs.End) {
 }
 
 // mayWaitForAnother reports whether a server that exits before it is ready may only need one that is still starting.
+// That includes one that has only just become ready, because its command Ready may succeed before it serves.
 func (r *run) mayWaitForAnother(m *machine) bool {
-	starting := func(o *machine) bool { return o != m && o.starts > 0 && !o.probe.passed }
+	began := m.server.Process().BeganNs
+	starting := func(o *machine) bool {
+		return o != m && o.starts > 0 && (!o.probe.passed || began-o.probe.since < int64(programs.LeastWait))
+	}
 	return slices.ContainsFunc(r.servers, starting) && m.rules.MayTryAgain()
 }
 
