@@ -136,7 +136,11 @@ func (dir *directory) putEntries(c *Call) {
 		out = binary.NativeEndian.AppendUint64(out, e.stat().Ino)
 		out = binary.NativeEndian.AppendUint64(out, uint64(dir.offset+1))
 		out = binary.NativeEndian.AppendUint16(out, uint16(length))
-		out = append(append(out, byte(e.kind()>>12)), base...)
+		kind := e.kind()
+		if e.special.socketLink() != nil {
+			kind = unix.S_IFLNK
+		}
+		out = append(append(out, byte(kind>>12)), base...)
 		out = append(out, make([]byte, length-headerBytes-len(base))...)
 	}
 	c.Put(c.Args[1], out)

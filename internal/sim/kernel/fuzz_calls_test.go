@@ -169,6 +169,8 @@ var templates = slices.Concat(prologue, []template{
 	{unix.SYS_SENDTO, udpFD, space, 128, 0, inetName, 16},
 	{unix.SYS_SENDTO, datagramFD, space, 128, 0, localName, 6},
 	{unix.SYS_SENDTO, netlinkFD, words(0x0301_0012_0000_0018, 0, 0), 24},
+	{unix.SYS_SENDTO, netlinkFD, askForInterface("eth0"), 44},
+	{unix.SYS_SENDTO, netlinkFD, askForRoute(1), 36},
 	{unix.SYS_RECVFROM, udpFD, space, 128, 0, space, words(16)},
 	{unix.SYS_SENDMSG, leftFD, structure{0, 0, vector, 1, unix.UnixRights(readFD, rightFD), 24, 0}, 0},
 	{unix.SYS_RECVMSG, rightFD, structure{space, 16, vector, 1, space, 128, 0}, 0},

@@ -33,6 +33,10 @@ func sysOpenat(p *Process, c *Call) {
 		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
 	}
+	if _, exists := freeDescriptor(p, 0); !exists { // before the file is created or truncated
+		c.Fail(unix.EMFILE)
+		return
+	}
 	inNamingTurn(p, path, func(next func()) {
 		e, err := openable(p, path, flags)
 		switch {

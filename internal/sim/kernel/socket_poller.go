@@ -26,7 +26,8 @@ type side struct {
 
 func (m *Machine) newPoller() poller {
 	m.network.made++
-	return poller{m: m, inode: m.network.made, reading: side{direction: canRead}, writing: side{direction: canWrite}}
+	const firstInode = 10_000 // netstat skips numbers with one digit
+	return poller{m: m, inode: firstInode + m.network.made, reading: side{direction: canRead}, writing: side{direction: canWrite}}
 }
 
 func (w *poller) changed(d *description) { w.d = d }

@@ -219,8 +219,9 @@ type openSpecial struct {
 	entry
 	alwaysReady
 
-	content []byte // as it was when the file was opened
+	content []byte // as it was when the file was opened, or last read from its start
 	offset  int64
+	wasRead bool
 }
 
 func (o *openSpecial) read(c *Call, d *description, into buffers) {
@@ -234,6 +235,11 @@ func (o *openSpecial) write(c *Call, d *description, data []byte) {
 func (*openSpecial) close(*description) {}
 
 func (o *openSpecial) readFrom(c *Call, d *description, into buffers, off int64) {
+	fromStart := off == 0 || (off == atOffset && o.offset == 0)
+	if fromStart && o.wasRead && o.special.text != nil { // monitors keep the files of /proc open
+		o.content = []byte(o.special.text())
+	}
+	o.wasRead = true
 	switch size := int64(len(o.content)); {
 	case !d.readable():
 		c.Fail(unix.EBADF)

@@ -23,6 +23,8 @@ func addNetworkTexts(texts map[string]func() string, p *Process) {
 	texts[folder+"route"] = func() string { return routeTable(p.Machine) }
 	texts[folder+"if_inet6"] = fixedText("00000000000000000000000000000001 01 80 10 80       lo\n")
 	texts[folder+"netstat"] = fixedText("IpExt: InOctets OutOctets\nIpExt: 0 0\n")
+	texts[folder+"snmp"] = fixedText(protocolCounters)
+	texts[folder+"sockstat"] = func() string { return socketCounts(p.Machine) }
 	for _, i := range interfacesOf(p.Machine) {
 		folder := "sys/class/net/" + i.name + "/"
 		texts[folder+"address"] = func() string { return strings.ReplaceAll(fmt.Sprintf("% x\n", i.hardware), " ", ":") }
@@ -30,6 +32,29 @@ func addNetworkTexts(texts map[string]func() string, p *Process) {
 		texts[folder+"mtu"] = fixedText(fmt.Sprintln(i.mtu))
 		texts[folder+"operstate"] = fixedText("up\n")
 	}
+}
+
+const protocolCounters = `Ip: Forwarding DefaultTTL InReceives InHdrErrors InAddrErrors ForwDatagrams InUnknownProtos InDiscards InDelivers OutRequests
+Ip: 2 64 0 0 0 0 0 0 0 0
+Tcp: RtoAlgorithm RtoMin RtoMax MaxConn ActiveOpens PassiveOpens AttemptFails EstabResets CurrEstab InSegs OutSegs RetransSegs InErrs OutRsts
+Tcp: 1 200 120000 -1 0 0 0 0 0 0 0 0 0 0
+Udp: InDatagrams NoPorts InErrors OutDatagrams RcvbufErrors SndbufErrors
+Udp: 0 0 0 0 0 0
+`
+
+func socketCounts(m *Machine) string {
+	all := 0
+	inUse := map[int]int{}
+	for _, family := range []int{unix.AF_INET, unix.AF_INET6, unix.AF_UNIX} {
+		eachSocket(m, family, func(s socket, _ *Process) {
+			all++
+			if family == unix.AF_INET && inetColumns(s) != "" {
+				inUse[s.options().kind]++
+			}
+		})
+	}
+	const text = "sockets: used %d\nTCP: inuse %d orphan 0 tw 0 alloc %[2]d mem 0\nUDP: inuse %d mem 0\n"
+	return fmt.Sprintf(text, all, inUse[unix.SOCK_STREAM], inUse[unix.SOCK_DGRAM])
 }
 
 func deviceTable(m *Machine) string {

@@ -86,11 +86,28 @@ func specialTexts(p *Process) map[string]func() string {
 	} {
 		texts[name] = fixedText(text)
 	}
+	addKernelTexts(texts, p.Machine)
 	addNetworkTexts(texts, p)
 	if p.program.Root != nil {
 		addCgroup(texts, ownDirectory)
 	}
 	return texts
+}
+
+// addKernelTexts adds the files about the kernel that entry scripts read.
+func addKernelTexts(texts map[string]func() string, m *Machine) {
+	texts["proc/version"] = fixedText("Linux version " + kernelRelease + " (root@lockstep) (gcc) #1\n")
+	texts["proc/sys/kernel/osrelease"] = fixedText(kernelRelease + "\n")
+	texts["proc/sys/kernel/pid_max"] = fixedText("4194304\n")
+	texts["proc/sys/fs/file-max"] = fixedText("9223372036854775807\n")
+	texts["proc/sys/net/ipv4/ip_local_port_range"] = fixedText("32768\t60999\n")
+	texts["proc/sys/kernel/random/uuid"] = func() string {
+		var id [16]byte
+		m.fillRandomly(id[:])
+		id[6] = id[6]&0x0f | 0x40 // the version and the variant of RFC 9562
+		id[8] = id[8]&0x3f | 0x80
+		return fmt.Sprintf("%x-%x-%x-%x-%x\n", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+	}
 }
 
 // addCgroup adds a cgroup of version 2 whose limits are the size of the machine, as a container has it.

@@ -55,11 +55,13 @@ func init() {
 	})
 }
 
+const kernelRelease = "6.1.0-lockstep"
+
 func sysUname(p *Process, c *Call) {
 	var u unix.Utsname
 	copy(u.Sysname[:], "Linux")
 	copy(u.Nodename[:len(u.Nodename)-1], p.Host.Name)
-	copy(u.Release[:], "6.1.0-lockstep")
+	copy(u.Release[:], kernelRelease)
 	copy(u.Version[:], "#1")
 	copy(u.Machine[:], map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH])
 	answer(c, 0, u)
