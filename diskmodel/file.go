@@ -13,6 +13,7 @@ type file struct {
 	opening int // see node.opening
 	closed  bool
 	watch   SyncWatch
+	reads   pageReads
 }
 
 func (f *file) Name() string { return f.node.path() }
@@ -38,6 +39,7 @@ func (f *file) WriteAt(p []byte, off int64, done func(error)) {
 func (f *file) ReadAt(p []byte, off int64, done func(n int, err error)) {
 	op := f.operation(opRead, p, off)
 	op.doneRead = done
+	op.cached = f.process.program && f.reads.hitsCache(off, len(p))
 	f.process.ask(op)
 }
 

@@ -95,6 +95,7 @@ type operation struct {
 	readyAt, transferredAt sim.Time
 	held                   bool // whether a stall delays the operation
 	appends                bool // whether this write goes to the end of the file
+	cached                 bool // see pageReads
 
 	// requestedAt is when the process asked for the operation, and begunAt when the disk began it.
 	requestedAt, begunAt sim.Time
@@ -176,7 +177,11 @@ func (op *operation) begin() {
 		l = &d.config.SyncDir
 	default: // the other directory operations have the latency of Config.Entry
 	}
-	at := d.kernel.Now() + sim.Time(max(l.draw(d.latency, bytes)+slow, 0))
+	latency := l.draw(d.latency, bytes)
+	if op.cached {
+		latency = min(latency, cachedReadTime)
+	}
+	at := d.kernel.Now() + sim.Time(max(latency+slow, 0))
 	if d.bytesPerSecond > 0 && op.node != nil {
 		at = d.transfer(op, bytes, at)
 	}
