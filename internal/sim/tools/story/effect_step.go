@@ -12,7 +12,7 @@ import (
 func (f span) effect() effect {
 	e := f.effectOfKind()
 	if f.Step != nil && f.Step.OnDisk() {
-		e.text = fmt.Sprintf(`at the step "%v", %s`, f.Step, e.text)
+		e.text = fmt.Sprintf(`at the step "%v", %s`, f.Step.What, e.text)
 	}
 	at := f.s.met(f.Strike)
 	if at < 0 {
@@ -25,6 +25,9 @@ func (f span) effect() effect {
 			return effect{text + ", and " + e.text, e.harm}
 		}
 		return effect{text, interrupts}
+	}
+	if f.Step != nil && !m.Step.Answer {
+		return effect{"after " + f.s.request(m) + ", " + e.text, e.harm}
 	}
 	cuts := keepsDown(f.Kind) || slices.Contains([]string{schedule.Reset, schedule.Silence, schedule.Pause, schedule.KillChild}, f.Kind)
 	if cuts && (!m.Step.Answer || e.harm <= interrupts) && !strings.Contains(e.text, "("+m.Step.Action()+")") {

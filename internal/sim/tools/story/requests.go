@@ -15,21 +15,25 @@ import (
 const (
 	requestsBefore = 2   // on the connection that the fault has met
 	messagesAfter  = 2   // of the machines of that connection
+	linesAfter     = 2   // of the logs
 	mostCallers    = 2   // requests that were being served meanwhile
 	nearMessages   = 200 // how far to look for these
 )
 
 // addRequests makes events of the named messages, and gives their names to the packets that begin them. The timeline
-// has connections already, so their steps only count if a fault has hit them.
+// has connections already, so their steps only count if a fault has hit them, like the second part of a message.
 func (s *Story) addRequests(all []timeline.Message) {
 	type departure struct {
 		from, to netmodel.Addr
 		atNs     int64
 	}
+	previous := map[int]string{} // the last step of each connection
 	names := map[departure]string{}
 	for i := range all {
 		m := &all[i]
-		if m.Fate == "" && (m.Step.What == "connect" || m.Step.What == "close") {
+		continues := m.Step.String() == previous[m.Connection]+" (more)"
+		previous[m.Connection] = m.Step.String()
+		if m.Fate == "" && (m.Step.What == "connect" || m.Step.What == "close" || continues) {
 			continue
 		}
 		names[departure{from: m.From, to: m.To, atNs: m.AtNs}] = m.Step.Action()
@@ -148,13 +152,19 @@ func (s *Story) following(before, sent []int) (chosen []int) {
 }
 
 // weighRequests raises the weights of the lines of a Sequence. Its other messages get at most half of the `most` lines.
+// The first lines of the logs after its faults matter, too, because they mostly say what the programs have noticed.
 func (s *Story) weighRequests(v *checker.Violation, lines []Line, weights []int, most int) {
 	sequence := Sequence(s, v)
 	room := most / 2
+	reactions := 0
 	for i, l := range lines {
-		switch m := s.Events[l.Event].Sent; {
+		switch e := &s.Events[l.Event]; {
+		case reactions > 0 && e.Mark != nil && e.Mark.Kind == timeline.MarkLogged:
+			weights[i] = max(weights[i], lastLoggedWeight+lastLogged)
+			reactions--
 		case !slices.Contains(sequence, l.Event):
-		case m == nil || m.Fate != "":
+		case e.Sent == nil || e.Sent.Fate != "":
+			reactions = linesAfter
 			weights[i] = firstErrorWeight - 1
 		case room > 0:
 			weights[i] = lastLoggedWeight + lastLogged/4 // only the very last lines of the logs matter more
