@@ -87,7 +87,7 @@ func causeLines(r *explore.Report, c *explore.Cause, form int, wide bool) []stri
 		if form == withOpening && i == openingLines {
 			break
 		}
-		if !wide && i > 0 {
+		if !wide && i >= openingLines {
 			line = explore.Clip(line, widestLine)
 		}
 		lines = append(lines, strings.TrimRight("     "+line, " "))

@@ -246,7 +246,7 @@ func (r *Report) causeOf(p *part) Cause {
 	c := Cause{Signature: signatureOf(m.violation()), Needs: p.needs, Effort: m.effort(), Pattern: p.pattern, Smallest: m.Job, Story: m.violation().Message + "\n"}
 	if m.sample != nil {
 		c.Schedule = &m.sample.Schedule
-		c.Story = m.sample.Story
+		c.Story = m.sample.Story + p.otherSteps(m.sample)
 	}
 	for _, m := range p.runs {
 		c.Runs = append(c.Runs, m.Job)

@@ -48,6 +48,7 @@ type examination struct {
 	*Sweep
 	report   *Report
 	groups   []*group
+	evidence evidence
 	parts    map[*group][]*part
 	deadline time.Time
 	busy     map[*member]bool
@@ -58,7 +59,7 @@ type examination struct {
 func (s *Sweep) examine(ctx context.Context, r *Report, limit time.Duration) error {
 	e := &examination{
 		Sweep: s, report: r, groups: r.groups(), parts: map[*group][]*part{}, deadline: time.Now().Add(limit),
-		busy: map[*member]bool{}, reduced: map[*member]step{},
+		busy: map[*member]bool{}, reduced: map[*member]step{}, evidence: evidenceOf(r.Tried),
 	}
 	type end struct {
 		task    *task
@@ -188,28 +189,29 @@ func (e *examination) tasksOf(p *part) (all []*task) {
 	}
 	if p.known != "" {
 		if tried(p.members) < samplesOfKnown {
-			want(checkKnown, p.untried())
+			want(checkKnown, p.untried(e.evidence))
 		}
 		return all
 	}
-	if p.onlyFollows() { // one run may show that it also happens alone
-		if tried(p.runs) == 0 && tried(p.members) < samplesOfCause {
-			want(explainFar, p.untried())
-		}
-		return all
-	}
+	follows := p.onlyFollows()
 	switch n := tried(p.runs); {
 	case tried(p.members) >= samplesOfGroup || n >= samplesOfCause:
+	case len(p.isolated) == 0 && follows:
+		want(explainFar, p.untried(e.evidence))
 	case len(p.isolated) == 0:
-		want(explain, p.untried())
+		want(explain, p.untried(e.evidence))
 	case n == 1:
-		want(confirm, p.untried())
+		want(confirm, p.untried(e.evidence))
 	default:
-		want(confirmMore, p.untried())
+		want(confirmMore, p.untried(e.evidence))
 	}
 	if m := p.smallest(); m.effort() == Isolated {
 		for _, s := range []step{trim, reduce, finish} {
-			if e.reduced[m] < s && (s != trim || len(m.sample.Schedule.Faults) > 1) {
+			worth := !follows
+			if s == trim {
+				worth = len(m.sample.Schedule.Faults) > 1
+			}
+			if e.reduced[m] < s && worth {
 				want(s, m)
 			}
 		}
@@ -217,9 +219,9 @@ func (e *examination) tasksOf(p *part) (all []*task) {
 	return all
 }
 
-// untried returns the run of a part to shrink next, or nil. The first one is the cheapest. The others are those whose
-// messages are the least usual, because they are the most likely to have another cause.
-func (p *part) untried() *member {
+// untried returns the run of a part to shrink next, or nil. The first one has the best suspect, or is the cheapest.
+// The others are those whose messages are the least usual, because they are the most likely to have another cause.
+func (p *part) untried(e evidence) *member {
 	shapes, alike := map[*member]string{}, map[string]int{}
 	var open []*member
 	for _, m := range p.runs[:min(len(p.runs), keptKnown)] {
@@ -235,7 +237,7 @@ func (p *part) untried() *member {
 		return nil
 	}
 	return slices.MinFunc(open, func(a, b *member) int {
-		return cmp.Or(oneIf(a.follows)-oneIf(b.follows), alike[shapes[a]]-alike[shapes[b]], cmp.Compare(a.cost(), b.cost()))
+		return cmp.Or(oneIf(a.follows)-oneIf(b.follows), alike[shapes[a]]-alike[shapes[b]], cmp.Compare(e.promise(p, b), e.promise(p, a)), cmp.Compare(a.cost(), b.cost()))
 	})
 }
 
@@ -248,6 +250,8 @@ func (e *examination) prepare(t *task) *sampling {
 		registry: e.Registry, pool: e.Pool, job: t.of.Job, signature: t.Signature, known: t.known != "", has: t.of.has,
 		names: t.of.knownNames(), cost: time.Duration(t.of.WallNs), deadline: time.Now().Add(t.limit), step: t.step,
 	}
+	w.pinned = t.of.Pinned
+	w.suspects = e.evidence.suspects(t.of.FailedRun)
 	w.pool.Workers = t.workers
 	if from := cmp.Or(t.of.sample, e.untold.samples[sampleID{t.of.Job, t.Signature}]); from != nil {
 		w.best = new(*from)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // FailedRun is a run with violations. If all of them are known failures, it counts as passed.
@@ -16,6 +17,7 @@ type FailedRun struct {
 	Events uint64 `json:"events"`
 	WallNs int64  `json:"wallNs"`
 	known.Run
+	Pinned map[int]schedule.Fault `json:"pinned,omitzero"` // see Outcome.Pinned
 }
 
 // firstNew returns the first violation that is no known failure, or nil.
@@ -41,7 +43,7 @@ const keptKnown = 1000
 
 // addShown keeps what a run with violations has shown.
 func (r *Report) addShown(job Job, o *Outcome) {
-	f := FailedRun{Job: job, Hash: o.Hash, Events: o.Events, WallNs: o.WallNs}
+	f := FailedRun{Job: job, Hash: o.Hash, Events: o.Events, WallNs: o.WallNs, Pinned: o.Pinned}
 	if o.shown != nil {
 		f.Run = *o.shown
 	}

@@ -21,10 +21,12 @@ type sampling struct {
 	pool      Pool
 	job       Job
 	signature Signature
-	known     bool     // the violation is a known failure
-	has       Needs    // of the original run
-	names     []string // the known failures of that run
-	likely    *Needs   // what all runs of its cause have, if they are many
+	known     bool                   // the violation is a known failure
+	has       Needs                  // of the original run
+	names     []string               // the known failures of that run
+	likely    *Needs                 // what all runs of its cause have, if they are many
+	pinned    map[int]schedule.Fault // of the original run
+	suspects  []schedule.Fault       // see evidence.suspects
 	cost      time.Duration
 	deadline  time.Time
 	step      step
@@ -50,11 +52,7 @@ func (w *sampling) run(ctx context.Context) ([]Sample, error) {
 	bounded, cancel := context.WithDeadline(ctx, w.deadline)
 	defer cancel()
 	if w.best == nil { // its story follows
-		w.best = &Sample{Job: w.job, Signature: w.signature, Schedule: original}
-	}
-	// A first run names the steps, which must not change when other faults are removed.
-	if slices.ContainsFunc(w.best.Schedule.Faults, func(f schedule.Fault) bool { return f.Unpinned() }) && !w.fails(bounded, w.best.Schedule) {
-		return nil, w.err
+		w.best = &Sample{Job: w.job, Signature: w.signature, Schedule: original.Pin(w.pinned)}
 	}
 	switch w.step {
 	case reduce, finish:
@@ -141,6 +139,9 @@ func (w *sampling) isolate(r *reducer) {
 				return !keep(f.Kind) || !slices.ContainsFunc(w.has.Faults, func(injected string) bool { return includes(injected, f.Kind) })
 			})
 		}
+	}
+	if len(r.best.Faults) > 1 {
+		w.trySuspects(r)
 	}
 	if w.likely == nil || !r.edits([]Edit{only(func(kind string) bool {
 		return slices.ContainsFunc(w.likely.Faults, func(likely string) bool { return (&Needs{Faults: []string{kind}}).has(likely) })

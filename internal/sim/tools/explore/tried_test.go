@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -36,6 +37,21 @@ func stepsReport(t *testing.T, shard Shard) *Report {
 		t.Fatal(err)
 	}
 	return saved
+}
+
+func TestTheFaultOfFewPassedRunsIsTheFirstSuspect(t *testing.T) {
+	hits := func(failed, passed uint64) StepHits {
+		return StepHits{Failed: ProbeCount{Runs: failed}, Passed: ProbeCount{Runs: passed}}
+	}
+	e := evidence{"BEGIN": {"lost": hits(5, 20)}, "COMMIT": {"lost": hits(1, 3), "crash of sender": hits(3, 0)}}
+	faults := map[int]schedule.Fault{
+		0: {Kind: schedule.Reset, On: schedule.OnStep, Where: "BEGIN"},
+		1: {Kind: schedule.Reset, On: schedule.OnStep, Where: "COMMIT"},
+		2: {Kind: schedule.Crash, On: schedule.OnStep, Where: "COMMIT", Side: schedule.SideSender},
+	}
+	if got := e.suspects(&FailedRun{Pinned: faults}); !reflect.DeepEqual(got, []schedule.Fault{faults[2], faults[1], faults[0]}) {
+		t.Errorf("the suspects are %+v", got)
+	}
 }
 
 func TestShardsMergeWhatTheyHaveTried(t *testing.T) {

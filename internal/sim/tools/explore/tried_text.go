@@ -73,11 +73,12 @@ type stepTable struct {
 	Steps    []TriedStep
 }
 
-// tables returns the reachable steps of the network and of disks.
+// tables returns the reachable steps of the network and of disks, those with hits first.
 func (t *Tried) tables() (all []stepTable) {
 	network, disks := t.byMedium()
 	for _, table := range []stepTable{{Title: "Steps of the network", Steps: network}, {Title: "Steps of disks", Steps: disks}} {
 		table.Steps = slices.DeleteFunc(slices.Clone(table.Steps), func(s TriedStep) bool { return !s.Reachable })
+		slices.SortStableFunc(table.Steps, func(a, b TriedStep) int { return oneIf(len(a.Hits) == 0) - oneIf(len(b.Hits) == 0) })
 		outcomes := map[string]StepHits{}
 		for _, s := range table.Steps {
 			maps.Copy(outcomes, s.Hits)
