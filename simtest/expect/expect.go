@@ -61,6 +61,10 @@ func Sometimes(name string) func(holds bool) {
 	}
 }
 
+// Skipped reports that the client leaves out an operation, as when a server does not offer it. That is no failure, but a
+// sweep lists it. Both texts should be the same in each run.
+func Skipped(operation, reason string) { connect().say("skipped", operation, reason) }
+
 // DuringFaults returns a context that ends when the faults are over. Servers may need some time to recover after that.
 // Outside of a simulation there are no faults, so it has ended already.
 func DuringFaults() context.Context {

@@ -1,5 +1,7 @@
 package expect
 
+import "time"
+
 // Delivery is something that a queue promises.
 type Delivery string
 
@@ -13,6 +15,11 @@ const (
 	// earlier ones of its producer that are acknowledged at all. An item that is added or delivered again may come late.
 	InOrder Delivery = "in-order"
 )
+
+// DurableAfter is AtLeastOnce for servers that sync periodically. When a server goes down, the items that were
+// acknowledged in the last d may be lost, but none that was acknowledged before the Add of a surviving one began. Time
+// in which a fault pauses or slows a server or its disk does not count. For a set, use a Queue with Add and Members.
+func DurableAfter(d time.Duration) Delivery { return Delivery("durable-after-" + d.String()) }
 
 // Set records the operations on a set that only grows.
 type Set struct{ name string }

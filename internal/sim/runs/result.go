@@ -214,3 +214,6 @@ const Sometimes = "sometimes/"
 // Exit is how the name of a probe begins that counts the ends of a server that nobody has stopped. The rest of the name
 // says how it has ended.
 const Exit = "exit/"
+
+// Skipped is how the name of a probe begins that tells of an operation which a client has left out, and why.
+const Skipped = "skipped/"

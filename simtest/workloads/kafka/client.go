@@ -28,10 +28,10 @@ func newClient(options ...kgo.Opt) *kgo.Client {
 }
 
 // createTopic creates a topic, unless another machine or an earlier attempt has done so.
-func createTopic(ctx context.Context, client *kgo.Client, name string) error {
+func createTopic(ctx context.Context, client *kgo.Client, name string, partitions int) error {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{
-		Topic: name, NumPartitions: int32(config.partitions), ReplicationFactor: int16(config.replicas),
+		Topic: name, NumPartitions: int32(partitions), ReplicationFactor: int16(config.replicas),
 		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: new(fmt.Sprint(config.minInSync))}},
 	}}
 	// Ping returns why no broker can be reached, which the request would hide behind its timeout.

@@ -26,8 +26,10 @@ every partition from its start. Each promise adds checks, and includes durabilit
   transactions  a transaction is whole or absent, as its producer was told, for all read_committed readers;
                 a producer cannot commit once its successor has started
 
+With durable-after-2s in place of these, a broker that goes down may lose the last 2 seconds of each partition.
+
 A server is HOST or HOST:PORT, without TLS or SASL. The workload creates the topics "records" and "transactions", and
-uses the group "readers".
+uses the group "readers". In some runs, it also creates, changes and deletes topics whose names begin with "scratch-".
 `
 
 var (
@@ -54,6 +56,9 @@ func main() {
 	parts.Go(testRecords)
 	if config.transactions {
 		parts.Go(testTransactions)
+	}
+	if config.lifeCycle == "always" || (config.lifeCycle == "sometimes" && expect.OneIn(2)) {
+		parts.Go(testLifeCycle)
 	}
 	parts.Wait()
 }

@@ -20,7 +20,7 @@ func (t *topic) watch() {
 			for _, r := range records {
 				t.note(r, false)
 				before := offsets[r.Partition]
-				if len(before) > 0 {
+				if len(before) > 0 && config.window == 0 {
 					last := before[len(before)-1]
 					expect.Always(last < r.Offset, "a reader's offsets only grow", t.partitionName(int(r.Partition)), "goes from", last, "to", r.Offset)
 				}
@@ -50,10 +50,14 @@ func (t *topic) readAll(ctx context.Context) ([][]*kgo.Record, error) {
 	}
 	client := newClient(kgo.ConsumeTopics(t.name))
 	defer client.Close()
-	logs, reached := make([][]*kgo.Record, config.partitions), make([]bool, config.partitions)
+	logs := make([][]*kgo.Record, len(ends))
+	reached := make([]bool, len(ends))
 	err = consume(ctx, client, func(records []*kgo.Record) bool {
 		for _, r := range records {
 			verify(r)
+			if int(r.Partition) >= len(ends) { // It was added by a request of unknown outcome.
+				continue
+			}
 			logs[r.Partition] = append(logs[r.Partition], r)
 			reached[r.Partition] = r.Offset >= ends[r.Partition]
 		}
@@ -98,6 +102,9 @@ func (t *topic) judge() map[string]bool {
 
 // compare checks what was acknowledged and read against the records that a partition has in the end.
 func (t *topic) compare(p int, records []*kgo.Record) {
+	if config.window > 0 { // The queues judge what may be lost.
+		return
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	final := map[int64]string{}

@@ -14,9 +14,10 @@ import (
 type settings struct {
 	servers                           []string
 	idempotence, groups, transactions bool
+	window                            time.Duration // of the promise durable-after, or 0
 
 	partitions, replicas, minInSync int
-	groupProtocol                   string
+	groupProtocol, lifeCycle        string
 	workers                         int
 	pause, timeout                  time.Duration
 }
@@ -28,6 +29,7 @@ func (s *settings) parse(flags *flag.FlagSet, args []string) error {
 	flags.IntVar(&s.replicas, "replication-factor", 0, "the number of replicas (default: that of the servers, but at most 3)")
 	flags.IntVar(&s.minInSync, "min-insync-replicas", 0, "the topics' min.insync.replicas (default: a majority of the replicas)")
 	flags.StringVar(&s.groupProtocol, "group-protocol", "classic", "classic, or consumer for the protocol of KIP-848")
+	flags.StringVar(&s.lifeCycle, "life-cycle", "sometimes", "in which runs topics are also created, changed and deleted: always, sometimes or never")
 	flags.IntVar(&s.workers, "workers", 2, "the number of producers for each topic, and of members of the group")
 	flags.DurationVar(&s.pause, "pause", 300*time.Millisecond, "the longest usual pause between two steps of a producer")
 	flags.DurationVar(&s.timeout, "timeout", 3*time.Second, "how long a step waits for the brokers; a connection is given up after a third of it")
@@ -57,9 +59,16 @@ func split(list string) []string {
 }
 
 func (s *settings) promise(names []string) error {
-	const choices = "choose among durability, idempotence, groups and transactions"
+	const choices = "choose among durability, idempotence, groups and transactions, or durable-after-TIME"
 	if len(names) == 0 {
 		return errors.New("-promises is empty; " + choices)
+	}
+	if list := strings.ReplaceAll(strings.Join(names, "-"), "_", "-"); strings.Contains(list, "durable-after") {
+		s.window, _ = time.ParseDuration(strings.TrimPrefix(list, "durable-after-"))
+		if s.window <= 0 {
+			return errors.New("durable-after needs a time with its unit, as in durable-after-2s, and no other promise, since each forbids any loss")
+		}
+		return nil
 	}
 	for _, name := range names {
 		switch name {
@@ -87,6 +96,8 @@ func (s *settings) validate() error {
 		return fmt.Errorf("-min-insync-replicas is %d, but the replication factor only %d", s.minInSync, s.replicas)
 	case s.timeout < 300*time.Millisecond:
 		return errors.New("-timeout must be at least 300ms")
+	case s.lifeCycle != "always" && s.lifeCycle != "sometimes" && s.lifeCycle != "never":
+		return errors.New("-life-cycle must be always, sometimes or never")
 	case s.groupProtocol != "classic" && s.groupProtocol != "consumer":
 		return fmt.Errorf("there is no group protocol %q; choose classic or consumer", s.groupProtocol)
 	}

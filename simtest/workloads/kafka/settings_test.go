@@ -34,6 +34,7 @@ func TestPromises(t *testing.T) {
 	for arg, want := range map[string]string{
 		"-workers=1":                       "true true true",
 		"-promises=durability":             "false false false",
+		"-promises=Durable after 2s":       "false false false",
 		"-promises=Groups":                 "false true false",
 		"-promises= IDEMPOTENCE, groups\r": "true true false",
 		"-promises=transactions,":          "false false true",
@@ -47,15 +48,16 @@ func TestPromises(t *testing.T) {
 
 func TestAMistakeIsNamed(t *testing.T) {
 	for arg, want := range map[string]string{
-		"-servers=":              "-servers needs at least one address",
-		"-promises=":             "-promises is empty",
-		"-promises=serializable": `there is no promise "serializable"; choose among durability,`,
-		"-replicas=3":            "-replicas; the flags are -group-protocol,",
-		"groups":                 `"groups" is not a flag`,
-		"-partitions=0":          "must be more than 0",
-		"-min-insync-replicas=2": "the replication factor only 1",
-		"-timeout=1ms":           "-timeout must be at least",
-		"-group-protocol=new":    "choose classic or consumer",
+		"-servers=":               "-servers needs at least one address",
+		"-promises=":              "-promises is empty",
+		"-promises=serializable":  `there is no promise "serializable"; choose among durability,`,
+		"-replicas=3":             "-replicas; the flags are -group-protocol,",
+		"groups":                  `"groups" is not a flag`,
+		"-partitions=0":           "must be more than 0",
+		"-min-insync-replicas=2":  "the replication factor only 1",
+		"-promises=durable-after": "a time with its unit",
+		"-timeout=1ms":            "-timeout must be at least",
+		"-group-protocol=new":     "choose classic or consumer",
 	} {
 		if _, err := parsed("-servers=a", arg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", arg, err, want)

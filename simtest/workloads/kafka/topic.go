@@ -44,6 +44,9 @@ func newTopic(name string, idempotent bool) *topic {
 	t := &topic{name: name, idempotent: idempotent, client: newClient(kgo.DisableIdempotentWrite())}
 	// A group may get a record again, so a queue does not promise AtMostOnce. judge looks for duplicates instead.
 	promised := []expect.Delivery{expect.AtLeastOnce}
+	if config.window > 0 {
+		promised[0] = expect.DurableAfter(config.window)
+	}
 	if idempotent {
 		promised = append(promised, expect.InOrder)
 	}
@@ -51,7 +54,7 @@ func newTopic(name string, idempotent bool) *topic {
 		t.queues = append(t.queues, expect.NewQueue(t.partitionName(p), promised...))
 		t.entries = append(t.entries, map[int64]entry{})
 	}
-	if !expect.Eventually("a topic can be created", func(ctx context.Context) error { return createTopic(ctx, t.client, name) }) {
+	if !expect.Eventually("a topic can be created", func(ctx context.Context) error { return createTopic(ctx, t.client, name, config.partitions) }) {
 		os.Exit(1)
 	}
 	return t
@@ -74,7 +77,7 @@ func (t *topic) newRecords(producer string) ([]*kgo.Record, map[*kgo.Record]expe
 
 // seal appends a seal to each partition, and returns their offsets.
 func (t *topic) seal(ctx context.Context) ([]int64, error) {
-	seals := make([]*kgo.Record, config.partitions)
+	seals := make([]*kgo.Record, len(t.entries))
 	for p := range seals {
 		seals[p] = &kgo.Record{Topic: t.name, Partition: int32(p), Value: []byte(sealValue)}
 	}
@@ -100,7 +103,8 @@ func (t *topic) note(r *kgo.Record, acknowledged bool) {
 	if !acknowledged {
 		verify(r)
 	}
-	if r.Offset < 0 { // a broker need not know the offset of a repeated record
+	// A broker need not know the offset of a repeated record, and one that may lose records uses their offsets again.
+	if r.Offset < 0 || config.window > 0 {
 		return
 	}
 	t.mu.Lock()

@@ -19,6 +19,7 @@ import (
 
 const about = `This workload runs transactions on the table lockstep, which it creates, and checks them against the promise.
 After the faults, every server must catch up, and no acknowledged write may be missing.
+In some runs, it also creates, changes and drops tables whose names begin with lockstep_.
 
 A server is HOST, HOST:PORT or a DSN such as user:password@tcp(host:3306)/database. Each connection finds out whether
 its server accepts writes, so list the replicas too. They must have read_only set.
@@ -45,7 +46,7 @@ func main() {
 		}
 		servers[address] = s
 	}
-	w.Run(transactions.Driver{Connect: func(ctx context.Context, address string) (transactions.Conn, bool, error) {
+	w.Run(transactions.Driver{Tables: tables, Connect: func(ctx context.Context, address string) (transactions.Conn, bool, error) {
 		return servers[address].connect(ctx, w.Promise)
 	}})
 }
@@ -105,6 +106,9 @@ func (s server) connect(ctx context.Context, promise expect.Level) (_ transactio
 		err = c.exec(ctx, "set session transaction isolation level "+isolation.For(promise, standby))
 	}
 	if err == nil {
+		err = c.exec(ctx, "set autocommit = 1") // for Exec and Query
+	}
+	if err == nil {
 		err = c.use(ctx, s.database, standby)
 	}
 	if err != nil {
@@ -132,7 +136,7 @@ func (c conn) use(ctx context.Context, database string, standby bool) error {
 func (c conn) Begin(ctx context.Context) error    { return c.exec(ctx, "start transaction") }
 func (c conn) Commit(ctx context.Context) error   { return c.exec(ctx, "commit") }
 func (c conn) Rollback(ctx context.Context) error { return c.exec(ctx, "rollback") }
-func (c conn) Maintain(ctx context.Context) error { return c.exec(ctx, "flush local logs") }
+func (c conn) Maintain(ctx context.Context) error { return c.Exec(ctx, "flush local logs") }
 func (c conn) Close()                             { _ = c.sql.Close() } // the socket is closed in any case
 
 // Do keeps a list in one row, with spaces between its elements.

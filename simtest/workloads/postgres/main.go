@@ -20,6 +20,7 @@ import (
 
 const about = `This workload runs transactions on the table lockstep, which it creates, and checks them against the promise.
 After the faults, every server must catch up, and no acknowledged write may be missing.
+In some runs, it also creates, changes and drops tables whose names begin with lockstep_.
 
 A server is HOST or HOST:PORT, without TLS, or a URL such as postgres://user:password@host/database. Each connection
 finds out whether its server accepts writes, so list the standbys too.
@@ -45,7 +46,7 @@ func main() {
 		}
 		configs[server] = config
 	}
-	w.Run(transactions.Driver{Connect: func(ctx context.Context, server string) (transactions.Conn, bool, error) {
+	w.Run(transactions.Driver{Tables: tables, Connect: func(ctx context.Context, server string) (transactions.Conn, bool, error) {
 		return connect(ctx, configs[server], w.Promise)
 	}})
 }
@@ -127,7 +128,7 @@ func (c *conn) Do(ctx context.Context, step transactions.Step, found func(...str
 }
 
 func (c *conn) Maintain(ctx context.Context) error {
-	return c.exec(ctx, expect.OneOf("checkpoint", "vacuum lockstep"))
+	return c.Exec(ctx, expect.OneOf("checkpoint", "vacuum lockstep"))
 }
 
 func (c *conn) Close() {

@@ -20,8 +20,10 @@ import (
 
 const about = `This workload writes lists and strings, and checks the answers against the promise. After the faults, every
 server must catch up, and no acknowledged write may be missing.
+In some runs, it also creates, changes and deletes keys of all types whose names begin with lockstep_.
 
   durable              only appends, and reads at the end
+  durable-after-2s     the same, but a server that goes down may lose its last 2 seconds
   linearizable         single commands that read and write
   strict-serializable  several commands between MULTI and EXEC; so do the weaker levels
 
@@ -39,7 +41,7 @@ var (
 
 func main() {
 	w := transactions.ParseFlags(about, transactions.Durable)
-	driver := transactions.Driver{Connect: connect, Batches: true}
+	driver := transactions.Driver{Connect: connect, Batches: true, Tables: tables}
 	if *sentinel != "" {
 		driver.Discover = discover
 	}
@@ -107,6 +109,7 @@ func connect(ctx context.Context, server string) (_ transactions.Conn, standby b
 		c.Close()
 		return nil, false, classify(err)
 	}
+	c.saveAgain(ctx, info)
 	return c, strings.Contains(info, "role:slave"), nil
 }
 
@@ -224,7 +227,7 @@ func (c *conn) Maintain(ctx context.Context) error {
 	defer c.watch(ctx)()
 	info, err := c.client.Info(ctx, "persistence").Result()
 	if strings.Contains(info, "aof_enabled:1") {
-		return c.client.BgRewriteAOF(ctx).Err()
+		return classifyStatement(c.client.BgRewriteAOF(ctx).Err())
 	}
 	return err
 }

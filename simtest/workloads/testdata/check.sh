@@ -15,6 +15,12 @@ passes() {
   "$sim" sweep "$files/$1.yaml" --seeds "$seeds" --artefacts "out/artefacts/$1"
 }
 
+# syncs_late makes a server sync periodically with a script for sed. It must then lose only its last seconds.
+syncs_late() {
+  sed -E "s/(level: ).*/\1[durable-after-3s]/; $2" "$files/$1.yaml" >"$out/$1.yaml"
+  "$sim" sweep "$out/$1.yaml" --seeds "$seeds" --artefacts "out/artefacts/$1-late"
+}
+
 # fails changes a cluster file with a script for sed, and demands a run that fails with the given words.
 fails() {
   local seed report
@@ -46,7 +52,7 @@ notices() {
 # notices_writes tries the flaws that all databases can be given.
 notices_writes() {
   notices "$1" none serializable
-  notices "$1" truncates durable '(damaged)'
+  notices "$1" truncates durable '(damaged) in'
   notices "$1" truncates serializable 'a read of a value that nobody has written'
   notices "$1" doubles durable 'delivered more often than it was added'
   notices "$1" doubles serializable 'a list has a value twice'
@@ -63,6 +69,7 @@ weaker() {
 
 check_postgres() {
   passes postgres
+  syncs_late postgres 's/-c shared_buffers/-c synchronous_commit=off &/'
   fails postgres "$(weaker serializable repeatable-read)" 'write skew (G2-item)'
   fails postgres "$(weaker snapshot-isolation read-committed)" 'a lost update'
   fails postgres 's/-password secret/-password wrong/' 'password authentication failed'
@@ -85,10 +92,18 @@ check_redis() {
   passes redis
   fails redis 's/(level: ).*/\1[durable]/; s/\[always\]/["no"]/' 'an acknowledged item is lost'
   fails redis 's/(level: ).*/\1[linearizable]/; s/\[always\]/["no"]/' 'a committed write is lost'
+  fails redis 's/(level: ).*/\1[durable-after-1s]/; s/\[always\]/["no"]/' 'old at the power loss'
   fails redis 's/-password secret/-password wrong/' 'WRONGPASS'
   fails redis 's/servers: redis/servers: reddis/' 'no machine is called reddis'
   fails redis 's/-workers 2/-sentinel main -sentinel-password secret/; s/servers: redis/&:6379/' 'the servers must be Sentinels'
   notices_writes redis
+  notices redis loses durable-after-1s 'No server has gone down'
+  notices redis loses durable 'a table keeps its values'
+  notices redis doubles durable 'a table has only what was inserted'
+  notices redis keeps-deleted durable 'what was deleted or dropped stays away'
+  notices redis standby-keeps-deleted durable 'each standby has the tables of the primary'
+  notices redis breaks-tables durable 'each table can be read'
+  "$sim" sweep "$files/wrong/redis.yaml" --seeds 1..2 | grep -F '{table}' | grep -F 'unknown command' # The sweep lists what it skips.
   notices redis refuses durable
   notices redis refuses strict-serializable
   notices redis fails-reads strict-serializable
@@ -123,6 +138,7 @@ check_kafka() {
   notices kafka invents-commits groups 'the committed offset of' 'Nobody has taken'
   notices kafka forgets-commits groups 'the group gets to the end of each partition'
   notices kafka shows-aborted transactions 'an aborted transaction is invisible' 'each attempt to add it has failed'
+  notices kafka keeps-topics durable 'a deleted topic stays away'
   notices kafka never-fences transactions 'a fenced producer cannot commit'
 }
 

@@ -16,6 +16,9 @@ type Driver struct {
 
 	// Batches says that Do only collects the steps, and that Commit sends them.
 	Batches bool
+
+	// Tables has the kinds of tables that the workload creates, changes and drops beside its transactions.
+	Tables []TableKind
 }
 
 // Conn is one connection. It must neither reconnect nor repeat a request. After an error other than ErrAborted, it is
@@ -30,6 +33,10 @@ type Conn interface {
 	Commit(ctx context.Context) error
 	Rollback(ctx context.Context) error
 
+	// Exec and Query run a statement of a TableKind, outside of a transaction.
+	Exec(ctx context.Context, statement string) error
+	Query(ctx context.Context, statement string) (values []string, err error)
+
 	// Maintain does what an operator might do at any time, such as a checkpoint.
 	Maintain(ctx context.Context) error
 
@@ -43,6 +50,12 @@ var (
 
 	// ErrRefused is like ErrAborted, but the connection is closed, because another server may have taken over.
 	ErrRefused = errors.New("refused")
+
+	// ErrUnsupported means that the server does not offer a statement, or not to this user.
+	ErrUnsupported = errors.New("skipped")
+
+	// ErrNoTable means that the table of a statement does not exist.
+	ErrNoTable = errors.New("no such table")
 
 	// ErrSetup means that no later attempt will succeed, as with a wrong password.
 	ErrSetup = errors.New("check the workload's servers and args")

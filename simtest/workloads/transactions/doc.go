@@ -9,5 +9,7 @@
 //	steps.go      draws transactions, and their keys and values
 //	session.go    finds a server, and runs and records one transaction
 //	workers.go    the load during the faults
+//	lifecycle.go  one more worker, which creates, changes and drops tables
+//	table.go      what these tables must hold
 //	final.go      the checks after the faults
 package transactions

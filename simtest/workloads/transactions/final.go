@@ -41,6 +41,7 @@ func (c *client) finish() {
 		})
 	}
 	members.OK(all...) // the set allows one copy for each attempt that has not failed
+	c.finishTables(recovered && c.hasStandbys())
 }
 
 // reachAll writes to the primary, and waits until each server shows that write.

@@ -44,6 +44,8 @@ type Workload struct {
 	Servers []string
 	Promise expect.Level // or Durable, or Linearizable
 
+	window         time.Duration // of the promise durable-after, for which Promise is Durable
+	lifeCycle      string
 	workers        int
 	pause, timeout time.Duration
 }
@@ -68,6 +70,7 @@ func parse(flags *flag.FlagSet, args []string, promise expect.Level) (w *Workloa
 	w = &Workload{}
 	servers := flags.String("servers", "", "the addresses of the servers, separated by commas")
 	promises := flags.String("promises", string(promise), "what the servers promise: "+promiseNames())
+	flags.StringVar(&w.lifeCycle, "life-cycle", "sometimes", "in which runs tables are also created, changed and dropped: always, sometimes or never")
 	flags.IntVar(&w.workers, "workers", 4, "the number of concurrent transactions")
 	flags.DurationVar(&w.pause, "pause", 100*time.Millisecond, "the longest usual pause between two transactions of a worker")
 	flags.DurationVar(&w.timeout, "timeout", 3*time.Second, "how long a transaction may take")
@@ -87,6 +90,16 @@ func parse(flags *flag.FlagSet, args []string, promise expect.Level) (w *Workloa
 		return nil, errors.New("-servers needs at least one address")
 	case w.workers < 1 || w.pause <= 0 || w.timeout <= 0:
 		return nil, errors.New("-workers, -pause and -timeout must be more than 0")
+	case !slices.Contains([]string{"always", "sometimes", "never"}, w.lifeCycle):
+		return nil, errors.New("-life-cycle must be always, sometimes or never")
+	}
+	if list := words(strings.Join(split(*promises), ","), "-"); strings.Contains(list, "durable-after") {
+		w.Promise = Durable
+		w.window, _ = time.ParseDuration(strings.TrimPrefix(list, "durable-after-"))
+		if w.window <= 0 {
+			return nil, errors.New("durable-after needs a time with its unit, as in durable-after-2s, and no other promise, since each forbids any loss")
+		}
+		return w, nil
 	}
 	w.Promise, err = parsePromises(*promises)
 	return w, err
@@ -130,7 +143,7 @@ func promiseNames() string {
 	for _, i := range isolations {
 		names = append(names, string(i.promise))
 	}
-	return strings.Join(names, ", ")
+	return strings.Join(names, ", ") + ", durable-after-TIME"
 }
 
 func isolationFor(promise expect.Level) string {

@@ -17,6 +17,7 @@ func TestPromisesAreReadAsPeopleWriteThem(t *testing.T) {
 	for text, want := range map[string]expect.Level{
 		"READ COMMITTED":                expect.ReadCommitted,
 		" Snapshot_Isolation\r":         expect.SnapshotIsolation,
+		"Durable after 1.5s,":           Durable,
 		"durable":                       Durable,
 		"durable, strict  serializable": expect.StrictSerializable,
 		"linearizable,Durable,":         Linearizable,
@@ -32,9 +33,12 @@ func TestMistakesAreNamed(t *testing.T) {
 	for arg, want := range map[string]string{
 		"-promises=serialisable":                `no promise "serialisable"; choose one of durable, `,
 		"-promises=serializable,read-committed": "either serializable or read-committed",
+		"-promises=durable-after-2":             "a time with its unit",
+		"-promises=durable-after-2s,durable":    "no other promise",
+		"-life-cycle=no":                        "always, sometimes or never",
 		"-promises=":                            "-promises is empty",
 		"-servers=,":                            "at least one address",
-		"-worker=2":                             "-worker; the flags are -pause, ",
+		"-worker=2":                             "-worker; the flags are -life-cycle, -pause, ",
 		"-workers=0":                            "more than 0",
 		"committed":                             `"committed" is not a flag`,
 	} {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,10 +24,12 @@ type client struct {
 	source
 
 	database expect.Database // unless only durability is promised
-	set      expect.Set      // if only durability is promised
+	set      expect.Queue    // if only durability is promised
 
 	maintains bool // in this run, maintenance is frequent
 	lastError atomic.Value
+	refused   sync.Map // the operations that a server does not offer
+	tables    []*table // of the life cycle
 
 	acknowledged, readOthers func(bool)
 }
@@ -36,6 +39,7 @@ type worker struct {
 	*client
 	stale bool     // it only reads, from standbys
 	conn  *session // nil after an error
+	table *table   // the one whose life cycle it runs, or nil
 }
 
 // Run runs the workload until the faults are over, and then makes the final checks.
@@ -50,7 +54,11 @@ func (w *Workload) Run(driver Driver) {
 	}
 	step, count := (*worker).add, w.workers
 	if w.Promise == Durable {
-		c.set = expect.NewSet("the writes of " + host)
+		kept := expect.AtLeastOnce
+		if w.window > 0 {
+			kept = expect.DurableAfter(w.window)
+		}
+		c.set = expect.NewQueue("the writes of "+host, kept, expect.AtMostOnce)
 	} else {
 		level := w.Promise
 		if level == Linearizable {
@@ -59,7 +67,7 @@ func (w *Workload) Run(driver Driver) {
 		c.database = expect.NewDatabase("db", level)
 		c.readOthers = expect.Sometimes("a transaction reads what another one has written")
 		step = (*worker).transact
-		if len(w.Servers) > 1 || driver.Discover != nil {
+		if c.hasStandbys() {
 			count++
 		}
 	}
@@ -67,12 +75,24 @@ func (w *Workload) Run(driver Driver) {
 	for i := range workers {
 		workers[i] = worker{client: c, stale: i == w.workers}
 	}
-	c.load.Workers(count, func(i int) { step(&workers[i]) })
+	// Changes of tables make a server sync, which can hide a loss. So some runs have none.
+	if w.lifeCycle == "always" || (w.lifeCycle == "sometimes" && expect.OneIn(2)) {
+		workers = append(workers, worker{client: c})
+	}
+	c.load.Workers(len(workers), func(i int) {
+		if i < count {
+			step(&workers[i])
+		} else {
+			workers[i].live()
+		}
+	})
 	for i := range workers {
 		workers[i].disconnect()
 	}
 	c.finish()
 }
+
+func (c *client) hasStandbys() bool { return len(c.Servers) > 1 || c.Discover != nil }
 
 // transact draws a transaction and runs it. A repetition is a new transaction with new values.
 func (w *worker) transact() {
@@ -108,7 +128,7 @@ func (w *worker) add() {
 	steps := w.withValues(Step{Kind: Append, Key: fmt.Sprint(w.host, "-", w.keyNumber()/10)})
 	w.repeat(true, func(ctx context.Context) error {
 		t := &transaction{steps: steps, between: w.pace(1)}
-		op := w.set.Add(member(steps[0].Key, unpadded(steps[0].Value)))
+		op := w.set.Add(member(steps[0].Key, unpadded(steps[0].Value)), "")
 		err := w.conn.run(ctx, t)
 		if err != nil && !t.uncertain {
 			op.Failed()
@@ -162,7 +182,7 @@ func (w *worker) repeat(writes bool, request func(context.Context) error) {
 }
 
 func (w *worker) maintain() {
-	_ = w.check(w.load.Try(w.conn.Maintain)) // a server need not offer it
+	w.skipIfRefused("maintenance", w.check(w.load.Try(w.conn.Maintain)))
 }
 
 // check gives up the connection after an error that leaves its state in doubt.

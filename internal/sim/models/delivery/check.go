@@ -17,6 +17,7 @@ const (
 	Unexpected = "an item was delivered that nobody has added"
 	Lost       = "an acknowledged item is lost"
 	Vanished   = "an item that was read before is lost"
+	Hole       = "an item is lost although a later one has survived"
 	Duplicated = "an item was delivered more often than it was added"
 	Reordered  = "items were delivered out of order"
 )
@@ -162,8 +163,14 @@ func (h *History) checkMembers(o *Op) {
 	}
 	var missing []*Op
 	var first *item
+	window := h.newWindow(func(it *item) *Op {
+		if it.read != o {
+			return nil
+		}
+		return o
+	})
 	for _, it := range h.known[:o.due] {
-		if add, _ := it.attempts(); it.read != o && add != nil {
+		if add, _ := it.attempts(); it.read != o && add != nil && !window.excuses(it, o) {
 			missing, first = append(missing, it.known), cmp.Or(first, it)
 		}
 	}
@@ -175,7 +182,7 @@ func (h *History) checkMembers(o *Op) {
 		title = Lost
 	}
 	sentence := fmt.Sprintf("A read of all items lacks %s; it lacks %d in all", first, len(missing))
-	h.lacking = newFinding(title, sentence, slices.Concat([]*Op{o, first.known}, first.adds, missing)...)
+	h.lacking = window.finding(first, title, sentence, slices.Concat([]*Op{o, first.known}, first.adds, missing))
 }
 
 // lastDrain returns the acknowledged drain that began last, and how many items may have been removed unseen. It returns
@@ -201,8 +208,15 @@ func (h *History) untaken() *Finding {
 		return nil
 	}
 	var missing []*Op
+	window := h.newWindow(func(it *item) *Op {
+		if len(it.takes) == 0 {
+			return nil
+		}
+		return it.takes[len(it.takes)-1]
+	})
 	for _, it := range h.known[:drain.due] {
-		if i := slices.IndexFunc(it.adds, func(add *Op) bool { return add.OK() && add.ended < drain.began }); i >= 0 && len(it.takes) == 0 {
+		i := slices.IndexFunc(it.adds, func(add *Op) bool { return add.OK() && add.ended < drain.began })
+		if i >= 0 && len(it.takes) == 0 && !window.excuses(it, drain) {
 			missing = append(missing, it.adds[i])
 		}
 	}
@@ -213,5 +227,5 @@ func (h *History) untaken() *Finding {
 	if unknown > 0 {
 		sentence += fmt.Sprintf(", and takes of unknown outcome explain at most %d", unknown)
 	}
-	return newFinding(Lost, sentence, slices.Concat([]*Op{drain}, missing)...)
+	return window.finding(missing[0].items[0], Lost, sentence, slices.Concat([]*Op{drain}, missing))
 }

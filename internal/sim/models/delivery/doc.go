@@ -15,4 +15,5 @@
 //	history.go   the operations
 //	check.go     what is wrong with them
 //	order.go     the order of items
+//	window.go    the losses that a server which syncs periodically may have
 package delivery

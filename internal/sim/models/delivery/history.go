@@ -21,6 +21,9 @@ const (
 
 // History has the operations on one queue or set, which starts empty. Record events in the order in which they happen.
 type History struct {
+	// Outages, unless it is nil, returns the events so far in which the newest items may have been lost, in their order.
+	Outages func() []Outage
+
 	clock  int64
 	ops    []*Op   // in the order of their beginnings
 	taken  []*Op   // the takes and drains that were acknowledged, in the order of their ends

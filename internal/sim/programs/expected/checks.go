@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -41,20 +42,23 @@ type Checks struct {
 	overNs   int64    // since when
 	waiting  []func() // for the end of the faults
 	faults   uint64   // how many the programs have asked for
+	skips    int      // how many operations were reported as skipped
 
 	databases map[string]*database
 	queues    map[string]*queue // and sets
+	outages   *outages
 
 	owners     map[operationID]*device // see device.owner
 	unfinished []*device               // those that have written a part of a line at some time
 }
 
-// Watch returns the checks of a run. Call it after the guest has set World.Load, because it adds to Close, End and
-// Counts. Once a program has recorded an operation, only such operations are counted.
+// Watch returns the checks of a run. Call it after the guest has set World.Load and World.Watch, because it adds
+// to them. Once a program has recorded an operation, only such operations are counted.
 // Programs may ask for the kinds of faults that are possible.
 func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	c := &Checks{w: w, possible: possible, reported: map[string]bool{}, owners: map[operationID]*device{}}
 	c.databases, c.queues = map[string]*database{}, map[string]*queue{}
+	c.outages = watchOutages(w)
 	guest := w.Load
 	w.Load.Close = func() {
 		if !c.over {
@@ -126,6 +130,21 @@ func (d *device) broken(title, place, details string) {
 		text += ": " + details
 	}
 	d.fail(Always, title, text)
+}
+
+// mostSkipped limits the different operations that are reported as skipped for one run.
+const mostSkipped = 50
+
+// skipped carries out "skipped NAME [REASON]".
+func (d *device) skipped(words []string) error {
+	text := strings.TrimSuffix(words[0]+": "+words[1], ": ")
+	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+	name := runs.Skipped + strings.ToValidUTF8(text[:min(len(text), 200)], "?")
+	if d.w.Probes[name] == 0 && d.skips < mostSkipped {
+		d.skips++
+		d.w.Probes[name] = 1
+	}
+	return nil
 }
 
 // sometimes notes that a condition must hold in some run of a sweep, and whether it does now.

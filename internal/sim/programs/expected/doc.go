@@ -15,4 +15,5 @@
 //	search.go                      porcupine's search for their order
 //	register.go, log.go            the models, and the words for what contradicts them
 //	transactions.go, queues.go     the lines for the models in internal/sim/models
+//	outages.go                     when a server that syncs periodically may lose items
 package expected

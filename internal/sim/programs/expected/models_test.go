@@ -14,6 +14,8 @@ const writeSkew = "begin 1 db; begin 2 db; reads 1 x; reads 2 y; appends 1 y a; 
 func TestTransactionsAndQueues(t *testing.T) {
 	const db, exact = "database db serializable; ", "queue q exactly-once in-order; "
 	const abc = "add 1 q a; ok 1; add 1 q b; ok 1; add 1 q c; ok 1; "
+	const late = "queue q durable-after-450ms; "
+	const crash = "fault 9 crash a 10ms; "
 	const again = "queue q at-least-once in-order; " + abc
 	for _, c := range []struct{ name, lines, want string }{
 		{"write skew", db + writeSkew, `transactions: transactions are not serializable: write skew (G2-item)
@@ -57,6 +59,21 @@ The queue "q" promises exactly-once and in-order.`},
 		{"one before the lost answer", again + "take 4 q; ok 4 c a; take 3 q; unknown 3", `"c" was delivered before "a"`},
 		{"one that is forbidden", exact + abc + "take 3 q; unknown 3; take 4 q; ok 4 c a", `"c" was delivered before "a"`},
 		{"a set", "add 1 s a; members 2 s; ok 2 a; members 3 s; ok 3", "an item that was read before is lost"},
+		{"a lost tail", late + abc + crash + "add 1 q d; ok 1; members 2 q; ok 2 a d", ""},
+		{"a lost tail of a queue", late + abc + "fault 9 power-loss a 10ms; drain 2 q; ok 2 a", ""},
+		{"too long a tail", late + abc + crash + "members 2 q; ok 2", `lacks "a"; it lacks 1 in all. It was 500ms old at the end of the process of a`},
+		{"a tail while the disk stalls", late + abc + "fault 8 stall-disk a 300ms; echo 1; echo 1; " + crash + "members 2 q; ok 2 a", ""},
+		{"too long despite a stall", late + abc + "fault 8 stall-disk a 20ms; echo 1; " + crash + "members 2 q; ok 2 a", "It was 500ms old"},
+		{"a loss without an outage", late + abc + "fault 9 partition a 1s; members 2 q; ok 2 a b", "No server has gone down"},
+		{"a loss after the outage", late + crash + abc + "drain 2 q; ok 2 a b", "No server has gone down"},
+		{"a retry that is lost", late + abc + crash + "add 1 q c; ok 1; members 2 q; ok 2 a b", "No server has gone down"},
+		{"a hole", late + abc + crash + "members 2 q; ok 2 a c", `The later "c" has survived the end of the process of a at 0.800000s`},
+		{"a hole in a queue", late + abc + crash + "drain 2 q; ok 2 a c", "although a later one has survived"},
+		{"no hole if taken before", late + abc + "take 3 q; " + crash + "ok 3 c; drain 2 q; ok 2 a", ""},
+		{"no hole if added again", late + abc + crash + "add 1 q c; members 2 q; ok 2 a c", ""},
+		{"no hole among concurrent adds", late + "add 1 q a; add 2 q b; ok 1; ok 2; " + crash + "members 2 q; ok 2 b", ""},
+		{"a time without a unit", "queue q durable-after-2", "a positive time with its unit"},
+		{"another time", late + `queue q "Durable after 0.45s"; queue q at-least-once`, "was declared as durable-after-450ms"},
 		{"an unknown promise", "queue q fifo", "there is no such promise"},
 		{"other promises", exact + "queue q exactly-once", "was declared as exactly-once and in-order"},
 		{"a take from a set", "take 1 s", "this queue is not declared"},
@@ -112,5 +129,12 @@ func TestADrainProvesNothingIfUnknownTakesExplainEachLoss(t *testing.T) {
 		if got := r.Probes[runs.Sometimes+"a drain or a read of all members could show a lost item"]; got != want || !r.Passed {
 			t.Errorf("%s: the probe has held %d times, want %d; %v", lines+more, got, want, r.Violations)
 		}
+	}
+}
+
+func TestASkippedOperationIsReportedOnOneLine(t *testing.T) {
+	r, _ := simulate(t, `skipped vacuum "not\n  allowed"`, "skipped checkpoint")
+	if !r.Passed || r.Probes[runs.Skipped+"vacuum: not allowed"] != 1 || r.Probes[runs.Skipped+"checkpoint"] != 1 {
+		t.Error(r.Probes, r.Violations)
 	}
 }

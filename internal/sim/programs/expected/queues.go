@@ -3,6 +3,7 @@ package expected
 import (
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/models/delivery"
@@ -13,7 +14,8 @@ import (
 type queue struct {
 	*delivery.History
 	promises delivery.Promises
-	declared bool // otherwise it is a set
+	window   time.Duration // of the promise durable-after, or 0
+	declared bool          // otherwise it is a set
 }
 
 // queueOp is an open operation on a queue or a set.
@@ -32,7 +34,16 @@ func (c *Checks) queue(name string) *queue {
 // declareQueue carries out "queue NAME PROMISE...".
 func (d *device) declareQueue(words []string) error {
 	var p delivery.Promises
+	var window time.Duration
 	for _, word := range words[1:] {
+		if text, found := strings.CutPrefix(promiseName(word), "durable-after"); found {
+			window, _ = time.ParseDuration(strings.TrimPrefix(text, "-"))
+			if window <= 0 {
+				return errors.New("durable-after needs a positive time with its unit, as in durable-after-2s")
+			}
+			p.AtLeastOnce = true
+			continue
+		}
 		switch promiseName(word) {
 		case "at-least-once":
 			p.AtLeastOnce = true
@@ -43,20 +54,29 @@ func (d *device) declareQueue(words []string) error {
 		case "in-order":
 			p.InOrder = true
 		default:
-			return errors.New("there is no such promise; the promises are at-least-once, at-most-once, exactly-once, in-order")
+			return errors.New("there is no such promise; the promises are at-least-once, at-most-once, exactly-once, in-order, durable-after-TIME")
 		}
 	}
 	q := d.queue(words[0])
-	if q.declared && q.promises != p {
+	if q.declared && (q.promises != p || q.window != window) {
 		return errors.New("this queue was declared as " + q.promised() + "; all its clients must name the same promises")
 	}
 	q.promises, q.declared = p, true
+	q.window = window
+	if window > 0 {
+		q.Outages = func() []delivery.Outage { return d.outages.within(window) }
+	}
 	return nil
 }
 
 func (q *queue) promised() string {
 	var words []string
 	switch p := q.promises; {
+	case q.window > 0:
+		words = []string{"durable-after-" + q.window.String()}
+		if p.AtMostOnce {
+			words = append(words, "at-most-once")
+		}
 	case p.AtLeastOnce && p.AtMostOnce:
 		words = []string{"exactly-once"}
 	case p.AtLeastOnce:

@@ -31,6 +31,7 @@ var verbs = map[string]verb{
 	"broken":    {"NAME [PLACE] [DETAILS]", func(d *device, w []string) error { d.broken("not true: "+w[0], w[1], w[2]); return nil }},
 	"sometimes": {"NAME", func(d *device, w []string) error { d.sometimes(w[0], false); return nil }},
 	"held":      {"NAME", func(d *device, w []string) error { d.sometimes(w[0], true); return nil }},
+	"skipped":   {"NAME [REASON]", (*device).skipped},
 
 	"wait":  {"ID", (*device).wait},
 	"late":  {"ID", (*device).late},

@@ -92,13 +92,14 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printTried(w, r, f.verbose)
 	printSometimes(w, r, brief)
 	printExits(w, r, f.verbose)
+	printSkipped(w, r)
 }
 
 // printPrograms prints what a sweep says about programs.
 func printPrograms(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printCounts(w, "Faults", r.Faults, f.verbose)
 	printCounts(w, "Counters", r.Counters, f.verbose)
-	if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits()) {
+	if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits())+len(r.Skipped()) {
 		printProbes(w, r)
 	}
 	if len(r.Oracles) > 0 {
@@ -317,6 +318,19 @@ func printSometimes(w io.Writer, r *explore.Report, onlyNever bool) {
 		} else {
 			t.Row(name, fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed))
 		}
+	}
+	t.End()
+}
+
+// printSkipped lists what clients have left out because a server refuses it.
+func printSkipped(w io.Writer, r *explore.Report) {
+	names := r.Skipped()
+	if len(names) == 0 {
+		return
+	}
+	t := NewTable(w, "Operations that were skipped, and so not tested")
+	for _, name := range names {
+		t.Row(fmt.Sprintf("in %d of %d runs", r.Probes[runs.Skipped+name].Runs, r.Seeds), name)
 	}
 	t.End()
 }

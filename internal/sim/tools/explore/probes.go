@@ -117,6 +117,9 @@ func (r *Report) Exits() []string {
 	return names
 }
 
+// Skipped returns the sorted operations that clients have left out, with the reasons: see runs.Skipped.
+func (r *Report) Skipped() []string { return r.probesAfter(runs.Skipped) }
+
 // probesAfter returns, sorted, what follows a prefix in the names of the probes that have it.
 func (r *Report) probesAfter(prefix string) (names []string) {
 	for probe := range r.Probes {

@@ -51,6 +51,8 @@ def run(data: Data, command: Command) -> bytes:
         case [b"set" | b"rpush" as verb, key, value]:
             write(verb, key, value)
             return b"+OK\r\n" if verb == b"set" else b":1\r\n"
+        case [b"lrange", key, _, _] if flaw == "breaks-tables" and key.startswith(b"lockstep_") and key in data:
+            return b"-ERR cannot read\r\n"
         case [b"lrange", key, _, _] if flaw != "hides-lists":
             values = data.get(key, [])
             if flaw == "caches" and requests < 20:  # the final read is right
@@ -58,6 +60,10 @@ def run(data: Data, command: Command) -> bytes:
             return array([text(value) for value in values])
         case [b"mget", key]:
             return array([text(data[key][-1]) if key in data else b"$-1\r\n"])
+        case [b"del", key] | [b"ltrim", key, b"1", b"0"]:
+            for copy in {"keeps-deleted": [], "standby-keeps-deleted": [primary]}.get(flaw, [primary, standby]):
+                copy.pop(key, None)
+            return b":1\r\n"
         case [b"info", *_]:
             return text(b"role:master" if data is primary else b"role:slave")
     return b"-ERR unknown command\r\n"

@@ -51,6 +51,9 @@ func relay(client, broker net.Conn) error {
 	if err != nil {
 		return err
 	}
+	if flaw == "keeps-topics" && int16(binary.BigEndian.Uint16(request)) == kmsg.DeleteTopics.Int16() {
+		request = bytes.ReplaceAll(request, []byte("scratch"), []byte("missing"))
+	}
 	if err := send(broker, request); err != nil {
 		return err
 	}
@@ -116,6 +119,10 @@ func change(response kmsg.Response) {
 			for i := range t.Partitions {
 				changeCommitted(&t.Partitions[i])
 			}
+		}
+	case *kmsg.DeleteTopicsResponse:
+		if flaw == "keeps-topics" {
+			r.Topics[0].ErrorCode = 0
 		}
 	case *kmsg.EndTxnResponse:
 		if flaw == "never-fences" && (r.ErrorCode == kerr.ProducerFenced.Code || r.ErrorCode == kerr.InvalidProducerEpoch.Code) {
