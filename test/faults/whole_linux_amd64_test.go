@@ -39,7 +39,8 @@ func TestEffectsOnTracedPrograms(t *testing.T) {
 
 func runner(probe whole.Program) func(*testing.T, string) string {
 	machine := func(name string) whole.Machine {
-		old, next := probe, probe
+		old := probe
+		next := probe
 		old.Args = []string{"probe", name}
 		next.Args = []string{"probe", name, "is the new version"}
 		next.Version = "new"

@@ -179,7 +179,8 @@ func (p *Process) replace(t *Thread, program Program, task Task) {
 	}
 	p.abandonMutexes()
 	p.threads, t.ID, t.clearID = []*Thread{t}, p.ID, 0
-	t.attributes.name, t.attributes.undumpable = "", false
+	t.attributes.name = ""
+	t.attributes.undumpable = false
 	old := p.task
 	old.Kill()
 	p.removeMappings(0, allAddresses)

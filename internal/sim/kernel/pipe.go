@@ -179,7 +179,8 @@ func (e *pipeEnd) control(c *Call, _ *description) {
 	case size < e.end.Available()+e.end.other.Available():
 		c.Fail(unix.EBUSY)
 	default:
-		e.end.limit, e.end.other.limit = size, size
+		e.end.limit = size
+		e.end.other.limit = size
 		e.end.other.notify()
 		e.updateAll()
 		c.Return(int64(size))

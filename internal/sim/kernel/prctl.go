@@ -30,7 +30,8 @@ func (t *Thread) command() string {
 // sysPrctl has the options that servers use.
 func sysPrctl(p *Process, c *Call) {
 	const usualSlackNs = 50_000
-	a, on := &c.thread.attributes, c.Args[1] != 0
+	a := &c.thread.attributes
+	on := c.Args[1] != 0
 	var result int32
 	switch c.Int(0) {
 	case unix.PR_SET_DUMPABLE:

@@ -12,7 +12,8 @@ import (
 func TestWhatIsMissingIsReportedByName(t *testing.T) {
 	var reports string
 	playReporting(t, func(what string) { reports += what }, func(a *actor) {
-		tcp, file := int(a.syscall(unix.SYS_SOCKET, unix.AF_INET, unix.SOCK_STREAM)), a.open("/file")
+		tcp := int(a.syscall(unix.SYS_SOCKET, unix.AF_INET, unix.SOCK_STREAM))
+		file := a.open("/file")
 		one := []byte{1, 0, 0, 0}
 		for name, c := range map[string]template{
 			"swapoff":                  {unix.SYS_SWAPOFF},

@@ -166,7 +166,8 @@ func unixTable(m *Machine) string {
 	const acceptsFlag, unconnected, connected = 0x10000, 1, 3
 	text := []byte("Num       RefCount Protocol Flags    Type St Inode Path\n")
 	eachSocket(m, unix.AF_UNIX, func(s socket, _ *Process) {
-		o, state := s.options(), unconnected
+		o := s.options()
+		state := unconnected
 		if s.peer() != nil {
 			state = connected
 		}

@@ -21,7 +21,8 @@ func fixedText(text string) func() string { return func() string { return text }
 
 // specialTexts returns the special files that have text, by their names.
 func specialTexts(p *Process) map[string]func() string {
-	ownDirectory, booted := p.ownDirectory(), p.bootedAt.Unix()
+	ownDirectory := p.ownDirectory()
+	booted := p.bootedAt.Unix()
 	users, groups := p.program.User.passwd()
 	texts := map[string]func() string{
 		"etc/hosts": func() string {

@@ -103,12 +103,14 @@ func sysSocketpair(p *Process, c *Call) {
 		c.Fail(unix.EOPNOTSUPP)
 		return
 	case kind == unix.SOCK_STREAM:
-		a, b := newUnixStream(p.Machine), newUnixStream(p.Machine)
+		a := newUnixStream(p.Machine)
+		b := newUnixStream(p.Machine)
 		a.identity, b.identity = p.identity(), p.identity()
 		a.join(b)
 		pair = [2]object{a, b}
 	case kind == unix.SOCK_DGRAM:
-		a, b := newUnixDatagrams(p.Machine), newUnixDatagrams(p.Machine)
+		a := newUnixDatagrams(p.Machine)
+		b := newUnixDatagrams(p.Machine)
 		a.other, b.other = b, a
 		pair = [2]object{a, b}
 	default:

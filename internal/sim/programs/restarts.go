@@ -39,7 +39,8 @@ const (
 // gaveUp counts the end of a server that should have gone on. That is no failure yet, because it may rely on its restarts
 // to wait for another server.
 func (m *Machine) gaveUp(e End) {
-	w, s := m.run.w, &m.restarts
+	w := m.run.w
+	s := &m.restarts
 	began := m.Server.Process().BeganNs
 	life := w.Now() - began
 	s.gaveUp = true
@@ -111,7 +112,8 @@ func (m *Machine) MayTryAgain() bool {
 // reportLoop fails the run because of a server that has not got out of its loop. The violation has the time at which the
 // loop began, so that it comes before those of the clients that have waited in vain.
 func (m *Machine) reportLoop() {
-	found, s := m.run.w.Found, &m.restarts
+	found := m.run.w.Found
+	s := &m.restarts
 	s.held = true
 	if found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
 		return

@@ -59,7 +59,9 @@ func (s *script) follow(m *Machine, p plan, do func(func())) {
 func (s *script) simulate(t *testing.T) *runs.Result {
 	t.Helper()
 	sch := schedule.Draw(1, 1, 1, 5*time.Second, nil)
-	sch.Faults, sch.Locks, sch.HealNs = s.faults, s.locks, int64(cmp.Or(s.settle, 40*time.Second))
+	sch.Faults = s.faults
+	sch.Locks = s.locks
+	sch.HealNs = int64(cmp.Or(s.settle, 40*time.Second))
 	if s.client.after == 0 {
 		s.client.after = time.Second
 	}

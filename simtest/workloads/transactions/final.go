@@ -105,7 +105,8 @@ func (c *client) compareStandbys(ctx context.Context, final *transaction) error 
 // compare returns the first difference between two reads of the same keys.
 func compare(primary, standby *transaction) error {
 	for _, step := range primary.steps {
-		want, got := primary.found[step.Key], standby.found[step.Key]
+		want := primary.found[step.Key]
+		got := standby.found[step.Key]
 		if !slices.Equal(want, got) {
 			return fmt.Errorf("%s is %v on %s, but %v on %s", step.Key, want, primary.server, got, standby.server)
 		}

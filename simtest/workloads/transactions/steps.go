@@ -125,7 +125,8 @@ const maxPadding = 4096
 
 // padding gives values their size. It is hard to compress, and the same on all machines.
 var padding = func() string {
-	text, random := make([]byte, 2*maxPadding), rand.New(rand.NewPCG(0, 0))
+	text := make([]byte, 2*maxPadding)
+	random := rand.New(rand.NewPCG(0, 0))
 	for i := range text {
 		text[i] = 'a' + byte(random.IntN(26))
 	}

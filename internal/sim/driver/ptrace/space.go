@@ -219,7 +219,7 @@ func (t *thread) remap(args [6]uint64) int64 {
 	switch {
 	case old == 0 || flags&^(unix.MREMAP_MAYMOVE|unix.MREMAP_FIXED) != 0 || flags&unix.MREMAP_FIXED != 0 && !isPrivate(args[4], wanted):
 		return -int64(unix.EINVAL)
-	case s.isFree(from, pageBytes) || from >= wholePages(s.heap) && from < s.stack: // musl finds the end of the stack so
+	case s.isFree(from, pageBytes) || (from >= wholePages(s.heap) && from < s.stack): // musl finds the end of the stack so
 		return -int64(unix.EFAULT)
 	case flags&unix.MREMAP_FIXED != 0:
 		to = args[4]

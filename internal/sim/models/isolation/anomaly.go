@@ -45,7 +45,8 @@ func kindOfCycle(class strength, order relation, cycle []edge) kind {
 	name, words := "G2-item", "write skew"
 	switch {
 	case class <= committed && slices.ContainsFunc(cycle, func(e edge) bool { return e.inferred }): // a read may be what is wrong
-		name, words = "cyclic-versions", "reads that fit no order of the writes"
+		name = "cyclic-versions"
+		words = "reads that fit no order of the writes"
 	case class == uncommitted:
 		name, words = "G0", "a write cycle"
 	case class == committed:

@@ -214,7 +214,9 @@ func (a *analysis) reason(c *cast, e edge) (why string) {
 
 // inferredReason says why an inferred edge is there, and how the order of its two values is known.
 func (a *analysis) inferredReason(c *cast, e edge) string {
-	t, u, k := a.transactions[e.from], a.transactions[e.to], a.keyOf(e)
+	t := a.transactions[e.from]
+	u := a.transactions[e.to]
+	k := a.keyOf(e)
 	first := sighting{by: t}
 	if e.relation == rw {
 		first.value = t.steps[e.step].saw.last

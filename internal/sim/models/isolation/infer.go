@@ -112,7 +112,8 @@ func (a *analysis) inferFromOrder(all []sighting) {
 
 // infer adds an inference with a copy of its path, unless the graph has its edges.
 func (a *analysis) infer(i inference) {
-	u, v := i.earlier.value, i.later.value
+	u := i.earlier.value
+	v := i.later.value
 	facts := &a.ofValue[u.id]
 	known := u == v || facts.successor == v || facts.nextInSession == v || (a.level.order == realtime && u.writer.precedes(v.writer))
 	if known || len(a.later[u]) == mostLater || a.inferred(u, v) != nil {

@@ -93,11 +93,14 @@ func (f *file) chooseServices(clients []string) {
 
 // checkLimits returns an error if a cluster file cannot have so many machines.
 func (f *file) checkLimits() error {
-	servers, clients := 0, 0
+	servers := 0
+	clients := 0
 	for _, g := range f.groups {
-		sum, most := &servers, schedule.MaxMachines
+		sum := &servers
+		most := schedule.MaxMachines
 		if g.client {
-			sum, most = &clients, schedule.MaxWholeClients
+			sum = &clients
+			most = schedule.MaxWholeClients
 		}
 		if n := g.GetScale(); n < 0 || n > most {
 			return fmt.Errorf("%s has %d replicas, and 0 to %d are possible; change that in an override file", g.Name, n, most)

@@ -101,7 +101,8 @@ func (r *run) timeToStart(m *machine) time.Duration {
 
 // advanceProbe starts or kills the command Ready if that is due.
 func (p *process) advanceProbe() {
-	probe, timing := &p.m.probe, p.m.Timing
+	probe := &p.m.probe
+	timing := p.m.Timing
 	now := p.r.w.Now()
 	if probe.server != p {
 		probe.server = p
