@@ -78,7 +78,7 @@ func (m *Machine) Judge(e End) {
 	}
 }
 
-// Exit ends the machine's process. A server starts again, unless it keeps crashing after the faults.
+// Exit ends the machine's process. A server starts again, unless it has hung or keeps crashing after the faults.
 func (m *Machine) Exit(e End) {
 	text := cmp.Or(e.Reason, e.How)
 	if m.Client != nil {
@@ -92,6 +92,10 @@ func (m *Machine) Exit(e End) {
 		m.gaveUp(e)
 	} else if e.Kind == Succeeded {
 		m.restarts = restarts{}
+	}
+	if e.Kind == Hung { // the run has failed, and each further hang costs ten real seconds; only healing starts it again
+		m.restarts.held = true
+		m.Server.Hold()
 	}
 	var err error
 	if text != "" {

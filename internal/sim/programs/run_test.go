@@ -88,6 +88,14 @@ func strike(kind string) []schedule.Fault {
 	return []schedule.Fault{{Kind: kind, Nodes: []uint64{1}, AtNs: 1e9, ForNs: 2e9}}
 }
 
+func TestAServerThatHasHungStaysDownUntilTheFaultsEnd(t *testing.T) {
+	s := script{server: []plan{{after: time.Millisecond, kind: Hung}}, faults: strike(schedule.Crash)}
+	r := s.simulate(t)
+	if starts := s.run.Servers[0].Server.Boots(); starts != 2 || r.Passed {
+		t.Errorf("%d starts, and the violations %+v", starts, r.Violations)
+	}
+}
+
 func TestWhichEndsFailARun(t *testing.T) {
 	const again = "exit: server exits again and again, although the faults are over: it ends"
 	once := func(kind EndKind) []plan { return []plan{{1500 * time.Millisecond, kind}, {}} }
