@@ -29,7 +29,7 @@ func TestSweepDetectsNondeterminism(t *testing.T) {
 	if r = runProgram(t, "flawed", dir, "sweep", "--seeds", "1..6", "--scenario", "fickle", "--audit", "0%"); r.code != cli.Passed {
 		t.Errorf("without an audit: code %d: %s", r.code, r.errors)
 	}
-	r = runProgram(t, "flawed", dir, "sweep", "--seeds", "1..6", "--scenario", "even", "--audit", "0%")
+	r = runProgram(t, "flawed", dir, "sweep", "--seeds", "1..6", "--scenario", "even", "--audit", "0%", "--workers", "1")
 	if r.code != cli.Violated || !strings.Contains(r.out, "1 runs repeated, 0 of them with another hash") {
 		t.Errorf("failing ones: code %d\n%s%s", r.code, r.out, r.errors)
 	}
