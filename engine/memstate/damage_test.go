@@ -1,7 +1,10 @@
 package memstate_test
 
 import (
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -106,11 +109,6 @@ func TestNoOlderCheckpointInstead(t *testing.T) {
 // the error of package wal with the same name.
 func TestErrorsOfOpen(t *testing.T) {
 	h := history(40)
-	newer := func(l *life) {
-		for _, name := range l.records() {
-			l.overwrite(name, 4, []byte{9, 0, 0, 0, 1})
-		}
-	}
 	for name, c := range map[string]struct {
 		hurt func(l *life)
 		want []error
@@ -329,10 +327,7 @@ func TestFormatIsDoneOnce(t *testing.T) {
 // another version.
 func TestReformatRefusesAnotherVersion(t *testing.T) {
 	l := checkpointed(t, history(40), 30)
-	for _, name := range l.records() {
-		l.overwrite(name, 4, []byte{9})
-		l.overwrite(name, 70, []byte("what this one does not know"))
-	}
+	newer(l)
 	err := l.in(func(t *env.Task) error { return l.m.Reformat(t, nil, 7) })
 	if !errors.Is(err, memstate.ErrFormatted) || !errors.Is(err, memstate.ErrVersion) || len(l.records()) != 2 {
 		t.Errorf("%v, left %v", err, l.records())
@@ -400,5 +395,16 @@ func TestAClosedMachineChangesNoFile(t *testing.T) {
 			t.Fatalf("after %d steps: %+v", pause, c)
 		}
 		next.tidy()
+	}
+}
+
+// newer rewrites the checkpoint as a later version of the program might have written it.
+func newer(l *life) {
+	for _, name := range l.records() {
+		l.overwrite(name, 4, []byte{9})
+		l.overwrite(name, 70, []byte("what this one does not know"))
+		p, _ := l.disk.ReadRaw(name)
+		sum := crc32.Checksum(slices.Concat(p[:8], p[12:]), crc32.MakeTable(crc32.Castagnoli))
+		l.overwrite(name, 8, binary.LittleEndian.AppendUint32(nil, sum))
 	}
 }

@@ -83,10 +83,7 @@
 //
 // Magic, version and checksum have the same place in every version. If a record has another
 // version, Open fails with [ErrVersion] and changes nothing, because only a program that knows that
-// version can use the record. There is one exception: the version field itself may be damaged. To
-// find that out, Open computes the checksum again, with this program's version in the version
-// field. If this checksum is right, only the version field was wrong, and the record counts as
-// damaged.
+// version can use the record. A record with a wrong checksum is damaged, whatever its version field says.
 //
 // # Snapshots
 //

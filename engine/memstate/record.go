@@ -122,7 +122,8 @@ func checksum(p []byte, version uint32) uint32 {
 }
 
 // parseRecord reads a record. The result uses the memory of p. The error is ErrVersion if another
-// version of the program wrote the record, otherwise ErrDamaged.
+// version of the program wrote the record, otherwise ErrDamaged. Every version must keep the place
+// and the method of the checksum, because only the checksum tells these two cases apart.
 func parseRecord(p []byte) (*record, error) {
 	bad := func(format string, args ...any) (*record, error) {
 		return nil, fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
@@ -132,14 +133,12 @@ func parseRecord(p []byte) (*record, error) {
 	}
 	u32 := func(at int) uint32 { return binary.LittleEndian.Uint32(p[at:]) }
 	u64 := func(at int) uint64 { return binary.LittleEndian.Uint64(p[at:]) }
-	sum := checksum(p, recordVersion)
+	sum := checksum(p, u32(4))
 	switch {
 	case u32(0) != recordMagic:
 		return bad("magic %08x", u32(0))
-	case u32(4) != recordVersion && u32(sumAt) != sum:
+	case u32(4) != recordVersion && u32(sumAt) == sum:
 		return nil, fmt.Errorf("%w: format %d, this program reads %d", ErrVersion, u32(4), recordVersion)
-	case u32(4) != recordVersion:
-		return bad("format %d, and all else in format %d", u32(4), recordVersion)
 	case u32(sumAt) != sum:
 		return bad("checksum %08x, it says %08x", sum, u32(sumAt))
 	case u64(16) != uint64(len(p)):

@@ -136,3 +136,12 @@ func FuzzParseRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestDamageInTheVersionAndElsewhereIsDamage(t *testing.T) {
+	p := sampleRecord().whole
+	p[6] ^= 1
+	p[len(p)-1] ^= 1
+	if _, err := parseRecord(p); !errors.Is(err, ErrDamaged) {
+		t.Error(err)
+	}
+}

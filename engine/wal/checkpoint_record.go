@@ -1,7 +1,6 @@
 package wal
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -205,22 +204,9 @@ func (c *checkpoint) appendTables(p []byte) []byte {
 	return p
 }
 
-// rottenVersion reports whether the version field is the only damaged part of a record. Without
-// this check, such a record would seem to come from another version of the program. rottenVersion
-// writes each version that this program knows into a copy of the record, and verifies the checksum.
-func rottenVersion(p []byte) bool {
-	p = bytes.Clone(p)
-	for version := uint32(checkpointVersion); version <= transactionalVersion; version++ {
-		binary.LittleEndian.PutUint32(p[4:], version)
-		if sumAround(p, checkpointSumAt) == binary.LittleEndian.Uint32(p[checkpointSumAt:]) {
-			return true
-		}
-	}
-	return false
-}
-
 // parseCheckpoint reads a record. The result shares no memory with p. The error is ErrVersion if
-// another version of the program wrote the record, otherwise ErrDamaged.
+// another version of the program wrote the record, otherwise ErrDamaged. Every version must keep the
+// place and the method of the checksum, because only the checksum tells these two cases apart.
 func parseCheckpoint(p []byte) (checkpoint, error) {
 	bad := func(format string, args ...any) (checkpoint, error) {
 		return checkpoint{}, fmt.Errorf("%w: checkpoint record: %s", ErrDamaged, fmt.Sprintf(format, args...))
@@ -234,10 +220,8 @@ func parseCheckpoint(p []byte) (checkpoint, error) {
 	switch {
 	case u32(0) != checkpointMagic:
 		return bad("magic %08x", u32(0))
-	case !known && !rottenVersion(p):
+	case !known && u32(checkpointSumAt) == sumAround(p, checkpointSumAt):
 		return checkpoint{}, fmt.Errorf("%w: checkpoint record: format %d, this program reads %d to %d", ErrVersion, u32(4), checkpointVersion, transactionalVersion)
-	case !known:
-		return bad("format %d, and all else in format %d to %d", u32(4), checkpointVersion, transactionalVersion)
 	case u32(8) != uint32(len(p)):
 		return bad("%d bytes, it says %d", len(p), u32(8))
 	case u32(checkpointSumAt) != sumAround(p, checkpointSumAt):

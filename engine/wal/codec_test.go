@@ -335,3 +335,13 @@ func TestIndexInTwoParts(t *testing.T) {
 		}
 	}
 }
+
+func TestDamageInTheVersionAndElsewhereIsDamage(t *testing.T) {
+	c := sampleCheckpoint()
+	p := c.encode()
+	p[6] ^= 1
+	p[len(p)-1] ^= 1
+	if _, err := parseCheckpoint(p); !errors.Is(err, ErrDamaged) {
+		t.Error(err)
+	}
+}
