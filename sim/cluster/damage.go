@@ -41,7 +41,9 @@ func (at *atlas) Sectors(f *Fault, m *world.Machine, name string) []world.Sector
 		raw = raw[:min(int64(len(raw)), at.c.Journals.FileBytes)]
 	}
 	if r := h.unreplicatedAt(name); r != nil {
-		raw = raw[:min(int64(len(raw)), detectableEnd(r, name))]
+		if end := detectableEnd(r, name); end < int64(len(raw)) {
+			raw = raw[:end-end%world.SectorBytes] // damage may strike any byte of a sector
+		}
 	}
 	begin := 0
 	if f.Area == AreaTail {

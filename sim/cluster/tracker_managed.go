@@ -112,7 +112,11 @@ func (t *tracker) follow() {
 			// group. The node with newer metadata does not serve now, or has restarted from an
 			// earlier state. So the group does not count as deleted.
 		case p != nil && !s.TopicByID(p.Topic).Deleting:
+			minISR := g.Part.MinISR
 			t.configure(g, s, p)
+			if g.Part.MinISR != minISR {
+				c.judge.Outages.ReassessGroup(g) // too few replicas may be left for a failover
+			}
 			c.probes.SetMinISR(uint64(g.ID), g.Part.MinISR)
 		default:
 			g.Deleted = true

@@ -163,13 +163,21 @@ func (c *Clocks) LookAtClocks() {
 func (c *Clocks) behindNs(h *view.Host) (behind int64, known bool) {
 	c.LookAtClocks()
 	present, heard := c.Present(), []int64(nil)
+	var overheard []int64 // the clocks of nodes that reach this one, but get no answer
 	for _, o := range present {
 		if o == h || o.Awake() && c.Connected(o, h) {
 			heard = append(heard, c.of(o).behindNs)
+		} else if o.Awake() && !c.Link(o.Addr(), h.Addr()).Cut() {
+			overheard = append(overheard, c.of(o).behindNs)
 		}
 	}
 	behind, known = majorityError(heard, len(present))
 	if p := h.Process; p != nil {
+		if !known {
+			if perhaps, enough := majorityError(append(overheard, heard...), len(present)); enough && perhaps > clockJump {
+				c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, perhaps)
+			}
+		}
 		if known && behind > clockJump {
 			c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, behind)
 		}
