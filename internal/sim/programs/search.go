@@ -65,10 +65,7 @@ func (t *Search) Schedule(seed uint64) schedule.Schedule {
 		keepSectorsWhole(seed, s.Faults)
 	}
 	if t.Steps {
-		callsAsSteps(s.Faults)
-	}
-	if t.onlySteps(seed) {
-		s.Faults = append(s.Faults, chosen.atSteps(seed)...)
+		s.Faults = chosen.withSteps(seed, s.Faults)
 	}
 	s.DurationNs += int64(t.Warmup)
 	for i := range s.Faults {

@@ -10,7 +10,7 @@ import (
 
 // onlySteps reports whether a seed aims its faults at steps, without faults at random times.
 func (t *Search) onlySteps(seed uint64) bool {
-	if !t.Steps || len(t.among(slices.Clone(schedule.KindsAtSteps)...)) == 0 {
+	if !t.Steps || len(t.kindsAtSteps()) == 0 {
 		return false
 	}
 	// Seeds take turns, so that even a few have their share. The period is prime to those of schedule.Draw.
@@ -18,23 +18,36 @@ func (t *Search) onlySteps(seed uint64) bool {
 	return turn%3 == 1 || (t.FewSteps && (turn == 2 || turn == 8))
 }
 
+// kindsAtSteps returns the kinds that seeds may aim at steps. A machine that is alone has no messages.
+func (t *Search) kindsAtSteps() []string {
+	return slices.DeleteFunc(t.among(slices.Clone(schedule.KindsAtSteps)...), func(kind string) bool {
+		return t.isAlone() && slices.Contains(schedule.KindsForClients, kind)
+	})
+}
+
+func (t *Search) isAlone() bool { return t.Servers+t.Clients == 1 }
+
 // stepShares says how much more often than the other kinds some are aimed at steps.
-var stepShares = map[string]int{schedule.Reset: 6, schedule.PowerLoss: 6, schedule.Crash: 4, schedule.Clog: 3, schedule.KillChild: 2, schedule.Stop: 2}
+var stepShares = map[string]int{schedule.Reset: 5, schedule.PowerLoss: 6, schedule.Crash: 4, schedule.Clog: 3, schedule.KillChild: 2, schedule.Stop: 2}
 
 // atSteps draws faults that leave the choice of their steps to the run. Many are followed by one in their recovery.
 func (t *Search) atSteps(seed uint64) (faults []schedule.Fault) {
 	draw := sim.NewRand(seed, "steps", 0)
 	var kinds []string
-	for _, kind := range t.among(slices.Clone(schedule.KindsAtSteps)...) {
+	for _, kind := range t.kindsAtSteps() {
 		kinds = append(kinds, slices.Repeat([]string{kind}, max(stepShares[kind], 1))...)
 	}
 	if draw.Chance(1, 2) { // a restart would wipe out what a fault of a connection has left behind, such as a leak
 		draw.Shuffle(len(kinds), func(i, k int) { kinds[i], kinds[k] = kinds[k], kinds[i] })
 		kinds = kinds[:min(len(kinds), 2+draw.Pick(2))]
 	}
+	earliestNs := -int64(t.Duration) / 8   // some steps come only at the start
+	if !t.isAlone() && draw.Chance(1, 2) { // this leaves time for resetsInTurn
+		earliestNs = int64(t.Duration) / 3
+	}
 	for range draw.Between(4, 12) {
 		f := t.atStep(kinds[draw.Pick(len(kinds))], draw)
-		f.AtNs = max(draw.Between(-int64(t.Duration)/8, int64(t.Duration)*3/4), 0) // some steps come only at the start
+		f.AtNs = max(draw.Between(earliestNs, int64(t.Duration)*3/4), 0)
 		f.Nth = 2 << draw.Below(5)
 		faults = append(faults, f)
 		if draw.Chance(1, 2) {
@@ -44,14 +57,54 @@ func (t *Search) atSteps(seed uint64) (faults []schedule.Fault) {
 	return faults
 }
 
+// withSteps adds the faults at steps to those that a seed has so far.
+func (t *Search) withSteps(seed uint64, faults []schedule.Fault) []schedule.Fault {
+	callsAsSteps(faults)
+	if t.onlySteps(seed) {
+		faults = append(faults, t.atSteps(seed)...)
+	}
+	return slices.Concat(t.resetsInTurn(seed), t.withLateCloses(seed, faults))
+}
+
+// resetsInTurn draws resets that go through the kinds of messages in turn. A run with many kinds does not inject them.
+func (t *Search) resetsInTurn(seed uint64) (faults []schedule.Fault) {
+	draw := sim.NewRand(seed, "resets in turn", 0)
+	wanted := t.onlySteps(seed) || (t.FewSteps && draw.Chance(1, 3))
+	if !wanted || !slices.Contains(t.kindsAtSteps(), schedule.Reset) {
+		return nil
+	}
+	atNs := max(draw.Between(-int64(t.Duration)/16, int64(t.Duration)/16), 0)
+	for range 8 {
+		f := t.atStep(schedule.Reset, draw)
+		f.AtNs = atNs
+		f.Nth = 1
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+// withLateCloses lets a clog follow half of the clean stops. It mostly holds up the end of a connection, after the last
+// words of the server have arrived.
+func (t *Search) withLateCloses(seed uint64, faults []schedule.Fault) (all []schedule.Fault) {
+	draw := sim.NewRand(seed, "late closes", 0)
+	for _, f := range faults {
+		all = append(all, f)
+		if f.Kind == schedule.Stop && slices.Contains(t.kindsAtSteps(), schedule.Clog) && draw.Chance(1, 2) {
+			late := t.atStep(schedule.Clog, draw)
+			late.On = schedule.OnRecoveryStep
+			late.AtNs = f.AtNs
+			late.Nth = 16
+			all = append(all, late)
+		}
+	}
+	return all
+}
+
 // inRecovery draws a fault for one of the first steps after another fault.
 func (t *Search) inRecovery(first *schedule.Fault, kinds []string, draw *sim.Rand) schedule.Fault {
 	kind := first.Kind
-	switch {
-	case draw.Chance(1, 2):
+	if draw.Chance(1, 2) {
 		kind = kinds[draw.Pick(len(kinds))]
-	case kind == schedule.Stop && slices.Contains(t.Kinds, schedule.Clog): // its peers learn of it late, or in part
-		kind = schedule.Clog
 	}
 	f := t.atStep(kind, draw)
 	f.On = schedule.OnRecoveryStep
@@ -74,6 +127,7 @@ func (t *Search) atStep(kind string, draw *sim.Rand) schedule.Fault {
 	default:
 		f.ForNs = magnitude(draw, duration/32, duration/4)
 	}
+	side := []string{schedule.SideSender, schedule.SideReceiver}[draw.Pick(2)]
 	switch kind {
 	case schedule.Reset, schedule.Silence, schedule.Clog:
 		if draw.Chance(1, 4) {
@@ -81,9 +135,11 @@ func (t *Search) atStep(kind string, draw *sim.Rand) schedule.Fault {
 		}
 		f.Closes = kind == schedule.Reset && draw.Chance(1, 3)
 	case schedule.Crash, schedule.PowerLoss, schedule.Stop, schedule.Pause:
-		f.Side = []string{"", "", "", schedule.SideSender, schedule.SideReceiver}[draw.Pick(5)]
+		if !t.isAlone() && draw.Chance(2, 5) {
+			f.Side = side
+		}
 	case schedule.Partition:
-		f.Side = []string{schedule.SideSender, schedule.SideReceiver}[draw.Pick(2)]
+		f.Side = side
 		f.Clients = t.Servers == 1 || draw.Chance(1, 2)
 	}
 	return f

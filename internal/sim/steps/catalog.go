@@ -16,6 +16,7 @@ const (
 type step struct {
 	runs.StepCount
 
+	number  int // among the steps of the network
 	credits [moments]credit
 	faults  map[string]int // how many have chosen it, by kind
 }
@@ -25,10 +26,17 @@ type catalog struct {
 	steps  []*step
 	byName map[timeline.Step]*step
 	below  map[timeline.Step]int // the number of actions of each link or group, and that of sites of each action
+
+	actions, messages int // the steps that differ in more than their sites, and those of the network among them
 }
 
 func newCatalog() catalog {
 	return catalog{byName: map[timeline.Step]*step{}, below: map[timeline.Step]int{}}
+}
+
+func withoutSite(name timeline.Step) timeline.Step {
+	name.Site = ""
+	return name
 }
 
 // find returns the step with a name, or with a less exact name if there are too many.
@@ -37,8 +45,7 @@ func (c *catalog) find(name timeline.Step) *step {
 		return s
 	}
 	who := timeline.Step{From: name.From, To: name.To}
-	action := name
-	action.Site = ""
+	action := withoutSite(name)
 	switch sites := c.below[action]; {
 	case len(c.steps) >= mostSteps, sites == 0 && c.below[who] >= mostActions:
 		name = action
@@ -48,12 +55,17 @@ func (c *catalog) find(name timeline.Step) *step {
 	default:
 		if sites == 0 {
 			c.below[who]++
+			c.actions++
+		}
+		if !name.OnDisk() {
+			c.messages++
 		}
 		c.below[action]++
 	}
 	s := c.byName[name]
 	if s == nil {
 		s = &step{StepCount: runs.StepCount{Step: name, Hits: map[string]int{}}, faults: map[string]int{}}
+		s.number = c.messages
 		c.byName[name] = s
 		c.steps = append(c.steps, s)
 	}

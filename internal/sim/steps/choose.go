@@ -51,6 +51,7 @@ func (t *Tracker) chanceOf(o *occurrence) chance {
 	credit := &o.step.credits[o.moment]
 	c.first = credit.lastNs <= c.struckNs+1 && credit.lastNs != o.atNs+1
 	c.weight = credit.spend(o.atNs, t.w.Schedule.DurationNs-int64(t.config.Warmup))
+	c.weight = c.weight * 4 / int64(3+max(t.below[withoutSite(o.step.Step)], 1)) // the sites of one operation are much alike
 	return c
 }
 
@@ -63,13 +64,17 @@ const (
 // chooses decides whether a fault that names no step begins here.
 func (t *Tracker) chooses(w *waiting, o *occurrence, target netmodel.Addr, c chance) bool {
 	odds := int64(max(w.Nth, 1)) * unit
-	if w.On == schedule.OnRecoveryStep {
-		if !c.first || t.leaderWaits(w) {
-			return false
-		}
+	switch {
+	case w.On == schedule.OnStep && w.Nth == 1 && w.OnConnection():
+		return t.hasTurn(o.step) && o.suits(w.Fault)
+	case w.On == schedule.OnStep:
+		odds = odds * int64(8+t.rivals(w.Fault)) / 16 // or the first of many steps would get all faults
+	case !c.first || t.leaderWaits(w):
+		return false
+	case o.moment == atClose: // the other side learns late that the server has gone
+		return o.suits(w.Fault)
+	default:
 		c.weight = unit
-	} else {
-		odds = odds * int64(32+len(t.steps)) / 40 // or the first of many steps would get all faults
 	}
 	roll := int64(sim.Mix(t.w.Schedule.Seed, uint64(w.index), t.passed) % uint64(odds*usualAttraction))
 	if roll >= c.weight*mostAttraction || !o.suits(w.Fault) {
@@ -77,6 +82,25 @@ func (t *Tracker) chooses(w *waiting, o *occurrence, target netmodel.Addr, c cha
 	}
 	tries := int64(1 + o.step.faults[w.Kind])
 	return roll*tries*tries < c.weight*t.attraction(w.Fault, o, target)
+}
+
+// rivals returns among how many steps a fault chooses, without regard to call sites.
+func (t *Tracker) rivals(f *schedule.Fault) int {
+	if f.OnConnection() || f.Side != "" {
+		return t.messages
+	}
+	return t.actions
+}
+
+const (
+	fewMessages = 48
+	turns       = 4
+)
+
+// hasTurn reports whether a message gets one of the faults whose Nth is 1. While there are few kinds of messages, each
+// has its turn in every fourth seed, so that a short sweep misses none by chance.
+func (t *Tracker) hasTurn(s *step) bool {
+	return t.messages <= fewMessages && len(s.faults) == 0 && uint64(s.number%turns) == t.w.Schedule.Seed%turns
 }
 
 // leaderWaits reports whether the fault before w in the schedule has the same time and still waits. Seeds draw such pairs,

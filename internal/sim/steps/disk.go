@@ -85,6 +85,8 @@ var (
 	// temporary matches the random names of Python, of mktemp and of Rust's tempfile.
 	temporary = regexp.MustCompile(`tmp(\w{8}|\.[[:alnum:]]{10}\b|[[:alnum:]]{6}\b)`)
 	word      = regexp.MustCompile(`[[:alnum:]]+`)
+	// counted matches a word with a counter, such as "segment12", that is no hexadecimal number.
+	counted = regexp.MustCompile(`^[a-z]*[g-z][a-z]*[0-9]+$`)
 	// generated matches a word with a digit, with capitals in odd places, or that is a long hexadecimal number.
 	generated = regexp.MustCompile(`[0-9]|[a-z][A-Z]{2}|[A-Z]{2}[a-z]|[A-Z][a-z][A-Z]|[a-z][A-Z][a-z]?$|^[a-f]{8,}$`)
 	// numbers matches several generated words in a row, also if some parts of a UUID have no digit.
@@ -102,6 +104,9 @@ func kindOfFile(path string) string {
 	for _, name := range slices.Backward(strings.Split(path, "/")) {
 		name = temporary.ReplaceAllString(special.ReplaceAllString(name, "?"), "tmp*")
 		name = word.ReplaceAllStringFunc(name, func(w string) string {
+			if counted.MatchString(w) {
+				return strings.TrimRight(w, "0123456789") + "*"
+			}
 			if generated.MatchString(w) {
 				return "*"
 			}
