@@ -34,6 +34,14 @@ func TestOneChildIsKilledAndItsParentGoesOn(t *testing.T) {
 	}
 }
 
+func TestAKillAtAStepStrikesTheCommandThatMakesIt(t *testing.T) {
+	c := cluster(shell(`cd /tmp; touch a b c; mkdir to; mv a b c to & mover=$!; sleep 9 & wait $mover; echo $? to/*; exec sleep 9999`))
+	r := simulate(t, c, 1, time.Second, schedule.Fault{Kind: schedule.KillChild, On: schedule.OnStep, Where: "rename b to b"})
+	if got := printed(r, "server"); !strings.HasSuffix(got, "137 to/a to/b\n") {
+		t.Errorf("%q; the parent prints %q", r.Missed, got)
+	}
+}
+
 func TestKillsAtOneInstantChooseDifferentChildren(t *testing.T) {
 	kill := killChild(time.Second, 0)
 	c := cluster(shell(`sleep 3 & old=$!; sleep 3 & young=$!; wait $old; a=$?; wait $young; echo $a $?; exec sleep 9999`))

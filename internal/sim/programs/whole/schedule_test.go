@@ -136,7 +136,7 @@ func TestSeedsKeepTheirSchedules(t *testing.T) {
 			}
 		}
 	}
-	const want = "6df645e142fc94aa"
+	const want = "f975a6a4f6391f72"
 	if got := fmt.Sprintf("%.8x", sum.Sum(nil)); got != want {
 		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
