@@ -21,7 +21,7 @@ func (d *Disk) UnsyncedChanges() []UnsyncedChange {
 	var all []UnsyncedChange
 	for _, n := range d.files {
 		if n.hasUnsyncedWrite() {
-			all = append(all, UnsyncedChange{Path: n.path(), Modes: d.modesFor(n), SinceNs: n.changes[0].madeAt})
+			all = append(all, UnsyncedChange{Path: n.path(), Modes: modesFor(d, n), SinceNs: n.changes[0].madeAt})
 		}
 	}
 	for _, c := range d.entryChanges {
@@ -31,7 +31,7 @@ func (d *Disk) UnsyncedChanges() []UnsyncedChange {
 }
 
 // modesFor returns the chosen modes that differ in what they leave of a file with unsynced writes.
-func (d *Disk) modesFor(n *node) []LossMode {
+func modesFor(d *Disk, n *node) []LossMode {
 	modes := []LossMode{LoseBytes}
 	if d.fileSystem.ZeroTails && !n.truncated() && n.cache.size > n.durable.size {
 		modes = append(modes, ZeroBytes)
@@ -57,19 +57,19 @@ func (ch change) sectorBorders() int64 {
 }
 
 // loseChosen carries out a power loss in a chosen mode.
-func (d *Disk) loseChosen(mode LossMode, match func(path string) bool, report *LossReport) {
-	victim := d.chooseFile(mode, match)
+func loseChosen(d *Disk, mode LossMode, match func(path string) bool, report *LossReport) {
+	victim := chooseFile(d, mode, match)
 	losesName := func(c entryChange) bool { return mode == LoseNames && (match == nil || match(c.node.name)) }
 	firstLost := uint64(math.MaxUint64)
 	if d.fileSystem.Journaling {
 		if i := slices.IndexFunc(d.entryChanges, losesName); i >= 0 {
 			firstLost = d.entryChanges[i].sequence
 		}
-		d.endJournal(firstLost, report)
+		endJournal(d, firstLost, report)
 	} else {
-		d.loseEntriesIf(func(i int) bool { return losesName(d.entryChanges[i]) }, report)
+		loseEntriesIf(d, func(i int) bool { return losesName(d.entryChanges[i]) }, report)
 	}
-	d.strikeFiles(firstLost, report, func(l loss) {
+	strikeFiles(d, firstLost, report, func(l loss) {
 		if l.node == victim {
 			l.strikeChosen(mode)
 		} else {
@@ -80,7 +80,7 @@ func (d *Disk) loseChosen(mode LossMode, match func(path string) bool, report *L
 
 // chooseFile returns the file that loses bytes, or nil. That is the matching file which was changed last. Without a
 // condition, the modes that take all bytes of a file draw it.
-func (d *Disk) chooseFile(mode LossMode, match func(path string) bool) *node {
+func chooseFile(d *Disk, mode LossMode, match func(path string) bool) *node {
 	var files []*node
 	for _, n := range d.files {
 		if mode != LoseNames && n.hasUnsyncedWrite() && (match == nil || match(n.path())) {

@@ -83,12 +83,12 @@ func (d *Disk) loseJournal(mode LossMode, report *LossReport) (firstLost uint64)
 	if r := d.keyed("disk.entries", 0); resolve(mode, r) != LoseAll {
 		firstLost = ends[r.Pick(len(ends))]
 	}
-	d.endJournal(firstLost, report)
+	endJournal(d, firstLost, report)
 	return firstLost
 }
 
 // endJournal commits the changes before firstLost, and undoes the other changes of names.
-func (d *Disk) endJournal(firstLost uint64, report *LossReport) {
+func endJournal(d *Disk, firstLost uint64, report *LossReport) {
 	d.commit(min(firstLost-1, d.sequence))
 	for i := range d.entryChanges {
 		report.LostEntries++

@@ -55,10 +55,10 @@ type Origin struct {
 
 // SetOrigin sets the origin of the operations that are asked for from now on. Those that the callback of an operation
 // asks for inherit its origin.
-func (d *Disk) SetOrigin(o Origin) { d.origin = o }
+func SetOrigin(d *Disk, o Origin) { d.origin = o }
 
-// Origin returns the origin that an operation would get now.
-func (d *Disk) Origin() Origin { return d.origin }
+// OriginOf returns the origin that an operation would get now.
+func OriginOf(d *Disk) Origin { return d.origin }
 
 // Observe sets a function f. The disk calls f after it has carried out an operation, and before the
 // process gets the result. So a test can end a process at a chosen operation: if f calls Crash,

@@ -61,12 +61,12 @@ func (d *Disk) PowerLossOf(mode LossMode, match func(path string) bool) LossRepo
 	strike := func(l loss) { l.strike(mode) }
 	switch {
 	case mode.Chosen():
-		d.loseChosen(mode, match, &report)
+		loseChosen(d, mode, match, &report)
 	case d.fileSystem.Journaling:
-		d.strikeFiles(d.loseJournal(mode, &report), &report, strike)
+		strikeFiles(d, d.loseJournal(mode, &report), &report, strike)
 	default:
 		d.loseEntries(mode, &report)
-		d.strikeFiles(0, &report, strike)
+		strikeFiles(d, 0, &report, strike)
 	}
 	d.stats.PowerLosses++
 	d.stats.LostWrites += uint64(report.LostWrites)
@@ -86,7 +86,7 @@ type loss struct {
 
 // strikeFiles applies the power loss to the files, after the names are decided. It calls strike for each file with
 // unsynced changes. Only the surviving bytes remain, and they count as synced from then on.
-func (d *Disk) strikeFiles(firstLost uint64, report *LossReport, strike func(loss)) {
+func strikeFiles(d *Disk, firstLost uint64, report *LossReport, strike func(loss)) {
 	d.keepReachable(report)
 	for _, n := range d.files {
 		l := loss{disk: d, node: n, rand: d.keyed("disk.loss", n.id), report: report}
@@ -268,7 +268,7 @@ func (d *Disk) loseEntries(mode LossMode, report *LossReport) {
 	if mode == KeepPrefix || mode == TornSector {
 		prefix = r.Pick(len(changes) + 1)
 	}
-	d.loseEntriesIf(func(i int) bool {
+	loseEntriesIf(d, func(i int) bool {
 		if mode == KeepSubset {
 			return r.Chance(1, 2)
 		}
@@ -278,7 +278,7 @@ func (d *Disk) loseEntries(mode LossMode, report *LossReport) {
 
 // loseEntriesIf loses the unsynced changes of directory entries whose indexes isLost accepts, and those that depend on
 // them. The others become durable.
-func (d *Disk) loseEntriesIf(isLost func(i int) bool, report *LossReport) {
+func loseEntriesIf(d *Disk, isLost func(i int) bool, report *LossReport) {
 	changes := d.entryChanges
 	lost := make([]bool, len(changes))
 	for i := range changes {

@@ -136,7 +136,7 @@ func SyncAllNow(d ProgramDisk) {
 }
 
 // WriteBack makes all changes durable at once, as the operating system does when some time has passed.
-func (d *Disk) WriteBack() {
+func WriteBack(d *Disk) {
 	all := operation{disk: d, cover: cover{upTo: d.sequence, end: forever}}
 	all.flushAll(false)
 }

@@ -182,7 +182,7 @@ func (p *Process) handle(c *Call) {
 		origin.Site = p.place(c)
 		p.Changing(origin.Site)
 	}
-	p.Disk.SetOrigin(origin)
+	diskmodel.SetOrigin(p.Disk, origin)
 	if c.Number < Numbers && handlers[c.Number] != nil {
 		c.thread.unknown = 0
 		handlers[c.Number](p, c)

@@ -97,10 +97,10 @@ func (f *openFile) drop() {
 // inTurn runs a job after the earlier ones of the file, and keeps the file open until the job has called next.
 func (f *openFile) inTurn(job func(next func())) {
 	f.users++
-	origin := f.m.Disk.Origin()
+	origin := diskmodel.OriginOf(f.m.Disk)
 	f.jobs.add(func(next func()) {
-		defer f.m.Disk.SetOrigin(f.m.Disk.Origin())
-		f.m.Disk.SetOrigin(origin)
+		defer diskmodel.SetOrigin(f.m.Disk, diskmodel.OriginOf(f.m.Disk))
+		diskmodel.SetOrigin(f.m.Disk, origin)
 		f.m.stamp()
 		job(func() {
 			next()

@@ -199,10 +199,10 @@ func inNamingTurn(p *Process, path filePath, job func(next func())) {
 	if queue.busy && avoidsDisk(p, path, false) && avoidsDisk(p, path, true) {
 		queue = new(jobs)
 	}
-	origin := p.Disk.Origin()
+	origin := diskmodel.OriginOf(p.Disk)
 	queue.add(func(next func()) {
-		defer p.Disk.SetOrigin(p.Disk.Origin())
-		p.Disk.SetOrigin(origin)
+		defer diskmodel.SetOrigin(p.Disk, diskmodel.OriginOf(p.Disk))
+		diskmodel.SetOrigin(p.Disk, origin)
 		job(next)
 		p.files.ram.finish()
 	})

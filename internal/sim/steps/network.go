@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/protocols"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -111,7 +112,7 @@ func (c *connection) pass(m protocols.Message, o *occurrence) {
 	o.step = t.find(timeline.Step{From: t.config.Groups.Of(o.from), To: t.config.Groups.Of(o.to), What: m.Name, Answer: m.Answer})
 	o.step.Seen++
 	if t.server(o.from) != nil && o.moment == atMessage {
-		o.process = t.w.Machines[o.from-1].Device().Origin().Process
+		o.process = diskmodel.OriginOf(t.w.Machines[o.from-1].Device()).Process
 	}
 	o.message = t.log.add(timeline.Message{Step: &o.step.Step, AtNs: t.w.Now(), From: o.from, To: o.to, Connection: c.number})
 	t.pass(o)

@@ -22,7 +22,7 @@ type waiting struct {
 // pass begins the faults that have waited for an occurrence.
 func (t *Tracker) pass(o *occurrence) {
 	var open bool
-	o.atNs, open = t.w.FaultTime()
+	o.atNs, open = world.FaultTime(t.w)
 	if !open {
 		return
 	}
@@ -97,7 +97,7 @@ func (t *Tracker) strike(f schedule.Fault, index int, o occurrence) {
 		aim.Outcome += " of " + o.side(target.Addr())
 	}
 	begin := func() {
-		if !t.w.BeginAimed(&f, target, aim) {
+		if !world.BeginAimed(t.w, &f, target, aim) {
 			return
 		}
 		o.step.Reachable = true

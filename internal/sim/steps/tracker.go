@@ -85,7 +85,7 @@ func (t *Tracker) faultBegins(f *schedule.Fault, targets []*world.Machine) {
 	t.log.keepAround()
 	for _, m := range targets {
 		s := t.server(m.Addr())
-		s.struckNs, _ = t.w.FaultTime()
+		s.struckNs, _ = world.FaultTime(t.w)
 		if stops(f.Kind) && m.Process() != nil {
 			s.Stopped++
 		}

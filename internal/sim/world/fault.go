@@ -73,12 +73,12 @@ func (m *Machine) applyFaults() {
 
 // Inflict applies a fault to its targets.
 func (w *World) Inflict(f *schedule.Fault, targets []*Machine) {
-	if w.kindOf(f).End != nil {
+	if kindOf(w, f).End != nil {
 		for _, m := range targets {
 			m.faults = append(m.faults, f)
 		}
 	}
-	w.kindOf(f).Begin(w, f, targets)
+	kindOf(w, f).Begin(w, f, targets)
 }
 
 // Lift undoes what Inflict has done.
@@ -86,7 +86,7 @@ func (w *World) Lift(f *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
 		m.faults = without(m.faults, f)
 	}
-	w.kindOf(f).End(w, f, targets)
+	kindOf(w, f).End(w, f, targets)
 }
 
 // without removes one occurrence of an element from a list. There can be a second one: if a fault

@@ -31,7 +31,7 @@ type armed struct {
 
 // plan plans the start of each fault. The field AtNs of a fault is counted from the time of this call.
 func (w *World) plan() {
-	w.planWriteBack()
+	planWriteBack(w)
 	for i := range w.Schedule.Faults {
 		if f := &w.Schedule.Faults[i]; !f.AtStep() {
 			w.Kernel.After(time.Duration(f.AtNs), func() { w.fire(f) })
@@ -46,7 +46,7 @@ func (w *World) fire(f *schedule.Fault) {
 		return
 	}
 	targets := w.Targets(f)
-	if may := w.kindOf(f).May; may != nil {
+	if may := kindOf(w, f).May; may != nil {
 		targets = slices.DeleteFunc(targets, func(m *Machine) bool { return !may(m) })
 	}
 	if len(targets) == 0 && !schedule.KindOf(f.Kind).Topics {
@@ -90,7 +90,7 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 		return
 	}
 	victims := ""
-	if w.kindOf(f).Victim != nil {
+	if kindOf(w, f).Victim != nil {
 		targets, victims = w.victims(f, targets)
 		if len(targets) == 0 {
 			w.count.skipped++
@@ -107,13 +107,13 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 	w.strikes = append(w.strikes, strike)
 	w.Mark(timeline.Mark{Kind: timeline.MarkFault, Text: strike.Text, Nodes: strike.Nodes})
 	w.Watch.Changing()
-	w.Watch.FaultBegins(f, targets, w.kindOf(f).End != nil, strike)
-	if !w.kindOf(f).Incidental {
+	w.Watch.FaultBegins(f, targets, kindOf(w, f).End != nil, strike)
+	if !kindOf(w, f).Incidental {
 		w.underFaults.begin(w.Now(), w.Load.Counts().OK)
 	}
 	w.Inflict(f, targets)
 	w.Watch.Changed()
-	if w.kindOf(f).End == nil {
+	if kindOf(w, f).End == nil {
 		w.measure(effect, targets)
 		return
 	}
@@ -126,7 +126,7 @@ func (w *World) Begin(f *schedule.Fault, targets []*Machine) {
 func (w *World) victims(f *schedule.Fault, targets []*Machine) (having []*Machine, text string) {
 	var names []string
 	for _, m := range targets {
-		if name := w.kindOf(f).Victim(f, m); name != "" {
+		if name := kindOf(w, f).Victim(f, m); name != "" {
 			having, names = append(having, m), append(names, name)
 		}
 	}
@@ -140,7 +140,7 @@ func (w *World) undo(a *activeFault) {
 	}
 	a.over, a.strike.EndNs = true, w.Now()
 	w.measure(a.effect, a.targets)
-	if !w.kindOf(a.fault).Incidental {
+	if !kindOf(w, a.fault).Incidental {
 		w.underFaults.end(w.Now(), w.Load.Counts().OK)
 	}
 	w.Watch.Changing()
@@ -251,7 +251,7 @@ func (w *World) missed() (all []string) {
 			all = append(all, fmt.Sprintf("faults[%d], %s at %v, had no effect: %s", i, f.Kind, schedule.Rounded(f.AtNs), none))
 			continue
 		case !struck[f] && w.inVain[f]:
-			why = "its target " + w.kindOf(f).NoVictim
+			why = "its target " + kindOf(w, f).NoVictim
 		case struck[f] || w.wheres[i] != "":
 			continue
 		case f.Unpinned() && f.Nth > 0: // seeds draw more of these than a run has room for
@@ -262,7 +262,7 @@ func (w *World) missed() (all []string) {
 			why = w.Rules.WhyNoStep(f)
 		case w.Rules.Triggers != nil && f.On != "" && !slices.Contains(w.Rules.Triggers, f.On):
 			why = fmt.Sprintf("%q occurs only in the nodes of a Lockstep cluster; programs have %q", f.On, w.Rules.Triggers)
-		case w.kindOf(f).May != nil:
+		case kindOf(w, f).May != nil:
 			why = "the nodes that would have remained had damaged disks or were too few, or no node matched its targets at that time"
 		case f.On != "" && f.On != schedule.OnTime:
 			why = fmt.Sprintf("what it waits for, %q, did not happen before the phase with faults ended", f.On)

@@ -3,6 +3,7 @@ package world
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
@@ -18,12 +19,12 @@ type Aim struct {
 }
 
 // BeginAimed is Begin for the copy of a fault that has found its step. It reports whether the fault has begun.
-func (w *World) BeginAimed(f *schedule.Fault, target *Machine, aim Aim) bool {
+func BeginAimed(w *World, f *schedule.Fault, target *Machine, aim Aim) bool {
 	planned := &w.Schedule.Faults[aim.Index]
 	w.plannedAs[f] = planned
 	w.aims[f] = aim
 	before := len(w.begun)
-	if may := w.kindOf(f).May; may == nil || may(target) {
+	if may := kindOf(w, f).May; may == nil || may(target) {
 		w.Begin(f, []*Machine{target})
 	}
 	w.inVain[planned] = w.inVain[f]
@@ -35,15 +36,15 @@ func (w *World) BeginAimed(f *schedule.Fault, target *Machine, aim Aim) bool {
 }
 
 // AimOf returns the aim of a fault that begins or has begun. Without one, the result is the zero value.
-func (w *World) AimOf(f *schedule.Fault) Aim { return w.aims[f] }
+func AimOf(w *World, f *schedule.Fault) Aim { return w.aims[f] }
 
 // FaultTime returns the present time as Fault.AtNs counts it, and whether a fault may begin now.
-func (w *World) FaultTime() (ns int64, open bool) {
+func FaultTime(w *World) (ns int64, open bool) {
 	return w.Now() - w.loadedNs, w.loading && !w.healed && !w.lifted
 }
 
 // kindOf returns what a fault does.
-func (w *World) kindOf(f *schedule.Fault) Kind {
+func kindOf(w *World, f *schedule.Fault) Kind {
 	if own := w.aims[f].Kind; own != nil {
 		return *own
 	}
@@ -51,13 +52,13 @@ func (w *World) kindOf(f *schedule.Fault) Kind {
 }
 
 // planWriteBack carries out Schedule.SyncedNs.
-func (w *World) planWriteBack() {
+func planWriteBack(w *World) {
 	if w.Schedule.SyncedNs == 0 {
 		return
 	}
 	w.Kernel.After(time.Duration(w.Schedule.SyncedNs), func() {
 		for _, m := range w.Machines {
-			m.disk.WriteBack()
+			diskmodel.WriteBack(m.disk)
 		}
 	})
 }

@@ -61,7 +61,7 @@ func (w *World) abandon(a *activeFault) {
 	if a.over {
 		return
 	}
-	if !w.kindOf(a.fault).Healed {
+	if !kindOf(w, a.fault).Healed {
 		w.undo(a)
 		return
 	}

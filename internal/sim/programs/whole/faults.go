@@ -65,7 +65,7 @@ func (r *run) childWithID(target *world.Machine, id int) *kernel.Process {
 // child returns the one that a fault would kill now, or nil. At a step, that is the process which has made it.
 func (r *run) child(f *schedule.Fault, target *world.Machine) *kernel.Process {
 	if f.AtStep() {
-		return r.childWithID(target, r.w.AimOf(f).Process)
+		return r.childWithID(target, world.AimOf(r.w, f).Process)
 	}
 	children := r.children(target)
 	if len(children) == 0 {
