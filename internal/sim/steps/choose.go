@@ -39,6 +39,9 @@ type chance struct {
 	weight   int64
 	struckNs int64 // when the last fault on one of its machines began, or -1
 	first    bool  // the step has not occurred since then
+	// resting means that a step was hit a short while ago, and that this one has not occurred since. Most faults then let
+	// it pass. Otherwise each retry would meet a fault at its first steps, and the later ones would never come.
+	resting bool
 }
 
 func (t *Tracker) chanceOf(o *occurrence) chance {
@@ -50,7 +53,9 @@ func (t *Tracker) chanceOf(o *occurrence) chance {
 	}
 	credit := &o.step.credits[o.moment]
 	c.first = credit.lastNs <= c.struckNs+1 && credit.lastNs != o.atNs+1
-	c.weight = credit.spend(o.atNs, t.w.Schedule.DurationNs-int64(t.config.Warmup))
+	spanNs := t.w.Schedule.DurationNs - int64(t.config.Warmup)
+	c.resting = t.hitNs > 0 && credit.lastNs <= t.hitNs+1 && o.atNs-t.hitNs < spanNs/4
+	c.weight = credit.spend(o.atNs, spanNs)
 	c.weight = c.weight * 4 / int64(3+max(t.below[withoutSite(o.step.Step)], 1)) // the sites of one operation are much alike
 	return c
 }
@@ -61,12 +66,17 @@ const (
 	mostAttraction  = 16
 )
 
+// leastPatient is the Nth from which a fault seldom begins, so that it may also strike during a restart.
+const leastPatient = 32
+
 // chooses decides whether a fault that names no step begins here.
 func (t *Tracker) chooses(w *waiting, o *occurrence, target netmodel.Addr, c chance) bool {
 	odds := int64(max(w.Nth, 1)) * unit
 	switch {
 	case w.On == schedule.OnStep && w.Nth == 1 && w.OnConnection():
 		return t.hasTurn(o.step) && o.suits(w.Fault)
+	case w.On == schedule.OnStep && c.resting && !o.exposes && (w.Nth < leastPatient || t.hitConnection):
+		return false
 	case w.On == schedule.OnStep:
 		odds = odds * int64(8+t.rivals(w.Fault)) / 16 // or the first of many steps would get all faults
 	case !c.first || t.leaderWaits(w):

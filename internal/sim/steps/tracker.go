@@ -34,11 +34,13 @@ type Tracker struct {
 	connections int
 	operations  map[operation]*step // spares most operations of the disks the work of naming
 
-	waiting     []*waiting
-	recent      []occurrence // the last ones at which a fault could have begun
-	forgottenNs int64        // recent lacks some before this time
-	passed      uint64       // how many such occurrences there were
-	pinned      map[int]schedule.Fault
+	waiting       []*waiting
+	recent        []occurrence // the last ones at which a fault could have begun
+	forgottenNs   int64        // recent lacks some before this time
+	passed        uint64       // how many such occurrences there were
+	hitNs         int64        // when a fault last found its step
+	hitConnection bool         // that fault affected only a connection
+	pinned        map[int]schedule.Fault
 }
 
 // server is what is known about a machine that may fail.

@@ -77,7 +77,7 @@ func TestSeedsHitAllStepsAndPinThem(t *testing.T) {
 	}
 	hits := map[string]int{}
 	emptied := 0
-	for seed := range uint64(30) {
+	for seed := range uint64(50) {
 		s := trial.Schedule(seed)
 		r := run(s)
 		if r.Pinned != nil && run(s.Pin(r.Pinned)).Hash != r.Hash {
