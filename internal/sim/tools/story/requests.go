@@ -104,11 +104,14 @@ func requester(m *timeline.Message) netmodel.Addr {
 }
 
 // leadingTo returns, going back in time, the last one of some messages, those before it on its connection, and the
-// unanswered requests on whose behalf it was probably sent.
+// unanswered requests on whose behalf it was probably sent. It adds the last request that another machine has
+// answered meanwhile, because a retry may repeat its effect.
 func (s *Story) leadingTo(sent []int) (chosen []int) {
 	last := s.Events[sent[len(sent)-1]].Sent
 	caller := requester(last)
 	later := map[int]bool{} // the connections that have a later message
+	answered := map[int]bool{}
+	elsewhere := false
 	var requests, callers int
 	for _, i := range slices.Backward(sent) {
 		m := s.Events[i].Sent
@@ -118,7 +121,12 @@ func (s *Story) leadingTo(sent []int) (chosen []int) {
 			if !m.Step.Answer {
 				requests++
 			}
-		case m.To == caller && !m.Step.Answer && !later[m.Connection] && callers < mostCallers:
+		case m.Step.Answer:
+			answered[m.Connection] = true
+		case m.From == caller && callers == 0 && !elsewhere && answered[m.Connection] && m.To != last.From && m.To != last.To:
+			chosen = append(chosen, i)
+			elsewhere = true
+		case m.To == caller && !later[m.Connection] && callers < mostCallers:
 			chosen = append(chosen, i)
 			caller = m.From
 			callers++
