@@ -36,7 +36,7 @@ qemu=$(command -v "qemu-$machine" || command -v "qemu-$machine-static") || {
 built=$(mktemp -d)
 trap 'rm -rf "$built"' EXIT
 for arch in "$native" "$foreign"; do
-  CGO_ENABLED=0 GOOS=linux GOARCH=$arch go build -o "$built/sim-$arch" ./cmd/sim || exit 2
+  GOGC=400 GOOS=linux GOARCH=$arch go build -o "$built/sim-$arch" ./cmd/sim || exit 2
 done
 
 # hash_of prints the hash in the JSON report of one run.

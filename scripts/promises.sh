@@ -101,6 +101,8 @@ schedules() {
   done
   (cd "$old/src" && find scenarios docs -name '*.json' -not -path '*/ledger/*') | sort >"$new/saved" && [ -s "$new/saved" ] || return 2
   while read -r name; do
+    # TestRegressions runs those that have not changed.
+    if [ -z "${LOCKSTEP_LONG:-}" ] && [[ $name == scenarios/regressions/* ]] && cmp -s "$name" "$old/src/$name"; then continue; fi
     runs "schedule: $name" --schedule "$old/src/$name"
   done <"$new/saved"
 }

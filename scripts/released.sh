@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the commands of a released version, and prints the directory that holds
-# them: bin/adapter and bin/sim, with the source in src. Later calls find them there.
+# them: bin/adapter, without an argument also bin/sim, and the source in src. Later calls find them there.
 #
 #   scripts/released.sh           the newest release; prints out/released/COMMIT
 #   scripts/released.sh 1e04403   an earlier release; the others are 8fbb8ade, 741a8ce1 and 74781e88
@@ -24,8 +24,11 @@ if [ ! -e "$dir/bin/adapter" ]; then
   trap 'rm -rf "$new"' EXIT
   mkdir "$new/src" "$new/bin"
   git archive "$released" | tar -x -C "$new/src"
-  (cd "$new/src" && go build -trimpath -o "$new/bin" ./cmd/adapter ./cmd/sim) >&2
+  (cd "$new/src" && go build -trimpath -o "$new/bin" ./cmd/adapter) >&2
   [ -e "$dir/src" ] || mv -T "$new/src" "$dir/src"
   [ -e "$dir/bin" ] || mv -T "$new/bin" "$dir/bin"
+fi
+if [ $# = 0 ] && [ ! -e "$dir/bin/sim" ]; then
+  (cd "$dir/src" && go build -trimpath -o "../sim.$$" ./cmd/sim && mv "../sim.$$" ../bin/sim) >&2
 fi
 echo "$dir"

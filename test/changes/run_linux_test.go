@@ -14,6 +14,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
+var stepBegin = regexp.MustCompile(`(?m)^step_(\S+)\(\) \{$`)
+
 // TestRunFollowsThePlan runs a copy of .ci/run whose steps only print their argument, for a change of the packaging.
 func TestRunFollowsThePlan(t *testing.T) {
 	shorttest.Skip(t)
@@ -22,8 +24,7 @@ func TestRunFollowsThePlan(t *testing.T) {
 		t.Fatal(err)
 	}
 	repo := newRepository(t)
-	begin := regexp.MustCompile(`(?m)^step_(\S+)\(\) \{$`)
-	write(t, repo, ".ci/run", begin.ReplaceAllString(string(script), `$0 echo "with <$$1>"; return`))
+	write(t, repo, ".ci/run", stepBegin.ReplaceAllString(string(script), `$0 echo "with <$$1>"; return`))
 	write(t, repo, "scenarios/mutants/a.patch", "# id: A1\n--- a/a.go\n+++ b/a.go\n")
 	commit(t, repo, "a.go", 0)
 	write(t, repo, "deploy/package/postinst", "")
@@ -34,7 +35,7 @@ func TestRunFollowsThePlan(t *testing.T) {
 	write(t, repo, "bin/go", "#!/bin/sh\ncat <<'END'\n"+planned.String()+"END\n")
 
 	var all []string
-	for _, m := range begin.FindAllStringSubmatch(string(script), -1) {
+	for _, m := range stepBegin.FindAllStringSubmatch(string(script), -1) {
 		all = append(all, m[1])
 	}
 	var unneeded []string
@@ -73,6 +74,25 @@ func TestRunFollowsThePlan(t *testing.T) {
 			if !strings.Contains(string(out), text) {
 				t.Errorf(".ci/run %s does not print %q:\n%s", args, text, out)
 			}
+		}
+	}
+}
+
+// TestRunEndsInTime runs a copy of .ci/run whose steps hang.
+func TestRunEndsInTime(t *testing.T) {
+	script, err := fs.ReadFile(repository, ".ci/run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	repo := newRepository(t)
+	write(t, repo, ".ci/run", stepBegin.ReplaceAllString(string(script), `$0 sleep 100; return`))
+	cmd := exec.Command("bash", ".ci/run", "build", "page")
+	cmd.Dir = string(repo)
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "CI_SECONDS=2"}
+	out, err := cmd.CombinedOutput()
+	for _, want := range []string{`build +FAILED .*: (stopped|not started), because`, `page +FAILED .*: not started`, `\n0 passed, 2 failed\n$`} {
+		if err == nil || !regexp.MustCompile(want).Match(out) {
+			t.Errorf(".ci/run ends with %v, and does not print %q:\n%s", err, want, out)
 		}
 	}
 }
