@@ -191,11 +191,8 @@ func TestProducerLingers(t *testing.T) {
 		t.Fatal(err)
 	}
 	started := time.Now()
-	for range 3 {
-		if err := p.Send(t.Context(), adapter.Record{Value: []byte("x")}, nil); err != nil {
-			t.Fatal(err)
-		}
-		<-time.After(10 * time.Millisecond)
+	if err := p.Send(t.Context(), adapter.Record{Value: []byte("x")}, nil); err != nil {
+		t.Fatal(err)
 	}
 	if err := p.Flush(t.Context()); err != nil {
 		t.Fatal(err)
@@ -208,7 +205,8 @@ func TestProducerLingers(t *testing.T) {
 		t.Fatal(err)
 	}
 	answered := make(chan adapter.Delivery, 100)
-	for range 20 {
+	for range 12 {
+		<-time.After(10 * time.Millisecond) // a producer that does not linger sends each record alone
 		if err := long.Send(t.Context(), adapter.Record{Value: make([]byte, 100)}, func(d adapter.Delivery) { answered <- d }); err != nil {
 			t.Fatal(err)
 		}
@@ -217,6 +215,9 @@ func TestProducerLingers(t *testing.T) {
 	case <-answered:
 	case <-time.After(time.Minute):
 		t.Fatal("a full batch was not sent before its linger time ended")
+	}
+	if values, batches := logged(t, c, 0); batches != 2 || len(values) < 4 {
+		t.Errorf("%d records in %d batches, want the first record and a full batch", len(values), batches)
 	}
 }
 
@@ -235,7 +236,8 @@ func TestProducerBuffersALimit(t *testing.T) {
 	}
 	nodes[1].Kill()
 	nodes[2].Kill() // without a majority, nothing is acknowledged
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	// Send only looks at its context if it has to wait.
+	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	sent := 0
 	for err == nil {

@@ -142,8 +142,8 @@ func TestARequestHasATotalTime(t *testing.T) {
 			s := serve(t, accepting(), kafka.Config{StallTime: stall})
 			c := s.dial()
 			c.write(request[:100])
-			for at, began := 100, time.Now(); s.log.count() == 0; at += step {
-				if time.Since(began) > 8*stall {
+			for at := 100; s.log.count() == 0; at += step {
+				if at > 100+32*step { // at least 8 times the stall time
 					t.Fatal("the connection stays open")
 				}
 				_, _ = c.Write(request[at : at+step])

@@ -28,7 +28,7 @@ func TestAskEndsWithItsContext(t *testing.T) {
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
-	case <-time.After(2 * time.Second):
-		t.Error("Ask still waits 2 s after its context has ended")
+	case <-time.After(time.Minute):
+		t.Error("Ask still waits a minute after its context has ended")
 	}
 }

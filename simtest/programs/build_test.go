@@ -31,10 +31,11 @@ func TestTheSecondBuildEndsInTime(t *testing.T) {
 		}
 		return left
 	}
+	// A process that was killed takes a moment to end. The build would take much longer.
+	for tries := 0; len(compilers()) > 0 && tries < 20; tries++ {
+		time.Sleep(100 * time.Millisecond)
+	}
 	if left := compilers(); len(left) > 0 {
-		time.Sleep(200 * time.Millisecond) // a process that was killed takes a moment to end, but no package is compiled in this time
-		if left = compilers(); len(left) > 0 {
-			t.Errorf("these have outlived the test: %q", left)
-		}
+		t.Errorf("these have outlived the test: %q", left)
 	}
 }
