@@ -15,8 +15,8 @@ import (
 const flawedWorker = `#!/bin/sh
 echo '{"worker":1}'
 while read -r request; do
-  seed=${request##*:}
-  case "${seed%?} $LOCKSTEP_PLANTED_BUG" in
+  seed=${request#*'"seed":'}
+  case "${seed%%[!0-9]*} $LOCKSTEP_PLANTED_BUG" in
     "3 "*[AE]* | "5 "*F* | "2 "*B*C* | "9 "*) echo '{"outcome":{"violations":[{"oracle":"crash"}]}}' ;;
     *) echo '{"outcome":{"passed":true}}' ;;
   esac
