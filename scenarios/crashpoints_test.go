@@ -58,12 +58,13 @@ func TestEveryNthPointCoversAllCrashes(t *testing.T) {
 	}
 }
 
-// TestCrashPointsStrike runs some crash points of each workload. Each run must pass, and node 1
+// TestCrashPointsStrike runs some crash points of the workloads. Each run must pass, and node 1
 // must crash during the tested part of the workload. The test also plans a crash at the disk
 // operation after the last one that Operations has counted. This crash must not happen.
 func TestCrashPointsStrike(t *testing.T) {
 	shorttest.Skip(t)
-	for _, w := range CrashWorkloads() {
+	workloads := CrashWorkloads() // they share the code that counts, and the step crashpoints of CI runs them all
+	for _, w := range shorttest.ChooseLong(workloads[:3], workloads) {
 		t.Run(w.Name, func(t *testing.T) {
 			operations, err := w.Operations(cluster.Options{})
 			if err != nil {

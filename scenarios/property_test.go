@@ -240,7 +240,7 @@ func run(t *rapid.T, s cluster.Schedule, o cluster.Options) *cluster.Result {
 // TestDrawnSchedulesPass checks that every drawn schedule passes all oracles, that its cluster
 // recovers, and that a second run gives the same hash.
 func TestDrawnSchedulesPass(t *testing.T) {
-	check(t, envtest.Cases(20, 100), func(t *rapid.T) {
+	check(t, envtest.Cases(8, 100), func(t *rapid.T) {
 		s := schedules(0).Draw(t, "schedule")
 		r := run(t, s, cluster.Options{})
 		if !r.Passed {
@@ -261,7 +261,7 @@ func TestDrawnSchedulesPass(t *testing.T) {
 func TestRemovingADrawnFaultKeepsEarlierEvents(t *testing.T) {
 	shorttest.Skip(t)
 	var with, without []sim.Event
-	check(t, envtest.Cases(20, 100), func(t *rapid.T) {
+	check(t, envtest.Cases(8, 100), func(t *rapid.T) {
 		s := schedules(1).Draw(t, "schedule")
 		gone := rapid.IntRange(0, len(s.Faults)-1).Draw(t, "gone")
 		at := s.Faults[gone].AtNs

@@ -39,7 +39,7 @@ func before(events []sim.Event, ns int64) []sim.Event {
 // would change the whole run with every fault that it removes.
 func TestRemovingAFaultKeepsEarlierEvents(t *testing.T) {
 	shorttest.Skip(t)
-	seeds := uint64(envtest.Cases(15, 100))
+	seeds := uint64(envtest.Cases(5, 100))
 	var with, without []sim.Event
 	changed := uint64(0)
 	for seed := uint64(1); seed <= seeds; seed++ {

@@ -87,7 +87,7 @@ func TestGoldenHashes(t *testing.T) {
 }
 
 func TestSchedulesDependOnTheSeedAlone(t *testing.T) {
-	seeds := shorttest.Choose(3, 30)
+	seeds := shorttest.ChooseLong(3, 30)
 	for _, sc := range All() {
 		seen := map[string]bool{}
 		for seed := range uint64(seeds) {

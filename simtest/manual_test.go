@@ -4,11 +4,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 )
 
-// newModule returns the folder of a user's module, which has one file with tests.
+// newModule returns the folder of a user's module, which has one file with tests. It finds this module in a workspace:
+// with a replacement, -trimpath would put a version into the names of all files, and they would be compiled again.
 func newModule(t *testing.T, test string) string {
 	t.Helper()
 	if testing.Short() {
@@ -18,18 +21,18 @@ func newModule(t *testing.T, test string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, requirements, _ := strings.Cut(readOwn(t, "go.mod"), "\n") // without the name of the module
+	version := regexp.MustCompile(`(?m)^go .*\n`).FindString(readOwn(t, "go.mod"))
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": "module example.com/counter\n" + requirements +
-			"\nrequire github.com/lockstep-log/lockstep v0.0.0\nreplace github.com/lockstep-log/lockstep => " + root + "\n",
-		"go.sum":          readOwn(t, "go.sum"),
+		"go.mod":          "module example.com/counter\n" + version,
+		"go.work":         version + "use .\nuse " + strconv.Quote(root) + "\n",
 		"counter_test.go": test + "\n// " + dir + "\n", // no cache may know the test
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+	t.Setenv("GOWORK", filepath.Join(dir, "go.work"))
 	return dir
 }
 
@@ -49,7 +52,7 @@ func TestFirstTestOfTheManual(t *testing.T) {
 	_, page, _ := strings.Cut(readOwn(t, "docs/simulate/simulating.md"), "```go\n")
 	code, _, _ := strings.Cut(page, "```")
 	dir := newModule(t, code)
-	c := exec.CommandContext(t.Context(), "go", "test", "-mod=mod", ".")
+	c := exec.CommandContext(t.Context(), "go", "test", "-vet=off", ".")
 	c.Dir = dir
 	out, err := c.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "each visit has an answer, 30s after the faults: there were ") {

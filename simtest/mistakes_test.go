@@ -130,6 +130,9 @@ func TestMistakesGetTheirName(t *testing.T) {
 		"final":     "my assertion",
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "loop" {
+				shorttest.OnlyLong(t, "it spins for ten seconds, and sim/cli tests such loops with a shorter limit")
+			}
 			t.Parallel()
 			c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFlawed$", "-test.short")
 			c.Env = append(os.Environ(), flaw+"="+name)

@@ -11,18 +11,15 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
-// usersTest has two simulations of each kind, with the names of package simtest. One fails if an input has its name.
-const usersTest = `package counter
+// usersTest returns a user's test with the given imports and simulations. One fails if an input has its name.
+func usersTest(imports, simulations string) string {
+	return `package counter
 
 import (
-	"context"
 	"flag"
 	"os"
 	"testing"
-	"time"
-
-	"github.com/lockstep-log/lockstep"
-	"github.com/lockstep-log/lockstep/simtest"
+	` + imports + `
 )
 
 var linked string
@@ -38,7 +35,10 @@ func check(t *testing.T, name string) {
 	}
 }
 
-func TestPrograms(t *testing.T) {
+` + simulations
+}
+
+const usersPrograms = `func TestPrograms(t *testing.T) {
 	for _, name := range []string{"first", "second"} {
 		simtest.Programs(t, func(w *simtest.World) {
 			w.Duration(time.Second)
@@ -53,8 +53,9 @@ func TestPrograms(t *testing.T) {
 		})
 	}
 }
+`
 
-type sum struct{ n int }
+const usersReplicated = `type sum struct{ n int }
 
 func (s *sum) Apply(n int) (int, error) { s.n += n; return s.n, nil }
 
@@ -70,10 +71,26 @@ func TestReplicated(t *testing.T) {
 }
 `
 
-// TestGoTestSeesEveryInput runs go test as users do, with its cache.
+const seen = "the simulation second has seen its name"
+
+// goTestIn returns a function that runs go test in a folder as users do, with its cache, and checks the output.
+func goTestIn(t *testing.T, dir string) func(want string, env []string, args ...string) {
+	return func(want string, env []string, args ...string) {
+		t.Helper()
+		c := exec.CommandContext(t.Context(), "go", append([]string{"test", "-vet=off", "-short", "."}, args...)...)
+		c.Dir = dir
+		c.Env = append(c.Environ(), env...)
+		out, err := c.CombinedOutput()
+		passes := want == "ok " || want == "(cached)"
+		if text := string(out); !strings.Contains(text, want) || (err == nil) != passes || (want == "ok " && strings.Contains(text, "(cached)")) {
+			t.Errorf("%v go test %v: %v, want %q\n%s", env, args, err, want, out)
+		}
+	}
+}
+
 func TestGoTestSeesEveryInput(t *testing.T) {
-	shorttest.Skip(t)
-	dir := newModule(t, usersTest)
+	const imports = `"time"; simtest "github.com/lockstep-log/lockstep/simtest/programs"`
+	dir := newModule(t, usersTest(imports, strings.Replace(usersPrograms, "simtest.Programs", "simtest.Run", 1)))
 	input := func(text string) {
 		file, old := filepath.Join(dir, "input"), time.Now().Add(-time.Hour) // with a new file, nothing would be cached
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -83,30 +100,34 @@ func TestGoTestSeesEveryInput(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const seen = "the simulation second has seen its name"
-	expect := func(want string, env []string, args ...string) {
-		t.Helper()
-		c := exec.CommandContext(t.Context(), "go", append([]string{"test", "-vet=off", "-short", "."}, args...)...)
-		c.Dir, c.Env = dir, append(append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS")), env...)
-		out, err := c.CombinedOutput()
-		if text := string(out); !strings.Contains(text, want) || (err == nil) != (want == "ok " || want == "(cached)") || want == "ok " && strings.Contains(text, "(cached)") {
-			t.Errorf("%v go test %v: %v, want %q\n%s", env, args, err, want, out)
-		}
-	}
-	const programs, replicated = "-run=TestPrograms", "-run=TestReplicated"
+	expect := goTestIn(t, dir)
+	const programs = "-run=TestPrograms"
 	input("nothing")
 	expect("ok ", nil, programs)
 	expect("(cached)", nil, programs)
 	expect("ok ", []string{"SIM_SEEDS=1..2"}, programs)
 	expect(seen, []string{"INPUT=second"}, programs)
 	expect("SIM_CALL=TestPrograms:2 go test -v -short -run '^TestPrograms$' . -args -flagged second run", nil, programs, "-args", "-flagged", "second")
-	expect("ok ", []string{"SIM_SEEDS=1..1"}, replicated)
-	expect(seen, []string{"SIM_SEEDS=1..1", "INPUT=second"}, replicated)
 	expect("the test has no such simulation", []string{"SIM_CALL=TestPrograms:3"}, programs)
-	expect("ok ", nil, programs, "-args", "crashpoints", "--help") // under its old name, a test has the commands of the engine
-	expect("ok ", nil, programs, "-args", "shrink", "--go-test=x", "--help")
 	input("second")
 	expect(seen, nil, programs)
 	input("nothing")
 	expect(seen, nil, programs, "-ldflags=-X example.com/counter.linked=second")
+}
+
+func TestGoTestSeesTheInputsOfReplicated(t *testing.T) {
+	const imports = `"context"; "github.com/lockstep-log/lockstep"; "github.com/lockstep-log/lockstep/simtest"`
+	expect := goTestIn(t, newModule(t, usersTest(imports, usersReplicated)))
+	expect("ok ", []string{"SIM_SEEDS=1..1"})
+	expect(seen, []string{"SIM_SEEDS=1..1", "INPUT=second"})
+}
+
+// TestProgramsUnderTheirOldName checks that simtest.Programs works, and has the commands of the engine.
+func TestProgramsUnderTheirOldName(t *testing.T) {
+	shorttest.OnlyLong(t, "it compiles the engine once more, for the simulation")
+	expect := goTestIn(t, newModule(t, usersTest(`"time"; "github.com/lockstep-log/lockstep/simtest"`, usersPrograms)))
+	expect("ok ", nil)
+	expect(seen, []string{"INPUT=second"})
+	expect("ok ", nil, "-args", "crashpoints", "--help")
+	expect("ok ", nil, "-args", "shrink", "--go-test=x", "--help")
 }

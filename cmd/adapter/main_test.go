@@ -179,7 +179,7 @@ func TestDevPrintsCommandsThatWork(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "go-build1", "adapter")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	dev := exec.Command(program, "dev", "--dir", filepath.Join(t.TempDir(), "my cluster"), "--nodes", "1", "--port", strconv.Itoa(livetest.Port(t, 2)), "--kafka-port", "0", "--tls")

@@ -1,7 +1,11 @@
-// Package shorttest keeps "go test -short ./..." within two minutes on two cores. Without -short, it changes nothing.
+// Package shorttest keeps "go test -short ./..." within two minutes on two cores, and leaves the most expensive cases to
+// ".ci/run --long".
 package shorttest
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
 
 // Skip skips a test with -short. It is for tests that take about a second of processor time or more, such as those
 // that build programs, and for tests that wait for many seconds.
@@ -18,4 +22,23 @@ func Choose[T any](few, all T) T {
 		return few
 	}
 	return all
+}
+
+// Long reports whether LOCKSTEP_LONG asks for all cases, and -short does not object.
+func Long() bool { return os.Getenv("LOCKSTEP_LONG") != "" && !testing.Short() }
+
+// OnlyLong skips a test unless Long is true. The reason says what the test costs.
+func OnlyLong(t testing.TB, reason string) {
+	t.Helper()
+	if !Long() {
+		t.Skip(reason + "; set LOCKSTEP_LONG=1")
+	}
+}
+
+// ChooseLong returns all if Long is true, and usual otherwise.
+func ChooseLong[T any](usual, all T) T {
+	if Long() {
+		return all
+	}
+	return usual
 }

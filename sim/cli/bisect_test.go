@@ -72,7 +72,7 @@ func TestGitBisectFindsTheCommit(t *testing.T) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "sh", "-ec", line)
 		cmd.Dir = repo
-		cmd.Env = append(os.Environ(), "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_SYSTEM=/dev/null", "GOFLAGS=-mod=mod -buildvcs=false -ldflags=-w", "SIM="+filepath.Join(outside, "sim"),
+		cmd.Env = append(os.Environ(), "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_SYSTEM=/dev/null", "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod -buildvcs=false", "SIM="+filepath.Join(outside, "sim"),
 			"SCHEDULE="+write(t, outside, "small.json", healthy(5).JSON()))
 		out, err := cmd.CombinedOutput()
 		if err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
 // binary is the path of a copy of the test binary. It acts as one of the programs in the map
@@ -51,7 +52,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	m.Run()
+	simulated.Main(m)
 }
 
 // result is what a run of the binary printed, and its exit code.

@@ -11,7 +11,7 @@ import (
 func TestCrashPoints(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	got := run(t, t.TempDir(), "crashpoints", "--only", "append,recycle,adopt", "--every", "2503", "--json")
+	got := run(t, t.TempDir(), "crashpoints", "--only", "append,recycle,adopt", "--every", "5003", "--json")
 	if got.code != 0 {
 		t.Fatalf("exit %d: %s%s", got.code, got.out, got.errors)
 	}
@@ -30,7 +30,7 @@ func TestCrashPoints(t *testing.T) {
 		t.Fatalf("%+v", report)
 	}
 	for _, w := range report.Workloads {
-		if want := (w.Operations*15 + 2502) / 2503; w.Operations < 100 || w.Points != want {
+		if want := (w.Operations*15 + 5002) / 5003; w.Operations < 100 || w.Points != want {
 			t.Errorf("%s: %d points of %d operations, want %d", w.Workload, w.Points, w.Operations, want)
 		}
 	}

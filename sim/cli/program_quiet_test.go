@@ -18,6 +18,10 @@ func quiet(name string) scenarios.Scenario {
 	return scenarios.Scenario{Name: name, About: "a short run without faults", Schedule: func(seed uint64) cluster.Schedule {
 		s := cluster.Defaults(seed)
 		s.Scenario, s.DurationNs = name, int64(time.Second)
+		s.Workload.Clients = 2
+		s.Engine.JournalFileBytes = 32 << 10 // most of such a short run would go into preparing files
+		s.Engine.SegmentBytes = 8 << 10
+		s.Engine.MaxBatchBytes = 4 << 10
 		return s
 	}}
 }

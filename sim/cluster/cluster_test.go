@@ -83,7 +83,7 @@ func TestHashDoesNotDependOnProcessors(t *testing.T) {
 func TestSeedsGiveDifferentHashes(t *testing.T) {
 	shorttest.Skip(t)
 	seen := map[uint64]uint64{}
-	for seed := range uint64(200) {
+	for seed := range uint64(envtest.Cases(30, 200)) {
 		s := short(seed)
 		s.DurationNs, s.Faults = int64(2*time.Second), nil
 		r := run(t, s, Options{})
@@ -275,7 +275,7 @@ func TestKafkaClients(t *testing.T) {
 // oracles must have judged each part of the group protocol.
 func TestConsumerGroups(t *testing.T) {
 	shorttest.Skip(t)
-	for seed := range uint64(envtest.Cases(4, 12)) {
+	for seed := range uint64(envtest.Cases(2, 12)) {
 		s := short(seed)
 		s.Managed, s.Partitions, s.DurationNs = true, 3, int64(40*time.Second)
 		for i := range 8 {

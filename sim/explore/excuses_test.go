@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,15 +56,15 @@ func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 			}
 		}
 	}
-	source, all, declarations := simulatorSource(t), "", 0
-	for _, code := range source {
-		all += code
-	}
+	source := simulatorSource(t)
+	declarations := 0
+	lines := strings.Split(strings.Join(slices.Collect(maps.Values(source)), "\n"), "\n")
 	for dir, code := range source {
 		for _, m := range regexp.MustCompile(`(\w+) += excuse\.Declare\(`).FindAllStringSubmatch(code, -1) {
 			declarations++
 			// The calls that apply an excuse take it as an argument. A run may also wait for its limit.
-			if !regexp.MustCompile(`(, |\()(\w+\.)?` + m[1] + `[,)]|\b` + m[1] + `\.Limit\(`).MatchString(all) {
+			use := regexp.MustCompile(`(, |\()(\w+\.)?` + m[1] + `[,)]|\b` + m[1] + `\.Limit\(`)
+			if !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, m[1]) && use.MatchString(line) }) {
 				t.Errorf("%s: the excuse %s is never applied", dir, m[1])
 			}
 		}

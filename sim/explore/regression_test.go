@@ -50,7 +50,8 @@ func TestRegressionCompiles(t *testing.T) {
 	if err := os.WriteFile(path, overlay, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", path, "-vet=all", "-count=1", "-run", "IsrAccuracySeed[01]$", "./scenarios/regressions")
+	vet := shorttest.ChooseLong("-vet=off", "-vet=all") // vet would also analyse all that the tests import
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", path, vet, "-count=1", "-run", "IsrAccuracySeed[01]$", "./scenarios/regressions")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

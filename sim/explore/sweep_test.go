@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
 // asWorker is the argument with which this test binary starts itself as a worker.
@@ -38,7 +39,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	SelfArgs = []string{asWorker}
-	m.Run()
+	simulated.Main(m)
 }
 
 func TestSweepAndShrinkRunTheEngine(t *testing.T) {

@@ -72,7 +72,7 @@ func TestShrinkWritesATestThatFails(t *testing.T) {
 	}
 	overlayFile, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "written.test")
 	write(t, overlayFile, overlay)
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlayFile, "-c", "-o", binary, ".").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlayFile, "-c", "-o", binary, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s\n%s", err, out, source)
 	}
 	run := exec.CommandContext(t.Context(), binary, "-test.run=^TestExitSeed3$")

@@ -23,7 +23,7 @@ func newCluster[S lockstep.State[C, R], C, R any](t testing.TB, newState func() 
 	t.Helper()
 	const room = 5
 	port := livetest.Port(t, room)
-	c := &testCluster[S, C, R]{t: t, newState: newState, configs: lockstep.Local(t.TempDir(), room), nodes: make([]*lockstep.Node[S, C, R], room)}
+	c := &testCluster[S, C, R]{t: t, newState: newState, configs: local(t, room), nodes: make([]*lockstep.Node[S, C, R], room)}
 	for i := range c.configs {
 		cfg := &c.configs[i]
 		cfg.Admin, cfg.Address = "", fmt.Sprintf("127.0.0.1:%d", port+i)
@@ -61,6 +61,15 @@ func (c *testCluster[S, C, R]) stop(number int) {
 		c.t.Errorf("node %d: %v", number, err)
 	}
 	c.nodes[number-1] = nil
+}
+
+// local is lockstep.Local with small journal files, because a node fills them with zeros.
+func local(t testing.TB, nodes int) []lockstep.Config {
+	all := lockstep.Local(t.TempDir(), nodes)
+	for i := range all {
+		all[i].Tuning.JournalFileBytes = 4 << 20
+	}
+	return all
 }
 
 // limited returns a context that ends when a test has certainly failed.

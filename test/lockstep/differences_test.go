@@ -211,7 +211,7 @@ func BenchmarkProposeWhileComparing(b *testing.B) {
 					a.pages[i] = make([]byte, 100)
 				}
 				return a
-			}, nil)
+			}, func(cfg *lockstep.Config) { cfg.Tuning.JournalFileBytes = 0 })
 			const writers = 64
 			summingNs.Store(0)
 			for b.Loop() {

@@ -61,7 +61,7 @@ func (s *series) UnmarshalBinary(b []byte) error {
 // TestOwnEncoding starts a node again, which reads the state that the last process has saved.
 func TestOwnEncoding(t *testing.T) {
 	ctx, used := limited(t), new(uses)
-	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg := local(t, 1)[0]
 	cfg.Admin, cfg.Nodes = "", []string{livetest.Address(t)}
 	for start := range 3 {
 		n, err := lockstep.Start(ctx, cfg, func() *series { return &series{used: used} })
@@ -110,7 +110,7 @@ func (u *unsaved) MarshalBinary() ([]byte, error) {
 func TestANodeThatEndsItself(t *testing.T) {
 	ctx := limited(t)
 	var log messages
-	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg := local(t, 1)[0]
 	cfg.Admin, cfg.Nodes, cfg.Tuning.CheckpointBytes = "", []string{livetest.Address(t)}, 1
 	cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
 	n, err := lockstep.Start(ctx, cfg, func() *unsaved { return new(unsaved) })

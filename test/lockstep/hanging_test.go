@@ -25,7 +25,7 @@ func TestHangingCode(t *testing.T) {
 	shorttest.Skip(t)
 	ctx := limited(t)
 	var log messages
-	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg := local(t, 1)[0]
 	cfg.Admin, cfg.Nodes, cfg.Log = "", []string{livetest.Address(t)}, slog.New(slog.NewTextHandler(&log, nil))
 	n, err := lockstep.Start(ctx, cfg, func() *slow { return new(slow) })
 	if err != nil {

@@ -38,7 +38,7 @@ func (p *payroll) Apply(one payment) (string, error) {
 
 // startPayroll starts a cluster of one node.
 func startPayroll(t *testing.T, log io.Writer) (*payrollNode, lockstep.Config) {
-	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg := local(t, 1)[0]
 	cfg.Nodes, cfg.Admin, cfg.Log = []string{livetest.Address(t)}, livetest.Address(t), slog.New(slog.NewTextHandler(log, nil))
 	return startAs(t, cfg, newPayroll), cfg
 }

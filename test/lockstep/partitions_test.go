@@ -12,7 +12,7 @@ import (
 // spread over all states.
 func TestPartitions(t *testing.T) {
 	ctx := limited(t)
-	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg := local(t, 1)[0]
 	cfg.Admin, cfg.Nodes, cfg.Partitions = "", []string{livetest.Address(t)}, 4
 	const keys = 40
 	for start := range 2 {

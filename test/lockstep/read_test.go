@@ -87,7 +87,7 @@ func (p *ponderous) MarshalBinary() ([]byte, error) {
 
 func TestASlowSaveDelaysOnlyItsOwnCommands(t *testing.T) {
 	ctx, begun, pondered := limited(t), make(chan struct{}, 1), make(chan struct{})
-	cfg := lockstep.Local(t.TempDir(), 1)[0]
+	cfg := local(t, 1)[0]
 	cfg.Admin, cfg.Nodes, cfg.Partitions, cfg.Tuning.CheckpointBytes = "", []string{livetest.Address(t)}, 2, 1
 	n, err := lockstep.Start(ctx, cfg, func() *ponderous { return &ponderous{begun: begun, pondered: pondered} })
 	noErrors(t, err)

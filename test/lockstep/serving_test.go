@@ -257,7 +257,8 @@ func (p *picky) Apply(n int) (int, error) {
 func TestMetricsOfRequests(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	ctx, cfg := limited(t), lockstep.Local(t.TempDir(), 1)[0]
+	ctx := limited(t)
+	cfg := local(t, 1)[0]
 	cfg.Nodes = []string{livetest.Address(t)}
 	watched(t)(&cfg)
 	n := startAs(t, cfg, func() *picky { return new(picky) })

@@ -25,7 +25,7 @@ var kafkaAddress = regexp.MustCompile(`Kafka (127\.0\.0\.1:\d+)`)
 func TestReadmeCommands(t *testing.T) {
 	shorttest.Skip(t)
 	dir := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", dir, "../../cmd/sim", "../../cmd/adapter")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "../../cmd/sim", "../../cmd/adapter")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

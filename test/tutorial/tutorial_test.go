@@ -102,7 +102,6 @@ func newReader(t *testing.T, stable string) *reader {
 	return &reader{t: t, dir: t.TempDir(), stable: regexp.MustCompile(stable), env: append(os.Environ(),
 		"LOCKSTEP="+root, "GOBIN="+bin, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"),
 		"SIM_CACHE="+t.TempDir(), "TMPDIR="+t.TempDir(), "SIM_SEEDS=", "GOWORK=off",
-		"GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // links faster
 	)}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
@@ -121,10 +122,11 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 		failsOnlyFor(sixth, "sim report cluster.yaml first.json")
 	}
 	name("echo")
-	failsOnlyFor("echo", sweep+" --shrink 0%")
+	again := shorttest.ChooseLong(strings.Replace(sweep, seeds, aroundTheRarest(t, 15), 1), sweep)
+	failsOnlyFor("echo", again+" --shrink 0%")
 
 	sim(t, cli.Passed, "sim known cluster.yaml 1 --link https://example.com/1", "not true: an echo is complete")
-	sim(t, cli.Passed, sweep, "0 failed", "with known failures", "PASS")
+	sim(t, cli.Passed, again, "0 failed", "with known failures", "PASS")
 	run := fmt.Sprint("sim run cluster.yaml --seed ", first.Causes[0].Runs[0].Seed)
 	sim(t, cli.Passed, run, "with known failures: ", "an-echo-is-complete, at ")
 	sim(t, cli.Violated, run+" --known off")

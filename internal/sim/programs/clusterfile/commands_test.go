@@ -20,6 +20,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
 func tool() *cli.Tool {
@@ -36,7 +37,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	*cli.Program = "sim"
-	m.Run()
+	simulated.Main(m)
 }
 
 // inCopy changes to a folder with the test data, which is a module with a cache of its own.

@@ -40,13 +40,13 @@ func TestAShellScriptGoesFromASweepToAnExplanation(t *testing.T) {
 	inCopy(t)
 	write(t, "c.yaml", forgetful)
 	write(t, "app/serve.sh", serve)
-	sim(t, cli.Violated, "sim sweep c.yaml --seeds 1..6 --workers 1", "sim: preparing db", "SIGABRT")
+	sim(t, cli.Violated, "sim sweep c.yaml --seeds 1..6 --workers 1 --max-failures 1 --shrink 0%", "sim: preparing db", "SIGABRT")
 	failed, _ := filepath.Glob("out/artefacts/*/schedule.json")
-	sim(t, cli.Passed, "sim shrink c.yaml "+failed[0]+" --workers 1 --runs 60 -o small.json")
+	sim(t, cli.Passed, "sim shrink c.yaml "+failed[0]+" --workers 1 --runs 25 -o small.json")
 	if faults := saved(t, "small.json").Faults; len(faults) != 1 || faults[0].Kind != schedule.PowerLoss {
 		t.Errorf("the shrunk schedule has %+v", faults)
 	}
-	if out := sim(t, cli.Violated, "sim explain c.yaml small.json", "is lost", "of /data/stored"); strings.Contains(out, "preparing") {
+	if out := sim(t, cli.Violated, "sim explain c.yaml small.json --pivot=false", "is lost", "of /data/stored"); strings.Contains(out, "preparing") {
 		t.Error("the disk is prepared again")
 	}
 

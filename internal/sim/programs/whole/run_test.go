@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
 var binaries string // a folder
@@ -26,7 +27,7 @@ func TestMain(m *testing.M) {
 	if binaries, err = os.MkdirTemp("", "whole-"); err != nil {
 		panic(err)
 	}
-	m.Run()
+	simulated.Main(m)
 	_ = os.RemoveAll(binaries)
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/overlay"
@@ -81,14 +82,14 @@ func exists(file string) bool {
 }
 
 // digest identifies this binary, and so the sources, the options and the release of Go that it was built from.
-func digest() (string, error) {
+var digest = sync.OnceValues(func() (string, error) {
 	path, err := os.Executable()
 	if err != nil {
 		return "", err
 	}
 	binary, err := os.ReadFile(path)
 	return buildcache.Digest(binary), err
-}
+})
 
 // slowBuild is after which time a message says what takes so long.
 const slowBuild = 15 * time.Second

@@ -82,6 +82,10 @@ func runApart(t *testing.T, r *Tool) {
 	t.Logf("%d seeds passed; SIM_SEEDS=1..1000 runs more", report.Seeds)
 }
 
+// Unshrunk makes a failed test explain its seed as it is, which saves dozens of runs. It is for this module's tests of
+// the messages.
+var Unshrunk bool
+
 // smallest looks for the smallest schedule that fails in the same way, and returns why it fails.
 func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 	t.Helper()
@@ -107,7 +111,9 @@ func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 	if r.OwnProcesses { // each run takes long
 		limit = "1m"
 	}
-	if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", limit, "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {
+	if Unshrunk {
+		args = []string{"explain", "--seed", fmt.Sprint(f.Seed), "--pivot=false"}
+	} else if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", limit, "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {
 		args = []string{"explain", "--seed", fmt.Sprint(f.Seed)}
 	}
 	text.Reset()
