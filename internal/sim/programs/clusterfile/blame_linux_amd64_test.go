@@ -19,7 +19,7 @@ func TestAStorySaysIfNoFaultIsNeeded(t *testing.T) {
 	// Without faults, the first of these passes, and the second fails in another way.
 	for _, text := range []string{file, strings.Replace(file, "exec sleep 999", "sleep 6; rmdir /lock; kill -SEGV $$", 1)} {
 		write(t, "c.yaml", text)
-		if out := sim(t, cli.Violated, "sim run c.yaml --seed 1", "api exits again and again"); strings.Contains(out, faultless) {
+		if out := sim(t, cli.Violated, "sim run c.yaml --seed 3", "api exits again and again"); strings.Contains(out, faultless) {
 			t.Errorf("only a crash leaves the lock behind:\n%s", out)
 		}
 	}

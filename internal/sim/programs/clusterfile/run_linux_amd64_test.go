@@ -88,7 +88,7 @@ faults: [crash]
 duration: 1s
 `
 	write(t, "c.yaml", file)
-	out := sim(t, cli.Violated, "sim run c.yaml --seed 1 --verbose", "crash of db", "10.0.0.2        STREAM db.example.com", "10.0.0.3        db-2")
+	out := sim(t, cli.Violated, "sim run c.yaml --seed 3 --verbose", "crash of db", "10.0.0.2        STREAM db.example.com", "10.0.0.3        db-2")
 	if strings.Count(out, "migrate: migrated") != 1 || strings.Index(out, "migrated") > strings.Index(out, "serves") || strings.Contains(out, "crash of migrate") {
 		t.Errorf("the migration does not run once, first and undisturbed:\n%s", out)
 	}
