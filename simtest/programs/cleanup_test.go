@@ -44,7 +44,7 @@ func TestCleanupsFailARun(t *testing.T) {
 	if !programs.Simulated(t) {
 		return
 	}
-	want := regexp.MustCompile(`seed \d+ fails:\s+(\w+: )?t.Cleanup: cleanup_test.go:\d+: my assertion`)
+	want := regexp.MustCompile(`seed \d+ fails:\s+(it also fails without faults: )?(\w+: )?t.Cleanup: cleanup_test.go:\d+: my assertion`)
 	for _, where := range []string{"parent", "test", "world", "machine", "client"} {
 		out, err := rerun(t, []string{flaw + "=" + where}, "-test.run=^TestMockInACleanup$", "-test.short")
 		if err == nil || !want.MatchString(out) {
