@@ -152,6 +152,10 @@ func (m *managed) checkState() {
 
 func (m *managed) tick(now time.Duration) {
 	m.checkState()
+	if m.state == nil && m.home != nil && !m.home.serves() {
+		// Until its metadata is repaired, the node does not know the names of its partitions, and serves no client.
+		m.n.giveUpLeading(now)
+	}
 	if m.nextReview.passed(now, m.n.cfg.LostEvery) {
 		m.repeatLost(now)
 	}

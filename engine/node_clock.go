@@ -205,15 +205,20 @@ func (n *Node) reviewClock(now time.Duration) {
 		clock.SetClockAhead(ahead)
 		n.env.Tracer.Trace(clock)
 	}
-	if !w.alone {
-		return
+	if w.alone {
+		n.giveUpLeading(now)
 	}
+}
+
+// giveUpLeading hands over some of the partitions that this node leads, but should not.
+func (n *Node) giveUpLeading(now time.Duration) {
 	unfit := func(node env.NodeID) bool {
 		return n.announced.of(node) == nil || n.clockIsOff(node) || n.isFull(node)
 	}
 	left := max(n.cfg.LeadersAtOnce, 1)
 	for _, p := range n.replicated {
-		if left > 0 && p.spec.Topic != "" && now >= p.leadership.clockRetryAt && p.mayTransfer(now) {
+		ofTopic := p.spec.Topic != "" || (n.managed != nil && n.managed.state == nil)
+		if left > 0 && ofTopic && now >= p.leadership.clockRetryAt && p.mayTransfer(now) {
 			p.leadership.clockRetryAt = now + clockRetryAfter
 			p.replica.TransferAway(unfit)
 			left--

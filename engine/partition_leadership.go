@@ -139,7 +139,7 @@ func (n *Node) failTransfers() {
 type leadership struct {
 	transferUntil time.Duration // a transfer counts as under way until this time
 	// clockRetryAt is the time of the next attempt to give up the leadership while this node's
-	// clock is wrong.
+	// clock is wrong, or it has no metadata.
 	clockRetryAt time.Duration
 
 	misplaced  bool          // the partition is in the list managed.misplaced
