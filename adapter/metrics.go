@@ -84,6 +84,12 @@ func newMetrics(n *Node) *metrics {
 
 	m.ready = desc("ready", "1 if the node serves.")
 	m.clockAhead = desc("clock_ahead_seconds", "How far this node's wall clock is ahead of those of the other nodes; negative if it is behind. Absent while no other clock is known.")
+	m.describePartitions(desc)
+	return m
+}
+
+// describePartitions declares the metrics of partitions and of what they store.
+func (m *metrics) describePartitions(desc func(name, help string, labels ...string) *prometheus.Desc) {
 	partition := []string{"topic", "partition"}
 	m.leader = desc("partition_leader", "1 if this node leads the partition.", partition...)
 	m.epoch = desc("partition_leader_epoch", "Leader epoch (raft term) known to this node.", partition...)
@@ -98,7 +104,6 @@ func newMetrics(n *Node) *metrics {
 	m.groups.describe(desc)
 	m.producers.describe(desc)
 	m.serves = desc("partition_replica_serves", "1 if the replica on this node serves, 0 if it is fenced.", partition...)
-	return m
 }
 
 // Describe implements prometheus.Collector.

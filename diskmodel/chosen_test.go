@@ -83,7 +83,7 @@ func TestRandomPowerLossesCanHaveEachChosenOutcome(t *testing.T) {
 func TestUnsyncedChangesOfferTheModesThatHaveAnEffect(t *testing.T) {
 	var got []string
 	for _, c := range beforeALoss(t, 1, FileSystem{AtomicSectors: true}).UnsyncedChanges() {
-		got = append(got, fmt.Sprint(c.Path, c.Modes))
+		got = append(got, fmt.Sprintf("%s%v", c.Path, c.Modes))
 	}
 	want := []string{"log[lose-bytes lose-write-end lose-write-start]", "table[lose-bytes]", "table[lose-names]"}
 	if !slices.Equal(slices.Compact(got), want) {

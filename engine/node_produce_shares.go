@@ -34,12 +34,12 @@ type flow struct {
 type load struct{ used, stuck int64 }
 
 const (
-	// A topic is quiet while it uses at most 1/quietShare of the window. The batches that pass may take
+	// quietShare says that a topic is quiet while it uses at most 1/quietShare of the window. The batches that pass may take
 	// 1/passingShare of it.
 	quietShare   = 16
 	passingShare = 4
-	// If a batch of a quiet topic has spent quietDelay in queues, its route gets 1/narrowShare of the window for
-	// the time narrowFor.
+	// quietDelay is how long a batch of a quiet topic may spend in queues. After that, its route gets
+	// 1/narrowShare of the window for the time narrowFor.
 	quietDelay  = 200 * time.Millisecond
 	narrowShare = 4
 	narrowFor   = 10 * time.Second

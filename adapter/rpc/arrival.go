@@ -83,7 +83,7 @@ func (b *Budgets) beginArrival(ctx context.Context, info *tap.Info) (context.Con
 	ctx, cancel := context.WithCancel(ctx) // it also ends with its parent, when the request is answered
 	a, id := &arrival{conn: c, ctx: ctx, cancel: cancel}, c.opening
 	if singleRequests[info.FullMethodName] {
-		a.timer = time.AfterFunc(b.arrivalTime, func() { a.drop(drops.RequestStalled) })
+		a.timer = time.AfterFunc(b.arrivalTime, a.drop)
 	}
 	c.mu.Lock()
 	c.streams[id] = a
@@ -127,7 +127,7 @@ func (a *arrival) add(n, padding int) bool {
 		return ok
 	}
 	if !a.grow(m, grow) {
-		a.drop(drops.RequestStalled)
+		a.drop()
 	}
 	if a.ended() {
 		m.claim.Release() // the method end may have come first
@@ -161,9 +161,9 @@ func (a *arrival) grow(m *message, bytes int) bool {
 	return ok
 }
 
-// drop cancels the stream.
-func (a *arrival) drop(why drops.Reason) {
-	a.countDrop(why)
+// drop cancels a stream whose request does not arrive.
+func (a *arrival) drop() {
+	a.countDrop(drops.RequestStalled)
 	a.cancel()
 }
 
@@ -186,7 +186,7 @@ func (a *arrival) note(m *message, n, bytes int) (grow int, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if a.ended() || m.bytes+bytes > m.most {
-		a.drop(drops.RequestStalled)
+		a.drop()
 		return 0, false
 	}
 	if m.bytes == 0 {
@@ -233,7 +233,7 @@ func (a *arrival) awaitClient(m *message) {
 			_ = a.conn.socket.Close() // an error means that it was closed meanwhile
 			a.cancel()
 		default:
-			a.drop(drops.RequestStalled)
+			a.drop()
 		}
 	})
 }

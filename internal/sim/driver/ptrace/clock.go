@@ -21,7 +21,8 @@ const (
 	fewDoublings  = 5  // 3 µs
 	manyDoublings = 15 // 3 ms
 
-	// Readings beyond fewDoublings may take this part of the time of a process, after an allowance for its start.
+	// longReadingsDivisor gives the part of a process's time that readings beyond fewDoublings may take, after an
+	// allowance for its start.
 	longReadingsDivisor   = 100
 	longReadingsAllowance = 250 * time.Millisecond
 )

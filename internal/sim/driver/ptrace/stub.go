@@ -62,8 +62,6 @@ const (
 )
 
 // The clocks that the stub reads, as sets of bits, and the virtual time that it takes.
-//
-//nolint:unused // stub_amd64.s uses them
 const (
 	wallClocks  = 1<<unix.CLOCK_REALTIME | 1<<unix.CLOCK_REALTIME_COARSE
 	fastClocks  = wallClocks | 1<<unix.CLOCK_MONOTONIC | 1<<unix.CLOCK_MONOTONIC_COARSE | 1<<unix.CLOCK_MONOTONIC_RAW | 1<<unix.CLOCK_BOOTTIME

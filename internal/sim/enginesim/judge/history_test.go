@@ -49,8 +49,10 @@ func (s *scene) believeOldCopy()     { s.Believed = view.Believed{CopiedNs: faul
 func (s *scene) leaveUnread()        { s.unread = true }
 
 func deletesTopic(name string) step { return func(s *scene) { s.deleted = name } }
-func startsAt(offset int64) step    { return func(s *scene) { s.history.Logs[0].StartOffset = offset } }
-func compactsTo(offset int64) step  { return func(s *scene) { s.history.Logs[0].CompactedTo = offset } }
+
+func startsAt(offset int64) step { return func(s *scene) { s.history.Logs[0].StartOffset = offset } }
+
+func compactsTo(offset int64) step { return func(s *scene) { s.history.Logs[0].CompactedTo = offset } }
 
 func reportsLost(partition int32, base, end int64) step {
 	return func(s *scene) {

@@ -340,7 +340,7 @@ func (r *Report) check() error {
 	if err := r.Metrics.check(); err != nil {
 		return err
 	}
-	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares(), r.checkFailed(), r.checkTried()); err != nil {
+	if err := errors.Join(r.checkTargets(), r.checkMerged(), r.checkShares(), r.checkFailed(), r.Tried.check(r)); err != nil {
 		return err
 	}
 	if err := r.Done.check(r.Shard.Count(r.From, r.To) * uint64(len(r.Scenarios))); err != nil {

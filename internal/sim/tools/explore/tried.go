@@ -131,13 +131,13 @@ func (t *Tried) byMedium() (network, disks []TriedStep) {
 	return t.Steps[:at], t.Steps[at:]
 }
 
-// checkTried returns an error if the steps that were read from a file are not possible.
-func (r *Report) checkTried() error {
-	if r.Tried == nil {
+// check returns an error if the steps that were read from a file are not possible in its report.
+func (t *Tried) check(r *Report) error {
+	if t == nil {
 		return nil
 	}
-	for i, s := range r.Tried.Steps {
-		if s.Runs > r.Seeds || (i > 0 && compareSteps(r.Tried.Steps[i-1], s) >= 0) {
+	for i, s := range t.Steps {
+		if s.Runs > r.Seeds || (i > 0 && compareSteps(t.Steps[i-1], s) >= 0) {
 			return fmt.Errorf("the step %q is out of order, or has more runs than the report", s.Step)
 		}
 	}
