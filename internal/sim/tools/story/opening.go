@@ -95,7 +95,7 @@ func (s *Story) listFaults(faults []*runs.Strike) string {
 	}
 	var named []string
 	for _, f := range faults {
-		named = append(named, s.title(f)+" at "+Moment(f.AtNs))
+		named = append(named, s.titleWithStep(f)+" at "+Moment(f.AtNs))
 	}
 	return strings.Join(named, "; ")
 }
@@ -121,6 +121,17 @@ func CountFaults(kinds map[string]int) string {
 
 func (s *Story) title(f *runs.Strike) string {
 	return schedule.Title(&schedule.Fault{Kind: f.Kind}, s.machines(f.Nodes))
+}
+
+// titleWithStep is title with the step at which the fault was aimed, if any.
+func (s *Story) titleWithStep(f *runs.Strike) string {
+	if f.Step == nil {
+		return s.title(f)
+	}
+	if aimed := (schedule.Fault{Kind: f.Kind, On: schedule.OnStep}); aimed.OnConnection() {
+		return f.Text + ","
+	}
+	return fmt.Sprintf(`%s at "%s",`, s.title(f), f.Step.Action())
 }
 
 // machines names the targets of a fault.

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -155,8 +156,15 @@ func Order(s *Story) {
 	// come before requests, because a client may send its next request in the moment in which it gets
 	// an answer.
 	ranks := [...]int{OfNode: 3, Requested: 2, Answered: 1, FaultBegan: 0, FaultEnded: 0, OfProgram: 4}
+	afterOperation := map[int64]bool{} // the times of the faults at steps of disks
+	for i := range s.Events {
+		if e := &s.Events[i]; e.Kind == FaultBegan && e.Fault.Step != nil && e.Fault.Step.OnDisk() {
+			afterOperation[e.AtNs] = true
+		}
+	}
 	rank := func(e *Event) int {
-		if e.Sent != nil && e.Sent.Fate != "" { // its fault has waited for it
+		changesFile := e.Mark != nil && e.Mark.Kind == timeline.MarkFile
+		if (e.Sent != nil && e.Sent.Fate != "") || (changesFile && afterOperation[e.AtNs]) { // its fault has waited for it
 			return -1
 		}
 		return ranks[e.Kind]

@@ -100,7 +100,7 @@ func (s *Story) during(safeNs, lostNs int64) string {
 	}
 	for i := range s.Messages {
 		if m := &s.Messages[i]; text == "" && m.Text != "" && m.ArriveNs > safeNs && m.ArriveNs <= lostNs {
-			text = fmt.Sprintf(", when a message of %v reaches %v (%s)", m.From, m.To, m.Text)
+			text = fmt.Sprintf(", when a message of %v reaches %v (%s)", s.Names.Of(m.From), s.Names.Of(m.To), m.Text)
 		}
 	}
 	return text
