@@ -73,9 +73,11 @@ const leastPatient = 32
 func (t *Tracker) chooses(w *waiting, o *occurrence, target netmodel.Addr, c chance) bool {
 	odds := int64(max(w.Nth, 1)) * unit
 	switch {
+	case o.end != nil && o.end == t.hitConnection && o.atNs == t.hitNs: // a fault has hit an earlier message of this write
+		return false
 	case w.On == schedule.OnStep && w.Nth == 1 && w.OnConnection():
 		return t.hasTurn(o.step) && o.suits(w.Fault)
-	case w.On == schedule.OnStep && c.resting && !o.exposes && (w.Nth < leastPatient || t.hitConnection):
+	case w.On == schedule.OnStep && c.resting && !o.exposes && (w.Nth < leastPatient || t.hitConnection != nil):
 		return false
 	case w.On == schedule.OnStep:
 		odds = odds * int64(8+t.rivals(w.Fault)) / 16 // or the first of many steps would get all faults

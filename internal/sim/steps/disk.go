@@ -85,6 +85,8 @@ var (
 	// temporary matches the random names of Python, of mktemp and of Rust's tempfile.
 	temporary = regexp.MustCompile(`tmp(\w{8}|\.[[:alnum:]]{10}\b|[[:alnum:]]{6}\b)`)
 	word      = regexp.MustCompile(`[[:alnum:]]+`)
+	// trial matches the file with which Python tests its temporary directory.
+	trial = regexp.MustCompile(`^tmp/[a-z0-9_]{8}$`)
 	// counted matches a word with a counter, such as "segment12", that is no hexadecimal number.
 	counted = regexp.MustCompile(`^[a-z]*[g-z][a-z]*[0-9]+$`)
 	// generated matches a word with a digit, with capitals in odd places, or that is a long hexadecimal number.
@@ -99,6 +101,9 @@ var (
 func kindOfFile(path string) string {
 	if path == "" {
 		return "/"
+	}
+	if trial.MatchString(path) {
+		return "tmp/*"
 	}
 	kind := ""
 	for _, name := range slices.Backward(strings.Split(path, "/")) {

@@ -14,6 +14,7 @@ func TestKindsOfFilesHaveNoValues(t *testing.T) {
 		"data/000012.log": "*.log", "data/base/5/16384": "base/*/*", "db/MANIFEST-000004": "MANIFEST-*", "q/tmpab_cdxyz": "tmp*",
 		"d/undo.data.117-3.tmp": "undo.data.*.tmp", "etc/sedAbCxyZ": "etc/*", "a/my [file]": "my??file]", "d/currentEpoch": "currentEpoch",
 		"x/0f8fad5b-dcba-469f-a165-70867728950e.json": "*.json", "d/\xff\n": "d/??", "q/chunk007": "chunk*",
+		"tmp/a1b2c_ks": "tmp/*", "tmp/qbdxlmoz": "tmp/*", "data/manifest": "manifest",
 	} {
 		f := schedule.Fault{File: kindOfFile(path)}
 		if f.File != want || !f.FileMatcher()(path) {

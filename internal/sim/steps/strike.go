@@ -87,11 +87,12 @@ func (t *Tracker) strike(f schedule.Fault, index int, o occurrence) {
 	f.AtNs = o.atNs // the trace has it, and must not depend on how the fault has found its step
 	f.Where = o.step.String()
 	t.hitNs = o.atNs
-	t.hitConnection = f.OnConnection()
+	t.hitConnection = nil
 	o.step.faults[f.Kind]++
 	aim := world.Aim{Index: index, Step: &o.step.Step, Outcome: f.Kind, Process: o.process}
 	fate := "is followed by the " + t.w.Tell(schedule.Title, &f, []*world.Machine{target})
 	if f.OnConnection() {
+		t.hitConnection = o.end
 		f.Bytes = o.cut(f.Bytes)
 		aim.Kind = o.onConnection(&f)
 		aim.Outcome, fate = outcomeOnConnection(&f)

@@ -35,11 +35,11 @@ type Tracker struct {
 	operations  map[operation]*step // spares most operations of the disks the work of naming
 
 	waiting       []*waiting
-	recent        []occurrence // the last ones at which a fault could have begun
-	forgottenNs   int64        // recent lacks some before this time
-	passed        uint64       // how many such occurrences there were
-	hitNs         int64        // when a fault last found its step
-	hitConnection bool         // that fault affected only a connection
+	recent        []occurrence   // the last ones at which a fault could have begun
+	forgottenNs   int64          // recent lacks some before this time
+	passed        uint64         // how many such occurrences there were
+	hitNs         int64          // when a fault last found its step
+	hitConnection *netmodel.Conn // the sender's end, if that fault affected only a connection
 	pinned        map[int]schedule.Fault
 }
 

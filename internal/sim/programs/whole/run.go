@@ -205,12 +205,16 @@ func (r *run) tell(m *machine, kind timeline.MarkKind, text string) {
 	r.w.Log(timeline.Mark{Kind: kind, Node: uint64(m.host.Addr), Text: text})
 }
 
-// counts takes connections and syncs for operations, as package simtest/programs does.
+// counts takes connections and syncs for operations, as package simtest/programs does. Without clients, writes count
+// too, because a program that tests itself may never sync.
 func (r *run) counts() runs.OpCounts {
 	n := r.connections - r.beforeLoad
 	for _, m := range r.servers {
 		stats := m.server.Device().Stats()
 		n += int(stats.Syncs - min(stats.FailedSyncs, stats.Syncs))
+		if len(r.clients) == 0 {
+			n += int(stats.Writes)
+		}
 	}
 	return runs.OpCounts{OK: n}
 }

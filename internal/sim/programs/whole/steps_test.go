@@ -118,3 +118,19 @@ func TestASyncedDiskKeepsWhatWasWrittenBefore(t *testing.T) {
 		t.Errorf("the bank should have kept two charges:\n%s", got)
 	}
 }
+
+func TestWritesAreTheOperationsOfAProgramWithoutClients(t *testing.T) {
+	for role, writes := range map[string]bool{"diary": true, "bank": false} {
+		if r := simulate(t, cluster(program(t, "./testdata/steps", role)), 1, time.Second); (r.Ops.OK > 0) != writes {
+			t.Errorf("the %s has %d operations", role, r.Ops.OK)
+		}
+	}
+}
+
+func TestMessagesBehindALostOneDoNotCountAsHit(t *testing.T) {
+	c := cluster(program(t, "./testdata/steps", "bank"), program(t, "./testdata/steps", "pipeline"))
+	inTurn := schedule.Fault{Kind: schedule.Reset, On: schedule.OnStep, Role: schedule.RoleAll, Nth: 1}
+	if r := simulate(t, c, 2, time.Second, inTurn, inTurn); len(r.Strikes) != 1 {
+		t.Errorf("one connection is reset %d times", len(r.Strikes))
+	}
+}
