@@ -97,7 +97,9 @@ func TestAtomicSectorsLeaveTheOtherLosses(t *testing.T) {
 		var modes []string
 		for seed := range uint64(20) {
 			for _, f := range trial.Schedule(seed).Faults {
-				modes = append(modes, f.Mode)
+				if f.Mode != "" || !f.Unpinned() { // otherwise the run chooses among the losses that the disk allows
+					modes = append(modes, f.Mode)
+				}
 			}
 		}
 		slices.Sort(modes)
