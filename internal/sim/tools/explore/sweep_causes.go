@@ -99,11 +99,18 @@ func (s *Sweep) tellCauses(ctx context.Context, r *Report) error {
 	return nil
 }
 
+// leastShrinking is granted to a sweep without a time limit, so that a short one also isolates its first cause.
+const leastShrinking = 2 * time.Second
+
 // mayShrink returns how much of its share of the time a sweep has not used yet.
 func (s *Sweep) mayShrink(r *Report) time.Duration {
 	share := float64(s.Shrink) / AuditAll
 	used := time.Duration(r.ShrinkNs) + s.repeats.excess(time.Duration(r.ElapsedNs))
-	return time.Duration(share/(1-share)*float64(time.Duration(r.ElapsedNs)-used)) - used
+	left := time.Duration(share/(1-share)*float64(time.Duration(r.ElapsedNs)-used)) - used
+	if s.Shrink > 0 && s.Time == 0 {
+		left = max(left, leastShrinking-time.Duration(r.ShrinkNs))
+	}
+	return left
 }
 
 // reserveFor returns how long before its end a sweep with a time limit should stop starting seeds, because of a failed run.
