@@ -141,7 +141,7 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 		"Workload.QuietTopic":       "its oracle needs disks and links that are fast enough, as in busy-partitions",
 		"Network.SplitPPM":          "only for programs", "Network.JoinPPM": "only for programs",
 		"Locks.SlowPPM": "only for programs", "Locks.DelayNs": "only for programs", "MachineClocks": "only for simtest.Replicated",
-		"Programs": "only for programs", "Date": "only for programs", "Shrunk": "only shrinking sets it",
+		"Programs": "only for programs", "Date": "only for programs", "SyncedNs": "only for programs", "Shrunk": "only shrinking sets it",
 	}
 	keys := map[string][]string{}
 	for _, l := range schedule.Limits() {
