@@ -29,9 +29,11 @@ const knownName = "known.yaml"
 
 // system is a program with known bugs, as its file bugs.yaml describes it.
 type system struct {
-	Module  string // whose release is exchanged
-	Install string // in place of Module: the script in the folder install that installs a release
-	Bugs    []*bug
+	Module   string // whose release is exchanged
+	Install  string // the script in the folder install that installs a release
+	Server   string // with Module and Install: the release of the server that the script installs
+	OneFault bool   `yaml:"one-fault"` // the bugs count in that benchmark
+	Bugs     []*bug
 
 	known  known.List // from known.yaml
 	name   string
@@ -56,6 +58,9 @@ func (s *system) path(names ...string) string {
 
 // benchmark returns the benchmark in which the system's bugs count.
 func (s *system) benchmark() benchmark {
+	if s.OneFault {
+		return oneFault
+	}
 	if s.Install != "" {
 		return otherLanguages
 	}
@@ -113,8 +118,8 @@ func (s *system) read(path string) error {
 	if err := d.Decode(s); err != nil {
 		return err
 	}
-	if (s.Module == "") == (s.Install == "") {
-		return errors.New("it needs either module or install")
+	if both := s.Module != "" && s.Install != ""; s.Module+s.Install == "" || both != (s.Server != "") {
+		return errors.New("it needs either module or install, or both and server")
 	}
 	if _, err := os.Stat(s.scriptPath()); s.Install != "" && err != nil {
 		return err

@@ -73,3 +73,17 @@ func TestMistakesInAnInstalledSystem(t *testing.T) {
 	write(t, home+"/lock/cluster.yaml", "servers: {db: {run: sleep 9}}")
 	expect(t, command(t, "copy lock"), "error: .*must mount the release")
 }
+
+func TestAModuleWithAnInstalledServer(t *testing.T) {
+	withInstalledSystem(t, "")
+	const system = "module: example.com/db\ninstall: shell\none-fault: true\nbugs: [{id: old, url: u, promise: p, bad: v1.0.0}]\n"
+	write(t, home+"/lock/cluster.yaml", strings.Replace(installedCluster, "run: sleep 5", "build: example.com/db/cmd@v1.2.0", 1))
+	write(t, home+"/lock/bugs.yaml", system)
+	expect(t, command(t, "copy lock"), "error: .*or both and server")
+
+	write(t, home+"/lock/bugs.yaml", system+"server: 2")
+	text, _ := os.ReadFile(strings.TrimSpace(command(t, "copy lock"))) // an error shows below
+	expect(t, string(text), "installed/shell-2", "cmd@v1.0.0")
+	_, page, _ := oneFault.pages()
+	expect(t, page, "0 of 1 bugs")
+}

@@ -1,5 +1,5 @@
 // Realbugs measures how fast the simulator finds known bugs in releases of other people's programs. Each system has a
-// folder beside this file. README.md and other-languages.md have the rules and the results, and
+// folder beside this file. The pages beside it have the rules and the results, and
 // "go run ./test/realbugs --help" the commands.
 //
 //	bugs.go      the files bugs.yaml and known.yaml of a system
@@ -41,7 +41,7 @@ Run it in the root of the repository. Without a system, it takes all. All times 
   compare   only sweeps, with several ranges of seeds, and prints the median time to find; it saves nothing
   replay    checks that each saved schedule still shows its bug, unless it is stale or its release cannot be installed
   copy      makes the copies with the bad and fixed releases, and prints their cluster files for the commands of sim
-  page      writes the saved results into README.md and other-languages.md in ` + home + `
+  page      writes the saved results into the pages in ` + home + `
 
 `
 
@@ -97,7 +97,7 @@ func serve(command string) error {
 func run(ctx context.Context, args []string, out, log io.Writer) error {
 	b := &bench{out: out, log: log}
 	flags := pflag.NewFlagSet("realbugs", pflag.ContinueOnError)
-	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, and 15m for other languages)")
+	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, 15m for other languages, and 2m for one fault)")
 	flags.Uint64Var(&b.first, "first", 1, "the first seed")
 	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out, and keeps a saved schedule that shows the bug")
 	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget; for other languages, the time to find)")
@@ -120,7 +120,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	}
 	command, names := b.measure, flags.Args()
 	if flags.Arg(0) == "page" {
-		return errors.Join(goPrograms.writePage(), otherLanguages.writePage())
+		return errors.Join(goPrograms.writePage(), otherLanguages.writePage(), oneFault.writePage())
 	} else if named := commands[flags.Arg(0)]; named != nil {
 		command, names = named, names[1:]
 	}

@@ -93,6 +93,7 @@ func inRepository(t *testing.T) {
 	write(t, home+"/db/bugs.yaml", bugs)
 	write(t, home+"/db/known.yaml", patterns)
 	write(t, goPrograms.page, "before\n"+pageBegin+pageEnd+"after\n")
+	write(t, oneFault.page, pageBegin+pageEnd)
 	write(t, otherLanguages.page, pageBegin+pageEnd)
 }
 

@@ -7,7 +7,7 @@ import (
 
 func TestThePageHasTheSavedResults(t *testing.T) {
 	t.Chdir("../..")
-	for _, m := range []benchmark{goPrograms, otherLanguages} {
+	for _, m := range []benchmark{goPrograms, otherLanguages, oneFault} {
 		if saved, fresh, err := m.pages(); err != nil {
 			t.Fatal(err)
 		} else if saved != fresh {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,10 +69,14 @@ func (s *system) copyWith(ctx context.Context, version string) (string, error) {
 	}
 	text = clientBuild.ReplaceAll(text, []byte("${1}../../../"+filepath.ToSlash(s.path("client"))))
 	if s.Install != "" {
-		if text, err = s.withInstalled(ctx, text, version); err != nil {
+		if text, err = s.withInstalled(ctx, text, cmp.Or(s.Server, version)); err != nil {
 			return "", err
 		}
-	} else if named := regexp.MustCompile(`(?m)^([^#\n]*` + regexp.QuoteMeta(s.Module) + `(?:/[\w./-]+)?)@[\w.+-]+`); named.Match(text) {
+	}
+	if s.Module == "" {
+		return file, os.WriteFile(file, text, 0o644)
+	}
+	if named := regexp.MustCompile(`(?m)^([^#\n]*` + regexp.QuoteMeta(s.Module) + `(?:/[\w./-]+)?)@[\w.+-]+`); named.Match(text) {
 		text = named.ReplaceAll(text, []byte("${1}@"+version))
 	} else if err := s.require(ctx, dir, version); err != nil {
 		return "", err

@@ -22,6 +22,7 @@ type benchmark struct {
 var (
 	goPrograms     = benchmark{page: home + "/README.md", budget: 30 * time.Minute}
 	otherLanguages = benchmark{page: home + "/other-languages.md", budget: 15 * time.Minute}
+	oneFault       = benchmark{page: home + "/one-fault.md", budget: 2 * time.Minute}
 )
 
 // result is what was measured for a bug.
