@@ -41,9 +41,7 @@ func (at *atlas) Sectors(f *Fault, m *world.Machine, name string) []world.Sector
 		raw = raw[:min(int64(len(raw)), at.c.Journals.FileBytes)]
 	}
 	if r := h.unreplicatedAt(name); r != nil {
-		if end := detectableEnd(r, name); end < int64(len(raw)) {
-			raw = raw[:end-end%world.SectorBytes] // damage may strike any byte of a sector
-		}
+		raw = raw[:min(int64(len(raw)), detectableEnd(r, name))]
 	}
 	begin := 0
 	if f.Area == AreaTail {
@@ -52,6 +50,9 @@ func (at *atlas) Sectors(f *Fault, m *world.Machine, name string) []world.Sector
 		}
 	}
 	out := world.FilledSectors(name, raw, begin)
+	if len(out) > 0 && h.unreplicatedAt(name) != nil {
+		out[len(out)-1].End = int64(len(raw))
+	}
 	if f.Kind == BadRead && area == AreaJournal {
 		next := int64(begin)
 		if len(out) > 0 {

@@ -29,6 +29,7 @@ const SectorBytes = 512
 type Sector struct {
 	File string
 	Off  int64
+	End  int64 // if it is not 0, no bit may flip from this offset on
 }
 
 // Atlas says where faults may damage disks. A guest that tolerates only some damage has its own.
@@ -71,7 +72,7 @@ func FilledSectors(name string, raw []byte, begin int) (out []Sector) {
 	for off := begin; off < len(raw); off += SectorBytes {
 		part := raw[off:min(off+SectorBytes, len(raw))]
 		if slices.ContainsFunc(part, func(b byte) bool { return b != 0 }) {
-			out = append(out, Sector{name, int64(off)})
+			out = append(out, Sector{File: name, Off: int64(off)})
 		}
 	}
 	return out
@@ -131,6 +132,9 @@ func beginRot(w *World, f *schedule.Fault, targets []*Machine) {
 			draw := sim.NewRand(w.Schedule.Seed, "rot", sim.Mix(uint64(m.ID), uint64(f.AtNs), uint64(i)))
 			raw, _ := m.disk.ReadRaw(p.File)
 			at := p.Off + int64(draw.Below(uint64(min(SectorBytes, int64(len(raw))-p.Off))))
+			if p.End > 0 {
+				at = min(at, p.End-1)
+			}
 			if m.disk.Rot(p.File, at, uint(draw.Below(8))) {
 				w.Damaged(m, p.File, "rot", at)
 			}
