@@ -21,12 +21,13 @@ syncs_late() {
   "$sim" sweep "$out/$1.yaml" --seeds "$seeds" --artefacts "out/artefacts/$1-late"
 }
 
-# fails changes a cluster file with a script for sed, and demands a run that fails with the given words.
+# fails changes a cluster file with a script for sed, and demands a run that fails with the given words. Further
+# arguments are flags of sim run.
 fails() {
   local seed report
   sed -E "$2" "$files/$1.yaml" >"$out/$1.yaml"
   for seed in {1..20}; do
-    report=$("$sim" run "$out/$1.yaml" --seed "$seed" 2>&1) && continue
+    report=$("$sim" run "$out/$1.yaml" --seed "$seed" "${@:4}" 2>&1) && continue
     grep -m1 -F -- "$3" <<<"$report" && return
   done
   echo "$report"
@@ -92,7 +93,8 @@ check_redis() {
   passes redis
   fails redis 's/(level: ).*/\1[durable]/; s/\[always\]/["no"]/' 'an acknowledged item is lost'
   fails redis 's/(level: ).*/\1[linearizable]/; s/\[always\]/["no"]/' 'a committed write is lost'
-  fails redis 's/(level: ).*/\1[durable-after-1s]/; s/\[always\]/["no"]/' 'old at the power loss'
+  fails redis 's/(level: ).*/\1[durable-after-1s]/; s/\[always\]/["no"]/' 'old at the power loss' \
+    --schedule "$files/late-power-loss.json"
   fails redis 's/-password secret/-password wrong/' 'WRONGPASS'
   fails redis 's/servers: redis/servers: reddis/' 'no machine is called reddis'
   fails redis 's/-workers 2/-sentinel main -sentinel-password secret/; s/servers: redis/&:6379/' 'the servers must be Sentinels'
