@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/files"
-	"github.com/lockstep-log/lockstep/test/faults"
+	"github.com/lockstep-log/lockstep/test/internal/faults"
 )
 
 var mu sync.Mutex
