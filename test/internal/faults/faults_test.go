@@ -46,7 +46,7 @@ var effects = map[string]struct {
 	schedule.Stop:       {fields: s1, want: []string{"s1: stops cleanly", "s1: finds"}},
 	schedule.Pause:      {fields: s1, want: bothWait},
 	schedule.Suspend:    {fields: s1, want: []string{"client: the answer is late", "client: the clocks differ"}},
-	schedule.SlowPlaces: {fields: s1 + `, "slowPPM": 1000000, "latencyNs": "2s"`, want: []string{"s1: a lock is slow"}},
+	schedule.SlowPlaces: {fields: s1 + `, "slowPPM": 1000000, "latencyNs": "200ms"`, want: []string{"s1: a lock is slow"}},
 	schedule.Upgrade:    {fields: s1 + `, "version": "new"`, want: []string{"s1: is the new version"}},
 	schedule.KillChild:  {fields: s1, want: []string{"s1: the child exits with 137"}},
 
