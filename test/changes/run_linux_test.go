@@ -16,15 +16,47 @@ import (
 
 var stepBegin = regexp.MustCompile(`(?m)^step_(\S+)\(\) \{$`)
 
+// copyRun copies .ci/run into a repository, and lets each step run only the given commands. It returns the steps.
+func copyRun(t *testing.T, repo clone, commands string) (names []string) {
+	t.Helper()
+	files, _ := fs.Glob(repository, ".ci/steps/*.sh") // the pattern is valid
+	for _, file := range append(files, ".ci/run", ".ci/tools.sh") {
+		script, err := fs.ReadFile(repository, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		write(t, repo, file, stepBegin.ReplaceAllStringFunc(string(script), func(begin string) string {
+			names = append(names, stepBegin.FindStringSubmatch(begin)[1])
+			return begin + " " + commands + "; return"
+		}))
+	}
+	return names
+}
+
+func TestRunSaysWhatAStepHasLeftOut(t *testing.T) {
+	for _, c := range []struct{ commands, args, want string }{
+		{commands: "capped 2..6", args: "--long sweep", want: `sweep +ok .*s\n +2\.\.6\n`},
+		{commands: "capped 2..7", args: "--long sweep", want: `sweep +ok .*\(only seeds 2\.\.6 of 2\.\.7\)\n +2\.\.6\n`},
+		{commands: "id() { echo 1000; }; install kcat", args: "page", want: `(?s)page +skipped .*\(lacks kcat\).*0 passed, 0 failed`},
+		{commands: "no_skips <(echo '  --- SKIP: TestA/b (0s)')", args: "page", want: `page +skipped .*TestA/b`},
+		{commands: "lacks kcat", args: "--long page", want: `(?s)page +FAILED .*\(lacks kcat\).*0 passed, 1 failed`},
+	} {
+		repo := newRepository(t)
+		copyRun(t, repo, c.commands)
+		cmd := exec.Command("bash", strings.Fields(".ci/run "+c.args)...)
+		cmd.Dir = string(repo)
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "CI_SEEDS=5"}
+		if out, err := cmd.CombinedOutput(); !regexp.MustCompile(c.want).Match(out) {
+			t.Errorf("with %q, .ci/run ends with %v, and does not print %q:\n%s", c.commands, err, c.want, out)
+		}
+	}
+}
+
 // TestRunFollowsThePlan runs a copy of .ci/run whose steps only print their argument, for a change of the packaging.
 func TestRunFollowsThePlan(t *testing.T) {
 	shorttest.Skip(t)
-	script, err := fs.ReadFile(repository, ".ci/run")
-	if err != nil {
-		t.Fatal(err)
-	}
 	repo := newRepository(t)
-	write(t, repo, ".ci/run", stepBegin.ReplaceAllString(string(script), `$0 echo "with <$$1>"; return`))
+	all := copyRun(t, repo, `echo "with <$1>"`)
 	write(t, repo, "scenarios/mutants/a.patch", "# id: A1\n--- a/a.go\n+++ b/a.go\n")
 	commit(t, repo, "a.go", 0)
 	write(t, repo, "deploy/package/postinst", "")
@@ -34,10 +66,12 @@ func TestRunFollowsThePlan(t *testing.T) {
 	}
 	write(t, repo, "bin/go", "#!/bin/sh\ncat <<'END'\n"+planned.String()+"END\n")
 
-	var all []string
-	for _, m := range stepBegin.FindAllStringSubmatch(string(script), -1) {
-		all = append(all, m[1])
+	script, err := fs.ReadFile(repository, ".ci/run")
+	if err != nil {
+		t.Fatal(err)
 	}
+	long := strings.Fields(regexp.MustCompile(`long_steps=\((.*)\)`).FindStringSubmatch(string(script))[1])
+	usual := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(long, name) })
 	var unneeded []string
 	for _, s := range steps {
 		if !slices.Contains(all, s.name) {
@@ -51,7 +85,7 @@ func TestRunFollowsThePlan(t *testing.T) {
 		steps, leftOut []string
 		bugs           string
 	}{
-		"":             {all, unneeded, "A1"},
+		"":             {usual, unneeded, "A1"},
 		"--long":       {all, nil, ""},
 		"page mutants": {[]string{"page", "mutants"}, nil, ""},
 	} {
@@ -80,12 +114,8 @@ func TestRunFollowsThePlan(t *testing.T) {
 
 // TestRunEndsInTime runs a copy of .ci/run whose steps hang.
 func TestRunEndsInTime(t *testing.T) {
-	script, err := fs.ReadFile(repository, ".ci/run")
-	if err != nil {
-		t.Fatal(err)
-	}
 	repo := newRepository(t)
-	write(t, repo, ".ci/run", stepBegin.ReplaceAllString(string(script), `$0 sleep 100; return`))
+	copyRun(t, repo, "sleep 100")
 	cmd := exec.Command("bash", ".ci/run", "build", "page")
 	cmd.Dir = string(repo)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "CI_SECONDS=2"}
