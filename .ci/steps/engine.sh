@@ -21,6 +21,7 @@ same_hashes() {
     [ "$want" != "$before" ] || { echo "two seeds gave the hash $want"; return 1; }
     before=$want
     for variant; do
+      # shellcheck disable=SC2086 # a variant has several words
       got=$(hash_of $variant run --seed "$seed" --json)
       [ "$got" = "$want" ] || { echo "seed $seed, $variant: hash $got, want $want"; return 1; }
     done
