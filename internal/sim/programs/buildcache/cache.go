@@ -47,16 +47,18 @@ func Open() (Cache, error) {
 
 // The beginnings of the names of folders. A Digest follows.
 const (
-	Build   = "build-"   // a whole program
-	Cluster = "cluster-" // a cluster of them that is ready to run
-	Test    = "test-"    // the second build of a test
-	Image   = "image-"   // an unpacked container image
+	Build    = "build-"    // a whole program
+	Cluster  = "cluster-"  // a cluster of them that is ready to run
+	Test     = "test-"     // the second build of a test
+	Image    = "image-"    // an unpacked container image
+	Layer    = "layer-"    // a layer that images share
+	Prepared = "prepared-" // the disk that a command prepare has left
 )
 
 // These match the names. Other folders are never removed, because a user may choose a folder that has some.
 var (
-	builtFolder = regexp.MustCompile(`^(` + Build + `|` + Cluster + `|` + Test + `)[0-9a-f]{24}$`)
-	imageFolder = regexp.MustCompile(`^` + Image + `[0-9a-f]{24}$`)
+	builtFolder = regexp.MustCompile(`^(` + Build + `|` + Cluster + `|` + Test + `|` + Prepared + `)[0-9a-f]{24}$`)
+	imageFolder = regexp.MustCompile(`^(` + Image + `|` + Layer + `)[0-9a-f]{24}$`)
 )
 
 // Digest returns a short name for a content.
@@ -105,14 +107,16 @@ func (c Cache) trim(names *regexp.Regexp, limit int64) {
 		}
 	}
 	slices.SortFunc(folders, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	var counted []fs.FileInfo
+	counted := map[[2]int64][]fs.FileInfo{} // by size and time
 	for _, info := range folders {
 		dir := filepath.Join(string(c), info.Name())
 		_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
-			// Builds and clusters share their binaries by hard links.
-			if file, err := os.Lstat(path); err == nil && !slices.ContainsFunc(counted, func(o fs.FileInfo) bool { return os.SameFile(o, file) }) {
-				if limit -= file.Size(); file.Size() > 1<<20 {
-					counted = append(counted, file)
+			// Builds and clusters share their binaries by hard links, and so do images and layers their files.
+			if file, err := os.Lstat(path); err == nil {
+				like := [2]int64{file.Size(), file.ModTime().UnixNano()}
+				if !slices.ContainsFunc(counted[like], func(o fs.FileInfo) bool { return os.SameFile(o, file) }) {
+					limit -= file.Size()
+					counted[like] = append(counted[like], file)
 				}
 			}
 			return nil

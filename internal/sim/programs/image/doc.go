@@ -8,7 +8,7 @@
 // go-containerregistry, and only the commands that run cluster files import it.
 //
 //	image.go    finds an image in the cache, or puts it there
-//	layers.go   applies layers to a tree of files
+//	layers.go   applies layers to a tree of files; layers_cache.go extracts each once for all images
 //	folder.go   reads an unpacked root as an image with one layer
 //	account.go  whom a user such as postgres or 999:0 means
 package image

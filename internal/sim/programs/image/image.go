@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/gob"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -167,61 +166,52 @@ func enter(ctx context.Context, c buildcache.Cache, source *Source, say func(str
 	return i, folder.Leave, nil
 }
 
-// indexName is the file that has the tree. The contents of its files lie beside it.
-const indexName = "index"
-
 func (i *Image) folderName() string { return buildcache.Image + buildcache.Digest([]byte(i.Digest)) }
 
 func (i *Image) path(name string) string {
-	return filepath.Join(string(i.Cache), i.folderName(), "unpacked", name)
+	return filepath.Join(string(i.Cache), i.folderName(), unpackedName, name)
 }
 
-// unpack works in a folder of its own and renames that, so that processes need not wait for each other.
+// unpack makes the image's folder. Its contents are hard links to those of the layers, so each folder of the cache can be
+// removed without the others.
 func (i *Image) unpack(ctx context.Context, source *Source, digests []string) error {
-	dir, err := os.MkdirTemp(filepath.Dir(i.path("")), "")
+	return fillOnce(i.path(""), func(dir string) (any, error) {
+		u := newUnpacker(dir)
+		for n, digest := range digests {
+			if err := i.addLayer(ctx, u, digest, func() (io.ReadCloser, error) { return source.Layer(n) }); err != nil {
+				return nil, fmt.Errorf("layer %d of %d: %w", n+1, len(digests), err)
+			}
+		}
+		return u.root, u.finish(i.Config)
+	})
+}
+
+// addLayer applies a layer from the cache. It calls open only if the cache lacks the layer.
+func (i *Image) addLayer(ctx context.Context, u *unpacker, digest string, open func() (io.ReadCloser, error)) error {
+	folder, err := i.Cache.Enter(ctx, buildcache.Layer+buildcache.Digest([]byte(digest)), buildcache.Shared, func() {})
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // at worst, it goes with the image
-	u := newUnpacker(dir)
-	for n, digest := range digests {
-		layer, err := source.Layer(n)
-		if err == nil {
-			err = cmp.Or(u.apply(ctx, layer, digest), layer.Close())
-		}
+	defer folder.Leave()
+	extracted := filepath.Join(folder.Path, unpackedName)
+	err = fillOnce(extracted, func(dir string) (any, error) {
+		layer, err := open()
 		if err != nil {
-			return fmt.Errorf("layer %d of %d: %w", n+1, len(digests), err)
+			return nil, err
 		}
-	}
-	if err := u.finish(i.Config); err != nil {
-		return err
-	}
-	index, err := os.Create(filepath.Join(dir, indexName))
+		entries, err := extract(ctx, layer, digest, dir)
+		return entries, cmp.Or(err, layer.Close())
+	})
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(gob.NewEncoder(index).Encode(u.root), index.Close()); err != nil {
-		return err
-	}
-	err = os.Rename(dir, i.path(""))
-	if _, missing := os.Stat(i.path(indexName)); missing == nil { // another process may have been faster
-		return nil
-	}
-	return err
+	return u.apply(ctx, extracted)
 }
 
 // Files returns the root folder of the image.
-func (i *Image) Files() (*File, error) {
-	index, err := os.Open(i.path(indexName))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = index.Close() }() // nothing was written
-	var root File
-	if err := gob.NewDecoder(index).Decode(&root); err != nil {
-		return nil, fmt.Errorf("%s is damaged; delete its folder: %w", index.Name(), err)
-	}
-	return &root, nil
+func (i *Image) Files() (root *File, err error) {
+	err = readIndex(i.path(""), &root)
+	return root, err
 }
 
 // Content returns the real path of the content of a regular file.

@@ -246,3 +246,37 @@ func TestAnUnpackedRootIsAnImage(t *testing.T) {
 		t.Errorf("it should be unpacked twice: %q", said)
 	}
 }
+
+func TestImagesShareTheirLayers(t *testing.T) {
+	cache := buildcache.Cache(t.TempDir())
+	base := layer("a=1", "b=2")
+	second := source(Config{}, base, layer("c=3"))
+	second.Layer = source(Config{}, []byte("must not be read"), layer("c=3")).Layer
+	var images []*Image
+	var contents []fs.FileInfo
+	for _, s := range []*Source{source(Config{}, base, layer("b=changed")), second} {
+		i, release, err := enter(t.Context(), cache, s, func(string) {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(release)
+		info, err := os.Stat(i.Content(&File{Number: 1}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		images = append(images, i)
+		contents = append(contents, info)
+	}
+	layers, _ := filepath.Glob(filepath.Join(string(cache), buildcache.Layer+"*", unpackedName))
+	if len(layers) != 3 || !os.SameFile(contents[0], contents[1]) {
+		t.Errorf("the images do not share a file; the layers are %q", layers)
+	}
+	for _, dir := range layers { // as when the cache is trimmed
+		if err := os.RemoveAll(dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := fmt.Sprint(listing(t, images[0]), listing(t, images[1])); got != "[a=1 b=changed] [a=1 b=2 c=3]" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -3,10 +3,8 @@ package image
 import (
 	"archive/tar"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -98,32 +96,22 @@ func newFolder() *File {
 	return &File{Mode: fs.ModeDir | 0o755, Time: time.Unix(0, 0).UTC(), Children: map[string]*File{}}
 }
 
-// apply applies the next layer, and checks that it has the digest.
-func (u *unpacker) apply(ctx context.Context, layer io.Reader, digest string) error {
+// apply applies the next layer, which was extracted to a folder.
+func (u *unpacker) apply(ctx context.Context, dir string) error {
 	u.layer++
-	sum := sha256.New()
-	layer = io.TeeReader(layer, sum)
-	for archive := tar.NewReader(layer); ; {
-		h, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			break
-		} else if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
-			return err
-		}
-		if err := errors.Join(ctx.Err(), u.add(h, archive)); err != nil {
-			return fmt.Errorf("%.200q: %w", h.Name, err)
-		}
-	}
-	if _, err := io.Copy(io.Discard, layer); err != nil {
+	var entries []tar.Header
+	if err := readIndex(dir, &entries); err != nil {
 		return err
 	}
-	if got := fmt.Sprintf("sha256:%x", sum.Sum(nil)); got != digest {
-		return fmt.Errorf("it is damaged or has changed: its digest is %s instead of %s", got, digest)
+	for n, h := range entries {
+		if err := errors.Join(ctx.Err(), u.add(&h, filepath.Join(dir, strconv.Itoa(n)))); err != nil {
+			return fmt.Errorf("%.200q: %w", h.Name, err)
+		}
 	}
 	return nil
 }
 
-func (u *unpacker) add(h *tar.Header, content io.Reader) error {
+func (u *unpacker) add(h *tar.Header, contentPath string) error {
 	dir, base := path.Split(path.Clean("/" + h.Name))
 	if base == "" || h.Typeflag == tar.TypeXGlobalHeader {
 		return nil
@@ -163,7 +151,10 @@ func (u *unpacker) add(h *tar.Header, content io.Reader) error {
 	case tar.TypeLink:
 		err = u.link(f, h.Linkname)
 	case tar.TypeReg, tar.TypeGNUSparse:
-		err = u.store(f, content)
+		u.numbers++
+		f.Number = u.numbers
+		f.Size = h.Size
+		err = share(contentPath, filepath.Join(u.dir, f.contentName()))
 	default:
 		delete(parent.Children, base)
 		u.dropped[dir+base] = true
@@ -218,17 +209,6 @@ func (u *unpacker) link(f *File, target string) error {
 	}
 	*f = *other
 	return nil
-}
-
-func (u *unpacker) store(f *File, content io.Reader) error {
-	u.numbers++
-	f.Number = u.numbers
-	out, err := os.Create(filepath.Join(u.dir, f.contentName()))
-	if err != nil {
-		return err
-	}
-	f.Size, err = io.Copy(out, content)
-	return errors.Join(err, out.Close())
 }
 
 // finish adds the folders that every container has, counts the hard links, and removes the contents without a name.
