@@ -85,6 +85,8 @@ type hostFile struct {
 	// granted has the accesses, such as R_OK, that everybody has whatever the mode says. A program that changes its
 	// user can so still read its mounts, whose owner the cluster file cannot choose.
 	granted uint32
+	// changedNs is the ctime of the real file, or 0 in an image.
+	changedNs int64
 
 	names   func() []string
 	content func() (io.ReaderAt, error)
@@ -173,7 +175,7 @@ func describeHostFile(realPath string, owner *User) *special {
 	if err != nil {
 		return nil
 	}
-	h := &hostFile{path: realPath, size: info.Size(), time: info.ModTime()}
+	h := &hostFile{path: realPath, size: info.Size(), time: info.ModTime(), changedNs: changeTime(info)}
 	s := &special{mode: linuxMode(info.Mode()), host: h}
 	if owner != nil {
 		h.owner, h.time = *owner, mountedTime

@@ -191,6 +191,7 @@ func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 		return nil, err
 	}
 	t.Cluster.Cache = dir
+	t.Cluster.Disks = buildcache.Cache(filepath.Dir(dir))
 	if log != nil {
 		if err := t.Cluster.Prepare(func(machine string) { fmt.Fprintf(log, "sim: preparing %s\n", machine) }); err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
@@ -23,8 +24,10 @@ type Cluster struct {
 	// Date is the value of Schedule.Date for seeds.
 	Date string `json:",omitzero"`
 
-	// Cache is a folder for the disks that Machine.Prepare leaves. It must be another one if a mounted file has changed.
+	// Cache is the cluster's folder. It must be another one if a mounted file has changed.
 	Cache string `json:"-"`
+	// Disks keeps the disks that Machine.Prepare leaves, for all clusters. If it is empty, Cache does.
+	Disks buildcache.Cache `json:"-"`
 
 	// Coverage, unless it is nil, collects what the programs execute.
 	Coverage *Coverage `json:"-"`

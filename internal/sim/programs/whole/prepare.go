@@ -3,29 +3,19 @@
 package whole
 
 import (
-	"bytes"
-	"encoding/gob"
-	"encoding/json"
+	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/host"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/ptrace"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
-
-// prepared has the disks that commands have left, by the names of their files in the cache.
-var prepared sync.Map
 
 // Prepare runs the commands Prepare of all machines, unless the cache has their results. It calls begins before each.
 func (c *Cluster) Prepare(begins func(machine string)) error {
@@ -71,41 +61,20 @@ func (c *Cluster) firstFiles(m *Machine, date string, begins func(machine string
 	}
 	// Each machine has a seed of its own, because the ids that commands draw must differ within a cluster.
 	seed := slices.IndexFunc(slices.Concat(c.Servers, c.Clients), func(other Machine) bool { return other.Name == m.Name })
-	description, err := json.Marshal([]any{m, seed, date})
-	if err != nil {
-		return nil, err
+	alone := Machine{
+		Name: m.Name, Group: m.Group, Aliases: m.Aliases, Files: m.Files, User: m.User, Mounts: m.Mounts, Workdir: m.Workdir,
+		Versions: []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env, Image: m.Versions[0].Image}},
 	}
-	path := filepath.Join(c.Cache, "prepared-"+buildcache.Digest(description))
-	if known, is := prepared.Load(path); is {
-		return known.([]kernel.File), nil
-	}
-	stored, err := os.ReadFile(path)
-	if err != nil || gob.NewDecoder(bytes.NewReader(stored)).Decode(&files) != nil {
-		begins(m.Name)
-		if files, err = runPrepare(*m, uint64(seed), date, c.Cache); err != nil {
-			return nil, err
-		}
-		var text bytes.Buffer
-		if err = gob.NewEncoder(&text).Encode(files); err == nil {
-			err = explore.WriteBytes(path, text.Bytes())
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	prepared.Store(path, files)
-	return files, nil
+	return c.preparedFiles(&preparation{Machine: alone, Seed: uint64(seed), Date: date, Simulator: cmp.Or(simulatorID(), c.Cache)}, begins)
 }
 
-// runPrepare runs the command as the client of a world without faults and other programs.
-func runPrepare(m Machine, seed uint64, date, cache string) ([]kernel.File, error) {
+// run runs the command as the client of a world without faults and other programs.
+func (p *preparation) run(cache string) (*preparedDisk, error) {
 	const limit = 10 * time.Minute
-	m.Versions = []Program{{Traced: true, Args: m.Prepare, Env: m.Versions[0].Env, Image: m.Versions[0].Image}}
-	m.Prepare, m.Ready, m.Once = nil, nil, false
-	c := &Cluster{Clients: []Machine{m}, Cache: cache, Date: date}
-	s := schedule.Defaults(seed)
+	c := &Cluster{Clients: []Machine{p.Machine}, Cache: cache, Date: p.Date}
+	s := schedule.Defaults(p.Seed)
 	s.Nodes, s.Faults = 0, nil
-	s.Date = date
+	s.Date = p.Date
 	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, runs.Options{}))
 	defer r.close()
@@ -121,7 +90,9 @@ func runPrepare(m Machine, seed uint64, date, cache string) ([]kernel.File, erro
 	case len(violations) > 0:
 		return nil, fmt.Errorf("prepare: %s%s\n%s", violations[0].Message, r.explainDate(c, nil), violations[0].Details)
 	case !ends:
-		return nil, fmt.Errorf("prepare: the command of %s does not end%s\n%s", m.Name, client.retries(), r.stacks())
+		return nil, fmt.Errorf("prepare: the command of %s does not end%s\n%s", client.Name, client.retries(), r.stacks())
 	}
-	return r.processes[0].system.Files(), nil
+	files := r.processes[0].system.Files()
+	seen := client.root.Seen()
+	return &preparedDisk{Files: files, Seen: seen, Fingerprint: client.root.Fingerprint(seen)}, nil
 }

@@ -44,6 +44,16 @@ func (p *process) root() (*kernel.Root, error) {
 	if known, is := roots.Load(key); is {
 		return known.(*kernel.Root), nil
 	}
+	made, err := m.newRoot(v, own)
+	if err != nil {
+		return nil, err
+	}
+	root, _ := roots.LoadOrStore(key, made)
+	return root.(*kernel.Root), nil
+}
+
+// newRoot returns the real files of a program, with some mounts on top.
+func (m *Machine) newRoot(v *Program, own []Mount) (*kernel.Root, error) {
 	mounts, err := v.baseMounts()
 	if err != nil {
 		return nil, err
@@ -51,8 +61,7 @@ func (p *process) root() (*kernel.Root, error) {
 	for _, one := range own {
 		mounts = append(mounts, kernel.Mount{At: one.At, From: one.From, Owner: new(m.user(v))})
 	}
-	root, _ := roots.LoadOrStore(key, kernel.NewRoot(mounts))
-	return root.(*kernel.Root), nil
+	return kernel.NewRoot(mounts), nil
 }
 
 // isCopy reports whether a file of a server's disk has the same content as the real file that it hides.
