@@ -21,6 +21,9 @@ type Conn struct {
 	notify        func()      // called when Read or Write can do more, or when the connection has broken
 	dialled       func(error) // nil once the connection exists
 	listener      *Listener   // nil once the connection was confirmed
+	outgoing      bool        // this end has dialled
+	moves         int         // those of its machine when the connection began
+	lastSent      sim.Time    // when this end last sent a packet
 
 	silent bool  // the network carries nothing from here any more
 	gone   bool  // the operating system has forgotten the connection, and resets it if the other end sends

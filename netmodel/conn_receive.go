@@ -29,8 +29,8 @@ type piece struct {
 // present reports whether the machine of this end still knows the connection. If it does not know it, and has
 // power, it sends a reset. A connection for which the backlog has no room is not present yet.
 func (c *Conn) present() bool {
-	switch {
-	case c.net.stack(c.local.Addr).off:
+	switch m := c.net.stack(c.local.Addr); {
+	case m.off || m.moves != c.moves:
 		return false
 	case c.gone:
 		c.refuse()

@@ -21,6 +21,9 @@ type Patience struct {
 // goPatience is what Go's package net sets by default, and what a new connection has.
 var goPatience = Patience{Idle: 15 * time.Second, Interval: 15 * time.Second, Probes: 9}
 
+// DefaultPatience returns what a new connection has.
+func DefaultPatience() Patience { return goPatience }
+
 // never is the deadline of a connection that waits for nothing.
 const never = math.MaxInt64
 

@@ -72,7 +72,8 @@
 //   - After the crash of a process, its machine closes the connections. After a power loss, nobody is told: the other
 //     end notices when it sends something, and gets a reset once the machine is back. An end that has nothing to send
 //     asks every 15 seconds whether the other one exists, unless Conn.SetPatience says otherwise.
-//   - Reset breaks the connections of two machines at both ends. Silence lets them hang for good.
+//   - Reset breaks the connections of two machines at both ends. Silence lets them hang for good, and
+//     ForgetIdle only the idle ones. After Move, nothing answers at a machine's old address.
 //   - After 1,000 packets within one second, those from a machine to itself take 5 ms longer until that second ends.
 //   - Conn and Listener never wait. Their owner is notified when it can go on.
 //

@@ -16,6 +16,7 @@ var (
 	ErrReset    = errors.New("connection reset by peer")
 	ErrTimedOut = errors.New("connection timed out")
 	ErrInUse    = errors.New("address already in use")
+	ErrNoRoute  = errors.New("no route to host")
 	ErrPipe     = errors.New("broken pipe")
 
 	// errClosedAndReset is for a reset from an end that had closed the connection before. Linux calls that a broken pipe.
@@ -45,6 +46,8 @@ type stack struct {
 	conns     []*Conn // in the order in which they were made
 	sockets   []*Socket
 	port      uint16 // the last one that was given to a dialling program
+	moves     int    // how often the machine has got another address
+	former    []IP   // the addresses that it has left
 }
 
 func (n *Net) stack(a Addr) *stack {
@@ -227,12 +230,17 @@ func (n *Net) DialFrom(from Endpoint, fromIP IP, to Endpoint, ip IP, done func(e
 	}
 	c := n.newConn(m, from, to)
 	c.fromIP, c.ip, c.dialled = fromIP, ip, done
+	c.outgoing = true
 	c.syn()
 	return c
 }
 
 // syn asks for the connection, and asks again as long as there is no answer.
 func (c *Conn) syn() {
+	if c.tries >= noRouteTries && c.net.stack(c.remote.Addr).hasLeft(c.ip) {
+		c.fail(ErrNoRoute)
+		return
+	}
 	if c.tries > synRetries {
 		c.fail(ErrTimedOut)
 		return
@@ -247,7 +255,7 @@ func (n *Net) asked(c *Conn) {
 	m := n.stack(c.remote.Addr)
 	l := first(m.listeners, func(l *Listener) bool { return l.gets(binding{c.ip, c.remote.Port}) })
 	switch {
-	case m.off:
+	case m.off || m.hasLeft(c.ip):
 		return
 	case c.peer != nil && c.peer.gone:
 		c.peer.refuse()
@@ -331,12 +339,13 @@ func (n *Net) packet(from, to Addr, bytes int, sum uint64, arrived func()) {
 // transmit sends a packet of the connection.
 func (c *Conn) transmit(bytes int, sum uint64, arrived func()) {
 	if !c.silent {
+		c.lastSent = c.net.kernel.Now()
 		c.net.packet(c.local.Addr, c.remote.Addr, bytes, sum, arrived)
 	}
 }
 
 func (n *Net) newConn(m *stack, local, remote Endpoint) *Conn {
-	c := &Conn{net: n, local: local, remote: remote, notify: func() {}, patience: goPatience}
+	c := &Conn{net: n, local: local, remote: remote, notify: func() {}, patience: goPatience, moves: m.moves}
 	c.limit, c.offered = bufferBytes, bufferBytes
 	m.conns = append(m.conns, c)
 	return c

@@ -64,7 +64,7 @@ func (s *Socket) SendDatagram(d Datagram, refused func()) {
 			d.Data = slices.Clone(d.Data) // the receiver may keep each copy
 		}
 		m := s.net.stack(d.To.Addr)
-		if m.off {
+		if m.off || m.hasLeft(d.ToIP) {
 			return
 		}
 		to := first(m.sockets, func(o *Socket) bool { return o.gets(binding{d.ToIP, d.To.Port}) })

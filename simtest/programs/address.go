@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"os"
@@ -19,24 +20,27 @@ var (
 
 // ip returns the address at which others reach the machine: 10.0.0.1 for the first machine that may fail, 10.0.1.1 for
 // the first client.
-func (m *Machine) ip() netip.Addr { return ipOf(m.addr) }
+func (m *Machine) ip() netip.Addr { return m.w.ipOf(m.addr) }
 
-func ipOf(a netmodel.Addr) netip.Addr {
+func (w *World) ipOf(a netmodel.Addr) netip.Addr {
 	if n := a - netmodel.ClientBase; a >= netmodel.ClientBase {
 		return netip.AddrFrom4([4]byte{10, 0, byte(1 + n/255), byte(1 + n%255)})
+	}
+	if w.sim != nil && int(a) <= len(w.sim.Machines) { // a fault may have changed it
+		return netip.AddrFrom4(w.sim.Machines[a-1].IP())
 	}
 	return netip.AddrFrom4([4]byte{10, 0, 0, byte(a)})
 }
 
 // source returns the address from which a machine sends to another address, unless its socket is bound to one.
-func source(from netmodel.Addr, to netip.Addr) netip.Addr {
+func (w *World) source(from netmodel.Addr, to netip.Addr) netip.Addr {
 	switch {
 	case to.Is6():
 		return loopback6
 	case to.IsLoopback():
 		return loopback4
 	}
-	return ipOf(from)
+	return w.ipOf(from)
 }
 
 // owner returns the machine to which an address leads from this one.
@@ -74,13 +78,16 @@ func (n networkName) addr(a netip.AddrPort) net.Addr {
 }
 
 // resolve returns what an address such as "a:80" stands for. Without a host, the result has no IP address.
-func (m *Machine) resolve(n networkName, address string) (all []netip.AddrPort, _ error) {
+func (m *Machine) resolve(ctx context.Context, n networkName, address string) (all []netip.AddrPort, _ error) {
 	host, service, err := net.SplitHostPort(address)
 	if err != nil && address != "" {
 		return nil, err
 	}
 	port, err := net.LookupPort(string(n), service)
 	if err != nil {
+		return nil, err
+	}
+	if err := m.awaitResolver(ctx, host); err != nil {
 		return nil, err
 	}
 	ips := m.lookupHost(host)
@@ -141,7 +148,7 @@ func (m *Machine) bind(protocol, n networkName, address string, open func(netmod
 	if !n.is(protocol) {
 		return failed(nil, net.UnknownNetworkError(n))
 	}
-	all, err := m.resolve(n, address)
+	all, err := m.resolve(context.Background(), n, address)
 	if err != nil {
 		return failed(nil, err)
 	}

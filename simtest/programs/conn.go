@@ -50,13 +50,15 @@ func errno(err error) error {
 		return syscall.ECONNRESET
 	case errors.Is(err, netmodel.ErrTimedOut):
 		return syscall.ETIMEDOUT
+	case errors.Is(err, netmodel.ErrNoRoute):
+		return syscall.EHOSTUNREACH
 	case errors.Is(err, netmodel.ErrInUse):
 		return syscall.EADDRINUSE
 	}
 	return err
 }
 
-// conn implements net.Conn. It also has the method CloseWrite of net.TCPConn.
+// conn implements net.Conn. It also has the methods CloseWrite and SetKeepAlive of net.TCPConn.
 type conn struct {
 	waiter
 	tcp           *netmodel.Conn
@@ -196,6 +198,21 @@ func (c *conn) CloseWrite() error {
 		return c.failed("close", net.ErrClosed)
 	}
 	c.tcp.CloseWrite()
+	return nil
+}
+
+// SetKeepAlive turns TCP keep-alive off, or on again.
+func (c *conn) SetKeepAlive(on bool) error {
+	c.p.w.mu.Lock()
+	defer c.p.w.mu.Unlock()
+	if c.closed {
+		return c.failed("set", net.ErrClosed)
+	}
+	var p netmodel.Patience
+	if on {
+		p = netmodel.DefaultPatience()
+	}
+	c.tcp.SetPatience(p)
 	return nil
 }
 

@@ -40,7 +40,7 @@ func (m *Machine) dial(ctx context.Context, n networkName, address string) (net.
 	if address == "" {
 		return nil, failed(nil, errors.New("missing address"))
 	}
-	all, err := m.resolve(n, address)
+	all, err := m.resolve(ctx, n, address)
 	if err != nil {
 		return nil, failed(nil, err)
 	}
@@ -103,7 +103,7 @@ func (m *Machine) dialTCP(ctx context.Context, n networkName, to netip.AddrPort)
 	case err != nil:
 		return nil, os.NewSyscallError("connect", errno(err))
 	}
-	c.local = netip.AddrPortFrom(source(m.addr, to.Addr()), c.tcp.Local().Port)
+	c.local = netip.AddrPortFrom(m.w.source(m.addr, to.Addr()), c.tcp.Local().Port)
 	m.dialled(to, nil)
 	m.w.counts.OK++
 	m.w.sim.Contact.Heard(c.tcp.Remote().Addr, m.addr)

@@ -60,7 +60,7 @@ func (l *listener) Accept() (net.Conn, error) {
 			ip, from := netip.MustParseAddr(string(tcp.IP())), tcp.Remote()
 			c := &conn{
 				waiter: l.p.m.newWaiter(), tcp: tcp, network: l.network,
-				local: netip.AddrPortFrom(ip, l.at.Port()), remote: netip.AddrPortFrom(source(from.Addr, ip), from.Port),
+				local: netip.AddrPortFrom(ip, l.at.Port()), remote: netip.AddrPortFrom(l.p.w.source(from.Addr, ip), from.Port),
 			}
 			tcp.SetNotify(c.wake)
 			return c, nil

@@ -45,7 +45,7 @@ func (m *Machine) ListenPacket(network, address string) (net.PacketConn, error) 
 }
 
 func (m *Machine) dialUDP(_ context.Context, n networkName, to netip.AddrPort) (net.Conn, error) {
-	p, ip := &packets{waiter: m.newWaiter(), network: n, remote: to}, source(m.addr, to.Addr())
+	p, ip := &packets{waiter: m.newWaiter(), network: n, remote: to}, m.w.source(m.addr, to.Addr())
 	port, err := p.open(netmodel.Endpoint{Addr: m.addr}, netmodel.IP(ip.String()))
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (p *packets) WriteTo(b []byte, to net.Addr) (int, error) {
 	case p.remote.IsValid():
 		return 0, p.failed("write", to, net.ErrWriteToConnected)
 	}
-	all, err := p.p.m.resolve("udp", to.String())
+	all, err := p.p.m.resolve(context.Background(), "udp", to.String())
 	if err == nil {
 		err = p.send("sendto", b, p.network.destination(all[0]))
 	}
@@ -158,7 +158,7 @@ func (p *packets) send(call string, b []byte, to netip.AddrPort) error {
 	}
 	m, from := p.p.m, p.local.Addr()
 	if p.everywhere && p.network.has(to.Addr()) {
-		from = source(m.addr, to.Addr())
+		from = m.w.source(m.addr, to.Addr())
 	}
 	owner, exists := m.owner(to.Addr())
 	switch {

@@ -21,4 +21,5 @@
 //	root*.go                            the real files or the image below the disk, and how programs change them
 //	mapping*.go                         mapped files
 //	socket*.go and the protocols        TCP, UDP, Unix sockets and pipes; netdevice.go has the interfaces
+//	resolver*.go                        DNS and /etc/hosts
 package kernel

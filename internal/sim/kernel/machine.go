@@ -22,13 +22,16 @@ type Host struct {
 	IP   netip.Addr
 	Addr netmodel.Addr
 
-	Aliases []string // further names; one that several hosts have leads to the first
+	Aliases  []string     // further names; one that several hosts have leads to the first
+	Group    string       // a name that leads to all hosts that have it
+	Former   []netip.Addr // the addresses that it has left
+	Unlisted bool         // other machines do not have it in /etc/hosts, and must ask the resolver
 }
 
 // Config connects a machine to the simulated world. All functions must be set.
 type Config struct {
 	Host
-	Hosts []Host // all machines, including this one
+	Hosts []Host // all machines, including this one; the caller may change the elements at any time
 
 	Kernel *sim.Kernel
 	Net    *netmodel.Net
@@ -57,6 +60,8 @@ type Config struct {
 	Connection func(text string)
 	// Heard is told from whom a process has accepted a connection or read a datagram.
 	Heard func(from netmodel.Addr)
+	// LooksUp is told of each query to the resolver, and whose name it has. It returns the Answer of a fault, or "".
+	LooksUp func(name string, owners []netmodel.Addr) string
 	// Changing is told the place of each call that may change the disk, before it is carried out.
 	Changing func(place string)
 	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.

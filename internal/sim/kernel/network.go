@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -20,6 +22,8 @@ type network struct {
 	reused map[netip.AddrPort]*listener // those with SO_REUSEPORT
 	stale  []func()                     // see settle
 	made   uint64                       // how many sockets and pipes there have been
+
+	resolver *netmodel.Listener // nil until a program asks the resolver over TCP
 }
 
 // loopbackDelay is how long a packet takes that does not leave its machine.
@@ -46,13 +50,13 @@ func (n *network) settle() {
 
 var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// route returns the machine to which an address leads from this one.
+// route returns the machine to which an address leads from this one, or has led.
 func (m *Machine) route(ip netip.Addr) (_ Host, exists bool) {
 	if ip.IsLoopback() {
 		return m.Host, true
 	}
 	for _, h := range m.Hosts {
-		if h.IP == ip {
+		if h.IP == ip || slices.Contains(h.Former, ip) {
 			return h, true
 		}
 	}
@@ -62,6 +66,9 @@ func (m *Machine) route(ip netip.Addr) (_ Host, exists bool) {
 // nameOf returns an address as the story shows it.
 func nameOf(m *Machine, a netip.AddrPort) string {
 	if h, exists := m.route(a.Addr()); exists && !a.Addr().IsLoopback() {
+		if h.IP != a.Addr() {
+			h.Name = timeline.OldAddressOf + h.Name
+		}
 		return fmt.Sprintf("%s:%d", h.Name, a.Port())
 	}
 	return a.String()
@@ -78,6 +85,8 @@ func errnoOfNet(err error) unix.Errno {
 		return unix.ECONNRESET
 	case errors.Is(err, netmodel.ErrTimedOut):
 		return unix.ETIMEDOUT
+	case errors.Is(err, netmodel.ErrNoRoute):
+		return unix.EHOSTUNREACH
 	case errors.Is(err, netmodel.ErrInUse):
 		return unix.EADDRINUSE
 	}

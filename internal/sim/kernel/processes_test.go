@@ -35,6 +35,7 @@ func newMachine(t *testing.T, reported func(what string)) (*kernel.Machine, *sim
 		Exited:     func(*kernel.Process, kernel.Exit) {},
 		Failed:     func(err error) { t.Error(err) },
 		Connection: func(string) {},
+		LooksUp:    func(string, []netmodel.Addr) string { return "" },
 		Heard:      func(netmodel.Addr) {},
 		Changing:   func(string) {},
 		Declined:   reported,

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -98,6 +99,7 @@ func init() {
 		s.receive(receipt{c, buffers{{c.Args[1], c.Args[2]}}, c.Int(3), func(from []byte, _ int32) { sender.put(c, from) }})
 	}), none, none, none, none, none, length)
 	define(unix.SYS_SENDMSG, onSocket(sysSendmsg), none, Message)
+	define(unix.SYS_SENDMMSG, onSocket(sysSendmmsg))
 	define(unix.SYS_RECVMSG, onSocket(sysRecvmsg), none, Header)
 }
 
@@ -233,6 +235,30 @@ func sysSendmsg(p *Process, c *Call, s socket) {
 		c.ignore("the control messages of sendmsg")
 	}
 	s.send(c, c.In[4], c.In[2], c.Int(2))
+}
+
+// sysSendmmsg is only for UDP, where sending never waits. glibc sends its DNS queries with it.
+func sysSendmmsg(p *Process, c *Call, s socket) {
+	if _, is := s.(*udpSocket); !is {
+		c.refuse("sendmmsg for other protocols than UDP", unix.ENOSYS)
+		return
+	}
+	const entryBytes = unix.SizeofMsghdr + 8 // an mmsghdr ends with the length that was sent, and padding
+	var sent, result int64
+	for ; sent < int64(min(uint32(c.Args[2]), mostIOVecs)); sent++ {
+		entry := c.Args[1] + uint64(sent)*entryBytes
+		one := c.step(func(bytes int64) { result = bytes })
+		one.Args = [6]uint64{c.Args[0], entry, c.Args[3]}
+		result = -int64(unix.EFAULT)
+		if one.readInput(1, Message) {
+			sysSendmsg(p, one, s)
+		}
+		if result < 0 {
+			break
+		}
+		c.Put(entry+unix.SizeofMsghdr, BytesOf(new(uint32(result))))
+	}
+	c.Return(cmp.Or(sent, result))
 }
 
 func sysRecvmsg(p *Process, c *Call, s socket) {

@@ -200,7 +200,11 @@ func sysSetsockopt(p *Process, c *Call, s socket) {
 		c.Fail(err)
 		return
 	}
-	if !o.obeys(option, c.In[3]) {
+	switch {
+	case o.obeys(option, c.In[3]):
+	case option == socketOption{unix.IPPROTO_IP, unix.IP_RECVERR} && o.kind == unix.SOCK_DGRAM: // glibc sets it for each lookup
+		p.Declined(option.String())
+	default:
 		c.ignore(option.String() + ignoredValues[option])
 	}
 	if o.values == nil {

@@ -25,24 +25,7 @@ func specialTexts(p *Process) map[string]func() string {
 	booted := p.bootedAt.Unix()
 	users, groups := p.program.User.passwd()
 	texts := map[string]func() string{
-		"etc/hosts": func() string {
-			var hosts strings.Builder
-			hosts.WriteString("127.0.0.1 localhost\n")
-			taken := map[string]bool{} // resolvers differ in what they make of several lines with one name
-			for _, h := range p.Hosts {
-				fmt.Fprintln(&hosts, h.IP, h.Name)
-				taken[strings.ToLower(h.Name)] = true
-			}
-			for _, h := range p.Hosts {
-				for _, alias := range h.Aliases {
-					if !taken[strings.ToLower(alias)] {
-						fmt.Fprintln(&hosts, h.IP, alias)
-					}
-					taken[strings.ToLower(alias)] = true
-				}
-			}
-			return hosts.String()
-		},
+		"etc/hosts":              p.hostsFile,
 		"proc/uptime":            func() string { return fmt.Sprintf("%.2f 0.00\n", p.Uptime().Truncate(10*time.Millisecond).Seconds()) },
 		ownDirectory + "/comm":   func() string { return p.threads[0].command() + "\n" },
 		ownDirectory + "/limits": p.limits.text,
@@ -60,8 +43,8 @@ func specialTexts(p *Process) map[string]func() string {
 	}
 	for name, text := range map[string]string{ //lockstep:unordered fills a map
 		"etc/hostname":      p.Host.Name + "\n",
-		"etc/resolv.conf":   "nameserver 127.0.0.1\n",
-		"etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n",
+		"etc/resolv.conf":   "nameserver " + string(resolverIP) + "\n",
+		"etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files dns\n",
 		"etc/passwd":        users,
 		"etc/group":         groups,
 

@@ -166,6 +166,9 @@ func (s *tcpSocket) dial(c *Call, to netip.AddrPort) {
 		c.Fail(err)
 		return
 	}
+	if way.to == resolverAddress {
+		way.end = s.m.resolverEndpoint()
+	}
 	from := netmodel.Endpoint{Addr: s.m.Addr, Port: s.local.Port()}
 	s.attach(s.m.Net.DialFrom(from, netmodel.IP(way.from.String()), way.end, netmodel.IP(way.to.Addr().String()), func(err error) {
 		s.dialling = false

@@ -17,6 +17,7 @@ type udpSocket struct {
 
 	port      *netmodel.Socket // nil before the socket is bound
 	writeShut bool
+	closed    bool
 }
 
 // The most data in a datagram.
@@ -107,6 +108,9 @@ func (s *udpSocket) send(c *Call, data, address []byte, _ int) {
 		c.Fail(s.takeError())
 	case s.writeShut:
 		c.Fail(unix.EPIPE)
+	case way.to == resolverAddress:
+		s.askResolver(data)
+		c.Return(int64(len(data)))
 	default:
 		var refused func()
 		if way.to == s.remote { // Linux tells only a connected socket
@@ -134,6 +138,7 @@ func (s *udpSocket) shutdown(reading, writing bool) unix.Errno {
 }
 
 func (s *udpSocket) close(*description) {
+	s.closed = true
 	if s.port != nil {
 		s.port.Close()
 	}

@@ -322,6 +322,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 	c.between(at+".shift", f.Shift, -maxSectors, maxSectors)
 	c.between(at+".periodNs", f.PeriodNs, 0, maxTime)
 	c.loss(at, f)
+	c.oneOf(at+".answer", f.Answer, "", AnswerServfail, AnswerNXDomain, AnswerNone)
 	c.oneOf(at+".of", f.Of, "", OfDescriptors, OfInodes, OfCopies)
 	c.oneOf(at+".direction", f.Direction, "", DirectionIn, DirectionOut)
 	c.ppm(at+".lossPPM", f.LossPPM)

@@ -109,7 +109,7 @@ type Fault struct {
 	Of string `json:"of,omitempty"`
 
 	// PeriodNs is the period of a flapping partition: its links are cut for
-	// half of each period and healed for the other half.
+	// half of each period and healed for the other half. For IdleTimeout, it is how long a connection may be idle.
 	PeriodNs int64 `json:"periodNs,omitempty"`
 
 	// DriftPPM is how much faster a drifting clock runs, in parts per million. A negative value
@@ -152,6 +152,9 @@ type Fault struct {
 	// Child is the process that KillChild kills: 0 is the youngest, 1 the one before it, and so on. After the oldest
 	// comes the youngest again.
 	Child int `json:"child,omitempty"`
+
+	// Answer is what lookups get during a DNSOutage: "servfail", which is the default, "nxdomain" or "none".
+	Answer string `json:"answer,omitempty"`
 }
 
 // Roles, triggers and directions of a Fault.

@@ -66,6 +66,13 @@ const (
 	// Clog holds back all messages between the targets and all other nodes, and delivers them when
 	// the fault ends.
 	Clog = "clog"
+	// DNSOutage gives Answer to the targets' lookups of names, and to other machines' lookups of the targets.
+	DNSOutage = "dns-outage"
+	// NewAddress stops the targets cleanly. They start again with other IP addresses, and keep those.
+	NewAddress = "new-address"
+	// IdleTimeout silences each connection of the targets that has been idle for PeriodNs, for good, as a NAT
+	// gateway or a firewall does. TCP keep-alive prevents it.
+	IdleTimeout = "idle-timeout"
 	// SlowDisk adds LatencyNs to each disk operation of the targets. On nodes, SlowPPM limits it to some kinds of operations.
 	SlowDisk = "slow-disk"
 	// FailSync makes the next sync of the targets fail if it comes within
@@ -210,12 +217,7 @@ var kinds = []Kind{
 		Draw: func(f *Fault, draw *sim.Rand) {
 			f.PeriodNs = draw.Between(int64(20*time.Millisecond), int64(time.Second))
 		},
-		Check: func(f *Fault, _ *Engine) (field, problem string) {
-			if f.PeriodNs < minPeriod {
-				return ".periodNs", fmt.Sprintf("%d is not within %d to %d", f.PeriodNs, minPeriod, maxTime)
-			}
-			return "", ""
-		},
+		Check: checkPeriod,
 	},
 	{Name: Reset, Family: network, Title: "reset of the connections of", Span: Momentary, Usual: true},
 	{Name: Silence, Family: network, Title: "silence on the present connections of", Span: Momentary, Runs: Programs, Usual: true, Weaker: Reset},
@@ -242,6 +244,21 @@ var kinds = []Kind{
 			}
 			return "", ""
 		},
+	},
+	{
+		Name: DNSOutage, Family: network, Title: "DNS outage of", Runs: Programs,
+		Details: func(f *Fault) string { return ", lookups get " + f.AnswerText() },
+		Draw: func(f *Fault, draw *sim.Rand) {
+			f.Answer = []string{AnswerServfail, AnswerNXDomain, AnswerNone}[draw.Pick(3)]
+		},
+	},
+	{Name: NewAddress, Family: network, Title: "clean stop, to return with a new address, of", Span: Returns, Runs: Programs, Weaker: Stop},
+	{
+		Name: IdleTimeout, Family: network, Title: "middlebox in front of", Runs: Programs, Check: checkPeriod,
+		Details: func(f *Fault) string {
+			return fmt.Sprintf(", which forgets connections after %v without traffic", Rounded(f.PeriodNs))
+		},
+		Draw: func(f *Fault, draw *sim.Rand) { f.PeriodNs = int64(250*time.Millisecond) << draw.Below(4) },
 	},
 
 	{
@@ -343,4 +360,11 @@ var kinds = []Kind{
 	{Name: GiveUp, Family: operators, Title: "removal by force of", Span: Returns, Runs: Managed},
 	{Name: TakeOver, Family: operators, Title: "loss of all nodes, and takeover by", Span: Returns, Runs: Managed},
 	{Name: LoseNode, Family: operators, Title: "permanent loss of", Span: Returns, Runs: Managed},
+}
+
+func checkPeriod(f *Fault, _ *Engine) (field, problem string) {
+	if f.PeriodNs < minPeriod {
+		return ".periodNs", fmt.Sprintf("%d is not within %d to %d", f.PeriodNs, minPeriod, maxTime)
+	}
+	return "", ""
 }

@@ -16,7 +16,7 @@ const MaxWholeClients = 254
 var TriggersOfPrograms = []string{OnTime, OnWrite, OnStart, OnSync, OnIO}
 
 // KindsForClients has the faults of the network that Fault.Clients extends to the clients of programs.
-var KindsForClients = []string{Partition, OneWay, Flap, Reset, Silence, Clog, Degrade}
+var KindsForClients = []string{Partition, OneWay, Flap, Reset, Silence, Clog, Degrade, DNSOutage, IdleTimeout}
 
 // ForPrograms returns the schedule without the fields that only the engine uses. It gives programs the same run.
 func (s Schedule) ForPrograms() Schedule {

@@ -66,6 +66,16 @@ func NotesOfPrograms(marks []Mark, names Names) []Note {
 // ConnectsTo begins the text of a MarkConnection if the connection was opened. The address follows.
 const ConnectsTo = "connects to "
 
+// These begin the texts of the MarkConnection marks that say what a fault has done.
+const (
+	CannotLookUp = "cannot look up "
+	ReturnsAt    = "returns with the address "
+	LosesIdle    = "loses an idle connection to "
+)
+
+// OldAddressOf comes before a machine's name in a MarkConnection about an address that the machine has left.
+const OldAddressOf = "the old address of "
+
 // OfProgram describes a mark of a run of programs. If the mark has a machine, the text continues a sentence that
 // begins with its name, or is a line of its log.
 func (m *Mark) OfProgram() string {

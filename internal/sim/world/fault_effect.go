@@ -36,6 +36,9 @@ var gauges = map[string]gauge{
 	schedule.Reset:     ofLinks((*World).border, noConnection),
 	schedule.Silence:   ofLinks((*World).border, noConnection),
 
+	schedule.DNSOutage:   {read: hits, none: "no lookup met it"},
+	schedule.IdleTimeout: {read: hits, none: "no connection without keep-alive was idle for that long"},
+
 	schedule.SlowDisk:     ofDisks(func(s diskmodel.Stats) uint64 { return s.Slowed }, noDelay),
 	schedule.ThrottleDisk: ofDisks(func(s diskmodel.Stats) uint64 { return s.Throttled }, noDelay),
 	schedule.StallDisk:    ofDisks(func(s diskmodel.Stats) uint64 { return s.Stalled }, noDelay),
@@ -73,6 +76,8 @@ func ofDisks(count func(diskmodel.Stats) uint64, none string) gauge {
 		return n
 	}}
 }
+
+func hits(w *World, f *schedule.Fault, _ []*Machine) uint64 { return w.hits[f] }
 
 func damages(w *World, _ *schedule.Fault, _ []*Machine) uint64 { return w.count.damages }
 

@@ -19,6 +19,8 @@ type Machine struct {
 	aimed       []*aimed    // faults that wait for a place in its program
 	operations  uint64      // number of operations that changed the disk since the load began
 	clockShown  clockErrors // clock errors that Observer.Clock got last
+	moves       int         // how often it has got a new address
+	moving      bool        // its next process gets one
 }
 
 func (w *World) newMachine(id env.NodeID) *Machine {
@@ -44,6 +46,9 @@ func (m *Machine) LimitDrift(ppm int64) { m.clock.limitPPM = ppm }
 // Boot creates a process without the guest's program. The caller must run something else in it, such as a tool
 // that formats the disk.
 func (m *Machine) Boot() *Process {
+	if m.moving {
+		m.move()
+	}
 	p := m.newProcess()
 	m.boots++
 	m.process = p

@@ -49,6 +49,7 @@ type World struct {
 	inVain      map[*schedule.Fault]bool            // the faults that have found no Kind.Victim
 	plannedAs   map[*schedule.Fault]*schedule.Fault // the originals of the copies that name their places
 	aims        map[*schedule.Fault]Aim
+	hits        map[*schedule.Fault]uint64 // the lookups or connections that a fault has struck
 	effects     []*effect
 	underFaults underFaults
 	marks       []timeline.Mark
@@ -62,7 +63,7 @@ func New(s schedule.Schedule, o runs.Options) *World {
 		State:  State{Schedule: &s, k: k, clientLinks: map[[2]netmodel.Addr]*Link{}},
 		Kernel: k, Found: runs.NewFindings(k.Now), options: o, kinds: maps.Clone(kinds), wheres: map[int]string{},
 		inVain: map[*schedule.Fault]bool{}, plannedAs: map[*schedule.Fault]*schedule.Fault{},
-		Probes: map[string]uint64{}, aims: map[*schedule.Fault]Aim{},
+		Probes: map[string]uint64{}, aims: map[*schedule.Fault]Aim{}, hits: map[*schedule.Fault]uint64{},
 	}
 	k.SetSink(o.Sink)
 	k.SetInspector(w.inspect)

@@ -92,7 +92,7 @@ func (c *cluster) find(ctx context.Context, standby bool) (*session, error) {
 // exitIfHopeless ends the program after a mistake in the cluster file. Once a server has let it in, the same error may
 // be the effect of a fault.
 func (c *cluster) exitIfHopeless(err error) error {
-	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound && c.sessions.Load() == 0 {
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound && c.sessions.Load() == 0 && staysUnknown(lookup.Name) {
 		log.Fatalf("%v: no machine is called %s", ErrSetup, lookup.Name)
 	}
 	if errors.Is(err, ErrSetup) && c.sessions.Load() == 0 {
@@ -184,4 +184,13 @@ func (t *transaction) hasFound() bool {
 		}
 	}
 	return false
+}
+
+// staysUnknown reports whether a name does not exist although the faults are over. Until then, a DNS outage may hide it.
+func staysUnknown(host string) bool {
+	if expect.DuringFaults().Err() == nil {
+		return false
+	}
+	_, err := net.DefaultResolver.LookupHost(context.Background(), host)
+	return err != nil
 }

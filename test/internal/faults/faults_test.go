@@ -40,6 +40,7 @@ var effects = map[string]struct {
 	then   string   // a further fault that brings the effect to light
 	want   []string // regular expressions
 	whole  []string // likewise, only for whole programs
+	never  string   // what the fault must not cause
 }{
 	schedule.Crash:      {fields: s1, want: []string{"client: dial .*refused", "s1: finds 16 blocks"}},
 	schedule.PowerLoss:  {fields: s1 + `, "mode": "all"`, want: []string{"s1: finds 15 blocks"}},
@@ -60,6 +61,13 @@ var effects = map[string]struct {
 	schedule.Silence:   {fields: clients, want: []string{"s2: read .*timeout", "client: read .*timeout"}},
 	schedule.Clog:      {fields: clients, want: bothWait},
 	schedule.Degrade:   {fields: clients + `, "latencyNs": "200ms"`, want: bothWait},
+
+	schedule.DNSOutage:  {fields: clients, want: []string{"s3: .*lookup s1.*misbehaving", "client: .*lookup s1.*misbehaving"}},
+	schedule.NewAddress: {fields: s1, want: []string{"s1: stops cleanly", "s3: s1 is at 10.0.101.1", "client: dial tcp 10.0.0.1:80.*no route to host"}},
+	schedule.IdleTimeout: {
+		fields: clients + `, "periodNs": "1.5s"`, never: "keep-alive: true|i/o timeout",
+		want: []string{"s3: an idle connection is dead", "client: an idle connection is dead"},
+	},
 
 	schedule.SlowDisk:     {fields: s1 + `, "latencyNs": "400ms"`, want: slowDisk},
 	schedule.ThrottleDisk: {fields: s1 + `, "bytesPerSecond": 1000`, want: slowDisk},
@@ -127,6 +135,9 @@ func (g guest) check(t *testing.T) {
 				if r := regexp.MustCompile(want); !r.MatchString(out) || r.MatchString(calm) {
 					t.Fatalf("want %q only with the fault:\n%s\nWithout it:\n%s", want, out, calm)
 				}
+			}
+			if e.never != "" && regexp.MustCompile(e.never).MatchString(out) {
+				t.Errorf("want no %q:\n%s", e.never, out)
 			}
 			if missed.MatchString(out) {
 				t.Errorf("the fault is not counted:\n%s", out)

@@ -46,17 +46,25 @@ func failed(err error) bool {
 	return err != nil
 }
 
-// Run acts as the machine with this name. The server s1 writes a log and answers, and s2 and the client ask it.
+// Run acts as the machine with this name. The server s1 writes a log and answers, and the others ask it.
 func (p *Probe) Run(name string, stop <-chan struct{}) {
 	switch name {
 	case "client":
+		var others sync.WaitGroup
+		others.Go(p.redial)
+		others.Go(func() { p.rest(false) })
 		p.ask()
+		others.Wait()
 		return
 	case "s1":
 		go p.write()
 		go p.lock()
 	case "s2":
 		go p.ask()
+	case "s3":
+		go p.redial()
+		go p.rest(false)
+		go p.rest(true)
 	}
 	<-stop
 	fmt.Println("stops cleanly")
@@ -126,6 +134,7 @@ func (p *Probe) serve() {
 			once.Do(func() { failed(err) })
 			continue
 		}
+		setKeepAlive(c, false)
 		go func() {
 			for err == nil {
 				if _, err = c.Read(make([]byte, 1)); err == nil {

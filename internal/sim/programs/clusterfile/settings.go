@@ -96,4 +96,7 @@ func (f *file) apply(t *whole.Trial, settings map[string]string) error {
 func (r *reader) apply(f *file, t *whole.Trial, settings map[string]string) {
 	t.Cluster.Servers, t.Cluster.Clients = r.machines(f, settings)
 	r.applyKeys(f, t, scope{settings: settings, used: r.used, budget: &r.budget})
+	if err := t.CheckAddresses(); err != nil {
+		r.fail(nil, "%w", err)
+	}
 }

@@ -68,7 +68,8 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: r.dated(clock), Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices, Output: p.wrote, Failed: r.abandon, Declined: p.decline,
-		Heard: func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
+		Heard:   func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
+		LooksUp: func(name string, owners []netmodel.Addr) string { return r.w.Lookup(m.host.Addr, name, owners) },
 		Do: func(f func()) {
 			if !r.abandoned {
 				do(f)

@@ -37,6 +37,9 @@ func (p *process) tried(what, address string) *tries {
 func (p *process) noticeClosedPort(text string) {
 	const patience = 10 * time.Second
 	text, failed := strings.CutPrefix(text, "cannot connect to ")
+	if old, left := strings.CutSuffix(text, ": "+syscall.EHOSTUNREACH.Error()); failed && left {
+		p.tried("to connect to "+old, "")
+	}
 	address, refused := strings.CutSuffix(text, ": "+syscall.ECONNREFUSED.Error())
 	if !failed || !refused || p.r.reached[address] {
 		return

@@ -118,12 +118,12 @@ func (c *Cluster) newRun(w *world.World) *run {
 	for i, rules := range r.rules.Servers {
 		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}
 		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
-		m.host = kernel.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases}
+		m.host = kernel.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases, Group: m.Group}
 		r.servers, r.hosts = append(r.servers, m), append(r.hosts, m.host)
 	}
 	for i, rules := range r.rules.Clients {
 		m := &machine{Machine: &c.Clients[i], rules: rules}
-		m.host = kernel.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases}
+		m.host = kernel.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases, Group: m.Group}
 		r.clients, r.hosts = append(r.clients, m), append(r.hosts, m.host)
 	}
 	w.Guest = r
@@ -151,6 +151,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	r.checks.Holds = r.rules.Says
 	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall})
 	r.watchSteps(c)
+	r.watchNames(c)
 	return r
 }
 
@@ -174,6 +175,7 @@ func (r *run) of(m *world.Machine) *machine { return r.servers[m.ID-1] }
 // Start begins the program of a server.
 func (r *run) Start(p *world.Process) {
 	m := r.of(p.Machine)
+	r.updateAddress(m)
 	if m.Once && m.probe.passed { // the machine stays up without a program
 		return
 	}

@@ -52,7 +52,12 @@ func kindEdits() []func(f *schedule.Fault) {
 				f.Direction = ""
 			}
 		},
-		func(f *schedule.Fault) { f.PeriodNs = halved(f.PeriodNs) },
+		func(f *schedule.Fault) {
+			if f.Kind != schedule.IdleTimeout { // which would then forget more
+				f.PeriodNs = halved(f.PeriodNs)
+			}
+		},
+		func(f *schedule.Fault) { f.Answer = "" },
 		func(f *schedule.Fault) { f.DriftPPM /= 2 },
 		func(f *schedule.Fault) { f.SlowPPM /= 2 },
 		func(f *schedule.Fault) { f.Child = 0 },

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
 // effect is something that a fault did. Its text states only what was recorded, and not that it caused the violation.
@@ -102,6 +103,13 @@ func (f span) effectOfKind() effect {
 		e = effect{f.Text, interrupts}
 	case schedule.Silence: // what such a connection drops is not recorded
 		e = effect{fmt.Sprintf("the connections that %s had at %s stay open, but carry nothing more", f.s.machines(f.Nodes), Moment(f.AtNs)), interrupts}
+	case schedule.DNSOutage:
+		e = f.firstMark(timeline.CannotLookUp)
+	case schedule.IdleTimeout:
+		e = f.firstMark(timeline.LosesIdle)
+	case schedule.NewAddress:
+		f.untilNs = cmp.Or(f.v.AtNs, f.s.EndNs) // a slow stop outlasts the fault
+		e = cmp.Or(f.firstMark(timeline.ReturnsAt), f.onProcess("is asked to stop"))
 	case schedule.Reset:
 		f.untilNs = f.AtNs
 		e = cmp.Or(f.onMessages(), effect{fmt.Sprintf("the connections that %s had at %s break", f.s.machines(f.Nodes), Moment(f.AtNs)), interrupts})

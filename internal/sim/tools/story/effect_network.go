@@ -2,8 +2,10 @@ package story
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -36,6 +38,19 @@ func (f span) onMessages() effect {
 		return effect{f.s.message(first) + " " + mishaps[first.Fate], interrupts}
 	case slowest != nil && f.Kind == schedule.Degrade:
 		return effect{fmt.Sprintf("%s takes %v", f.s.message(slowest), schedule.Rounded(slowest.ArriveNs-slowest.SentNs)), delays}
+	}
+	return effect{}
+}
+
+// firstMark tells of the first mark with a prefix that the fault has left in the timeline.
+func (f span) firstMark(prefix string) effect {
+	for _, e := range f.s.Events[f.s.IndexAt(f.AtNs-1)+1 : f.s.IndexAt(max(f.AtNs, f.untilNs))+1] {
+		if e.Mark == nil || e.Mark.Kind != timeline.MarkConnection || !strings.HasPrefix(e.Mark.Text, prefix) {
+			continue
+		}
+		if f.Kind != schedule.NewAddress || f.targets(e.Mark.Node) {
+			return effect{fmt.Sprintf("at %s, %s %s", Moment(e.AtNs), f.s.Names.Of(netmodel.Addr(e.Mark.Node)), e.Mark.Text), interrupts}
+		}
 	}
 	return effect{}
 }

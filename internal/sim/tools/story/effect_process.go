@@ -30,6 +30,7 @@ func (f span) onProcess(what string) effect {
 func keepsDown(kind string) bool {
 	return slices.Contains([]string{
 		schedule.Crash, schedule.PowerLoss, schedule.Stop, schedule.Upgrade, schedule.LostEntry, schedule.LostEnd, schedule.LostDisk, schedule.SwapDisks,
+		schedule.NewAddress,
 	}, kind)
 }
 
