@@ -25,9 +25,13 @@ func TestRegressionCompiles(t *testing.T) {
 	}
 	dir := t.TempDir()
 	replace := map[string]string{}
-	for seed, scenario := range []string{"mixed", "by hand"} {
+	for seed, scenario := range []string{"mixed", "by hand", "none"} {
 		s := cluster.Defaults(uint64(seed))
 		s.Scenario = scenario
+		if scenario == "none" { // this one is verified
+			s.DurationNs /= 30
+			s.Failure.Oracle = "isr-accuracy"
+		}
 		found := &Shrunk{Schedule: s, Signature: Signature{Oracle: "isr-accuracy", Message: "node # reports # in sync"}}
 		b, err := registry.Regression(RegressionPackage, found)
 		if err != nil {
@@ -51,7 +55,7 @@ func TestRegressionCompiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	vet := shorttest.ChooseLong("-vet=off", "-vet=all") // vet would also analyse all that the tests import
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", path, vet, "-count=1", "-run", "IsrAccuracySeed[01]$", "./scenarios/regressions")
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", path, vet, "-count=1", "-run", "IsrAccuracySeed[012]$", "./scenarios/regressions")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

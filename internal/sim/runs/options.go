@@ -37,6 +37,9 @@ type Options struct {
 	// own check and takes about a twentieth of a run's time.
 	WithoutPorcupine bool
 
+	// Nearby asks for Result.Nearby.
+	Nearby bool
+
 	// Stop, unless it is nil, stops a run of whole programs for a while.
 	Stop *Stop
 

@@ -111,6 +111,9 @@ type Result struct {
 	// Pinned has the faults for which the run has chosen a step, by their index in the schedule, in a form that names
 	// the step. See schedule.Schedule.Pin.
 	Pinned map[int]schedule.Fault `json:"pinned,omitzero"`
+	// Nearby has, for the faults of whole programs by their index, similar faults at the steps around them, the most
+	// similar first. Their names survive a rebuild. It is nil without Options.Nearby.
+	Nearby map[int][]schedule.Fault `json:"-"`
 
 	// Concerned names the oracles whose subject the run has. Such an oracle could have failed if it has made a check.
 	Concerned []string `json:"concerned,omitempty"`

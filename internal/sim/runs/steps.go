@@ -10,6 +10,8 @@ type StepCount struct {
 	// Reachable means that it occurred between the warmup and the end of the faults, and that the cluster file permits
 	// a fault there. A step with hits is reachable.
 	Reachable bool `json:"reachable,omitempty"`
+	// Request means that a client sends it, in a protocol that is known.
+	Request bool `json:"request,omitempty"`
 	// Hits counts the faults that were aimed at it, by Strike.Outcome.
 	Hits map[string]int `json:"hits,omitempty"`
 }

@@ -98,6 +98,7 @@ func (s *Schedule) Validate() error {
 	c.between("maxEvents", s.MaxEvents, 0, maxBytes)
 	c.oneOf("heal", s.Heal, "", HealAll, HealQuorum)
 	c.oneOf("restart", s.Restart, "", Stop, Crash, PowerLoss)
+	s.Failure.check(&c)
 	s.Network.check(&c)
 	s.Disk.check(&c)
 	s.Clock.check(&c)

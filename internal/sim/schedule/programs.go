@@ -29,6 +29,7 @@ func (s Schedule) ForPrograms() Schedule {
 		Nodes: s.Nodes, DurationNs: s.DurationNs, HealNs: s.HealNs, MaxEvents: s.MaxEvents, Settings: s.Settings, Digests: s.Digests, Shrunk: s.Shrunk,
 		Network: s.Network, Disk: s.Disk, Clock: s.Clock, Locks: s.Locks, Date: s.Date, SyncedNs: s.SyncedNs,
 		Engine: engine, Workload: WorkloadSpec{Clients: s.Workload.Clients}, Faults: s.Faults,
+		Failure: s.Failure, ClientSeed: s.ClientSeed,
 	}
 }
 

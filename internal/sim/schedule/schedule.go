@@ -4,6 +4,7 @@
 //
 //	schedule.go  the schedule, except its faults
 //	fault.go     a fault
+//	failure.go   the violation for which a schedule was saved
 //	kinds.go     the kinds of faults, each with everything that is known about it
 //	kind.go      what can be known about a kind
 //	area.go      the files of a node that Fault.Area selects
@@ -108,6 +109,10 @@ type Schedule struct {
 	// Shrunk is set by shrinking if a violation needs each of the faults. It is a digest of that violation and of the run,
 	// so it means nothing once either is different. It has no effect on the run.
 	Shrunk string `json:"shrunk,omitempty"`
+	// Failure is set by shrinking, and makes the schedule a test of that violation.
+	Failure Failure `json:"failure,omitzero"`
+	// ClientSeed, unless it is 0, takes the place of Seed for the random numbers of clients that are whole programs.
+	ClientSeed uint64 `json:"clientSeed,omitempty"`
 
 	Network  Network      `json:"network"`
 	Disk     Disk         `json:"disk"`

@@ -111,6 +111,7 @@ func (c *connection) pass(m protocols.Message, o *occurrence) {
 	o.to = o.end.Remote().Addr
 	o.step = t.find(timeline.Step{From: t.config.Groups.Of(o.from), To: t.config.Groups.Of(o.to), What: m.Name, Answer: m.Answer})
 	o.step.Seen++
+	o.step.Request = o.framed && t.server(o.from) == nil && !m.Answer && !strings.HasSuffix(m.Name, more)
 	if t.server(o.from) != nil && o.moment == atMessage {
 		o.process = diskmodel.OriginOf(t.w.Machines[o.from-1].Device()).Process
 	}

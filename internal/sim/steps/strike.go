@@ -30,6 +30,9 @@ func (t *Tracker) pass(o *occurrence) {
 	if !o.step.Reachable && o.atNs >= int64(t.config.Warmup) {
 		o.step.Reachable = t.permits(o, o.from) || t.permits(o, o.to)
 	}
+	for _, v := range t.surveys {
+		v.pass(o)
+	}
 	if len(t.waiting) == 0 {
 		return
 	}
@@ -41,6 +44,7 @@ func (t *Tracker) pass(o *occurrence) {
 			f = t.pin(f, o)
 			t.pinned[w.index] = f
 		}
+		t.centerSurvey(w.Fault, o.atNs)
 		t.strike(f, w.index, *o)
 	}
 	t.remember(o)

@@ -41,6 +41,7 @@ type Tracker struct {
 	hitNs         int64          // when a fault last found its step
 	hitConnection *netmodel.Conn // the sender's end, if that fault affected only a connection
 	pinned        map[int]schedule.Fault
+	surveys       []*survey
 }
 
 // server is what is known about a machine that may fail.
@@ -62,6 +63,9 @@ func Watch(w *world.World, c Config) *Tracker {
 		if f := &w.Schedule.Faults[i]; f.AtStep() {
 			t.waiting = append(t.waiting, &waiting{Fault: f, index: i, pattern: parsePattern(f.Where)})
 		}
+	}
+	if world.WantsNearby(w) {
+		t.planSurveys()
 	}
 	before := w.Watch
 	w.Watch.Changes = func(m *world.Machine, s diskmodel.Step) {
@@ -85,9 +89,11 @@ func (t *Tracker) faultBegins(f *schedule.Fault, targets []*world.Machine) {
 		return
 	}
 	t.log.keepAround()
+	nowNs, _ := world.FaultTime(t.w)
+	t.centerSurvey(world.Planned(t.w, f), nowNs)
 	for _, m := range targets {
 		s := t.server(m.Addr())
-		s.struckNs, _ = world.FaultTime(t.w)
+		s.struckNs = nowNs
 		if stops(f.Kind) && m.Process() != nil {
 			s.Stopped++
 		}
@@ -109,6 +115,14 @@ func (t *Tracker) Complete(r *runs.Result) {
 	}
 	for _, s := range t.servers {
 		r.Servers = append(r.Servers, s.ServerCount)
+	}
+	if len(t.surveys) > 0 {
+		r.Nearby = map[int][]schedule.Fault{}
+	}
+	for _, v := range t.surveys {
+		if near := t.nearby(v); len(near) > 0 {
+			r.Nearby[v.index] = near
+		}
 	}
 	r.Messages = t.log.all()
 	if slices.ContainsFunc(t.w.Schedule.Faults, func(f schedule.Fault) bool { return f.Unpinned() }) {

@@ -27,8 +27,11 @@ func (a *aimed) counts(place string) bool {
 }
 
 // NamesPlace reports whether a place contains a text. A number at the end of the text must be whole, so "a.go:12" does not
-// name line 123.
+// name line 123. A text with callers may leave out all line numbers.
 func NamesPlace(text, place string) bool {
+	if (strings.Contains(text, " from ") || strings.Contains(place, "+0x")) && strings.Contains(schedule.StableSite(place), text) {
+		return true
+	}
 	digit := func(c byte) bool { return '0' <= c && c <= '9' }
 	for {
 		i := strings.Index(place, text)

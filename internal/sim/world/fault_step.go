@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
@@ -37,6 +38,12 @@ func BeginAimed(w *World, f *schedule.Fault, target *Machine, aim Aim) bool {
 
 // AimOf returns the aim of a fault that begins or has begun. Without one, the result is the zero value.
 func AimOf(w *World, f *schedule.Fault) Aim { return w.aims[f] }
+
+// Planned returns the fault of the schedule for a fault that begins, which may be a copy of it.
+func Planned(w *World, f *schedule.Fault) *schedule.Fault { return cmp.Or(w.plannedAs[f], f) }
+
+// WantsNearby returns runs.Options.Nearby.
+func WantsNearby(w *World) bool { return w.options.Nearby }
 
 // FaultTime returns the present time as Fault.AtNs counts it, and whether a fault may begin now.
 func FaultTime(w *World) (ns int64, open bool) {

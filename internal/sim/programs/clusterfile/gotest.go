@@ -10,7 +10,7 @@ import (
 // publicPackage runs a cluster file from a user's test.
 const publicPackage = "github.com/lockstep-log/lockstep/simtest/whole"
 
-// goTest returns a Go test that runs a schedule with the cluster file at path. A test runs in its own folder, so it
+// goTest returns a Go test that verifies a schedule with the cluster file at path. A test runs in its own folder, so it
 // names the file relative to that.
 func goTest(path string, test explore.GoTest) ([]byte, error) {
 	file, err := filepath.Abs(path)
@@ -25,5 +25,5 @@ func goTest(path string, test explore.GoTest) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return test.Source([]string{publicPackage}, fmt.Sprintf("whole.RunSchedule(t, %q, schedule)", relative))
+	return test.Source([]string{publicPackage}, fmt.Sprintf("whole.Verify(t, %q, schedule)", relative))
 }

@@ -46,7 +46,11 @@ const logged = timeline.TraceLogged
 // start starts the present version of a machine's program.
 func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
 	v := &m.Versions[m.version]
-	p := &process{r: r, m: m, program: v, seed: sim.Mix(r.w.Schedule.Seed, uint64(m.host.Addr), m.starts)}
+	seed := r.w.Schedule.Seed
+	if m.server == nil && r.w.Schedule.ClientSeed != 0 {
+		seed = r.w.Schedule.ClientSeed
+	}
+	p := &process{r: r, m: m, program: v, seed: sim.Mix(seed, uint64(m.host.Addr), m.starts)}
 	started := r.uptime(m) - clock.Monotonic()
 	m.starts++
 	paths, folders := checkDevices(m.environment(v, v.Traced))

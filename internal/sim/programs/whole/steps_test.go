@@ -134,3 +134,34 @@ func TestMessagesBehindALostOneDoNotCountAsHit(t *testing.T) {
 		t.Errorf("one connection is reset %d times", len(r.Strikes))
 	}
 }
+
+func TestARunSuggestsTheStepsAroundAFault(t *testing.T) {
+	s := schedule.Defaults(1).ForPrograms()
+	s.Nodes = 1
+	s.DurationNs = 3e9
+	crashNs := func(f schedule.Fault, o runs.Options) (int64, *runs.Result) {
+		s.Faults = []schedule.Fault{f}
+		r, err := bankAndBuyer(t).Run(s, o)
+		if err != nil || len(r.Strikes) != 1 {
+			t.Fatalf("%+v is not injected once: %v", f, err)
+		}
+		return r.Strikes[0].AtNs, r
+	}
+	timed := schedule.Fault{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: 7e8}
+	wantNs, plain := crashNs(timed, runs.Options{})
+	_, r := crashNs(timed, runs.Options{Nearby: true})
+	if r.Hash != plain.Hash {
+		t.Error("looking for steps changes the run")
+	}
+	exact := false
+	for _, f := range r.Nearby[0] {
+		atNs, _ := crashNs(f, runs.Options{})
+		exact = exact || atNs == wantNs
+		if !f.AtStep() || strings.Contains(f.Where, ".go:") {
+			t.Errorf("%+v would not survive a rebuild", f)
+		}
+	}
+	if !exact || len(r.Nearby[0]) < 6 {
+		t.Errorf("want each step of a request, and one fault at the same time: %+v", r.Nearby[0])
+	}
+}

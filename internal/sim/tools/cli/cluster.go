@@ -60,7 +60,7 @@ func (t *Tool) withCluster(c *cobra.Command) *cobra.Command {
 			return nil, ExitWith(Interrupted)
 		case err != nil:
 			code := BadInput
-			if bisect, _ := c.Flags().GetBool("bisect"); bisect { // only one command has this flag
+			if bisect, _ := c.Flags().GetBool("bisect"); bisect { // false if the command lacks the flag
 				code = bisectSkip
 			}
 			return nil, &exit{code, err}

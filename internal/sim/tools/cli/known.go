@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -75,7 +76,7 @@ func (f *knownFlags) run(c *cobra.Command, t *Tool, args []string) error {
 	case f.link == "" && f.reason == "":
 		return BadInputf("known needs --link or --reason, so that others can tell why the failure does not fail a sweep")
 	}
-	causes, err := f.causes(cluster, args)
+	causes, err := lastCauses("known", f.artefacts, cluster, args)
 	if err != nil {
 		return err
 	}
@@ -108,35 +109,35 @@ func (f *knownFlags) run(c *cobra.Command, t *Tool, args []string) error {
 	return nil
 }
 
-// causes returns the causes of the last sweep that the arguments name.
-func (f *knownFlags) causes(cluster string, args []string) (chosen []*explore.Cause, err error) {
-	path := filepath.Join(f.artefacts, explore.LastSweep)
+// lastCauses returns the causes of the last sweep that the arguments of a command name. The cluster file may be "".
+func lastCauses(name, artefacts, cluster string, args []string) (chosen []*explore.Cause, err error) {
+	path := filepath.Join(artefacts, explore.LastSweep)
 	if _, err := os.Stat(path); err != nil {
-		return nil, BadInputf("known: the last sweep has left no causes in %s; sweep first, or give its --artefacts", f.artefacts)
+		return nil, BadInputf("%s: the last sweep has left no causes in %s; sweep first, or give its --artefacts", name, artefacts)
 	}
-	report, err := loadReport("known", path)
+	report, err := loadReport(name, path)
 	if err != nil {
 		return nil, err
 	}
 	given, err := os.Stat(cluster)
-	if err != nil {
-		return nil, BadInputf("known: %w", err)
+	if err != nil && cluster != "" {
+		return nil, BadInputf("%s: %w", name, err)
 	}
-	if swept, err := os.Stat(report.File); !report.OwnGuest || err == nil && !os.SameFile(given, swept) {
-		return nil, BadInputf("known: the last sweep in %s was not one of %s; sweep that first", f.artefacts, cluster)
+	if swept, err := os.Stat(report.File); cluster != "" && (!report.OwnGuest || (err == nil && !os.SameFile(given, swept))) {
+		return nil, BadInputf("%s: the last sweep in %s was not one of %s; sweep that first", name, artefacts, cluster)
 	}
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(args, " "), ",", " ")) {
 		from, to := 1, len(report.Causes)
 		if !strings.EqualFold(word, "all") {
 			if from, err = strconv.Atoi(strings.TrimSuffix(word, ".")); err != nil || from < 1 || from > to {
-				return nil, BadInputf("known: there is no cause %q; the last sweep has the causes 1 to %d", word, to)
+				return nil, BadInputf("%s: there is no cause %q; the last sweep has the causes 1 to %d", name, word, to)
 			}
 			to = from
 		}
 		for n := from; n <= to; n++ {
 			cause := &report.Causes[n-1]
 			if cause.Oracle == explore.Nondeterminism {
-				return nil, BadInputf("known: cause %d is a run that differs when it is repeated, which cannot be a known failure", n)
+				return nil, BadInputf("%s: cause %d is a run that differs when it is repeated, which cannot be a known failure or a test", name, n)
 			}
 			chosen = append(chosen, cause)
 		}
@@ -148,21 +149,24 @@ var nameWord = regexp.MustCompile(`[a-z]{2,}`)
 
 // freeName returns a name for a cause that no failure of the list has.
 func (f *knownFlags) freeName(list known.List, cause *explore.Cause) string {
-	const mostWords = 8
 	first := f.name
 	if first == "" {
-		text, _, _ := strings.Cut(strings.TrimPrefix(cause.Message, "not true: "), ", ")
+		text := cause.Message
 		if function := cause.Pattern.Function.Words; function != "" {
 			text = "panic " + function
 		}
-		words := nameWord.FindAllString(strings.ToLower(text), mostWords)
-		if first = strings.Join(words, "-"); first == "" {
-			first = cause.Oracle
-		}
+		first = nameFor(text, cause.Oracle)
 	}
 	name := first
 	for n := 2; slices.ContainsFunc(list, func(old known.Failure) bool { return old.Name == name }); n++ {
 		name = fmt.Sprintf("%s-%d", first, n)
 	}
 	return name
+}
+
+// nameFor joins the first words of a message. If it has none, the name is that of the oracle.
+func nameFor(message, oracle string) string {
+	const mostWords = 8
+	text, _, _ := strings.Cut(strings.TrimPrefix(message, "not true: "), ", ")
+	return cmp.Or(strings.Join(nameWord.FindAllString(strings.ToLower(text), mostWords), "-"), oracle)
 }

@@ -132,6 +132,7 @@ func (t *Tool) newRoot() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}")
 	root.SetFlagErrorFunc(badFlag)
 	root.AddCommand(t.withCluster(newSweep(r)), t.withClusterName(newMerge(r)), t.withClusterName(newReport(r)), t.withCluster(newShrink(r)), t.withCluster(newList(t)), newWorker(t))
+	root.AddCommand(t.withCluster(newKeep(r)), t.withCluster(newVerify(r)))
 	root.AddCommand(t.Commands...)
 	root.AddCommand(MoreCommands()...)
 	if t.Clusters != nil {

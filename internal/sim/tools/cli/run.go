@@ -65,7 +65,7 @@ func newRun(r *explore.Registry) *cobra.Command {
 // skip changes the exit code if the run does not show whether the commit is good or bad. git bisect
 // then skips the commit. Without --bisect the method returns err unchanged.
 func (f *runFlags) skip(err error) error {
-	if e, ok := errors.AsType[*exit](err); ok && f.bisect && e.code >= BadInput {
+	if e, ok := errors.AsType[*exit](err); ok && f.bisect && e.code >= BadInput && e.code != Interrupted {
 		e.code = bisectSkip
 	}
 	return err
@@ -130,6 +130,9 @@ func (f *runFlags) run(c *cobra.Command, r *explore.Registry) error {
 		}
 		for _, missed := range out.Missed {
 			fmt.Fprintf(c.ErrOrStderr(), "warning: %s: %s\n", f.schedule, missed)
+		}
+		if s.Failure.Recorded() && (code == Passed || code == NothingProven) {
+			fmt.Fprintf(c.ErrOrStderr(), "One run does not show that the bug is gone. This does: %s %s\n", command(r, "verify"), quote(f.schedule))
 		}
 	}
 	return ExitWith(code)
@@ -247,6 +250,9 @@ func (f *runFlags) judge(r *explore.Registry, s schedule.Schedule, out *explore.
 		return bisectSkip, nil
 	case !out.Passed:
 		return Violated, nil
+	case out.MissedStep(&s) != "":
+		addViolation(out, explore.NothingProven, out.MissedStep(&s))
+		return NothingProven, nil
 	case out.Ops.OK == 0 && out.Unrecoverable == "":
 		addViolation(out, explore.NothingProven, "no operation succeeded")
 		return NothingProven, nil

@@ -39,6 +39,7 @@ func newShrink(r *explore.Registry) *cobra.Command {
 			"disks and network, and round times.\n\n" +
 			"A smaller schedule counts only if the same oracle fails with the same message, apart\n" +
 			"from numbers, and a panic with the same stack. No fault is moved into the warmup.\n" +
+			"In a few further runs, the faults of whole programs are tied to steps.\n" +
 			"The result is run twice more and must give the same hash both times.\n" +
 			"It is written to stdout or, with -o, to a file. When a limit of time or runs is\n" +
 			"reached, or on Ctrl-C, the smallest schedule so far is the result.",
@@ -54,7 +55,7 @@ func newShrink(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.oracle, "oracle", "", "keep the failure that the oracle `NAME` reports (default the first failure); \"unrecoverable\" keeps the proof of a run that passes because recovery was impossible")
 	flags.StringVar(&f.message, "message", "", "keep the first failure whose message contains this `TEXT`")
 	flags.StringVarP(&f.out, "out", "o", "", "write the schedule to this `FILE`")
-	flags.StringVar(&f.goTest, "go-test", "", "write a Go test that runs the schedule to this `FILE`")
+	flags.StringVar(&f.goTest, "go-test", "", "write a Go test that verifies the schedule to this `FILE`")
 	flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
 	flags.DurationVar(&f.time, "time", time.Minute, "time limit of the search, 5m with a cluster file; 0 means none")
 	flags.IntVar(&f.runs, "runs", 0, "make at most `N` runs; 0 means no limit")
@@ -80,32 +81,19 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 	if err != nil {
 		return err
 	}
-	if r.OwnProcesses && !c.Flags().Changed("time") { // each run takes long
-		f.time = 5 * time.Minute
-	}
 	defer Interruptible(c)()
-	shown := NewProgress(c.ErrOrStderr(), nil, 0)
-	shrink := &explore.Shrink{
-		Oracle: f.oracle, Time: f.time, Runs: f.runs, Progress: shown.shrink, Edits: r.Edits,
-		Pool: explore.Pool{
-			Command: r.SelfCommand, Workers: f.workers,
-			Budget: explore.Budget{Wall: f.runTime, MemoryBytes: explore.DefaultBudget().MemoryBytes},
-		},
-	}
+	var choose func(explore.Violation) bool
 	if f.message != "" {
-		shrink.Choose = func(v explore.Violation) bool { return strings.Contains(v.Message, f.message) }
+		choose = func(v explore.Violation) bool { return strings.Contains(v.Message, f.message) }
 	}
-	found, err := shrink.Run(c.Context(), s)
-	shown.End()
-	switch {
-	case err != nil && c.Context().Err() != nil:
-		return ExitWith(Interrupted)
-	case errors.Is(err, explore.ErrPasses):
-		return BadInputf("shrink: seed %d of %s: %w, so there is nothing to shrink", s.Seed, s.Scenario, err)
-	case errors.Is(err, explore.ErrVaries):
-		return &exit{Nondeterministic, fmt.Errorf("shrink: %w", err)}
-	case err != nil:
-		return BadInputf("shrink: %w", err)
+	found, err := f.search(c, r, s, choose)
+	if err != nil {
+		return err
+	}
+	if f.goTest != "" {
+		if err := f.measureForTest(c, r, found); err != nil {
+			return err
+		}
 	}
 	if err := f.write(c, r, found); err != nil {
 		return err
@@ -114,6 +102,53 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 		return ExitWith(Interrupted)
 	}
 	return nil
+}
+
+// search shrinks a schedule. For choose, see explore.Shrink.
+func (f *shrinkFlags) search(c *cobra.Command, r *explore.Registry, s schedule.Schedule, choose func(explore.Violation) bool) (*explore.Shrunk, error) {
+	if r.OwnProcesses && !c.Flags().Changed("time") { // each run takes long
+		f.time = 5 * time.Minute
+	}
+	shown := NewProgress(c.ErrOrStderr(), nil, 0)
+	shrink := &explore.Shrink{
+		Oracle: f.oracle, Time: f.time, Runs: f.runs, Progress: shown.shrink, Edits: r.Edits, Choose: choose,
+		Pool: explore.Pool{
+			Command: r.SelfCommand, Workers: f.workers,
+			Budget: explore.Budget{Wall: f.runTime, MemoryBytes: explore.DefaultBudget().MemoryBytes},
+		},
+	}
+	found, err := shrink.Run(c.Context(), s)
+	shown.End()
+	switch {
+	case err != nil && c.Context().Err() != nil:
+		return nil, ExitWith(Interrupted)
+	case errors.Is(err, explore.ErrPasses) && c.Name() == "keep":
+		return nil, BadInputf("keep: seed %d of %s: %w; a failure can only be kept while the programs have the bug", s.Seed, s.Scenario, err)
+	case errors.Is(err, explore.ErrPasses):
+		return nil, BadInputf("shrink: seed %d of %s: %w, so there is nothing to shrink", s.Seed, s.Scenario, err)
+	case errors.Is(err, explore.ErrVaries):
+		return nil, &exit{Nondeterministic, fmt.Errorf("%s: %w", c.Name(), err)}
+	case err != nil:
+		return nil, BadInputf("%s: %w", c.Name(), err)
+	}
+	return found, nil
+}
+
+// measureForTest adds the rate that the test of --go-test needs. After Ctrl-C, the test does without it.
+func (f *shrinkFlags) measureForTest(c *cobra.Command, r *explore.Registry, found *explore.Shrunk) error {
+	verify, err := newVerifier(r, f.workers, 0)
+	if err != nil {
+		return err
+	}
+	err = measure(c, verify, found)
+	if c.Context().Err() != nil {
+		found.Ended = explore.EndedInterrupted
+		return nil
+	}
+	if failure := &found.Schedule.Failure; explore.NeededRuns(failure) == 0 {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: only %d of %d neighbours fail, so the test can never prove a fix; shrink another run of this bug\n", failure.Failed, failure.Neighbours)
+	}
+	return err
 }
 
 // read checks the flags and returns the schedule to shrink.

@@ -12,10 +12,14 @@ import (
 // crew is a group of worker processes that run schedules in parallel. The workers are reused for
 // later schedules. A worker that dies in a run is replaced.
 type crew struct {
-	pool  Pool
-	procs []*process
-	watch bool // see request.Watch
-	tell  bool // see request.Tell
+	pool   Pool
+	procs  []*process
+	watch  bool // see request.Watch
+	tell   bool // see request.Tell
+	nearby bool // see request.Nearby
+	strict bool // see request.Strict
+
+	local *Registry // makes the runs in this process if the pool has no workers
 }
 
 func newCrew(p Pool) *crew { return &crew{pool: p, procs: make([]*process, p.Workers)} }
@@ -43,7 +47,34 @@ func (c *crew) run(ctx context.Context, schedules []schedule.Schedule) ([]*Outco
 	return outs, errors.Join(errs...)
 }
 
+// inOrder runs the schedules with the numbers 0, 1, ..., and passes their outcomes to more in that order, until it returns false.
+func (c *crew) inOrder(ctx context.Context, numbered func(int) schedule.Schedule, more func(*schedule.Schedule, *Outcome) bool) error {
+	batch := make([]schedule.Schedule, max(c.pool.Workers, 1))
+	for first := 0; ; first += len(batch) {
+		for i := range batch {
+			batch[i] = numbered(first + i)
+		}
+		outs, err := c.run(ctx, batch)
+		for i, o := range outs {
+			if o == nil {
+				return err
+			}
+			if !more(&batch[i], o) {
+				return nil
+			}
+		}
+	}
+}
+
 func (c *crew) one(ctx context.Context, worker int, s *schedule.Schedule) (*Outcome, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if c.local != nil {
+		r := *c.local
+		r.Options.Nearby = c.nearby
+		return r.Run(*s, Recording{})
+	}
 	if c.procs[worker] == nil {
 		p, err := c.pool.start()
 		if err != nil {
@@ -52,7 +83,7 @@ func (c *crew) one(ctx context.Context, worker int, s *schedule.Schedule) (*Outc
 		c.procs[worker] = p
 	}
 	p := c.procs[worker]
-	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s, Watch: c.watch, Tell: c.tell})
+	out, alive, err := p.ask(ctx, request{Job: Job{s.Scenario, s.Seed}, Schedule: s, Watch: c.watch, Tell: c.tell, Nearby: c.nearby, Strict: c.strict})
 	switch {
 	case !alive:
 		c.procs[worker] = nil

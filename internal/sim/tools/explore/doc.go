@@ -18,5 +18,7 @@
 //   - Shrinking: shrink.go, signature.go (which failure to keep), shrink_same.go, shrink_needs.go (what it needs),
 //     crew.go (the workers), reduce.go
 //     and reduce_*.go (the changes to try), gotest.go (the result as a Go test).
+//   - Saved failures: shrink_steps.go (ties faults to steps), verify.go, verify_neighbours.go (what it runs),
+//     verify_judge.go (which runs count), verify_rate.go (how many are needed).
 //   - Replays: replay.go, difference.go (where the run of programs differs).
 package explore

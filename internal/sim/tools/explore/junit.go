@@ -81,6 +81,10 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 		all.Tests++
 		all.Failures++
 	}
+	return all.write(w)
+}
+
+func (all *junitSuites) write(w io.Writer) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}

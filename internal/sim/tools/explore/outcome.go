@@ -95,6 +95,8 @@ type Outcome struct {
 	Wheres map[int]string `json:"wheres,omitempty"`
 	// Pinned has the steps that the run has chosen for its faults: see schedule.Schedule.Pin.
 	Pinned map[int]schedule.Fault `json:"pinned,omitzero"`
+	// Nearby is runs.Result.Nearby.
+	Nearby map[int][]schedule.Fault `json:"nearby,omitempty"`
 	// SlowPlaces has the places that have delayed a goroutine of a whole program.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
 	// Steps and Servers say where the faults of whole programs have hit.
@@ -197,7 +199,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
 		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Pinned: r.Pinned, Unrecorded: r.Unrecorded,
-		Steps: r.Steps, Servers: r.Servers,
+		Steps: r.Steps, Servers: r.Servers, Nearby: r.Nearby,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs), LeftOutMs: quantilesOf(r.Metrics.LeftOutMs),
 			DataLoss: r.Metrics.DataLoss, ExcusedLoss: r.Metrics.ExcusedLoss,

@@ -174,7 +174,7 @@ func (w *sampling) shrink(ctx context.Context) {
 	defer cancel()
 	const checks = 6 // about as many runs follow the search
 	search := Shrink{
-		Pool: w.pool, Edits: w.registry.Edits, Time: time.Until(w.deadline) - checks*w.cost,
+		Pool: w.pool, Edits: w.registry.Edits, Time: time.Until(w.deadline) - checks*w.cost, untied: true,
 		Choose: func(v Violation) bool { return v.Known == "" && groupOf(new(v.shown())) == w.signature },
 	}
 	search.Time = max(search.Time, 1)
@@ -203,6 +203,9 @@ func (r *Registry) samplesOf(job Job, s schedule.Schedule, out *Outcome) (all []
 			continue
 		}
 		one := Sample{Job: job, Signature: groupOf(&out.shown.Violations[i]), Schedule: s.Pin(out.Pinned), Run: *out.shown, Index: i, Story: out.stories[i]}
+		if v := out.shown.Violations[i]; s.Failure.Recorded() { // perhaps for another violation of this run
+			one.Schedule.Failure = FailureOf(Violation{Oracle: v.Oracle, Message: v.Message, Known: v.Known})
+		}
 		one.Needs = needsOf(out.shown, i)
 		maps.DeleteFunc(one.Needs.Settings, func(name, value string) bool { return r.FirstSettings[name] == value })
 		if slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.SlowPPM > 0 || f.On != "" && f.Where == "" && f.Nth > 0 }) || len(s.Faults) > 2 {

@@ -41,6 +41,8 @@ type Shrink struct {
 
 	// Progress is called after each round of runs.
 	Progress func(ShrinkProgress)
+
+	untied bool // no runs are spent on tying faults to steps
 }
 
 // ShrinkProgress describes the state of a search.
@@ -99,10 +101,12 @@ const (
 )
 
 // Run searches for the smallest schedule that fails in the same way as the given one. If ctx ends, the
-// result is the smallest one that was found by then.
+// result is the smallest one that was found by then. The result records its violation, and its faults wait for
+// steps where that is possible, which takes a few runs beyond the limits.
 func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, error) {
 	search := &search{Shrink: s, crew: newCrew(s.Pool), began: time.Now()}
 	original.Shrunk, search.refused = "", map[[sha256.Size]byte]bool{}
+	original.Failure = schedule.Failure{}
 	defer search.crew.retire()
 	if err := search.first(ctx, original); err != nil {
 		return nil, err
@@ -127,6 +131,9 @@ func (s *Shrink) Run(ctx context.Context, original schedule.Schedule) (*Shrunk, 
 	}
 	if ctx.Err() != nil {
 		search.found.Ended = EndedInterrupted
+	}
+	if search.programs && !s.untied {
+		best = search.tie(ctx, best)
 	}
 	search.noteSettings(&original, &best)
 	needed := search.needsEachFault(ctx, best)
@@ -281,6 +288,9 @@ func (s *search) verify(ctx context.Context, best schedule.Schedule, needed bool
 		hash = o.Hash
 		s.found.After = sizeOf(&best, o)
 		s.found.Message, s.found.Opening = v.Message, o.Opening(v)
+		if i > 0 && v.Oracle != Unrecoverable {
+			best.Failure = FailureOf(v)
+		}
 		if needed {
 			best.Shrunk = shrunkMark(o, v)
 		}

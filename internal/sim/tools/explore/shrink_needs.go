@@ -15,7 +15,8 @@ import (
 const mostLateRuns = 3
 
 // needsEachFault reports whether the failure is gone without any single fault of the schedule. A search that has ended by
-// itself has tried all that. One that a limit has ended has not, so a few runs are made up for here.
+// itself has tried all that, unless it has tied them to steps since. One that a limit has ended has not,
+// so a few runs are made up for here.
 func (s *search) needsEachFault(ctx context.Context, best schedule.Schedule) bool {
 	var open []schedule.Schedule
 	for i := range best.Faults {
@@ -24,7 +25,7 @@ func (s *search) needsEachFault(ctx context.Context, best schedule.Schedule) boo
 			open = append(open, without)
 		}
 	}
-	if len(open) > mostLateRuns {
+	if len(open) > mostLateRuns && s.found.Ended != EndedSmallest {
 		return false
 	}
 	for i := range open {

@@ -59,6 +59,8 @@ func VerdictLine(o *Outcome) string {
 		return fmt.Sprintf("PASS seed=%d hash=%v but nothing was proven about the faults: %s", o.Seed, o.Hash, o.Unproven)
 	case o.Passed:
 		return fmt.Sprintf("PASS seed=%d hash=%v", o.Seed, o.Hash)
+	case o.Oracle() == NothingProven && strings.HasPrefix(o.Violations[0].Message, "faults["): // see MissedStep
+		return fmt.Sprintf("NOTHING PROVEN seed=%d: the step of the saved failure did not come", o.Seed)
 	}
 	return fmt.Sprintf("FAIL seed=%d oracle=%s", o.Seed, o.Oracle())
 }

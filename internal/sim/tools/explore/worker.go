@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,12 +27,15 @@ type (
 		// seed.
 		Schedule *schedule.Schedule `json:"schedule,omitempty"`
 		LiftNs   int64              `json:"liftNs,omitempty"` // see runs.Options
+		Nearby   bool               `json:"nearby,omitempty"` // see runs.Options
 		// Dir is the folder in which the run is recorded, or "".
 		Dir string `json:"dir,omitempty"`
 		// Watch asks for Outcome.Openings. Dir implies it.
 		Watch bool `json:"watch,omitempty"`
 		// Tell asks for the story of each violation.
 		Tell bool `json:"tell,omitempty"`
+		// Strict makes it an error, and no failed run, if the guest refuses the schedule.
+		Strict bool `json:"strict,omitempty"`
 		// Replay is a trace file whose run is repeated and compared, or "".
 		Replay string `json:"replay,omitempty"`
 		// Heartbeats asks for a heartbeat about once a second, as long as simulated time passes.
@@ -103,10 +107,10 @@ func (r *Registry) answer(req request) reply {
 	} else if s, err = r.Schedule(req.Job); err != nil {
 		return reply{Error: err.Error()}
 	}
-	if req.LiftNs != 0 {
-		lifted := *r
-		lifted.Options.LiftNs = req.LiftNs
-		r = &lifted
+	if req.LiftNs != 0 || req.Nearby {
+		r = new(*r)
+		r.Options.LiftNs = cmp.Or(req.LiftNs, r.Options.LiftNs)
+		r.Options.Nearby = req.Nearby
 	}
 	var out *Outcome
 	var told *story.Story
@@ -120,7 +124,7 @@ func (r *Registry) answer(req request) reply {
 		told, out, err = quick.Watch(s, Recording{})
 	} else if req.Watch {
 		_, out, err = r.Watch(s, Recording{})
-	} else if out, err = r.Run(s, Recording{}); err != nil {
+	} else if out, err = r.Run(s, Recording{}); err != nil && !req.Strict {
 		// The scenario has made an invalid schedule. This counts as a failure of the seed.
 		out, err = died(req.Job, Crash, err.Error()), nil
 	}

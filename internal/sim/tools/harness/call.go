@@ -26,6 +26,8 @@ type Call struct {
 
 	// Schedule, unless it is nil, is run in place of any seeds.
 	Schedule *schedule.Schedule
+	// Verify adds its neighbours, as sim verify does.
+	Verify bool
 }
 
 // calls counts the calls of the tests that run: by the name of the test, and then by that of the test or its subtest.

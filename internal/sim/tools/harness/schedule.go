@@ -29,6 +29,9 @@ func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 		t.Logf("the known failure %s has occurred", name)
 	}
 	if out.Passed {
+		if why := out.MissedStep(&s); why != "" {
+			t.Error("nothing is proven:", why)
+		}
 		if out.Ops.OK == 0 {
 			t.Log("warning: no operation has succeeded") // shrinking may have made the run too short for one
 		}

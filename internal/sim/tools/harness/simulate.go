@@ -54,7 +54,12 @@ func (c Call) Simulate(r *Tool) {
 	}
 	defer hearFailedCleanups(t)()
 	args := flag.Args()
+	if len(args) == 0 && c.Schedule == nil && r.KnownFor != "" {
+		verifyFolder(t, r)
+	}
 	switch {
+	case len(args) == 0 && c.Verify:
+		verifySchedule(t, r, c.Schedule)
 	case len(args) == 0 && c.Schedule != nil:
 		runSchedule(t, r, *c.Schedule)
 	case len(args) == 0 && os.Getenv("SIM_SEEDS") != "":

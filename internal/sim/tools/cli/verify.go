@@ -1,0 +1,210 @@
+package cli
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+)
+
+type verifyFlags struct {
+	exits      runFlags // for --bisect
+	neighbours int
+	workers    int
+	artefacts  string
+	junit      string
+	json       bool
+}
+
+func newVerify(r *explore.Registry) *cobra.Command {
+	var f verifyFlags
+	c := &cobra.Command{
+		Use:   "verify [FILE | FOLDER]...",
+		Short: "Check that the bugs of saved failures are gone",
+		Long: "Check that the bugs of saved failures are gone. Any change of a program shifts its runs,\n" +
+			"so one run proves little. This command runs each schedule and then its neighbours, which\n" +
+			"have other seeds, times and occurrences, or faults at nearby steps. The default is the\n" +
+			"folder that sim keep writes. The same input gives the same answer:\n\n" +
+			"  still fails      exit code 1: a run has the saved violation, even if it is a known\n" +
+			"                   failure, or any violation that is not known\n" +
+			"  passes           exit code 0: enough neighbours have reached the step, and none fails\n" +
+			"  nothing proven   exit code 4: too few have reached it, or a folder is empty\n\n" +
+			"The rate that sim keep has measured decides how many are enough: a bug that has become\n" +
+			"half as frequent slips through once in 100 times.",
+		Example: "  sim verify cluster.yaml --junit out/verify.xml\n" +
+			"  git bisect run sim verify cluster.yaml /tmp/lost-note.json --bisect",
+		RunE: func(c *cobra.Command, args []string) error { return f.exits.skip(f.run(c, r, args)) },
+	}
+	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return f.exits.skip(badFlag(c, err)) })
+	flags := c.Flags()
+	flags.IntVar(&f.neighbours, "neighbours", 0, "run `N` neighbours of each schedule (default as many as a pass needs)")
+	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
+	flags.StringVar(&f.artefacts, "artefacts", usualArtefacts, "save the schedules of failing runs in this `FOLDER`")
+	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this `FILE`")
+	flags.BoolVar(&f.json, "json", false, "print one JSON object")
+	flags.BoolVar(&f.exits.bisect, "bisect", false, "for git bisect run: exit with 125 instead of 2 or 4, so that git skips the commit")
+	return c
+}
+
+// newVerifier checks the flags that verify and keep share.
+func newVerifier(r *explore.Registry, workers, neighbours int) (*explore.Verify, error) {
+	switch {
+	case workers < 1 || workers > 1024:
+		return nil, BadInputf("--workers %d: it must be from 1 to 1024", workers)
+	case neighbours < 0 || neighbours > 1_000_000:
+		return nil, BadInputf("--neighbours %d: it must be from 1 to 1000000", neighbours)
+	}
+	pool := explore.Pool{Command: r.SelfCommand, Workers: workers, Budget: explore.DefaultBudget()}
+	return &explore.Verify{Registry: r, Pool: pool, Runs: neighbours}, nil
+}
+
+func (f *verifyFlags) run(c *cobra.Command, r *explore.Registry, paths []string) error {
+	verify, err := newVerifier(r, f.workers, f.neighbours)
+	if err != nil {
+		return err
+	}
+	if len(paths) == 0 {
+		paths = []string{r.FailuresFolder()}
+	}
+	all, err := f.read(r, paths)
+	if err != nil {
+		return err
+	}
+	defer Interruptible(c)()
+	report := &explore.VerifyReport{}
+	for _, saved := range all {
+		v, err := f.verify(c, verify, saved)
+		if err != nil {
+			return BadInputf("verify: %s: %w", saved.path, err)
+		}
+		report.Schedules = append(report.Schedules, v)
+		if !f.json {
+			printVerified(c.OutOrStdout(), r, v)
+		}
+	}
+	report.Decide(c.Context().Err() != nil)
+	if f.junit != "" {
+		if err := explore.WriteFile(f.junit, report.WriteJUnit); err != nil {
+			return BadInputf("--junit: %w", err)
+		}
+	}
+	if !f.json {
+		fmt.Fprintf(c.OutOrStdout(), "%s passed=%d failed=%d unproven=%d\n",
+			report.Verdict, report.Count(explore.Passes), report.Count(explore.StillFails), report.Count(explore.Unproven))
+	} else if err := PrintJSON(c.OutOrStdout(), report); err != nil {
+		return err
+	}
+	return ExitWith(report.ExitCode)
+}
+
+// savedFailure is a file with its schedule, or an empty folder without one.
+type savedFailure struct {
+	path     string
+	schedule *schedule.Schedule
+}
+
+// read reads all files first, so that a broken one is reported at once.
+func (f *verifyFlags) read(r *explore.Registry, paths []string) (all []savedFailure, err error) {
+	for _, path := range paths {
+		files, err := explore.SavedFiles(path)
+		if missing, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrNotExist) {
+			return nil, BadInputf("verify: %s: no such file or folder; sim keep saves failures in %s", missing.Path, r.FailuresFolder())
+		} else if err != nil {
+			return nil, BadInputf("verify: %w", err)
+		}
+		if len(files) == 0 {
+			all = append(all, savedFailure{path: path})
+		}
+		for _, file := range files {
+			s, err := readSaved(r, file)
+			if err == nil {
+				err = Distinct("verify", file, "--junit", f.junit)
+			}
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, savedFailure{path: file, schedule: &s})
+		}
+	}
+	return all, nil
+}
+
+// readSaved is like readSchedule, but expects that the programs have changed.
+func readSaved(r *explore.Registry, path string) (s schedule.Schedule, err error) {
+	b, err := os.ReadFile(path)
+	if err == nil {
+		s, err = schedule.Parse(b)
+	}
+	if err != nil {
+		return s, Unreadable("verify", path, "sim keep", err)
+	}
+	if err := needsCluster(r, path, &s); err != nil {
+		return s, err
+	}
+	if _, err := r.Lookup(s.Scenario); err != nil && s.Scenario != schedule.Defaults(0).Scenario {
+		return s, BadInputf("verify: %s was saved for another simulation: %w", path, err)
+	}
+	return r.Trimmed(s), nil
+}
+
+func (f *verifyFlags) verify(c *cobra.Command, verify *explore.Verify, saved savedFailure) (*explore.Verified, error) {
+	if saved.schedule == nil {
+		return &explore.Verified{File: saved.path, Answer: explore.Unproven, Why: "the folder has no schedule (*.json); sim keep saves one"}, nil
+	}
+	shown := NewProgress(c.ErrOrStderr(), nil, 0)
+	verify.Progress = shown.neighbours
+	v, err := verify.Run(c.Context(), *saved.schedule)
+	shown.End()
+	if err != nil {
+		return nil, err
+	}
+	v.File = saved.path
+	if v.Fresh == nil {
+		return v, nil
+	}
+	text := v.Fresh.JSON()
+	digest := sha256.Sum256(text)
+	path := filepath.Join(f.artefacts, fmt.Sprintf("verify-%x", digest[:4]), filepath.Base(saved.path))
+	if err := explore.WriteBytes(path, text); err != nil {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: the schedule that fails is not saved: %v\n", err)
+	} else {
+		v.FreshFile = path
+	}
+	return v, nil
+}
+
+func printVerified(w io.Writer, r *explore.Registry, v *explore.Verified) {
+	fmt.Fprintf(w, "%s: %v\n", timeline.Printable(v.File), v)
+	switch {
+	case v.FreshFile != "":
+		fmt.Fprintf(w, "  %s %s\n", command(r, "explain"), quote(v.FreshFile))
+	case v.Answer == explore.Unproven && v.Unreached != "":
+		fmt.Fprintf(w, "  If a step has another name now, write that into the file. If the fix has removed it, retire the test by\n"+
+			"  deleting the file. To replace it, put the bug into the new code, sweep, and run: %s CAUSE\n", command(r, "keep"))
+	case v.Neighbours > 0 && (v.Saved.Neighbours == 0 || v.Needed == 0):
+		more := ""
+		if v.Needed == 0 {
+			more = fmt.Sprint(" --neighbours ", 5*v.Saved.Neighbours)
+		}
+		fmt.Fprintf(w, "  To measure the rate, run this on a version with the bug: %s %s%s\n", command(r, "keep"), quote(v.File), more)
+	}
+}
+
+// neighbours shows how many neighbours have run.
+func (p *Progress) neighbours(ran, failed int) {
+	if time.Since(p.last) >= p.every {
+		p.last = time.Now()
+		p.show(fmt.Sprintf("%v  %d neighbours, %d failed", time.Since(p.began).Round(time.Second), ran, failed))
+	}
+}

@@ -1,0 +1,57 @@
+package cli_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+)
+
+func TestKeepAndVerify(t *testing.T) {
+	t.Chdir(t.TempDir())
+	r := registry
+	sim := func(args string, code int, says string) string {
+		t.Helper()
+		var out strings.Builder
+		if got := cli.Run(t.Context(), r, strings.Fields(args), nil, &out, &out); got != code || !strings.Contains(out.String(), says) {
+			t.Fatalf("sim %s: exit code %d, want %d and %q:\n%s", args, got, code, says, &out)
+		}
+		return out.String()
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	sim("verify", cli.BadInput, "sim.failures: no such file or folder")
+	sim("verify --bisect", 125, "no such")
+	must(os.Mkdir("sim.failures", 0o755))
+	sim("verify --junit junit.xml", cli.NothingProven, "has no schedule")
+	if xml, err := os.ReadFile("junit.xml"); !strings.Contains(string(xml), `<failure type="nothing proven"`) {
+		t.Errorf("JUnit: %v\n%s", err, xml)
+	}
+
+	sim("keep 1", cli.BadInput, "sweep first")
+	sim("keep --seed 1", cli.BadInput, "while the programs have the bug")
+	sim("sweep --seeds 1..2 --scenario crashes --shrink 0%", cli.Violated, "1 cause")
+	sim("keep 1 --name ../x", cli.BadInput, "--name")
+	sim("keep 1", cli.Passed, "got-after.json: with the bug")
+	sim("keep all", cli.Passed, "got-after-2.json")
+	sim("verify --bisect", cli.Violated, "FAIL passed=0 failed=2")
+
+	must(os.WriteFile("pauses.json", crashInEvenSeeds(1).JSON(), 0o600))
+	if one, three := sim("verify pauses.json --workers 1", cli.Passed, "not measured"), sim("verify pauses.json --workers 3", cli.Passed, ""); one != three {
+		t.Errorf("the answer depends on the workers:\n%s%s", one, three)
+	}
+
+	r.Known = known.List{{Name: "forgets", Pattern: known.Pattern{Oracle: "counts-up"}}}
+	sim("verify", cli.Violated, "known as forgets")
+	must(os.WriteFile("unrecorded.json", crashInEvenSeeds(2).JSON(), 0o600))
+	sim("verify unrecorded.json", cli.NothingProven, "the known failure forgets")
+
+	must(os.WriteFile("sim.failures/cut.JSON", []byte("{"), 0o600))
+	sim("verify", cli.BadInput, "cut.JSON")
+}

@@ -1,0 +1,135 @@
+package explore
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+)
+
+// shopVersion stands for a version of some programs. It changes the result of a run that passes.
+type shopVersion func(s *schedule.Schedule, r *runs.Result)
+
+func (version shopVersion) verifier() *Verify {
+	guest := func(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
+		r := &runs.Result{Seed: s.Seed, Passed: true, Events: 1, Ops: runs.OpCounts{OK: 1}}
+		r.Oracles = []checker.Verdict{{Oracle: "always", Checked: 1}}
+		r.Steps = []runs.StepCount{{Step: timeline.Step{From: "buyer", To: "shop", What: "POST /pay"}, Request: true}}
+		if o.Nearby {
+			r.Nearby = map[int][]schedule.Fault{0: {resetAt("COMMIT"), resetAt("SET")}}
+		}
+		version(&s, r)
+		return r, nil
+	}
+	return &Verify{Registry: &Registry{Scenarios: []runs.Scenario{{Name: "none", Schedule: schedule.Defaults}}, Guest: guest, OwnProcesses: true}}
+}
+
+func resetAt(step string) schedule.Fault {
+	return schedule.Fault{AtNs: int64(time.Second), Kind: schedule.Reset, On: schedule.OnStep, Where: step}
+}
+
+// failsAt returns a version that fails in one of n seeds, if a fault waits for a step.
+func failsAt(step string, n uint64, message string) shopVersion {
+	return func(s *schedule.Schedule, r *runs.Result) {
+		if s.Seed%n == 0 && slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.Where == step }) {
+			r.Fail(checker.Violation{Oracle: "always", Message: message})
+		}
+	}
+}
+
+func fixedShop(*schedule.Schedule, *runs.Result) {}
+
+func measuredShop(t *testing.T, oneIn uint64) schedule.Schedule {
+	t.Helper()
+	s := schedule.Defaults(oneIn)
+	s.Faults = []schedule.Fault{resetAt("COMMIT")}
+	s.Failure = schedule.Failure{Oracle: "always", Message: "charged # times"}
+	s, err := failsAt("COMMIT", oneIn, "charged 2 times").verifier().Measure(t.Context(), s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func wantAnswer(ctx context.Context, t *testing.T, v *Verify, s schedule.Schedule, answer, says string) *Verified {
+	t.Helper()
+	got, err := v.Run(ctx, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.Answer != answer || !strings.Contains(got.String(), says) {
+		t.Errorf("got %v\nwant %s, with %q", got, answer, says)
+	}
+	return got
+}
+
+func TestOnlyAFixPasses(t *testing.T) {
+	saved := measuredShop(t, 2)
+	stepIsGone := func(s *schedule.Schedule, r *runs.Result) {
+		if s.Faults[0].Where == "COMMIT" {
+			r.Missed = []string{"faults[0], reset at 1s, was never injected"}
+		}
+	}
+	for _, c := range []struct {
+		answer, says string
+		version      shopVersion
+	}{
+		{Passes, "reached the step", fixedShop},
+		{StillFails, "but neighbour", failsAt("COMMIT", 5, "charged 3 times")},
+		{StillFails, "was another one", failsAt("SET", 1, "never charged")},
+		{Unproven, `"COMMIT"`, stepIsGone},
+		{Unproven, "POST /pay", func(_ *schedule.Schedule, r *runs.Result) { r.Steps = nil }},
+		{Unproven, "a check by the oracle always", func(_ *schedule.Schedule, r *runs.Result) { r.Oracles = nil }},
+		{Unproven, "no operation succeeded", func(_ *schedule.Schedule, r *runs.Result) { r.Ops.OK = 0 }},
+	} {
+		got := wantAnswer(t.Context(), t, c.version.verifier(), saved, c.answer, c.says)
+		if got.Fresh == nil {
+			continue
+		}
+		if again := wantAnswer(t.Context(), t, c.version.verifier(), *got.Fresh, StillFails, ""); again.Neighbours > 0 || !again.Same {
+			t.Errorf("the fresh schedule does not fail by itself: %v", again)
+		}
+	}
+}
+
+func TestTheRateDecidesHowManyRunsAPassNeeds(t *testing.T) {
+	v := shopVersion(fixedShop).verifier()
+	saved := measuredShop(t, 10)
+	if got := wantAnswer(t.Context(), t, v, saved, Passes, ""); got.Reached < 60 {
+		t.Errorf("too few runs for a bug in one of ten: %v", got)
+	}
+	wantAnswer(t.Context(), t, v, measuredShop(t, 10_000), Unproven, "too rare")
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	wantAnswer(stopped, t, v, saved, Unproven, "stopped")
+	v.Runs = 50
+	wantAnswer(t.Context(), t, v, saved, Unproven, "a pass needs")
+	saved.Failure = schedule.Failure{}
+	wantAnswer(t.Context(), t, v, saved, Passes, "not measured")
+}
+
+func TestNeighboursKeepSettingsButNoLineNumbers(t *testing.T) {
+	r := shopVersion(fixedShop).verifier().Registry
+	r.Edits.Warmup = func(*schedule.Schedule) time.Duration { return time.Second }
+	s := schedule.Defaults(7)
+	s.Settings = map[string]string{"sync": "off"}
+	s.Faults = []schedule.Fault{resetAt("db: sync log at a.go:12 from b.go:3"), resetAt("db: sync log at write+0x1f in libc.so.6")}
+	clients := map[uint64]int{}
+	for i := range 24 {
+		n := r.Around(s).Neighbour(i)
+		clients[n.ClientSeed]++
+		stable := n.Faults[0].Where == "db: sync log at a.go from b.go" && n.Faults[1].Where == "db: sync log"
+		if !stable || n.Seed == s.Seed || n.Settings["sync"] != "off" || n.Faults[0].AtNs < int64(time.Second) {
+			t.Fatalf("neighbour %d: %s", i, n.JSON())
+		}
+	}
+	if clients[7] == 0 || clients[0] == 0 {
+		t.Errorf("seeds of the clients: %v, want the saved one and new ones", clients)
+	}
+}
