@@ -23,6 +23,8 @@ type Search struct {
 
 	// Steps is for programs whose steps are known. FewSteps aims more seeds at them, and is for clusters without replicas.
 	Steps, FewSteps bool
+	// Replicas says that some servers can take over from others.
+	Replicas bool
 	// ManyPieces lets most seeds split and join the writes to a connection. Otherwise few do, because each piece costs
 	// a switch to the process that reads it.
 	ManyPieces bool
@@ -78,10 +80,14 @@ func (t *Search) Schedule(seed uint64) schedule.Schedule {
 	return s
 }
 
-// faults chooses how a seed searches: with the scattered faults of schedule.Draw and crash points, or with a swarm.
+// faults chooses how a seed searches: with outages, with the scattered faults of schedule.Draw and crash points, or with
+// a swarm.
 func (t *Search) faults(seed uint64, plain []string, scattered []schedule.Fault) []schedule.Fault {
 	if len(plain) == 0 || t.onlySteps(seed) {
 		return nil
+	}
+	if t.onlyOutages(seed) {
+		return t.outages(seed)
 	}
 	draw := sim.NewRand(seed, "search", 0)
 	if draw.Chance(1, 3) {

@@ -38,7 +38,7 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		Servers: len(t.Cluster.Servers), Clients: len(t.Cluster.Clients), Kinds: t.Faults,
 		Warmup: t.Warmup, Duration: t.Duration, Settle: t.Settle,
 		NoRollback: t.NoRollback, AtomicSectors: t.Cluster.AtomicSectors,
-		Steps: true, FewSteps: !t.Cluster.hasReplicas(),
+		Steps: true, FewSteps: !t.Cluster.hasReplicas(), Replicas: t.Cluster.hasReplicas(),
 	}
 	for _, m := range t.Cluster.Servers {
 		var versions []string
