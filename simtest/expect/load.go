@@ -179,12 +179,18 @@ func (l *Load) beginQuiet() bool {
 	defer l.mu.Unlock()
 	now := time.Now()
 	if l.followUpAt.IsZero() { // the time that the servers have needed to start does not count
+		l.quietUntil = now
 		l.followUpAt = now.Add(untilFollowUp())
 	}
 	if !l.followsUp || now.Before(l.followUpAt) {
 		return false
 	}
-	l.quietUntil = now.Add(OneOf(anyScale(time.Second, 20*time.Second), 24*time.Hour))
+	// Faults find little in an idle server, so most quiet times are short beside the work before them.
+	quiet := anyScale(time.Second, time.Second+now.Sub(l.quietUntil)/2)
+	if OneIn(8) {
+		quiet = 24 * time.Hour
+	}
+	l.quietUntil = now.Add(quiet)
 	l.followUpAt = l.quietUntil.Add(untilFollowUp())
 	return true
 }
