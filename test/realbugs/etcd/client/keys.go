@@ -15,6 +15,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 const (
@@ -85,15 +87,18 @@ func (c call) delete() {
 	}
 }
 
-// load puts many values as fast as the cluster takes them.
+// load puts many values as fast as the cluster takes them. Each caller keeps to one member, or all would soon wait for
+// the one that does not answer.
 func (call) load() {
 	var left atomic.Int64
 	left.Store(int64(between(100, 8000)))
 	var callers sync.WaitGroup
-	for range len(members) * int(between(4, 64)) {
+	for i := range len(members) * int(between(4, 64)) {
+		m := members[i%len(members)]
 		callers.Go(func() {
 			for faults.Err() == nil && left.Add(-1) >= 0 && loads.Add(-1) >= 0 {
-				if request(func(ctx context.Context, m *member) error { return sendPut(ctx, m, keyName(rand.N(keys)), 0) }) != nil {
+				err := load.Try(func(ctx context.Context) error { return sendPut(ctx, m, keyName(rand.N(keys)), 0) })
+				if err != nil && status.Code(err) != codes.Canceled {
 					wait(faults, 500*time.Millisecond)
 				}
 			}

@@ -34,7 +34,7 @@ type lease struct {
 	through *member       // gets the renewals until one fails, as with etcd's library
 }
 
-// holdLease gets a lease, renews it for a while, and then revokes or abandons it.
+// holdLease gets a lease, renews it for a while, checks it, and then revokes or abandons it.
 func (call) holdLease() {
 	sent := time.Now()
 	grant, _, err := ask((*member).LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(between(1, 5))})
@@ -62,6 +62,7 @@ func (call) holdLease() {
 			l.inspect(period, false)
 		}
 	}
+	l.inspect(period, false)
 	if chance(50) {
 		l.revoke()
 	}

@@ -7,7 +7,6 @@ import (
 	"log"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lockstep-log/lockstep/simtest/expect"
 	"github.com/nats-io/nats.go/jetstream"
@@ -71,7 +70,21 @@ func (c *caller) stepDownMetadata(server string) error {
 	if c.operator == nil {
 		return errSkipped
 	}
-	return c.operator.request("META.LEADER.STEPDOWN", prefer(server), nil)
+	return c.operator.request("META.LEADER.STEPDOWN", c.operator.prefer(server), nil)
+}
+
+// leadMetadata returns nil if a server says that it leads the metadata. Otherwise it asks the leader to hand over.
+func (c *caller) leadMetadata(server string) error {
+	var answer struct {
+		Data struct {
+			Metadata struct{ Leader string } `json:"meta_cluster"`
+		}
+	}
+	err := c.operator.ask("$SYS.REQ.SERVER.PING.JSZ", map[string]string{"server_name": server}, &answer)
+	if err != nil || answer.Data.Metadata.Leader == server {
+		return err
+	}
+	return fmt.Errorf("it does not lead; the request to hand over: %s", outcome(c.stepDownMetadata(server)))
 }
 
 // verifyMetadata checks that each server knows which streams exist. Only the leader of the metadata lists them, so each
@@ -84,13 +97,8 @@ func (c *caller) verifyMetadata() {
 		server, _, _ := strings.Cut(address, ":")
 		var answer struct{ Streams []string }
 		listed := onReplica("the metadata on "+server, func() error {
-			err := c.stepDownMetadata(server)
-			if err == nil {
-				time.Sleep(timeout / 4)
-				err = c.stepDownMetadata(server)
-			}
-			if err == nil || !strings.Contains(err.Error(), "already leader") {
-				return fmt.Errorf("it does not lead; the request to hand over: %s", outcome(err))
+			if err := c.leadMetadata(server); err != nil {
+				return err
 			}
 			return c.request("STREAM.NAMES", struct{}{}, &answer)
 		})

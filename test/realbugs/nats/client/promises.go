@@ -73,23 +73,38 @@ func report() {
 	}
 }
 
-// eventually is expect.Eventually, but ends the client if that fails. A stream that stays unknown breaks another promise,
-// which is certain sooner: servers need up to 90 s to give up a silent route. Each request has a timeout of its own.
+// patience is how long anything may take once the faults are over. Servers need up to 90 s to give up a silent route.
+// The time to settle is for all checks together, and a cluster that idles through it costs as much as several runs.
+const patience = 3 * time.Minute
+
+// eventually is expect.Eventually with less patience, and ends the client if that fails. A stream that stays unknown
+// breaks another promise, which is certain sooner. Each request has a timeout of its own.
 func eventually(p *promise, what string, attempt func() error) {
-	lastKnown, lost := time.Now(), false
+	since := time.Now()
+	lastKnown := since
+	broken := false
 	held := expect.Eventually(p.name, func(context.Context) error {
 		err := attempt()
-		if !errors.Is(err, jetstream.ErrStreamNotFound) || expect.DuringFaults().Err() == nil {
+		if expect.DuringFaults().Err() == nil {
+			since = time.Now()
+			lastKnown = since
+		} else if !errors.Is(err, jetstream.ErrStreamNotFound) {
 			lastKnown = time.Now()
 		}
-		lost = time.Since(lastKnown) > 2*time.Minute
-		streamStays.check(!lost, "%s: %v", what, err)
-		if err == nil || lost {
+		switch {
+		case err == nil:
 			return nil
+		case time.Since(lastKnown) > 2*time.Minute:
+			streamStays.check(false, "%s: %v", what, err)
+		case time.Since(since) > patience:
+			p.check(false, "%s, after %v: %v", what, patience, err)
+		default:
+			return fmt.Errorf("%s: %w", what, err)
 		}
-		return fmt.Errorf("%s: %w", what, err)
+		broken = true
+		return nil
 	})
-	if !held || lost {
+	if !held || broken {
 		report()
 		os.Exit(0)
 	}

@@ -91,12 +91,16 @@ func (c *caller) update(s *stream, change func(*jetstream.StreamConfig)) error {
 
 // request calls JetStream's API, for what the client library does not offer.
 func (c *caller) request(subject string, body, answer any) error {
+	return c.ask("$JS.API."+subject, body, answer)
+}
+
+func (c *caller) ask(subject string, body, answer any) error {
 	data, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
 	return c.load.Try(func(ctx context.Context) error {
-		reply, err := c.conn.RequestWithContext(ctx, "$JS.API."+subject, data)
+		reply, err := c.conn.RequestWithContext(ctx, subject, data)
 		if err != nil {
 			return err
 		}
@@ -121,11 +125,15 @@ func decode(reply []byte, answer any) error {
 
 // stepDown asks the leader of a stream to hand over to a server, or to any if the name is empty.
 func (c *caller) stepDown(s *stream, server string) error {
-	return c.request("STREAM.LEADER.STEPDOWN."+s.name, prefer(server), nil)
+	return c.request("STREAM.LEADER.STEPDOWN."+s.name, c.prefer(server), nil)
 }
 
-func prefer(server string) map[string]any {
-	if server == "" {
+// prefer returns the body of a request to step down. Releases before 2.11 refuse one that names a server. They choose
+// the successor themselves, so the caller has to ask until it is the right one.
+func (c *caller) prefer(server string) map[string]any {
+	var minor int
+	_, err := fmt.Sscanf(c.conn.ConnectedServerVersion(), "2.%d", &minor)
+	if server == "" || (err == nil && minor < 11) {
 		return map[string]any{}
 	}
 	return map[string]any{"placement": map[string]string{"preferred": server}}

@@ -141,10 +141,18 @@ func (c *caller) changeMembership(ctx context.Context, _ string) error {
 	return c.administer(ctx, "Change", api.Membership{Change: change, Server: expect.OneOf(servers...)})
 }
 
+// administer sends a request to the leader. Like an operator, it sends the same one again if that fails, up to twice.
 func (c *caller) administer(ctx context.Context, method string, request any) error {
-	err := c.findLeader(ctx)
-	if err == nil {
-		_, err = call[api.Answer](ctx, c, c.leader, method, request)
+	attempt := func(ctx context.Context) error {
+		err := c.findLeader(ctx)
+		if err == nil {
+			_, err = call[api.Answer](ctx, c, c.leader, method, request)
+		}
+		return err
+	}
+	err := attempt(ctx)
+	for n := 0; err != nil && n < 2; n++ {
+		err = load.Try(attempt)
 	}
 	return err
 }
