@@ -18,6 +18,8 @@ type Verify struct {
 	Pool Pool
 	// Runs is the number of neighbours. 0 means as many as the answer needs.
 	Runs int
+	// Choose, unless it is nil, says which violations count, whether or not they are known or saved.
+	Choose func(Violation) bool
 	// Progress, unless it is nil, is called after each neighbour.
 	Progress func(neighbours, failed int)
 }
@@ -168,6 +170,14 @@ func (w *verification) fails(s *schedule.Schedule, o *Outcome) bool {
 		if w.Violation == nil && !w.needsOwnFaults(s, v) {
 			w.Violation = &v
 		}
+	}
+	if w.Choose != nil {
+		w.Violation = nil
+		all := slices.Concat(o.Violations, o.Known)
+		if i := slices.IndexFunc(all, w.Choose); i >= 0 {
+			w.Violation = &all[i]
+		}
+		w.Same = w.Violation != nil && w.Violation.Is(&w.Saved)
 	}
 	if w.Violation == nil {
 		if len(o.Known) > 0 {
