@@ -52,6 +52,10 @@ contents:
     expand: true
     dst: /usr/share/doc/lockstep/changelog.gz
     file_info: {mode: 0644}
+  - src: ${OUT}/third-party-licences.gz
+    expand: true
+    dst: /usr/share/doc/lockstep/third-party-licences.gz
+    file_info: {mode: 0644}
   - src: deploy/package/lintian-overrides
     dst: /usr/share/lintian/overrides/lockstep
     file_info: {mode: 0644}

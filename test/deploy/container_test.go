@@ -57,13 +57,38 @@ func TestContainerOfTheSimulator(t *testing.T) {
 	}
 }
 
-// buildImage builds an image and removes it when the test ends. It returns the image's name.
-func buildImage(t *testing.T, options ...string) string {
+// TestContainerOfPrograms builds the image for sweeps of a cluster file, from a base with this machine's Redis.
+func TestContainerOfPrograms(t *testing.T) {
+	release := unpacked(t)
+	useBuildah(t)
+	files := t.TempDir()
+	run(t, "sh", "-ec", `set -- /bin/sh /usr/bin/redis-server; cp -L --parents "$@" $(ldd "$@" | grep -o '/[^ ]* ' | sort -u) "$0"; mkdir -m 1777 "$0/tmp"`, files)
+	const (
+		base  = "localhost/lockstep-base:test"
+		image = "localhost/lockstep-programs:test"
+	)
+	t.Cleanup(func() { _ = exec.Command("buildah", "rmi", "--force", image, base).Run() }) // at worst, they remain
+	empty := startImage(t, "scratch")
+	run(t, "buildah", "copy", empty, files, "/")
+	run(t, "buildah", "commit", empty, base)
+	run(t, "buildah", "build", "--pull-never", "-f", release+"/deploy/sweep/programs/Containerfile",
+		"--build-arg", "BASE="+base, "--build-context", "lockstep="+release, "-t", image, newProject(t))
+	inside := []string{"buildah", "run", "--workingdir", "/project", startImage(t, image), "--"}
+	ends(t, inFolder(t, root, append(inside, findLoss("/usr/bin/sim")...)...), 1, loss)
+}
+
+func useBuildah(t *testing.T) {
 	t.Helper()
 	needs(t, "buildah")
 	// This kind of isolation also works if the test itself runs in a container.
 	t.Setenv("BUILDAH_ISOLATION", "chroot")
 	t.Setenv("STORAGE_DRIVER", "vfs")
+}
+
+// buildImage builds an image and removes it when the test ends. It returns the image's name.
+func buildImage(t *testing.T, options ...string) string {
+	t.Helper()
+	useBuildah(t)
 	name := run(t, append([]string{"deploy/container/build.sh"}, options...)...)
 	// An error does not matter here: it only means that the image remains on this machine.
 	t.Cleanup(func() { _ = exec.Command("buildah", "rmi", "--force", name).Run() })

@@ -66,3 +66,10 @@ func startUntilEnd(t *testing.T, command ...string) {
 		}
 	})
 }
+
+// inFolder returns a command that runs in a folder.
+func inFolder(t *testing.T, dir string, command ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Dir = dir
+	return cmd
+}

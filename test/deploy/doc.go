@@ -1,4 +1,4 @@
-// Package deploy tests the files in deploy/: the Debian package, the containers, the manifests for
+// Package deploy tests releases and deploy/: the Debian packages, the containers, the manifests for
 // Kubernetes, and sweeps on many machines. The tests install packages on this machine, so they run only
 // if LOCKSTEP_DEPLOY is set:
 //

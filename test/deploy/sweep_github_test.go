@@ -29,24 +29,29 @@ type runner struct {
 	jobs      workflow
 	artifacts string
 	env       []string
+	project   string // the user's repository, or "" for ours
 }
 
-// TestSweepInGitHubActions checks the workflow with actionlint, and runs its scripts. At first one
-// shard does not run, and the report must name it. After this shard has run, the merged report must be
-// the same as that of an undivided sweep.
-func TestSweepInGitHubActions(t *testing.T) {
-	const file = "deploy/sweep/github/sweep.yml"
-	needs(t, "go")
-	run(t, "go", "run", "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12", file)
-	r := &runner{t: t, artifacts: t.TempDir(), env: append(os.Environ(), "SEEDS=1..24", "SCENARIO=mixed", "SHARDS=3")}
-	text, err := os.ReadFile(filepath.Join(root, file))
+// newRunner returns a runner for a workflow of deploy/sweep/github, whose jobs get the given variables.
+func newRunner(t *testing.T, file string, env ...string) *runner {
+	t.Helper()
+	needs(t, "go", "curl")
+	r := &runner{t: t, artifacts: t.TempDir(), env: append(os.Environ(), env...)}
+	text, err := os.ReadFile(filepath.Join(root, "deploy/sweep/github", file))
 	if err == nil {
 		err = yaml.Unmarshal(text, &r.jobs)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	return r
+}
 
+// TestSweepInGitHubActions runs the scripts of the workflow, as in its second night. At first one
+// shard does not run, and the report must name it. After this shard has run, the merged report must be
+// the same as that of an undivided sweep.
+func TestSweepInGitHubActions(t *testing.T) {
+	r := newRunner(t, "sweep.yml", "NEW_SEEDS=24", "GITHUB_RUN_NUMBER=2", "SCENARIO=mixed", "SHARDS=3")
 	code, out, dir := r.job("build", "")
 	var shards []int
 	list, _ := strings.CutPrefix(out, "list=")
@@ -63,7 +68,7 @@ func TestSweepInGitHubActions(t *testing.T) {
 			t.Errorf("shard %d: code %d\n%s", shard, code, out)
 		}
 	}
-	if code, out, _ = r.job("report", ""); code != 1 || !strings.Contains(out, "first 1..24 shard=2/3 (8 runs are missing)") {
+	if code, out, _ = r.job("report", ""); code != 1 || !strings.Contains(out, "first 25..48 shard=2/3 (8 runs are missing)") {
 		t.Errorf("without shard 2: code %d\n%s", code, out)
 	}
 	if code, out, _ = r.job("shard", "2"); code != 1 {
@@ -72,7 +77,39 @@ func TestSweepInGitHubActions(t *testing.T) {
 	if code, out, _ = r.job("report", ""); code != 1 || !strings.Contains(out, "# Sweep of") {
 		t.Errorf("the report: code %d\n%s", code, out)
 	}
-	equalsOneSweep(t, filepath.Join(r.artifacts, "sim", "sim"), "1..24", filepath.Join(r.artifacts, "sweep", "sweep.json"))
+	equalsOneSweep(t, filepath.Join(r.artifacts, "sim", "sim"), "25..48", filepath.Join(r.artifacts, "sweep", "sweep.json"))
+}
+
+// TestSweepOfProgramsInGitHubActions runs the workflow for a user's repository with the archive of a release. Then it saves
+// a failure, which the job verify must report until the bug is fixed.
+func TestSweepOfProgramsInGitHubActions(t *testing.T) {
+	r := newRunner(t, "programs.yml", "SIM_ARCHIVE=file://"+released(t, archivePattern), "CLUSTER=cluster.yaml",
+		"INSTALL=ls conf", "NEW_SEEDS=12", "GITHUB_RUN_NUMBER=2", "SHARDS=2")
+	r.project = newProject(t)
+	expect := func(job string, wantCode int, text string) {
+		t.Helper()
+		if code, out, _ := r.job(job, ""); code != wantCode || !strings.Contains(out, text) {
+			t.Fatalf("the job %s has the code %d, want %d and %q:\n%s", job, code, wantCode, text, out)
+		}
+	}
+	expect("build", 0, "list=[0,1]")
+	for _, shard := range []string{"0", "1"} {
+		if code, out, _ := r.job("shard", shard); code > 1 || !strings.HasPrefix(out, "redis.conf") {
+			t.Fatalf("shard %s: code %d\n%s", shard, code, out)
+		}
+	}
+	expect("report", 1, loss)
+	sim := filepath.Join(r.artifacts, "sim", "sim")
+	report := filepath.Join(r.artifacts, "sweep", "sweep.json")
+	cluster := filepath.Join(r.project, "cluster.yaml")
+	equalsOneSweep(t, sim, "13..24", report, cluster)
+
+	expect("verify", 0, "no saved failures")
+	seed := fmt.Sprint(readReport(t, report).Failures[0].Seed)
+	ends(t, inFolder(t, r.project, sim, "keep", "cluster.yaml", "--seed", seed, "--runs", "20"), 0, "cluster.failures")
+	expect("verify", 1, "still fails")
+	run(t, "sed", "-i", "s/${appendfsync}/& --appendfsync always/", cluster)
+	expect("verify", 0, "passes")
 }
 
 // job runs a job. It returns the first exit code that is not 0, what the job has printed and written to
@@ -95,9 +132,12 @@ func (r *runner) job(name, shard string) (code int, out, dir string) {
 		action, _, _ := strings.Cut(step.Uses, "@")
 		switch action {
 		case "actions/checkout":
+			if r.project != "" {
+				r.copy(r.project, filepath.Join(dir, with("path")))
+			}
 			// A real checkout contains the folder "sim". The job must not try to write the program
 			// "sim" to the same path.
-			if err := os.Mkdir(filepath.Join(dir, "sim"), 0o755); err != nil {
+			if err := os.Mkdir(filepath.Join(dir, with("path"), "sim"), 0o755); err != nil {
 				r.t.Fatal(err)
 			}
 		case "actions/setup-go":
@@ -139,7 +179,11 @@ func (r *runner) upload(path, artifact string) {
 	if err := os.RemoveAll(artifact); err != nil {
 		r.t.Fatal(err)
 	}
-	if info, err := os.Stat(path); err == nil && !info.IsDir() {
+	info, err := os.Stat(path)
+	if err != nil {
+		return // as in GitHub, there is no artifact then
+	}
+	if !info.IsDir() {
 		if err := os.MkdirAll(artifact, 0o700); err != nil {
 			r.t.Fatal(err)
 		}

@@ -54,6 +54,7 @@ type (
 type sweepOfPods struct {
 	*kubernetes
 	program, volume string
+	project         string // stands for /project in the image
 }
 
 // TestSweepInKubernetes applies the manifests of a sweep to a real API server, and runs the pods that
@@ -61,7 +62,7 @@ type sweepOfPods struct {
 // report must have the results of one sweep over the same seeds.
 func TestSweepInKubernetes(t *testing.T) {
 	k := startKubernetes(t, "lockstep-sweep", "job-controller")
-	s := &sweepOfPods{k, filepath.Join(t.TempDir(), "sim"), t.TempDir()}
+	s := &sweepOfPods{kubernetes: k, program: filepath.Join(t.TempDir(), "sim"), volume: t.TempDir()}
 	buildFlawed(t, s.program)
 	manifests := t.TempDir()
 	if err := os.CopyFS(manifests, os.DirFS(root+"/deploy/sweep/kubernetes")); err != nil {
@@ -97,6 +98,23 @@ func TestSweepInKubernetes(t *testing.T) {
 	s.end(&s.pods("night-1-report", 1)[0], 1, "")
 	s.hasEnded("night-1-report", "Failed", "")
 	equalsOneSweep(t, s.program, "1..24", filepath.Join(s.volume, "night-1/sweep.json"))
+}
+
+// TestSweepOfProgramsInKubernetes does the same for a cluster file, with the manifests and the sim of a release.
+func TestSweepOfProgramsInKubernetes(t *testing.T) {
+	release := unpacked(t)
+	k := startKubernetes(t, "lockstep-sweep", "job-controller")
+	s := &sweepOfPods{kubernetes: k, program: release + "/sim", volume: t.TempDir(), project: newProject(t)}
+	run(t, "sed", "-i", "s/^SEEDS=.*/SEEDS=1..12/; s/^SIM_SHARD_COUNT=.*/SIM_SHARD_COUNT=2/", release+"/deploy/sweep/kubernetes/sweep.env")
+	if _, err := k.try("apply", "--validate=strict", "-k", release+"/deploy/sweep/programs"); err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range append(s.pods("first-shards", 2), s.pods("first-report", 1)...) {
+		t.Setenv("SIM_CACHE", t.TempDir()) // each pod has its own
+		s.finish(&p)
+	}
+	s.hasEnded("first-report", "Failed", "")
+	equalsOneSweep(t, s.program, "1..12", filepath.Join(s.volume, "first/sweep.json"), s.project+"/cluster.yaml")
 }
 
 // pods waits until a job has this number of pods that have not ended, and returns them in the order of
@@ -148,6 +166,7 @@ func (s *sweepOfPods) start(p *sweepPod) *exec.Cmd {
 	}
 	cmd := exec.Command(s.program)
 	for _, a := range c.Args {
+		a = strings.Replace(a, "/project", s.project, 1)
 		cmd.Args = append(cmd.Args, variable.ReplaceAllStringFunc(a, func(v string) string { return values[v[2:len(v)-1]] }))
 	}
 	var out strings.Builder

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
 // startSlurm starts a Slurm cluster of one machine on loopback. The commands of Slurm use it until the
@@ -106,4 +107,30 @@ func TestSweepInSlurm(t *testing.T) {
 	if code, out = submit("2", "--seeds", "1..60"); code != 2 || !strings.Contains(out, "is not one of 2 shards") {
 		t.Errorf("another number of shards: code %d\n%s", code, out)
 	}
+}
+
+// TestSweepOfProgramsInSlurm sweeps a cluster file with the scripts in the archive of a release. One of three shards is
+// killed in the middle, and the same command then completes the sweep.
+func TestSweepOfProgramsInSlurm(t *testing.T) {
+	release := unpacked(t)
+	startSlurm(t)
+	project := newProject(t)
+	const seeds = "1..60"
+	submit := []string{release + "/deploy/sweep/slurm/submit.sh", "my reports", "3", "cluster.yaml", "--seeds", seeds, "--workers", "1"}
+	reports := filepath.Join(project, "my reports")
+
+	killed := make(chan bool, 1)
+	go func() {
+		killed <- livetest.Eventually(func() bool {
+			text, _ := os.ReadFile(filepath.Join(reports, "shard-1.json")) // without it, parsing fails
+			report, err := explore.ParseReport(text)
+			return err == nil && report.Seeds > 0 && exec.Command("scancel", "--full", "--signal", "KILL", "1_1").Run() == nil
+		})
+	}()
+	ends(t, inFolder(t, project, submit...), 1, "shard=1/3")
+	if !<-killed || readReport(t, filepath.Join(reports, "sweep.json")).Complete {
+		t.Fatal("shard 1 was not killed before its end")
+	}
+	ends(t, inFolder(t, project, submit...), 1, loss)
+	equalsOneSweep(t, release+"/sim", seeds, filepath.Join(reports, "sweep.json"), newProject(t)+"/cluster.yaml")
 }

@@ -1,9 +1,9 @@
-# A sweep of many seeds on many runners. Copy this file to .github/workflows/sweep.yml.
+# A sweep of the engine on many runners. Copy this file to .github/workflows/sweep.yml.
 name: Sweep
 on:
   workflow_dispatch:
     inputs:
-      seeds: {description: "The seeds A..B", default: 1..20000}
+      seeds: {description: "The seeds A..B; by default 20000 new ones"}
       scenario: {description: "A scenario of sim list, or all", default: mixed}
       shards: {description: "The number of runners, at most 256", default: "8"}
   schedule:
@@ -14,7 +14,8 @@ permissions:
   actions: read # to read the reports of an earlier attempt
 
 env:
-  SEEDS: ${{ inputs.seeds || '1..20000' }}
+  SEEDS: ${{ inputs.seeds }}
+  NEW_SEEDS: 20000 # without SEEDS, each run takes the next ones, and its further attempts the same
   SCENARIO: ${{ inputs.scenario || 'mixed' }}
   SHARDS: ${{ inputs.shards || '8' }}
 
@@ -63,7 +64,9 @@ jobs:
       # Required probes are checked in the merged report, because one shard may be too small to reach them.
       - run: |
           chmod +x sim
-          exec ./sim sweep --seeds "$SEEDS" --scenario "$SCENARIO" --shard "$SHARD/$SHARDS" --probes off \
+          last=$((GITHUB_RUN_NUMBER * NEW_SEEDS))
+          seeds=${SEEDS:-$((last - NEW_SEEDS + 1))..$last}
+          exec ./sim sweep --seeds "$seeds" --scenario "$SCENARIO" --shard "$SHARD/$SHARDS" --probes off \
             --report "out/shard-$SHARD.json" --resume --artefacts out/artefacts
       - uses: actions/upload-artifact@v7
         if: always()

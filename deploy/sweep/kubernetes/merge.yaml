@@ -36,6 +36,7 @@ spec:
             - $(SWEEP)/shard-*.json
             - --shards=$(SIM_SHARD_COUNT)
             - --wait=$(WAIT)
+            - --artefacts=$(SWEEP)/artefacts
             - --output=$(SWEEP)/sweep.json
             - --html=$(SWEEP)/sweep.html
             - --markdown=$(SWEEP)/sweep.md

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # One task of the array runs one shard. submit.sh starts the array. To repeat shard 3 of 20 alone:
 #
-#   sbatch --chdir FOLDER --array 3 shard.sbatch 20 --seeds A..B
+#   sbatch --chdir FOLDER --array 3 shard.sbatch 20 [/PATH/CLUSTER.yaml] --seeds A..B
 #
 #SBATCH --job-name=lockstep-sweep
 #SBATCH --cpus-per-task=4

@@ -2,12 +2,14 @@ package native
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -18,6 +20,7 @@ import (
 type Build struct {
 	Dir, Package string // where the go command runs, and the main package
 	Output       string
+	Arch         string // the value of GOARCH, if it is not that of this program
 	Tags, Flags  []string
 	Env          []string  // further variables for the go command
 	Log          io.Writer // gets what the go command prints, unless it is nil
@@ -41,7 +44,8 @@ func (b Build) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	changes, err := overlay.Write(goroot, dir, edits())
+	arch := cmp.Or(b.Arch, runtime.GOARCH)
+	changes, err := overlay.Write(goroot, dir, edits(arch))
 	if err != nil {
 		return err
 	}
@@ -51,7 +55,7 @@ func (b Build) Run(ctx context.Context) error {
 	}
 	args := []string{"build", "-trimpath", "-buildvcs=false", "-overlay", changes, "-o", output, "-tags", strings.Join(slices.Concat(b.Tags, []string{"faketime"}), ",")}
 	c := exec.CommandContext(ctx, command, slices.Concat(args, overlay.CompilerFlags(""), b.Flags, []string{b.Package})...)
-	c.Env = append(slices.Concat(os.Environ(), b.Env), "CGO_ENABLED=0", "GOROOT="+goroot, "GOTOOLCHAIN=local")
+	c.Env = append(slices.Concat(os.Environ(), b.Env), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOROOT="+goroot, "GOTOOLCHAIN=local")
 	var out bytes.Buffer
 	c.Dir, c.Stdout = b.Dir, &out
 	if b.Log != nil {

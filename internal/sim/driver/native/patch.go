@@ -2,7 +2,6 @@ package native
 
 import (
 	_ "embed"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -37,12 +36,14 @@ func instead(file, signature, statements string) overlay.Edit {
 }
 
 // edits returns the changes to Go. They fit Go 1.26 and 1.27, and need the build tag faketime.
-func edits() []overlay.Edit { return slices.Concat(turnEdits(), workEdits(), callEdits()) }
+func edits(arch string) []overlay.Edit {
+	return slices.Concat(turnEdits(arch), workEdits(), callEdits(arch))
+}
 
 // turnEdits make a program run in turns, and repeat.
-func turnEdits() []overlay.Edit {
-	argument := map[string]string{"amd64": "rdi", "arm64": "regs[0]"}[runtime.GOARCH]
-	result := map[string]string{"amd64": "rax", "arm64": "regs[0]"}[runtime.GOARCH]
+func turnEdits(arch string) []overlay.Edit {
+	argument := map[string]string{"amd64": "rdi", "arm64": "regs[0]"}[arch]
+	result := map[string]string{"amd64": "rax", "arm64": "regs[0]"}[arch]
 	return []overlay.Edit{
 		whole("runtime/lockstep_shared.go", strings.Replace(sharedSource, "package native", "package runtime", 1)),
 		whole("runtime/time_fake.go", turnsSource),
@@ -76,7 +77,7 @@ func turnEdits() []overlay.Edit {
 		instead("runtime/sigqueue.go", "sigInitIgnored(s uint32)", "return"),
 		first("runtime/signal_unix.go", "sighandler(sig uint32, info *siginfo, ctxt unsafe.Pointer, gp *g)",
 			"if simHandles(sig, &sigctxt{info, ctxt}, gp) { return }"),
-		replace("runtime/signal_linux_"+runtime.GOARCH+".go", "", "\nfunc (c *sigctxt) simReturn(x int64) { c.regs()."+result+" = uint64(x) }\n"+
+		replace("runtime/signal_linux_"+arch+".go", "", "\nfunc (c *sigctxt) simReturn(x int64) { c.regs()."+result+" = uint64(x) }\n"+
 			"func (c *sigctxt) simArgument() uint64 { return c.regs()."+argument+" }\n"),
 
 		// The seed decides all that is random, also the order of goroutines. The heap stays clear of FirstAddress.
@@ -112,9 +113,9 @@ func workEdits() []overlay.Edit {
 }
 
 // callEdits send system calls to the simulator.
-func callEdits() []overlay.Edit {
+func callEdits(arch string) []overlay.Edit {
 	// The second result is a register that Linux leaves alone. Badger relies on that after mremap.
-	results := "; if e == 0 { r2 = " + map[string]string{"amd64": "a3", "arm64": "a2"}[runtime.GOARCH] + " }; return r, r2, Errno(e)"
+	results := "; if e == 0 { r2 = " + map[string]string{"amd64": "a3", "arm64": "a2"}[arch] + " }; return r, r2, Errno(e)"
 	call3 := "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, 0, 0, 0)" + results
 	call6 := "r, e := lockstepRuntime.LockstepCall(trap, a1, a2, a3, a4, a5, a6)" + results
 	all := []overlay.Edit{
@@ -128,13 +129,13 @@ func callEdits() []overlay.Edit {
 		replace("syscall/time_fake.go", "const faketime = true", "const faketime = false"),
 		replace("syscall/syscall_linux.go", "\nfunc rawSyscallNoError(trap, a1, a2, a3 uintptr) (r1, r2 uintptr)\n",
 			"\nfunc rawSyscallNoError(trap, a1, a2, a3 uintptr) (r1, r2 uintptr) { r1, r2, _ = RawSyscall(trap, a1, a2, a3); return }\n"),
-		replace("syscall/asm_linux_"+runtime.GOARCH+".s", "TEXT ·rawSyscallNoError(SB)", "TEXT unused<>(SB)"),
+		replace("syscall/asm_linux_"+arch+".s", "TEXT ·rawSyscallNoError(SB)", "TEXT unused<>(SB)"),
 		instead("syscall/exec_unix.go", "forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error)", "return 0, Exec(argv0, argv, nil)"),
 		replace("syscall/exec_unix.go", "\truntime_BeforeExec()\n", "\n"),
 		replace("syscall/exec_unix.go", "\truntime_AfterExec()\n", "\n"),
 		instead("os/pidfd_linux.go", "pidfdWorks() bool", "return false"),
 	}
-	if runtime.GOARCH == "amd64" { // there, these would read real clocks without entering Linux
+	if arch == "amd64" { // there, these would read real clocks without entering Linux
 		all = append(all,
 			replace("runtime/asm_amd64.s", "TEXT runtime·cputicks(SB),NOSPLIT,$0-0\n", "TEXT runtime·cputicks(SB),NOSPLIT,$0-0\n\tMOVQ runtime·faketime(SB), AX; MOVQ AX, ret+0(FP); RET\n"),
 			replace("syscall/asm_linux_amd64.s", "TEXT ·gettimeofday(SB),NOSPLIT,$0-16\n", "TEXT ·gettimeofday(SB),NOSPLIT,$0-16\n\tJMP ·simTimeOfDay(SB)\nTEXT unusedTime<>(SB),NOSPLIT,$0-16\n"),

@@ -48,6 +48,9 @@ const patience = 5 * time.Second
 // announce tells log that the program is built. If it is in the cache, there is mostly nothing to do, so announce only
 // speaks if done is not called soon.
 func (b *build) announce(log io.Writer, cached bool) (done func()) {
+	if b.compiled() {
+		return func() {}
+	}
 	if !cached {
 		fmt.Fprintf(log, "sim: building %s\n", b.name)
 		return func() {}
@@ -67,6 +70,9 @@ func (b *build) announce(log io.Writer, cached bool) (done func()) {
 // run builds the program in its folder of the cache, which the caller has locked. The go command decides whether the
 // binary that is there is up to date. The result changes whenever the binary does.
 func (b *build) run(ctx context.Context, folder string) (sum string, err error) {
+	if b.compiled() {
+		return b.extract(folder)
+	}
 	job := native.Build{Dir: b.dir, Package: b.pkg, Output: filepath.Join(folder, binaryName), Tags: b.tags}
 	if b.ldflags != "" {
 		job.Flags = []string{"-ldflags=" + b.ldflags}
@@ -104,6 +110,29 @@ func (b *build) run(ctx context.Context, folder string) (sum string, err error) 
 		return "", fmt.Errorf("%s: %s is not a main package; name the one that has func main, which is often below cmd", b.place, b.name)
 	}
 	sum = buildcache.Digest(binary)
+	return sum, os.WriteFile(filepath.Join(folder, sumName), []byte(sum), 0o644)
+}
+
+// compiled reports whether sim contains the binary, so that nothing has to be built.
+func (b *build) compiled() bool { return b.workload != "" && workloads.Compiled() }
+
+// extract does what run does, with the binary that sim contains.
+func (b *build) extract(folder string) (sum string, err error) {
+	binary, err := workloads.Binary(b.workload)
+	if err != nil {
+		return "", fmt.Errorf("%s: %s: %w", b.place, b.name, err)
+	}
+	sum = buildcache.Digest(binary)
+	if intact(folder) == sum {
+		return sum, nil
+	}
+	path := filepath.Join(folder, binaryName)
+	if err := os.RemoveAll(path); err != nil { // clusters of another sim may have hard links to it
+		return "", err
+	}
+	if err := os.WriteFile(path, binary, 0o755); err != nil {
+		return "", err
+	}
 	return sum, os.WriteFile(filepath.Join(folder, sumName), []byte(sum), 0o644)
 }
 
