@@ -1,6 +1,6 @@
 // Package cli is the command sim as a library. A program that calls Main with its own scenarios,
 // workload and state machine gets all commands of sim for them: run, explain, sweep, merge, report,
-// shrink, replay, check, mutants, mutate, crashpoints, list and bench.
+// shrink, keep, verify, replay, check, mutants, mutate, crashpoints, list and bench.
 //
 //	func main() { os.Exit(cli.Main(explore.Registry{Scenarios: mine, Options: options})) }
 //

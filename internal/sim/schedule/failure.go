@@ -16,6 +16,8 @@ type Failure struct {
 	Neighbours int `json:"neighbours,omitempty"`
 	Reached    int `json:"reached,omitempty"`
 	Failed     int `json:"failed,omitempty"`
+	// SameClients is how many of Failed had the saved seed of the clients. It is 0 unless other seeds fail much less often.
+	SameClients int `json:"sameClients,omitempty"`
 	// Needs has the requests of clients and the check that all failed runs had. A run without them proves nothing.
 	Needs []string `json:"needs,omitempty"`
 }
@@ -27,6 +29,7 @@ func (f *Failure) check(c *fieldCheck) {
 	c.between("failure.neighbours", int64(f.Neighbours), 0, million)
 	c.between("failure.reached", int64(f.Reached), 0, int64(f.Neighbours))
 	c.between("failure.failed", int64(f.Failed), 0, int64(f.Reached))
+	c.between("failure.sameClients", int64(f.SameClients), 0, int64(f.Failed))
 	if c.err == nil && !f.Recorded() && (f.Message != "" || f.Neighbours > 0) {
 		c.err = &fieldError{"failure.oracle", "the name of the oracle is missing"}
 	}

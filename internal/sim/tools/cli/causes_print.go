@@ -57,6 +57,7 @@ func printCauses(w io.Writer, r *explore.Report, f *sweepOutput, room int) {
 		fmt.Fprintf(w, "All stories, and a table of the failed runs: %s\n", filepath.Join(f.artefacts, explore.CausesPage))
 	}
 	if f.saved && r.File != "" {
+		fmt.Fprintf(w, "To keep a cause as a test, before you fix it: %s NUMBER%s\n", explore.Command(program(), "keep", r.File), f.artefactsOption())
 		fmt.Fprintf(w, "To count a cause apart from now on: %s NUMBER --reason TEXT%s\n", explore.Command(program(), "known", r.File), f.artefactsOption())
 	}
 }

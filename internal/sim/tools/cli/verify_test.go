@@ -43,7 +43,8 @@ func TestKeepAndVerify(t *testing.T) {
 	sim("verify --bisect", cli.Violated, "FAIL passed=0 failed=2")
 
 	must(os.WriteFile("pauses.json", crashInEvenSeeds(1).JSON(), 0o600))
-	if one, three := sim("verify pauses.json --workers 1", cli.Passed, "not measured"), sim("verify pauses.json --workers 3", cli.Passed, ""); one != three {
+	one := sim("verify pauses.json --workers 1", cli.Passed, "not measured")
+	if three := sim("verify pauses.json --workers 3", cli.Passed, ""); one != three {
 		t.Errorf("the answer depends on the workers:\n%s%s", one, three)
 	}
 

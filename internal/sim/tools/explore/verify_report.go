@@ -66,6 +66,9 @@ func (v *Verified) String() string {
 		lines = v.failureLines()
 	case Passes:
 		lines = []string{v.countsText()}
+		if reliesOnClients(&v.Saved) {
+			lines = append(lines, "The bug needed rare random choices of the clients. If the clients have changed, the neighbours may miss it.")
+		}
 	default:
 		lines = []string{v.Why}
 		if v.Neighbours > 0 {

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -131,5 +132,36 @@ func TestNeighboursKeepSettingsButNoLineNumbers(t *testing.T) {
 	}
 	if clients[7] == 0 || clients[0] == 0 {
 		t.Errorf("seeds of the clients: %v, want the saved one and new ones", clients)
+	}
+}
+
+func TestABugIsFoundAfterTheClientsHaveChangedTheirChoices(t *testing.T) {
+	needsChoice := func(choice uint64) shopVersion {
+		return func(s *schedule.Schedule, r *runs.Result) {
+			if cmp.Or(s.ClientSeed, s.Seed)%10 == choice {
+				failsAt("COMMIT", 1, "charged 2 times")(s, r)
+			}
+		}
+	}
+	saved, err := needsChoice(1).verifier().Measure(t.Context(), measuredShop(t, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for choice := range uint64(10) {
+		wantAnswer(t.Context(), t, needsChoice(choice).verifier(), saved, StillFails, "")
+	}
+	wantAnswer(t.Context(), t, shopVersion(fixedShop).verifier(), saved, Passes, "")
+}
+
+func TestOnlyASavedFailureNeedsItsStep(t *testing.T) {
+	s := measuredShop(t, 1)
+	o := &Outcome{Passed: true, Missed: []string{"faults[0], reset at 1s, was never injected"}}
+	failed := &Outcome{Violations: []Violation{{Oracle: NothingProven, Message: o.MissedStep(&s)}}}
+	if line := VerdictLine(failed); !strings.HasPrefix(line, "NOTHING PROVEN") {
+		t.Errorf("the verdict is %q", line)
+	}
+	s.Failure = schedule.Failure{}
+	if why := o.MissedStep(&s); why != "" {
+		t.Errorf("without a violation: %s", why)
 	}
 }
