@@ -1,0 +1,166 @@
+package testreport
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+var record = flag.Bool("record", false, "run pytest with xdist, go test and Jest, and save their output in testdata/output")
+
+const (
+	pyPay   = "test_shop.py::test_pay[a - b]"
+	goPay   = "shop.TestPay/a_b"
+	jestPay = "shop.test.js › pay › a b"
+)
+
+// samples has commands for testdata/suites. Each has at most one failure.
+var samples = []struct {
+	file, command, failed, reason string
+	passed                        int
+	named                         string // one of the passed tests
+}{
+	{"pytest", "pytest-3 test_shop.py", pyPay, "twice", 2, ""},
+	{"pytest-quiet", "pytest-3 -qq test_shop.py", pyPay, "twice", 2, ""},
+	{"pytest-colours", "pytest-3 -v --color=yes test_shop.py", pyPay, "twice", 2, "test_shop.py::test_pay[1]"},
+	{"pytest-uncaptured", "pytest-3 -vs test_shop.py", pyPay, "twice", 2, "test_shop.py::test_ok"},
+	{"pytest-xdist", "pytest-3 -v -n2 test_shop.py", pyPay, "twice", 2, "test_shop.py::test_ok"},
+	{"pytest-no-summary", "pytest-3 -q -rs test_shop.py", "test_pay[a - b]", "", 2, ""},
+	{"pytest-collection", "pytest-3 -q broken", "broken/test_import.py", "", 0, ""},
+	{"pytest-skipped", "pytest-3 -q test_shop.py -k skip", "", "", 0, ""},
+	{"pytest-collect-only", "pytest-3 -q --co test_shop.py", "", "", 0, ""},
+	{"pytest-junit", "pytest-3 test_shop.py --junitxml r.xml >log; cat r.xml", "test_shop.test_pay[a - b]", "twice", 2, "test_shop.test_ok"},
+	{"go", "go test -skip Worst .", goPay, "twice", 0, ""},
+	{"go-verbose", "go test -v -skip Worst .", goPay, "twice", 2, "shop.TestOK"},
+	{"go-json", "go test -json -skip Worst .", goPay, "twice", 2, "shop.TestPay/1"},
+	{"go-panic", "go test -run Panic .", "shop.TestWorstPanic", "twice", 0, ""},
+	{"go-timeout", "go test -run Hang -timeout 1s .", "shop.TestWorstHang", "timed out", 0, ""},
+	{"go-build", "go test ./broken", "shop/broken", "build failed", 0, ""},
+	{"go-ok", "go test -count=1 -run OK .", "", "", 1, ""},
+	{"go-nothing", "go test -count=1 -run Nothing .", "", "", 0, ""},
+	{"jest", "jest --verbose=false shop.test", jestPay, "twice", 2, ""},
+	{"jest-colours", "jest --verbose --colors shop.test", jestPay, "twice", 2, "shop.test.js › pay › 1"},
+	{"jest-import", "jest import.test", "broken/import.test.js", "twice", 0, ""},
+	{"jest-nothing", "jest --passWithNoTests nothing", "", "", 0, ""},
+}
+
+func outputOf(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile("testdata/output/" + file + ".txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func recordAll(t *testing.T) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/suites")); err != nil {
+		t.Fatal(err)
+	}
+	local := regexp.MustCompile(regexp.QuoteMeta(dir) + `| hostname="[^"]*"`)
+	for _, s := range samples {
+		c := exec.CommandContext(t.Context(), "sh", "-c", s.command)
+		c.Dir = dir
+		out, _ := c.CombinedOutput() // most fail
+		if err := os.WriteFile("testdata/output/"+s.file+".txt", local.ReplaceAll(out, nil), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func read(text string) *Report {
+	var r Reader
+	for line := range strings.SplitSeq(text, "\n") {
+		r.Line(line)
+	}
+	r.JUnit([]byte(text))
+	return r.Report()
+}
+
+func failures(r *Report) (names, reasons string) {
+	for _, t := range r.With(Failed) {
+		names += t.Name
+		reasons += t.Reason
+	}
+	return names, reasons
+}
+
+func TestTheOutputOfRealRunners(t *testing.T) {
+	if *record {
+		recordAll(t)
+	}
+	for _, s := range samples {
+		for _, end := range []string{"\n", "\r\n"} {
+			r := read(strings.ReplaceAll(outputOf(t, s.file), "\n", end))
+			names, reasons := failures(r)
+			if names != s.failed || !strings.Contains(reasons, s.reason) || !r.Counted || r.Passed != s.passed || (s.named != "" && !r.HasPassed(s.named)) {
+				t.Errorf("%s with %q: %+v", s.command, end, r)
+			}
+		}
+	}
+}
+
+func TestOtherTexts(t *testing.T) {
+	const summary = "=== short test summary info ===\n"
+	for text, want := range map[string]string{
+		"ERROR app.py - no answer\nFAILED to connect\nFAIL\n  ● down\n___ a ___":                                                        "",
+		summary + "SUBFAILED[a b] (i=1) t.py::test_a - no":                                                                              "t.py::test_a",
+		summary + "FAILED my tests/t.py::A::test_a - [1] - [2]":                                                                         "my tests/t.py::A::test_a",
+		"=== RUN   TestA\npanic: in a goroutine":                                                                                        "TestA",
+		`<project><testsuite><testcase name="a"><failure/></testcase></testsuite></project>`:                                            "",
+		`<testsuite><testcase name="a"><flakyFailure/></testcase><testcase name="b"><error/></testcase><testca`:                         "b",
+		"\ufeff<?xml version='1.0' encoding='latin1'?><testsuite><testcase name='a'><failure>\x00\xe9</failure></testcase></testsuite>": "a",
+	} {
+		if got, _ := failures(read(text)); got != want {
+			t.Errorf("%q has the failure %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestPatternsMatchWholeWords(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		"test_pay": true, "test_pay[1]": true, "test_p*": true, "e2e/test_shop.py": true, "e2e/test_shop.py::test_pay": true,
+		"pay": false, "test_p": false, "test_pay[2]": false, "(": false,
+	} {
+		for _, name := range []string{"e2e/test_shop.py::test_pay[1]", "e2e.test_shop.test_pay[1]"} {
+			if Matcher(pattern)(name) != want {
+				t.Errorf("%q in %q: want %v", pattern, name, want)
+			}
+		}
+	}
+}
+
+// TestGarbledOutput splices the samples, and changes some bytes.
+func TestGarbledOutput(t *testing.T) {
+	draw := rand.New(rand.NewPCG(1, 1))
+	var all []string
+	for _, s := range samples {
+		all = append(all, outputOf(t, s.file))
+	}
+	for range 500 {
+		text := []byte(all[draw.IntN(len(all))])
+		for range 3 {
+			other := all[draw.IntN(len(all))]
+			text = slices.Insert(text, draw.IntN(len(text)), []byte(other[draw.IntN(len(other)):])...)
+			text[draw.IntN(len(text))] = byte(draw.IntN(256))
+		}
+		r := read(string(text))
+		if fmt.Sprint(r) != fmt.Sprint(read(string(text))) {
+			t.Fatalf("two readings of %q differ", text)
+		}
+		for _, test := range r.Tests {
+			if both := test.Name + test.Reason; test.Name == "" || !utf8.ValidString(both) || strings.Contains(both, "\n") || !Matcher(test.Name)(test.Name) {
+				t.Fatalf("got %+v from %q", test, text)
+			}
+		}
+	}
+}

@@ -1,0 +1,119 @@
+// Package testreport reads which tests have passed and failed, from JUnit's XML and from the output of pytest, go test
+// and Jest. It ignores what it does not understand, so the exit code of the runner must count, too.
+package testreport
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Outcome is how a test has ended. Of several outcomes of one test, the greatest counts.
+type Outcome int
+
+// The outcomes.
+const (
+	Unfinished Outcome = iota
+	Skipped
+	Passed
+	Failed
+)
+
+// Test is a test, or a file or a package that has failed outside of its tests.
+type Test struct {
+	Name    string
+	Outcome Outcome
+	Reason  string // one line about a failure, or ""
+	Retried bool   // it has passed after a failure
+}
+
+// Report is what a runner has said about one execution of a suite.
+type Report struct {
+	Tests []Test // many runners name only those that fail
+
+	// Counted says that the runner has given totals, so that Passed is 0 only if no test has passed. Without -v, go test
+	// counts packages.
+	Counted                 bool
+	Passed, Skipped, Failed int
+	Cached                  bool // go test has repeated an old result
+
+	index map[string]int // of Tests, by name
+}
+
+const (
+	mostTests   = 100_000
+	longestText = 400 // of a name or a reason, in bytes
+)
+
+func (r *Report) add(t Test) {
+	t.Name = firstLine(t.Name)
+	t.Reason = firstLine(t.Reason)
+	if i, known := r.index[t.Name]; known {
+		old := &r.Tests[i]
+		old.Retried = old.Outcome == Failed && t.Outcome == Passed
+		old.Outcome = max(old.Outcome, t.Outcome)
+		old.Reason = cmp.Or(old.Reason, t.Reason)
+		return
+	}
+	if t.Name == "" || len(r.Tests) >= mostTests {
+		return
+	}
+	if r.index == nil {
+		r.index = map[string]int{}
+	}
+	r.index[t.Name] = len(r.Tests)
+	r.Tests = append(r.Tests, t)
+}
+
+func (r *Report) count(o Outcome, n int) {
+	r.Counted = true
+	switch o {
+	case Passed:
+		r.Passed += n
+	case Skipped:
+		r.Skipped += n
+	case Failed:
+		r.Failed += n
+	case Unfinished:
+	}
+}
+
+func (r *Report) include(other *Report) {
+	for _, t := range other.Tests {
+		r.add(t)
+	}
+	r.Counted = r.Counted || other.Counted
+	r.Cached = r.Cached || other.Cached
+	r.Passed += other.Passed
+	r.Skipped += other.Skipped
+	r.Failed += other.Failed
+}
+
+func firstLine(text string) string {
+	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
+	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), longestText)], ""))
+}
+
+// With returns the tests that have an outcome.
+func (r *Report) With(o Outcome) []Test {
+	return slices.DeleteFunc(slices.Clone(r.Tests), func(t Test) bool { return t.Outcome != o })
+}
+
+// HasPassed reports whether the report names this test as passed.
+func (r *Report) HasPassed(name string) bool {
+	i, known := r.index[name]
+	return known && r.Tests[i].Outcome == Passed
+}
+
+// separators makes the names of a test in the output and in JUnit's XML alike.
+var separators = strings.NewReplacer(".py::", " ", "::", " ", " › ", " ", "/", " ", ".", " ")
+
+// Matcher returns a function that reports whether the name of a test has the pattern as whole words. A * stands for
+// any characters.
+func Matcher(pattern string) func(name string) bool {
+	words := strings.TrimSpace(separators.Replace(strings.TrimSuffix(strings.ToValidUTF8(pattern, "\uFFFD"), ".py")))
+	source := strings.ReplaceAll(regexp.QuoteMeta(words), `\*`, `.*`)
+	e := regexp.MustCompile(`(^|[^\pL\pN_])` + source + `($|[^\pL\pN_])`)
+	return func(name string) bool { return e.MatchString(separators.Replace(name)) }
+}
