@@ -172,6 +172,9 @@ func (m *Machine) proof() sim.Time {
 // end returns when the run must have settled. If only servers have yet to prove themselves at the deadline, their
 // present tries may go on, so that a short time to settle blames no healthy one.
 func (r *Run) end() sim.Time {
+	if r.Testing() {
+		return max(r.deadline, r.w.Now()+sim.Time(time.Second))
+	}
 	tooLate := func(m *Machine) bool { return m.unproven() && m.restarts.last >= r.deadline }
 	if r.w.Now() < r.deadline || r.RunningClient() != nil || slices.ContainsFunc(r.Servers, tooLate) {
 		return r.deadline

@@ -21,6 +21,8 @@ type Run struct {
 	SlowChanged func(server *Machine)
 	// Suspicion returns a clause to add to the message of a run that does not settle, or "". The guest may set it.
 	Suspicion func() string
+	// Testing reports whether the run must wait for clients that have time limits of their own. The guest may set it.
+	Testing func() bool
 
 	w        *world.World
 	settings Settings
@@ -50,6 +52,7 @@ func New(w *world.World, names timeline.Names, s Settings) *Run {
 		s.Violate = w.Found.ViolateWith
 	}
 	r := &Run{w: w, settings: s, SlowChanged: func(*Machine) {}, Suspicion: func() string { return "" }}
+	r.Testing = func() bool { return false }
 	r.names.Machines = names.Machines
 	for _, m := range w.Machines {
 		r.Servers = append(r.Servers, &Machine{Host: m, Name: names.Of(m.Addr()), Server: m, run: r})
@@ -120,6 +123,9 @@ const stuckTime = 30 * time.Second
 // unsettled returns the first reason why the run cannot end yet, or "". A run goes on after a violation, which would
 // otherwise hide later ones.
 func (r *Run) unsettled() string {
+	if r.Testing() {
+		return "the tests have not ended"
+	}
 	if r.stuck && !r.settings.WaitsForTheStuck && r.w.Now() >= min(r.deadline, r.deadline-r.w.Schedule.HealNs+sim.Time(stuckTime)) {
 		return ""
 	}

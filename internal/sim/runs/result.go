@@ -220,3 +220,12 @@ const Exit = "exit/"
 
 // Skipped is how the name of a probe begins that tells of an operation which a client has left out, and why.
 const Skipped = "skipped/"
+
+// Tolerated is how the name of a probe begins that counts a failure of tests or of a load during the faults.
+const Tolerated = "tolerated/"
+
+// OnlyRecovery is the name in Result.Counters for a run with tests, none of which had to pass during the faults.
+const OnlyRecovery = "runsThatTestedOnlyRecovery"
+
+// TheTest precedes the name of a test in a violation. The name ends at the last quotation mark of the line.
+const TheTest = ` the test "`

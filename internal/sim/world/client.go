@@ -17,7 +17,7 @@ type Host interface {
 }
 
 // Client is a machine that never fails, though faults may cut its links. It has the true time and a sound disk, and
-// runs one process, once. A guest whose clients need neither can use ClientAddr alone, as the engine's does.
+// runs one process at a time. A guest whose clients need neither can use ClientAddr alone, as the engine's does.
 type Client struct {
 	w    *World
 	addr netmodel.Addr

@@ -81,6 +81,9 @@ func (f *file) digestsOfRealFiles() (map[string]string, error) {
 // commandWords returns the words that may name an installed program which a version of a machine runs.
 func (f *file) commandWords(m *whole.Machine, v *whole.Program) []string {
 	texts := slices.Concat(m.Prepare, m.Ready)
+	if m.Suite != nil {
+		texts = append(texts, m.Suite.Reset...)
+	}
 	if v.Traced && v.Binary == "" {
 		texts = append(texts, v.Args...)
 	}

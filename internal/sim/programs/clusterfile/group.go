@@ -32,6 +32,7 @@ type group struct {
 	Timing         whole.Timing  `json:",omitzero"`
 	Ports          []template    `json:",omitzero"`
 	Once           bool          `json:",omitzero"`
+	Suite          *suite        `json:",omitzero"`
 
 	key, faults *yaml.Node
 }
@@ -49,7 +50,7 @@ type program struct {
 
 var (
 	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, workloadKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir", "ports"})
+	groupKeys   = slices.Concat(programKeys, workloadKeys, suiteKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir", "ports"})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
 	aliasName    = regexp.MustCompile(`^[\w.-]+$`)
@@ -72,6 +73,7 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 		if n := keys["count"]; n != nil {
 			g.Count = new(r.template(n, "count"))
 		}
+		g.Suite = r.suite(keys, what)
 		r.checkWorkload(keys, what)
 		for _, v := range r.versions(g, keys) {
 			if r.err != nil {
@@ -172,7 +174,7 @@ func (r *reader) versions(g *group, keys map[string]*yaml.Node) (all []version) 
 	case len(all) > 0:
 		return all
 	case !namesProgram(keys):
-		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run, an image, or for a client a workload", g.Name)
+		r.fail(g.key, "%s has no build; name its main package, as in build: ./cmd/%[1]s, or give the command of any program with run, an image, or for a client a workload or tests", g.Name)
 		return nil
 	default:
 		return []version{{keys: keys}}

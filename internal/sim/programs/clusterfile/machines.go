@@ -94,6 +94,9 @@ func (r *reader) machine(g *group, s scope) whole.Machine {
 		r.spend(g.key, itemBytes+len(alias), 0)
 	}
 	m.Prepare, m.Ready = r.wordsOf(g.Prepare, s), r.wordsOf(g.Ready, s)
+	if g.Suite != nil {
+		m.Suite = &whole.Suite{Load: g.Suite.Load, Reset: r.wordsOf(g.Suite.Reset, s), Always: g.Suite.Always}
+	}
 	m.Timing = g.Timing
 	m.Ports = r.ports(g.Ports, s)
 	for _, v := range g.Versions {

@@ -196,6 +196,9 @@ func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 		if err := t.Cluster.Prepare(func(machine string) { fmt.Fprintf(log, "sim: preparing %s\n", machine) }); err != nil {
 			return nil, err
 		}
+		if err := checkSuites(t, dir, log); err != nil {
+			return nil, err
+		}
 	}
 	if coverage != "" {
 		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}

@@ -83,6 +83,15 @@ type Machine struct {
 
 	Aliases []string `json:",omitzero"` // further names for its address
 	Once    bool     `json:",omitzero"` // the server is ready when its program has succeeded, which does not start again
+
+	Suite *Suite `json:",omitzero"` // nil unless it is a client whose Traced program repeats
+}
+
+// Suite makes a client's program run before, during and after the faults. It may fail during them.
+type Suite struct {
+	Load   bool     // it runs only during the faults
+	Reset  []string // a command that runs before each repetition; may be nil
+	Always []string // patterns for the tests that must also pass during the faults: see testreport.Matcher
 }
 
 // Timing says when the command Ready runs. The fields are those of Docker's health checks, and 0 means the default.

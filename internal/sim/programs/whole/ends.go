@@ -25,7 +25,13 @@ func (r *run) ended(p *process) {
 		m.Server.Process().Exit(nil)
 		return
 	}
-	m.Judge(e)
+	if p.m.suite != nil {
+		p.m.suite.running.ended(p, e)
+		return
+	}
+	for _, named := range p.namedEnds(e) {
+		m.Judge(named)
+	}
 	if m.FollowsChild(e) {
 		e.How = "after the loss of its child, it " + e.How
 	} else {

@@ -67,6 +67,9 @@ func (p *process) output(text []byte) {
 // flush ends the present line.
 func (p *process) flush() {
 	l := &p.log
+	if p.tests != nil {
+		p.tests.Line(string(l.partial))
+	}
 	if line := strings.TrimSpace(strings.ToValidUTF8(string(l.partial), "\uFFFD")); line != "" {
 		if l.writer != nil && l.writer.Name() != p.first.Name() {
 			line = "[" + l.writer.Name() + "] " + line

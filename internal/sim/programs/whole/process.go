@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
@@ -31,6 +32,9 @@ type process struct {
 
 	victims []*kernel.Process // the children that faults have chosen to kill
 	inVain  []*tries
+
+	tests  *testreport.Reader   // nil unless it is a Traced client
+	oldXML map[string]time.Time // see xmlFiles
 }
 
 const (
@@ -43,9 +47,8 @@ const (
 // logged is the number of the event that this package adds to the trace.
 const logged = timeline.TraceLogged
 
-// start starts the present version of a machine's program.
-func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
-	v := &m.Versions[m.version]
+// start starts a program as the first process of a machine.
+func (r *run) start(m *machine, v *Program, clock env.Clock, do func(func()), disk *diskmodel.Disk) {
 	seed := r.w.Schedule.Seed
 	if m.server == nil && r.w.Schedule.ClientSeed != 0 {
 		seed = r.w.Schedule.ClientSeed
@@ -72,7 +75,7 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: r.dated(clock), Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices, Output: p.wrote, Failed: r.abandon, Declined: p.decline,
-		Heard:   func(from netmodel.Addr) { r.w.Contact.Heard(m.host.Addr, from) },
+		Heard:   func(from netmodel.Addr) { r.heard(m, from) },
 		LooksUp: func(name string, owners []netmodel.Addr) string { return r.w.Lookup(m.host.Addr, name, owners) },
 		Do: func(f func()) {
 			if !r.abandoned {
@@ -83,6 +86,10 @@ func (r *run) start(m *machine, clock env.Clock, do func(func()), disk *diskmode
 	if err != nil {
 		r.abandon(err)
 		return
+	}
+	if m.server == nil && v.Traced {
+		p.tests = &testreport.Reader{}
+		p.oldXML = m.xmlFiles()
 	}
 	if err := p.startFirst(); err != nil {
 		p.system.Close()

@@ -43,7 +43,7 @@ var checks = []checker.Oracle{
 	{Name: expected.Transactions, About: "recorded transactions have the isolation that is promised, and no committed write is lost"},
 	{Name: expected.Delivery, About: "queues and sets lose, duplicate and reorder no items, as far as they promise that"},
 	{Name: expected.Misuse, About: "programs use package expect correctly"},
-	{Name: programs.OracleExit, About: "each client exits with code 0, and no server keeps exiting after the faults"},
+	{Name: programs.OracleExit, About: "each client exits with code 0, tests pass, and no server keeps exiting after the faults"},
 	{Name: explore.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
 	{Name: checker.Convergence, About: "after the faults, all clients exit and all servers keep running, within the time that settle gives"},
 }

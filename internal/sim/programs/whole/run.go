@@ -30,6 +30,9 @@ type run struct {
 	rules *programs.Run
 	steps *steps.Tracker
 
+	suites []*suite
+	warmup time.Duration
+
 	servers, clients []*machine
 	hosts            []kernel.Host
 	processes        []*process // also those that have ended
@@ -57,6 +60,7 @@ type machine struct {
 	files   []kernel.File // of a new disk
 	root    *kernel.Root  // of its last start
 	probe   probe
+	suite   *suite // nil without Machine.Suite
 	version int
 	boot    boot
 	process *process // nil while none runs
@@ -85,6 +89,9 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	}
 	result := r.w.Result(r.w.ProgramsReport())
 	r.steps.Complete(result)
+	if r.checksOnlyRecovery() {
+		result.Counters[runs.OnlyRecovery] = 1
+	}
 	if len(result.Violations) > 0 {
 		result.Violations[0].Message += r.explainDate(c, result.Timeline)
 	}
@@ -152,6 +159,8 @@ func (c *Cluster) newRun(w *world.World) *run {
 	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall})
 	r.watchSteps(c)
 	r.watchNames(c)
+	r.warmup = c.warmup
+	r.addSuites()
 	return r
 }
 
@@ -181,7 +190,7 @@ func (r *run) Start(p *world.Process) {
 	}
 	p.Serve()
 	r.steps.Starts(p.Machine)
-	r.start(m, p.Clock(), p.Loop.Do, p.Machine.Device())
+	r.start(m, &m.Versions[m.version], p.Clock(), p.Loop.Do, p.Machine.Device())
 	r.applySlowPlaces(m)
 }
 
@@ -197,10 +206,24 @@ func (r *run) Kill(p *world.Process) { r.of(p.Machine).kill() }
 
 func (r *run) startClients() {
 	for _, m := range r.clients {
-		c := m.rules.Client
-		c.Start(m.kill)
-		r.start(m, c.Clock(), c.Do, c.Device())
+		if m.suite != nil {
+			m.suite.duringFaults()
+		} else {
+			r.startClient(m, &m.Versions[0])
+		}
 	}
+}
+
+func (r *run) startClient(m *machine, v *Program) {
+	c := m.rules.Client
+	c.Start(m.kill)
+	start := m.starts + 1
+	do := func(f func()) {
+		if m.starts == start { // otherwise it is left over from an earlier process
+			c.Do(f)
+		}
+	}
+	r.start(m, v, c.Clock(), do, c.Device())
 }
 
 func (r *run) tell(m *machine, kind timeline.MarkKind, text string) {

@@ -153,6 +153,9 @@ func (p *process) childEnded(child *kernel.Process, how kernel.Exit) {
 	if !told || e.Kind == programs.Failed {
 		return
 	}
+	if p.m.suite != nil && (e.Kind == programs.Aborted || e.Kind == programs.Broke) { // that is one way in which tests fail
+		return
+	}
 	p.flush()
 	e.How += " in its process " + child.Name()
 	e.Details = strings.TrimSpace(p.log.lastLines() + "\n" + e.Details)

@@ -26,7 +26,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printKnown(&figures, r, f.verbose)
 	fmt.Fprint(w, figures.String())
 	if r.Failed == 0 {
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes)
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, explore.OnlyRecovery(r.Counters))
 		return
 	}
 	if len(r.Causes) > 0 {
@@ -91,7 +91,8 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	}
 	printTried(w, r, f.verbose)
 	printSometimes(w, r, brief)
-	printExits(w, r, f.verbose)
+	printHarmless(w, r, "Servers that exited on their own (# stands for a number)", runs.Exit, r.Exits(), f.verbose)
+	printHarmless(w, r, explore.ToleratedTitle, runs.Tolerated, r.Tolerated(), f.verbose)
 	printSkipped(w, r)
 }
 
@@ -99,7 +100,7 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 func printPrograms(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printCounts(w, "Faults", r.Faults, f.verbose)
 	printCounts(w, "Counters", r.Counters, f.verbose)
-	if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits())+len(r.Skipped()) {
+	if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits())+len(r.Skipped())+len(r.Tolerated()) {
 		printProbes(w, r)
 	}
 	if len(r.Oracles) > 0 {
@@ -335,22 +336,21 @@ func printSkipped(w io.Writer, r *explore.Report) {
 	t.End()
 }
 
-// shownExits is how many ways in which servers have exited are printed without --verbose.
-const shownExits = 5
+// shownHarmless is how many rows printHarmless prints without --verbose.
+const shownHarmless = 5
 
-// printExits lists why servers have exited on their own. A run passes if they come back, so nothing else would show it.
-func printExits(w io.Writer, r *explore.Report, all bool) {
-	names := r.Exits()
+// printHarmless lists the probes with a prefix. They count failures with which a run passes, so nothing else would show them.
+func printHarmless(w io.Writer, r *explore.Report, title, prefix string, names []string, all bool) {
 	if len(names) == 0 {
 		return
 	}
-	t := NewTable(w, "Servers that exited on their own (# stands for a number)")
+	t := NewTable(w, title)
 	for i, name := range names {
-		if i == shownExits && !all {
+		if i == shownHarmless && !all {
 			t.Row(fmt.Sprintf("and %d more", len(names)-i), "--verbose lists them")
 			break
 		}
-		n := r.Probes[runs.Exit+name]
+		n := r.Probes[prefix+name]
 		t.Row(fmt.Sprintf("in %d of %d runs, first with seed %d", n.Runs, r.Seeds, n.First.Seed), name)
 	}
 	t.End()

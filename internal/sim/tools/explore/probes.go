@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -111,11 +110,7 @@ func (r *Report) Sometimes() []string { return r.probesAfter(runs.Sometimes) }
 
 // Exits returns the ways in which servers have exited on their own, beginning with the one that the most runs have: see
 // runs.Exit.
-func (r *Report) Exits() []string {
-	names := r.probesAfter(runs.Exit)
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(r.Probes[runs.Exit+b].Runs, r.Probes[runs.Exit+a].Runs) })
-	return names
-}
+func (r *Report) Exits() []string { return r.byRuns(runs.Exit) }
 
 // Skipped returns the sorted operations that clients have left out, with the reasons: see runs.Skipped.
 func (r *Report) Skipped() []string { return r.probesAfter(runs.Skipped) }

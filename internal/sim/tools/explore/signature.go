@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/stack"
 )
 
@@ -64,8 +65,13 @@ func blamed(v *known.Violation) []string {
 	return v.Stack[:min(len(v.Stack), 2)]
 }
 
+// withoutNumbers keeps the short numbers in the name of a test, because test_1 is not test_2.
 func withoutNumbers(text string) string {
 	text = opaque.ReplaceAllString(text, "#")
+	before, rest, _ := strings.Cut(text, runs.TheTest)
+	if end := strings.LastIndexByte(rest, '"'); end >= 0 {
+		return withoutNumbers(before) + runs.TheTest + rest[:end] + withoutNumbers(rest[end:])
+	}
 	text = number.ReplaceAllString(text, "#")
 	return list.ReplaceAllString(text, "#")
 }

@@ -26,6 +26,7 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 	})
 	p.failures(o, all)
 	p.known(o)
+	p.tolerated(o)
 	if x.Story == nil {
 		for _, n := range o.Timeline { // what a worker process has written before it died
 			p.line("%s\n", strings.TrimSpace(n.Text))

@@ -1,0 +1,244 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// suite leads a client with Machine.Suite through the phases of a run.
+type suite struct {
+	*Suite
+
+	r        *run
+	m        *machine
+	running  *repetition // nil between two
+	first    *repetition // the one before the faults
+	reported map[string]bool
+	done     bool
+}
+
+const (
+	// The least times between two starts during the faults. Computing takes almost no simulated time, so a short suite
+	// would otherwise start hundreds of times.
+	testsInterval = time.Second
+	loadInterval  = 100 * time.Millisecond
+
+	// longestSuite limits a repetition without faults, unless the time to settle is longer.
+	longestSuite = 10 * time.Minute
+	// timeToFail is how much longer the last repetition may take, so that its tests reach their timeouts and are named.
+	timeToFail = 2 * time.Minute
+)
+
+// everyTest in Suite.Always stands for the whole suite, whether or not it names its tests.
+const everyTest = "*"
+
+// addSuites lets the clients that repeat take part in the phases of the run.
+func (r *run) addSuites() {
+	for _, m := range r.clients {
+		if m.Suite != nil {
+			m.suite = &suite{Suite: m.Suite, r: r, m: m, reported: map[string]bool{}}
+			r.suites = append(r.suites, m.suite)
+		}
+	}
+	if len(r.suites) == 0 {
+		return
+	}
+	load := &r.w.Load
+	load.Boot = func() bool { return r.bootForSuites() && r.testBeforeFaults() }
+	load.Lasts = func() time.Duration { return time.Duration(r.w.Schedule.DurationNs) }
+	closeOthers := load.Close
+	load.Close = func() {
+		closeOthers()
+		for _, s := range r.suites {
+			s.faultsEnd()
+		}
+	}
+	r.rules.Testing = func() bool {
+		return !r.isOver() && slices.ContainsFunc(r.suites, func(s *suite) bool { return !s.done })
+	}
+}
+
+func (r *run) isOver() bool { return r.abandoned || r.err != nil }
+
+// runWhile lets time pass before the faults. It returns false if the run has ended.
+func (r *run) runWhile(condition func() bool) bool {
+	for !r.isOver() && condition() {
+		r.runUntilNextLook()
+	}
+	return !r.isOver()
+}
+
+// bootForSuites also waits for the warmup, and for servers that do not say when they are ready, because tests do not retry.
+func (r *run) bootForSuites() bool {
+	if !r.boot() {
+		return false
+	}
+	begun := r.w.Now()
+	mayBeStarting := func(m *machine) bool { return !m.isAwaited() && m.Ports == nil && !m.listens(nil) }
+	return r.runWhile(func() bool {
+		waited := time.Duration(r.w.Now() - begun)
+		return waited < r.warmup || (waited < anyPortWait && slices.ContainsFunc(r.servers, mayBeStarting))
+	})
+}
+
+// testOnce runs all tests without faults. It returns false if the run has ended.
+func (r *run) testOnce(ended func(*suite, *repetition)) bool {
+	for _, s := range r.suites {
+		if s.Load {
+			continue
+		}
+		s.repeat(func(x *repetition) {
+			if s.first == nil {
+				s.first = x
+			}
+			ended(s, x)
+		}).stopAfter(max(longestSuite, s.settle()))
+	}
+	return r.runWhile(r.repeats)
+}
+
+func (r *run) repeats() bool {
+	return slices.ContainsFunc(r.suites, func(s *suite) bool { return s.running != nil })
+}
+
+// testBeforeFaults shows which tests pass with this seed and how long they take. It also makes the servers open the
+// connections that faults can then break.
+func (r *run) testBeforeFaults() bool {
+	goesOn := r.testOnce(func(s *suite, x *repetition) { s.judge(x.failures, "before the faults") })
+	r.beforeLoad += r.counts().OK
+	return goesOn
+}
+
+func (s *suite) settle() time.Duration { return time.Duration(s.r.w.Schedule.HealNs) }
+
+// usualTime returns how long a repetition may take on healthy servers.
+func (s *suite) usualTime() time.Duration { return 2*s.first.took + 2*time.Second }
+
+// judge counts a check, and fails the run once for each failure.
+func (s *suite) judge(failures []failure, when string) {
+	s.r.w.Found.Count(programs.OracleExit, 1)
+	for _, f := range failures {
+		if !s.reported[f.what+when] {
+			s.reported[f.what+when] = true
+			s.r.w.Found.ViolateWith(programs.OracleExit, s.m.Name+" "+f.text(when), f.details)
+		}
+	}
+}
+
+// sometimes counts a condition without which a sweep proves nothing.
+func (s *suite) sometimes(what string, times uint64) {
+	s.r.w.Probes[runs.Sometimes+s.m.Group+" "+what] += times
+}
+
+const reachesServer = "reaches a server"
+
+// heard is called when a machine gets a connection or a datagram.
+func (r *run) heard(by *machine, from netmodel.Addr) {
+	r.w.Contact.Heard(by.host.Addr, from)
+	for _, s := range r.suites {
+		if by.server != nil && s.m.host.Addr == from {
+			s.sometimes(reachesServer, 1)
+		}
+	}
+}
+
+// duringFaults repeats the program until the faults end.
+func (s *suite) duringFaults() {
+	w := s.r.w
+	if w.Healed() {
+		return
+	}
+	s.sometimes(reachesServer, 0)
+	s.repeat(func(x *repetition) {
+		s.judgeDuringFaults(x)
+		switch {
+		case w.Healed():
+			s.faultsEnd()
+		case s.Load:
+			w.Kernel.After(max(loadInterval-x.took, 0), s.duringFaults)
+		default:
+			w.Kernel.After(max(testsInterval-x.took, 0), s.duringFaults)
+		}
+	})
+}
+
+// judgeDuringFaults fails the run for the tests in Suite.Always, and only lists the other failures.
+func (s *suite) judgeDuringFaults(x *repetition) {
+	const when = "during the faults"
+	tolerated := slices.Clone(x.failures)
+	for _, pattern := range s.Always {
+		matches := testreport.Matcher(pattern)
+		counts := func(f failure) bool { return pattern == everyTest || (f.test != "" && matches(f.test)) }
+		failures := slices.DeleteFunc(slices.Clone(x.failures), func(f failure) bool { return !counts(f) })
+		tolerated = slices.DeleteFunc(tolerated, counts)
+		var ran uint64
+		if len(failures) > 0 || x.passes(pattern) {
+			ran = 1
+			s.judge(failures, when)
+		}
+		s.sometimes(fmt.Sprintf("runs %s %s", pattern, when), ran)
+	}
+	for _, f := range tolerated {
+		kind := explore.SignatureOf(explore.Violation{Message: timeline.Printable(f.what)})
+		s.r.w.Probes[runs.Tolerated+s.m.Group+" "+kind.Message]++
+	}
+}
+
+// faultsEnd is called when the faults end, and again at the end of a repetition that was running then. Tests get time to
+// finish and clean up, but may be waiting for an answer that a fault has lost.
+func (s *suite) faultsEnd() {
+	switch {
+	case s.running != nil && s.Load:
+		s.running.stopAfter(0)
+	case s.running != nil:
+		s.running.stopAfter(s.usualTime() + s.settle()/4)
+	case s.Load:
+		s.done = true
+	default:
+		s.afterFaults(testsInterval)
+	}
+}
+
+// afterFaults repeats the tests after a pause, which doubles until they pass. The last repetition begins when the time to
+// settle is over, so that a slow suite leaves the servers as much time as a fast one.
+func (s *suite) afterFaults(pause time.Duration) {
+	w := s.r.w
+	left := func() time.Duration { return time.Duration(max(w.HealedNs()+sim.Time(s.settle())-w.Now(), 0)) }
+	w.Kernel.After(min(pause, left()), func() {
+		isLast := left() == 0
+		limit := max(s.usualTime(), min(s.usualTime()+s.settle()/2, left()))
+		if isLast {
+			limit += timeToFail
+		}
+		s.repeat(func(x *repetition) {
+			if len(x.failures) > 0 && !isLast {
+				s.afterFaults(min(2*pause, s.settle()))
+				return
+			}
+			if len(x.failures) == 0 && isLast && x.took > s.usualTime() {
+				x.failures = []failure{{what: "passes too late", reason: fmt.Sprintf("The time to settle is %v.", s.settle())}}
+			}
+			s.judge(x.failures, "after the faults")
+			s.done = true
+		}).stopAfter(limit)
+	})
+}
+
+func (s *suite) tell(text string) { s.r.tell(s.m, timeline.MarkLogged, "the simulator "+text) }
+
+// checksOnlyRecovery reports whether the run has tests, none of which must pass during the faults.
+func (r *run) checksOnlyRecovery() bool {
+	return slices.ContainsFunc(r.suites, func(s *suite) bool { return !s.Load }) &&
+		!slices.ContainsFunc(r.suites, func(s *suite) bool { return len(s.Always) > 0 })
+}

@@ -1,0 +1,125 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+)
+
+// failure is one thing that is wrong with an execution of a suite.
+type failure struct {
+	test    string // empty if it concerns the whole suite
+	what    string // continues a sentence that begins with the client's name
+	reason  string
+	details string
+}
+
+// text leaves the reason to a second line, because the first one tells causes apart.
+func (f *failure) text(when string) string {
+	head := strings.TrimSpace(f.what + " " + when)
+	if before, after, has := strings.Cut(f.what, ": "); has && f.test == "" {
+		head = strings.TrimSpace(before+" "+when) + ": " + after
+	}
+	return strings.TrimSpace(head + "\n" + f.reason)
+}
+
+func failuresOf(verb string, tests []testreport.Test) (all []failure) {
+	for _, t := range tests {
+		all = append(all, failure{test: t.Name, what: verb + runs.TheTest + t.Name + `"`, reason: t.Reason})
+	}
+	return all
+}
+
+// xmlFiles returns when each XML file of the machine's disk was last changed.
+func (m *machine) xmlFiles() map[string]time.Time {
+	disk := m.rules.Device()
+	all := map[string]time.Time{}
+	for _, name := range disk.Files() {
+		if inode, exists := disk.Lookup(name); exists && strings.EqualFold(path.Ext(name), ".xml") {
+			all[name] = inode.Info().Stamp.Time
+		}
+	}
+	return all
+}
+
+// testReport returns what a client that has ended has said about its tests. Files that it has not changed do not count.
+func (p *process) testReport() *testreport.Report {
+	const mostBytes = 64 << 20
+	disk := p.m.rules.Device()
+	files := p.m.xmlFiles()
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if !files[name].Equal(p.oldXML[name]) && disk.Size(name) <= mostBytes {
+			text, _ := disk.ReadRaw(name)
+			p.tests.JUnit(text)
+		}
+	}
+	return p.tests.Report()
+}
+
+// namedEnds returns an end for each failed test of a client that runs once, or else the end itself.
+func (p *process) namedEnds(e programs.End) (all []programs.End) {
+	if p.tests == nil || e.Kind == programs.Succeeded {
+		return []programs.End{e}
+	}
+	for _, f := range failuresOf("fails", p.testReport().With(testreport.Failed)) {
+		all = append(all, programs.End{Kind: programs.Failed, How: f.text(""), Details: e.Details})
+	}
+	if len(all) == 0 || e.Kind != programs.Failed {
+		all = append(all, e)
+	}
+	return all
+}
+
+// failuresAt judges a repetition. The exit code 0 is not enough: a pipe hides the runner's own, and many suites skip the
+// tests whose server they cannot reach.
+func (x *repetition) failuresAt(e programs.End) []failure {
+	succeeded := e.Kind == programs.Succeeded
+	switch {
+	case x.resetting:
+		return []failure{{what: "cannot reset its data: the command " + e.How}}
+	case x.s.Load && succeeded:
+		return nil
+	}
+	report := x.report
+	failed := report.With(testreport.Failed)
+	all := failuresOf("fails", slices.DeleteFunc(slices.Clone(failed), func(t testreport.Test) bool { return succeeded && t.Retried }))
+	switch unfinished := report.With(testreport.Unfinished); {
+	case x.stopped && len(unfinished) > 0:
+		all = append(all, failuresOf("does not finish", unfinished)...)
+	case x.stopped, !succeeded && (len(all) == 0 || e.Kind != programs.Failed):
+		all = append(all, failure{what: e.How})
+	case len(failed) == 0 && report.Failed > 0:
+		all = append(all, failure{what: "has failed tests", reason: "Its output does not name them."})
+	}
+	if first := x.s.first; first != nil {
+		skipped := slices.DeleteFunc(report.With(testreport.Skipped), func(t testreport.Test) bool { return !first.report.HasPassed(t.Name) })
+		all = append(all, failuresOf("skips", skipped)...)
+	}
+	if len(all) > 0 {
+		return all
+	}
+	return x.omissions()
+}
+
+// omissions returns a failure if a repetition has succeeded without running its tests.
+func (x *repetition) omissions() []failure {
+	report := x.report
+	switch first := x.s.first; {
+	case report.Cached:
+		return []failure{{what: "takes its results from a cache", reason: "Give go test the flag -count=1."}}
+	case report.Counted && report.Passed == 0:
+		return []failure{{what: "runs no test", reason: fmt.Sprintf("It has skipped %d.", report.Skipped)}}
+	case first != nil && report.Passed < first.report.Passed:
+		return []failure{{what: "runs fewer tests", reason: fmt.Sprintf("At first %d have passed, and now %d.", first.report.Passed, report.Passed)}}
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+//go:build linux && (amd64 || arm64)
+
+package whole
+
+import (
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
+	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
+	"github.com/lockstep-log/lockstep/sim"
+)
+
+// repetition is one execution of Suite.Reset and of the client's program. Each is the first process of the machine, so
+// only the disk outlasts it.
+type repetition struct {
+	s         *suite
+	then      func(*repetition)
+	began     sim.Time
+	resetting bool
+	stopped   bool // it has taken too long
+
+	// These are set at its end.
+	took     time.Duration
+	report   *testreport.Report
+	failures []failure
+}
+
+// timeToReport is how long an interrupted runner may take to clean up and to name its tests.
+const timeToReport = 2 * time.Second
+
+// repeat begins a repetition, and calls a function at its end.
+func (s *suite) repeat(then func(*repetition)) *repetition {
+	x := &repetition{s: s, then: then, began: s.r.w.Now(), resetting: s.Reset != nil}
+	s.running = x
+	x.start()
+	return x
+}
+
+func (x *repetition) start() {
+	s := x.s
+	if s.r.isOver() {
+		return
+	}
+	program := s.m.Versions[0]
+	if x.resetting {
+		program.Args = s.Reset
+		s.tell("runs its command reset")
+	}
+	s.r.startClient(s.m, &program)
+}
+
+// stopAfter interrupts the repetition if it still runs after some time, and kills it if that does not help.
+func (x *repetition) stopAfter(limit time.Duration) {
+	s := x.s
+	ifRunning := func(after time.Duration, f func(*process)) {
+		s.r.w.Kernel.After(after, func() {
+			if s.running != x || s.r.isOver() {
+				return
+			}
+			x.stopped = true
+			if p := s.m.process; p != nil {
+				f(p)
+			}
+		})
+	}
+	kill := func(p *process) {
+		p.flush()
+		x.ended(p, programs.End{Kind: programs.Failed})
+	}
+	if s.Load {
+		ifRunning(limit, kill)
+		return
+	}
+	ifRunning(limit, func(p *process) {
+		s.tell("interrupts it, because it takes too long")
+		p.interrupt()
+	})
+	ifRunning(limit+timeToReport, kill)
+}
+
+// interrupt is like Ctrl-C. It spares a shell that is the first process, whose end would kill the others at once.
+func (p *process) interrupt() {
+	for _, one := range p.system.Processes() {
+		if one != p.first || !slices.Contains([]string{"sh", "bash", "dash"}, one.Name()) {
+			one.Signal(syscall.SIGINT)
+		}
+	}
+}
+
+// ended is called at the end of each of its two commands.
+func (x *repetition) ended(p *process, e programs.End) {
+	s := x.s
+	w := s.r.w
+	if e.Kind == programs.Hung || e.Kind == programs.Killed { // each further one would cost much real time or memory
+		s.m.rules.Judge(e)
+		s.r.abandon(nil)
+	}
+	if x.stopped && s.Load {
+		e = programs.End{Kind: programs.Succeeded}
+	} else if x.stopped {
+		e = programs.End{Kind: programs.Failed, How: "does not end"}
+	}
+	s.m.rules.Exit(e)
+	// What follows needs an event of its own, because this one may be a turn of the program.
+	if x.resetting && e.Kind == programs.Succeeded {
+		x.resetting = false
+		w.Kernel.After(0, x.start)
+		return
+	}
+	x.took = time.Duration(w.Now() - x.began)
+	x.report = p.testReport()
+	x.failures = x.failuresAt(e)
+	for i := range x.failures {
+		x.failures[i].details = p.log.lastLines()
+	}
+	w.Kernel.After(0, func() {
+		s.running = nil
+		x.then(x)
+	})
+}
+
+// passes reports whether a test has passed that an element of Suite.Always names.
+func (x *repetition) passes(pattern string) bool {
+	if pattern == everyTest {
+		return len(x.failures) == 0
+	}
+	matches := testreport.Matcher(pattern)
+	return slices.ContainsFunc(x.report.With(testreport.Passed), func(t testreport.Test) bool { return matches(t.Name) })
+}
