@@ -24,9 +24,11 @@ import (
 )
 
 type initFlags struct {
-	output            string
-	force             bool
-	clients, profiles []string
+	choices
+
+	output   string
+	force    bool
+	profiles []string
 }
 
 // Command returns the command init.
@@ -37,7 +39,7 @@ func Command() *cobra.Command {
 		Short: "Write a cluster file from the files of Docker Compose",
 		Long: "Write a cluster file from the files of Docker Compose, and say what could not be carried\n" +
 			"over. Later files override earlier ones. Without any, they are found as Compose finds them.",
-		Example: "  sim init compose.yaml --client tests && sim run cluster.yaml --seed 1",
+		Example: "  sim init compose.yaml --tests e2e && sim run cluster.yaml --seed 1",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.run(c, args); err != nil {
 				return cli.BadInputf("init: %w", err)
@@ -48,7 +50,10 @@ func Command() *cobra.Command {
 	set := c.Flags()
 	set.StringVarP(&f.output, "output", "o", "", "write to this `FILE` (default: cluster.yaml beside the first compose file)")
 	set.BoolVar(&f.force, "force", false, "overwrite that file if it exists")
-	set.StringSliceVar(&f.clients, "client", nil, "make this `SERVICE` a client, which tests the others and exits; may be repeated")
+	set.StringSliceVar(&f.tests, "tests", nil, "run this `SERVICE` as a test suite before, during and after the faults; may be repeated")
+	set.StringSliceVar(&f.loads, "load", nil, "repeat this `SERVICE` as load during the faults; may be repeated")
+	set.BoolVar(&f.installed, "installed", false, "run the commands with the programs of this machine, and use no images")
+	set.StringSliceVar(&f.clients, "client", nil, "make this `SERVICE` a client, which runs once and must succeed despite the faults; may be repeated")
 	set.StringSliceVar(&f.profiles, "profile", nil, "also carry over the services of this `PROFILE`; may be repeated")
 	return c
 }
@@ -70,7 +75,7 @@ func (f *initFlags) run(c *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	file, err := convert(p, f.clients, folder)
+	file, err := convert(p, f.choices, folder)
 	if err != nil {
 		return inFiles(p.ComposeFiles, err)
 	}

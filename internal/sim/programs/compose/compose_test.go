@@ -66,6 +66,7 @@ func TestAProjectBecomesAClusterFileThatLoads(t *testing.T) {
 			t.Fatalf("got\n%s", got)
 		}
 		for _, line := range strings.Split(want, "\n")[1:] {
+			line = strings.Replace(line, "etcd1, etcd2:", "etcd1 and 1 more:", 1)
 			if note, is := strings.CutPrefix(strings.TrimSpace(line), "# "); is && !strings.HasPrefix(note, "ready:") && !strings.Contains(out, note) {
 				t.Errorf("the terminal lacks %q", note)
 			}
@@ -119,15 +120,18 @@ func TestMistakesAreNamedAndOverwriteNothing(t *testing.T) {
 		write(t, name, text)
 	}
 	for args, want := range map[string]string{
-		"compose.yaml":               "cluster.yaml exists; add --force",
-		"--force -o ./compose.yaml":  "is the compose file itself",
-		"-o c.json":                  "must end in .yaml",
-		"--force --client web":       "--client web: there is no such service",
-		"--force --client db":        "no service is left to be a server",
-		"--force missing.yaml":       "missing.yaml",
-		"--force cycle.yaml":         "cycle",
-		"--force unset.yaml":         "NO_SUCH_IMAGE",
-		"-o other.yaml cluster.yaml": "servers",
+		"compose.yaml":                 "cluster.yaml exists; add --force",
+		"--force -o ./compose.yaml":    "is the compose file itself",
+		"-o c.json":                    "must end in .yaml",
+		"--force --client web":         "--client web: there is no such service",
+		"--force --client db":          "no service is left to be a server",
+		"--force --load web":           "--load web: there is no such service",
+		"--force --tests db --load db": "only one kind of client",
+		"--force --installed":          "give the service a command",
+		"--force missing.yaml":         "missing.yaml",
+		"--force cycle.yaml":           "cycle",
+		"--force unset.yaml":           "NO_SUCH_IMAGE",
+		"-o other.yaml cluster.yaml":   "servers",
 	} {
 		if _, err := simInit(t, strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", args, err)
@@ -136,6 +140,32 @@ func TestMistakesAreNamedAndOverwriteNothing(t *testing.T) {
 	for name, text := range files {
 		if read(t, name) != text {
 			t.Errorf("%s has changed", name)
+		}
+	}
+}
+
+func TestSuitesLoadsAndDependencies(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "compose.yaml", `services:
+  db: {image: "example.com:5000/library/postgres:16-alpine", command: [run]}
+  metrics: {image: redis-exporter, command: [run]}
+  e2e: {image: e2e, command: pytest -v, profiles: [test]}
+  wrk: {image: wrk, entrypoint: wrk, command: "http://db"}
+`)
+	for flags, want := range map[string]string{
+		"":            "    tests: entrypoint\n    args: [pytest, -v]\n",
+		"--installed": "  e2e:\n    tests: [pytest, -v]\n",
+	} {
+		out, err := simInit(t, strings.Fields("--force --tests e2e --load wrk "+flags)...)
+		if err != nil || !strings.Contains(out, "sim: db: It gets only faults that") {
+			t.Fatal(err, out)
+		}
+		got := read(t, "cluster.yaml")
+		if !strings.Contains(got, want) || !strings.Contains(got, "load: [wrk, http://db]") || strings.Count(got, "    faults: [stop") != 1 {
+			t.Errorf("got\n%s", got)
+		}
+		if _, err := clusterfile.Sources(t.Context(), "cluster.yaml"); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -14,8 +14,27 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
+// choices has the flags that say what becomes of the services. Those that no list names become servers.
+type choices struct {
+	clients, tests, loads []string
+	installed             bool
+}
+
+// flagOf returns the flag that makes a service a client.
+func (c *choices) flagOf(service string) string {
+	switch {
+	case slices.Contains(c.tests, service):
+		return "tests"
+	case slices.Contains(c.loads, service):
+		return "load"
+	}
+	return "client"
+}
+
 // file is the cluster file of a project.
 type file struct {
+	choices
+
 	project *types.Project
 	folder  string   // in which the file will be
 	groups  []*group // in the order in which they start
@@ -33,8 +52,9 @@ type group struct {
 	keys   []string // lines of YAML
 }
 
-// convert returns the cluster file for a folder. The named services become clients, and the others servers.
-func convert(p *types.Project, clients []string, folder string) (*file, error) {
+// convert returns the cluster file for a folder.
+func convert(p *types.Project, c choices, folder string) (*file, error) {
+	clients := slices.Concat(c.clients, c.tests, c.loads)
 	for _, name := range clients {
 		if _, disabled := p.DisabledServices[name]; disabled {
 			var err error
@@ -43,23 +63,31 @@ func convert(p *types.Project, clients []string, folder string) (*file, error) {
 			}
 		}
 	}
-	f := &file{project: p, folder: folder}
+	f := &file{choices: c, project: p, folder: folder}
 	f.chooseServices(clients)
 	if err := f.checkLimits(); err != nil {
 		return nil, err
 	}
 	for _, name := range clients {
 		if f.find(name) == nil {
-			return nil, fmt.Errorf("--client %s: there is no such service that runs; the services are %s", name, strings.Join(p.ServiceNames(), ", "))
+			return nil, fmt.Errorf("--%s %s: there is no such service that runs; the services are %s", c.flagOf(name), name, strings.Join(p.ServiceNames(), ", "))
+		}
+		if flag := c.flagOf(name); (flag != "client" && slices.Contains(c.clients, name)) || (flag == "tests" && slices.Contains(c.loads, name)) {
+			return nil, fmt.Errorf("%s can be only one kind of client; choose --tests, --load or --client", name)
 		}
 	}
 	if !slices.ContainsFunc(f.groups, func(g *group) bool { return !g.client }) {
 		return nil, errors.New("no service is left to be a server; name fewer with --client, or more with --profile")
 	}
 	if len(clients) == 0 {
-		f.add(important, "", "There is no client, so only crashes fail a run. Add one that checks your service, or name a service with --client.")
+		f.add(important, "", "There is no client, so only crashes fail a run. Name the service that runs your test suite with --tests, a load tool with --load, or a client of your own with --client.")
+	} else if len(clients) == len(c.loads) {
+		f.add(important, "", "A load checks nothing, so only crashes fail a run. Name the service that runs your test suite with --tests.")
 	}
 	for _, g := range f.groups {
+		if c.installed && len(g.Entrypoint)+len(g.Command) == 0 {
+			return nil, fmt.Errorf("--installed: only the image of %s knows its command; give the service a command", g.Name)
+		}
 		g.job = g.isJob()
 	}
 	f.order()

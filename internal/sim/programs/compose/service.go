@@ -16,7 +16,9 @@ func (g *group) convert() {
 	if g.name != g.Name {
 		g.note("Its group is called %s, because its own name is not valid or is taken.", g.name)
 	}
-	g.image()
+	if !g.file.installed {
+		g.image()
+	}
 	g.command()
 	if n := g.GetScale(); n > 1 {
 		g.set("count", fmt.Sprint(n))
@@ -34,6 +36,7 @@ func (g *group) convert() {
 	g.environment()
 	g.mounts()
 	g.start()
+	g.faults()
 	g.noteOtherKeys()
 }
 
@@ -42,13 +45,25 @@ func (g *group) command() {
 		g.Entrypoint = types.ShellCommand{}
 	}
 	whole := slices.Concat(g.Entrypoint, g.Command)
+	key := g.file.flagOf(g.Name)
+	if key == "client" {
+		key = "run"
+	}
 	switch {
-	case g.Entrypoint == nil && len(g.Command) > 0:
-		g.set("args", g.list(g.Command))
+	case g.Entrypoint == nil && !g.file.installed:
+		if key != "run" {
+			g.set(key, "entrypoint")
+		}
+		if len(g.Command) > 0 {
+			g.set("args", g.list(g.Command))
+		}
 	case len(whole) > 0:
-		g.set("run", g.list(whole))
+		g.set(key, g.list(whole))
 	case g.Entrypoint != nil:
-		g.warn("The empty entrypoint is not carried over, because there is no command. Write one with run.")
+		g.warn("The empty entrypoint is not carried over, because there is no command. Write one with %s.", key)
+	}
+	if key == "tests" {
+		g.keys = append(g.keys, "# always: [TEST] # the tests that must also pass during the faults", "# reset: COMMAND # removes what an earlier repetition has left behind")
 	}
 }
 

@@ -1,6 +1,7 @@
 # Written by sim init. Variables and env_file were replaced by their values, so look for secrets before you commit it.
 # Variables that are not set are replaced by nothing: NO_SUCH_VARIABLE.
 # Left out without --profile debug: adminer.
+# 1cache.local, db, etcd1, etcd2: It gets only faults that databases and brokers survive as they are shipped. To widen them, add crash and power-loss to its faults, or write usual.
 # Services without replicas are left out: idle.
 servers:
   service-1cache-local:
@@ -9,6 +10,7 @@ servers:
     image: redis
     aliases: [1cache.local]
     ports: auto
+    faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   db:
     # Not carried over: cap_add.
     # Of networks, only aliases are carried over. All machines share one network, and sim chooses their addresses.
@@ -18,15 +20,18 @@ servers:
       /var/lib/postgresql/data/:
     ready: {run: [/bin/sh, -c, "pg_isready -U $POSTGRES_USER"], interval: 1s, timeout: 30s}
     ports: auto
+    faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   etcd1:
     # ready is commented out, because the check may need a service that would only start after it.
     image: example.com/etcd:3
     # ready: {run: [etcdctl, endpoint, health], interval: 30s, timeout: 30s} # may need etcd2
     ports: auto
+    faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   etcd2:
     image: example.com/etcd:3
     ready: {run: [etcdctl, endpoint, health], interval: 30s, timeout: 30s}
     ports: auto
+    faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   web-1:
     # hostname is only an alias. The machine's own name is that of the group.
     # Not carried over: tmpfs.
