@@ -30,7 +30,7 @@ func changeNames(p *Process, c *Call, path filePath, job func(done func(error)) 
 func sysOpenat(p *Process, c *Call) {
 	path, flags := pathAt(p, c, 1), c.Int(2)
 	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
-		c.refuse("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
+		c.decline("a file without a name (O_TMPFILE)", unix.EOPNOTSUPP)
 		return
 	}
 	if _, exists := freeDescriptor(p, 0); !exists { // before the file is created or truncated
