@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -14,6 +15,9 @@ var dependency = regexp.MustCompile(`^(postgres(ql)?|postgis|pgvector|timescaled
 	`mongo(db?)?(-community)?|redis(-stack)?|valkey|keydb|dragonfly|memcached|cassandra|scylla|couchdb|neo4j|influx(d|db)|clickhouse|` +
 	`elasticsearch|opensearch|solr|minio|etcd|consul|(cp-)?zookeeper|(cp-)?kafka(-native)?|redpanda|pulsar|rabbitmq|nats|` +
 	`activemq(-classic|-artemis)?|(eclipse-)?mosquitto)(-server)?$`)
+
+// storesAddresses matches the images and commands of those that know their peers by IP address.
+var storesAddresses = regexp.MustCompile(`cassandra|scylla|consul|sentinel|cluster-enabled`)
 
 // gentleFaults has the kinds that break a server's connections and delay its answers, but leave its files in order.
 var gentleFaults = []string{
@@ -33,6 +37,10 @@ func (g *group) faults() {
 	if g.client || g.job || !g.isDependency() {
 		return
 	}
-	g.set("faults", g.list(gentleFaults))
+	kinds := slices.Clone(gentleFaults)
+	if len(g.file.tests) > 0 && !storesAddresses.MatchString(fmt.Sprint(g.Image, g.Entrypoint, g.Command)) {
+		kinds = append(kinds, schedule.NewAddress)
+	}
+	g.set("faults", g.list(kinds))
 	g.note("It gets only faults that databases and brokers survive as they are shipped. To widen them, add crash and power-loss to its faults, or write usual.")
 }

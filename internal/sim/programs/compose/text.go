@@ -81,6 +81,7 @@ func (f *file) text(now time.Time) []byte {
 	// The date is ahead, so that a new certificate is valid even for a machine whose clock is behind.
 	fmt.Fprintln(&b, "date:", now.UTC().Truncate(time.Minute).Add(time.Hour).Format(time.RFC3339))
 	if len(f.tests) > 0 {
+		b.WriteString("faults: [usual, new-address] # a container may return with another address\n")
 		b.WriteString("duration: 3s # of the faults; raise it if the tests take longer\n")
 	}
 	for _, section := range []string{"servers", "clients"} {
