@@ -45,7 +45,8 @@ func (m *Machine) ListenPacket(network, address string) (net.PacketConn, error) 
 }
 
 func (m *Machine) dialUDP(_ context.Context, n networkName, to netip.AddrPort) (net.Conn, error) {
-	p, ip := &packets{waiter: m.newWaiter(), network: n, remote: to}, m.w.source(m.addr, to.Addr())
+	p := &packets{waiter: m.newWaiter(), network: n, remote: to}
+	ip := m.w.source(m.addr, to.Addr())
 	port, err := p.open(netmodel.Endpoint{Addr: m.addr}, netmodel.IP(ip.String()))
 	if err != nil {
 		return nil, err

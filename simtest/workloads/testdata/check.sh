@@ -13,6 +13,9 @@ mkdir -p "$out"
 
 passes() {
   "$sim" sweep "$files/$1.yaml" --seeds "$seeds" --artefacts "out/artefacts/$1"
+  # The workload must also survive faults of names, from its first lookup on.
+  { sed '/^warmup:/d; s/[$]{ip}/${name}/' "$files/$1.yaml"; echo 'faults: [dns-outage, new-address, idle-timeout]'; } >"$out/$1.yaml"
+  "$sim" sweep "$out/$1.yaml" --seeds "$seeds" --artefacts "out/artefacts/$1-names"
 }
 
 # syncs_late makes a server sync periodically with a script for sed. It must then lose only its last seconds.

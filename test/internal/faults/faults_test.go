@@ -62,7 +62,10 @@ var effects = map[string]struct {
 	schedule.Clog:      {fields: clients, want: bothWait},
 	schedule.Degrade:   {fields: clients + `, "latencyNs": "200ms"`, want: bothWait},
 
-	schedule.DNSOutage:  {fields: clients, want: []string{"s3: .*lookup s1.*misbehaving", "client: .*lookup s1.*misbehaving"}},
+	schedule.DNSOutage: {
+		fields: clients, then: `{"kind": "dns-outage", "answer": "none", "atNs": "3.2s", "forNs": "1s", ` + clients + `}`,
+		want: []string{"s3: .*lookup s1.*misbehaving", "client: .*lookup s1.*misbehaving", "client: a lookup hangs"},
+	},
 	schedule.NewAddress: {fields: s1, want: []string{"s1: stops cleanly", "s3: s1 is at 10.0.101.1", "client: dial tcp 10.0.0.1:80.*no route to host"}},
 	schedule.IdleTimeout: {
 		fields: clients + `, "periodNs": "1.5s"`, never: "keep-alive: true|i/o timeout",

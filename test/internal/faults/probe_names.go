@@ -11,7 +11,11 @@ func (p *Probe) redial() {
 	first := ""
 	for range 7 {
 		time.Sleep(5 * pause)
+		began := time.Now()
 		c, err := p.Dial("udp", "s1:80")
+		if time.Since(began) > time.Second {
+			fmt.Println("a lookup hangs")
+		}
 		if failed(err) {
 			continue
 		}
