@@ -117,6 +117,9 @@ func (op *call) pick() env.NodeID {
 		}
 	}
 	op.turn %= len(nodes) // the list may have become shorter
+	if op.out.Attempts == 1 {
+		op.turn = op.client.silent.skip(nodes, op.turn)
+	}
 	node := nodes[op.turn]
 	op.turn = (op.turn + 1) % len(nodes)
 	if node == op.out.Node && len(nodes) > 1 {
@@ -144,6 +147,7 @@ func (op *call) abandon() {
 func (op *call) wasSent() { op.out.Repeated = op.out.UnknownAttempts > 0 }
 
 func (op *call) timedOut() {
+	op.client.silent.add(op.out.Node)
 	op.wasSent()
 	op.abandon()
 	op.client.stats.Timeouts++
@@ -162,6 +166,9 @@ func (op *call) close() {
 
 // answered handles the answer to the current attempt.
 func (op *call) answered(r reply) {
+	if r.err == nil {
+		op.client.silent.remove(op.out.Node)
+	}
 	op.body = r.body
 	if !errors.Is(r.err, ErrNotSent) {
 		op.wasSent()
@@ -301,6 +308,9 @@ func (op *call) lastFailure() engine.Code {
 func (op *call) finish(code engine.Code) {
 	op.out.Err = code
 	op.out.Unknown = code != engine.None && op.out.UnknownAttempts > 0
+	if code != engine.None {
+		op.client.silent.operationFailed(op.out.Node)
+	}
 	if op.place >= 0 {
 		op.client.end(op)
 	}

@@ -34,6 +34,7 @@ type Client struct {
 	entropy env.Entropy
 
 	leaders leaders
+	silent  silentNodes
 	turn    int     // index of the node that the next operation asks if it knows no leader
 	live    []*call // operations in flight; call.place is the index of each
 	scope   *scope  // the scope of the Cancellable call that is running, or nil

@@ -20,7 +20,7 @@
 // The client remembers the leader of each partition from earlier answers. If an attempt fails and
 // the answer names a leader with a newer epoch, the next attempt goes to this leader at once.
 // Otherwise there is a pause first. The pauses grow exponentially and are partly random. If no
-// leader is known, the nodes are asked in turn.
+// leader is known, the nodes are asked in turn, beginning with one whose last request has not timed out.
 //
 // If the known leader does not answer, the client asks the other nodes in turn, until one of them
 // answers as the leader or names another leader. Normally, the client accepts only a leader with a

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -22,6 +23,30 @@ func TestTheNodesChange(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if want := []string{"produce 1", "produce 9", "produce 9", "produce 9"}; !slices.Equal(w.asked, want) {
+		t.Errorf("asked %v, want %v", w.asked, want)
+	}
+}
+
+// TestAProduceAvoidsSilentNodes checks where the third and later produces go after two nodes have not answered.
+func TestAProduceAvoidsSilentNodes(t *testing.T) {
+	silent := step{after: never}
+	w := start(nil, silent, silent, ack(7))
+	for partition := range int32(5) {
+		w.Client.Produce("t", partition, []byte("b"), time.Minute, func(client.ProduceResult) {})
+		w.run(w.Monotonic() + time.Minute)
+	}
+	if want := []string{"produce 1", "produce 2", "produce 3", "produce 3", "produce 3"}; !slices.Equal(w.asked, want) {
+		t.Errorf("asked %v, want %v", w.asked, want)
+	}
+}
+
+// TestASilentNodeIsAskedAgain checks that a client without retries returns to a node if the others do not lead.
+func TestASilentNodeIsAskedAgain(t *testing.T) {
+	w := start(func(c *client.Config) { c.Retries = -1 }, step{after: never}, refuse(engine.NotLeaderOrFollower, 0, 0))
+	for range 4 {
+		w.produce(t, time.Minute)
+	}
+	if want := []string{"produce 1", "produce 2", "produce 3", "produce 1"}; !slices.Equal(w.asked, want) {
 		t.Errorf("asked %v, want %v", w.asked, want)
 	}
 }
