@@ -142,6 +142,7 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 		"Network.SplitPPM":          "only for programs", "Network.JoinPPM": "only for programs",
 		"Locks.SlowPPM": "only for programs", "Locks.DelayNs": "only for programs", "MachineClocks": "only for simtest.Replicated",
 		"Programs": "only for programs", "Date": "only for programs", "SyncedNs": "only for programs", "Shrunk": "only shrinking sets it",
+		"ClientSeed": "only for programs",
 	}
 	keys := map[string][]string{}
 	for _, l := range schedule.Limits() {
@@ -157,7 +158,9 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 			name, f := path+v.Type().Field(i).Name, v.Field(i)
 			switch f.Kind() {
 			case reflect.Struct:
-				note(name+".", f)
+				if name != "Failure" { // it describes a saved run, and has no effect on it
+					note(name+".", f)
+				}
 			case reflect.Slice: // the faults, see TestEveryKindOfFaultIsDrawn
 			case reflect.Map:
 				for _, key := range keys[name] {
