@@ -41,6 +41,28 @@ func TestForgets(t *testing.T) {
 	whole.Run(t, "testdata/forgets.yaml")
 }
 
+// TestKept only runs for TestRunVerifiesTheSavedFailures.
+func TestKept(t *testing.T) {
+	if os.Getenv("WITH_BUG") == "" {
+		t.Skip("it fails on purpose")
+	}
+	whole.Run(t, "testdata/kept.yaml")
+}
+
+// TestRunVerifiesTheSavedFailures uses a cluster whose seeds have no faults, and a saved run that misses the bug.
+func TestRunVerifiesTheSavedFailures(t *testing.T) {
+	shorttest.Skip(t)
+	if err := core.Supported(); err != nil {
+		t.Skip(err)
+	}
+	run := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKept$", "-test.short")
+	run.Env = append(os.Environ(), "WITH_BUG=1", "TMPDIR="+t.TempDir())
+	out, err := run.CombinedOutput()
+	if text := string(out); err == nil || !strings.Contains(text, "renamed-step.json: still fails") || !strings.Contains(text, "but neighbour") {
+		t.Errorf("the test exits with %v:\n%s", err, out)
+	}
+}
+
 func TestShrinkWritesATestThatFails(t *testing.T) {
 	if err := core.Supported(); err != nil {
 		t.Skip(err)
@@ -63,6 +85,10 @@ func TestShrinkWritesATestThatFails(t *testing.T) {
 	}
 	if text := string(source); strings.Contains(text, "minISR") || strings.Contains(text, `"engine"`) || strings.Contains(text, "pause") {
 		t.Errorf("the schedule has more than it needs:\n%s", source)
+	}
+
+	if text := string(source); !strings.Contains(text, `"on": "step"`) || !strings.Contains(text, `"neighbours"`) {
+		t.Errorf("the schedule has no step, or no rate:\n%s", source)
 	}
 
 	// The overlay puts the test into this module for the compiler. It runs in the folder for which it was written.
