@@ -2,16 +2,16 @@ package scenarios_test
 
 import (
 	"flag"
-	"fmt"
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -29,8 +29,10 @@ func TestRegressionsNamePlantedBugs(t *testing.T) {
 	}
 }
 
-// TestRegressionsFindTheirBugs checks that each schedule fails if the bug that it names is planted. All bugs are in
-// one build, and each schedule runs once. With -update, it looks for another seed for the schedules that pass.
+const mostNeighbours = 100
+
+// TestRegressionsFindTheirBugs checks that each schedule still fails if the bug that it names is planted. All bugs are in
+// one build. As in sim verify, the neighbours of a schedule run only if it passes.
 func TestRegressionsFindTheirBugs(t *testing.T) {
 	if os.Getenv("LOCKSTEP_LONG") == "" || testing.Short() {
 		t.Skip("it builds the simulator; set LOCKSTEP_LONG=1")
@@ -40,10 +42,11 @@ func TestRegressionsFindTheirBugs(t *testing.T) {
 		t.Fatal(err)
 	}
 	hunt := explore.Hunt{
-		Module: &explore.Module{Dir: root, Main: "./scenarios/testdata/regressions"}, Seeds: 1,
+		Module: &explore.Module{Dir: root, Main: "./scenarios/testdata/regressions"}, Seeds: 1 + mostNeighbours,
 		Pool: explore.Pool{Workers: runtime.GOMAXPROCS(0), Budget: explore.DefaultBudget()},
 	}
-	if flag.Lookup("update").Value.String() == "true" {
+	update := flag.Lookup("update").Value.String() == "true"
+	if update {
 		hunt.Seeds, hunt.Time = math.MaxInt32, 30*time.Second
 	}
 	for c, err := range hunt.Each(t.Context(), namedBugs(t), t.TempDir()) {
@@ -51,15 +54,31 @@ func TestRegressionsFindTheirBugs(t *testing.T) {
 		case err != nil:
 			t.Fatal(err)
 		case !c.Found:
-			t.Errorf("%s does not reach its bug any more: with %s planted, the oracle %s reports nothing (seeds: %d, other oracles: %v).\n"+
-				"Run this test with -update, which tries other seeds. If that fails too, follow %q in regressions/README.md.",
+			t.Errorf("%s does not reach its bug any more: with %s planted, the oracle %s reports nothing (runs: %d, other oracles: %v).\n"+
+				"Run this test with -update, which searches longer. If that fails too, follow %q in regressions/README.md.",
 				c.Scenario, c.ID, c.Oracle, c.Seeds, c.Fired, "When a schedule does not reach its bug any more")
 		case c.Seed > 1:
-			replaceSeed(t, c.Scenario, c.Seed)
-			t.Logf("%s now has the seed %d: %s", c.Scenario, c.Seed, c.Message)
-			for _, v := range runSaved(t, c.Scenario).Violations {
-				t.Errorf("with its new seed, %s also fails without a planted bug: %v", c.Scenario, v)
-			}
+			verifyFixed(t, c, update)
+		}
+	}
+}
+
+// verifyFixed checks that today's engine passes the neighbours up to the one that has found a planted bug. With update,
+// that one replaces the schedule, so that TestRegressions reaches the bug in its single run.
+func verifyFixed(t *testing.T, c *explore.Catch, update bool) {
+	t.Helper()
+	saved := readSaved(t, c.Scenario)
+	saved.Failure = core.FailureOf(core.Violation{Oracle: c.By, Message: c.Message})
+	verify := core.Verify{Registry: enginetools.Registry(explore.Standard()).Core(), Runs: int(c.Seed - 1)}
+	t.Logf("%s finds its bug with neighbour %d: %s", c.Scenario, verify.Runs, c.Message)
+	switch v, err := verify.Run(t.Context(), saved); {
+	case err != nil:
+		t.Fatal(err)
+	case v.Answer == core.StillFails:
+		t.Errorf("%s, without a planted bug, %v\n%s", c.Scenario, v, v.Fresh.JSON())
+	case update:
+		if err := core.WriteBytes(c.Scenario, verify.Registry.Around(saved).Neighbour(verify.Runs-1).JSON()); err != nil {
+			t.Fatal(err)
 		}
 	}
 }
@@ -116,19 +135,4 @@ func applies(patch string) error {
 		}
 	}
 	return nil
-}
-
-func replaceSeed(t *testing.T, file string, seed uint64) {
-	t.Helper()
-	b, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := regexp.MustCompile(`"seed": *\d+`).FindIndex(b)
-	if at == nil {
-		t.Fatalf("%s has no seed", file)
-	}
-	if err := os.WriteFile(file, slices.Replace(b, at[0], at[1], fmt.Appendf(nil, `"seed": %d`, seed)...), 0o644); err != nil {
-		t.Fatal(err)
-	}
 }

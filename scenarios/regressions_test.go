@@ -151,7 +151,7 @@ func (r *regression) readProof(cell string) {
 	}
 }
 
-func runSaved(t *testing.T, file string) *cluster.Result {
+func readSaved(t *testing.T, file string) cluster.Schedule {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -161,6 +161,12 @@ func runSaved(t *testing.T, file string) *cluster.Result {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+func runSaved(t *testing.T, file string) *cluster.Result {
+	t.Helper()
+	s := readSaved(t, file)
 	sc, err := scenarios.Lookup(s.Scenario)
 	if err != nil {
 		t.Fatal(err)

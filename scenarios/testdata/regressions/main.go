@@ -1,7 +1,7 @@
 // Command regressions is the simulator with one more scenario for each schedule below the folder regressions, under the
 // path of its file. TestRegressionsFindTheirBugs builds it with planted bugs, and starts it in the folder scenarios.
 //
-// Seed 1 of such a scenario is the schedule as it was saved. Any other seed replaces the seed in the schedule.
+// Seed 1 of such a scenario is the schedule as it was saved. The further seeds are the neighbours that sim verify runs.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
@@ -25,13 +26,14 @@ func main() {
 		log.Fatal(err)
 	}
 	registry := explore.Standard()
+	standard := enginetools.Registry(registry).Core()
 	for _, file := range append(files, falseAlarms...) {
 		registry.Scenarios = append(registry.Scenarios, scenarios.Scenario{
 			Name: filepath.ToSlash(file),
 			Schedule: func(seed uint64) cluster.Schedule {
 				s := read(file)
 				if seed > 1 {
-					s.Seed = seed
+					return standard.Around(s).Neighbour(int(seed - 2))
 				}
 				return s
 			},
