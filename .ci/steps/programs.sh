@@ -46,6 +46,7 @@ step_any-program() {
     [ -x /usr/bin/node ] || install nodejs
     finds examples/node/cluster.yaml 'was given out twice' 1..40 1
     passes_when_fixed node SYNC_FOLDER
+    LOCKSTEP_POSTGRES=1 go_test -count=1 -run TestSavedFailuresOutliveChanges ./test/tutorial
     command -v cargo >/dev/null || install cargo-web # Debian's cargo is too old for tokio
     cargo build --quiet --locked --release --manifest-path examples/rust/Cargo.toml --target-dir examples/rust/target
     finds examples/rust/cluster.yaml 'was shown the statement' 1..60 1

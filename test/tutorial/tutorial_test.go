@@ -28,7 +28,7 @@ var (
 )
 
 func TestTutorial(t *testing.T) {
-	r := newReader(t, `^(PASS|FAIL|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
+	r := newReader(t, `^(PASS|FAIL|KEPT|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
 	r.follow("tutorial.md")
 }
 
@@ -37,7 +37,7 @@ func TestPostgresTutorial(t *testing.T) {
 		t.Skip("it takes minutes; set LOCKSTEP_POSTGRES=1")
 	}
 	// Which seed fails, and by which fault, depends on the versions of the installed packages.
-	r := newReader(t, `^(PASS|FAIL|runs) |^client exits with code |is a repetition$`)
+	r := newReader(t, `^(PASS|FAIL|KEPT|runs) |^client exits with code |is a repetition$`)
 	if runtime.GOARCH != "amd64" {
 		t.Skip("programs of other languages need amd64")
 	}
