@@ -125,14 +125,19 @@ func (t *Tracker) nearby(v *survey) (all []schedule.Fault) {
 		}
 	}
 	expected := v.expected()
+	earlier := map[*step]bool{}
+	for i := range v.before {
+		earlier[v.before[i].step] = true
+	}
 	for distance := range max(len(v.before), len(v.after)) {
 		if i := len(v.before) - 1 - distance; i >= 0 {
 			add(&v.before[i], v.before[:i+1])
 		}
-		for _, later := range [][]occurrence{expected, v.after} {
-			if distance < len(later) {
-				add(&later[distance], nil)
-			}
+		if distance < len(expected) {
+			add(&expected[distance], nil)
+		}
+		if distance < len(v.after) && !earlier[v.after[distance].step] { // only the fault may have caused this occurrence
+			add(&v.after[distance], nil)
 		}
 	}
 	if v.beganNs < 0 { // its step may have another name now

@@ -169,6 +169,9 @@ func measure(c *cobra.Command, verify *explore.Verify, found *explore.Shrunk) (e
 	return nil
 }
 
+// exitPrefix matches the words before the last line that a program has printed.
+var exitPrefix = regexp.MustCompile(`^\S+ exits with code #: `)
+
 // freePath returns --out, or else a path that replaces no saved failure.
 func (f *keepFlags) freePath(r *explore.Registry, failure *schedule.Failure) string {
 	if f.out != "" {
@@ -176,7 +179,7 @@ func (f *keepFlags) freePath(r *explore.Registry, failure *schedule.Failure) str
 	}
 	name := f.name
 	if name == "" {
-		name = nameFor(failure.Message, failure.Oracle)
+		name = nameFor(exitPrefix.ReplaceAllString(failure.Message, ""), failure.Oracle)
 	}
 	path := filepath.Join(r.FailuresFolder(), name+".json")
 	for n := 2; ; n++ {

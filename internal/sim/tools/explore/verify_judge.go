@@ -28,8 +28,11 @@ func (v Violation) Is(saved *schedule.Failure) bool {
 	return v.Oracle == saved.Oracle && message == withoutNumbers(saved.Message)
 }
 
-// Has reports whether a violation belongs to the group of the cause.
-func (c *Cause) Has(v Violation) bool { return groupOf(new(v.shown())) == c.Signature }
+// Has reports whether a violation is that of the cause. Shrinking may have changed which oracle reports a crash.
+func (c *Cause) Has(v Violation) bool {
+	s := SignatureOf(v)
+	return s == c.Signature || (crashed.MatchString(s.Message) && anyReport(s.Message) == anyReport(c.Message))
+}
 
 // recorded returns the violation that a schedule records, also if it is a known failure, or nil.
 func (o *Outcome) recorded(saved *schedule.Failure) *Violation {

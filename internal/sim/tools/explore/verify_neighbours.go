@@ -79,7 +79,12 @@ func (n *Neighbourhood) Neighbour(number int) schedule.Schedule {
 func (n *Neighbourhood) edited(edit Edit) schedule.Schedule {
 	stable := Edited(n.saved, func(s *schedule.Schedule) {
 		for i := range s.Faults {
-			s.Faults[i].Where = s.Faults[i].StableWhere()
+			f := &s.Faults[i]
+			f.Where = f.StableWhere()
+			if f.Kind == schedule.SlowPlaces && f.ForNs < int64(time.Second) { // shrinking has left a race only one chance
+				f.ForNs = int64(time.Second)
+				s.DurationNs = max(s.DurationNs, f.AtNs+f.ForNs)
+			}
 		}
 	})
 	s := Edited(stable, edit)

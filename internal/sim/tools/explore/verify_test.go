@@ -165,3 +165,18 @@ func TestOnlyASavedFailureNeedsItsStep(t *testing.T) {
 		t.Errorf("without a violation: %s", why)
 	}
 }
+
+func TestAPanicIsRecognizedWhicheverOracleReportsIt(t *testing.T) {
+	in := func(function string) string {
+		return "goroutine 1 [running]:\nmain." + function + "()\n\t/src/main.go:11 +0x1d\n"
+	}
+	crash := Violation{Oracle: Crash, Message: "db has crashed: panic: lost", Details: in("save")}
+	loop := Violation{Oracle: "exit", Message: "db exits again and again: it has crashed: panic: lost", Details: in("save")}
+	renamed := Violation{Oracle: Crash, Message: crash.Message, Details: in("store")}
+	if cause := (Cause{Signature: SignatureOf(crash)}); !cause.Has(crash) || !cause.Has(loop) || cause.Has(renamed) {
+		t.Error("a cause must have exactly the panics with its stack")
+	}
+	if saved := FailureOf(crash); !loop.Is(&saved) || !renamed.Is(&saved) {
+		t.Error("a saved failure must depend neither on the oracle nor on the stack")
+	}
+}

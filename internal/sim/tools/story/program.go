@@ -197,6 +197,7 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 	said := map[saying]int{} // since the last fault or failure of a machine
 	var weights []int
 	fault := int64(-nearFault)
+	lastFile := -1 // the line with the last change of a file's name
 	for i := range s.Events[:s.upTo(v)] {
 		e := &s.Events[i]
 		weight := weightOfProgram(e, e.AtNs-fault < nearFault)
@@ -207,6 +208,9 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 		}
 		if e.Fault != nil {
 			fault = e.AtNs
+		}
+		if e.Kind == FaultBegan && lastFile >= 0 {
+			weights[lastFile] = fileBeforeFaultWeight
 		}
 		if e.Mark == nil || !slices.Contains(repeating, e.Mark.Kind) {
 			clear(said)
@@ -225,6 +229,9 @@ func (programs) Slice(s *Story, v *checker.Violation, most int) (lines []Line, o
 				continue
 			}
 			said[id] = len(lines)
+			if e.Mark.Kind == timeline.MarkFile {
+				lastFile = len(lines)
+			}
 		}
 		lines, weights = append(lines, l), append(weights, weight)
 	}
@@ -272,6 +279,8 @@ const (
 	lastLoggedWeight = 150
 	lastLost         = 4 // changes that power losses have undone, and that matter as much as faults
 	lastLostWeight   = 160
+
+	fileBeforeFaultWeight = 26 // just above the later changes of files
 )
 
 // saying is a text of a machine.
