@@ -99,8 +99,8 @@ func (d *Disk) Place(name string, data []byte, mode fs.FileMode) {
 	}
 	d.Place(path.Dir(name), nil, fs.ModeDir|0o755)
 	if i, made := d.Make(name, Stamp{Perm: mode}); made {
-		i.node.write(data, 0, &d.pages)
-		i.node.sync(&d.pages)
+		i.node.cache.write(data, 0, &i.node.durable, &d.pages)
+		i.node.durable.become(&i.node.cache, &d.pages)
 		d.syncEntries(i.node.at.dir)
 	}
 }

@@ -3,14 +3,11 @@
 package whole
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"debug/elf"
-	"encoding/gob"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"runtime/debug"
@@ -19,7 +16,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // preparation has all that the result of a command Prepare depends on, except the real files that it reads.
@@ -73,9 +69,8 @@ func (c *Cluster) preparedFiles(p *preparation, begins func(machine string)) ([]
 
 // load returns the disk in a file, or nil if that is missing, damaged or stale.
 func (p *preparation) load(path string) *preparedDisk {
-	var disk preparedDisk
-	stored, err := os.ReadFile(path)
-	if err != nil || gob.NewDecoder(bytes.NewReader(stored)).Decode(&disk) != nil || disk.Fingerprint == "" {
+	disk, err := readPrepared(path)
+	if err != nil || disk.Fingerprint == "" {
 		return nil
 	}
 	m := &p.Machine
@@ -83,15 +78,7 @@ func (p *preparation) load(path string) *preparedDisk {
 	if err != nil || root.Fingerprint(disk.Seen) != disk.Fingerprint {
 		return nil
 	}
-	return &disk
-}
-
-func (d *preparedDisk) store(path string) error {
-	var text bytes.Buffer
-	if err := gob.NewEncoder(&text).Encode(d); err != nil {
-		return err
-	}
-	return explore.WriteBytes(path, text.Bytes())
+	return disk
 }
 
 // simulatorID identifies the simulator's code, or is "". It prefers the checksum of a release to the build id, because the
