@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -105,8 +106,18 @@ func sysGetdents(p *Process, c *Call, d *description) {
 // listed puts the names of a directory into the order in which a program gets them, and removes duplicates. As with
 // ext4, that is the order of a hash which differs between machines. Here, it also depends on the seed.
 func (m *Machine) listed(names []string) []string {
-	hash := func(name string) uint64 { return sim.Mix(m.Kernel.Seed(), uint64(m.Addr), sim.Sum([]byte(name))) }
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(hash(a), hash(b)), cmp.Compare(a, b)) })
+	type hashed struct {
+		hash uint64
+		name string
+	}
+	all := make([]hashed, len(names))
+	for i, name := range names {
+		all[i] = hashed{hash: sim.Mix(m.Kernel.Seed(), uint64(m.Addr), sim.Sum([]byte(name))), name: name}
+	}
+	slices.SortFunc(all, func(a, b hashed) int { return cmp.Or(cmp.Compare(a.hash, b.hash), strings.Compare(a.name, b.name)) })
+	for i := range all {
+		names[i] = all[i].name
+	}
 	return slices.Compact(names)
 }
 

@@ -96,6 +96,9 @@ func readText(task Task, address uint64, limit int) (text []byte, ok bool) {
 			return nil, false
 		}
 		part, _, ends := bytes.Cut(part, []byte{0})
+		if ends && text == nil && len(part) > 0 {
+			return part, true
+		}
 		text = append(text, part...)
 		if ends {
 			break

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"bytes"
 	"io"
 	"io/fs"
 	"os"
@@ -100,7 +101,10 @@ func below(name, dir string) (rest string, is bool) {
 	if dir == "" || name == dir {
 		return name[len(dir):], true
 	}
-	return strings.CutPrefix(name, dir+"/")
+	if len(name) > len(dir) && name[len(dir)] == '/' && strings.HasPrefix(name, dir) {
+		return name[len(dir)+1:], true
+	}
+	return name, false
 }
 
 // lookup returns the file with a name, or nil. The Root may be nil.
@@ -208,7 +212,7 @@ func (h *hostFile) open() (io.ReaderAt, error) {
 		return os.Open(h.path)
 	}
 	data, err := os.ReadFile(h.path)
-	return strings.NewReader(string(data)), err
+	return bytes.NewReader(data), err
 }
 
 func (h *hostFile) list() (names []string) {
@@ -242,12 +246,18 @@ func (o *openHost) read(c *Call, d *description, into buffers) { o.readFrom(c, d
 
 func (o *openHost) stat() unix.Stat_t { return statOpen(o.m, o.entry) }
 
+var readBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 func (o *openHost) readFrom(c *Call, d *description, into buffers, off int64) {
 	advances := off == atOffset
 	if advances {
 		off = o.offset
 	}
-	data := make([]byte, max(min(int64(into.size()), o.special.host.size-off), 0))
+	size := int(max(min(int64(into.size()), o.special.host.size-off), 0))
+	spare := readBuffers.Get().(*[]byte)
+	defer readBuffers.Put(spare)
+	*spare = slices.Grow(*spare, size)
+	data := (*spare)[:size]
 	n, _ := o.content.ReadAt(data, off) // a file that has become shorter ends there
 	if advances {
 		o.offset += int64(n)

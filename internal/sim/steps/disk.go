@@ -64,13 +64,14 @@ func (t *Tracker) onDisk(m *world.Machine, s diskmodel.Step, when moment) occurr
 	key := operation{machine: m, kind: s.Kind, name: s.Name, to: s.To, site: s.Origin.Site}
 	named := t.operations[key]
 	if named == nil {
-		what := verbs[s.Kind] + " " + kindOfFile(s.Name)
+		what := verbs[s.Kind] + " " + t.kindOf(s.Name)
 		if s.To != "" {
-			what += " to " + kindOfFile(s.To)
+			what += " to " + t.kindOf(s.To)
 		}
 		named = t.find(timeline.Step{From: t.config.Groups.Of(m.Addr()), What: what, Site: s.Origin.Site})
 		if len(t.operations) >= mostCachedOperations {
 			clear(t.operations)
+			clear(t.kinds)
 		}
 		t.operations[key] = named
 	}
@@ -79,6 +80,16 @@ func (t *Tracker) onDisk(m *world.Machine, s diskmodel.Step, when moment) occurr
 		o.file = s.To
 	}
 	return o
+}
+
+// kindOf is kindOfFile with a cache.
+func (t *Tracker) kindOf(path string) string {
+	kind, known := t.kinds[path]
+	if !known {
+		kind = kindOfFile(path)
+		t.kinds[path] = kind
+	}
+	return kind
 }
 
 var (

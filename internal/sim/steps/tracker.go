@@ -33,6 +33,7 @@ type Tracker struct {
 	servers     []server
 	connections int
 	operations  map[operation]*step // spares most operations of the disks the work of naming
+	kinds       map[string]string   // the results of kindOfFile
 
 	waiting       []*waiting
 	recent        []occurrence   // the last ones at which a fault could have begun
@@ -55,6 +56,7 @@ type server struct {
 // Watch makes a world follow steps. It wraps Watch.Changes and Watch.FaultBegins, so these must be set before.
 func Watch(w *world.World, c Config) *Tracker {
 	t := &Tracker{w: w, config: c, catalog: newCatalog(), operations: map[operation]*step{}, pinned: map[int]schedule.Fault{}}
+	t.kinds = map[string]string{}
 	for i, m := range w.Machines {
 		count := runs.ServerCount{Name: w.Load.Names().Of(m.Addr()), Stoppable: slices.ContainsFunc(c.Permitted[i], stops)}
 		t.servers = append(t.servers, server{ServerCount: count, struckNs: -1})
