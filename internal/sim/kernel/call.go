@@ -78,7 +78,14 @@ func (c *Call) Fail(err unix.Errno) { c.Return(-int64(err)) }
 func (c *Call) Put(address uint64, data []byte) {
 	if c.received != nil {
 		*c.received = append(*c.received, data...)
-	} else if address != 0 && len(data) > 0 && !c.thread.ended {
+		return
+	}
+	if address == 0 || len(data) == 0 || c.thread.ended {
+		return
+	}
+	if late, can := c.process().task.(LateWriter); can {
+		late.WriteLater(address, data)
+	} else {
 		c.process().task.Write(address, data)
 	}
 }

@@ -113,6 +113,12 @@ type Loader interface {
 	Maps() string
 }
 
+// LateWriter is a Task for which a write is cheaper if nobody needs its result.
+type LateWriter interface {
+	// WriteLater is like Write, and has its effect before anybody can see the memory. It does not keep data.
+	WriteLater(address uint64, data []byte)
+}
+
 // Limiter is a Task that obeys the limits of memory and of the stack.
 type Limiter interface {
 	// ApplyLimits is called when Process.Limit may have changed.

@@ -31,8 +31,10 @@ type image struct {
 
 	segments     func() []elf.Prog64 // those with code
 	symbols      func() []symbol     // sorted
+	functions    func() functions
 	replacements func() []replacement
 	callers      sync.Map // what is known about offsets that were found on stacks
+	nops         sync.Map // the results of nopsNear
 }
 
 // symbol is a function.
@@ -58,7 +60,8 @@ func imageOf(file kernel.Executable) *image {
 		return slices.DeleteFunc(headers().loaded(), func(s elf.Prog64) bool { return elf.ProgFlag(s.Flags)&elf.PF_X == 0 })
 	})
 	i.symbols = sync.OnceValue(i.readSymbols)
-	i.replacements = sync.OnceValue(func() []replacement { return i.findReplacements(headers()) })
+	i.replacements = sync.OnceValue(i.findReplacements)
+	i.functions = sync.OnceValue(func() functions { return functionsOf(headers()) })
 	if file.Real != "" {
 		images.Store(file.ReaderAt, i)
 	}
@@ -89,6 +92,8 @@ func (i *image) isC() bool {
 	return slices.ContainsFunc([]string{"libc.so", "libc-", "libpthread", "ld-musl"}, func(start string) bool { return strings.HasPrefix(i.name, start) })
 }
 
+func (i *image) isLoader() bool { return strings.HasPrefix(i.name, "ld-") }
+
 // addressOf returns where an offset of the file is mapped.
 func (c code) addressOf(offset uint64) (address uint64, mapped bool) {
 	return c.address + offset - c.offset, offset-c.offset < c.bytes
@@ -97,6 +102,7 @@ func (c code) addressOf(offset uint64) (address uint64, mapped bool) {
 // addCode prepares code that has just been mapped.
 func (t *thread) addCode(c code) {
 	t.p.space.code = append(t.p.space.code, c)
+	t.p.space.codeEnd = max(t.p.space.codeEnd, c.address+c.bytes)
 	t.replaceInstructions(c)
 	if c.file.isC() {
 		t.watchLocks(c)
@@ -105,6 +111,9 @@ func (t *thread) addCode(c code) {
 
 // codeAt returns the newest mapping of code that has an address.
 func (s *space) codeAt(address uint64) (_ code, exists bool) {
+	if address < lowestAddress || address >= s.codeEnd { // as most words on a stack are
+		return code{}, false
+	}
 	for _, c := range slices.Backward(s.code) {
 		if address-c.address < c.bytes {
 			return c, true

@@ -14,7 +14,7 @@ import (
 // In a container, programs inherit a seccomp filter whose errors outrank the stops of ours. A call that it denies, such
 // as clone3 under Docker, would never reach the simulated kernel, and the run would differ. So there, threads run with
 // PTRACE_SYSEMU, which stops them before any filter and never executes their calls. Elsewhere they do not, because each
-// mprotect and madvise then costs two stops.
+// mprotect and madvise then costs two stops, and threads cannot park.
 
 // runRequest returns the request of ptrace that lets a thread run its program.
 var runRequest = sync.OnceValue(func() int {
@@ -42,7 +42,6 @@ func (t *thread) passBeforeCall(number uint64) bool {
 		return false
 	}
 	t.regs.Rax = uint64(result)
-	t.setRegs(&t.regs)
 	return true
 }
 

@@ -67,23 +67,31 @@ func (f functions) startOf(address uint64) (start uint64, known bool) {
 
 var endBranch = []byte{0xf3, 0x0f, 0x1e, 0xfa} // endbr64, which the decoder does not know
 
-// leadsTo reports whether the instructions of a function certainly lead to an opcode with its prefixes. It gives up at
-// vector instructions, of which the decoder does not know all lengths.
+// leadsTo reports whether the instructions of a function certainly lead to an opcode with its prefixes.
 func leadsTo(function []byte, opcode int) bool {
-	vectorPrefixes := []byte{0xc4, 0xc5, 0x62, 0x8f}
 	at := 0
 	for at < opcode && !arePrefixes(function[at:opcode]) {
-		inst, err := x86asm.Decode(function[at:], 64)
-		switch {
-		case bytes.HasPrefix(function[at:], endBranch):
-			at += len(endBranch)
-		case isRandom(function[at:]): // the decoder does not know rdseed
-			at += bytes.Index(function[at:], randomOpcode) + len(randomOpcode) + 1
-		case err != nil || inst.Op == 0 || slices.Contains(vectorPrefixes, function[at]):
+		n := certainBytes(function[at:])
+		if n == 0 {
 			return false
-		default:
-			at += inst.Len
 		}
+		at += n
 	}
 	return at <= opcode
+}
+
+// certainBytes returns the length of the first instruction, or 0. It gives up at vector instructions, of which the decoder
+// does not know all lengths.
+func certainBytes(text []byte) int {
+	vectorPrefixes := []byte{0xc4, 0xc5, 0x62, 0x8f}
+	inst, err := x86asm.Decode(text, 64)
+	switch {
+	case bytes.HasPrefix(text, endBranch):
+		return len(endBranch)
+	case isRandom(text): // the decoder does not know rdseed
+		return bytes.Index(text, randomOpcode) + len(randomOpcode) + 1
+	case err != nil || inst.Op == 0 || slices.Contains(vectorPrefixes, text[0]):
+		return 0
+	}
+	return inst.Len
 }

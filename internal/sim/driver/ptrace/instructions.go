@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"iter"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/arch/x86/x86asm"
@@ -31,6 +30,8 @@ type replacement struct {
 	with   []byte
 }
 
+var textBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // findReplacements finds rdrand, rdseed and cpuid. Their bytes also occur by chance, within other instructions and in
 // tables. So decoding from the start of their function must lead to them. Where that cannot be done, decoding from the
 // bytes before must lead to rdrand or rdseed, and the code after it must look at the carry flag, which says whether it has
@@ -38,14 +39,16 @@ type replacement struct {
 //
 // The C library and its loader keep their cpuid, because each start of a program executes it many times, and they make no
 // use of the core's number.
-func (i *image) findReplacements(o *object) (all []replacement) {
-	known := sync.OnceValue(func() functions { return functionsOf(o) })
+func (i *image) findReplacements() (all []replacement) {
+	buffer := textBuffers.Get().(*[]byte)
+	defer textBuffers.Put(buffer)
 	for _, s := range i.segments() {
-		text := make([]byte, s.Filesz)
+		*buffer = slices.Grow(*buffer, int(s.Filesz))
+		text := (*buffer)[:s.Filesz]
 		n, _ := i.content.ReadAt(text, int64(s.Off)) // the missing bytes cannot be executed either
 		text = text[:n]
 		isCertain := func(at int) bool {
-			start, is := known().startOf(s.Vaddr + uint64(at))
+			start, is := i.functions().startOf(s.Vaddr + uint64(at))
 			return is && start >= s.Vaddr && leadsTo(text[start-s.Vaddr:], at-int(start-s.Vaddr))
 		}
 		for at := range occurrences(text, randomOpcode) {
@@ -53,7 +56,7 @@ func (i *image) findReplacements(o *object) (all []replacement) {
 				all = append(all, replacement{s.Off + uint64(at), replacedOpcode})
 			}
 		}
-		if i.isC() || strings.HasPrefix(i.name, "ld-") {
+		if i.isC() || i.isLoader() {
 			continue
 		}
 		for at := range occurrences(text, cpuidOpcode) {

@@ -28,6 +28,7 @@ type process struct {
 	polling polling
 	failed  bool // the real machine has not given it the memory that the kernel has asked for
 
+	vainLooks      int           // how often in a row the watchdog has found no loop that waits
 	readingsPaidAt time.Duration // when the process will have earned the long readings of the clock that it has had
 }
 
@@ -38,6 +39,7 @@ var _ interface {
 	kernel.Limiter
 	kernel.Debugger
 	kernel.Delayer
+	kernel.LateWriter
 } = (*process)(nil)
 
 // Start implements kernel.Driver.
@@ -142,6 +144,7 @@ func (p *process) Clone(c *kernel.Call, child *kernel.Thread, how kernel.Clone) 
 	if flags&unix.CLONE_VM == 0 {
 		home.space = p.space.clone()
 	}
+	parent.halt() // the child needs all of its registers
 	id := parent.real(unix.SYS_CLONE, flags)
 	if id < 0 {
 		return nil, unix.Errno(-id)
@@ -196,27 +199,3 @@ func (p *process) Kill() {
 
 // Close implements kernel.Task.
 func (*process) Close() {}
-
-// Read implements kernel.Task.
-func (p *process) Read(address uint64, into []byte) bool {
-	return p.transfer(unix.SYS_PROCESS_VM_READV, address, into) == len(into)
-}
-
-// Write implements kernel.Task.
-func (p *process) Write(address uint64, data []byte) bool {
-	return p.transfer(unix.SYS_PROCESS_VM_WRITEV, address, data) == len(data)
-}
-
-// transfer returns the number of bytes up to the first page that is missing.
-func (p *process) transfer(call uintptr, address uint64, data []byte) int {
-	if len(data) == 0 || p.id == 0 {
-		return 0
-	}
-	local := unix.Iovec{Base: &data[0], Len: uint64(len(data))}
-	remote := unix.RemoteIovec{Base: uintptr(address), Len: len(data)}
-	n, _, errno := unix.RawSyscall6(call, uintptr(p.id), uintptr(unsafe.Pointer(&local)), 1, uintptr(unsafe.Pointer(&remote)), 1, 0)
-	if errno != 0 {
-		return 0
-	}
-	return int(n)
-}

@@ -17,12 +17,19 @@ import (
 
 // space has the addresses of a process that are not the kernel's. A child of vfork shares it.
 type space struct {
-	used   []span // sorted; neighbours are joined
-	heap   uint64 // the end of the memory of brk
-	stack  uint64 // the lowest address of the first thread's stack
-	stacks uint64 // the bytes that were mapped for the stacks of threads
-	code   []code
-	saved  map[uint64][]byte // the vector registers that handlers have interrupted, by the addresses of their frames
+	used    []span // sorted; neighbours are joined
+	heap    uint64 // the end of the memory of brk
+	stack   uint64 // the lowest address of the first thread's stack
+	stacks  uint64 // the bytes that were mapped for the stacks of threads
+	code    []code
+	codeEnd uint64            // no code is above it
+	saved   map[uint64][]byte // the vector registers that handlers have interrupted, by the addresses of their frames
+
+	stops      map[uint64]int // how often the filter has stopped a thread, by the address after the call
+	redirected uint64         // how many calls have a trampoline
+
+	writes []byte // those that wait for a thread, each as its address, its length and its bytes
+	copies [copiesPerCall]memoryCopy
 }
 
 type span struct{ from, to uint64 }
@@ -36,11 +43,17 @@ const (
 )
 
 func newSpace() *space {
-	return &space{heap: heapAddress, stack: stackAddress, saved: map[uint64][]byte{}, used: []span{{kernel.FirstAddress, freeAddress}, {heapAddress, stackEnd}}}
+	return &space{
+		heap: heapAddress, stack: stackAddress, saved: map[uint64][]byte{}, stops: map[uint64]int{},
+		used: []span{{kernel.FirstAddress, freeAddress}, {heapAddress, stackEnd}},
+	}
 }
 
 func (s *space) clone() *space {
-	return &space{used: slices.Clone(s.used), heap: s.heap, stack: s.stack, stacks: s.stacks, code: slices.Clone(s.code), saved: maps.Clone(s.saved)}
+	return &space{
+		used: slices.Clone(s.used), heap: s.heap, stack: s.stack, stacks: s.stacks, code: slices.Clone(s.code), saved: maps.Clone(s.saved),
+		stops: maps.Clone(s.stops), redirected: s.redirected, codeEnd: s.codeEnd,
+	}
 }
 
 func wholePages(bytes uint64) uint64 { return (bytes + pageBytes - 1) &^ (pageBytes - 1) }

@@ -50,12 +50,14 @@ type watchdog struct{ ticks uint }
 func (w *watchdog) hangs() bool { return time.Duration(w.ticks)*timerInterval > hangLimit }
 
 // look is called when the timer has stopped the thread. It returns atTimer if the thread is to go on, inSpin, or a stop that
-// has come in between. Long computations are looked at less and less often.
+// has come in between. Long computations are looked at less and less often, and later in a process that has had many.
 func (w *watchdog) look(t *thread) stop {
 	w.ticks++
-	if w.ticks < 2 || bits.OnesCount(w.ticks) > 1 && w.ticks%64 != 0 {
+	firstLook := uint(2) << min(t.p.vainLooks/4, 3)
+	if w.ticks < firstLook || (bits.OnesCount(w.ticks) > 1 && w.ticks%64 != 0) {
 		return atTimer
 	}
+	t.p.vainLooks++
 	longest := shortLoop
 	if w.ticks == 64 || w.ticks%512 == 0 {
 		longest = longLoop
@@ -77,6 +79,7 @@ func (w *watchdog) look(t *thread) stop {
 			return s
 		}
 	}
+	t.p.vainLooks = 0
 	return inSpin
 }
 
@@ -93,7 +96,8 @@ func (s state) equal(other state) bool {
 
 func (t *thread) step() stop {
 	for {
-		if s := t.resume(unix.PTRACE_SINGLESTEP); s != atTimer {
+		t.request(unix.PTRACE_SINGLESTEP, 0, nil)
+		if s := t.waitFor(t.awaited(), 0); s != atTimer {
 			return s
 		}
 	}
@@ -125,6 +129,9 @@ func (t *thread) goRound(longest int) (round []state, _ stop) {
 // operands returns the memory that the next instruction may use. It returns false for instructions that it does not know,
 // and for those that would notice or disturb the stepping.
 func (t *thread) operands(r *unix.PtraceRegs) (memory []byte, known bool) {
+	if mayPark(r.Rip) {
+		return nil, false
+	}
 	text := t.instruction(r)
 	if bytes.HasPrefix(text, endBranch) { // it does nothing
 		return nil, true

@@ -9,13 +9,15 @@ import (
 	"strings"
 
 	"golang.org/x/arch/x86/x86asm"
-	"golang.org/x/sys/unix"
 
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 )
 
 // Most programs have no frame pointers. So a stack is searched for addresses that follow a call instruction, and some
 // of these may be left over from functions that have returned.
+
+// placeBytes is how much of a stack is searched for the site of a call.
+const placeBytes = 512
 
 // caller is a return address.
 type caller struct {
@@ -51,10 +53,9 @@ func endsWithCall(text []byte) bool {
 	return false
 }
 
-// callers returns the names of the first return addresses in the top of the thread's stack.
-func (t *thread) callers(most, stackBytes int, withC bool) (names []string) {
-	stack := make([]byte, stackBytes)
-	stack = stack[:t.p.transfer(unix.SYS_PROCESS_VM_READV, t.regs.Rsp, stack)&^7]
+// callers returns the names of the first return addresses in the top of the thread's stack, which it reads into a buffer.
+func (t *thread) callers(most int, stack []byte, withC bool) (names []string) {
+	stack = stack[:t.p.readSome(t.regs.Rsp, stack)&^7]
 	for word := range slices.Chunk(stack, 8) {
 		if c := t.p.space.callerAt(binary.LittleEndian.Uint64(word)); c.name != "" && (withC || !c.inC) {
 			names = append(names, c.name)
@@ -68,13 +69,13 @@ func (t *thread) callers(most, stackBytes int, withC bool) (names []string) {
 
 // Place implements kernel.Debugger.
 func (p *process) Place(c *kernel.Call) string {
-	return strings.Join(p.of[c.Thread()].callers(2, 512, false), " from ")
+	return strings.Join(p.of[c.Thread()].callers(2, make([]byte, placeBytes), false), " from ")
 }
 
 // Caller implements kernel.Debugger.
 func (p *process) Caller(c *kernel.Call) string {
 	name := c.Thread().Process.Name()
-	if callers := p.of[c.Thread()].callers(1, 1024, false); len(callers) > 0 {
+	if callers := p.of[c.Thread()].callers(1, make([]byte, 1024), false); len(callers) > 0 {
 		return name + " at " + callers[0]
 	}
 	return name
@@ -92,7 +93,7 @@ func (p *process) Stacks() string {
 		if c, is := p.space.codeAt(t.regs.Rip); is {
 			fmt.Fprintf(&text, "\t%s\n", c.describe(t.regs.Rip, t.regs.Rip))
 		}
-		for _, name := range t.callers(8, 8<<10, true) {
+		for _, name := range t.callers(8, make([]byte, 8<<10), true) {
 			fmt.Fprintf(&text, "\t%s\n", name)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"debug/elf"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 
 	"golang.org/x/net/bpf"
@@ -19,9 +20,9 @@ const (
 	pageBytes = 4096
 
 	stubAddress   = 2 * kernel.FirstAddress
-	resumeAddress = stubAddress + pageBytes // a private page with the displaced beginning of pthread_mutex_lock
+	resumeAddress = stubAddress + pageBytes // a private page with the displaced beginning of pthread_mutex_lock, and trampolines
 	sharedAddress = resumeAddress + pageBytes
-	sharedBytes   = 8 * pageBytes
+	sharedBytes   = 16 * pageBytes
 	freeAddress   = stubAddress + 1<<20 // the first mappings are near enough for a jump to the stub
 	heapAddress   = 0x5f00_0000_0000    // for brk
 	stackEnd      = 0x6000_0000_0000
@@ -44,6 +45,12 @@ type shared struct {
 	readings, mostDoublings int64 // see clock.go
 
 	slowFactor, slowBelow uint64 // see isDrawn
+
+	parking  parking
+	exchange exchange
+
+	// A parked thread sleeps until the futex at its id, modulo futexCount, has this id.
+	futexes [futexCount]atomic.Uint32
 
 	calls [128]realCall
 	data  [2 * unix.PathMax]byte // what their arguments point to
@@ -68,9 +75,12 @@ const (
 	clockCostNs = 100
 )
 
-// The functions in stub_amd64.s. The filter lets the system calls of the first two through.
+// The functions in stub_amd64.s. The filter lets the system calls of the first five through.
 const (
-	stubOne = iota
+	stubPark = iota
+	stubSleep
+	stubUnpark
+	stubOne
 	stubBatch
 	stubClockGettime
 	stubGettimeofday
@@ -79,7 +89,11 @@ const (
 	stubFunctions
 
 	functionBytes = 256
-	codeOffset    = 0x800 // in the stub
+	codeOffset    = 0x500 // in the stub
+
+	parkAddress   = stubAddress + codeOffset + stubPark*functionBytes
+	sleepAddress  = stubAddress + codeOffset + stubSleep*functionBytes
+	unparkAddress = stubAddress + codeOffset + stubUnpark*functionBytes
 )
 
 func stubCode(into *[stubFunctions]*[functionBytes]byte)

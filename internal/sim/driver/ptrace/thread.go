@@ -12,13 +12,14 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 )
 
-// thread is a real thread. Between its turns it is stopped.
+// thread is a real thread. Between its turns it is stopped or parked.
 type thread struct {
 	p    *process
 	of   *kernel.Thread
 	id   int             // on the real machine
 	regs unix.PtraceRegs // with which it goes on
 
+	parked    bool               // see park.go
 	call      *kernel.Call       // at which it has stopped; nil once that has ended
 	delivered bool               // the kernel has got the call
 	calledAt  time.Duration      // when the kernel got it
@@ -41,6 +42,9 @@ const (
 	atTimer stop = stop(unix.SIGVTALRM)
 	atEnd   stop = -1 // the real machine has killed the process
 	inSpin  stop = -2 // see spin.go
+	atPark  stop = -3 // see park.go
+
+	notStopped stop = 0
 )
 
 // noCall in Orig_rax makes Linux skip the system call at which a thread has stopped.
@@ -48,6 +52,7 @@ const noCall = ^uint64(0)
 
 // request makes a request of ptrace. It only fails if the process was killed, which the next stop tells.
 func (t *thread) request(request int, address uintptr, data unsafe.Pointer) {
+	t.halt()
 	_, _, _ = unix.RawSyscall6(unix.SYS_PTRACE, uintptr(request), uintptr(t.id), address, uintptr(data), 0, 0)
 }
 
@@ -55,32 +60,35 @@ func (t *thread) getRegs(r *unix.PtraceRegs) { t.request(unix.PTRACE_GETREGS, 0,
 
 func (t *thread) setRegs(r *unix.PtraceRegs) { t.request(unix.PTRACE_SETREGS, 0, unsafe.Pointer(r)) }
 
-// resume lets the thread run its program to the next stop. The signal of the last stop is dropped.
-func (t *thread) resume(request int) stop {
-	t.request(request, 0, nil)
+// awaited returns the id for waitFor while the thread runs its program.
+func (t *thread) awaited() int {
 	if t == t.p.first && len(t.p.threads) > 1 {
 		// If the real machine kills the process, Linux reports its first thread only after the others.
-		return t.waitFor(-t.p.group)
+		return -t.p.group
 	}
-	return t.wait()
+	return t.id
 }
 
-func (t *thread) wait() stop { return t.waitFor(t.id) }
+func (t *thread) wait() stop { return t.waitFor(t.id, 0) }
 
 // waitFor waits until the thread stops, and notes the ends of other threads that the id of wait4 includes. It does not tell
 // Go's scheduler that it waits, because handing the work to another thread would cost more than most turns.
-func (t *thread) waitFor(which int) stop {
+func (t *thread) waitFor(which int, options uintptr) stop {
 	for t.id != 0 {
 		var status unix.WaitStatus
-		id, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(which), uintptr(unsafe.Pointer(&status)), unix.WALL, 0, 0, 0)
+		id, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(which), uintptr(unsafe.Pointer(&status)), unix.WALL|options, 0, 0, 0)
 		switch {
 		case errno == unix.EINTR:
 		case errno != 0:
 			t.p.forget(t.id)
+		case id == 0:
+			return notStopped
 		case !status.Stopped():
 			t.p.forget(int(id))
 		case int(id) == t.id:
 			return stop(status >> 8)
+		default: // a real signal has reached a parked thread
+			_ = unix.PtraceCont(int(id), 0) // it only fails if the process was killed
 		}
 	}
 	return atEnd
@@ -100,12 +108,17 @@ func (d *driver) forget(id int) {
 // runStub lets the thread execute a function of the stub with some registers, and reports whether it has got to its end.
 func (t *thread) runStub(function int, r *unix.PtraceRegs) bool {
 	r.Rip, r.Orig_rax = stubFunction(function), noCall
-	t.setRegs(r)
+	r.Rcx = r.Rip
+	t.start(unix.PTRACE_CONT, r)
+	return t.awaitStub(t.id)
+}
+
+func (t *thread) awaitStub(which int) bool {
 	for {
-		t.request(unix.PTRACE_CONT, 0, nil)
-		if s := t.wait(); s == atEnd || s.isFault() { // any other fault means that the program has unmapped the stub
-			return s == atTrap
+		if s := t.await(which); s == atPark || s == atEnd || s.isFault() { // a fault means that the program has unmapped the stub
+			return s == atPark
 		}
+		t.request(unix.PTRACE_CONT, 0, nil)
 	}
 }
 
@@ -116,8 +129,7 @@ func (t *thread) real(number uint64, args ...uint64) int64 {
 	if !t.runStub(stubOne, &r) {
 		return -int64(unix.ESRCH)
 	}
-	t.getRegs(&r)
-	return int64(r.Rax)
+	return int64(t.p.shared.parking.regs.Rax)
 }
 
 func realCallOf(number uint64, args ...uint64) realCall {
@@ -149,5 +161,7 @@ func (t *thread) realCalls(data []byte, calls ...realCall) error {
 
 // patch overwrites code, which the process itself may not write.
 func (t *thread) patch(address uint64, code []byte) {
+	t.halt()
+	t.p.space.dropCopies()
 	_, _ = unix.PtracePokeText(t.id, uintptr(address), code) // it only fails if the process was killed
 }

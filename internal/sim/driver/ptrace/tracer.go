@@ -5,7 +5,6 @@ package ptrace
 import (
 	"fmt"
 	"math/rand/v2"
-	"sync"
 	"time"
 	"unsafe"
 
@@ -32,7 +31,6 @@ func NewTracer() (*Tracer, error) {
 	if err != nil {
 		return nil, err
 	}
-	quietStops()
 	t := &Tracer{stub: stub}
 	if t.fd, err = unix.MemfdCreate("lockstep", unix.MFD_CLOEXEC); err != nil {
 		return nil, err
@@ -45,6 +43,7 @@ func NewTracer() (*Tracer, error) {
 		return nil, fmt.Errorf("the memory that programs share with the simulator cannot be made: %w", err)
 	}
 	t.shared = (*shared)(unsafe.Pointer(&t.mapped[0]))
+	t.shared.exchange.setWishes()
 	return t, nil
 }
 
@@ -55,18 +54,6 @@ func (t *Tracer) Close() {
 		_ = unix.Munmap(t.mapped) // fails only for a wrong address
 	}
 }
-
-// quietStops keeps Linux from sending this process a SIGCHLD for each stop of a program, which would cost a tenth of
-// the time. Children that exit still send one.
-var quietStops = sync.OnceFunc(func() {
-	const noSignalForStops = 1 // SA_NOCLDSTOP
-	var action kernel.Action
-	_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGCHLD), 0, uintptr(unsafe.Pointer(&action)), 8, 0, 0)
-	if errno == 0 {
-		action.Flags |= noSignalForStops
-		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGCHLD), uintptr(unsafe.Pointer(&action)), 0, 8, 0, 0) // the run is only slower
-	}
-})
 
 // driver runs the processes of one machine, which has one processor.
 type driver struct {

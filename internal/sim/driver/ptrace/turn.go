@@ -55,8 +55,8 @@ func (t *thread) run() (pause time.Duration, exit *kernel.Exit) {
 	spins := t.spins
 	t.spins = 0
 	var watch watchdog
-	for t.setRegs(&t.regs); ; {
-		s := t.resume(runRequest())
+	for t.start(runRequest(), &t.regs); ; {
+		s := t.await(t.awaited())
 		if s == atTimer {
 			if s = watch.look(t); watch.hangs() {
 				t.getRegs(&t.regs)
@@ -66,16 +66,25 @@ func (t *thread) run() (pause time.Duration, exit *kernel.Exit) {
 		if s == atEnd {
 			return 0, &kernel.Exit{Status: syscall.WaitStatus(unix.SIGKILL), Lost: true}
 		}
-		if s != atCall && s != beforeCall && s != inSpin && !s.isFault() { // a signal from the real machine means nothing
+		isCall := s == atCall || s == beforeCall || s == atPark
+		if !isCall && s != inSpin && !s.isFault() { // a signal from the real machine means nothing, and is dropped
+			t.request(runRequest(), 0, nil)
 			continue
 		}
-		t.getRegs(&t.regs)
+		t.takeRegs(s)
 		number := t.regs.Orig_rax
 		t.regs.Orig_rax = noCall
 		switch {
-		case s == atCall && t.passes(number), s == beforeCall && t.passBeforeCall(number):
+		case s == atCall && t.passes(number):
+			t.request(runRequest(), 0, nil)
 			continue
-		case s == atCall, s == beforeCall:
+		case isCall && s != atCall && t.passBeforeCall(number):
+			t.start(runRequest(), &t.regs)
+			continue
+		case isCall:
+			if s == atCall {
+				t.countStop(number)
+			}
 			if pause, ends := t.answer(number); ends {
 				return pause, nil
 			}
@@ -93,7 +102,7 @@ func (t *thread) run() (pause time.Duration, exit *kernel.Exit) {
 		if t.p.shared.now >= t.p.shared.turnEnd {
 			return 0, nil
 		}
-		t.setRegs(&t.regs)
+		t.start(runRequest(), &t.regs)
 	}
 }
 
@@ -160,6 +169,7 @@ func (t *thread) answer(number uint64) (pause time.Duration, ends bool) {
 
 func (t *thread) archPrctl(args [6]uint64) int64 {
 	const setGS, setFS, getFS, getGS = 0x1001, 0x1002, 0x1003, 0x1004
+	t.halt() // a parked thread keeps these registers to itself
 	switch args[0] {
 	case setFS:
 		t.regs.Fs_base = args[1]
@@ -195,7 +205,6 @@ func (p *process) Deliver(of *kernel.Thread) {
 
 // Finish implements kernel.Task.
 func (p *process) Finish(c *kernel.Call, result int64) {
-	const syscallBytes = 2
 	t := p.of[c.Thread()]
 	t.call = nil
 	t.owed = p.polling.after(c.Tag[0], result, t.of.Process.Uptime()-t.calledAt)

@@ -92,8 +92,18 @@ func TestARunIsTheSameInAContainer(t *testing.T) {
 		}
 	}
 	t.Run("C", func(t *testing.T) { same(t, inC(t, "conformance")) })
+	withEachLibrary(t, func(t *testing.T, compiler string) { same(t, compiled(t, compiler, "frequent")) })
 	t.Run("shell", func(t *testing.T) { same(t, shell("unshare -U true; setarch -R true; sync /tmp")) })
 	t.Run("Go", func(t *testing.T) { same(t, program(t, "./testdata/addresses")) })
+}
+
+func TestFrequentCallsAreRedirected(t *testing.T) {
+	if mode, err := unix.PrctlRetInt(unix.PR_GET_SECCOMP, 0, 0, 0, 0); err != nil || mode != unix.SECCOMP_MODE_DISABLED {
+		t.Skip("no call is redirected in a container")
+	}
+	if got, _ := succeeds(t, cluster(idle, inC(t, "frequent", "tell")), 1); got != "redirected\n" {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestADeniedCallOfTheSimulatorIsNamed(t *testing.T) {
