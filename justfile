@@ -19,9 +19,9 @@ lint *ARGS:
 format:
     go run {{golangci}} fmt
 
-# Tests under the race detector.
-race *ARGS='./...':
-    go test -race -short {{ARGS}}
+# The packages with goroutines under the race detector, or the given ones: just race ./adapter/rpc
+race *ARGS:
+    {{ if ARGS == "" { ".ci/run race" } else { "go test -race -short " + ARGS } }}
 
 # Fuzz one target: just fuzz ./engine/wire FuzzDecode 1m
 fuzz PACKAGE TARGET TIME='30s':

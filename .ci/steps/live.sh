@@ -58,7 +58,7 @@ step_performance() {
   no_skips "$out/performance.txt"
 }
 
-# The Debian package, the images, the manifests for Kubernetes, and sweeps on many machines.
+# The files of a release, the images, the manifests for Kubernetes, and sweeps on many machines.
 step_deploy() {
   command -v lintian >/dev/null && command -v kcat >/dev/null && command -v buildah >/dev/null && command -v slurmd >/dev/null &&
     command -v socat >/dev/null && command -v ip >/dev/null && command -v curl >/dev/null ||
@@ -68,7 +68,11 @@ step_deploy() {
       echo "the API server of Kubernetes could not be installed"
     export PATH=$PATH:$PWD/$out/kubernetes/bin
   fi
-  LOCKSTEP_DEPLOY=1 go test -vet=off -count=1 -v -timeout 30m ./test/deploy | tee "$out/deploy.txt"
+  command -v redis-server >/dev/null || install redis-server
+  /usr/bin/python3 -c 'import pytest' || install python3-pytest
+  local slow='SweepOfPrograms|FromAClone'
+  [ -z "${LOCKSTEP_LONG:-}" ] || slow=
+  LOCKSTEP_DEPLOY=1 go test -vet=off -count=1 -v -timeout "$test_limit" -skip "$slow" ./test/deploy | tee "$out/deploy.txt"
   no_skips "$out/deploy.txt"
 }
 

@@ -27,7 +27,10 @@ var steps = []step{
 	},
 	{
 		name: "race",
-		own:  []string{"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/", "go.mod"},
+		own: []string{
+			"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/", "go.mod",
+			"*.go", "input/waiting/", "internal/embedded/", "internal/live/", "internal/memory/", "test/lockstep/",
+		},
 	},
 	{
 		name: "clients",
@@ -44,6 +47,7 @@ var steps = []step{
 		own: []string{
 			"test/deploy/", "deploy/*.sh", "deploy/compose/", "deploy/container/", "deploy/kubernetes/", "deploy/package/", "deploy/sweep/", "deploy/systemd/",
 			"docs/kafka/listeners.md", "cmd/adapter/await_config.go",
+			"scripts/release.sh", "internal/sim/programs/workloads/binaries.go", "internal/sim/programs/workloads/compile/",
 		},
 	},
 	{
