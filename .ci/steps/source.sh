@@ -59,17 +59,19 @@ step_promises() {
   GOGC=400 scripts/promises.sh
 }
 
-# The race detector runs where there are goroutines. TestPurity forbids them in the engine, whose own tests count
-# allocations, which the detector changes. The engine runs under it within live nodes, and within the simulator.
+# The race detector runs where there are goroutines. TestPurity forbids them in the engine, which runs under the
+# detector within live nodes, and within the simulator.
 step_race() {
   command -v cc >/dev/null || install gcc libc6-dev
-  local short=(. ./input/waiting ./internal/{embedded,freeport,live,memory,stable} ./test/lockstep)
+  local short=(. ./input/waiting ./internal/{embedded,freeport,live,memory} ./test/lockstep)
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    short+=(./cmd/adapter ./internal/sim/programs/image ./internal/sim/tools/explore ./sim/explore)
+    short+=(./cmd/adapter ./internal/stable ./internal/sim/programs/{bubble,image} ./internal/sim/tools/explore)
+    short+=(./sim/explore ./simtest/programs ./test/chaos)
   fi
   # Under the detector, clusters need several times the processor time, so fewer of them run at once.
   go_test -race -parallel 3 ./engine/env ./engine/record ./sim ./checker ./adapter/...
   go_test -race -parallel 3 -short "${short[@]}"
+  (cd simtest/expect && go_test -race -short ./...)
   GOGC=400 go build -race -o "$sim-race" ./cmd/sim
   same_hashes "$sim-race"
 }

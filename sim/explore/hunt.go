@@ -197,8 +197,9 @@ func (h *Hunt) search(ctx context.Context, mutant *Mutant, binary string, first,
 	// abandoned, because a planted bug can make a run last minutes.
 	var found atomic.Bool
 	var ended []uint64
+	limit := h.Time // jobs may outlive this call, after which the caller changes h
 	jobs := func(yield func(Job) bool) {
-		for seed := first; seed <= last && !found.Load() && (h.Time == 0 || time.Since(began) < h.Time); seed++ {
+		for seed := first; seed <= last && !found.Load() && (limit == 0 || time.Since(began) < limit); seed++ {
 			if !yield(Job{Scenario: mutant.Scenario, Seed: seed}) {
 				return
 			}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -56,15 +57,17 @@ func TestCleanupsFailARun(t *testing.T) {
 // TestUsualCleanupsDoNoHarm has a mock that wants calls, and cleanups that stop what programs use.
 func TestUsualCleanupsDoNoHarm(t *testing.T) {
 	programs.Run(t, func(w *programs.World) {
-		calls, stop := 0, make(chan struct{})
+		var calls atomic.Int64
+		stop := make(chan struct{})
 		ctx, cancel := context.WithCancel(context.Background())
 		t.Cleanup(cancel)
 		t.Cleanup(func() {
-			if close(stop); calls == 0 {
+			close(stop)
+			if calls.Load() == 0 {
 				t.Error("the mock has got no call")
 			}
 		})
-		visit(w, func() { calls++ })
+		visit(w, func() { calls.Add(1) })
 		w.Machine("waiter", func(m *programs.Machine) error {
 			var wg sync.WaitGroup
 			l := must(m.Listen("tcp", ":80"))

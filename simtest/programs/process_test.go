@@ -142,12 +142,12 @@ func TestChance(t *testing.T) {
 			pointers, interfaces, structs, channels := map[*subscriber]int{}, map[io.Closer]int{}, map[pair]int{}, map[chan int]int{}
 			var concurrent sync.Map
 			ctx, cancel := context.WithCancel(m.Context())
-			var cancelled []int
+			calls := make(chan int, 300)
 			for i := range 300 {
 				s := &subscriber{number: i}
 				pointers[s], interfaces[s], structs[pair{"a", s}], channels[make(chan int)] = i, i, i, i
 				concurrent.Store(s, i)
-				context.AfterFunc(ctx, func() { cancelled = append(cancelled, i) })
+				context.AfterFunc(ctx, func() { calls <- i })
 				if i%3 == 0 {
 					delete(pointers, s)
 					pointers[&subscriber{}] = -i
@@ -158,6 +158,10 @@ func TestChance(t *testing.T) {
 			}
 			cancel()
 			time.Sleep(time.Second)
+			var cancelled []int
+			for len(calls) > 0 {
+				cancelled = append(cancelled, <-calls)
+			}
 			for s := range interfaces {
 				if s := s.(*subscriber); structs[pair{"a", s}] != s.number || s.number%3 != 0 && pointers[s] != s.number {
 					return fmt.Errorf("subscriber %d is lost", s.number)

@@ -69,6 +69,7 @@ type followUp func(ctx context.Context, p *process, f *finished) (alive bool)
 
 // Each runs jobs in a pool, and calls done on the caller's goroutine whenever one has ended. If done returns false or
 // ctx ends, it abandons the other runs. The error is that of a worker that cannot be started or cannot make a run.
+// The iterator runs on another goroutine, and may take one more step after Each has returned.
 func Each(ctx context.Context, p *Pool, jobs iter.Seq[Job], done func(Job, *Outcome) bool) error {
 	return p.each(ctx, jobs, nil, func(f finished) bool { return done(f.job, f.out) })
 }
