@@ -99,6 +99,18 @@ func TestArchiveNeedsNeitherGoNorRoot(t *testing.T) {
 	}
 }
 
+// TestArchiveRunsTheExampleWithPytest follows the example's README.
+func TestArchiveRunsTheExampleWithPytest(t *testing.T) {
+	dir := unpacked(t)
+	needs(t, "/usr/bin/pytest-3")
+	shell := func(script string) *exec.Cmd {
+		return asNobody(t, dir, "/bin/sh", "-ec", "PATH=$PWD; cd examples/compose; "+script)
+	}
+	const sweep = "sim sweep cluster.yaml --workers 1 --shrink 0% --max-failures 1 --seeds 1..20"
+	ends(t, shell("sim init --tests e2e --installed --force; "+sweep), 1, "test_shop")
+	ends(t, shell("FIXED=1 sim init --tests e2e --installed --force; sim run cluster.yaml --seed 1"), 0, "PASS seed=1")
+}
+
 func TestPackageOfTheSimulator(t *testing.T) {
 	needs(t, "dpkg", "lintian")
 	if _, err := os.Stat("/usr/bin/sim"); err == nil {
