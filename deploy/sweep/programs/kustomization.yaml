@@ -5,6 +5,11 @@ kind: Kustomization
 resources:
   - ../kubernetes
 patches:
+  # Only the engine has scenarios.
+  - target: {kind: Job, name: .*-shards}
+    patch: |
+      - {op: test, path: /spec/template/spec/containers/0/args/2, value: --scenario=$(SCENARIO)}
+      - {op: remove, path: /spec/template/spec/containers/0/args/2}
   - target: {kind: Job}
     patch: |
       - {op: add, path: /spec/template/spec/containers/0/args/1, value: /project/$(CLUSTER)}
