@@ -23,8 +23,9 @@ export ARCH OUT
 
 rm -rf "$OUT" out/package/"$name"_*_"$ARCH".deb # apt would find the older packages, too
 mkdir -p "$OUT"
-VERSION=$(deploy/build-program.sh "$OUT/$program" "$ARCH" "$program")
-export VERSION
+version=$(deploy/build-program.sh "$OUT/$program" "$ARCH" "$program")
+# For dpkg, only 1.2.0~rc1 comes before 1.2.0. The file's name keeps the minus, because GitHub replaces a tilde.
+export VERSION=${version//-/\~}
 
 here=$OUT/$program # a program that runs on this machine
 if [ "$ARCH" != "$(go env GOHOSTARCH)" ]; then
@@ -52,6 +53,6 @@ git log -1 --date=rfc --format="$name ($VERSION) stable; urgency=medium%n%n  * C
 
 deploy/licences.sh "linux/$ARCH" "$program" | gzip -9n >"$OUT/third-party-licences.gz"
 
-package=out/package/${name}_${VERSION}_$ARCH.deb
+package=out/package/${name}_${version}_$ARCH.deb
 CGO_ENABLED=0 go run "$nfpm" package --config "$config" --packager deb --target "$package" >&2
 echo "$package"
