@@ -18,7 +18,7 @@ var resolverIP = netmodel.IP(resolverAddress.Addr().String())
 // askResolver sends a datagram to the resolver.
 func (s *udpSocket) askResolver(query []byte) {
 	m := s.m
-	reply := m.answerQuery(query, true)
+	reply := resolver{m: m}.answerQuery(query, true)
 	if reply == nil {
 		return
 	}
@@ -33,14 +33,14 @@ func (s *udpSocket) askResolver(query []byte) {
 func (m *Machine) resolverEndpoint() netmodel.Endpoint {
 	n := &m.network
 	if n.resolver == nil {
-		accept := func() { m.serveQueries(n.resolver.Accept()) }
+		accept := func() { resolver{m: m}.serveQueries(n.resolver.Accept()) }
 		n.resolver, _ = m.Net.ListenAt(netmodel.Endpoint{Addr: m.Addr}, resolverIP, accept) // it chooses a free port
 	}
 	return n.resolver.Endpoint()
 }
 
 // serveQueries answers the queries on a connection. Each message follows its length (RFC 1035, section 4.2.2).
-func (m *Machine) serveQueries(conn *netmodel.Conn) {
+func (r resolver) serveQueries(conn *netmodel.Conn) {
 	var pending []byte
 	conn.SetNotify(func() {
 		arrived := make([]byte, conn.Available())
@@ -51,7 +51,7 @@ func (m *Machine) serveQueries(conn *netmodel.Conn) {
 			if len(pending) < end {
 				break
 			}
-			if reply := m.answerQuery(pending[2:end], false); reply != nil {
+			if reply := r.answerQuery(pending[2:end], false); reply != nil {
 				framed := append(binary.BigEndian.AppendUint16(nil, uint16(len(reply))), reply...)
 				if written, _ := conn.Write(framed); written < len(framed) { // the program does not read its answers
 					conn.Abort()

@@ -23,8 +23,11 @@ const (
 	reverseZone = ".in-addr.arpa"
 )
 
+// resolver answers the DNS queries of a machine.
+type resolver struct{ m *Machine }
+
 // answerQuery returns the resolver's reply to a message, or nil if there is none.
-func (m *Machine) answerQuery(raw []byte, inDatagram bool) []byte {
+func (r resolver) answerQuery(raw []byte, inDatagram bool) []byte {
 	var parser dnsmessage.Parser
 	query, err := parser.Start(raw)
 	if err != nil || query.Response {
@@ -39,7 +42,7 @@ func (m *Machine) answerQuery(raw []byte, inDatagram bool) []byte {
 		reply.RCode = dnsmessage.RCodeNotImplemented
 	case err != nil || len(questions) != 1:
 		reply.RCode = dnsmessage.RCodeFormatError
-	case !m.answerQuestion(questions[0], &reply):
+	case !r.answerQuestion(questions[0], &reply):
 		return nil
 	}
 	packed, _ := reply.Pack() // nil for a name that DNS cannot carry
@@ -52,15 +55,15 @@ func (m *Machine) answerQuery(raw []byte, inDatagram bool) []byte {
 }
 
 // answerQuestion completes a reply, and reports whether it is to be sent.
-func (m *Machine) answerQuestion(q dnsmessage.Question, reply *dnsmessage.Message) bool {
+func (r resolver) answerQuestion(q dnsmessage.Question, reply *dnsmessage.Message) bool {
 	reply.Questions = []dnsmessage.Question{q}
 	name := strings.ToLower(strings.TrimSuffix(q.Name.String(), "."))
-	hosts := m.hostsCalled(name)
+	hosts := r.hostsCalled(name)
 	var owners []netmodel.Addr
 	for _, h := range hosts {
 		owners = append(owners, h.Addr)
 	}
-	switch fault := m.LooksUp(name, owners); {
+	switch fault := r.m.LooksUp(name, owners); {
 	case fault == schedule.AnswerNone:
 		return false
 	case fault == schedule.AnswerServfail:
@@ -68,13 +71,13 @@ func (m *Machine) answerQuestion(q dnsmessage.Question, reply *dnsmessage.Messag
 	case fault == schedule.AnswerNXDomain || len(hosts) == 0:
 		reply.RCode = dnsmessage.RCodeNameError
 	default:
-		reply.Answers = m.records(q, hosts, strings.HasSuffix(name, reverseZone))
+		reply.Answers = r.records(q, hosts, strings.HasSuffix(name, reverseZone))
 	}
 	return true
 }
 
 // records returns the records of the type that a question wants, in a random order.
-func (m *Machine) records(q dnsmessage.Question, hosts []Host, reverse bool) (all []dnsmessage.Resource) {
+func (r resolver) records(q dnsmessage.Question, hosts []Host, reverse bool) (all []dnsmessage.Resource) {
 	header := dnsmessage.ResourceHeader{Name: q.Name, Class: dnsmessage.ClassINET, TTL: ttlSeconds}
 	for _, h := range hosts {
 		switch {
@@ -87,25 +90,25 @@ func (m *Machine) records(q dnsmessage.Question, hosts []Host, reverse bool) (al
 		}
 	}
 	if len(all) > 1 {
-		draw := sim.NewRand(m.Kernel.Seed(), "linux.resolver", sim.Mix(uint64(m.Addr), uint64(m.Kernel.Now())))
+		draw := sim.NewRand(r.m.Kernel.Seed(), "linux.resolver", sim.Mix(uint64(r.m.Addr), uint64(r.m.Kernel.Now())))
 		draw.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
 	}
 	return all
 }
 
 // hostsCalled returns the machines with a name in lower case. A machine's own name hides an alias, and both hide a group.
-func (m *Machine) hostsCalled(name string) (group []Host) {
+func (r resolver) hostsCalled(name string) (group []Host) {
 	if name == "localhost" {
-		return []Host{{Name: name, IP: loopback4, Addr: m.Addr}}
+		return []Host{{Name: name, IP: loopback4, Addr: r.m.Addr}}
 	}
 	same := func(other string) bool { return other != "" && strings.EqualFold(name, other) }
 	reverse := strings.HasSuffix(name, reverseZone)
-	for _, h := range m.Hosts {
+	for _, h := range r.m.Hosts {
 		if same(h.Name) || (reverse && name == h.reverseName()) {
 			return []Host{h}
 		}
 	}
-	for _, h := range m.Hosts {
+	for _, h := range r.m.Hosts {
 		if slices.ContainsFunc(h.Aliases, same) {
 			return []Host{h}
 		}

@@ -23,7 +23,7 @@ func TestADamagedQueryGetsAValidReplyOrNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	var reply dnsmessage.Message
-	if err := reply.Unpack(m.answerQuery(query, true)); err != nil || len(reply.Answers) != 1 || reply.Questions[0] != question {
+	if err := reply.Unpack((resolver{m: m}).answerQuery(query, true)); err != nil || len(reply.Answers) != 1 || reply.Questions[0] != question {
 		t.Fatalf("the whole query gets %v, %v", reply, err)
 	}
 	for i := range query {
@@ -32,7 +32,7 @@ func TestADamagedQueryGetsAValidReplyOrNone(t *testing.T) {
 			all = append(all, slices.Concat(query[:i], []byte{byte(b)}, query[i+1:]))
 		}
 		for _, damaged := range all {
-			if raw := m.answerQuery(damaged, true); raw != nil && (reply.Unpack(raw) != nil || !reply.Response) {
+			if raw := (resolver{m: m}).answerQuery(damaged, true); raw != nil && (reply.Unpack(raw) != nil || !reply.Response) {
 				t.Fatalf("%x gets %x", damaged, raw)
 			}
 		}

@@ -23,7 +23,7 @@ func forgetIdle(w *World, f *schedule.Fault, targets []*Machine) {
 		next = min(next, due)
 		for _, c := range forgotten {
 			w.hits[f]++
-			w.tellOfNetwork(from, fmt.Sprintf("%s%s:%d, and neither end is told", timeline.LosesIdle, w.Load.Names().Of(to), c.Remote().Port))
+			tellOfNetwork(w, from, fmt.Sprintf("%s%s:%d, and neither end is told", timeline.LosesIdle, w.Load.Names().Of(to), c.Remote().Port))
 		}
 	})
 	w.Kernel.At(next, func() { forgetIdle(w, f, targets) })

@@ -19,7 +19,7 @@ func doNothing(*World, *schedule.Fault, []*Machine) {}
 
 // Lookup must be called when a machine asks for a name, which belongs to some machines or to none. It returns the
 // Fault.Answer of the newest outage that affects the lookup, or "".
-func (w *World) Lookup(by netmodel.Addr, name string, owners []netmodel.Addr) (answer string) {
+func Lookup(w *World, by netmodel.Addr, name string, owners []netmodel.Addr) (answer string) {
 	involved := func(m *Machine) bool { return m.Addr() == by || slices.Contains(owners, m.Addr()) }
 	for _, a := range slices.Backward(w.active) {
 		f := a.fault
@@ -28,13 +28,13 @@ func (w *World) Lookup(by netmodel.Addr, name string, owners []netmodel.Addr) (a
 			continue
 		}
 		w.hits[f]++
-		w.tellOfNetwork(by, timeline.CannotLookUp+timeline.Printable(name)+": "+f.AnswerText())
+		tellOfNetwork(w, by, timeline.CannotLookUp+timeline.Printable(name)+": "+f.AnswerText())
 		return cmp.Or(f.Answer, schedule.AnswerServfail)
 	}
 	return ""
 }
 
-func (w *World) tellOfNetwork(a netmodel.Addr, text string) {
+func tellOfNetwork(w *World, a netmodel.Addr, text string) {
 	w.Log(timeline.Mark{Kind: timeline.MarkConnection, Node: uint64(a), Text: text})
 }
 
@@ -62,7 +62,7 @@ func (m *Machine) move() {
 	m.moving = false
 	m.moves++
 	m.w.Net.Move(m.Addr(), old, ipText(m.IP()))
-	m.w.tellOfNetwork(m.Addr(), fmt.Sprintf("%s%s instead of %s", timeline.ReturnsAt, ipText(m.IP()), old))
+	tellOfNetwork(m.w, m.Addr(), fmt.Sprintf("%s%s instead of %s", timeline.ReturnsAt, ipText(m.IP()), old))
 }
 
 func ipText(ip [4]byte) netmodel.IP {

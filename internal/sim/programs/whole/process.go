@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -76,7 +77,7 @@ func (r *run) start(m *machine, v *Program, clock env.Clock, do func(func()), di
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices, Output: p.wrote, Failed: r.abandon, Declined: p.decline,
 		Heard:   func(from netmodel.Addr) { r.heard(m, from) },
-		LooksUp: func(name string, owners []netmodel.Addr) string { return r.w.Lookup(m.host.Addr, name, owners) },
+		LooksUp: func(name string, owners []netmodel.Addr) string { return world.Lookup(r.w, m.host.Addr, name, owners) },
 		Do: func(f func()) {
 			if !r.abandoned {
 				do(f)

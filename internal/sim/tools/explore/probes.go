@@ -106,17 +106,17 @@ func (r *Report) Missed() []string {
 }
 
 // Sometimes returns the sorted names of the conditions that the programs want to hold in some run: see runs.Sometimes.
-func (r *Report) Sometimes() []string { return r.probesAfter(runs.Sometimes) }
+func (r *Report) Sometimes() []string { return probesAfter(r, runs.Sometimes) }
 
 // Exits returns the ways in which servers have exited on their own, beginning with the one that the most runs have: see
 // runs.Exit.
-func (r *Report) Exits() []string { return r.byRuns(runs.Exit) }
+func (r *Report) Exits() []string { return byRuns(r, runs.Exit) }
 
 // Skipped returns the sorted operations that clients have left out, with the reasons: see runs.Skipped.
-func (r *Report) Skipped() []string { return r.probesAfter(runs.Skipped) }
+func (r *Report) Skipped() []string { return probesAfter(r, runs.Skipped) }
 
 // probesAfter returns, sorted, what follows a prefix in the names of the probes that have it.
-func (r *Report) probesAfter(prefix string) (names []string) {
+func probesAfter(r *Report, prefix string) (names []string) {
 	for probe := range r.Probes {
 		if name, ok := strings.CutPrefix(probe, prefix); ok {
 			names = append(names, name)

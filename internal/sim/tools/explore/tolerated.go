@@ -14,11 +14,11 @@ import (
 const ToleratedTitle = "Failures during the faults, which count only for the tests under the key always"
 
 // Tolerated returns these failures, beginning with the one that the most runs have.
-func (r *Report) Tolerated() []string { return r.byRuns(runs.Tolerated) }
+func (r *Report) Tolerated() []string { return byRuns(r, runs.Tolerated) }
 
 // byRuns is like probesAfter, with the most frequent probe first.
-func (r *Report) byRuns(prefix string) []string {
-	names := r.probesAfter(prefix)
+func byRuns(r *Report, prefix string) []string {
+	names := probesAfter(r, prefix)
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(r.Probes[prefix+b].Runs, r.Probes[prefix+a].Runs) })
 	return names
 }
