@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // UsualFaults returns the kinds of faults that happen unless a cluster file chooses others.
@@ -50,8 +51,30 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	s := search.Schedule(seed)
 	s.Scenario, s.Digests = schedule.WholeScenario, t.Digests
 	s.Date = t.Cluster.Date
-	t.Cluster.confine(&s)
+	t.sparingLaterGroups(seed).confine(&s)
 	return s
+}
+
+// sparingLaterGroups returns the cluster with the faults that a seed allows. Tests look for a server that stays broken,
+// and its own restart would cure it. So with tests, half of the seeds restart only the first groups, on which the others
+// depend.
+func (t *Trial) sparingLaterGroups(seed uint64) *Cluster {
+	c := t.Cluster
+	ofServer := c.groups().Machines
+	groups := slices.Compact(slices.Clone(ofServer))
+	hasTests := slices.ContainsFunc(c.Clients, func(m Machine) bool { return m.Suite != nil && !m.Suite.Load })
+	draw := sim.NewRand(seed, "spared groups", 0)
+	if !hasTests || len(groups) < 2 || draw.Chance(1, 2) {
+		return &c
+	}
+	c.Servers = slices.Clone(c.Servers)
+	for i := slices.Index(ofServer, groups[1+draw.Pick(len(groups)-1)]); i < len(c.Servers); i++ {
+		m := &c.Servers[i]
+		m.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(kind string) bool {
+			return !m.allows(kind) || kind == schedule.KillChild || schedule.KindOf(kind).Span == schedule.Returns
+		})
+	}
+	return &c
 }
 
 // hasReplicas reports whether a group has several servers.

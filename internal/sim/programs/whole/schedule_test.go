@@ -143,3 +143,18 @@ func TestSeedsKeepTheirSchedules(t *testing.T) {
 		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
 }
+
+func TestWithTestsHalfOfTheSeedsSpareTheApplication(t *testing.T) {
+	crashing := func(suite *Suite) (seeds int) {
+		trial := Trial{Faults: []string{schedule.Crash}, Duration: 3 * time.Second, Settle: time.Minute}
+		trial.Cluster.Servers = []Machine{{Name: "db", Faults: []string{}}, {Name: "api"}}
+		trial.Cluster.Clients = []Machine{{Name: "e2e", Suite: suite}}
+		for seed := range uint64(100) {
+			seeds += min(len(trial.Schedule(seed).Faults), 1)
+		}
+		return seeds
+	}
+	if with, without := crashing(&Suite{}), crashing(nil); with < without/3 || with > without*2/3 {
+		t.Errorf("%d seeds crash it with tests, and %d without", with, without)
+	}
+}
