@@ -85,7 +85,7 @@ func TestTheWrittenFileRuns(t *testing.T) {
 `)
 	out := run(t)
 	inOrder := `(?s)db has /data/seed 751.*migrates in /new/folder.*app in /app`
-	for _, want := range []string{inOrder, "app-1: .*app in /app", "app-2: .*app in /app", "owner 7:8", "10.0.0.1 my.db", "10.0.0.3 app\n"} {
+	for _, want := range []string{inOrder, "app-1: .*app in /app", "app-2: .*app in /app", "owner 7:8", "10.0.0.1 my.db"} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("%q is missing in\n%s", want, out)
 		}

@@ -22,7 +22,9 @@ func (g *group) convert() {
 	g.command()
 	if n := g.GetScale(); n > 1 {
 		g.set("count", fmt.Sprint(n))
-		g.note("The name of the service leads to the first replica. The replicas have the name of the group with -1, -2 and so on.")
+		if g.name != g.Name {
+			g.note("The name of the service leads to the first replica. The replicas have the name of the group with -1, -2 and so on.")
+		}
 	}
 	g.aliases()
 	if g.User != "" {
@@ -90,7 +92,7 @@ func (g *group) aliases() {
 	var aliases []string
 	for _, name := range g.hostNames() {
 		switch {
-		case name == g.name && g.GetScale() == 1:
+		case name == g.name:
 		case strings.EqualFold(name, "localhost") || strings.ContainsFunc(name, func(c rune) bool { return !inHostName(c) }):
 			g.note("No other machine can reach it as %q.", name)
 		default:
