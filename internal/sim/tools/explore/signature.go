@@ -70,7 +70,7 @@ func withoutNumbers(text string) string {
 	text = opaque.ReplaceAllString(text, "#")
 	before, rest, _ := strings.Cut(text, runs.TheTest)
 	if end := strings.LastIndexByte(rest, '"'); end >= 0 {
-		return withoutNumbers(before) + runs.TheTest + rest[:end] + withoutNumbers(rest[end:])
+		return looseNumber.ReplaceAllString(before, "#") + runs.TheTest + rest[:end] + withoutNumbers(rest[end:])
 	}
 	text = number.ReplaceAllString(text, "#")
 	return list.ReplaceAllString(text, "#")
@@ -96,6 +96,8 @@ var (
 	opaque = regexp.MustCompile(`\b(0x[0-9a-f]+|[a-f]*[0-9][0-9a-f]{6,})\b`)
 	// number matches a number with its sign, or a duration.
 	number = regexp.MustCompile(`-?(([0-9]+h)?([0-9]+m)?[0-9]+(\.[0-9]+)?(ns|us|µs|ms|s)\b|[0-9]+(\.[0-9]+)?)`)
+	// looseNumber matches a word that begins with a digit, so it leaves a name such as e2e alone.
+	looseNumber = regexp.MustCompile(`-?\b[0-9][\w.µ]*`)
 	// list matches several # in a row. Each # stands for a number. The length of the row may differ
 	// between runs, for example if the numbers are the nodes that a fault strikes.
 	list = regexp.MustCompile(`#(,? #)+`)
