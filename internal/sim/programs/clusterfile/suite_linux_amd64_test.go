@@ -60,6 +60,9 @@ func TestThePhasesOfASuite(t *testing.T) {
 
 		{tests + ", always: a", "pass a; ((t != 2)) || fail b", cli.Passed, `1 time   c fails the test "t.py::b"`},
 		{tests + ", always: [a]", "pass a; ((t != 2)) || fail a", cli.Violated, `"t.py::a" during the faults`},
+		{tests + ", always: a", "((t != 2)) || sleep 9999 || exit; junit", cli.Violated, "does not end during the faults"},
+		{tests + ", always: a", "((t != 2)) && junit", cli.Violated, "exits with code 1 during the faults"},
+		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", cli.Violated, `does not finish the test "a"`},
 		{tests + ", always: '*'", "((t != 2))", cli.Violated, "exits with code 1 during the faults"},
 		{tests, "((t != 2)) || { sleep 3; fail a; }", cli.Passed, "PASS"},
 		{tests, "((t != 2)) || { trap '' INT; sleep 9999; }", cli.Passed, "c does not end"},

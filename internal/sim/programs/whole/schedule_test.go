@@ -154,7 +154,9 @@ func TestWithTestsHalfOfTheSeedsSpareTheApplication(t *testing.T) {
 		}
 		return seeds
 	}
-	if with, without := crashing(&Suite{}), crashing(nil); with < without/3 || with > without*2/3 {
+	with := crashing(&Suite{})
+	without := crashing(nil)
+	if with < without/3 || with > without*2/3 {
 		t.Errorf("%d seeds crash it with tests, and %d without", with, without)
 	}
 }

@@ -179,7 +179,11 @@ func (s *suite) judgeDuringFaults(x *repetition) {
 	tolerated := slices.Clone(x.failures)
 	for _, pattern := range s.Always {
 		matches := testreport.Matcher(pattern)
-		counts := func(f failure) bool { return pattern == everyTest || (f.test != "" && matches(f.test)) }
+		missing := !x.resetting && !x.passes(pattern)
+		counts := func(f failure) bool {
+			ofNoTest := !s.first.report.HasPassed(f.test) // but of a file, a package or the runner
+			return pattern == everyTest || (f.test != "" && matches(f.test)) || (missing && ofNoTest)
+		}
 		failures := slices.DeleteFunc(slices.Clone(x.failures), func(f failure) bool { return !counts(f) })
 		tolerated = slices.DeleteFunc(tolerated, counts)
 		var ran uint64
@@ -228,6 +232,9 @@ func (s *suite) afterFaults(pause time.Duration) {
 			}
 			if len(x.failures) == 0 && isLast && x.took > s.usualTime() {
 				x.failures = []failure{{what: "passes too late", reason: fmt.Sprintf("The time to settle is %v.", s.settle())}}
+			}
+			if len(x.failures) > 0 && s.Reset == nil {
+				x.failures[0].details += "\nIf it trips over the data of an earlier repetition, remove that with the key reset."
 			}
 			s.judge(x.failures, "after the faults")
 			s.done = true

@@ -92,7 +92,7 @@ func (x *repetition) failuresAt(e programs.End) []failure {
 	report := x.report
 	failed := report.With(testreport.Failed)
 	all := failuresOf("fails", slices.DeleteFunc(slices.Clone(failed), func(t testreport.Test) bool { return succeeded && t.Retried }))
-	switch unfinished := report.With(testreport.Unfinished); {
+	switch unfinished := x.unfinished(); {
 	case x.stopped && len(unfinished) > 0:
 		all = append(all, failuresOf("does not finish", unfinished)...)
 	case x.stopped, !succeeded && (len(all) == 0 || e.Kind != programs.Failed):
@@ -108,6 +108,21 @@ func (x *repetition) failuresAt(e programs.End) []failure {
 		return all
 	}
 	return x.omissions()
+}
+
+// unfinished returns the tests that an interrupted repetition was running. JUnit leaves them out, but if it has the same
+// order as in the first repetition, it is the next one.
+func (x *repetition) unfinished() []testreport.Test {
+	named := x.report.With(testreport.Unfinished)
+	if len(named) > 0 || x.s.first == nil || !x.report.Counted {
+		return named
+	}
+	all := x.s.first.report.Tests
+	n := len(x.report.Tests)
+	if n < len(all) && slices.EqualFunc(all[:n], x.report.Tests, func(a, b testreport.Test) bool { return a.Name == b.Name }) {
+		return all[n : n+1]
+	}
+	return nil
 }
 
 // omissions returns a failure if a repetition has succeeded without running its tests.
