@@ -62,6 +62,21 @@ step_any-program() {
   fi
 }
 
+# A compose file with a test suite, as the manual shows it, and the real test runners.
+step_suites() {
+  command -v redis-server >/dev/null && command -v pytest-3 >/dev/null || install redis-server python3-pytest
+  command -v pytest-3 >/dev/null || { note "pytest is not installed"; return "$skipped"; }
+  command -v npm >/dev/null || install npm
+  npm install --silent --prefix "$out/jest" jest@29.7.0
+  LOCKSTEP_JEST=$(realpath "$out/jest/node_modules") go_test -count=1 -run TestRealRunners ./internal/sim/programs/clusterfile
+  LOCKSTEP_PYTEST=1 go_test -count=1 -run TestComposePage ./test/tutorial
+  if [ -n "${LOCKSTEP_LONG:-}" ]; then
+    build_sim
+    FIXED=1 "$sim" init examples/compose/compose.yaml --tests e2e --installed --force -o "$out/fixed-compose.yaml"
+    "$sim" sweep "$out/fixed-compose.yaml" --seeds "$(capped 1..100)" --artefacts "$out/artefacts/compose"
+  fi
+}
+
 # CPython's own tests and an ASP.NET server on simulated machines.
 step_linux() {
   build_sim

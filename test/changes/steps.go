@@ -66,6 +66,11 @@ var steps = []step{
 		code: []string{"internal/sim/kernel/", "internal/sim/driver/ptrace/"},
 	},
 	{
+		name: "suites",
+		own:  []string{"examples/compose/", "docs/simulate/compose.md", "test/tutorial/compose_test.go"},
+		code: []string{"internal/sim/programs/testreport/", "internal/sim/programs/whole/suite*.go"},
+	},
+	{
 		name: "linux",
 		own:  []string{"test/linux/"},
 	},

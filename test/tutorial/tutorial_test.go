@@ -81,7 +81,8 @@ type reader struct {
 	dir      string
 	env      []string
 	stable   *regexp.Regexp
-	compared int // lines of output
+	compared int    // lines of output
+	printed  string // by all commands
 
 	shownSeed, seed string // the first seed that has failed in a sweep, on the page and here
 }
@@ -155,6 +156,7 @@ func (r *reader) run(command, shown string) {
 	c.Dir, c.Env = r.dir, r.env
 	out, err := c.CombinedOutput()
 	r.t.Logf("$ %s\n%s", command, out)
+	r.printed += string(out)
 	fails := firstSeed.MatchString(shown) || strings.HasPrefix(command, "sim explain")
 	if (err != nil) != fails {
 		r.t.Fatalf("%s: got the error %v, but the page shows\n%s", command, err, shown)

@@ -37,7 +37,7 @@ class Visits:
 class Orders:
     """Bug: a request that fails keeps its place in the pool of connections."""
 
-    pool = threading.Semaphore(2)
+    pool = threading.Semaphore(1)  # a larger one needs more faults to run dry
 
     def add(self) -> int:
         if not self.pool.acquire(timeout=0.5):

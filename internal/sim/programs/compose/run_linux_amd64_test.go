@@ -128,3 +128,15 @@ func TestTextsReachTheProgramUnchanged(t *testing.T) {
 	write(t, "compose.yaml", strings.NewReplacer("\u0085", `\u0085`, "\ufeff", `\ufeff`).Replace(string(project)))
 	run(t)
 }
+
+func TestTestsRunInTheirImage(t *testing.T) {
+	inRoot(t)
+	write(t, "compose.yaml", `services: {db: {image: ./root, command: sleep 99}, c: {image: ./root, command: "sh -c 'exit 42'"}}`)
+	if _, err := simInit(t, "--tests", "c"); err != nil {
+		t.Fatal(err)
+	}
+	_, _, err := clusterfile.Open(t.Context(), "cluster.yaml", t.Output())
+	if err == nil || !strings.Contains(err.Error(), "c exits with code 42 without faults") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,3 +1,4 @@
+/* global describe, test */
 test("ok", () => console.log("hello"));
 describe("pay", () => {
   test.each(["1", "a b"])("%s", (text) => {
