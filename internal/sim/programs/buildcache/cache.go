@@ -24,6 +24,10 @@ const mostBytes = 2 << 30
 // mostImageBytes is the same for images, which are larger and may need the network to come back.
 const mostImageBytes = 8 << 30
 
+// linkBytes is what each further name of a file counts for. An image that shares its layers needs almost no space, but Trim
+// reads all its names. Without this, each rebuild of an application would make every later start slower.
+const linkBytes = 16 << 10
+
 // Cache is a folder with a folder for each thing that was built. A process locks the folders that it uses, and only
 // folders without a lock are removed.
 type Cache string
@@ -114,7 +118,9 @@ func (c Cache) trim(names *regexp.Regexp, limit int64) {
 			// Builds and clusters share their binaries by hard links, and so do images and layers their files.
 			if file, err := os.Lstat(path); err == nil {
 				like := [2]int64{file.Size(), file.ModTime().UnixNano()}
-				if !slices.ContainsFunc(counted[like], func(o fs.FileInfo) bool { return os.SameFile(o, file) }) {
+				if slices.ContainsFunc(counted[like], func(o fs.FileInfo) bool { return os.SameFile(o, file) }) {
+					limit -= linkBytes
+				} else {
 					limit -= file.Size()
 					counted[like] = append(counted[like], file)
 				}

@@ -64,6 +64,28 @@ func TestTheCacheKeepsWhatIsNewOrInUse(t *testing.T) {
 	})
 }
 
+func TestImagesThatShareAllFilesDoNotPileUp(t *testing.T) {
+	const images, files, limit = 12, 10, 50 * linkBytes
+	c := Cache(t.TempDir())
+	content := filepath.Join(t.TempDir(), "content")
+	if err := os.WriteFile(content, make([]byte, 10*linkBytes), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for i := range byte(images) {
+		f := enter(t, c, Image+Digest([]byte{i}), Shared)
+		f.Leave()
+		for n := range files {
+			if err := os.Link(content, filepath.Join(f.Path, fmt.Sprint(n))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	c.trim(imageFolder, limit)
+	if left, _ := filepath.Glob(filepath.Join(string(c), "*", "0")); len(left) < 3 || len(left) > 4 { // folders have a size, too
+		t.Errorf("%d of %d images are left", len(left), images)
+	}
+}
+
 func TestABuilderWaitsForAllUsers(t *testing.T) {
 	withEachLock(t, func(t *testing.T, c Cache) {
 		first, second := enter(t, c, "folder", Shared), enter(t, c, "folder", Shared)
