@@ -49,6 +49,9 @@ const stopLimit = 2 * time.Second
 // a fault keeps the machine down.
 func (m *Machine) stop() {
 	p := m.process
+	if p != nil && p.stopping && m.w.Rules.Spares(m) {
+		return
+	}
 	if !m.Serves() {
 		m.Crash()
 		return

@@ -143,6 +143,8 @@ type Rules struct {
 	Prepare func(*Machine) bool
 	// Waits reports whether a process that has been stopping for some time gets two more seconds.
 	Waits func(m *Machine, waited time.Duration) bool
+	// Spares reports whether a process that is stopping already may go on with that at a further stop. Otherwise it is killed.
+	Spares func(*Machine) bool
 	// Network may wrap the network of a process.
 	Network func(*Process, env.Network) env.Network
 	// Atlas says where disks may be damaged. By default, that is anywhere.
@@ -175,6 +177,7 @@ func (w *World) setDefaults() {
 		Trigger: func(*Machine, diskmodel.Step) {},
 		Prepare: func(*Machine) bool { return false },
 		Waits:   func(*Machine, time.Duration) bool { return false },
+		Spares:  func(*Machine) bool { return false },
 		Network: func(_ *Process, n env.Network) env.Network { return n },
 
 		WhyNoStep:    func(*schedule.Fault) string { return "only the programs of a cluster file have steps" },

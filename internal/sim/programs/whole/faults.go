@@ -30,6 +30,13 @@ func (r *run) defineFaults() {
 	r.w.Define(schedule.KillChild, world.Kind{Begin: r.killChildren, Victim: r.nameChild, NoVictim: "had no child process that was running"})
 }
 
+// mayCrash reports whether the cluster file lets faults kill a server.
+func (c *Cluster) mayCrash(m *Machine) bool {
+	return slices.ContainsFunc(c.faults, func(kind string) bool {
+		return (kind == schedule.Crash || kind == schedule.PowerLoss) && m.allows(kind)
+	})
+}
+
 // watchSteps lets faults strike at messages and at operations of the disks.
 func (r *run) watchSteps(c *Cluster) {
 	config := steps.Config{Groups: c.groups(), Warmup: c.warmup, IsChild: func(server *world.Machine, id int) bool {

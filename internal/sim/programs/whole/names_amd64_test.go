@@ -69,11 +69,36 @@ func TestAServerLearnsItsNewAddress(t *testing.T) {
 	}
 }
 
+func TestAFurtherStopKillsOnlyAServerThatMayCrash(t *testing.T) {
+	gentle := []string{schedule.Stop, schedule.NewAddress}
+	all := []string{schedule.Stop, schedule.NewAddress, schedule.Crash}
+	for _, one := range []struct {
+		ofFile, ofGroup []string
+		want            string
+	}{
+		{ofFile: gentle, want: "10.0.0.1\nclean\n10.0.101.1\n"},
+		{ofFile: all, ofGroup: gentle, want: "10.0.0.1\nclean\n10.0.101.1\n"},
+		{ofFile: all, want: "10.0.0.1\n10.0.101.1\n"},
+	} {
+		c := cluster(shell("echo 10.0.0.1; sleep 99 & trap 'sleep 2; echo clean; exit' TERM; wait"))
+		c.faults = one.ofFile
+		c.Servers[0].Faults = one.ofGroup
+		stop := schedule.Fault{Kind: schedule.Stop, AtNs: 1e9, Nodes: []uint64{1}}
+		move := schedule.Fault{Kind: schedule.NewAddress, AtNs: 2e9, Nodes: []uint64{1}}
+		if got := printed(simulate(t, c, 1, 5*time.Second, stop, move), "server"); got != one.want {
+			t.Errorf("%+v: got %q", one, got)
+		}
+	}
+}
+
 func TestAnAddressThatCannotFollowIsRefused(t *testing.T) {
 	for want, change := range map[string]func(c *Cluster){
 		"<nil>":                        func(c *Cluster) { c.Servers[0].Faults = []string{schedule.Crash} },
 		"client-1 would keep 10.0.0.1": func(*Cluster) {},
 		"server would keep 10.0.0.1":   func(c *Cluster) { c.Servers[0].Files = []File{{Data: []byte("bind 10.0.0.1")}} },
+		"e2e would keep 10.0.0.1": func(c *Cluster) {
+			c.Clients[0] = Machine{Name: "e2e", Suite: &Suite{Reset: []string{"flush", "10.0.0.1"}}}
+		},
 	} {
 		trial := Trial{Cluster: *cluster(shell("serve 10.0.0.1:80"), shell("ask 10.0.0.1:80")), Faults: []string{schedule.NewAddress}}
 		change(&trial.Cluster)

@@ -30,6 +30,9 @@ func (t *Trial) CheckAddresses() error {
 		}
 		onDisk := len(texts) // in the further texts, a machine's own address is kept up to date
 		texts = append(texts, m.Ready...)
+		if m.Suite != nil {
+			texts = append(texts, m.Suite.Reset...)
+		}
 		for _, v := range m.Versions {
 			texts = slices.Concat(texts, v.Args, v.Env)
 		}

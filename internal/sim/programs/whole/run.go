@@ -154,6 +154,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	r.rules.SlowChanged = func(m *programs.Machine) { r.applySlowPlaces(r.of(m.Server)) }
 	r.rules.Suspicion = r.suspicion
 	r.defineFaults()
+	w.Rules.Spares = func(m *world.Machine) bool { return !c.mayCrash(r.of(m).Machine) }
 	r.checks = expected.Watch(w, (*schedule.Kind).ForWhole)
 	r.checks.Holds = r.rules.Says
 	w.Rules.Triggers = slices.Concat(w.Rules.Triggers, []string{schedule.OnCall})
