@@ -24,6 +24,9 @@ const second = int64(time.Second)
 // counter is a guest of which the tools know nothing. Once a second, a client asks machine 1 for the next number. The
 // machine forgets its number when it crashes.
 func counter(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
+	if len(s.Settings) > 0 {
+		return nil, fmt.Errorf("unknown settings: %v", s.Settings)
+	}
 	r := &runs.Result{Seed: s.Seed, Scenario: s.Scenario, Passed: true, VirtualNs: s.DurationNs, Faults: map[string]int{}, Probes: map[string]uint64{}}
 	var number, highest int64
 	for now := second; now <= s.DurationNs; now += second {

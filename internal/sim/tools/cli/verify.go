@@ -166,8 +166,11 @@ func (f *verifyFlags) verify(c *cobra.Command, verify *explore.Verify, saved sav
 	verify.Progress = shown.neighbours
 	v, err := verify.Run(c.Context(), *saved.schedule)
 	shown.End()
-	if err != nil {
+	if errors.Is(err, explore.ErrWorker) {
 		return nil, err
+	}
+	if err != nil { // the other files still get their answers
+		v = &explore.Verified{Answer: explore.Unproven, Why: "it cannot be run: " + err.Error()}
 	}
 	v.File = saved.path
 	if v.Fresh == nil {

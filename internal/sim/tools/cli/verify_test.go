@@ -42,6 +42,11 @@ func TestKeepAndVerify(t *testing.T) {
 	sim("keep all", cli.Passed, "got-after-2.json")
 	sim("verify --bisect", cli.Violated, "FAIL passed=0 failed=2")
 
+	refused := crashInEvenSeeds(2)
+	refused.Settings = map[string]string{"removed": "yes"}
+	must(os.WriteFile("refused.json", refused.JSON(), 0o600))
+	sim("verify refused.json sim.failures", cli.Violated, "failed=2 unproven=1")
+
 	must(os.WriteFile("pauses.json", crashInEvenSeeds(1).JSON(), 0o600))
 	one := sim("verify pauses.json --workers 1", cli.Passed, "not measured")
 	if three := sim("verify pauses.json --workers 3", cli.Passed, ""); one != three {
@@ -50,6 +55,11 @@ func TestKeepAndVerify(t *testing.T) {
 
 	r.Known = known.List{{Name: "forgets", Pattern: known.Pattern{Oracle: "counts-up"}}}
 	sim("verify", cli.Violated, "known as forgets")
+	reworded := crashInEvenSeeds(2)
+	reworded.Failure.Oracle = "counts-up"
+	reworded.Failure.Message = "received # after #"
+	must(os.WriteFile("reworded.json", reworded.JSON(), 0o600))
+	sim("verify reworded.json", cli.Violated, "known as forgets")
 	must(os.WriteFile("unrecorded.json", crashInEvenSeeds(2).JSON(), 0o600))
 	sim("verify unrecorded.json", cli.NothingProven, "the known failure forgets")
 

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
@@ -165,6 +167,9 @@ func (w *verification) worthMore() bool {
 // fails reports whether a run has the saved violation or one that is not known, and keeps that run.
 func (w *verification) fails(s *schedule.Schedule, o *Outcome) bool {
 	w.Violation = o.recorded(&w.Saved)
+	if w.Violation == nil {
+		w.Violation = w.reworded(o)
+	}
 	w.Same = w.Violation != nil
 	for _, v := range o.Violations {
 		if w.Violation == nil && !w.needsOwnFaults(s, v) {
@@ -189,6 +194,20 @@ func (w *verification) fails(s *schedule.Schedule, o *Outcome) bool {
 	w.Fresh.Failure = FailureOf(*w.Violation)
 	w.Fresh.Digests = w.Registry.Digests
 	return true
+}
+
+// reworded returns a violation of a known failure whose texts also match the saved message, or nil. That is the saved
+// violation in other words.
+func (w *verification) reworded(o *Outcome) *Violation {
+	saved := &known.Run{Violations: []known.Violation{{Oracle: w.Saved.Oracle, Message: strings.ReplaceAll(w.Saved.Message, "#", "1")}}}
+	for _, f := range w.Registry.Known {
+		f.Pattern = known.Pattern{Oracle: f.Oracle, Promise: f.Promise, Message: f.Message}
+		i := slices.IndexFunc(o.Known, func(v Violation) bool { return v.Known == f.Name && v.Oracle == w.Saved.Oracle })
+		if i >= 0 && w.Choose == nil && (known.List{f}).Match(saved, 0) != "" {
+			return &o.Known[i]
+		}
+	}
+	return nil
 }
 
 // needsOwnFaults reports whether a violation comes from the check of a scenario, in a schedule that was shrunk for another
