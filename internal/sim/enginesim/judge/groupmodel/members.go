@@ -106,18 +106,23 @@ func (e *member) subscribed(protocol string, metadata []byte) bool {
 	})
 }
 
-// consumerGoes checks what a change takes away from a member of the consumer protocol. A member is removed only
-// if it has left, if it was silent for the session timeout, or if it did not give up partitions in time. It
+// mayRemove reports whether a member of the consumer protocol has left, was silent for the session timeout, or did not
+// give up partitions in time. The coordinator may then refuse its requests, even before its removal is replicated.
+func (c *coordinator) mayRemove(t *talk, s *groups.Consumer) bool {
+	e, now := t.member(s.ID), c.m.Local(c.node)
+	overdue := len(s.Revoking) > 0 && now >= max(c.began, e.revokes)+time.Duration(s.RebalanceMs)*time.Millisecond
+	return e.leaves > 0 || c.consumerEnd(t, s) <= now || overdue
+}
+
+// consumerGoes checks what a change takes away from a member of the consumer protocol. A member
 // loses a partition only after it has said that it does not read the partition any more.
 func (c *coordinator) consumerGoes(t *talk, group string, s, next *groups.Consumer) string {
 	e, now := t.member(s.ID), c.m.Local(c.node)
 	if next == nil {
-		end := c.consumerEnd(t, s)
-		overdue := len(s.Revoking) > 0 && now >= max(c.began, e.revokes)+time.Duration(s.RebalanceMs)*time.Millisecond
-		if e.leaves > 0 || end <= now || overdue {
+		if c.mayRemove(t, s) {
 			return ""
 		}
-		return fmt.Sprintf("member %s is removed %v before its session ends", s.ID, end-now)
+		return fmt.Sprintf("member %s is removed %v before its session ends", s.ID, c.consumerEnd(t, s)-now)
 	}
 	if len(next.Revoking) > 0 && !slices.Equal(next.Revoking, s.Revoking) {
 		e.revokes, e.revoked = now, now

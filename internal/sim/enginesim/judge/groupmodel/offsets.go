@@ -313,7 +313,7 @@ func (c *coordinator) must(t *talk, q *kmsg.OffsetCommitRequest, before, have *g
 	}
 	was, s := before.Consumers.Find(q.MemberID), have.Consumers.Find(q.MemberID)
 	doubts := groups.Code(code) == groups.UnknownMemberID || groups.Code(code) == groups.StaleMemberEpoch || groups.Code(code) == groups.IllegalGeneration
-	if doubts && was != nil && s != nil && was.Epoch == q.Generation && s.Epoch == q.Generation && t.member(s.ID).leaves == 0 &&
+	if doubts && was != nil && s != nil && was.Epoch == q.Generation && s.Epoch == q.Generation && !c.mayRemove(t, s) &&
 		!c.m.Excuses.Excuses(checker.CommittedOffsets, overlapping, c.changing(q.Group)) {
 		return fmt.Sprintf("it gets the error code %d, although the member is in this epoch", code)
 	}
