@@ -52,8 +52,13 @@ func TestWhatSeedsDraw(t *testing.T) {
 			}
 		}
 	}
-	for _, what := range append(trial.Faults, "rollback", "late operation", "restart", schedule.OnStep, schedule.OnRecoveryStep, schedule.OnLog) {
+	for _, what := range append(trial.Faults, "rollback", schedule.OnStep, schedule.OnRecoveryStep, schedule.OnLog) {
 		if seeds[what] < 30 {
+			t.Errorf("%d of 1200 seeds have %s", seeds[what], what)
+		}
+	}
+	for _, what := range []string{"late operation", "restart"} { // only one seed in ten has crash points
+		if seeds[what] < 15 {
 			t.Errorf("%d of 1200 seeds have %s", seeds[what], what)
 		}
 	}
@@ -138,7 +143,7 @@ func TestSeedsKeepTheirSchedules(t *testing.T) {
 			}
 		}
 	}
-	const want = "f975a6a4f6391f72"
+	const want = "89d2ba65bfa94535"
 	if got := fmt.Sprintf("%.8x", sum.Sum(nil)); got != want {
 		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
