@@ -67,13 +67,34 @@ func blamed(v *known.Violation) []string {
 
 // withoutNumbers keeps the short numbers in the name of a test, because test_1 is not test_2.
 func withoutNumbers(text string) string {
-	text = opaque.ReplaceAllString(text, "#")
+	text = opaque.ReplaceAllString(uuid.ReplaceAllString(text, "#"), "#")
 	before, rest, _ := strings.Cut(text, runs.TheTest)
 	if end := strings.LastIndexByte(rest, '"'); end >= 0 {
 		return looseNumber.ReplaceAllString(before, "#") + runs.TheTest + rest[:end] + withoutNumbers(rest[end:])
 	}
+	text = longWord.ReplaceAllStringFunc(text, func(word string) string {
+		if looksRandom(word) {
+			return "#"
+		}
+		return word
+	})
 	text = number.ReplaceAllString(text, "#")
 	return list.ReplaceAllString(text, "#")
+}
+
+// looksRandom reports whether a long word is a generated ID, such as a ULID, rather than a name like Http2StreamException.
+func looksRandom(word string) bool {
+	numbers := len(number.FindAllString(word, -1))
+	stem := strings.TrimRight(word, "0123456789")
+	switch {
+	case len(stem) < 2:
+		return false
+	case numbers > 0 && strings.Trim(word, "0123456789abcdef") == "":
+		return true
+	case len(stem) < 12 || len(word) < 16 || (numbers == 0 && len(word) < 20):
+		return false
+	}
+	return numbers >= 3 || 2*len(syllable.ReplaceAllString(stem, "")) > len(stem)
 }
 
 // kindOfFile returns the last two elements of a path, with * for each word that has a digit.
@@ -94,6 +115,12 @@ var (
 	// opaque matches digests and addresses: hexadecimal numbers that begin with 0x or are long. A
 	// number without 0x must contain a digit from 0 to 9, because it could otherwise be a word.
 	opaque = regexp.MustCompile(`\b(0x[0-9a-f]+|[a-f]*[0-9][0-9a-f]{6,})\b`)
+	// uuid matches a UUID.
+	uuid = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+	// longWord matches what may be a generated ID.
+	longWord = regexp.MustCompile(`[[:alnum:]]{8,}`)
+	// syllable matches most of the letters of a name, and few of a generated ID.
+	syllable = regexp.MustCompile(`[a-z]{2,}`)
 	// number matches a number with its sign, or a duration.
 	number = regexp.MustCompile(`-?(([0-9]+h)?([0-9]+m)?[0-9]+(\.[0-9]+)?(ns|us|µs|ms|s)\b|[0-9]+(\.[0-9]+)?)`)
 	// looseNumber matches a word that begins with a digit, so it leaves a name such as e2e alone.
