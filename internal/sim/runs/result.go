@@ -115,6 +115,10 @@ type Result struct {
 	// similar first. Their names survive a rebuild. It is nil without Options.Nearby.
 	Nearby map[int][]schedule.Fault `json:"-"`
 
+	// Asserted has, for each assertion that whole programs have evaluated, the first line that its violation would have.
+	// It is nil unless the schedule records such a violation.
+	Asserted []string `json:"-"`
+
 	// Concerned names the oracles whose subject the run has. Such an oracle could have failed if it has made a check.
 	Concerned []string `json:"concerned,omitempty"`
 	// Excused says how many checks each excuse has cost each oracle.

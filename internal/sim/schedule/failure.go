@@ -10,6 +10,8 @@ type Failure struct {
 	Oracle  string `json:"oracle"`
 	Message string `json:"message"`         // the first line, with # for each number
 	Known   string `json:"known,omitempty"` // its name among the known failures, if it had one
+	// Servers has the names of a cluster file's servers, to which the numbers in Fault.Nodes refer.
+	Servers []string `json:"servers,omitempty"`
 
 	// Neighbours is how many similar schedules were run while the bug was there, or 0. Reached of them could have shown
 	// the violation, and Failed did.

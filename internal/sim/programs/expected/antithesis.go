@@ -87,9 +87,9 @@ func (d *device) antithesis(line []byte) error {
 	hit, place, details := *a.Hit, a.place(), a.details()
 	switch {
 	case hit && a.Type == "always" && !a.Condition:
-		d.broken("not true: "+a.Message, place, details)
+		d.broken(notTrue+a.Message, place, details)
 	case hit && a.Type == "always":
-		d.w.Found.Count(Always, 1)
+		d.asserted(notTrue + a.Message)
 	case hit && a.Type == "reachability" && !a.MustHit:
 		d.broken("reached, although it must not be: "+a.Message, place, details)
 	}

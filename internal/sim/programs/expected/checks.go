@@ -38,11 +38,12 @@ type Checks struct {
 	possible func(*schedule.Kind) bool
 	history  history
 	reported map[string]bool
-	over     bool     // the faults
-	overNs   int64    // since when
-	waiting  []func() // for the end of the faults
-	faults   uint64   // how many the programs have asked for
-	skips    int      // how many operations were reported as skipped
+	titles   map[string]bool // see Asserted
+	over     bool            // the faults
+	overNs   int64           // since when
+	waiting  []func()        // for the end of the faults
+	faults   uint64          // how many the programs have asked for
+	skips    int             // how many operations were reported as skipped
 
 	databases map[string]*database
 	queues    map[string]*queue // and sets
@@ -58,6 +59,7 @@ type Checks struct {
 func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	c := &Checks{w: w, possible: possible, reported: map[string]bool{}, owners: map[operationID]*device{}}
 	c.databases, c.queues = map[string]*database{}, map[string]*queue{}
+	c.titles = map[string]bool{}
 	c.outages = watchOutages(w)
 	guest := w.Load
 	w.Load.Close = func() {
@@ -118,10 +120,27 @@ func sorted[T any](byName map[string]T) iter.Seq2[string, T] {
 	}
 }
 
+// notTrue and the name of an assertion make the title of its violation.
+const notTrue = "not true: "
+
+// mostAsserted limits the result of Asserted, because names may contain values.
+const mostAsserted = 10_000
+
+// asserted counts an assertion, whether or not it holds.
+func (c *Checks) asserted(title string) {
+	c.w.Found.Count(Always, 1)
+	if c.w.Schedule.Failure.Oracle == Always && len(c.titles) < mostAsserted {
+		c.titles[strings.TrimSpace(title)] = true
+	}
+}
+
+// Asserted returns the value of runs.Result.Asserted.
+func (c *Checks) Asserted() []string { return slices.Sorted(maps.Keys(c.titles)) }
+
 // broken reports an assertion that does not hold.
 func (d *device) broken(title, place, details string) {
 	d.w.Record(d.addr, Traced, []byte(title))
-	d.w.Found.Count(Always, 1)
+	d.asserted(title)
 	text := d.who()
 	if place != "" {
 		text += " at " + place

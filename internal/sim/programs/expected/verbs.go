@@ -27,8 +27,8 @@ type verb struct {
 var verbs = map[string]verb{
 	"version": {"NUMBER", (*device).version},
 
-	"always":    {"NAME", func(d *device, _ []string) error { d.w.Found.Count(Always, 1); return nil }},
-	"broken":    {"NAME [PLACE] [DETAILS]", func(d *device, w []string) error { d.broken("not true: "+w[0], w[1], w[2]); return nil }},
+	"always":    {"NAME", func(d *device, w []string) error { d.asserted(notTrue + w[0]); return nil }},
+	"broken":    {"NAME [PLACE] [DETAILS]", func(d *device, w []string) error { d.broken(notTrue+w[0], w[1], w[2]); return nil }},
 	"sometimes": {"NAME", func(d *device, w []string) error { d.sometimes(w[0], false); return nil }},
 	"held":      {"NAME", func(d *device, w []string) error { d.sometimes(w[0], true); return nil }},
 	"skipped":   {"NAME [REASON]", (*device).skipped},

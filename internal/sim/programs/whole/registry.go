@@ -72,9 +72,18 @@ func (t *Trial) Registry() *explore.Registry {
 		Digests:       t.Digests,
 		Standstill:    standstill,
 		FirstSettings: t.FirstSettings(),
+		Servers:       t.serverNames,
 		Difference:    func(d *explore.Divergence) string { return last.Load().difference(d) },
 		Edits:         explore.Edits{Settings: t.settingEdits(), Warmup: t.warmup},
 	}
+}
+
+func (t *Trial) serverNames(settings map[string]string) []string {
+	chosen, err := t.with(settings)
+	if err != nil {
+		return nil // the run reports the error
+	}
+	return chosen.Cluster.names().Machines
 }
 
 // warmup returns the warmup for the settings of a schedule.

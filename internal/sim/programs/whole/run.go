@@ -89,6 +89,7 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	}
 	result := r.w.Result(r.w.ProgramsReport())
 	r.steps.Complete(result)
+	result.Asserted = r.checks.Asserted()
 	if r.checksOnlyRecovery() {
 		result.Counters[runs.OnlyRecovery] = 1
 	}

@@ -128,6 +128,11 @@ func adopt(c *cobra.Command, r *explore.Registry, path string, s *schedule.Sched
 	if other := r.OtherPrograms(s); other != "" {
 		fmt.Fprintf(c.ErrOrStderr(), "warning: %s: %s\n", path, other)
 	}
+	moved, err := r.Renumbered(*s)
+	if err != nil {
+		return BadInputf("%s: %w", path, err)
+	}
+	*s = moved
 	s.Digests = r.Digests
 	return nil
 }

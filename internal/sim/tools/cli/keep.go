@@ -46,6 +46,7 @@ func newKeep(r *explore.Registry) *cobra.Command {
 	flags.IntVar(&f.runs, "runs", 0, "shrink with at most `N` runs; 0 means no limit")
 	flags.IntVar(&f.neighbours, "neighbours", 0, "measure the rate with `N` neighbours (default 20 to 200, until 12 have failed)")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
+	memoryFlag(c, &f.memoryMiB)
 	return c
 }
 
@@ -53,7 +54,7 @@ func newKeep(r *explore.Registry) *cobra.Command {
 var causeList = regexp.MustCompile(`^(?i:all|[0-9][0-9., ]*)$`)
 
 func (f *keepFlags) run(c *cobra.Command, r *explore.Registry, args []string) error {
-	verify, err := newVerifier(r, f.workers, f.neighbours)
+	verify, err := newVerifier(r, f.workers, f.neighbours, f.memoryMiB)
 	if err != nil {
 		return err
 	}

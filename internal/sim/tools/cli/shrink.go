@@ -16,17 +16,18 @@ import (
 )
 
 type shrinkFlags struct {
-	from    runFlags // the options that choose the schedule
-	oracle  string
-	message string
-	out     string
-	goTest  string
-	pkg     string
-	time    time.Duration
-	runTime time.Duration
-	runs    int
-	workers int
-	json    bool
+	memoryMiB int64
+	from      runFlags // the options that choose the schedule
+	oracle    string
+	message   string
+	out       string
+	goTest    string
+	pkg       string
+	time      time.Duration
+	runTime   time.Duration
+	runs      int
+	workers   int
+	json      bool
 }
 
 func newShrink(r *explore.Registry) *cobra.Command {
@@ -62,6 +63,7 @@ func newShrink(r *explore.Registry) *cobra.Command {
 	flags.DurationVar(&f.runTime, "run-timeout", 0, "real time after which a run counts as hanging (default: only when its simulation stands still); runs after the first get at most 20 times what that took")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object that contains the schedule")
+	memoryFlag(c, &f.memoryMiB)
 	return c
 }
 
@@ -106,6 +108,9 @@ func (f *shrinkFlags) run(c *cobra.Command, r *explore.Registry, args []string) 
 
 // search shrinks a schedule. For choose, see explore.Shrink.
 func (f *shrinkFlags) search(c *cobra.Command, r *explore.Registry, s schedule.Schedule, choose func(explore.Violation) bool) (*explore.Shrunk, error) {
+	if err := checkMemory(f.memoryMiB); err != nil {
+		return nil, err
+	}
 	if r.OwnProcesses && !c.Flags().Changed("time") { // each run takes long
 		f.time = 5 * time.Minute
 	}
@@ -114,7 +119,7 @@ func (f *shrinkFlags) search(c *cobra.Command, r *explore.Registry, s schedule.S
 		Oracle: f.oracle, Time: f.time, Runs: f.runs, Progress: shown.shrink, Edits: r.Edits, Choose: choose,
 		Pool: explore.Pool{
 			Command: r.SelfCommand, Workers: f.workers,
-			Budget: explore.Budget{Wall: f.runTime, MemoryBytes: explore.DefaultBudget().MemoryBytes},
+			Budget: explore.Budget{Wall: f.runTime, MemoryBytes: f.memoryMiB << 20},
 		},
 	}
 	found, err := shrink.Run(c.Context(), s)
@@ -136,7 +141,7 @@ func (f *shrinkFlags) search(c *cobra.Command, r *explore.Registry, s schedule.S
 
 // measureForTest adds the rate that the test of --go-test needs. After Ctrl-C, the test does without it.
 func (f *shrinkFlags) measureForTest(c *cobra.Command, r *explore.Registry, found *explore.Shrunk) error {
-	verify, err := newVerifier(r, f.workers, 0)
+	verify, err := newVerifier(r, f.workers, 0, f.memoryMiB)
 	if err != nil {
 		return err
 	}

@@ -139,7 +139,7 @@ func newSweep(r *explore.Registry) *cobra.Command {
 	flags.IntVar(&f.keep, "keep", 20, "save the traces and histories of the first `N` failures; without this option, at most three of each kind count")
 	flags.IntVar(&f.maxFailures, "max-failures", 0, "stop after `N` failures; 0 means never")
 	flags.DurationVar(&f.timeout, "seed-timeout", 0, "real time after which a run counts as hanging (default: only when its simulation stands still)")
-	flags.Int64Var(&f.memory, "worker-memory", explore.DefaultBudget().MemoryBytes>>20, "memory limit of a worker process, in `MiB`")
+	memoryFlag(c, &f.memory)
 	f.sweepOutput.flags(c)
 	return c
 }
@@ -241,8 +241,8 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 		return nil, BadInputf("--workers %d: it must be from 1 to 1024", f.workers)
 	case f.keep < 0 || f.maxFailures < 0:
 		return nil, BadInputf("--keep and --max-failures must not be negative")
-	case f.memory < 64 || f.memory > 1<<20:
-		return nil, BadInputf("--worker-memory %d: it must be from 64 to %d MiB", f.memory, 1<<20)
+	case checkMemory(f.memory) != nil:
+		return nil, checkMemory(f.memory)
 	case f.resume && f.report == "":
 		return nil, BadInputf("--resume needs --report FILE, the report to continue from")
 	}

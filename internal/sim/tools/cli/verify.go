@@ -22,6 +22,7 @@ type verifyFlags struct {
 	exits      runFlags // for --bisect
 	neighbours int
 	workers    int
+	memoryMiB  int64
 	artefacts  string
 	junit      string
 	json       bool
@@ -50,6 +51,7 @@ func newVerify(r *explore.Registry) *cobra.Command {
 	flags := c.Flags()
 	flags.IntVar(&f.neighbours, "neighbours", 0, "run `N` neighbours of each schedule (default as many as a pass needs)")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
+	memoryFlag(c, &f.memoryMiB)
 	flags.StringVar(&f.artefacts, "artefacts", usualArtefacts, "save the schedules of failing runs in this `FOLDER`")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this `FILE`")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object")
@@ -58,19 +60,22 @@ func newVerify(r *explore.Registry) *cobra.Command {
 }
 
 // newVerifier checks the flags that verify and keep share.
-func newVerifier(r *explore.Registry, workers, neighbours int) (*explore.Verify, error) {
+func newVerifier(r *explore.Registry, workers, neighbours int, memoryMiB int64) (*explore.Verify, error) {
 	switch {
 	case workers < 1 || workers > 1024:
 		return nil, BadInputf("--workers %d: it must be from 1 to 1024", workers)
 	case neighbours < 0 || neighbours > 1_000_000:
 		return nil, BadInputf("--neighbours %d: it must be from 1 to 1000000", neighbours)
 	}
-	pool := explore.Pool{Command: r.SelfCommand, Workers: workers, Budget: explore.DefaultBudget()}
+	if err := checkMemory(memoryMiB); err != nil {
+		return nil, err
+	}
+	pool := explore.Pool{Command: r.SelfCommand, Workers: workers, Budget: explore.Budget{MemoryBytes: memoryMiB << 20}}
 	return &explore.Verify{Registry: r, Pool: pool, Runs: neighbours}, nil
 }
 
 func (f *verifyFlags) run(c *cobra.Command, r *explore.Registry, paths []string) error {
-	verify, err := newVerifier(r, f.workers, f.neighbours)
+	verify, err := newVerifier(r, f.workers, f.neighbours, f.memoryMiB)
 	if err != nil {
 		return err
 	}

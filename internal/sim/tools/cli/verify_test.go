@@ -39,7 +39,8 @@ func TestKeepAndVerify(t *testing.T) {
 	sim("sweep --seeds 1..2 --scenario crashes --shrink 0%", cli.Violated, "1 cause")
 	sim("keep 1 --name ../x", cli.BadInput, "--name")
 	sim("keep 1", cli.Passed, "got-after.json: with the bug")
-	sim("keep all", cli.Passed, "got-after-2.json")
+	sim("verify --worker-memory 1", cli.BadInput, "from 64")
+	sim("keep all --worker-memory 4096", cli.Passed, "got-after-2.json")
 	sim("verify --bisect", cli.Violated, "FAIL passed=0 failed=2")
 
 	refused := crashInEvenSeeds(2)

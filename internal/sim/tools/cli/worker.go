@@ -34,3 +34,14 @@ func newWorker(t *Tool) *cobra.Command {
 		},
 	}
 }
+
+func memoryFlag(c *cobra.Command, memoryMiB *int64) {
+	c.Flags().Int64Var(memoryMiB, "worker-memory", explore.DefaultBudget().MemoryBytes>>20, "memory limit of a worker process, in `MiB`")
+}
+
+func checkMemory(memoryMiB int64) error {
+	if memoryMiB < 64 || memoryMiB > 1<<20 {
+		return BadInputf("--worker-memory %d: it must be from 64 to %d MiB", memoryMiB, 1<<20)
+	}
+	return nil
+}

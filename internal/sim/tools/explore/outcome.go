@@ -97,6 +97,8 @@ type Outcome struct {
 	Pinned map[int]schedule.Fault `json:"pinned,omitzero"`
 	// Nearby is runs.Result.Nearby.
 	Nearby map[int][]schedule.Fault `json:"nearby,omitempty"`
+	// Asserted is runs.Result.Asserted.
+	Asserted []string `json:"asserted,omitempty"`
 	// SlowPlaces has the places that have delayed a goroutine of a whole program.
 	SlowPlaces []string `json:"slowPlaces,omitempty"`
 	// Steps and Servers say where the faults of whole programs have hit.
@@ -199,7 +201,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 		VirtualNs: r.VirtualNs, WallNs: r.WallNs, Events: r.Events, Ops: Ops(r.Ops), Faults: r.Faults, Missed: r.Missed,
 		Elections: r.Elections, Counters: r.Counters, Probes: r.Probes, Struck: struckOf(r.Strikes), Timeline: r.Notes, Oracles: []Verdict{},
 		Concerned: r.Concerned, Excused: r.Excused, SlowPlaces: r.SlowPlaces, Wheres: r.Wheres, Pinned: r.Pinned, Unrecorded: r.Unrecorded,
-		Steps: r.Steps, Servers: r.Servers, Nearby: r.Nearby,
+		Steps: r.Steps, Servers: r.Servers, Nearby: r.Nearby, Asserted: r.Asserted,
 		Metrics: Metrics{
 			ElectionMs: quantilesOf(r.Metrics.ElectionMs), FailoverMs: quantilesOf(r.Metrics.FailoverMs), LeftOutMs: quantilesOf(r.Metrics.LeftOutMs),
 			DataLoss: r.Metrics.DataLoss, ExcusedLoss: r.Metrics.ExcusedLoss,

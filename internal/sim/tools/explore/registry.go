@@ -73,6 +73,8 @@ type Registry struct {
 	KnownFor string
 	// FirstSettings has the most ordinary value of each setting of a cluster file.
 	FirstSettings map[string]string
+	// Servers returns the names of a cluster file's servers, or nil if the settings are not valid. It is nil for other guests.
+	Servers func(settings map[string]string) []string
 
 	heartbeat  func() // nil unless request.Heartbeats is set
 	uncompared bool   // stories do without the run that has no faults

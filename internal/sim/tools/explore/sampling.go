@@ -205,6 +205,7 @@ func (r *Registry) samplesOf(job Job, s schedule.Schedule, out *Outcome) (all []
 		one := Sample{Job: job, Signature: groupOf(&out.shown.Violations[i]), Schedule: s.Pin(out.Pinned), Run: *out.shown, Index: i, Story: out.stories[i]}
 		if v := out.shown.Violations[i]; s.Failure.Recorded() { // perhaps for another violation of this run
 			one.Schedule.Failure = FailureOf(Violation{Oracle: v.Oracle, Message: v.Message, Known: v.Known})
+			one.Schedule.Failure.Servers = serverNames(out)
 		}
 		one.Needs = needsOf(out.shown, i)
 		maps.DeleteFunc(one.Needs.Settings, func(name, value string) bool { return r.FirstSettings[name] == value })

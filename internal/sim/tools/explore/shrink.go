@@ -290,6 +290,7 @@ func (s *search) verify(ctx context.Context, best schedule.Schedule, needed bool
 		s.found.Message, s.found.Opening = v.Message, o.Opening(v)
 		if i > 0 && v.Oracle != Unrecoverable {
 			best.Failure = FailureOf(v)
+			best.Failure.Servers = serverNames(o)
 		}
 		if needed {
 			best.Shrunk = shrunkMark(o, v)

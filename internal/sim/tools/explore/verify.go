@@ -48,6 +48,8 @@ type Verified struct {
 	// Why says why nothing is proven. Unreached is the most frequent reason why a neighbour has not counted.
 	Why       string `json:"why,omitempty"`
 	Unreached string `json:"unreached,omitempty"`
+	// Known names the known failures that have occurred and were not counted.
+	Known []string `json:"known,omitempty"`
 
 	// Violation is that of the run that has failed, and Same says whether it is the saved one. Fresh is the schedule of
 	// that run, and FreshFile is where the caller has written it.
@@ -65,7 +67,6 @@ type verification struct {
 	Verified
 	variants []schedule.Schedule
 	reasons  map[string]int // why neighbours have not counted, without numbers
-	known    string         // a known failure that has occurred
 }
 
 // Run verifies a schedule. If ctx ends first, nothing is proven.
@@ -100,6 +101,10 @@ func (v *Verify) progress(neighbours, failed int) {
 }
 
 func (w *verification) search(ctx context.Context, saved schedule.Schedule) error {
+	saved, err := w.Registry.Renumbered(saved)
+	if err != nil {
+		return err
+	}
 	c := w.newCrew()
 	defer c.retire()
 	out, err := c.one(ctx, 0, &saved)
@@ -185,13 +190,12 @@ func (w *verification) fails(s *schedule.Schedule, o *Outcome) bool {
 		w.Same = w.Violation != nil && w.Violation.Is(&w.Saved)
 	}
 	if w.Violation == nil {
-		if len(o.Known) > 0 {
-			w.known = o.Known[0].Known
-		}
+		w.Known = slices.Compact(slices.Sorted(slices.Values(append(w.Known, o.KnownNames()...))))
 		return false
 	}
 	w.Fresh = new(s.Pin(o.Pinned))
 	w.Fresh.Failure = FailureOf(*w.Violation)
+	w.Fresh.Failure.Servers = serverNames(o)
 	w.Fresh.Digests = w.Registry.Digests
 	return true
 }
@@ -201,6 +205,9 @@ func (w *verification) fails(s *schedule.Schedule, o *Outcome) bool {
 func (w *verification) reworded(o *Outcome) *Violation {
 	saved := &known.Run{Violations: []known.Violation{{Oracle: w.Saved.Oracle, Message: strings.ReplaceAll(w.Saved.Message, "#", "1")}}}
 	for _, f := range w.Registry.Known {
+		if f.Function != (known.Text{}) || len(f.Stack) > 0 { // its texts alone would match other panics
+			continue
+		}
 		f.Pattern = known.Pattern{Oracle: f.Oracle, Promise: f.Promise, Message: f.Message}
 		i := slices.IndexFunc(o.Known, func(v Violation) bool { return v.Known == f.Name && v.Oracle == w.Saved.Oracle })
 		if i >= 0 && w.Choose == nil && (known.List{f}).Match(saved, 0) != "" {
@@ -224,8 +231,8 @@ func (w *verification) decide(stopped bool) {
 		w.Answer = StillFails
 	case stopped:
 		w.Why = "the search was stopped"
-	case w.known != "" && !w.Saved.Recorded():
-		w.Why = "the known failure " + w.known + " has occurred, and the schedule does not say whether it was saved for that one"
+	case len(w.Known) > 0 && !w.Saved.Recorded():
+		w.Why = "the known failure " + w.Known[0] + " has occurred, and the schedule does not say whether it was saved for that one"
 	case w.Needed == 0:
 		w.Why = "the bug was too rare among the neighbours for a pass to mean anything"
 	case w.Reached < w.Needed:

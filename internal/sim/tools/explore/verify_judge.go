@@ -98,7 +98,7 @@ func (o *Outcome) whyUnreached(s *schedule.Schedule) string {
 	case o.Ops.OK == 0:
 		return "no operation succeeded"
 	}
-	has := o.activities(s.Failure.Oracle)
+	has := o.activities(&s.Failure)
 	for _, need := range s.Failure.Needs {
 		if !slices.Contains(has, need) {
 			return fmt.Sprintf("every run with the bug had %q, which does not occur (see failure.needs in the file)", need)
@@ -108,7 +108,11 @@ func (o *Outcome) whyUnreached(s *schedule.Schedule) string {
 }
 
 // activities returns what the run has of the things that Failure.Needs can list.
-func (o *Outcome) activities(oracle string) (all []string) {
+func (o *Outcome) activities(saved *schedule.Failure) (all []string) {
+	oracle := saved.Oracle
+	if slices.ContainsFunc(o.Asserted, func(title string) bool { return Violation{Oracle: oracle, Message: title}.Is(saved) }) {
+		all = append(all, "the assertion of failure.message")
+	}
 	if slices.ContainsFunc(o.Oracles, func(v Verdict) bool { return v.Name == oracle && v.Checked > 0 }) {
 		all = append(all, "a check by the oracle "+oracle)
 	}

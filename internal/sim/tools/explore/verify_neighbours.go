@@ -49,6 +49,9 @@ func (n *Neighbourhood) Neighbour(number int) schedule.Schedule {
 	draw := sim.NewRand(n.saved.Seed, "neighbour", uint64(number))
 	return n.edited(func(s *schedule.Schedule) {
 		n.reseed(s, draw, number%3 != 2)
+		if number%8 < 4 {
+			onAnyReplica(s)
+		}
 		for i := range s.Faults {
 			if f := &s.Faults[i]; len(f.Places) > 0 {
 				f.Places = nil

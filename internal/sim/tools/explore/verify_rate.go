@@ -83,7 +83,9 @@ func (v *Verify) Measure(ctx context.Context, saved schedule.Schedule) (schedule
 	if first.recorded(&f) == nil {
 		return saved, fmt.Errorf("%w, or fails in another way than it records", ErrPasses)
 	}
-	m := measurement{Failure: f, always: first.activities(f.Oracle)}
+	f.Servers = serverNames(first)
+	saved.Failure = f
+	m := measurement{Failure: f, always: first.activities(&f)}
 	calm := saved
 	calm.Faults = nil
 	out, err := c.one(ctx, 0, &calm)
@@ -91,7 +93,7 @@ func (v *Verify) Measure(ctx context.Context, saved schedule.Schedule) (schedule
 		return saved, err
 	}
 	if out.recorded(&f) == nil {
-		m.harmless = out.activities(f.Oracle)
+		m.harmless = out.activities(&f)
 	}
 	err = c.inOrder(ctx, v.Registry.Around(saved).Neighbour, func(s *schedule.Schedule, o *Outcome) bool {
 		m.add(s, o)
@@ -124,7 +126,7 @@ type measuredRun struct {
 
 func (m *measurement) add(s *schedule.Schedule, o *Outcome) {
 	m.Neighbours++
-	run := measuredRun{failed: o.recorded(&m.Failure) != nil, sameClients: s.ClientSeed != 0, activities: o.activities(m.Oracle)}
+	run := measuredRun{failed: o.recorded(&m.Failure) != nil, sameClients: s.ClientSeed != 0, activities: o.activities(&m.Failure)}
 	switch {
 	case run.failed:
 		m.Failed++

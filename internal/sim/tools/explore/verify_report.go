@@ -66,6 +66,9 @@ func (v *Verified) String() string {
 		lines = v.failureLines()
 	case Passes:
 		lines = []string{v.countsText()}
+		if len(v.Known) > 0 {
+			lines = append(lines, "These known failures have occurred, and were taken for other bugs: "+strings.Join(v.Known, ", "))
+		}
 		if reliesOnClients(&v.Saved) {
 			lines = append(lines, "The bug needed rare random choices of the clients. If the clients have changed, the neighbours may miss it.")
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -22,6 +23,7 @@ func (version shopVersion) verifier() *Verify {
 		r := &runs.Result{Seed: s.Seed, Passed: true, Events: 1, Ops: runs.OpCounts{OK: 1}}
 		r.Oracles = []checker.Verdict{{Oracle: "always", Checked: 1}}
 		r.Steps = []runs.StepCount{{Step: timeline.Step{From: "buyer", To: "shop", What: "POST /pay"}, Request: true}}
+		r.Asserted = []string{"charged 1 times", "answers"}
 		if o.Nearby {
 			r.Nearby = map[int][]schedule.Fault{0: {resetAt("COMMIT"), resetAt("SET")}}
 		}
@@ -87,6 +89,7 @@ func TestOnlyAFixPasses(t *testing.T) {
 		{Unproven, `"COMMIT"`, stepIsGone},
 		{Unproven, "POST /pay", func(_ *schedule.Schedule, r *runs.Result) { r.Steps = nil }},
 		{Unproven, "a check by the oracle always", func(_ *schedule.Schedule, r *runs.Result) { r.Oracles = nil }},
+		{Unproven, "the assertion", func(_ *schedule.Schedule, r *runs.Result) { r.Asserted = []string{"answers"} }},
 		{Unproven, "no operation succeeded", func(_ *schedule.Schedule, r *runs.Result) { r.Ops.OK = 0 }},
 	} {
 		got := wantAnswer(t.Context(), t, c.version.verifier(), saved, c.answer, c.says)
@@ -178,5 +181,53 @@ func TestAPanicIsRecognizedWhicheverOracleReportsIt(t *testing.T) {
 	}
 	if saved := FailureOf(crash); !loop.Is(&saved) || !renamed.Is(&saved) {
 		t.Error("a saved failure must depend neither on the oracle nor on the stack")
+	}
+}
+
+func TestAKnownPanicElsewhereIsNamedAndDoesNotFailAFix(t *testing.T) {
+	v := shopVersion(func(_ *schedule.Schedule, r *runs.Result) {
+		r.Fail(checker.Violation{Oracle: Crash, Message: "db has crashed: panic: full", Details: "goroutine 1 [running]:\nmain.grow()\n\t/src/main.go:11 +0x1d\n"})
+	}).verifier()
+	v.Registry.Known = known.List{{Name: "full", Pattern: known.Pattern{Stack: []known.Text{{Words: "grow"}}}}}
+	saved := measuredShop(t, 1)
+	saved.Failure = schedule.Failure{Oracle: Crash, Message: "db has crashed: panic: lost"}
+	wantAnswer(t.Context(), t, v, saved, Passes, "other bugs: full")
+}
+
+// shopWith returns a verifier for some servers. A run fails if the first fault can strike the one that weak returns.
+func shopWith(servers string, weak func(seed uint64) string) *Verify {
+	names := strings.Fields(servers)
+	v := shopVersion(func(s *schedule.Schedule, r *runs.Result) {
+		for i, name := range names {
+			r.Servers = append(r.Servers, runs.ServerCount{Name: name})
+			if name == weak(s.Seed) && len(s.Faults) > 0 && slices.Contains(s.Faults[0].Nodes, uint64(i+1)) {
+				failsAt("COMMIT", 1, "charged 2 times")(s, r)
+			}
+		}
+	}).verifier()
+	v.Registry.Servers = func(map[string]string) []string { return names }
+	return v
+}
+
+func TestFaultsFollowTheirServers(t *testing.T) {
+	saved := measuredShop(t, 1)
+	saved.Nodes = 3
+	saved.Faults[0].Nodes = []uint64{1}
+	leader := func(seed uint64) string {
+		if seed == saved.Seed {
+			return "db-1"
+		}
+		return "db-2"
+	}
+	saved, err := shopWith("db-1 db-2 api", leader).Measure(t.Context(), saved)
+	if err != nil || saved.Failure.Failed == 0 {
+		t.Fatalf("no neighbour strikes the other replica: %+v, %v", saved.Failure, err)
+	}
+	wantAnswer(t.Context(), t, shopWith("cache api db-1 db-2", leader), saved, StillFails, "")
+	wantAnswer(t.Context(), t, shopWith("pg-1 pg-2 api", func(uint64) string { return "pg-1" }), saved, StillFails, "")
+	for servers, says := range map[string]string{"api": "no longer has", "db-1 db-2 db-3 api": "now has 3"} {
+		if _, err := shopWith(servers, leader).Run(t.Context(), saved); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("with %s: %v", servers, err)
+		}
 	}
 }

@@ -17,6 +17,10 @@ func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 	if other := r.OtherPrograms(&s); other != "" {
 		t.Log("warning:", other)
 	}
+	s, err := r.Renumbered(s)
+	if err != nil {
+		t.Fatal(err)
+	}
 	s.Digests = r.Digests
 	out, err := r.RunForText(s, explore.Recording{})
 	if err != nil {
