@@ -40,6 +40,10 @@ const (
 	timeToFail = 2 * time.Minute
 )
 
+// passesAfterFailure is how often in a row tests must pass once they have failed after the faults. If one of two replicas
+// or workers is stuck, one of the many tries would nearly always pass by luck.
+const passesAfterFailure = 4
+
 // everyTest in Suite.Always stands for the whole suite, whether or not it names its tests.
 const everyTest = "*"
 
@@ -181,7 +185,9 @@ func (s *suite) judgeDuringFaults(x *repetition) {
 		matches := testreport.Matcher(pattern)
 		missing := !x.resetting && !x.passes(pattern)
 		counts := func(f failure) bool {
-			ofNoTest := !s.first.report.HasPassed(f.test) // but of a file, a package or the runner
+			// An unfinished test has its name from the output, which differs from that in JUnit.
+			hangs := slices.ContainsFunc(x.unfinished(), func(t testreport.Test) bool { return t.Name == f.test })
+			ofNoTest := !hangs && !s.first.report.HasPassed(f.test) // but of a file, a package or the runner
 			return pattern == everyTest || (f.test != "" && matches(f.test)) || (missing && ofNoTest)
 		}
 		failures := slices.DeleteFunc(slices.Clone(x.failures), func(f failure) bool { return !counts(f) })
@@ -210,13 +216,13 @@ func (s *suite) faultsEnd() {
 	case s.Load:
 		s.done = true
 	default:
-		s.afterFaults(testsInterval)
+		s.afterFaults(testsInterval, 1)
 	}
 }
 
-// afterFaults repeats the tests after a pause, which doubles until they pass. The last repetition begins when the time to
+// afterFaults tries the tests after a pause, which doubles until they pass. The last try begins when the time to
 // settle is over, so that a slow suite leaves the servers as much time as a fast one.
-func (s *suite) afterFaults(pause time.Duration) {
+func (s *suite) afterFaults(pause time.Duration, passes int) {
 	w := s.r.w
 	left := func() time.Duration { return time.Duration(max(w.HealedNs()+sim.Time(s.settle())-w.Now(), 0)) }
 	w.Kernel.After(min(pause, left()), func() {
@@ -225,12 +231,12 @@ func (s *suite) afterFaults(pause time.Duration) {
 		if isLast {
 			limit += timeToFail
 		}
-		s.repeat(func(x *repetition) {
+		s.inARow(passes, limit, func(x *repetition, longest time.Duration) {
 			if len(x.failures) > 0 && !isLast {
-				s.afterFaults(min(2*pause, s.settle()))
+				s.afterFaults(min(2*pause, s.settle()), passesAfterFailure)
 				return
 			}
-			if len(x.failures) == 0 && isLast && x.took > s.usualTime() {
+			if len(x.failures) == 0 && isLast && longest > s.usualTime() {
 				x.failures = []failure{{what: "passes too late", reason: fmt.Sprintf("The time to settle is %v.", s.settle())}}
 			}
 			if len(x.failures) > 0 && s.Reset == nil {
@@ -238,8 +244,20 @@ func (s *suite) afterFaults(pause time.Duration) {
 			}
 			s.judge(x.failures, "after the faults")
 			s.done = true
-		}).stopAfter(limit)
+		})
 	})
+}
+
+// inARow repeats the tests until they fail or have passed often enough. Then it calls a function with the last repetition,
+// and the time that the longest one took.
+func (s *suite) inARow(passes int, limit time.Duration, then func(last *repetition, longest time.Duration)) {
+	s.repeat(func(x *repetition) {
+		if len(x.failures) > 0 || passes == 1 {
+			then(x, x.took)
+			return
+		}
+		s.inARow(passes-1, limit, func(last *repetition, longest time.Duration) { then(last, max(longest, x.took)) })
+	}).stopAfter(limit)
 }
 
 func (s *suite) tell(text string) { s.r.tell(s.m, timeline.MarkLogged, "the simulator "+text) }
