@@ -47,6 +47,7 @@ type bug struct {
 	Kind             string // "setting" for documented behaviour; otherwise "defect" or empty
 	Note             string // corrects the report
 	Missed           string // where the bug gets lost, in case it is not found
+	Earlier          string // the faults of a schedule that was removed, and a commit at which it replays
 
 	system   *system
 	patterns known.List // any of them shows the bug; there are none if it cannot be measured

@@ -44,16 +44,16 @@ func answer(r *explore.Registry, in io.Reader, out io.Writer) error {
 	return json.NewEncoder(out).Encode(outcome)
 }
 
-// shows runs a schedule, and returns the violation that is the bug. If there is none, it says why. Only this bug is
+// shows reports whether the run of a schedule has a bug. Only this bug is
 // known in the run, because a violation that matches two patterns counts for the first.
-func (r *release) shows(ctx context.Context, s schedule.Schedule, b *bug) (shown *explore.Violation, why string, err error) {
+func (r *release) shows(ctx context.Context, s schedule.Schedule, b *bug) (bool, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return nil, "", err
+		return false, err
 	}
 	input, err := json.Marshal(question{s.JSON(), b.patterns})
 	if err != nil {
-		return nil, "", err
+		return false, err
 	}
 	c := exec.CommandContext(ctx, self, judgeCommand)
 	c.Env, c.Stdin = append(os.Environ(), r.WorkerEnv...), bytes.NewReader(input)
@@ -62,30 +62,33 @@ func (r *release) shows(ctx context.Context, s schedule.Schedule, b *bug) (shown
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &o)
 	}
-	switch {
-	case err != nil:
-		return nil, "", err
-	case len(o.Known) > 0:
-		return &o.Known[0], "", nil
-	case len(o.Violations) > 0:
-		return nil, "the run fails otherwise: " + summary(&o.Violations[0]), nil
-	default:
-		return nil, "the run passes", nil
-	}
+	return len(o.Known) > 0, err
 }
 
 // showsSaved is shows for the schedule in a file.
-func (r *release) showsSaved(ctx context.Context, path string, b *bug) (shown *explore.Violation, why string, err error) {
+func (r *release) showsSaved(ctx context.Context, path string, b *bug) (bool, error) {
+	s, err := r.read(path)
+	if err != nil {
+		return false, err
+	}
+	return r.shows(ctx, s, b)
+}
+
+// read returns the schedule in a file, with the settings of this release.
+func (r *release) read(path string) (schedule.Schedule, error) {
 	s, err := readSchedule(path)
 	if err != nil {
-		return nil, "", err
+		return s, err
 	}
 	if len(r.settings) > 0 && s.Settings == nil {
 		s.Settings = map[string]string{}
 	}
 	maps.Copy(s.Settings, r.settings)
-	return r.shows(ctx, r.Trimmed(s), b)
+	return r.Trimmed(s), nil
 }
+
+// isBug reports whether a violation is one of the bugs that the pool of its run knows.
+func isBug(v explore.Violation) bool { return v.Known != "" }
 
 // patternsOf returns the patterns of some bugs.
 func patternsOf(bugs []*bug) (all known.List) {

@@ -10,7 +10,6 @@
 //	measure.go   the commands measure and confirm
 //	compare.go   the command compare
 //	replay.go    the command replay
-//	stale.go     the list of the schedules that no longer show their bugs
 //	results.go   the file results.json of a system, and what counts as found
 //	page.go      the tables of the manual
 package main
@@ -39,7 +38,7 @@ Run it in the root of the repository. Without a system, it takes all. All times 
   measure   the default: sweeps each bad release until its bugs are found, and then confirms them
   confirm   shrinks the saved schedule of each bug, and makes sure that the fixed release does not have the bug
   compare   only sweeps, with several ranges of seeds, and prints the median time to find; it saves nothing
-  replay    checks that each saved schedule still shows its bug, unless it is stale or its release cannot be installed
+  replay    checks that each saved schedule or a neighbour shows its bug, unless its release cannot be installed
   copy      makes the copies with the bad and fixed releases, and prints their cluster files for the commands of sim
   page      writes the saved results into the pages in ` + home + `
 
@@ -54,7 +53,7 @@ type bench struct {
 	shrinkRuns int
 	control    time.Duration // negative if it depends on the time to find
 	ranges     int
-	mark       bool
+	update     bool
 
 	skipsMissing bool // it is no error if a release cannot be installed
 }
@@ -97,12 +96,12 @@ func serve(command string) error {
 func run(ctx context.Context, args []string, out, log io.Writer) error {
 	b := &bench{out: out, log: log}
 	flags := pflag.NewFlagSet("realbugs", pflag.ContinueOnError)
-	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, 15m for other languages, and 2m for one fault)")
+	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, 15m for other languages, and 2m for one fault), or for the replay of a schedule (default 1m)")
 	flags.Uint64Var(&b.first, "first", 1, "the first seed")
 	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out, and keeps a saved schedule that shows the bug")
 	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget; for other languages, the time to find)")
 	flags.IntVar(&b.ranges, "ranges", 5, "how many ranges of seeds compare sweeps; they begin a million apart")
-	flags.BoolVar(&b.mark, "mark", false, "replay marks each schedule as stale that does not show its bug, instead of failing")
+	flags.BoolVar(&b.update, "update", false, "replay saves the run that shows the bug, and removes a schedule for which it finds none")
 	flags.Usage = func() { fmt.Fprint(out, usage, flags.FlagUsages()) }
 	if err := flags.Parse(args); errors.Is(err, pflag.ErrHelp) {
 		return nil

@@ -52,7 +52,7 @@ func main() {
 
 const bugs = `module: example.com/db
 bugs:
-  - {id: real, url: u, promise: p, bad: v1.0.0, fixed: v1.2.0}
+  - {id: real, url: u, promise: p, bad: v1.0.0, fixed: v1.2.0, earlier: a crash at 0123abcd}
   - {id: unfixed, url: u, promise: p, bad: v1.0.0, fixed: v1.1.0}
   - {id: other, url: u, promise: p, bad: v1.0.0, missed: No comet strikes.}
   - {id: absent, url: u, promise: p, bad: v0.1.0, missed: The release is gone.}
@@ -132,14 +132,13 @@ func TestFromASweepToThePage(t *testing.T) {
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: counts") // by the saved schedule
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
 	write(t, home+"/db/known.yaml", strings.Replace(patterns, "crash", "a flood", 1))
-	expect(t, command(t, "replay db/real"), "error: .*does not show its bug")
+	expect(t, command(t, "replay db/real --budget 100ms"), "error: .*does not show its bug")
 	expect(t, command(t, "confirm db/real"), "does not count: not measured")
 
-	expect(t, command(t, "replay db/real --mark"), "real.json: marked as stale: the run fails otherwise.*\n$")
-	expect(t, command(t, "replay db/real"), "real.json: stale\n$")
+	expect(t, command(t, "replay db/real --budget 100ms --update"), "real.json: removed .*1 server; .*crash\n$")
 	write(t, home+"/db/known.yaml", patterns)
 	_, page, _ = goPrograms.pages()
-	expect(t, page, `0 of 4 bugs are found.* 2 not measured`, `real.* not measured .*\*\*stale:\*\* \[1 server`)
+	expect(t, page, `0 of 4 bugs are found.* 2 not measured`, `real.* not measured \| a crash at 0123abcd`)
 	expect(t, command(t, "db/real --shrink 0 --control 0"), "db/real: found")
 	expect(t, command(t, "replay db/real"), `real.json: .*file exists.*\n$`)
 }
@@ -151,9 +150,20 @@ func TestANewBugMustFailInItsOwnWay(t *testing.T) {
 	write(t, home+"/db/found/new-comet.json", string(new(schedule.Draw(1, 1, 1, time.Second, nil)).JSON()))
 	expect(t, command(t, "replay"), "error: .*write how it fails into known.yaml, .* new-comet")
 	write(t, home+"/db/known.yaml", patterns+"- {name: new-comet, link: u, message: a flood}\n")
-	expect(t, command(t, "replay"), "error: .*the run fails otherwise: .*a comet")
+	expect(t, command(t, "replay --budget 1ms"), "error: .*does not show its bug")
 	write(t, home+"/db/known.yaml", patterns+"- {name: new-comet, link: u, message: a comet}\n")
-	expect(t, command(t, "replay"), `new-comet.json: crash: .*a comet.*\n$`)
+	expect(t, command(t, "replay"), `new-comet.json: .*crash: .*a comet.*\n$`)
+}
+
+func TestANeighbourReplacesAScheduleWhoseRunHasShifted(t *testing.T) {
+	shorttest.Skip(t)
+	inRepository(t)
+	write(t, home+"/db/server/main.go", strings.Replace(server, "main() {", "main() {\ntime.Sleep(time.Second)", 1))
+	early := schedule.Draw(1, 1, 1, 2*time.Second, nil)
+	early.Faults = []schedule.Fault{{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: int64(990 * time.Millisecond), ForNs: 1000}}
+	write(t, home+"/db/found/real.json", string(early.JSON()))
+	expect(t, command(t, "replay db/real --update"), `, [1-9]\d* neighbours?: .*file exists.*\n$`)
+	expect(t, command(t, "replay db/real"), `, 0 neighbours: .*file exists.*\n$`)
 }
 
 func TestACopyHasAnotherReleaseAndTheSameClient(t *testing.T) {
@@ -170,12 +180,4 @@ func TestACopyHasAnotherReleaseAndTheSameClient(t *testing.T) {
 	write(t, home+"/db/server/main.go", "package main\n\nfunc main() {}\n")
 	expect(t, command(t, "copy db/real"), "error: .*no program .* is built with example.com/db v1.0.0")
 	expect(t, command(t, "copy db/unreal"), `error: "db/unreal" is no command, system or bug`)
-}
-
-func TestALaterSweepIsAddedToTheMissSinceAnEarlierFind(t *testing.T) {
-	r := &result{Search: effort{First: 1, Seeds: 5, ProcessorMs: 5, Found: true}, MissedSince: &effort{First: 1, Seeds: 100, ProcessorMs: 100}}
-	got := r.plus(effort{First: 101, Seeds: 2, ProcessorMs: 2, Found: true})
-	if want := (effort{First: 1, Seeds: 102, ProcessorMs: 102, Found: true}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
-	}
 }

@@ -40,11 +40,7 @@ func (b *bench) measure(ctx context.Context, s *system) error {
 // its control.
 func (b *bench) found(ctx context.Context, r *release, one *bug, before, now *result, run schedule.Schedule) error {
 	if b.shrinkRuns == 0 && before != nil && before.Shrunk {
-		stale, err := isStale(one.schedulePath())
-		if err != nil {
-			return err
-		}
-		if shown, _, _ := r.showsSaved(ctx, one.schedulePath(), one); shown != nil && !stale { // after an error, it is replaced
+		if shown, _ := r.showsSaved(ctx, one.schedulePath(), one); shown { // after an error, it is replaced
 			now.Shrunk, now.Control = true, before.Control
 			return one.save(now)
 		}
@@ -52,16 +48,12 @@ func (b *bench) found(ctx context.Context, r *release, one *bug, before, now *re
 	return one.saveWith(run, now)
 }
 
-// missed saves that a bug was not found, unless the sweep was too short to contradict what is saved.
+// missed saves that a bug was not found. A trial of less than a minute does not replace a find or a longer sweep.
 func (b *bench) missed(one *bug, before *result, e effort) error {
 	fmt.Fprintf(b.out, "%v: not found in %v\n", one, e)
-	if before != nil && e.time() < one.system.benchmark().budget && (before.Search.Found || before.Search.time() > e.time()) {
+	if before != nil && e.time() < time.Minute && (before.Search.Found || before.Search.time() > e.time()) {
 		fmt.Fprintf(b.out, "%v: the saved result stays, because this sweep was short: %s\n", one, before.verdict(one))
-		if e.time() < time.Minute {
-			return nil
-		}
-		before.MissedSince = &e
-		return one.save(before)
+		return nil
 	}
 	return one.save(newResult(one, e))
 }
@@ -117,7 +109,7 @@ func (b *bench) shrink(ctx context.Context, r *release, one *bug) error {
 		return err
 	}
 	run = r.Trimmed(run)
-	shrink := explore.Shrink{Pool: r.pool(one), Runs: b.shrinkRuns, Edits: r.Edits, Choose: func(v explore.Violation) bool { return v.Known != "" }}
+	shrink := explore.Shrink{Pool: r.pool(one), Runs: b.shrinkRuns, Edits: r.Edits, Choose: isBug}
 	small, err := shrink.Run(ctx, run)
 	if errors.Is(err, explore.ErrPasses) {
 		return fmt.Errorf("%w; measure it again", err)
@@ -140,11 +132,11 @@ func (b *bench) checkFixed(ctx context.Context, r *release, bugs []*bug) error {
 		if err != nil {
 			return err
 		}
-		shown, _, err := r.showsSaved(ctx, one.schedulePath(), one)
+		shown, err := r.showsSaved(ctx, one.schedulePath(), one)
 		if err != nil {
 			return err
 		}
-		results[one], saved.Control = saved, &control{Replayed: shown != nil}
+		results[one], saved.Control = saved, &control{Replayed: shown}
 		if b.control < 0 && one.system.benchmark() == otherLanguages {
 			budget = max(budget, saved.Search.time())
 		} else if b.control < 0 {
@@ -163,9 +155,6 @@ func (b *bug) saveWith(run schedule.Schedule, r *result) error {
 		return err
 	}
 	if err := explore.WriteBytes(b.schedulePath(), run.JSON()); err != nil {
-		return err
-	}
-	if err := setStale(b.schedulePath(), false); err != nil {
 		return err
 	}
 	return b.save(r)

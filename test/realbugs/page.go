@@ -1,7 +1,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -78,22 +80,19 @@ func (t *tally) row(b *bug) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	stale, err := isStale(b.schedulePath())
-	if err != nil {
+	shrunk := oneLine(b.Earlier)
+	switch run, err := readSchedule(b.schedulePath()); {
+	case err == nil:
+		shrunk = fmt.Sprintf("[%s](%s)", faultsText(&run), strings.TrimPrefix(filepath.ToSlash(b.schedulePath()), home+"/"))
+	case !errors.Is(err, fs.ErrNotExist):
 		return "", err
+	case r != nil && r.Search.Found: // a find counts only as long as it can be shown
+		r = nil
 	}
-	s, took := t.add(b, r, stale)
-	shrunk, control := "", ""
+	s, took := t.add(b, r)
+	control := ""
 	if r != nil && r.Search.Found {
-		run, err := readSchedule(b.schedulePath())
-		if err != nil {
-			return "", err
-		}
-		shrunk, control = fmt.Sprintf("[%s](%s)", faultsText(&run), strings.TrimPrefix(filepath.ToSlash(b.schedulePath()), home+"/")), controlText(b, r.Control)
-		if stale {
-			shrunk = "**stale:** " + shrunk
-			control = ""
-		}
+		control = controlText(b, r.Control)
 	}
 	if s != counted && b.Missed != "" {
 		t.lost = append(t.lost, item(b, b.Missed))
@@ -112,15 +111,8 @@ func (t *tally) row(b *bug) (string, error) {
 	return fmt.Sprintf("| [%s](%[1]s) | %s | %s | %s | %s | %s | %s |\n", b.system.name, name, promise, b.Bad, took, shrunk, control), nil
 }
 
-// add counts a bug, and returns its standing and its time to find. Only the newest sweep counts, and a find does not
-// if its schedule is stale.
-func (t *tally) add(b *bug, r *result, stale bool) (standing, string) {
-	switch {
-	case r != nil && r.MissedSince != nil:
-		r = &result{Search: *r.MissedSince}
-	case stale && r != nil && r.Search.Found:
-		r = nil
-	}
+// add counts a bug, and returns its standing and its time to find.
+func (t *tally) add(b *bug, r *result) (standing, string) {
 	s, why := r.judge(b)
 	t.bugs++
 	t.count[s]++

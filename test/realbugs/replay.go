@@ -1,13 +1,21 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // replay is the command of that name.
@@ -52,27 +60,53 @@ func (s *system) newBug(path string) (*bug, error) {
 	return &bug{patterns: patterns}, nil
 }
 
-// replayOne returns an error unless the schedule in a file shows a bug, or is stale.
+// replayOne returns an error unless the schedule in a file or one of its neighbours shows a bug.
 func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug) error {
-	stale, err := isStale(path)
+	saved, err := r.read(path)
 	if err != nil {
 		return err
 	}
-	if stale {
-		fmt.Fprintf(b.out, "%s: stale\n", path)
+	before := childrenTime()
+	v, err := r.verify(ctx, saved, one, cmp.Or(b.budget, time.Minute))
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	took := short(childrenTime()-before) + ", " + story.Count(v.Neighbours, "neighbour")
+	switch {
+	case v.Answer == explore.StillFails:
+		fmt.Fprintf(b.out, "%s: after %s: %s\n", path, took, summary(v.Violation))
+		if b.update && (v.Neighbours > 0 || !saved.Failure.Recorded()) {
+			return explore.WriteBytes(path, v.Fresh.JSON())
+		}
 		return nil
+	case b.update:
+		fmt.Fprintf(b.out, "%s: removed after %s; its page should keep a commit at which it replays, and: %s\n", path, took, faultsText(&saved))
+		return os.Remove(path)
 	}
-	shown, why, err := r.showsSaved(ctx, path, one)
-	if err != nil {
-		return err
+	return fmt.Errorf("%s does not show its bug in %s\n  see: sim explain %s %s --all\n  measure the bug again, raise --budget, or remove the schedule with --update", path, took, r.File, path)
+}
+
+// verify searches as sim verify does, until a run shows the bug or the processor time is used up. Other failures do not
+// count, because these releases have many bugs.
+func (r *release) verify(ctx context.Context, saved schedule.Schedule, one *bug, budget time.Duration) (*explore.Verified, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	pool := r.pool(one)
+	v := explore.Verify{Registry: r.Registry, Pool: pool, Runs: math.MaxInt, Choose: isBug}
+	if !saved.Failure.Recorded() { // it is older than today's clients, so keeping their seeds would only repeat one wrong load
+		v.Registry = new(*r.Registry)
+		v.Registry.OwnProcesses = false
 	}
-	if shown == nil && b.mark {
-		fmt.Fprintf(b.out, "%s: marked as stale: %s\n", path, why)
-		return setStale(path, true)
+	var worker *exec.Cmd
+	v.Pool.Command = func() (c *exec.Cmd, err error) {
+		worker, err = pool.Command()
+		return worker, err
 	}
-	if shown == nil {
-		return fmt.Errorf("%s does not show its bug: %s\n  see: sim explain %s %s --all\n  after a change of the programs, of Go or of the simulator, measure the bug again, or add --mark", path, why, r.File, path)
+	end := childrenTime() + budget
+	v.Progress = func(int, int) {
+		if childrenTime()+runningTime(worker.Process.Pid) >= end {
+			cancel()
+		}
 	}
-	fmt.Fprintf(b.out, "%s: %s\n", path, summary(shown))
-	return nil
+	return v.Run(ctx, saved)
 }

@@ -34,9 +34,6 @@ type result struct {
 	Search  effort   `json:"search"`
 	Shrunk  bool     `json:"shrunk,omitempty"`
 	Control *control `json:"control,omitempty"`
-
-	// MissedSince is a later sweep that has not found the bug. It was too short to replace Search, but took at least a minute.
-	MissedSince *effort `json:"missedSince,omitempty"`
 }
 
 // control is what the fixed release has done.
@@ -62,9 +59,6 @@ func (r *result) plus(e effort) effort {
 		return e
 	}
 	latest := r.Search
-	if r.MissedSince != nil {
-		latest = *r.MissedSince
-	}
 	if latest.Found || e.First < latest.First+latest.Seeds {
 		return e
 	}

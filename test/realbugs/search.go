@@ -120,11 +120,11 @@ func (s *sweep) judge(ctx context.Context, done func(*bug, effort, *schedule.Sch
 	run := s.Scenarios[0].Schedule(seed)
 	var left []*bug
 	for _, b := range s.left {
-		shown, _, err := s.shows(ctx, run, b)
+		shown, err := s.shows(ctx, run, b)
 		if err != nil {
 			return fmt.Errorf("seed %d: %w", seed, err)
 		}
-		if shown == nil {
+		if !shown {
 			left = append(left, b)
 		} else if err := done(b, s.effort(true), &run); err != nil {
 			return err

@@ -6,3 +6,5 @@ import "time"
 
 // childrenTime is never called here, because only Linux runs whole programs.
 func childrenTime() time.Duration { return 0 }
+
+func runningTime(int) time.Duration { return 0 }

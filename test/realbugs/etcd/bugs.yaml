@@ -49,6 +49,7 @@ bugs:
   - id: "13766"
     url: https://github.com/etcd-io/etcd/issues/13766
     promise: Members have equal data at equal revisions
+    earlier: 3 servers; slow-places, pause, power-loss, crash, at `74781e88`
     bad: v3.5.2
     fixed: v3.5.4 # first in v3.5.3
   - id: "20418"

@@ -20,16 +20,19 @@ bugs:
   - id: "7556"
     url: https://github.com/nats-io/nats-server/issues/7556
     promise: Damage on a minority deletes no stream
+    earlier: 5 servers; power-loss, crash, lost-end, at `acc26355`
     bad: v2.12.1
     fixed: v2.14.0
   - id: "8101"
     url: https://github.com/nats-io/nats-server/pull/8101
     promise: A killed server recovers
+    earlier: 3 servers; power-loss, one-way, at `74781e88`
     bad: v2.14.0
     fixed: v2.14.5 # The first release with the fix is 2.14.1. This one needs no further build.
   - id: "8475"
     url: https://github.com/nats-io/nats-server/pull/8475
     promise: Acknowledged messages survive the compaction of their block
+    earlier: 1 server; 3 × power-loss, 3 × crash, at `74781e88`
     bad: v2.14.5
     fixed: v2.15.0 # The first release with the fix is 2.14.6.
   - id: "7594"

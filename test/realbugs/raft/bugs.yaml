@@ -3,10 +3,12 @@ bugs:
   - id: "612"
     url: https://github.com/hashicorp/raft/issues/612
     promise: Every follower catches up
+    earlier: 3 servers; slow-places, sync-errors, at `74781e88`
     bad: v1.7.3
   - id: "606"
     url: https://github.com/hashicorp/raft/issues/606
     promise: A connected majority elects a leader
+    earlier: 3 servers; slow-places, 3 × clog, crash, fail-sync, at `74781e88`
     bad: v1.7.0
     fixed: v1.7.1
   - id: "696"
