@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -28,7 +29,7 @@ func (m *Machine) awaitResolver(ctx context.Context, host string) error {
 		owners = append(owners, owner)
 	}
 	for range lookupAttempts {
-		answer := m.w.sim.Lookup(m.addr, host, owners)
+		answer := world.Lookup(m.w.sim, m.addr, host, owners)
 		if answer == "" {
 			return nil
 		}
