@@ -125,6 +125,13 @@ var numbered = regexp.MustCompile(`[^/]*\d[^/]*/|[[:alnum:]]*\d[[:alnum:]]*`)
 // "db/shard-7/000012.log".
 func kindOfFile(name string) string { return numbered.ReplaceAllString(name, "#") }
 
+// rotten reports whether a byte of a file has a flipped bit.
+func rotten(m *Machine, file string, at int64) bool {
+	return slices.ContainsFunc(m.disk.Damaged(), func(d diskmodel.Damage) bool {
+		return d.Kind == diskmodel.KindRot && d.Name == file && d.Off <= at && at < d.Off+d.N
+	})
+}
+
 // beginRot flips one bit in each of several sectors on the disks of the targets.
 func beginRot(w *World, f *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
@@ -135,7 +142,8 @@ func beginRot(w *World, f *schedule.Fault, targets []*Machine) {
 			if p.End > 0 {
 				at = min(at, p.End-1)
 			}
-			if m.disk.Rot(p.File, at, uint(draw.Below(8))) {
+			// A second flip could undo the first, after a program has rightly reported the damage.
+			if !rotten(m, p.File, at) && m.disk.Rot(p.File, at, uint(draw.Below(8))) {
 				w.Damaged(m, p.File, "rot", at)
 			}
 		}
