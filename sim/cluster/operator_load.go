@@ -35,7 +35,7 @@ func (op *operator) createLoad() bool {
 		return false
 	}
 	if op.factor() == 0 {
-		c.judge.Placement.JudgeFactor(c.newest().Topic(Topic), usual)
+		c.judge.Placement.JudgeFactor(c.newest().Topic(Topic), usual, false)
 	}
 	return op.createTransacted()
 }
@@ -117,7 +117,7 @@ func (op *operator) createLast() bool {
 		return false
 	}
 	if s := c.newest(); s.Topic(create.Name) != nil {
-		c.judge.Placement.JudgeFactor(s.Topic(create.Name), usual)
+		c.judge.Placement.JudgeFactor(s.Topic(create.Name), usual, false)
 		c.judge.Placement.JudgeSpread(s, s.Topic(create.Name))
 	}
 	return true

@@ -120,6 +120,9 @@ func (op *operator) takeAway(h *host) {
 		return
 	}
 	h.Removed = true
+	for _, made := range op.making {
+		made.nodeHasLeft = true
+	}
 	op.noticeNodes()
 	h.machine.Remove()
 	for _, g := range c.Groups {

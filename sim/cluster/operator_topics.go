@@ -20,6 +20,8 @@ type creation struct {
 	judge.Creation
 	fault *Fault
 	usual int // default replication factor at the time of the request; 0 if the factor is not checked
+
+	nodeHasLeft bool // a node was removed after the request
 }
 
 func (op *operator) beginCreateTopic(f *Fault, _ []*host) {
@@ -74,7 +76,7 @@ func (op *operator) use(made *creation) {
 		c.k.After(managedTick, func() { op.use(made) })
 		return
 	}
-	c.judge.Placement.JudgeFactor(s.TopicByID(made.ID), made.usual)
+	c.judge.Placement.JudgeFactor(s.TopicByID(made.ID), made.usual, made.nodeHasLeft)
 	made.usual = 0
 	var parts []engine.Partition
 	for p := range s.Partitions(s.TopicByID(made.ID)) {

@@ -19,10 +19,10 @@ var oracleFactor = runs.Declare(runs.Managed, checker.Oracle{
 
 // JudgeFactor checks the replication factor of a new topic whose creator did not choose one. The
 // parameter `asked` is the default at the time of the request. The factor of the topic must be equal to
-// this default or to the present default.
-func (c *Placement) JudgeFactor(t *metadata.Topic, asked int) {
+// this default or to the present default, unless a node has left since then.
+func (c *Placement) JudgeFactor(t *metadata.Topic, asked int, nodeHasLeft bool) {
 	now := c.UsualFactor()
-	if asked == 0 || c.found.Excuses(oracleFactor, nodeLeaves, now == 0) {
+	if asked == 0 || c.found.Excuses(oracleFactor, nodeLeaves, now == 0 || nodeHasLeft) {
 		return
 	}
 	c.found.Count(oracleFactor, 1)
