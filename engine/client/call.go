@@ -309,7 +309,7 @@ func (op *call) finish(code engine.Code) {
 	op.out.Err = code
 	op.out.Unknown = code != engine.None && op.out.UnknownAttempts > 0
 	if code != engine.None {
-		op.client.silent.operationFailed(op.out.Node)
+		op.client.silent.operationFailed(&op.out)
 	}
 	if op.place >= 0 {
 		op.client.end(op)

@@ -50,3 +50,17 @@ func TestASilentNodeIsAskedAgain(t *testing.T) {
 		t.Errorf("asked %v, want %v", w.asked, want)
 	}
 }
+
+// TestASilentNodeDoesNotHideAnother checks that node 2 is asked again, although node 1, which comes before it, takes
+// all the time that an operation has left.
+func TestASilentNodeDoesNotHideAnother(t *testing.T) {
+	silent := step{after: never}
+	lost := refuse(engine.NotLeaderOrFollower, 0, 0)
+	w := start(nil, silent, silent, lost, silent, silent, ack(7))
+	for range 5 {
+		w.produce(t, time.Minute)
+	}
+	if want := []string{"produce 1", "produce 2", "produce 3", "produce 1", "produce 1", "produce 2"}; !slices.Equal(w.asked, want) {
+		t.Errorf("asked %v, want %v", w.asked, want)
+	}
+}

@@ -20,10 +20,10 @@ func (s *silentNodes) remove(node env.NodeID) {
 	*s = slices.DeleteFunc(*s, func(n env.NodeID) bool { return n == node })
 }
 
-// operationFailed is called with the node that a failed operation has asked last. Unless that node is silent, avoiding the
-// silent ones has not helped, so they get their turns again. A client without retries would otherwise never return to them.
-func (s *silentNodes) operationFailed(last env.NodeID) {
-	if last != 0 && !slices.Contains(*s, last) {
+// operationFailed gives the silent nodes their turns again, unless the operation has only found one more of them.
+// Operations with few retries or little time might otherwise never reach a node that is back.
+func (s *silentNodes) operationFailed(o *Outcome) {
+	if o.Attempts > 1 || (o.Attempts == 1 && !slices.Contains(*s, o.Node)) {
 		*s = nil
 	}
 }
