@@ -129,7 +129,7 @@ linters:
         text: Error return value of .*\.Close. is not checked
         linters:
           - errcheck
-      - path: ^(simtest/.*_test|test/internal/faults/probe)\.go$ # simulated programs wait as programs do, and their time passes at once
+      - path: ^(simtest/.*_test|test/internal/faults/probe.*)\.go$ # simulated programs wait as programs do, and their time passes at once
         linters:
           - forbidigo
       - path: ^examples/ # programs that people read first: they wait as programs do, and have no remarks for linters

@@ -91,9 +91,9 @@ const (
 	functionBytes = 256
 	codeOffset    = 0x500 // in the stub
 
-	parkAddress   = stubAddress + codeOffset + stubPark*functionBytes
-	sleepAddress  = stubAddress + codeOffset + stubSleep*functionBytes
-	unparkAddress = stubAddress + codeOffset + stubUnpark*functionBytes
+	parkAddress   = stubAddress + codeOffset + stubPark*functionBytes   //nolint:unused // stub_amd64.s uses it
+	sleepAddress  = stubAddress + codeOffset + stubSleep*functionBytes  //nolint:unused // stub_amd64.s uses it
+	unparkAddress = stubAddress + codeOffset + stubUnpark*functionBytes //nolint:unused // stub_amd64.s uses it
 )
 
 func stubCode(into *[stubFunctions]*[functionBytes]byte)

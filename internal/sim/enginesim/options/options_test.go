@@ -24,7 +24,7 @@ func set(v reflect.Value) {
 
 func TestEveryOptionOfAToolIsConverted(t *testing.T) {
 	for field := range reflect.TypeFor[runs.Options]().Fields() {
-		if field.Name == "Stop" || field.Name == "ForComparison" { // these are for whole programs, which cluster.Options cannot describe
+		if field.Name == "Stop" || field.Name == "ForComparison" || field.Name == "Nearby" { // these are for whole programs, which cluster.Options cannot describe
 			continue
 		}
 		var given runs.Options

@@ -14,7 +14,7 @@ import (
 var dependency = regexp.MustCompile(`^(postgres(ql)?|postgis|pgvector|timescaledb(-ha)?|cockroach|mysqld?|mariadbd?|percona|mssql|` +
 	`mongo(db?)?(-community)?|redis(-stack)?|valkey|keydb|dragonfly|memcached|cassandra|scylla|couchdb|neo4j|influx(d|db)|clickhouse|` +
 	`elasticsearch|opensearch|solr|minio|etcd|consul|(cp-)?zookeeper|(cp-)?kafka(-native)?|redpanda|pulsar|rabbitmq|nats|` +
-	`activemq(-classic|-artemis)?|(eclipse-)?mosquitto)(-server)?$`)
+	`activemq(-classic|-artemis)?|(eclipse-)?mosquitto)(-server)?$`) //nolint:misspell // the name of a broker
 
 // storesAddresses matches the images and commands of those that know their peers by IP address.
 var storesAddresses = regexp.MustCompile(`cassandra|scylla|consul|sentinel|cluster-enabled`)

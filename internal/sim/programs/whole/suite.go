@@ -29,8 +29,8 @@ type suite struct {
 }
 
 const (
-	// The least times between two starts during the faults. Computing takes almost no simulated time, so a short suite
-	// would otherwise start hundreds of times.
+	// testsInterval and loadInterval are the least times between two starts during the faults. Computing takes almost no
+	// simulated time, so a short suite would otherwise start hundreds of times.
 	testsInterval = time.Second
 	loadInterval  = 100 * time.Millisecond
 
