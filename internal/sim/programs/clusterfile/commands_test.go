@@ -112,7 +112,8 @@ func TestFromASweepToAnExplanation(t *testing.T) {
 	}
 
 	write(t, "forgets.yaml", least+"    args: serve\n    count: 2\nfaults: none\nduration: 1s\nclients:\n  c: {build: ./counter, args: 'ask db-2:80'}")
-	sim(t, cli.BadInput, "sim run forgets.yaml --schedule small.json", "it is for 1 servers, but the cluster file has 2")
+	sim(t, cli.BadInput, "sim run forgets.yaml --schedule small.json", "strikes counter, which the cluster file no longer has")
+	sim(t, cli.BadInput, again, "it is for 1 servers, but the cluster file has 2")
 	sim(t, cli.BadInput, sweep+"--shard 0/2 --report 0.json --resume", "it was made by build")
 }
 

@@ -51,7 +51,9 @@ func TestAShellScriptGoesFromASweepToAnExplanation(t *testing.T) {
 	}
 
 	write(t, "app/serve.sh", strings.Replace(serve, "/data/stored\n", "/data/stored; sync /data/stored\n", 1))
-	sim(t, cli.Passed, "sim run c.yaml --schedule small.json", "sim: preparing db")
+	if out := sim(t, cli.Passed, "sim run c.yaml --schedule small.json"); strings.Contains(out, "preparing") {
+		t.Error("the disk is prepared again after a change of a file that prepare does not read")
+	}
 }
 
 func TestCommandsThatCannotRunAreNamed(t *testing.T) {

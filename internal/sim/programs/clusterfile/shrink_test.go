@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -60,27 +59,29 @@ func TestShrinkingKeepsTheBug(t *testing.T) {
 		if f := shrunk(t, "--runs 10"); f.Kind != schedule.Pause {
 			t.Errorf("got %+v", f)
 		}
-		begins(t, explain, `db has crashed: panic: the lease has run out\n  needs     pause of db, .*\n  effect    db stands still for \S+ between `)
+		begins(t, explain, `db has crashed: panic: the lease has run out\n  needs     pause of db, .*\n  effect    at the step "sync a", db stands still for \S+ between `)
 	})
 	t.Run("a kill is enough, and only its own run needs it", func(t *testing.T) {
 		slides(t, "pair", "", nil)
 		shrunk(t, "--runs 12")
 		const promise = `db has crashed: panic: the files differ\n`
-		const story = promise + `  needs     crash of db, for 1.5s, at 4.150000s\n` +
-			`  effect    db is killed between a sync of /a at 4.\d+s and a write to /b, which came next the time before\n`
+		const story = promise + `  needs     crash of db, at "db: sync a .*", for 1.5s, at 4.\d+s\n` +
+			`  effect    at the step "sync a", db is killed between a sync of /a at 4.\d+s and a write to /b, which came next the time before\n`
 		begins(t, explain, story)
 		begins(t, "sim run c.yaml --schedule small.json", story)
 		begins(t, "sim run c.yaml --schedule big.json", promise+`  injected  partition of db at 3.000000s; power loss of db at 4.150000s\n  effect    among others, db loses no write`)
-		b, err := os.ReadFile("small.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		write(t, "small.json", strings.Replace(string(b), `"crash"`, `"power-loss"`, 1))
+		edited := saved(t, "small.json")
+		edited.Faults[0].Kind = schedule.PowerLoss
+		write(t, "small.json", string(edited.JSON()))
 		begins(t, explain, promise+`  injected  power loss`)
 	})
 	t.Run("a limit ends the search before anything is shown to be needed", func(t *testing.T) {
 		slides(t, "pair", "", nil)
-		sim(t, cli.Passed, "sim shrink c.yaml big.json --workers 1 -o small.json --runs 1", "\n  injected  partition")
+		big := saved(t, "big.json")
+		big.Faults[0].Kind = schedule.Pause // the partition has no effect, so it would go without a search
+		big.Faults[0].ForNs = int64(time.Millisecond)
+		write(t, "big.json", string(big.JSON()))
+		sim(t, cli.Passed, "sim shrink c.yaml big.json --workers 1 -o small.json --runs 1", "\n  injected  pause")
 	})
 	t.Run("the whole stack stays", func(t *testing.T) {
 		slides(t, "stacks", "", nil)

@@ -59,7 +59,7 @@ func newShrink(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.goTest, "go-test", "", "write a Go test that verifies the schedule to this `FILE`")
 	flags.StringVar(&f.pkg, "package", explore.RegressionPackage, "package `NAME` of the Go test")
 	flags.DurationVar(&f.time, "time", time.Minute, "time limit of the search, 5m with a cluster file; 0 means none")
-	flags.IntVar(&f.runs, "runs", 0, "make at most `N` runs; 0 means no limit")
+	flags.IntVar(&f.runs, "runs", 0, "search with at most `N` runs, after which a few more finish the result; 0 means no limit")
 	flags.DurationVar(&f.runTime, "run-timeout", 0, "real time after which a run counts as hanging (default: only when its simulation stands still); runs after the first get at most 20 times what that took")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object that contains the schedule")

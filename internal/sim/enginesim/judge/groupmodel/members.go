@@ -117,7 +117,8 @@ func (c *coordinator) mayRemove(t *talk, s *groups.Consumer) bool {
 // consumerGoes checks what a change takes away from a member of the consumer protocol. A member
 // loses a partition only after it has said that it does not read the partition any more.
 func (c *coordinator) consumerGoes(t *talk, group string, s, next *groups.Consumer) string {
-	e, now := t.member(s.ID), c.m.Local(c.node)
+	e := t.member(s.ID)
+	now := c.m.Local(c.node)
 	if next == nil {
 		if c.mayRemove(t, s) {
 			return ""

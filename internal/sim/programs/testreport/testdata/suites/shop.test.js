@@ -1,4 +1,4 @@
-/* global describe, test */
+// A suite for the real Jest.
 test("ok", () => console.log("hello"));
 describe("pay", () => {
   test.each(["1", "a b"])("%s", (text) => {
