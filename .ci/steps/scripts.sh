@@ -12,18 +12,18 @@ step_scripts() {
   install_linters
   lint_new '\.sh$|\.sbatch$' '^$' shellcheck --external-sources .ci/run || failed=1
   lint_new '\.py$' '^$' ruff check --no-cache --config .ci/linters/ruff.toml || failed=1
-  lint_new '\.[cm]?js$' '^$' eslint --config "$out/linters/eslint.config.mjs" || failed=1
+  lint_new '\.[cm]?js$' '^$' eslint --config "$out/_linters/eslint.config.mjs" || failed=1
   local tests='(^|/)(tests?/|testdata/|test_|conftest\.py$)|[._]test\.[a-z]+$'
   lint_new '\.py$' "$tests" check_python_types || failed=1
   lint_new '\.[cm]?[jt]s$' "$tests|^\.ci/linters/" check_javascript_types || failed=1
-  check_javascript_types "$out/linters/eslint.config.mjs" || failed=1 # only this copy finds its imports
+  check_javascript_types "$out/_linters/eslint.config.mjs" || failed=1 # only this copy finds its imports
   go run "$actionlint" .github/workflows/*.yml deploy/sweep/github/*.yml || failed=1
   return "$failed"
 }
 
 # install_linters puts the pinned linters on the PATH.
 install_linters() {
-  local dir=$PWD/$out/linters
+  local dir=$PWD/$out/_linters # with the underscore, ./... leaves out the Go code in a package of npm
   mkdir -p "$dir"
   cp .ci/linters/* "$dir"
   python3 -c 'import ensurepip' || install python3-venv
@@ -49,11 +49,11 @@ lint_new() {
 # check_python_types checks one file at a time, because scripts in different folders may have the same name. The
 # libraries that examples import are not installed, so their values have any type.
 check_python_types() {
-  printf '%s\0' "$@" | xargs -0 -n 1 mypy --cache-dir "$out/linters/mypy" --disallow-untyped-defs --follow-imports silent \
+  printf '%s\0' "$@" | xargs -0 -n 1 mypy --cache-dir "$out/_linters/mypy" --disallow-untyped-defs --follow-imports silent \
     --ignore-missing-imports --disable-error-code import-untyped
 }
 
 check_javascript_types() {
   tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2023 --module nodenext \
-    --typeRoots "$out/linters/node_modules/@types" --types node "$@"
+    --typeRoots "$out/_linters/node_modules/@types" --types node "$@"
 }
