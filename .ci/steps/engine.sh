@@ -53,6 +53,10 @@ step_sweep() {
 # sample of them.
 step_crashpoints() {
   build_sim
+  if [ -n "${LOCKSTEP_LONG:-}" ] && [ -n "${CI_SEEDS:-}" ]; then
+    crashpoint_every=101
+    note "only one crash point in $crashpoint_every"
+  fi
   "$sim" crashpoints --every "$crashpoint_every" --artefacts "$out/artefacts"
 }
 
