@@ -230,7 +230,7 @@ func TestProducerBuffersALimit(t *testing.T) {
 	nodes, _ := start(t, all)
 	c := connect(t, all[0])
 	produce(t, c, "wait for a leader")
-	p, err := c.NewProducer(t.Context(), "demo", adapter.ProducerConfig{BufferBytes: 10 << 10, Timeout: time.Second})
+	p, err := c.NewProducer(t.Context(), "demo", adapter.ProducerConfig{BufferBytes: 10 << 10, Timeout: 5 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // newModule returns the folder of a user's module, which has one file with tests. It finds this module in a workspace:
@@ -49,6 +51,7 @@ func readOwn(t *testing.T, name string) string {
 // TestFirstTestOfTheManual runs the first test of docs/simulate/simulating.md in a module of its own, as a new user does. It
 // must fail as the page says.
 func TestFirstTestOfTheManual(t *testing.T) {
+	shorttest.Sweep(t)
 	_, page, _ := strings.Cut(readOwn(t, "docs/simulate/simulating.md"), "```go\n")
 	code, _, _ := strings.Cut(page, "```")
 	dir := newModule(t, code)

@@ -1,5 +1,5 @@
-// Package shorttest keeps "go test -short ./..." within two minutes on two cores, and leaves the most expensive cases to
-// ".ci/run --long".
+// Package shorttest keeps "go test -short ./..." within two minutes on two cores. It leaves long sweeps to CI, and the
+// most expensive cases to ".ci/run --long".
 package shorttest
 
 import (
@@ -13,6 +13,16 @@ func Skip(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("too slow for -short")
+	}
+}
+
+// Sweep skips a test unless LOCKSTEP_SWEEPS or LOCKSTEP_LONG is set. CI sets the first for each change. It is for tests
+// that take five seconds of processor time or more, because they make many runs or compile the simulator for them.
+func Sweep(t testing.TB) {
+	t.Helper()
+	Skip(t)
+	if os.Getenv("LOCKSTEP_SWEEPS") == "" && !Long() {
+		t.Skip("it makes many simulated runs; set LOCKSTEP_SWEEPS=1, as CI does")
 	}
 }
 

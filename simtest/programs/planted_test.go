@@ -62,7 +62,7 @@ func runPlanted(t *testing.T, world string, args ...string) (output string, pass
 }
 
 func TestTheUsualSeedsFindPlantedBugs(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	if !programs.Simulated(t) {
 		return
 	}

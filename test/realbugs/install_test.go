@@ -42,7 +42,7 @@ func withInstalledSystem(t *testing.T, bugs string) {
 }
 
 func TestReleasesAndSettingsOfAnInstalledSystem(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	withInstalledSystem(t, `- {id: old, url: u, promise: p, bad: 1, fixed: 2, note: The report is wrong.}
 - {id: untidy, url: u, promise: p, kind: setting, bad: 1 tidy=no, fixed: 1 tidy=yes}`)
 	expect(t, command(t, "lock --budget 1m --shrink 5"), "lock/old: counts", "lock/untidy: counts")

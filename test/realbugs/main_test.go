@@ -116,7 +116,7 @@ func expect(t *testing.T, text string, patterns ...string) {
 }
 
 func TestFromASweepToThePage(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	inRepository(t)
 	expect(t, command(t, "db/real db/unfixed --budget 1m --shrink 10 --control 300ms"), "db/real: counts", "db/unfixed: does not count: the fixed release fails")
 	expect(t, command(t, "db/other --budget 100ms"), "db/other: not found", "other failures")

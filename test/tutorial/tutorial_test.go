@@ -28,6 +28,7 @@ var (
 )
 
 func TestTutorial(t *testing.T) {
+	shorttest.Sweep(t)
 	r := newReader(t, `^(PASS|FAIL|KEPT|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
 	r.follow("tutorial.md")
 }

@@ -82,6 +82,7 @@ func lastCauses(t *testing.T) (report *explore.Report, numbers map[string][]stri
 }
 
 func TestSixBugsAreSixCauses(t *testing.T) {
+	shorttest.Sweep(t)
 	cluster := inPlanted(t)
 	bugs := []string{"echo", "color", "countStop", "countError", "batch", "archive"}
 	seeds, share := aroundTheRarest(t, 80), " --shrink 70%" // a short sweep needs more than the usual share

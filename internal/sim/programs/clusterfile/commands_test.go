@@ -118,6 +118,7 @@ func TestFromASweepToAnExplanation(t *testing.T) {
 }
 
 func TestShrinkingKeepsOnlyTheSettingsThatMatter(t *testing.T) {
+	shorttest.Sweep(t)
 	inCopy(t)
 	write(t, "c.yaml", least+`    args: serve
     count: ${members}
