@@ -68,7 +68,8 @@ func (c *coordinator) unanswered(h *home, r *request) string {
 	return ""
 }
 
-// longestRebalance returns the longest rebalance timeout of those who may be members.
+// longestRebalance returns the longest rebalance timeout of those who may have been members since the newest generation.
+// As in Kafka, a rebalance keeps its deadline if the member with the longest timeout leaves.
 func (c *coordinator) longestRebalance(h *home, group string) (longest time.Duration) {
 	if g := h.groups[group]; g != nil {
 		for i := range g.Members {
@@ -88,6 +89,11 @@ func (c *coordinator) longestRebalance(h *home, group string) (longest time.Dura
 		}
 	}
 	t := c.talk(group)
+	for r := range t.causes { //lockstep:unordered the largest value does not depend on the order
+		if q, ok := r.body.(*kmsg.JoinGroupRequest); ok {
+			joining(q)
+		}
+	}
 	if d := t.rounds[t.newest]; d != nil {
 		for id := range d.members { //lockstep:unordered the largest value does not depend on the order
 			for _, q := range t.member(id).joins {

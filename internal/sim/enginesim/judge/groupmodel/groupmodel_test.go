@@ -201,3 +201,24 @@ func TestGenerationStoredTooLate(t *testing.T) {
 		}
 	}
 }
+
+// TestRebalanceKeepsItsDeadline lets a new member with a long timeout begin a rebalance, and leave before it ends.
+func TestRebalanceKeepsItsDeadline(t *testing.T) {
+	w := newWorld()
+	watch := func(seconds int) {
+		for range seconds {
+			w.Watch(w.homeOf("g").number, 1, true)
+			w.now += time.Second
+		}
+	}
+	patient := joinOf("patient")
+	patient.RebalanceTimeoutMillis = 20_000
+	answer := w.Asked(1, patient)
+	w.Asked(1, joinOf("m"))
+	watch(2)
+	answer(&kmsg.JoinGroupResponse{ErrorCode: int16(groups.UnknownMemberID)})
+	watch(18)
+	w.expect(t, "", "")
+	watch(5)
+	w.expect(t, checker.GroupProgress, "has not answered")
+}
