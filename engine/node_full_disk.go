@@ -209,3 +209,7 @@ func (s *space) heard(from env.NodeID, full bool, now time.Duration) {
 
 // isFull reports whether a node has recently reported that its disk is full.
 func (n *Node) isFull(node env.NodeID) bool { return n.env.Clock.Monotonic() < n.space.full[node] }
+
+// diskRetry returns how long a partition waits before it tries again to open its files, as on a full disk. Its group
+// may have no leader meanwhile, so a long Config.LostEvery does not apply.
+func (n *Node) diskRetry() time.Duration { return min(n.cfg.LostEvery, time.Second) }

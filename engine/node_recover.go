@@ -209,7 +209,7 @@ func (p *partition) recover(t *env.Task, rec journal.Recovered) error {
 func (p *partition) openLater() {
 	r := p.replica
 	p.task("open", func(t *env.Task) {
-		t.Sleep(p.node.env.Clock, p.node.cfg.LostEvery)
+		t.Sleep(p.node.env.Clock, p.node.diskRetry())
 		if p.replica != r || r.Fenced() != nil {
 			// The replica was fenced or replaced meanwhile, so there is nothing left to do here.
 			return

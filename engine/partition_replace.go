@@ -164,7 +164,7 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 		switch {
 		case err == nil:
 		case errors.Is(err, env.ErrNoSpace):
-			t.Sleep(p.node.env.Clock, p.node.cfg.LostEvery)
+			t.Sleep(p.node.env.Clock, p.node.diskRetry())
 		case errors.Is(err, ship.ErrDisk), errors.Is(err, env.ErrIO) && !errors.Is(err, wal.ErrUnread), errors.Is(err, wal.ErrForeign):
 			return nil, fmt.Errorf("engine: prepare group %d: %w", p.spec.Group, err)
 		// The partition stays fenced, and Node.Metadata returns the reason.

@@ -104,7 +104,7 @@ func (u *unreplicated) mayHaveEnded() bool {
 func (u *unreplicated) startLater() {
 	p, n := u.p, u.p.node
 	p.task("open", func(t *env.Task) {
-		t.Sleep(n.env.Clock, n.cfg.LostEvery)
+		t.Sleep(n.env.Clock, n.diskRetry())
 		if p.ended {
 			return
 		}
