@@ -63,17 +63,18 @@ step_promises() {
 # detector within live nodes, and within the simulator.
 step_race() {
   command -v cc >/dev/null || install gcc libc6-dev
-  local short=(. ./input/waiting ./internal/{embedded,freeport,live,memory} ./test/lockstep)
+  local failed=0 short=(. ./input/waiting ./internal/{embedded,freeport,live,memory} ./test/lockstep)
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     short+=(./cmd/adapter ./internal/stable ./internal/sim/programs/{bubble,image} ./internal/sim/tools/explore)
     short+=(./sim/explore ./simtest/programs ./test/chaos)
   fi
   # Under the detector, clusters need several times the processor time, so fewer of them run at once.
-  go_test -race -parallel 3 ./engine/env ./engine/record ./sim ./checker ./adapter/...
-  go_test -race -parallel 3 -short "${short[@]}"
-  (cd simtest/expect && go_test -race -short ./...)
+  go_test -race -parallel 3 ./engine/env ./engine/record ./sim ./checker ./adapter/... || failed=1
+  go_test -race -parallel 3 -short "${short[@]}" || failed=1
+  (cd simtest/expect && go_test -race -short ./...) || failed=1
   GOGC=400 go build -race -o "$sim-race" ./cmd/sim
   same_hashes "$sim-race"
+  return "$failed"
 }
 
 # Each fuzz target of each module, briefly.

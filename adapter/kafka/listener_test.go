@@ -10,6 +10,8 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -543,7 +545,11 @@ func TestIdleConnectionsCostLittle(t *testing.T) {
 	}
 	each := (use() - before) / connections
 	t.Logf("%d bytes for each connection", each)
-	if each > 16<<10 {
+	most := int64(16 << 10)
+	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		most = 24 << 10 // the race detector makes stacks larger
+	}
+	if each > most {
 		t.Errorf("an idle connection takes %d bytes", each)
 	}
 }
