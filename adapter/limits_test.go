@@ -37,7 +37,10 @@ func TestALargeGroupIsReportedBeforeItFails(t *testing.T) {
 	awaitReadiness(t, &all[0], 200, "ok")
 
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = "large", "consumer", 600_000, 600_000
+	join.Group = "large"
+	join.ProtocolType = "consumer"
+	join.SessionTimeoutMillis = 600_000
+	join.RebalanceTimeoutMillis = 600_000
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range"}}
 	assign := func(bytes int) error {
 		t.Helper()

@@ -46,6 +46,7 @@ step_end-to-end() {
 step_clients() {
   command -v mvn >/dev/null || install default-jdk-headless maven
   command -v kcat >/dev/null || install kcat
+  python3 -c 'import ensurepip' || install python3-venv
   LOCKSTEP_CLIENTS=all go test -vet=off -short -count=1 -v -timeout 20m -run 'Killed|Restart|Features|Suite|Tool|DoesNotExist' ./test/clients | tee "$out/clients.txt"
   ! grep -E '^ *--- SKIP' "$out/clients.txt"
 }

@@ -66,7 +66,7 @@ step_any-program() {
 step_suites() {
   command -v redis-server >/dev/null && command -v pytest-3 >/dev/null || install redis-server python3-pytest
   command -v pytest-3 >/dev/null || { note "pytest is not installed"; return "$skipped"; }
-  command -v npm >/dev/null || install npm
+  command -v npm >/dev/null && [ -x /usr/bin/node ] || install nodejs npm # simulated machines have only the usual PATH
   npm install --silent --prefix "$out/jest" jest@29.7.0
   LOCKSTEP_JEST=$(realpath "$out/jest/node_modules") go_test -count=1 -run TestRealRunners ./internal/sim/programs/clusterfile
   LOCKSTEP_PYTEST=1 go_test -count=1 -run TestComposePage ./test/tutorial
@@ -135,7 +135,10 @@ step_realbugs() {
     (cd "${module%/*}" && go mod tidy -diff && lint --disable forbidigo)
   done
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    go run ./test/realbugs replay
+    command -v mvn >/dev/null && command -v npm >/dev/null && [ -x /usr/bin/node ] && /usr/bin/python3 -m pip -V >/dev/null ||
+      install default-jdk-headless maven nodejs npm python3-pip
+    go run ./test/realbugs replay | tee "$out/realbugs.txt"
+    if grep -q ': skipped: ' "$out/realbugs.txt"; then lacks "releases that could not be installed"; fi
   fi
 }
 

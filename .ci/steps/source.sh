@@ -66,7 +66,7 @@ step_race() {
   local failed=0 short=(. ./input/waiting ./internal/{embedded,freeport,live,memory} ./test/lockstep)
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     short+=(./cmd/adapter ./internal/stable ./internal/sim/programs/{bubble,image} ./internal/sim/tools/explore)
-    short+=(./sim/explore ./simtest/programs ./test/chaos)
+    short+=(./sim/explore ./simtest ./simtest/programs ./test/chaos)
   fi
   # Under the detector, clusters need several times the processor time, so fewer of them run at once.
   go_test -race -parallel 3 ./engine/env ./engine/record ./sim ./checker ./adapter/... || failed=1
