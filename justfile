@@ -6,7 +6,7 @@ golangci := "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0"
 default:
     @just --list
 
-# All tests, the seed corpora of the fuzz tests included.
+# All tests but the longest sweeps, the seed corpora of the fuzz tests included.
 test *ARGS='./...':
     go test {{ARGS}}
 
