@@ -136,7 +136,8 @@
 //     committed an entry of that term and reaches a majority. If the majority is lost before that,
 //     the clock is reset, and starts again when there is a majority again. While the members
 //     change, there must be a majority of the old and of the new ones. A disk does not count as
-//     working if it is more than 50 ms (a tick of raft) slower than normal.
+//     working if it is more than 50 ms (a tick of raft) slower than normal. A node that does not
+//     know of a new group yet only counts while it can reach a majority of the metadata group.
 //   - The time of an election includes delays by split votes, by lossy links, by nodes that are cut
 //     off in only one direction, and by slower disks that still count as working. It also includes
 //     the transfer of a snapshot if a majority cannot store the first entry without it.

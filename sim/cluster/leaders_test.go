@@ -224,3 +224,24 @@ func TestStrikesNameThePhase(t *testing.T) {
 	strike(Crash, third, "electing", "node-down")
 	strike(Reset, leader, "node-down", "no-quorum")
 }
+
+// A topic is created just after two nodes were cut off. The partitions with a majority on these nodes get leaders when
+// the nodes return, which is no slow election.
+func TestAnElectionBeginsWhenItsNodeCanKnowTheGroup(t *testing.T) {
+	s := Defaults(1)
+	s.Managed = true
+	s.Nodes = 5
+	s.DurationNs = int64(10 * time.Second)
+	s.Faults = []Fault{
+		{Kind: Partition, Nodes: []uint64{4, 5}, AtNs: int64(time.Second), ForNs: int64(8 * time.Second)},
+		{Kind: CreateTopic, Count: 5, AtNs: int64(1100 * time.Millisecond), ForNs: int64(time.Minute)},
+		{Kind: Pause, Nodes: []uint64{2}, AtNs: int64(2 * time.Second), ForNs: int64(time.Millisecond)}, // each fault updates the stopwatches
+	}
+	r, err := Run(s, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !r.Passed || slices.Max(r.ElectionNs) > int64(3*time.Second) {
+		t.Errorf("the elections take %v ns; violations: %v", r.ElectionNs, r.Violations)
+	}
+}

@@ -229,7 +229,17 @@ func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int6
 // connected with each other must have enough votes. While the members change, these replicas may
 // have different configurations. The votes must then be enough in each configuration.
 func (c *Outages) electable(g *view.Group) bool {
-	return c.electorate(slices.Concat(g.Members, g.Others), nil)
+	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil)
+}
+
+// cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority
+// of the metadata group.
+func (c *Outages) cannotLearnOf(r *view.Replica) bool {
+	if !c.Leaders.unheardOf(r) {
+		return false
+	}
+	metadata := c.Groups[0]
+	return !c.clique(metadata, nil, 0, metadata.Quorum(), func(h *view.Host) bool { return h.Fit() && c.Connected(h, r.Host) })
 }
 
 // electorate reports whether the replicas in `chosen` can elect a leader, alone or together with
