@@ -17,6 +17,7 @@ import (
 // it, only a quorum of the nodes is healed at first. The package comment has the details under
 // "Phases".
 func (c *Cluster) converge() bool {
+	c.operator.finishTakeOver()
 	c.world.Heal(c.machinesOf(c.atlas.chooseCore()))
 	c.load.Close()
 	c.consumers.Close()

@@ -22,6 +22,7 @@ type operator struct {
 	making      []*creation        // topics whose creation the operator has requested
 	created     []*creation        // topics whose creation was acknowledged
 	leaderless  []metadata.TopicID // topics whose deletion was requested by deleteLeaderless
+	survivor    *host              // the node that continues alone after a takeover, or nil
 }
 
 // operatorPatience is how long the operator waits for an answer, and

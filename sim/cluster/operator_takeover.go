@@ -20,6 +20,7 @@ func (op *operator) beginTakeOver(f *Fault, targets []*host) {
 		return
 	}
 	c.TakenNs = c.Now()
+	op.survivor = last
 	for _, h := range c.present() {
 		h.machine.Hold()
 		h.GivenUp = h != last
@@ -57,7 +58,29 @@ func (op *operator) takeOver(h *host, draw *sim.Rand) {
 }
 
 // endTakeOver restarts the nodes that beginTakeOver has turned off.
-func (op *operator) endTakeOver(f *Fault, targets []*host) { release(f, op.lost(targets[0])) }
+func (op *operator) endTakeOver(f *Fault, targets []*host) {
+	if op.takingOver() {
+		op.c.k.After(world.LookEvery, func() { op.endTakeOver(f, targets) })
+		return
+	}
+	release(f, op.lost(targets[0]))
+}
+
+// takeOverWithin is how long the lost nodes stay off at most because the last node does not serve yet.
+const takeOverWithin = 10 * time.Second
+
+// takingOver reports whether the lost nodes must stay off. Only the last node can tell them that they were given up, so
+// a majority of them would continue with the old history before it serves. The manual warns of that.
+func (op *operator) takingOver() bool {
+	return op.survivor != nil && !op.survivor.Serves() && op.c.Now() < op.c.TakenNs+sim.Time(takeOverWithin)
+}
+
+// finishTakeOver runs the simulation until the lost nodes may be healed.
+func (op *operator) finishTakeOver() {
+	for op.takingOver() {
+		op.c.k.Run(op.c.Now() + sim.Time(world.LookEvery))
+	}
+}
 
 // lost returns the nodes that were given up when another node continued alone. The parameter `last`
 // is the host that continued alone.
