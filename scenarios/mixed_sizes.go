@@ -98,7 +98,7 @@ func suits(limit string, value int64, s *cluster.Schedule) bool {
 	if w.ValueBytes >= largeValue {
 		return !strings.HasSuffix(limit, "Bytes")
 	}
-	return limit != "Ship.StageBytes" || (w.MaxBurst == 0 && bytesPerLog(s)*int64(w.MaxRecords) < value)
+	return limit != "Ship.StageBytes" || (w.MaxBurst == 0 && w.LargePPM == 0 && bytesPerLog(s)*int64(w.MaxRecords) < value)
 }
 
 // drawTopicSettings gives the topics of some managed clusters settings that Kafka's clients can give.
