@@ -105,13 +105,19 @@ func (n *Node) retire() {
 		n.managed.reviewLeaderWaits() // answers all of them, because the node is not ready any more
 	}
 	n.reviewKnowledge()
-	n.tasks.Go("stop", func(t *env.Task) { n.end(n.close(t)) })
+	n.tasks.Go("stop", func(t *env.Task) {
+		if err := n.closeMarks(t); err != nil {
+			n.fail(err) // as after any failed write or sync, the node writes nothing more
+			return
+		}
+		n.end(n.close(t))
+	})
 }
 
 // close makes everything durable, and closes the partitions and the journal. It continues after an
 // error, and returns the first one.
 func (n *Node) close(t *env.Task) error {
-	first := n.closeMarks(t)
+	var first error
 	// This node may be creating or removing replicas, and the current step should end first. The
 	// wait is limited, because on a full disk the step may wait for ever.
 	for end := n.env.Clock.Monotonic() + n.transferTimeout(); n.managed != nil && n.managed.updating && n.env.Clock.Monotonic() < end; {

@@ -236,7 +236,9 @@ func (j *Journal) makeSpare(t *env.Task) (*file, error) {
 	}
 	if err := j.fillWithZeros(t, handle); err != nil {
 		handle.Close()
-		_ = t.Remove(j.env.Disk, name) // if this fails, the next Open removes the file
+		if errors.Is(err, env.ErrNoSpace) { // any other error stops the journal, which must not wait for the disk first
+			_ = t.Remove(j.env.Disk, name) // if this fails, the next Open removes the file
+		}
 		return nil, fmt.Errorf("journal: fill %s: %w", name, err)
 	}
 	if err := t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {
