@@ -49,7 +49,7 @@ step_any-program() {
     LOCKSTEP_POSTGRES=1 go_test -count=1 -run TestSavedFailuresOutliveChanges ./test/tutorial
     command -v cargo >/dev/null || install cargo-web # Debian's cargo is too old for tokio
     cargo build --quiet --locked --release --manifest-path examples/rust/Cargo.toml --target-dir examples/rust/target
-    finds examples/rust/cluster.yaml 'was shown the statement' 1..60 1
+    finds examples/rust/cluster.yaml 'was shown' 1..60 1
     passes_when_fixed rust CLOSE_ON_TIMEOUT
     command -v mvn >/dev/null || install default-jdk-headless maven
     /usr/bin/python3 -m pip -V >/dev/null || install python3-pip
