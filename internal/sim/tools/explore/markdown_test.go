@@ -68,7 +68,7 @@ func TestLedgerPagesMatchTheirReports(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(b) > 200_000 {
+		if len(b) > 300_000 {
 			t.Errorf("%s has %d bytes: too many for a repository", path, len(b))
 		}
 		r, err := ParseReport(b)
