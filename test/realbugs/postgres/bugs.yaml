@@ -3,6 +3,7 @@ bugs:
   - id: serializable
     url: https://jepsen.io/analyses/postgresql-12.3
     promise: Serializable transactions have a serial order
+    earlier: 1 server; partition, at `acc26355`
     bad: "12.3"
     fixed: "13.2"
   - id: failed-sync
