@@ -21,6 +21,7 @@ type journalRelease struct {
 // run at a time, because their syncs slow down those of the journal.
 func (n *Node) releaseJournal() {
 	n.journal.ContinuePurge()
+	n.journal.ReleaseSurplus()
 	if now := n.env.Clock.Monotonic(); len(n.release.groups) == 0 || now >= n.release.relistAt {
 		n.release.groups, n.release.relistAt = n.journal.Laggards(n.cfg.CheckpointFiles), now+laggardsFor
 	}

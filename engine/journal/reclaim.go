@@ -252,6 +252,21 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 	return behind
 }
 
+// ReleaseSurplus begins a new file if that releases many old ones. Call it regularly. After a burst, the checkpoints
+// may come when nothing more is appended, and the files would then stay until the next burst.
+func (j *Journal) ReleaseSurplus() {
+	margin := 2 * int64(max(j.space.laggardFiles, 1)) * j.cfg.FileBytes
+	most := j.bytesFrom(0) - margin
+	// Files are also kept for groups with unreadable bytes. Without a spare, a full disk would hold up the appends.
+	if most <= j.cfg.RetainBytes || j.stopped() || j.phase.activity == rolling || len(j.current().unreadGroups) > 0 || len(j.spares.ready) == 0 {
+		return
+	}
+	if j.measure(); most > j.space.needed {
+		j.writer.rollWanted = true
+		j.flushSoon()
+	}
+}
+
 // newestToFree returns the sequence number of the newest file that has to be released. All older
 // files have to be released too. The parameter `files` says how many files may stay. A damaged file
 // must not stay, nor one that is overdue in a purge. The result `some` is false if no file has to be released.

@@ -97,3 +97,37 @@ func TestBlockingNamesGroupsOfAFullJournal(t *testing.T) {
 		t.Errorf("%d files, %d names", s.Files, len(n.disk.names))
 	}
 }
+
+// TestSurplusIsReleasedWithoutAppends checks that a checkpoint after a burst releases the files of that burst,
+// and that the journal begins no file in vain.
+func TestSurplusIsReleasedWithoutAppends(t *testing.T) {
+	cfg := reclaimConfig()
+	cfg.RetainBytes = 2 * cfg.FileBytes
+	n := newNode(t, 1, cfg, 2)
+	n.open()
+	n.j.Laggards(2)
+	i := uint64(0)
+	for n.j.Stats().Files < 9 {
+		i++
+		n.put(1, journal.HardState{Term: 1, Commit: i}, span(i, i, 1, strings.Repeat("w", 1200)))
+		n.j.View(1).SetApplied(i)
+	}
+	rollsInTenCalls := func() uint64 {
+		before := n.j.Stats().Rolls
+		for range 10 {
+			n.j.ReleaseSurplus()
+			n.settle()
+		}
+		return n.j.Stats().Rolls - before
+	}
+	if rolls := rollsInTenCalls(); rolls != 0 {
+		t.Errorf("%d files were begun while all were needed", rolls)
+	}
+	n.j.Checkpointed(1, 1, i, 1)
+	if rolls := rollsInTenCalls(); rolls != 1 || n.j.Stats().Files > 2 {
+		t.Errorf("%d files were begun after the checkpoint, and %d are left", rolls, n.j.Stats().Files)
+	}
+	n.powerLoss(loseAll)
+	n.open()
+	n.wantFenced()
+}

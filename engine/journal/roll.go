@@ -39,6 +39,7 @@ func (j *Journal) roll() {
 // appendTo makes f the current file, and releases files that are no longer needed.
 func (j *Journal) appendTo(f *file) {
 	j.files = append(j.files, f)
+	j.spares.taken = false
 	// A seal is an empty batch that shows that everything before it is durable. The head already
 	// shows that, so no seal is needed yet.
 	j.writer.offset, j.sealing.sealed = f.end, true

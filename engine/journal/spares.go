@@ -30,6 +30,7 @@ type spares struct {
 	retired []*file // files that the journal no longer needs and that can be recycled
 	next    uint64  // number in the name of the next spare
 	filling bool
+	taken   bool   // a spare is becoming the next file, and is in no list
 	err     error  // why the last attempt to prepare spares failed
 	noSpace bool   // the last attempt failed because the disk was full
 	wanted  func() // wakes the task that waits for a spare
@@ -173,6 +174,9 @@ func (j *Journal) fillSpares(t *env.Task) error {
 			}
 			continue
 		}
+		if j.awaitsRelease() {
+			return nil // appendTo calls prepareSpares again
+		}
 		f, err := j.makeSpare(t)
 		if err != nil {
 			return err
@@ -180,6 +184,13 @@ func (j *Journal) fillSpares(t *env.Task) error {
 		j.addSpare(f)
 	}
 	return nil
+}
+
+// awaitsRelease reports whether a further spare would exceed the journal's limit. That can be so while a spare becomes
+// the next file, because old files are released only afterwards.
+func (j *Journal) awaitsRelease() bool {
+	s := &j.spares
+	return s.taken && j.bytesFrom(0)+int64(len(s.ready)+2)*j.cfg.FileBytes > j.cfg.MaxBytes+int64(j.cfg.Spares)*j.cfg.FileBytes
 }
 
 func (j *Journal) addSpare(f *file) {
@@ -222,6 +233,7 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 	}
 	f := s.ready[n]
 	s.ready = slices.Delete(s.ready, n, n+1)
+	s.taken = true
 	return f, nil
 }
 
