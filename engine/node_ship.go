@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -85,7 +86,10 @@ func (n *Node) Withdraw(ref ship.Ref) { n.ship.Withdraw(ref) }
 // shipping implements ship.Port for a node.
 type shipping struct{ n *Node }
 
-var _ ship.Port = shipping{}
+var (
+	_ ship.Port   = shipping{}
+	_ ship.Hearer = shipping{}
+)
 
 // Send implements ship.Port.
 func (s shipping) Send(to env.NodeID, m wire.Message) { s.n.Send(to, m) }
@@ -119,6 +123,12 @@ func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 	nodes = p.others()
 	slices.SortFunc(nodes, func(a, b env.NodeID) int { return cmp.Or(silent(a)-silent(b), cmp.Compare(a, b)) })
 	return nodes
+}
+
+// HeardSince implements ship.Hearer.
+func (s shipping) HeardSince(node env.NodeID, since time.Duration) bool {
+	peer := s.n.peers[node]
+	return peer != nil && peer.heard > since
 }
 
 // Replica implements ship.Port.

@@ -49,8 +49,8 @@
 //	not here   the same as after gone
 //	damaged    the same as after gone
 //	no answer  requests the piece again and doubles the timeout, up to 8*ChunkTimeout. After two
-//	           timeouts in a row it requests the piece from the next node. It still accepts late
-//	           answers.
+//	           timeouts in a row it requests the piece from the next node, and after one if the
+//	           source has sent nothing at all while another has (Hearer). It still accepts late answers.
 //
 // If a piece is still missing after three later requests were answered, it is requested again at
 // once.

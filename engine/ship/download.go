@@ -260,9 +260,26 @@ func (d *download) expire() {
 		}
 		d.requestLater(late, 0)
 		d.failures++
-		d.miss(fmt.Errorf("node %d does not answer", d.sources[d.current]))
+		source := d.sources[d.current]
+		d.miss(fmt.Errorf("node %d does not answer", source))
+		d.leaveIfSilent(source, late.at)
 	}
 	d.requestDue()
+}
+
+// leaveIfSilent switches to the next node that is up, if the source has sent nothing at all since it was asked. The
+// group may need this transfer for its quorum, and the second timeout would be twice as long as the first.
+func (d *download) leaveIfSilent(source env.NodeID, asked time.Duration) {
+	port, ok := d.s.port.(Hearer)
+	if !ok || d.err != nil || d.sources[d.current] != source || port.HeardSince(source, asked) {
+		return
+	}
+	for next := d.current + 1; next < d.current+len(d.sources); next++ {
+		if port.HeardSince(d.sources[next%len(d.sources)], asked) {
+			d.switchTo(next)
+			return
+		}
+	}
 }
 
 // late returns the first piece whose answer is late.

@@ -29,6 +29,13 @@ type Port interface {
 	Suspect(g env.GroupID, file string)
 }
 
+// Hearer is a Port that knows when other nodes last sent anything. With it, a transfer leaves a dead source after one
+// timeout instead of two.
+type Hearer interface {
+	// HeardSince reports whether any message of the node has arrived after this time of the monotonic clock.
+	HeardSince(node env.NodeID, since time.Duration) bool
+}
+
 // Ship does all transfers of one node: the files that it serves and those that it fetches. All
 // methods must be called on the event loop.
 type Ship struct {

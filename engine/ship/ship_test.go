@@ -139,6 +139,33 @@ func TestDeadOfferCostsItsTimeoutsOnce(t *testing.T) {
 	}
 }
 
+// TestASilentSourceCostsOneTimeout checks that a transfer passes over silent nodes to one that is up. A source that
+// sends other messages may just have lost a request, and gets a second one.
+func TestASilentSourceCostsOneTimeout(t *testing.T) {
+	for _, c := range []struct {
+		hears       []env.NodeID
+		least, most time.Duration // in timeouts
+	}{
+		{hears: []env.NodeID{4}, least: 0, most: 2},
+		{hears: []env.NodeID{2, 4}, least: 3, most: 5},
+	} {
+		w := newWorld(t, 30, 4, small)
+		files := randomFiles(30, 9000)
+		w.replicate(files)
+		w.host(1).hears = c.hears
+		o := w.stage(w.offer(10), nil)
+		w.until(func() bool { return w.host(1).p.ship.Progress(group) > 0 })
+		w.net.Cut(1, 2)
+		w.net.Cut(1, 3)
+		began := w.k.Now()
+		w.until(func() bool { return o.done > 0 })
+		w.check(o, files)
+		if took := time.Duration(w.k.Now() - began); took < c.least*small.ChunkTimeout || took > c.most*small.ChunkTimeout {
+			t.Errorf("with messages from %v the file took %v; a timeout is %v", c.hears, took, small.ChunkTimeout)
+		}
+	}
+}
+
 // TestThrottle checks that the sending and the receiving node stay below their limits of bytes per
 // second, but come close to them.
 func TestThrottle(t *testing.T) {

@@ -57,6 +57,7 @@ type host struct {
 	suspects []string
 	asked    []uint64 // ids of the fetches that the host sent
 	events   []env.Event
+	hears    []env.NodeID // the nodes from which it gets other messages all the time
 	p        *process
 }
 
@@ -169,6 +170,10 @@ func (p *process) Nodes(env.GroupID) []env.NodeID {
 	}
 	return nodes
 }
+func (p *process) HeardSince(node env.NodeID, _ time.Duration) bool {
+	return slices.Contains(p.h.hears, node)
+}
+
 func (p *process) Replica(env.GroupID) env.ReplicaID  { return env.ReplicaID(100 + p.h.id) }
 func (p *process) Suspect(_ env.GroupID, file string) { p.h.suspects = append(p.h.suspects, file) }
 
