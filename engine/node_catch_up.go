@@ -23,7 +23,7 @@ const (
 	leaderlessAsks = 5
 	// admittedWithin is how long the node waits for the vote and the place in the in-sync set of a replica
 	// that keeps up. It may need other nodes for these, for example while its partition moves.
-	admittedWithin = 30 * time.Second
+	admittedWithin = 25 * time.Second
 	// indexEvery is the pause before the node asks for the next read index of a group.
 	indexEvery = 200 * time.Millisecond
 	// indexesAtOnce limits the requests for read indexes that have no answer yet.
