@@ -117,7 +117,14 @@ func (c *Recovery) mayStay(d checker.Damage) bool {
 	h := c.Hosts[d.Node-1]
 	forgotten := h.Process == nil || h.Process.BeganNs > d.AtNs
 	return c.damagesOnlyCopy(d) || !c.stillDamaged(h, d.File) ||
-		c.found.Excuses(checker.DamageRepaired, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0 && forgotten)
+		c.found.Excuses(checker.DamageRepaired, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0 && forgotten) ||
+		c.found.Excuses(checker.DamageRepaired, harmlessDamage, forgotten && writtenAgain(h, d.File))
+}
+
+// writtenAgain reports whether newer bytes in the page cache cover all damage of a file. A node that starts writes
+// the records after its checkpoint again, and has no reason to sync them before its next checkpoint.
+func writtenAgain(h *view.Host, file string) bool {
+	return !slices.ContainsFunc(h.OpenDamage(), func(d diskmodel.Damage) bool { return d.Name == file && !h.Disk().Hidden(d) })
 }
 
 // LostBatch returns a proof that no disk has some batch of a group's log any more, if Schedule.Beyond allows

@@ -45,7 +45,7 @@ var (
 		When: "a file is damaged, and nodes do not scrub their files, so that they may never find that", Until: "the running process has found it",
 	})
 	harmlessDamage = excuse.Declare(excuse.Excuse{
-		Name: "harmless-damage", Oracles: []string{checker.Convergence},
+		Name: "harmless-damage", Oracles: []string{checker.Convergence, checker.DamageRepaired},
 		When: "the damage is in an index, in a deleted or the newest segment, or beneath newer bytes in the page cache", Until: "the node needs these bytes",
 	})
 	onlyCopyDamaged = excuse.Declare(excuse.Excuse{
