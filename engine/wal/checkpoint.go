@@ -162,7 +162,7 @@ func (l *Log) saveIndexes(t *env.Task, c checkpoint) error {
 		default:
 			entries = entries[:countBelow(entries, e.Bytes)]
 		}
-		made, err := l.saveIndex(t, e, &index{entries: entries, aborted: s.index.aborted[:s.index.abortedFrom(e.End)]})
+		made, err := l.saveIndex(t, e, &index{entries: entries, aborted: s.index.aborted[:s.index.abortedFrom(e.End)], bases: s.index.bases})
 		if err != nil {
 			return err
 		}

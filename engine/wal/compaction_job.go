@@ -435,7 +435,7 @@ func (c *compactor) add(batch []byte) error {
 		c.job.files = append(c.job.files, s)
 		c.beganMs = h.MaxTimestamp
 	}
-	s.index.add(c.next, s.Bytes, s.Interval)
+	s.index.addCompacted(batch, c.next, s.Bytes, s.Interval)
 	s.Sum = record.ExtendSum(s.Sum, batch)
 	s.Bytes += int64(len(batch))
 	c.next = h.NextOffset()

@@ -14,7 +14,7 @@
 // New bytes go to the tail, the end of the log in memory (tail.go). The tail consists of chunks,
 // which are also the write buffers: a full chunk is written to the segment's file (file.go), or
 // waits if the disk is full (waiting.go). read.go serves readers from the tail, or from segments
-// through their sparse indexes (index.go). times.go finds records by their timestamps.
+// through their sparse indexes (index.go, index_bases.go). times.go finds records by their timestamps.
 //
 // compaction.go decides when old records of a key are removed. compaction_job.go writes new segments
 // without these records, and swap.go puts the new segments in place of the old ones. unfinished.go
@@ -214,7 +214,7 @@
 //
 //	offset  bytes  field
 //	     0      4  magic "LWIX"
-//	     4      4  format version: 2, or 3 if it lists aborted transactions
+//	     4      4  format version: 2; 3 if it lists aborted transactions; 4 for a compacted segment
 //	     8      8  base offset
 //	    16      8  length of the segment
 //	    24      8  index interval
@@ -225,6 +225,7 @@
 //	    48     16  per entry: base offset of a batch, its position
 //	     -     24  per abort marker in the segment: producer id, first offset of the transaction,
 //	               offset of the marker; compacted segments list none
+//	     -      4  in version 4, per entry: CRC32C of the base offsets of the batches up to the next entry
 //
 // File "seeds", the list of leftover segments:
 //
@@ -276,7 +277,7 @@
 //     scrub, and before a snapshot reuses it.
 //   - If the index of a segment is missing or damaged, the first reader that needs it reads the
 //     whole segment to build it. This is normal after an install and, for the active segment, after
-//     a power loss.
+//     a power loss. So it is for a compacted segment whose index has version 2.
 //   - An install reuses only segments that are equal in the snapshot. If the newest segment is
 //     longer in the snapshot, its bytes are copied to a new file (Begins), so the disk holds them
 //     twice until the old file is removed.

@@ -15,6 +15,7 @@ import (
 type index struct {
 	entries []indexEntry
 	aborted []Aborted // in the order of their markers
+	bases   []uint32  // only for a compacted segment: a checksum for each entry (index_bases.go)
 	// prior is 0 if all entries of the index are in memory, in the field `entries`. Otherwise the
 	// older entries are only in the index file, and prior is 1 plus the Pos of the last one of them.
 	prior int64
@@ -81,7 +82,9 @@ const (
 	indexMagic       = 0x5849574c // "LWIX"
 	indexVersion     = 2
 	abortedVersion   = 3 // aborted transactions follow the entries
+	basesVersion     = 4 // checksums of base offsets come last
 	indexHeaderBytes = 48
+	basesBytes       = 4
 	abortedBytes     = 24
 	indexEntryBytes  = 16
 )
@@ -92,7 +95,10 @@ func encodeIndex(e extent, x *index) []byte {
 	if len(x.aborted) > 0 {
 		version = abortedVersion
 	}
-	dst := make([]byte, 0, indexHeaderBytes+len(x.entries)*indexEntryBytes+len(x.aborted)*abortedBytes)
+	if len(x.bases) > 0 {
+		version = basesVersion
+	}
+	dst := make([]byte, 0, indexHeaderBytes+len(x.entries)*indexEntryBytes+len(x.aborted)*abortedBytes+len(x.bases)*basesBytes)
 	dst = binary.LittleEndian.AppendUint32(dst, indexMagic)
 	dst = binary.LittleEndian.AppendUint32(dst, version)
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(e.Base))
@@ -112,6 +118,9 @@ func encodeIndex(e extent, x *index) []byte {
 			dst = binary.LittleEndian.AppendUint64(dst, uint64(v))
 		}
 	}
+	for _, sum := range x.bases {
+		dst = binary.LittleEndian.AppendUint32(dst, sum)
+	}
 	binary.LittleEndian.PutUint32(dst[sumAt:], sumAround(dst, sumAt))
 	return dst
 }
@@ -120,14 +129,22 @@ func encodeIndex(e extent, x *index) []byte {
 func parseIndex(p []byte, e extent) (*index, error) {
 	u32 := func(at int) uint64 { return uint64(binary.LittleEndian.Uint32(p[at:])) }
 	i64 := func(at int) int64 { return int64(binary.LittleEndian.Uint64(p[at:])) }
-	if len(p) < indexHeaderBytes || indexHeaderBytes+u32(36)*indexEntryBytes+u32(40)*abortedBytes != uint64(len(p)) {
+	entryBytes := uint64(indexEntryBytes)
+	if len(p) >= indexHeaderBytes && u32(4) == basesVersion {
+		entryBytes += basesBytes
+	}
+	if len(p) < indexHeaderBytes || indexHeaderBytes+u32(36)*entryBytes+u32(40)*abortedBytes != uint64(len(p)) {
 		return nil, fmt.Errorf("%w: index of %d bytes", ErrDamaged, len(p))
 	}
 	count := int(u32(36))
 	abortedAt := indexHeaderBytes + count*indexEntryBytes
 	x := &index{entries: make([]indexEntry, 0, count)}
-	for at := abortedAt; at < len(p); at += abortedBytes {
+	basesAt := abortedAt + int(u32(40))*abortedBytes
+	for at := abortedAt; at < basesAt; at += abortedBytes {
 		x.aborted = append(x.aborted, Aborted{i64(at), i64(at + 8), i64(at + 16)})
+	}
+	for at := basesAt; at < len(p); at += basesBytes {
+		x.bases = append(x.bases, uint32(u32(at)))
 	}
 	for at := indexHeaderBytes; at < abortedAt; at += indexEntryBytes {
 		entry := indexEntry{Offset: i64(at), Pos: i64(at + 8)}
@@ -158,15 +175,16 @@ func indexSubject(p []byte) (extent, error) {
 	}, nil
 }
 
-// outgrown reports whether an index file is good, but was written when segment e had another
-// length. Such a file is not damaged. It exists after a crash between the two steps of a
-// checkpoint: first the index files are written, then the record.
-func outgrown(p []byte, e extent) bool {
+// outdated reports whether an index file is good, but of no use for segment e. Such a file is not damaged. It was
+// written by an earlier release (lacksBases), or when the segment had another length. The latter exists after a crash
+// between the two steps of a checkpoint: first the index files are written, then the record.
+func outdated(p []byte, e extent) bool {
 	of, err := indexSubject(p)
-	if err == nil {
-		_, err = parseIndex(p, of)
+	if err != nil {
+		return false
 	}
-	return err == nil && of.Base == e.Base && of.Bytes != e.Bytes
+	x, err := parseIndex(p, of)
+	return err == nil && of.Base == e.Base && (of.Bytes != e.Bytes || x.lacksBases(e))
 }
 
 // follows returns an error if `entry` cannot be the next one in the index of segment e.

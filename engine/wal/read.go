@@ -140,6 +140,12 @@ func (l *Log) readThrough(t *env.Task, memory Memory, s *segment, offset, limit 
 	if err := l.fill(t, s, window, from.Pos); err != nil {
 		return nil, 0, l.damaged(s, repairs, from.Pos, err)
 	}
+	if s.Compacted {
+		var pos int64
+		if window, pos, err = x.verifyBases(from, window, s.Bytes); err != nil {
+			return nil, 0, l.damaged(s, repairs, pos, err)
+		}
+	}
 	batches, next, pos, err := l.pick(s, from, window, offset, limit, maxBytes)
 	if err != nil {
 		return nil, 0, l.damaged(s, repairs, pos, err)
@@ -211,7 +217,7 @@ func (l *Log) indexOf(t *env.Task, s *segment) (*index, error) {
 func (l *Log) mergeIndex(s *segment, x *index, scanned bool) {
 	switch {
 	case s.unloaded != nil:
-		s.index = &index{entries: slices.Concat(x.entries, s.index.entries), aborted: slices.Concat(x.aborted, s.index.aborted)}
+		s.index = &index{entries: slices.Concat(x.entries, s.index.entries), aborted: slices.Concat(x.aborted, s.index.aborted), bases: x.bases}
 		s.unloaded = nil
 		// If there is an index file, it was written for an earlier checkpoint and may lack the
 		// newest entries. So the next checkpoint must write it again.
@@ -224,7 +230,7 @@ func (l *Log) mergeIndex(s *segment, x *index, scanned bool) {
 }
 
 // loadIndex reads the segment's index file. It returns nil if the file is missing or damaged, or if
-// it does not match the length and the checksum in e.
+// it is outdated or does not match the length and the checksum in e.
 func (l *Log) loadIndex(t *env.Task, s *segment, e extent) *index {
 	if !s.hasIndexFile {
 		return nil
@@ -234,8 +240,8 @@ func (l *Log) loadIndex(t *env.Task, s *segment, e extent) *index {
 		return nil
 	}
 	x, err := parseIndex(p, e)
-	if err != nil {
-		s.hasIndexFile = !outgrown(p, e)
+	if err != nil || x.lacksBases(e) {
+		s.hasIndexFile = !outdated(p, e)
 		return nil
 	}
 	return x

@@ -22,7 +22,11 @@ func (l *Log) scan(t *env.Task, s *segment, e extent, terms []termStart, pace fu
 		if a, aborts := abortedBy(batch, h); aborts && !e.Compacted {
 			x.aborted = append(x.aborted, a)
 		}
-		x.add(next, pos, e.Interval)
+		if e.Compacted {
+			x.addCompacted(batch, next, pos, e.Interval)
+		} else {
+			x.add(next, pos, e.Interval)
+		}
 		next = h.NextOffset()
 		pos += int64(h.Bytes)
 		return nil

@@ -75,7 +75,7 @@ func (l *Log) scrubIndex(t *env.Task, e extent, x *index, pace func(*env.Task, i
 	if err == nil && string(p) == string(want) {
 		return nil
 	}
-	damaged := err != nil || !outgrown(p, e)
+	damaged := err != nil || !outdated(p, e)
 	// The new index is written to another file and renamed, because a reader may be reading the old
 	// one.
 	tmp := name + checkpoints.Temporary
