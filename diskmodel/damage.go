@@ -82,8 +82,8 @@ func (d *Disk) Straying() (names []string) {
 	return names
 }
 
-// Hidden reports whether unsynced bytes in the page cache cover all of a damaged range, so that the
-// next sync of the file repairs it.
+// Hidden reports whether unsynced bytes in the page cache cover all of a damaged range, so that no read
+// meets it. The next sync of the file repairs it, unless a sync of these bytes has failed.
 func (d *Disk) Hidden(at Damage) bool {
 	file := d.file(at.Name)
 	if file == nil || at.N == 0 {
@@ -94,6 +94,9 @@ func (d *Disk) Hidden(at Damage) bool {
 		if file.changes[i].fate == fateNone {
 			shown = shown.without(file.changes[i].covers())
 		}
+	}
+	for _, e := range file.unwritten {
+		shown = shown.without(e.off, e.end)
 	}
 	return len(shown) == 0
 }

@@ -42,8 +42,8 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 // was trimmed is removed at the next checkpoint.
 //
 // If the damage is in the newest segment, the next restart of the node replaces all bytes after the last checkpoint with
-// those in the journal. If newer bytes in the page cache cover the damage, the next sync repairs it. So the node should
-// never read the damaged version. If it does read it, the comparison of the replicas finds the damage.
+// those in the journal. If newer bytes in the page cache cover the damage, the next sync repairs it, or the scrub
+// finds it once they are gone. If the node serves the damaged version, the comparison of the replicas finds that.
 func harmless(r *view.Replica, area string, d diskmodel.Damage) bool {
 	return area == schedule.AreaIndex || area == schedule.AreaSegment && (!uses(r, d.Name) || isNewest(r.Host, d.Name) || r.Host.Disk().Hidden(d))
 }
