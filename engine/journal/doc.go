@@ -321,9 +321,10 @@
 // It needs no file if there is no such entry. If a group has only few entries that its checkpoint does
 // not cover, the journal moves them into the next file and does not ask for a checkpoint (move.go).
 // If the caller checkpoints every group that Laggards(n) returns, groups need at most n+2 files. A
-// file that is no longer needed is released when the next file is begun. If more than 2n files are no
-// longer needed, ReleaseSurplus begins that file at once. More files are kept for
-// slow followers, up to RetainBytes in all, until a purge releases them. The journal creates Config.Spares spares. Up to n
+// file that is no longer needed is released when the next file is begun. ReleaseSurplus begins that
+// file at once if the journal exceeds both its needed files and RetainBytes by more than 2n files, for
+// which the default MaxBytes leaves no room. More files are kept for slow followers,
+// up to RetainBytes in all, until a purge releases them. The journal creates Config.Spares spares. Up to n
 // released files become additional ones, so that a steady load needs no new files. Open and SaveSpace
 // remove these.
 //
@@ -390,8 +391,8 @@
 //     damaged, even if a checkpoint covers them.
 //   - An entry bigger than MaxBatchBytes, or a head bigger than a file, may make a file grow. If
 //     the disk has no room for that, the journal fails.
-//   - Entries that are not applied are moved only if they fit into half a file. If a group cannot commit
-//     more than that, the journal keeps all later files until it can.
+//   - Entries that are not applied are moved only if they fit into half a file. If a group has more
+//     uncommitted entries than that, the journal keeps all later files until they are committed.
 //   - The zeros between the records and the end of a batch have no checksum. They are never read.
 //   - Both directories of a small batch may be in the same sector. If that sector is lost, every
 //     group is fenced.

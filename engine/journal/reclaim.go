@@ -130,6 +130,8 @@ type space struct {
 	expected     int64 // bytes of entries that Expect has announced
 	refused      int64 // length of the largest append that was refused; 0 if there is room now
 	laggardFiles int   // groups should need only this many of the newest files; set by Laggards
+
+	surplusFrom uint64 // the oldest file when ReleaseSurplus last began a new one
 }
 
 // smallOnlyFrom returns a limit for the total size of the needed files (space.needed). Above this
@@ -257,11 +259,17 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 func (j *Journal) ReleaseSurplus() {
 	margin := 2 * int64(max(j.space.laggardFiles, 1)) * j.cfg.FileBytes
 	most := j.bytesFrom(0) - margin
-	// Files are also kept for groups with unreadable bytes. Without a spare, a full disk would hold up the appends.
-	if most <= j.cfg.RetainBytes || j.stopped() || j.phase.activity == rolling || len(j.current().unreadGroups) > 0 || len(j.spares.ready) == 0 {
+	// Without a spare, a full disk would hold up the appends.
+	if most <= j.cfg.RetainBytes || j.stopped() || j.phase.activity == rolling || len(j.spares.ready) == 0 {
+		return
+	}
+	// Files are also kept because of unreadable bytes (keepUnread), so an attempt may release nothing.
+	oldest := j.files[0].seq
+	if len(j.current().unreadGroups) > 0 || oldest == j.space.surplusFrom {
 		return
 	}
 	if j.measure(); most > j.space.needed {
+		j.space.surplusFrom = oldest
 		j.writer.rollWanted = true
 		j.flushSoon()
 	}

@@ -131,3 +131,43 @@ func TestSurplusIsReleasedWithoutAppends(t *testing.T) {
 	n.open()
 	n.wantFenced()
 }
+
+// TestSurplusThatMustStayCostsOneFile checks a journal that keeps old files because of a sector that was unreadable.
+// ReleaseSurplus must not begin one file after the other.
+func TestSurplusThatMustStayCostsOneFile(t *testing.T) {
+	cfg := smallConfig()
+	cfg.RetainBytes = 2 * cfg.FileBytes
+	cfg.MaxBytes = 32 * cfg.FileBytes
+	n := newNode(t, 1, cfg, 3)
+	n.open()
+	n.put(2, journal.HardState{Term: 3, Commit: 3}, span(1, 3, 3, strings.Repeat("x", 1000)))
+	written := n.written(2)[0]
+	n.settle()
+	n.kill()
+	n.badSector(written.File, written.Offset)
+	n.open()
+	n.wantFenced(2)
+	next := uint64(1)
+	n.rollOn(&next, 11)
+	for i := uint64(1); i <= 8; i++ { // too much to be moved
+		n.put(3, journal.HardState{Term: 1}, span(i, i, 1, strings.Repeat("u", 1500)))
+	}
+	n.settle()
+	n.powerLoss(loseAll)
+	n.bad = nil
+	n.open()
+	n.wantFenced()
+	n.j.View(2).SetApplied(3)
+	n.j.Checkpointed(2, 1, 3, 3)
+	n.j.View(1).SetApplied(next - 1)
+	n.j.Checkpointed(1, next, next-1, 1)
+	before := n.j.Stats().Files
+	for range 20 {
+		n.j.Laggards(4)
+		n.j.ReleaseSurplus()
+		n.settle()
+	}
+	if after := n.j.Stats().Files; after != before+1 {
+		t.Errorf("%d files have become %d", before, after)
+	}
+}
