@@ -30,6 +30,7 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 		case group != r.Group.ID:
 		case c.found.Excuses(checker.Convergence, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0):
 		case c.found.Excuses(checker.Convergence, harmlessDamage, harmless(r, area, d)):
+		case c.found.Excuses(checker.Convergence, repairUnsynced, area == schedule.AreaSegment && r.Host.Disk().Hidden(d)):
 		case area == schedule.AreaSegment && c.isLost(r.Group, schedule.BaseOf(d.Name), schedule.BaseOf(d.Name)+1):
 		default:
 			return "not repaired: " + Describe(d)
@@ -42,10 +43,16 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 // was trimmed is removed at the next checkpoint.
 //
 // If the damage is in the newest segment, the next restart of the node replaces all bytes after the last checkpoint with
-// those in the journal. If newer bytes in the page cache cover the damage, the next sync repairs it, or the scrub
-// finds it once they are gone. If the node serves the damaged version, the comparison of the replicas finds that.
+// those in the journal. If newer bytes in the page cache cover the damage, the next sync repairs it. So the node should
+// never read the damaged version. If it does read it, the comparison of the replicas finds the damage.
 func harmless(r *view.Replica, area string, d diskmodel.Damage) bool {
-	return area == schedule.AreaIndex || area == schedule.AreaSegment && (!uses(r, d.Name) || isNewest(r.Host, d.Name) || r.Host.Disk().Hidden(d))
+	return area == schedule.AreaIndex || (area == schedule.AreaSegment && (!uses(r, d.Name) || isNewest(r.Host, d.Name) || awaitsSync(r.Host, d)))
+}
+
+// awaitsSync reports whether bytes in the page cache cover the damage and are not durable yet. A repair whose sync has
+// failed does not count: it has written the bytes that the medium should have already.
+func awaitsSync(h *view.Host, d diskmodel.Damage) bool {
+	return h.Disk().Hidden(d) && !h.Disk().Durable(d.Name, d.Off, d.N)
 }
 
 // isLost reports whether no disk has some batch of a segment whole any more, although Schedule.Beyond allows
@@ -116,15 +123,18 @@ func (c *Recovery) JudgeDamage() {
 func (c *Recovery) mayStay(d checker.Damage) bool {
 	h := c.Hosts[d.Node-1]
 	forgotten := h.Process == nil || h.Process.BeganNs > d.AtNs
-	return c.damagesOnlyCopy(d) || !c.stillDamaged(h, d.File) ||
-		c.found.Excuses(checker.DamageRepaired, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0 && forgotten) ||
-		c.found.Excuses(checker.DamageRepaired, harmlessDamage, forgotten && writtenAgain(h, d.File))
-}
-
-// writtenAgain reports whether newer bytes in the page cache cover all damage of a file. A node that starts writes
-// the records after its checkpoint again, and has no reason to sync them before its next checkpoint.
-func writtenAgain(h *view.Host, file string) bool {
-	return !slices.ContainsFunc(h.OpenDamage(), func(d diskmodel.Damage) bool { return d.Name == file && !h.Disk().Hidden(d) })
+	if c.damagesOnlyCopy(d) || !c.stillDamaged(h, d.File) ||
+		c.found.Excuses(checker.DamageRepaired, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0 && forgotten) {
+		return true
+	}
+	if area, _ := schedule.AreaOf(d.File); !forgotten || area != schedule.AreaSegment {
+		return false
+	}
+	// A node that starts writes the records after its checkpoint again, and need not sync them before its next one.
+	return !slices.ContainsFunc(h.OpenDamage(), func(open diskmodel.Damage) bool {
+		return open.Name == d.File && !c.found.Excuses(checker.DamageRepaired, writtenOver, awaitsSync(h, open)) &&
+			!c.found.Excuses(checker.DamageRepaired, repairUnsynced, h.Disk().Hidden(open))
+	})
 }
 
 // LostBatch returns a proof that no disk has some batch of a group's log any more, if Schedule.Beyond allows

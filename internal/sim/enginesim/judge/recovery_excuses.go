@@ -45,8 +45,17 @@ var (
 		When: "a file is damaged, and nodes do not scrub their files, so that they may never find that", Until: "the running process has found it",
 	})
 	harmlessDamage = excuse.Declare(excuse.Excuse{
-		Name: "harmless-damage", Oracles: []string{checker.Convergence, checker.DamageRepaired},
+		Name: "harmless-damage", Oracles: []string{checker.Convergence},
 		When: "the damage is in an index, in a deleted or the newest segment, or beneath newer bytes in the page cache", Until: "the node needs these bytes",
+	})
+	writtenOver = excuse.Declare(excuse.Excuse{
+		Name: "written-over", Oracles: []string{checker.DamageRepaired},
+		When: "a later process has written the damaged bytes of a segment again", Until: "they are synced or lost",
+	})
+	repairUnsynced = excuse.Declare(excuse.Excuse{
+		Name: "repair-unsynced", Oracles: []string{checker.Convergence, checker.DamageRepaired},
+		When: "the sync of a segment's repair has failed, and the page cache hides the damage", Until: "these bytes leave the cache",
+		EngineLimit: true,
 	})
 	onlyCopyDamaged = excuse.Declare(excuse.Excuse{
 		Name: "only-copy-damaged", Oracles: []string{checker.Convergence},
