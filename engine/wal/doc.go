@@ -277,7 +277,9 @@
 //     scrub, and before a snapshot reuses it.
 //   - If the index of a segment is missing or damaged, the first reader that needs it reads the
 //     whole segment to build it. This is normal after an install and, for the active segment, after
-//     a power loss. So it is for a compacted segment whose index has version 2.
+//     a power loss. The same happens if a compacted segment has an index of version 2.
+//   - Assemble cannot tell a wrong base offset in a compacted segment. If all copies are damaged, and one
+//     of them in that way, the result may have a wrong checksum, and the segment then stays damaged.
 //   - An install reuses only segments that are equal in the snapshot. If the newest segment is
 //     longer in the snapshot, its bytes are copied to a new file (Begins), so the disk holds them
 //     twice until the old file is removed.
