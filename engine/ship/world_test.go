@@ -170,6 +170,7 @@ func (p *process) Nodes(env.GroupID) []env.NodeID {
 	}
 	return nodes
 }
+
 func (p *process) HeardSince(node env.NodeID, _ time.Duration) bool {
 	return slices.Contains(p.h.hears, node)
 }
