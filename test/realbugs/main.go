@@ -96,7 +96,7 @@ func serve(command string) error {
 func run(ctx context.Context, args []string, out, log io.Writer) error {
 	b := &bench{out: out, log: log}
 	flags := pflag.NewFlagSet("realbugs", pflag.ContinueOnError)
-	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, 15m for other languages, and 2m for one fault), or for the replay of a schedule (default 1m)")
+	flags.DurationVar(&b.budget, "budget", 0, "time for the sweep of a bad release (default 30m, 15m for other languages, and 2m for one fault), or for the replay of a schedule (default 1m, but at least 20 neighbours)")
 	flags.Uint64Var(&b.first, "first", 1, "the first seed")
 	flags.IntVar(&b.shrinkRuns, "shrink", 300, "how many runs shrinking may make for a bug; 0 leaves it out, and keeps a saved schedule that shows the bug")
 	flags.DurationVar(&b.control, "control", 0, "time for the sweep of a fixed release; 0 leaves it out (default five times the time to find, from 1m to the budget; for other languages, the time to find)")

@@ -67,7 +67,7 @@ func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug
 		return err
 	}
 	before := childrenTime()
-	v, err := r.verify(ctx, saved, one, cmp.Or(b.budget, time.Minute))
+	v, err := r.verify(ctx, saved, one, b.budget)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -86,8 +86,11 @@ func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug
 	return fmt.Errorf("%s does not show its bug in %s\n  see: sim explain %s %s --all\n  measure the bug again, raise --budget, or remove the schedule with --update", path, took, r.File, path)
 }
 
-// verify searches as sim verify does, until a run shows the bug or the processor time is used up. Other failures do not
-// count, because these releases have many bugs.
+// leastNeighbours keeps the answer from depending on the machine where runs are slow, as those of a JVM.
+const leastNeighbours = 20
+
+// verify searches as sim verify does, until a run shows the bug or the budget of processor time is used up. A budget
+// of 0 means a minute, but at least leastNeighbours. Other failures do not count, because these releases have many bugs.
 func (r *release) verify(ctx context.Context, saved schedule.Schedule, one *bug, budget time.Duration) (*explore.Verified, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -102,9 +105,9 @@ func (r *release) verify(ctx context.Context, saved schedule.Schedule, one *bug,
 		worker, err = pool.Command()
 		return worker, err
 	}
-	end := childrenTime() + budget
-	v.Progress = func(int, int) {
-		if childrenTime()+runningTime(worker.Process.Pid) >= end {
+	end := childrenTime() + cmp.Or(budget, time.Minute)
+	v.Progress = func(neighbours, _ int) {
+		if (budget > 0 || neighbours >= leastNeighbours) && childrenTime()+runningTime(worker.Process.Pid) >= end {
 			cancel()
 		}
 	}
