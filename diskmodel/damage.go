@@ -82,8 +82,8 @@ func (d *Disk) Straying() (names []string) {
 	return names
 }
 
-// Hidden reports whether unsynced bytes in the page cache cover all of a damaged range, so that no read
-// meets it. The next sync of the file repairs it, unless a sync of these bytes has failed.
+// Hidden reports whether unsynced bytes in the page cache cover all of a damaged range, so that the
+// next sync of the file repairs it.
 func (d *Disk) Hidden(at Damage) bool {
 	file := d.file(at.Name)
 	if file == nil || at.N == 0 {
@@ -95,6 +95,17 @@ func (d *Disk) Hidden(at Damage) bool {
 			shown = shown.without(file.changes[i].covers())
 		}
 	}
+	return len(shown) == 0
+}
+
+// Masked reports whether bytes whose sync has failed cover all of a damaged range. No read meets the damage while they
+// stay in the page cache, and no later sync repairs it.
+func Masked(d *Disk, at Damage) bool {
+	file := d.file(at.Name)
+	if file == nil || at.N == 0 {
+		return false
+	}
+	shown := extents{{at.Off, at.Off + at.N}}
 	for _, e := range file.unwritten {
 		shown = shown.without(e.off, e.end)
 	}
