@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -61,6 +63,19 @@ func (r *Replica) handOver(to env.ReplicaID, why string) {
 		r.rn.TransferLeader(uint64(to))
 		r.requestFlush()
 	})
+}
+
+// repeatHandOver asks the successor again to campaign. Raft asks only once, but the request may be lost, and a
+// successor ignores it shortly after a restart. The leader would then refuse all writes until raft gives up the
+// transfer. A successor that already campaigns is in a later term, and ignores the repetition.
+func (r *Replica) repeatHandOver() {
+	if !r.sharing.handsOver {
+		return
+	}
+	to := r.rn.BasicStatus().LeadTransferee
+	if to != 0 && r.insync.matchOf(env.ReplicaID(to)) == r.lastIndex {
+		r.send(&raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: new(uint64(r.cfg.Self)), To: new(to), Term: new(r.term)})
+	}
 }
 
 // answers reports whether a follower has answered this leader recently. If a follower does not

@@ -52,6 +52,40 @@ func TestTransferToAnotherNode(t *testing.T) {
 	c.waitSettled()
 }
 
+// TestTransferOutlastsAMissedRequest checks that one transfer succeeds although the successor misses the first
+// request to campaign. Otherwise the leader would refuse all writes until raft gives up.
+func TestTransferOutlastsAMissedRequest(t *testing.T) {
+	for name, miss := range map[string]func(c *cluster, successor *node){
+		"the request is lost": func(c *cluster, successor *node) {
+			until := c.k.Now() + int64(10*time.Millisecond)
+			c.drop = func(_, to env.NodeID) bool { return to == successor.id && c.k.Now() < until }
+		},
+		"the successor waits after a restart": func(c *cluster, successor *node) {
+			successor.crash(false)
+			successor.boot(false)
+			c.run(100 * time.Millisecond)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newClusterOn(t, 3, 3, 1, withLeases)
+			c.produce(3)
+			c.waitSettled()
+			l := c.leader()
+			successor := c.other(l)
+			miss(c, successor)
+			l.do(func() {
+				if err := l.r.TransferTo(successor.id); err != nil {
+					t.Error(err)
+				}
+			})
+			c.run(l.r.electionTimeout())
+			if !successor.r.Leading() {
+				t.Errorf("node %d does not lead: %s", successor.id, c)
+			}
+		})
+	}
+}
+
 func TestLeadershipIsTransferredOnlyToInSyncVoters(t *testing.T) {
 	c := newCluster(t, 3)
 	c.produce(1)
