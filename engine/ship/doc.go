@@ -8,6 +8,7 @@
 //	manifest.go, ref.go   the description of a snapshot
 //	serve.go              sends files
 //	download.go           receives one file
+//	download_sources.go   chooses the node that a download asks
 //	transfer.go           receives a whole snapshot, or the file of a repair
 //	fetch_files.go        receives several files at once
 //	assemble.go           puts a file together from damaged copies
