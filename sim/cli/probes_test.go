@@ -11,7 +11,7 @@ import (
 )
 
 func TestSweepMustReachRequiredProbes(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	t.Parallel()
 	dir := t.TempDir()
 	const line = "sim: sweep: required probes never reached: election/"

@@ -26,7 +26,7 @@ func TestEffectsOnWholeGoPrograms(t *testing.T) {
 }
 
 func TestEffectsOnTracedPrograms(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	if _, err := exec.LookPath("cc"); err != nil {
 		t.Skip(err)
 	}

@@ -165,6 +165,7 @@ func hasCausesEverywhere(t *testing.T, r *explore.Report, out string) {
 
 // TestShardsMergeTheirCauses goes through the nightly job of the manual.
 func TestShardsMergeTheirCauses(t *testing.T) {
+	shorttest.Sweep(t)
 	cluster := inPlanted(t)
 	write(t, "cluster.yaml", strings.Replace(cluster, "[crash, power-loss, stop, pause, fail-sync, reset]", "[fail-sync]", 1))
 	const sweep = "sim sweep cluster.yaml --workers 1 --keep 0 --seeds 1..16 --resume "

@@ -42,7 +42,7 @@ func TestAScheduleNamesItsMountsAndPrograms(t *testing.T) {
 }
 
 func TestAScheduleNamesItsBuilds(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	inCopy(t)
 	write(t, "c.yaml", "servers: {db: {build: ./c}}\nfaults: none\nduration: 10ms\n")
 	write(t, "c/main.go", "package main\n\nfunc main() { panic(1) }\n")

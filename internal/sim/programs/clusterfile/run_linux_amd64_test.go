@@ -69,7 +69,7 @@ func TestCommandsThatCannotRunAreNamed(t *testing.T) {
 }
 
 func TestAProgramWithCgoIsTraced(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	if _, err := exec.LookPath("cc"); err != nil {
 		t.Skip("there is no C compiler")
 	}
