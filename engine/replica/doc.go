@@ -81,7 +81,7 @@
 // A leader hands over leadership in three cases (leadership_transfer.go): on request, before a
 // change of the membership removes it, and when its disk stalls. The disk counts as stalled if a
 // write of the journal takes longer than StallAfter while another member stores entries in less
-// than half of that time. Until the successor campaigns, the leader asks it again at each tick.
+// than half of that time. The leader repeats its request to the successor for half an election timeout.
 //
 // # Quiescence
 //

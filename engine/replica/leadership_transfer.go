@@ -60,6 +60,9 @@ func (r *Replica) handOver(to env.ReplicaID, why string) {
 	r.sharing.on, r.sharing.handsOver = false, true
 	r.guard(func() {
 		r.trace(env.Event{Kind: env.EventTransfer, Term: r.term, Peer: to, Text: why})
+		if r.rn.BasicStatus().LeadTransferee != uint64(to) { // otherwise raft goes on with the earlier transfer
+			r.askUntil = r.now() + time.Duration(r.elections.every())*r.electionTimeout()/2
+		}
 		r.rn.TransferLeader(uint64(to))
 		r.requestFlush()
 	})
@@ -68,8 +71,11 @@ func (r *Replica) handOver(to env.ReplicaID, why string) {
 // repeatHandOver asks the successor again to campaign. Raft asks only once, but the request may be lost, and a
 // successor ignores it shortly after a restart. The leader would then refuse all writes until raft gives up the
 // transfer. A successor that already campaigns is in a later term, and ignores the repetition.
-func (r *Replica) repeatHandOver() {
-	if !r.sharing.handsOver {
+//
+// The repetitions end halfway to raft's deadline. After that deadline the leader appends entries again, and a
+// successor that campaigned then would depose the leader without being able to win.
+func (r *Replica) repeatHandOver(now time.Duration) {
+	if now >= r.askUntil {
 		return
 	}
 	to := r.rn.BasicStatus().LeadTransferee

@@ -86,6 +86,26 @@ func TestTransferOutlastsAMissedRequest(t *testing.T) {
 	}
 }
 
+// TestSuccessorIsNotAskedLate checks that a successor is not asked to campaign when raft is about to give up the transfer.
+func TestSuccessorIsNotAskedLate(t *testing.T) {
+	c := newCluster(t, 3)
+	c.produce(3)
+	c.waitSettled()
+	l, term := c.leader(), c.leader().r.term
+	successor := c.other(l)
+	until := c.k.Now() + int64(l.r.electionTimeout()*6/10)
+	c.drop = func(_, to env.NodeID) bool { return to == successor.id && c.k.Now() < until }
+	l.do(func() {
+		if err := l.r.TransferTo(successor.id); err != nil {
+			t.Error(err)
+		}
+	})
+	c.run(2 * l.r.electionTimeout())
+	if !l.r.Leading() || l.r.term != term {
+		t.Errorf("the leader was deposed: %s", c)
+	}
+}
+
 func TestLeadershipIsTransferredOnlyToInSyncVoters(t *testing.T) {
 	c := newCluster(t, 3)
 	c.produce(1)

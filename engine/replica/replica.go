@@ -62,6 +62,7 @@ type Replica struct {
 	campaign   campaigning
 	elections  electionPace
 	yieldAt    time.Duration // time from which yieldIfDiskStalls may act again
+	askUntil   time.Duration // time at which repeatHandOver stops asking the successor
 	quiescence quiescence
 	comparison comparison
 	stop       stop

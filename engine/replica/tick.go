@@ -27,7 +27,7 @@ func (r *Replica) Tick() {
 			r.insync.reviewDue, r.changes.reviewDue = true, true
 			r.sendings.expire(r, now)
 			r.sendings.repeat(r, now)
-			r.repeatHandOver()
+			r.repeatHandOver(now)
 			r.yieldIfDiskStalls(now)
 		}
 		r.reportStaging(now)
