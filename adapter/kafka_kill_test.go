@@ -39,13 +39,13 @@ func TestKafkaClientsWhileLeadersAreKilled(t *testing.T) {
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	read := &reading{next: map[string]int{}, last: map[int32]int64{}}
+	read := newReading()
 	var producers, consumer sync.WaitGroup
 	soon := kgo.MetadataMinAge(50 * time.Millisecond) // otherwise clients look for a new leader only after 5 s
 	sent := make([]int, 5)
 	for i, codec := range []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
 		c := kafkaClient(t, seeds, kgo.ProducerBatchCompression(codec), kgo.DefaultProduceTopic("demo"), kgo.RecordPartitioner(kgo.ManualPartitioner()), soon, kgo.AlwaysRetryEOF())
-		producers.Go(func() { sent[i] = produceUntil(ctx, t, c, i, partitions) })
+		producers.Go(func() { sent[i] = produceUntil(ctx, t, c, read, i, partitions) })
 	}
 	c := kafkaClient(t, seeds, kgo.ConsumeTopics("demo"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), soon, kgo.AlwaysRetryEOF())
 	reads, stopReading := context.WithCancel(t.Context())
@@ -62,7 +62,8 @@ func TestKafkaClientsWhileLeadersAreKilled(t *testing.T) {
 		nodes[i].Kill()
 		before := read.count()
 		if !read.until(before + 200) {
-			t.Fatalf("the clients make no progress without node %d", i+1)
+			t.Errorf("round %d: the clients make no progress without node %d: %+v", round, i+1, a.Status(t.Context()).Partitions)
+			break
 		}
 		n, _ := start(t, all[i:i+1])
 		nodes[i] = n[0]
@@ -85,8 +86,10 @@ func TestKafkaClientsWhileLeadersAreKilled(t *testing.T) {
 }
 
 // produceUntil sends numbered records to all partitions until ctx ends, and returns the number of
-// records. Each record must be acknowledged.
-func produceUntil(ctx context.Context, t *testing.T, c *kgo.Client, producer, partitions int) int {
+// records. Each record must be acknowledged. The producer waits while the consumer is far behind, so that the load
+// suits the speed of the machine.
+func produceUntil(ctx context.Context, t *testing.T, c *kgo.Client, read *reading, producer, partitions int) int {
+	const mostUnread = 1000
 	n := 0
 	for ; ctx.Err() == nil; n++ {
 		r := kgo.StringRecord(fmt.Sprint(n / partitions))
@@ -97,6 +100,9 @@ func produceUntil(ctx context.Context, t *testing.T, c *kgo.Client, producer, pa
 			}
 		})
 		if n%100 == 99 {
+			<-time.After(10 * time.Millisecond)
+		}
+		for n-read.countOf(producer) > mostUnread && ctx.Err() == nil {
 			<-time.After(10 * time.Millisecond)
 		}
 	}
@@ -114,6 +120,22 @@ type reading struct {
 	next map[string]int  // next expected number, for each producer and partition
 	last map[int32]int64 // offset of the last record that was read, for each partition
 	n    int
+
+	byProducer map[string]int // number of records that were read, for each producer
+}
+
+func newReading() *reading {
+	return &reading{next: map[string]int{}, last: map[int32]int64{}, byProducer: map[string]int{}}
+}
+
+// restart forgets what was read, for another consumer that begins at the start.
+func (r *reading) restart() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.next)
+	clear(r.last)
+	clear(r.byProducer)
+	r.n = 0
 }
 
 func (r *reading) run(ctx context.Context, t *testing.T, c *kgo.Client) {
@@ -132,6 +154,7 @@ func (r *reading) run(ctx context.Context, t *testing.T, c *kgo.Client) {
 				t.Errorf("%s: record %s at offset %d, want %d; the previous offset is %d", from, record.Value, record.Offset, want, r.last[record.Partition])
 			}
 			r.next[from], r.last[record.Partition] = number+1, record.Offset
+			r.byProducer[string(record.Key)]++
 			r.n++
 		})
 		r.mu.Unlock()
@@ -142,6 +165,12 @@ func (r *reading) count() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.n
+}
+
+func (r *reading) countOf(producer int) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.byProducer[strconv.Itoa(producer)]
 }
 
 // until waits until n records were read. It returns false if that takes too long.

@@ -96,7 +96,7 @@ func TestAClusterChangesToTLSAndBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	soon := kgo.MetadataMinAge(50 * time.Millisecond) // otherwise clients look for a new leader only after 5 s
-	read := &reading{next: map[string]int{}, last: map[int32]int64{}}
+	read := newReading()
 	sent, producers := 0, 0
 	// produce runs a producer until the returned function is called.
 	produce := func(options ...kgo.Opt) (end func()) {
@@ -106,7 +106,7 @@ func TestAClusterChangesToTLSAndBack(t *testing.T) {
 		var one sync.WaitGroup
 		id := producers
 		producers++
-		one.Go(func() { n = produceUntil(ctx, t, c, id, partitions) })
+		one.Go(func() { n = produceUntil(ctx, t, c, read, id, partitions) })
 		return func() {
 			stop()
 			one.Wait()
@@ -149,7 +149,7 @@ func TestAClusterChangesToTLSAndBack(t *testing.T) {
 		t.Fatalf("only %d of %d records were read", read.count(), sent)
 	}
 	endConsumer()
-	*read = reading{next: map[string]int{}, last: map[int32]int64{}}
+	read.restart()
 	endConsumer = consume(kafkaTLS(t, f))
 	change(encrypted, secure.Require)
 	if _, err := adapter.AnyStatus(t.Context(), []string{all[0].Listen}); err == nil || !strings.Contains(err.Error(), "requires TLS") {
@@ -163,7 +163,7 @@ func TestAClusterChangesToTLSAndBack(t *testing.T) {
 		t.Fatalf("only %d of %d records were read", read.count(), sent)
 	}
 	endConsumer()
-	*read = reading{next: map[string]int{}, last: map[int32]int64{}}
+	read.restart()
 	endConsumer = consume()
 	change(t.Context(), secure.Off)
 	endPlain()
