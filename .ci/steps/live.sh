@@ -23,8 +23,7 @@ step_page() {
 
 # Real processes, real files: SIGKILL of a leader, flipped bytes, a full disk, two
 # thousand idle partitions, an upgrade node by node. A test that was not found, or skipped itself, is no
-# pass. Only tests of full disks may be skipped, because not every machine permits their mounts. The log
-# ends with the skipped ones.
+# pass. The tests of full disks skip themselves on a machine that does not permit their mounts.
 step_end-to-end() {
   local log=$out/end-to-end.txt name
   command -v mkfs.btrfs >/dev/null || install btrfs-progs
@@ -38,7 +37,7 @@ step_end-to-end() {
   grep -oE 'end-to-end: .*' "$log" || true
   # Do not pipe into grep -q: it ends at the first match, and a program that still writes then fails.
   grep -q 'end-to-end: sim check' "$log" || { echo "the verdict of sim check is missing"; return 1; }
-  grep -E '^ *--- SKIP' "$log" || true
+  no_skips "$log"
 }
 
 # Kafka clients in Java, Go and Python, and Kafka Streams, while leaders are killed and nodes restart. A client that was
@@ -47,7 +46,9 @@ step_clients() {
   command -v mvn >/dev/null || install default-jdk-headless maven
   command -v kcat >/dev/null || install kcat
   python3 -c 'import ensurepip' || install python3-venv
-  LOCKSTEP_CLIENTS=all go test -vet=off -short -count=1 -v -timeout 20m -run 'Killed|Restart|Features|Suite|Tool|DoesNotExist' ./test/clients | tee "$out/clients.txt"
+  local short=true # fewer kills, and no wait for the session of a killed member
+  [ -z "${LOCKSTEP_LONG:-}" ] || short=false
+  LOCKSTEP_CLIENTS=all go test -vet=off -short="$short" -count=1 -v -timeout "$test_limit" -run 'Killed|Restart|Features|Suite|Tool|DoesNotExist' ./test/clients | tee "$out/clients.txt"
   ! grep -E '^ *--- SKIP' "$out/clients.txt"
 }
 

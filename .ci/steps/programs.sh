@@ -27,7 +27,7 @@ step_whole() {
 # Programs of other languages, from Debian's packages. Each example loses something in some seeds, as its README says.
 step_any-program() {
   command -v musl-gcc >/dev/null || install musl-tools
-  go_test ./internal/sim/programs/whole -run 'InC.*/musl'
+  go_test -count=1 ./internal/sim/programs/whole -run 'InC.*/musl'
   [ -x /usr/lib/postgresql/15/bin/postgres ] && command -v redis-server >/dev/null && /usr/bin/python3 -c 'import flask, gunicorn, psycopg2, redis' ||
     install postgresql-15 redis-server gunicorn python3-flask python3-psycopg2 python3-redis
   [ -x /usr/lib/postgresql/15/bin/postgres ] || { note "PostgreSQL 15 is not installed"; return "$skipped"; }
