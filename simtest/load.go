@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -52,6 +53,10 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	counts   cluster.OpCounts
 	reported map[string]bool
 	over     bool // the run has ended, so what programs do does not count any more
+
+	// turns counts how often programs were let run. A goroutine that a timer wakes runs only while the simulation
+	// waits, but the race detector sees that order only if the goroutine loads this counter.
+	turns atomic.Uint64
 
 	acknowledged map[env.GroupID]uint64 // highest log index of an answered request
 	applied      int
@@ -132,6 +137,7 @@ func (l *load[S, C, R]) tick() {
 		}
 		for _, f := range l.programsOf(node) {
 			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: l.w.Kernel().Now(), seen: l.w.Kernel().Now()}
+			p.turns = &l.turns
 			p.ran = func() { l.collect(func() string { return fmt.Sprint("a program on node ", node) }) }
 			l.started++
 			l.programs = append(l.programs, p)

@@ -36,7 +36,8 @@ type program struct {
 	node   env.NodeID
 	boot   uint64 // the process of the node to which the program belongs
 
-	ran func() // is called whenever the program has run
+	ran   func()         // is called whenever the program has run
+	turns *atomic.Uint64 // see load.turns
 
 	commands chan command
 	idle     chan struct{} // the goroutines of the program wait again
@@ -169,6 +170,7 @@ func (p *program) run(do func()) {
 		p.late.Reset(usualTurn)
 	}
 	p.w.Program(p.node, sim.Mix(p.boot, p.turn), func() {
+		p.turns.Add(1)
 		p.commands <- command{p.clock, p.waited && p.w.MachineClocks(), do}
 		select {
 		case <-p.idle:
@@ -287,6 +289,7 @@ func (p *program) serve(r replicated.Request, text string, answers chan<- answer
 
 // Groups implements replicated.Host.
 func (p *program) Groups(context.Context) (groups []env.GroupID, err error) {
+	p.turns.Load() // see load.turns
 	for _, one := range p.w.Topology().Partitions {
 		groups = append(groups, one.Group)
 	}

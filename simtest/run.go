@@ -63,7 +63,10 @@ func (r *Run[S, C, R]) Finally(check func(state S) error) { r.finally = append(r
 
 // Now returns the true time. The clocks of the programs are those of their machines, which drift, and are behind
 // it after a suspension.
-func (r *Run[S, C, R]) Now() time.Time { return began.Add(time.Duration(r.load.w.Kernel().Now())) }
+func (r *Run[S, C, R]) Now() time.Time {
+	r.load.turns.Load() // see load.turns
+	return began.Add(time.Duration(r.load.w.Kernel().Now()))
+}
 
 // began is the time at which the clock of each bubble of testing/synctest begins.
 var began = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -71,6 +74,7 @@ var began = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 // Errorf reports a failure, and the run goes on. In programs and checks, the methods of testing.T do the
 // same.
 func (r *Run[S, C, R]) Errorf(format string, args ...any) {
+	r.load.turns.Load() // see load.turns
 	r.load.fail(Program, fmt.Sprintf(format, args...))
 }
 
