@@ -8,7 +8,6 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"net/netip"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -291,7 +290,7 @@ func behavesAlike(seed uint64, exact bool) error {
 // TestValuesBehaveAsBeforeSaving also checks that its programs notice what the plain encoding loses.
 func TestValuesBehaveAsBeforeSaving(t *testing.T) {
 	seeds := shorttest.Choose[uint64](100, 1500)
-	if os.Getenv("LOCKSTEP_LONG") != "" {
+	if shorttest.Long() {
 		seeds = 30_000
 	}
 	for seed := range seeds {

@@ -84,7 +84,7 @@ func scriptedWorker(script string) {
 			hang()
 		case req.Seed == 6:
 			hog := make([]byte, 200<<20)
-			for i := range hog {
+			for i := 0; i < len(hog); i += os.Getpagesize() { // each byte would take seconds under the race detector
 				hog[i] = 1
 			}
 			hang()
