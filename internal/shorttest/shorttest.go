@@ -3,6 +3,7 @@
 package shorttest
 
 import (
+	"flag"
 	"os"
 	"testing"
 )
@@ -16,12 +17,14 @@ func Skip(t testing.TB) {
 	}
 }
 
-// Sweep skips a test unless LOCKSTEP_SWEEPS or LOCKSTEP_LONG is set. CI sets the first for each change. It is for tests
-// that take five seconds of processor time or more, because they make many runs or compile the simulator for them.
+// Sweep skips a test unless -run has chosen it, or LOCKSTEP_SWEEPS or LOCKSTEP_LONG is set. CI sets LOCKSTEP_SWEEPS for each
+// change. It is for tests that take five seconds of processor time or more, because they make many runs or compile the
+// simulator for them.
 func Sweep(t testing.TB) {
 	t.Helper()
 	Skip(t)
-	if os.Getenv("LOCKSTEP_SWEEPS") == "" && !Long() {
+	chosen := flag.Lookup("test.run").Value.String() != ""
+	if !chosen && os.Getenv("LOCKSTEP_SWEEPS") == "" && !Long() {
 		t.Skip("it makes many simulated runs; set LOCKSTEP_SWEEPS=1, as CI does")
 	}
 }

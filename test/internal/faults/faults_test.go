@@ -172,7 +172,7 @@ func TestProbesAsGoroutines(t *testing.T) {
 }
 
 func TestEffectsOnGoroutines(t *testing.T) {
-	shorttest.Skip(t)
+	shorttest.Sweep(t)
 	if !bubble.Built {
 		harness.Call{T: t}.RunBuilt()
 		return
