@@ -92,6 +92,43 @@ func (n *node) fillFiles(files int) (last uint64) {
 	return last
 }
 
+// TestRecoveryStaysWithinTheLimit crashes a journal that has all the files that it may have, at each operation while it
+// begins the next one.
+func TestRecoveryStaysWithinTheLimit(t *testing.T) {
+	for l := loss(-1); l < losses; l++ {
+		for at, crashed := 0, true; crashed; at++ {
+			n := newNode(t, 1, tightConfig(), 2)
+			n.open()
+			files := int(n.cfg.MaxBytes / n.cfg.FileBytes)
+			acked := n.fillFiles(files)
+			n.settle()
+			n.j.Checkpointed(1, acked, acked, 1)
+			n.crashAt = n.steps + at
+			for last := acked + 12; acked < last && !n.crashed; {
+				done := false
+				n.j.Append(1, journal.HardState{Term: 1, Commit: acked}, span(acked+1, acked+1, 1, strings.Repeat("w", large)), func() { done = true })
+				if n.settle(); done {
+					acked++
+				}
+			}
+			crashed = n.crashed
+			n.crash(l)
+			n.crashAt = -1
+			most := 0
+			n.fault = func(string, string) error {
+				most = max(most, len(n.disk.names)-1) // without the witness
+				return nil
+			}
+			n.open()
+			n.settle()
+			n.wantFenced()
+			if last := n.j.Group(1).Last; most > files+n.cfg.Spares || last < acked {
+				t.Fatalf("loss %d, crash at %d: %d files, and %d of %d entries", l, at, most, last, acked)
+			}
+		}
+	}
+}
+
 // TestLaggardsMakeRoomForARefusedAppend checks which groups Laggards returns after Takes has
 // refused an append. It must return every group whose entries prevent the removal of an old file,
 // even if the journal has fewer files than allowed. After these groups have made a checkpoint,

@@ -373,6 +373,11 @@ func (r *recovery) clearHeads(f *file) error {
 // its final name, everything after `prev` in the old files is void.
 func (r *recovery) continueInNewFile(prev position) error {
 	j := r.journal
+	if len(j.spares.ready) == 0 {
+		// The files that were released before the crash give a spare. A new one could exceed the journal's limit.
+		j.spares.retired = r.retired
+		r.retired = nil
+	}
 	seq := max(j.witness.slot.seq, j.witness.slot.incarnation)
 	if n := len(r.files); n > 0 {
 		newest := r.files[n-1].file
@@ -388,12 +393,14 @@ func (r *recovery) continueInNewFile(prev position) error {
 			j.files = append(j.files, f.file)
 		}
 	}
+	j.spares.leaving = r.retired
 	f, places, err := j.startFile(r.t, seq+1, prev, func() []copiedRecord { return r.copied })
+	j.spares.leaving = nil
 	if err != nil {
 		return err
 	}
 	r.opened = append(r.opened, f)
-	// The old files must not be recycled before the new file exists, because they may hold the only
+	// A file that was copied must not be recycled before the new file exists, because it may hold the only
 	// durable copy of the records.
 	for _, f := range r.retired {
 		j.traceRepaired(f)

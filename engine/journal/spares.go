@@ -28,6 +28,7 @@ var zeros [hurriedChunkBytes]byte
 type spares struct {
 	ready   []*file
 	retired []*file // files that the journal no longer needs and that can be recycled
+	leaving []*file // files that recovery retires once its new file exists
 	next    uint64  // number in the name of the next spare
 	filling bool
 	taken   bool   // a spare is becoming the next file, and is in no list
@@ -190,7 +191,14 @@ func (j *Journal) fillSpares(t *env.Task) error {
 // the next file, because old files are released only afterwards.
 func (j *Journal) awaitsRelease() bool {
 	s := &j.spares
-	return s.taken && j.bytesFrom(0)+int64(len(s.ready)+2)*j.cfg.FileBytes > j.cfg.MaxBytes+int64(j.cfg.Spares)*j.cfg.FileBytes
+	if !s.taken {
+		return false
+	}
+	bytes := j.bytesFrom(0) + int64(len(s.ready)+2)*j.cfg.FileBytes // with the taken spare and the further one
+	for _, f := range slices.Concat(s.retired, s.leaving) {
+		bytes += f.size
+	}
+	return bytes > j.cfg.MaxBytes+int64(j.cfg.Spares)*j.cfg.FileBytes
 }
 
 func (j *Journal) addSpare(f *file) {
