@@ -93,7 +93,7 @@ func (n *node) fillFiles(files int) (last uint64) {
 }
 
 // TestRecoveryStaysWithinTheLimit crashes a journal that has all the files that it may have, at each operation while it
-// begins the next one.
+// begins the next one. The package comment has the one exception.
 func TestRecoveryStaysWithinTheLimit(t *testing.T) {
 	for l := loss(-1); l < losses; l++ {
 		for at, crashed := 0, true; crashed; at++ {
@@ -103,6 +103,16 @@ func TestRecoveryStaysWithinTheLimit(t *testing.T) {
 			acked := n.fillFiles(files)
 			n.settle()
 			n.j.Checkpointed(1, acked, acked, 1)
+			exception := 0
+			n.fault = func(op, name string) error {
+				switch {
+				case op == "rename" && strings.Contains(name, "spare-"):
+					exception = 1
+				case op == "sync" && strings.Contains(name, "witness"):
+					exception = 0
+				}
+				return nil
+			}
 			n.crashAt = n.steps + at
 			for last := acked + 12; acked < last && !n.crashed; {
 				done := false
@@ -122,7 +132,7 @@ func TestRecoveryStaysWithinTheLimit(t *testing.T) {
 			n.open()
 			n.settle()
 			n.wantFenced()
-			if last := n.j.Group(1).Last; most > files+n.cfg.Spares || last < acked {
+			if last := n.j.Group(1).Last; most > files+n.cfg.Spares+exception || last < acked {
 				t.Fatalf("loss %d, crash at %d: %d files, and %d of %d entries", l, at, most, last, acked)
 			}
 		}

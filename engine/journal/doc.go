@@ -302,7 +302,8 @@
 //
 // If nothing was appended to the newest file, its name may be visible but not durable, because the
 // last directory sync may have failed. Open then copies all records of the newest file into a new
-// file. Open recycles no old file before the name of the new file is durable.
+// file. Open recycles no old file before the name of the new file is durable, except those that a
+// file named by the witness has released.
 //
 // # Limits
 //
@@ -337,7 +338,9 @@
 // that their checkpoints make room for the append.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
-// again and again before the journal is sealed, the copy may grow to a whole file.
+// again and again before the journal is sealed, the copy may grow to a whole file. If a process ends
+// after a file got its name but before the witness names it, Open can recycle nothing, and its file may
+// briefly take a journal at its limit beyond it.
 //
 // # Decisions
 //

@@ -123,6 +123,35 @@ func TestNothingIsRecycledBeforeTheNewNameIsDurable(t *testing.T) {
 	}
 }
 
+// TestReleasedFilesOutlastAFailedSync checks the same for the files that a new file has released, if the name of that
+// file is not durable and the recovery finds no spare.
+func TestReleasedFilesOutlastAFailedSync(t *testing.T) {
+	for at, whole := 0, false; !whole; at++ {
+		n := newNode(t, 1, tightConfig(), 2)
+		n.open()
+		acked := n.fillFiles(4)
+		n.settle()
+		n.j.Checkpointed(1, acked, acked, 1)
+		n.fault = func(op, _ string) error {
+			if op == "syncdir" {
+				return errors.New("input/output error")
+			}
+			return nil
+		}
+		for i := acked + 1; n.failed == nil; i++ {
+			n.j.Append(1, journal.HardState{Term: 1, Commit: acked}, span(i, i, 1, strings.Repeat("w", large)), nil)
+			n.settle()
+		}
+		n.kill()
+		n.crashAt = n.steps + at
+		whole = n.open()
+		n.powerLoss(loseAll)
+		n.crashAt = -1
+		n.open()
+		n.wantFenced()
+	}
+}
+
 // TestSoak checks that no acknowledged data is lost in many short random runs with failed syncs and
 // crashes of all kinds.
 func TestSoak(t *testing.T) {

@@ -373,8 +373,9 @@ func (r *recovery) clearHeads(f *file) error {
 // its final name, everything after `prev` in the old files is void.
 func (r *recovery) continueInNewFile(prev position) error {
 	j := r.journal
-	if len(j.spares.ready) == 0 {
-		// The files that were released before the crash give a spare. A new one could exceed the journal's limit.
+	if n := len(r.files); len(j.spares.ready) == 0 && n > 0 && r.files[n-1].file.seq == j.witness.slot.seq {
+		// The files that the newest one has released give a spare, because a new spare could exceed the journal's
+		// limit. They are only free if the name of the newest file is durable, which the witness shows.
 		j.spares.retired = r.retired
 		r.retired = nil
 	}
