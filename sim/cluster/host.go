@@ -126,6 +126,10 @@ func (h *host) failed(p *process, err error) {
 // kill is called when the process has ended. It ends what the process runs, and reports that to the oracles.
 func (h *host) kill() {
 	c, p := h.c, h.process
+	if c.Schedule.Managed && p.node != nil {
+		// The next process may run a new group from its journal before it has applied the metadata about it again.
+		c.tracker.learn(p.node.Cluster())
+	}
 	c.judge.Events.Ends(h.Host)
 	h.process, h.Process, h.killed = nil, nil, p
 	c.judge.Coordinators.Killed(h.ID)
