@@ -96,7 +96,8 @@ func (n *node) fillFiles(files int) (last uint64) {
 // begins the next one. The package comment has the one exception.
 func TestRecoveryStaysWithinTheLimit(t *testing.T) {
 	for l := loss(-1); l < losses; l++ {
-		for at, crashed := 0, true; crashed; at++ {
+		crashed := true
+		for at := 0; crashed; at++ {
 			n := newNode(t, 1, tightConfig(), 2)
 			n.open()
 			files := int(n.cfg.MaxBytes / n.cfg.FileBytes)

@@ -126,7 +126,8 @@ func TestNothingIsRecycledBeforeTheNewNameIsDurable(t *testing.T) {
 // TestReleasedFilesOutlastAFailedSync checks the same for the files that a new file has released, if the name of that
 // file is not durable and the recovery finds no spare.
 func TestReleasedFilesOutlastAFailedSync(t *testing.T) {
-	for at, whole := 0, false; !whole; at++ {
+	whole := false
+	for at := 0; !whole; at++ {
 		n := newNode(t, 1, tightConfig(), 2)
 		n.open()
 		acked := n.fillFiles(4)

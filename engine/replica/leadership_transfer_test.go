@@ -91,7 +91,8 @@ func TestSuccessorIsNotAskedLate(t *testing.T) {
 	c := newCluster(t, 3)
 	c.produce(3)
 	c.waitSettled()
-	l, term := c.leader(), c.leader().r.term
+	l := c.leader()
+	term := l.r.term
 	successor := c.other(l)
 	until := c.k.Now() + int64(l.r.electionTimeout()*6/10)
 	c.drop = func(_, to env.NodeID) bool { return to == successor.id && c.k.Now() < until }
