@@ -204,11 +204,14 @@ func (b *crowd) turn(ctx context.Context, p phase) (rate, micros float64, err er
 		return 0, 0, err
 	}
 	before, cpu, started := b.answered[p].Load(), osenv.ProcessorTime(), time.Now()
-	if err := b.pause(ctx, b.Turn); err != nil {
-		return 0, 0, err
+	n := 0.0
+	for n == 0 { // on a slow machine, a short turn may end before the first answer
+		if err := b.pause(ctx, b.Turn); err != nil {
+			return 0, 0, err
+		}
+		n = float64(b.answered[p].Load() - before)
 	}
-	n := float64(b.answered[p].Load() - before)
-	return n / time.Since(started).Seconds(), (osenv.ProcessorTime() - cpu).Seconds() * 1e6 / max(n, 1), nil
+	return n / time.Since(started).Seconds(), (osenv.ProcessorTime() - cpu).Seconds() * 1e6 / n, nil
 }
 
 func (b *crowd) pause(ctx context.Context, d time.Duration) error {
