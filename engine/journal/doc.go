@@ -302,8 +302,8 @@
 //
 // If nothing was appended to the newest file, its name may be visible but not durable, because the
 // last directory sync may have failed. Open then copies all records of the newest file into a new
-// file. Open recycles no old file before the name of the new file is durable, except those that a
-// file named by the witness has released.
+// file. Open recycles no old file before the name of the new file is durable. There is one exception:
+// if the witness names the newest file, Open may recycle the files that this file has released.
 //
 // # Limits
 //
@@ -339,8 +339,8 @@
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
 // again and again before the journal is sealed, the copy may grow to a whole file. If a process ends
-// after a file got its name but before the witness names it, Open can recycle nothing, and its file may
-// briefly take a journal at its limit beyond it.
+// after a file got its name but before the witness names it, Open cannot recycle old files first. The
+// journal may then briefly exceed its limit by one file.
 //
 // # Decisions
 //
