@@ -114,22 +114,37 @@ func TestInlineRunStopsWhenInterrupted(t *testing.T) {
 	<-l.Done()
 }
 
-// TestAPanicEndsTheProcess checks that the caller of Ask cannot recover from the panic of a callback. The event
-// loop would stand still after it.
+// slowToPrint is the value of a panic. It gives the other goroutines time to go on before the runtime ends the process.
+type slowToPrint struct{}
+
+func (slowToPrint) Error() string {
+	time.Sleep(100 * time.Millisecond)
+	return "a bug in a callback"
+}
+
+// TestAPanicEndsTheProcess checks that nobody goes on after the panic of a callback. A caller that recovered from
+// it would have an event loop that stands still. One that saw the event loop end could exit before the panic is printed.
 func TestAPanicEndsTheProcess(t *testing.T) {
-	if os.Getenv("LOCKSTEP_PANIC") != "" {
+	if caller := os.Getenv("LOCKSTEP_PANIC"); caller != "" {
 		l := NewLoop(0)
 		l.Start()
 		defer func() { _ = recover() }()
 		l.Call(func() {}) // the event loop is about to become idle
-		_, _ = Ask(t.Context(), l, func(func(int)) { panic("a bug in a callback") })
+		if caller == "Ask" {
+			_, _ = Ask(t.Context(), l, func(func(int)) { panic(slowToPrint{}) })
+			return
+		}
+		l.RunInline(func() { panic(slowToPrint{}) }, never)
+		<-l.Done()
 		return
 	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAPanicEndsTheProcess$")
-	cmd.Env = append(os.Environ(), "LOCKSTEP_PANIC=1")
-	out, err := cmd.CombinedOutput()
-	if err == nil || !bytes.Contains(out, []byte("a bug in a callback")) {
-		t.Errorf("%v, with the output %s", err, out)
+	for _, caller := range []string{"Ask", "RunInline"} {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAPanicEndsTheProcess$", "-test.timeout=1m")
+		cmd.Env = append(os.Environ(), "LOCKSTEP_PANIC="+caller)
+		out, err := cmd.CombinedOutput()
+		if err == nil || !bytes.Contains(out, []byte("a bug in a callback")) {
+			t.Errorf("%s: %v, with the output %s", caller, err, out)
+		}
 	}
 }
 

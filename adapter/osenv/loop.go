@@ -150,7 +150,13 @@ func (l *Loop) signal() {
 }
 
 func (l *Loop) run() {
-	defer close(l.done)
+	defer func() {
+		// After a panic, done must stay open. Otherwise the program could exit before the panic is printed.
+		if p := recover(); p != nil {
+			panic(p)
+		}
+		close(l.done)
+	}()
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
 	for {
