@@ -112,7 +112,9 @@
 //	member that is reported lost and
 //	    should stay in the group      -> replace it: a learner with a new id joins on its node
 //	voter that will never vote again
-//	    and is no target replica      -> remove it
+//	    and is no target replica,
+//	    while a majority of the other
+//	    voters is in sync             -> remove it
 //	node that should have a member
 //	    and reports that it has none  -> a learner joins there
 //	all target replicas have caught

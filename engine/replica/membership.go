@@ -28,6 +28,8 @@ type changes struct {
 	caughtUp  []streak // learners that keep up with the log
 	exchange  exchange // the exchange of voters that the leader wants to propose
 
+	lostSince time.Duration // since when the leader has wanted to remove a lost voter; 0 if there is none
+
 	handOver bool // the next step would remove this leader, so it must hand over leadership first
 	mark     mark
 	markDue  bool // the leader must propose the mark, an empty entry (see removal.go)
@@ -204,19 +206,25 @@ func (r *Replica) keptUpFor(now time.Duration, id env.ReplicaID) time.Duration {
 	return now - r.changes.caughtUp[at].since
 }
 
+// exchangePlanned returns the time at which the leader began to plan that the members on the given
+// nodes become the only voters.
+func (c *changes) exchangePlanned(now time.Duration, voters []env.NodeID) time.Duration {
+	if !slices.Equal(c.exchange.voters, voters) {
+		c.exchange = exchange{voters: slices.Clone(voters), since: now}
+	}
+	return c.exchange.since
+}
+
 // enoughRespond reports whether the leader may propose a change after which only the members on the
 // given nodes are voters. If a majority of these future voters were down, the group could commit
 // nothing after the change until they were back, not even a change to other voters.
 //
 // So a majority of the future voters must be in sync. But a member that has failed still counts as
 // in sync for a while. So each member of this majority must also have had the whole log at some
-// time since the leader began to plan the change.
-func (r *Replica) enoughRespond(now time.Duration, voters []env.NodeID) bool {
-	e := &r.changes.exchange
-	if !slices.Equal(e.voters, voters) {
-		*e = exchange{voters: slices.Clone(voters), since: now}
-	}
-	respond, least := 0, max(e.since, now-r.cfg.ISRLag)
+// time after `planned`, when the leader began to plan the change.
+func (r *Replica) enoughRespond(now, planned time.Duration, voters []env.NodeID) bool {
+	respond := 0
+	least := max(planned, now-r.cfg.ISRLag)
 	for _, m := range r.members.Members {
 		if slices.Contains(voters, m.Node) && (m.ID == r.cfg.Self || r.insync.tracker.CaughtUp(m.ID) > least) {
 			respond++

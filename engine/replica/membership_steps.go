@@ -15,8 +15,8 @@ import (
 type Wish struct {
 	Voters   []env.NodeID // nodes that should have a voter; if empty, there are no target replicas
 	Learners []env.NodeID // nodes that should have a learner
-	// Lost are nodes that never come back. A voter on such a node is removed at once if it is not a
-	// target replica.
+	// Lost are nodes that never come back. If a voter on such a node is not a target replica, it is
+	// removed before its successor joins.
 	Lost []env.NodeID
 }
 
@@ -192,7 +192,7 @@ func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 		r.changes.exchange = exchange{}
 		return nil
 	}
-	if present < len(w.Voters) || !r.enoughRespond(now, w.Voters) {
+	if present < len(w.Voters) || !r.enoughRespond(now, r.changes.exchangePlanned(now, w.Voters), w.Voters) {
 		return nil
 	}
 	cc, err := r.members.Swap(promoted, removed)
@@ -217,10 +217,34 @@ func (r *Replica) removeLearner(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
 	return nil
 }
 
-// removeLost returns a change that removes a lost voter, unless it is a target replica. A voter is lost
-// if its node has reported this, or if the node is in Wish.Lost. A lost voter never votes again, but
-// while it is a member, a quorum needs more of the other voters.
-func (r *Replica) removeLost(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
+// removeLost returns a change that removes a lost voter. While a voter that never votes again is a
+// member, a quorum needs more of the other voters.
+//
+// But a node in Wish.Lost may still run and be a part of the quorum, because an operator can remove
+// any node by force. So a majority of the remaining voters must respond.
+func (r *Replica) removeLost(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
+	c := &r.changes
+	lost := r.lostVoters(w)
+	switch {
+	case len(lost) == 0:
+		c.lostSince = 0
+	case c.lostSince == 0:
+		c.lostSince = now
+	}
+	for _, id := range lost {
+		if !r.enoughRespond(now, c.lostSince, r.votersWithout(id)) {
+			continue
+		}
+		if cc, err := r.members.Swap(nil, []env.ReplicaID{id}); err == nil {
+			return cc
+		}
+	}
+	return nil
+}
+
+// lostVoters returns the other voters that are lost and are not target replicas. A voter is lost if
+// its node has reported this, or if the node is in Wish.Lost.
+func (r *Replica) lostVoters(w Wish) (lost []env.ReplicaID) {
 	if w.none() {
 		return nil
 	}
@@ -228,12 +252,19 @@ func (r *Replica) removeLost(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
 		if m.Learner || m.ID == r.cfg.Self || w.wants(m.Node) {
 			continue
 		}
-		if r.changes.reportOf(m.Node, m.ID) == nil && !slices.Contains(w.Lost, m.Node) {
-			continue
-		}
-		if cc, err := r.members.Swap(nil, []env.ReplicaID{m.ID}); err == nil {
-			return cc
+		if r.changes.reportOf(m.Node, m.ID) != nil || slices.Contains(w.Lost, m.Node) {
+			lost = append(lost, m.ID)
 		}
 	}
-	return nil
+	return lost
+}
+
+// votersWithout returns the nodes of all voters but the given one.
+func (r *Replica) votersWithout(id env.ReplicaID) (nodes []env.NodeID) {
+	for _, m := range r.members.Members {
+		if !m.Learner && m.ID != id {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	return nodes
 }

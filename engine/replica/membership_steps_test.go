@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -152,6 +153,41 @@ func TestLostMemberThatShouldLeaveIsNotReplaced(t *testing.T) {
 	if id := f.r.Self(); id > 103 {
 		t.Fatalf("the lost member was replaced by replica %d", id)
 	}
+}
+
+// TestLostVoterStaysWhileTheQuorumNeedsIt declares a voter lost that still answers, just after
+// another voter has failed. The group must go on serving, and remove the voter when the other one is
+// back.
+func TestLostVoterStaysWhileTheQuorumNeedsIt(t *testing.T) {
+	c := newClusterOn(t, 3, 3, 1)
+	c.produce(10)
+	l := c.leader()
+	down := c.nodes[int(l.id)%3]
+	lost := c.nodes[int(down.id)%3]
+	down.crash(false)
+	c.target = Wish{Voters: []env.NodeID{l.id, down.id}, Lost: []env.NodeID{lost.id}}
+	c.run(5 * time.Second)
+	if l.r.members.Joint() || len(l.r.members.Members) != 3 {
+		t.Fatalf("the members have changed: %s", c)
+	}
+	c.produce(5)
+	down.boot(false)
+	c.waitSettled()
+}
+
+// TestLostVotersAreRemovedBeforeTheirSuccessorsJoin declares two of five voters lost, of which the
+// first still answers. A third voter is down, so that only the second may be removed first.
+func TestLostVotersAreRemovedBeforeTheirSuccessorsJoin(t *testing.T) {
+	c := newClusterOn(t, 6, 5, 1)
+	c.produce(10)
+	l := c.leader()
+	others := slices.DeleteFunc(slices.Clone(c.nodes[:5]), func(n *node) bool { return n == l })
+	others[1].crash(false)
+	others[2].crash(false)
+	c.nodes[5].crash(false)
+	c.target = Wish{Voters: []env.NodeID{l.id, others[2].id, others[3].id, 6}, Lost: []env.NodeID{others[0].id, others[1].id}}
+	c.until(func() bool { return !l.r.members.Joint() && len(l.r.members.Members) == 3 }, "group without its lost voters")
+	c.produce(5)
 }
 
 // TestTheLeaderDiesAtEachStepOfAMove checks that a move is completed even if the leader crashes as
