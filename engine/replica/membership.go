@@ -221,12 +221,14 @@ func (c *changes) exchangePlanned(now time.Duration, voters []env.NodeID) time.D
 //
 // So a majority of the future voters must be in sync. But a member that has failed still counts as
 // in sync for a while. So each member of this majority must also have had the whole log at some
-// time after `planned`, when the leader began to plan the change.
+// time after `planned`, when the leader began to plan the change. Since that may be long ago, it must
+// also have answered within the last election timeout.
 func (r *Replica) enoughRespond(now, planned time.Duration, voters []env.NodeID) bool {
 	respond := 0
 	least := max(planned, now-r.cfg.ISRLag)
 	for _, m := range r.members.Members {
-		if slices.Contains(voters, m.Node) && (m.ID == r.cfg.Self || r.insync.tracker.CaughtUp(m.ID) > least) {
+		answers := r.insync.tracker.CaughtUp(m.ID) > least && now-r.insync.tracker.LastHeard(m.ID) <= r.electionTimeout()
+		if slices.Contains(voters, m.Node) && (m.ID == r.cfg.Self || answers) {
 			respond++
 		}
 	}

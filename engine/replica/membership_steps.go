@@ -16,7 +16,7 @@ type Wish struct {
 	Voters   []env.NodeID // nodes that should have a voter; if empty, there are no target replicas
 	Learners []env.NodeID // nodes that should have a learner
 	// Lost are nodes that never come back. If a voter on such a node is not a target replica, it is
-	// removed before its successor joins.
+	// removed without waiting for its successor.
 	Lost []env.NodeID
 }
 

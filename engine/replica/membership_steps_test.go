@@ -175,9 +175,9 @@ func TestLostVoterStaysWhileTheQuorumNeedsIt(t *testing.T) {
 	c.waitSettled()
 }
 
-// TestLostVotersAreRemovedBeforeTheirSuccessorsJoin declares two of five voters lost, of which the
-// first still answers. A third voter is down, so that only the second may be removed first.
-func TestLostVotersAreRemovedBeforeTheirSuccessorsJoin(t *testing.T) {
+// TestSilentLostVoterIsRemovedFirst declares two of five voters lost, of which the first
+// still answers. A third voter is down, so that only the second may be removed first.
+func TestSilentLostVoterIsRemovedFirst(t *testing.T) {
 	c := newClusterOn(t, 6, 5, 1)
 	c.produce(10)
 	l := c.leader()
@@ -188,6 +188,29 @@ func TestLostVotersAreRemovedBeforeTheirSuccessorsJoin(t *testing.T) {
 	c.target = Wish{Voters: []env.NodeID{l.id, others[2].id, others[3].id, 6}, Lost: []env.NodeID{others[0].id, others[1].id}}
 	c.until(func() bool { return !l.r.members.Joint() && len(l.r.members.Members) == 3 }, "group without its lost voters")
 	c.produce(5)
+}
+
+// TestVoterThatFailsDuringTheWaitDoesNotRespond checks that a voter does not count for a change of
+// voters only because it has answered once since the leader began to plan the change.
+func TestVoterThatFailsDuringTheWaitDoesNotRespond(t *testing.T) {
+	c := newClusterOn(t, 3, 3, 1)
+	c.produce(10)
+	l := c.leader()
+	f := c.nodes[int(l.id)%3]
+	planned := l.r.now()
+	c.produce(5)
+	voters := []env.NodeID{l.id, f.id}
+	if !l.r.enoughRespond(l.r.now(), planned, voters) {
+		t.Fatalf("a working voter does not count: %s", c)
+	}
+	f.crash(false)
+	c.run(l.r.electionTimeout() + 2*l.r.cfg.Tick)
+	if !l.r.insync.state.Contains(f.r.Self()) {
+		t.Fatalf("the voter has left the in-sync set too early for this test: %s", c)
+	}
+	if l.r.enoughRespond(l.r.now(), planned, voters) {
+		t.Errorf("a voter counts that has been down for an election timeout: %s", c)
+	}
 }
 
 // TestTheLeaderDiesAtEachStepOfAMove checks that a move is completed even if the leader crashes as
