@@ -295,13 +295,13 @@ func (c *compacted) compactNow() {
 	p := c.replicas[0]
 	set := wal.CompactionSettings{DeleteRetentionMs: 1000, Plain: len(c.h) >= c.plainFrom}
 	for range 10 {
+		p.steps(1 << 20) // while a compaction runs, there is no next command
 		command := p.log.NextCompaction(c.nowMs, c.nowMs, set)
 		if command == nil {
 			return
 		}
 		c.put(command)
 		p.apply(c.h, uint64(len(c.h)))
-		p.steps(1 << 20)
 	}
 	c.t.Fatal("the compaction does not end")
 }
