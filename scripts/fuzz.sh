@@ -16,10 +16,26 @@ if [ ${#targets[@]} = 0 ]; then
   exit 2
 fi
 
+output=$(mktemp)
+trap 'rm -f "$output"' EXIT
+
+# fuzz runs a target, given its folder and its name.
+fuzz() {
+  go -C "$1" test -vet=off -run '^$' -fuzz "^$2\$" -fuzztime "$time" -fuzzminimizetime 2s | tee "$output"
+}
+
+# end_mistaken reports whether Go has taken the end of the time for a failure, as it sometimes does on a busy machine.
+# The message of a real failure has a file and a line, or comes with a failing input.
+end_mistaken() {
+  grep -qx '    context deadline exceeded' "$output" && ! grep -q 'Failing input' "$output"
+}
+
 failed=()
 for target in "${targets[@]}"; do
   echo "== $target"
-  go -C "${target% *}" test -vet=off -run '^$' -fuzz "^${target#* }\$" -fuzztime "$time" -fuzzminimizetime 2s || failed+=("$target")
+  if fuzz "${target% *}" "${target#* }"; then continue; fi
+  if end_mistaken && fuzz "${target% *}" "${target#* }"; then continue; fi
+  failed+=("$target")
 done
 echo "${#failed[@]} of ${#targets[@]} fuzz targets have failed"
 if [ ${#failed[@]} != 0 ]; then
