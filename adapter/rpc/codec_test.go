@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/protobuf/encoding/prototext"
 	pb "google.golang.org/protobuf/proto"
 
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
@@ -75,6 +76,7 @@ func FuzzCodec(f *testing.F) {
 		f.Add(b[:min(len(b), 4000)], uint16(1000))
 	}
 	f.Add([]byte{0x12, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f}, uint16(3))
+	f.Add([]byte{0x30, 0xff, 0xff, 0x00}, uint16(3)) // an unknown field whose varint is longer than necessary
 	f.Fuzz(func(t *testing.T, b []byte, size uint16) {
 		kinds := []struct {
 			m    pb.Message
@@ -92,7 +94,8 @@ func FuzzCodec(f *testing.F) {
 		for _, k := range kinds {
 			theirs := k.m.ProtoReflect().New().Interface()
 			want, got := pb.Unmarshal(b, theirs), k.read(pieces(b, int(size)+1), k.m)
-			if want == nil && got == nil && !pb.Equal(theirs, k.m) {
+			// pb.Equal would compare the bytes of unknown fields, whose varints the codec may shorten. The text has their values.
+			if want == nil && got == nil && prototext.Format(theirs) != prototext.Format(k.m) {
 				t.Fatalf("protobuf reads %v, the codec %v", theirs, k.m)
 			}
 			if want != nil && got == nil {
