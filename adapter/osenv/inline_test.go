@@ -118,7 +118,7 @@ func TestInlineRunStopsWhenInterrupted(t *testing.T) {
 type slowToPrint struct{}
 
 func (slowToPrint) Error() string {
-	time.Sleep(100 * time.Millisecond)
+	time.Sleep(100 * time.Millisecond) //nolint:forbidigo // the test checks that nothing happens meanwhile
 	return "a bug in a callback"
 }
 
