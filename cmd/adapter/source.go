@@ -35,8 +35,8 @@ type inputLines struct {
 func readLines(ctx context.Context, in io.Reader, raw bool, ahead, maxBytes int) *inputLines {
 	t := &inputLines{lines: make(chan []byte, ahead), raw: raw, maxBytes: maxBytes}
 	go func() {
-		defer close(t.lines)
 		t.failed = t.scan(ctx, in)
+		close(t.lines) // not deferred, because a panic would then look like the end of the input
 	}()
 	return t
 }

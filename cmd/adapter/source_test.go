@@ -1,9 +1,11 @@
 package main
 
 import (
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 )
 
 func TestLinesAreKeptOrTheChangeIsReported(t *testing.T) {
@@ -67,4 +69,25 @@ func TestLinesOverTheLimitAreRefused(t *testing.T) {
 			t.Errorf("%q: %d lines, %v", end, read, s.failed)
 		}
 	}
+}
+
+// unwindingReader unwinds the stack of its caller as a panic does, but does not end the process.
+type unwindingReader struct{}
+
+func (unwindingReader) Read([]byte) (int, error) {
+	runtime.Goexit()
+	return 0, nil
+}
+
+// TestAPanicIsNotTheEndOfTheInput checks that the sender cannot report success while a panic of the reader is printed.
+func TestAPanicIsNotTheEndOfTheInput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := readLines(t.Context(), unwindingReader{}, true, 1, 100)
+		synctest.Wait()
+		select {
+		case <-s.lines:
+			t.Error("the input has ended without an error")
+		default:
+		}
+	})
 }

@@ -38,17 +38,9 @@ func newLive(partitions int) *live {
 	return l
 }
 
+// run runs the node until it ends.
 func (l *live) run(c adapter.Config, log *slog.Logger) {
-	defer close(l.ended)
 	started := false
-	defer func() {
-		if started { // otherwise the directory may be that of another process
-			l.peers.save(true)
-		}
-		if l.err != nil && started {
-			log.Error("the node has ended", "node", c.Node, "reason", l.err)
-		}
-	}()
 	l.err = adapter.RunFormatted(l.ctx, c, log, func(n *adapter.Node) {
 		started = true
 		l.mu.Lock()
@@ -57,6 +49,13 @@ func (l *live) run(c adapter.Config, log *slog.Logger) {
 		close(l.changed)
 		l.changed = make(chan struct{})
 	})
+	if started { // otherwise the directory may be that of another process
+		l.peers.save(true)
+	}
+	if l.err != nil && started {
+		log.Error("the node has ended", "node", c.Node, "reason", l.err)
+	}
+	close(l.ended) // not deferred, because a panic would then look like a clean stop
 }
 
 // node returns the running node, and waits for it if necessary.
