@@ -60,6 +60,36 @@ def poll(consumer: Consumer, seconds: float) -> Optional[Message]:
     return None
 
 
+def uncommitted(consumer: Consumer, partitions: list[TopicPartition]) -> set[int]:
+    """Returns the numbers of the partitions in which the group has not committed an offset."""
+    while partitions:
+        try:
+            offsets = consumer.committed(partitions, timeout=5)
+            if not any(p.error for p in offsets):
+                return {p.partition for p in offsets if p.offset < 0}
+            print(offsets, file=sys.stderr)
+        except KafkaException as error:
+            print(error, file=sys.stderr)
+        time.sleep(0.2)
+    return set()
+
+
+def assigned(consumer: Consumer, partitions: list[TopicPartition]) -> None:
+    """Starts partitions without a committed offset at 0, so that librdkafka sends no ListOffsets.
+
+    If such a request ends after a seek or a change of leader, librdkafka repeats it and goes back to the offset in the
+    answer, even if it has read records since (rd_kafka_toppar_handle_Offset). They would be copied twice.
+    """
+    new = uncommitted(consumer, partitions)
+    for p in partitions:
+        if p.partition in new:
+            p.offset = 0
+    if protocol == "classic":
+        consumer.assign(partitions)
+    else:
+        consumer.incremental_assign(partitions)
+
+
 def copy() -> None:
     # send_offsets_to_transaction hangs if librdkafka has forgotten the group's coordinator, until a connection changes its
     # state (its issue 5511). It forgets all brokers when all are down, and those that the metadata no longer lists.
@@ -74,7 +104,7 @@ def copy() -> None:
         gone = {p.partition for p in partitions}
         records[:] = [r for r in records if r.partition() not in gone]
 
-    consumer.subscribe(["in"], on_revoke=revoked)
+    consumer.subscribe(["in"], on_assign=assigned, on_revoke=revoked)
     transactions = 0
     while not complete.is_set():
         if (record := poll(consumer, 0 if records else 1)) is not None:
