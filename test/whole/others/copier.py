@@ -62,7 +62,7 @@ def poll(consumer: Consumer, seconds: float) -> Optional[Message]:
 
 def uncommitted(consumer: Consumer, partitions: list[TopicPartition]) -> set[int]:
     """Returns the numbers of the partitions in which the group has not committed an offset."""
-    while partitions:
+    while partitions and not complete.is_set():  # a consumer that is closing gets no answer
         try:
             offsets = consumer.committed(partitions, timeout=5)
             if not any(p.error for p in offsets):
