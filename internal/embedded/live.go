@@ -40,6 +40,13 @@ func newLive(partitions int) *live {
 
 // run runs the node until it ends.
 func (l *live) run(c adapter.Config, log *slog.Logger) {
+	defer func() {
+		// A panic must not look like a clean stop. But the node does end if a test's logger calls t.Fatal.
+		if p := recover(); p != nil {
+			panic(p)
+		}
+		close(l.ended)
+	}()
 	started := false
 	l.err = adapter.RunFormatted(l.ctx, c, log, func(n *adapter.Node) {
 		started = true
@@ -55,7 +62,6 @@ func (l *live) run(c adapter.Config, log *slog.Logger) {
 	if l.err != nil && started {
 		log.Error("the node has ended", "node", c.Node, "reason", l.err)
 	}
-	close(l.ended) // not deferred, because a panic would then look like a clean stop
 }
 
 // node returns the running node, and waits for it if necessary.
