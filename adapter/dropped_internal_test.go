@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -47,6 +48,26 @@ func TestAHangingLoggerHoldsUpANodeOnlyOnce(t *testing.T) {
 			if !lines.Scan() || !strings.HasSuffix(lines.Text(), fmt.Sprint("node=1 number=", i)) {
 				t.Fatalf("line %d is %q", i, lines.Text())
 			}
+		}
+	})
+}
+
+// fatalWriter ends the goroutine of its caller, as t.Fatal does.
+type fatalWriter struct{}
+
+func (fatalWriter) Write([]byte) (int, error) {
+	runtime.Goexit()
+	return 0, nil
+}
+
+func TestALoggerThatEndsItsGoroutineCountsAsHanging(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := impatient(slog.New(slog.NewTextHandler(fatalWriter{}, nil)))
+		began := time.Now()
+		log.Info("first")
+		log.Info("second")
+		if waited := time.Since(began); waited != logPatience {
+			t.Errorf("waited for %v", waited)
 		}
 	})
 }

@@ -74,9 +74,9 @@ func (b *logBacklog) add(write func()) bool {
 	return !b.late
 }
 
+// run writes the queued records.
 func (b *logBacklog) run() {
 	b.mu.Lock()
-	defer b.mu.Unlock()
 	for len(b.waiting) > 0 {
 		write := b.waiting[0]
 		b.mu.Unlock()
@@ -85,4 +85,5 @@ func (b *logBacklog) run() {
 		b.waiting = b.waiting[1:]
 	}
 	b.late = false
+	b.mu.Unlock() // not deferred, because the logger may panic or call t.Fatal while the mutex is not locked
 }
