@@ -66,6 +66,19 @@ func plantedBug(c *explore.Cause) string {
 	return "unknown: " + c.Needs.String()
 }
 
+// isRestOf reports whether a cause is not isolated, and has only runs that an earlier report has isolated as the given bug.
+// Such a cause remains if the pattern of another bug also matches the runs that were shrunk. Which runs these are depends
+// on the speed of the machine.
+func isRestOf(earlier *explore.Report, bug string, c *explore.Cause) bool {
+	var runs []explore.Job
+	for i := range earlier.Causes {
+		if e := &earlier.Causes[i]; plantedBug(e) == bug && e.Signature == c.Signature {
+			runs = append(runs, e.Runs...)
+		}
+	}
+	return c.Effort < explore.Isolated && !slices.ContainsFunc(c.Runs, func(j explore.Job) bool { return !slices.Contains(runs, j) })
+}
+
 // lastCauses returns the numbers of the last sweep's causes, by their bugs.
 func lastCauses(t *testing.T) (report *explore.Report, numbers map[string][]string) {
 	t.Helper()
@@ -114,7 +127,9 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 	failsOnlyFor := func(bug, command string) {
 		t.Helper()
 		out := sim(t, cli.Violated, command)
-		if _, left := lastCauses(t); len(left) != 1 || left[bug] == nil {
+		last, left := lastCauses(t)
+		other := func(c explore.Cause) bool { return plantedBug(&c) != bug && !isRestOf(first, bug, &c) }
+		if len(left) == 0 || slices.ContainsFunc(last.Causes, other) {
 			t.Errorf("%s has the causes %v, and should only have %s:\n%s", command, left, bug, out)
 		}
 	}
