@@ -41,7 +41,8 @@ func newLive(partitions int) *live {
 // run runs the node until it ends.
 func (l *live) run(c adapter.Config, log *slog.Logger) {
 	defer func() {
-		// A panic must not look like a clean stop. But the node does end if a test's logger calls t.Fatal.
+		// After a panic, the channel stays open, or Stop would report success. The call is deferred all the
+		// same, because a test's logger may end this goroutine with t.Fatal.
 		if p := recover(); p != nil {
 			panic(p)
 		}

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"testing"
 	"time"
@@ -33,33 +32,30 @@ func (slowToPrint) Error() string {
 	return "a bug in the log"
 }
 
-// stopWithFault runs the test again in a child process, which stops a node that has a faultyLog. The result `isChild` is
-// true in that process.
-func stopWithFault(t *testing.T, fault func()) (output []byte, isChild bool, err error) {
+// stopWithFault runs the test again in a child process, which stops a node that has a faultyLog and then exits.
+func stopWithFault(t *testing.T, fault func()) (output []byte, err error) {
 	t.Helper()
 	if address := os.Getenv("LOCKSTEP_FAULT_AT"); address != "" {
 		cfg := local(t, 1)[0]
-		cfg.Dir = filepath.Join(os.TempDir(), "node") // the parent removes it, because the node may go on writing
 		cfg.Nodes = []string{address}
 		cfg.Admin = ""
 		cfg.Log = slog.New(slog.NewTextHandler(faultyLog(fault), nil))
 		n, err := lockstep.Start(limited(t), cfg, newSum)
 		noErrors(t, err)
 		noErrors(t, n.Stop(limited(t)))
-		return nil, true, nil
+		os.Exit(0) //nolint:forbidigo // as a program does after Stop
 	}
 	cmd := exec.CommandContext(limited(t), os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), fmt.Sprint("LOCKSTEP_FAULT_AT=127.0.0.1:", livetest.Port(t, 1)), "TMPDIR="+t.TempDir())
-	output, err = cmd.CombinedOutput()
-	return output, false, err
+	return cmd.CombinedOutput()
 }
 
 // TestAPanicIsNoCleanStop checks that Stop does not return after a panic on the node's goroutine. A program would exit
 // with code 0 before the panic is printed.
 func TestAPanicIsNoCleanStop(t *testing.T) {
 	t.Parallel()
-	output, isChild, err := stopWithFault(t, func() { panic(slowToPrint{}) })
-	if !isChild && (err == nil || !bytes.Contains(output, []byte("a bug in the log"))) {
+	output, err := stopWithFault(t, func() { panic(slowToPrint{}) })
+	if err == nil || !bytes.Contains(output, []byte("a bug in the log")) {
 		t.Errorf("%v, with the output %s", err, output)
 	}
 }
@@ -67,7 +63,7 @@ func TestAPanicIsNoCleanStop(t *testing.T) {
 // TestStopReturnsAfterGoexit checks that a test whose logger calls t.Fatal does not hang.
 func TestStopReturnsAfterGoexit(t *testing.T) {
 	t.Parallel()
-	if output, _, err := stopWithFault(t, runtime.Goexit); err != nil {
+	if output, err := stopWithFault(t, runtime.Goexit); err != nil {
 		t.Errorf("%v, with the output %s", err, output)
 	}
 }
