@@ -50,9 +50,10 @@
 //	  6  what a program with its own state machine says about itself (engine.Config.Program)
 //	  7  further listeners for Kafka clients: for each a name and an address, both with a uvarint length
 //	  8  no value; present while the sender's disk stalls
+//	  9  Service: the flags, the number of broken links, a count, and so many pairs of a node and AgoMs (uvarints)
 //
-// A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1
-// and 2. So a later version may add fields and extend these two, and every version can read the
+// A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1, 2
+// and 9. So a later version may add fields and extend these three, and every version can read the
 // fields that it supports.
 //
 // A note is the data of the control message node-status (package wire). Nodes of the first release

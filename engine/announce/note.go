@@ -101,6 +101,8 @@ type Note struct {
 	Listeners []Listener
 	// DiskStalls means that the sender's disk has completed none of its pending operations for a while.
 	DiskStalls bool
+	// Service is nil if the sender runs an earlier release.
+	Service *Service
 }
 
 // Setting returns the value of a setting, and whether the note has it.
@@ -123,6 +125,7 @@ const (
 	programField   = 6
 	listenersField = 7
 	stallField     = 8
+	serviceField   = 9
 )
 
 // Append appends the note's encoding to dst.
@@ -155,6 +158,9 @@ func (n *Note) Append(dst []byte) []byte {
 	}
 	if n.DiskStalls {
 		dst = appendBytes(dst, stallField, nil)
+	}
+	if n.Service != nil {
+		dst = appendBytes(dst, serviceField, n.Service.encode())
 	}
 	return dst
 }
@@ -205,6 +211,8 @@ func (n *Note) read(key uint64, value []byte) error {
 		n.Program = string(value)
 	case stallField:
 		n.DiskStalls = true
+	case serviceField:
+		return n.readService(value)
 	case listenersField:
 		return n.readListeners(value)
 	case offlineField:
@@ -231,5 +239,5 @@ func (n *Note) read(key uint64, value []byte) error {
 func (n *Note) Equal(other *Note) bool {
 	return n.Wall == other.Wall && n.Features == other.Features && n.Kafka == other.Kafka && slices.Equal(n.Settings, other.Settings) &&
 		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program && slices.Equal(n.Listeners, other.Listeners) &&
-		n.DiskStalls == other.DiskStalls
+		n.DiskStalls == other.DiskStalls && n.Service.equal(other.Service)
 }

@@ -24,6 +24,12 @@ func TestNoteRoundTrip(t *testing.T) {
 		if want.Term = rapid.Uint64().Draw(t, "term"); want.Term != 0 {
 			want.Offline = rapid.SliceOf(rapid.Uint64()).Draw(t, "offline")
 		}
+		if rapid.Bool().Draw(t, "service") {
+			want.Service = &Service{Flags: ServiceFlags(rapid.Uint64().Draw(t, "flags")), BrokenLinks: rapid.Uint64().Draw(t, "broken")}
+			for _, node := range rapid.SliceOf(rapid.Uint64()).Draw(t, "heard") {
+				want.Service.Heard = append(want.Service.Heard, Heard{node, rapid.Uint64().Draw(t, "ago")})
+			}
+		}
 		encoded := want.Append(nil)
 		got, err := Decode(encoded)
 		if err != nil || !got.Equal(&want) {
@@ -64,6 +70,7 @@ func TestMalformedNotesAreRefused(t *testing.T) {
 		"settings in wrong order":   {3, 4, 2, 0, 1, 0},
 		"a controller without term": {5, 2, 0, 1},
 		"a name without address":    {7, 2, 1, 'a'},
+		"a heard node without age":  {9, 4, 0, 0, 1, 2},
 		"a key that is no uvarint":  {0x80},
 	} {
 		if n, err := Decode(bytes); !errors.Is(err, ErrMalformed) {
