@@ -18,7 +18,7 @@
 // grew. If a follower lacks entries, it was last caught up just before the leader got the first of
 // them. So a follower can be in sync although it is always a little behind a busy leader. A
 // follower that does not answer for longer than the lag limit is not in sync. Answers alone do not
-// keep a follower in sync if it stays behind.
+// keep a follower in sync if it stays behind. A follower whose node stops cleanly is out of sync at once.
 //
 // # Promises
 //

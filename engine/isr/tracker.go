@@ -160,6 +160,13 @@ func (t *Tracker) Heard(now time.Duration, id env.ReplicaID, match uint64) {
 	f.caughtUp = max(f.caughtUp, t.caughtUpAt(now, f.match))
 }
 
+// Left records that a follower stops. It is not in sync any more, until it answers again.
+func (t *Tracker) Left(id env.ReplicaID) {
+	if i, ok := slices.BinarySearchFunc(t.followers, id, compareFollower); ok {
+		t.followers[i].caughtUp = never
+	}
+}
+
 // caughtUpAt returns the last time at which a follower had the leader's whole log. The parameter
 // `match` is the index up to which the follower's log is durable.
 func (t *Tracker) caughtUpAt(now time.Duration, match uint64) time.Duration {
@@ -181,6 +188,17 @@ func (t *Tracker) Took(id env.ReplicaID) time.Duration {
 		return t.followers[i].took
 	}
 	return 0
+}
+
+// Quick reports whether a follower acknowledges entries within the limit. Unlike Took, it also notices a follower that has
+// stopped acknowledging them.
+func (t *Tracker) Quick(now time.Duration, id env.ReplicaID, limit time.Duration) bool {
+	i, ok := slices.BinarySearchFunc(t.followers, id, compareFollower)
+	if !ok {
+		return false
+	}
+	f := &t.followers[i]
+	return f.took < limit && (f.timed == 0 || now-f.timedAt < limit)
 }
 
 // inSync reports whether no more than the lag limit has passed since the follower last had the

@@ -128,6 +128,8 @@ type Config struct {
 	// they never do this. The default of the engine is 2 s. The simulator uses 0, or a value from
 	// 100 ms to 1 s.
 	StallAfter time.Duration
+	// Leaving returns the nodes that stop cleanly. A leader keeps their members out of the in-sync set. It may be nil.
+	Leaving func() []env.NodeID
 	// Wish returns the nodes to which the members of the group should move. If it is nil, the
 	// members stay where they are.
 	Wish func() Wish

@@ -153,10 +153,32 @@ func (s *insync) paused(id env.ReplicaID) bool {
 	return i >= 0 && s.matches[i].paused
 }
 
+// PeerLeaves is called when a node has been added to Config.Leaving. A leader removes the node's member from the in-sync set.
+func (r *Replica) PeerLeaves(node env.NodeID) {
+	if m, ok := r.members.OnNode(node); ok && r.rn != nil && r.role == env.Leader && r.insync.state.Contains(m.ID) {
+		r.noteActivity()
+		r.insync.reviewDue = true
+		r.requestFlush()
+	}
+}
+
+// noteLeaving makes the followers on nodes that stop count as lagging, although they may still answer.
+func (r *Replica) noteLeaving() {
+	if r.cfg.Leaving == nil {
+		return
+	}
+	for _, node := range r.cfg.Leaving() {
+		if m, ok := r.members.OnNode(node); ok {
+			r.insync.tracker.Left(m.ID)
+		}
+	}
+}
+
 // reviewInSync computes the leader's own in-sync set anew. This set leaves out followers that lag. If
 // the replicated in-sync set should change as well, reviewInSync proposes the change.
 func (r *Replica) reviewInSync(now time.Duration) {
 	s := &r.insync
+	r.noteLeaving()
 	before := len(s.inForce)
 	s.wanted = append(s.wanted[:0], s.inForce...)
 	s.inForce = s.tracker.InForce(s.inForce[:0], now, s.state)

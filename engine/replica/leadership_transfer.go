@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -33,6 +34,28 @@ func (r *Replica) TransferAway(avoid func(env.NodeID) bool) {
 	if to, _ := r.successor(avoid); to != 0 {
 		r.handOver(to, "to another node")
 	}
+}
+
+// Successors yields the nodes among which TransferAway chooses.
+func (r *Replica) Successors() iter.Seq[env.NodeID] {
+	return func(yield func(env.NodeID) bool) {
+		if !r.Leading() {
+			return
+		}
+		for _, id := range r.candidates() {
+			if id != r.cfg.Self && r.insync.matchOf(id) > 0 && r.answers(id) && !yield(r.members.Node(id)) {
+				return
+			}
+		}
+	}
+}
+
+// KeepsUp reports whether the member on a node has all committed entries, or acknowledges entries quickly.
+// A transfer to another member may take long, and the leader accepts no proposals during a transfer.
+func (r *Replica) KeepsUp(node env.NodeID) bool {
+	m, ok := r.members.OnNode(node)
+	t := r.insync.tracker
+	return ok && t != nil && (r.insync.matchOf(m.ID) >= r.commit || t.Quick(r.now(), m.ID, r.electionTimeout()/2))
 }
 
 // TransferTo starts to hand over leadership to the member on a node. It returns nil if it has
@@ -113,22 +136,25 @@ func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee
 // successor returns the in-sync voter with the longest durable log, and the last index of that log.
 // It ignores voters that do not answer, and voters on nodes for which the function `avoid` returns
 // true.
-//
-// Before a leader has committed an entry in its term, it does not know the in-sync set. Any voter
-// may then be the successor. This is safe, because raft waits until the successor has the whole
-// log.
 func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
-	candidates := r.insync.inForce
-	if len(candidates) == 0 {
-		candidates, _ = splitIDs(r.members.Members)
-	}
-	for _, id := range candidates {
+	for _, id := range r.candidates() {
 		match := r.insync.matchOf(id)
 		if id != r.cfg.Self && match > most && r.answers(id) && (avoid == nil || !avoid(r.members.Node(id))) {
 			best, most = id, match
 		}
 	}
 	return best, most
+}
+
+// candidates returns the in-sync set. Before a leader has committed an entry in its term, it does not
+// know this set, and any voter may be the successor. This is safe, because raft waits until the
+// successor has the whole log.
+func (r *Replica) candidates() []env.ReplicaID {
+	if len(r.insync.inForce) > 0 {
+		return r.insync.inForce
+	}
+	voters, _ := splitIDs(r.members.Members)
+	return voters
 }
 
 // yieldIfDiskStalls hands over leadership if a write of this node's journal takes too long and
