@@ -42,7 +42,7 @@ type Config struct {
 	// only the size of the disk limits it.
 	StageBytes int64
 	// StagesAtOnce limits the snapshots that are fetched concurrently. Further calls of Stage fail
-	// with ErrBusy. Default 2.
+	// with ErrBusy. The snapshot of the cluster's metadata does not count. Default 2.
 	StagesAtOnce int
 	// RepairsAtOnce limits how many files are fetched at the same time to replace damaged files.
 	// Further calls of Fetch fail with ErrBusy. Default 4.

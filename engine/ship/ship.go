@@ -50,7 +50,8 @@ type Ship struct {
 	downloads []*download // running downloads, in the order in which they began
 	staged    []*Staged   // complete snapshots and repairs that can still be used
 	registry  registry
-	ids       uint64 // the id of the last request; 0 before the first
+	preferred env.GroupID // see Prefer; 0 if there is none
+	ids       uint64      // the id of the last request; 0 before the first
 	stats     Stats
 	closed    bool
 }
@@ -83,6 +84,15 @@ func New(e env.Env, tasks *env.Tasks, cfg Config, p Port) *Ship {
 	return s
 }
 
+// Prefer lets the snapshot of a group go first. It begins even if StagesAtOnce others are being fetched, and does not
+// count for that limit.
+func (s *Ship) Prefer(g env.GroupID) { s.preferred = g }
+
+// limited reports whether a transfer counts for StagesAtOnce or RepairsAtOnce.
+func (x *transfer) limited() bool {
+	return !x.clearOnly && (x.group != x.s.preferred || x.at.only != "")
+}
+
 // Close stops everything. No callback runs afterwards.
 func (s *Ship) Close() {
 	s.closed = true
@@ -99,7 +109,7 @@ func (s *Ship) Stats() Stats {
 	now.Queued, now.QueueLimit = int64(len(s.server.queue)), int64(s.cfg.ServeQueue)
 	for _, x := range s.transfers {
 		switch {
-		case x.clearOnly:
+		case !x.limited():
 		case x.at.only == "":
 			now.Stages++
 		default:
@@ -182,7 +192,7 @@ func (s *Ship) fetch(x *transfer) {
 func (s *Ship) admit(x *transfer, most int) {
 	running := 0
 	for _, o := range s.transfers {
-		if !o.clearOnly && (o.at.only == "") == (x.at.only == "") {
+		if o.limited() && (o.at.only == "") == (x.at.only == "") {
 			running++
 		}
 		if o.at.same(x.at) {
@@ -190,7 +200,7 @@ func (s *Ship) admit(x *transfer, most int) {
 			return
 		}
 	}
-	if running >= most {
+	if running >= most && x.limited() {
 		s.refuse(x, ErrBusy)
 		return
 	}
