@@ -11,7 +11,7 @@
 //
 // Format prepares an empty data directory. Start recovers a node from its directory, and calls
 // Events.Ready when the node serves requests. Stop ends the node cleanly, with a checkpoint of each
-// state machine. In a managed cluster (see below), Stop first transfers leadership to other nodes.
+// state machine. Stop first transfers leadership to other nodes, and leaves the in-sync sets.
 // Kill ends the node as a crash would.
 //
 // The event loop calls a node when a frame arrives from another node (Receive), a timer fires, a
@@ -31,13 +31,17 @@
 //
 //	What happens in a turn of the event loop?                    node_turn.go, node_ticks.go
 //	What does a start do, and in which order?                    node_recover.go, node_first_start.go
-//	What does a clean stop do? Which nodes lead after it?        node_stop.go, replica/leadership_transfer.go
+//	What does a clean stop do? Which nodes lead after it?        node_stop.go, node_leave.go
 //	What happens when a write or a sync fails?                   node_stop.go (fail), journal/writer.go
 //	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go, node_marks.go
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
 //	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go, node_full_disk_spares.go
-//	When should clients use a node that has started?             node_readiness.go, node_catch_up*.go
+//	Which states can a node have? Can it serve clients?          node_service.go, node_readiness.go
+//	What does a node wait for after its start?                   node_knows.go, node_catch_up*.go
+//	Is a peer down, is a link broken, or is this node cut off?   node_links.go
+//	Which nodes may lead, and when does a leader hand over?      node_standing.go, replica/leadership_transfer.go
+//	Where does a node that is cut off send its Kafka clients?    node_guess.go, kafka/cut_off.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
 //	How does one node go on after a majority is lost?            node_takeover.go, node_salvage.go
@@ -75,7 +79,6 @@
 //	What is different if the partitions are a program's states?  controller_states.go
 //	When does a node count as silent, and what happens then?     controller_silence.go
 //	When are transactions enabled? How do markers travel?        managed_transactions.go
-//	When can Kafka clients reach a node?                         node_knows.go
 //
 // # Promises
 //

@@ -253,7 +253,7 @@ func (m *managed) hasBeenCurrent() bool {
 			m.askingForNewest = false
 			if c == None {
 				m.caughtUp, m.changed = opens, true
-				m.n.env.Clock.Post(m.n.reviewKnowledge)
+				m.n.env.Clock.Post(m.n.reviewService)
 			}
 		})
 	}

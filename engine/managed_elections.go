@@ -89,7 +89,7 @@ func (m *managed) elect(e *election, now time.Duration) (code Code, ended bool) 
 // leads the partition and the preferred leader is in sync.
 func (p *partition) handToPreferred() {
 	if p.replica != nil && p.placed != nil && p.placed.Wish[0] != p.node.cfg.Node && p.mayTransfer(p.node.env.Clock.Monotonic()) {
-		_ = p.replica.TransferTo(p.placed.Wish[0]) // if this fails, the node that asked will ask again
+		_ = p.transferTo(p.placed.Wish[0]) // if this fails, the node that asked will ask again
 	}
 }
 

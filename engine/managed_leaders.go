@@ -45,7 +45,10 @@ func (m *managed) leadChanged(p *partition) {
 	if len(p.placed.Wish) >= len(m.nodes) {
 		return // every node has a replica, so no node needs a report
 	}
-	m.leadsUnreported = m.leadsUnreported || p.leadReport.sent.epoch != p.replica.Term()
+	// A script may ask any node for the in-sync set as soon as a node that leaves it has stopped.
+	sent := &p.leadReport.sent
+	left := len(m.n.announced.leaving) > 0 && len(p.replica.ReplicatedInSync().Members) < len(sent.isr)
+	m.leadsUnreported = m.leadsUnreported || sent.epoch != p.replica.Term() || left
 	if !p.leadReport.queued {
 		p.leadReport.queued = true
 		m.unreported = append(m.unreported, p)

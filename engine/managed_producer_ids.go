@@ -32,6 +32,8 @@ func (n *Node) NewProducerID(timeout time.Duration, done func(id int64, code Cod
 	case m.producers.next < m.producers.end:
 		m.producers.next++
 		done(int64(m.producers.next-1), None)
+	case n.CutOff(): // the client should not wait here, but ask another node
+		done(-1, RequestTimedOut)
 	case len(m.producers.waiting) >= n.cfg.MaxWaiters:
 		done(-1, ThrottlingQuotaExceeded)
 	default:

@@ -121,13 +121,14 @@ type Node struct {
 	silence   silence
 	offline   offline
 	knows     knowledge
+	links     links
+	handing   handing
 
-	ready    bool
-	begun    bool // the node takes part in its cluster, or has done so before
-	founds   bool // the node was formatted with FormatFirst
-	outdated bool // the directory is an old copy, and the node is about to end
-	retired  bool // the node ends cleanly, and refuses requests
-	stopped  bool
+	service  service
+	begun    bool          // the node takes part in its cluster, or has done so before
+	founds   bool          // the node was formatted with FormatFirst
+	outdated bool          // the directory is an old copy, and the node is about to end
+	stopped  bool          // no task, timer or callback of the node runs any more
 	stops    []func(error) // callbacks of Stop; not empty while the node stops
 }
 
@@ -156,6 +157,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 		byName: map[topicPartition]*Partition{},
 	}
 	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
+	n.links.byNode = map[env.NodeID]*link{}
 	n.stalls, _ = e.Disk.(env.StallReporter)
 	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom}
 	n.window.routes = map[uint64]*route{}
@@ -171,9 +173,6 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	}
 	return n
 }
-
-// Ready reports whether the node serves.
-func (n *Node) Ready() bool { return n.ready && !n.stopped }
 
 // Machine returns this node's state machine of a group, or nil if it has no replica of the group.
 func (n *Node) Machine(g env.GroupID) machine.StateMachine {

@@ -10,9 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
-// announceEvery is how often a node announces itself to every other node. It also announces itself
-// when a connection is made, when the other node has restarted, and when its own disk becomes full
-// or has room again.
+// announceEvery is how often a node announces itself to every other node, in a cluster without Kafka
+// ports. It also announces itself when a connection is made, when the other node has restarted, when
+// its own disk becomes full or has room again, and when its service changes.
 const announceEvery = 2 * time.Second
 
 // announced has what the other nodes have announced about themselves. When another node restarts,
@@ -21,6 +21,9 @@ const announceEvery = 2 * time.Second
 type announced struct {
 	nodes []*announcement // sorted by node id
 	next  due
+
+	told    announce.Service // what this node announces about its own service, without the field Heard
+	leaving []env.NodeID     // the nodes that have asked to be removed from the in-sync sets
 }
 
 // announcement is the newest announcement of another node.
@@ -107,6 +110,38 @@ func (a *announced) receive(from env.NodeID, data []byte, now time.Duration) (ch
 // value is the most accurate one.
 func (a *announcement) offset() time.Duration { return slices.Max(a.ahead) }
 
+// announcePause returns the time between two regular announcements.
+func (n *Node) announcePause() time.Duration {
+	if n.links.watched {
+		return frequentEvery
+	}
+	return announceEvery
+}
+
+// ownService returns what this node has to announce about its service.
+func (n *Node) ownService() announce.Service {
+	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(len(n.links.broken))}
+	if n.links.watched {
+		s.Flags |= announce.Frequent
+	}
+	if n.servesKafka() && !n.service.open {
+		s.Flags |= announce.PortClosed
+	}
+	if n.env.Clock.Monotonic() < n.links.mendedUntil {
+		s.Flags |= announce.Mended
+	}
+	return s
+}
+
+// announceIfChanged informs the other nodes at once if the service of this one has changed.
+func (n *Node) announceIfChanged() {
+	s, told := n.ownService(), &n.announced.told
+	if s.Flags != told.Flags || s.BrokenLinks != told.BrokenLinks {
+		*told = s
+		n.announceToAll()
+	}
+}
+
 func (n *Node) announceToAll() {
 	for _, other := range n.nodes() {
 		if other.ID != n.cfg.Node {
@@ -121,10 +156,14 @@ func (n *Node) announce(to env.NodeID) {
 		code = wire.Full
 	}
 	note := announce.Note{Wall: n.env.Clock.Wall(), Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
-	if !n.retired {
+	if n.service.state != ServiceEnded {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}
 	note.DiskStalls = n.diskStall() >= diskStallsAfter
+	note.Service = new(n.announced.told)
+	if note.Service.Has(announce.Frequent) {
+		note.Service.Heard = n.tellHeard(n.env.Clock.Monotonic())
+	}
 	n.tellOffline(&note)
 	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})
 }

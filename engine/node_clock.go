@@ -220,7 +220,7 @@ func (n *Node) giveUpLeading(now time.Duration) {
 		ofTopic := p.spec.Topic != "" || (n.managed != nil && n.managed.state == nil)
 		if left > 0 && ofTopic && now >= p.leadership.clockRetryAt && p.mayTransfer(now) {
 			p.leadership.clockRetryAt = now + clockRetryAfter
-			p.replica.TransferAway(unfit)
+			p.transferAway(unfit)
 			left--
 		}
 	}

@@ -194,7 +194,7 @@ func (p *partition) trimAhead(start int64) {
 // to lead the partition.
 func (n *Node) transferAllLeaders() {
 	for _, p := range n.replicated {
-		p.replica.TransferAway(n.isFull)
+		p.transferAway(n.isFull)
 	}
 }
 

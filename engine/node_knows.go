@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 // settleTime is how long a node that has the newest metadata waits for what only other nodes can tell
@@ -15,46 +14,13 @@ const settleTime = 5 * time.Second
 
 // knowledge is what this node knows about the cluster, as far as clients depend on it.
 type knowledge struct {
-	enough  bool
 	current time.Duration // when this node first had the newest metadata; 0 before
 
 	catchUp    catchUp
 	controlled time.Duration // when this node last knew a controller whose node it hears
 }
 
-// KnowsCluster reports whether the node can describe the cluster to Kafka clients. Clients believe
-// what a node says about topics and nodes, and forget the others. So they should not reach a node that
-// has started until it has the newest metadata and the addresses of the other nodes. They should also
-// use other nodes when this one stops, or was removed from the cluster.
-//
-// A node that loses its connection to the controller later goes on with what it knows, as in Kafka.
-func (n *Node) KnowsCluster() bool { return n.knows.enough }
-
-// reviewKnowledge updates the results of KnowsCluster and Readiness.
-func (n *Node) reviewKnowledge() {
-	if n.Ready() {
-		n.reviewReadiness()
-	}
-	enough := n.Ready() && !n.wasRemoved() && (n.knows.enough || n.learnedEnough())
-	if enough == n.knows.enough {
-		return
-	}
-	n.knows.enough = enough
-	if n.events.KnowsCluster != nil {
-		n.events.KnowsCluster(enough)
-	}
-}
-
-// wasRemoved reports whether this node has learned that it was removed from the cluster.
-func (n *Node) wasRemoved() bool {
-	s := n.Cluster()
-	if s == nil {
-		return false
-	}
-	me, _ := s.Node(n.cfg.Node)
-	return me.State == metadata.Gone
-}
-
+// learnedEnough reports whether a node that has started can describe the cluster to Kafka clients.
 func (n *Node) learnedEnough() bool {
 	if m := n.managed; m != nil && (m.state == nil || !m.hasBeenCurrent()) {
 		return false

@@ -9,7 +9,7 @@ import (
 )
 
 // ClientAddress returns the address (host:port) at which a node serves Kafka clients (Config.KafkaAddress). It
-// returns "" if the node serves none, has not announced the address yet, or is offline.
+// returns "" if the node serves none, has not announced the address yet, is offline, or has closed its port.
 func (n *Node) ClientAddress(node env.NodeID) string {
 	address, _ := n.ListenerAddress("", node)
 	return address
@@ -21,13 +21,42 @@ func (n *Node) ListenerAddress(listener string, node env.NodeID) (address string
 	note := &announce.Note{Kafka: n.cfg.KafkaAddress, Listeners: n.cfg.KafkaListeners}
 	if node != n.cfg.Node {
 		one := n.announced.of(node)
-		if one == nil || n.offline.has(node, n.env.Clock.Monotonic()) {
+		if one == nil || n.isOffline(node) || n.hasClosedPort(node) {
 			return "", false
 		}
 		note = &one.note
 	}
 	address = note.Address(listener)
-	return address, address == "" && (note.Kafka != "" || len(note.Listeners) > 0)
+	return address, address == "" && servesKafka(note)
+}
+
+func servesKafka(note *announce.Note) bool { return note.Kafka != "" || len(note.Listeners) > 0 }
+
+func (n *Node) servesKafka() bool { return n.cfg.KafkaAddress != "" || len(n.cfg.KafkaListeners) > 0 }
+
+// isHidden reports whether the cluster has Kafka ports, but its nodes do not name a node to their clients.
+func (n *Node) isHidden(node env.NodeID) bool {
+	if node == n.cfg.Node {
+		return n.links.watched && (!n.servesKafka() || n.isOffline(node))
+	}
+	one := n.announced.of(node)
+	return n.links.watched && (one == nil || !servesKafka(&one.note) || n.isOffline(node))
+}
+
+// isOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a node if
+// only their link is broken, so the list does not apply to a node that this one is in contact with.
+func (n *Node) isOffline(node env.NodeID) bool {
+	now := n.env.Clock.Monotonic()
+	vouched := node != n.cfg.Node && n.serviceOf(node).Has(announce.Frequent) && n.inContact(node, now)
+	return n.offline.has(node, now) && !vouched
+}
+
+// hasClosedPort reports whether another node refuses Kafka clients. Nodes that start together open their ports within
+// moments, and the first clients should learn of all of them. So a node that has just opened its own leaves out none.
+func (n *Node) hasClosedPort(node env.NodeID) bool {
+	now := n.env.Clock.Monotonic()
+	settled := n.service.open && now-n.service.openedAt >= findableWithin
+	return settled && n.serviceOf(node).Has(announce.PortClosed) && !n.heardElsewhere(node, now)
 }
 
 // sharesAddress reports whether another node has the same address as this one for a listener of both.

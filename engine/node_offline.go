@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// offline lists the nodes that Kafka clients should not use, because they have been silent for
+// offline lists the nodes that Kafka clients should not use, because no node has heard them for
 // placeSilence. The controller makes the list, and sends it to the other nodes with its announcements.
 // In a static cluster, each node makes its own.
 type offline struct {
@@ -32,9 +32,8 @@ func (n *Node) reviewOffline(now time.Duration) {
 	}
 	for _, other := range n.nodes() {
 		// A new controller keeps the nodes that were offline for the last one, until it hears them.
-		p := n.peers[other.ID]
-		still := n.offline.has(other.ID, now) && (p == nil || p.heard < n.offline.at)
-		if still || n.silentFor(other.ID, placeSilence) {
+		still := n.offline.has(other.ID, now) && n.seenAt(other.ID) < n.offline.at
+		if (still || n.silentFor(other.ID, placeSilence)) && !n.heardElsewhere(other.ID, now) {
 			next.nodes = append(next.nodes, other.ID)
 		}
 	}

@@ -9,14 +9,14 @@ import (
 )
 
 // electedWithin is how long a node stays ready while the metadata group could elect a controller, but has none.
-const electedWithin = 10 * time.Second
+const electedWithin = 2 * settleTime
 
 // DiskHangsAfter is how long a disk must complete none of its pending operations to count as hanging.
 const DiskHangsAfter = 30 * time.Second
 
 // diskStallsAfter is when a node announces that its disk completes nothing. It is well below DiskHangsAfter, so
 // that nodes whose shared storage stops learn of each other in time.
-const diskStallsAfter = 10 * time.Second
+const diskStallsAfter = DiskHangsAfter / 3
 
 // Readiness calls `done` with the reason why clients should use other nodes, or with "" if there is none.
 // It calls `done` within the timeout, unless the node is killed.
@@ -25,12 +25,9 @@ const diskStallsAfter = 10 * time.Second
 // and a replica without a vote continues to name its last leader. So each call asks the controller, which
 // answers only if a majority still follows it.
 func (n *Node) Readiness(timeout time.Duration, done func(why string)) {
-	if why := n.DiskObstacle(); why != "" {
+	n.reviewService()
+	if why := n.obstacle(); why != "" {
 		done(why)
-		return
-	}
-	if n.space.out && n.othersHaveRoom() {
-		done("the disk is full")
 		return
 	}
 	asked := n.env.Clock.Monotonic()
@@ -40,24 +37,46 @@ func (n *Node) Readiness(timeout time.Duration, done func(why string)) {
 		case failed && n.Ready() && n.metadataLags(asked):
 			done(n.waitsFor(n.describeMetadata()))
 		case failed:
-			done("the metadata group has no quorum, or this node cannot reach it")
-		case n.space.out:
-			// All disks are full, so replicas cannot catch up. But clients need a node to read and to delete.
-			done("")
-		default:
+			done(noQuorum)
+		case !n.space.out && n.CatchingUp() != "":
+			// If all disks are full, replicas cannot catch up. But clients need a node to read and to delete.
 			done(n.CatchingUp())
+		case n.servesKafka() && !n.service.open:
+			done(portWaits)
+		default:
+			done("")
 		}
 	})
+}
+
+// obstacle returns the reason why the node is not ready whatever the controller answers, or "".
+func (n *Node) obstacle() string {
+	switch state := n.service.state; {
+	case services[state].ready, state == ServiceCatchingUp:
+		return ""
+	case state == ServiceCutOff && n.managed == nil && (!n.links.watched || n.links.contactAt == 0):
+		// A rollout may start the next node of a static cluster only when this one is ready. And the engine's own
+		// clients find the other nodes by themselves.
+		return n.DiskObstacle()
+	case state != ServiceLearning:
+		return n.explainService()
+	case n.onlyDiskFull():
+		return diskIsFull
+	}
+	return n.DiskObstacle()
 }
 
 // DiskObstacle returns a reason for Readiness if this node's disk hangs while that of another node works, and
 // otherwise "". If all disks hang, clients gain nothing from another node, and can still read what is in memory.
 func (n *Node) DiskObstacle() string {
-	stall := n.diskStall()
-	if stall < DiskHangsAfter || !slices.ContainsFunc(n.nodes(), n.otherDiskWorks) {
+	if n.diskStall() < DiskHangsAfter || !slices.ContainsFunc(n.nodes(), n.otherDiskWorks) {
 		return ""
 	}
-	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk, and stop no other node", stall.Truncate(time.Second))
+	return n.describeStall()
+}
+
+func (n *Node) describeStall() string {
+	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk, and stop no other node", n.diskStall().Truncate(time.Second))
 }
 
 func (n *Node) diskStall() time.Duration {
@@ -77,8 +96,9 @@ func (n *Node) otherDiskWorks(other NodeInfo) bool {
 	return one == nil || !one.note.DiskStalls
 }
 
-func (n *Node) othersHaveRoom() bool {
-	return slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
+// onlyDiskFull reports whether this node's disk is full while another node has room.
+func (n *Node) onlyDiskFull() bool {
+	return n.space.out && slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
 		return n.otherDiskWorks(other) && !n.isFull(other.ID)
 	})
 }
@@ -96,22 +116,13 @@ func (n *Node) electsController() bool {
 	if !n.Ready() || !n.knows.catchUp.listed || !n.managed.home.serves() || now-n.knows.controlled >= electedWithin {
 		return false
 	}
-	voters, heard := 0, 0
-	for _, m := range n.managed.home.replica.Membership().Members {
-		if !m.Learner {
-			if voters++; n.hears(m.Node, now) {
-				heard++
-			}
-		}
-	}
-	return 2*heard > voters
+	return n.isMajority(func(node env.NodeID) bool { return n.hears(node, now) })
 }
 
-// reviewReadiness is called at each tick.
-func (n *Node) reviewReadiness() {
+// noteController notes the time if this node knows a controller whose node it hears.
+func (n *Node) noteController() {
 	now := n.env.Clock.Monotonic()
 	if m := n.managed; m != nil && m.home.serves() && n.hears(m.home.leader(), now) {
 		n.knows.controlled = now
 	}
-	n.reviewCatchUp()
 }

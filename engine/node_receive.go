@@ -88,6 +88,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		delete(n.space.full, from)
 		delete(n.received, from) // a new process counts its requests anew
 		n.announced.restarted(from)
+		n.learnLeaving(from)
 		n.giveUpRequests(func(p passed) bool { return p.to == from })
 		n.announce(from)
 		if n.managed != nil {
@@ -164,8 +165,10 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 	}
 	n.compareAddresses()
 	n.learnOffline(from)
-	if !n.knows.enough {
-		n.reviewKnowledge()
+	n.learnLinks(from, now)
+	n.learnLeaving(from)
+	if n.service.state == ServiceLearning {
+		n.reviewService()
 	}
 	n.wallTime.fresh = false
 	if o.Code == wire.Full {
@@ -287,6 +290,8 @@ func (n *Node) PeerUp(peer env.NodeID) {
 // forget removes what is stored about a node that left the cluster.
 func (n *Node) forget(node env.NodeID) {
 	n.marks.forget(node)
+	n.learnLeaving(node)
+	delete(n.links.byNode, node)
 	if n.idle != nil {
 		n.idle.Forget(node)
 	}

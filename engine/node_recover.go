@@ -70,6 +70,7 @@ func (n *Node) open(t *env.Task, groups []journal.Recovered) error {
 		}
 		return nil
 	}
+	n.ship.Prefer(metadataGroup)
 	if err := n.managed.home.open(t, groups[0]); err != nil {
 		return err
 	}
@@ -246,7 +247,9 @@ func (n *Node) specOf(g env.GroupID) *Partition {
 }
 
 func (n *Node) serve() {
-	n.ready = true
+	n.service.enter(ServiceLearning, n.env.Clock.Monotonic())
+	n.reviewLinks(n.env.Clock.Monotonic())
+	n.announced.told = n.ownService()
 	booted := env.Event{Kind: env.EventBooted}
 	booted.SetIncarnation(n.journal.Incarnation())
 	n.env.Tracer.Trace(booted)

@@ -3,7 +3,6 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -17,7 +16,8 @@ func (n *Node) Kill() {
 }
 
 func (n *Node) kill() {
-	n.stopped, n.ready = true, false
+	n.stopped = true
+	n.service.enter(ServiceEnded, n.env.Clock.Monotonic())
 	n.killPartitions()
 	if n.ship != nil {
 		n.ship.Close()
@@ -35,11 +35,11 @@ func (n *Node) killPartitions() {
 	}
 }
 
-// Stop ends the node cleanly. In a managed cluster it first transfers leadership to other nodes,
-// which takes at most 3 election timeouts. Then it answers all waiting requests, makes a checkpoint
-// of each state machine, and closes the journal. The function `done` is called with the first error,
-// or with nil. After an error, the data is as safe as after a crash. If the node does not serve yet,
-// Stop ends it as Kill does.
+// Stop ends the node cleanly. It first transfers leadership to other nodes and leaves the in-sync
+// sets, each of which takes at most 3 election timeouts. Then it answers all waiting requests, makes
+// a checkpoint of each state machine, and closes the journal. The function `done` is called with the
+// first error, or with nil. After an error, the data is as safe as after a crash. If the node does not
+// serve yet, Stop ends it as Kill does.
 func (n *Node) Stop(done func(error)) {
 	n.stops = append(n.stops, done)
 	if len(n.stops) > 1 {
@@ -50,44 +50,22 @@ func (n *Node) Stop(done func(error)) {
 		n.env.Clock.Post(func() { n.end(nil) })
 		return
 	}
-	if n.managed == nil {
-		n.retire()
-		return
-	}
+	n.enter(ServiceStopping)
 	n.tasks.Go("hand over", func(t *env.Task) {
 		n.handOver(t)
+		n.enter(ServiceLeaving)
+		n.leaveInSyncSets(t)
 		n.retire()
 	})
-}
-
-// handOver transfers the leadership of all partitions that this node leads, so that clients have
-// new leaders at once and need not wait for elections. It gives up after transferTimeout.
-func (n *Node) handOver(t *env.Task) {
-	var led []*partition
-	for _, p := range n.replicated {
-		if p.leader() == n.cfg.Node && len(p.replica.InSync(nil)) > 1 {
-			led = append(led, p)
-		}
-	}
-	for end := n.env.Clock.Monotonic() + n.transferTimeout(); n.env.Clock.Monotonic() < end && n.Ready(); t.Sleep(n.env.Clock, n.cfg.Tick) {
-		led = slices.DeleteFunc(led, func(p *partition) bool { return p.ended || p.leader() != 0 && p.leader() != n.cfg.Node })
-		if len(led) == 0 {
-			return
-		}
-		for _, p := range led {
-			if p.mayTransfer(n.env.Clock.Monotonic()) {
-				p.replica.TransferAway(n.isFull)
-			}
-		}
-	}
 }
 
 // retire refuses all further requests and closes everything. The other nodes learn at once that this
 // one serves no Kafka clients any more.
 func (n *Node) retire() {
-	n.retired = true
+	wasOpen := n.service.open
+	n.service.enter(ServiceEnded, n.env.Clock.Monotonic())
+	n.announced.told = n.ownService()
 	n.announceToAll()
-	n.ready = false
 	n.tick.Stop()
 	for p := range n.hosted() {
 		p.retire()
@@ -104,7 +82,7 @@ func (n *Node) retire() {
 		n.managed.failElections()
 		n.managed.reviewLeaderWaits() // answers all of them, because the node is not ready any more
 	}
-	n.reviewKnowledge()
+	n.tellPort(wasOpen)
 	n.tasks.Go("stop", func(t *env.Task) {
 		if err := n.closeMarks(t); err != nil {
 			n.fail(err) // as after any failed write or sync, the node writes nothing more

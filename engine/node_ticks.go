@@ -30,10 +30,12 @@ func (n *Node) onTick() {
 		n.sums.Forget() // frames that were dropped have begun no turn
 	}
 	now := n.env.Clock.Monotonic()
-	if n.announced.next.passed(now, announceEvery) {
+	n.reviewLinks(now)
+	n.reviewService()
+	if n.announced.next.passed(now, n.announcePause()) {
 		n.announceToAll()
 	}
-	n.reviewKnowledge()
+	n.yieldLeadership(now)
 	n.reviewClock(now)
 	if n.sweeps.passed(now, time.Second) {
 		n.pool.Sweep(now, sweptSyncs)

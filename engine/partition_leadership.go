@@ -2,8 +2,10 @@ package engine
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -46,8 +48,8 @@ func (n *Node) transferTimeout() time.Duration {
 //   - REQUEST_TIMED_OUT: the other node did not become the leader in time. This node still leads,
 //     or a third one does.
 //
-// If the other node does not answer, the transfer begins when it answers again. Until then, this
-// node accepts records.
+// If the other node does not answer, or Kafka clients cannot find it, the transfer begins when that
+// has changed. Until then, this node accepts records.
 func (n *Node) TransferLeader(topic string, number int32, to env.NodeID, done func(Code)) {
 	p, code := n.find(topic, number)
 	switch {
@@ -61,7 +63,7 @@ func (n *Node) TransferLeader(topic string, number int32, to env.NodeID, done fu
 		done(ThrottlingQuotaExceeded)
 	default:
 		now := n.env.Clock.Monotonic()
-		switch err := p.replica.TransferTo(to); {
+		switch err := p.transferTo(to); {
 		case errors.Is(err, replica.ErrNotInSync):
 			done(PreferredLeaderNotAvailable)
 			return
@@ -73,6 +75,15 @@ func (n *Node) TransferLeader(topic string, number int32, to env.NodeID, done fu
 		}
 		n.transfers = append(n.transfers, transfer{p, to, now + n.transferTimeout(), done})
 	}
+}
+
+// transferTo starts to hand over the leadership to a node, as Replica.TransferTo does. If that node
+// would serve clients worse than this one, it counts as silent.
+func (p *partition) transferTo(node env.NodeID) error {
+	if p.leads() && !p.servesAsWell(node) && slices.Contains(p.replica.InSync(nil), node) {
+		return replica.ErrSilent
+	}
+	return p.replica.TransferTo(node)
 }
 
 // mayTransfer reports whether this node leads the partition and no transfer of its leadership is
@@ -115,7 +126,7 @@ func (n *Node) retryTransfers(now time.Duration) {
 		default:
 			// TransferTo fails while the other node is not in sync or does not answer. The next tick tries
 			// again, because this may change before the deadline.
-			if one.p.canTransfer(now) && one.p.replica.TransferTo(one.to) == nil {
+			if one.p.canTransfer(now) && one.p.transferTo(one.to) == nil {
 				one.p.beganTransfer(now)
 			}
 			n.transfers = append(n.transfers, one)
@@ -200,7 +211,7 @@ func (m *managed) stopLeadingIfRemoved(now time.Duration) {
 	}
 	for _, p := range m.n.replicated {
 		if p != m.home && p.mayTransfer(now) {
-			p.replica.TransferAway(m.n.isFull)
+			p.transferAway(m.n.isFull)
 		}
 	}
 }
@@ -219,6 +230,9 @@ func (p *partition) giveBack(now time.Duration) bool {
 	if on, _ := p.node.managed.state.Node(to); on.State == metadata.Gone {
 		// The preferred node was removed from the cluster, so clients could not find it, even if it
 		// still runs.
+		return false
+	}
+	if !p.servesAsWell(to) || p.node.serviceOf(to).Has(announce.Mended) {
 		return false
 	}
 	if now < l.giveBackAt || p.placed.Moving() || p.node.isFull(to) || p.node.clockIsOff(to) || !p.mayTransfer(now) || p.replica.TransferTo(to) != nil {

@@ -107,9 +107,12 @@ func (p *partition) valid() error {
 	return nil
 }
 
-// Check returns an error if the state of a partition contradicts itself, which is a bug of this
-// package. The simulator calls Check during each run.
+// Check returns an error if the state of the node or of a partition contradicts itself, which is a
+// bug of this package. The simulator calls Check during each run.
 func (n *Node) Check() error {
+	if err := n.service.misstep; err != nil {
+		return fmt.Errorf("engine: %w", err)
+	}
 	for p := range n.hosted() {
 		if err := p.valid(); err != nil {
 			return fmt.Errorf("engine: group %d is invalid: %w", p.spec.Group, err)

@@ -44,7 +44,7 @@ func (p *partition) foundDamage(b wal.BadFile) {
 	// node forgets their answers, so that it asks them again soon.
 	p.forget(b.Base)
 	p.startRepair()
-	p.replica.TransferAway(p.node.isFull)
+	p.transferAway(p.node.isFull)
 }
 
 func (p *partition) traceDamage(b wal.BadFile) {

@@ -109,10 +109,11 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
-		if _, _, up := s.address(r, p.Leader); up {
-			one.Leader = int32(p.Leader)
+		leader := s.leaderOf(p)
+		if _, _, up := s.address(r, leader); up {
+			one.Leader = int32(leader)
 		} else { // some clients would dial the empty address of a node that is not among the brokers
-			one.ErrorCode = s.whyUnreachable(r, p.Leader)
+			one.ErrorCode = s.whyUnreachable(r, leader)
 		}
 		for _, id := range p.Replicas {
 			if _, _, up := s.address(r, id); !up {
@@ -129,8 +130,16 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 // cluster's controller, if its address for Kafka clients is known. Otherwise it is the node that
 // answers this request, because every node passes administrative requests on.
 func (s *Server) controller(r *Request, m *engine.MetadataResponse) int32 {
-	if _, _, ok := s.address(r, m.Controller); ok {
-		return int32(m.Controller)
+	controller := m.Controller
+	if s.cutOff() { // this node cannot pass them on
+		group := engine.PartitionStatus{Leader: m.Controller}
+		for _, n := range m.Nodes {
+			group.Replicas = append(group.Replicas, n.ID)
+		}
+		controller = s.leaderOf(&group)
+	}
+	if _, _, ok := s.address(r, controller); ok {
+		return int32(controller)
 	}
 	return int32(m.Node)
 }

@@ -65,6 +65,11 @@ type Server struct {
 	// Missing is called, without any limit, when a client asks for a topic that does not exist and is not
 	// created. It may be nil.
 	Missing func(MissingTopic)
+	// Guide sends clients to other nodes while this one has lost contact with them. It may be nil. NewServer sets it if the
+	// node implements the interface.
+	Guide Guide
+
+	partings partings
 }
 
 // NewServer returns a server for a node.
@@ -72,6 +77,7 @@ func NewServer(n Node) *Server {
 	s := &Server{node: n, Meter: new(quota.Meter), sessions: new(fetchSessions)}
 	s.creator = &creator{server: s, unfinished: map[string]bool{}}
 	s.transactions, _ = n.(Transactions)
+	s.Guide, _ = n.(Guide)
 	return s
 }
 
@@ -90,7 +96,8 @@ func (s *Server) Handle(r *Request, done func(*Response)) {
 			return
 		}
 		produce, ok := r.Body.(*kmsg.ProduceRequest)
-		out.Close = ok && produce.Acks == 0 && body != nil
+		out.Elsewhere = s.sendsAway(r, body)
+		out.Close = (ok && produce.Acks == 0 && body != nil) || out.Elsewhere
 		done(out)
 	}
 	if r.Body == nil {

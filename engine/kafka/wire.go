@@ -29,6 +29,7 @@ type Request struct {
 	Former      string        // see access.Who
 	Size        int           // size of the request in bytes
 	Spent       time.Duration // time that the node has spent with the request so far, for the quotas
+	Age         time.Duration // how long the connection has been open; 0 if that is not known
 	// Body is nil if the client asks for the list of supported requests (ApiVersions) in a version that
 	// the server does not support.
 	Body kmsg.Request
@@ -145,6 +146,9 @@ type Response struct {
 	// if the client wants no acknowledgements, but some of its records were refused. When the
 	// connection ends, the client asks which node leads the partitions now.
 	Close bool
+	// Elsewhere is set together with Close for another reason: the node is cut off from its cluster and cannot answer
+	// the request, so the client should connect to another node.
+	Elsewhere bool
 
 	release []func() // the Release functions of the engine's fetch responses
 	later   []func() // see Finish

@@ -23,6 +23,7 @@ type watchedNode struct {
 type servedNode interface {
 	kafka.Node
 	kafka.Transactions
+	kafka.Guide
 	FullDisks() string
 }
 

@@ -1,0 +1,93 @@
+package kafka
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/groups"
+)
+
+// A node that is cut off from its cluster names other nodes as leaders, and so its clients connect to them. But sometimes
+// it has no node to name, as for a new topic or a producer id. Most clients would ask it again for ever, so it closes their
+// connection, after which they choose a node at random. A client that keeps coming back may have no other node, or may use
+// a partition that this one leads. So its connections last longer and longer.
+
+// Guide is what a server needs of a node to send clients to other nodes; *engine.Node implements it.
+type Guide interface {
+	CutOff() bool
+	LeaderForClients(p *engine.PartitionStatus) env.NodeID
+}
+
+const (
+	// A connection is closed only once it is older than its client's pause. That is firstPause at first, and doubles with each
+	// connection that is closed, up to longestPause.
+	firstPause   = 200 * time.Millisecond
+	longestPause = 30 * time.Second
+	// maxPartings limits the clients whose pauses are remembered. Further ones get the longest pause.
+	maxPartings = 1024
+)
+
+// partings has the clients whose connections were closed lately.
+type partings []parting
+
+type parting struct {
+	host, client string
+	pause        time.Duration
+	raised       time.Duration // when the pause was last doubled
+}
+
+// closes reports whether the connection of a request is old enough to be closed.
+func (all *partings) closes(r *Request, now time.Duration) bool {
+	*all = slices.DeleteFunc(*all, func(p parting) bool { return now-p.raised > 4*longestPause })
+	i := slices.IndexFunc(*all, func(p parting) bool { return p.host == r.Host && p.client == r.Client })
+	switch {
+	case i < 0 && len(*all) >= maxPartings:
+		return r.Age >= longestPause
+	case i < 0 && r.Age >= firstPause:
+		*all = append(*all, parting{host: r.Host, client: r.Client, pause: 2 * firstPause, raised: now})
+		return true
+	case i < 0 || r.Age < (*all)[i].pause:
+		return false
+	}
+	// Many clients on a host may have the same name. Their pause grows as fast as that of a single one.
+	if p := &(*all)[i]; now-p.raised >= p.pause {
+		p.pause = min(2*p.pause, longestPause)
+		p.raised = now
+	}
+	return true
+}
+
+func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
+
+func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
+	if s.Guide == nil {
+		return p.Leader
+	}
+	return s.Guide.LeaderForClients(p)
+}
+
+// sendsAway reports whether the connection has to be closed instead of sending a response.
+func (s *Server) sendsAway(r *Request, body kmsg.Response) bool {
+	return s.Clock != nil && s.cutOff() && leadsNowhere(body) && s.partings.closes(r, s.Clock.Monotonic())
+}
+
+// leadsNowhere reports whether a response would only make the client ask the same node again.
+func leadsNowhere(body kmsg.Response) bool {
+	const noLeader, noCoordinator = int16(engine.LeaderNotAvailable), int16(groups.CoordinatorNotAvailable)
+	switch r := body.(type) {
+	case *kmsg.MetadataResponse:
+		return slices.ContainsFunc(r.Topics, func(t kmsg.MetadataResponseTopic) bool {
+			return t.ErrorCode == noLeader ||
+				slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.ErrorCode == noLeader })
+		})
+	case *kmsg.FindCoordinatorResponse:
+		return slices.ContainsFunc(r.Coordinators, func(c kmsg.FindCoordinatorResponseCoordinator) bool { return c.ErrorCode == noCoordinator })
+	case *kmsg.InitProducerIDResponse:
+		return r.ErrorCode != 0
+	}
+	return false
+}

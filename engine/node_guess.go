@@ -1,0 +1,44 @@
+package engine
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// Most Kafka clients ask a node to which they are connected, and believe it. If it answers that a partition has no
+// leader, they ask it again, for ever. So a node says that only if it would hear of a leader. Otherwise it names a replica
+// that it cannot hear. The client then connects to that node, which either leads or knows better. The guess has the newest
+// epoch that this node knows, so it never replaces a newer leader in a client. Kafka's brokers give outdated answers, too.
+
+// guessFor is how long a node names the same replica. Clients ask again at least once a second, so they get each in turn.
+const guessFor = time.Second
+
+// LeaderForClients returns the node that Kafka clients should try for a partition, or 0 if there is none. Usually this
+// is p.Leader. A node that is cut off from other replicas, and so may have missed an election, returns one of those.
+func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
+	now := n.env.Clock.Monotonic()
+	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
+	outdated := p.Leader != 0 && now-n.heardAt(p.Leader) >= placeSilence && n.outOfSight(p.Leader, now)
+	if !n.links.watched || (p.Leader != 0 && !outdated) {
+		return p.Leader
+	}
+	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool { return !n.outOfSight(node, now) })
+	if len(unseen) == 0 {
+		return p.Leader
+	}
+	return unseen[int64(now/guessFor)%int64(len(unseen))]
+}
+
+// outOfSight reports whether a node may serve clients although this one does not hear it. A node does not count if it was
+// already silent for all others when this one was cut off.
+func (n *Node) outOfSight(node env.NodeID, now time.Duration) bool {
+	switch {
+	case node == n.cfg.Node || n.arrives(node, now) || n.announced.of(node) == nil || n.isHidden(node):
+		return false
+	case n.links.cutOff:
+		return n.links.contactAt-n.seenAt(node) < 2*n.lateAfter(node)
+	}
+	return n.heardElsewhere(node, now)
+}

@@ -1,0 +1,379 @@
+package engine_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/quiet"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/netmodel"
+)
+
+// kafkaCluster starts a managed cluster with Kafka ports and idle groups that quiesce. It waits until all nodes serve.
+func kafkaCluster(t *testing.T, nodes int, tune func(*engine.Config)) *world {
+	t.Helper()
+	w := newManaged(t, nodes, func(c *engine.Config) {
+		servesKafka(c)
+		c.Idle = quiet.DefaultConfig()
+		if tune != nil {
+			tune(c)
+		}
+	})
+	w.formatAndStart()
+	w.active(nodes)
+	w.sleep(2 * time.Second)
+	return w
+}
+
+// place creates a topic with one partition on these nodes, and waits until the first one leads it.
+func (w *world) place(topic string, on ...*host) {
+	w.t.Helper()
+	var ids []env.NodeID
+	for _, h := range on {
+		ids = append(ids, h.id)
+	}
+	w.administer(metadata.CreateTopic{Name: topic, Placement: [][]env.NodeID{ids}, Unreplicated: len(on) == 1})
+	w.until(func() bool { return on[0].partition(topic).Leader == on[0].id }, "preferred leader")
+}
+
+func (h *host) partition(topic string) engine.PartitionStatus {
+	return h.node.Metadata([]string{topic}).Partitions[0]
+}
+
+// names returns the node to which a host sends the Kafka clients of a topic, or 0.
+func (h *host) names(topic string) env.NodeID {
+	p := h.partition(topic)
+	if leader := h.node.LeaderForClients(&p); h.node.ClientAddress(leader) != "" {
+		return leader
+	}
+	return 0
+}
+
+// leads reports whether a node accepts the records of a topic.
+func (w *world) leads(id env.NodeID, topic string) bool {
+	return id != 0 && w.nodes[id-1].partition(topic).Leader == id
+}
+
+func (h *host) service() engine.Service {
+	state, _ := h.node.Service()
+	return state
+}
+
+func (w *world) link(a, b *host, change func(from, to netmodel.Addr)) {
+	change(netmodel.Addr(a.id), netmodel.Addr(b.id))
+	change(netmodel.Addr(b.id), netmodel.Addr(a.id))
+}
+
+// roles returns the controller of three nodes, and the two others.
+func (w *world) roles() (controller, second, third *host) {
+	controller = w.leader()
+	return controller, w.nodes[controller.id%3], w.nodes[(controller.id+1)%3]
+}
+
+// longestOutage lets time pass, and returns the longest time in which one of the hosts named no real leader of a topic.
+func (w *world) longestOutage(topic string, d time.Duration, hosts ...*host) (longest time.Duration) {
+	const step = 50 * time.Millisecond
+	wrong := make([]time.Duration, len(hosts))
+	for range d / step {
+		w.sleep(step)
+		for i, h := range hosts {
+			wrong[i] += step
+			if w.leads(h.names(topic), topic) {
+				wrong[i] = 0
+			}
+			longest = max(longest, wrong[i])
+		}
+	}
+	return longest
+}
+
+func TestABrokenLinkHidesNoLeader(t *testing.T) {
+	for _, direction := range []string{"both directions", "from the leader", "to the leader"} {
+		for _, toController := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s, controller %t", direction, toController), func(t *testing.T) {
+				w := kafkaCluster(t, 3, nil)
+				peer, leader, third := w.roles()
+				if !toController {
+					peer, third = third, peer
+				}
+				w.place("t", leader, peer, third)
+				w.place("alone", leader)
+				if direction != "to the leader" {
+					w.net.Cut(netmodel.Addr(leader.id), netmodel.Addr(peer.id))
+				}
+				if direction != "from the leader" {
+					w.net.Cut(netmodel.Addr(peer.id), netmodel.Addr(leader.id))
+				}
+				if outage := w.longestOutage("t", 30*time.Second, w.nodes...); outage > 2*time.Second {
+					t.Errorf("a node named no leader for %v", outage)
+				}
+				if outage := w.longestOutage("alone", 5*time.Second, w.nodes...); outage > 0 {
+					t.Errorf("a node hid the only copy of a topic for %v", outage)
+				}
+				if p := third.partition("t"); p.Leader != third.id || len(p.ISR) != 3 || w.leader() != third {
+					t.Errorf("node %d reaches all others, but the controller is node %d, and the partition is %+v", third.id, w.leader().id, p)
+				}
+				if state, why := leader.node.Service(); state != engine.ServiceLinkBroken || !strings.Contains(why, fmt.Sprint("node ", peer.id)) {
+					t.Errorf("the former leader is %v: %s", state, why)
+				}
+				w.link(leader, peer, w.net.Heal)
+				w.until(func() bool { return w.leads(leader.id, "t") && leader.service() == engine.ServiceServing }, "return of the leadership")
+			})
+		}
+	}
+}
+
+func TestLeadershipDoesNotFlapWithALink(t *testing.T) {
+	for _, period := range []time.Duration{time.Second, 4 * time.Second, 15 * time.Second} {
+		w := kafkaCluster(t, 3, nil)
+		peer, leader, third := w.roles()
+		w.place("t", leader, peer, third)
+		before := third.partition("t").LeaderEpoch
+		for range 2 * time.Minute / period {
+			w.link(leader, peer, w.net.Cut)
+			w.sleep(period)
+			w.link(leader, peer, w.net.Heal)
+			w.sleep(period)
+		}
+		// The first pause is shorter than the longest period, so the leadership may return once.
+		if changes := third.partition("t").LeaderEpoch - before; changes > 3 {
+			t.Errorf("a link that changes every %v has caused %d elections", period, changes)
+		}
+	}
+}
+
+func TestANodeThatIsCutOffSendsClientsElsewhere(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	a, lone, b := w.roles()
+	w.place("t", lone, a, b)
+	w.place("alone", lone)
+	w.link(lone, a, w.net.Cut)
+	w.link(lone, b, w.net.Cut)
+	if outage := w.longestOutage("t", time.Minute, lone); outage > 3*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+	w.produce("alone", 0, "still served")
+	if lone.names("alone") != lone.id || !lone.node.KnowsCluster() {
+		t.Error("it does not serve the topic that only it has")
+	}
+	if why := lone.readiness(); lone.service() != engine.ServiceCutOff || !strings.Contains(why, "no contact with nodes") {
+		t.Errorf("it is %v, and says %q", lone.service(), why)
+	}
+	if u := lone.node.Unusable(); !slices.Equal(u.Leaderless, []string{"t/0"}) {
+		t.Errorf("it reports %+v", u)
+	}
+	if a.service() != engine.ServiceServing || b.service() != engine.ServiceServing {
+		t.Errorf("the others are %v and %v", a.service(), b.service())
+	}
+}
+
+// TestANodeNamesNoLeaderThatNobodyHears checks that clients are not sent to a silent machine, where they would wait for
+// their own timeouts.
+func TestANodeNamesNoLeaderThatNobodyHears(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	a, silent, b := w.roles()
+	w.place("t", silent, a)
+	w.link(silent, a, w.net.Cut)
+	w.link(silent, b, w.net.Cut)
+	w.until(func() bool { return a.partition("t").Leader == 0 }, "loss of the leader")
+	for range 400 {
+		if w.sleep(50 * time.Millisecond); a.names("t") != 0 || a.service() != engine.ServiceServing {
+			t.Fatalf("node %d is %v, and names node %d", a.id, a.service(), a.names("t"))
+		}
+	}
+}
+
+// TestANodeThatReachesOneOtherMovesNoLeadership cuts most links of one node in five. The others must not all hand over to
+// the only node that still hears it.
+func TestANodeThatReachesOneOtherMovesNoLeadership(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	w.place("t", w.nodes[0], w.nodes[3], w.nodes[1])
+	for _, h := range w.nodes[:3] {
+		w.link(h, w.nodes[4], w.net.Cut)
+	}
+	if w.sleep(20 * time.Second); !w.leads(1, "t") || w.nodes[0].service() != engine.ServiceServing {
+		t.Errorf("node 1 is %v, and the partition is %+v", w.nodes[0].service(), w.nodes[0].partition("t"))
+	}
+}
+
+func TestALeaderWithoutAKafkaPortHandsOver(t *testing.T) {
+	w := kafkaCluster(t, 3, func(c *engine.Config) {
+		if c.Node != 3 {
+			c.KafkaAddress = ""
+		}
+	})
+	w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1, 2, 3}}})
+	w.place("stays", w.nodes[0], w.nodes[1])
+	epoch := w.nodes[0].partition("stays").LeaderEpoch
+	w.sleep(3 * time.Second)
+	if outage := w.longestOutage("t", time.Minute, w.nodes[2]); outage > 0 {
+		t.Errorf("clients found no leader for %v", outage)
+	}
+	if p := w.nodes[0].partition("stays"); p.LeaderEpoch != epoch {
+		t.Errorf("a partition has moved between nodes that clients cannot find: %+v", p)
+	}
+	if u := w.nodes[0].node.Unusable(); w.nodes[0].service() != engine.ServiceHidden || !slices.Equal(u.Hidden, []string{"stays/0"}) {
+		t.Errorf("node 1 is %v, and reports %+v", w.nodes[0].service(), u)
+	}
+}
+
+func TestABrokenLinkMovesNothingWithoutKafkaPorts(t *testing.T) {
+	w := kafkaCluster(t, 3, func(c *engine.Config) { c.KafkaAddress = "" })
+	controller, leader, third := w.roles()
+	w.place("t", leader, controller, third)
+	w.link(leader, controller, w.net.Cut)
+	if w.sleep(30 * time.Second); !w.leads(leader.id, "t") || w.leader() != controller {
+		t.Errorf("the controller is node %d, and the partition is %+v", w.leader().id, third.partition("t"))
+	}
+}
+
+// TestANodeWithAClosedPortGetsNoLeadership restarts a node that hears its leader, but no controller.
+func TestANodeWithAClosedPortGetsNoLeadership(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	controller := w.leader()
+	back, leader := w.nodes[controller.id%5], w.nodes[(controller.id+1)%5]
+	w.place("t", back, leader, controller)
+	back.crash()
+	w.eachOther(back, func(h *host) {
+		if h != leader {
+			w.link(back, h, w.net.Cut)
+		}
+	})
+	w.until(func() bool { return w.leads(leader.id, "t") }, "new leader")
+	back.start()
+	if outage := w.longestOutage("t", 30*time.Second, leader); outage > 0 || back.node.KnowsCluster() {
+		t.Errorf("clients found no leader for %v; the node is %v", outage, back.service())
+	}
+	if p := leader.partition("t"); !slices.Contains(p.ISR, back.id) || p.Leader == back.id || leader.node.ClientAddress(back.id) != "" {
+		t.Errorf("the partition is %+v, and clients get the address %q", p, leader.node.ClientAddress(back.id))
+	}
+}
+
+// stopsWithin stops a node, and fails the test if that takes too long.
+func (h *host) stopsWithin(t *testing.T, limit time.Duration) {
+	t.Helper()
+	began, s := h.w.k.Now(), h.stop()
+	h.w.until(func() bool { return len(s.errs) > 0 }, "end of the stop")
+	if took := time.Duration(h.w.k.Now() - began); took > limit || s.errs[0] != nil {
+		t.Errorf("the stop of node %d took %v: %v", h.id, took, s.errs[0])
+	}
+	h.over()
+}
+
+// inSyncSetsWith counts the in-sync sets in which a host shows a node.
+func (h *host) inSyncSetsWith(node *host) (sets int) {
+	for _, p := range h.node.Metadata(nil).Partitions {
+		if slices.Contains(p.ISR, node.id) {
+			sets++
+		}
+	}
+	return sets
+}
+
+func TestAStoppedNodeIsInNoInSyncSet(t *testing.T) {
+	for _, static := range []bool{false, true} {
+		t.Run(fmt.Sprint("static ", static), func(t *testing.T) {
+			var w *world
+			if static {
+				w = newWorld(t, 3, func(c *engine.Config) { partitions(c, 12); c.ISRLag = time.Minute })
+				w.formatAndStart()
+			} else { // some nodes know the sets only from the reports of their leaders
+				w = kafkaCluster(t, 4, nil)
+				w.administer(metadata.CreateTopic{Name: "t", Partitions: 12, Factor: 3})
+			}
+			for _, h := range w.nodes {
+				w.sleep(8 * time.Second)
+				if w.nodes[h.id%3].inSyncSetsWith(h) < 9 {
+					t.Fatalf("node %d is not in sync", h.id)
+				}
+				h.stopsWithin(t, time.Second)
+				w.eachOther(h, func(other *host) {
+					if sets := other.inSyncSetsWith(h); sets > 0 {
+						t.Errorf("node %d shows node %d in %d sets", other.id, h.id, sets)
+					}
+				})
+				h.start()
+			}
+		})
+	}
+}
+
+// TestStopsKeepTheMinimumOfInSyncReplicas stops one node after the other, down to the last one.
+func TestStopsKeepTheMinimumOfInSyncReplicas(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		c.ISRLag = time.Minute
+		c.Topology.Partitions[0].MinISR = 3
+	})
+	w.formatAndStart()
+	last := w.leader()
+	w.eachOther(last, func(h *host) {
+		h.stopsWithin(t, time.Second)
+		if r := last.produce(t, batch("too few")); r.Err != engine.NotEnoughReplicas {
+			t.Errorf("after the stop of node %d: %+v", h.id, r)
+		}
+	})
+	if p := last.partition("t"); !slices.Equal(p.ISR, []env.NodeID{last.id}) {
+		t.Errorf("the partition is %+v", p)
+	}
+	last.stopsWithin(t, time.Second)
+}
+
+func TestANodeStopsOnTimeWithoutAQuorum(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: 6, Factor: 3})
+	w.sleep(5 * time.Second)
+	w.link(w.nodes[0], w.nodes[1], w.net.Cut)
+	w.link(w.nodes[0], w.nodes[2], w.net.Cut)
+	w.nodes[0].stopsWithin(t, 2*time.Second)
+}
+
+func TestANodeWithManyIdlePartitionsStopsOnTime(t *testing.T) {
+	count := shorttest.ChooseLong(300, 10_000)
+	w := kafkaCluster(t, 3, nil)
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: int32(count), Factor: 3})
+	stopped, other := w.nodes[0], w.nodes[1]
+	w.sleep(20 * time.Second)
+	if sets := other.inSyncSetsWith(stopped); sets != count {
+		t.Fatalf("the node is in %d sets", sets)
+	}
+	s := stopped.stop()
+	began := w.k.Now()
+	w.until(func() bool { return stopped.service() == engine.ServiceEnded }, "end of the service")
+	if took, sets := time.Duration(w.k.Now()-began), other.inSyncSetsWith(stopped); took > 3*time.Second || sets > 0 {
+		t.Errorf("after %v, the node is in %d sets", took, sets)
+	}
+	if err := s.end(t, w); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestANodeThatReturnsGetsTheMetadataFirst gives a node more snapshots to fetch than it fetches at once.
+func TestANodeThatReturnsGetsTheMetadataFirst(t *testing.T) {
+	const count = 4
+	w := kafkaCluster(t, 3, func(c *engine.Config) {
+		c.Journal.FileBytes, c.Journal.MaxBatchBytes, c.Journal.RetainBytes = 64<<10, 32<<10, 0
+		c.MaxBatchBytes, c.Log.MaxBatchBytes = 8<<10, 8<<10
+		c.Ship.ReceiveBytes, c.Ship.ChunkBytes = 16<<10, 8<<10
+	})
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: count, Factor: 3})
+	_, back, _ := w.roles()
+	back.crash()
+	w.administer(metadata.CreateTopic{Name: "new", Partitions: 1, Factor: 2})
+	for i := range 100 * count {
+		w.produce("t", int32(i%count), strings.Repeat("x", 4000))
+	}
+	back.events = nil
+	back.start()
+	began := w.k.Now()
+	w.until(func() bool { return back.node.KnowsCluster() }, "open port")
+	first := slices.IndexFunc(back.events, func(e env.Event) bool { return e.Kind == env.EventSnapshotStaged })
+	if took := time.Duration(w.k.Now() - began); took > 2*time.Second || first < 0 || back.events[first].Group != 1 {
+		t.Errorf("the port opens after %v, with the first snapshot at event %d", took, first)
+	}
+}

@@ -1,0 +1,126 @@
+package engine
+
+import (
+	"math"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it.
+// So a leader hands over to an in-sync replica whose node has a better standing, and never of its own accord to one
+// with a worse standing. Leadership thus moves in one direction only while the faults stay the same.
+
+// standing says how well a node is placed to lead. Lower values are better, and those between the constants count the
+// node's broken links.
+type standing uint64
+
+const (
+	standingGood       standing = 0
+	standingUnfindable standing = math.MaxUint32
+	standingStops      standing = standingUnfindable + 1
+)
+
+// findableWithin is how long a leader that clients cannot find keeps its partitions, although they can find another node.
+// Nodes that start together open their ports within this time, and the first of them should not get all partitions.
+const findableWithin = 2 * frequentEvery
+
+// handing is the state of yieldLeadership.
+type handing struct {
+	worseSince time.Duration // since when another node has a better standing; 0 if none has
+	next       time.Duration
+}
+
+// standingOf returns the standing of a node for a partition of a topic, or else for the metadata group. Clients need not
+// find the controller, because each node passes their requests on.
+func (n *Node) standingOf(node env.NodeID, forClients bool) standing {
+	s := n.serviceOf(node)
+	if node == n.cfg.Node {
+		s = &n.announced.told
+	}
+	switch {
+	case s.Has(announce.Stopping):
+		return standingStops
+	case !n.links.watched:
+		return standingGood
+	case s.Has(announce.CutOff), node != n.cfg.Node && n.announced.of(node) == nil:
+		return standingUnfindable
+	case forClients && (s.Has(announce.PortClosed) || n.isHidden(node)):
+		return standingUnfindable
+	case s == nil: // an earlier release
+		return standingGood
+	}
+	return min(standing(s.BrokenLinks), standingUnfindable)
+}
+
+func (p *partition) standingOf(node env.NodeID) standing {
+	m := p.node.managed
+	return p.node.standingOf(node, m == nil || p != m.home)
+}
+
+// servesAsWell reports whether clients would lose nothing if another node led the partition instead of this one.
+func (p *partition) servesAsWell(node env.NodeID) bool {
+	return p.standingOf(node) <= p.standingOf(p.node.cfg.Node)
+}
+
+// transferAway hands over the leadership of a partition that this node cannot keep. It chooses among the nodes with the
+// best standing, except for those that stop, and those for which avoid returns true.
+func (p *partition) transferAway(avoid func(env.NodeID) bool) {
+	if best := p.bestSuccessor(avoid); best < standingStops {
+		p.replica.TransferAway(func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best })
+	}
+}
+
+// bestSuccessor returns the best standing among the nodes that can take over the partition, or standingStops if none can.
+func (p *partition) bestSuccessor(avoid func(env.NodeID) bool) standing {
+	best := standingStops
+	for node := range p.replica.Successors() {
+		if !avoid(node) {
+			best = min(best, p.standingOf(node))
+		}
+	}
+	return best
+}
+
+// yieldLeadership hands over each partition that a node with a better standing can lead. It is called at each tick.
+func (n *Node) yieldLeadership(now time.Duration) {
+	h := &n.handing
+	if n.service.state >= ServiceRemoved || !n.othersStandBetter(now) {
+		h.worseSince = 0
+		return
+	}
+	if h.worseSince == 0 {
+		h.worseSince = now
+	}
+	if now < h.next || (len(n.links.broken) == 0 && now-h.worseSince < findableWithin) {
+		return
+	}
+	h.next = now + frequentEvery/2
+	for _, p := range n.replicated {
+		if !p.canTransfer(now) {
+			continue
+		}
+		// A transfer to a replica that lags, as on a hanging disk, would only keep clients from writing.
+		unfit := func(node env.NodeID) bool { return n.isFull(node) || n.clockIsOff(node) || !p.replica.KeepsUp(node) }
+		if p.bestSuccessor(unfit) < p.standingOf(n.cfg.Node) {
+			p.beganTransfer(now)
+			p.transferAway(unfit)
+		}
+	}
+}
+
+func (n *Node) othersStandBetter(now time.Duration) bool {
+	for _, forClients := range [...]bool{true, false} {
+		own := n.standingOf(n.cfg.Node, forClients)
+		if own == standingGood {
+			return false
+		}
+		for _, other := range n.nodes() {
+			if n.inContact(other.ID, now) && n.standingOf(other.ID, forClients) < own {
+				return true
+			}
+		}
+	}
+	return false
+}
