@@ -53,6 +53,9 @@ func (n *Node) details() *clientpb.Details {
 	var sizes []engine.LogSize
 	n.loop.Call(func() {
 		sizes = n.engine.LogSizes()
+		state, why := n.engine.Service()
+		d.Service = state.String()
+		d.ServiceWhy = why
 		if err := n.cannotServe(); err != nil {
 			d.CannotServe = strings.ToValidUTF8(err.Error(), "?") // the text of a panic may have any bytes
 		}
@@ -105,6 +108,8 @@ func (s *Status) addDetails(answers map[env.NodeID]rpc.NodeStatus) {
 	for i := range s.Nodes {
 		d := answers[env.NodeID(s.Nodes[i].ID)].Details
 		s.Nodes[i].CannotServe = d.GetCannotServe()
+		s.Nodes[i].Service = d.GetService()
+		s.Nodes[i].ServiceWhy = d.GetServiceWhy()
 		for _, l := range d.GetLogs() {
 			if p := at[partitionKey{l.GetTopic(), l.GetPartition()}]; p != nil {
 				p.Bytes = max(p.Bytes, l.GetBytes())

@@ -64,7 +64,6 @@ type Node struct {
 	close       sync.Once
 
 	// The fields below must only be used on the event loop.
-	stopping     bool   // Stop was called
 	unlisted     bool   // the controller's list of nodes did not contain this node when it was last checked
 	checkingList bool   // the node is asking the controller whether its list contains this node
 	leaderless   string // names a state that has had no leader for some seconds, or is empty
@@ -231,6 +230,7 @@ func (n *Node) run(p *ports) {
 	}
 	n.serves.Go(n.awaitReady)
 	n.serves.Go(n.watchLimits)
+	n.watchService()
 	n.watchDisk()
 	n.watchDrops()
 	if n.cfg.servesKafka() {
@@ -383,10 +383,7 @@ func (n *Node) DiskStats() map[string]osenv.DirStats { return n.disk.Stats() }
 // clean stop, the next start is faster.
 func (n *Node) Stop(ctx context.Context) error {
 	result := make(chan error, 1)
-	n.loop.Submit(func() {
-		n.stopping = true
-		n.engine.Stop(func(err error) { result <- err })
-	})
+	n.loop.Submit(func() { n.engine.Stop(func(err error) { result <- err }) })
 	var err error
 	select {
 	case err = <-result:

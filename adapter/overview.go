@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -25,7 +26,7 @@ type Section struct {
 // Sections returns the description of the cluster: its nodes, its partitions, and any problems with
 // them.
 func (s *Status) Sections() []Section {
-	all := append([]Section{s.nodeTable()}, messages(s.nodeProblems())...)
+	all := append([]Section{s.nodeTable()}, messages(append(s.serviceProblems(), s.nodeProblems()...))...)
 	all = append(all, s.partitionTable())
 	if len(s.Groups) > 0 {
 		all = append(all, s.groupTable())
@@ -96,6 +97,8 @@ func (n *NodeStatus) state() string {
 	switch {
 	case n.CannotServe != "":
 		return "cannot serve"
+	case n.Service == engine.ServiceCutOff.String():
+		return n.Service
 	case n.Full:
 		return "disk full"
 	case n.Ready:

@@ -29,7 +29,7 @@ const (
 // some of them by themselves; Sections describes the others in the same words.
 func (s *Status) problems() []problem {
 	outages := append(s.strandedProblems(), s.outages()...)
-	all := slices.Concat(s.differenceProblems(), s.servingProblems(), outages, s.diskProblems(), s.silentNodes(len(outages) == 0), s.replicaProblems(), s.hangingProblems(), s.nodeProblems(), s.panics())
+	all := slices.Concat(s.differenceProblems(), s.servingProblems(), outages, s.diskProblems(), s.silentNodes(len(outages) == 0), s.replicaProblems(), s.hangingProblems(), s.serviceProblems(), s.nodeProblems(), s.panics())
 	for _, d := range s.Differences {
 		if d.Key == stateRules {
 			continue

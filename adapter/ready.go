@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/adapter/osenv"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -36,12 +37,7 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 			done(why)
 			return
 		}
-		n.engine.Readiness(quorumTime, func(why string) {
-			if why == "" && n.cfg.servesKafka() && (n.kafka == nil || n.kafka.sockets == nil) {
-				why = "the port for Kafka clients is closed until the node knows the other nodes and the leaders"
-			}
-			done(why)
-		})
+		n.engine.Readiness(quorumTime, done)
 	})
 	switch {
 	case errors.Is(err, osenv.ErrStopped):
@@ -57,10 +53,10 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 // ownObstacle returns the reason why clients should not use this node, or "" if there is none. It
 // uses only what the node knows without asking other nodes. It must be called on the event loop.
 func (n *Node) ownObstacle() string {
-	switch {
-	case n.stopping:
-		return "the node is stopping"
-	case !n.engine.Ready():
+	switch state, why := n.engine.Service(); {
+	case state >= engine.ServiceRemoved:
+		return why
+	case state == engine.ServiceRecovering:
 		if why := n.diskHangs(); why != "" {
 			return why
 		}
@@ -70,7 +66,7 @@ func (n *Node) ownObstacle() string {
 		if others := n.firstNodes.Load(); others != nil {
 			return "the node has an empty directory, and waits for the other first nodes or for a majority of its cluster: " + *others + "; start the nodes that do not answer"
 		}
-		return "the node is still recovering from its directory"
+		return why
 	case n.wasRemoved():
 		return "the node was removed from the cluster; stop its process"
 	}

@@ -137,6 +137,9 @@ func (c *connection) write() {
 		err := c.send(pieces, ready[0].claim)
 		if last := ready[sent-1].response; err == nil && last != nil && last.Close {
 			err = errRefused
+			if last.Elsewhere {
+				err = errEnded // the node has logged that it is cut off
+			}
 		}
 		if err != nil {
 			c.fail(err)

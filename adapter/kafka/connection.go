@@ -39,6 +39,7 @@ type connection struct {
 	listener *Listener
 	port     *port
 	socket   net.Conn
+	opened   time.Time
 	reader   *bufio.Reader // only used by the goroutine that reads
 	client   secure.Identity
 	session  session
@@ -68,7 +69,7 @@ var errUnread = errors.New("the client does not read its answers")
 var errRefused = errors.New("records that need no acknowledgement were refused")
 
 func newConnection(s *Listener, p *port, socket net.Conn) *connection {
-	c := &connection{listener: s, port: p, socket: socket, reader: bufio.NewReader(socket)}
+	c := &connection{listener: s, port: p, socket: socket, opened: time.Now(), reader: bufio.NewReader(socket)}
 	c.changed.L = &c.mu
 	return c
 }

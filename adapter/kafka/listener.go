@@ -113,6 +113,7 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 		openers: make(chan *record.Opener, runtime.GOMAXPROCS(0)), open: map[*connection]struct{}{},
 	}
 	s.server = kafka.NewServer(counted(node, s.counters))
+	s.server.Guide, _ = node.(kafka.Guide)
 	s.server.CanonicalHost = login.Host
 	s.server.LogDir, s.server.Protected, s.server.SuperUsers = cfg.LogDir, cfg.demandsLogin(), cfg.SuperUsers
 	s.server.Clock, s.server.ListenerAddress = loop, cfg.ListenerAddress

@@ -91,6 +91,7 @@ func (c *connection) receive(s *share, key int16, size int) (*kafka.Request, err
 		request.Spent = time.Since(began)
 		request.Host = "/" + login.Host(hostOf(c.socket.RemoteAddr())) // Kafka also writes a slash before the address
 		request.Listener = c.port.Name
+		request.Age = began.Sub(c.opened)
 		request.Principal, request.Former = c.session.principal, c.session.former
 	}
 	return request, err

@@ -1389,7 +1389,10 @@ type Details struct {
 	// The partitions of the node whose replicas differ.
 	Differences []*Difference `protobuf:"bytes,9,rep,name=differences,proto3" json:"differences,omitempty"`
 	// Why a node with a program's own state machine cannot serve; empty if it can.
-	CannotServe   string `protobuf:"bytes,10,opt,name=cannot_serve,json=cannotServe,proto3" json:"cannot_serve,omitempty"`
+	CannotServe string `protobuf:"bytes,10,opt,name=cannot_serve,json=cannotServe,proto3" json:"cannot_serve,omitempty"`
+	// The name of the node's state, such as "serving" or "cut off", and what is wrong in this state.
+	Service       string `protobuf:"bytes,11,opt,name=service,proto3" json:"service,omitempty"`
+	ServiceWhy    string `protobuf:"bytes,12,opt,name=service_why,json=serviceWhy,proto3" json:"service_why,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1490,6 +1493,20 @@ func (x *Details) GetDifferences() []*Difference {
 func (x *Details) GetCannotServe() string {
 	if x != nil {
 		return x.CannotServe
+	}
+	return ""
+}
+
+func (x *Details) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *Details) GetServiceWhy() string {
+	if x != nil {
+		return x.ServiceWhy
 	}
 	return ""
 }
@@ -2582,7 +2599,7 @@ const file_proto_client_proto_rawDesc = "" +
 	" \x01(\rR\n" +
 	"firstStart\x125\n" +
 	"\adetails\x18\v \x01(\v2\x1b.lockstep.client.v1.DetailsR\adetailsB\x11\n" +
-	"\x0f_clock_ahead_ms\"\xdb\x03\n" +
+	"\x0f_clock_ahead_ms\"\x96\x04\n" +
 	"\aDetails\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x01 \x01(\x04R\rdiskFreeBytes\x12&\n" +
 	"\x0fdisk_size_bytes\x18\x02 \x01(\x04R\rdiskSizeBytes\x12!\n" +
@@ -2594,7 +2611,10 @@ const file_proto_client_proto_rawDesc = "" +
 	"\ahanging\x18\b \x03(\v2&.lockstep.client.v1.HangingTransactionR\ahanging\x12@\n" +
 	"\vdifferences\x18\t \x03(\v2\x1e.lockstep.client.v1.DifferenceR\vdifferences\x12!\n" +
 	"\fcannot_serve\x18\n" +
-	" \x01(\tR\vcannotServe\"\xa5\x01\n" +
+	" \x01(\tR\vcannotServe\x12\x18\n" +
+	"\aservice\x18\v \x01(\tR\aservice\x12\x1f\n" +
+	"\vservice_why\x18\f \x01(\tR\n" +
+	"serviceWhy\"\xa5\x01\n" +
 	"\x12HangingTransaction\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1f\n" +
