@@ -1,9 +1,40 @@
 package main
 
+import (
+	"slices"
+
+	"github.com/lockstep-log/lockstep/adapter"
+	"github.com/lockstep-log/lockstep/adapter/livetest"
+)
+
 // newFeatures uses what the newest release does not know, in each step of an upgrade. If a node still
 // runs that release, the cluster has to behave as it does. After the last step, the features must work.
 // Features of package lockstep have tests of their own, such as TestReleasedIDsAreForgottenAlike.
 func (k *kafkaUse) newFeatures(step int, upgraded bool) {
+	k.t.Helper()
+	k.noReplicasDiffer(step)
+	k.nodesServe(upgraded)
+}
+
+// nodesServe checks that no node takes the rarer announcements of the release for a broken link.
+func (k *kafkaUse) nodesServe(upgraded bool) {
+	k.t.Helper()
+	var states []string
+	if !livetest.Eventually(func() bool {
+		s, _ := adapter.AskStatus(k.t.Context(), []string{k.nodes[0].Config.Listen})
+		states = nil
+		for i := range s.Nodes {
+			states = append(states, s.Nodes[i].Service)
+		}
+		slices.Sort(states) // the release reports no state
+		return len(states) == 3 && (states[0] == "serving" || !upgraded) && states[1] == "serving" && states[2] == "serving"
+	}) {
+		k.t.Errorf("the states of the nodes are %q", states)
+	}
+}
+
+// featuresAfterFifthRelease is like newFeatures, for an upgrade from the fifth release.
+func (k *kafkaUse) featuresAfterFifthRelease(step int, upgraded bool) {
 	k.t.Helper()
 	k.lastSegmentIsCompacted(step, upgraded)
 	k.noReplicasDiffer(step)

@@ -55,12 +55,18 @@ func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 	c.awaitEqualCopies()
 }
 
-// TestReleasedIDsAreKept checks that today's version and the newest release read each other's states and commands of
-// format 2, in which large results do not push an id out.
+// TestReleasedIDsAreKept checks that today's version and the releases with format 2 read each other's states and
+// commands, in which large results do not push an id out.
 func TestReleasedIDsAreKept(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	old := buildProgram(t, "payments", releasedSource(t, newestRelease))
+	for _, release := range []string{fifthRelease, newestRelease} {
+		t.Run(release, func(t *testing.T) { idsAreKept(t, release) })
+	}
+}
+
+func idsAreKept(t *testing.T, release string) {
+	old := buildProgram(t, "payments", releasedSource(t, release))
 	today := buildProgram(t, "payments", "../..")
 	c := payments{startPrograms(t, old)}
 	c.awaitEqualCopies()

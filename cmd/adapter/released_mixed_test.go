@@ -30,6 +30,7 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 	for release, features := range map[string]func(*kafkaUse, int, bool){
 		thirdRelease:  (*kafkaUse).featuresAfterThirdRelease,
 		fourthRelease: (*kafkaUse).featuresAfterFourthRelease,
+		fifthRelease:  (*kafkaUse).featuresAfterFifthRelease,
 		newestRelease: (*kafkaUse).newFeatures,
 	} {
 		t.Run(release, func(t *testing.T) {

@@ -25,10 +25,11 @@ const (
 	secondRelease = "8fbb8ade"
 	thirdRelease  = "741a8ce1"
 	fourthRelease = "74781e88"
-	newestRelease = "acc26355"
+	fifthRelease  = "acc26355"
+	newestRelease = "e4689635"
 )
 
-var releases = []string{firstRelease, secondRelease, thirdRelease, fourthRelease, newestRelease}
+var releases = []string{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, newestRelease}
 
 // released builds a released version, and returns the path of its adapter command.
 func released(t *testing.T, commit string) string {
