@@ -54,9 +54,7 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 // uses only what the node knows without asking other nodes. It must be called on the event loop.
 func (n *Node) ownObstacle() string {
 	switch state, why := n.engine.Service(); {
-	case state >= engine.ServiceRemoved:
-		return why
-	case state == engine.ServiceRecovering:
+	case !n.hasRecovered():
 		if why := n.diskHangs(); why != "" {
 			return why
 		}
@@ -66,6 +64,8 @@ func (n *Node) ownObstacle() string {
 		if others := n.firstNodes.Load(); others != nil {
 			return "the node has an empty directory, and waits for the other first nodes or for a majority of its cluster: " + *others + "; start the nodes that do not answer"
 		}
+		return "the node is still recovering from its directory"
+	case state >= engine.ServiceRemoved:
 		return why
 	case n.wasRemoved():
 		return "the node was removed from the cluster; stop its process"
@@ -79,4 +79,13 @@ func (n *Node) ownObstacle() string {
 		}
 	}
 	return ""
+}
+
+func (n *Node) hasRecovered() bool {
+	select {
+	case <-n.recovered:
+		return true
+	default:
+		return false
+	}
 }
