@@ -127,8 +127,9 @@ func (n *Node) ownService() announce.Service {
 	if n.servesKafka() && !n.service.open {
 		s.Flags |= announce.PortClosed
 	}
-	if n.env.Clock.Monotonic() < n.links.mendedUntil {
-		s.Flags |= announce.Mended
+	now := n.env.Clock.Monotonic()
+	if now < n.links.mendedUntil || (n.servesKafka() && n.service.open && now-n.service.openedAt < redialedWithin) {
+		s.Flags |= announce.Returning
 	}
 	return s
 }

@@ -255,6 +255,51 @@ func TestANodeWithAClosedPortGetsNoLeadership(t *testing.T) {
 	}
 }
 
+// TestLeadershipWaitsForClientsToRedial restarts the preferred leader, and then stops the node that leads in its place.
+func TestLeadershipWaitsForClientsToRedial(t *testing.T) {
+	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}} { // the lowest replica id wins if successors are equal
+		w := kafkaCluster(t, 3, nil)
+		back := w.nodes[order[0]]
+		w.place("t", back, w.nodes[order[1]], w.nodes[order[2]])
+		back.crash()
+		w.sleep(30 * time.Second)
+		back.start()
+		w.until(func() bool { return back.service() == engine.ServiceServing }, "return of the node")
+		opened := w.k.Now()
+		w.nodes[back.partition("t").Leader-1].stopsWithin(t, time.Second)
+		w.until(func() bool { return w.leads(back.id, "t") }, "return of the leadership")
+		if after := time.Duration(w.k.Now() - opened); after < 10*time.Second {
+			t.Errorf("node %d leads %v after its start", back.id, after)
+		}
+	}
+}
+
+func TestAnswersWaitForAnElection(t *testing.T) {
+	w := kafkaCluster(t, 4, nil)
+	w.place("t", w.nodes[0], w.nodes[1], w.nodes[2])
+	w.place("leaderless", w.nodes[0], w.nodes[1])
+	w.sleep(time.Second)
+	w.nodes[0].crash()
+	for _, h := range w.nodes[1:] { // the last one has no replica
+		h.do(func() { h.node.PeerDown(1) })
+	}
+	named, began := map[string][]env.NodeID{}, w.k.Now()
+	for _, h := range w.nodes[1:] {
+		for _, topic := range []string{"t", "leaderless"} {
+			h.do(func() {
+				h.node.AwaitLeader(topic, 0, func(leader env.NodeID, _ int32) { named[topic] = append(named[topic], leader) })
+			})
+		}
+	}
+	w.until(func() bool { return len(named["t"])+len(named["leaderless"]) == 6 }, "answers")
+	if took := time.Duration(w.k.Now() - began); took > 1100*time.Millisecond {
+		t.Errorf("the last answer took %v", took)
+	}
+	if slices.ContainsFunc(named["t"], func(id env.NodeID) bool { return !w.leads(id, "t") || id == 1 }) {
+		t.Errorf("the nodes name the leaders %v", named["t"])
+	}
+}
+
 // stopsWithin stops a node, and fails the test if that takes too long.
 func (h *host) stopsWithin(t *testing.T, limit time.Duration) {
 	t.Helper()

@@ -26,6 +26,10 @@ const (
 // Nodes that start together open their ports within this time, and the first of them should not get all partitions.
 const findableWithin = 2 * frequentEvery
 
+// redialedWithin is how long clients may need to connect to a port that has refused them for a while. librdkafka pauses for
+// up to 10 s between attempts (reconnect.backoff.max.ms), even if it learns meanwhile that the node leads its partition.
+const redialedWithin = 11 * time.Second
+
 // handing is the state of yieldLeadership.
 type handing struct {
 	worseSince time.Duration // since when another node has a better standing; 0 if none has
@@ -65,10 +69,19 @@ func (p *partition) servesAsWell(node env.NodeID) bool {
 }
 
 // transferAway hands over the leadership of a partition that this node cannot keep. It chooses among the nodes with the
-// best standing, except for those that stop, and those for which avoid returns true.
+// best standing, except for those that stop, and those for which avoid returns true. Nodes that have only just returned
+// come last.
 func (p *partition) transferAway(avoid func(env.NodeID) bool) {
-	if best := p.bestSuccessor(avoid); best < standingStops {
-		p.replica.TransferAway(func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best })
+	best := p.bestSuccessor(avoid)
+	if best == standingStops {
+		return
+	}
+	worse := func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best }
+	worseOrNew := func(node env.NodeID) bool { return worse(node) || p.node.serviceOf(node).Has(announce.Returning) }
+	if p.bestSuccessor(worseOrNew) == best {
+		p.replica.TransferAway(worseOrNew)
+	} else {
+		p.replica.TransferAway(worse)
 	}
 }
 

@@ -76,6 +76,7 @@ func (n *Node) retire() {
 		}
 	}
 	n.failTransfers()
+	n.reviewElectionWaits()
 	n.giveUpRequests(func(passed) bool { return true })
 	if n.managed != nil {
 		n.managed.failQuestions()

@@ -36,6 +36,7 @@ func (n *Node) onTick() {
 		n.announceToAll()
 	}
 	n.yieldLeadership(now)
+	n.reviewElectionWaits()
 	n.reviewClock(now)
 	if n.sweeps.passed(now, time.Second) {
 		n.pool.Sweep(now, sweptSyncs)

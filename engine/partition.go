@@ -73,6 +73,7 @@ type partition struct {
 	leadership  leadership
 	leadReport  leadReport
 	contact     contact
+	vacancy     vacancy
 
 	tasks      int  // number of tasks that use the partition
 	scrubs     int  // number of scrubs that read the log's files now; not counted in tasks

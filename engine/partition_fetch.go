@@ -331,6 +331,7 @@ func (p *partition) answerFetch(f *fetch, code Code, batches []byte) {
 // Applied implements replica.Host. It tries the waiting fetches again.
 func (n *Node) Applied(r *replica.Replica) {
 	if p := n.byGroup[r.Group()]; p != nil {
+		p.noteLeader()
 		p.retryFetches(func(*fetch) bool { return true })
 		p.freeLeftoversSoon()
 		if n.managed != nil {

@@ -25,7 +25,7 @@ const (
 	Frequent   ServiceFlags = 1 << iota // the sender announces itself twice a second
 	PortClosed                          // its ports for Kafka clients are closed
 	CutOff                              // it has no contact with a majority
-	Mended                              // one of its links was broken lately, and may break again
+	Returning                           // its ports were closed or one of its links was broken lately, so it should not lead yet
 	Stopping                            // it stops cleanly, and must not get any leadership
 	Leaving                             // it stops cleanly, and asks to be removed from the in-sync sets
 )

@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 )
 
@@ -15,12 +14,6 @@ import (
 // it has no node to name, as for a new topic or a producer id. Most clients would ask it again for ever, so it closes their
 // connection, after which they choose a node at random. A client that keeps coming back may have no other node, or may use
 // a partition that this one leads. So its connections last longer and longer.
-
-// Guide is what a server needs of a node to send clients to other nodes; *engine.Node implements it.
-type Guide interface {
-	CutOff() bool
-	LeaderForClients(p *engine.PartitionStatus) env.NodeID
-}
 
 const (
 	// A connection is closed only once it is older than its client's pause. That is firstPause at first, and doubles with each
@@ -62,13 +55,6 @@ func (all *partings) closes(r *Request, now time.Duration) bool {
 }
 
 func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
-
-func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
-	if s.Guide == nil {
-		return p.Leader
-	}
-	return s.Guide.LeaderForClients(p)
-}
 
 // sendsAway reports whether the connection has to be closed instead of sending a response.
 func (s *Server) sendsAway(r *Request, body kmsg.Response) bool {

@@ -35,7 +35,7 @@ func (s *Server) metadata(r *Request, done func(kmsg.Response)) {
 			}
 		}
 	}
-	s.node.AskMetadata(topics, metadataWait, func(m engine.MetadataResponse) {
+	s.askMetadata(topics, func(m engine.MetadataResponse) {
 		out := request.ResponseKind().(*kmsg.MetadataResponse)
 		out.ClusterID = new(clusterID(m.Cluster))
 		out.ControllerID = s.controller(r, &m)

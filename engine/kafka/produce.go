@@ -67,7 +67,7 @@ func (s *Server) produce(r *Request, done func(kmsg.Response)) {
 	for i := range request.Topics {
 		for k := range request.Topics[i].Partitions {
 			in, p := &request.Topics[i].Partitions[k], &out.Topics[i].Partitions[k]
-			s.node.Produce(engine.ProduceRequest{
+			s.produceTo(engine.ProduceRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Batch: in.Records, LeaderEpoch: -1,
 				Timeout: milliseconds(request.TimeoutMillis), Opened: r.openedAt(batch),
 				TransactionalID: value(request.TransactionID), AddsPartition: r.Version >= firstAddingProduce,

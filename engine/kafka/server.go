@@ -65,7 +65,7 @@ type Server struct {
 	// Missing is called, without any limit, when a client asks for a topic that does not exist and is not
 	// created. It may be nil.
 	Missing func(MissingTopic)
-	// Guide sends clients to other nodes while this one has lost contact with them. It may be nil. NewServer sets it if the
+	// Guide tells clients where to go when leaders change or nodes lose contact. It may be nil. NewServer sets it if the
 	// node implements the interface.
 	Guide Guide
 

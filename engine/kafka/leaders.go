@@ -1,0 +1,50 @@
+package kafka
+
+import (
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// Guide is what a server needs of a node to lead clients through a failover; *engine.Node implements it.
+type Guide interface {
+	CutOff() bool
+	LeaderForClients(p *engine.PartitionStatus) env.NodeID
+	AwaitElections(partitions []engine.PartitionStatus, done func()) (waits bool)
+	AwaitLeader(topic string, number int32, done func(leader env.NodeID, epoch int32))
+}
+
+func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
+	if s.Guide == nil {
+		return p.Leader
+	}
+	return s.Guide.LeaderForClients(p)
+}
+
+// askMetadata is Node.AskMetadata, but also waits for elections that have just begun.
+func (s *Server) askMetadata(topics []string, done func(engine.MetadataResponse)) {
+	s.node.AskMetadata(topics, metadataWait, func(m engine.MetadataResponse) {
+		again := func() { s.node.AskMetadata(topics, metadataWait, done) }
+		if s.Guide == nil || !s.Guide.AwaitElections(m.Partitions, again) {
+			done(m)
+		}
+	})
+}
+
+// produceTo is Node.Produce. If this node does not lead the partition, or not any more, the answer waits for an election
+// that has just begun, so that the client finds the next leader at its first attempt.
+func (s *Server) produceTo(r engine.ProduceRequest, done func(engine.ProduceResponse)) {
+	topic, number := r.Topic, r.Partition
+	s.node.Produce(r, func(a engine.ProduceResponse) {
+		if a.Err != engine.NotLeaderOrFollower || s.Guide == nil {
+			done(a)
+			return
+		}
+		refused := a
+		s.Guide.AwaitLeader(topic, number, func(leader env.NodeID, epoch int32) {
+			if leader != 0 {
+				refused.Leader, refused.LeaderEpoch = leader, epoch
+			}
+			done(refused)
+		})
+	})
+}
