@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/memstate"
@@ -84,6 +85,10 @@ func (s *tally) Fingerprint() (sum uint64) {
 	}
 	return sum
 }
+
+// The engine checks and repairs the files of a Machine through this interface, as it does for a
+// log.
+var _ engine.Keeper = (*memstate.Machine[*tally])(nil)
 
 // history returns n committed entries, which every replica applies. Some belong to the engine and
 // have no data.

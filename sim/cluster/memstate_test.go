@@ -1,8 +1,11 @@
-package memstate_test
+package cluster_test
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +21,60 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
+
+// tally counts words. Its encoding can have any length.
+type tally struct{ words map[string]uint64 }
+
+func newTally() *tally { return &tally{words: map[string]uint64{}} }
+
+func (s *tally) Apply(e machine.Entry) machine.Result {
+	s.words[string(e.Data)]++
+	return machine.Result{Data: binary.AppendUvarint(nil, s.words[string(e.Data)])}
+}
+
+func (s *tally) Save(dst []byte) []byte {
+	dst = append(dst, 1) // version
+	for _, word := range slices.Sorted(maps.Keys(s.words)) {
+		dst = binary.AppendUvarint(dst, uint64(len(word)))
+		dst = append(dst, word...)
+		dst = binary.AppendUvarint(dst, s.words[word])
+	}
+	return dst
+}
+
+func (s *tally) Load(b []byte) error {
+	if len(s.words) > 0 {
+		return errors.New("it is not fresh")
+	}
+	if len(b) == 0 || b[0] != 1 {
+		return errors.New("unknown version")
+	}
+	for b = b[1:]; len(b) > 0; {
+		n, read := binary.Uvarint(b)
+		if read <= 0 || n > uint64(len(b)-read) {
+			return errors.New("cut off")
+		}
+		word := string(b[read:][:n])
+		b = b[read+int(n):]
+		count, read := binary.Uvarint(b)
+		if read <= 0 {
+			return errors.New("cut off")
+		}
+		s.words[word], b = count, b[read:]
+	}
+	return nil
+}
+
+func (s *tally) Fingerprint() (sum uint64) {
+	for word, n := range s.words {
+		h := uint64(14695981039346656037)
+		for _, c := range []byte(word) {
+			h = (h ^ uint64(c)) * 1099511628211
+		}
+		sum += sim.Mix(h, n)
+	}
+	return sum
+}
 
 func newMachine(s engine.MachineSpec) machine.StateMachine {
 	return memstate.New(s.Env, s.Tasks, memstate.Config[*tally]{
@@ -213,7 +270,3 @@ func TestAClusterOfStates(t *testing.T) {
 		}
 	}
 }
-
-// The engine checks and repairs the files of a Machine through this interface, as it does for a
-// log.
-var _ engine.Keeper = (*memstate.Machine[*tally])(nil)
