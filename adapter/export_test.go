@@ -8,3 +8,16 @@ func (n *Node) SetStuckAfter(d time.Duration) {
 	defer n.console.mu.Unlock()
 	n.console.stuckAfter = d
 }
+
+// LeaderlessChecks is how many checks must find a state without a leader until the node is not ready.
+const LeaderlessChecks = leaderlessChecks
+
+// NextLeaderCheck returns a function that reports whether the node has checked its states for leaders since this call.
+func (n *Node) NextLeaderCheck() (made func() bool) {
+	const pending = "the next check is awaited"
+	n.loop.Call(func() { n.leaderless = pending })
+	return func() (made bool) {
+		n.loop.Call(func() { made = n.leaderless != pending })
+		return made
+	}
+}

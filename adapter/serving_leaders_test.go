@@ -2,9 +2,9 @@ package adapter_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/lockstep-log/lockstep/adapter"
+	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/examples/kv/store"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
@@ -21,7 +21,11 @@ func TestANodeOfAStaticClusterIsReadyWithoutACopy(t *testing.T) {
 	formatAll(t, all)
 	nodes, _ := start(t, all)
 	awaitReadiness(t, &all[0], 200, "ok")
-	<-time.After(7 * time.Second) // the node misses a leader after five seconds
+	for range adapter.LeaderlessChecks + 2 { // enough for the node to miss a leader
+		if !livetest.Eventually(nodes[0].NextLeaderCheck()) {
+			t.Fatal("the node does not check for leaders")
+		}
+	}
 	awaitReadiness(t, &all[0], 200, "ok")
 	nodes[2].Kill()
 	awaitReadiness(t, &all[0], 503, "demo/1 has no leader")

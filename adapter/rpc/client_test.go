@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -288,18 +289,36 @@ func TestClientsFollowChangesOfNodes(t *testing.T) {
 		s.loop.Call(func() { one.metadata.Nodes = nodes })
 		joined.loop.Call(func() { two.metadata.Nodes = nodes })
 	}
+	knowsTwo := func() (known bool) {
+		s.own.Call(func() { known = s.conns.Knows(2) })
+		return known
+	}
 	set(engine.NodeInfo{ID: 1, Address: s.address}, engine.NodeInfo{ID: 2, Address: joined.address})
-	// Wait for the minimum time between two requests for the list of nodes.
-	<-time.After(100 * time.Millisecond)
-	if a := s.produce(2, time.Second); a.err != nil {
+	s.own.Call(s.conns.BePatient)
+	<-time.After(100 * time.Millisecond) // more than the least time between two requests for the list of nodes
+	a := s.produce(2, time.Minute)
+	if !knowsTwo() || strings.Contains(fmt.Sprint(a.err), "no such node") {
+		t.Fatalf("the request for node 2 has not waited for a new list: %v", a.err)
+	}
+	// On a slow machine, the client may take the new node for silent at first.
+	livetest.Eventually(func() bool {
+		if strings.Contains(fmt.Sprint(a.err), "does not answer") {
+			a = s.produce(2, time.Minute)
+			return false
+		}
+		return true
+	})
+	if a.err != nil {
 		t.Errorf("node 2: %v", a.err)
 	}
 	set(engine.NodeInfo{ID: 1, Address: s.address})
-	<-time.After(100 * time.Millisecond)
-	if a := s.produce(3, time.Second); !errors.Is(a.err, client.ErrNotSent) {
-		t.Errorf("node 3: %v", a.err)
+	if !livetest.Eventually(func() bool {
+		a = s.produce(3, time.Minute) // a request for an unknown node makes the client ask for the list
+		return !errors.Is(a.err, client.ErrNotSent) || !knowsTwo()
+	}) || !errors.Is(a.err, client.ErrNotSent) {
+		t.Errorf("node 3: %v; node 2 is still known: %v", a.err, knowsTwo())
 	}
-	if a := s.produce(2, time.Second); !errors.Is(a.err, client.ErrNotSent) {
+	if a := s.produce(2, time.Minute); !errors.Is(a.err, client.ErrNotSent) {
 		t.Errorf("node 2, which left: %v", a.err)
 	}
 }

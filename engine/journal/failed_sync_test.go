@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // labelled is a *testing.T that begins each failure message with a label. The label says which run
@@ -156,16 +156,9 @@ func TestReleasedFilesOutlastAFailedSync(t *testing.T) {
 // TestSoak checks that no acknowledged data is lost in many short random runs with failed syncs and
 // crashes of all kinds.
 func TestSoak(t *testing.T) {
-	span := time.Second
-	if testing.Short() {
-		span = 200 * time.Millisecond
+	for seed := range shorttest.Choose[uint64](50, 250) {
+		soak(t, seed+1)
 	}
-	runs := 0
-	for seed, end := uint64(1), time.Now().Add(span); time.Now().Before(end); seed++ {
-		soak(t, seed)
-		runs++
-	}
-	t.Logf("%d seeds", runs)
 }
 
 func soak(t *testing.T, seed uint64) {
