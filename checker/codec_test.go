@@ -3,6 +3,7 @@ package checker_test
 import (
 	"bytes"
 	"errors"
+	"flag"
 	"os"
 	"reflect"
 	"regexp"
@@ -85,11 +86,13 @@ func TestCodecKeepsMembers(t *testing.T) {
 	}
 }
 
+var update = flag.Bool("update", false, "write the golden history anew")
+
 // TestCodecGolden checks that the file format has not changed.
 func TestCodecGolden(t *testing.T) {
 	const path = "testdata/history-v1.jsonl"
 	now := encode(t, full())
-	if os.Getenv("LOCKSTEP_REWRITE") != "" {
+	if *update {
 		if err := os.WriteFile(path, now, 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -1,8 +1,8 @@
 package engine_test
 
 import (
+	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,15 +72,16 @@ func (h *host) damage(t *testing.T, r *sim.Rand) string {
 	}
 }
 
+var damageSeeds = flag.Uint64("seeds", 0, "the number of seeds of TestNodesAreDamagedOneAfterTheOther")
+
 // TestNodesAreDamagedOneAfterTheOther damages the nodes one after the other. Any node may crash
 // while a damaged replica is replaced. No acknowledged record may be lost, and each time the
-// cluster must repair or replace everything that was damaged. LOCKSTEP_SEEDS sets the number of
-// seeds.
+// cluster must repair or replace everything that was damaged.
 func TestNodesAreDamagedOneAfterTheOther(t *testing.T) {
 	shorttest.Skip(t)
 	seeds := uint64(envtest.Cases(4, 12))
-	if n, err := strconv.ParseUint(os.Getenv("LOCKSTEP_SEEDS"), 10, 64); err == nil {
-		seeds = n
+	if *damageSeeds > 0 {
+		seeds = *damageSeeds
 	}
 	for seed := range seeds {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { damageOneAfterTheOther(t, seed) })

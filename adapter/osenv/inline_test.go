@@ -2,6 +2,7 @@ package osenv
 
 import (
 	"bytes"
+	"flag"
 	"os"
 	"os/exec"
 	"runtime"
@@ -122,10 +123,12 @@ func (slowToPrint) Error() string {
 	return "a bug in a callback"
 }
 
+var panicking = flag.String("panic", "", "the caller whose callback panics, in the child process of TestAPanicEndsTheProcess")
+
 // TestAPanicEndsTheProcess checks that nobody goes on after the panic of a callback. A caller that recovered from
 // it would have an event loop that stands still. One that saw the event loop end could exit before the panic is printed.
 func TestAPanicEndsTheProcess(t *testing.T) {
-	if caller := os.Getenv("LOCKSTEP_PANIC"); caller != "" {
+	if caller := *panicking; caller != "" {
 		l := NewLoop(0)
 		l.Start()
 		defer func() { _ = recover() }()
@@ -139,8 +142,7 @@ func TestAPanicEndsTheProcess(t *testing.T) {
 		return
 	}
 	for _, caller := range []string{"Ask", "RunInline"} {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAPanicEndsTheProcess$", "-test.timeout=1m")
-		cmd.Env = append(os.Environ(), "LOCKSTEP_PANIC="+caller)
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAPanicEndsTheProcess$", "-test.timeout=1m", "-panic="+caller)
 		out, err := cmd.CombinedOutput()
 		if err == nil || !bytes.Contains(out, []byte("a bug in a callback")) {
 			t.Errorf("%s: %v, with the output %s", caller, err, out)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,9 +19,10 @@ import (
 )
 
 var (
-	sequences = flag.Int("sequences", 300, "the number of random sequences")
-	firstSeed = flag.Uint64("seed", 1, "the seed of the first sequence")
-	whole     = flag.Bool("whole", false, "do not make the sequences small that show a difference")
+	kafkaNodes = flag.String("kafka", "", "the addresses of the nodes of Apache Kafka, with commas between them")
+	sequences  = flag.Int("sequences", 300, "the number of random sequences")
+	firstSeed  = flag.Uint64("seed", 1, "the seed of the first sequence")
+	whole      = flag.Bool("whole", false, "do not make the sequences small that show a difference")
 )
 
 // In a run with at least longRun sequences of requests, every intended difference (see permission) must
@@ -108,11 +108,10 @@ func compareSequences(t *testing.T, sequence func(*draw) []step, intended []perm
 // addressesOfKafka returns the addresses of the nodes of Apache Kafka. It skips the test if there are none.
 func addressesOfKafka(t *testing.T) []string {
 	t.Helper()
-	addresses := os.Getenv("LOCKSTEP_DIFFERENTIAL")
-	if addresses == "" {
-		t.Skip("LOCKSTEP_DIFFERENTIAL has no addresses of Apache Kafka; run.sh sets it")
+	if *kafkaNodes == "" {
+		t.Skip("-kafka has no addresses of Apache Kafka; run.sh sets it")
 	}
-	return strings.Split(addresses, ",")
+	return strings.Split(*kafkaNodes, ",")
 }
 
 // examine runs a sequence, and reports each kind of difference that is new.

@@ -14,10 +14,10 @@ fi
 dir=../../out/differential
 trap './kafka.sh stop "$dir"' EXIT
 addresses=$(./kafka.sh start "$dir" "$nodes")
-LOCKSTEP_DIFFERENTIAL=$addresses go test -count=1 -timeout 2h . "$@"
+go test -count=1 -timeout 2h . -kafka "$addresses" "$@"
 
 # Kafka reads auto.create.topics.enable only when it starts, and the other tests need it off.
 if [[ $* != *-run* || $* == *FirstUse* ]]; then
   addresses=$(AUTO_CREATE=true ./kafka.sh start "$dir" "$nodes")
-  LOCKSTEP_DIFFERENTIAL=$addresses go test -count=1 . "$@" -run FirstUse
+  go test -count=1 . -kafka "$addresses" "$@" -run FirstUse
 fi

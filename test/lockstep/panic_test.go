@@ -2,7 +2,7 @@ package lockstep_test
 
 import (
 	"bytes"
-	"fmt"
+	"flag"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -32,10 +32,12 @@ func (slowToPrint) Error() string {
 	return "a bug in the log"
 }
 
+var faultAt = flag.String("fault-at", "", "the address of the node, in the child process of stopWithFault")
+
 // stopWithFault runs the test again in a child process, which stops a node that has a faultyLog and then exits.
 func stopWithFault(t *testing.T, fault func()) (output []byte, err error) {
 	t.Helper()
-	if address := os.Getenv("LOCKSTEP_FAULT_AT"); address != "" {
+	if address := *faultAt; address != "" {
 		cfg := local(t, 1)[0]
 		cfg.Nodes = []string{address}
 		cfg.Admin = ""
@@ -45,8 +47,8 @@ func stopWithFault(t *testing.T, fault func()) (output []byte, err error) {
 		noErrors(t, n.Stop(limited(t)))
 		os.Exit(0) //nolint:forbidigo // as a program does after Stop
 	}
-	cmd := exec.CommandContext(limited(t), os.Args[0], "-test.run=^"+t.Name()+"$")
-	cmd.Env = append(os.Environ(), fmt.Sprint("LOCKSTEP_FAULT_AT=127.0.0.1:", livetest.Port(t, 1)), "TMPDIR="+t.TempDir())
+	cmd := exec.CommandContext(limited(t), os.Args[0], "-test.run=^"+t.Name()+"$", "-fault-at="+livetest.Address(t))
+	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 	return cmd.CombinedOutput()
 }
 
