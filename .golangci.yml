@@ -1,5 +1,5 @@
 # golangci-lint 2.15.0: `just lint`, or
-#   go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run
+#   go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run $(scripts/packages.sh)
 # Floors and purity have tests of their own (deps_test.go and purity_test.go in test/repo).
 version: "2"
 

@@ -2,6 +2,27 @@ module github.com/lockstep-log/lockstep
 
 go 1.26.0
 
+// The tests in these folders build programs, or compile for long. So ./... leaves the folders out, and "go test ./..."
+// stays quick. They can still be imported and named, and scripts/packages.sh lists all packages.
+ignore (
+	./examples
+	./simtest
+	./test/changes
+	./test/chaos
+	./test/clients
+	./test/deploy
+	./test/differential
+	./test/internal
+	./test/lockstep
+	./test/plain
+	./test/platforms
+	./test/realbugs
+	./test/released
+	./test/rivals
+	./test/simspeed
+	./test/tutorial
+)
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/compose-spec/compose-go/v2 v2.16.2

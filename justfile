@@ -6,13 +6,13 @@ golangci := "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0"
 default:
     @just --list
 
-# All tests but the longest sweeps, the seed corpora of the fuzz tests included.
+# The quick tests, the seed corpora of the fuzz tests included. "just ci test" adds the expensive ones.
 test *ARGS='./...':
     go test {{ARGS}}
 
 # Linters and formatters, as CI runs them.
 lint *ARGS:
-    go run {{golangci}} run {{ARGS}}
+    go run {{golangci}} run {{ if ARGS == "" { "$(scripts/packages.sh)" } else { ARGS } }}
     go run ./test/plain
 
 # Format all files as the linters want them.
@@ -64,7 +64,7 @@ arm64 *SEEDS:
     scripts/arm64.sh {{SEEDS}}
 
 # Benchmarks of the packages, then of the simulator.
-bench *ARGS='./...':
+bench *ARGS='$(scripts/packages.sh)':
     go test -run '^$' -bench . -benchmem {{ARGS}}
     go run ./cmd/sim bench
 

@@ -59,3 +59,21 @@ lint() {
 go_test() {
   GOGC=400 go test -vet=off -timeout "$test_limit" "$@"
 }
+
+# list_packages sets the array packages to all packages of the main module. The pattern ./... leaves out some; see go.mod.
+list_packages() {
+  local list
+  list=$(scripts/packages.sh)
+  mapfile -t packages <<<"$list"
+}
+
+# all_reached fails unless each test that belongs to the current step has passed; see test/reached. It reads the output
+# of go test -v in the given file, or in the step's log. A step that lacks something does not pass anyway.
+all_reached() {
+  if grep -qs '^lacks ' "$out/$step.notes"; then return; fi
+  if [ "$(uname -sm)" != "Linux x86_64" ]; then
+    note "some tests need Linux on amd64"
+    return
+  fi
+  go run ./test/reached "$step" "${1:-$out/$step.log}"
+}

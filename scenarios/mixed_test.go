@@ -12,7 +12,7 @@ import (
 // them, it runs the first seed whose schedule has it. The run must pass. If the table names a probe
 // (cluster.Probe), the run must also reach it.
 func TestRareLoadsAndFaultsOfMixed(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	has := func(is func(f *cluster.Fault) bool) func(s *cluster.Schedule) bool {
 		return func(s *cluster.Schedule) bool {
 			return slices.ContainsFunc(s.Faults, func(f cluster.Fault) bool { return is(&f) })

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
@@ -34,9 +35,7 @@ const mostNeighbours = 100
 // TestRegressionsFindTheirBugs checks that each schedule still fails if the bug that it names is planted. All bugs are in
 // one build. As in sim verify, the neighbours of a schedule run only if it passes.
 func TestRegressionsFindTheirBugs(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" || testing.Short() {
-		t.Skip("it builds the simulator; set LOCKSTEP_LONG=1")
-	}
+	shorttest.OnlyLong(t, "it builds the simulator")
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)

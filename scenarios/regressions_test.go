@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -31,7 +30,6 @@ type regression struct {
 // TestRegressions runs the schedules that once revealed a bug or raised a false alarm, and checks that they pass now.
 // Each one must name a proof, and reach the probes among these.
 func TestRegressions(t *testing.T) {
-	shorttest.Sweep(t)
 	all := allRegressions(t)
 	reached := map[string][]string{} // the schedules that reach each probe
 	for _, r := range all {

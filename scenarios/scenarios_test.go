@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,17 +35,9 @@ func firstResults(t *testing.T, sc Scenario, seeds int) []*cluster.Result {
 	return firstRuns[sc.Name][:seeds]
 }
 
-// quickScenarios also run with -short.
-var quickScenarios = []string{
-	"mixed", "managed", "consumer-groups", "transactions", "leader-election", "network-partition", "crash-recovery", "power-loss-all",
-}
-
 func TestEveryScenarioPasses(t *testing.T) {
 	for _, sc := range All() {
 		t.Run(sc.Name, func(t *testing.T) {
-			if !slices.Contains(quickScenarios, sc.Name) {
-				shorttest.Skip(t)
-			}
 			for i, r := range firstResults(t, sc, 1) {
 				for _, v := range r.Violations {
 					t.Errorf("seed %d, at %v: %v", i+1, time.Duration(v.AtNs), v)
@@ -63,7 +54,6 @@ func TestEveryScenarioPasses(t *testing.T) {
 // golden.txt. If it fails, a change has altered what the simulated cluster does. If that is
 // intended, run the test with -update to write the new hashes.
 func TestGoldenHashes(t *testing.T) {
-	shorttest.Skip(t)
 	const file = "testdata/golden.txt"
 	var got bytes.Buffer
 	for _, sc := range All() {

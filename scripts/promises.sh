@@ -29,8 +29,8 @@ api() {
 # packages prints new packages that other modules can import, although docs/reference/packages.md does not list them.
 packages() {
   local libraries='{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}' name
-  (cd "$old/src" && go list -f "$libraries" ./...) | sort >"$new/packages.old" || return 2
-  go list -f "$libraries" ./... | sort >"$new/packages.new" || return 2
+  (cd "$old/src" && "$OLDPWD/scripts/packages.sh" -f "$libraries") | sort >"$new/packages.old" || return 2
+  scripts/packages.sh -f "$libraries" | sort >"$new/packages.new" || return 2
   comm -13 "$new/packages.old" "$new/packages.new" | grep -vE '/(internal|examples)/' | while read -r name; do
     grep -qF "[\`${name#github.com/lockstep-log/}\`]" docs/reference/packages.md || echo "package: $name: move it to internal/, or list it in docs/reference/packages.md"
   done || true # grep found no line

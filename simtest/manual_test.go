@@ -51,7 +51,7 @@ func readOwn(t *testing.T, name string) string {
 // TestFirstTestOfTheManual runs the first test of docs/simulate/simulating.md in a module of its own, as a new user does. It
 // must fail as the page says.
 func TestFirstTestOfTheManual(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	_, page, _ := strings.Cut(readOwn(t, "docs/simulate/simulating.md"), "```go\n")
 	code, _, _ := strings.Cut(page, "```")
 	dir := newModule(t, code)

@@ -89,7 +89,7 @@ func goTestIn(t *testing.T, dir string) func(want string, env []string, args ...
 }
 
 func TestGoTestSeesEveryInput(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	const imports = `"time"; simtest "github.com/lockstep-log/lockstep/simtest/programs"`
 	dir := newModule(t, usersTest(imports, strings.Replace(usersPrograms, "simtest.Programs", "simtest.Run", 1)))
 	input := func(text string) {
@@ -117,7 +117,7 @@ func TestGoTestSeesEveryInput(t *testing.T) {
 }
 
 func TestGoTestSeesTheInputsOfReplicated(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	const imports = `"context"; "github.com/lockstep-log/lockstep"; "github.com/lockstep-log/lockstep/simtest"`
 	expect := goTestIn(t, newModule(t, usersTest(imports, usersReplicated)))
 	expect("ok ", []string{"SIM_SEEDS=1..1"})

@@ -156,7 +156,7 @@ func TestUnsafeUpgrades(t *testing.T) {
 		})
 		return
 	}
-	shorttest.Sweep(t) // not earlier: the other processes always run with -short
+	shorttest.Skip(t) // not earlier: the other processes always run with -short
 	for name, change := range unsafeChanges {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

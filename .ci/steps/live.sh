@@ -3,11 +3,8 @@
 
 # The data of the releases is read, and their nodes work beside today's.
 step_upgrades() {
-  LOCKSTEP_E2E=1 go test -vet=off -count=1 -v -timeout "$test_limit" -run TestReleased ./cmd/adapter | tee "$out/released.txt"
-  local name
-  for name in DataIsOpenedWhole KafkaDataIsOpenedWhole StatesAreOpenedWhole IDsAreForgottenAlike IDsAreKept NodeBesideTodays NodeBesideFeaturesThatAreOn; do
-    grep -q "^--- PASS: TestReleased$name" "$out/released.txt" || { echo "TestReleased$name has not passed"; return 1; }
-  done
+  LOCKSTEP_E2E=1 go test -vet=off -count=1 -v -timeout "$test_limit" -run TestReleased ./cmd/adapter
+  all_reached
 }
 
 # The page of a failed run and the console of live nodes, used in a browser like a reader does. The screenshots are
@@ -19,25 +16,22 @@ step_page() {
   mkdir -p "$out/page"
   LOCKSTEP_BROWSER=1 go test -vet=off -count=1 -v -timeout 10m ./internal/sim/tools/page -screenshots "$PWD/$out/page"
   LOCKSTEP_BROWSER=1 go test -vet=off -count=1 -v -timeout 10m -run 'TestConsole$' ./adapter -screenshots "$PWD/$out/page"
+  all_reached
 }
 
 # Real processes, real files: SIGKILL of a leader, flipped bytes, a full disk, two
 # thousand idle partitions, an upgrade node by node. A test that was not found, or skipped itself, is no
 # pass. The tests of full disks skip themselves on a machine that does not permit their mounts.
 step_end-to-end() {
-  local log=$out/end-to-end.txt name
+  local log=$out/end-to-end.txt
   command -v mkfs.btrfs >/dev/null || install btrfs-progs
   LOCKSTEP_E2E=1 go test -vet=off -count=1 -v -timeout 12m -run EndToEnd ./cmd/adapter >"$log" 2>&1 || { cat "$log"; return 1; }
-  for name in TheLeaderIsKilledInTheMiddleOfAText FlippedBytesAreRepaired ARollingUpgrade IdlePartitionsHoldNoFiles AFullDisk; do
-    grep -qE "^--- PASS: TestEndToEnd$name" "$log" && continue
-    echo "TestEndToEnd$name has not passed"
-    return 1
-  done
   grep -E '^(---|ok)' "$log"
   grep -oE 'end-to-end: .*' "$log" || true
   # Do not pipe into grep -q: it ends at the first match, and a program that still writes then fails.
   grep -q 'end-to-end: sim check' "$log" || { echo "the verdict of sim check is missing"; return 1; }
   no_skips "$log"
+  all_reached
 }
 
 # Kafka clients in Java, Go and Python, and Kafka Streams, while leaders are killed and nodes restart. A client that was
@@ -49,7 +43,8 @@ step_clients() {
   local short=true # fewer kills, and no wait for the session of a killed member
   [ -z "${LOCKSTEP_LONG:-}" ] || short=false
   LOCKSTEP_CLIENTS=all go test -vet=off -short="$short" -count=1 -v -timeout "$test_limit" -run 'Killed|Restart|Features|Suite|Tool|DoesNotExist' ./test/clients | tee "$out/clients.txt"
-  ! grep -E '^ *--- SKIP' "$out/clients.txt"
+  if grep -E '^ *--- SKIP' "$out/clients.txt"; then return 1; fi
+  all_reached
 }
 
 # What docs/reference/performance.md tells people to run, on a small load.
@@ -58,6 +53,7 @@ step_performance() {
   go -C test/embedding mod tidy -diff
   LOCKSTEP_PERFORMANCE=1 go test -vet=off -count=1 -v -timeout "$test_limit" ./test/rivals | tee "$out/performance.txt"
   no_skips "$out/performance.txt"
+  all_reached
 }
 
 # The files of a release, the images, the manifests for Kubernetes, and sweeps on many machines.
@@ -76,13 +72,15 @@ step_deploy() {
   [ -z "${LOCKSTEP_LONG:-}" ] || slow=
   LOCKSTEP_DEPLOY=1 go test -vet=off -count=1 -v -timeout "$test_limit" -skip "$slow" ./test/deploy | tee "$out/deploy.txt"
   no_skips "$out/deploy.txt"
+  all_reached
 }
 
 # The dashboard and the alert rules, in Prometheus' own engine, with the metrics of a live cluster. They are a
 # module of their own, which keeps Prometheus out of go.mod.
 step_monitoring() {
   go -C test/monitoring mod tidy -diff
-  go -C test/monitoring test -count=1 -timeout 15m ./...
+  go -C test/monitoring test -count=1 -v -timeout 15m ./...
+  all_reached
 }
 
 # A live cluster with consumer groups, whose nodes are killed, paused, cut off and restarted.
@@ -95,6 +93,7 @@ step_chaos() {
 # The answers to random requests, compared with those of Apache Kafka. Each sequence of requests has a seed.
 step_differential() {
   command -v mvn >/dev/null || install default-jdk-headless maven
-  test/differential/run.sh 1 -sequences "$(capped 1..300 | cut -d . -f 3)"
-  test/differential/run.sh 3 -sequences "$(capped 1..50 | cut -d . -f 3)"
+  test/differential/run.sh 1 -v -sequences "$(capped 1..300 | cut -d . -f 3)"
+  test/differential/run.sh 3 -v -sequences "$(capped 1..50 | cut -d . -f 3)"
+  all_reached
 }

@@ -6,8 +6,9 @@ step_examples() {
   SIM_SEEDS=$(capped "$example_seeds")
   export SIM_SEEDS
   go -C examples/hashicorpraft mod tidy -diff
-  go -C examples/hashicorpraft test -count=1 -timeout 15m .
+  go -C examples/hashicorpraft test -count=1 -v -timeout 15m .
   go_test -count=1 ./examples/journal ./examples/register
+  all_reached
 }
 
 # Unchanged servers as whole programs. With --long, the simulator must also find the known losses of two of them.
@@ -19,9 +20,10 @@ step_whole() {
     "$sim" sweep "examples/$example/cluster.yaml" --seeds "$(capped "$whole_seeds")" --artefacts "$out/artefacts/$example"
   done
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    go_test -count=1 -run TestReadmeStory ./test/tutorial # the lost write of etcd
+    go_test -count=1 -v -run TestReadmeStory ./test/tutorial # the lost write of etcd
     finds examples/nats/default-sync.yaml 'an acknowledged message stays in the stream'
   fi
+  all_reached
 }
 
 # Programs of other languages, from Debian's packages. Each example loses something in some seeds, as its README says.
@@ -33,8 +35,7 @@ step_any-program() {
   [ -x /usr/lib/postgresql/15/bin/postgres ] || { note "PostgreSQL 15 is not installed"; return "$skipped"; }
   build_sim
   finds examples/shop/cluster.yaml 'was charged' 1..20 1
-  LOCKSTEP_POSTGRES=1 go test -vet=off -count=1 -v -timeout "$test_limit" -run TestPostgresTutorial ./test/tutorial | tee "$out/tutorial.txt"
-  grep -q '^--- PASS: TestPostgresTutorial' "$out/tutorial.txt" || { echo "TestPostgresTutorial has not passed"; return 1; }
+  LOCKSTEP_POSTGRES=1 go test -vet=off -count=1 -v -timeout "$test_limit" -run TestPostgresTutorial ./test/tutorial
   go -C test/expect test -count=1 -v -run TestThePythonClient . | tee "$out/python-client.txt"
   grep -q '^--- PASS: TestThePythonClient' "$out/python-client.txt" || { echo "TestThePythonClientOfTheManual has not passed"; return 1; }
   simtest/workloads/testdata/check.sh "$sim" ${LOCKSTEP_LONG:+"$(capped 1..300)"}
@@ -46,7 +47,7 @@ step_any-program() {
     [ -x /usr/bin/node ] || install nodejs
     finds examples/node/cluster.yaml 'was given out twice' 1..40 1
     passes_when_fixed node SYNC_FOLDER
-    LOCKSTEP_POSTGRES=1 go_test -count=1 -run TestSavedFailuresOutliveChanges ./test/tutorial
+    LOCKSTEP_POSTGRES=1 go_test -count=1 -v -run TestSavedFailuresOutliveChanges ./test/tutorial
     command -v cargo >/dev/null || install cargo-web # Debian's cargo is too old for tokio
     cargo build --quiet --locked --release --manifest-path examples/rust/Cargo.toml --target-dir examples/rust/target
     finds examples/rust/cluster.yaml 'was shown' 1..60 1
@@ -55,11 +56,12 @@ step_any-program() {
     /usr/bin/python3 -m pip -V >/dev/null || install python3-pip
     [ -x /usr/sbin/haproxy ] || install haproxy
     test/untouched/run.sh "$sim"
-    LOCKSTEP_SDKS=1 go -C test/expect test -count=1 -timeout 20m -run TestTheSDKsOfOtherLanguages .
+    go -C test/expect test -count=1 -v -timeout 20m -run TestTheSDKsOfOtherLanguages .
     sh examples/apachekafka/install.sh 4.3.2 examples/apachekafka/jars
     finds examples/apachekafka/cluster.yaml 'an acknowledged item is lost' 1..10 1
     "$sim" sweep examples/apachekafka/lockstep.yaml --seeds "$(capped 1..30)" --artefacts "$out/artefacts/apachekafka"
   fi
+  all_reached
 }
 
 # A compose file with a test suite, as the manual shows it, and the real test runners.
@@ -68,13 +70,14 @@ step_suites() {
   command -v pytest-3 >/dev/null || { note "pytest is not installed"; return "$skipped"; }
   command -v npm >/dev/null && [ -x /usr/bin/node ] || install nodejs npm # simulated machines have only the usual PATH
   npm install --silent --prefix "$out/jest" jest@29.7.0
-  LOCKSTEP_JEST=$(realpath "$out/jest/node_modules") go_test -count=1 -run TestRealRunners ./internal/sim/programs/clusterfile
-  LOCKSTEP_PYTEST=1 go_test -count=1 -run TestComposePage ./test/tutorial
+  go_test -count=1 -v -run TestRealRunners ./internal/sim/programs/clusterfile -jest "$(realpath "$out/jest/node_modules")"
+  go_test -count=1 -v -run TestComposePage ./test/tutorial
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     build_sim
     FIXED=1 "$sim" init examples/compose/compose.yaml --tests e2e --installed --force -o "$out/fixed-compose.yaml"
     "$sim" sweep "$out/fixed-compose.yaml" --seeds "$(capped 1..100)" --artefacts "$out/artefacts/compose"
   fi
+  all_reached
 }
 
 # CPython's own tests and an ASP.NET server on simulated machines.
@@ -112,8 +115,9 @@ finds() {
 step_workloads() {
   local module
   for module in simtest/workloads/*/go.mod; do
-    (cd "${module%/*}" && go mod tidy -diff && lint --disable forbidigo && go test ./...)
+    (cd "${module%/*}" && go mod tidy -diff && lint --disable forbidigo && go test -v ./...)
   done
+  all_reached
 }
 
 # The clients for our own programs, which may sleep and exit. With --long, the adapter and examples/store are simulated with them.
@@ -149,8 +153,9 @@ step_programs() {
   local module
   for module in files/aferofs files/pebblefs simtest/expect test/expect; do
     go -C "$module" mod tidy -diff
-    go -C "$module" test -count=1 -timeout 15m ./...
+    go -C "$module" test -count=1 -v -timeout 15m ./...
   done
+  all_reached
 }
 
 # The newest release of Go, whose runtime needs the same changes.

@@ -1,40 +1,51 @@
-// Package shorttest keeps "go test -short ./..." within two minutes on two cores. It leaves long sweeps to CI, and the
-// most expensive cases to ".ci/run --long".
+// Package shorttest keeps a plain "go test" quick, by making expensive tests opt-in. There are three levels:
+//
+//	go test                     the quick tests, with few cases
+//	LOCKSTEP_SWEEPS=1 go test   also the expensive tests and all usual cases, as in CI for each change
+//	LOCKSTEP_LONG=1 go test     also the most expensive cases, as in ".ci/run --long"
+//
+// A test that -run chooses runs as with LOCKSTEP_SWEEPS. The flag -short always means the first level.
 package shorttest
 
 import (
 	"flag"
 	"os"
+	"strings"
 	"testing"
 )
 
-// Skip skips a test with -short. It is for tests that take about a second of processor time or more, such as those
-// that build programs, and for tests that wait for many seconds.
+// Sweeps reports whether the expensive tests are wanted. The flags must have been parsed.
+func Sweeps() bool {
+	chosen := flagText("test.run") != "" || flagText("test.bench") != "" || flagText("test.fuzz") != ""
+	return !testing.Short() && (chosen || os.Getenv("LOCKSTEP_SWEEPS") != "" || Long())
+}
+
+func flagText(name string) string { return flag.Lookup(name).Value.String() }
+
+// Skip skips a test unless Sweeps is true. It is for tests that take about a second of processor time or more, that
+// build programs, or that wait for many seconds.
 func Skip(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("too slow for -short")
+	if !Sweeps() {
+		t.Skip("it is expensive; set LOCKSTEP_SWEEPS=1, as CI does")
 	}
 }
 
-// Sweep skips a test unless -run has chosen it, or LOCKSTEP_SWEEPS or LOCKSTEP_LONG is set. CI sets LOCKSTEP_SWEEPS for each
-// change. It is for tests that take five seconds of processor time or more, because they make many runs or compile the
-// simulator for them.
-func Sweep(t testing.TB) {
+// OnlyByName skips a test unless -run contains its whole name. It is for tests that need installed packages, and have a
+// step of CI that installs them. The reason says what the test needs.
+func OnlyByName(t testing.TB, reason string) {
 	t.Helper()
-	Skip(t)
-	chosen := flag.Lookup("test.run").Value.String() != ""
-	if !chosen && os.Getenv("LOCKSTEP_SWEEPS") == "" && !Long() {
-		t.Skip("it makes many simulated runs; set LOCKSTEP_SWEEPS=1, as CI does")
+	if !strings.Contains(flagText("test.run"), t.Name()) {
+		t.Skip(reason + "; add -run " + t.Name())
 	}
 }
 
-// Choose returns few with -short, and all otherwise: a number of seeds, for example, or a list of cases.
+// Choose returns all if Sweeps is true, and few otherwise: a number of seeds, for example, or a list of cases.
 func Choose[T any](few, all T) T {
-	if testing.Short() {
-		return few
+	if Sweeps() {
+		return all
 	}
-	return all
+	return few
 }
 
 // Long reports whether LOCKSTEP_LONG asks for all cases, and -short does not object.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 )
 
@@ -59,9 +60,7 @@ func TestExitCodesForGitBisect(t *testing.T) {
 // history with a commit that adds a bug, git bisect must find this commit. The test runs only with
 // LOCKSTEP_LONG=1, because it builds several programs.
 func TestGitBisectFindsTheCommit(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("set LOCKSTEP_LONG=1")
-	}
+	shorttest.OnlyLong(t, "it builds several programs")
 	t.Parallel()
 	root, err := filepath.Abs("../..")
 	if err != nil {

@@ -2,19 +2,18 @@ package cli_test
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestMutate mutates the engine, and continues with more seeds. It runs only with LOCKSTEP_LONG=1,
 // because it builds the simulator twice.
 func TestMutate(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("set LOCKSTEP_LONG=1")
-	}
+	shorttest.OnlyLong(t, "it builds the simulator")
 	t.Parallel()
 	dir := t.TempDir()
 	sim := filepath.Join(dir, "sim")

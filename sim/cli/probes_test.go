@@ -11,7 +11,7 @@ import (
 )
 
 func TestSweepMustReachRequiredProbes(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	const line = "sim: sweep: required probes never reached: election/"
@@ -42,7 +42,7 @@ func TestSweepMustReachRequiredProbes(t *testing.T) {
 // occurred (cluster.Probe.Required). Each shard passes, because it has too few seeds of the scenario
 // "mixed", but their merged report fails. Seeds of other scenarios do not count.
 func TestRequiredProbesOfShardsAndAllScenarios(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for _, shard := range []string{"0", "1"} {

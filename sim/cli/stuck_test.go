@@ -47,7 +47,7 @@ func lineOf(source, text string) int {
 // TestBugsInApplyShowTheirStack checks that each command shows the line of the state machine that
 // panicked or does not return, and that its exit code is 1.
 func TestBugsInApplyShowTheirStack(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	// This is a program of its own, because the test checks stacks of a user's program.

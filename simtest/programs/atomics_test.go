@@ -96,7 +96,7 @@ func polls() map[string][2]func() bool {
 }
 
 func TestLoopsThatSpinComeToAnEnd(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	programs.Run(t, func(w *programs.World) {
 		visit(w, func() {})
 		for name := range polls() {

@@ -62,7 +62,7 @@ func runPlanted(t *testing.T, world string, args ...string) (output string, pass
 }
 
 func TestTheUsualSeedsFindPlantedBugs(t *testing.T) {
-	shorttest.Sweep(t)
+	shorttest.Skip(t)
 	if !programs.Simulated(t) {
 		return
 	}

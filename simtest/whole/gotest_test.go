@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
@@ -28,7 +27,6 @@ func TestAScheduleWithoutTheBugPasses(t *testing.T) {
 }
 
 func TestAKnownFailureDoesNotFailATest(t *testing.T) {
-	shorttest.Skip(t)
 	whole.Run(t, "testdata/named.yaml")
 	whole.RunSchedule(t, "testdata/named.yaml", crash)
 }
@@ -51,7 +49,6 @@ func TestKept(t *testing.T) {
 
 // TestRunVerifiesTheSavedFailures uses a cluster whose seeds have no faults, and a saved run that misses the bug.
 func TestRunVerifiesTheSavedFailures(t *testing.T) {
-	shorttest.Skip(t)
 	if err := core.Supported(); err != nil {
 		t.Skip(err)
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
@@ -22,7 +21,6 @@ func TestWrongAddress(t *testing.T) {
 }
 
 func TestAFailureIsExplained(t *testing.T) {
-	shorttest.Skip(t)
 	if err := core.Supported(); err != nil {
 		t.Skip(err)
 	}

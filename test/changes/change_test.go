@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 func write(t *testing.T, dir clone, name, text string) {
@@ -64,7 +62,6 @@ func newRepository(t *testing.T) clone {
 }
 
 func TestFindChange(t *testing.T) {
-	shorttest.Skip(t)
 	origin := newRepository(t)
 	a := commit(t, origin, "a", 0)
 	git(t, origin, "branch", "old")

@@ -66,6 +66,7 @@ func TestANewRequirementIsNoUpgrade(t *testing.T) {
 		"added":            {goMod + "require example.com/c v1.0.0\n", false},
 		"added in a block": {strings.Replace(goMod, ")", "\texample.com/c v1.0.0\n)", 1), false},
 		"now direct":       {strings.Replace(goMod, " // indirect", "", 1), false},
+		"ignored":          {goMod + "ignore (\n\t./a\n)\n", false},
 		"upgraded":         {strings.Replace(goMod, "b v1.0.0", "b v1.1.0", 1), true},
 		"replaced":         {goMod + "replace (\n\texample.com/a => ./a\n)\n", true},
 		"newer Go":         {strings.Replace(goMod, "1.26", "1.27", 1), true},

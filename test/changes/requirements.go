@@ -7,7 +7,7 @@ import (
 )
 
 // onlyAddsRequirements reports whether go.mod says all that it said in the commit base, and nothing new but
-// requirements. It returns false if one of the two files cannot be read.
+// requirements and folders to ignore. It returns false if one of the two files cannot be read.
 func (r clone) onlyAddsRequirements(base string) bool {
 	oldText, err := r.git("show", base+":go.mod")
 	if err != nil {
@@ -24,7 +24,7 @@ func (r clone) onlyAddsRequirements(base string) bool {
 		}
 	}
 	for directive := range after {
-		if !before[directive] && !strings.HasPrefix(directive, "require ") {
+		if !before[directive] && !strings.HasPrefix(directive, "require ") && !strings.HasPrefix(directive, "ignore ") {
 			return false
 		}
 	}

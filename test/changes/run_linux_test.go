@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 var stepBegin = regexp.MustCompile(`(?m)^step_(\S+)\(\) \{$`)
@@ -54,7 +52,6 @@ func TestRunSaysWhatAStepHasLeftOut(t *testing.T) {
 
 // TestRunFollowsThePlan runs a copy of .ci/run whose steps only print their argument, for a change of the packaging.
 func TestRunFollowsThePlan(t *testing.T) {
-	shorttest.Skip(t)
 	repo := newRepository(t)
 	all := copyRun(t, repo, `echo "with <$1>"`)
 	write(t, repo, "scenarios/mutants/a.patch", "# id: A1\n--- a/a.go\n+++ b/a.go\n")

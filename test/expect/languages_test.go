@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // runClient runs seed 1 of a cluster whose client has this command, and the folders of this test under /languages and
@@ -56,9 +58,7 @@ func TestAShellWritesTheLines(t *testing.T) {
 
 // TestTheSDKsOfOtherLanguages installs each SDK, and runs a program that uses it. Python's has changed its format.
 func TestTheSDKsOfOtherLanguages(t *testing.T) {
-	if os.Getenv("LOCKSTEP_SDKS") == "" {
-		t.Skip("it needs pip, Maven and Cargo; set LOCKSTEP_SDKS=1")
-	}
+	shorttest.OnlyByName(t, "it needs pip, Maven and Cargo")
 	const python = "env PYTHONPATH=/built python3 /languages/sdk.py"
 	for name, c := range map[string]struct{ install, run string }{
 		"python":     {"/usr/bin/python3 -m pip install -q --target $BUILT antithesis==0.4.0", python},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // testCluster is a cluster on this machine.
@@ -18,8 +19,15 @@ type testCluster[S lockstep.State[C, R], C, R any] struct {
 	nodes    []*lockstep.Node[S, C, R]
 }
 
-// newCluster starts a cluster of three nodes. There is room for more. The function change may be nil.
+// newCluster is startCluster for the expensive tests, which are all but one.
 func newCluster[S lockstep.State[C, R], C, R any](t testing.TB, newState func() S, change func(*lockstep.Config)) *testCluster[S, C, R] {
+	t.Helper()
+	shorttest.Skip(t)
+	return startCluster[S, C, R](t, newState, change)
+}
+
+// startCluster starts a cluster of three nodes. There is room for more. The function change may be nil.
+func startCluster[S lockstep.State[C, R], C, R any](t testing.TB, newState func() S, change func(*lockstep.Config)) *testCluster[S, C, R] {
 	t.Helper()
 	const room = 5
 	port := livetest.Port(t, room)

@@ -6,13 +6,11 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestWorkOfTheLeader runs work on the node that leads, and then stops that node. The work must end there,
 // and begin on another node in a higher term.
 func TestWorkOfTheLeader(t *testing.T) {
-	shorttest.Skip(t)
 	type began struct {
 		node int
 		term uint64

@@ -13,7 +13,6 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // notes is a state of several MiB.
@@ -31,7 +30,6 @@ func (n *notes) Apply(one note) (int, error) {
 // TestNodesComeAndGo adds a node, moves the replica of another one to it, and then replaces a lost disk.
 // Meanwhile, each node goes on with commands and reads.
 func TestNodesComeAndGo(t *testing.T) {
-	shorttest.Skip(t)
 	ctx, c := limited(t), newCluster(t, newNotes, nil)
 	const large = 40
 	for i := range large {

@@ -18,7 +18,6 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // sum is a state whose commands can do harm.
@@ -43,7 +42,6 @@ func (s *sum) Apply(a add) (string, error) {
 
 // TestMisuse calls a node in every wrong way. Each answer must be right, and must come soon.
 func TestMisuse(t *testing.T) {
-	shorttest.Skip(t)
 	goroutines := runtime.NumGoroutine()
 	var log messages
 	ctx, c := limited(t), newCluster(t, newSum, func(cfg *lockstep.Config) {

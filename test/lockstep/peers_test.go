@@ -8,7 +8,6 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // meter is a program, and nextMeter its next version: it has a renamed field, a new command and a larger result.
@@ -47,7 +46,6 @@ func (t *nextMeter) Apply(c nextCommand) (nextResult, error) {
 }
 
 func TestCommandsDuringAnUpgrade(t *testing.T) {
-	shorttest.Skip(t)
 	t.Parallel()
 	ctx, old := limited(t), newCluster(t, newMeter, watched(t))
 	next := &testCluster[*nextMeter, nextCommand, nextResult]{t: t, newState: newNextMeter, configs: old.configs, nodes: make([]*lockstep.Node[*nextMeter, nextCommand, nextResult], 3)}

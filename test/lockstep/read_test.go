@@ -13,7 +13,6 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 func noErrors(t *testing.T, errs ...error) {
@@ -27,7 +26,6 @@ func errorOf[T any](_ T, err error) error { return err }
 
 // TestASlowReadDelaysOnlyItsOwnCommands keeps a read open on each node, and so on the leader, while a command waits.
 func TestASlowReadDelaysOnlyItsOwnCommands(t *testing.T) {
-	shorttest.Skip(t)
 	ctx, c := limited(t), newCluster(t, newNotes, func(c *lockstep.Config) { c.Partitions = 2 })
 	keys, err := c.nodes[0].PartitionKeys(ctx)
 	noErrors(t, err)
@@ -101,7 +99,6 @@ func TestASlowSaveDelaysOnlyItsOwnCommands(t *testing.T) {
 
 // TestWaitsAndStaleReads uses a node with a copy of the state, and one without.
 func TestWaitsAndStaleReads(t *testing.T) {
-	shorttest.Skip(t)
 	ctx, c := limited(t), newCluster(t, newNotes, nil)
 	noErrors(t, errorOf(c.nodes[0].ProposeOnce(ctx, "", "first", note{"first", "x"})))
 	admin, err := adapter.NewAdmin(ctx, []string{c.configs[0].Address})

@@ -9,12 +9,10 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestCommandsThatWouldRuinAState gives the states the commands that are meant for logs.
 func TestCommandsThatWouldRuinAState(t *testing.T) {
-	shorttest.Skip(t)
 	ctx, c := limited(t), newCluster(t, newBank, nil)
 	if _, err := c.nodes[0].ProposeOnce(ctx, "", "first", transfer{To: "ada", Amount: 7}); err != nil {
 		t.Fatal(err)

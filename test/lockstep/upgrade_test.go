@@ -13,7 +13,6 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // scores is a state whose rules have changed: since version 1, a win counts three points instead of two.
@@ -66,7 +65,6 @@ func status[S lockstep.State[C, R], C, R any](t testing.TB, c *testCluster[S, C,
 // TestNewRulesDuringAnUpgrade updates one node after the other. The old rules must hold until the last one
 // knows the new rules. After that, a program that does not know them must say so.
 func TestNewRulesDuringAnUpgrade(t *testing.T) {
-	shorttest.Skip(t)
 	var log messages
 	ctx, c := limited(t), newCluster(t, newScores, func(cfg *lockstep.Config) {
 		cfg.Log = slog.New(slog.NewTextHandler(&log, nil))

@@ -16,6 +16,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/lockstep-log/lockstep/test/internal/ignored"
 )
 
 func main() {
@@ -45,12 +47,18 @@ func check(module, platform string) (faults []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	all, remove, err := ignored.Include(own)
+	if err != nil {
+		return nil, err
+	}
+	defer remove()
 	loaded, err := packages.Load(&packages.Config{
 		Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports | packages.NeedDeps |
 			packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesSizes,
-		Dir:   own,
-		Env:   append(os.Environ(), "GOOS="+system, "GOARCH="+processor, "CGO_ENABLED=0"),
-		Tests: true,
+		Dir:        own,
+		Env:        append(os.Environ(), "GOOS="+system, "GOARCH="+processor, "CGO_ENABLED=0"),
+		Tests:      true,
+		BuildFlags: []string{all},
 		ParseFile: func(fset *token.FileSet, name string, text []byte) (*ast.File, error) {
 			f, err := parser.ParseFile(fset, name, text, parser.SkipObjectResolution)
 			if err == nil && !strings.HasPrefix(name, own+string(filepath.Separator)) {
@@ -58,7 +66,7 @@ func check(module, platform string) (faults []string, err error) {
 			}
 			return f, err
 		},
-	}, "./...")
+	}, ignored.Pattern)
 	if err != nil {
 		return nil, err
 	}

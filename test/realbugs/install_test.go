@@ -6,8 +6,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // installer installs a server that cannot start again after a crash, unless it is release 2 or is told to be tidy.
@@ -42,7 +40,6 @@ func withInstalledSystem(t *testing.T, bugs string) {
 }
 
 func TestReleasesAndSettingsOfAnInstalledSystem(t *testing.T) {
-	shorttest.Sweep(t)
 	withInstalledSystem(t, `- {id: old, url: u, promise: p, bad: 1, fixed: 2, note: The report is wrong.}
 - {id: untidy, url: u, promise: p, kind: setting, bad: 1 tidy=no, fixed: 1 tidy=yes}`)
 	expect(t, command(t, "lock --budget 1m --shrink 5"), "lock/old: counts", "lock/untidy: counts")

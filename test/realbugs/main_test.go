@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
@@ -116,7 +115,6 @@ func expect(t *testing.T, text string, patterns ...string) {
 }
 
 func TestFromASweepToThePage(t *testing.T) {
-	shorttest.Sweep(t)
 	inRepository(t)
 	expect(t, command(t, "db/real db/unfixed --budget 1m --shrink 10 --control 300ms"), "db/real: counts", "db/unfixed: does not count: the fixed release fails")
 	expect(t, command(t, "db/other --budget 100ms"), "db/other: not found", "other failures")
@@ -144,7 +142,6 @@ func TestFromASweepToThePage(t *testing.T) {
 }
 
 func TestANewBugMustFailInItsOwnWay(t *testing.T) {
-	shorttest.Skip(t)
 	inRepository(t)
 	write(t, home+"/db/server/main.go", "package main\n\nfunc main() { panic(`a comet`) }\n")
 	write(t, home+"/db/found/new-comet.json", string(new(schedule.Draw(1, 1, 1, time.Second, nil)).JSON()))
@@ -156,7 +153,6 @@ func TestANewBugMustFailInItsOwnWay(t *testing.T) {
 }
 
 func TestANeighbourReplacesAScheduleWhoseRunHasShifted(t *testing.T) {
-	shorttest.Skip(t)
 	inRepository(t)
 	write(t, home+"/db/server/main.go", strings.Replace(server, "main() {", "main() {\ntime.Sleep(time.Second)", 1))
 	early := schedule.Draw(1, 1, 1, 2*time.Second, nil)

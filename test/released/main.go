@@ -19,6 +19,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/lockstep-log/lockstep/test/internal/ignored"
 )
 
 // growing lists constants whose value grows with what the engine knows. A new value is no difference.
@@ -76,10 +78,15 @@ func compare(released, today string) (differences []string, err error) {
 
 // load returns what the module in a directory offers to other modules.
 func load(dir string) (*api, error) {
+	all, remove, err := ignored.Include(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer remove()
 	loaded, err := packages.Load(&packages.Config{
 		Mode: packages.NeedName | packages.NeedModule | packages.NeedImports | packages.NeedExportFile | packages.NeedTypes,
-		Dir:  dir, BuildFlags: []string{"-trimpath"}, // like scripts/released.sh, whose results are in the build cache
-	}, "./...")
+		Dir:  dir, BuildFlags: []string{all, "-trimpath"}, // like scripts/released.sh, whose results are in the build cache
+	}, ignored.Pattern)
 	if err != nil {
 		return nil, err
 	}

@@ -1,16 +1,15 @@
 package tutorial_test
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 func TestComposePage(t *testing.T) {
-	if os.Getenv("LOCKSTEP_PYTEST") == "" {
-		t.Skip("it takes minutes, and needs the packages of examples/compose; set LOCKSTEP_PYTEST=1")
-	}
+	shorttest.OnlyByName(t, "it takes minutes, and needs the packages of examples/compose")
 	r := newReader(t, `^(PASS|FAIL) seeds=`)
 	r.run(`go -C "$LOCKSTEP" install ./cmd/sim && for f in app tests compose.yaml; do cp -r "$LOCKSTEP/examples/compose/$f" .; done`, "")
 	r.follow("compose.md")

@@ -23,7 +23,6 @@ var kafkaAddress = regexp.MustCompile(`Kafka (127\.0\.0\.1:\d+)`)
 
 // TestReadmeCommands runs the README's commands for the engine, with fewer seeds, free ports and a temporary folder.
 func TestReadmeCommands(t *testing.T) {
-	shorttest.Skip(t)
 	dir := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "../../cmd/sim", "../../cmd/adapter")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -59,9 +58,7 @@ func TestReadmeCommands(t *testing.T) {
 
 // TestReadmeStory checks that the README's sweep finds the failure that is shown, with whichever seed.
 func TestReadmeStory(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("it builds etcd, which takes minutes; set LOCKSTEP_LONG=1")
-	}
+	shorttest.OnlyLong(t, "it builds etcd, which takes minutes")
 	r := newReader(t, `^not true: `)
 	r.dir = "../.."
 	r.env = append(os.Environ(), "ARTEFACTS="+t.TempDir()) // keeps the user's cache, which may have etcd

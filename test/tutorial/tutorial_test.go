@@ -14,7 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 )
 
@@ -28,7 +27,6 @@ var (
 )
 
 func TestTutorial(t *testing.T) {
-	shorttest.Sweep(t)
 	r := newReader(t, `^(PASS|FAIL|KEPT|ok|runs|faults #|got client at|needs) |not true: |was not synced|crash of server, for`)
 	r.follow("tutorial.md")
 }
@@ -92,7 +90,6 @@ type reader struct {
 // on. The others change with each detail of the simulator.
 func newReader(t *testing.T, stable string) *reader {
 	t.Helper()
-	shorttest.Skip(t)
 	if err := whole.Supported(); err != nil {
 		t.Skip(err)
 	}

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
@@ -172,7 +171,6 @@ func TestProbesAsGoroutines(t *testing.T) {
 }
 
 func TestEffectsOnGoroutines(t *testing.T) {
-	shorttest.Sweep(t)
 	if !bubble.Built {
 		harness.Call{T: t}.RunBuilt()
 		return

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -16,7 +15,6 @@ import (
 )
 
 func TestEffectsOnWholeGoPrograms(t *testing.T) {
-	shorttest.Skip(t)
 	binary := filepath.Join(t.TempDir(), "probe")
 	if err := (native.Build{Dir: "testdata/probe", Package: ".", Output: binary}).Run(t.Context()); err != nil {
 		t.Fatal(err)
@@ -26,7 +24,6 @@ func TestEffectsOnWholeGoPrograms(t *testing.T) {
 }
 
 func TestEffectsOnTracedPrograms(t *testing.T) {
-	shorttest.Sweep(t)
 	if _, err := exec.LookPath("cc"); err != nil {
 		t.Skip(err)
 	}

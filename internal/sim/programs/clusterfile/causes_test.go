@@ -67,8 +67,7 @@ func plantedBug(c *explore.Cause) string {
 }
 
 // isRestOf reports whether a cause is not isolated, and has only runs that an earlier report has isolated as the given bug.
-// Such a cause remains if the pattern of another bug also matches the runs that were shrunk. Which runs these are depends
-// on the speed of the machine.
+// Such a cause remains if the pattern of another bug also matches the runs that were shrunk.
 func isRestOf(earlier *explore.Report, bug string, c *explore.Cause) bool {
 	var runs []explore.Job
 	for i := range earlier.Causes {
@@ -95,13 +94,10 @@ func lastCauses(t *testing.T) (report *explore.Report, numbers map[string][]stri
 }
 
 func TestSixBugsAreSixCauses(t *testing.T) {
-	shorttest.Sweep(t)
 	cluster := inPlanted(t)
 	bugs := []string{"echo", "color", "countStop", "countError", "batch", "archive"}
-	seeds, share := aroundTheRarest(t, 80), " --shrink 70%" // a short sweep needs more than the usual share
-	if os.Getenv("LOCKSTEP_LONG") != "" {
-		seeds, share = "1..1500", ""
-	}
+	seeds := shorttest.ChooseLong(aroundTheRarest(t, 80), "1..1500")
+	const share = " --shrink 99%" // so much that shrinking ends because it is done, however fast the machine is
 	sweep := "sim sweep cluster.yaml --workers 1 --keep 0 --seeds " + seeds
 	out := sim(t, cli.Violated, sweep+share+" --report first.json --markdown causes.md --junit causes.xml", "the rarest first")
 	first, numbers := lastCauses(t)
@@ -180,7 +176,6 @@ func hasCausesEverywhere(t *testing.T, r *explore.Report, out string) {
 
 // TestShardsMergeTheirCauses goes through the nightly job of the manual.
 func TestShardsMergeTheirCauses(t *testing.T) {
-	shorttest.Sweep(t)
 	cluster := inPlanted(t)
 	write(t, "cluster.yaml", strings.Replace(cluster, "[crash, power-loss, stop, pause, fail-sync, reset]", "[fail-sync]", 1))
 	const sweep = "sim sweep cluster.yaml --workers 1 --keep 0 --seeds 1..16 --resume "

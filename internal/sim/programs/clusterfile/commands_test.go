@@ -40,10 +40,16 @@ func TestMain(m *testing.M) {
 	simulated.Main(m)
 }
 
-// inCopy changes to a folder with the test data, which is a module with a cache of its own.
+// inCopy is inTestData for the expensive tests, which are all but one.
 func inCopy(t *testing.T) {
 	t.Helper()
 	shorttest.Skip(t)
+	inTestData(t)
+}
+
+// inTestData changes to a folder with the test data, which is a module with a cache of its own.
+func inTestData(t *testing.T) {
+	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
 		t.Fatal(err)
@@ -118,7 +124,6 @@ func TestFromASweepToAnExplanation(t *testing.T) {
 }
 
 func TestShrinkingKeepsOnlyTheSettingsThatMatter(t *testing.T) {
-	shorttest.Sweep(t)
 	inCopy(t)
 	write(t, "c.yaml", least+`    args: serve
     count: ${members}

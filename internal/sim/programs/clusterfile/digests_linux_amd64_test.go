@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 )
 
@@ -42,7 +41,6 @@ func TestAScheduleNamesItsMountsAndPrograms(t *testing.T) {
 }
 
 func TestAScheduleNamesItsBuilds(t *testing.T) {
-	shorttest.Sweep(t)
 	inCopy(t)
 	write(t, "c.yaml", "servers: {db: {build: ./c}}\nfaults: none\nduration: 10ms\n")
 	write(t, "c/main.go", "package main\n\nfunc main() { panic(1) }\n")

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 func write(t *testing.T, path, text string) {
@@ -20,6 +22,7 @@ func write(t *testing.T, path, text string) {
 
 // TestAModuleWithReplacementsIsFetched has a module that go install refuses. A folder is the module proxy.
 func TestAModuleWithReplacementsIsFetched(t *testing.T) {
+	shorttest.Skip(t)
 	dir := t.TempDir()
 	publish := func(path, version, mod, file, source string) {
 		var archive bytes.Buffer

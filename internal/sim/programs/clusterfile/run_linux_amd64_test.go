@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 )
@@ -35,9 +34,9 @@ while sleep 0.2; do
 done
 `
 
+// TestAShellScriptGoesFromASweepToAnExplanation is part of a plain go test, because it compiles nothing.
 func TestAShellScriptGoesFromASweepToAnExplanation(t *testing.T) {
-	shorttest.Skip(t)
-	inCopy(t)
+	inTestData(t)
 	write(t, "c.yaml", forgetful)
 	write(t, "app/serve.sh", serve)
 	sim(t, cli.Violated, "sim sweep c.yaml --seeds 1..6 --workers 1 --max-failures 1 --shrink 0%", "sim: preparing db", "SIGABRT")
@@ -69,7 +68,6 @@ func TestCommandsThatCannotRunAreNamed(t *testing.T) {
 }
 
 func TestAProgramWithCgoIsTraced(t *testing.T) {
-	shorttest.Sweep(t)
 	if _, err := exec.LookPath("cc"); err != nil {
 		t.Skip("there is no C compiler")
 	}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 )
@@ -51,7 +50,6 @@ func begins(t *testing.T, line, want string) {
 }
 
 func TestShrinkingKeepsTheBug(t *testing.T) {
-	shorttest.Sweep(t)
 	inCopy(t)
 	const old = int64(2 * time.Second) // from then on, the server is not young
 	const explain = "sim explain c.yaml small.json --pivot=false"

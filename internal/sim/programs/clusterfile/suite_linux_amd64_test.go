@@ -1,8 +1,8 @@
 package clusterfile
 
 import (
+	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -120,11 +120,13 @@ func TestAKnownTestHidesNoOther(t *testing.T) {
 	}
 }
 
+var jest = flag.String("jest", "", "the absolute path of a node_modules with Jest, for TestRealRunners")
+
 // TestRealRunners runs them on a simulated machine.
 func TestRealRunners(t *testing.T) {
-	modules := os.Getenv("LOCKSTEP_JEST")
+	modules := *jest
 	if modules == "" {
-		t.Skip("it needs pytest-3 and Node; set LOCKSTEP_JEST to the absolute path of a node_modules with Jest")
+		t.Skip("it needs pytest-3 and Node; add the flag -jest")
 	}
 	suites, err := filepath.Abs("../testreport/testdata/suites")
 	if err != nil {

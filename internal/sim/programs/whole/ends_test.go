@@ -4,12 +4,12 @@ package whole
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -113,9 +113,7 @@ func TestAddressesOutsideOfTheHeapRepeat(t *testing.T) {
 }
 
 func TestMappedMemoryIsLimited(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("needs 5 GiB of memory; set LOCKSTEP_LONG")
-	}
+	shorttest.OnlyLong(t, "it needs 5 GiB of memory")
 	c := cluster(program(t, processCases, "wait"), program(t, endCases, "mapping"))
 	wantFailure(t, simulate(t, c, 1, time.Second), "exit", "client-1 has run out of memory")
 }

@@ -70,9 +70,7 @@ end
 }
 
 func TestADiskHasALimit(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("takes a GiB of memory; set LOCKSTEP_LONG")
-	}
+	shorttest.OnlyLong(t, "it takes a GiB of memory")
 	got := runProgram(t, fileCases, "fill")
 	if !strings.Contains(got, "more than 1024 MiB on a disk") || !strings.HasSuffix(got, "no space left on device\nroom again <nil>\n") {
 		t.Error(got)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
@@ -41,9 +42,7 @@ func TestEndsThatFailARun(t *testing.T) {
 }
 
 func TestAHangIsNamedWithItsStack(t *testing.T) {
-	if os.Getenv("LOCKSTEP_LONG") == "" {
-		t.Skip("takes ten seconds of processor time; set LOCKSTEP_LONG")
-	}
+	shorttest.OnlyLong(t, "it takes ten seconds of processor time")
 	c := cluster(program(t, processCases, "wait"), program(t, processCases, "hang"))
 	wantFailure(t, simulate(t, c, 1, time.Second), "hang", "client-1 hangs", "main.hang")
 }

@@ -40,11 +40,9 @@ func withEachLibrary(t *testing.T, test func(t *testing.T, compiler string)) {
 
 func compiled(t testing.TB, compiler, name string, args ...string) Program {
 	t.Helper()
+	shorttest.Skip(t)
 	if _, err := exec.LookPath(compiler); err != nil {
 		t.Skip("there is no " + compiler)
-	}
-	if compiler != "cc" {
-		shorttest.Skip(t)
 	}
 	binary := filepath.Join(binaries, name+"-by-"+compiler)
 	if _, err := os.Stat(binary); err != nil {
