@@ -61,9 +61,10 @@ go_test() {
 }
 
 # list_packages sets the array packages to all packages of the main module. The pattern ./... leaves out some; see go.mod.
+# Its arguments go to go list.
 list_packages() {
   local list
-  list=$(scripts/packages.sh)
+  list=$(scripts/packages.sh "$@")
   mapfile -t packages <<<"$list"
 }
 

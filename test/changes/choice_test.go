@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,14 +23,14 @@ func TestStepsOfAChange(t *testing.T) {
 		"sim/cluster/cluster.go":                "regressions",
 		"sim/cluster/cluster_test.go":           "",
 		"scenarios/regressions/new.json":        "regressions",
-		"go.mod":                                "tidy race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
+		"go.mod":                                "tidy program-test race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
 		"deploy/package/postinst":               "deploy",
 		"deploy/monitoring/alerts.yaml":         "monitoring",
 		"deploy/packaged":                       "",
 		"test/rivals/page_test.go":              "performance",
 		"engine/kafka/fetch.go":                 "clients upgrades regressions",
 		"engine/kafka/fetch_test.go":            "",
-		"internal/sim/programs/bubble/patch.go": "examples newest-go",
+		"internal/sim/programs/bubble/patch.go": "program-test examples newest-go",
 	} {
 		var got []string
 		for _, s := range steps {
@@ -57,6 +60,32 @@ func TestPatternsMatchFiles(t *testing.T) {
 			if files, err := fs.Glob(repository, glob); len(files) == 0 {
 				t.Errorf("step %s: no file matches %s (%v); correct it in steps.go", s.name, pattern, err)
 			}
+		}
+	}
+}
+
+// TestProgramTestRunsForAllThatItImports fails if a change of a package could break the step without choosing it.
+func TestProgramTestRunsForAllThatItImports(t *testing.T) {
+	script, err := fs.ReadFile(repository, ".ci/run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	packages := strings.Fields(regexp.MustCompile(`program_packages=\(([^)]*)\)`).FindStringSubmatch(string(script))[1])
+	list := exec.CommandContext(t.Context(), "go", append([]string{"list", "-deps", "-test", "-f", "{{if .Module}}{{if .Module.Main}}{{.Dir}}{{end}}{{end}}"}, packages...)...)
+	list.Dir = "../.."
+	out, err := list.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, err := filepath.Abs(list.Dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := steps[slices.IndexFunc(steps, func(s step) bool { return s.name == "program-test" })]
+	for dir := range strings.Lines(string(out)) {
+		file := filepath.ToSlash(strings.TrimPrefix(strings.TrimSpace(dir), root+string(filepath.Separator))) + "/a.go"
+		if needed, _ := s.neededBy(change{files: []string{file}}); !needed {
+			t.Errorf("the step %s does not run for a change of %s; add the folder in steps.go", s.name, file)
 		}
 	}
 }

@@ -26,6 +26,18 @@ var steps = []step{
 		additions: true,
 	},
 	{
+		name: "program-test", // a test checks that these patterns match all that its packages import
+		own: []string{
+			"examples/journal/", "examples/register/", "internal/sim/programs/", "simtest/programs/", "simtest/whole/", "test/internal/faults/", "go.mod",
+		},
+		code: []string{
+			"checker/", "diskmodel/", "engine/env/*.go", "files/", "input/", "netmodel/", "sim/*.go", "sim/eventloop/", "simtest/expect/", "test/simulated/",
+			"internal/processes/", "internal/shell/", "internal/shorttest/", "internal/stack/", "internal/version/",
+			"internal/sim/driver/", "internal/sim/excuse/", "internal/sim/kernel/", "internal/sim/known/", "internal/sim/models/", "internal/sim/protocols/",
+			"internal/sim/runs/", "internal/sim/schedule/", "internal/sim/steps/", "internal/sim/timeline/", "internal/sim/tools/", "internal/sim/world/",
+		},
+	},
+	{
 		name: "race",
 		own: []string{
 			"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/", "go.mod",

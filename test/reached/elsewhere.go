@@ -11,6 +11,8 @@ type exception struct {
 	names string // a regular expression for the whole name
 	step  string // the step of .ci/run in which they must pass, or one of the constants below
 	long  bool   // the step runs them only with --long
+	// maySkip is for tests that need a feature of the kernel which many containers lack. The step must still start them.
+	maySkip bool
 }
 
 const (
@@ -26,7 +28,7 @@ var elsewhere = []exception{
 	{dir: "cmd/adapter", names: "TestEndToEnd.*", step: "end-to-end"},
 	{dir: "cmd/adapter", names: "TestReleased.*", step: "upgrades"},
 	{dir: "internal/sim/programs/clusterfile", names: "TestRealRunners", step: "suites"},
-	{dir: "internal/sim/programs/whole", names: "TestMappedMemoryIsLimited|TestADiskHasALimit|TestAHangIsNamedWithItsStack", step: "test", long: true},
+	{dir: "internal/sim/programs/whole", names: "TestMappedMemoryIsLimited|TestADiskHasALimit|TestAHangIsNamedWithItsStack", step: "program-test", long: true},
 	{dir: "scenarios", names: "TestRegressionsFindTheirBugs", step: "regressions"},
 	{dir: "sim/cli", names: "TestMutate|TestGitBisectFindsTheCommit", step: "mutate"},
 	{dir: "simtest", names: "TestProgramsUnderTheirOldName", step: "test", long: true},
@@ -46,6 +48,17 @@ var elsewhere = []exception{
 	{dir: "simtest/whole", names: "TestForgets|TestKept|TestWrongAddress", step: child},
 	{dir: "test/expect", names: "TestKitStory|TestProgramsStory|TestWholeStory", step: child},
 	{dir: "test/internal/faults", names: "TestProbesAsGoroutines", step: child},
+
+	{dir: "internal/sim/programs/whole", names: "TestFrequentCallsAreRedirected", step: "program-test", maySkip: true}, // no seccomp filter
+	{dir: "simtest/programs", names: "TestRealMachineIsAsOnLinux", step: "program-test", maySkip: true},                // IPv6
+	{dir: "examples/journal", names: ".*", step: "program-test"},
+	{dir: "examples/register", names: ".*", step: "program-test"},
+	{dir: "internal/sim/programs/clusterfile", names: ".*", step: "program-test"},
+	{dir: "internal/sim/programs/compose", names: ".*", step: "program-test"},
+	{dir: "internal/sim/programs/whole", names: ".*", step: "program-test"},
+	{dir: "simtest/programs", names: ".*", step: "program-test"},
+	{dir: "simtest/whole", names: ".*", step: "program-test"},
+	{dir: "test/internal/faults", names: ".*", step: "program-test"},
 
 	// These are modules of their own.
 	{dir: "examples/hashicorpraft", names: ".*", step: "examples"},

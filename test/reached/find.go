@@ -14,9 +14,10 @@ import (
 
 // test is a test, a fuzz target, or an example with an output.
 type test struct {
-	dir  string // relative to the repository
-	pkg  string // import path
-	name string
+	dir     string // relative to the repository
+	pkg     string // import path
+	name    string
+	maySkip bool // see exception
 }
 
 var (

@@ -58,6 +58,7 @@ func run(step, path string) error {
 func due(tests []test, table []exception, step string, long bool) (wanted []test) {
 	for _, t := range tests {
 		if e := placeOf(table, t); e.step == step && (long || !e.long) {
+			t.maySkip = e.maySkip
 			wanted = append(wanted, t)
 		}
 	}
@@ -66,35 +67,39 @@ func due(tests []test, table []exception, step string, long bool) (wanted []test
 
 // check reports whether the tests have passed in a log, and prints those that have not.
 func check(w io.Writer, tests []test, log string) bool {
-	passed, missing := passedIn(log), 0
+	results, missing := resultsIn(log), 0
 	for _, t := range tests {
-		if !passed[t.pkg+" "+t.name] {
+		switch result := t.pkg + " " + t.name; {
+		case results["PASS "+result]:
+		case results["SKIP "+result] && t.maySkip:
+			fmt.Fprintf(w, "%s has skipped itself, because this machine lacks something\n", t.name)
+		default:
 			fmt.Fprintf(w, "--- FAIL: %s in %s was not reached\n", t.name, t.dir)
 			missing++
 		}
 	}
-	fmt.Fprintf(w, "%d of the %d tests of this step have passed\n", len(tests)-missing, len(tests))
+	fmt.Fprintf(w, "%d of the %d tests of this step were reached\n", len(tests)-missing, len(tests))
 	return missing == 0
 }
 
 var (
-	testPassed   = regexp.MustCompile(`^(?:\S.*)?--- PASS: ([^\s/]+) \(`) // a test may have printed half a line
+	testEnded    = regexp.MustCompile(`^(?:\S.*)?--- (PASS|SKIP): ([^\s/]+) \(`) // a test may have printed half a line
 	packageEnded = regexp.MustCompile(`^(?:ok  |FAIL)\t(\S+)`)
 )
 
-// passedIn returns the tests that have passed in the output of go test -v, each as its import path, a space and its name.
-func passedIn(log string) map[string]bool {
-	passed := map[string]bool{}
-	var names []string
+// resultsIn returns the results in the output of go test -v, each in the form "PASS example.com/package TestName".
+func resultsIn(log string) map[string]bool {
+	results := map[string]bool{}
+	var ended [][]string // the tests of the package whose output goes on
 	for line := range strings.Lines(log) {
-		if m := testPassed.FindStringSubmatch(line); m != nil {
-			names = append(names, m[1])
-		} else if m := packageEnded.FindStringSubmatch(line); m != nil {
-			for _, name := range names {
-				passed[m[1]+" "+name] = true
+		if m := testEnded.FindStringSubmatch(line); m != nil {
+			ended = append(ended, m)
+		} else if pkg := packageEnded.FindStringSubmatch(line); pkg != nil {
+			for _, m := range ended {
+				results[m[1]+" "+pkg[1]+" "+m[2]] = true
 			}
-			names = nil
+			ended = nil
 		}
 	}
-	return passed
+	return results
 }

@@ -51,7 +51,7 @@ func TestATestThatHasNotPassedIsNamed(t *testing.T) {
 	tests, err := findTests(fstest.MapFS{
 		"go.mod": file("module m\n"),
 		"a/a_test.go": file("package a\nfunc TestMain() {}\nfunc Testify() {}\nfunc TestPasses() {}\nfunc TestSkips() {}\nfunc TestLong() {}\n" +
-			"func TestOther() {}\nfunc ExampleSilent() {}\nfunc Example() {\n// Output: a\n}\n"),
+			"func TestOther() {}\nfunc TestMaySkip() {}\nfunc TestMayOnlySkip() {}\nfunc ExampleSilent() {}\nfunc Example() {\n// Output: a\n}\n"),
 		"a/tagged_test.go":     file("//go:build never\n\npackage a\nfunc FuzzTagged() {}\n"),
 		"a/testdata/a_test.go": file("no Go"),
 		"b/go.mod":             file("module other\n"),
@@ -60,8 +60,13 @@ func TestATestThatHasNotPassedIsNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := []exception{{dir: "a", names: "TestLong", step: "test", long: true}, {dir: "a", names: "TestOther", step: "other"}}
-	const log = "half a line--- PASS: TestPasses (0.00s)\n    --- PASS: TestSkips (in a message)\n--- SKIP: TestSkips (0.00s)\nok  \tm/a\t0.1s\nok  \tother\t0.1s\n"
+	table := []exception{
+		{dir: "a", names: "TestLong", step: "test", long: true},
+		{dir: "a", names: "TestOther", step: "other"},
+		{dir: "a", names: "TestMay.*", step: "other", maySkip: true},
+	}
+	const log = "half a line--- PASS: TestPasses (0.00s)\n    --- PASS: TestSkips (in a message)\n--- SKIP: TestSkips (0.00s)\n" +
+		"--- SKIP: TestMaySkip (0.00s)\nok  \tm/a\t0.1s\nok  \tother\t0.1s\n"
 	for _, c := range []struct {
 		step string
 		long bool
@@ -69,7 +74,7 @@ func TestATestThatHasNotPassedIsNamed(t *testing.T) {
 	}{
 		{step: "test", want: "TestSkips in a, Example in a, FuzzTagged in a, TestPasses in b"},
 		{step: "test", long: true, want: "TestSkips in a, TestLong in a, Example in a, FuzzTagged in a, TestPasses in b"},
-		{step: "other", want: "TestOther in a"},
+		{step: "other", want: "TestOther in a, TestMayOnlySkip in a"},
 		{step: "lint"},
 	} {
 		var out strings.Builder
