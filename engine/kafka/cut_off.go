@@ -10,10 +10,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine/groups"
 )
 
-// A node that is cut off from its cluster names other nodes as leaders, and so its clients connect to them. But sometimes
-// it has no node to name, as for a new topic or a producer id. Most clients would ask it again for ever, so it closes their
-// connection, after which they choose a node at random. A client that keeps coming back may have no other node, or may use
-// a partition that this one leads. So its connections last longer and longer.
+// A node that is cut off from its cluster names other nodes as leaders, and so its clients connect to them. But consumers
+// also need the leader's new epoch, and for a new topic or a producer id there is no node to name. Most clients would ask
+// the same node again for ever, so it closes their connection, after which they choose another one. A client that keeps
+// coming back may have no other node, or may use a partition that this one leads. So its connections last longer and longer.
 
 const (
 	// A connection is closed only once it is older than its client's pause. That is firstPause at first, and doubles with each
@@ -58,22 +58,29 @@ func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
 
 // sendsAway reports whether the connection has to be closed instead of sending a response.
 func (s *Server) sendsAway(r *Request, body kmsg.Response) bool {
-	return s.Clock != nil && s.cutOff() && leadsNowhere(body) && s.partings.closes(r, s.Clock.Monotonic())
+	if s.Clock == nil || !s.cutOff() {
+		return false
+	}
+	return s.othersKnowBetter(body) && s.partings.closes(r, s.Clock.Monotonic())
 }
 
-// leadsNowhere reports whether a response would only make the client ask the same node again.
-func leadsNowhere(body kmsg.Response) bool {
+// othersKnowBetter reports whether a response of a node that is cut off is about more than what this node leads.
+func (s *Server) othersKnowBetter(body kmsg.Response) bool {
 	const noLeader, noCoordinator = int16(engine.LeaderNotAvailable), int16(groups.CoordinatorNotAvailable)
 	switch r := body.(type) {
 	case *kmsg.MetadataResponse:
+		self := int32(s.node.Metadata([]string{}).Node)
 		return slices.ContainsFunc(r.Topics, func(t kmsg.MetadataResponseTopic) bool {
 			return t.ErrorCode == noLeader ||
-				slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.ErrorCode == noLeader })
+				slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader != self })
 		})
 	case *kmsg.FindCoordinatorResponse:
-		return slices.ContainsFunc(r.Coordinators, func(c kmsg.FindCoordinatorResponseCoordinator) bool { return c.ErrorCode == noCoordinator })
+		self := int32(s.node.Metadata([]string{}).Node)
+		return slices.ContainsFunc(r.Coordinators, func(c kmsg.FindCoordinatorResponseCoordinator) bool {
+			return c.ErrorCode == noCoordinator || (c.ErrorCode == 0 && c.NodeID != self)
+		})
 	case *kmsg.InitProducerIDResponse:
-		return r.ErrorCode != 0
+		return r.ErrorCode == int16(engine.RequestTimedOut) || r.ErrorCode == noCoordinator
 	}
 	return false
 }

@@ -146,8 +146,8 @@ type Response struct {
 	// if the client wants no acknowledgements, but some of its records were refused. When the
 	// connection ends, the client asks which node leads the partitions now.
 	Close bool
-	// Elsewhere is set together with Close for another reason: the node is cut off from its cluster and cannot answer
-	// the request, so the client should connect to another node.
+	// Elsewhere is set together with Close for another reason: the node is cut off from its cluster and other nodes
+	// know better, so the client should connect to another node.
 	Elsewhere bool
 
 	release []func() // the Release functions of the engine's fetch responses
