@@ -38,7 +38,7 @@ type serviceLog struct {
 // partitionsLog is what the log has said about partitions that are unusable for one reason.
 type partitionsLog struct {
 	before map[string]bool // the partitions of the last look
-	logged int             // how many the last warning counted
+	logged map[string]bool // those that a warning has counted since all were usable
 }
 
 func (n *Node) watchService() {
@@ -76,11 +76,10 @@ func (l *serviceLog) lookAtPartitions() {
 	} {
 		one := &l.unusable[i]
 		switch lasting := one.lasting(kind.names); {
-		case len(lasting) > one.logged:
-			one.logged = len(lasting)
+		case one.hasNews(lasting):
 			l.node.log.Warn("clients cannot use some partitions", "reason", kind.why, "partitions", metadata.Enumerate(lasting))
-		case len(lasting) == 0 && one.logged > 0:
-			one.logged = 0
+		case len(lasting) == 0 && len(one.logged) > 0:
+			one.logged = nil
 			l.node.log.Info("a reason why clients could not use some partitions has ended", "reason", kind.why)
 		}
 	}
@@ -97,6 +96,18 @@ func (l *partitionsLog) lasting(names []string) (both []string) {
 	}
 	l.before = now
 	return both
+}
+
+// hasNews reports whether one of the partitions was not logged yet, and notes all of them as logged.
+func (l *partitionsLog) hasNews(names []string) bool {
+	if l.logged == nil {
+		l.logged = map[string]bool{}
+	}
+	before := len(l.logged)
+	for _, name := range names {
+		l.logged[name] = true
+	}
+	return len(l.logged) > before
 }
 
 // trouble returns the problem that the state of a node is, if it is one.

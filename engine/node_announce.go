@@ -164,6 +164,7 @@ func (n *Node) announce(to env.NodeID) {
 	note.Service = new(n.announced.told)
 	if note.Service.Has(announce.Frequent) {
 		note.Service.Heard = n.tellHeard(n.env.Clock.Monotonic())
+		note.Relayed = n.relayTo(to)
 	}
 	n.tellOffline(&note)
 	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})

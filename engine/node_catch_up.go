@@ -17,7 +17,7 @@ import (
 
 const (
 	// leaderlessAfter is how long a group may give no sign of a leader until the node stops waiting for it.
-	leaderlessAfter = settleTime
+	leaderlessAfter = 5 * time.Second
 	// leaderlessAsks is how often a replica must have had time to ask whether it was removed, before its group counts as
 	// leaderless. A removed replica hears from no leader either. The leader answers the second request at the earliest.
 	leaderlessAsks = 5

@@ -10,7 +10,7 @@ import (
 
 // stalledAfter is how long none of the replicas that a node waits for may advance until it asks for help. One replica
 // alone proves nothing, because it may wait for its turn to get a snapshot.
-const stalledAfter = DiskHangsAfter
+const stalledAfter = 30 * time.Second
 
 // stall notices that catching up makes no progress.
 type stall struct {

@@ -8,15 +8,15 @@ import (
 )
 
 // Most Kafka clients ask a node to which they are connected, and believe it. If it answers that a partition has no
-// leader, they ask it again, for ever. So a node says that only if it would hear of a leader. Otherwise it names a replica
-// that it cannot hear. The client then connects to that node, which either leads or knows better. The guess has the newest
+// leader, they ask it again, for ever. So a node says that only if it would hear of a leader. Otherwise it names another
+// replica. The client then connects to that node, which either leads or knows better. The guess has the newest
 // epoch that this node knows, so it never replaces a newer leader in a client. Kafka's brokers give outdated answers, too.
 
 // guessFor is how long a node names the same replica. Clients ask again at least once a second, so they get each in turn.
 const guessFor = time.Second
 
 // LeaderForClients returns the node that Kafka clients should try for a partition, or 0 if there is none. Usually this
-// is p.Leader. A node that is cut off from other replicas, and so may have missed an election, returns one of those.
+// is p.Leader. A node that may have missed an election returns one of the other replicas.
 func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()
 	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
@@ -24,7 +24,12 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	if !n.links.watched || (p.Leader != 0 && !outdated) {
 		return p.Leader
 	}
-	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool { return !n.outOfSight(node, now) })
+	// If the node has a replica that does not serve, it hears of no election either.
+	blind := p.Leader == 0 && p.State != StateServing && p.State != StateDiffers && slices.Contains(p.Replicas, n.cfg.Node)
+	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
+		mayLead := n.outOfSight(node, now) || (blind && n.arrives(node, now) && !n.isHidden(node))
+		return !mayLead
+	})
 	if len(unseen) == 0 {
 		return p.Leader
 	}
@@ -35,6 +40,8 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 // already silent for all others when this one was cut off.
 func (n *Node) outOfSight(node env.NodeID, now time.Duration) bool {
 	switch {
+	case n.relayedFor(node) != nil:
+		return true
 	case node == n.cfg.Node || n.arrives(node, now) || n.announced.of(node) == nil || n.isHidden(node):
 		return false
 	case n.links.cutOff:

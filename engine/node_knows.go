@@ -35,7 +35,7 @@ func (n *Node) learnedEnough() bool {
 // knowsAddresses reports whether all nodes that are not offline have announced themselves.
 func (n *Node) knowsAddresses(now time.Duration) bool {
 	return !slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
-		return other.ID != n.cfg.Node && n.announced.of(other.ID) == nil && !n.offline.has(other.ID, now) &&
+		return other.ID != n.cfg.Node && n.announced.of(other.ID) == nil && n.relayedFor(other.ID) == nil && !n.offline.has(other.ID, now) &&
 			(n.peers[other.ID] != nil || n.takesPart(other.ID))
 	})
 }

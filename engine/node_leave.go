@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -11,16 +12,27 @@ import (
 // sets, as in Kafka's controlled shutdown. Scripts for rolling restarts take a full set as a sign that the node is back.
 // The node votes until it ends, because a group may need it to commit the change.
 
+// leaveWithin limits how long a node waits until it has left the in-sync sets. The leaders then go on without it.
+const leaveWithin = 3 * time.Second
+
 // handOver transfers the leadership of all partitions that this node leads, so that clients have new leaders at once and
-// need not wait for elections.
-func (n *Node) handOver(t *env.Task) {
-	led := func(p *partition) bool { return p.leader() == n.cfg.Node && n.staysInSync(p) }
-	n.awaitPartitions(t, led, func(p *partition) bool {
-		if p.mayTransfer(n.env.Clock.Monotonic()) {
-			p.transferAway(n.isFull)
-		}
-		return (p.leader() == 0 || p.leader() == n.cfg.Node) && n.staysInSync(p)
-	})
+// need not wait for elections. It reports whether that has ended in time.
+func (n *Node) handOver(t *env.Task) bool {
+	return n.awaitPartitions(t, n.transferTimeout(), n.handsOver)
+}
+
+// handsOver reports whether this node leads a partition that another one can take over, or has just handed it over and may
+// have to vote. It starts the transfer if none is under way.
+func (n *Node) handsOver(p *partition) bool {
+	now := n.env.Clock.Monotonic()
+	if p.leader() != n.cfg.Node {
+		return p.leader() == 0 && now < p.leadership.transferUntil
+	}
+	if p.canTransfer(now) && p.bestSuccessor(n.isFull) < standingStops {
+		p.beganTransfer(now)
+		p.transferAway(n.isFull)
+	}
+	return n.staysInSync(p)
 }
 
 // staysInSync reports whether the in-sync set of a partition has a node that may take over, because it does not stop, too.
@@ -30,27 +42,39 @@ func (n *Node) staysInSync(p *partition) bool {
 	})
 }
 
-// leaveInSyncSets waits until this node is in no in-sync set whose leader will remove it. If the time is over first, the
-// leaders go on without it. A leader of an earlier release removes it only once it lags.
-func (n *Node) leaveInSyncSets(t *env.Task) {
-	awaited := func(p *partition) bool {
-		leader := n.serviceOf(p.leader())
-		removes := leader != nil && !leader.Has(announce.Stopping) && n.inContact(p.leader(), n.env.Clock.Monotonic())
-		return removes && p.serves() && p.replica.ReplicatedInSync().Contains(p.self())
-	}
-	n.awaitPartitions(t, awaited, awaited)
+// leaveInSyncSets waits until this node is in no in-sync set whose leader will remove it. A leader of an earlier release
+// removes it only once it lags. The node may still get leadership from others that did not know yet that it stops. It
+// passes that on, unless its earlier transfers have failed.
+func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
+	n.awaitPartitions(t, leaveWithin, func(p *partition) bool {
+		now, leader := n.env.Clock.Monotonic(), p.leader()
+		switch {
+		case !p.serves() || !p.replica.ReplicatedInSync().Contains(p.self()):
+			return false
+		case leader == n.cfg.Node:
+			return handedOver && n.handsOver(p) && (!p.leads() || now < p.leadership.transferUntil)
+		case leader == 0:
+			return !n.links.cutOff && n.elects(p.spec.Group, now) && n.staysInSync(p)
+		}
+		return n.serviceOf(leader) != nil && n.inContact(leader, now) && n.staysInSync(p)
+	})
 }
 
-// awaitPartitions chooses replicated partitions, and calls pending for each of them at every tick until it returns false.
-// It gives up after transferTimeout.
-func (n *Node) awaitPartitions(t *env.Task, chosen, pending func(*partition) bool) {
-	left := slices.DeleteFunc(slices.Clone(n.replicated), func(p *partition) bool { return !chosen(p) })
-	for end := n.env.Clock.Monotonic() + n.transferTimeout(); n.env.Clock.Monotonic() < end; t.Sleep(n.env.Clock, n.cfg.Tick) {
-		left = slices.DeleteFunc(left, func(p *partition) bool { return p.ended || !pending(p) })
-		if len(left) == 0 {
-			return
+// awaitPartitions calls pending for each replicated partition at every tick, and returns true once none is pending. It
+// returns false when the time is over.
+func (n *Node) awaitPartitions(t *env.Task, limit time.Duration, pending func(*partition) bool) bool {
+	for end := n.env.Clock.Monotonic() + limit; n.env.Clock.Monotonic() < end; t.Sleep(n.env.Clock, n.cfg.Tick) {
+		waits := false
+		for _, p := range n.replicated {
+			if !p.ended && pending(p) {
+				waits = true
+			}
+		}
+		if !waits {
+			return true
 		}
 	}
+	return false
 }
 
 // learnLeaving is called when another node has announced itself, has restarted, or has left the cluster.

@@ -35,7 +35,7 @@ type links struct {
 	contactAt time.Duration // when this node last had contact with a majority; 0 if never
 	broken    []env.NodeID
 
-	brokenAt    time.Duration // when a link was last broken
+	troubled    bool
 	mendedUntil time.Duration
 	relapses    int
 }
@@ -44,6 +44,9 @@ type link struct {
 	seen    time.Duration // when a third node last heard the other node
 	deaf    bool          // its last announcement says that it does not hear this node
 	doubted time.Duration // since when the link is in doubt; 0 if it is not
+
+	relayed   announce.Note // its addresses for Kafka clients, as a third node has last passed them on
+	relayedAt time.Duration
 }
 
 func (l *links) of(node env.NodeID) *link {
@@ -55,15 +58,18 @@ func (l *links) of(node env.NodeID) *link {
 	return one
 }
 
-// noteBroken is called at each tick at which a link is broken.
-func (l *links) noteBroken(now time.Duration, relapse bool) {
+// noteTrouble is called at each tick. The node is troubled if one of its links is broken, or all of them.
+func (l *links) noteTrouble(now time.Duration, troubled bool) {
+	relapse := !l.troubled
+	l.troubled = troubled
 	switch {
-	case l.brokenAt == 0 || now-l.brokenAt > preferredAnew:
+	case !troubled:
+		return
+	case l.mendedUntil == 0 || now-l.mendedUntil > preferredAnew:
 		l.relapses = 0
 	case relapse:
 		l.relapses = min(l.relapses+1, mendedDoublings)
 	}
-	l.brokenAt = now
 	l.mendedUntil = now + mendedFor<<l.relapses
 }
 
@@ -130,6 +136,13 @@ func (n *Node) learnLinks(from env.NodeID, now time.Duration) {
 	if s == nil {
 		return
 	}
+	for _, r := range n.announced.of(from).note.Relayed {
+		if node := env.NodeID(r.Node); n.isMember(node) {
+			l := n.links.of(node)
+			l.relayed = announce.Note{Kafka: r.Kafka, Listeners: r.Listeners}
+			l.relayedAt = now
+		}
+	}
 	for _, h := range s.Heard {
 		if node := env.NodeID(h.Node); h.AgoMs <= uint64(now.Milliseconds()) && n.isMember(node) {
 			l := n.links.of(node)
@@ -147,16 +160,15 @@ func (n *Node) saysHeard(s *announce.Service, node env.NodeID) bool {
 // reviewLinks is called at each tick.
 func (n *Node) reviewLinks(now time.Duration) {
 	l := &n.links
-	if l.ticked == 0 || now-l.ticked > frequentEvery+n.cfg.Tick {
+	if l.ticked == 0 || (!l.cutOff && now-l.ticked > frequentEvery+n.cfg.Tick) {
 		l.from = now
 	}
 	l.ticked = now
 	l.watched = n.servesKafka() || slices.ContainsFunc(n.announced.nodes, func(a *announcement) bool { return servesKafka(&a.note) })
 	l.cutOff = !n.isMajority(func(node env.NodeID) bool { return n.inContact(node, now) })
-	if !l.cutOff {
+	if !l.cutOff && now-l.from >= n.lateAfter(n.cfg.Node) {
 		l.contactAt = now
 	}
-	wasWhole := len(l.broken) == 0
 	l.broken = l.broken[:0]
 	for _, other := range n.nodes() {
 		switch one := l.of(other.ID); {
@@ -168,9 +180,7 @@ func (n *Node) reviewLinks(now time.Duration) {
 			l.broken = append(l.broken, other.ID)
 		}
 	}
-	if len(l.broken) > 0 {
-		l.noteBroken(now, wasWhole)
-	}
+	l.noteTrouble(now, len(l.broken) > 0 || (l.watched && l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
 }
 
 // doubtsLink reports whether this node has no contact with a node that is a working part of the cluster. If the other

@@ -19,7 +19,9 @@ func (n *Node) ClientAddress(node env.NodeID) string {
 // Config.KafkaAddress. `lacks` reports that the node serves Kafka clients, but only at other listeners.
 func (n *Node) ListenerAddress(listener string, node env.NodeID) (address string, lacks bool) {
 	note := &announce.Note{Kafka: n.cfg.KafkaAddress, Listeners: n.cfg.KafkaListeners}
-	if node != n.cfg.Node {
+	if relayed := n.relayedFor(node); relayed != nil {
+		note = relayed
+	} else if node != n.cfg.Node {
 		one := n.announced.of(node)
 		if one == nil || n.isOffline(node) || n.hasClosedPort(node) {
 			return "", false
@@ -56,7 +58,33 @@ func (n *Node) isOffline(node env.NodeID) bool {
 func (n *Node) hasClosedPort(node env.NodeID) bool {
 	now := n.env.Clock.Monotonic()
 	settled := n.service.open && now-n.service.openedAt >= findableWithin
-	return settled && n.serviceOf(node).Has(announce.PortClosed) && !n.heardElsewhere(node, now)
+	return settled && n.serviceOf(node).Has(announce.PortClosed)
+}
+
+// relayTo returns the addresses of the nodes that serve Kafka clients, and that this node hears although the receiver of
+// an announcement does not. One of the two may have restarted since their link broke.
+func (n *Node) relayTo(to env.NodeID) (all []announce.Relayed) {
+	now, its := n.env.Clock.Monotonic(), n.serviceOf(to)
+	if !its.Has(announce.Frequent) {
+		return nil
+	}
+	for _, one := range n.announced.nodes {
+		open := !one.earlier && servesKafka(&one.note) && !one.note.Service.Has(announce.PortClosed)
+		// The node must have been heard a moment ago, because it may also have fallen silent for everybody.
+		if open && one.node != to && !n.saysHeard(its, one.node) && now-n.heardAt(one.node) < n.lateAfter(one.node)/2 {
+			all = append(all, announce.Relayed{Node: uint64(one.node), Kafka: one.note.Kafka, Listeners: one.note.Listeners})
+		}
+	}
+	return all
+}
+
+// relayedFor returns the addresses of a node that this one does not hear, if a third node has just passed them on.
+func (n *Node) relayedFor(node env.NodeID) *announce.Note {
+	now, l := n.env.Clock.Monotonic(), n.links.byNode[node]
+	if l == nil || l.relayedAt == 0 || now-l.relayedAt >= 2*n.lateAfter(n.cfg.Node) || n.arrives(node, now) {
+		return nil
+	}
+	return &l.relayed
 }
 
 // sharesAddress reports whether another node has the same address as this one for a listener of both.

@@ -9,7 +9,7 @@ import (
 )
 
 // electedWithin is how long a node stays ready while the metadata group could elect a controller, but has none.
-const electedWithin = 2 * settleTime
+const electedWithin = 10 * time.Second
 
 // DiskHangsAfter is how long a disk must complete none of its pending operations to count as hanging.
 const DiskHangsAfter = 30 * time.Second

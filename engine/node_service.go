@@ -64,7 +64,7 @@ var services = [...]serviceRules{
 	ServiceDiskHangs:  {name: "disk hangs", runs: true, port: portOpen, next: onceOpen},
 	ServiceDiskFull:   {name: "disk full", runs: true, port: portOpen, next: onceOpen},
 	ServiceCatchingUp: {name: "catching up", runs: true, port: portOpen, next: onceOpen},
-	ServiceHidden:     {name: "hidden", runs: true, port: portOpen, ready: true, next: onceCaughtUp},
+	ServiceHidden:     {name: "hidden", runs: true, port: portOpen, ready: true, flags: announce.Hidden, next: onceCaughtUp},
 	ServiceLinkBroken: {name: "link broken", runs: true, port: portOpen, ready: true, next: onceCaughtUp},
 	ServiceServing:    {name: "serving", runs: true, port: portOpen, ready: true, next: onceCaughtUp},
 	ServiceRemoved:    {name: "removed", runs: true, next: []Service{ServiceStopping, ServiceEnded}},

@@ -27,7 +27,7 @@ func kafkaCluster(t *testing.T, nodes int, tune func(*engine.Config)) *world {
 	})
 	w.formatAndStart()
 	w.active(nodes)
-	w.sleep(2 * time.Second)
+	w.sleep(12 * time.Second) // until no node counts as one that has just returned
 	return w
 }
 
@@ -367,6 +367,18 @@ func TestStopsKeepTheMinimumOfInSyncReplicas(t *testing.T) {
 		t.Errorf("the partition is %+v", p)
 	}
 	last.stopsWithin(t, time.Second)
+}
+
+func TestNodesThatStopTogetherLeaveTheInSyncSets(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	first, second, stays := w.nodes[0], w.nodes[1], w.nodes[2]
+	w.place("t", first, second, stays)
+	w.sleep(3 * time.Second)
+	a, b := first.stop(), second.stop()
+	w.until(func() bool { return len(a.errs) > 0 && len(b.errs) > 0 }, "end of both stops")
+	if p := stays.partition("t"); !slices.Equal(p.ISR, []env.NodeID{stays.id}) {
+		t.Errorf("the partition is %+v", p)
+	}
 }
 
 func TestANodeStopsOnTimeWithoutAQuorum(t *testing.T) {

@@ -50,18 +50,22 @@ func (n *Node) standingOf(node env.NodeID, forClients bool) standing {
 		return standingGood
 	case s.Has(announce.CutOff), node != n.cfg.Node && n.announced.of(node) == nil:
 		return standingUnfindable
-	case forClients && (s.Has(announce.PortClosed) || n.isHidden(node)):
+	case forClients && (s.Has(announce.PortClosed|announce.Hidden) || n.isHidden(node)):
 		return standingUnfindable
-	case s == nil: // an earlier release
+	case s == nil, n.managed == nil: // a static cluster would never return the leadership when the link works again
 		return standingGood
 	}
 	return min(standing(s.BrokenLinks), standingUnfindable)
 }
 
 func (p *partition) standingOf(node env.NodeID) standing {
-	m := p.node.managed
-	return p.node.standingOf(node, m == nil || p != m.home)
+	return p.node.standingOf(node, !p.isMetadata())
 }
+
+func (p *partition) isMetadata() bool { return p.node.managed != nil && p == p.node.managed.home }
+
+// shuns is replica.Config.Shuns.
+func (p *partition) shuns(node env.NodeID) bool { return p.standingOf(node) >= standingUnfindable }
 
 // servesAsWell reports whether clients would lose nothing if another node led the partition instead of this one.
 func (p *partition) servesAsWell(node env.NodeID) bool {
@@ -70,10 +74,10 @@ func (p *partition) servesAsWell(node env.NodeID) bool {
 
 // transferAway hands over the leadership of a partition that this node cannot keep. It chooses among the nodes with the
 // best standing, except for those that stop, and those for which avoid returns true. Nodes that have only just returned
-// come last.
+// come last. It never hides a leader that clients can find.
 func (p *partition) transferAway(avoid func(env.NodeID) bool) {
 	best := p.bestSuccessor(avoid)
-	if best == standingStops {
+	if best == standingStops || (best == standingUnfindable && p.standingOf(p.node.cfg.Node) < standingUnfindable) {
 		return
 	}
 	worse := func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best }
@@ -110,17 +114,34 @@ func (n *Node) yieldLeadership(now time.Duration) {
 		return
 	}
 	h.next = now + frequentEvery/2
+	left := max(n.cfg.LeadersAtOnce, 1)
 	for _, p := range n.replicated {
 		if !p.canTransfer(now) {
 			continue
 		}
-		// A transfer to a replica that lags, as on a hanging disk, would only keep clients from writing.
-		unfit := func(node env.NodeID) bool { return n.isFull(node) || n.clockIsOff(node) || !p.replica.KeepsUp(node) }
-		if p.bestSuccessor(unfit) < p.standingOf(n.cfg.Node) {
+		own := p.standingOf(n.cfg.Node)
+		unfit := func(node env.NodeID) bool { return !p.isWorthATransfer(node, own >= standingUnfindable) }
+		// Clients can use a leader with a broken link, so its partitions move at a pace that they do not notice.
+		if (left > 0 || own >= standingUnfindable) && p.bestSuccessor(unfit) < own {
 			p.beganTransfer(now)
 			p.transferAway(unfit)
+			left--
 		}
 	}
+}
+
+// isWorthATransfer reports whether a node would keep the leadership of a partition, and get it quickly. A leader accepts no
+// records during a transfer. Unless the transfer is urgent, it also waits until the node has been steady for a while.
+func (p *partition) isWorthATransfer(node env.NodeID, urgent bool) bool {
+	n := p.node
+	quick, complete := p.replica.KeepsUp(node)
+	switch {
+	case n.isFull(node) || n.clockIsOff(node):
+		return false
+	case urgent:
+		return quick || complete
+	}
+	return quick && (p.isMetadata() || !n.serviceOf(node).Has(announce.Returning))
 }
 
 func (n *Node) othersStandBetter(now time.Duration) bool {

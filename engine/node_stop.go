@@ -35,8 +35,8 @@ func (n *Node) killPartitions() {
 	}
 }
 
-// Stop ends the node cleanly. It first transfers leadership to other nodes and leaves the in-sync
-// sets, each of which takes at most 3 election timeouts. Then it answers all waiting requests, makes
+// Stop ends the node cleanly. It first transfers leadership to other nodes, for at most 3 election
+// timeouts, and leaves the in-sync sets, for at most 3 s. Then it answers all waiting requests, makes
 // a checkpoint of each state machine, and closes the journal. The function `done` is called with the
 // first error, or with nil. After an error, the data is as safe as after a crash. If the node does not
 // serve yet, Stop ends it as Kill does.
@@ -52,9 +52,9 @@ func (n *Node) Stop(done func(error)) {
 	}
 	n.enter(ServiceStopping)
 	n.tasks.Go("hand over", func(t *env.Task) {
-		n.handOver(t)
+		handedOver := n.handOver(t)
 		n.enter(ServiceLeaving)
-		n.leaveInSyncSets(t)
+		n.leaveInSyncSets(t, handedOver)
 		n.retire()
 	})
 }

@@ -51,6 +51,7 @@
 //	  7  further listeners for Kafka clients: for each a name and an address, both with a uvarint length
 //	  8  no value; present while the sender's disk stalls
 //	  9  Service: the flags, the number of broken links, a count, and so many pairs of a node and AgoMs (uvarints)
+//	 10  relayed addresses: for each node its id, and the values of its fields 4 and 7, both with a uvarint length
 //
 // A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1, 2
 // and 9. So a later version may add fields and extend these three, and every version can read the

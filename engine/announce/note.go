@@ -103,6 +103,8 @@ type Note struct {
 	DiskStalls bool
 	// Service is nil if the sender runs an earlier release.
 	Service *Service
+	// Relayed has the addresses of nodes that the sender hears, and the receiver does not.
+	Relayed []Relayed
 }
 
 // Setting returns the value of a setting, and whether the note has it.
@@ -126,6 +128,7 @@ const (
 	listenersField = 7
 	stallField     = 8
 	serviceField   = 9
+	relayedField   = 10
 )
 
 // Append appends the note's encoding to dst.
@@ -161,6 +164,9 @@ func (n *Note) Append(dst []byte) []byte {
 	}
 	if n.Service != nil {
 		dst = appendBytes(dst, serviceField, n.Service.encode())
+	}
+	if len(n.Relayed) > 0 {
+		dst = appendBytes(dst, relayedField, encodeRelayed(n.Relayed))
 	}
 	return dst
 }
@@ -213,6 +219,8 @@ func (n *Note) read(key uint64, value []byte) error {
 		n.DiskStalls = true
 	case serviceField:
 		return n.readService(value)
+	case relayedField:
+		return n.readRelayed(value)
 	case listenersField:
 		return n.readListeners(value)
 	case offlineField:
@@ -239,5 +247,5 @@ func (n *Note) read(key uint64, value []byte) error {
 func (n *Note) Equal(other *Note) bool {
 	return n.Wall == other.Wall && n.Features == other.Features && n.Kafka == other.Kafka && slices.Equal(n.Settings, other.Settings) &&
 		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program && slices.Equal(n.Listeners, other.Listeners) &&
-		n.DiskStalls == other.DiskStalls && n.Service.equal(other.Service)
+		n.DiskStalls == other.DiskStalls && n.Service.equal(other.Service) && slices.EqualFunc(n.Relayed, other.Relayed, Relayed.equal)
 }

@@ -30,6 +30,9 @@ func TestNoteRoundTrip(t *testing.T) {
 				want.Service.Heard = append(want.Service.Heard, Heard{node, rapid.Uint64().Draw(t, "ago")})
 			}
 		}
+		for _, node := range rapid.SliceOfN(rapid.Uint64(), 0, 2).Draw(t, "relayed") {
+			want.Relayed = append(want.Relayed, Relayed{Node: node, Kafka: want.Kafka, Listeners: want.Listeners})
+		}
 		encoded := want.Append(nil)
 		got, err := Decode(encoded)
 		if err != nil || !got.Equal(&want) {

@@ -26,6 +26,7 @@ const (
 	PortClosed                          // its ports for Kafka clients are closed
 	CutOff                              // it has no contact with a majority
 	Returning                           // its ports were closed or one of its links was broken lately, so it should not lead yet
+	Hidden                              // some nodes do not name it to Kafka clients
 	Stopping                            // it stops cleanly, and must not get any leadership
 	Leaving                             // it stops cleanly, and asks to be removed from the in-sync sets
 )
@@ -36,7 +37,7 @@ type Heard struct {
 	AgoMs uint64
 }
 
-// Has reports whether a flag is set. It returns false if s is nil.
+// Has reports whether one of the flags f is set. It returns false if s is nil.
 func (s *Service) Has(f ServiceFlags) bool { return s != nil && s.Flags&f != 0 }
 
 func (s *Service) encode() []byte {

@@ -160,7 +160,7 @@ func (t *Tracker) Heard(now time.Duration, id env.ReplicaID, match uint64) {
 	f.caughtUp = max(f.caughtUp, t.caughtUpAt(now, f.match))
 }
 
-// Left records that a follower stops. It is not in sync any more, until it answers again.
+// Left records that a follower stops, so that it is not in sync. Heard undoes that, so the caller has to repeat it.
 func (t *Tracker) Left(id env.ReplicaID) {
 	if i, ok := slices.BinarySearchFunc(t.followers, id, compareFollower); ok {
 		t.followers[i].caughtUp = never

@@ -130,6 +130,8 @@ type Config struct {
 	StallAfter time.Duration
 	// Leaving returns the nodes that stop cleanly. A leader keeps their members out of the in-sync set. It may be nil.
 	Leaving func() []env.NodeID
+	// Shuns reports whether a node should get the leadership only if no other one can take it. It may be nil.
+	Shuns func(env.NodeID) bool
 	// Wish returns the nodes to which the members of the group should move. If it is nil, the
 	// members stay where they are.
 	Wish func() Wish

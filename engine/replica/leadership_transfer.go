@@ -50,12 +50,13 @@ func (r *Replica) Successors() iter.Seq[env.NodeID] {
 	}
 }
 
-// KeepsUp reports whether the member on a node has all committed entries, or acknowledges entries quickly.
-// A transfer to another member may take long, and the leader accepts no proposals during a transfer.
-func (r *Replica) KeepsUp(node env.NodeID) bool {
+// KeepsUp reports whether the member on a node acknowledges entries quickly, and whether it has all committed ones.
+func (r *Replica) KeepsUp(node env.NodeID) (quick, complete bool) {
 	m, ok := r.members.OnNode(node)
-	t := r.insync.tracker
-	return ok && t != nil && (r.insync.matchOf(m.ID) >= r.commit || t.Quick(r.now(), m.ID, r.electionTimeout()/2))
+	if !ok || r.insync.tracker == nil {
+		return false, false
+	}
+	return r.insync.tracker.Quick(r.now(), m.ID, r.electionTimeout()/2), r.insync.matchOf(m.ID) >= r.commit
 }
 
 // TransferTo starts to hand over leadership to the member on a node. It returns nil if it has
@@ -135,12 +136,18 @@ func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee
 
 // successor returns the in-sync voter with the longest durable log, and the last index of that log.
 // It ignores voters that do not answer, and voters on nodes for which the function `avoid` returns
-// true.
+// true. Nodes that Config.Shuns names come last.
 func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
+	bestShunned := false
 	for _, id := range r.candidates() {
-		match := r.insync.matchOf(id)
-		if id != r.cfg.Self && match > most && r.answers(id) && (avoid == nil || !avoid(r.members.Node(id))) {
+		match, node := r.insync.matchOf(id), r.members.Node(id)
+		if id == r.cfg.Self || match == 0 || !r.answers(id) || (avoid != nil && avoid(node)) {
+			continue
+		}
+		shunned := r.cfg.Shuns != nil && r.cfg.Shuns(node)
+		if best == 0 || (bestShunned && !shunned) || (shunned == bestShunned && match > most) {
 			best, most = id, match
+			bestShunned = shunned
 		}
 	}
 	return best, most

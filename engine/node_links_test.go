@@ -1,0 +1,120 @@
+package engine_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+func TestANodeThatIsCutOffGoesOnGuessingAfterAPause(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	a, lone, b := w.roles()
+	w.place("t", lone, a, b)
+	w.eachOther(lone, func(h *host) { w.link(lone, h, w.net.Cut) })
+	w.sleep(10 * time.Second)
+	lone.loop.Pause()
+	w.sleep(time.Second)
+	lone.loop.Resume()
+	if outage := w.longestOutage("t", 20*time.Second, lone); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
+
+func TestNodesAtTheEndsOfABrokenLinkFindEachOtherAfterARestart(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	controller, back, _ := w.roles()
+	w.place("here", back)
+	w.place("there", controller)
+	back.stopsWithin(t, time.Second)
+	w.link(controller, back, w.net.Cut)
+	back.start()
+	w.until(func() bool { return back.node.KnowsCluster() }, "open port")
+	w.sleep(time.Second)
+	for _, topic := range []string{"here", "there"} {
+		if outage := w.longestOutage(topic, 20*time.Second, w.nodes...); outage > 0 {
+			t.Errorf("a node named no leader of %q for %v", topic, outage)
+		}
+	}
+}
+
+func TestANodeWhoseReplicaIsOutOfServiceNamesAnother(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	a, bad, b := w.roles()
+	w.place("t", a, b, bad)
+	bad.do(func() { engine.ReportDamage(bad.node, bad.partition("t").Group, env.ErrIO) })
+	if outage := w.longestOutage("t", 20*time.Second, bad); outage > 2*time.Second || bad.partition("t").State != engine.StateFenced {
+		t.Errorf("it named no real leader for %v, and has %+v", outage, bad.partition("t"))
+	}
+}
+
+func TestLeadershipDoesNotFlapWithSeveralLinks(t *testing.T) {
+	for name, flap := range map[string]func(w *world, preferred, second, third *host){
+		"in turn": func(w *world, preferred, second, third *host) {
+			for _, h := range []*host{preferred, second} {
+				w.link(third, h, w.net.Cut)
+				w.sleep(4 * time.Second)
+				w.link(third, h, w.net.Heal)
+				w.sleep(4 * time.Second)
+			}
+		},
+		"together": func(w *world, preferred, _, _ *host) {
+			w.eachOther(preferred, func(h *host) { w.link(preferred, h, w.net.Cut) })
+			w.sleep(4 * time.Second)
+			w.eachOther(preferred, func(h *host) { w.link(preferred, h, w.net.Heal) })
+			w.sleep(15 * time.Second)
+		},
+	} {
+		w := kafkaCluster(t, 3, nil)
+		third, preferred, second := w.roles()
+		w.place("t", preferred, second, third)
+		before := second.partition("t").LeaderEpoch
+		for range 12 {
+			flap(w, preferred, second, third)
+		}
+		if changes := second.partition("t").LeaderEpoch - before; changes > 5 {
+			t.Errorf("links that fail %s have caused %d elections", name, changes)
+		}
+	}
+}
+
+// TestABrokenLinkMovesNoLeadershipToASlowDisk checks a leader whose only successor would hand back at once.
+func TestABrokenLinkMovesNoLeadershipToASlowDisk(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	peer, leader, slow := w.roles()
+	w.place("t", leader, slow, peer)
+	slow.disk.SetSlow(time.Second)
+	w.link(leader, peer, w.net.Cut)
+	before := leader.partition("t").LeaderEpoch
+	for range 20 {
+		w.produce("t", 0, "slowly")
+	}
+	if p := leader.partition("t"); p.LeaderEpoch != before {
+		t.Errorf("the partition is %+v", p)
+	}
+}
+
+func TestAWrongClockHidesNoLeader(t *testing.T) {
+	w := kafkaCluster(t, 3, func(c *engine.Config) {
+		if c.Node != 3 {
+			c.KafkaAddress = ""
+		}
+	})
+	w.place("t", w.nodes[2], w.nodes[0], w.nodes[1])
+	w.nodes[2].wallAhead = 5 * time.Minute
+	if outage := w.longestOutage("t", time.Minute, w.nodes[2]); outage > 0 {
+		t.Errorf("clients found no leader for %v", outage)
+	}
+}
+
+func TestABrokenLinkMovesNoLeadershipInAStaticCluster(t *testing.T) {
+	w := newWorld(t, 3, servesKafka)
+	w.formatAndStart()
+	w.sleep(15 * time.Second)
+	leader := w.leader()
+	w.link(leader, w.nodes[leader.id%3], w.net.Cut)
+	if outage := w.longestOutage("t", 20*time.Second, w.nodes...); outage > 2*time.Second || w.leader() != leader {
+		t.Errorf("a node named no leader for %v, and node %d leads", outage, w.leader().id)
+	}
+}
