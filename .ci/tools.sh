@@ -65,6 +65,7 @@ go_test() {
 list_packages() {
   local list
   list=$(scripts/packages.sh "$@")
+  # shellcheck disable=SC2034 # the caller reads it
   mapfile -t packages <<<"$list"
 }
 

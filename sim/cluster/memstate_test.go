@@ -60,7 +60,8 @@ func (s *tally) Load(b []byte) error {
 		if read <= 0 {
 			return errors.New("cut off")
 		}
-		s.words[word], b = count, b[read:]
+		s.words[word] = count
+		b = b[read:]
 	}
 	return nil
 }

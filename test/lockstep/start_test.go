@@ -31,7 +31,8 @@ func (b *bank) Apply(t transfer) (int, error) {
 
 // TestEveryNodeServes sends commands and reads to each node.
 func TestEveryNodeServes(t *testing.T) {
-	ctx, nodes := limited(t), startCluster(t, newBank, nil).nodes[:3]
+	ctx := limited(t)
+	nodes := startCluster(t, newBank, nil).nodes[:3]
 	for i, n := range nodes {
 		if got, err := n.ProposeOnce(ctx, "", fmt.Sprint("to ada ", i), transfer{To: "ada", Amount: 10}); err != nil || got != 10*(i+1) {
 			t.Fatalf("node %d: the balance is %d, %v", i+1, got, err)

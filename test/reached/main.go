@@ -67,7 +67,8 @@ func due(tests []test, table []exception, step string, long bool) (wanted []test
 
 // check reports whether the tests have passed in a log, and prints those that have not.
 func check(w io.Writer, tests []test, log string) bool {
-	results, missing := resultsIn(log), 0
+	results := resultsIn(log)
+	missing := 0
 	for _, t := range tests {
 		switch result := t.pkg + " " + t.name; {
 		case results["PASS "+result]:
