@@ -123,12 +123,21 @@ step_workloads() {
 # The clients for our own programs, which may sleep and exit. With --long, the adapter and examples/store are simulated with them.
 # That needs the released commit.
 step_own-programs() {
-  (cd test/whole && go mod tidy -diff && lint --disable forbidigo)
+  (cd test/whole && go mod tidy -diff && lint --disable forbidigo && go test -v ./gaps/...)
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     test/whole/run.sh "$(capped 1..1000)" --seed-timeout 10m
     command -v mvn >/dev/null && /usr/bin/python3 -m pip -V >/dev/null || install default-jdk-headless maven python3-pip
     test/whole/other-clients.sh "$(capped 1..100)"
   fi
+  all_reached
+}
+
+# For how long librdkafka, Java's client and franz-go wait after each fault, in virtual time.
+step_gaps() {
+  command -v mvn >/dev/null && /usr/bin/python3 -m pip -V >/dev/null || install default-jdk-headless maven python3-pip
+  local range
+  range=$(capped 1..6)
+  test/whole/gaps.sh -systems lockstep -seeds "${range#*..}"
 }
 
 # The clients of the benchmark of real bugs, which are modules of their own. Like all programs, they may sleep and exit.

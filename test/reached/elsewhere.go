@@ -70,6 +70,7 @@ var elsewhere = []exception{
 	{dir: "test/expect", names: "TestTheSDKsOfOtherLanguages", step: "any-program", long: true},
 	{dir: "test/expect", names: ".*", step: "programs"},
 	{dir: "test/monitoring", names: ".*", step: "monitoring"},
+	{dir: "test/whole/gaps/table", names: ".*", step: "own-programs"},
 }
 
 // placeOf returns the exception for a test, or one that names the step "test".
