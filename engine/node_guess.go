@@ -18,6 +18,18 @@ const guessFor = time.Second
 // LeaderForClients returns the node that Kafka clients should try for a partition, or 0 if there is none. Usually this
 // is p.Leader. A node that may have missed an election returns one of the other replicas.
 func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
+	// franz-go follows a refusal only to a newer epoch, so any other guess would hold it up for as long as that leader stays.
+	// If that leader is down, a group of three has no majority without this node.
+	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.links.watched {
+		if last := own.replica.LeaderOfTerm(); last != 0 && n.outOfSight(last, n.env.Clock.Monotonic()) {
+			return last
+		}
+	}
+	return n.leaderOrGuess(p)
+}
+
+// leaderOrGuess returns p.Leader, or else each replica in turn that may lead or know the leader.
+func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()
 	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
 	outdated := p.Leader != 0 && now-n.heardAt(p.Leader) >= placeSilence && n.outOfSight(p.Leader, now)

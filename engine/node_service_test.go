@@ -173,6 +173,19 @@ func TestANodeThatIsCutOffSendsClientsElsewhere(t *testing.T) {
 	}
 }
 
+func TestAFollowerThatIsCutOffKeepsNamingItsLeader(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	leader, lone, other := w.roles()
+	w.place("t", leader, lone, other)
+	w.until(func() bool { return lone.partition("t").Leader == leader.id }, "leader at the follower")
+	w.link(lone, leader, w.net.Cut)
+	w.link(lone, other, w.net.Cut)
+	w.until(lone.node.CutOff, "loss of contact")
+	if outage := w.longestOutage("t", 30*time.Second, lone); outage > 0 {
+		t.Errorf("it named another node for %v", outage)
+	}
+}
+
 // TestANodeNamesNoLeaderThatNobodyHears checks that clients are not sent to a silent machine, where they would wait for
 // their own timeouts.
 func TestANodeNamesNoLeaderThatNobodyHears(t *testing.T) {

@@ -13,13 +13,14 @@ import (
 
 // raftState is the state that raft reported last, and the progress of applying the log.
 type raftState struct {
-	role      env.Role
-	leader    env.ReplicaID // 0 if no leader is known
-	term      uint64
-	commit    uint64
-	lastIndex uint64
-	applied   uint64
-	readyTerm uint64 // term of the last applied entry; a leader is ready once this is its own term
+	role       env.Role
+	leader     env.ReplicaID // 0 if no leader is known
+	termLeader env.ReplicaID // see LeaderOfTerm
+	term       uint64
+	commit     uint64
+	lastIndex  uint64
+	applied    uint64
+	readyTerm  uint64 // term of the last applied entry; a leader is ready once this is its own term
 }
 
 // reported has the state that was last reported to the tracer and to the host.
@@ -136,6 +137,10 @@ func (r *Replica) stateChanged(rd raft.Ready) {
 	r.timePreVote(role)
 	if term != r.term {
 		r.termEnds()
+		r.termLeader = 0
+	}
+	if leader != 0 {
+		r.termLeader = leader
 	}
 	led := r.role == env.Leader && (role != env.Leader || term != r.term)
 	r.term, r.role, r.leader, r.reported.changed = term, role, leader, true

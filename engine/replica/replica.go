@@ -139,6 +139,10 @@ func (r *Replica) Busy() bool { return r.checkpoints.task != noTask }
 // Leader returns the node of the leader, or 0 if this replica knows of none.
 func (r *Replica) Leader() env.NodeID { return r.nodeOf(r.leader) }
 
+// LeaderOfTerm returns the node that has led in this replica's term, even if the replica misses it now. It returns 0 if the
+// replica has not heard of one since it was opened.
+func (r *Replica) LeaderOfTerm() env.NodeID { return r.nodeOf(r.termLeader) }
+
 // Leading reports whether this replica is the leader and has applied an entry of its own term.
 func (r *Replica) Leading() bool { return r.CheckLeader() == nil }
 
