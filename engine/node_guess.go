@@ -38,6 +38,8 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	}
 	// If the node has a replica that does not serve, it hears of no election either.
 	blind := p.Leader == 0 && p.State != StateServing && p.State != StateDiffers && slices.Contains(p.Replicas, n.cfg.Node)
+	// In a static cluster, nobody tells a node who leads the partitions of which it has no replica.
+	blind = blind || (n.managed == nil && p.Group != 0 && n.byGroup[p.Group] == nil)
 	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
 		mayLead := n.outOfSight(node, now) || (blind && n.arrives(node, now) && !n.isHidden(node))
 		return !mayLead

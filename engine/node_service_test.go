@@ -186,6 +186,16 @@ func TestAFollowerThatIsCutOffKeepsNamingItsLeader(t *testing.T) {
 	}
 }
 
+func TestAStaticNodeWithoutAReplicaNamesOne(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		servesKafka(c)
+		p := &c.Topology.Partitions[0]
+		p.Replicas, p.MinISR = p.Replicas[:1], 1
+	})
+	w.formatAndStart()
+	w.until(func() bool { return w.nodes[2].names("t") == 1 }, "the only replica as the leader")
+}
+
 // TestANodeNamesNoLeaderThatNobodyHears checks that clients are not sent to a silent machine, where they would wait for
 // their own timeouts.
 func TestANodeNamesNoLeaderThatNobodyHears(t *testing.T) {
