@@ -11,6 +11,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 // clientView is the cluster as the clients of package clients see it.
@@ -33,6 +35,10 @@ func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to 
 	return s.c.call(client, node, bytes, func(_ *engine.Node, reply func(int, func())) {
 		invoke(s.c.host(node).process.watched(), reply)
 	}, failed)
+}
+
+func (s clientView) Dial(client int, node env.NodeID, done func(error)) *netmodel.Conn {
+	return s.c.world.Net.Dial(world.ClientAddr(client), netmodel.Endpoint{Addr: s.c.host(node).Addr(), Port: kafkaPortNumber}, done)
 }
 
 func (s clientView) Probes() *probes.Prober { return s.c.probes }

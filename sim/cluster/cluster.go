@@ -169,8 +169,11 @@ func (c *Cluster) newest() *metadata.State {
 
 // clients returns the number of clients. These are the clients of the schedule, and one that writes
 // at the end of the run to prove that the cluster works. A managed cluster also has the operator,
-// the administrator, and the clients of consumer groups and transactions.
-func (c *Cluster) clients() int {
+// the administrator, and the clients of consumer groups and transactions. The stock producers come last.
+func (c *Cluster) clients() int { return c.firstStockClient() + c.Schedule.Workload.StockProducers }
+
+// firstStockClient returns the client number of the first stock producer.
+func (c *Cluster) firstStockClient() int {
 	if c.Schedule.Managed {
 		return c.administratorClient() + 1 + clients.CountTransactors(&c.Schedule.Workload)
 	}

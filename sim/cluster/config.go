@@ -81,8 +81,8 @@ func (c *Cluster) engineConfig(node env.NodeID) engine.Config {
 	cfg.Lease = leaseConfig(e)
 	cfg.Idle = view.IdleConfig(e)
 	cfg.StallAfter = time.Duration(e.StallNs)
-	if c.Schedule.Workload.KafkaClients > 0 || clients.CountConsumers(&c.Schedule.Workload) > 0 || c.Schedule.Workload.AdminRequestsPerMinute > 0 {
-		cfg.KafkaAddress = fmt.Sprintf("node%d:9092", node)
+	if w := &c.Schedule.Workload; w.KafkaClients > 0 || w.StockProducers > 0 || clients.CountConsumers(w) > 0 || w.AdminRequestsPerMinute > 0 {
+		cfg.KafkaAddress = fmt.Sprintf("node%d:%d", node, kafkaPortNumber)
 	}
 	if limit != 0 {
 		cfg.Journal.MaxBatchBytes = int(2 * limit)

@@ -15,6 +15,7 @@
 //	tracer.go               passes the events of nodes to everybody who wants to know them
 //	tracker*.go             follows groups and replicas; groupphase.go names their protocol phases
 //	call.go, watched.go     requests of clients over simulated links, and the answers of nodes
+//	kafka_port.go           the TCP port at which a node serves stock producers
 //	workload.go             the interface of a workload; client_view.go is for those of internal/sim/enginesim/clients
 //
 //	fault.go, fault_*.go    the kinds of faults that only the engine has, and whom faults strike

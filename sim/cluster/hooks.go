@@ -18,6 +18,7 @@ func (n nodes) Kill(p *world.Process)  { n.c.host(p.Machine.ID).kill() }
 func (n nodes) Stop(p *world.Process) {
 	h := n.c.host(p.Machine.ID)
 	n.c.judge.Deadlines.Stops(h.Host)
+	n.c.judge.Departures.Stops(h.Process)
 	h.process.stop()
 }
 

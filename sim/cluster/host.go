@@ -89,9 +89,10 @@ func (h *host) start(of *world.Process) {
 	c.probes.Started(uint64(h.ID), h.Disk().Files())
 	p.loop.Do(func() {
 		p.node = engine.Start(ports, cfg, engine.Events{
-			Ready:   func() { h.ready(p) },
-			Failed:  func(err error) { h.failed(p, err) },
-			Differs: func(d []announce.Difference) { c.judge.Limits.Differs(p.Process, d) },
+			Ready:        func() { h.ready(p) },
+			Failed:       func(err error) { h.failed(p, err) },
+			KnowsCluster: p.setKafkaPort,
+			Differs:      func(d []announce.Difference) { c.judge.Limits.Differs(p.Process, d) },
 		})
 		p.Node = view.NodeOf(p.node)
 	})

@@ -32,6 +32,7 @@ type process struct {
 
 	calls []*pendingCall // client requests that the process has not answered
 	kafka *kafkaListener // nil until a Kafka client sends a request
+	port  *kafkaPort     // nil while it is closed
 	buf   []byte         // memory that the tracer reuses
 }
 
@@ -66,6 +67,8 @@ func (p *process) stop() {
 		p.node.Stop(func(err error) {
 			if err != nil {
 				p.c.judge.Events.Refuses(p.Host, fmt.Sprintf("node %d cannot stop cleanly", p.Host.ID), err)
+			} else {
+				p.c.judge.Departures.Exits(p.Process)
 			}
 			p.of.Exit(nil)
 		})

@@ -107,6 +107,9 @@ func (c *Cluster) beginLoad() {
 	w, seen := &c.Schedule.Workload, clientView{World{c}}
 	c.tracker.awaitRare()
 	c.load.Start()
+	if load, ok := c.load.(*clients.LogLoad); ok {
+		c.judge.Service.Watch(load.StartStock(c.firstStockClient()))
+	}
 	c.consumers = clients.NewConsumers(seen, c.operatorClient()+1)
 	c.consumers.Start()
 	if c.transactions = clients.NewTransactions(seen, c.consumers, c.administratorClient()+1); c.transactions != nil {

@@ -117,6 +117,12 @@ const requestTakes = 5 * time.Millisecond
 // AnswerKafka answers a Kafka request. The parameter b contains the request without the length that
 // precedes it on a connection. It must be called on the event loop of the process.
 func (n watchedNode) AnswerKafka(b []byte, done func(answer []byte)) {
+	n.answerKafka(b, 0, func(answer []byte, _ bool) { done(answer) })
+}
+
+// answerKafka is AnswerKafka for a connection of the given age. It also tells done() whether to close the connection
+// instead of sending the answer.
+func (n watchedNode) answerKafka(b []byte, age time.Duration, done func(answer []byte, closes bool)) {
 	p := n.p
 	if p.kafka == nil {
 		p.kafka = &kafkaListener{server: kafka.NewServer(n)}
@@ -130,6 +136,7 @@ func (n watchedNode) AnswerKafka(b []byte, done func(answer []byte)) {
 	}
 	name, host, _ := strings.Cut(r.Client, "@")
 	r.Principal, r.Host, r.Spent = access.UserPrefix+name, host, requestTakes
+	r.Age = age
 	r.Open(&p.kafka.opener)
 	judge := p.c.judge.Kafka.Asked(p.Process, r, b)
 	p.kafka.server.Handle(r, func(a *kafka.Response) {
@@ -139,8 +146,8 @@ func (n watchedNode) AnswerKafka(b []byte, done func(answer []byte)) {
 		}
 		a.Finish()
 		judge(a)
-		b := a.AppendTo(nil)
+		b, closes := a.AppendTo(nil), a.Close
 		a.Release()
-		done(b)
+		done(b, closes)
 	})
 }

@@ -271,6 +271,7 @@ func (w *WorkloadSpec) check(c *fieldCheck) {
 	c.between("workload.firstSequence", w.FirstSequence, 0, math.MaxInt32)
 	c.between("workload.ageNs", w.AgeNs, 0, maxAge)
 	c.between("workload.kafkaClients", int64(w.KafkaClients), 0, maxClients)
+	c.between("workload.stockProducers", int64(w.StockProducers), 0, maxClients)
 	c.between("workload.consumerGroups", int64(w.ConsumerGroups), 0, maxConsumerGroups)
 	c.between("workload.groupMembers", int64(w.GroupMembers), 0, maxGroupMembers)
 	c.between("workload.consumerProtocolGroups", int64(w.ConsumerProtocolGroups), 0, maxConsumerGroups)

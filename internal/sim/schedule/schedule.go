@@ -353,6 +353,9 @@ type WorkloadSpec struct {
 	// KafkaClients is the number of clients that speak Kafka's protocol. These are the clients with
 	// the highest numbers.
 	KafkaClients int `json:"kafkaClients,omitempty"`
+	// StockProducers is the number of additional clients that behave like the producers of librdkafka, Java's client and
+	// franz-go with their default settings. Each writes 100 batches a minute to one partition, over TCP.
+	StockProducers int `json:"stockProducers,omitempty"`
 	// FollowerReads puts the clients that fetch with Kafka's protocol into the racks of the machines, so that they
 	// read from followers. Without Schedule.Racks, each machine is then a rack.
 	FollowerReads bool `json:"followerReads,omitempty"`

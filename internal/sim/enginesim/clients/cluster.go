@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -37,6 +38,9 @@ type Cluster interface {
 	// the answer gets lost, neither deliver() nor failed() is called. The result is nil if nobody observes
 	// the run.
 	Send(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt
+	// Dial begins a TCP connection from a client to the Kafka port of a node. done() is called when it is accepted or
+	// has failed.
+	Dial(client int, node env.NodeID, done func(error)) *netmodel.Conn
 	// Observe tells the observer of the run about a request that shares a packet with another one. The
 	// result is nil if nobody observes the run.
 	Observe(client int, node env.NodeID, request string) *Attempt

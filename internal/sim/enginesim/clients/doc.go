@@ -13,6 +13,9 @@
 //	conn.go              requests of clients that use the engine's own types
 //	kafkaconn.go         the same requests in Kafka's protocol; kafkacalls.go, kafkaproduce.go and
 //	                     kafkafetch.go put several produces or fetches into one request
+//	stock.go             a producer that behaves like a Kafka library with its default settings; stock_libraries.go has
+//	                     what differs between them, stock_metadata.go how they find leaders, stock_conn.go their TCP
+//	                     connections, and logload_stock.go the clients that run them
 //	attempt.go           what the observer of a run learns about a request
 //	consumers.go         consumer groups, whose members come and go
 //	consumer.go          a member; consumer_join.go and consumer_heartbeat.go have the two group

@@ -32,6 +32,9 @@ type LogLoad struct {
 	reader  record.Reader // reads the answers to fetches
 	prover  *logClient    // the client that produces once in each partition after the faults
 	coarse  bool          // timestamps are whole seconds, so many ages are equal, or exactly those of a limit
+
+	stock     []*StockClient
+	stockPace *Pace
 }
 
 // logClient is a simulated client. It usually has one operation in progress. An idempotent producer
@@ -47,6 +50,7 @@ type logClient struct {
 	ends    []int64    // for each partition, the highest end of the log that the client has seen
 	closing int        // only for LogLoad.prover: number of partitions in which it still has to produce
 	kafka   *kafkaConn // nil if the client does not speak Kafka's protocol
+	stock   bool       // the client is part of a StockClient, and only makes its batches and its history
 	// senders has an idempotent producer for each partition. It is nil if the client does not use
 	// idempotent producers, or has no id yet.
 	senders  []*client.Producer
@@ -120,6 +124,7 @@ func (l *LogLoad) Start() {
 // that the healed nodes work.
 func (l *LogLoad) Close() {
 	l.pace.Stop()
+	l.closeStock()
 	if l.pace.Idle() || l.spec.ProducesPerMinute == 0 {
 		return
 	}
@@ -301,7 +306,7 @@ func (c *logClient) batch(op *checker.Op) []byte {
 	}
 	batch := b.Build()
 	switch {
-	case !l.pace.stopped && l.spec.CarelessPPM > 0 && c.draw.PPM(l.spec.CarelessPPM):
+	case !l.pace.stopped && !c.stock && l.spec.CarelessPPM > 0 && c.draw.PPM(l.spec.CarelessPPM):
 		batch = c.careless(batch, now)
 	case l.spec.Compacted():
 		batch = c.compressKeyed(batch)
@@ -319,7 +324,7 @@ func (c *logClient) batch(op *checker.Op) []byte {
 // were healed, because they must then accept large batches again.
 func (c *logClient) large() bool {
 	l := c.load
-	if l.spec.LargePPM == 0 || c.senders != nil {
+	if l.spec.LargePPM == 0 || c.senders != nil || c.stock {
 		return false
 	}
 	return l.pace.stopped && l.cluster.AllHealed() || !l.pace.stopped && c.draw.PPM(l.spec.LargePPM)

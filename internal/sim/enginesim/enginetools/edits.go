@@ -149,6 +149,8 @@ func loadEdits() []explore.Edit {
 		load(func(w *schedule.WorkloadSpec) { w.TombstonePPM = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.FollowerReads = false }),
 		load(func(w *schedule.WorkloadSpec) { w.KafkaClients = 0 }),
+		load(func(w *schedule.WorkloadSpec) { w.StockProducers = 0 }),
+		load(func(w *schedule.WorkloadSpec) { explore.Lower(&w.StockProducers, 1) }),
 		load(func(w *schedule.WorkloadSpec) { w.ConsumerGroups, w.GroupMembers, w.ConsumerProtocolGroups = 0, 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.ConsumerProtocolGroups = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.TransactionalIDs, w.TransactionTimeoutNs, w.FreshIDs = 0, 0, false }),

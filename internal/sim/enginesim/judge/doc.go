@@ -25,6 +25,7 @@
 //
 //	answers.go        the answers of nodes; honest.go has their error codes, kafka.go their Kafka form
 //	searches.go       the client library
+//	service.go        how long the producers of Kafka's libraries wait; service_excuses.go has when they may
 //	passed_on.go      commands and reads that any node takes
 //	logs.go           compares logs with their model; also segments.go and transactions.go
 //	retention.go      timestamps and deletions; clocks.go has what time nodes may believe
@@ -32,7 +33,7 @@
 //	coordinators.go   tells the model of consumer groups what happens
 //
 //	background*.go    retention and compaction that are late; also checkpoints.go
-//	deadlines.go      other work of the cluster that is stuck; also preferred.go, stops.go and, on full disks, reserve.go
+//	deadlines.go      other work of the cluster that is stuck; also preferred.go, stops*.go and, on full disks, reserve.go
 //	placement.go      where partitions are; topics.go has which topics exist
 //	recovery*.go      whether the cluster recovers; lost.go has proofs that it cannot
 //	leftovers*.go     work that idle nodes still have in progress; unused.go has files that nobody needs

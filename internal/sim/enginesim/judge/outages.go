@@ -179,7 +179,7 @@ func (c *Outages) Acknowledged(g *view.Group, node env.NodeID, ops func() []chec
 	}
 	now := c.Now()
 	if ns, ok := o.failover.sample(now); ok {
-		ns = waitedNs(ops(), &g.Part, now-ns, now)
+		ns = waitedNs(c.Service.withoutStock(ops()), &g.Part, now-ns, now)
 		if o.failover.leavesOut(ns) {
 			c.LeftOutNs = append(c.LeftOutNs, ns)
 			return

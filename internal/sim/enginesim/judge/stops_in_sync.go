@@ -1,0 +1,92 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+)
+
+// oracleLeavesInSync is the oracle for what Kafka calls a controlled shutdown. The oracle isr-accuracy would allow a node
+// to stay in the sets for as long as a follower may lag.
+var oracleLeavesInSync = runs.Declare(runs.Subject{Runs: "runs that stop one of three or more replicas while no other fault is planned", In: stopsAlone}, checker.Oracle{
+	Name: "leaves-in-sync", About: "a node that stops cleanly has left the in-sync sets when it exits",
+	Meaning: "A script for rolling restarts would see full in-sync sets, and stop the next node too early.",
+})
+
+var stopDisturbed = excuse.Declare(excuse.Excuse{
+	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
+	When:  "during the stop, another fault begins or affects a replica of the group, or the group changes its members or has no leader",
+	Until: "the next stop",
+})
+
+func stopsAlone(s *schedule.Schedule) bool {
+	return s.Replication >= 3 && slices.ContainsFunc(s.Faults, func(stop schedule.Fault) bool {
+		near := 0
+		for _, f := range s.Faults {
+			if f.AtNs <= stop.AtNs+int64(time.Second) && f.AtNs+f.ForNs >= stop.AtNs-int64(time.Second) {
+				near++
+			}
+		}
+		one := max(stop.Count, len(stop.Nodes)) <= 1 && stop.Role != schedule.RoleAll
+		return stop.Kind == schedule.Stop && stop.On == "" && stop.AtNs < s.DurationNs && one && near == 1
+	})
+}
+
+// Departures is the state of the oracle leaves-in-sync.
+type Departures struct {
+	*Judge
+	processes perProcess[departure]
+}
+
+// departure is what the oracle has seen when a process was asked to stop.
+type departure struct {
+	groups []*view.Group // those whose in-sync sets it has to leave
+	faults int           // how many faults had begun
+}
+
+// Stops is called when a process is asked to stop. A group of fewer than three replicas has no majority without it.
+func (c *Departures) Stops(p *view.Process) {
+	d := c.processes.of(p)
+	d.faults = len(c.Begun())
+	for _, g := range c.Groups {
+		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == p.Host })
+		if !member || len(g.Members) < 3 || g.IsMetadata || g.Deleted {
+			continue
+		}
+		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)) {
+			d.groups = append(d.groups, g)
+		}
+	}
+}
+
+// Exits is called when a process has stopped cleanly.
+func (c *Departures) Exits(p *view.Process) {
+	d := c.processes.of(p)
+	for _, g := range d.groups {
+		if g.Deleted || c.found.Excuses(oracleLeavesInSync, stopDisturbed, len(c.Begun()) > d.faults || !c.calm(g, p.Host)) {
+			continue
+		}
+		problem := ""
+		if leader := g.LeaderHost(); leader == p.Host {
+			problem = fmt.Sprintf("group %d: node %d has stopped cleanly, but has not handed over its leadership", g.ID, p.Host.ID)
+		} else if set := leader.Status(g.ID).ISR; slices.Contains(set, p.Host.ID) {
+			problem = fmt.Sprintf("group %d: node %d has stopped cleanly, but its leader, node %d, reports the in-sync set %v", g.ID, p.Host.ID, leader.ID, set)
+		}
+		c.found.Rule(oracleLeavesInSync, problem)
+	}
+}
+
+// calm reports whether a group has a leader, and nothing is wrong with it except that a host stops.
+func (c *Departures) calm(g *view.Group, stopping *view.Host) bool {
+	troubled := func(r *view.Replica) bool {
+		h := r.Host
+		return !h.Sound() || r.Fenced() || (h != stopping && !h.Serves()) || !c.Outages.connectedToAll(h, c.Present())
+	}
+	return g.LeaderHost() != nil && !g.Joint && !c.degraded(g) && !slices.ContainsFunc(g.Members, troubled)
+}
