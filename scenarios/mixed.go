@@ -21,6 +21,9 @@ func mixed() Scenario {
 			if draw := sim.NewRand(seed, "mixed.focus", 0); withTransactions(seed) {
 				s = transactions().Schedule(seed)
 				s.Scenario, s.Workload.MaxRecords = "mixed", cluster.Defaults(seed).Workload.MaxRecords
+			} else if withPartialFaults(seed) {
+				s = partialFaults().Schedule(seed)
+				s.Scenario = "mixed"
 			} else if draw.Chance(1, 2) {
 				s = focus(seed, draw)
 			} else {
@@ -39,6 +42,7 @@ func mixed() Scenario {
 			drawEnd(&s, sim.NewRand(seed, "mixed.end", 0))
 			drawChores(&s, sim.NewRand(seed, "mixed.chores", 0))
 			mostlyManaged(&s)
+			drawStockProducers(&s, sim.NewRand(seed, "mixed.stock", 0))
 			aim(&s, sim.NewRand(seed, "mixed.aim", 0))
 			drawFollowerReads(&s, seed)
 			if withPlaces(seed) {

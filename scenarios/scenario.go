@@ -22,7 +22,7 @@ var ErrUnknown = errors.New("unknown scenario")
 func All() []Scenario {
 	return slices.Concat([]Scenario{
 		mixed(), managed(), benchR1(), consumerGroups(), consumerProtocol(), transactions(),
-		leaderElection(), networkPartition(), crashRecovery(), slowFollower(), followerReads(), loadWithFailover(),
+		leaderElection(), networkPartition(), crashRecovery(), slowFollower(), followerReads(), loadWithFailover(), partialFaults(),
 		killRestartAck(), powerLossAll(), partKill(), rotPartKill(), pausedLeader(), suspendedLeader(), suspendedLeaderWithLeases(), wrongClock(),
 		leasesUnderDrift(), leasesBeyondDrift(), delayedTransfer(), idleGroups(), stalledLeader(), retries(), lonelyCandidate(), lateAnswers(), unprovenLeader(), hastyChanges(), absentVoters(), oneReplica(), growingCluster(), givenUp(), lastCopy(), oldCopy(), diskSnapshot(), unnoticedSnapshot(), differingReplicas(),
 		damaged(), beyond(), largeBatches(), overload(), busyPartitions(),
