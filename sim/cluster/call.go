@@ -110,6 +110,13 @@ func (h *host) resetClients() {
 // call implements World.Call. It also returns the Attempt that the observer got, or nil if there is
 // no observer.
 func (c *Cluster) call(from int, to env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt {
+	return c.callAt(anyPort, from, to, bytes, invoke, failed)
+}
+
+func anyPort(*engine.Node) bool { return true }
+
+// callAt is like call, for a port at which a node that serves accepts requests only while open() returns true.
+func (c *Cluster) callAt(open func(*engine.Node) bool, from int, to env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt {
 	addr, h := world.ClientAddr(from), c.hosts[to-1]
 	a := h.newRequest(addr, failed)
 	a.attempt = c.world.Attempt(from, to)
@@ -119,7 +126,7 @@ func (c *Cluster) call(from int, to env.NodeID, bytes int, invoke func(n *engine
 		switch {
 		case h.Unpowered():
 			return
-		case p == nil, !p.Ready():
+		case p == nil, !p.Ready(), !open(p.node):
 			c.world.Net.Transfer(h.Addr(), addr, resetBytes, func() { failed(errRefused) })
 			c.probes.Reach(probes.ConnectionRefused)
 			return

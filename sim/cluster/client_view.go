@@ -31,8 +31,16 @@ func (s clientView) Until(budget time.Duration, cond func() bool) bool {
 func (s clientView) Schedule() *Schedule { return s.c.Schedule }
 
 func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
+	return s.send(anyPort, client, node, bytes, invoke, failed)
+}
+
+func (s clientView) SendKafka(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
+	return s.send((*engine.Node).KnowsCluster, client, node, bytes, invoke, failed)
+}
+
+func (s clientView) send(open func(*engine.Node) bool, client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
 	s.c.judge.Searches.Asks(client, node)
-	return s.c.call(client, node, bytes, func(_ *engine.Node, reply func(int, func())) {
+	return s.c.callAt(open, client, node, bytes, func(_ *engine.Node, reply func(int, func())) {
 		invoke(s.c.host(node).process.watched(), reply)
 	}, failed)
 }

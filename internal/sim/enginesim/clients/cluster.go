@@ -38,6 +38,8 @@ type Cluster interface {
 	// the answer gets lost, neither deliver() nor failed() is called. The result is nil if nobody observes
 	// the run.
 	Send(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt
+	// SendKafka is like Send, but a node also refuses the request while its Kafka port is closed.
+	SendKafka(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt
 	// Dial begins a TCP connection from a client to the Kafka port of a node. done() is called when it is accepted or
 	// has failed.
 	Dial(client int, node env.NodeID, done func(error)) *netmodel.Conn

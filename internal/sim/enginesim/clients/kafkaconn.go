@@ -79,7 +79,7 @@ func (n *kafkaConn) exchange(node env.NodeID, request kmsg.Request, done func(km
 	n.correlation++
 	correlation := n.correlation
 	sent := kmsg.NewRequestFormatter(kmsg.FormatterClientID(cmp.Or(n.user, SuperUser))).AppendRequest(nil, request, correlation)
-	return n.c.Send(n.from, node, len(sent), func(to Node, reply func(int, func())) {
+	return n.c.SendKafka(n.from, node, len(sent), func(to Node, reply func(int, func())) {
 		to.AnswerKafka(sent[4:], func(answer []byte) {
 			reply(len(answer), func() {
 				n.c.Judged(OracleKafka, 1)
