@@ -52,6 +52,7 @@ func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.F
 		f.Kind = cluster.Partition
 	case 2, 3: // of three nodes, the other two lose their link
 		f.Kind, f.Role = cluster.Bridge, pick(draw, cluster.RoleFollower, cluster.RoleFollower, cluster.RoleLeader)
+		f.ForNs += int64(10 * time.Second) // only then does the controller count a node as offline
 	case 4:
 		f.Kind, f.Direction = cluster.OneWay, pick(draw, cluster.DirectionIn, cluster.DirectionOut)
 	case 5:
