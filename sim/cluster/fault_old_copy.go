@@ -31,6 +31,8 @@ type oldCopy struct {
 	// incarnations has those of the processes that started while the node was unaware. Their frames may arrive late.
 	incarnations []uint64
 	snapshot     *snapshot // nil without Fault.Running
+
+	ballots map[env.GroupID]ballot
 }
 
 // beginOldCopy ends the process of each target, copies its disk, and starts it again. With Fault.Running, it only

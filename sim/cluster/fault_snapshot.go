@@ -13,7 +13,7 @@ import (
 )
 
 // An old copy with Fault.Running is a snapshot. A node must recognize it if it got a frame that the original sent
-// after a later write to its journal, in the process that made this write. This file finds out which nodes these
+// after a later write of entries or a vote, in the process that made this write. This file finds out which nodes these
 // are. It uses the events of the original, and not the positions that the engine reports.
 
 // rememberWithin is how long a node on a sound machine may take to make durable what it has seen.
@@ -33,15 +33,41 @@ type snapshot struct {
 
 func frameKey(frame []byte) string { return string(frame[:8]) }
 
-// followSnapshotted notes when the original has durably written something that its snapshot lacks.
+// ballot is the term and the vote that a replica has last written.
+type ballot struct {
+	replica, vote env.ReplicaID
+	term          uint64
+}
+
+// promises reports whether a write to the journal has entries, or another term or vote. A write of only a commit index
+// promises nothing: raft learns that index again, and a crash may lose it, too.
+func (old *oldCopy) promises(e *env.Event) bool {
+	if e.First > 0 {
+		return true
+	}
+	if old.ballots == nil {
+		old.ballots = map[env.GroupID]ballot{}
+	}
+	before := old.ballots[e.Group]
+	old.ballots[e.Group] = ballot{replica: e.Replica, vote: e.Vote, term: e.Term}
+	return old.ballots[e.Group] != before
+}
+
+// followSnapshotted notes when the original has durably written a promise that its snapshot lacks.
 func (p *process) followSnapshotted(e *env.Event) {
+	if !strings.HasPrefix(e.File, view.JournalDir+"/") {
+		return
+	}
 	s := p.host.old.snapshot
-	if s == nil || s.aheadIn == p || p.host.old.backup == nil || !p.Ready() || !strings.HasPrefix(e.File, view.JournalDir+"/") {
+	promises := e.Kind == env.EventWritten && p.host.old.promises(e)
+	if s == nil || s.aheadIn == p || p.host.old.backup == nil || !p.Ready() {
 		return
 	}
 	switch write := (world.Extent{File: e.File, Off: e.Offset, N: e.Length}); e.Kind {
 	case env.EventWritten:
-		s.written = append(s.written, write)
+		if promises {
+			s.written = append(s.written, write)
+		}
 	case env.EventPersisted:
 		if slices.Contains(s.written, write) {
 			s.aheadIn, s.written = p, nil
