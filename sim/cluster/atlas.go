@@ -219,7 +219,11 @@ func (at *atlas) chooseCore() []*view.Host {
 // every raft group.
 func (at *atlas) holdsQuorums(nodes []*view.Host) bool {
 	for _, g := range at.c.Groups {
-		if g.Unreplicated == nil && !g.Deleted && undamaged(g, nodes) < g.Quorum() {
+		if g.Unreplicated != nil || g.Deleted {
+			continue
+		}
+		// In a joint configuration, the old voters have to agree, too.
+		if undamaged(g.Members, nodes) < g.Quorum() || (len(g.Outgoing) > 0 && 2*undamaged(g.Outgoing, nodes) <= len(g.Outgoing)) {
 			return false
 		}
 	}
@@ -239,10 +243,10 @@ func (at *atlas) canTellTime(nodes []*view.Host) bool {
 	})
 }
 
-// undamaged returns how many undamaged replicas of the group are on the given nodes.
-func undamaged(g *view.Group, nodes []*view.Host) int {
+// undamaged returns how many of the replicas are undamaged, and on the given nodes.
+func undamaged(replicas []*view.Replica, nodes []*view.Host) int {
 	n := 0
-	for _, r := range g.Members {
+	for _, r := range replicas {
 		if slices.Contains(nodes, r.Host) && !r.Damaged() {
 			n++
 		}

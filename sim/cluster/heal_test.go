@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
@@ -68,13 +69,31 @@ func TestTheCoreHoldsAQuorumOfEveryGroup(t *testing.T) {
 		core := c.atlas.chooseCore()
 		sizes[len(core)] = true
 		for _, g := range c.Groups {
-			if n := undamaged(g, core); n < g.Quorum() {
+			if n := undamaged(g.Members, core); n < g.Quorum() {
 				t.Fatalf("seed %d: %d whole replicas of group %d among nodes %v", seed, n, g.ID, world.IDs(c.machinesOf(core)))
 			}
 		}
 	}
 	if sizes[5] || !sizes[4] || !sizes[3] {
 		t.Errorf("cores of the sizes %v", sizes)
+	}
+}
+
+func TestTheCoreHoldsAQuorumOfTheOldVoters(t *testing.T) {
+	for seed := range uint64(50) {
+		c := newCluster(quorum(seed, 5), Options{})
+		g := c.Groups[0]
+		g.Outgoing = slices.Clone(g.Members) // a fourth voter is being removed
+		for _, h := range c.hosts {
+			if !slices.Contains(hostsOf(g.Outgoing), h.Host) {
+				g.Outgoing = append(g.Outgoing, &view.Replica{Host: h.Host, Group: g})
+			}
+		}
+		g.Outgoing = g.Outgoing[:4]
+		core := c.atlas.chooseCore()
+		if healed := slices.DeleteFunc(hostsOf(g.Outgoing), func(h *view.Host) bool { return !slices.Contains(core, h) }); len(healed) < 3 {
+			t.Fatalf("seed %d: %d of 4 old voters are among nodes %v", seed, len(healed), world.IDs(c.machinesOf(core)))
+		}
 	}
 }
 
