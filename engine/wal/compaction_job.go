@@ -288,7 +288,7 @@ func (c *compactor) awaitSources() error {
 			}
 			l.lackAll(j, errNoSources)
 		}
-		c.t.Sleep(l.env.Clock, spaceRetry)
+		l.awaitFiles(c.t)
 	}
 	return nil
 }

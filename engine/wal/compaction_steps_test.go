@@ -406,6 +406,28 @@ func TestALateReplicaCompactsTwice(t *testing.T) {
 	c.recovers(p)
 }
 
+// TestALateReplicaRepeatsCompactionsWithoutPauses lets a replica apply many compactions at once, as after a restart. Each one
+// needs the files of the one before it.
+func TestALateReplicaRepeatsCompactionsWithoutPauses(t *testing.T) {
+	c := overwritten(t)
+	for i := range 20 {
+		c.put1(3000, "other", fmt.Sprint("value ", i))
+		c.put([]byte{4, 1})
+		c.put1(3000, "last", "value")
+		c.replicas[0].apply(c.h, uint64(len(c.h)))
+		c.compactNow()
+	}
+	p := c.replicas[1]
+	p.mount.neverAfter = 100 * time.Millisecond
+	p.apply(c.h, uint64(len(c.h)))
+	if !p.log.Compacting() {
+		t.Fatal("the replica has all its files at once")
+	}
+	p.until(func() bool { return !p.log.Compacting() })
+	p.mount.neverAfter = 0
+	c.recovers(p)
+}
+
 // severalSegments returns a log with so many keys that a compaction writes several segments.
 func severalSegments(t *testing.T) *compacted {
 	c := newCompacted(t, 3)

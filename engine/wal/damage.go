@@ -204,7 +204,7 @@ func (l *Log) replaceFile(t *env.Task, s *segment, staged machine.Giver) error {
 	s.file = l.newHandle(s.extent)
 	old.retire(nil)
 	l.dropWaiting(s)
-	s.standIns, s.missing = nil, false
+	l.gotFile(s)
 	l.forgetSources(s.job)
 	return nil
 }

@@ -163,6 +163,8 @@ func (d *platter) change(c entryChange) {
 
 // mount is the simulated disk (platter) as one process uses it. It implements env.Disk.
 type mount struct {
+	neverAfter time.Duration // timers of at least this length never fire, unless it is 0
+
 	*platter
 	env.Clock // only timers work; a timer fires when nothing else is left to do
 	timers    []func()
@@ -212,8 +214,10 @@ func (m *mount) step() bool {
 	return true
 }
 
-func (m *mount) AfterFunc(_ time.Duration, f func()) env.Timer {
-	m.timers = append(m.timers, f)
+func (m *mount) AfterFunc(d time.Duration, f func()) env.Timer {
+	if m.neverAfter == 0 || d < m.neverAfter {
+		m.timers = append(m.timers, f)
+	}
 	return nil
 }
 

@@ -125,10 +125,11 @@ type Log struct {
 
 	planned     *compactionJob   // the job for the planned compaction; nil if none is planned
 	running     []*compactionJob // all compactions whose task is running, even if their result is not needed
-	cancelled   int              // how many planned compactions were cancelled since the last one that ended
-	generations uint32           // number of the next compaction, which is a part of its files' names
-	swappedAt   uint64           // index of the last entry that made compacted segments part of the log
-	mostKeys    int              // the constant mostKeys; only tests change it
+	fileWaiters []*fileWaiter
+	cancelled   int    // how many planned compactions were cancelled since the last one that ended
+	generations uint32 // number of the next compaction, which is a part of its files' names
+	swappedAt   uint64 // index of the last entry that made compacted segments part of the log
+	mostKeys    int    // the constant mostKeys; only tests change it
 	// shares is the number of shares into which the leader divides the keys of the next compaction. It
 	// grows when a plan has too many keys, and then stays until the log is opened again.
 	shares    uint32

@@ -102,7 +102,7 @@ func (l *Log) settle(j *compactionJob) {
 		}
 		s := j.target[i]
 		s.Generation, s.file, s.index, s.verified = f.Generation, f.file, f.index, true
-		s.standIns, s.missing = nil, false
+		l.gotFile(s)
 		if slices.Contains(l.segments, s) {
 			l.bad = slices.DeleteFunc(l.bad, func(b BadFile) bool { return b.Base == s.Base })
 		}
@@ -200,6 +200,33 @@ func (s *segment) stored(offset int64) *segment {
 // awaitFile waits until the file of a compacted segment exists.
 func (l *Log) awaitFile(t *env.Task, s *segment) {
 	for s.standIns != nil && !l.dead && slices.Contains(l.segments, s) {
-		t.Sleep(l.env.Clock, spaceRetry)
+		l.awaitFiles(t)
 	}
+}
+
+// awaitFiles waits until a compacted segment has got its file, or at most for spaceRetry. A replica that applies old entries
+// may begin dozens of compactions, each of which needs the files of the one before it.
+func (l *Log) awaitFiles(t *env.Task) {
+	t.Await(func(done func()) {
+		w := &fileWaiter{done: done}
+		l.fileWaiters = append(l.fileWaiters, w)
+		l.env.Clock.AfterFunc(spaceRetry, func() {
+			if i := slices.Index(l.fileWaiters, w); i >= 0 {
+				l.fileWaiters = slices.Delete(l.fileWaiters, i, i+1)
+				done()
+			}
+		})
+	})
+}
+
+// fileWaiter is a task in awaitFiles.
+type fileWaiter struct{ done func() }
+
+// gotFile is called when the file of a compacted segment exists, so that it needs the old segments no longer.
+func (l *Log) gotFile(s *segment) {
+	s.standIns, s.missing = nil, false
+	for _, w := range l.fileWaiters {
+		l.env.Clock.Post(w.done)
+	}
+	l.fileWaiters = nil
 }

@@ -99,7 +99,7 @@ var (
 	compactionsRepeated = excuse.Declare(excuse.Excuse{
 		Name: "compactions-repeated", Oracles: []string{OracleBackground, oracleTombstones},
 		When:        "the leader has applied several compactions without having written their files, as a new replica does, and still lacks some",
-		Plus:        "0.5 s for each of them, because that is how often each one looks for the files of the one before it",
+		Plus:        "the time that its disk needs for each of them, but at most 0.5 s",
 		EngineLimit: true,
 	})
 )
@@ -184,7 +184,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		return
 	}
 	c.judgeJob(g, segmentJob, c.segmentTask(g, log, segments, limit))
-	if c.compactionWaits(g.Leader.Current()) {
+	if c.compactionWaits(g.Leader.Current(), c.rewriteTime(log)) {
 		work.jobs[compactionJob].Reset()
 		work.jobs[tombstoneJob].Reset()
 		work.done[compactionJob] = false

@@ -97,13 +97,13 @@ func (c *Jobs) noteWritten(m *view.Member) {
 	}
 }
 
-// compactionWaits reports whether a leader need not begin a compaction yet.
-func (c *Jobs) compactionWaits(m *view.Member) bool {
-	const looksEvery = int64(500 * time.Millisecond)
+// compactionWaits reports whether a leader need not begin a compaction yet. One compaction takes the time `rewrite`.
+func (c *Jobs) compactionWaits(m *view.Member, rewrite time.Duration) bool {
+	each := int64(min(rewrite, 500*time.Millisecond))
 	work, now := c.members.of(m), m.Host.Local()
 	allows := func(e *excuse.Excuse, sinceNs, plusNs int64) bool {
 		return c.found.Allows(OracleBackground, e, sinceNs, plusNs) && c.found.Allows(oracleTombstones, e, sinceNs, plusNs)
 	}
-	return work.fullNs != 0 && allows(compactionPaused, now-work.fullNs, 0) ||
-		work.unwritten > 1 && allows(compactionsRepeated, now-work.compactedNs, work.unwritten*looksEvery)
+	return (work.fullNs != 0 && allows(compactionPaused, now-work.fullNs, 0)) ||
+		(work.unwritten > 1 && allows(compactionsRepeated, now-work.compactedNs, work.unwritten*each))
 }
