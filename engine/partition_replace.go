@@ -43,6 +43,7 @@ func (n *Node) Fenced(r *replica.Replica, err error) {
 		return
 	}
 	p.enter(phaseFenced, err)
+	p.replacement.fencedAt = n.env.Clock.Monotonic()
 	if n.managed != nil {
 		// Make the node check whether the group has removed this replica. If so, the node deletes it.
 		n.managed.changed = true
@@ -59,6 +60,8 @@ type replacement struct {
 	running  bool       // a task replaces the replica
 	reopened bool       // the replica was opened again after a failed read
 	request  *idRequest // the request for a fresh id; nil if none is pending
+
+	fencedAt time.Duration
 }
 
 // idRequest is a request for a fresh replica id. An answer is accepted only if it has the same
@@ -98,7 +101,8 @@ func (p *partition) rejoin(t *env.Task) error {
 	n, g := p.node, p.spec.Group
 	switch {
 	case n.journal.Group(g).Reason == journal.FencedUnread:
-		t.Sleep(n.env.Clock, unreadWait)
+		// The task may have begun long after the fence, because it needs the metadata, which may have been fenced, too.
+		t.Sleep(n.env.Clock, max(p.replacement.fencedAt+unreadWait-n.env.Clock.Monotonic(), 0))
 	case errors.Is(p.why, wal.ErrUnread) && !p.replacement.reopened:
 		p.replacement.reopened = true
 		t.Sleep(n.env.Clock, unreadWait)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -462,6 +463,34 @@ func TestAnUnreadableCheckpointCostsTheReplicaID(t *testing.T) {
 	w.needs(t, h, n)
 	if h.traced(env.EventReplica) != 1 || h.failed != nil {
 		t.Fatalf("replaced %d times, failed %v", h.traced(env.EventReplica), h.failed)
+	}
+}
+
+// TestAnUnreadableJournalIsAwaitedOnce checks a node that can replace the replicas of its partitions only after that of the
+// metadata. The time in which the disk may recover must not begin again for them.
+func TestAnUnreadableJournalIsAwaitedOnce(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3})
+	for range 20 {
+		w.produce("t", 0, "before")
+	}
+	w.sleep(time.Second)
+	_, h, _ := w.roles()
+	h.crash()
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, "journal/j-") {
+			h.disk.FailReads(name, 2048, 1024)
+		}
+	}
+	h.events = nil
+	h.start()
+	w.until(func() bool { return h.node.Ready() }, "recovery")
+	began := w.k.Now()
+	w.until(func() bool { return h.traced(env.EventReplica) == 2 }, "new ids for both replicas")
+	if took := time.Duration(w.k.Now() - began); took < 5*time.Second || took > 9*time.Second {
+		t.Errorf("they took %v", took)
 	}
 }
 
