@@ -114,7 +114,8 @@ func (l *partitionsLog) hasNews(names []string) bool {
 func (n *NodeStatus) trouble() (problem, bool) {
 	for state, p := range troubles {
 		if n.Service == state.String() {
-			p.What, p.Link = fmt.Sprintf("node %d %s: %s", n.ID, p.What, n.ServiceWhy), aboutService
+			p.What = fmt.Sprintf("node %d %s: %s", n.ID, p.What, n.ServiceWhy)
+			p.Link = aboutService
 			return p, true
 		}
 	}

@@ -136,7 +136,8 @@ func (n *Node) ownService() announce.Service {
 
 // announceIfChanged informs the other nodes at once if the service of this one has changed.
 func (n *Node) announceIfChanged() {
-	s, told := n.ownService(), &n.announced.told
+	s := n.ownService()
+	told := &n.announced.told
 	if s.Flags != told.Flags || s.BrokenLinks != told.BrokenLinks {
 		*told = s
 		n.announceToAll()

@@ -92,7 +92,8 @@ func (n *Node) AwaitLeader(topic string, number int32, done func(leader env.Node
 
 // reviewElectionWaits is called at each tick, and when the node ends.
 func (n *Node) reviewElectionWaits() {
-	now, pending := n.env.Clock.Monotonic(), n.electionWaits
+	now := n.env.Clock.Monotonic()
+	pending := n.electionWaits
 	n.electionWaits = nil
 	for _, w := range pending {
 		for len(w.groups) > 0 && !n.elects(w.groups[0], now) {

@@ -47,7 +47,8 @@ func (n *Node) staysInSync(p *partition) bool {
 // passes that on, unless its earlier transfers have failed.
 func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 	n.awaitPartitions(t, leaveWithin, func(p *partition) bool {
-		now, leader := n.env.Clock.Monotonic(), p.leader()
+		now := n.env.Clock.Monotonic()
+		leader := p.leader()
 		switch {
 		case !p.serves() || !p.replica.ReplicatedInSync().Contains(p.self()):
 			return false

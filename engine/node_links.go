@@ -114,7 +114,8 @@ func (n *Node) inContact(node env.NodeID, now time.Duration) bool {
 
 // heardElsewhere reports whether other nodes hear a node whose frames do not arrive here.
 func (n *Node) heardElsewhere(node env.NodeID, now time.Duration) bool {
-	seen, late := n.links.of(node).seen, n.lateAfter(node)
+	seen := n.links.of(node).seen
+	late := n.lateAfter(node)
 	return seen-max(n.heardAt(node), n.links.from) >= late && now-seen < 2*late
 }
 
@@ -203,7 +204,8 @@ func (n *Node) doubtsLink(node env.NodeID, now time.Duration) bool {
 // isMajority reports whether a condition holds for most voters of the metadata group. If there is no such group, or
 // its voters are unknown, all nodes count.
 func (n *Node) isMajority(holds func(env.NodeID) bool) bool {
-	all, some := 0, 0
+	all := 0
+	some := 0
 	count := func(node env.NodeID) {
 		all++
 		if holds(node) {

@@ -64,7 +64,8 @@ func (n *Node) hasClosedPort(node env.NodeID) bool {
 // relayTo returns the addresses of the nodes that serve Kafka clients, and that this node hears although the receiver of
 // an announcement does not. One of the two may have restarted since their link broke.
 func (n *Node) relayTo(to env.NodeID) (all []announce.Relayed) {
-	now, its := n.env.Clock.Monotonic(), n.serviceOf(to)
+	now := n.env.Clock.Monotonic()
+	its := n.serviceOf(to)
 	if !its.Has(announce.Frequent) {
 		return nil
 	}
@@ -80,7 +81,8 @@ func (n *Node) relayTo(to env.NodeID) (all []announce.Relayed) {
 
 // relayedFor returns the addresses of a node that this one does not hear, if a third node has just passed them on.
 func (n *Node) relayedFor(node env.NodeID) *announce.Note {
-	now, l := n.env.Clock.Monotonic(), n.links.byNode[node]
+	now := n.env.Clock.Monotonic()
+	l := n.links.byNode[node]
 	if l == nil || l.relayedAt == 0 || now-l.relayedAt >= 2*n.lateAfter(n.cfg.Node) || n.arrives(node, now) {
 		return nil
 	}

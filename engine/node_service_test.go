@@ -190,7 +190,8 @@ func TestAStaticNodeWithoutAReplicaNamesOne(t *testing.T) {
 	w := newWorld(t, 3, func(c *engine.Config) {
 		servesKafka(c)
 		p := &c.Topology.Partitions[0]
-		p.Replicas, p.MinISR = p.Replicas[:1], 1
+		p.Replicas = p.Replicas[:1]
+		p.MinISR = 1
 	})
 	w.formatAndStart()
 	w.until(func() bool { return w.nodes[2].names("t") == 1 }, "the only replica as the leader")
@@ -260,7 +261,8 @@ func TestABrokenLinkMovesNothingWithoutKafkaPorts(t *testing.T) {
 func TestANodeWithAClosedPortGetsNoLeadership(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)
 	controller := w.leader()
-	back, leader := w.nodes[controller.id%5], w.nodes[(controller.id+1)%5]
+	back := w.nodes[controller.id%5]
+	leader := w.nodes[(controller.id+1)%5]
 	w.place("t", back, leader, controller)
 	back.crash()
 	w.eachOther(back, func(h *host) {
@@ -306,7 +308,8 @@ func TestAnswersWaitForAnElection(t *testing.T) {
 	for _, h := range w.nodes[1:] { // the last one has no replica
 		h.do(func() { h.node.PeerDown(1) })
 	}
-	named, began := map[string][]env.NodeID{}, w.k.Now()
+	named := map[string][]env.NodeID{}
+	began := w.k.Now()
 	for _, h := range w.nodes[1:] {
 		for _, topic := range []string{"t", "leaderless"} {
 			h.do(func() {
@@ -326,7 +329,8 @@ func TestAnswersWaitForAnElection(t *testing.T) {
 // stopsWithin stops a node, and fails the test if that takes too long.
 func (h *host) stopsWithin(t *testing.T, limit time.Duration) {
 	t.Helper()
-	began, s := h.w.k.Now(), h.stop()
+	began := h.w.k.Now()
+	s := h.stop()
 	h.w.until(func() bool { return len(s.errs) > 0 }, "end of the stop")
 	if took := time.Duration(h.w.k.Now() - began); took > limit || s.errs[0] != nil {
 		t.Errorf("the stop of node %d took %v: %v", h.id, took, s.errs[0])
@@ -394,10 +398,13 @@ func TestStopsKeepTheMinimumOfInSyncReplicas(t *testing.T) {
 
 func TestNodesThatStopTogetherLeaveTheInSyncSets(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)
-	first, second, stays := w.nodes[0], w.nodes[1], w.nodes[2]
+	first := w.nodes[0]
+	second := w.nodes[1]
+	stays := w.nodes[2]
 	w.place("t", first, second, stays)
 	w.sleep(3 * time.Second)
-	a, b := first.stop(), second.stop()
+	a := first.stop()
+	b := second.stop()
 	w.until(func() bool { return len(a.errs) > 0 && len(b.errs) > 0 }, "end of both stops")
 	if p := stays.partition("t"); !slices.Equal(p.ISR, []env.NodeID{stays.id}) {
 		t.Errorf("the partition is %+v", p)
@@ -417,7 +424,8 @@ func TestANodeWithManyIdlePartitionsStopsOnTime(t *testing.T) {
 	count := shorttest.ChooseLong(300, 10_000)
 	w := kafkaCluster(t, 3, nil)
 	w.administer(metadata.CreateTopic{Name: "t", Partitions: int32(count), Factor: 3})
-	stopped, other := w.nodes[0], w.nodes[1]
+	stopped := w.nodes[0]
+	other := w.nodes[1]
 	w.sleep(20 * time.Second)
 	if sets := other.inSyncSetsWith(stopped); sets != count {
 		t.Fatalf("the node is in %d sets", sets)
@@ -425,7 +433,8 @@ func TestANodeWithManyIdlePartitionsStopsOnTime(t *testing.T) {
 	s := stopped.stop()
 	began := w.k.Now()
 	w.until(func() bool { return stopped.service() == engine.ServiceEnded }, "end of the service")
-	if took, sets := time.Duration(w.k.Now()-began), other.inSyncSetsWith(stopped); took > 3*time.Second || sets > 0 {
+	took := time.Duration(w.k.Now() - began)
+	if sets := other.inSyncSetsWith(stopped); took > 3*time.Second || sets > 0 {
 		t.Errorf("after %v, the node is in %d sets", took, sets)
 	}
 	if err := s.end(t, w); err != nil {
@@ -437,9 +446,13 @@ func TestANodeWithManyIdlePartitionsStopsOnTime(t *testing.T) {
 func TestANodeThatReturnsGetsTheMetadataFirst(t *testing.T) {
 	const count = 4
 	w := kafkaCluster(t, 3, func(c *engine.Config) {
-		c.Journal.FileBytes, c.Journal.MaxBatchBytes, c.Journal.RetainBytes = 64<<10, 32<<10, 0
-		c.MaxBatchBytes, c.Log.MaxBatchBytes = 8<<10, 8<<10
-		c.Ship.ReceiveBytes, c.Ship.ChunkBytes = 16<<10, 8<<10
+		c.Journal.FileBytes = 64 << 10
+		c.Journal.MaxBatchBytes = 32 << 10
+		c.Journal.RetainBytes = 0
+		c.MaxBatchBytes = 8 << 10
+		c.Log.MaxBatchBytes = 8 << 10
+		c.Ship.ReceiveBytes = 16 << 10
+		c.Ship.ChunkBytes = 8 << 10
 	})
 	w.administer(metadata.CreateTopic{Name: "t", Partitions: count, Factor: 3})
 	_, back, _ := w.roles()

@@ -44,7 +44,8 @@ func (n *Node) Stage(r *replica.Replica, ref ship.Ref, from env.NodeID, done fun
 // any client until it has the metadata. They do not wait for metadata that does not come, because their groups may need
 // the replicas of this node.
 func (n *Node) awaitsMetadata() bool {
-	c, now := &n.knows.catchUp, n.env.Clock.Monotonic()
+	c := &n.knows.catchUp
+	now := n.env.Clock.Monotonic()
 	if n.managed == nil || c.listed {
 		return false
 	}

@@ -33,7 +33,8 @@ func (s *Server) askMetadata(topics []string, done func(engine.MetadataResponse)
 // produceTo is Node.Produce. If this node does not lead the partition, or not any more, the answer waits for an election
 // that has just begun, so that the client finds the next leader at its first attempt.
 func (s *Server) produceTo(r engine.ProduceRequest, done func(engine.ProduceResponse)) {
-	topic, number := r.Topic, r.Partition
+	topic := r.Topic
+	number := r.Partition
 	s.node.Produce(r, func(a engine.ProduceResponse) {
 		if a.Err != engine.NotLeaderOrFollower || s.Guide == nil {
 			done(a)
@@ -42,7 +43,8 @@ func (s *Server) produceTo(r engine.ProduceRequest, done func(engine.ProduceResp
 		refused := a
 		s.Guide.AwaitLeader(topic, number, func(leader env.NodeID, epoch int32) {
 			if leader != 0 {
-				refused.Leader, refused.LeaderEpoch = leader, epoch
+				refused.Leader = leader
+				refused.LeaderEpoch = epoch
 			}
 			done(refused)
 		})

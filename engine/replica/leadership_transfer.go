@@ -140,7 +140,8 @@ func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee
 func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
 	bestShunned := false
 	for _, id := range r.candidates() {
-		match, node := r.insync.matchOf(id), r.members.Node(id)
+		match := r.insync.matchOf(id)
+		node := r.members.Node(id)
 		if id == r.cfg.Self || match == 0 || !r.answers(id) || (avoid != nil && avoid(node)) {
 			continue
 		}
