@@ -38,7 +38,7 @@ func TestANodeSaysThatItIsCutOff(t *testing.T) {
 	seeds := kafkaAddresses(t, all)
 	formatAll(t, all)
 	log := startWithWarnings(t, all[0])
-	others := start(t, all[1:])
+	others, _ := start(t, all[1:])
 	a := admin(t, all[0])
 	activeNodes(t, a, 3)
 	if _, err := a.Do(t.Context(), metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3}); err != nil {
