@@ -57,7 +57,7 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 			in, p := &request.Topics[i].Partitions[k], &out.Topics[i].Partitions[k]
 			*p = kmsg.NewFetchResponseTopicPartition()
 			p.Partition, p.RecordBatches = in.Partition, []byte{}
-			s.node.Fetch(engine.FetchRequest{
+			s.fetchFrom(engine.FetchRequest{
 				Topic: request.Topics[i].Topic, Partition: in.Partition, Offset: in.FetchOffset, LeaderEpoch: in.CurrentLeaderEpoch,
 				MaxBytes: int(max(1, min(in.PartitionMaxBytes, request.MaxBytes))), MinBytes: minBytes, MaxWait: maxWait,
 				Group: &r.fetches, ReadCommitted: committed, Rack: request.Rack, Listener: r.Listener,

@@ -50,3 +50,18 @@ func (s *Server) produceTo(r engine.ProduceRequest, done func(engine.ProduceResp
 		})
 	})
 }
+
+// fetchFrom is Node.Fetch. A refusal waits as in produceTo, because the client then asks any node for metadata, and believes
+// it for seconds.
+func (s *Server) fetchFrom(r engine.FetchRequest, done func(engine.FetchResponse)) {
+	topic := r.Topic
+	number := r.Partition
+	s.node.Fetch(r, func(a engine.FetchResponse) {
+		if (a.Err != engine.NotLeaderOrFollower && a.Err != engine.FencedLeaderEpoch) || s.Guide == nil {
+			done(a)
+			return
+		}
+		refused := a
+		s.Guide.AwaitLeader(topic, number, func(env.NodeID, int32) { done(refused) })
+	})
+}
