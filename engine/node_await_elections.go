@@ -14,19 +14,27 @@ import (
 // longestElectionWait limits the wait if election timeouts are long, because it delays all later answers on a connection.
 const longestElectionWait = 2 * time.Second
 
-// vacancy says since when a replica knows no leader.
+// vacancy says since when a replica knows no leader in its term.
 type vacancy struct {
-	led   bool // it knew a leader at the last look
-	since time.Duration
+	led       bool  // it knew a leader at the last look
+	epoch     int32 // its term then
+	lastEpoch int32 // the term of the last leader that it knew
+	since     time.Duration
 }
 
 // noteLeader is called when the leader of a replicated partition may have changed.
 func (p *partition) noteLeader() {
+	v := &p.vacancy
 	led := p.leader() != 0
-	if p.vacancy.led && !led {
-		p.vacancy.since = p.node.env.Clock.Monotonic()
+	epoch := p.leaderEpoch()
+	switch {
+	case led:
+		v.lastEpoch = epoch
+	case v.led, v.since != 0 && epoch != v.epoch:
+		v.since = p.node.env.Clock.Monotonic()
 	}
-	p.vacancy.led = led
+	v.led = led
+	v.epoch = epoch
 }
 
 // electionWait is an answer that waits for elections.

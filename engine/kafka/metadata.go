@@ -106,10 +106,10 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 			}
 			break
 		}
+		leader := s.leaderOf(p)
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
-		leader := s.leaderOf(p)
 		if _, _, up := s.address(r, leader); up {
 			one.Leader = int32(leader)
 		} else { // some clients would dial the empty address of a node that is not among the brokers
