@@ -16,13 +16,21 @@ func partialFaults() Scenario {
 		Name:  "partial-faults",
 		About: "a link or a direction stays broken, or a node stops, hangs or returns late; producers like those of Kafka's libraries go on within 5 s",
 		Schedule: func(seed uint64) cluster.Schedule {
-			s, draw := cluster.Defaults(seed), sim.NewRand(seed, "partial-faults", 0)
-			s.Scenario, s.Managed = "partial-faults", true
-			s.Nodes, s.Partitions = pick(draw, 3, 3, 3, 5), pick(draw, 1, 3)
-			e, w := &s.Engine, &s.Workload
-			e.ISRLagNs, e.StallNs = int64(pick(draw, 2*time.Second, 30*time.Second)), int64(2*time.Second)
+			s := cluster.Defaults(seed)
+			draw := sim.NewRand(seed, "partial-faults", 0)
+			s.Scenario = "partial-faults"
+			s.Managed = true
+			s.Nodes = pick(draw, 3, 3, 3, 5)
+			s.Partitions = pick(draw, 1, 3)
+			e := &s.Engine
+			w := &s.Workload
+			e.ISRLagNs = int64(pick(draw, 2*time.Second, 30*time.Second))
+			e.StallNs = int64(2 * time.Second)
 			e.IdleNs = int64(pick(draw, 0, 100*time.Millisecond, time.Second))
-			w.Clients, w.ProducesPerMinute, w.FetchesPerMinute, w.ListsPerMinute = 1, 30, 10, 10
+			w.Clients = 1
+			w.ProducesPerMinute = 30
+			w.FetchesPerMinute = 10
+			w.ListsPerMinute = 10
 			w.StockProducers = pick(draw, 3, 6)
 			at := drawNs(draw, time.Second, 3*time.Second)
 			for range 2 {
@@ -51,10 +59,12 @@ func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.F
 	case 0, 1: // the clients still reach the node
 		f.Kind = cluster.Partition
 	case 2, 3: // of three nodes, the other two lose their link
-		f.Kind, f.Role = cluster.Bridge, pick(draw, cluster.RoleFollower, cluster.RoleFollower, cluster.RoleLeader)
+		f.Kind = cluster.Bridge
+		f.Role = pick(draw, cluster.RoleFollower, cluster.RoleFollower, cluster.RoleLeader)
 		f.ForNs += int64(10 * time.Second) // only then does the controller count a node as offline
 	case 4:
-		f.Kind, f.Direction = cluster.OneWay, pick(draw, cluster.DirectionIn, cluster.DirectionOut)
+		f.Kind = cluster.OneWay
+		f.Direction = pick(draw, cluster.DirectionIn, cluster.DirectionOut)
 	case 5:
 		f.Kind = pick(draw, cluster.StallDisk, cluster.Stop)
 	default:
@@ -65,7 +75,10 @@ func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.F
 
 // drawLateReturn keeps a node away for the time of f. When it is back, it cannot reach one other node.
 func drawLateReturn(s *cluster.Schedule, draw *sim.Rand, f cluster.Fault) []cluster.Fault {
-	f.Kind, f.Role, f.Group, f.Nodes = pick(draw, cluster.Stop, cluster.Crash), "", 0, anyNode(s, draw)
+	f.Kind = pick(draw, cluster.Stop, cluster.Crash)
+	f.Role = ""
+	f.Group = 0
+	f.Nodes = anyNode(s, draw)
 	f.ForNs = drawNs(draw, 4*time.Second, 12*time.Second)
 	other := 1 + (f.Nodes[0]+draw.Below(uint64(s.Nodes-1)))%uint64(s.Nodes)
 	return []cluster.Fault{f, brokenLink(s, f.Nodes[0], other, f.AtNs+f.ForNs, drawNs(draw, 12*time.Second, 18*time.Second))}

@@ -42,7 +42,8 @@ func (p *process) setKafkaPort(open bool) {
 	if err != nil {
 		panic("cluster: the Kafka port of an earlier process is still open")
 	}
-	port.listener, p.port = listener, port
+	port.listener = listener
+	p.port = port
 }
 
 func (k *kafkaPort) accept() {

@@ -146,7 +146,8 @@ func (n watchedNode) answerKafka(b []byte, age time.Duration, done func(answer [
 		}
 		a.Finish()
 		judge(a)
-		b, closes := a.AppendTo(nil), a.Close
+		b := a.AppendTo(nil)
+		closes := a.Close
 		a.Release()
 		done(b, closes)
 	})

@@ -39,7 +39,8 @@ func (l *LogLoad) StartStock(first int) []*StockClient {
 	l.stockPace = NewPace(k, 1, stockPerMinute)
 	for i := range l.spec.StockProducers {
 		s := &StockClient{Number: first + i, part: draw.Pick(len(l.parts)), library: &libraries[(firstLibrary+i)%len(libraries)], brief: draw.Chance(1, 2)}
-		s.Group, s.Library = l.parts[s.part].Group, s.library.name
+		s.Group = l.parts[s.part].Group
+		s.Library = s.library.name
 		s.log = &logClient{load: l, id: s.Number, draw: k.Rand("client", uint64(s.Number)), stock: true}
 		l.stock = append(l.stock, s)
 		l.stockPace.Start(s.log.draw, s.produce)
@@ -64,7 +65,8 @@ func (s *StockClient) exit() {
 }
 
 func (s *StockClient) produce(then func()) {
-	c, l := s.log, s.log.load
+	c := s.log
+	l := s.log.load
 	if s.brief && !s.waiting && c.draw.Chance(1, 3) {
 		s.exit()
 	}

@@ -117,7 +117,8 @@ func (p *stockProducer) pauses(kind pause, untilNs sim.Time) bool {
 	p.longest[kind] = max(p.longest[kind], time.Duration(untilNs-p.now()))
 	if !p.wake.Pending() || untilNs < p.wakeNs {
 		p.wake.Stop()
-		p.wake, p.wakeNs = p.c.Kernel().At(untilNs, p.step), untilNs
+		p.wake = p.c.Kernel().At(untilNs, p.step)
+		p.wakeNs = untilNs
 	}
 	return true
 }
@@ -133,11 +134,14 @@ func (p *stockProducer) conn(node env.NodeID, forBatches bool) *stockConn {
 
 func (p *stockProducer) send(c *stockConn, b *stockBatch) {
 	request := kmsg.NewPtrProduceRequest()
-	request.Version, request.Acks, request.TimeoutMillis = stockProduceVersion, -1, int32(p.library.produceTimeout.Milliseconds())
+	request.Version = stockProduceVersion
+	request.Acks = -1
+	request.TimeoutMillis = int32(p.library.produceTimeout.Milliseconds())
 	request.Topics = []kmsg.ProduceRequestTopic{{
 		Topic: p.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.partition, Records: b.bytes}},
 	}}
-	b.sent, b.outcome.Node = true, c.node
+	b.sent = true
+	b.outcome.Node = c.node
 	b.outcome.Attempts++
 	var attempt *Attempt
 	attempt = c.send(request, func(body kmsg.Response) {
@@ -160,7 +164,8 @@ func (p *stockProducer) send(c *stockConn, b *stockBatch) {
 
 // produced is called with the answer to the batch.
 func (p *stockProducer) produced(a *kmsg.ProduceResponseTopicPartition) {
-	b, code := p.batch, engine.Code(a.ErrorCode)
+	b := p.batch
+	code := engine.Code(a.ErrorCode)
 	if perhapsWritten(code) {
 		b.outcome.UnknownAttempts++
 	}
@@ -215,7 +220,8 @@ func (p *stockProducer) finish(code engine.Code, offset int64) {
 		clear(p.longest[:])
 		p.trail = nil
 	}
-	b.outcome.Err, b.outcome.Unknown = code, code != engine.None && b.outcome.UnknownAttempts > 0
+	b.outcome.Err = code
+	b.outcome.Unknown = code != engine.None && b.outcome.UnknownAttempts > 0
 	b.done(client.ProduceResult{Outcome: b.outcome, BaseOffset: offset})
 }
 

@@ -76,7 +76,8 @@ func (c *stockConn) dial() {
 			c.accepted()
 		}
 	})
-	c.tcp, c.stream = tcp, Stream{}
+	c.tcp = tcp
+	c.stream = Stream{}
 	c.expect(p.now(), p.library.dialTimeout)
 }
 
@@ -92,7 +93,8 @@ func (c *stockConn) expect(sinceNs sim.Time, timeout time.Duration) {
 }
 
 func (c *stockConn) accepted() {
-	c.up, c.usedNs = true, c.p.now()
+	c.up = true
+	c.usedNs = c.p.now()
 	c.timeout.Stop()
 	c.tcp.SetPatience(netmodel.Patience{}) // the producer's own timeouts come before those of keep-alive
 	c.tcp.SetNotify(c.read)
@@ -136,7 +138,8 @@ func (c *stockConn) read() {
 }
 
 func (c *stockConn) answered(answer []byte) {
-	p, r := c.p, c.pending[0]
+	p := c.p
+	r := c.pending[0]
 	c.pending = c.pending[1:]
 	c.timeout.Stop()
 	if len(c.pending) > 0 {
@@ -170,8 +173,11 @@ func (c *stockConn) close(err error) {
 	if c.tcp == nil {
 		return
 	}
-	tcp, pending := c.tcp, c.pending
-	c.tcp, c.up, c.pending = nil, false, nil
+	tcp := c.tcp
+	pending := c.pending
+	c.tcp = nil
+	c.up = false
+	c.pending = nil
 	c.timeout.Stop()
 	tcp.SetNotify(func() {})
 	tcp.Abort()

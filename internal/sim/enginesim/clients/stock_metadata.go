@@ -39,7 +39,8 @@ func (p *stockProducer) wantMetadata() {
 	m := &p.known
 	m.wanted = true
 	if p.library.asksAtOnce {
-		m.refreshNs, m.fruitless = 0, 0
+		m.refreshNs = 0
+		m.fruitless = 0
 	}
 }
 
@@ -59,7 +60,8 @@ func (p *stockProducer) refresh() {
 		return
 	}
 	request := kmsg.NewPtrMetadataRequest()
-	request.Version, request.Topics = stockMetadataVersion, []kmsg.MetadataRequestTopic{{Topic: new(p.topic)}}
+	request.Version = stockMetadataVersion
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: new(p.topic)}}
 	m.asked = true
 	var attempt *Attempt
 	attempt = m.source.send(request, func(body kmsg.Response) {
@@ -78,12 +80,14 @@ const attemptsInTurn = 4
 
 // notAnswered is called when the connection that was chosen for metadata has failed.
 func (p *stockProducer) notAnswered() {
-	m, l := &p.known, p.library
+	m := &p.known
+	l := p.library
 	m.source = nil
 	m.failures++
 	pause := l.retry.after(m.failures, p.draw)
 	if l.parks && m.failures == attemptsInTurn {
-		pause, m.failures = l.refresh.most, 0
+		pause = l.refresh.most
+		m.failures = 0
 	}
 	if !l.asksAtOnce {
 		m.refreshNs = p.now() + sim.Time(pause)
@@ -92,10 +96,14 @@ func (p *stockProducer) notAnswered() {
 
 // learn believes an answer.
 func (p *stockProducer) learn(response *kmsg.MetadataResponse, attempt *Attempt) {
-	m, source := &p.known, p.known.source
+	m := &p.known
+	source := p.known.source
 	bootstrapped := m.brokers == nil
-	m.source, m.failures, m.answeredNs = nil, 0, p.now()
-	m.answeredBy, m.brokers = source.node, nil
+	m.source = nil
+	m.failures = 0
+	m.answeredNs = p.now()
+	m.answeredBy = source.node
+	m.brokers = nil
 	for _, b := range response.Brokers {
 		m.brokers = append(m.brokers, env.NodeID(b.NodeID))
 	}
@@ -119,7 +127,8 @@ func (p *stockProducer) learn(response *kmsg.MetadataResponse, attempt *Attempt)
 	m.refreshNs = p.now() + sim.Time(pause)
 	if bootstrapped && len(source.pending) == 0 { // to a library, a bootstrap address is not the broker that it leads to
 		source.close(errHungUp)
-		source.failures, source.redialNs = 0, 0
+		source.failures = 0
+		source.redialNs = 0
 	}
 }
 
@@ -143,7 +152,8 @@ func (p *stockProducer) leaderOf(response *kmsg.MetadataResponse) (leader env.No
 // takeLeader compares the leader of an answer with the known one. It reports whether the producer is content. After
 // "leader -1", librdkafka and Java's client forget their leader and send nothing, whereas franz-go keeps it.
 func (p *stockProducer) takeLeader(leader env.NodeID, epoch int32) bool {
-	m, l := &p.known, p.library
+	m := &p.known
+	l := p.library
 	if l.parks {
 		if leader == 0 {
 			return false
@@ -184,7 +194,8 @@ func (p *stockProducer) follow(leader env.NodeID, epoch int32) {
 	if p.batch != nil && (epoch > m.epoch || (p.library.parks && leader != m.leader)) { // franz-go has a backoff for each node
 		p.batch.retryNs = 0
 	}
-	m.leader, m.epoch = leader, epoch
+	m.leader = leader
+	m.epoch = epoch
 }
 
 func (p *stockProducer) shuffled(nodes []env.NodeID) []env.NodeID {

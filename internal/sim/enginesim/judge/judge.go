@@ -70,7 +70,9 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Readiness, c.Recovery, c.Reserve, c.Retention = &Readiness{Judge: c}, &Recovery{c}, &Reserve{Judge: c}, &Retention{c}
 	c.Saved, c.Searches, c.Voters = &Saved{Judge: c}, newSearches(c), newVoters(c)
 	c.Files, c.Messages, c.Published, c.Rehearsals = &Files{Judge: c}, &Messages{Judge: c}, &Published{Judge: c}, newRehearsals(c)
-	c.Backpressure, c.Departures, c.Service = &Backpressure{Judge: c}, &Departures{Judge: c}, &Service{Judge: c}
+	c.Backpressure = &Backpressure{Judge: c}
+	c.Departures = &Departures{Judge: c}
+	c.Service = &Service{Judge: c}
 	c.monitor = checker.NewMonitor(checker.Config{Groups: c.CheckedGroups()}, func(node uint64, file string, off, n int64) bool {
 		return c.Hosts[node-1].Disk().Durable(file, off, n)
 	})

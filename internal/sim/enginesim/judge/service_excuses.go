@@ -56,7 +56,8 @@ func (c *Service) excused(s *served, g *view.Group) bool {
 	}
 	works := func(h *view.Host) bool { return c.reaches(s, h) && c.works(g, h) }
 	known := func(h *view.Host) bool { return works(h) && c.reachesMetadata(h) }
-	f, leader := c.found, g.LeaderHost()
+	f := c.found
+	leader := g.LeaderHost()
 	struck := s.leader != nil && !c.intact(g, s.leader)
 	s.leader = nil
 	if leader != nil && c.intact(g, leader) {
