@@ -62,11 +62,11 @@ func (all gaps) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// beyond returns the gaps of the measured clients that reach the limit, or have no end.
-func (all gaps) beyond(limit time.Duration) gaps {
+// beyond returns the gaps that break the limits of a row. A gap without an end breaks any limit.
+func (all gaps) beyond(r row) gaps {
 	late := gaps{}
-	for _, name := range measured() {
-		if g := all[name]; g.open || g.length >= limit {
+	for name, g := range all {
+		if limit, limited := r.limit(name); limited && (g.open || g.length >= limit) {
 			late[name] = g
 		}
 	}

@@ -27,9 +27,14 @@ func TestLongAndOpenGapsAreBeyondTheLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "librdkafka producer no end, franz-go producer 5.0, librdkafka consumer no end"
-	if got := found.beyond(failover).String(); got != want {
-		t.Errorf("got %q, want %q", got, want)
+	for r, want := range map[row]string{
+		{fault: "cut-off"}:                     "librdkafka producer no end, franz-go producer 5.0, librdkafka consumer no end, feeder producer 9.0",
+		{fault: "silent", shortTimeouts: true}: "librdkafka producer no end, librdkafka consumer no end, feeder producer 9.0",
+		{fault: "silent"}:                      "feeder producer 9.0",
+	} {
+		if got := found.beyond(r).String(); got != want {
+			t.Errorf("%+v: got %q, want %q", r, got, want)
+		}
 	}
 }
 

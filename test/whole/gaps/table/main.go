@@ -1,5 +1,5 @@
 // Table measures for how long Kafka's clients wait after each fault, on Lockstep and on Apache Kafka, and prints a table.
-// It fails if a gap of Lockstep reaches the limit of its row in any run. test/whole/gaps.sh prepares and starts it.
+// It fails if a gap of Lockstep reaches its limit in any run. test/whole/gaps.sh prepares and starts it.
 package main
 
 import (
@@ -19,6 +19,9 @@ const (
 	folder     = "out/_gaps"
 	lockstep   = "lockstep"
 	tableSeeds = 3
+
+	// feeder is the conductor's own producer, which tries all nodes. Its gap is that of the cluster alone.
+	feeder = "feeder producer"
 )
 
 var (
@@ -71,7 +74,7 @@ func measured() (names []string) {
 			names = append(names, client+" "+role)
 		}
 	}
-	return names
+	return append(names, feeder)
 }
 
 type table struct {
@@ -140,8 +143,8 @@ func (t *table) obtain(r run) gaps {
 		return nil
 	}
 	log.Printf("%s, %s, seed %d, in %.0f s: %v", r.system, r.row.name, r.seed, time.Since(start).Seconds(), found)
-	if late := found.beyond(r.row.limit); r.system == lockstep && len(late) > 0 {
-		t.failures = append(t.failures, fmt.Errorf("%s: gaps must be under %v: %v; repeat it with\n\t%s", r.row.name, r.row.limit, late, r.command()))
+	if late := found.beyond(r.row); r.system == lockstep && len(late) > 0 {
+		t.failures = append(t.failures, fmt.Errorf("%s: these gaps are too long: %v; repeat the run with\n\t%s", r.row.name, late, r.command()))
 	}
 	return found
 }

@@ -1,6 +1,9 @@
 package main
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // row is a fault of the table.
 type row struct {
@@ -12,7 +15,6 @@ type row struct {
 	shortTimeouts bool
 	onlyLockstep  bool          // a variant of another row, for which the long runs of Apache Kafka are saved
 	lasts         time.Duration // the least time from the fault to the end of the run
-	limit         time.Duration // for each gap of Lockstep
 }
 
 const (
@@ -21,20 +23,27 @@ const (
 	absence = 70 * time.Second // as in the conductor
 
 	failover = 5 * time.Second
-	// clientTimeouts is the longest timeout of a request, which is librdkafka's, and then a failover.
-	clientTimeouts = 60*time.Second + failover
 )
 
 var rows = []row{
-	{name: "stop", title: "a clean stop", fault: "stop", lasts: short, limit: failover},
-	{name: "kill", title: "a kill", fault: "kill", lasts: short, limit: failover},
-	{name: "silent", title: "a silent machine", fault: "silent", lasts: long, limit: clientTimeouts},
-	{name: "silent-short", title: "the same, with short timeouts", fault: "silent", shortTimeouts: true, onlyLockstep: true, lasts: short, limit: 2 * failover},
-	{name: "cut-off", title: "cut off from its peers", fault: "cut-off", lasts: long, limit: failover},
-	{name: "link-controller", title: "no link to the controller", fault: "link-controller", lasts: long, limit: failover},
-	{name: "link-follower", title: "no link to a follower", fault: "link-follower", lasts: long, limit: failover},
-	{name: "one-way-in", title: "one direction: it hears no peer", fault: "one-way", direction: "in", lasts: long, limit: failover},
-	{name: "one-way-out", title: "one direction: no peer hears it", fault: "one-way", direction: "out", onlyLockstep: true, lasts: long, limit: failover},
-	{name: "disk", title: "a hanging disk", fault: "disk", lasts: long, limit: failover},
-	{name: "return", title: "its return after 70 s", fault: "return", lasts: absence + short, limit: failover},
+	{name: "stop", title: "a clean stop", fault: "stop", lasts: short},
+	{name: "kill", title: "a kill", fault: "kill", lasts: short},
+	{name: "silent", title: "a silent machine", fault: "silent", lasts: long},
+	{name: "silent-short", title: "the same, with short timeouts", fault: "silent", shortTimeouts: true, onlyLockstep: true, lasts: short},
+	{name: "cut-off", title: "cut off from its peers", fault: "cut-off", lasts: long},
+	{name: "link-controller", title: "no link to the controller", fault: "link-controller", lasts: long},
+	{name: "link-follower", title: "no link to a follower", fault: "link-follower", lasts: long},
+	{name: "one-way-in", title: "one direction: it hears no peer", fault: "one-way", direction: "in", lasts: long},
+	{name: "one-way-out", title: "one direction: no peer hears it", fault: "one-way", direction: "out", onlyLockstep: true, lasts: long},
+	{name: "disk", title: "a hanging disk", fault: "disk", lasts: long},
+	{name: "return", title: "its return after 70 s", fault: "return", lasts: absence + short},
+}
+
+// limit returns the time that no gap of a producer or consumer may reach on Lockstep. There is none where the client's
+// own timeouts decide. Even with short ones, franz-go may ask a silent node for metadata several times in a row.
+func (r row) limit(name string) (limit time.Duration, limited bool) {
+	if r.fault != "silent" || name == feeder {
+		return failover, true
+	}
+	return 2 * failover, r.shortTimeouts && !strings.HasPrefix(name, "franz-go")
 }
