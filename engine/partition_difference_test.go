@@ -230,10 +230,11 @@ func TestATermWithTwoLeadersIsNoticed(t *testing.T) {
 				w.produce("t", 0, want[i+1])
 			}
 			w.sleep(time.Second)
-			one.stop()
-			w.sleep(time.Second)
+			two.crash() // first, or it would take over and give node 1 entries of a later term
+			if err := one.stop().end(t, w); err != nil {
+				t.Fatal(err)
+			}
 			one.crash()
-			two.crash()
 			two.disk.Restore(backup)
 			w.rewrite = unrecognized(two.id, one.id)
 			two.start()
