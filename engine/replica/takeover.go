@@ -115,7 +115,9 @@ func (r *Replica) ReadAll(t *env.Task, rec journal.Recovered, silenced bool, uns
 		return Copy{Damage: err}, nil
 	}
 	_, member := r.members.Member(rec.Replica)
-	return Copy{Unsure: rec.Last - r.applied, Behind: member && !r.insync.state.Contains(rec.Replica)}, nil
+	// If the log ends with the replica's removal from the set, it lacked nothing then. A clean stop leaves such a log.
+	behind := member && !r.insync.state.Contains(rec.Replica) && r.insync.state.Version != rec.Last
+	return Copy{Unsure: rec.Last - r.applied, Behind: behind}, nil
 }
 
 // readUnsure calls f for each command of the state machine that is not known to be committed.
