@@ -11,7 +11,8 @@
 //
 // Format prepares an empty data directory. Start recovers a node from its directory, and calls
 // Events.Ready when the node serves requests. Stop ends the node cleanly, with a checkpoint of each
-// state machine. Stop first transfers leadership to other nodes, and leaves the in-sync sets.
+// state machine. Stop first transfers leadership to other nodes. A node that keeps logs also leaves the
+// in-sync sets.
 // Kill ends the node as a crash would.
 //
 // The event loop calls a node when a frame arrives from another node (Receive), a timer fires, a

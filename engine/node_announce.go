@@ -121,6 +121,9 @@ func (n *Node) announcePause() time.Duration {
 // ownService returns what this node has to announce about its service.
 func (n *Node) ownService() announce.Service {
 	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(len(n.links.broken))}
+	if !n.leavesAtStop() {
+		s.Flags &^= announce.Leaving
+	}
 	if n.links.watched {
 		s.Flags |= announce.Frequent
 	}

@@ -15,6 +15,10 @@ import (
 // leaveWithin limits how long a node waits until it has left the in-sync sets. The leaders then go on without it.
 const leaveWithin = 3 * time.Second
 
+// leavesAtStop reports whether the node leaves the in-sync sets when it stops. A node with a program's own state machine
+// does not, because the program may stop its nodes and then recover from the first one, whose copy must count as whole.
+func (n *Node) leavesAtStop() bool { return n.cfg.NewMachine == nil }
+
 // handOver transfers the leadership of all partitions that this node leads, so that clients have new leaders at once and
 // need not wait for elections. It reports whether that has ended in time.
 func (n *Node) handOver(t *env.Task) bool {

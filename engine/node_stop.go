@@ -53,8 +53,10 @@ func (n *Node) Stop(done func(error)) {
 	n.enter(ServiceStopping)
 	n.tasks.Go("hand over", func(t *env.Task) {
 		handedOver := n.handOver(t)
-		n.enter(ServiceLeaving)
-		n.leaveInSyncSets(t, handedOver)
+		if n.leavesAtStop() {
+			n.enter(ServiceLeaving)
+			n.leaveInSyncSets(t, handedOver)
+		}
 		n.retire()
 	})
 }

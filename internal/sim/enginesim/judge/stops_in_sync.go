@@ -56,8 +56,11 @@ func (c *Departures) Stops(p *view.Process) {
 	d.faults = len(c.Begun())
 	for _, g := range c.Groups {
 		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == p.Host })
-		if !member || len(g.Members) < 3 || g.IsMetadata || g.Deleted {
+		if !member || len(g.Members) < 3 || g.IsMetadata || g.Deleted || p.Node == nil {
 			continue
+		}
+		if _, isLog := p.Node.Log(g.ID); !isLog && !g.Coordinates {
+			continue // the promise is Kafka's, and does not cover a program's own state machine
 		}
 		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)) {
 			d.groups = append(d.groups, g)
