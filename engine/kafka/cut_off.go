@@ -16,7 +16,7 @@ import (
 // coming back may have no other node, or may use a partition that this one leads. So its connections last longer and longer.
 
 const (
-	// A connection is closed only once it is older than its client's pause. That is firstPause at first, and doubles with each
+	// firstPause is how old a connection must be before it is closed. For a client that returns, the pause doubles with each
 	// connection that is closed, up to longestPause.
 	firstPause   = 200 * time.Millisecond
 	longestPause = 30 * time.Second
