@@ -42,18 +42,20 @@ func stopsAlone(s *schedule.Schedule) bool {
 type Departures struct {
 	*Judge
 	processes perProcess[departure]
+	stops     int // how many processes were asked to stop; the restart at the end of a run is no fault
 }
 
 // departure is what the oracle has seen when a process was asked to stop.
 type departure struct {
 	groups []*view.Group // those whose in-sync sets it has to leave
-	faults int           // how many faults had begun
+	faults int           // how many faults and stops had begun
 }
 
 // Stops is called when a process is asked to stop. A group of fewer than three replicas has no majority without it.
 func (c *Departures) Stops(p *view.Process) {
 	d := c.processes.of(p)
-	d.faults = len(c.Begun())
+	c.stops++
+	d.faults = len(c.Begun()) + c.stops
 	for _, g := range c.Groups {
 		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == p.Host })
 		if !member || len(g.Members) < 3 || g.IsMetadata || g.Deleted || p.Node == nil {
@@ -72,7 +74,7 @@ func (c *Departures) Stops(p *view.Process) {
 func (c *Departures) Exits(p *view.Process) {
 	d := c.processes.of(p)
 	for _, g := range d.groups {
-		if g.Deleted || c.found.Excuses(oracleLeavesInSync, stopDisturbed, len(c.Begun()) > d.faults || !c.calm(g, p.Host)) {
+		if g.Deleted || c.found.Excuses(oracleLeavesInSync, stopDisturbed, len(c.Begun())+c.stops > d.faults || !c.calm(g, p.Host)) {
 			continue
 		}
 		problem := ""
