@@ -16,10 +16,9 @@ const longestElectionWait = 2 * time.Second
 
 // vacancy says since when a replica knows no leader in its term.
 type vacancy struct {
-	led       bool  // it knew a leader at the last look
-	epoch     int32 // its term then
-	lastEpoch int32 // the term of the last leader that it knew
-	since     time.Duration
+	led   bool  // it knew a leader at the last look
+	epoch int32 // its term then
+	since time.Duration
 }
 
 // noteLeader is called when the leader of a replicated partition may have changed.
@@ -27,10 +26,7 @@ func (p *partition) noteLeader() {
 	v := &p.vacancy
 	led := p.leader() != 0
 	epoch := p.leaderEpoch()
-	switch {
-	case led:
-		v.lastEpoch = epoch
-	case v.led, v.since != 0 && epoch != v.epoch:
+	if !led && (v.led || (v.since != 0 && epoch != v.epoch)) {
 		v.since = p.node.env.Clock.Monotonic()
 	}
 	v.led = led

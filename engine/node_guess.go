@@ -16,17 +16,8 @@ import (
 const guessFor = time.Second
 
 // LeaderForClients returns the node that Kafka clients should try for a partition, or 0 if there is none. Usually this
-// is p.Leader. A node that may have missed an election returns one of the other replicas. It then sets p.LeaderEpoch to the
-// epoch of the last leader that it knew, because clients would take a newer epoch for the result of that election.
+// is p.Leader. A node that may have missed an election returns one of the other replicas.
 func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
-	leader := n.lastLeaderOrGuess(p)
-	if own := n.byGroup[p.Group]; own != nil && leader != p.Leader && own.vacancy.lastEpoch != 0 {
-		p.LeaderEpoch = own.vacancy.lastEpoch
-	}
-	return leader
-}
-
-func (n *Node) lastLeaderOrGuess(p *PartitionStatus) env.NodeID {
 	// franz-go follows a refusal only to a newer epoch, so any other guess would hold it up for as long as that leader stays.
 	// If that leader is down, a group of three has no majority without this node.
 	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.links.watched {
