@@ -16,6 +16,7 @@ func TestCallersThatAskAgainShareATurn(t *testing.T) {
 	l := NewLoop(0)
 	l.Start()
 	defer l.Stop()
+	l.Call(func() {}) // the event loop is asleep when the first caller asks
 	const callers, requests = 16, 200
 	var waiting []func(int)
 	turns, shared := 0, 0
@@ -34,7 +35,10 @@ func TestCallersThatAskAgainShareATurn(t *testing.T) {
 		all.Go(func() {
 			for range requests {
 				_, err := Ask(t.Context(), l, func(done func(int)) {
-					if waiting = append(waiting, done); len(waiting) == 1 {
+					waiting = append(waiting, done)
+					// The first turn waits for all callers. Otherwise the first caller and the event loop could
+					// wake each other until that caller is done, before the others have started.
+					if (turns == 0 && len(waiting) == callers) || (turns > 0 && len(waiting) == 1) {
 						l.Post(answerAll)
 					}
 				})
