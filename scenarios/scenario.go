@@ -26,7 +26,7 @@ func All() []Scenario {
 		killRestartAck(), powerLossAll(), partKill(), rotPartKill(), pausedLeader(), suspendedLeader(), suspendedLeaderWithLeases(), wrongClock(),
 		leasesUnderDrift(), leasesBeyondDrift(), delayedTransfer(), idleGroups(), stalledLeader(), retries(), lonelyCandidate(), lateAnswers(), unprovenLeader(), hastyChanges(), absentVoters(), oneReplica(), growingCluster(), givenUp(), lastCopy(), oldCopy(), diskSnapshot(), unnoticedSnapshot(), differingReplicas(),
 		damaged(), beyond(), largeBatches(), overload(), busyPartitions(),
-	}, storage(), crashPointScenarios())
+	}, storage(), drillScenarios(), crashPointScenarios())
 }
 
 // Lookup returns the scenario with this name, or the default one for "".

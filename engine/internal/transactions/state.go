@@ -27,6 +27,9 @@ type State struct {
 // Len returns the number of transactional ids.
 func (s *State) Len() int { return len(s.ids) }
 
+// Unfinished returns the number of transactions that are ongoing, or whose markers are missing.
+func (s *State) Unfinished() int { return len(s.active) }
+
 // Find returns the state of a transactional id, or nil. The caller must not change it.
 func (s *State) Find(id string) *Transaction { return s.ids[id] }
 

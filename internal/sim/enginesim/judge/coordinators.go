@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge/groupmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 )
 
@@ -90,7 +91,20 @@ func (c *Coordinators) applied(p *view.Process, e *env.Event) {
 func (c *Coordinators) Elected(m *view.Member) {
 	if m.Group.Coordinates && c.model != nil {
 		c.model.Elected(m.Host.ID, m.Group.Part.Partition, m.Term)
+		c.countInherited(c.groupsOn(m.Host.ID, m.Group.Part.Partition))
 	}
+}
+
+// countInherited counts the work that a new coordinator finds in its state, which may be nil.
+func (c *Coordinators) countInherited(s *groups.State) {
+	if s == nil {
+		return
+	}
+	c.probes.ReachIf(slices.ContainsFunc(s.IDs(), func(id string) bool {
+		g := s.Group(id)
+		return len(g.Members) > 0 || (g.Consumers != nil && len(g.Consumers.Members) > 0)
+	}), probes.InheritedMembers)
+	c.probes.ReachIf(s.Transactions().Unfinished() > 0, probes.InheritedTransaction)
 }
 
 // Paused is called when the machine of a node stops executing.

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/ship"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -149,8 +150,11 @@ func (c *Events) MeasureJournal(h *view.Host, s diskmodel.Step) {
 		return
 	}
 	cfg := &c.Journals
+	bytes := h.Disk().SizeOf(view.JournalDir)
+	c.probes.ReachIf(bytes >= cfg.MaxBytes, probes.JournalAtLimit)
+	c.probes.ReachIf(bytes >= cfg.MaxBytes && !h.Serves(), probes.RecoveredAtLimit)
 	c.monitor.ObserveJournal(checker.JournalSize{
-		AtNs: c.Now(), Node: uint64(h.ID), Bytes: h.Disk().SizeOf(view.JournalDir), Bound: cfg.MaxBytes + int64(cfg.Spares)*cfg.FileBytes,
+		AtNs: c.Now(), Node: uint64(h.ID), Bytes: bytes, Bound: cfg.MaxBytes + int64(cfg.Spares)*cfg.FileBytes,
 	})
 }
 

@@ -282,6 +282,17 @@ const (
 	TrimmedInRead
 	JournalStrayed
 	PromiseOutlived
+)
+
+// These probes count the hard states that the drills aim at (see Probe).
+const (
+	JournalAtLimit ID = iota + PromiseOutlived + 1
+	RecoveredAtLimit
+	VoteInSnapshot
+	DiedRepairing
+	ElectedRepairing
+	InheritedMembers
+	InheritedTransaction
 
 	probeCount
 )
@@ -513,4 +524,12 @@ var probes = [probeCount]Probe{
 	TrimmedInRead:     {Name: "client/trimmed-in-read", About: "records were deleted while a fetch read them from the disk"},
 	PromiseOutlived:   {Name: "election/voter-restarted-in-promise", About: "a node served again while promises of its former process to leaders with leases were still in force", Required: true},
 	JournalStrayed:    {Name: "storage/journal-write-strayed", About: "a disk had lost or misdirected a write to the journal that a later one follows", Required: true},
+
+	JournalAtLimit:       {Name: "journal/at-limit", About: "the files of a journal, with its spares, took at least its MaxBytes"},
+	RecoveredAtLimit:     {Name: "journal/recovered-at-limit", About: "a node recovered such a journal"},
+	VoteInSnapshot:       {Name: "snapshot/vote", About: "a replica granted a vote while it was getting a snapshot"},
+	DiedRepairing:        {Name: "repair/died", About: "a process died after it had found damage and before it had repaired it"},
+	ElectedRepairing:     {Name: "repair/leader-changed", About: "a leader was elected while a member's node had damage to repair"},
+	InheritedMembers:     {Name: "coordinator/inherited-members", About: "a new coordinator found a consumer group with members"},
+	InheritedTransaction: {Name: "coordinator/inherited-transaction", About: "a new coordinator found a transaction that had not ended"},
 }

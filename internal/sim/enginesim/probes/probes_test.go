@@ -274,6 +274,9 @@ var scripts = map[ID]script{
 	IndexRebuilt:         {[]step{repaired("index")}, []step{repaired("segment")}},
 	CheckpointRebuilt:    {[]step{repaired("checkpoint")}, []step{repaired("segment")}},
 	JournalReplaced:      {[]step{repaired("journal")}, []step{repaired("segment")}},
+	DiedRepairing:        {[]step{up(1), damagedFile(1), died(1)}, []step{up(1), damagedFile(1), saw(checker.Event{Kind: checker.EventRepaired}), died(1)}},
+	ElectedRepairing:     {[]step{up(1, 2), damagedFile(2), role(1, lead, 2)}, []step{up(1, 2), role(1, lead, 2), damagedFile(2)}},
+	VoteInSnapshot:       {[]step{sent(1, 10), vote(2)}, []step{sent(1, 10), staged(1, 10), installed(1, 10), vote(2)}},
 	DamageInService:      {[]step{up(1), damagedFile(1)}, []step{started(1), damagedFile(1)}},
 	DamageAtStart:        {[]step{started(1), damagedFile(1)}, []step{up(1), damagedFile(1)}},
 	TailInDoubt:          {[]step{saw(checker.Event{Kind: checker.EventDamaged, Node: 1, Text: "read: " + journal.InDoubt})}, []step{damagedFile(1)}},
@@ -355,6 +358,7 @@ var elsewhere = []ID{
 	ConnectionRefused, ConnectionReset, NameTaken, DiskLost, OldCopyRestored, OldCopyRefused, OldCopyBelieved, ReplicasDiffer, ReplicaChosen, DamageWithheld, CoreSettled, JournalFullRefused,
 	TopicCreated, TopicGrown, TopicLeaderless, TopicDeletedWhileDown, Reassigned, ReassignmentCancelled, NodeDrained, NodeRemoved, NodeGivenUp, LostNodeRemoved, TakenOver, TakeOverInterrupted, LostNodeRefused, LearnerPromoted, SmallerLimitKnown, FrameRefused,
 	CompactedUnderLoad, CompactedLate, CompactedAcrossRestart, CompactedAcrossLeaders, StandInRead, ProducerForgotten, JournalStrayed, PromiseOutlived, HeartbeatsShared, ProduceWindowFull,
+	JournalAtLimit, RecoveredAtLimit, InheritedMembers, InheritedTransaction,
 }
 
 func stoppedSelf(node uint64) step {

@@ -70,6 +70,8 @@ func (p *Prober) crashed(e *checker.Event) {
 		return
 	}
 	p.ReachIf(n.paused > 0, DiedPaused)
+	p.ReachIf(n.damaged > 0, DiedRepairing)
+	n.damaged = 0
 	if !n.booted {
 		p.Reach(CrashInRecovery)
 		p.ReachIf(n.diedEarly, CrashLoop)

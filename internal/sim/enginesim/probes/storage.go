@@ -12,7 +12,8 @@ import (
 // probedStorage has what the prober knows about the disk of one machine. The prober needs it to notice
 // rare situations (see Probe).
 type probedStorage struct {
-	full bool // the present process has found the disk full
+	full    bool // the present process has found the disk full
+	damaged int  // number of damages that the present process has found and not repaired
 	// These are set when the disk was told to lose or to misdirect a write. They are reset when the
 	// node finds damage.
 	swallows, misdirects bool
@@ -97,7 +98,9 @@ func (p *Prober) diskEvent(e *checker.Event) {
 		p.ReachIf(n.swallows, StaleFound)
 		p.ReachIf(n.misdirects, MisdirectedFound)
 		n.swallows, n.misdirects = false, false
+		n.damaged++
 	case checker.EventRepaired:
+		n.damaged = max(n.damaged-1, 0)
 		if at, known := repairOf(e.Text); known {
 			p.Reach(at)
 			p.ReachIf(at == SegmentRepaired && isCompacted(e.File), CompactedFetched)
@@ -127,11 +130,13 @@ func (p *Prober) electedDuring(g *probedGroup, e *checker.Event) {
 		return
 	}
 	p.ReachIf(g.joint, LeaderInJoint)
-	replacing := false
+	var replacing, repairing bool
 	for i := range g.members {
 		m := &g.members[i]
 		replacing = replacing || m.fenced || m.fresh != 0
+		repairing = repairing || (m.replica != 0 && p.nodes[i].damaged > 0)
 	}
+	p.ReachIf(repairing, ElectedRepairing)
 	p.ReachIf(replacing, ReplacedUnderLeaders)
 	p.ReachIf(g.leader != 0 && p.nodes[g.leader-1].full, FullLeaderLeft)
 }
