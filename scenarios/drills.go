@@ -42,6 +42,9 @@ func drillScenarios() []Scenario {
 // drillLoad is how long the load and the faults of a drill last.
 const drillLoad = 8 * time.Second
 
+// byDefault is a value for Schedule.Limits, with which a drill prevents that the limit is drawn.
+const byDefault = -1
+
 func (d drill) schedule(seed uint64) cluster.Schedule {
 	s := drawAll(d.name, seed)
 	draw := sim.NewRand(seed, d.name, 0)
@@ -63,7 +66,8 @@ func (d drill) schedule(seed uint64) cluster.Schedule {
 	own := maps.Clone(s.Limits)
 	drawLimits(&s, draw)
 	drawFrequentLimits(&s, seed)
-	if maps.Copy(s.Limits, own); len(s.Limits) == 0 {
+	maps.Copy(s.Limits, own)
+	if maps.DeleteFunc(s.Limits, func(name string, _ int64) bool { return own[name] == byDefault }); len(s.Limits) == 0 {
 		s.Limits = nil
 	}
 	scrubIfDamaged(&s)

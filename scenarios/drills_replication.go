@@ -30,7 +30,12 @@ var membersDrill = drill{
 					other.Nth = 1 + draw.Pick(3)
 				}
 			}
-			s.Faults = append(s.Faults, move, other)
+			later := dethrone(draw, at+drawNs(draw, 500*time.Millisecond, 1500*time.Millisecond), move.Group)
+			if later.Kind != cluster.TransferLeader {
+				later.On = cluster.OnRare
+				later.ForNs /= 3
+			}
+			s.Faults = append(s.Faults, move, other, later)
 		}
 	},
 }

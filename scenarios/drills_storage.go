@@ -22,6 +22,7 @@ var journalDrill = drill{
 		e.CheckpointBytes = pick(draw, int64(16<<10), 64<<20, 64<<20)
 		e.ChunkBytes = 2 << 10
 		e.ShipBytesPerSecond = 0
+		s.Limits["Journal.PendingBytes"] = byDefault // the values that are drawn exceed such a journal
 		s.Workload = cluster.WorkloadSpec{
 			Clients: 24, ProducesPerMinute: 4000, FetchesPerMinute: 120, ListsPerMinute: 60, CommandsPerMinute: pick(draw, int64(0), 2400),
 			DeletesPerMinute: s.Workload.DeletesPerMinute, ValueBytes: pick(draw, 100, 400, 1200, 1200), FetchBytes: 8 << 10,
