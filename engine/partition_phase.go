@@ -113,6 +113,11 @@ func (n *Node) Check() error {
 	if err := n.service.misstep; err != nil {
 		return fmt.Errorf("engine: %w", err)
 	}
+	if n.Ready() {
+		if err := n.journal.Check(); err != nil {
+			return err
+		}
+	}
 	for p := range n.hosted() {
 		if err := p.valid(); err != nil {
 			return fmt.Errorf("engine: group %d is invalid: %w", p.spec.Group, err)

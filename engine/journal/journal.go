@@ -44,6 +44,7 @@ type Journal struct {
 	repair   repair
 	purge    purge
 	space    space
+	account  account
 	memory   memory
 	stats    Stats
 }

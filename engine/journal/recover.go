@@ -61,6 +61,7 @@ const (
 
 func newJournal(e env.Env, cfg Config, id Identity, tasks *env.Tasks, fail func(error)) *Journal {
 	j := &Journal{env: e, cfg: cfg, id: id, tasks: tasks, fail: fail, traceSums: env.Summed(e.Tracer)}
+	j.account = newAccount(&cfg)
 	j.groups.byID = map[env.GroupID]*group{}
 	j.sealing.sealed = true
 	j.writer.onWritten, j.writer.onSynced, j.sealing.onDue = j.written, j.synced, j.sealDue
@@ -243,9 +244,11 @@ func (r *recovery) open(name string) (*file, error) {
 	}
 	f := &file{name: name, handle: handle}
 	r.opened = append(r.opened, f)
-	if f.size, err = r.t.Size(handle); err != nil {
+	size, err := r.t.Size(handle)
+	if err != nil {
 		return nil, fmt.Errorf("journal: size of %s: %w", name, err)
 	}
+	r.journal.account.resize(f, size)
 	return f, nil
 }
 
@@ -339,9 +342,8 @@ func (r *recovery) openSpares(numbers []uint64) error {
 			j.spares.ready = append(j.spares.ready, f)
 			continue
 		}
-		f.handle.Close()
-		if err := r.t.Remove(j.env.Disk, name); err != nil {
-			return fmt.Errorf("journal: remove %s: %w", name, err)
+		if err := j.remove(r.t, f); err != nil {
+			return err
 		}
 	}
 	return nil

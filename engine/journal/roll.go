@@ -40,6 +40,7 @@ func (j *Journal) roll() {
 func (j *Journal) appendTo(f *file) {
 	j.files = append(j.files, f)
 	j.spares.taken = false
+	j.spares.letGo(f)
 	// A seal is an empty batch that shows that everything before it is durable. The head already
 	// shows that, so no seal is needed yet.
 	j.writer.offset, j.sealing.sealed = f.end, true
@@ -78,7 +79,7 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 	h := j.newHead(f, prev)
 	b, written := j.buildFirstWrite(f, h, copied)
 	f.oldest, f.headEnd, f.begin, f.end = h.oldest, h.end, h.durableEnd, h.durableEnd
-	f.size = max(f.size, f.end)
+	j.account.resize(f, max(f.size, f.end))
 	j.traceFile(env.EventWritten, name, h, written)
 	if err := t.WriteAt(f.handle, b, 0); err != nil {
 		return nil, nil, fmt.Errorf("journal: write head of %s: %w", name, err)

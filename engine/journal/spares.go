@@ -28,6 +28,7 @@ var zeros [hurriedChunkBytes]byte
 type spares struct {
 	ready   []*file
 	retired []*file // files that the journal no longer needs and that can be recycled
+	inHand  []*file // files that a task creates, renames or removes, or makes the next file
 	leaving []*file // files that recovery retires once its new file exists
 	next    uint64  // number in the name of the next spare
 	filling bool
@@ -85,6 +86,11 @@ func (j *Journal) Squeezes(bytes int64) bool {
 // Cramped reports whether the disk is full and at most one prepared file (a spare) is left. The
 // caller should not call Regroup then, because Regroup would use up this file.
 func (j *Journal) Cramped() bool { return j.spares.noSpace && len(j.spares.ready) <= 1 }
+
+// letGo is called when a task has done its work on a file.
+func (s *spares) letGo(f *file) {
+	s.inHand = slices.DeleteFunc(s.inHand, func(o *file) bool { return o == f })
+}
 
 func (s *spares) close() {
 	if s.retry != nil {
@@ -207,6 +213,7 @@ func (j *Journal) addSpare(f *file) {
 		f.handle.Close()
 		return
 	}
+	s.letGo(f)
 	s.ready = append(s.ready, f)
 	if wanted := s.wanted; wanted != nil {
 		s.wanted = nil
@@ -242,6 +249,7 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 	f := s.ready[n]
 	s.ready = slices.Delete(s.ready, n, n+1)
 	s.taken = true
+	s.inHand = append(s.inHand, f)
 	return f, nil
 }
 
@@ -250,35 +258,47 @@ func (j *Journal) makeSpare(t *env.Task) (*file, error) {
 	s := &j.spares
 	name := spareName(j.cfg.Dir, s.next)
 	s.next++
-	handle, err := t.Open(j.env.Disk, name, env.OpenNew)
-	if err != nil {
-		return nil, fmt.Errorf("journal: create %s: %w", name, err)
-	}
-	if err := j.fillWithZeros(t, handle); err != nil {
-		handle.Close()
-		if errors.Is(err, env.ErrNoSpace) { // any other error stops the journal, which must not wait for the disk first
-			_ = t.Remove(j.env.Disk, name) // if this fails, the next Open removes the file
-		}
-		return nil, fmt.Errorf("journal: fill %s: %w", name, err)
-	}
-	if err := t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {
-		handle.Close()
-		return nil, fmt.Errorf("journal: sync directory %s: %w", j.cfg.Dir, err)
+	f := &file{name: name}
+	j.account.resize(f, j.cfg.FileBytes)
+	s.inHand = append(s.inHand, f)
+	defer s.letGo(f)
+	if err := j.create(t, f); err != nil {
+		j.account.resize(f, 0)
+		return nil, err
 	}
 	j.stats.Spares++
-	return &file{name: name, handle: handle, size: j.cfg.FileBytes, zeroBytes: j.cfg.FileBytes}, nil
+	f.zeroBytes = f.size
+	return f, nil
 }
 
-func (j *Journal) fillWithZeros(t *env.Task, handle env.File) error {
-	for off := int64(0); off < j.cfg.FileBytes; {
-		n := min(zeroChunkBytes, j.cfg.FileBytes-off)
-		if len(j.spares.ready) == 0 {
-			n = min(hurriedChunkBytes, j.cfg.FileBytes-off)
+func (j *Journal) create(t *env.Task, f *file) (err error) {
+	if f.handle, err = t.Open(j.env.Disk, f.name, env.OpenNew); err != nil {
+		return fmt.Errorf("journal: create %s: %w", f.name, err)
+	}
+	if err := j.fillWithZeros(t, f); err != nil {
+		f.handle.Close()
+		if errors.Is(err, env.ErrNoSpace) { // any other error stops the journal, which must not wait for the disk first
+			_ = t.Remove(j.env.Disk, f.name) // if this fails, the next Open removes the file
 		}
-		if err := t.WriteAt(handle, zeros[:n], off); err != nil {
+		return fmt.Errorf("journal: fill %s: %w", f.name, err)
+	}
+	if err := t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {
+		f.handle.Close()
+		return fmt.Errorf("journal: sync directory %s: %w", j.cfg.Dir, err)
+	}
+	return nil
+}
+
+func (j *Journal) fillWithZeros(t *env.Task, f *file) error {
+	for off := int64(0); off < f.size; {
+		n := min(zeroChunkBytes, f.size-off)
+		if len(j.spares.ready) == 0 {
+			n = min(hurriedChunkBytes, f.size-off)
+		}
+		if err := t.WriteAt(f.handle, zeros[:n], off); err != nil {
 			return err
 		}
-		if err := t.Sync(handle); err != nil {
+		if err := t.Sync(f.handle); err != nil {
 			return err
 		}
 		off += n
@@ -324,10 +344,13 @@ func (j *Journal) HasAdditionalSpares() bool {
 
 // remove deletes a spare or a retired file.
 func (j *Journal) remove(t *env.Task, f *file) error {
+	j.spares.inHand = append(j.spares.inHand, f)
+	defer j.spares.letGo(f)
 	f.handle.Close()
 	if err := t.Remove(j.env.Disk, f.name); err != nil {
 		return fmt.Errorf("journal: remove %s: %w", f.name, err)
 	}
+	j.account.resize(f, 0)
 	return nil
 }
 
@@ -347,6 +370,7 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	if len(s.ready) >= j.sparesToKeep() || f.size != j.cfg.FileBytes || f.damaged {
 		return j.remove(t, f)
 	}
+	s.inHand = append(s.inHand, f) // until addSpare
 	f.name, f.seq = spareName(j.cfg.Dir, s.next), 0
 	s.next++
 	if err := t.Rename(j.env.Disk, old, f.name); err != nil {

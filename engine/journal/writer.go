@@ -289,7 +289,7 @@ func (j *Journal) submit() {
 	b := j.writer.batch.finish()
 	batch := &j.writer.inFlight
 	batch.end = j.writer.offset + int64(len(b))
-	f.size = max(f.size, batch.end)
+	j.account.resize(f, max(f.size, batch.end))
 	for i := range batch.records {
 		j.traceRecord(env.EventWritten, f, &batch.records[i])
 	}
