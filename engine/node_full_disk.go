@@ -5,7 +5,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
-	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -15,7 +14,7 @@ import (
 //
 // While the disk is full, the node refuses produce requests before anything is written. It accepts
 // appends of other leaders only while they fit into the current journal file. After that, it accepts
-// only very small appends without records (see accepts). It hands over its leadership to nodes with
+// only very small appends without records (see journal.Class). It hands over its leadership to nodes with
 // room. Reads go on, and so do consumer groups (node_full_disk_reserve.go). Once there is room, everything
 // continues without a restart, because nothing has failed.
 type space struct {
@@ -37,38 +36,36 @@ const (
 	fullFor = 6 * time.Second
 )
 
-// hasSpace reports whether entries with the given number of bytes may be proposed. For that, this
-// node and a majority must have room on their disks, the journal must be below its limit, and the
-// disk must write fast enough. An entry that the other nodes refuse would block everything after
-// it, including commands that free space. Small entries that free space are proposed without this
-// check, and consumer groups have a reserve.
-func (p *partition) hasSpace(bytes int64) bool {
+// admits asks the journal whether the node has room for entries of the partition. Consumer groups may use the reserve.
+func (p *partition) admits(c journal.Class, bytes int64) journal.Refusal {
 	n := p.node
-	return !n.space.out && !n.journal.NoSpace() && n.takes(bytes) && (len(n.space.full) == 0 || !p.mostFull()) || p.mayUseReserve(bytes)
-}
-
-func (n *Node) takes(bytes int64) bool {
-	return n.space.backlog <= n.cfg.BacklogBytes && n.journal.Takes(bytes)
-}
-
-// accepts returns how many bytes of an append this node has room for, and whether these bytes may
-// contain records. If the disk is full, the node accepts records only while they fit into the
-// current journal file. The node must not refuse all records, because its disk could then stay full
-// for ever. The leader may have proposed records before it learned that the disk is full. A trim
-// that frees space may follow these records, and the node can accept the trim only after them.
-func (n *Node) accepts(bytes int64) (room int64, records bool) {
-	full := n.space.out || n.journal.NoSpace()
-	switch {
-	case n.takes(bytes) && (!full || n.journal.Squeezes(bytes)):
-		return bytes, true
-	case full:
-		return replica.SmallAppendBytes, false
-	case bytes <= replica.SmallAppendBytes:
-		return bytes, !n.journal.Overdrawn()
+	logs := journal.Neighbours{Full: n.space.out, Slow: n.space.backlog > n.cfg.BacklogBytes}
+	if p.usesReserve(c) && n.journal.Admit(journal.Coordination, bytes, logs) == journal.Admitted {
+		return journal.Admitted
 	}
-	// There is no room now, but there will be soon. Either a checkpoint will free space in the
-	// journal, or the disk will finish the writes that wait.
-	return 0, true
+	// An entry that the other nodes refuse would block everything after it, including commands that free space.
+	if c == journal.NewRecords && len(n.space.full) > 0 && p.mostFull() {
+		return journal.DiskFull
+	}
+	return n.journal.Admit(c, bytes, logs)
+}
+
+// hasSpace reports whether entries with the given number of bytes may be proposed. Small entries that free space are
+// proposed without this check.
+func (p *partition) hasSpace(bytes int64) bool {
+	return p.admits(journal.NewRecords, bytes) == journal.Admitted
+}
+
+// roomFor returns how many bytes of a leader's append this node has room for, and whether these bytes may contain records.
+// The result is -1 if it does not even accept an empty entry.
+func (p *partition) roomFor(bytes int64) (room int64, records bool) {
+	if p.admits(journal.ProposedRecords, bytes) == journal.Admitted {
+		return bytes, true
+	}
+	if p.admits(journal.Control, journal.SmallBytes) == journal.Admitted {
+		return journal.SmallBytes, false
+	}
+	return -1, false
 }
 
 // fills reports whether clients could fill the disk with commands of this kind, for example with
@@ -80,12 +77,6 @@ func (p *partition) fills(command []byte) bool {
 		return wal.IsBatchCommand(command)
 	}
 	return p.spec.Group != metadataGroup
-}
-
-// onlySlow reports whether the disks have room, but this node's disk is more than BacklogBytes behind the logs.
-func (p *partition) onlySlow() bool {
-	n := p.node
-	return n.space.backlog > n.cfg.BacklogBytes && !n.space.out && !n.journal.NoSpace() && !p.mostFull()
 }
 
 // mostFull reports whether the voters that still have disk space are too few for a majority.

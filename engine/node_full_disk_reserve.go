@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -15,23 +16,11 @@ import (
 // consumers go on reading and transactions end. The rest of the room is for small entries: the markers of
 // transactions, and commands that free space.
 
-// mayUseReserve reports whether the leader may propose entries with the given number of bytes on a full disk.
-func (p *partition) mayUseReserve(bytes int64) bool {
+// usesReserve reports whether entries of this class may use the reserve in this partition.
+func (p *partition) usesReserve(c journal.Class) bool {
 	// After a proposal has timed out, the followers may have used up their reserves. Further entries would
 	// only fill the memory that all groups share for uncommitted entries.
-	return p.spec.Groups && p.node.reserveTakes(bytes) && !p.replica.InDoubt()
-}
-
-// roomFor is like Node.accepts, but lets consumer groups use the reserve.
-func (p *partition) roomFor(bytes int64) (room int64, records bool) {
-	if p.spec.Groups && p.node.reserveTakes(bytes) {
-		return bytes, true
-	}
-	return p.node.accepts(bytes)
-}
-
-func (n *Node) reserveTakes(bytes int64) bool {
-	return bytes <= n.journal.Reserve() && n.journal.Takes(bytes)
+	return p.spec.Groups && (c != journal.NewRecords || !p.replica.InDoubt())
 }
 
 // proposeCommand proposes a command that has come through Node.Propose. In a log, that is the marker of a

@@ -162,7 +162,7 @@ func (p *partition) proposeBatch(command []byte, batchBytes int, header record.H
 	}
 	p.replica.Propose(command, timeout, func(o replica.Outcome) {
 		switch {
-		case errors.Is(o.Err, replica.ErrStorage) && p.onlySlow():
+		case errors.Is(o.Err, replica.ErrStorage) && p.admits(journal.NewRecords, 0) == journal.DiskSlow:
 			answer(ThrottlingQuotaExceeded, o.Unknown, -1)
 		case o.Err != nil:
 			answer(codeOf(o.Err), o.Unknown, -1)

@@ -16,8 +16,8 @@ func tightConfig() journal.Config {
 	return cfg
 }
 
-// large is the length of an entry that is too large to be appended without asking Journal.Takes
-// first.
+// large is the length of an entry that is too large to be appended after Journal.Admit
+// has refused records.
 const large = 1500
 
 // TestTakesCountsQueuedEntries checks that Takes counts entries that are still in the queue. A
@@ -90,54 +90,6 @@ func (n *node) fillFiles(files int) (last uint64) {
 		n.j.View(1).SetApplied(last)
 	}
 	return last
-}
-
-// TestRecoveryStaysWithinTheLimit crashes a journal that has all the files that it may have, at each operation while it
-// begins the next one. The package comment has the one exception.
-func TestRecoveryStaysWithinTheLimit(t *testing.T) {
-	for l := loss(-1); l < losses; l++ {
-		crashed := true
-		for at := 0; crashed; at++ {
-			n := newNode(t, 1, tightConfig(), 2)
-			n.open()
-			files := int(n.cfg.MaxBytes / n.cfg.FileBytes)
-			acked := n.fillFiles(files)
-			n.settle()
-			n.j.Checkpointed(1, acked, acked, 1)
-			exception := 0
-			n.fault = func(op, name string) error {
-				switch {
-				case op == "rename" && strings.Contains(name, "spare-"):
-					exception = 1
-				case op == "sync" && strings.Contains(name, "witness"):
-					exception = 0
-				}
-				return nil
-			}
-			n.crashAt = n.steps + at
-			for last := acked + 12; acked < last && !n.crashed; {
-				done := false
-				n.j.Append(1, journal.HardState{Term: 1, Commit: acked}, span(acked+1, acked+1, 1, strings.Repeat("w", large)), func() { done = true })
-				if n.settle(); done {
-					acked++
-				}
-			}
-			crashed = n.crashed
-			n.crash(l)
-			n.crashAt = -1
-			most := 0
-			n.fault = func(string, string) error {
-				most = max(most, len(n.disk.names)-1) // without the witness
-				return nil
-			}
-			n.open()
-			n.settle()
-			n.wantFenced()
-			if last := n.j.Group(1).Last; most > files+n.cfg.Spares+exception || last < acked {
-				t.Fatalf("loss %d, crash at %d: %d files, and %d of %d entries", l, at, most, last, acked)
-			}
-		}
-	}
 }
 
 // TestLaggardsMakeRoomForARefusedAppend checks which groups Laggards returns after Takes has

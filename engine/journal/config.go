@@ -37,7 +37,7 @@ type Config struct {
 	// use 32 KiB to 512 KiB.
 	RetainBytes int64
 	// MaxBytes is the maximum total size of the journal's files, without the spares. It must be at
-	// least 8*FileBytes. When the files come close to it, Journal.Full reports true. A node may
+	// least 8*FileBytes. When the files come close to it, Journal.Admit refuses records. A node may
 	// have to read and replay all of them when it starts: docs/reference/performance.md says how long that
 	// takes. Default: 1 GiB. Simulations use this default, or the size of 8 to 16 files.
 	MaxBytes int64

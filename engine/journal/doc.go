@@ -15,6 +15,7 @@
 //	mark       how far a process has durably written the journal. Other nodes remember it
 //	history    where the journal's earlier processes have ended. A journal that was restored
 //	           from a snapshot has a history that lacks later marks
+//	slot       the room for one file of Config.FileBytes within the journal's limit
 //	purge      erasing everything that was written before some time, except entries that are not applied
 //	stale      a file that may hold bytes which the running purge has to erase
 //	fenced     a replica that may have lost an entry or a vote. It must not take part in
@@ -38,10 +39,13 @@
 //	writer.go      builds batches from the queue: one write and one sync for all groups
 //	deferred.go    commit indexes and checkpoints, which wait for the next batch
 //	seal.go        the empty batch that is written when the journal is idle
+//	account.go     counts the bytes of all files, and holds slots back
+//	admit.go       decides which appends are admitted
+//	next_file.go   decides when a file begins
 //	roll.go        continues in the next file
 //	spares.go      prepares the next files: new or recycled ones
 //	move.go        copies entries into the next file, so that older files can be released
-//	reclaim.go     decides which files are kept, and when the journal is full
+//	reclaim.go     decides which files are kept
 //	purge.go       erases old entries from all files after a deletion
 //	purge_room.go  keeps a purge from filling the disk
 //	replace.go     Restart, Adopt and Fence: a snapshot replaces the log, a new replica
@@ -49,6 +53,7 @@
 //	regroup.go     adds and removes groups
 //	group.go       the state of one group after the records written so far
 //	file.go        an open file of the journal, and how files are named
+//	valid.go       the invariants
 //
 // Recovery:
 //
@@ -234,8 +239,8 @@
 //     entry that a new leader has replaced. To ensure this, the journal writes a new commit index
 //     only if the entry at that index has the same term on disk as in the View, which may be ahead
 //     of the disk. Oracle: stored-commit.
-//   - Files that no group needs any more are released, and the journal never exceeds its limit.
-//     Oracles: deadlines, journal-bounded.
+//   - Files that no group needs any more are released. All files together take at most MaxBytes and a
+//     slot for each of Config.Spares, also during recovery. Oracles: deadlines, journal-bounded.
 //   - Damage is reported, except for the known gaps below. If a record that was durable is missing
 //     or invalid, its group is fenced, and [Recovered].Fenced says in which file, where and why.
 //     Every later Open reports the same, even after the file is gone. Other groups continue. Every
@@ -329,18 +334,21 @@
 // released files become additional ones, so that a steady load needs no new files. Open and SaveSpace
 // remove these.
 //
-// If checkpoints are late, the journal grows. When MaxBytes leaves room for less than two more
-// files, Full reports true, and Blocking names the groups that need a checkpoint. The last two
-// files are for small appends. Appends that wait in the queue, and those announced by Expect, count
-// as written. The caller must ask Takes before every append that is not small, and Overdrawn before
-// a small one with records. Then the journal stays within MaxBytes, unless there are very many other
-// small appends. After Takes has refused an append, Laggards names every group that keeps a file, so
-// that their checkpoints make room for the append.
+// If checkpoints are late, the journal grows. The caller asks Admit before it accepts entries. Records are
+// refused when MaxBytes leaves room for less than two more files; these are for small appends. Appends
+// that wait in the queue, and those announced by Expect, count as written. After a refusal, Laggards names
+// every group that keeps a file, so that their checkpoints make room for the append.
+//
+// The limit does not depend on the caller, though. Each file takes its slots in the account before it is
+// created, and the writer waits if it may not begin the next one. Slots are held back for the file that Open
+// begins, and for the file that releases all others. That one is as long as the entries need that no
+// checkpoint can cover, so uncommitted entries do not keep old files. If the journal is beyond its limit
+// when it is opened, for example because the limit was lowered, it takes one more file, and shrinks with the
+// next checkpoints.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
-// again and again before the journal is sealed, the copy may grow to a whole file. If a process ends
-// after a file got its name but before the witness names it, Open cannot recycle old files first. The
-// journal may then briefly exceed its limit by one file.
+// again and again before the journal is sealed, or if the file takes the last slot, the copy may grow to a
+// whole file.
 //
 // # Decisions
 //
@@ -393,9 +401,10 @@
 //     it. If the process ends before that, the next Open fences the groups whose records are
 //     damaged, even if a checkpoint covers them.
 //   - An entry bigger than MaxBatchBytes, or a head bigger than a file, may make a file grow. If
-//     the disk has no room for that, the journal fails.
-//   - Entries that are not applied are moved only if they fit into half a file. If a group has more
-//     uncommitted entries than that, the journal keeps all later files until they are committed.
+//     the disk has no room for that, the journal fails. The account counts that growth, but cannot refuse it.
+//   - A move needs room for two copies of the entries. If uncommitted entries take more than about a third
+//     of the limit, the journal exceeds it during the move, because it might otherwise wait for ever. The
+//     engine's default of PendingBytes keeps them near that third in the smallest journals, and below it in others.
 //   - The zeros between the records and the end of a batch have no checksum. They are never read.
 //   - Both directories of a small batch may be in the same sector. If that sector is lost, every
 //     group is fenced.

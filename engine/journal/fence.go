@@ -45,19 +45,24 @@ func (j *Journal) keepUnread(h *head) {
 		}
 	}
 	for _, g := range j.groups.ordered {
-		g.unread = g.unread && kept <= maxUnreadFiles && j.bytesFrom(0) <= j.smallOnlyFrom()
+		g.unread = g.unread && kept <= maxUnreadFiles && j.bytesFrom(0) <= j.account.recordsUpTo()
 		if g.unread {
 			h.oldest = min(h.oldest, j.files[0].seq)
 		}
 	}
 	j.giveUpUnread()
-	// Recovery begins with the head of the file h.oldest. If that head does not hold the state of
-	// every group, the file before it must stay, too.
+	h.oldest = j.withWholeHead(h.oldest)
+}
+
+// withWholeHead returns the oldest file to keep, if the groups need those from `oldest` on. Recovery begins with the head of
+// that file. If this head does not hold the state of every group, the file before it must stay, too.
+func (j *Journal) withWholeHead(oldest uint64) uint64 {
 	for n := len(j.files) - 1; n > 0; n-- {
-		if f := j.files[n]; f.seq == h.oldest && !j.headSuffices(f) {
-			h.oldest = j.files[n-1].seq
+		if f := j.files[n]; f.seq == oldest && !j.headSuffices(f) {
+			oldest = j.files[n-1].seq
 		}
 	}
+	return oldest
 }
 
 // headSuffices reports whether recovery can begin with this file. The file's head lacks the state

@@ -22,6 +22,8 @@ type file struct {
 	name         string // name with the directory, such as journal/j-0000000000000001
 	handle       env.File
 	size         int64
+	prepared     int64 // size when the file was begun; appends rarely make it grow
+	resumes      bool  // the file begins with records that Open has copied
 	incarnation  uint64
 	headEnd      int64
 	begin        int64         // offset after the head and the copied records, where appends begin

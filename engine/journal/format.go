@@ -41,7 +41,7 @@ func Format(t *env.Task, e env.Env, cfg Config, id Identity, groups []Genesis) e
 	}()
 	// The field `size` is not set here, because startFile sets it.
 	j.spares.ready = []*file{{name: name, handle: handle}}
-	if _, _, err := j.startFile(t, 1, position{}, func() []copiedRecord { return nil }); err != nil {
+	if _, _, err := j.startFile(t, 1, position{}, func(*file) []copiedRecord { return nil }); err != nil {
 		return err
 	}
 	return nil

@@ -45,6 +45,7 @@ type group struct {
 	checkpointWritten bool   // a record or the head of a file contains the checkpoint
 	retain            uint64 // lowest index that a follower may still need
 	moving            bool   // the group's entries are being moved into the next file
+	ending            bool   // the next file will not list the group; see Regroup
 	purgeThrough      uint64 // applied index when the last purge began
 
 	// These fields are used to build the next batch.

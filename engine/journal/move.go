@@ -93,12 +93,12 @@ func (j *Journal) hasFew() func(blocker) bool {
 	return func(b blocker) bool { return b.oldest > stale && b.oldest <= late && b.bytes <= j.fewBytes() }
 }
 
-// movable returns the groups whose entries are moved into the next file. There are four reasons to
+// worthMoving returns the groups whose entries should be moved into the next file. There are four reasons to
 // move the entries of a group:
 //
 //  1. The group keeps old files that no checkpoint can release, and the journal needs the room. The
 //     journal needs the room if these files take more than half of the allowed size
-//     (smallOnlyFrom), or if Takes has refused an append. But if the journal is nearly full, the entries
+//     (account.recordsUpTo), or if somebody waits for it. But if the journal is nearly full, the entries
 //     stay while a file that is as old waits for the checkpoint of another group. Moving them would
 //     release nothing, and take the room of appends that were accepted already.
 //  2. The group has few entries (fewBytes), and would soon have to make a checkpoint (see
@@ -106,8 +106,8 @@ func (j *Journal) hasFew() func(blocker) bool {
 //  3. The group keeps stale files that no checkpoint can release (see purge.go).
 //  4. A purge has no room for a further file, and the group has made its checkpoint (see purge_room.go).
 //
-// The groups that need the oldest files come first. Together, the entries take at most half a file.
-func (j *Journal) movable() (all []blocker) {
+// The groups that need the oldest files come first.
+func (j *Journal) worthMoving() (all []blocker) {
 	few, stale, inPlace := j.hasFew(), j.newestStale(), j.purgesInPlace()
 	awaited := uint64(math.MaxUint64) // the oldest file that waits for a checkpoint
 	fewLeft := int64(mostFewBytes)
@@ -117,7 +117,7 @@ func (j *Journal) movable() (all []blocker) {
 		case ok && few(b) && b.bytes <= fewLeft:
 			fewLeft -= b.bytes
 			all = append(all, b)
-		case ok && g.nothingToCheckpoint() && (j.space.refused > 0 || j.bytesFrom(b.oldest) > j.smallOnlyFrom()/2):
+		case ok && g.nothingToCheckpoint() && (j.lacksRoom() || j.bytesFrom(b.oldest) > j.account.recordsUpTo()/2):
 			all = append(all, b)
 		case ok && g.nothingToCheckpoint() && b.oldest <= stale, ok && inPlace && g.coversPurge(g.checkpoint):
 			all = append(all, b)
@@ -128,25 +128,34 @@ func (j *Journal) movable() (all []blocker) {
 	for i := range all {
 		all[i].vain = all[i].oldest >= awaited
 	}
-	if len(all) > 0 && (inPlace || j.space.refused > 0 || j.Room() < j.cfg.FileBytes/2) {
+	if len(all) > 0 && (inPlace || j.lacksRoom() || j.Room() < j.cfg.FileBytes/2) {
 		all = slices.DeleteFunc(all, func(b blocker) bool { return b.vain && !few(b) })
 	}
 	slices.SortStableFunc(all, func(a, b blocker) int { return cmp.Compare(a.oldest, b.oldest) })
+	return all
+}
+
+// movable returns the groups whose entries would be moved if the next file began now.
+func (j *Journal) movable() []blocker { return j.movableInto(j.nextFileBytes()) }
+
+// movableInto returns the groups of worthMoving whose entries fit into a file of this size.
+func (j *Journal) movableInto(size int64) []blocker {
+	all := j.worthMoving()
 	bytes := int64(0)
 	for i, b := range all {
-		if bytes += b.bytes; bytes > j.cfg.FileBytes/2 {
+		if bytes += b.bytes; j.account.sizeFor(bytes) > size {
 			return all[:i]
 		}
 	}
 	return all
 }
 
-// movedRecords returns a record for each group whose entries are moved into the next file.
-func (j *Journal) movedRecords() (out []copiedRecord) {
+// movedRecords returns a record for each group whose entries are moved into the new file f.
+func (j *Journal) movedRecords(f *file) (out []copiedRecord) {
 	for _, g := range j.groups.ordered {
 		g.moving = false
 	}
-	for _, b := range j.movable() {
+	for _, b := range j.movableInto(f.size) {
 		rec := record{kind: recordAppend, group: b.group.id, replica: b.group.replica, hs: b.group.hs, index: b.group.neededFrom(), count: len(b.entries)}
 		for _, e := range b.entries {
 			rec.payload = appendEntry(rec.payload, e)
@@ -167,20 +176,53 @@ func (j *Journal) settleMoved(f *file, records []writtenRecord) {
 	}
 }
 
-// rollToMove begins a new file if some group keeps old files because of entries that no checkpoint
-// can cover. These entries are moved into the new file, and the old files are released. It begins
-// none while these files also wait for the checkpoint of another group. If the journal is already
-// beginning a new file, rollToMove does nothing, because the entries are moved into that file. So
-// repeated calls do not make the journal begin one file after the other.
-func (j *Journal) rollToMove() {
-	if j.writer.rollWanted || j.phase.activity == rolling || j.stopped() || j.awaitsCheckpoint() {
-		return
+// unappliedBytes returns how much would have to be moved if all groups had made their checkpoints. It returns 0 if that
+// is sure to fit into an ordinary file.
+func (j *Journal) unappliedBytes() (bytes int64) {
+	if j.account.sizeFor(j.memory.pinned) == j.cfg.FileBytes {
+		return 0
+	}
+	for _, g := range j.groups.ordered {
+		w := &g.view.window
+		for index := max(g.view.applied+1, w.first); index <= g.log.last && index < w.first+uint64(len(w.entries)); index++ {
+			bytes += int64(entryBytes(w.entries[index-w.first]))
+		}
+	}
+	return bytes
+}
+
+// moveMakesRoom reports whether a file should be begun now, because some group keeps old files for entries that no
+// checkpoint can cover. A few such entries are moved with the next file that is begun anyway, unless somebody waits for
+// room. Nothing is moved while the old files also wait for the checkpoint of another group.
+func (j *Journal) moveMakesRoom() bool {
+	many := j.space.needed > j.account.recordsUpTo()/2 && j.account.sizeFor(j.memory.pinned) > j.cfg.FileBytes
+	if (!many && !j.lacksRoom()) || j.awaitsCheckpoint() || j.prepareLongMove(j.lacksRoom()) || !j.lacksRoom() {
+		return false
 	}
 	now := j.current().seq
-	j.writer.rollWanted = slices.ContainsFunc(j.movable(), func(b blocker) bool { return b.group.nothingToCheckpoint() && b.oldest < now && !b.vain })
-	if j.writer.rollWanted {
-		j.flushSoon()
+	return slices.ContainsFunc(j.movable(), func(b blocker) bool { return b.group.nothingToCheckpoint() && b.oldest < now && !b.vain })
+}
+
+// prepareLongMove asks for a spare of several slots if the entries that keep the old files do not fit into an ordinary one.
+// The entries of a group can only be moved all at once, because a record replaces all later entries. It reports whether the
+// move has to wait for that spare.
+func (j *Journal) prepareLongMove(somebodyWaits bool) bool {
+	moved := slices.DeleteFunc(j.worthMoving(), func(b blocker) bool { return b.vain })
+	bytes := int64(0)
+	for _, b := range moved {
+		bytes += b.bytes
 	}
+	size := j.account.sizeFor(bytes)
+	// Unless somebody waits, the move must free as much as it writes. Otherwise it would be repeated for each file.
+	least := size
+	if somebodyWaits {
+		least = 1
+	}
+	if size <= j.nextFileBytes() || size > maxFileBytes || j.bytesFrom(0)-j.keptAfter(moved, size) < least {
+		return false
+	}
+	j.wantLongSpare(size)
+	return true
 }
 
 // awaitsCheckpoint reports whether the oldest needed file waits for a checkpoint, so that every move would be in

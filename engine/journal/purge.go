@@ -45,7 +45,6 @@ type purge struct {
 	overdue   bool          // releaseAt has passed
 	stepAt    time.Duration // when ContinuePurge next looks for work
 
-	rollWanted  bool          // the writer should begin a file, if that leaves enough spares
 	spareWanted bool          // fillSpares should create one spare more than Config.Spares
 	spareAt     time.Duration // no such spare is asked for before this time
 	cramped     bool          // the disk has lacked room during this purge
@@ -95,8 +94,7 @@ func (j *Journal) ContinuePurge() {
 		j.stats.Purges++
 	case !j.mayRollToPurge():
 	case inUse && len(j.behindPurge()) == 0 && j.roomForAFile(), p.overdue && j.rollFreesStale():
-		p.rollWanted = true
-		j.flushSoon()
+		j.wish(forPurge)
 	}
 }
 

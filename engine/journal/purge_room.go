@@ -14,15 +14,11 @@ import (
 // for followers, and moves all entries that follow the checkpoints. So the new file releases the old ones even
 // while the groups go on writing.
 
-// rollsToPurge reports whether the writer should begin a file for the purge now. The writer asks between
+// purgeGetsAFile reports whether the disk has room for the file that a purge has asked for. The writer asks between
 // two batches, because each batch can make a group need the current file.
-func (j *Journal) rollsToPurge() bool {
+func (j *Journal) purgeGetsAFile() bool {
 	p := &j.purge
-	if !p.rollWanted {
-		return false
-	}
-	p.rollWanted = false
-	if len(j.spares.ready) > j.cfg.Spares || j.mayRollToPurge() && j.rollReleasesAFile() {
+	if len(j.spares.ready) > j.cfg.Spares || (j.mayRollToPurge() && j.keptAfter(j.movable(), j.nextFileBytes()) <= j.bytesFrom(0)) {
 		return true
 	}
 	// An attempt that fails fills the disk for a moment, so attempts are rare.
@@ -33,37 +29,14 @@ func (j *Journal) rollsToPurge() bool {
 	return false
 }
 
-// rollReleasesAFile reports whether a file that is begun now would release one that leaves room for a spare.
-func (j *Journal) rollReleasesAFile() bool {
-	moved := j.movable()
-	for _, b := range moved {
-		b.group.moving = true
-	}
-	oldest := j.oldestKept(&file{seq: j.current().seq + 1, size: j.cfg.FileBytes})
-	for _, b := range moved {
-		b.group.moving = false
-	}
-	bytes := int64(0)
-	for n, f := range j.files {
-		if f.seq >= oldest {
-			break
-		}
-		bytes += f.size
-		if bytes >= j.cfg.FileBytes && (f == j.current() || j.headSuffices(j.files[n+1])) {
-			return true
-		}
-	}
-	return false
-}
-
 // makeSpareForPurge creates an additional spare. A lack of room is no error, because the usual spares are ready.
 func (j *Journal) makeSpareForPurge(t *env.Task) error {
 	j.purge.spareWanted = false
-	if j.spares.saveSpace {
+	if j.spares.saveSpace || !j.account.fits(j.cfg.FileBytes) {
 		j.crampPurge()
 		return nil
 	}
-	f, err := j.makeSpare(t)
+	f, err := j.makeSpare(t, j.cfg.FileBytes)
 	switch {
 	case errors.Is(err, env.ErrNoSpace):
 		j.crampPurge()

@@ -299,9 +299,16 @@ func (r *recovery) servesAgain(g *group, rec *record) bool {
 // copiesWhole copies the records of f, the last file before the crash, up to offset `end`. The
 // copies go into the file that this recovery begins, so f is no longer needed. Without the copies,
 // a node that crashes again and again would keep one more file after each crash. copiesWhole
-// returns false if there are too many records, or if some are damaged.
+// returns false if some records are damaged, or if there are many and the journal can afford to keep the file.
 func (r *recovery) copiesWhole(f *chainFile, end int64) bool {
-	if end > f.head.durableEnd && end-f.head.end > int64(r.journal.cfg.MaxBatchBytes) {
+	j := r.journal
+	inUse := int64(0)
+	for _, one := range r.files {
+		inUse += one.file.size
+	}
+	lastSlot := j.account.leavesASlot(inUse) && !j.account.leavesASlot(inUse+j.cfg.FileBytes)
+	few := end <= f.head.durableEnd || end-f.head.end <= int64(j.cfg.MaxBatchBytes)
+	if long := f.file.size > j.cfg.FileBytes && end-f.head.end > j.cfg.FileBytes/2; long || (!few && !lastSlot) {
 		return false
 	}
 	if r.copyBatches(f, f.head.end, end) == end {

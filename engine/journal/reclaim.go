@@ -11,7 +11,7 @@ import (
 // The journal keeps a file for one of two reasons:
 //
 //   - The file has entries that no checkpoint covers. It must be kept. When the total size of such
-//     files comes close to MaxBytes, Full reports true, and the node accepts no more records.
+//     files comes close to MaxBytes, Admit refuses records.
 //   - Slow followers need entries of the file. The journal keeps the file until the file and all
 //     newer files together take more than RetainBytes, or until a purge ends the wait (purge.go).
 //     A follower that needs a deleted entry gets a snapshot.
@@ -26,9 +26,9 @@ func (g *group) wantedFrom() uint64 {
 }
 
 // oldestFile returns the oldest file that holds an entry of the group at index `floor` or above.
-// The result `needed` is false if there is no such file, or if the group is fenced.
+// The result `needed` is false if there is no such file, or if the group is fenced or ends with the next file.
 func (g *group) oldestFile(floor uint64) (f *file, needed bool) {
-	if g.fenced != nil {
+	if g.fenced != nil || g.ending {
 		return nil, false
 	}
 	n := g.findExtent(floor)
@@ -104,8 +104,9 @@ func (j *Journal) oldestKept(f *file) uint64 {
 		soft = f.seq
 	}
 	bytes := f.size
+	most := min(j.cfg.RetainBytes, j.account.mostInUse(j.unappliedBytes()))
 	for n := len(j.files) - 1; n >= 0 && j.files[n].seq >= soft; n-- {
-		if bytes += j.files[n].size; bytes > j.cfg.RetainBytes || j.files[n].damaged {
+		if bytes += j.files[n].size; bytes > most || j.files[n].damaged {
 			break
 		}
 		hard = min(hard, j.files[n].seq)
@@ -134,10 +135,8 @@ type space struct {
 	surplusFrom uint64 // the oldest file when ReleaseSurplus last began a new one
 }
 
-// smallOnlyFrom returns a limit for the total size of the needed files (space.needed). Above this
-// limit, the journal accepts only small appends. The last two files before MaxBytes are reserved
-// for them.
-func (j *Journal) smallOnlyFrom() int64 { return j.cfg.MaxBytes - 2*j.cfg.FileBytes }
+// lacksRoom reports whether somebody waits until the journal has released files.
+func (j *Journal) lacksRoom() bool { return j.space.refused > 0 || j.writer.lacksFile }
 
 // measure computes space.needed anew. The current file is always included.
 func (j *Journal) measure() {
@@ -148,12 +147,14 @@ func (j *Journal) measure() {
 	j.space.needed = j.bytesFrom(j.files[n].seq)
 }
 
-// remeasure updates space.needed after a change that may let a group need fewer files. It does
-// nothing while there is plenty of room, because the method `measure` runs anyway when the next
-// file is begun.
+// remeasure updates space.needed after a change that may let a group need fewer files, and wakes a writer that waits
+// for this. It does nothing while there is plenty of room, because `measure` runs anyway when the next file is begun.
 func (j *Journal) remeasure() {
-	if j.space.needed > j.smallOnlyFrom()/2 || j.space.refused > 0 {
+	if j.space.needed > j.account.recordsUpTo()/2 || j.lacksRoom() {
 		j.measure()
+	}
+	if j.writer.lacksFile {
+		j.flushSoon()
 	}
 }
 
@@ -161,64 +162,14 @@ func (j *Journal) remeasure() {
 // Config.MaxBytes limits it.
 func (j *Journal) Needed() int64 { return j.space.needed }
 
-// Full reports whether the journal comes close to MaxBytes, not counting files that can be removed
-// without new checkpoints. If it returns true, the caller must accept no more records. Small appends
-// may continue: votes, commit indexes, the first entry of a leader, changes of membership. Without
-// them nothing would be committed, and no new checkpoint could release files.
-func (j *Journal) Full() bool { return j.Room() <= 0 }
-
-// Overdrawn reports whether small appends have used up the first of the two files that are reserved for them.
-// The caller must then refuse records in small appends, too, because there may be any number of these.
-func (j *Journal) Overdrawn() bool { return j.Room() <= -j.fileEntryBytes() }
-
-// Room returns approximately how many bytes of entries can still be appended before Full reports
-// true. Entries that wait to be written, or that Expect has announced, count as if they were in the
-// files already.
-func (j *Journal) Room() int64 {
-	end := j.writer.offset
-	if j.busy() {
-		end = max(end, j.writer.inFlight.end)
-	}
-	begun := (j.smallOnlyFrom() - j.space.needed) / j.cfg.FileBytes * j.fileEntryBytes()
-	return begun + max(0, j.capacity()-end-sectorBytes) - j.queue.bytes - j.space.expected
-}
-
-// fileEntryBytes returns how many bytes of entries fit into a file in the worst case. The end of a
-// file stays empty if the next batch does not fit.
-func (j *Journal) fileEntryBytes() int64 {
-	return max(j.cfg.FileBytes-int64(j.cfg.MaxBatchBytes), j.cfg.FileBytes/2) - 2*sectorBytes
-}
-
-// Expect announces that entries with a total length of `bytes` will be appended soon. The caller
-// must withdraw the announcement when it has appended the entries or has given them up. To do so,
-// it calls Expect(-bytes).
-func (j *Journal) Expect(bytes int64) { j.space.expected += bytes }
-
-// Takes reports whether entries of this length can be appended before Full reports true. If not,
-// Laggards returns the groups that must make a checkpoint so that there is room again.
-func (j *Journal) Takes(bytes int64) bool {
-	bytes = max(bytes, 1)
-	if j.Room() >= bytes {
-		return true
-	}
-	// space.needed may still include files that no group needs any more, because the method
-	// `remeasure` does nothing while there is plenty of room. So space.needed is computed anew.
-	if j.measure(); j.Room() >= bytes {
-		return true
-	}
-	j.space.refused = max(j.space.refused, bytes)
-	j.rollToMove()
-	return false
-}
-
 // Laggards returns the groups that should make a checkpoint, so that the journal can release files.
 // The parameter `files` says how many of the newest files the groups may still need. Laggards
 // returns a group if it needs an older file. It also returns a group that needs a damaged file, or
 // a file that is older than a damaged one, and a group that a purge waits for. Two rules can lower `files`:
 //
 //   - `files` is at most half of the number of files that MaxBytes allows.
-//   - After the method Takes has refused an append, `files` is 1 until there is room for that
-//     append.
+//   - After Admit has refused an append, `files` is 1 until there is room for that append. It is
+//     also 1 while the journal's limit keeps it from beginning a file.
 //
 // A group is left out if no entry was applied since its last checkpoint, because a new checkpoint
 // would release nothing.
@@ -227,11 +178,12 @@ func (j *Journal) Takes(bytes int64) bool {
 // groups of a long list releases the oldest files. If no file has to be released, Laggards returns
 // nil without looking at any group.
 func (j *Journal) Laggards(files int) []env.GroupID {
-	files = min(files, int(j.smallOnlyFrom()/j.cfg.FileBytes)/2)
-	if j.Room() < j.space.refused {
-		files = 1
-	} else {
+	files = min(files, int(j.account.recordsUpTo()/j.cfg.FileBytes)/2)
+	if j.Room() >= j.space.refused {
 		j.space.refused = 0
+	}
+	if j.lacksRoom() || j.Room() < 0 {
+		files = 1
 	}
 	j.space.laggardFiles = files
 	var behind []env.GroupID
@@ -252,27 +204,6 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 		}
 	}
 	return behind
-}
-
-// ReleaseSurplus begins a new file if that releases many old ones. Call it regularly. After a burst, the checkpoints
-// may come when nothing more is appended, and the files would then stay until the next burst.
-func (j *Journal) ReleaseSurplus() {
-	margin := 2 * int64(max(j.space.laggardFiles, 1)) * j.cfg.FileBytes
-	most := j.bytesFrom(0) - margin
-	// Without a spare, a full disk would hold up the appends.
-	if most <= j.cfg.RetainBytes || j.stopped() || j.phase.activity == rolling || len(j.spares.ready) == 0 {
-		return
-	}
-	// Files are also kept because of unreadable bytes (keepUnread), so an attempt may release nothing.
-	oldest := j.files[0].seq
-	if len(j.current().unreadGroups) > 0 || oldest == j.space.surplusFrom {
-		return
-	}
-	if j.measure(); most > j.space.needed {
-		j.space.surplusFrom = oldest
-		j.writer.rollWanted = true
-		j.flushSoon()
-	}
 }
 
 // newestToFree returns the sequence number of the newest file that has to be released. All older

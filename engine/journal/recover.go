@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -99,6 +100,7 @@ type recovery struct {
 	// if there is no such part.
 	lost          error
 	witnessErr    error // why the witness is not valid, or nil
+	witnessWhole  bool  // both slots of the witness are valid
 	mayRetry      bool  // Open will make another attempt if this one fails
 	retryHelps    bool  // this attempt had a read error; another attempt may succeed
 	resyncedBytes int64 // length of the batches that are copied because they may not be durable
@@ -227,6 +229,7 @@ func (r *recovery) retireOthers(seqs []uint64) error {
 		if err != nil {
 			return err
 		}
+		f.seq = seq
 		r.retired = append(r.retired, f)
 	}
 	return nil
@@ -375,11 +378,8 @@ func (r *recovery) clearHeads(f *file) error {
 // its final name, everything after `prev` in the old files is void.
 func (r *recovery) continueInNewFile(prev position) error {
 	j := r.journal
-	if n := len(r.files); len(j.spares.ready) == 0 && n > 0 && r.files[n-1].file.seq == j.witness.slot.seq {
-		// The files that the newest one has released give a spare, because a new spare could exceed the journal's
-		// limit. They are only free if the name of the newest file is durable, which the witness shows.
-		j.spares.retired = r.retired
-		r.retired = nil
+	if err := r.freeReleased(prev); err != nil {
+		return err
 	}
 	seq := max(j.witness.slot.seq, j.witness.slot.incarnation)
 	if n := len(r.files); n > 0 {
@@ -396,12 +396,11 @@ func (r *recovery) continueInNewFile(prev position) error {
 			j.files = append(j.files, f.file)
 		}
 	}
-	j.spares.leaving = r.retired
-	f, places, err := j.startFile(r.t, seq+1, prev, func() []copiedRecord { return r.copied })
-	j.spares.leaving = nil
+	f, places, err := j.startFile(r.t, seq+1, prev, func(*file) []copiedRecord { return r.copied })
 	if err != nil {
 		return err
 	}
+	f.resumes = len(r.copied) > 0
 	r.opened = append(r.opened, f)
 	// A file that was copied must not be recycled before the new file exists, because it may hold the only
 	// durable copy of the records.
@@ -423,6 +422,51 @@ func (r *recovery) continueInNewFile(prev position) error {
 	}
 	j.appendTo(f)
 	return nil
+}
+
+// freeReleased lets the files that the newest one has released become spares, if there is no other spare. They are only free
+// once the name of the newest file is durable. It makes the name durable if the journal has no slot without these files, or
+// if it continues after the newest file, at the position `prev`, instead of copying it.
+func (r *recovery) freeReleased(prev position) error {
+	j := r.journal
+	if len(r.files) == 0 {
+		return nil
+	}
+	newest := r.files[len(r.files)-1].file
+	lacksSpare := len(j.spares.ready) == 0
+	named := newest.seq == j.witness.slot.seq || (newest.seq > j.witness.slot.seq && r.ending.offset != math.MaxInt64 && r.ending.appended)
+	if !named && !r.ending.appended && (newest.seq == prev.seq || (lacksSpare && !j.account.fits(j.cfg.FileBytes))) {
+		// Only a whole witness proves that the newest file has released nothing yet. Otherwise it may be the only copy of its
+		// records, and must keep its name. That is durable if a power loss has torn the witness.
+		if r.witnessWhole {
+			if err := r.nameAgain(newest); err != nil {
+				return err
+			}
+		}
+		named = true
+	}
+	if named && lacksSpare {
+		j.spares.retired = r.retired
+		r.retired = nil
+	}
+	return nil
+}
+
+// nameAgain makes the name of a file durable, to which nothing was appended. If the sync of the directory has failed after
+// the file got its name, no later sync would do that. A crash leaves the file as a spare, as if it had never been begun.
+func (r *recovery) nameAgain(f *file) error {
+	j := r.journal
+	spare := spareName(j.cfg.Dir, j.spares.next)
+	j.spares.next++
+	for _, names := range [][2]string{{f.name, spare}, {spare, f.name}} {
+		if err := r.t.Rename(j.env.Disk, names[0], names[1]); err != nil {
+			return fmt.Errorf("journal: rename %s to %s: %w", names[0], names[1], err)
+		}
+	}
+	if err := r.t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {
+		return fmt.Errorf("journal: sync directory %s: %w", j.cfg.Dir, err)
+	}
+	return j.updateWitness(r.t, f.seq)
 }
 
 // report returns the group in the form that Groups returns.

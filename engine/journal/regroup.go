@@ -68,6 +68,11 @@ func (j *Journal) Regroup(begin []Genesis, end []env.GroupID, done func()) error
 		}
 		born = highestBegun(born, begin[i:i+1])
 	}
+	for _, id := range end {
+		if g := j.groups.byID[id]; g != nil {
+			g.ending = true
+		}
+	}
 	j.groups.changes = append(j.groups.changes, groupChange{begin: slices.Clone(begin), end: slices.Clone(end), done: done})
 	j.flushSoon()
 	return nil
@@ -105,7 +110,7 @@ func (j *Journal) willExist(id env.GroupID) bool {
 }
 
 // applyGroupChanges adds and removes groups, as the waiting calls of Regroup have requested. It is
-// called before the head of the next file is written, because the head lists all groups.
+// called right before the head of the next file is made, because the head lists all groups.
 func (j *Journal) applyGroupChanges() []groupChange {
 	changes := j.groups.changes
 	j.groups.changes = nil

@@ -10,13 +10,15 @@ import (
 // old file is durable and the end of the old file is known.
 func (j *Journal) roll() {
 	j.enterActivity(rolling)
-	j.purge.rollWanted = false
 	j.writer.began = j.env.Clock.Monotonic()
 	j.tasks.Go("journal roll", func(t *env.Task) {
 		old := j.current()
 		old.end = j.writer.offset
-		changed := j.applyGroupChanges()
-		f, records, err := j.startFile(t, old.seq+1, position{old.seq, old.end}, j.movedRecords)
+		var changed []groupChange
+		f, records, err := j.startFile(t, old.seq+1, position{old.seq, old.end}, func(f *file) []copiedRecord {
+			changed = j.applyGroupChanges()
+			return j.movedRecords(f)
+		})
 		if err != nil {
 			j.stop(err)
 			return
@@ -39,7 +41,6 @@ func (j *Journal) roll() {
 // appendTo makes f the current file, and releases files that are no longer needed.
 func (j *Journal) appendTo(f *file) {
 	j.files = append(j.files, f)
-	j.spares.taken = false
 	j.spares.letGo(f)
 	// A seal is an empty batch that shows that everything before it is durable. The head already
 	// shows that, so no seal is needed yet.
@@ -55,7 +56,7 @@ func (j *Journal) appendTo(f *file) {
 // afterwards. So every file with the name of a journal file has a durable head. After a crash at
 // any time, the copied records are in the old file or in the new one. Finally, startFile stores the
 // number of the new file in the witness, so that recovery notices if the file is lost.
-func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func() []copiedRecord) (*file, []writtenRecord, error) {
+func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(*file) []copiedRecord) (*file, []writtenRecord, error) {
 	f, err := j.takeSpare(t)
 	if err != nil {
 		return nil, nil, fmt.Errorf("journal: no file to continue in: %w", err)
@@ -64,6 +65,8 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 		f.firstUse = seq
 	}
 	f.zeroBytes = 0
+	f.prepared = f.size
+	f.resumes = false
 	spare := f.name
 	name := fileName(j.cfg.Dir, seq)
 	f.seq, f.incarnation = seq, j.env.Entropy.Uint64()
@@ -75,7 +78,7 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 			}
 		}
 	}
-	copied := copies()
+	copied := copies(f)
 	h := j.newHead(f, prev)
 	b, written := j.buildFirstWrite(f, h, copied)
 	f.oldest, f.headEnd, f.begin, f.end = h.oldest, h.end, h.durableEnd, h.durableEnd

@@ -29,14 +29,16 @@ type spares struct {
 	ready   []*file
 	retired []*file // files that the journal no longer needs and that can be recycled
 	inHand  []*file // files that a task creates, renames or removes, or makes the next file
-	leaving []*file // files that recovery retires once its new file exists
 	next    uint64  // number in the name of the next spare
 	filling bool
-	taken   bool   // a spare is becoming the next file, and is in no list
+	urgent  bool   // the next file has to wait because no spare is ready
 	err     error  // why the last attempt to prepare spares failed
 	noSpace bool   // the last attempt failed because the disk was full
 	wanted  func() // wakes the task that waits for a spare
 	retry   env.Timer
+
+	longBytes int64         // size of the spare that prepareLongMove has asked for; 0 if there is none
+	longAt    time.Duration // no such spare is asked for before this time
 
 	saveSpace bool // see Journal.SaveSpace
 	yielding  bool // an additional spare is being removed
@@ -51,36 +53,6 @@ const spaceRetry = 250 * time.Millisecond
 // there is room again.
 func (j *Journal) NoSpace() bool {
 	return j.spares.noSpace && len(j.spares.ready) < min(j.cfg.ReserveSpares, j.cfg.Spares)
-}
-
-// Reserve returns how many bytes the journal can take without more disk space, for entries that are no
-// records but do not free space either. It leaves the last spare, which the next Open needs, and the end of the
-// current file, which is for entries that free space. That part is larger if no spare follows.
-func (j *Journal) Reserve() int64 {
-	rest := j.capacity() - j.writer.offset - j.queue.bytes - j.space.expected
-	if len(j.spares.ready) == 0 {
-		return max(0, rest-j.cfg.FileBytes/4)
-	}
-	return max(0, rest+int64(len(j.spares.ready)-1)*j.cfg.FileBytes-j.cfg.FileBytes/16)
-}
-
-// Headroom returns a number from 0 to `most`, which falls as the journal comes close to a halt: in the last eighth
-// of MaxBytes, and in a file that no spare follows yet. A caller that appends less then leaves the disk to
-// checkpoints and spares.
-func (j *Journal) Headroom(most int64) int64 {
-	parts := min(j.Room()*most/(j.cfg.MaxBytes/8), most)
-	if len(j.spares.ready) == 0 {
-		parts = min(parts, (j.capacity()-j.writer.offset)*most/(2*j.cfg.FileBytes))
-	}
-	return max(parts, 0)
-}
-
-// Squeezes reports whether the journal can still take an append of this many bytes while the disk
-// is full. This append and those in the queue may together use half of the remaining room in the
-// current file. The other half is for small appends. If no prepared file (a spare) is left, the
-// result is false.
-func (j *Journal) Squeezes(bytes int64) bool {
-	return len(j.spares.ready) > 0 && bytes+j.queue.bytes <= (j.capacity()-j.writer.offset)/2
 }
 
 // Cramped reports whether the disk is full and at most one prepared file (a spare) is left. The
@@ -121,7 +93,8 @@ func (j *Journal) prepareSpares() {
 		if s.noSpace {
 			j.retrySpares()
 		}
-		if wanted := s.wanted; wanted != nil && (!s.noSpace || j.closing()) {
+		// Without an error, the writer waits for a retired file that is still being read.
+		if wanted := s.wanted; wanted != nil && err != nil && (!s.noSpace || j.closing()) {
 			s.wanted = nil
 			wanted()
 		} else if err != nil && !s.noSpace {
@@ -172,39 +145,93 @@ func (j *Journal) fillSpares(t *env.Task) error {
 			}
 			continue
 		}
-		if len(s.ready) >= j.cfg.Spares {
-			if !j.purge.spareWanted {
-				return nil
+		var err error
+		switch {
+		case s.longBytes > 0:
+			err = j.makeLongSpare(t)
+		case len(s.ready) >= j.cfg.Spares && j.purge.spareWanted:
+			err = j.makeSpareForPurge(t)
+		case len(s.ready) >= j.cfg.Spares, !j.hasSlotForSpare():
+			return nil // the release of a file calls prepareSpares again
+		default:
+			var f *file
+			if f, err = j.makeSpare(t, j.cfg.FileBytes); err == nil {
+				j.addSpare(f)
 			}
-			if err := j.makeSpareForPurge(t); err != nil {
-				return err
-			}
-			continue
 		}
-		if j.awaitsRelease() {
-			return nil // appendTo calls prepareSpares again
-		}
-		f, err := j.makeSpare(t)
 		if err != nil {
 			return err
 		}
-		j.addSpare(f)
 	}
 	return nil
 }
 
-// awaitsRelease reports whether a further spare would exceed the journal's limit. That can be so while a spare becomes
-// the next file, because old files are released only afterwards.
-func (j *Journal) awaitsRelease() bool {
+// hasSlotForSpare reports whether the account allows a further spare. A journal that has used up its slots, because its
+// limit was lowered, still gets the one file that it needs to release the others.
+func (j *Journal) hasSlotForSpare() bool {
 	s := &j.spares
-	if !s.taken {
-		return false
+	return j.account.fits(j.cfg.FileBytes) || (s.urgent && len(s.ready)+len(s.retired) == 0)
+}
+
+// longSpareEvery is the time between two attempts to create a long spare, because one that fails fills the disk for a moment.
+const longSpareEvery = 5 * time.Second
+
+// wantLongSpare asks for a spare of several slots.
+func (j *Journal) wantLongSpare(size int64) {
+	if s := &j.spares; s.longBytes == 0 && j.env.Clock.Monotonic() >= s.longAt {
+		s.longBytes = size
+		j.prepareSpares()
 	}
-	bytes := j.bytesFrom(0) + int64(len(s.ready)+2)*j.cfg.FileBytes // with the taken spare and the further one
-	for _, f := range slices.Concat(s.retired, s.leaving) {
-		bytes += f.size
+}
+
+// makeLongSpare creates the spare that wantLongSpare has asked for. If the account lacks the slots, it removes an ordinary
+// spare instead, and has to be called again. If that is not enough and somebody waits for room, it exceeds the limit, because
+// the journal might otherwise wait for ever. A lack of room on the disk is no error.
+func (j *Journal) makeLongSpare(t *env.Task) error {
+	s := &j.spares
+	if last := len(s.ready) - 1; last >= 0 && !j.account.fits(s.longBytes) && (j.lacksRoom() || j.bytesFrom(0)+s.longBytes <= j.account.limitBytes) {
+		f := s.ready[last]
+		s.ready = s.ready[:last]
+		return j.remove(t, f)
 	}
-	return bytes > j.cfg.MaxBytes+int64(j.cfg.Spares)*j.cfg.FileBytes
+	defer func() { s.longBytes = 0 }()
+	if !j.account.fits(s.longBytes) && (len(s.retired)+len(s.inHand) > 0 || !j.lacksRoom()) {
+		return nil
+	}
+	f, err := j.makeSpare(t, s.longBytes)
+	switch {
+	case errors.Is(err, env.ErrNoSpace):
+		s.longAt = j.env.Clock.Monotonic() + longSpareEvery
+	case err != nil:
+		return err
+	default:
+		j.addSpare(f)
+		j.wish(forRoom)
+	}
+	return nil
+}
+
+// nextSpare returns the position in spares.ready of the spare that becomes the next file, or -1 if none is ready.
+//
+// A long spare was made for that file. A stale spare would delay the running purge, so it is the last choice. The first
+// one is being erased: a writer that is faster than that would take each spare before it is clean, and the purge would never end.
+func (j *Journal) nextSpare() int {
+	ready := j.spares.ready
+	if n := slices.IndexFunc(ready, func(f *file) bool { return f.size > j.cfg.FileBytes }); n >= 0 {
+		return n
+	}
+	if n := slices.IndexFunc(ready, func(f *file) bool { return !j.stale(f) }); n >= 0 {
+		return n
+	}
+	return len(ready) - 1
+}
+
+// nextFileBytes returns the size that a file would have if it began now.
+func (j *Journal) nextFileBytes() int64 {
+	if n := j.nextSpare(); n >= 0 {
+		return j.spares.ready[n].size
+	}
+	return j.cfg.FileBytes
 }
 
 func (j *Journal) addSpare(f *file) {
@@ -215,6 +242,10 @@ func (j *Journal) addSpare(f *file) {
 	}
 	s.letGo(f)
 	s.ready = append(s.ready, f)
+	s.urgent = false
+	if j.writer.lacksFile {
+		j.flushSoon()
+	}
 	if wanted := s.wanted; wanted != nil {
 		s.wanted = nil
 		wanted()
@@ -228,6 +259,7 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 	for len(s.ready) == 0 {
 		j.stats.RollsWaiting = 1
 		s.err = nil
+		s.urgent = true
 		t.Await(func(done func()) {
 			s.wanted = done
 			j.prepareSpares()
@@ -240,26 +272,20 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 		}
 	}
 	j.stats.RollsWaiting = 0
-	// A stale spare would delay the running purge, so it is the last choice. The first one is being erased: a
-	// writer that is faster than that would take each spare before it is clean, and the purge would never end.
-	n := slices.IndexFunc(s.ready, func(f *file) bool { return !j.stale(f) })
-	if n < 0 {
-		n = len(s.ready) - 1
-	}
+	n := j.nextSpare()
 	f := s.ready[n]
 	s.ready = slices.Delete(s.ready, n, n+1)
-	s.taken = true
 	s.inHand = append(s.inHand, f)
 	return f, nil
 }
 
 // makeSpare creates a file full of zeros.
-func (j *Journal) makeSpare(t *env.Task) (*file, error) {
+func (j *Journal) makeSpare(t *env.Task, size int64) (*file, error) {
 	s := &j.spares
 	name := spareName(j.cfg.Dir, s.next)
 	s.next++
 	f := &file{name: name}
-	j.account.resize(f, j.cfg.FileBytes)
+	j.account.resize(f, size)
 	s.inHand = append(s.inHand, f)
 	defer s.letGo(f)
 	if err := j.create(t, f); err != nil {
@@ -282,8 +308,20 @@ func (j *Journal) create(t *env.Task, f *file) (err error) {
 		}
 		return fmt.Errorf("journal: fill %s: %w", f.name, err)
 	}
-	if err := t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {
+	if err := j.syncSpares(t); err != nil {
 		f.handle.Close()
+		return err
+	}
+	return nil
+}
+
+// syncSpares syncs the journal's directory. Its error never matches env.ErrNoSpace, because a failed sync must not be repeated.
+func (j *Journal) syncSpares(t *env.Task) error {
+	err := t.SyncDir(j.env.Disk, j.cfg.Dir)
+	if errors.Is(err, env.ErrNoSpace) {
+		err = fmt.Errorf("%w: the disk is full", env.ErrIO)
+	}
+	if err != nil {
 		return fmt.Errorf("journal: sync directory %s: %w", j.cfg.Dir, err)
 	}
 	return nil
@@ -319,8 +357,7 @@ func (j *Journal) takeRetired() *file {
 }
 
 // sparesToKeep returns how many spares the journal keeps at most. The checkpoints that Laggards asks for release
-// several files at once, and the journal needs as many again before the next checkpoints. Keeping them does not
-// raise the journal's largest size, because no spare is created while Config.Spares are ready.
+// several files at once, and the journal needs as many again before the next checkpoints. They keep their slots.
 func (j *Journal) sparesToKeep() int {
 	if j.spares.saveSpace {
 		return j.cfg.Spares
@@ -350,6 +387,12 @@ func (j *Journal) remove(t *env.Task, f *file) error {
 	if err := t.Remove(j.env.Disk, f.name); err != nil {
 		return fmt.Errorf("journal: remove %s: %w", f.name, err)
 	}
+	// Open removes surplus spares before it needs a slot, but not journal files that a power loss has brought back.
+	if f.seq != 0 {
+		if err := j.syncSpares(t); err != nil {
+			return err
+		}
+	}
 	j.account.resize(f, 0)
 	return nil
 }
@@ -371,13 +414,19 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 		return j.remove(t, f)
 	}
 	s.inHand = append(s.inHand, f) // until addSpare
-	f.name, f.seq = spareName(j.cfg.Dir, s.next), 0
+	name := spareName(j.cfg.Dir, s.next)
 	s.next++
-	if err := t.Rename(j.env.Disk, old, f.name); err != nil {
+	switch err := t.Rename(j.env.Disk, old, name); {
+	case errors.Is(err, env.ErrNoSpace): // the directory cannot grow
+		s.letGo(f)
+		return j.remove(t, f)
+	case err != nil:
 		return fmt.Errorf("journal: rename %s: %w", old, err)
 	}
-	if err := t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {
-		return fmt.Errorf("journal: sync directory %s: %w", j.cfg.Dir, err)
+	f.name = name
+	f.seq = 0
+	if err := j.syncSpares(t); err != nil {
+		return err
 	}
 	j.addSpare(f)
 	return nil

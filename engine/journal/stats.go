@@ -16,7 +16,7 @@ type Stats struct {
 
 	RollsWaiting int // 1 while the journal needs its next file and no spare is ready; otherwise 0
 
-	Full bool // the journal refused an append and still has no room for it, see Journal.Takes
+	Full bool // the journal refused an append and still has no room for it, see Journal.Admit
 
 	Files       int   // number of journal files, including the current one
 	QueueLength int   // requests that wait to be written
@@ -31,7 +31,9 @@ type Stats struct {
 // Stats returns the current values.
 func (j *Journal) Stats() Stats {
 	s := j.stats
-	s.Full, s.Files, s.QueueLength = j.Room() < max(j.space.refused, 1), len(j.files), j.queue.len()
+	s.Full = j.writer.waits || j.Room() < max(j.space.refused, 1)
+	s.Files = len(j.files)
+	s.QueueLength = j.queue.len()
 	s.WindowBytes, s.PinnedBytes, s.ColdBytes = j.memory.window, j.memory.pinned, j.memory.cold
 	s.PendingBytes, s.PendingLimit = j.pending()
 	return s

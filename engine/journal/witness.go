@@ -186,7 +186,8 @@ func (r *recovery) readWitness() error {
 		return fmt.Errorf("journal: size of %s: %w", name, err)
 	}
 	in := reader{readAt: readWith(r.t, handle), size: size}
-	w, bad := newestSlot(in.at(0, witnessSlots*sectorBytes))
+	both := in.at(0, witnessSlots*sectorBytes)
+	w, bad := newestSlot(both)
 	if bad != nil {
 		handle.Close()
 		r.witnessErr = &DamageError{File: name, What: "witness: " + bad.Error()}
@@ -196,5 +197,11 @@ func (r *recovery) readWitness() error {
 		return nil
 	}
 	j.witness.slot, j.witness.handle = w, handle
+	r.witnessWhole = true
+	for slot := range witnessSlots {
+		if _, err := parseWitness(both[min(len(both), slot*sectorBytes):], slot); err != nil {
+			r.witnessWhole = false
+		}
+	}
 	return r.checkIdentity(name, w.id)
 }

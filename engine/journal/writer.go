@@ -43,7 +43,11 @@ type writer struct {
 	inFlight    batchInFlight
 	began       time.Duration // when the batch or file in flight was begun
 	flushPosted bool
-	rollWanted  bool // the next file must be begun before the next batch is written
+
+	wishes     reason // why a file should be begun before the next batch
+	lacksFile  bool   // the journal's limit prevents a file that is needed
+	lacksSince time.Duration
+	waits      bool // the queue waits for that file
 
 	// Callbacks for the clock and the disk. They are created once, so that a batch needs no
 	// allocation for them.
@@ -77,21 +81,21 @@ func (j *Journal) flushSoon() {
 // flush writes the next batch or begins the next file. It does nothing if the writer is busy.
 func (j *Journal) flush() {
 	for !j.busy() && j.failed == nil && !j.closed() {
-		if !j.closing() && (j.writer.rollWanted || len(j.groups.changes) > 0 || j.rollsToPurge()) {
-			j.writer.rollWanted = false
-			j.roll()
-			return
-		}
-		if j.queue.len() == 0 {
-			j.idle()
-			return
-		}
 		p := j.plan()
 		if p.requests < j.queue.len() {
 			j.queue.share()
 			p = j.plan()
 		}
-		if p.records > 0 {
+		switch {
+		case j.beginsFile(p.records > 0 && !j.fitsIntoFile(p)):
+			j.roll()
+			return
+		case j.writer.waits:
+			return
+		case j.queue.len() == 0:
+			j.idle()
+			return
+		case p.records > 0:
 			j.write(p)
 			return
 		}
@@ -165,15 +169,15 @@ func (r *request) fit(p *plan, limit int64) (n, body int) {
 	return n, body
 }
 
-// write builds the planned batch and hands it to the disk. If the file has no room for the batch
-// and for an empty batch (a seal) after it, the next file is begun instead. The first batch of a
-// file is written in any case, because the next file would not have more room.
-func (j *Journal) write(p plan) {
+// fitsIntoFile reports whether the current file has room for the planned batch, and for a seal after it. The first batch of a
+// file fits in any case if the next file would not have more room.
+func (j *Journal) fitsIntoFile(p plan) bool {
 	f := j.current()
-	if j.writer.offset+p.bytes()+sectorBytes > j.capacity() && j.writer.offset > f.begin {
-		j.roll()
-		return
-	}
+	return j.writer.offset+p.bytes()+sectorBytes <= j.capacity() || (j.writer.offset == f.begin && !f.resumes)
+}
+
+// write builds the planned batch and hands it to the disk.
+func (j *Journal) write(p plan) {
 	j.enterActivity(writing)
 	j.planDeferred(&p, j.capacity())
 	j.begin(batchData, p)
@@ -196,17 +200,21 @@ func (j *Journal) write(p plan) {
 // MaxBatchBytes, and the file may become longer than FileBytes.
 func (j *Journal) batchLimit() int64 {
 	most := int64(j.cfg.MaxBatchBytes)
-	if rest := j.cfg.FileBytes - j.current().begin - sectorBytes; rest >= most/4 {
+	if rest := j.current().prepared - j.current().begin - sectorBytes; rest >= most/4 {
 		return min(most, rest)
 	}
 	return most
 }
 
 // capacity returns the offset up to which batches may be written to the current file. There is
-// always room for at least one batch. If the head is very long because of very many groups, the
-// file may therefore become longer than FileBytes.
+// room for at least one batch, unless Open has filled the file. If the head is very long because of
+// very many groups, the file may therefore become longer than FileBytes.
 func (j *Journal) capacity() int64 {
-	return max(j.cfg.FileBytes, j.current().begin+j.batchLimit()+sectorBytes)
+	f := j.current()
+	if f.resumes {
+		return f.size
+	}
+	return max(f.prepared, f.begin+j.batchLimit()+sectorBytes)
 }
 
 // begin starts a batch. It adds the commit indexes and checkpoints that have waited for this batch.
@@ -373,10 +381,10 @@ func (j *Journal) traceRecord(kind env.EventKind, f *file, r *writtenRecord) {
 }
 
 // WriteAge returns how long the current write has taken so far, or 0 if no write is in flight. This
-// time includes the sync of the write, and the creation of a new file if one is needed. A leader
+// time includes the sync of the write, and the wait for a new file if one is needed. A leader
 // uses WriteAge to notice that its disk has stalled.
 func (j *Journal) WriteAge() time.Duration {
-	if !j.busy() || j.failed != nil {
+	if (!j.busy() && !j.writer.waits) || j.failed != nil {
 		return 0
 	}
 	return j.env.Clock.Monotonic() - j.writer.began

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/drops"
 )
@@ -14,7 +15,7 @@ import (
 // SmallAppendBytes is how much entry data an append may carry while the disk is full. It is enough
 // for the empty entry of a new leader, for changes of the in-sync set and of the membership, and
 // for commands that make room. If these entries could not be replicated, the disk would stay full.
-const SmallAppendBytes = 1 << 10
+const SmallAppendBytes = journal.SmallBytes
 
 // maxRoutes limits the number of routes that a replica remembers. If there are more, it forgets the
 // oldest one.
