@@ -1,8 +1,10 @@
 package wal
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -15,7 +17,9 @@ import (
 // order. Each function in others reads n bytes at off from the copy of another replica.
 //
 // Assemble fails at the first batch that no copy has whole. The caller verifies the checksum of the
-// whole segment, because a batch's own checksum does not cover all of its header.
+// whole segment, because a batch's own checksum does not cover all of its header. In a compacted segment, a batch
+// with a wrong base offset can look good. If copies differ in that way, Assemble tries their combinations until that
+// checksum is right.
 func (l *Log) Assemble(t *env.Task, file machine.FileInfo, others []func(t *env.Task, off int64, n int) ([]byte, error), write func([]byte) error) error {
 	i := slices.IndexFunc(l.bad, func(b BadFile) bool { return b.Info() == file })
 	if i < 0 || l.dead {
@@ -36,15 +40,56 @@ func (l *Log) Assemble(t *env.Task, file machine.FileInfo, others []func(t *env.
 	for _, read := range others {
 		copies = append(copies, &segmentCopy{read: read})
 	}
-	var good []byte
-	for pos, next := int64(0), e.Base; pos < e.Bytes; {
-		batch, h, err := firstGood(t, copies, pos, next, e, terms)
-		if err != nil {
-			return fmt.Errorf("%w: no copy of %s has a good batch at %d, offset %d: %w", ErrDamaged, b.File, pos, next, err)
+	a := assembly{copies: copies, e: e, terms: terms}
+	for try := 0; e.Compacted && try < mostAssemblies; try++ {
+		sum := uint32(0)
+		err := a.run(t, func(p []byte) error { sum = crc32.Update(sum, castagnoli, p); return nil })
+		if (err == nil && sum == e.Sum) || !a.nextCombination() {
+			break
 		}
-		good = append(good, batch...)
-		next, pos = h.NextOffset(), pos+int64(h.Bytes)
-		if len(good) >= scanBytes || pos == e.Bytes {
+	}
+	if err := a.run(t, write); err != nil {
+		return fmt.Errorf("%s: %w", b.File, err)
+	}
+	return nil
+}
+
+// mostAssemblies limits the combinations that Assemble tries, because it reads all copies for each.
+const mostAssemblies = 64
+
+// assembly puts a segment together from its copies.
+type assembly struct {
+	copies []*segmentCopy
+	e      extent
+	terms  []termStart
+	forks  []fork // the batches of which the copies have different versions that look good, as far as the last run came
+}
+
+// fork says which of several versions of a batch is taken.
+type fork struct{ taken, versions int }
+
+// run passes the bytes of the segment to write.
+func (a *assembly) run(t *env.Task, write func([]byte) error) error {
+	var good []byte
+	forks := 0
+	next := a.e.Base
+	for pos := int64(0); pos < a.e.Bytes; {
+		versions, err := a.versionsAt(t, pos, next)
+		if len(versions) == 0 {
+			return fmt.Errorf("%w: no copy has a good batch at %d, offset %d: %w", ErrDamaged, pos, next, err)
+		}
+		v := versions[0]
+		if len(versions) > 1 {
+			if forks == len(a.forks) {
+				a.forks = append(a.forks, fork{versions: len(versions)})
+			}
+			v = versions[min(a.forks[forks].taken, len(versions)-1)]
+			forks++
+		}
+		good = append(good, v.batch...)
+		next = v.header.NextOffset()
+		pos += int64(v.header.Bytes)
+		if len(good) >= scanBytes || pos == a.e.Bytes {
 			if err := write(good); err != nil {
 				return err
 			}
@@ -54,17 +99,44 @@ func (l *Log) Assemble(t *env.Task, file machine.FileInfo, others []func(t *env.
 	return nil
 }
 
-// firstGood returns the batch at the position pos of a segment from the first copy in which it is good.
-func firstGood(t *env.Task, copies []*segmentCopy, pos, next int64, e extent, terms []termStart) ([]byte, record.Header, error) {
-	var why []error
-	for _, c := range copies {
-		batch, h, err := c.batch(t, pos, next, e, terms)
-		if err == nil {
-			return batch, h, nil
+// nextCombination takes another version at the last fork that has one left. It returns false if there is none.
+func (a *assembly) nextCombination() bool {
+	for i, f := range slices.Backward(a.forks) {
+		if f.taken+1 < f.versions {
+			a.forks[i].taken++
+			a.forks = a.forks[:i+1]
+			return true
 		}
-		why = append(why, err)
 	}
-	return nil, record.Header{}, errors.Join(why...)
+	return false
+}
+
+// batchVersion is a batch as one or several copies have it.
+type batchVersion struct {
+	batch  []byte
+	header record.Header
+	copies int
+}
+
+// versionsAt returns the versions of the batch at the position pos that look good, the most frequent first. Unless the segment
+// is compacted, the first one that looks good is right.
+func (a *assembly) versionsAt(t *env.Task, pos, next int64) (all []batchVersion, why error) {
+	for _, c := range a.copies {
+		batch, h, err := c.batch(t, pos, next, a.e, a.terms)
+		if err != nil {
+			why = errors.Join(why, err)
+			continue
+		}
+		if i := slices.IndexFunc(all, func(v batchVersion) bool { return bytes.Equal(v.batch, batch) }); i >= 0 {
+			all[i].copies++
+			continue
+		}
+		if all = append(all, batchVersion{batch, h, 1}); !a.e.Compacted {
+			break
+		}
+	}
+	slices.SortStableFunc(all, func(x, y batchVersion) int { return y.copies - x.copies })
+	return all, why
 }
 
 // segmentCopy reads the batches of one copy of a segment.

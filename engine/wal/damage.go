@@ -146,6 +146,14 @@ func (l *Log) Repair(t *env.Task, base int64, staged machine.Giver) error {
 	if s == nil {
 		return fmt.Errorf("%w: the segment that begins at %d was removed", env.ErrNotExist, base)
 	}
+	if !b.Missing { // no checkpoint names a missing file yet
+		if err := l.markRepair(t, s); err != nil {
+			return err
+		}
+	}
+	if l.opened && !l.keepsBad(s, b) {
+		return errors.Join(fmt.Errorf("%w: the segment that begins at %d was removed", env.ErrNotExist, base), l.unmarkRepair(t, s))
+	}
 	var err error
 	if s.Bytes == b.Bytes && (!l.opened || s != l.active() || s.Compacted) {
 		err = l.replaceFile(t, s, staged)
@@ -156,7 +164,15 @@ func (l *Log) Repair(t *env.Task, base int64, staged machine.Giver) error {
 		return err
 	}
 	s.repairs++
+	if err := l.unmarkRepair(t, s); err != nil {
+		return err
+	}
 	return l.proveRepaired(t, s, b)
+}
+
+// keepsBad reports whether the segment s is still part of the log, and still has the damage b.
+func (l *Log) keepsBad(s *segment, b BadFile) bool {
+	return l.toRepair(b.Base) == s && slices.ContainsFunc(l.bad, func(o BadFile) bool { return o.Info() == b.Info() })
 }
 
 // toRepair returns the segment that begins at `base`, or nil if there is none. After a failed Open it

@@ -25,7 +25,8 @@
 // checkpoint.go makes the state durable and open.go restores it. Package checkpoints defines in
 // which order the files of a checkpoint are written, read and removed. snapshot.go, reuse.go and
 // restore.go transfer a whole log to another replica. damage.go lists and repairs damaged files,
-// and scrub.go looks for them. leftover.go starts an empty log if the checkpoint is lost, and keeps
+// scrub.go looks for them, and repair_marks.go has an unfinished repair repeated. valid.go has the
+// invariants. leftover.go starts an empty log if the checkpoint is lost, and keeps
 // the old segments for reuse. inspect.go verifies single files without opening a log. alone.go and
 // salvage.go are for the logs of unreplicated partitions, which have no journal (package direct).
 // pool.go limits the open files of all logs of a node, and tails.go limits their memory.
@@ -152,6 +153,7 @@
 //	checkpoint-%016x.b copy of it, see package checkpoints
 //	seeds              list of leftover segments: those of a log that has lost its checkpoint. A
 //	                   snapshot can reuse them (Reformat)
+//	repairing-%020d    an empty file beside a segment that is being repaired
 //	*.tmp              a file that is being written
 //
 // If the generation of a segment is not 0, the names of the segment and its index also end in
@@ -278,8 +280,6 @@
 //   - If the index of a segment is missing or damaged, the first reader that needs it reads the
 //     whole segment to build it. This is normal after an install and, for the active segment, after
 //     a power loss. The same happens if a compacted segment has an index of version 2.
-//   - Assemble cannot tell a wrong base offset in a compacted segment. If all copies are damaged, and one
-//     of them in that way, the result may have a wrong checksum, and the segment then stays damaged.
 //   - An install reuses only segments that are equal in the snapshot. If the newest segment is
 //     longer in the snapshot, its bytes are copied to a new file (Begins), so the disk holds them
 //     twice until the old file is removed.

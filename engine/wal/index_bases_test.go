@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
@@ -104,4 +105,36 @@ func asVersion2(index []byte) []byte {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	binary.LittleEndian.PutUint32(old[sumAt:], crc32.Update(crc32.Checksum(old[:sumAt], table), table, old[entriesAt:]))
 	return old
+}
+
+// TestAssembleFindsTheRightBaseOffsets gives two copies of a compacted segment wrong base offsets in different batches. Each of
+// these batches looks good by itself.
+func TestAssembleFindsTheRightBaseOffsets(t *testing.T) {
+	c, segment := withGaps(t)
+	p := c.replicas[0]
+	own := p.mount.names[segment].data
+	want := bytes.Clone(own)
+	other := bytes.Clone(own)
+	var pos, n int
+	for batch := range record.Batches(want) {
+		switch n++; n {
+		case 1, 5:
+			own[pos+7]--
+		case 4, 6:
+			other[pos+7]++
+		}
+		pos += len(batch)
+	}
+	p.scrub()
+	read := func(_ *env.Task, off int64, n int) ([]byte, error) { return bytes.Clone(other[off:][:n]), nil }
+	var got []byte
+	err := p.in(func(t *env.Task) error {
+		return p.log.Assemble(t, p.log.Bad()[0].Info(), []func(*env.Task, int64, int) ([]byte, error){read}, func(b []byte) error {
+			got = append(got, b...)
+			return nil
+		})
+	})
+	if err != nil || !bytes.Equal(got, want) {
+		t.Errorf("%d bytes differ from the segment, error %v", len(got), err)
+	}
 }

@@ -203,6 +203,7 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 	})
 	l.trimUnlisted(names)
 	l.become(c.checkpoint, segments)
+	l.findMarks(names)
 	return nil
 }
 
@@ -297,7 +298,9 @@ func (l *Log) removeStrays(t *env.Task, names, spare []string) error {
 		keep[name] = true
 	}
 	for _, e := range l.durable.segments {
-		keep[e.fileName()], keep[e.indexFile()] = true, true
+		for _, name := range []string{e.fileName(), e.indexFile(), e.repairMark()} {
+			keep[name] = true
+		}
 	}
 	for _, s := range l.leftovers {
 		keep[s.fileName()] = true
@@ -313,9 +316,9 @@ func (l *Log) removeStrays(t *env.Task, names, spare []string) error {
 }
 
 // isStray reports whether a file with this name may be deleted if the log does not need it. This is
-// true for segments and their indexes, unfinished files, and the list of leftover segments.
+// true for segments and their indexes, unfinished files, marks of repairs, and the list of leftover segments.
 func isStray(name string) bool {
-	if _, _, ok := parseSegmentName(name); ok {
+	if _, _, ok := parseSegmentName(name); ok || isRepairMark(name) {
 		return true
 	}
 	made, unfinished := strings.CutSuffix(name, checkpoints.Temporary)

@@ -67,6 +67,7 @@ type segment struct {
 	addedAt  time.Duration // monotonic time at which this process created or loaded the segment
 	begunBy  uint64        // index of the entry that began the segment; 0 if the segment was loaded
 	verified bool          // this process has read all bytes of the segment and found no damage
+	marked   bool          // a file marks the segment as being repaired (repair_marks.go)
 	repairs  int           // how often damaged bytes were replaced
 
 	// standIns are the old segments that this compacted segment replaces. Readers use them until

@@ -80,7 +80,11 @@ func (l *Log) removeSegments(trimmed []*segment) {
 		}
 		l.dropWaiting(s)
 		s.file.retire(func() {
-			for _, name := range []string{s.fileName(), s.indexFile()} {
+			names := []string{s.fileName(), s.indexFile()}
+			if s.marked {
+				names = append(names, s.repairMark())
+			}
+			for _, name := range names {
 				l.env.Disk.Remove(l.store.Path(name), func(err error) {
 					if err != nil && !errors.Is(err, env.ErrNotExist) {
 						l.failed(err)

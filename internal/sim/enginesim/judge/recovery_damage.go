@@ -30,7 +30,6 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 		case group != r.Group.ID:
 		case c.found.Excuses(checker.Convergence, noScrub, c.Schedule.Engine.ScrubBytesPerSecond == 0):
 		case c.found.Excuses(checker.Convergence, harmlessDamage, harmless(r, area, d)):
-		case c.found.Excuses(checker.Convergence, repairUnsynced, area == schedule.AreaSegment && masked(r.Host, d)):
 		case area == schedule.AreaSegment && c.isLost(r.Group, schedule.BaseOf(d.Name), schedule.BaseOf(d.Name)+1):
 		default:
 			return "not repaired: " + Describe(d)
@@ -47,12 +46,6 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 // never read the damaged version. If it does read it, the comparison of the replicas finds the damage.
 func harmless(r *view.Replica, area string, d diskmodel.Damage) bool {
 	return area == schedule.AreaIndex || (area == schedule.AreaSegment && (!uses(r, d.Name) || isNewest(r.Host, d.Name) || r.Host.Disk().Hidden(d)))
-}
-
-// masked reports whether the bytes of a failed sync cover the damage.
-func masked(h *view.Host, d diskmodel.Damage) bool {
-	disk, ok := h.Disk().(*diskmodel.Disk)
-	return ok && diskmodel.Masked(disk, d)
 }
 
 // isLost reports whether no disk has some batch of a segment whole any more, although Schedule.Beyond allows
@@ -132,8 +125,7 @@ func (c *Recovery) mayStay(d checker.Damage) bool {
 	}
 	// A node that starts writes the records after its checkpoint again, and need not sync them before its next one.
 	return !slices.ContainsFunc(h.OpenDamage(), func(open diskmodel.Damage) bool {
-		return open.Name == d.File && !c.found.Excuses(checker.DamageRepaired, writtenOver, h.Disk().Hidden(open)) &&
-			!c.found.Excuses(checker.DamageRepaired, repairUnsynced, masked(h, open))
+		return open.Name == d.File && !c.found.Excuses(checker.DamageRepaired, writtenOver, h.Disk().Hidden(open))
 	})
 }
 

@@ -52,11 +52,6 @@ var (
 		Name: "written-over", Oracles: []string{checker.DamageRepaired},
 		When: "a later process has written the damaged bytes of a segment again", Until: "they are synced or lost",
 	})
-	repairUnsynced = excuse.Declare(excuse.Excuse{
-		Name: "repair-unsynced", Oracles: []string{checker.Convergence, checker.DamageRepaired},
-		When: "the sync of a segment's repair has failed, and the page cache hides the damage", Until: "these bytes leave the cache",
-		EngineLimit: true,
-	})
 	onlyCopyDamaged = excuse.Declare(excuse.Excuse{
 		Name: "only-copy-damaged", Oracles: []string{checker.Convergence},
 		When: "the only copy of an unreplicated log was damaged or lost, and the log says so", Until: "the log serves again",
