@@ -23,7 +23,12 @@ import (
 // The rules assume that a partition does not get fewer replicas after the damage. So a schedule
 // must not reassign a partition to one or two nodes while one of these nodes has undetected damage.
 // The metadata group shrinks, too, when an operator takes nodes out of service: see mayLeave.
-type atlas struct{ c *Cluster }
+type atlas struct {
+	c *Cluster
+
+	// For each group, the indexes of its configuration and of its last entry when chooseCore chose a quorum.
+	configured, logEnds []uint64
+}
 
 // Allows reports whether a file on a machine's disk may be damaged. An empty name means the whole disk.
 func (at *atlas) Allows(m *world.Machine, name string) bool {
@@ -201,6 +206,13 @@ func (at *atlas) chooseCore() []*view.Host {
 	if c.Schedule.Heal != HealQuorum || !at.holdsQuorums(core) {
 		return core
 	}
+	at.logEnds = make([]uint64, len(c.Groups))
+	for i, g := range c.Groups {
+		at.configured = append(at.configured, g.Configured)
+		for _, r := range slices.Concat(g.Members, g.Others) {
+			at.logEnds[i] = max(at.logEnds[i], r.Truth.End)
+		}
+	}
 	draw := sim.NewRand(c.Schedule.Seed, "core", 0)
 	order := slices.Clone(core)
 	draw.Shuffle(len(order), func(i, k int) { order[i], order[k] = order[k], order[i] })
@@ -218,16 +230,26 @@ func (at *atlas) chooseCore() []*view.Host {
 // holdsQuorums reports whether the nodes hold a quorum of undamaged replicas of
 // every raft group.
 func (at *atlas) holdsQuorums(nodes []*view.Host) bool {
-	for _, g := range at.c.Groups {
-		if g.Unreplicated != nil || g.Deleted {
-			continue
-		}
-		// In a joint configuration, the old voters have to agree, too.
-		if undamaged(g.Members, nodes) < g.Quorum() || (len(g.Outgoing) > 0 && 2*undamaged(g.Outgoing, nodes) <= len(g.Outgoing)) {
-			return false
+	return !slices.ContainsFunc(at.c.Groups, func(g *view.Group) bool { return lacksQuorum(g, nodes) })
+}
+
+func lacksQuorum(g *view.Group, nodes []*view.Host) bool {
+	if g.Unreplicated != nil || g.Deleted {
+		return false
+	}
+	// In a joint configuration, the old voters have to agree, too.
+	return undamaged(g.Members, nodes) < g.Quorum() || (len(g.Outgoing) > 0 && 2*undamaged(g.Outgoing, nodes) <= len(g.Outgoing))
+}
+
+// coreOvertaken reports whether the healed nodes have lost the quorum of a group to a change of its members that was in some
+// log already when they were chosen. No leader can take such a change back.
+func (at *atlas) coreOvertaken() bool {
+	for i, end := range at.logEnds {
+		if g := at.c.Groups[i]; g.Configured <= end && g.Configured > at.configured[i] && lacksQuorum(g, at.c.Core()) {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 // canTellTime reports whether the nodes accept records with correct timestamps even if they receive

@@ -108,7 +108,10 @@ const replicaStride = 100
 func withHosts(w *world.World, o Options) *Cluster {
 	c := &Cluster{known: &view.Cluster{State: &w.State, OwnMachine: o.NewMachine != nil}, options: o, world: w, k: w.Kernel, found: w.Found}
 	c.Config, c.tracker = c.engineConfig, &tracker{c: c, commands: map[env.GroupID]*commands{}}
-	c.atlas, c.operator, c.chooser, c.reader = &atlas{c}, &operator{c: c, target: 1}, &chooser{c: c, choices: map[*view.Group]*choice{}}, &reader{c: c}
+	c.atlas = &atlas{c: c}
+	c.operator = &operator{c: c, target: 1}
+	c.chooser = &chooser{c: c, choices: map[*view.Group]*choice{}}
+	c.reader = &reader{c: c}
 	for n, m := range w.Machines {
 		h := &host{Host: &view.Host{MachineState: &m.MachineState, Cluster: c.known}, c: c, machine: m}
 		c.hosts, c.Hosts = append(c.hosts, h), append(c.Hosts, h.Host)

@@ -31,8 +31,10 @@ func (c *Cluster) converge() bool {
 		if !c.settle("the healed nodes (a quorum of every group)") {
 			return false
 		}
-		c.world.Mark(Mark{Kind: MarkCoreSettled})
-		c.probes.Reach(probes.CoreSettled)
+		if !c.atlas.coreOvertaken() {
+			c.world.Mark(Mark{Kind: MarkCoreSettled})
+			c.probes.Reach(probes.CoreSettled)
+		}
 		c.world.HealRest()
 		c.load.Close()
 	}
@@ -89,6 +91,9 @@ func (c *Cluster) unsettled() string {
 	}
 	if c.Schedule.Managed {
 		c.newest() // the oracles must know all groups
+	}
+	if !c.WholeCore() && c.atlas.coreOvertaken() {
+		return "" // converge heals the other nodes
 	}
 	if n := c.operator.pending; n > 0 {
 		return fmt.Sprintf("%d commands of the operator are not finished%s", n, c.operator.lastRefusal)

@@ -121,7 +121,7 @@ func (l *LogLoad) Start() {
 }
 
 // Close stops the clients. An additional client then produces once in every partition, which proves
-// that the healed nodes work.
+// that the healed nodes work. Each call begins that again, unless the client is still at it.
 func (l *LogLoad) Close() {
 	l.pace.Stop()
 	l.closeStock()
@@ -130,6 +130,9 @@ func (l *LogLoad) Close() {
 	}
 	if l.prover == nil {
 		l.prover = l.newClient(l.spec.Clients, min(l.spec.AttemptTimeoutNs, int64(time.Second)/2))
+	}
+	if l.prover.closing > 0 {
+		return
 	}
 	l.prover.closing = len(l.parts)
 	l.pending += len(l.parts)
