@@ -21,7 +21,7 @@ var (
 	})
 	followerReturns = excuse.Declare(excuse.Excuse{
 		Name: "isr-follower-returns", Oracles: []string{checker.ISRAccuracy},
-		When: "the follower has only just caught up, or the leader could not commit its return, or write it to its own disk", For: toleranceBase, Plus: roundTrips,
+		When: "a replica has only just caught up or been elected, or the leader could not commit its return, or write it to its own disk", For: toleranceBase, Plus: roundTrips,
 	})
 	followerLags = excuse.Declare(excuse.Excuse{
 		Name: "isr-follower-lags", Oracles: []string{checker.ISRAccuracy}, When: "the follower has only just fallen behind",
@@ -91,6 +91,9 @@ type Tenure struct {
 	// other one refuses the entry because of its size, or if the disks still write earlier entries.
 	// It is also true if the leader's own disk lacks such an entry, because it applies only durable ones.
 	stuck bool
+	// joinSince is like watch.goodSince, for the leader itself: one that was elected from outside the set has to commit its
+	// own return. It is 0 if the leader was not stuck at the beginning.
+	joinSince sim.Time
 }
 
 // End is called when the group has no working leader.
@@ -114,6 +117,9 @@ func (t *Tenure) Look(s *Sight) {
 		if m := &s.Members[i]; m.Node != s.Leader.Node {
 			t.look(&t.watches[i], s, m)
 		}
+	}
+	if t.stuck && now-max(t.since, t.joinSince) <= s.ToleranceNs {
+		t.joinSince = now
 	}
 }
 
@@ -172,7 +178,11 @@ func (t *Tenure) Truth(list []checker.MemberTruth, s *Sight) []checker.MemberTru
 		m, w, state := &s.Members[i], &t.watches[i], checker.Undecided
 		switch {
 		case s.Excuses.Excuses(checker.ISRAccuracy, dataDamaged, m.Damaged):
-		case m.Node == s.Leader.Node, w.goodSince >= 0 && !s.allows(followerReturns, s.Now.True-w.goodSince, s.ToleranceNs):
+		case m.Node == s.Leader.Node:
+			if t.joinSince == 0 || !s.allows(followerReturns, s.Now.True-t.joinSince, s.ToleranceNs) {
+				state = checker.InSync
+			}
+		case w.goodSince >= 0 && !s.allows(followerReturns, s.Now.True-w.goodSince, s.ToleranceNs):
 			state = checker.InSync
 		case w.goodSince < 0 && !s.allows(followerLags, s.Now.Local-w.caughtUp.Local, max(s.LagNs, s.UnheardNs)+s.ToleranceNs):
 			state = checker.OutOfSync
