@@ -15,7 +15,7 @@ func (fullFile) WriteAt(_ []byte, _ int64, done func(error)) { done(env.ErrNoSpa
 // TestBareReportsLostBatches checks that the method `forget` returns the error of a batch that could not
 // be written to the log. Without it, the measurement would count work that was not done.
 func TestBareReportsLostBatches(t *testing.T) {
-	b, err := openBare(t.TempDir(), randomBatch(100), 1)
+	b, err := openBare(t.TempDir(), randomBatch(100), 1, 2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func TestBareReportsLostBatches(t *testing.T) {
 	if err := errors.Join(b.produce(2, 1), b.forget()); err != nil {
 		t.Fatal(err)
 	}
-	b.log = fullFile{b.log}
+	b.logs[1] = fullFile{b.logs[1]}
 	if err := b.produce(2, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -53,12 +53,12 @@ func (f *lateFile) Size(done func(int64, error)) {
 // TestBareCountsTheWritesToItsLog checks that the statistics include the writes to the log, which may
 // still be under way when the method `produce` returns.
 func TestBareCountsTheWritesToItsLog(t *testing.T) {
-	b, err := openBare(t.TempDir(), randomBatch(100), 4)
+	b, err := openBare(t.TempDir(), randomBatch(100), 4, 2)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.close()
-	b.log = &lateFile{File: b.log}
+	b.logs[1] = &lateFile{File: b.logs[1]}
 	before := b.stats()
 	if err := b.produce(8, 4); err != nil {
 		t.Fatal(err)

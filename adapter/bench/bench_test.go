@@ -31,8 +31,8 @@ func TestCompare(t *testing.T) {
 	}
 	// Compare measures 7 contenders with one request in flight, but only 6 with four requests in flight.
 	// The contender bench.Kept is omitted there, because it cannot have more than one request in flight.
-	// Each number of partitions adds two contenders with franz-go, and their ratio.
-	if len(r.Speeds) != 17 || len(r.Ratios) != 22 {
+	// Each number of partitions adds two contenders with franz-go and one without an engine, and their ratios.
+	if len(r.Speeds) != 19 || len(r.Ratios) != 26 {
 		t.Fatalf("%d speeds and %d ratios", len(r.Speeds), len(r.Ratios))
 	}
 	for _, s := range r.Speeds {
@@ -46,7 +46,7 @@ func TestCompare(t *testing.T) {
 		case bench.Kept: // it also writes 4 MiB of zeros in each turn
 			right = right && s.Syncs == 1 && s.Written > 16
 		case bench.Bare: // one sync covers all requests in flight, and each batch is written twice
-			right = right && s.Syncs == 1/float64(s.InFlight) && s.Written > 2
+			right = right && (s.InFlight == 0 || s.Syncs == 1/float64(s.InFlight)) && s.Written > 2
 		}
 		if !right {
 			t.Errorf("%s, %d in flight: %.2f bytes written per byte, %.2f syncs per batch", s.Name, s.InFlight, s.Written, s.Syncs)
@@ -57,7 +57,7 @@ func TestCompare(t *testing.T) {
 			t.Errorf("%+v", x)
 		}
 	}
-	if x := r.Ratios[21]; x.Name != bench.Franz || x.Against != bench.FranzAlone || x.Partitions != 3 || x.Target != 0.8 {
+	if x := r.Ratios[25]; x.Name != bench.Franz || x.Against != bench.FranzAlone || x.Partitions != 3 || x.Target != 0.8 {
 		t.Errorf("the last ratio: %+v", x)
 	}
 	left, err := os.ReadDir(dir)

@@ -24,8 +24,8 @@
 // measurement, its file was filled with zeros and synced. The loop overwrites this file again and
 // again, so it keeps only the newest PlainBytes. No program with one request in flight can be
 // faster on this disk. The contender in bare.go shows the cost of a node's event loop and disk
-// without the engine: it copies each batch once and writes it. It never waits for its log, so it
-// does not show what the second write costs in the long run. The node appends all records to
+// without the engine: it copies each batch once, and writes it to a journal and to the log of a
+// partition. So it shows what two writes allow. The node appends all records to
 // logs, and deletes the oldest ones when a log exceeds its retention. The node writes a replicated
 // batch twice, to the journal and to the log. A turn takes longer if the node also writes to the
 // log, syncs checkpoints or creates files during the turn.

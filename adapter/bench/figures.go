@@ -82,6 +82,8 @@ var targets = []target{
 	{RemoteAlone, Plain, 0, 0},
 	{Remote, Plain, 0, 0},
 	{Remote, RemoteAlone, 0, 0},
+	{name: Bare, against: FranzAlone},
+	{name: Franz, against: Bare},
 	{name: Franz, against: FranzAlone, many: 0.80},
 }
 

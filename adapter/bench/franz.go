@@ -11,6 +11,8 @@ const (
 	franzRecordBytes = 1 << 10
 	// franzValuesBytes is more than a batch holds, so that compression finds no value twice.
 	franzValuesBytes = 4 << 20
+	// franzInFlightBytes is about what franz-go has in flight with its defaults: half of 10,000 records.
+	franzInFlightBytes = 5000 * franzRecordBytes
 )
 
 // franz is the contender that produces as a user's program does: with franz-go and all its defaults, over
@@ -42,8 +44,12 @@ func (f *franz) produce(n, _ int) error {
 	return context.Cause(ctx)
 }
 
-// openFranz creates the two contenders that use franz-go, for topics with b.partitions partitions.
-func (b *comparison) openFranz(ctx context.Context, dir string) error {
+// openFranz creates the two contenders that use franz-go, for topics with b.partitions partitions, and one without
+// an engine and a client.
+func (b *comparison) openFranz(ctx context.Context, dir string) (err error) {
+	if b.bare, err = openBare(dir, b.batch, max(franzInFlightBytes/b.BatchBytes, 1), b.partitions); err != nil {
+		return err
+	}
 	n, err := b.startNode(ctx, dir)
 	if err != nil {
 		return err
@@ -68,6 +74,7 @@ func (b *comparison) openFranz(ctx context.Context, dir string) error {
 	b.groups = [][]*turn{{
 		{name: FranzAlone, contender: to(aloneTopic), stats: b.nodeStats},
 		{name: Franz, contender: to(raftTopic), stats: b.nodeStats},
+		{name: Bare, contender: b.bare, stats: b.bare.stats},
 	}}
 	return nil
 }

@@ -170,7 +170,7 @@ func (b *comparison) open(ctx context.Context, dir string) (err error) {
 	if b.kept, err = openKept(dir, b.batch); err != nil {
 		return err
 	}
-	if b.bare, err = openBare(dir, b.batch, slices.Max(b.InFlight)); err != nil {
+	if b.bare, err = openBare(dir, b.batch, slices.Max(b.InFlight), 1); err != nil {
 		return err
 	}
 	n, err := b.startNode(ctx, dir)
@@ -260,7 +260,7 @@ func (b *comparison) rest() {
 func (b *comparison) settle() error {
 	b.rest()
 	if b.kept == nil {
-		return nil
+		return b.bare.forget()
 	}
 	return errors.Join(b.kept.forget(), b.bare.forget())
 }
