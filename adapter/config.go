@@ -292,11 +292,11 @@ type TuningConfig struct {
 	IdleClose Duration `yaml:"idleClose,omitempty"`
 
 	// ShipSendBytes is the maximum speed, in bytes per second, at which the node sends files to
-	// other nodes for snapshots and repairs. Default: 64 MiB.
+	// other nodes for snapshots and repairs. It is lifted for a snapshot that commits wait for. Default: 64 MiB.
 	ShipSendBytes int64 `yaml:"shipSendBytes,omitempty"`
 
 	// ShipReceiveBytes is the maximum speed, in bytes per second, at which the node receives files
-	// from other nodes for snapshots and repairs. Default: 64 MiB.
+	// from other nodes for snapshots and repairs. It is lifted for a snapshot that commits wait for. Default: 64 MiB.
 	ShipReceiveBytes int64 `yaml:"shipReceiveBytes,omitempty"`
 
 	// StageBytes is the size of the largest snapshot that the node accepts. Default: 0, no

@@ -109,6 +109,8 @@ type PlacementInfo struct {
 	// Caught shows how far the new replicas have caught up. It maps the id of each node with a new
 	// replica to a percentage: how many of the partition's records are already on this node.
 	Caught map[uint64]int `json:"caught,omitempty"`
+	// LacksRoom lists the nodes whose new replicas wait for room on the disk.
+	LacksRoom []uint64 `json:"lacksRoom,omitempty"`
 }
 
 // DescribePartitions returns the partitions of a topic.
@@ -122,6 +124,11 @@ func DescribePartitions(s *metadata.State, t *metadata.Topic, live *Status) []Pl
 			info.Leader, info.ISR = one.Leader, one.ISR
 			if info.Moving {
 				info.Caught = caught(p, one)
+				for k := range one.Held {
+					if r := &one.Held[k]; r.Snapshot.LacksBytes > 0 {
+						info.LacksRoom = append(info.LacksRoom, r.Node)
+					}
+				}
 			}
 		}
 		all = append(all, info)
@@ -131,7 +138,7 @@ func DescribePartitions(s *metadata.State, t *metadata.Topic, live *Status) []Pl
 
 // caught returns how far the new replicas of a partition have caught up. It maps the id of each
 // node with a new replica to a percentage: how many of the records below the high watermark are
-// already on this node. The result is empty if the high watermark is not known.
+// already on this node, or how much of its snapshot. The result is empty if the high watermark is not known.
 func caught(p *metadata.Partition, live *PartitionStatus) map[uint64]int {
 	out := map[uint64]int{}
 	if live.HighWatermark < 0 {
@@ -146,7 +153,9 @@ func caught(p *metadata.Partition, live *PartitionStatus) map[uint64]int {
 			all := live.HighWatermark - live.LogStart
 			switch {
 			case r.Node != uint64(id):
-			case !r.Learner && r.State == "serving", all <= 0:
+			case r.Snapshot.TotalBytes > 0:
+				out[uint64(id)] = int(min(r.Snapshot.HereBytes*100/r.Snapshot.TotalBytes, 99))
+			case slices.Contains(live.ISR, r.Node), all <= 0:
 				out[uint64(id)] = 100
 			default:
 				out[uint64(id)] = int(min(max(r.HighWatermark-live.LogStart, 0)*100/all, 100))

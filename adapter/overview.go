@@ -34,6 +34,7 @@ func (s *Status) Sections() []Section {
 	if t := s.replicaTable(); len(t.Rows) > 0 {
 		all = append(all, t)
 	}
+	all = append(all, messages(s.roomProblems())...)
 	all = append(all, messages(s.strandedProblems())...)
 	all = append(all, messages(s.hangingProblems())...)
 	all = append(all, messages(s.differenceProblems())...)
@@ -172,8 +173,12 @@ func (s *Status) missing(p *PartitionStatus) (out []ReplicaStatus) {
 }
 
 func (r *ReplicaStatus) state() string {
-	if r.Learner && r.State == "serving" {
+	switch {
+	case r.State != "serving":
+	case r.Learner:
 		return "learner"
+	case r.Snapshot != SnapshotStatus{}:
+		return "catching up"
 	}
 	return r.State
 }
@@ -187,6 +192,12 @@ func (r *ReplicaStatus) note() string {
 			text += " on every replica"
 		}
 		notes = append(notes, text)
+	}
+	switch s := r.Snapshot; {
+	case s.LacksBytes > 0:
+		notes = append(notes, "it waits for "+roomText(s.LacksBytes)+" on the disk")
+	case s.TotalBytes > 0:
+		notes = append(notes, fmt.Sprintf("it has %d%% of a snapshot", s.HereBytes*100/s.TotalBytes))
 	}
 	if r.Why != "" {
 		notes = append(notes, r.Why)

@@ -29,7 +29,7 @@ const (
 // some of them by themselves; Sections describes the others in the same words.
 func (s *Status) problems() []problem {
 	outages := append(s.strandedProblems(), s.outages()...)
-	all := slices.Concat(s.differenceProblems(), s.servingProblems(), outages, s.diskProblems(), s.silentNodes(len(outages) == 0), s.replicaProblems(), s.hangingProblems(), s.serviceProblems(), s.nodeProblems(), s.panics())
+	all := slices.Concat(s.differenceProblems(), s.servingProblems(), outages, s.diskProblems(), s.roomProblems(), s.silentNodes(len(outages) == 0), s.replicaProblems(), s.hangingProblems(), s.serviceProblems(), s.nodeProblems(), s.panics())
 	for _, d := range s.Differences {
 		if d.Key == stateRules {
 			continue
@@ -142,6 +142,38 @@ func (s *Status) diskProblems() (all []problem) {
 	return all
 }
 
+// roomProblems returns a problem for each node on which copies wait for room.
+func (s *Status) roomProblems() (all []problem) {
+	for i := range s.Nodes {
+		node := s.Nodes[i].ID
+		var names []string
+		var lacksBytes int64
+		for k := range s.Partitions {
+			p := &s.Partitions[k]
+			if at := slices.IndexFunc(p.Held, func(r ReplicaStatus) bool { return r.Node == node && r.Snapshot.LacksBytes > 0 }); at >= 0 {
+				names = append(names, fmt.Sprintf("%s/%d", p.Topic, p.Partition))
+				lacksBytes = max(lacksBytes, p.Held[at].Snapshot.LacksBytes)
+			}
+		}
+		if len(names) > 0 {
+			all = append(all, problem{
+				What:   fmt.Sprintf("node %d needs %s on its disk for a copy of %s", node, roomText(lacksBytes), metadata.Enumerate(names)),
+				Effect: "The copy continues by itself once it fits.", Link: aboutNodes,
+				Do: `make room there, or cancel the move with "adapter partition reassign TOPIC --cancel"`,
+			})
+		}
+	}
+	return all
+}
+
+// roomText describes a value of SnapshotStatus.LacksBytes.
+func roomText(lacksBytes int64) string {
+	if lacksBytes == 1 {
+		return "more room"
+	}
+	return fmt.Sprintf("%d MiB more room", (lacksBytes+1<<20-1)>>20)
+}
+
 // howToFree says how to delete records of the topic that takes the most space on a disk.
 func (s *Status) howToFree(diskSize uint64) string {
 	sizes, largest := map[string]int64{}, ""
@@ -237,7 +269,7 @@ func (s *Status) replicaProblems() (all []problem) {
 		for _, r := range slices.Concat(p.Held, s.missing(p)) {
 			name := fmt.Sprintf("%s/%d on node %d", p.Topic, p.Partition, r.Node)
 			switch {
-			case slices.Contains(starting, r.Node), s.differs(p), s.stranded(p):
+			case slices.Contains(starting, r.Node), s.differs(p), s.stranded(p), r.Snapshot.LacksBytes > 0:
 			case !r.Whole():
 				broken = append(broken, name+" ("+r.state()+")")
 			case slices.Contains(p.Replicas, r.Node) && !slices.Contains(p.ISR, r.Node):

@@ -101,8 +101,17 @@ type ReplicaStatus struct {
 	// innermost first.
 	Stack   string          `json:"stack,omitempty"`
 	Damaged []DamagedStatus `json:"damaged,omitempty"`
+	// Snapshot is set while the replica fetches a snapshot, or waits for room to do so.
+	Snapshot SnapshotStatus `json:"snapshot,omitzero"`
 
 	takeovers int
+}
+
+// SnapshotStatus says how far a replica has come with a snapshot.
+type SnapshotStatus struct {
+	HereBytes  int64 `json:"hereBytes"` // how much of it is on the replica's disk
+	TotalBytes int64 `json:"totalBytes"`
+	LacksBytes int64 `json:"lacksBytes,omitempty"` // how much more room that disk needs; 1 if it needs an unknown amount
 }
 
 // DamagedStatus is a range of offsets whose records are damaged.
@@ -301,6 +310,7 @@ func differences(nodes []engine.NodeInfo, answers map[env.NodeID]rpc.NodeStatus)
 
 func replicaStatus(node uint64, p *engine.PartitionStatus) ReplicaStatus {
 	r := ReplicaStatus{Node: node, Replica: uint64(p.Replica), State: string(p.State), Learner: p.Learner, Why: p.Fenced, Stack: p.Stack, HighWatermark: p.HighWatermark}
+	r.Snapshot = SnapshotStatus(p.Snapshot)
 	r.takeovers = replica.Takeovers(p.Applied)
 	for _, d := range p.Damaged {
 		r.Damaged = append(r.Damaged, DamagedStatus(d))
@@ -308,9 +318,9 @@ func replicaStatus(node uint64, p *engine.PartitionStatus) ReplicaStatus {
 	return r
 }
 
-// Whole reports whether the replica serves, has a vote, and has no damaged records.
+// Whole reports whether the replica serves, has a vote, needs no snapshot, and has no damaged records.
 func (r *ReplicaStatus) Whole() bool {
-	return r.State == string(engine.StateServing) && !r.Learner && len(r.Damaged) == 0
+	return r.State == string(engine.StateServing) && !r.Learner && len(r.Damaged) == 0 && r.Snapshot == SnapshotStatus{}
 }
 
 func better(p *PartitionStatus, node uint64, old *PartitionStatus, oldNode uint64) bool {

@@ -1,6 +1,10 @@
 package diskmodel
 
-import "github.com/lockstep-log/lockstep/engine/env"
+import (
+	"math"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
 
 // SetFull makes the disk full, or makes room again. On a full disk, operations that make a file
 // longer or create an entry fail with env.ErrNoSpace. A write that runs out of space may write a
@@ -111,3 +115,6 @@ func (op *operation) refuseSpace() {
 	op.disk.stats.NoSpace++
 	op.inject(env.ErrNoSpace)
 }
+
+// FreeBytes implements env.RoomReporter.
+func (m *mount) FreeBytes() (free int64, known bool) { return m.disk.space(math.MaxInt64 / 2), true }

@@ -203,6 +203,17 @@ type PartitionStatus struct {
 	Learner bool          // the replica on this node is still catching up, and has no vote yet
 	// Damaged lists the offsets that this node cannot read, because their files are damaged.
 	Damaged []DamagedRange
+	// Snapshot describes the snapshot that the replica on this node fetches. It is the zero value if there is none.
+	Snapshot SnapshotStatus
+}
+
+// SnapshotStatus says how far a replica has come with a snapshot.
+type SnapshotStatus struct {
+	HereBytes  int64 // how much of it is on this node's disk
+	TotalBytes int64
+	// LacksBytes is positive while the replica waits for room on the disk. It is how much more room is needed, or 1 if that
+	// is not known.
+	LacksBytes int64
 }
 
 // DamagedRange is a range of offsets whose records cannot be read. The range does not include End.

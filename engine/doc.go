@@ -33,11 +33,11 @@
 //	What happens in a turn of the event loop?                    node_turn.go, node_ticks.go
 //	What does a start do, and in which order?                    node_recover.go, node_first_start.go
 //	What does a clean stop do? Which nodes lead after it?        node_stop.go, node_leave.go
-//	What happens when a write or a sync fails?                   node_stop.go (fail), journal/writer.go
+//	What happens when a write or a sync fails?                   node_disk.go, node_stop.go (fail)
 //	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go, node_marks.go
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
-//	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go, node_full_disk_spares.go
+//	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go, journal/admit.go
 //	Which states can a node have? Can it serve clients?          node_service.go, node_readiness.go
 //	What does a node wait for after its start?                   node_knows.go, node_catch_up*.go
 //	Is a peer down, is a link broken, or is this node cut off?   node_links.go
@@ -67,6 +67,7 @@
 //	How does a backup get several states of one moment?          partition_hold.go
 //	What if replicas differ?                                     replica/compare.go, partition_difference.go
 //	How does a follower get a snapshot?                          replica/snapshot_install.go, node_ship.go
+//	What if the snapshot does not fit on its disk?               partition_snapshot_room.go
 //
 //	How does a node follow the cluster's metadata?               managed.go
 //	When does a node create or remove a replica?                 managed_replicas.go, managed_leftover.go

@@ -69,6 +69,7 @@ type Node struct {
 	checkpoints CheckpointStats
 	dropped     drops.Counts
 	stalls      env.StallReporter // nil if the disk is none
+	room        env.RoomReporter  // nil if the disk is none
 
 	// The lists `replicated` and `unreplicated` have the partitions of this node, sorted by group.
 	// The map byGroup has only the replicated ones.
@@ -161,7 +162,8 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
 	n.links.byNode = map[env.NodeID]*link{}
 	n.stalls, _ = e.Disk.(env.StallReporter)
-	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom}
+	n.room, _ = e.Disk.(env.RoomReporter)
+	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}
 	n.window.routes = map[uint64]*route{}
 	n.settings = newSettings(&n.cfg)
 	n.wallTime.own = wallOffset(e.Clock)

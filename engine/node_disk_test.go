@@ -18,6 +18,11 @@ type observedDisk struct {
 
 func (d *observedDisk) Stalled() time.Duration { return d.h.stalled }
 
+func (d *observedDisk) FreeBytes() (int64, bool) {
+	free, known := d.Disk.(env.RoomReporter).FreeBytes()
+	return free, known && !d.h.roomUnknown
+}
+
 func (d *observedDisk) Open(name string, mode env.OpenMode, done func(env.File, error)) {
 	d.Disk.Open(name, mode, func(f env.File, err error) {
 		if err == nil && strings.HasPrefix(name, "groups/") {

@@ -43,6 +43,7 @@ func TestANodeWhoseReplicaIsOutOfServiceNamesAnother(t *testing.T) {
 	w := kafkaCluster(t, 3, nil)
 	a, bad, b := w.roles()
 	w.place("t", a, b, bad)
+	w.until(func() bool { return bad.partition("t").State == engine.StateServing }, "third replica")
 	bad.do(func() { engine.ReportDamage(bad.node, bad.partition("t").Group, env.ErrIO) })
 	if outage := w.longestOutage("t", 20*time.Second, bad); outage > 2*time.Second || bad.partition("t").State != engine.StateFenced {
 		t.Errorf("it named no real leader for %v, and has %+v", outage, bad.partition("t"))

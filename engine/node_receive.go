@@ -112,6 +112,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		case p != nil:
 			detach(m.Raft.GetEntries(), len(b))
 			p.noteArrears(from, m.Raft, now)
+			p.askNewLeader(m.Raft)
 			p.replica.Step(from, frame.Disk, m)
 		default:
 			n.drop(drops.MessageNoReplica, from)
@@ -161,6 +162,7 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 	if first && n.announced.of(from) != nil {
 		for _, p := range n.replicated {
 			p.replica.PeerAnnounced(from)
+			p.peerReturned(from) // its connection may have opened before it served
 		}
 	}
 	n.compareAddresses()
@@ -284,6 +286,7 @@ func (n *Node) PeerUp(peer env.NodeID) {
 	}
 	for _, p := range n.replicated {
 		p.replica.PeerUp(peer)
+		p.peerReturned(peer)
 	}
 }
 

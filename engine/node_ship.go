@@ -18,6 +18,7 @@ import (
 type staging struct {
 	begun uint64 // number of snapshots whose staging has begun
 	clean bool   // no unfinished files are left
+	room  roomWait
 }
 
 // Stage implements replica.Host.
@@ -27,8 +28,15 @@ func (n *Node) Stage(r *replica.Replica, ref ship.Ref, from env.NodeID, done fun
 		n.env.Clock.Post(func() { done(nil, ship.ErrBusy) })
 		return
 	}
-	p.staging.clean, p.staging.begun = false, p.staging.begun+1
+	if p.declinesSnapshot() {
+		n.env.Clock.Post(func() { done(nil, env.ErrNoSpace) })
+		return
+	}
+	p.staging.clean = false
+	p.staging.begun++
+	began := n.env.Clock.Monotonic()
 	n.ship.Stage(ref, machineDir(r.Group()), r.Machine(), from, func(s *ship.Staged, err error) {
+		p.transferEnded(began, err)
 		switch {
 		case errors.Is(err, ship.ErrDisk):
 			n.fail(err)
@@ -104,8 +112,9 @@ func (n *Node) Withdraw(ref ship.Ref) { n.ship.Withdraw(ref) }
 type shipping struct{ n *Node }
 
 var (
-	_ ship.Port   = shipping{}
-	_ ship.Hearer = shipping{}
+	_ ship.Port        = shipping{}
+	_ ship.Hearer      = shipping{}
+	_ env.RoomReporter = shipping{}
 )
 
 // Send implements ship.Port.

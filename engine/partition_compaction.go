@@ -15,15 +15,26 @@ import (
 // a segment and the commands of a compaction are proposed independently. Otherwise a log whose
 // segments end quickly would never be compacted.
 type compaction struct {
-	sealing   bool          // the end of a segment was proposed and has no result yet
-	proposing bool          // a command of a compaction was proposed and has no result yet
-	retrying  bool          // a timer will call continueCompaction
-	after     time.Duration // no new compaction begins before this time, because a disk was full
+	sealing    bool          // the end of a segment was proposed and has no result yet
+	proposing  bool          // a command of a compaction was proposed and has no result yet
+	retrying   bool          // a timer will call continueCompaction
+	after      time.Duration // no new compaction begins before this time, because a disk was full
+	waitsUntil time.Duration // until this time, a snapshot puts off the next compaction
 }
 
 // compactAfterFull is the time that must pass after a disk was full before a new compaction begins.
 // A compaction needs space before it frees any, so it would soon fill the disk again.
 const compactAfterFull = 10 * time.Minute
+
+// compactionWaitsAtMost limits how long snapshots put off a compaction, and with it the erasing of records. It counts from the
+// last compaction, which all replicas see, so that it does not begin again with a new leader.
+const compactionWaitsAtMost = time.Hour
+
+// waitsForSnapshot reports whether no compaction may begin, because a member fetches the segments of the log. A compaction
+// replaces all of them, so the member would have to begin again, perhaps for ever.
+func (p *partition) waitsForSnapshot(now time.Duration) bool {
+	return now < p.compaction.waitsUntil && p.replica != nil && p.replica.SendsSnapshot()
+}
 
 // compactLogs continues the compaction of the logs that this node leads.
 func (n *Node) compactLogs() {
@@ -67,7 +78,7 @@ func (p *partition) compact(nowMs int64) {
 		// new segments would stay on the disks of all replicas, and would never be used.
 		p.compaction.proposing = true
 		p.trim(0, p.node.cfg.ProduceTimeout, func(replica.Outcome) { p.compaction.proposing = false })
-	case set.Compact && (log.Planned() || now >= p.compaction.after):
+	case set.Compact && (log.Planned() || (now >= p.compaction.after && !p.waitsForSnapshot(now))):
 		p.propose(log.NextCompaction(nowMs, p.node.unixMs(p.node.clusterTime().Latest), wal.CompactionSettings{
 			MinDirtyMillionths: set.MinDirtyRatio, DeleteRetentionMs: set.DeleteRetentionMs, MinLagMs: set.MinLagMs,
 			Plain: p.node.EveryNodeKnows(announce.PlainRewrites), Whole: p.node.EveryNodeKnows(announce.WholeCompaction),
@@ -118,6 +129,7 @@ func (p *partition) retryCompaction(err error) {
 // traceCompaction is called when a log has replaced segments by compacted ones.
 func (p *partition) traceCompaction(index uint64, end, saved int64) {
 	p.trace(env.Event{Kind: env.EventCompacted, Index: index, Offset: end, Length: saved})
+	p.compaction.waitsUntil = p.node.env.Clock.Monotonic() + compactionWaitsAtMost
 	p.purgeJournal()
 	p.freeSegmentsSoon()
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // State is the state of a replica, as Metadata shows it.
@@ -107,19 +109,30 @@ func (p *partition) valid() error {
 	return nil
 }
 
-// Check returns an error if the state of the node or of a partition contradicts itself, which is a
-// bug of this package. The simulator calls Check during each run.
+// checkParts checks the invariants of the partition's replica and of its log.
+func (p *partition) checkParts() (err error) {
+	if p.replica != nil {
+		err = p.replica.Check()
+	}
+	if log, ok := p.machine.(*wal.Log); ok && err == nil {
+		return log.Check()
+	}
+	return err
+}
+
+// Check returns an error if the state of the node contradicts itself, which is a bug of the engine. It checks the invariants
+// of the journal, the transfers, the replicas and their logs. It is a hook for tests, which the simulator calls often.
 func (n *Node) Check() error {
 	if err := n.service.misstep; err != nil {
 		return fmt.Errorf("engine: %w", err)
 	}
 	if n.Ready() {
-		if err := n.journal.Check(); err != nil {
+		if err := errors.Join(n.journal.Check(), n.ship.Check()); err != nil {
 			return err
 		}
 	}
 	for p := range n.hosted() {
-		if err := p.valid(); err != nil {
+		if err := errors.Join(p.valid(), p.checkParts()); err != nil {
 			return fmt.Errorf("engine: group %d is invalid: %w", p.spec.Group, err)
 		}
 	}

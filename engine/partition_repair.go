@@ -20,6 +20,13 @@ type repair struct {
 	files []damagedFile // damaged files that are not repaired yet, sorted by offset
 	// noCheckpoint is true if the log did not open because it has no good checkpoint.
 	noCheckpoint bool
+	wake         func() // ends the pause before the next attempt; nil if there is none
+}
+
+func (r *repair) wakeUp() {
+	if r.wake != nil {
+		r.wake()
+	}
 }
 
 // damagedFile is a segment of a log whose file is damaged.
@@ -43,6 +50,7 @@ func (p *partition) foundDamage(b wal.BadFile) {
 	// The other replicas may have been asked for this file before, because of earlier damage. This
 	// node forgets their answers, so that it asks them again soon.
 	p.forget(b.Base)
+	p.repair.wakeUp()
 	p.startRepair()
 	p.transferAway(p.node.isFull)
 }
@@ -68,11 +76,22 @@ func (p *partition) lostCheckpoint(err error) {
 	if p.repair.noCheckpoint || !errors.Is(err, wal.ErrDamaged) && !errors.Is(err, wal.ErrUnread) && !errors.Is(err, wal.ErrNotFormatted) {
 		return
 	}
-	if errors.Is(err, wal.ErrNotFormatted) && !p.wanted() {
+	if errors.Is(err, wal.ErrNotFormatted) && p.mayBeRemoved() {
 		return // the files were removed on purpose, and the journal will forget the group later
 	}
 	p.repair.noCheckpoint = true
 	p.trace(env.Event{Kind: env.EventDamaged, File: p.checkpointFile(), Text: err.Error()})
+}
+
+// mayBeRemoved reports whether this node may have removed the files of the replica on purpose. On a full disk it does so before
+// the journal records anything, so after a power loss it may not know any more that the command is committed.
+func (p *partition) mayBeRemoved() bool {
+	m := p.node.managed
+	if m == nil || p == m.home {
+		return false
+	}
+	home := p.node.journal.Group(m.home.spec.Group)
+	return !p.wanted() || home.HardState.Commit < home.Last
 }
 
 // foundCheckpoint is called when a log has opened, which shows that it has a good checkpoint.
@@ -153,8 +172,9 @@ func (p *partition) repairAll(t *env.Task, k Keeper) error {
 	return nil
 }
 
-// pause waits before the next attempt to repair the remaining files. It ends early in three cases:
+// pause waits before the next attempt to repair the remaining files. It ends early in four cases:
 //
+//   - Another node of the group has returned.
 //   - The partition leaves this node.
 //   - There is a damaged file for which no other replica was asked yet.
 //   - No file needs a repair any more. For example, a compaction could not write its files because
@@ -162,9 +182,19 @@ func (p *partition) repairAll(t *env.Task, k Keeper) error {
 func (p *partition) pause(t *env.Task, k Keeper, wait time.Duration) {
 	// The task sleeps in short steps, so that it soon notices if the partition leaves this node.
 	// The node cannot remove the partition before the task has ended.
+	defer func() { p.repair.wake = nil }()
 	for ; wait >= 0 && !p.ended; wait -= p.node.cfg.LostEvery {
-		t.Sleep(p.node.env.Clock, min(max(wait, p.node.cfg.Tick), p.node.cfg.LostEvery))
-		if bad := k.Bad(); len(bad) == 0 || slices.ContainsFunc(bad, p.unasked) {
+		woken := false
+		t.Await(func(done func()) {
+			timer := p.node.env.Clock.AfterFunc(min(max(wait, p.node.cfg.Tick), p.node.cfg.LostEvery), done)
+			p.repair.wake = func() {
+				if timer.Stop() {
+					woken = true
+					p.node.env.Clock.Post(done)
+				}
+			}
+		})
+		if bad := k.Bad(); woken || len(bad) == 0 || slices.ContainsFunc(bad, p.unasked) {
 			return
 		}
 	}

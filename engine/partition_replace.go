@@ -3,7 +3,10 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
+
+	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/panics"
@@ -71,6 +74,9 @@ type idRequest struct {
 	old   env.ReplicaID // id of the last replica on this node; 0 if the journal has lost it
 	grant env.ReplicaID // the fresh id; 0 until the group has granted one
 	wake  func()
+
+	term    uint64 // of the newest leader that has sent a message; see askNewLeader
+	repeats int
 }
 
 // replace starts a task that replaces a fenced replica by one with a fresh id, if a fresh id can
@@ -268,8 +274,7 @@ func (p *partition) granted(o *wire.Control) {
 }
 
 // lost handles another node's report that it has lost its replica. The leader adds a fresh id for
-// that node to the group. The node repeats its report until this change is committed and the leader
-// answers with the fresh id.
+// that node to the group. The node repeats its report until it has got the fresh id.
 func (p *partition) lost(from env.NodeID, o *wire.Control) {
 	grant, ok := p.replica.Lost(replica.Lost{
 		Group: p.spec.Group, Node: from, Replica: o.From,
@@ -278,13 +283,43 @@ func (p *partition) lost(from env.NodeID, o *wire.Control) {
 	if m := p.node.managed; m != nil && p == m.home && !ok && !p.replica.Leading() {
 		m.sendVoters(from)
 	}
-	if !ok {
+	if ok {
+		p.node.Send(from, grant.Message())
+	}
+}
+
+// askNewLeader is called for each message of raft. A request for a fresh id is repeated as soon as a new leader is ready to
+// answer it, which it shows by sending entries or heartbeats.
+func (p *partition) askNewLeader(m *raftpb.Message) {
+	a := p.replacement.request
+	if a == nil || a.grant != 0 || (m.GetType() != raftpb.MsgHeartbeat && m.GetType() != raftpb.MsgApp) {
 		return
 	}
-	p.node.Send(from, wire.Message{Group: p.spec.Group, Own: &wire.Control{
-		Kind: wire.ControlGrant, From: grant.Old, To: grant.New, ID: grant.Nonce,
-		Disk: grant.Disk, Incarnation: grant.Incarnation, Index: grant.Index,
-	}})
+	if m.GetTerm() > a.term {
+		a.term = m.GetTerm()
+		a.repeats = leaderRepeats
+	}
+	if a.repeats > 0 {
+		a.repeats--
+		p.reportLost(a)
+	}
+}
+
+// leaderRepeats is how many messages of a new leader are answered by a request for a fresh id. The leader ignores such requests
+// until it has committed an entry.
+const leaderRepeats = 4
+
+// peerReturned is called when a connection to a node has opened. A request for a fresh id and a repair that has found no good
+// copy may have waited for that node.
+func (p *partition) peerReturned(node env.NodeID) {
+	a := p.replacement.request
+	if (a == nil && len(p.repair.files) == 0) || !slices.Contains(p.others(), node) {
+		return
+	}
+	if a != nil && a.grant == 0 {
+		p.reportLost(a)
+	}
+	p.repair.wakeUp()
 }
 
 // lossReportEvery returns how often the node asks for a fresh id of the replica. Without the metadata, it cannot

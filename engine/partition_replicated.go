@@ -96,6 +96,8 @@ func (r replicated) status(s PartitionStatus) PartitionStatus {
 		s.Learner = m.Learner
 	}
 	s.Damaged = p.damagedRanges()
+	fetching := p.node.ship.Fetching(p.spec.Group)
+	s.Snapshot = SnapshotStatus{HereBytes: fetching.HereBytes, TotalBytes: fetching.TotalBytes, LacksBytes: p.lacksBytes()}
 	switch {
 	case p.phase == phaseDiffers:
 		s.Fenced = p.why.Error()

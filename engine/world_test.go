@@ -50,8 +50,9 @@ type host struct {
 	rand    *sim.Rand
 	events  []env.Event
 
-	stalled  time.Duration // what the disk reports as an env.StallReporter
-	mostOpen int           // the largest number of files of groups that a process has had open at once
+	roomUnknown bool          // the disk does not tell its free space
+	stalled     time.Duration // what the disk reports as an env.StallReporter
+	mostOpen    int           // the largest number of files of groups that a process has had open at once
 
 	wallAhead time.Duration // how far the host's wall clock is ahead of the world's time
 }

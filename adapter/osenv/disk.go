@@ -24,9 +24,10 @@ type Disk struct {
 	drainEvent  func() // the method `drain`, stored as a func value so that it is allocated only once
 	tally       tally
 	progress    progress
-	closing     chan struct{} // closed by Close to end the pauses of waiting operations
-	abandoned   atomic.Bool   // Close has ended such a pause, so no further operation may run
-	copyOnWrite bool          // the data directory is on Btrfs: overwriting needs new space unless an attribute of the file prevents it
+	free        atomic.Pointer[int64] // see FreeBytes
+	closing     chan struct{}         // closed by Close to end the pauses of waiting operations
+	abandoned   atomic.Bool           // Close has ended such a pause, so no further operation may run
+	copyOnWrite bool                  // the data directory is on Btrfs: overwriting needs new space unless an attribute of the file prevents it
 
 	// OnShortage is called with the reason when an operation has to wait because the system
 	// lacks a resource. It is called at most every 10 seconds, on any goroutine. It must be set

@@ -1,6 +1,7 @@
 package osenv
 
 import (
+	"math"
 	"sync"
 	"time"
 
@@ -86,5 +87,17 @@ func (d *Disk) Stalled() (longest time.Duration) {
 func (d *Disk) Room() (free, size uint64, ok bool) {
 	d.progress.begin(depthLookup)
 	defer d.progress.end(depthLookup)
-	return Room(d.root.Name())
+	free, size, ok = Room(d.root.Name())
+	if ok {
+		d.free.Store(new(int64(min(free, math.MaxInt64))))
+	}
+	return free, size, ok
+}
+
+// FreeBytes implements env.RoomReporter. It returns what the last call of Room has found.
+func (d *Disk) FreeBytes() (free int64, known bool) {
+	if last := d.free.Load(); last != nil {
+		return *last, true
+	}
+	return 0, false
 }

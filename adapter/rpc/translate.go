@@ -150,7 +150,8 @@ func metadataResponse(r *clientpb.MetadataResponse) engine.MetadataResponse {
 			MinISR: int(p.GetMinIsr()), HighWatermark: p.GetHighWatermark(), LogStart: p.GetLogStart(),
 			Applied: p.GetApplied(), Fenced: p.GetFenced(), Stack: p.GetStack(),
 			Replica: env.ReplicaID(p.GetReplica()), State: engine.State(p.GetState()), Learner: p.GetLearner(),
-			Damaged: damaged(p.GetDamaged()),
+			Damaged:  damaged(p.GetDamaged()),
+			Snapshot: engine.SnapshotStatus{HereBytes: p.GetSnapshotHereBytes(), TotalBytes: p.GetSnapshotTotalBytes(), LacksBytes: p.GetSnapshotLacksBytes()},
 		})
 	}
 	return m
@@ -169,6 +170,7 @@ func metadataResponseToProto(m *engine.MetadataResponse) *clientpb.MetadataRespo
 			MinIsr: size(p.MinISR), HighWatermark: p.HighWatermark, LogStart: p.LogStart,
 			Applied: p.Applied, Fenced: p.Fenced, Stack: p.Stack,
 			Replica: uint64(p.Replica), State: string(p.State), Learner: p.Learner, Damaged: damagedToProto(p.Damaged),
+			SnapshotHereBytes: p.Snapshot.HereBytes, SnapshotTotalBytes: p.Snapshot.TotalBytes, SnapshotLacksBytes: p.Snapshot.LacksBytes,
 		})
 	}
 	return r

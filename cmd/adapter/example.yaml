@@ -373,12 +373,12 @@ tuning:
   #idleClose: 10s
 
   # The maximum speed, in bytes per second, at which the node sends files to other nodes for
-  # snapshots and repairs.
+  # snapshots and repairs. It is lifted for a snapshot that commits wait for.
   # Default: 64 MiB.
   #shipSendBytes: 64MiB
 
   # The maximum speed, in bytes per second, at which the node receives files from other nodes for
-  # snapshots and repairs.
+  # snapshots and repairs. It is lifted for a snapshot that commits wait for.
   # Default: 64 MiB.
   #shipReceiveBytes: 64MiB
 

@@ -86,7 +86,9 @@ func movement(p *adapter.PlacementInfo) string {
 	}
 	parts := []string{"moving from " + list(p.From)}
 	for _, id := range p.Replicas {
-		if done, joining := p.Caught[id]; joining {
+		if slices.Contains(p.LacksRoom, id) {
+			parts = append(parts, fmt.Sprintf("node %d waits for room on its disk", id))
+		} else if done, joining := p.Caught[id]; joining {
 			parts = append(parts, fmt.Sprintf("node %d has %d%%", id, done))
 		}
 	}

@@ -99,6 +99,13 @@ type StallReporter interface {
 	Stalled() time.Duration
 }
 
+// RoomReporter is a Disk that knows its free space.
+type RoomReporter interface {
+	// FreeBytes returns by how much files can still grow, and whether that is known. It does not wait for the disk, so the
+	// figure may be a moment old.
+	FreeBytes() (free int64, known bool)
+}
+
 // CacheDropper is a File that takes advice about the operating system's cache.
 type CacheDropper interface {
 	// DropCache says that the first n bytes, which are durable, will probably not be read soon. It changes the

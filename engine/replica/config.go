@@ -138,11 +138,15 @@ type Config struct {
 	// SnapshotTimeout is the time without progress after which a leader gives up sending a
 	// snapshot.
 	SnapshotTimeout time.Duration
+	// Hurry is called when the leader says that commits wait for this replica's snapshot, with the time for which that
+	// holds, and with 0 when they do not wait any more. It may be nil.
+	Hurry func(time.Duration)
 	// Space reports whether the disks and the journal have room for this many bytes of entries. The
 	// room that is reserved for small entries does not count.
 	Space func(bytes int64) bool
 	// Accepts is called before a follower appends entries. The parameter `bytes` is the total size
-	// of the entries. The result `room` is how many of these bytes fit. If the result `records` is
+	// of the entries. The result `room` is how many of these bytes fit, or -1 if not even an empty
+	// entry does. If the result `records` is
 	// false, the disk is full, and the follower must not append records. The remaining space is
 	// reserved for entries that free space.
 	Accepts func(bytes int64) (room int64, records bool)

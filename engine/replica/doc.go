@@ -25,8 +25,10 @@
 //	checkpoint.go                  when checkpoints are made
 //	snapshot_send.go, snapshot_install.go
 //	                               snapshots for members that lag far behind
+//	snapshot_hurry.go              when commits wait for a snapshot
 //	compare.go, difference.go      how replicas are compared, and what follows if they differ
 //	takeover.go                    how one replica continues alone
+//	valid.go                       the invariants of a replica and of its in-sync set
 //
 // # A turn of the event loop
 //

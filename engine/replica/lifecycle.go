@@ -50,7 +50,7 @@ type phase interface {
 }
 
 // become changes a phase of the replica, even if the change is illegal. After an illegal change,
-// the method `valid` returns an error.
+// validPhases returns an error.
 func become[P interface {
 	comparable
 	phase
@@ -61,9 +61,9 @@ func become[P interface {
 	*at = next
 }
 
-// valid returns an error if the phases of the replica contradict each other, or if there was an
+// validPhases returns an error if the phases of the replica contradict each other, or if there was an
 // illegal change of a phase. It must return nil at the end of each Flush.
-func (r *Replica) valid() error {
+func (r *Replica) validPhases() error {
 	s, in := r.life.stage, &r.install
 	runs := s == serving || s == leaving
 	switch {
@@ -83,12 +83,12 @@ func (r *Replica) valid() error {
 	return nil
 }
 
-// check fences the replica if the method `valid` returns an error, which is always a bug. The trace
+// check fences the replica if validPhases returns an error, which is always a bug. The trace
 // then contains this fencing, which makes a simulated run fail. So that no bug stays hidden,
 // `check` fences even a replica that is already out of service. Later errors of the same replica
 // are ignored.
 func (r *Replica) check() {
-	err := r.valid()
+	err := r.validPhases()
 	if err == nil || errors.Is(r.life.fenced, ErrPhase) {
 		return
 	}

@@ -132,7 +132,7 @@ func TestReplicaFencedDuringRecoveryDoesNotStartRaft(t *testing.T) {
 	if m.replica.rn != nil || m.replica.State() != Fenced || !errors.Is(w.fenced, ErrDamaged) {
 		t.Errorf("raft running: %v, state %v, fenced: %v", m.replica.rn != nil, m.replica.State(), w.fenced)
 	}
-	if err := m.replica.valid(); err != nil {
+	if err := m.replica.Check(); err != nil {
 		t.Error(err)
 	}
 }

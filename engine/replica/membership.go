@@ -80,6 +80,7 @@ func (r *Replica) setMembers(next membership.State) {
 	r.lent.leaveToCollector() // messages to a new member may still use the memory of old commands
 	r.reported.changed = true // tell the host, because it shows the members to users
 	r.traceMembers()
+	r.sendGrants()
 }
 
 // keepVoters removes from the in-sync set all replicas that are not voters of the newest

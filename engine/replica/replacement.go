@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/membership"
+	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
 // Lost is a node's report that it needs a new replica of a group. Either the node has none, or its
@@ -34,7 +35,7 @@ const reportLife = 10 * time.Second
 
 // Lost handles the report of a node that needs a new replica. If the leader has already applied the
 // replacement, Lost returns the new replica id (a Grant) and true, even if the node asks several
-// times. Otherwise it stores the report for the next review of the membership.
+// times. Otherwise it stores the report, and sends the grant once the replacement is applied.
 //
 // A late or repeated report is safe. At worst it causes the replacement of a healthy voter, and the
 // group has less redundancy for a moment. Only the process that sent the report accepts the grant.
@@ -44,14 +45,10 @@ func (r *Replica) Lost(l Lost) (Grant, bool) {
 	if r.CheckLeader() != nil || l.Group != r.cfg.Group || !ok && !r.target().wants(l.Node) || m.ID == r.cfg.Self {
 		return Grant{}, false
 	}
-	sameLife := ok && m.Disk == l.Disk && m.Incarnation == l.Incarnation
-	switch {
-	case sameLife && m.ID != l.Replica:
-		return Grant{
-			Group: l.Group, Old: l.Replica, New: m.ID,
-			Disk: l.Disk, Incarnation: l.Incarnation, Nonce: l.Nonce, Index: r.members.Index,
-		}, true
-	case ok && (m.Disk == l.Disk && l.Incarnation < m.Incarnation || l.Replica > m.ID):
+	if grant, granted := r.grantFor(l); granted {
+		return grant, true
+	}
+	if ok && ((m.Disk == l.Disk && l.Incarnation < m.Incarnation) || l.Replica > m.ID) {
 		return Grant{}, false // the report is from an earlier process of the node
 	}
 	r.noteActivity()
@@ -60,6 +57,31 @@ func (r *Replica) Lost(l Lost) (Grant, bool) {
 	l.Replica, l.At = m.ID, r.now()
 	r.changes.addReport(l)
 	return Grant{}, false
+}
+
+// grantFor returns the answer to a report, if the membership has a new replica for the process that has sent it.
+func (r *Replica) grantFor(l Lost) (Grant, bool) {
+	m, ok := r.members.OnNode(l.Node)
+	if !ok || m.Disk != l.Disk || m.Incarnation != l.Incarnation || m.ID == l.Replica {
+		return Grant{}, false
+	}
+	return Grant{Group: l.Group, Old: l.Replica, New: m.ID, Disk: l.Disk, Incarnation: l.Incarnation, Nonce: l.Nonce, Index: r.members.Index}, true
+}
+
+// Message returns the grant as a message to the node that has asked for it.
+func (g Grant) Message() wire.Message {
+	return wire.Message{Group: g.Group, Own: &wire.Control{
+		Kind: wire.ControlGrant, From: g.Old, To: g.New, ID: g.Nonce, Disk: g.Disk, Incarnation: g.Incarnation, Index: g.Index,
+	}}
+}
+
+// sendGrants is called when the membership has changed. It answers the reports that waited for this change.
+func (r *Replica) sendGrants() {
+	for _, l := range r.changes.reports {
+		if grant, ok := r.grantFor(l); ok {
+			r.cfg.Host.Send(l.Node, grant.Message())
+		}
+	}
 }
 
 // addReport stores a report. It replaces an older report of the same node.
@@ -108,7 +130,7 @@ func (r *Replica) forgetFinished(now time.Duration) {
 
 // settled reports whether a node's report that it needs a new replica (Lost) needs no change of the
 // membership any more. There are two such cases. In the first case, the group already has a new
-// replica on the node. The node gets the id of this replica when it repeats the report. In the
+// replica on the node. If the grant was lost, the node gets it when it repeats the report. In the
 // second case, the group neither has nor needs a replica on the node.
 func (r *Replica) settled(l Lost) bool {
 	if m, member := r.members.OnNode(l.Node); member {

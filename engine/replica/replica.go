@@ -54,8 +54,10 @@ type Replica struct {
 	readQuorum readQuorum
 
 	checkpoints checkpoints
-	sendings    sendings   // snapshots that this leader sends to other members
-	unsent      []ship.Ref // snapshots that raft has asked for, and whose messages are not sent yet
+	sendings    sendings      // snapshots that this leader sends to other members
+	unsent      []ship.Ref    // snapshots that raft has asked for, and whose messages are not sent yet
+	advancedAt  time.Duration // when a snapshot that this replica sends last made progress; 0 if none has
+	commitWait  commitWait
 	notices     commitNotices
 	install     install // snapshot that this replica gets from the leader
 

@@ -108,7 +108,8 @@ func (r *Replica) stage(from env.NodeID, m *raftpb.Message, ref ship.Ref) {
 	in.round++
 	become(r, &in.phase, staging)
 	in.ref, in.message, in.from, in.files = ref, m, from, nil
-	in.leader, in.reportedAt = env.ReplicaID(m.GetFrom()), r.now()
+	in.leader = env.ReplicaID(m.GetFrom())
+	in.reportedAt = r.now() - statusEvery // the first bytes are reported at once, so that the leader keeps the files
 	round := in.round
 	r.cfg.Host.Stage(r, ref, from, r.afterComparing(func(files *Staged, err error) {
 		r.guard(func() {
@@ -206,8 +207,8 @@ func (r *Replica) reportStaging(now time.Duration) {
 	if in.phase != staging && in.phase != installing || now-in.reportedAt < statusEvery {
 		return
 	}
-	in.reportedAt = now
 	if here := r.cfg.Host.StageProgress(r); here != in.reportedBytes || in.phase == installing {
+		in.reportedAt = now
 		in.reportedBytes = here
 		r.sendStatus(wire.OK)
 	}

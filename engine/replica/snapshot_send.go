@@ -25,6 +25,7 @@ type sending struct {
 	message  *raftpb.Message // the MsgSnap that offers the snapshot
 	repeatAt time.Duration   // when the message is sent again if the member reports nothing before
 	deadline time.Duration
+	hurried  bool // the member was told that commits wait for it
 }
 
 // repeatOfferAfter is how long a member may report nothing before the leader sends the MsgSnap
@@ -84,6 +85,7 @@ func (s *sendings) began(r *Replica, m *raftpb.Message) {
 	s.end(r, to)
 	now := r.now()
 	*s = append(*s, sending{to: to, ref: ref, message: m, repeatAt: now + repeatOfferAfter, deadline: now + r.cfg.SnapshotTimeout})
+	r.tellHurry(s.of(to)) // before the offer, which a member that is busy with other snapshots would decline
 	r.trace(env.Event{Kind: env.EventSnapshotSent, Peer: to, Index: ref.Index, Term: ref.Term})
 }
 
@@ -117,6 +119,7 @@ func (s *sendings) end(r *Replica, to env.ReplicaID) {
 func (s *sendings) reached(r *Replica, from env.ReplicaID, index uint64) {
 	if one := s.of(from); one != nil && index >= one.ref.Index {
 		s.end(r, from)
+		r.advancedAt = r.now()
 		r.rn.ReportSnapshot(uint64(from), raft.SnapshotFinish)
 	}
 }
@@ -173,17 +176,29 @@ func (s *sendings) stopLeading(r *Replica) {
 		r.cfg.Host.Withdraw(one.ref)
 	}
 	*s = nil
+	r.commitWait = commitWait{}
+}
+
+// SendsSnapshot reports whether a member has made progress with a snapshot of this leader within the last seconds. It may
+// still fetch it, or need another one at once.
+func (r *Replica) SendsSnapshot() bool {
+	return r.advancedAt != 0 && r.now()-r.advancedAt < 2*repeatOfferAfter
 }
 
 // SnapStatus handles a member's report about its snapshot. After a report of progress, the member
 // gets more time. After a report of a failure, the leader gives up the snapshot.
 func (r *Replica) SnapStatus(from env.NodeID, o *wire.Control) {
+	if o.IsHurryNotice() {
+		r.hurry(o)
+		return
+	}
 	one := r.sendings.of(o.From)
 	if one == nil || o.To != r.cfg.Self || o.Index != one.ref.Index || r.nodeOf(o.From) != from {
 		return
 	}
 	if o.Code == wire.OK {
 		now := r.now()
+		r.advancedAt = now
 		one.repeatAt, one.deadline = now+repeatOfferAfter, now+r.cfg.SnapshotTimeout
 		return
 	}

@@ -27,6 +27,7 @@ func (r *Replica) Tick() {
 			r.insync.reviewDue, r.changes.reviewDue = true, true
 			r.sendings.expire(r, now)
 			r.sendings.repeat(r, now)
+			r.watchCommits(now)
 			r.repeatHandOver(now)
 			r.yieldIfDiskStalls(now)
 		}

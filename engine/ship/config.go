@@ -19,8 +19,8 @@ type Config struct {
 	ChunkTimeout time.Duration
 
 	// ReceiveBytes limits the bytes per second that this node requests from other nodes, in all
-	// transfers together. Requests above the limit are delayed. Default 64 MiB; simulations use 12
-	// to 512 KiB.
+	// transfers together. Requests above the limit are delayed, but see Ship.Hurry. Default 64 MiB;
+	// simulations use 12 to 512 KiB.
 	ReceiveBytes int64
 	// SendBytes limits the bytes per second that this node sends to other nodes. Requests above the
 	// limit wait in the queue. Default 64 MiB; simulations set SendBytes and ReceiveBytes to the

@@ -16,6 +16,9 @@
 //	registry.go           which files were verified
 //	staged.go             the result of a transfer
 //	budget.go             limits the bytes per second
+//	hurry.go              lifts these limits while commits wait
+//	room.go               whether a snapshot fits on the disk, and how far it has come
+//	valid.go              the invariants of a transfer
 //	inspect.go            reads manifests and progress files for people
 //
 // # Protocol
@@ -115,8 +118,9 @@
 //	rename of a complete file to a part   the complete file, or a part that is fetched again
 //	last sync of the directory            all files of the snapshot
 //
-// If the disk is full, the transfer fails with env.ErrNoSpace, and its staged files are removed to
-// make room. Any other error of the disk is reported as ErrDisk, and the node must then stop.
+// If the Port reports too little free space for a snapshot, the transfer fails with a RoomError before it
+// fetches a file. If the disk becomes full all the same, it fails with env.ErrNoSpace, and its staged files
+// are removed to make room. Any other error of the disk is reported as ErrDisk, and the node must then stop.
 //
 // # Manifest
 //
@@ -180,7 +184,7 @@
 //     one batch, the files that were completed since the last SyncDir (together at most one
 //     interval, plus one long file), and the pieces that were on their way.
 //   - In any period a node sends at most SendBytes per second, and requests at most ReceiveBytes
-//     per second, plus one piece in each direction.
+//     per second, plus one piece in each direction. Snapshots for which Hurry was called do not count.
 //
 // # Known gaps
 //
@@ -191,6 +195,7 @@
 //   - If a repair is interrupted and never repeated, its files stay until Clean or Leave is called.
 //   - Only the nodes that offered a snapshot have its manifest. If all of them are gone, staging
 //     fails. The transfer of the next snapshot that a leader offers then reuses the staged files.
-//   - A snapshot does not keep its files from being deleted. If records are deleted as fast as a
-//     node can fetch them, its transfers fail until the load is lower.
+//   - A snapshot does not keep its files from being deleted. The engine puts off compactions for it, but
+//     not retention. If records are deleted as fast as a node can fetch them, its transfers fail until the
+//     load is lower.
 package ship

@@ -149,7 +149,7 @@ func (d *download) resume() {
 func (d *download) fill() {
 	for d.err == nil && len(d.pieces) < d.s.cfg.Window && d.next < d.file.Bytes {
 		p := &piece{off: d.next, count: int(min(d.file.Bytes-d.next, int64(d.s.cfg.ChunkBytes)))}
-		p.due = d.s.receive.take(d.s.now(), p.count)
+		p.due = d.allowedAt(p.count)
 		d.pieces = append(d.pieces, p)
 		d.next += int64(p.count)
 	}
@@ -209,10 +209,10 @@ func (d *download) repeat(p *piece, now time.Duration) time.Duration {
 		return p.expires
 	case at > now:
 		return at
-	case d.s.receive.free > now: // the limit of bytes per second allows no request yet
+	case d.s.receive.free > now && !d.x.urgent(): // the limit of bytes per second allows no request yet
 		return min(d.s.receive.free, p.expires)
 	}
-	d.s.receive.take(now, p.count)
+	d.allowedAt(p.count)
 	p.repeated = true
 	d.send(p)
 	return p.expires
@@ -221,10 +221,12 @@ func (d *download) repeat(p *piece, now time.Duration) time.Duration {
 func (d *download) send(p *piece) {
 	q := question{id: d.s.nextID(), at: d.s.now()}
 	p.questions = append(p.questions, q)
-	d.s.port.Send(d.sources[d.current], wire.Message{Group: d.group, Own: &wire.Control{
+	o := &wire.Control{
 		Kind: wire.ControlFetch, ID: q.id, Index: d.ref.Index, Term: d.ref.Term,
 		File: d.file.Name, Bytes: d.file.Bytes, Sum: d.file.Sum, Offset: p.off, Count: uint32(p.count),
-	}})
+	}
+	o.SetUrgent(d.x.urgent())
+	d.s.port.Send(d.sources[d.current], wire.Message{Group: d.group, Own: o})
 }
 
 func (d *download) timeout() time.Duration { return d.s.cfg.ChunkTimeout << d.doublings }
@@ -232,7 +234,8 @@ func (d *download) timeout() time.Duration { return d.s.cfg.ChunkTimeout << d.do
 // requestLater schedules another request for a piece.
 func (d *download) requestLater(p *piece, wait time.Duration) {
 	now := d.s.now()
-	p.asked, p.allowed = false, d.s.receive.take(now, p.count)
+	p.asked = false
+	p.allowed = d.allowedAt(p.count)
 	p.due, p.refused = max(now+wait, p.allowed), wait > 0
 }
 

@@ -79,21 +79,24 @@ func (v *server) handleFetch(from env.NodeID, g env.GroupID, o *wire.Control) {
 	if o.Count == 0 || o.Count > MaxChunkBytes || o.Offset > o.Bytes-int64(o.Count) || o.File != "" && !validName(o.File) {
 		return
 	}
-	theirs := 0
+	var all, theirs int // an urgent request does not wait behind others, so it need not share their room
 	for i := range v.queue {
 		r := &v.queue[i]
-		if r.from != from {
-			continue
-		}
-		if r.group == g && samePiece(&r.control, o) {
+		if r.from == from && r.group == g && samePiece(&r.control, o) {
 			r.control.ID = o.ID // the sender has repeated the request, so the answer gets the newest id
+			r.control.SetUrgent(o.IsUrgent())
+			v.serveNext()
 			return
 		}
-		theirs++
+		if r.control.IsUrgent() || !o.IsUrgent() {
+			if all++; r.from == from {
+				theirs++
+			}
+		}
 	}
 	r := request{from: from, group: g, control: *o}
 	r.control.Data = nil // the data would keep the whole frame in memory
-	if len(v.queue) >= v.s.cfg.ServeQueue || theirs >= v.s.cfg.PeerQueue {
+	if all >= v.s.cfg.ServeQueue || theirs >= v.s.cfg.PeerQueue {
 		v.s.stats.Refused++
 		v.answer(r, wire.Busy, nil)
 		return
@@ -110,17 +113,23 @@ func samePiece(a, b *wire.Control) bool {
 }
 
 // serveNext serves waiting requests until the limit of bytes per second or of concurrent reads is
-// reached.
+// reached. Urgent requests come first, and do not count for the bytes per second.
 func (v *server) serveNext() {
-	for len(v.queue) > 0 && v.reading < serveReads && v.timer == nil {
-		now := v.s.now()
-		if v.send.free > now {
-			v.timer = v.s.env.Clock.AfterFunc(v.send.free-now, func() { v.timer = nil; v.serveNext() })
-			return
+	for len(v.queue) > 0 && v.reading < serveReads {
+		next := slices.IndexFunc(v.queue, func(r request) bool { return r.control.IsUrgent() })
+		if next < 0 {
+			now := v.s.now()
+			if v.send.free > now && v.timer == nil {
+				v.timer = v.s.env.Clock.AfterFunc(v.send.free-now, func() { v.timer = nil; v.serveNext() })
+			}
+			if v.timer != nil {
+				return
+			}
+			next = 0
+			v.send.take(now, int(v.queue[0].control.Count))
 		}
-		r := v.queue[0]
-		v.queue = slices.Delete(v.queue, 0, 1)
-		v.send.take(now, int(r.control.Count))
+		r := v.queue[next]
+		v.queue = slices.Delete(v.queue, next, next+1)
 		v.serve(r)
 	}
 }

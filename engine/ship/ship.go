@@ -51,7 +51,8 @@ type Ship struct {
 	staged    []*Staged   // complete snapshots and repairs that can still be used
 	registry  registry
 	preferred env.GroupID // see Prefer; 0 if there is none
-	ids       uint64      // the id of the last request; 0 before the first
+	hurried   []hurry
+	ids       uint64 // the id of the last request; 0 before the first
 	stats     Stats
 	closed    bool
 }
@@ -106,16 +107,18 @@ func (s *Ship) Close() {
 func (s *Ship) Stats() Stats {
 	now := s.stats
 	now.StagesLimit, now.RepairsLimit = int64(s.cfg.StagesAtOnce), int64(s.cfg.RepairsAtOnce)
-	now.Queued, now.QueueLimit = int64(len(s.server.queue)), int64(s.cfg.ServeQueue)
+	now.Queued = int64(min(len(s.server.queue), s.cfg.ServeQueue))
+	now.QueueLimit = int64(s.cfg.ServeQueue)
 	for _, x := range s.transfers {
 		switch {
-		case !x.limited():
+		case !x.limited(), x.urgent():
 		case x.at.only == "":
 			now.Stages++
 		default:
 			now.Repairs++
 		}
 	}
+	now.Stages = min(now.Stages, now.StagesLimit) // a transfer that began beyond the limit goes on when its hurry ends
 	return now
 }
 
@@ -192,7 +195,7 @@ func (s *Ship) fetch(x *transfer) {
 func (s *Ship) admit(x *transfer, most int) {
 	running := 0
 	for _, o := range s.transfers {
-		if o.limited() && (o.at.only == "") == (x.at.only == "") {
+		if o.limited() && (o.at.only == "") == (x.at.only == "") && (o.urgent() || !x.urgent()) {
 			running++
 		}
 		if o.at.same(x.at) {
@@ -266,7 +269,7 @@ func (s *Ship) ended(x *transfer, err error) {
 		x.callBack(nil, err)
 		return
 	}
-	g := &Staged{Manifest: x.manifest, Bytes: x.bytes, Resumed: x.resumed, s: s, group: x.group, at: x.at, keep: x.keep, kept: x.kept}
+	g := &Staged{Manifest: x.manifest, Bytes: x.bytes, Resumed: x.resumed, s: s, group: x.group, at: x.at, keep: x.keep, kept: x.kept, total: x.total}
 	s.staged = append(s.staged, g)
 	if x.at.only == "" {
 		x.trace()

@@ -29,6 +29,7 @@ type Staged struct {
 	at    place
 	keep  machine.StateMachine
 	kept  []bool // for each file of the manifest: whether the state machine had it
+	total int64  // length of all files of the manifest
 	void  bool
 }
 

@@ -39,6 +39,9 @@ type transfer struct {
 	window   window
 	fetching []*download
 	holders  []env.NodeID // nodes that have a copy of the file that was fetched last, perhaps a damaged one
+	total    int64        // length of all files of the snapshot
+	had      int64        // the part of `total` that the state machine has
+	admitted bool         // the rest was found to fit on the disk, and is being fetched
 	bytes    int64        // number of bytes staged
 	// verified is the number of bytes that were read to verify existing files. Ship.Progress returns
 	// the sum of `bytes` and `verified`.
@@ -123,7 +126,7 @@ func (x *transfer) run(t *env.Task) {
 	}
 	x.progress.close()
 	err = classify(err)
-	if errors.Is(err, env.ErrNoSpace) {
+	if refused, ok := errors.AsType[*RoomError](err); errors.Is(err, env.ErrNoSpace) && (!ok || !refused.fitsAlone) {
 		// The staged files are removed, because they would keep the disk full.
 		if failed := x.clear(t); failed != nil {
 			err = asDiskError(failed)
@@ -190,6 +193,9 @@ func (x *transfer) stage(t *env.Task) error {
 		return err
 	}
 	if err := x.fits(); err != nil {
+		return err
+	}
+	if err := x.hasRoom(t); err != nil {
 		return err
 	}
 	if err := x.progress.load(t); err != nil {
@@ -296,14 +302,13 @@ func (x *transfer) sweep(t *env.Task) error {
 // fits returns an error if the files to fetch are larger than StageBytes in total. Files that the
 // state machine already has do not count.
 func (x *transfer) fits() error {
-	var total int64
 	for i, f := range x.manifest.Files {
-		if !x.kept[i] {
-			total += f.Bytes
+		if x.total += f.Bytes; x.kept[i] {
+			x.had += f.Bytes
 		}
 	}
-	if most := x.s.cfg.StageBytes; most > 0 && total > most {
-		return fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, total, most)
+	if most := x.s.cfg.StageBytes; most > 0 && x.total-x.had > most {
+		return fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, x.total-x.had, most)
 	}
 	return nil
 }

@@ -1,6 +1,10 @@
 package wire
 
-import "time"
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
 
 // All kinds of control messages share the fields of one struct. For a few values there is no field with
 // a fitting name, so they are stored in a field that is named for something else. The functions in
@@ -31,6 +35,28 @@ func DamageReport(file string, bytes int64, sum uint32) *Control {
 
 // IsDamageReport reports whether a ControlFetch was made by DamageReport.
 func (o *Control) IsDamageReport() bool { return o.Code == Damaged }
+
+// HurryNotice returns a ControlSnapStatus with which a leader tells a member whether commits wait for the member's snapshot.
+// Earlier releases ignore it.
+func HurryNotice(from, to env.ReplicaID, term uint64, waits bool) *Control {
+	o := &Control{Kind: ControlSnapStatus, From: from, To: to, Term: term, Count: 1}
+	o.SetUrgent(waits)
+	return o
+}
+
+// IsHurryNotice reports whether a ControlSnapStatus was made by HurryNotice.
+func (o *Control) IsHurryNotice() bool { return o.Count == 1 }
+
+// SetUrgent says in a ControlFetch or a HurryNotice whether commits wait for the transfer.
+func (o *Control) SetUrgent(urgent bool) {
+	o.Disk = 0
+	if urgent {
+		o.Disk = 1
+	}
+}
+
+// IsUrgent returns what SetUrgent has set.
+func (o *Control) IsUrgent() bool { return o.Disk == 1 }
 
 // IncarnationReminder returns a message that tells a node the latest known incarnation of the
 // node's own disk. Its kind is ControlAnswer, although it answers no command.

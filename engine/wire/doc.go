@@ -66,9 +66,11 @@
 //	   1  fetch        urgent  a request for a piece of a manifest: id, offset, count, index, term, bytes, sum;
 //	                             file is empty
 //	                           a request for a piece of a file: id, offset, count, file, bytes, sum
+//	                           both have disk 1 if commits wait for the transfer
 //	                           a report of a damaged copy, which gets no answer: code damaged, file, bytes, sum
 //	   2  chunk        bulk    id, code, file, offset, data; sum: CRC32C of file, offset (8 bytes) and data
 //	   3  snap-status  urgent  from, to, term, index; code ok: bytes staged so far; failed, busy or full: given up
+//	                           from a leader (HurryNotice): from, to, term; count 1; disk 1 if commits wait
 //	   4  node-status  urgent  code ok or full; data: a note of package announce; the group is 0
 //	   5  lost         urgent  from: the lost replica, or 0; disk, incarnation of its node; id: a nonce
 //	   6  grant        urgent  from: the old replica; to: the new one; disk, incarnation, id: those of the report;

@@ -823,9 +823,14 @@ type Partition struct {
 	// Offsets whose bytes here are not what was written.
 	Damaged []*DamagedRange `protobuf:"bytes,17,rep,name=damaged,proto3" json:"damaged,omitempty"`
 	// If the state machine of the replica here has panicked: the code that did.
-	Stack         string `protobuf:"bytes,18,opt,name=stack,proto3" json:"stack,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Stack string `protobuf:"bytes,18,opt,name=stack,proto3" json:"stack,omitempty"`
+	// If the replica here fetches a snapshot: how much of it is here, and its size.
+	SnapshotHereBytes  int64 `protobuf:"varint,19,opt,name=snapshot_here_bytes,json=snapshotHereBytes,proto3" json:"snapshot_here_bytes,omitempty"`
+	SnapshotTotalBytes int64 `protobuf:"varint,20,opt,name=snapshot_total_bytes,json=snapshotTotalBytes,proto3" json:"snapshot_total_bytes,omitempty"`
+	// If that snapshot waits for room on the disk: how much more it needs; 1: not known.
+	SnapshotLacksBytes int64 `protobuf:"varint,21,opt,name=snapshot_lacks_bytes,json=snapshotLacksBytes,proto3" json:"snapshot_lacks_bytes,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
@@ -982,6 +987,27 @@ func (x *Partition) GetStack() string {
 		return x.Stack
 	}
 	return ""
+}
+
+func (x *Partition) GetSnapshotHereBytes() int64 {
+	if x != nil {
+		return x.SnapshotHereBytes
+	}
+	return 0
+}
+
+func (x *Partition) GetSnapshotTotalBytes() int64 {
+	if x != nil {
+		return x.SnapshotTotalBytes
+	}
+	return 0
+}
+
+func (x *Partition) GetSnapshotLacksBytes() int64 {
+	if x != nil {
+		return x.SnapshotLacksBytes
+	}
+	return 0
 }
 
 type DamagedRange struct {
@@ -2542,7 +2568,7 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
-	"\x04rack\x18\x03 \x01(\tR\x04rack\"\xfb\x03\n" +
+	"\x04rack\x18\x03 \x01(\tR\x04rack\"\x8f\x05\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
@@ -2562,7 +2588,10 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x05state\x18\x0f \x01(\tR\x05state\x12\x18\n" +
 	"\alearner\x18\x10 \x01(\bR\alearner\x12:\n" +
 	"\adamaged\x18\x11 \x03(\v2 .lockstep.client.v1.DamagedRangeR\adamaged\x12\x14\n" +
-	"\x05stack\x18\x12 \x01(\tR\x05stack\"T\n" +
+	"\x05stack\x18\x12 \x01(\tR\x05stack\x12.\n" +
+	"\x13snapshot_here_bytes\x18\x13 \x01(\x03R\x11snapshotHereBytes\x120\n" +
+	"\x14snapshot_total_bytes\x18\x14 \x01(\x03R\x12snapshotTotalBytes\x120\n" +
+	"\x14snapshot_lacks_bytes\x18\x15 \x01(\x03R\x12snapshotLacksBytes\"T\n" +
 	"\fDamagedRange\x12\x12\n" +
 	"\x04base\x18\x01 \x01(\x03R\x04base\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\x12\x1e\n" +

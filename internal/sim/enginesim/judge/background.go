@@ -90,6 +90,10 @@ var (
 		When: "the leader's process has found its own disk full, or those of half of the voters", For: 10 * time.Minute,
 		EngineLimit: true,
 	})
+	compactionAfterSnapshot = excuse.Declare(excuse.Excuse{
+		Name: "compaction-after-snapshot", Oracles: []string{OracleBackground, oracleTombstones},
+		When: "the leader has been sending a snapshot, whose files a compaction would delete", For: 3 * time.Second,
+	})
 	versionUnknown = excuse.Declare(excuse.Excuse{
 		Name: "version-unknown", Oracles: []string{OracleBackground},
 		When:        "the last segment has ended, but a node may run a release that cannot compact it",
@@ -123,6 +127,8 @@ type leaderWork struct {
 type memberWork struct {
 	checkpoints
 	fullNs int64 // when the process last had a reason to pause compactions, by its clock; 0 if it never had
+
+	sentNs int64 // when the replica was last seen to send a snapshot, by its clock; 0 if it never was
 
 	unwritten   int64 // how many compactions the replica has applied since it last had all their files
 	compactedNs int64 // when it applied the last one, by its clock

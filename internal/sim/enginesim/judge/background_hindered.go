@@ -104,6 +104,10 @@ func (c *Jobs) compactionWaits(m *view.Member, rewrite time.Duration) bool {
 	allows := func(e *excuse.Excuse, sinceNs, plusNs int64) bool {
 		return c.found.Allows(OracleBackground, e, sinceNs, plusNs) && c.found.Allows(oracleTombstones, e, sinceNs, plusNs)
 	}
-	return (work.fullNs != 0 && allows(compactionPaused, now-work.fullNs, 0)) ||
+	if len(m.Leading.Snapshots) > 0 {
+		work.sentNs = now
+	}
+	return (work.sentNs != 0 && allows(compactionAfterSnapshot, now-work.sentNs, 0)) ||
+		(work.fullNs != 0 && allows(compactionPaused, now-work.fullNs, 0)) ||
 		(work.unwritten > 1 && allows(compactionsRepeated, now-work.compactedNs, work.unwritten*each))
 }

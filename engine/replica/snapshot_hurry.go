@@ -1,0 +1,57 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// commitWait is what a leader has seen of its commit index at its ticks.
+type commitWait struct {
+	commit uint64
+	since  time.Duration // the last tick at which the commit index had risen, or no entry waited for other members
+}
+
+// watchCommits is called at a leader's ticks. It tells the members that fetch snapshots whether commits wait for them.
+func (r *Replica) watchCommits(now time.Duration) {
+	if w := &r.commitWait; w.commit != r.commit || r.insync.matchOf(r.cfg.Self) <= r.commit || w.since == 0 {
+		*w = commitWait{commit: r.commit, since: now}
+	}
+	for i := range r.sendings {
+		r.tellHurry(&r.sendings[i])
+	}
+}
+
+// commitsWaitFor reports whether a member has a vote, and the leader has had entries on its disk for half an election timeout
+// without committing any. The other voters are then too few for a quorum, or too slow.
+func (r *Replica) commitsWaitFor(id env.ReplicaID) bool {
+	w := &r.commitWait
+	if w.since == 0 || w.commit != r.commit || r.insync.matchOf(r.cfg.Self) <= r.commit || r.now()-w.since < r.electionTimeout()/2 {
+		return false
+	}
+	voters, _ := splitIDs(slices.Concat(r.members.Members, r.members.Outgoing))
+	return slices.Contains(voters, id)
+}
+
+// tellHurry sends a notice while commits wait for a snapshot, and one more when that has ended.
+func (r *Replica) tellHurry(one *sending) {
+	waits := r.commitsWaitFor(one.to)
+	if node := r.nodeOf(one.to); (waits || one.hurried) && node != 0 {
+		r.cfg.Host.Send(node, wire.Message{Group: r.cfg.Group, Own: wire.HurryNotice(r.cfg.Self, one.to, r.term, waits)})
+	}
+	one.hurried = waits
+}
+
+// hurry handles a leader's notice. If the next one does not come, the notice expires.
+func (r *Replica) hurry(o *wire.Control) {
+	if r.cfg.Hurry == nil || o.To != r.cfg.Self || o.Term < r.term {
+		return
+	}
+	if o.IsUrgent() {
+		r.cfg.Hurry(2 * r.electionTimeout())
+	} else {
+		r.cfg.Hurry(0)
+	}
+}
