@@ -15,7 +15,7 @@ import (
 // same processor time, it finds far more of that part's bugs than "mixed" does.
 type drill struct {
 	name, about string
-	// hard names the probes that most runs of the drill must reach. TestDrillsReachTheirHardStates checks that.
+	// hard names the probes that most runs of the drill must reach. "a|b" means one of the two.
 	hard []string
 	// press changes a schedule whose settings were drawn as in "mixed", and gives it faults.
 	press func(s *cluster.Schedule, draw *sim.Rand)

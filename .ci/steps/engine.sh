@@ -44,7 +44,7 @@ step_sweep() {
   build_sim
   "$sim" sweep --seeds "$(capped "$seeds")" --report "$out/sweep.json" --junit "$out/sweep.xml" --artefacts "$out/artefacts"
   "$sim" sweep --seeds "$(capped "$scenario_seeds")" --scenario all --artefacts "$out/artefacts" | grep -E '^  runs|^PASS|^FAIL'
-  for more in --damage --beyond; do
+  for more in --damage --beyond --scenario=drills; do
     "$sim" sweep --seeds "$(capped "$extra_seeds")" "$more" --report "$out/sweep$more.json" --artefacts "$out/artefacts" | grep -E '^  runs|^ +[0-9]+\. [0-9]+ run|^PASS|^FAIL'
   done
 }

@@ -43,6 +43,20 @@ func TestBeyondAndDamageAreScenarios(t *testing.T) {
 	}
 }
 
+func TestASweepRunsEachSeedWithSeveralScenarios(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..3", "--scenario", "still, mixed,still")
+	if r.code != cli.Passed || !strings.Contains(r.out, "PASS seeds=1..3 runs=6 ") {
+		t.Errorf("code %d: %s\n%s", r.code, r.errors, r.out)
+	}
+	for names, want := range map[string]string{"mixed,": "a name is missing", "mixed,other": `unknown scenario "other"`} {
+		if r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..3", "--scenario", names); r.code != cli.BadInput || !strings.Contains(r.errors, want) {
+			t.Errorf("%s: code %d: %s", names, r.code, r.errors)
+		}
+	}
+}
+
 func TestExtraScenariosAreNotPartOfAll(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

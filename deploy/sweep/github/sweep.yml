@@ -3,8 +3,8 @@ name: Sweep
 on:
   workflow_dispatch:
     inputs:
-      seeds: {description: "The seeds A..B; by default 20000 new ones"}
-      scenario: {description: "A scenario of sim list, or all", default: mixed}
+      seeds: {description: "The seeds A..B; by default 10000 new ones"}
+      scenario: {description: "Scenarios of sim list, or all", default: "mixed,drills"}
       shards: {description: "The number of runners, at most 256", default: "8"}
   schedule:
     - cron: "17 2 * * *"
@@ -15,8 +15,8 @@ permissions:
 
 env:
   SEEDS: ${{ inputs.seeds }}
-  NEW_SEEDS: 20000 # without SEEDS, each run takes the next ones, and its further attempts the same
-  SCENARIO: ${{ inputs.scenario || 'mixed' }}
+  NEW_SEEDS: 10000 # without SEEDS, each run takes the next ones, and its further attempts the same
+  SCENARIO: ${{ inputs.scenario || 'mixed,drills' }} # each seed runs with both, which take about the same time
   SHARDS: ${{ inputs.shards || '8' }}
 
 jobs:

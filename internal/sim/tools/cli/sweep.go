@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -131,7 +132,7 @@ func newSweep(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.shard, "shard", "", "run only shard `I/N`: the seeds whose remainder, divided by N, is I")
 	flags.StringVar(&f.audit, "audit", "2%", "repeat this `SHARE` of the runs and compare the hashes")
 	flags.Uint64Var(&f.shardCount, "shard-count", 0, "in a job array: the number `N` of shards, instead of the size of the array")
-	f.scenarioChoice.flags(c, r, fmt.Sprintf("run the scenario `NAME`; %q runs every seed with each scenario that sim list shows without + (default %q)", allScenarios, r.Names()[0]), allScenarios)
+	f.scenarioChoice.flags(c, r, fmt.Sprintf("run every seed with the scenario `NAME`, or with several that commas separate; %q means those that sim list shows without + (default %q)", allScenarios, r.Names()[0]), allScenarios)
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.StringVar(&f.report, "report", "", "save the JSON report in this `FILE`, repeatedly while the sweep runs")
 	flags.BoolVar(&f.resume, "resume", false, "continue from the file of --report, if it exists")
@@ -249,13 +250,9 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 	if err := f.choose(r); err != nil {
 		return nil, err
 	}
-	names := r.Usual()
-	if f.scenario != allScenarios {
-		s, err := r.Lookup(f.scenario)
-		if err != nil {
-			return nil, BadInputf("--scenario: %w, %s", err, allScenarios)
-		}
-		names = []string{s.Name}
+	names, err := f.scenarioNames(r)
+	if err != nil {
+		return nil, err
 	}
 	sweep := &explore.Sweep{
 		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit, Shrink: shrink,
@@ -269,6 +266,30 @@ func (f *sweepFlags) sweep(r *explore.Registry) (*explore.Sweep, error) {
 		err = mayReplace("--report", f.report)
 	}
 	return sweep, err
+}
+
+// scenarioNames returns the scenarios that --scenario stands for.
+func (f *sweepFlags) scenarioNames(r *explore.Registry) ([]string, error) {
+	if f.scenario == allScenarios {
+		return r.Usual(), nil
+	}
+	if s, err := r.Lookup(f.scenario); err == nil { // a name may contain a comma
+		return []string{s.Name}, nil
+	}
+	var names []string
+	for name := range strings.SplitSeq(f.scenario, ",") {
+		if name = strings.TrimSpace(name); name == "" {
+			return nil, BadInputf("--scenario %q: a name is missing", f.scenario)
+		}
+		s, err := r.Lookup(name)
+		if err != nil {
+			return nil, BadInputf("--scenario: %w, %s", err, allScenarios)
+		}
+		if !slices.Contains(names, s.Name) {
+			names = append(names, s.Name)
+		}
+	}
+	return names, nil
 }
 
 // seedRange returns the range of seeds and this machine's shard of it.
