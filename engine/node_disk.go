@@ -48,15 +48,15 @@ func (d *watchedDisk) Mkdir(dir string, done func(error)) { d.Disk.Mkdir(dir, d.
 func (d *watchedDisk) SyncDir(dir string, done func(error)) {
 	d.Disk.SyncDir(dir, func(err error) {
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
-			d.syncFailed(dir, err)
+			d.syncFailed(err)
 		}
 		done(err)
 	})
 }
 
-func (d *watchedDisk) syncFailed(name string, err error) {
+func (d *watchedDisk) syncFailed(err error) {
 	if !errors.Is(err, env.ErrClosed) { // otherwise the sync has not been tried
-		d.fail(fmt.Errorf("engine: sync %s: %w", name, err))
+		d.fail(fmt.Errorf("engine: a sync has failed: %w", err))
 	}
 }
 
@@ -81,7 +81,7 @@ func (f *watchedFile) WriteAt(p []byte, off int64, done func(error)) {
 func (f *watchedFile) Sync(done func(error)) {
 	f.File.Sync(func(err error) {
 		if err != nil {
-			f.disk.syncFailed(f.Name(), err)
+			f.disk.syncFailed(err)
 		}
 		done(err)
 	})
