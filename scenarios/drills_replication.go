@@ -21,7 +21,7 @@ var membersDrill = drill{
 		s.Faults = drawJoin(s, draw, drawNs(draw, 0, 2*time.Second))
 		for _, at := range spread(draw, 6) {
 			move := drawReassign(s, draw, at)[0]
-			move.ForNs = drawNs(draw, 200*time.Millisecond, 3*time.Second)
+			move.ForNs = drawNs(draw, 400*time.Millisecond, 4*time.Second)
 			other := mishapAtCall(draw, at, anyNode(s, draw))
 			if draw.Chance(2, 3) { // the leader falls right after it has proposed or applied a change of the members
 				other = dethrone(draw, at, move.Group)
@@ -30,9 +30,9 @@ var membersDrill = drill{
 					other.Nth = 1 + draw.Pick(3)
 				}
 			}
-			later := dethrone(draw, at+drawNs(draw, 500*time.Millisecond, 1500*time.Millisecond), move.Group)
+			later := dethrone(draw, at+drawNs(draw, 0, time.Second), move.Group)
 			if later.Kind != cluster.TransferLeader {
-				later.On = cluster.OnRare
+				later.On = cluster.OnJoint
 				later.ForNs /= 3
 			}
 			s.Faults = append(s.Faults, move, other, later)

@@ -77,6 +77,7 @@ const (
 	OnStageIO       = schedule.OnStageIO
 	OnInstallIO     = schedule.OnInstallIO
 	OnRare          = schedule.OnRare
+	OnJoint         = schedule.OnJoint
 	DirectionIn     = schedule.DirectionIn
 	DirectionOut    = schedule.DirectionOut
 )

@@ -66,6 +66,10 @@ func (p *process) follow(e *env.Event) {
 		p.host.recycled(e.File)
 	case env.EventReplica:
 		p.host.repairs.replacedIn(e.Group, p.Host.Boots())
+	case env.EventMembers:
+		if len(e.Outgoing) > 0 {
+			p.host.machine.Trigger(OnJoint)
+		}
 	case env.EventBooted:
 		p.Announced = e.Incarnation()
 	case env.EventFull, env.EventSpace:

@@ -311,7 +311,7 @@ func (f *Fault) check(c *fieldCheck, at string, s *Schedule) {
 		c.between(fmt.Sprintf("%s.nodes[%d]", at, i), int64(min(n, math.MaxInt64)), 1, int64(s.Nodes+s.Joiners))
 	}
 	c.oneOf(at+".role", f.Role, "", RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll)
-	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog, OnStep, OnRecoveryStep)
+	c.oneOf(at+".on", f.On, "", OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnJoint, OnCall, OnLog, OnStep, OnRecoveryStep)
 	c.oneOf(at+".side", f.Side, "", SideSender, SideReceiver)
 	c.between(at+".child", int64(f.Child), 0, maxNth)
 	c.between(at+".nth", int64(f.Nth), 0, maxNth)

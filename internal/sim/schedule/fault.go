@@ -177,7 +177,8 @@ const (
 	OnLog           = "log"
 	OnStep          = "step"
 	OnRecoveryStep  = "recovery-step"
-	OnRare          = "rare" // an event of a kind that the run has seldom seen so far
+	OnRare          = "rare"  // an event of a kind that the run has seldom seen so far
+	OnJoint         = "joint" // a replica enters a joint configuration
 	DirectionIn     = "in"
 	DirectionOut    = "out"
 )

@@ -228,7 +228,7 @@ func TestThePageNamesEveryWordOfAFault(t *testing.T) {
 	rows := rows(t, page(t))
 	for field, words := range map[string][]string{
 		"role":      {RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll},
-		"on":        {OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnCall, OnLog, OnStep, OnRecoveryStep},
+		"on":        {OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnJoint, OnCall, OnLog, OnStep, OnRecoveryStep},
 		"area":      {AreaAny, AreaAnyKind, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint},
 		"mode":      {"all", "prefix", "subset", "torn", "any", "bytes", "zeros", "names", "write-end", "write-start"},
 		"direction": {DirectionIn, DirectionOut},

@@ -52,6 +52,7 @@ func triggerText(f *Fault) string {
 		OnStageIO:    "an operation on a fetched file",
 		OnInstallIO:  "an operation of the disk before a fetched snapshot was installed",
 		OnRare:       "a rare event",
+		OnJoint:      "the beginning of a joint configuration",
 		OnCall:       "a system call", OnLog: "a line of the log",
 	}[f.On]
 	switch {

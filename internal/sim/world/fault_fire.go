@@ -74,7 +74,7 @@ func (w *World) fire(f *schedule.Fault) {
 // after the fault's delay. If there is no delay and the event is the end of a disk operation, the
 // fault begins before the process gets the result of the operation.
 func (w *World) strike(f *schedule.Fault, m *Machine) {
-	if f.DelayNs == 0 && f.On != schedule.OnWrite && f.On != schedule.OnStart && f.On != schedule.OnRare {
+	if f.DelayNs == 0 && f.On != schedule.OnWrite && f.On != schedule.OnStart && f.On != schedule.OnRare && f.On != schedule.OnJoint {
 		w.Begin(f, []*Machine{m})
 		return
 	}
