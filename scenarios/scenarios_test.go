@@ -38,11 +38,15 @@ func firstResults(t *testing.T, sc Scenario, seeds int) []*cluster.Result {
 func TestEveryScenarioPasses(t *testing.T) {
 	for _, sc := range All() {
 		t.Run(sc.Name, func(t *testing.T) {
+			leastPercent := 60
+			if sc.Name == journalDrill.name { // its clients send more than the journals can take, and give up soon
+				leastPercent = 5
+			}
 			for i, r := range firstResults(t, sc, 1) {
 				for _, v := range r.Violations {
 					t.Errorf("seed %d, at %v: %v", i+1, time.Duration(v.AtNs), v)
 				}
-				if total := r.Ops.OK + r.Ops.Failed + r.Ops.Unknown; r.Unrecoverable == "" && r.Ops.OK*10 < total*6 {
+				if total := r.Ops.OK + r.Ops.Failed + r.Ops.Unknown; r.Unrecoverable == "" && r.Ops.OK*100 < total*leastPercent {
 					t.Errorf("seed %d: only %d of %d operations succeeded", i+1, r.Ops.OK, total)
 				}
 			}
