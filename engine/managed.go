@@ -18,10 +18,11 @@ func (t *Topology) managed() bool { return len(t.Metadata) > 0 }
 // managed is the part of a node that exists only in a managed cluster. It has a replica of the
 // metadata (package metadata), and acts on changes of the metadata.
 type managed struct {
-	n     *Node
-	home  *partition      // this node's replica of the metadata group
-	state *metadata.State // the newest state that this node has acted on; nil if there is none yet
-	nodes []NodeInfo      // the nodes in the fields `state` and `guides`, sorted by id
+	n        *Node
+	home     *partition      // this node's replica of the metadata group
+	state    *metadata.State // the newest state that this node has acted on; nil if there is none yet
+	followed *metadata.State // the state that follow has given to the partitions
+	nodes    []NodeInfo      // the nodes in the fields `state` and `guides`, sorted by id
 
 	// leaving lists removed nodes to which this node stays connected, but which it does not show to
 	// clients. They are the nodes that may still have replicas of some groups, and the nodes that
@@ -227,7 +228,14 @@ func (m *managed) repeatLost(now time.Duration) {
 // node, actOnState sends them to the controller. It returns at once if there is nothing to do (see
 // the field `changed`).
 func (m *managed) actOnState() {
-	if !m.changed || m.updating || m.state == nil || !m.n.Ready() {
+	if !m.changed || m.state == nil || !m.n.Ready() {
+		return
+	}
+	if m.updating { // that may take long, and a higher min ISR must not wait for it
+		if m.followed != m.state {
+			m.checkedAt = m.n.env.Clock.Monotonic()
+			m.follow()
+		}
 		return
 	}
 	m.changed, m.checkedAt = false, m.n.env.Clock.Monotonic()
@@ -263,6 +271,7 @@ func (m *managed) hasBeenCurrent() bool {
 // follow gives each partition on this node its current placement and settings, after the metadata
 // has changed.
 func (m *managed) follow() {
+	m.followed = m.state
 	for p := range m.n.hosted() {
 		p.follow(m.state)
 		p.applySettings()
