@@ -36,11 +36,12 @@ type Disk struct {
 	pages   pool
 	idle    []*operation
 
-	latency  *sim.Rand
-	observer func(Step)
-	onBegin  func(Step) time.Duration
-	onLoss   func(Lost)
-	stats    Stats
+	latency     *sim.Rand
+	observer    func(Step)
+	onBegin     func(Step) time.Duration
+	onLoss      func(Lost)
+	stats       Stats
+	slowedUntil sim.Time // see Delays
 
 	faults
 	stalledTo      sim.Time

@@ -37,6 +37,9 @@ func (d *Disk) SetSyncErrors(failing bool) {
 // PendingSyncFailures returns how many more syncs will fail because of FailNextSync.
 func (d *Disk) PendingSyncFailures() int { return d.failSyncs }
 
+// Delays reports whether SetSlow delays an operation at this moment.
+func (d *Disk) Delays() bool { return d.kernel.Now() < d.slowedUntil }
+
 // SetSlow adds a duration to the latency of every operation that begins from now on. Zero ends the
 // fault.
 func (d *Disk) SetSlow(extra time.Duration) {

@@ -159,6 +159,7 @@ func (op *operation) begin() {
 	}
 	if slow > 0 {
 		d.stats.Slowed++
+		d.slowedUntil = max(d.slowedUntil, op.begunAt+sim.Time(slow))
 	}
 	l := &d.config.Entry
 	bytes := int64(len(op.p))

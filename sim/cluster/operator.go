@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -37,6 +38,7 @@ type operatorCommand struct {
 	o         *operator
 	command   metadata.Command
 	then      func(engine.AdminResponse)
+	settings  *judge.SettingsRequest // nil unless the command sets settings of a topic
 	tries     int
 	uncertain bool // an earlier attempt may have been executed
 	lost      bool // remove a node only if it is lost (engine.Node.RemoveLost)
@@ -47,7 +49,7 @@ type operatorCommand struct {
 // the result.
 func (op *operator) run(c metadata.Command, then func(engine.AdminResponse)) {
 	op.pending++
-	(&operatorCommand{o: op, command: c, then: then}).ask()
+	(&operatorCommand{o: op, command: c, then: then, settings: op.c.judge.Settings.Requested(c)}).ask()
 }
 
 // removeLost removes a node by force, unless it answers.
@@ -77,6 +79,9 @@ func (e *operatorCommand) ask() {
 	c.k.After(patience, once(func() { e.again(0, true) }))
 	c.call(c.operatorClient(), node, clients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
 		done := func(r engine.AdminResponse) {
+			if e.settings != nil && r.Err == engine.None && !answered {
+				c.judge.Settings.Acknowledges(e.settings, node, n.Cluster(), e.tries == 1)
+			}
 			reply(clients.OverheadBytes, once(func() { e.answered(r) }))
 		}
 		if remove, ok := e.command.(metadata.RemoveNode); ok && e.lost {

@@ -50,6 +50,7 @@ type Disk interface {
 	Damaged() []diskmodel.Damage
 	Hidden(diskmodel.Damage) bool
 	Stats() diskmodel.Stats
+	Delays() bool
 }
 
 // Addr returns the address of the machine.

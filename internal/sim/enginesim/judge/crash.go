@@ -25,7 +25,7 @@ var (
 	})
 	replicaUnwanted = excuse.Declare(excuse.Excuse{
 		Name: "replica-unwanted", Oracles: []string{world.OracleCrash},
-		When: "a replica is fenced as removed, new or half deleted from a full disk, and is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
+		When: "a replica is fenced as removed or new, or for files that were deleted from a full disk, and is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
 	})
 )
 
@@ -88,7 +88,7 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 	}
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
 	// On a full disk, a node deletes the files of an unwanted replica before the journal can record its end.
-	halfDeleted := why.has(byDamage) && h.Disk().Stats().NoSpace > 0 && (g.Deleted || !slices.Contains(g.Targets, h))
+	halfDeleted := why.has(byNoFiles|byMissingFile) && h.Disk().Stats().NoSpace > 0 && (g.Deleted || !slices.Contains(g.Targets, h))
 	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (g.Deleted || !votes)
 	notChosen := why.has(byRemoval) && id < g.Since
 	ofDamage := byDamage | byRemoval // the group removes a replica that it replaces

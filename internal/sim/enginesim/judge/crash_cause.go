@@ -23,6 +23,7 @@ const byBug cause = 0
 const (
 	byDamage        cause = 1 << iota // stored data is wrong or missing
 	byMissingFile                     // a file does not exist
+	byNoFiles                         // a state machine has no directory or no checkpoint
 	byDiskError                       // a read, a write or a sync has failed
 	byNoRoom                          // the disk is full
 	byForeignDisk                     // the files are those of another node
@@ -59,6 +60,9 @@ func causeOf(err error) (all cause) {
 		}
 	}
 	// The journal stores only the text of a fence, and gives it to the next process as damage.
+	if all.has(byDamage) && strings.Contains(err.Error(), wal.ErrNotFormatted.Error()) {
+		all |= byNoFiles
+	}
 	if errors.Is(err, journal.ErrDamaged) && strings.Contains(err.Error(), engine.ErrOutdated.Error()) {
 		return byOldCopy
 	}

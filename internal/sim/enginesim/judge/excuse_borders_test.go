@@ -88,6 +88,7 @@ var borders = []struct {
 		outside: [][]step{
 			{(*scene).fillDisk, fences(wal.ErrNotFormatted)},
 			{(*scene).loseVote, fences(wal.ErrNotFormatted)},
+			{(*scene).fillDisk, (*scene).loseVote, fences(wal.ErrDamaged)},
 		},
 	},
 	{

@@ -54,6 +54,11 @@ var (
 		Name: "low-partition-limits", Oracles: []string{OracleHonestErrors, oracleOverload},
 		When: "a request is throttled, and the schedule gives each partition a limit that the clients can reach", Until: excuse.EndOfRun,
 	})
+	batchWaited = excuse.Declare(excuse.Excuse{
+		Name: "batch-waited", Oracles: []string{OracleHonestErrors},
+		When:  "a batch is throttled when only the time to replicate it is left, and it has waited behind other batches or entries",
+		Until: "the next attempt",
+	})
 	transactionUnconfirmed = excuse.Declare(excuse.Excuse{
 		Name: "transaction-unconfirmed", Oracles: []string{OracleHonestErrors},
 		When: "a batch of a transaction gets NOT_ENOUGH_REPLICAS, which as in Kafka also means that its coordinator has not confirmed it", Until: "the next attempt",
@@ -107,10 +112,11 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 	case engine.UnknownTopicOrPartition:
 		return "the partition exists", true
 	case engine.ThrottlingQuotaExceeded:
-		if usesHalf(p, limitFor(a.kind)) || a.kind == checker.Produce && (backlogged(p) || missedTurn(p, a)) {
+		produces := a.kind == checker.Produce
+		if usesHalf(p, limitFor(a.kind)) || (produces && backlogged(p)) {
 			return "", true
 		}
-		if !c.mayErr(lowPartitionLimits, c.limitsPartitions(a.kind)) {
+		if !c.mayErr(batchWaited, produces && missedTurn(p, a)) && !c.mayErr(lowPartitionLimits, c.limitsPartitions(a.kind)) {
 			return "it has used less than half of " + limitFor(a.kind), true
 		}
 	case engine.NotEnoughReplicas:

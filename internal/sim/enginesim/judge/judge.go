@@ -30,6 +30,7 @@ type Judge struct {
 	Files        *Files
 	InSync       *InSync
 	Jobs         *Jobs
+	Joins        *Joins
 	Kafka        *Kafka
 	Leaders      *Leaders
 	Limits       *Limits
@@ -48,6 +49,7 @@ type Judge struct {
 	Saved        *Saved
 	Searches     *Searches
 	Service      *Service
+	Settings     *Settings
 	Voters       *Voters
 
 	found   *runs.Findings
@@ -72,7 +74,9 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Files, c.Messages, c.Published, c.Rehearsals = &Files{Judge: c}, &Messages{Judge: c}, &Published{Judge: c}, newRehearsals(c)
 	c.Backpressure = &Backpressure{Judge: c}
 	c.Departures = &Departures{Judge: c}
+	c.Joins = &Joins{Judge: c}
 	c.Service = &Service{Judge: c}
+	c.Settings = &Settings{Judge: c}
 	c.monitor = checker.NewMonitor(checker.Config{Groups: c.CheckedGroups()}, func(node uint64, file string, off, n int64) bool {
 		return c.Hosts[node-1].Disk().Durable(file, off, n)
 	})
@@ -103,7 +107,7 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Events.foundNoDamage(p.Host, e.Group)
 	default: // package checker gets the other events first
 	}
-	c.observe(p, e)
+	c.observe(p, m, e)
 	if e.Group != 0 {
 		c.groupEvent(p, e)
 	}
@@ -116,8 +120,13 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 	case e.Kind == env.EventLeaseRead:
 		c.Leaders.judgeLeaseRead(m, e)
 		c.Messages.leaseUsed(p, m)
-	case e.Kind == env.EventVoteSent, e.Kind == env.EventAckSent:
+	case e.Kind == env.EventVoteSent:
 		c.Messages.noteAnswer(m, e)
+	case e.Kind == env.EventAckSent:
+		c.Messages.noteAnswer(m, e)
+		c.Joins.acknowledges(m, e)
+	case e.Kind == env.EventEntry:
+		c.Joins.appends(m, e)
 	case e.Kind == env.EventCompacted:
 		c.Jobs.noteCompacted(m)
 	case e.Kind == env.EventSnapshotFailed:
@@ -162,13 +171,16 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 }
 
 // observe passes an event to the oracles of package checker, in their own format.
-func (c *Judge) observe(p *view.Process, e *env.Event) {
+func (c *Judge) observe(p *view.Process, m *view.Member, e *env.Event) {
 	out := checker.Event{
 		Node: uint64(p.Host.ID),
 		Kind: checker.EventKind(e.Kind), Role: checker.Role(e.Role), Sum: e.Sum,
 		Group: uint64(e.Group), Replica: uint64(e.Replica), Peer: uint64(e.Peer), Vote: uint64(e.Vote),
 		Term: e.Term, Index: e.Index, First: e.First, Last: e.Last,
 		Offset: e.Offset, Length: e.Length, File: e.File, Text: e.Text, Stack: e.Stack,
+	}
+	if e.Kind == env.EventProduceAcked && c.Schedule.Managed && m != nil && p.Node != nil {
+		out.First = c.Settings.minISRFor(p, m, e) // see checker.Event.MinISR
 	}
 	if len(e.Set) > 0 {
 		c.set = c.set[:0]
@@ -248,6 +260,7 @@ func (c *Judge) Sample() {
 			c.Jobs.judgeJobs(g)
 		}
 		c.InSync.judgeISR(g)
+		c.Outages.lookAtDelays(g)
 		c.Leaders.judgeLeadership(g)
 		c.Quiescence.judgeQuiescence(g)
 		c.Voters.judgeDropped(g)

@@ -45,8 +45,13 @@ func (c *Events) observeState(p *view.Process, m *view.Member, e *env.Event) {
 		return
 	}
 	r := p.Node.Replica(e.Group)
-	if m != nil && r != nil && r.Self() == e.Replica && c.shown.of(m).Read(p.Node, e.Group) {
-		c.monitor.ObserveState(uint64(e.Group), uint64(p.Host.ID), uint64(e.Replica), c.shown.of(m).Describe())
+	if m == nil || r == nil || r.Self() != e.Replica {
+		return
+	}
+	state := c.shown.of(m)
+	if before := state.inSync; state.Read(p.Node, e.Group) {
+		c.monitor.ObserveState(uint64(e.Group), uint64(p.Host.ID), uint64(e.Replica), state.Describe())
+		c.Joins.applied(m, e, before, state)
 	}
 }
 

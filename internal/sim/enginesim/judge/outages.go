@@ -87,13 +87,10 @@ func (c *Outages) ReassessGroup(g *view.Group) {
 		o.asked = false
 		o.election, o.failover = stopwatch{on: true, since: -1}, stopwatch{on: true, since: -1}
 	}
-	delayed := func() bool { return c.delayed(g) }
 	if !working {
-		o.election.look(c.Now(), func() bool { return c.electable(g) }, delayed)
+		o.election.look(c.Now(), func() bool { return c.electable(g) }, func() bool { return c.delayed(g) })
 	}
-	o.failover.look(c.Now(), func() bool { return c.servable(g, working) }, func() bool {
-		return delayed() || (working && !o.asked && c.patientClients())
-	})
+	o.failover.look(c.Now(), func() bool { return c.servable(g, working) }, func() bool { return c.failoverDelayed(g) })
 }
 
 // patientClients reports whether clients wait longer for an answer than they do by default. If a fault swallows their
@@ -120,7 +117,7 @@ func (c *Outages) produceArrives(g *view.Group, p *view.Process) {
 func (c *Outages) delayed(g *view.Group) bool {
 	some := false
 	for _, r := range g.Members {
-		if !c.slowed(g, r.Host) {
+		if !c.waits(g, r.Host) {
 			continue
 		}
 		if m := r.Current(); m != nil && m.Role != env.Follower {
@@ -128,16 +125,45 @@ func (c *Outages) delayed(g *view.Group) bool {
 		}
 		some = true
 	}
-	prompt := func(h *view.Host) bool { return h.Fit() && !c.slowed(g, h) }
+	prompt := func(h *view.Host) bool { return h.Fit() && !c.waits(g, h) }
 	return some && !c.clique(g, nil, 0, max(g.Quorum(), g.Part.MinISR), prompt)
 }
 
 // slowed reports whether a fault slows the disk of a running host down, or degrades its link to a running member.
 func (c *Outages) slowed(g *view.Group, h *view.Host) bool {
-	degraded := func(r *view.Replica) bool {
+	return h.Awake() && (h.SlowNs() > 0 || c.linkDegraded(g, h))
+}
+
+// waits is like slowed, but a disk counts only while it delays an operation. A fault may spare most kinds of operations.
+func (c *Outages) waits(g *view.Group, h *view.Host) bool {
+	return h.Awake() && (h.Disk().Delays() || c.linkDegraded(g, h))
+}
+
+func (c *Outages) linkDegraded(g *view.Group, h *view.Host) bool {
+	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
 		return r.Host != h && r.Host.Awake() && c.Link(h.Addr(), r.Host.Addr()).Degraded()
+	})
+}
+
+// lookAtDelays is called regularly, because no event tells when a disk begins or ceases to delay operations.
+func (c *Outages) lookAtDelays(g *view.Group) {
+	if g.Unreplicated != nil || g.Deleted {
+		return
 	}
-	return h.Awake() && (h.SlowNs() > 0 || slices.ContainsFunc(g.Members, degraded))
+	o := c.of(g)
+	if o.election.runs() {
+		o.election.advance(c.Now())
+		o.election.delayed = c.delayed(g)
+	}
+	if o.failover.runs() {
+		o.failover.advance(c.Now())
+		o.failover.delayed = c.failoverDelayed(g)
+	}
+}
+
+func (c *Outages) failoverDelayed(g *view.Group) bool {
+	o := c.of(g)
+	return c.delayed(g) || (o.leading && !o.asked && c.patientClients())
 }
 
 // lossOf returns how the group has lost its last leader.

@@ -33,6 +33,8 @@ func (w *stopwatch) look(now sim.Time, possible, delayed func() bool) {
 	w.delayed = delayed()
 }
 
+func (w *stopwatch) runs() bool { return w.on && w.since >= 0 }
+
 func (w *stopwatch) advance(now sim.Time) {
 	if w.delayed {
 		w.delayedNs += now - w.looked
@@ -44,7 +46,7 @@ func (w *stopwatch) advance(now sim.Time) {
 // not running.
 func (w *stopwatch) sample(now sim.Time) (ns int64, ok bool) {
 	w.advance(now)
-	ok = w.on && w.since >= 0
+	ok = w.runs()
 	w.on = false
 	return now - w.since, ok
 }

@@ -31,7 +31,7 @@ var (
 	})
 	nodeLeaves = excuse.Declare(excuse.Excuse{
 		Name: "node-leaves", Oracles: []string{oraclePlacement, oracleFactor},
-		When: "a node began to leave the cluster while a topic was created", Until: "the next topic is created",
+		When: "a node began to leave the cluster while a topic was created; the topic must have as many replicas as the other nodes allow", Until: "the next topic is created",
 	})
 )
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -19,15 +20,23 @@ var oracleFactor = runs.Declare(runs.Managed, checker.Oracle{
 
 // JudgeFactor checks the replication factor of a new topic whose creator did not choose one. The
 // parameter `asked` is the default at the time of the request. The factor of the topic must be equal to
-// this default or to the present default, unless a node has left since then.
+// this default or to the present default. If nodes leave meanwhile, it may be as low as the number of the others.
 func (c *Placement) JudgeFactor(t *metadata.Topic, asked int, nodeHasLeft bool) {
 	now := c.UsualFactor()
-	if asked == 0 || c.found.Excuses(oracleFactor, nodeLeaves, now == 0 || nodeHasLeft) {
+	staying := 0
+	for _, h := range c.Hosts[:c.Schedule.Nodes] {
+		if !h.Absent() && !h.Leaving {
+			staying++
+		}
+	}
+	usual := t.Factor == asked || t.Factor == now
+	possible := t.Factor >= min(asked, staying) && t.Factor <= metadata.UsualFactor
+	if asked == 0 || c.found.Excuses(oracleFactor, nodeLeaves, !usual && possible && (now == 0 || nodeHasLeft)) {
 		return
 	}
 	c.found.Count(oracleFactor, 1)
-	if t.Factor != asked && t.Factor != now {
-		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.Factor, now))
+	if !usual {
+		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.Factor, cmp.Or(now, asked)))
 	}
 }
 

@@ -166,7 +166,7 @@ func (c *Cluster) Checked(g *Group) checker.Group {
 	p := &g.Part
 	out := checker.Group{ID: uint64(g.ID), Topic: p.Topic, Partition: p.Partition, MinISR: p.MinISR, Unreplicated: p.Unreplicated}
 	if c.Schedule.Managed {
-		out.MinISR = 0 // min ISR can change, so the event of each acknowledgement carries the present value
+		out.MinISR = 0 // min ISR can change, so the judge puts the present value into the event of each acknowledgement
 	}
 	if g.IsMetadata {
 		for i := control.Seats(c.Schedule.Nodes); i < c.Schedule.Nodes; i++ { // their first ids are those of their nodes
