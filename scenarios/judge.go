@@ -65,6 +65,14 @@ func (v *verdict) boundSamples(what string, ns []int64, least int) {
 // 500 ms.
 const promptLimit = int64(300 * time.Millisecond)
 
+// allowPrompt shortens the rare long delays of messages and disks, which may be a hundred times TailNs. No engine could keep
+// promptLimit if the only link to a majority held a frame back for longer than that.
+func allowPrompt(s *cluster.Schedule) {
+	const tailNs = promptLimit / 300
+	s.Network.TailNs = tailNs
+	s.Disk.TailNs = tailNs
+}
+
 // prompt checks that the first election, and each failover after the end of a leader's process,
 // took at most promptLimit.
 func (v *verdict) prompt(r *cluster.Result) {

@@ -17,6 +17,7 @@ func leaderElection() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)
 			s.Scenario = "leader-election"
+			allowPrompt(&s)
 			s.DurationNs = int64(30 * time.Second)
 			draw := sim.NewRand(seed, "leader-election", 0)
 			s.Nodes = 3 + 2*draw.Pick(2)

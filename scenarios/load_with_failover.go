@@ -17,6 +17,7 @@ func loadWithFailover() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)
 			s.Scenario = "load-with-failover"
+			allowPrompt(&s)
 			s.DurationNs = int64(20 * time.Second)
 			s.Workload.Clients = 20
 			s.Workload.ProducesPerMinute = 6000
