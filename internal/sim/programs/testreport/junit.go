@@ -45,10 +45,12 @@ func (r *Reader) JUnit(text []byte) {
 			return
 		case start.Name.Local == "testcase":
 			var c junitCase
-			if d.DecodeElement(&c, &start) == nil && c.Name != "" { // pytest leaves an empty one when it is interrupted
-				t := c.test()
-				r.junit.add(t)
-				r.junit.count(t.Outcome, 1)
+			switch {
+			case d.DecodeElement(&c, &start) != nil:
+			case c.Name == "":
+				r.junit.Interrupted++
+			default:
+				r.junit.add(c.test())
 			}
 		}
 	}

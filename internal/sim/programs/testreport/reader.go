@@ -8,10 +8,15 @@ import (
 
 // Reader collects what one execution of a suite prints and writes. Its zero value is ready.
 type Reader struct {
-	pytest pytest
-	goTest goTest
-	jest   jest
-	junit  Report
+	pytest   pytest
+	goTest   goTest
+	jest     jest
+	unittest unittest
+	node     nodeTest
+	mocha    mocha
+	vitest   vitest
+	cargo    cargo
+	junit    Report
 }
 
 // escapes matches the sequences that colour a text or move the cursor. pytest spells the first byte out in XML.
@@ -27,15 +32,25 @@ func (r *Reader) Line(line string) {
 	r.pytest.line(line)
 	r.goTest.line(line)
 	r.jest.line(line)
+	r.unittest.line(line)
+	r.node.line(line)
+	r.mocha.line(line)
+	r.vitest.line(line)
+	r.cargo.line(line)
 }
 
 // Report must be called once, at the end. The names from JUnit's XML replace those from the output, unless that has
 // more failures, as it may if a command starts several runners.
 func (r *Reader) Report() *Report {
 	var printed Report
-	printed.include(r.pytest.end())
-	printed.include(r.goTest.end())
-	printed.include(&r.jest.Report)
+	for _, one := range []*Report{
+		r.pytest.end(), r.goTest.end(), &r.jest.Report, &r.unittest.Report, r.node.end(), &r.mocha.Report, &r.vitest.Report, &r.cargo.Report,
+	} {
+		printed.include(one)
+	}
+	for _, t := range r.junit.Tests { // a test that was tried again has several entries
+		r.junit.count(t.Outcome, 1)
+	}
 	if !r.junit.Counted || len(printed.With(Failed)) > len(r.junit.With(Failed)) {
 		return &printed
 	}
@@ -48,9 +63,9 @@ func (r *Reader) Report() *Report {
 
 // outcomes has the words of all runners, in lower case.
 var outcomes = map[string]Outcome{
-	"pass": Passed, "passed": Passed, "xpass": Passed, "xpassed": Passed,
-	"skip": Skipped, "skipped": Skipped, "xfail": Skipped, "xfailed": Skipped,
-	"fail": Failed, "failed": Failed, "failure": Failed, "error": Failed, "errors": Failed,
+	"pass": Passed, "passed": Passed, "xpass": Passed, "xpassed": Passed, "passing": Passed, "ok": Passed,
+	"skip": Skipped, "skipped": Skipped, "xfail": Skipped, "xfailed": Skipped, "pending": Skipped, "todo": Skipped, "ignored": Skipped,
+	"fail": Failed, "failed": Failed, "failure": Failed, "error": Failed, "errors": Failed, "failing": Failed, "cancelled": Failed,
 }
 
 func outcomeOf(word string) Outcome { return outcomes[strings.ToLower(word)] }

@@ -13,12 +13,14 @@ import (
 	"unicode/utf8"
 )
 
-var record = flag.Bool("record", false, "run pytest with xdist, go test and Jest, and save their output in testdata/output")
+var record = flag.Bool("record", false, "run the commands of the samples that have no file in testdata/output, and save their output there")
 
 const (
-	pyPay   = "test_shop.py::test_pay[a - b]"
-	goPay   = "shop.TestPay/a_b"
-	jestPay = "shop.test.js › pay › a b"
+	pyPay     = "test_shop.py::test_pay[a - b]"
+	goPay     = "shop.TestPay/a_b"
+	jestPay   = "shop.test.js › pay › a b"
+	unitPay   = "shop_unittest.Shop.test_pay"
+	vitestPay = "shop.vitest.mjs › shop › pays"
 )
 
 // samples has commands for testdata/suites. Each has at most one failure.
@@ -49,6 +51,20 @@ var samples = []struct {
 	{"jest-colours", "jest --verbose --colors shop.test", jestPay, "twice", 2, "shop.test.js › pay › 1"},
 	{"jest-import", "jest import.test", "broken/import.test.js", "twice", 0, ""},
 	{"jest-nothing", "jest --passWithNoTests nothing", "", "", 0, ""},
+	{"unittest", "cd others; python3 -m unittest shop_unittest", unitPay, "twice", 2, ""},
+	{"unittest-verbose", "cd others; python3 -m unittest -v shop_unittest", unitPay, "twice", 2, "shop_unittest.Shop.test_prints"},
+	{"unittest-skipped", "cd others; python3 -m unittest shop_unittest -k skip", "", "", 0, ""},
+	{"node-tap", "node --test --test-reporter tap others/node.mjs", "shop › pays", "twice", 2, "shop › lists"},
+	{"node-spec", "FORCE_COLOR=1 node --test --test-reporter spec others/node.mjs", "shop › pays", "twice", 2, "stands alone"},
+	{"node-junit", "node --test --test-reporter junit --test-name-pattern 'lists|pays' others/node.mjs", "test.pays", "twice", 1, "test.lists"},
+	{"mocha", "mocha --color others/mocha.cjs", "shop › cart › pays", "twice", 2, "shop › cart › adds"},
+	{"mocha-dots", "mocha --reporter dot others/mocha.cjs", "shop › cart › pays", "twice", 2, ""},
+	{"mocha-parallel", "mocha --parallel others/mocha.cjs", "shop › cart › pays", "twice", 2, "shop › is flaky"},
+	{"mocha-nothing", "mocha --grep nothing others/mocha.cjs", "", "", 0, ""},
+	{"vitest", "cd others; vitest run", vitestPay, "twice", 2, ""},
+	{"vitest-verbose", "cd others; FORCE_COLOR=1 vitest run --reporter verbose --retry 1", vitestPay, "twice", 2, "shop.vitest.mjs › shop › lists"},
+	{"vitest-nothing", "cd others; vitest run --passWithNoTests nothing", "", "", 0, ""},
+	{"cargo", "rustc --test others/shop.rs && ./shop", "pays", "twice", 1, "lists"},
 }
 
 func outputOf(t *testing.T, file string) string {
@@ -68,6 +84,9 @@ func recordAll(t *testing.T) {
 	}
 	local := regexp.MustCompile(regexp.QuoteMeta(dir) + `| hostname="[^"]*"`)
 	for _, s := range samples {
+		if _, err := os.Stat("testdata/output/" + s.file + ".txt"); err == nil {
+			continue
+		}
 		c := exec.CommandContext(t.Context(), "sh", "-c", s.command)
 		c.Dir = dir
 		out, _ := c.CombinedOutput() // most fail
@@ -123,6 +142,12 @@ func TestOtherTexts(t *testing.T) {
 		if got, _ := failures(read(text)); got != want {
 			t.Errorf("%q has the failure %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestATestThatIsTriedAgainCountsOnce(t *testing.T) {
+	if r := read(`<testsuite><testcase name="a"/><testcase name="a"/><testcase/></testsuite>`); r.Passed != 1 || r.Interrupted != 1 {
+		t.Errorf("got %+v", r)
 	}
 }
 

@@ -1,5 +1,6 @@
-// Package testreport reads which tests have passed and failed, from JUnit's XML and from the output of pytest, go test
-// and Jest. It ignores what it does not understand, so the exit code of the runner must count, too.
+// Package testreport reads which tests have passed and failed, from JUnit's XML and from the output of pytest,
+// unittest, go test, Jest, Mocha, Vitest, node --test and cargo test. It ignores what it does not understand, so the exit code
+// of the runner must count, too.
 package testreport
 
 import (
@@ -37,6 +38,8 @@ type Report struct {
 	Counted                 bool
 	Passed, Skipped, Failed int
 	Cached                  bool // go test has repeated an old result
+	// Interrupted is the number of tests that JUnit's XML shows as begun, but without a name. pytest writes these.
+	Interrupted int
 
 	index map[string]int // of Tests, by name
 }
