@@ -67,6 +67,7 @@ func TestAProjectBecomesAClusterFileThatLoads(t *testing.T) {
 		}
 		for _, line := range strings.Split(want, "\n")[1:] {
 			line = strings.Replace(line, "etcd1, etcd2:", "etcd1 and 1 more:", 1)
+			line = strings.Replace(line, "etcd2, web-1, web:", "etcd2 and 2 more:", 1)
 			if note, is := strings.CutPrefix(strings.TrimSpace(line), "# "); is && !strings.HasPrefix(note, "ready:") && !strings.Contains(out, note) {
 				t.Errorf("the terminal lacks %q", note)
 			}
@@ -96,7 +97,7 @@ func TestPathsAreRelativeToTheClusterFile(t *testing.T) {
 
 func TestWhatDockerIgnoresIsLeftOut(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, "compose.yaml", `services: {db: {image: db, entrypoint: [""], command: serve, volumes: [{type: tmpfs, target: /dev/shm}]}}`)
+	write(t, "compose.yaml", `services: {db: {image: db, restart: always, entrypoint: [""], command: serve, volumes: [{type: tmpfs, target: /dev/shm}]}}`)
 	if _, err := simInit(t); err != nil {
 		t.Fatal(err)
 	}

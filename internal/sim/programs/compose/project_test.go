@@ -80,7 +80,14 @@ func TestNotesAreSaidOnceWithTheImportantFirst(t *testing.T) {
 		fmt.Fprintf(&services, "s%d: {image: app, labels: [a], cap_add: [ALL], environment: [NO_SUCH_%[1]d]}, ", i)
 	}
 	_, out := converted(t, services.String()+"z: {image: app, build: .}")
-	if want := `^sim: s0, s1, s10 and 48 more: .*docker save.*\n.*no client.*\n.*NO_SUCH_49.*\n.*cap_add.*\n.*labels.*\ncluster.yaml`; !regexp.MustCompile(want).MatchString(out) {
+	if want := `^sim: s0, s1, s10 and 48 more: .*docker save.*\n.*no client.*\n.*NO_SUCH_49.*\n.*restarts whenever.*\n.*cap_add.*\n.*labels.*\ncluster.yaml`; !regexp.MustCompile(want).MatchString(out) {
+		t.Error(out)
+	}
+}
+
+func TestASharedAliasIsNoted(t *testing.T) {
+	_, out := converted(t, "a: {image: i, networks: {default: {aliases: [db]}}}, b: {image: i, networks: {default: {aliases: [db]}}}")
+	if !strings.Contains(out, "a, b: The name db leads only to the first") {
 		t.Error(out)
 	}
 }

@@ -18,6 +18,8 @@ func (g *group) convert() {
 	}
 	if !g.file.installed {
 		g.image()
+	} else if _, isBuilt := g.builder(); isBuilt {
+		g.warn("With --installed, its Dockerfile is not read. Write what its ENV, WORKDIR, USER, ENTRYPOINT and COPY do as env, workdir, user, run and mount.")
 	}
 	g.command()
 	if n := g.GetScale(); n > 1 {
@@ -97,6 +99,9 @@ func (g *group) aliases() {
 			g.note("No other machine can reach it as %q.", name)
 		default:
 			aliases = append(aliases, name)
+			if slices.ContainsFunc(g.file.groups, func(other *group) bool { return other != g && slices.Contains(other.hostNames(), name) }) {
+				g.warn("The name %s leads only to the first of these services. Under Compose it leads to all of them.", name)
+			}
 		}
 	}
 	if len(aliases) > 0 {

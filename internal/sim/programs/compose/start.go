@@ -37,7 +37,7 @@ func (g *group) start() {
 		staysDown := g.restartPolicy() == types.RestartPolicyNo
 		if g.mayBeJob() || (staysDown && !g.serves()) {
 			g.warn("It is taken for a server, which restarts whenever it exits. If it is a job, replace ports by once: true.")
-		} else if staysDown {
+		} else if staysDown || g.restartPolicy() == "" {
 			g.note("Unlike in Compose, it restarts whenever it exits, as all servers do.")
 		}
 	}

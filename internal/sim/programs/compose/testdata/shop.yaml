@@ -1,6 +1,7 @@
 # Written by sim init. Variables and env_file were replaced by their values, so look for secrets before you commit it.
 # Variables that are not set are replaced by nothing: NO_SUCH_VARIABLE.
 # Left out without --profile debug: adminer.
+# 1cache.local, etcd1, etcd2, web-1, web: Unlike in Compose, it restarts whenever it exits, as all servers do.
 # 1cache.local, db, etcd1, etcd2: It gets only faults that databases and brokers survive as they are shipped. To widen them, add crash and power-loss to its faults, or write usual.
 # Services without replicas are left out: idle.
 servers:
