@@ -1,5 +1,5 @@
 # Sweeps a cluster file on many runners, and verifies its saved failures. Copy this file to .github/workflows
-# in your repository, and set the first three variables of env.
+# in your repository, and set the first four variables of env.
 name: Simulate
 on:
   workflow_dispatch:
@@ -16,7 +16,8 @@ permissions:
 env:
   SIM_ARCHIVE: "" # the URL of lockstep_VERSION_linux_amd64.tar.gz
   CLUSTER: cluster.yaml
-  INSTALL: "" # installs or builds your programs, as in: apt-get update && apt-get install -y redis-server
+  INSTALL: "" # runs in each job, as in: apt-get update && apt-get install -y redis-server
+  BUILD: "" # runs once, after INSTALL, as in: make dist
   SEEDS: ${{ inputs.seeds }}
   NEW_SEEDS: 2000 # without SEEDS, each run takes the next ones, and its further attempts the same
   SHARDS: ${{ inputs.shards || '8' }}
@@ -25,25 +26,36 @@ defaults:
   run: {shell: bash}
 
 jobs:
-  # All shards need the same sim.
+  # All shards need the same sim and the same project. Two builds differ, because jars and the like contain the time.
   build:
     runs-on: ubuntu-latest
+    # All shards need the same installed programs, and the runners' own may differ. Only "build" needs Go.
+    container: &image golang:1.26-bookworm
     outputs:
       shards: ${{ steps.shards.outputs.list }}
     steps:
+      # The reports stay outside of the project, because they would change the digest of a mounted folder.
+      - &checkout
+        uses: actions/checkout@v6
+        with: {path: project, persist-credentials: false}
       - run: |
           mkdir out
           curl -fsSL "${SIM_ARCHIVE:?set it in the workflow}" | tar -xz -C out --strip-components 1
+          (cd project && eval "$INSTALL")
+          (cd project && eval "$BUILD")
+          rm -rf project/.git # it differs in each attempt
+          tar -cf out/project.tar project # an artifact would lose modes and links
       - uses: actions/upload-artifact@v7
         with: {name: sim, path: out/sim, overwrite: true}
+      - uses: actions/upload-artifact@v7
+        with: {name: project, path: out/project.tar, overwrite: true}
       - id: shards
         run: echo "list=[$(seq -s , 0 $((SHARDS - 1)))]" >>"$GITHUB_OUTPUT"
 
   shard:
     needs: build
     runs-on: ubuntu-latest
-    # All shards need the same installed programs, and the runners' own may differ. Only "build" needs Go.
-    container: &image golang:1.26-bookworm
+    container: *image
     timeout-minutes: 350 # GitHub ends a job after six hours and then saves no files
     strategy:
       fail-fast: false
@@ -52,15 +64,18 @@ jobs:
     env:
       SHARD: ${{ matrix.shard }}
     steps:
-      # The reports stay outside of the project, because they would change the digest of a mounted folder.
-      - &checkout
-        uses: actions/checkout@v6
-        with: {path: project, persist-credentials: false}
+      - &download-project
+        uses: actions/download-artifact@v8
+        with:
+          name: project
+          github-token: ${{ github.token }}
+          run-id: ${{ github.run_id }}
+      - *checkout
       - &install
         run: |
-          cd project
-          eval "$INSTALL"
-          rm -rf .git # it differs in each checkout
+          (cd project && eval "$INSTALL")
+          rm -rf project # what INSTALL has made there is replaced by the one build
+          tar -xf project.tar
       - &download-sim
         uses: actions/download-artifact@v8
         with:
@@ -96,6 +111,7 @@ jobs:
     runs-on: ubuntu-latest
     container: *image
     steps:
+      - *download-project
       - *checkout
       - *install
       - *download-sim
