@@ -51,6 +51,7 @@ for platform in "${platforms[@]}"; do
   fi
   deploy/licences.sh "$platform" adapter sim >"$work/$name/THIRD-PARTY-LICENCES"
   git ls-files -z "${sources[@]}" | tar -c --null -T - | tar -x -C "$work/$name"
+  go run ./internal/archivelinks "$work/$name" "https://github.com/lockstep-log/lockstep/blob/$(git rev-parse HEAD)"
   tar -c -C "$work" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX "$name" |
     gzip -n >"$work/$name.tar.gz"
   rm -r "${work:?}/$name"
