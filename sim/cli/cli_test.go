@@ -128,6 +128,10 @@ func TestRunPrintsAllSections(t *testing.T) {
 	if last := lastLines(r.out, 1)[0]; !strings.HasPrefix(last, "PASS seed=5 hash=") || len(last) != len("PASS seed=5 hash=")+16 {
 		t.Errorf("last line %q", last)
 	}
+	if strings.Count(r.out, "\n") > 30 || !strings.Contains(r.out, "porcupine") {
+		t.Errorf("the summary is too long, or does not name porcupine:\n%s", r.out)
+	}
+	r = run(t, dir, "run", "--schedule", "s.json", "--verbose")
 	for _, section := range []string{"Cluster\n", "Timeline (", "What happened\n", "Counters, ", "Oracles\n"} {
 		if !strings.Contains(r.out, "\n"+section) && !strings.HasPrefix(r.out, section) {
 			t.Errorf("no section %q in\n%s", section, r.out)
@@ -373,6 +377,41 @@ func TestSweepOfTheBinary(t *testing.T) {
 	}
 	if a.Seeds != 6 || a.Hashes != b.Hashes || a.Ops != b.Ops || a.Events != b.Events {
 		t.Errorf("resumed %d seeds %v, in one go %d seeds %v", a.Seeds, a.Hashes, b.Seeds, b.Hashes)
+	}
+}
+
+func TestAnInterruptedSweepWithATimeLimitDoesNotPass(t *testing.T) {
+	shorttest.Skip(t)
+	t.Parallel()
+	dir := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), binary, "sweep", "--time", "1h", "--scenario", "leader-election", "--report", "r.json", "--workers", "1")
+	cmd.Dir = dir
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for range time.Tick(20 * time.Millisecond) {
+		b, _ := os.ReadFile(filepath.Join(dir, "r.json")) // it may not exist yet
+		if report, err := explore.ParseReport(b); err == nil && report.Seeds > 0 {
+			break
+		}
+	}
+	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	_ = cmd.Wait() // the test checks the exit code
+	merged := run(t, dir, "merge", "r.json", "--shards", "1")
+	if code := cmd.ProcessState.ExitCode(); code != cli.Interrupted || merged.code != cli.Interrupted || !strings.Contains(merged.errors, "(interrupted)") {
+		t.Errorf("the sweep ends with %d, and the merge with %d: %s", code, merged.code, merged.errors)
+	}
+}
+
+func TestTheVerdictIsPrintedIfAReportCannotBeWritten(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write(t, dir, "file", nil)
+	r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..2", "--junit", "file/junit.xml")
+	if r.code != cli.BadInput || !strings.Contains(r.errors, "--junit") || !strings.Contains(r.out, "\nPASS seeds=1..2 ") {
+		t.Errorf("code %d: %s\n%s", r.code, r.errors, r.out)
 	}
 }
 

@@ -31,6 +31,7 @@ func TestAStoryBeginsWithWhatTheFaultDid(t *testing.T) {
 	} {
 		s := cluster.Defaults(1)
 		s.DurationNs, s.Workload.ProducesPerMinute = 600*ms, 6000
+		s.Disk.JitterNs = 0 // so that a fault 50 µs after a write comes before its sync
 		c.fault.AtNs, c.fault.ForNs, c.fault.Nodes = 200*ms, 300*ms, []uint64{1}
 		s.Faults = []cluster.Fault{c.fault}
 		var recorder story.Recorder
@@ -56,7 +57,7 @@ func TestAStoryBeginsWithWhatTheFaultDid(t *testing.T) {
 				t.Errorf("%s:\n got %s\nwant %s", c.fault.Kind, got, want)
 			}
 		}
-		if got := explain(100 * ms); got[1] != "  injected  no fault" {
+		if got := explain(100 * ms); got[1] != "  injected  no fault until then" {
 			t.Errorf("%s: a violation before the fault begins with %q", c.fault.Kind, got)
 		}
 	}

@@ -28,7 +28,7 @@ type Host struct {
 	Unlisted bool         // other machines do not have it in /etc/hosts, and must ask the resolver
 }
 
-// Config connects a machine to the simulated world. All functions must be set.
+// Config connects a machine to the simulated world. All functions but Opened must be set.
 type Config struct {
 	Host
 	Hosts []Host // all machines, including this one; the caller may change the elements at any time
@@ -62,6 +62,8 @@ type Config struct {
 	Heard func(from netmodel.Addr)
 	// LooksUp is told of each query to the resolver, and whose name it has. It returns the Answer of a fault, or "".
 	LooksUp func(name string, owners []netmodel.Addr) string
+	// Opened is told the name of each file or directory that a process opens, without links and without a leading slash.
+	Opened func(name string)
 	// Changing is told the place of each call that may change the disk, before it is carried out.
 	Changing func(place string)
 	// Refused is told about something that the simulator does not offer. The function returns who has asked for it.

@@ -39,6 +39,9 @@ func sysOpenat(p *Process, c *Call) {
 	}
 	inNamingTurn(p, path, func(next func()) {
 		e, err := openable(p, path, flags)
+		if opened := p.Machine.Opened; opened != nil && err == 0 {
+			opened(e.name)
+		}
 		switch {
 		case err != 0:
 			c.Fail(err)

@@ -69,7 +69,7 @@ func TestShrinkingKeepsTheBug(t *testing.T) {
 			`  effect    at the step "sync a", db is killed between a sync of /a at 4.\d+s and a write to /b, which came next the time before\n`
 		begins(t, explain, story)
 		begins(t, "sim run c.yaml --schedule small.json", story)
-		begins(t, "sim run c.yaml --schedule big.json", promise+`  injected  partition of db at 3.000000s; power loss of db at 4.150000s\n  effect    among others, db loses no write`)
+		begins(t, "sim run c.yaml --schedule big.json", promise+`  injected  partition of db at 3.000000s; power loss of db at 4.150000s\n\n`)
 		edited := saved(t, "small.json")
 		edited.Faults[0].Kind = schedule.PowerLoss
 		write(t, "small.json", string(edited.JSON()))

@@ -62,7 +62,11 @@ func TestThePhasesOfASuite(t *testing.T) {
 		{tests + ", always: [a]", "pass a; ((t != 2)) || fail a", cli.Violated, `"t.py::a" during the faults`},
 		{tests + ", always: a", "((t != 2)) || sleep 9999 || exit; junit", cli.Violated, "does not end during the faults"},
 		{tests + ", always: a", "((t != 2)) && junit", cli.Violated, "exits with code 1 during the faults"},
-		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", cli.Violated, `does not finish the test "a"`},
+		{tests, "junit; ((t < 2)) || { echo '<testsuite><testcase/></testsuite>' > /r.xml; sleep 9999; }", cli.Violated, `does not finish the test "a"`},
+		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", cli.Violated, "These have not passed: a."},
+		{tests, "true", cli.Passed, "(the tests could not be counted)"},
+		{tests, "echo Error: no; for i in {1..20}; do echo 'at f (a.js:1:1)'; done; false", cli.BadInput, "without faults: Error: no"},
+		{tests, `((t < 2)) && echo '# pass 1' || echo '# skipped 1'`, cli.Violated, "runs no test"},
 		{tests + ", always: a", "((t != 2)) || { echo -n t.py::b; sleep 9999; exit; }; junit", cli.Passed, `does not finish the test "t.py::b"`},
 		{tests + ", always: '*'", "((t != 2))", cli.Violated, "exits with code 1 during the faults"},
 		{tests, "((t != 2)) || { sleep 3; fail a; }", cli.Passed, "PASS"},
@@ -79,7 +83,7 @@ func TestThePhasesOfASuite(t *testing.T) {
 		{tests, "((t > 1)) || junit", cli.Violated, "runs fewer tests"},
 
 		{load, "((t < 2))", cli.Passed, "c exits with code #"},
-		{load, "sleep 9999", cli.Passed, "PASS"},
+		{load, "sleep 9999", cli.Passed, "(recovery was not checked)"},
 		{load, "exit 7", cli.BadInput, "The load must work without faults"},
 
 		{tests + ", " + load, "", cli.BadInput, "cannot have load"},

@@ -4,6 +4,7 @@ package whole
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -40,12 +41,13 @@ func (c datedClock) Wall() int64 { return c.Clock.Wall() + c.aheadNs }
 // dateComplaint matches what TLS libraries say about the dates of a certificate.
 var dateComplaint = regexp.MustCompile(`(?i)cert.*(not.?yet.?valid|not.?valid.?yet|expired)`)
 
-// explainDate returns further lines for the message of a failure if a certificate is invalid during the run, or "".
+// explainDate returns further lines for the message of a failure if a program has read a certificate that is invalid, or "".
 // Certificates in images and key stores are not read, so the complaint of a program counts, too.
 func (r *run) explainDate(c *Cluster, marks []timeline.Mark) string {
 	const mostNamed = 3
 	begin := r.date()
 	invalid := c.invalidCertificates(begin, begin.Add(time.Duration(r.w.Now())))
+	invalid = slices.DeleteFunc(invalid, func(one certificate) bool { return !r.opened[strings.TrimPrefix(path.Clean(one.path), "/")] })
 	complains := func(m timeline.Mark) bool {
 		return m.Kind == timeline.MarkLogged && strings.Contains(strings.ToLower(m.Text), "cert") && dateComplaint.MatchString(m.Text)
 	}

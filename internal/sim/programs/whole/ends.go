@@ -11,7 +11,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
@@ -111,8 +110,8 @@ func (p *process) howItEnded() programs.End {
 		return programs.End{Kind: programs.Succeeded, How: "exits with code 0"}
 	}
 	e := programs.End{Kind: programs.Failed, How: fmt.Sprint("exits with code ", status.ExitStatus())}
-	if recent := p.log.recent; len(recent) > 0 {
-		e.How += ": " + timeline.Plain(recent[len(recent)-1])
+	if why := p.log.lastError(); why != "" {
+		e.How += ": " + why
 		e.Details = p.log.lastLines()
 	}
 	return e

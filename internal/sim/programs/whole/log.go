@@ -4,6 +4,7 @@ package whole
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
@@ -21,7 +22,8 @@ type log struct {
 
 const (
 	longestLine    = 16 << 10 // longer lines are split
-	recentLines    = 8
+	recentLines    = 200      // enough for the stacks after an error
+	shownLines     = 8
 	longestRuntime = 64 << 10
 )
 
@@ -38,13 +40,30 @@ func (p *process) wrote(writer *kernel.Process, text []byte) {
 	p.output(text)
 }
 
-// lastLines returns the end of the log for the details of a failure, or "".
-func (l *log) lastLines() (text string) {
-	if len(l.recent) > 0 {
-		text = "Its last lines:"
+// lastError returns the line that says why the program has failed, or "".
+func (l *log) lastError() string {
+	if len(l.recent) == 0 {
+		return ""
 	}
-	for _, line := range l.recent {
+	return timeline.Plain(l.recent[story.LastError(l.recent)])
+}
+
+// lastLines returns the end of the log for the details of a failure, or "". If a long stack follows the error, it leaves
+// out the end of the stack.
+func (l *log) lastLines() string {
+	if len(l.recent) == 0 {
+		return ""
+	}
+	from := max(len(l.recent)-shownLines, 0)
+	if at := story.LastError(l.recent); at < from {
+		from = max(at-shownLines/4, 0)
+	}
+	text := "Its last lines:"
+	for _, line := range l.recent[from:min(from+shownLines, len(l.recent))] {
 		text += "\n" + story.Clip(timeline.Plain(line))
+	}
+	if more := len(l.recent) - from - shownLines; more > 0 {
+		text += fmt.Sprintf("\nand %d more", more)
 	}
 	return text
 }

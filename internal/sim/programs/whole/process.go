@@ -76,6 +76,7 @@ func (r *run) start(m *machine, v *Program, clock env.Clock, do func(func()), di
 		Host: m.host, Hosts: r.hosts, Kernel: r.w.Kernel, Net: r.w.Net, Disk: disk, Clock: r.dated(clock), Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices, Output: p.wrote, Failed: r.abandon, Declined: p.decline,
+		Opened:  func(name string) { r.opened[name] = true },
 		Heard:   func(from netmodel.Addr) { r.heard(m, from) },
 		LooksUp: func(name string, owners []netmodel.Addr) string { return world.Lookup(r.w, m.host.Addr, name, owners) },
 		Do: func(f func()) {

@@ -31,6 +31,7 @@ type run struct {
 	steps *steps.Tracker
 
 	suites []*suite
+	opened map[string]bool // the files that any machine has opened; see kernel.Config.Opened
 	warmup time.Duration
 
 	servers, clients []*machine
@@ -90,9 +91,7 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	result := r.w.Result(r.w.ProgramsReport())
 	r.steps.Complete(result)
 	result.Asserted = r.checks.Asserted()
-	if r.checksOnlyRecovery() {
-		result.Counters[runs.OnlyRecovery] = 1
-	}
+	r.countUnchecked(result.Counters)
 	if len(result.Violations) > 0 {
 		result.Violations[0].Message += r.explainDate(c, result.Timeline)
 	}
@@ -121,7 +120,7 @@ func (c *Cluster) check(s *schedule.Schedule) error {
 const busiest = 5000
 
 func (c *Cluster) newRun(w *world.World) *run {
-	r := &run{w: w, cache: c.Cache, rules: programs.New(w, c.names(), programs.Settings{}), refused: map[string]bool{}}
+	r := &run{opened: map[string]bool{}, w: w, cache: c.Cache, rules: programs.New(w, c.names(), programs.Settings{}), refused: map[string]bool{}}
 	r.reached = map[string]bool{}
 	for i, rules := range r.rules.Servers {
 		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}

@@ -262,8 +262,16 @@ func (s *suite) inARow(passes int, limit time.Duration, then func(last *repetiti
 
 func (s *suite) tell(text string) { s.r.tell(s.m, timeline.MarkLogged, "the simulator "+text) }
 
-// checksOnlyRecovery reports whether the run has tests, none of which must pass during the faults.
-func (r *run) checksOnlyRecovery() bool {
-	return slices.ContainsFunc(r.suites, func(s *suite) bool { return !s.Load }) &&
-		!slices.ContainsFunc(r.suites, func(s *suite) bool { return len(s.Always) > 0 })
+// countUnchecked adds to the counters of a result what its clients have not checked.
+func (r *run) countUnchecked(counters map[string]uint64) {
+	hasTests := slices.ContainsFunc(r.suites, func(s *suite) bool { return !s.Load })
+	if hasTests && !slices.ContainsFunc(r.suites, func(s *suite) bool { return len(s.Always) > 0 }) {
+		counters[runs.OnlyRecovery] = 1
+	}
+	if slices.ContainsFunc(r.suites, func(s *suite) bool { return s.first != nil && !s.first.report.Counted }) {
+		counters[runs.Uncounted] = 1
+	}
+	if !hasTests && len(r.suites) > 0 && len(r.suites) == len(r.clients) {
+		counters[runs.OnlyLoad] = 1
+	}
 }

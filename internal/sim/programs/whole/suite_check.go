@@ -5,6 +5,7 @@ package whole
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -94,9 +95,21 @@ func (s *suite) refuse(x *repetition, advice string) {
 	for _, v := range s.r.w.Found.Violations() {
 		lines = append(lines, v.Message)
 	}
+	lines = append(lines, s.r.serverLogs()...)
 	for i := range lines {
 		lines[i] = strings.ReplaceAll(lines[i], "\n", "\n  ")
 	}
-	lines = append(lines, advice, "To see the servers' logs, make it a client with run, and use sim run --verbose.")
+	lines = append(lines, advice, "To see the servers' whole logs, make it a client with run, and use sim run --verbose.")
 	s.r.abandon(errors.New(timeline.Printable(strings.Join(lines, "\n"))))
+}
+
+// serverLogs returns the ends of the logs of a few servers. They often say why a test has got an error.
+func (r *run) serverLogs() (logs []string) {
+	const mostShown = 3
+	for _, m := range slices.Backward(r.servers) { // the tests mostly talk to those that start last
+		if m.process != nil && len(m.process.log.recent) > 0 && len(logs) < mostShown {
+			logs = append(logs, "The server "+m.Name+" is running. "+m.process.log.lastLines())
+		}
+	}
+	return logs
 }

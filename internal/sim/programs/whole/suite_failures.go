@@ -95,7 +95,9 @@ func (x *repetition) failuresAt(e programs.End) []failure {
 	switch unfinished := x.unfinished(); {
 	case x.stopped && len(unfinished) > 0:
 		all = append(all, failuresOf("does not finish", unfinished)...)
-	case x.stopped, !succeeded && (len(all) == 0 || e.Kind != programs.Failed):
+	case x.stopped:
+		all = append(all, failure{what: e.How, reason: x.suspects()})
+	case !succeeded && (len(all) == 0 || e.Kind != programs.Failed):
 		all = append(all, failure{what: e.How})
 	case len(failed) == 0 && report.Failed > 0:
 		all = append(all, failure{what: "has failed tests", reason: "Its output does not name them."})
@@ -110,11 +112,11 @@ func (x *repetition) failuresAt(e programs.End) []failure {
 	return x.omissions()
 }
 
-// unfinished returns the tests that an interrupted repetition was running. JUnit leaves them out, but if it has the same
-// order as in the first repetition, it is the next one.
+// unfinished returns the tests that an interrupted repetition is known to have been running. pytest's JUnit has such a test
+// without its name. If it is the only one, and the others have the same order as in the first repetition, it is the next one.
 func (x *repetition) unfinished() []testreport.Test {
 	named := x.report.With(testreport.Unfinished)
-	if len(named) > 0 || x.s.first == nil || !x.report.Counted {
+	if len(named) > 0 || x.s.first == nil || x.report.Interrupted != 1 {
 		return named
 	}
 	all := x.s.first.report.Tests
@@ -123,6 +125,27 @@ func (x *repetition) unfinished() []testreport.Test {
 		return all[n : n+1]
 	}
 	return nil
+}
+
+// suspects says which tests may be the one that hangs, if the runner has not named it.
+func (x *repetition) suspects() string {
+	const mostNamed = 5
+	if x.s.first == nil || !x.report.Counted {
+		return ""
+	}
+	var names []string
+	for _, t := range x.s.first.report.With(testreport.Passed) {
+		if !x.report.HasPassed(t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	if len(names) > mostNamed {
+		names = append(names[:mostNamed], fmt.Sprintf("and %d more", len(names)-mostNamed))
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "Its runner does not say which test hangs. These have not passed: " + strings.Join(names, ", ") + "."
 }
 
 // omissions returns a failure if a repetition has succeeded without running its tests.

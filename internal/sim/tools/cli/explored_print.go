@@ -9,9 +9,8 @@ import (
 )
 
 // printExplored prints which rare situations and faults the runs of a sweep have covered, and how
-// much they have probably missed. Reports of older versions have no such data. The table of faults by
-// protocol phase is printed only if `all` is true.
-func printExplored(w io.Writer, r *explore.Report, all bool) {
+// much they have probably missed. Reports of older versions have no such data.
+func printExplored(w io.Writer, r *explore.Report) {
 	if r.Explored == nil {
 		return
 	}
@@ -20,7 +19,7 @@ func printExplored(w io.Writer, r *explore.Report, all bool) {
 		t.Row(cells...)
 	}
 	t.End()
-	if m := r.Matrix(); all && len(m.Rows) > 0 {
+	if m := r.Matrix(); len(m.Rows) > 0 {
 		fmt.Fprintf(w, "%s\n%s\n", explore.MatrixTitle, matrixText(&m))
 	}
 }

@@ -136,7 +136,10 @@ func (f *keepFlags) keep(c *cobra.Command, verify *explore.Verify, s schedule.Sc
 	if err != nil {
 		return false, err
 	}
-	if err := measure(c, verify, found); err != nil {
+	unmeasured := found.Schedule
+	if err := measure(c, verify, found); c.Context().Err() != nil {
+		return false, f.keepUnmeasured(c, r, &unmeasured)
+	} else if err != nil {
 		return false, err
 	}
 	failure := &found.Schedule.Failure
@@ -153,6 +156,20 @@ func (f *keepFlags) keep(c *cobra.Command, verify *explore.Verify, s schedule.Sc
 	}
 	fmt.Fprintf(w, "After the fix: %s %s\n", command(r, "verify"), quote(path))
 	return true, nil
+}
+
+// keepUnmeasured saves what an interrupted command has shrunk, unless that would replace a file.
+func (f *keepFlags) keepUnmeasured(c *cobra.Command, r *explore.Registry, s *schedule.Schedule) error {
+	path := f.freePath(r, &s.Failure)
+	if _, err := os.Lstat(path); err == nil {
+		fmt.Fprintf(c.OutOrStdout(), "STOPPED: %s is as it was\n", path)
+		return ExitWith(Interrupted)
+	}
+	if err := explore.WriteBytes(path, s.JSON()); err != nil {
+		return BadInputf("keep: %w", err)
+	}
+	fmt.Fprintf(c.OutOrStdout(), "STOPPED: %s has the failure, but not its rate. To finish, before the fix: %s %s\n", path, command(r, "keep"), quote(path))
+	return ExitWith(Interrupted)
 }
 
 // measure adds the rate of its failure to a shrunk schedule.

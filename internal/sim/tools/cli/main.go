@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -120,10 +121,11 @@ func (t *Tool) newRoot() *cobra.Command {
 		Use:     "sim",
 		Version: t.Version,
 		Short:   short,
-		Long: short + ".\n\n" + t.whatRuns() +
-			"A seed expands to a schedule: the size of the cluster, its load and its faults.\n" +
-			"The same schedule always gives exactly the same run. After each run all oracles\n" +
-			"check what clients were answered and what the disks held.\n\n" +
+		Long: short + ".\n\n" +
+			"The code that runs in production meets crashes, network partitions and damaged disks,\n" +
+			"and a seed repeats each run exactly. The seed gives a schedule: the cluster, its load\n" +
+			"and its faults. Checks, called oracles, judge what the clients were answered and what\n" +
+			"the disks held.\n\n" + t.whatRuns() +
 			"Exit codes: 0 passed, 1 an oracle failed or the run hangs, 2 bad usage or unreadable input,\n" +
 			"3 not deterministic, 4 nothing was proven, 130 interrupted.",
 		SilenceUsage:  true,
@@ -144,8 +146,34 @@ func (t *Tool) newRoot() *cobra.Command {
 	for _, c := range []*cobra.Command{newRun(r), newReplay(r), newExplain(r)} {
 		root.AddCommand(t.withCluster(ShowingWork(c)))
 	}
+	groupCommands(root)
 	flags.Spell(root)
 	return root
+}
+
+// commandGroups has the groups in which --help lists the commands, in the order in which people need them.
+var commandGroups = []struct {
+	title    string
+	commands []string
+}{
+	{"Find failures:", []string{"run", "sweep", "crashpoints", "init", "list"}},
+	{"Understand a failure:", []string{"explain", "shrink", "replay", "inspect", "check"}},
+	{"Keep it fixed:", []string{"keep", "verify", "known"}},
+	{"Read the reports of sweeps:", []string{"merge", "report"}},
+	{"Test the simulator itself:", []string{"mutants", "mutate", "bench"}},
+}
+
+func groupCommands(root *cobra.Command) {
+	for _, g := range commandGroups {
+		for _, c := range root.Commands() {
+			if !slices.Contains(g.commands, c.Name()) {
+				continue
+			}
+			if c.GroupID = g.title; !root.ContainsGroup(g.title) {
+				root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
+			}
+		}
+	}
 }
 
 // ShowingWork makes a command print a status line while it works without any output.

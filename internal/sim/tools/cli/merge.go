@@ -71,11 +71,7 @@ func (f *mergeFlags) run(c *cobra.Command, r *explore.Registry, paths []string) 
 	}
 	f.whole = f.shards > 0 || c.Context().Err() != nil
 	f.conclude(c, r, report)
-	if f.file != "" {
-		if err := explore.WriteFile(f.file, report.Write); err != nil {
-			return BadInputf("-o: %w", err)
-		}
-	}
+	f.write("-o", f.file, report.Write)
 	if text := unevenShards(report); text != "" && f.shards > 0 {
 		fmt.Fprintf(c.ErrOrStderr(), "sim: merge: %s\n", text)
 	}
@@ -166,7 +162,7 @@ func unfinished(r *explore.Report) string {
 	var first explore.Part
 	n := 0
 	for _, p := range r.Parts {
-		if p.Missing > 0 {
+		if p.Missing > 0 || p.Interrupted {
 			if n == 0 {
 				first = p
 			}

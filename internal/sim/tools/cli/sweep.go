@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"runtime"
@@ -45,7 +46,8 @@ type sweepOutput struct {
 	saved     bool // the causes are in that folder
 	json      bool
 	verbose   bool
-	whole     bool // an incomplete report gives an error code, too
+	whole     bool    // an incomplete report gives an error code, too
+	unwritten []error // why files of the report could not be written
 }
 
 func (f *sweepOutput) flags(c *cobra.Command) {
@@ -56,7 +58,7 @@ func (f *sweepOutput) flags(c *cobra.Command) {
 	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
 	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
 	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
-	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, and also list the steps that were not hit and the probes, faults, counters and oracles that did not occur")
+	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, the steps that were not hit, and all probes, counters and oracles")
 }
 
 func (f *sweepOutput) check() error {
@@ -108,10 +110,10 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"exit code is 3.\n\n" +
 			"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
 			"was injected, such as during an election, and how likely the next run is to show\n" +
-			"behaviour that no run has shown yet. A sweep of 200 or more runs prints the whole\n" +
-			"table, and --html draws it. sim list explains the phases. For a cluster file, it says\n" +
+			"behaviour that no run has shown yet. --verbose prints that table,\n" +
+			"and --html draws it. sim list explains the phases. For a cluster file, it says\n" +
 			"instead which steps faults have hit; --verbose names all the others.\n\n" +
-			"Probes: a sweep of 200 or more runs lists the probes it reached, those it reached in\n" +
+			"Probes: --verbose lists the rare situations that the sweep reached, those it reached in\n" +
 			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
 			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
 			"shows which ones are required. It is also 4 if a Sometimes of a simulated program held\n" +
@@ -160,7 +162,9 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 	sweep.Progress, sweep.Shrinking = progress.Sweep, progress.shrinking
 	report, err := sweep.Run(c.Context())
 	progress.End()
-	if err != nil {
+	if errors.Is(err, explore.ErrNotSaved) {
+		f.unwritten = append(f.unwritten, fmt.Errorf("sweep: %w", err))
+	} else if err != nil {
 		return BadInputf("sweep: %w", err)
 	}
 	f.noteSaved(c, sweep.Unsaved)
@@ -190,23 +194,21 @@ func (f *sweepOutput) noteSaved(c *cobra.Command, err error) {
 	}
 }
 
+// write writes the file that an option names, if any. An error waits until the verdict is printed.
+func (f *sweepOutput) write(option, path string, content func(io.Writer) error) {
+	if path == "" {
+		return
+	}
+	if err := explore.WriteFile(path, content); err != nil {
+		f.unwritten = append(f.unwritten, fmt.Errorf("%s: %w", option, err))
+	}
+}
+
 // end writes and prints the report as the options demand, and returns the exit code as an error.
 func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore.Report) error {
-	if f.junit != "" {
-		if err := explore.WriteFile(f.junit, report.WriteJUnit); err != nil {
-			return BadInputf("--junit: %w", err)
-		}
-	}
-	if f.markdown != "" {
-		if err := explore.WriteFile(f.markdown, report.WriteMarkdown); err != nil {
-			return BadInputf("--markdown: %w", err)
-		}
-	}
-	if f.html != "" {
-		if err := explore.WriteFile(f.html, report.WriteHTML); err != nil {
-			return BadInputf("--html: %w", err)
-		}
-	}
+	f.write("--junit", f.junit, report.WriteJUnit)
+	f.write("--markdown", f.markdown, report.WriteMarkdown)
+	f.write("--html", f.html, report.WriteHTML)
 	report.File = cmp.Or(r.File, report.File) // here, the file may have another path than for the sweep
 	if f.json {
 		if err := PrintJSON(c.OutOrStdout(), report); err != nil {
@@ -214,6 +216,9 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 		}
 	} else {
 		printSweep(c.OutOrStdout(), report, f)
+	}
+	if len(f.unwritten) > 0 {
+		return BadInputf("%w", errors.Join(f.unwritten...))
 	}
 	if untested := report.Result.Untested; len(untested) > 0 {
 		return &exit{report.Result.ExitCode, fmt.Errorf("%s: %s", c.Name(), strings.Join(untested, "; "))}

@@ -26,7 +26,8 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printKnown(&figures, r, f.verbose)
 	fmt.Fprint(w, figures.String())
 	if r.Failed == 0 {
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, explore.OnlyRecovery(r.Counters))
+		fmt.Fprint(w, explore.UncheckedAdvice(r.Counters))
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, explore.Unchecked(r.Counters))
 		return
 	}
 	if len(r.Causes) > 0 {
@@ -65,14 +66,16 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	if text := r.UnprovenText(); text != "" {
 		t.Row("availability", text)
 	}
-	if !r.Programs {
+	if !r.Programs && f.verbose { // the targets have the main figures
 		t.Row("elections", fmt.Sprintf("%d; %s", r.Elections, explore.DistributionText(r.Metrics.ElectionMs)))
 		t.Row("failover", explore.DistributionText(r.Metrics.FailoverMs))
-		t.Row("left out", r.LeftOutText())
-		t.Row("data loss", explore.LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
 		if limits := r.EngineLimits(); limits != "" {
 			t.Row(explore.LimitsTitle, limits)
 		}
+	}
+	if !r.Programs {
+		t.Row("left out", r.LeftOutText())
+		t.Row("data loss", explore.LossText(r.Metrics.DataLoss, r.Metrics.ExcusedLoss))
 	}
 	if r.Audited > 0 {
 		t.Row("audit", fmt.Sprintf("%d runs repeated, %d of them with another hash", r.Audited, r.Nondeterministic()))
@@ -86,8 +89,10 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	case brief:
 	case r.Programs:
 		printPrograms(w, r, f)
-	default:
+	case f.verbose:
 		printEngine(w, r, f)
+	default:
+		printSummary(w, r, f)
 	}
 	printTried(w, r, f.verbose)
 	printSometimes(w, r, brief)
@@ -108,20 +113,35 @@ func printPrograms(w io.Writer, r *explore.Report, f *sweepOutput) {
 	}
 }
 
-// printEngine prints what a sweep says about the engine.
+// printSummary prints what a sweep says about the engine, on one screen.
+func printSummary(w io.Writer, r *explore.Report, f *sweepOutput) {
+	printTargets(w, r)
+	t := NewTable(w, "Faults that struck")
+	for _, line := range explore.FaultLines(r.Faults) {
+		t.Row(line)
+	}
+	t.End()
+	t = NewTable(w, explore.CheckedTitle)
+	for _, row := range explore.CheckedRows(r.Oracles) {
+		t.Row(row...)
+	}
+	t.End()
+	if f.probes == probesOn {
+		fmt.Fprintf(w, "The runs reached %d of %d rare situations that are counted (probes).\n", reachedProbes(r), len(r.Probes))
+	}
+	fmt.Fprintln(w, "--verbose adds the counters, the probes, what was explored, and a row for each oracle.")
+}
+
+// printEngine prints all that a sweep says about the engine.
 func printEngine(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printTargets(w, r)
-	printCounts(w, "Faults", r.Faults, f.verbose)
-	printCounts(w, "Counters", r.Counters, f.verbose)
-	printExplored(w, r, f.verbose || r.Seeds >= probesSeeds)
-	switch {
-	case f.probes != probesOn:
-	case f.verbose || r.Seeds >= probesSeeds:
+	printCounts(w, "Faults", r.Faults, true)
+	printCounts(w, "Counters", r.Counters, true)
+	printExplored(w, r)
+	if f.probes == probesOn {
 		printProbes(w, r)
-	default:
-		fmt.Fprintf(w, "Probes: %d of %d reached; --verbose lists them\n\n", reachedProbes(r), len(r.Probes))
 	}
-	printOracles(w, r, f.verbose)
+	printOracles(w, r, true)
 	printExcuses(w, "Unrecoverable: the disks prove that no correct system could have recovered", &r.Unrecoverable)
 	printExcuses(w, explore.NothingDuringFaults, &r.Unproven)
 }
@@ -148,12 +168,6 @@ func seedsText(r *explore.Report) string {
 	}
 	return text
 }
-
-// probesSeeds is the minimum number of runs for printing two parts of a report. The first part
-// lists all rare situations (runs.Probe), including those that never occurred. The second part
-// is the table of faults by protocol phase. In a smaller sweep, many situations are missing only by
-// chance. With --verbose, a report of any size has both parts.
-const probesSeeds = 200
 
 func reachedProbes(r *explore.Report) (n int) {
 	for _, p := range r.Probes {

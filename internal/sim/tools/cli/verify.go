@@ -95,20 +95,20 @@ func (f *verifyFlags) run(c *cobra.Command, r *explore.Registry, paths []string)
 		}
 		report.Schedules = append(report.Schedules, v)
 		if !f.json {
-			printVerified(c.OutOrStdout(), r, v)
+			printVerified(c.OutOrStdout(), r, v, c.Context().Err() != nil)
 		}
 	}
 	report.Decide(c.Context().Err() != nil)
-	if f.junit != "" {
-		if err := explore.WriteFile(f.junit, report.WriteJUnit); err != nil {
-			return BadInputf("--junit: %w", err)
-		}
-	}
 	if !f.json {
 		fmt.Fprintf(c.OutOrStdout(), "%s passed=%d failed=%d unproven=%d\n",
 			report.Verdict, report.Count(explore.Passes), report.Count(explore.StillFails), report.Count(explore.Unproven))
 	} else if err := PrintJSON(c.OutOrStdout(), report); err != nil {
 		return err
+	}
+	if f.junit != "" {
+		if err := explore.WriteFile(f.junit, report.WriteJUnit); err != nil {
+			return BadInputf("--junit: %w", err)
+		}
 	}
 	return ExitWith(report.ExitCode)
 }
@@ -192,11 +192,12 @@ func (f *verifyFlags) verify(c *cobra.Command, verify *explore.Verify, saved sav
 	return v, nil
 }
 
-func printVerified(w io.Writer, r *explore.Registry, v *explore.Verified) {
+func printVerified(w io.Writer, r *explore.Registry, v *explore.Verified, interrupted bool) {
 	fmt.Fprintf(w, "%s: %v\n", timeline.Printable(v.File), v)
 	switch {
 	case v.FreshFile != "":
 		fmt.Fprintf(w, "  %s %s\n", command(r, "explain"), quote(v.FreshFile))
+	case interrupted: // the runs that are missing may have reached everything
 	case v.Answer == explore.Unproven && v.Unreached != "":
 		fmt.Fprintf(w, "  If a step has another name now, write that into the file. If the fix has removed it, retire the test by\n"+
 			"  deleting the file. To replace it, put the bug into the new code, sweep, and run: %s CAUSE\n", command(r, "keep"))

@@ -251,6 +251,9 @@ func (r *Report) causeOf(p *part) Cause {
 	for _, m := range p.runs {
 		c.Runs = append(c.Runs, m.Job)
 	}
+	if c.Effort < Isolated { // a weaker kind may do, but the runs do not have that
+		c.Needs.Faults = p.injectedInAll(&c.Needs)
+	}
 	slices.SortFunc(c.Runs, r.compareJobs)
 	return c
 }

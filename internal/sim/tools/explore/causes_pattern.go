@@ -126,6 +126,17 @@ func (p *part) shared() Needs {
 	return all
 }
 
+// injectedInAll returns the kinds of faults that each run of a part has, and that include one of the needed kinds.
+func (p *part) injectedInAll(needs *Needs) []string {
+	kinds := p.runs[0].has.Faults
+	for _, m := range p.runs {
+		kinds = common(kinds, m.has.Faults)
+	}
+	return slices.DeleteFunc(kinds, func(kind string) bool {
+		return !slices.ContainsFunc(needs.Faults, func(needed string) bool { return includes(kind, needed) })
+	})
+}
+
 // alternatives returns, for each needed kind of fault, the injected kinds that include it.
 func alternatives(needed, injected []string) (all [][]string) {
 	for _, kind := range needed {

@@ -12,28 +12,33 @@ import (
 // OtherPrograms returns a warning that names how the programs with which a schedule was made differ from the present ones.
 // It returns "" if they are the same, or if the schedule has no digests.
 func (r *Registry) OtherPrograms(s *schedule.Schedule) string {
-	if len(s.Digests) == 0 {
+	text := differences(s.Digests, r.Digests)
+	if text == "" {
+		return ""
+	}
+	return "the schedule was made with other programs, so the run may differ" + text
+}
+
+// differences names the digests that differ, after a semicolon. It returns "" if there were none before.
+func differences(before, now map[string]string) string {
+	if len(before) == 0 {
 		return ""
 	}
 	var changed, gone, added []string
-	for _, name := range slices.Sorted(maps.Keys(s.Digests)) {
-		now, exists := r.Digests[name]
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		digest, exists := now[name]
 		if !exists {
 			gone = append(gone, name)
-		} else if now != s.Digests[name] && now != UnknownDigest && s.Digests[name] != UnknownDigest {
+		} else if digest != before[name] && digest != UnknownDigest && before[name] != UnknownDigest {
 			changed = append(changed, name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.Digests)) {
-		if _, existed := s.Digests[name]; !existed {
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		if _, existed := before[name]; !existed {
 			added = append(added, name)
 		}
 	}
-	differences := listed("changed", changed) + listed("no longer used", gone) + listed("new", added)
-	if differences == "" {
-		return ""
-	}
-	return "the schedule was made with other programs, so the run may differ" + timeline.Printable(differences)
+	return timeline.Printable(listed("changed", changed) + listed("no longer used", gone) + listed("new", added))
 }
 
 // UnknownDigest is a value in Registry.Digests that differs from no other.

@@ -84,7 +84,7 @@ func TestExcusesMustMatchTheReport(t *testing.T) {
 
 func TestTextOfAnUnrecoverableRun(t *testing.T) {
 	text := told(t, cluster.Defaults(5), lost(5), false)
-	order(t, text, "Unrecoverable: the disks prove", "\n  group 1: offset 5 is on no disk\n", "Timeline",
+	order(t, text, "Unrecoverable: the disks prove", "\n  group 1: offset 5 is on no disk\n", "What was checked",
 		"PASS seed=5 hash=0000000000000005 unrecoverable: no correct system could have recovered\n")
 	if text = told(t, cluster.Defaults(5), passed(5), false); strings.Contains(strings.ToLower(text), "unrecoverable") {
 		t.Errorf("unrecoverable without a proof:\n%s", text)

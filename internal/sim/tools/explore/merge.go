@@ -14,6 +14,8 @@ type Part struct {
 	Shard Shard  `json:"shard,omitzero"`
 	// Missing is how many runs of this part have not ended, for example because its machine stopped.
 	Missing uint64 `json:"missing,omitempty"`
+	// Interrupted says that a sweep with a time limit has ended before it.
+	Interrupted bool `json:"interrupted,omitempty"`
 }
 
 func (p Part) String() string {
@@ -23,6 +25,9 @@ func (p Part) String() string {
 	}
 	if p.Missing > 0 {
 		text += fmt.Sprintf(" (%d runs are missing)", p.Missing)
+	}
+	if p.Interrupted {
+		text += " (interrupted)"
 	}
 	return text
 }
@@ -43,10 +48,11 @@ func Merge(reports ...*Report) (*Report, error) {
 	first := reports[0]
 	m := newReport(first.Build, first.From, first.To, Shard{}, first.Scenarios)
 	m.Complete, m.File = true, first.File
+	m.Digests = first.Digests
 	for i, r := range reports {
 		switch {
 		case r.Build != m.Build:
-			return nil, fmt.Errorf("%w: the first was made by build %s, number %d by build %s", ErrMerge, m.Build, i+1, r.Build)
+			return nil, fmt.Errorf("%w: the first was made by build %s, number %d by build %s%s", ErrMerge, m.Build, i+1, r.Build, differences(first.Digests, r.Digests))
 		case !slices.Equal(r.Scenarios, m.Scenarios):
 			return nil, fmt.Errorf("%w: the first covers scenarios %q, and number %d covers %q", ErrMerge, m.Scenarios, i+1, r.Scenarios)
 		}
@@ -83,7 +89,7 @@ func (r *Report) parts() []Part {
 		return r.Parts
 	}
 	runs := r.Shard.Count(r.From, r.To) * uint64(len(r.Scenarios))
-	return []Part{{From: r.From, To: r.To, Shard: r.Shard, Missing: runs - r.Seeds}}
+	return []Part{{From: r.From, To: r.To, Shard: r.Shard, Missing: runs - r.Seeds, Interrupted: !r.Complete && runs == r.Seeds}}
 }
 
 func comparePart(a, b Part) int {

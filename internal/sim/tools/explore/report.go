@@ -32,6 +32,8 @@ type Report struct {
 	Scenarios []string `json:"scenarios"`
 	// File is the cluster file of the sweep, as its command named it, or "".
 	File string `json:"file,omitempty"`
+	// Digests identifies the programs and mounts that are part of Build: see Registry.Digests.
+	Digests map[string]string `json:"digests,omitempty"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
 	// OwnGuest says that these were whole programs, each in a process of its own. Such a report has no Targets.

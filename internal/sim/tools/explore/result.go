@@ -89,8 +89,8 @@ func (r *Report) headline() string {
 	case !r.Complete:
 		return thousands(r.Seeds) + " of " + thousands(r.total()) + " runs, then stopped"
 	case r.OnlyKnown > 0:
-		return thousands(r.Seeds) + " runs, no new failure" + OnlyRecovery(r.Counters)
+		return thousands(r.Seeds) + " runs, no new failure" + Unchecked(r.Counters)
 	default:
-		return thousands(r.Seeds) + " runs, all passed" + OnlyRecovery(r.Counters)
+		return thousands(r.Seeds) + " runs, all passed" + Unchecked(r.Counters)
 	}
 }

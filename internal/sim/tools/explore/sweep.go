@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -80,6 +81,9 @@ type Sweep struct {
 	repeats   repetitions
 }
 
+// ErrNotSaved is the error of a sweep that has a result, but could not write its last report.
+var ErrNotSaved = errors.New("the report is not saved")
+
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
 // can be resumed.
 func (s *Sweep) Run(ctx context.Context) (*Report, error) {
@@ -102,7 +106,8 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 	}
 	err = cmp.Or(err, s.tellCauses(ctx, report))
 	s.tick(report)
-	report.Complete = report.Seeds == report.total()
+	// The range of a sweep with a time limit ends at the last seed that has run, so only the time can complete it.
+	report.Complete = report.Seeds == report.total() && (s.Time == 0 || ctx.Err() == nil || s.left() <= 0)
 	if len(report.FailedRuns)+len(report.Known) > 0 {
 		report.Conclude()
 	}
@@ -116,8 +121,8 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 	if s.Artefacts != "" {
 		s.Unsaved = report.SaveCauses(s.Artefacts)
 	}
-	if failed := s.save(report); err == nil {
-		err = failed
+	if failed := s.save(report); failed != nil && err == nil {
+		err = fmt.Errorf("%w: %w", ErrNotSaved, failed)
 	}
 	return report, err
 }
@@ -150,9 +155,7 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 		}
 		if time.Since(saved) >= s.SaveEvery {
 			saved = time.Now()
-			if err = s.save(report); err != nil {
-				return false
-			}
+			_ = s.save(report) // the runs are not in vain if this fails, and the last attempt reports that
 		}
 		enough := s.MaxFailures > 0 && report.Failed >= uint64(s.MaxFailures)
 		more = more && !enough
@@ -174,9 +177,7 @@ func (s *Sweep) shrink(ctx context.Context, report *Report) error {
 	if limit <= 0 || len(report.FailedRuns) == 0 || ctx.Err() != nil {
 		return nil
 	}
-	if err := s.save(report); err != nil {
-		return err
-	}
+	_ = s.save(report) // as in search
 	began := time.Now()
 	err := s.examine(ctx, report, limit)
 	took := time.Since(began)
@@ -214,6 +215,9 @@ func (s *Sweep) begin() (*Report, error) {
 	report.Origin = originOf(s.Command)
 	report.Programs, report.OwnGuest = !s.Registry.Partitions, s.Registry.OwnProcesses
 	report.File = s.Registry.File
+	if len(s.Registry.Digests) > 0 {
+		report.Digests = s.Registry.Digests
+	}
 	if len(s.Registry.Known) > 0 {
 		report.Known = s.Registry.Known
 	}

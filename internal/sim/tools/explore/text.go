@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
@@ -21,44 +22,53 @@ func WriteText(path string, s schedule.Schedule, o *Outcome) error {
 }
 
 // Text describes a run for people: the opening of its story, the cluster, the violations, the timeline, the counts and
-// the verdicts of the oracles. The last line is the result of the run. If `all` is false, long
-// violations and parts of the timeline are left out.
+// the verdicts of the oracles. The last line is the result of the run. If `all` is false, a run of the engine
+// that has passed gets only a summary, and one that has failed lacks long violations, parts of the timeline and the counters.
 func Text(w io.Writer, s schedule.Schedule, o *Outcome, all bool) error {
 	t := &page{}
 	t.opening(o)
-	if o.Programs {
+	switch {
+	case o.Programs:
 		t.programs(&s, o, all)
-		_, err := io.WriteString(w, timeline.Printable(t.text.String()))
-		return err
+	case o.Passed && !all && len(o.Violations) == 0:
+		t.summary(&s, o)
+	default:
+		t.engine(&s, o, all)
 	}
-	t.cluster(&s)
-	t.violations(o, all)
-	t.unrecoverable(o)
-	t.unproven(o)
-	t.timeline(o, all)
-	if o.Events > 0 { // the count is 0 if the run did not end
-		t.happened(o)
-		t.counters(o)
-	}
-	t.oracles(o)
 	t.line("%s", VerdictLine(o))
 	_, err := io.WriteString(w, timeline.Printable(t.text.String()))
 	return err
+}
+
+// engine describes a run of the engine.
+func (p *page) engine(s *schedule.Schedule, o *Outcome, all bool) {
+	p.violations(o, all)
+	p.cluster(s)
+	p.unrecoverable(o)
+	p.unproven(o)
+	p.timeline(o, all)
+	if o.Events > 0 { // the count is 0 if the run did not end
+		p.happened(o)
+	}
+	if all {
+		p.counters(o)
+		p.oracles(o)
+	}
 }
 
 // VerdictLine returns the result of a run in one line.
 func VerdictLine(o *Outcome) string {
 	switch {
 	case o.Passed && len(o.Known) > 0:
-		return fmt.Sprintf("PASS seed=%d hash=%v with known failures: %s", o.Seed, o.Hash, strings.Join(o.KnownNames(), ", ")) + OnlyRecovery(o.Counters)
+		return fmt.Sprintf("PASS seed=%d hash=%v with known failures: %s", o.Seed, o.Hash, strings.Join(o.KnownNames(), ", ")) + Unchecked(o.Counters)
 	case o.Passed && o.Unrecoverable != "":
 		return fmt.Sprintf("PASS seed=%d hash=%v unrecoverable: no correct system could have recovered", o.Seed, o.Hash)
 	case o.Passed && len(o.Expected) > 0:
 		return fmt.Sprintf("PASS seed=%d hash=%v with the expected violation of %s: %s", o.Seed, o.Hash, o.Expected[0].Oracle, Brief(o.Expected[0].Message))
-	case o.Passed && o.Unproven != "" && OnlyRecovery(o.Counters) == "":
-		return fmt.Sprintf("PASS seed=%d hash=%v but nothing was proven about the faults: %s", o.Seed, o.Hash, o.Unproven)
+	case o.Passed && o.Unproven != "" && o.Counters[runs.OnlyRecovery] == 0:
+		return fmt.Sprintf("PASS seed=%d hash=%v but nothing was proven about the faults: %s", o.Seed, o.Hash, o.Unproven) + Unchecked(o.Counters)
 	case o.Passed:
-		return fmt.Sprintf("PASS seed=%d hash=%v%s", o.Seed, o.Hash, OnlyRecovery(o.Counters))
+		return fmt.Sprintf("PASS seed=%d hash=%v%s", o.Seed, o.Hash, Unchecked(o.Counters))
 	case o.Oracle() == NothingProven && strings.HasPrefix(o.Violations[0].Message, "faults["): // see MissedStep
 		return fmt.Sprintf("NOTHING PROVEN seed=%d: the step of the saved failure did not come", o.Seed)
 	}

@@ -5,14 +5,16 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // cluster prints the settings of a schedule, except those that are off.
 func (p *page) cluster(s *schedule.Schedule) {
 	p.section("Cluster", func(row func(...string)) {
 		row("scenario", fmt.Sprintf("%s, seed %d", s.Scenario, s.Seed))
-		row("nodes", fmt.Sprintf("%d; %s, replication %d, min ISR %d", s.Nodes, story.Count(s.Partitions, "partition"), s.Replication, s.MinISR))
+		row("cluster", clusterText(s))
+		if s.Managed {
+			row("groups", "Raft group 1 has the metadata, and each partition of any topic is a further group")
+		}
 		p.hardware(s, row)
 		e := &s.Engine
 		optional(row, "engine", size("journal files ", e.JournalFileBytes), size("segments ", e.SegmentBytes), size("checkpoints every ", e.CheckpointBytes),

@@ -39,16 +39,29 @@ func order(t *testing.T, text string, words ...string) {
 func TestTextOfAPassedRun(t *testing.T) {
 	s := cluster.Defaults(5)
 	s.Network.LossPPM, s.Disk.TailPPM, s.Clock.WallSpreadNs = 0, 0, 0
-	text := told(t, s, passed(5), false)
+	short := told(t, s, passed(5), false)
+	order(t, short, "What ran\n", "Faults that struck\n  1 crash\n", "What the clients saw\n", "What was checked\n  5 checks ", "PASS seed=5 hash=")
+	if strings.Contains(short, "porcupine") {
+		t.Errorf("it claims a check that was not made:\n%s", short)
+	}
+	text := told(t, s, passed(5), true)
 	order(t, text, "Cluster\n", "Timeline", "\n    1.000s    note 0.", "\n    2.000s !  note 1.", "\n    3.000s <  note 2.",
-		"... 79 more, --verbose", "note 99.", "What happened\n", "Counters", "Oracles\n", "PASS seed=5 hash=")
-	for _, off := range []string{"% lost", "delayed by about 1ms", "wall clocks", "Violations", "note 50."} {
+		"note 50.", "note 99.", "What happened\n", "Counters", "Oracles\n", "PASS seed=5 hash=")
+	for _, off := range []string{"% lost", "delayed by about 1ms", "wall clocks", "Violations", "..."} {
 		if strings.Contains(text, off) {
 			t.Errorf("%q is in\n%s", off, text)
 		}
 	}
-	if all := told(t, s, passed(5), true); !strings.Contains(all, "note 50.") || strings.Contains(all, "...") {
-		t.Errorf("something is missing in\n%s", all)
+}
+
+func TestASummaryDoesNotClaimABrokenPromise(t *testing.T) {
+	rows := CheckedRows([]Verdict{
+		{Name: "durability", Checked: 5, Violations: 1}, {Name: "lost-write", Checked: 7}, {Name: "linearizability", Checked: 30}, {Name: "rest"},
+	})
+	want := "[[ 5 checks durability FAILED in 1 of them] [30 checks the clients' history is linearizable, by an exact check and by porcupine] " +
+		"[ 7 checks 1 further oracle found nothing wrong]]"
+	if got := fmt.Sprint(rows); got != want {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -63,7 +76,8 @@ func TestTextOfAFailedRun(t *testing.T) {
 	text := told(t, cluster.Defaults(5), o, false)
 	order(t, text, "Violations, the first at 50.500s\n", `lost-write at 60.500s: "vvvvvvvvvvvvvvvvvvvvvvvv..." is missing`, "isr-accuracy: without",
 		"Timeline", "... 34 more", "note 34.", "note 49.", "50.500s >> the first violation", "note 50.", "... 45 more",
-		"What happened\n", "Counters", "Oracles\n", "FAILED, 1 of 5", "9 checked, 4 of them in the history", "FAIL seed=5 oracle=lost-write\n")
+		"What happened\n", "FAIL seed=5 oracle=lost-write\n")
+	order(t, told(t, cluster.Defaults(5), o, true), "What happened\n", "Counters", "Oracles\n", "FAILED, 1 of 5", "9 checked, 4 of them in the history", "FAIL seed=5 oracle=lost-write\n")
 }
 
 func TestBriefCutsLongValuesOnly(t *testing.T) {
@@ -83,11 +97,11 @@ func TestBriefCutsLongValuesOnly(t *testing.T) {
 func TestTextContainsOptionalSettings(t *testing.T) {
 	s := cluster.Defaults(5)
 	for _, off := range []string{"B/s", "queues of", "damage", "quorum of each group"} {
-		if text := told(t, s, passed(5), false); strings.Contains(text, off) {
+		if text := told(t, s, passed(5), true); strings.Contains(text, off) {
 			t.Errorf("%q is in\n%s", off, text)
 		}
 	}
 	s.Network.BytesPerSecond, s.Network.QueueBytes, s.Heal, s.Beyond = 1_250_000, 256<<10, cluster.HealQuorum, true
-	order(t, told(t, s, passed(5), false), "1.25 MB/s, queues of 256 KiB\n", "with a quorum of each group healed and the rest broken\n",
+	order(t, told(t, s, passed(5), true), "1.25 MB/s, queues of 256 KiB\n", "with a quorum of each group healed and the rest broken\n",
 		"damage ", "may go beyond what the protocol promises to survive\n")
 }

@@ -59,7 +59,7 @@ func (s *Story) telling(faults []*runs.Strike, v *checker.Violation) (all []span
 	return all
 }
 
-// effects says what the telling ones of some faults did.
+// effects says what the telling ones of some faults did, or returns "".
 func (s *Story) effects(faults []*runs.Strike, v *checker.Violation) string {
 	endNs := cmp.Or(v.AtNs, s.EndNs)
 	if len(faults) == 0 {
@@ -69,6 +69,9 @@ func (s *Story) effects(faults []*runs.Strike, v *checker.Violation) string {
 		return "none"
 	}
 	all := s.telling(faults, v)
+	if len(faults) > 1 && !s.needsAll(v) && all[0].effect().harm < destroysOwn {
+		return "" // nothing shows which of them matters
+	}
 	var texts []string
 	for _, f := range all {
 		texts = append(texts, f.effect().text)

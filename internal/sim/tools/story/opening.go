@@ -22,7 +22,7 @@ type Opening struct {
 	Faults string `json:"faults,omitempty"`
 	// Needed means that shrinking has shown that the violation needs each of these faults.
 	Needed bool   `json:"needed,omitempty"`
-	Effect string `json:"effect,omitempty"` // what the faults did
+	Effect string `json:"effect,omitempty"` // what the faults did; empty if nothing shows which of them matter
 	// Faultless means that the violation also occurs without any fault.
 	Faultless bool `json:"faultless,omitempty"`
 }
@@ -36,7 +36,11 @@ func (o Opening) Lines() []string {
 	if o.Needed || o.Faultless {
 		label = "needs"
 	}
-	return []string{o.Promise, Labelled(label, o.Faults), Labelled("effect", o.Effect)}
+	lines := []string{o.Promise, Labelled(label, o.Faults)}
+	if o.Effect != "" {
+		lines = append(lines, Labelled("effect", o.Effect))
+	}
+	return lines
 }
 
 func (o Opening) String() string { return strings.Join(o.Lines(), "\n") + "\n" }
@@ -59,6 +63,9 @@ func OpeningOf(s *Story, v *checker.Violation) Opening {
 	faults := s.faultsBefore(v)
 	o.Needed = s.needsAll(v)
 	o.Faults = oneLine(s.listFaults(faults))
+	if len(faults) == 0 && slices.ContainsFunc(s.Events, func(e Event) bool { return e.Kind == FaultBegan }) {
+		o.Faults += " until then"
+	}
 	o.Effect = oneLine(s.effects(faults, v))
 	return o
 }
