@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -302,9 +303,10 @@ func (j *Journal) create(t *env.Task, f *file) (err error) {
 		return fmt.Errorf("journal: create %s: %w", f.name, err)
 	}
 	if err := j.fillWithZeros(t, f); err != nil {
-		f.handle.Close()
-		if errors.Is(err, env.ErrNoSpace) { // any other error stops the journal, which must not wait for the disk first
-			_ = t.Remove(j.env.Disk, f.name) // if this fails, the next Open removes the file
+		if errors.Is(err, env.ErrNoSpace) {
+			err = cmp.Or(j.remove(t, f), err)
+		} else { // it stops the journal, which must not wait for the disk first
+			f.handle.Close()
 		}
 		return fmt.Errorf("journal: fill %s: %w", f.name, err)
 	}
@@ -379,19 +381,21 @@ func (j *Journal) HasAdditionalSpares() bool {
 	return !j.stopped() && (len(j.spares.ready) > j.cfg.Spares || j.spares.yielding)
 }
 
-// remove deletes a spare or a retired file.
+// remove deletes a spare or a retired file. It empties the file first, because a power loss may bring its name back after
+// the slot was taken again. A sync of the directory would not rule that out, since it may fail.
 func (j *Journal) remove(t *env.Task, f *file) error {
 	j.spares.inHand = append(j.spares.inHand, f)
 	defer j.spares.letGo(f)
-	f.handle.Close()
-	if err := t.Remove(j.env.Disk, f.name); err != nil {
-		return fmt.Errorf("journal: remove %s: %w", f.name, err)
+	err := t.Truncate(f.handle, 0)
+	if err == nil {
+		err = t.Sync(f.handle)
 	}
-	// Open removes surplus spares before it needs a slot, but not journal files that a power loss has brought back.
-	if f.seq != 0 {
-		if err := j.syncSpares(t); err != nil {
-			return err
-		}
+	f.handle.Close()
+	if err == nil || errors.Is(err, env.ErrNoSpace) { // some file systems need room to shorten a file
+		err = t.Remove(j.env.Disk, f.name)
+	}
+	if err != nil {
+		return fmt.Errorf("journal: remove %s: %w", f.name, err)
 	}
 	j.account.resize(f, 0)
 	return nil

@@ -550,7 +550,7 @@ func TestSpareFailsAfterClose(t *testing.T) {
 	cfg := testConfig()
 	cfg.Spares = 2
 	failures := 0
-	for seed := range uint64(20) { // with some seeds, the spare is complete before Close
+	for seed := range uint64(40) { // with some seeds, the spare is complete before Close
 		n := newNode(t, seed, cfg, 1)
 		filling := func(op, name string) bool { return op == "write" && strings.Contains(name, "/spare-") }
 		n.open()
