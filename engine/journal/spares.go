@@ -384,7 +384,9 @@ func (j *Journal) HasAdditionalSpares() bool {
 // remove deletes a spare or a retired file. It empties the file first, because a power loss may bring its name back after
 // the slot was taken again. A sync of the directory would not rule that out, since it may fail.
 func (j *Journal) remove(t *env.Task, f *file) error {
-	j.spares.inHand = append(j.spares.inHand, f)
+	if !slices.Contains(j.spares.inHand, f) {
+		j.spares.inHand = append(j.spares.inHand, f)
+	}
 	defer j.spares.letGo(f)
 	err := t.Truncate(f.handle, 0)
 	if err == nil {
@@ -422,7 +424,6 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	s.next++
 	switch err := t.Rename(j.env.Disk, old, name); {
 	case errors.Is(err, env.ErrNoSpace): // the directory cannot grow
-		s.letGo(f)
 		return j.remove(t, f)
 	case err != nil:
 		return fmt.Errorf("journal: rename %s: %w", old, err)
