@@ -433,12 +433,16 @@ func (m *model) fencedForGood() bool {
 // continueWithoutFenced appends to all groups that are not fenced. It reports whether any group is
 // fenced.
 func (m *model) continueWithoutFenced() (fenced bool) {
+	var serving []journal.Recovered
 	for _, r := range m.j.Groups() {
 		if r.Fenced != nil {
 			fenced = true
 			continue
 		}
 		m.check(r)
+		serving = append(serving, r)
+	}
+	for _, r := range serving { // after all checks, because appends may release the first entries of other groups
 		for round := range 7 {
 			m.appendInRound(r.Group, round)
 			m.settle()
