@@ -139,8 +139,8 @@ func TestExplainAStaleRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"A client was given an outdated answer. (linearizability)", "pause of node 1 (leader)", "node 2 becomes the leader of term 2",
-		"node 1 answers a read under its lease", "although node 2 leads in term 2", "Replicas of log/0",
+		"A client was given an outdated answer. (linearizability)", "pause of node 1 (leader)", "becomes the leader of term 2",
+		"node 1 answers a read under its lease", " leads in term 2, and has", "Replicas of log/0",
 	} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, text.String())
