@@ -67,7 +67,12 @@ func (d drill) schedule(seed uint64) cluster.Schedule {
 	drawLimits(&s, draw)
 	drawFrequentLimits(&s, seed)
 	maps.Copy(s.Limits, own)
-	if maps.DeleteFunc(s.Limits, func(name string, _ int64) bool { return own[name] == byDefault }); len(s.Limits) == 0 {
+	for name, value := range own { //lockstep:unordered each name is deleted on its own
+		if value == byDefault {
+			delete(s.Limits, name)
+		}
+	}
+	if len(s.Limits) == 0 {
 		s.Limits = nil
 	}
 	scrubIfDamaged(&s)

@@ -15,7 +15,7 @@ func TestSweepMustReachRequiredProbes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const line = "sim: sweep: required probes never reached: election/"
-	r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..200")
+	r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..200", "--verbose")
 	if r.code != cli.NothingProven || !strings.Contains(r.errors, line) || strings.Contains(r.errors, "client/long-poll") {
 		t.Errorf("code %d: %s", r.code, lastLines(r.errors, 2))
 	}

@@ -26,11 +26,11 @@ var onlyRead = map[string]string{
 	"view.Places":  "Of", "sim.Rand": "Below Uint64", // an oracle has its own
 
 	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
-	"env.Event": "CheckpointIndex Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder", "kafka.Response": "RecordBytes",
+	"env.Event": "CheckpointIndex MinISR Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder", "kafka.Response": "RecordBytes",
 	"metadata.State":     "Append ConfigsOf Deleted Evacuate Moving MovingCount Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Verdict Version",
 	"metadata.Partition": "Holders Moving", "metadata.Topic": "Group Partitions",
 	"groups.State": "AllPending Group IDs Load Save Transactions", // an oracle loads only into a new state
-	"groups.Group": "Find", "groups.Consumers": "Assignor Find", "transactions.State": "Find IDs",
+	"groups.Group": "Find", "groups.Consumers": "Assignor Find", "transactions.State": "Find IDs Unfinished",
 }
 
 // copying lists the functions of oracles that make a deep copy of something, and change only this copy.

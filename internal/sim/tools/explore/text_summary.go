@@ -57,7 +57,8 @@ func FaultLines[N int | uint64](counts map[string]N) []string {
 	slices.SortStableFunc(kinds, func(a, b string) int { return cmp.Compare(counts[b], counts[a]) })
 	var lines []string
 	for _, kind := range kinds {
-		switch item, last := fmt.Sprint(counts[kind], " ", kind), len(lines)-1; {
+		item := fmt.Sprint(counts[kind], " ", kind)
+		switch last := len(lines) - 1; {
 		case counts[kind] == 0:
 		case last < 0:
 			lines = append(lines, item)
