@@ -116,7 +116,10 @@ func TestAssembleFindsTheRightBaseOffsets(t *testing.T) {
 	want := bytes.Clone(own)
 	other := bytes.Clone(own)
 	var pos, n int
-	for batch := range record.Batches(want) {
+	for batch, err := range record.Batches(want) {
+		if err != nil {
+			t.Fatal(err)
+		}
 		switch n++; n {
 		case 1, 5:
 			own[pos+7]--

@@ -5,6 +5,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -18,14 +19,17 @@ import (
 var link = regexp.MustCompile(`\]\([^)\s#:]+[)#]`)
 
 func main() {
-	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: archivelinks FOLDER URL")
-		os.Exit(2)
-	}
-	if err := repair(os.Args[1], os.Args[2]); err != nil {
+	if err := run(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "archivelinks:", err)
-		os.Exit(1)
+		os.Exit(1) //nolint:forbidigo // this is a command
 	}
+}
+
+func run(args []string) error {
+	if len(args) != 2 {
+		return errors.New("usage: archivelinks FOLDER URL")
+	}
+	return repair(args[0], args[1])
 }
 
 func repair(dir, url string) error {

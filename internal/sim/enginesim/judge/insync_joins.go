@@ -78,7 +78,7 @@ func (c *Joins) applied(m *view.Member, e *env.Event, before []env.ReplicaID, no
 
 // forbids returns why the proposal should not have added a replica to the in-sync set, or "".
 func (p *proposal) forbids(leader *view.Member, id env.ReplicaID, members []membership.Member) string {
-	why := ""
+	var why string
 	acked := uint64(0)
 	if i := slices.IndexFunc(p.acks, func(a ack) bool { return a.replica == id }); i >= 0 && p.acks[i].term > p.term {
 		acked = p.commit // what it has acknowledged to this leader is not known any more

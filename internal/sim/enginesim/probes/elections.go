@@ -79,6 +79,7 @@ func (p *Prober) elected(g *probedGroup, m *probedMember, e *checker.Event) {
 }
 
 func (p *Prober) voted(m *probedMember, e *checker.Event) {
+	p.ReachIf(m.offer.open, VoteInSnapshot)
 	boot := p.nodes[e.Node-1].boots
 	p.ReachIf(m.voteTerm == e.Term && m.voteBoot != boot, VotedAfterRestart)
 	m.voteTerm, m.voteBoot = e.Term, boot

@@ -224,7 +224,6 @@ func (p *Prober) observeMember(g *probedGroup, m *probedMember, e *checker.Event
 		p.electedDuring(g, e)
 		p.changed(g, m, e)
 	case checker.EventVoteSent:
-		p.ReachIf(m.offer.open, VoteInSnapshot)
 		p.voted(m, e)
 	case checker.EventISR:
 		p.inSync(g, e)

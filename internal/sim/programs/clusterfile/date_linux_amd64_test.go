@@ -41,7 +41,11 @@ func TestAFailureNamesAnInvalidCertificateAndTheDate(t *testing.T) {
 	write(t, "db.der", string(der))
 	const named = `"/tls/db" of c is only valid from 2030-01-01T00:00:00Z to 2031-01-01T00:00:00Z`
 	for _, keys := range []string{"mount: {/tls: ./tls}", "mount: {/tls/db: ./db.der}", "files: {/tls: {copy: tls}}"} {
-		file := sleeper + "clients: {c: {run: exit 3, " + keys + "}}\n"
+		write(t, "c.yaml", sleeper+"clients: {c: {run: exit 3, "+keys+"}}\n")
+		if out := sim(t, cli.Violated, "sim run c.yaml --seed 1"); strings.Contains(out, "certificate") {
+			t.Errorf("a certificate that nobody has opened is named:\n%s", out)
+		}
+		file := sleeper + "clients: {c: {run: ': </tls/db; exit 3', " + keys + "}}\n"
 		write(t, "c.yaml", file)
 		sim(t, cli.Violated, "sim run c.yaml --seed 1", named, "begins at 2024-01-01")
 		write(t, "c.yaml", file+"date: 2032-01-01")

@@ -58,14 +58,14 @@ func (l *log) lastLines() string {
 	if at := story.LastError(l.recent); at < from {
 		from = max(at-shownLines/4, 0)
 	}
-	text := "Its last lines:"
+	lines := []string{"Its last lines:"}
 	for _, line := range l.recent[from:min(from+shownLines, len(l.recent))] {
-		text += "\n" + story.Clip(timeline.Plain(line))
+		lines = append(lines, story.Clip(timeline.Plain(line)))
 	}
 	if more := len(l.recent) - from - shownLines; more > 0 {
-		text += fmt.Sprintf("\nand %d more", more)
+		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
-	return text
+	return strings.Join(lines, "\n")
 }
 
 // output adds to the log.
