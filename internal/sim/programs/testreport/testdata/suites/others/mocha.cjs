@@ -1,3 +1,4 @@
+/* global describe, it */
 let tries = 0
 describe('shop', () => {
   it('skips', function () { this.skip() })
