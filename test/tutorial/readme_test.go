@@ -62,7 +62,9 @@ func TestReadmeStory(t *testing.T) {
 	r := newReader(t, `^not true: `)
 	r.dir = "../.."
 	r.env = append(os.Environ(), "ARTEFACTS="+t.TempDir()) // keeps the user's cache, which may have etcd
-	command, shown, _ := strings.Cut(strings.TrimPrefix(readmeBlocks(t, "console"), "$ "), "\n")
+	blocks := readmeBlocks(t, "console")
+	story := blocks[strings.LastIndex(blocks, "$ ")+len("$ "):] // the commands before it plant a bug in the engine
+	command, shown, _ := strings.Cut(story, "\n")
 	r.run(command+` --artefacts "$ARTEFACTS"`, shown)
 	if r.compared == 0 {
 		t.Error("the README must show the broken promise")
