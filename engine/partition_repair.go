@@ -315,7 +315,7 @@ func (p *partition) reopen(t *env.Task) error {
 	if p.ended {
 		return nil
 	}
-	t.Await(func(done func()) { n.journal.Drained(g, done) })
+	t.Await(func(done func()) { n.journal.GroupDrained(g, done) })
 	p.close(t)
 	return p.open(t, n.journal.View(g).Reopen())
 }

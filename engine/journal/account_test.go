@@ -281,6 +281,28 @@ func TestRecoveryWithoutAWitnessKeepsTheOnlyFile(t *testing.T) {
 	}
 }
 
+// TestAGroupIsDrainedAlthoughNoSlotIsLeft restarts the journal, so that it has taken a slot that is held back.
+func TestAGroupIsDrainedAlthoughNoSlotIsLeft(t *testing.T) {
+	n := newNode(t, 1, tightConfig(), 2)
+	n.open()
+	last, _ := n.fillToTheLimit(large)
+	n.crash(-1)
+	n.open()
+	n.j.Laggards(3)
+	n.j.View(1).SetApplied(last)
+	for i := uint64(1); *n.appendsNow(2, i, large); i++ {
+		n.j.View(2).SetApplied(i)
+	}
+	own, other := false, false
+	n.j.GroupDrained(1, func() { own = true })
+	n.j.GroupDrained(2, func() { other = true })
+	n.now += 5 * time.Second
+	n.j.ReleaseSurplus()
+	if n.settle(); !own || other {
+		t.Errorf("drained: the group without appends %v, the one with appends %v", own, other)
+	}
+}
+
 func TestADirectorySyncThatLacksRoomStopsTheJournal(t *testing.T) {
 	n := newNode(t, 1, tightConfig(), 2)
 	n.open()

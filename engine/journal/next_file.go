@@ -42,6 +42,9 @@ func (j *Journal) beginsFile(full bool) bool {
 		w.began = j.env.Clock.Monotonic()
 	}
 	w.waits = full && !begins
+	if w.waits && j.env.Clock.Monotonic()-w.lacksSince >= checkpointPatience {
+		j.endGroupDrains()
+	}
 	return begins
 }
 

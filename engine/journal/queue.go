@@ -24,6 +24,7 @@ type request struct {
 	reason      error         // why the replica is fenced; only for recordFence
 	turn        int64         // see queue
 	done        func()
+	onlyOwn     bool // see GroupDrained
 }
 
 // empty reports whether the request has nothing to write. Such a request only waits until earlier

@@ -3,6 +3,7 @@ package journal
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -85,6 +86,28 @@ func (j *Journal) Drained(id env.GroupID, done func()) {
 	}
 	j.queue.pushBehindAll(request{group: j.group(id), done: done})
 	j.flushSoon()
+}
+
+// GroupDrained is like Drained, but does not wait for other groups while the journal is at its limit. The group may have
+// to make the checkpoint that these are waiting for.
+func (j *Journal) GroupDrained(id env.GroupID, done func()) {
+	if j.stopped() {
+		return
+	}
+	j.queue.pushBehindAll(request{group: j.group(id), done: done, onlyOwn: true})
+	j.flushSoon()
+}
+
+// endGroupDrains answers the calls of GroupDrained whose groups have nothing to write. No batch may be in flight.
+func (j *Journal) endGroupDrains() {
+	waiting := j.queue.waiting()
+	for i := range waiting {
+		r := &waiting[i]
+		if r.onlyOwn && r.done != nil && !slices.ContainsFunc(waiting, func(o request) bool { return o.group == r.group && !o.empty() }) {
+			j.env.Clock.Post(r.done)
+			r.done = nil
+		}
+	}
 }
 
 // Group returns the present state of a group in the same form as Groups. A crash may lose the part
