@@ -293,7 +293,7 @@ func TestAGroupIsDrainedAlthoughNoSlotIsLeft(t *testing.T) {
 	for i := uint64(1); *n.appendsNow(2, i, large); i++ {
 		n.j.View(2).SetApplied(i)
 	}
-	own, other := false, false
+	var own, other bool
 	n.j.GroupDrained(1, func() { own = true })
 	n.j.GroupDrained(2, func() { other = true })
 	n.now += 5 * time.Second
