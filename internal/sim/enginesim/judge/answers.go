@@ -24,7 +24,13 @@ type Answers struct {
 	producerIDs map[int64]env.NodeID // the producer ids that the nodes have given out
 	lacking     map[followerOf]lacking
 	missed      perProcess[map[env.GroupID]missedAppends]
-	producing   perProcess[int] // number of produces without an answer
+	producing   perProcess[produces]
+}
+
+// produces counts the produce requests of a process.
+type produces struct {
+	open   int // those without an answer
+	served int // those with another answer than THROTTLING_QUOTA_EXCEEDED
 }
 
 func newAnswers(c *Judge) *Answers {
@@ -36,11 +42,17 @@ func (c *Answers) Produce(p *view.Process, r *engine.ProduceRequest) func(*engin
 	asked := c.arrives(p, checker.Produce, r.Topic, r.Partition, r.Timeout)
 	asked.transactional = r.TransactionalID != ""
 	producing := c.producing.of(p)
-	asked.behindOthers = *producing > 0 || replicates(p, asked.group)
-	*producing++
+	asked.behindOthers = producing.open > 0 || replicates(p, asked.group)
+	producing.open++
+	servedBefore := producing.served
 	c.Outages.produceArrives(asked.group, p)
 	return func(a *engine.ProduceResponse) {
-		*producing--
+		// A request that waits for its node to lead can be overtaken, and then waits behind the later one.
+		asked.behindOthers = asked.behindOthers || producing.served > servedBefore
+		producing.open--
+		if a.Err != engine.ThrottlingQuotaExceeded {
+			producing.served++
+		}
 		c.Retention.judgeAppendTime(a)
 		c.Logs.judgeRefusal(p, r, a.Err)
 		c.judgeAnswer(p.Host.ID, &clientAnswer{asked, a.Err, a.LeaderEpoch, -1, endOfBatch(r.Batch, a)})
@@ -161,7 +173,7 @@ type clientRequest struct {
 	askedNs       int64       // what the clock of the node showed when the request arrived
 	timeoutNs     int64       // the timeout in the request, or 0
 	transactional bool
-	behindOthers  bool // a produce that arrived while the node was not done with an earlier one
+	behindOthers  bool // the node has worked on another produce since this one arrived
 	follower      bool // the client has named a rack, and a node that does not lead has answered
 }
 
