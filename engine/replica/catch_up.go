@@ -33,6 +33,10 @@ type catchUp struct {
 	sent         bool   // entries were sent since its last progress
 }
 
+// endTurn lets the follower ask for a new turn, in which the entries are sent again. A follower that falls silent needs
+// that as soon as it is back, because the entries or their acknowledgement have probably been lost.
+func (c *catchUp) endTurn() { c.target = 0 }
+
 // catchUpBudget has the turns of the followers on one node. They are counted anew in each round of heartbeats, so
 // a replica that ends has nothing to give back.
 type catchUpBudget struct {
@@ -77,7 +81,7 @@ func (r *Replica) reviewCatchUp(f *sharedFollower, peer *sharedPeer) {
 	}
 	cost := turnBytes + min((r.lastIndex-match)*r.entryBytes, r.cfg.MaxInflightByte)
 	if c.stalledTicks > turnTimeouts*r.cfg.ElectionTicks {
-		c.target = 0
+		c.endTurn()
 	}
 	if c.target == 0 {
 		needsTurn := c.rejected || c.stalledTicks > r.cfg.ElectionTicks || !slices.Contains(r.insync.inForce, f.id)

@@ -122,6 +122,8 @@ func (r *Replica) shareHeartbeats() bool {
 		answers := f.silentTicks <= r.cfg.ElectionTicks
 		if answers {
 			r.reviewCatchUp(f, peer)
+		} else {
+			f.endTurn()
 		}
 		if !m.Learner {
 			voters++
