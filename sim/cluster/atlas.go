@@ -241,11 +241,16 @@ func lacksQuorum(g *view.Group, nodes []*view.Host) bool {
 	return undamaged(g.Members, nodes) < g.Quorum() || (len(g.Outgoing) > 0 && 2*undamaged(g.Outgoing, nodes) <= len(g.Outgoing))
 }
 
-// coreOvertaken reports whether the healed nodes have lost the quorum of a group to a change of its members that was in some
-// log already when they were chosen. No leader can take such a change back.
+// coreOvertaken reports whether the healed nodes lack the quorum of a group for a reason that no engine can prevent. Either
+// a change of its members was in some log already when they were chosen, and no leader can take it back. Or the group
+// was created afterwards: the controller may place it before it can know which nodes stay away.
 func (at *atlas) coreOvertaken() bool {
-	for i, end := range at.logEnds {
-		if g := at.c.Groups[i]; g.Configured <= end && g.Configured > at.configured[i] && lacksQuorum(g, at.c.Core()) {
+	if len(at.logEnds) == 0 {
+		return false
+	}
+	for i, g := range at.c.Groups {
+		overtakes := i >= len(at.logEnds) || (g.Configured <= at.logEnds[i] && g.Configured > at.configured[i])
+		if overtakes && lacksQuorum(g, at.c.Core()) {
 			return true
 		}
 	}
