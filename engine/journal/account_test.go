@@ -157,6 +157,7 @@ func TestRestartsAtTheLimitAlwaysLeaveASlot(t *testing.T) {
 	last, _ := n.fillToTheLimit(large)
 	for range 5 {
 		n.crash(-1)
+		n.guardLimit(nil)
 		n.open()
 		n.j.Laggards(3)
 		for n.j.View(1).SetApplied(last); *n.appendsNow(1, last+1, large); n.j.View(1).SetApplied(last) {
@@ -231,6 +232,7 @@ func TestUncommittedEntriesDoNotKeepFiles(t *testing.T) {
 			n.j.ReleaseSurplus()
 			if n.settle(); i%97 == 0 {
 				n.crash(loss(i) % losses)
+				n.guardLimit(nil)
 				n.open()
 				n.j.View(1).SetApplied(i)
 				n.j.Checkpointed(1, i, i, 1)
