@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -29,6 +30,15 @@ var journalDrill = drill{
 			AttemptTimeoutNs: int64(300 * time.Millisecond), DeadlineNs: int64(500 * time.Millisecond),
 		}
 		drawSlowPlaces(s, draw)
+		if draw.Chance(1, 2) {
+			// A node crashes whenever it is about to finish a checkpoint, so each recovery finds a fuller journal.
+			at, node := drawNs(draw, 0, drillLoad/2), anyNode(s, draw)
+			for i := range 10 {
+				s.Faults = append(s.Faults, cluster.Fault{
+					AtNs: at, ForNs: int64(10 * time.Millisecond), Kind: cluster.Crash, Nodes: node, On: schedule.OnCall, Where: "rename copy of checkpoint", Nth: 1 + i,
+				})
+			}
+		}
 		for _, at := range spread(draw, 16) {
 			f := mishapAtCall(draw, at, anyNode(s, draw))
 			s.Faults = append(s.Faults, f)
