@@ -48,7 +48,7 @@ func (n *Node) transferTimeout() time.Duration {
 //   - REQUEST_TIMED_OUT: the other node did not become the leader in time. This node still leads,
 //     or a third one does.
 //
-// If the other node does not answer, or Kafka clients cannot find it, the transfer begins when that
+// If the other node does not answer, is getting a snapshot, or Kafka clients cannot find it, the transfer begins when that
 // has changed. Until then, this node accepts records.
 func (n *Node) TransferLeader(topic string, number int32, to env.NodeID, done func(Code)) {
 	p, code := n.find(topic, number)

@@ -17,12 +17,12 @@ var (
 	// leader.
 	ErrNotInSync = errors.New("replica: the node has no in-sync voter of the group")
 	// ErrSilent means that the node has an in-sync voter of the group, but that this voter does not
-	// answer the leader at present.
+	// answer the leader at present, or is still getting a snapshot.
 	ErrSilent = errors.New("replica: the node's voter does not answer the leader")
 )
 
 // TransferAway starts to hand over leadership to the in-sync voter with the longest durable log. It
-// ignores voters that do not answer, and voters on nodes for which the function `avoid` returns
+// ignores voters that do not answer or get a snapshot, and voters on nodes for which the function `avoid` returns
 // true. If no voter is left, nothing happens.
 //
 // During the transfer raft refuses proposals (ErrTransferring), but reads are still answered. Raft
@@ -43,7 +43,7 @@ func (r *Replica) Successors() iter.Seq[env.NodeID] {
 			return
 		}
 		for _, id := range r.candidates() {
-			if id != r.cfg.Self && r.insync.matchOf(id) > 0 && r.answers(id) && !yield(r.members.Node(id)) {
+			if id != r.cfg.Self && r.insync.matchOf(id) > 0 && r.mayTakeOver(id) && !yield(r.members.Node(id)) {
 				return
 			}
 		}
@@ -72,7 +72,7 @@ func (r *Replica) TransferTo(node env.NodeID) error {
 		return nil
 	case !ok, !slices.Contains(r.insync.inForce, m.ID):
 		return fmt.Errorf("%w: group %d, node %d; in sync are nodes %v", ErrNotInSync, r.cfg.Group, node, r.InSync(nil))
-	case !r.answers(m.ID):
+	case !r.mayTakeOver(m.ID):
 		return fmt.Errorf("%w: group %d, node %d", ErrSilent, r.cfg.Group, node)
 	}
 	r.handOver(m.ID, "on request")
@@ -108,6 +108,12 @@ func (r *Replica) repeatHandOver(now time.Duration) {
 	}
 }
 
+// mayTakeOver reports whether a transfer to a follower can succeed before raft gives it up. A follower that is getting a
+// snapshot may still count as in sync, but it needs an unknown time, during which the leader could write nothing.
+func (r *Replica) mayTakeOver(id env.ReplicaID) bool {
+	return r.answers(id) && r.sendings.of(id) == nil
+}
+
 // answers reports whether a follower has answered this leader recently. If a follower does not
 // answer, a transfer to it fails, and the leader can write nothing until raft gives up the
 // transfer. If the leader tried such transfers again and again, the group would be out of service
@@ -135,14 +141,14 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee != 0 }
 
 // successor returns the in-sync voter with the longest durable log, and the last index of that log.
-// It ignores voters that do not answer, and voters on nodes for which the function `avoid` returns
+// It ignores voters that may not take over, and voters on nodes for which the function `avoid` returns
 // true. Nodes that Config.Shuns names come last.
 func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
 	bestShunned := false
 	for _, id := range r.candidates() {
 		match := r.insync.matchOf(id)
 		node := r.members.Node(id)
-		if id == r.cfg.Self || match == 0 || !r.answers(id) || (avoid != nil && avoid(node)) {
+		if id == r.cfg.Self || match == 0 || !r.mayTakeOver(id) || (avoid != nil && avoid(node)) {
 			continue
 		}
 		shunned := r.cfg.Shuns != nil && r.cfg.Shuns(node)
