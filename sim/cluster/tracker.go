@@ -167,7 +167,7 @@ func (t *tracker) followLeading(m *view.Member, e *env.Event) {
 	case env.EventSnapshotSent:
 		l.Snapshots = append(without(l.Snapshots, e.Peer), e.Peer)
 	case env.EventSnapshotFailed:
-		l.Snapshots = without(l.Snapshots, e.Peer)
+		m.EndSnapshot(e.Peer)
 	default: // the other events do not change the phase, or followMember handles them
 	}
 }
@@ -201,7 +201,7 @@ func installed(m *view.Member, e *env.Event) {
 func received(g *view.Group, id env.ReplicaID) {
 	for _, r := range g.Members {
 		if m := r.Current(); m != nil {
-			m.Leading.Snapshots = without(m.Leading.Snapshots, id)
+			m.EndSnapshot(id)
 		}
 	}
 }

@@ -104,6 +104,7 @@ func (c *Jobs) compactionWaits(m *view.Member, rewrite time.Duration) bool {
 	allows := func(e *excuse.Excuse, sinceNs, plusNs int64) bool {
 		return c.found.Allows(OracleBackground, e, sinceNs, plusNs) && c.found.Allows(oracleTombstones, e, sinceNs, plusNs)
 	}
+	work.sentNs = max(work.sentNs, m.SnapshotNs) // a snapshot may begin and end between two looks
 	if len(m.Leading.Snapshots) > 0 {
 		work.sentNs = now
 	}

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"slices"
+
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
@@ -153,6 +155,16 @@ type Member struct {
 	Changing  bool               // the newest configuration shows that the members are changing
 	Voters    [2][]env.ReplicaID // new and old voters of the newest configuration; nil if unknown
 	Leading   Leading
+
+	SnapshotNs int64 // when a snapshot that the replica has sent last ended, by its clock; 0 if none has
+}
+
+// EndSnapshot records that the replica does not send a snapshot to another one any more.
+func (m *Member) EndSnapshot(to env.ReplicaID) {
+	if i := slices.Index(m.Leading.Snapshots, to); i >= 0 {
+		m.Leading.Snapshots = slices.Delete(m.Leading.Snapshots, i, i+1)
+		m.SnapshotNs = m.Host.Local()
+	}
 }
 
 // Leading has what a leader has reported about its group in its present term.
