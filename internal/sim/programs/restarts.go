@@ -15,6 +15,8 @@ type restarts struct {
 	first, last sim.Time // when
 	lasted      sim.Time // how long the last one ran on a sound disk; after the faults, the longest one
 	inARow      int      // how many have ended soon after their starts, while no faults were injected
+	same        int      // how many in a row have ended like lastEnd, each soon after its start on a sound disk
+	lastEnd     End
 	late        int      // how many have given up after the faults
 	longestLate sim.Time // the longest life of those that have also begun then
 	held        bool     // the server is not started again
@@ -31,9 +33,10 @@ const (
 	mostLateEnds = 2
 	// steadyTime is how long a process must run for the back-off to begin anew.
 	steadyTime = 10 * time.Second
-	// leastTries is how many of the longest delays fit into the time to settle. So a program that can never start costs
-	// about twenty starts, however long that time is.
+	// leastTries is how many of the usual longest delays fit into the time to settle.
 	leastTries = 16
+	// hopefulTries is how often a server may end in the same way before it gets longer delays.
+	hopefulTries = 10
 )
 
 // gaveUp counts the end of a server that should have gone on. That is no failure yet, because it may rely on its restarts
@@ -57,6 +60,11 @@ func (m *Machine) gaveUp(e End) {
 		s.inARow = 0
 	}
 	s.inARow++
+	if life >= sim.Time(steadyTime) || m.DiskIsBad() || !w.Booted() || !alike(s.lastEnd, e) {
+		s.same = 0
+	}
+	s.same++
+	s.lastEnd = e
 	if !w.Healed() {
 		return
 	}
@@ -96,7 +104,21 @@ func (m *Machine) restartDelay() time.Duration {
 	for i := 1; i < m.restarts.inARow && delay < most; i++ {
 		delay = min(2*delay, most)
 	}
-	return time.Duration(delay)
+	return time.Duration(max(delay, m.hopelessDelay()))
+}
+
+// hopelessDelay returns a longer delay for a server that ends in the same way again and again, because each start takes
+// real time. It may still be waiting for something such as the end of a lease. So it is tried until the deadline, and each
+// delay leaves it half of the remaining time.
+func (m *Machine) hopelessDelay() sim.Time {
+	w := m.run.w
+	switch {
+	case m.restarts.same < hopefulTries:
+		return 0
+	case w.Healed():
+		return (m.run.deadline - sim.Time(provingTime) - w.Now()) / 2
+	}
+	return w.Schedule.HealNs / leastTries
 }
 
 // LeastWait is for how long a server may exit while the machines boot, if it may be waiting for another.

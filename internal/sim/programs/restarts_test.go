@@ -33,8 +33,20 @@ func TestRestartsBackOffAfterTheFaults(t *testing.T) {
 			t.Errorf("the loop does not come before the client's failure: %+v", r.Violations)
 		}
 		s = script{server: s.server, settle: settle}
-		if r := s.simulate(t); len(r.Violations) != 1 || len(s.killed) > 35 {
+		if r := s.simulate(t); len(r.Violations) != 1 || len(s.killed) > 18 {
 			t.Errorf("%d starts in %v: %+v", len(s.killed), settle, r.Violations)
+		}
+	}
+}
+
+// A server that waits for a time gets few starts, but one of them comes soon enough after that time.
+func TestAHopelessServerIsTriedUntilTheDeadline(t *testing.T) {
+	s := script{server: []plan{{time.Millisecond, Failed}}, settle: 10 * time.Minute}
+	s.simulate(t)
+	deadline := s.killed[len(s.killed)-1]
+	for i := 1; i < len(s.killed); i++ {
+		if left := deadline - s.killed[i-1]; s.killed[i]-s.killed[i-1] > max(left/2+time.Second, s.settle/leastTries+time.Second) || deadline < s.settle-time.Minute {
+			t.Fatalf("the server exits at %v", s.killed)
 		}
 	}
 }
