@@ -1,6 +1,9 @@
 package netmodel
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // A Tap sees what the programs at both ends do to a connection. Its methods get the end that acts, and must not change
 // the network. A position counts the bytes that this end has written before.
@@ -24,6 +27,16 @@ func (c *Conn) ResetAt(position int64) {
 	c.block(position, func() {
 		c.peer.fail(ErrReset)
 		c.fail(ErrReset)
+	})
+}
+
+// ResetAfter is like ResetAt, but waits for a while after the data has arrived, so that the other end can read it.
+func (c *Conn) ResetAfter(position int64, delay time.Duration) {
+	c.block(position, func() {
+		c.net.kernel.After(delay, func() {
+			c.peer.fail(ErrReset)
+			c.fail(ErrReset)
+		})
 	})
 }
 

@@ -61,9 +61,56 @@ func (t *Search) atSteps(seed uint64) (faults []schedule.Fault) {
 func (t *Search) withSteps(seed uint64, faults []schedule.Fault) []schedule.Fault {
 	callsAsSteps(faults)
 	if t.onlySteps(seed) {
-		faults = append(faults, t.atSteps(seed)...)
+		faults = slices.Concat(faults, t.atSteps(seed), t.resetsAfterAnswers(seed))
 	}
-	return slices.Concat(t.resetsInTurn(seed), t.withLateCloses(seed, faults))
+	faults = slices.Concat(t.resetsInTurn(seed), t.withLateCloses(seed, faults))
+	cutCloses(seed, faults)
+	return faults
+}
+
+// cutCloses lets most orderly closes come within their message. A receiver gets no error from its connection then, and has
+// to notice by itself that the message is not whole.
+func cutCloses(seed uint64, faults []schedule.Fault) {
+	draw := sim.NewRand(seed, "cuts", 0)
+	for i := range faults {
+		if f := &faults[i]; f.Closes && f.Bytes == 0 && draw.Chance(2, 3) {
+			f.Bytes = draw.Between(1, 1<<16)
+		}
+	}
+}
+
+// resetsAfterAnswers draws resets that come shortly after an answer has arrived. No request is under way then, so a
+// library may connect again in silence, although its transaction or session is gone.
+func (t *Search) resetsAfterAnswers(seed uint64) (faults []schedule.Fault) {
+	draw := sim.NewRand(seed, "resets after answers", 0)
+	if !slices.Contains(t.kindsAtSteps(), schedule.Reset) || draw.Chance(1, 2) {
+		return nil
+	}
+	for range draw.Between(2, 4) {
+		faults = append(faults, schedule.Fault{
+			Kind: schedule.Reset, On: schedule.OnStep, Role: schedule.RoleAll, Nth: 2 << draw.Below(4),
+			AtNs: draw.Between(0, int64(t.Duration)*3/4), DelayNs: magnitude(draw, int64(time.Microsecond), int64(10*time.Millisecond)),
+		})
+	}
+	return faults
+}
+
+// AddAimed adds a fault to the schedule of a seed. It waits for the first occurrence of the step with a digest. Until
+// then the run stays the same, because the other faults keep their indexes, on which their choices depend.
+func (t *Search) AddAimed(s *schedule.Schedule, kind, digest string) {
+	chosen := *t
+	chosen.Duration = time.Duration(s.DurationNs) - t.Warmup
+	f := chosen.atStep(kind, sim.NewRand(s.Seed, "aimed at "+digest, 0))
+	f.AtNs = int64(t.Warmup)
+	f.Where = schedule.DigestMark + digest
+	if kind != schedule.Partition {
+		f.Side = ""
+	}
+	s.Faults = append(s.Faults, f)
+	if t.AtomicSectors {
+		keepSectorsWhole(s.Seed, s.Faults)
+	}
+	chosen.syncFirst(s)
 }
 
 // resetsInTurn draws resets that go through the kinds of messages in turn. A run with many kinds does not inject them.

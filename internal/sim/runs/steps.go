@@ -1,6 +1,11 @@
 package runs
 
-import "github.com/lockstep-log/lockstep/internal/sim/timeline"
+import (
+	"fmt"
+
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim"
+)
 
 // StepCount says what has happened at one step in a run.
 type StepCount struct {
@@ -10,6 +15,8 @@ type StepCount struct {
 	// Reachable means that it occurred between the warmup and the end of the faults, and that the cluster file permits
 	// a fault there. A step with hits is reachable.
 	Reachable bool `json:"reachable,omitempty"`
+	// Kinds has the kinds of faults that seeds may aim at it.
+	Kinds []string `json:"kinds,omitempty"`
 	// Request means that a client sends it, in a protocol that is known.
 	Request bool `json:"request,omitempty"`
 	// Hits counts the faults that were aimed at it, by Strike.Outcome.
@@ -21,4 +28,9 @@ type ServerCount struct {
 	Name      string `json:"name"`
 	Stoppable bool   `json:"stoppable,omitempty"` // the cluster file permits a crash, a power loss or a clean stop
 	Stopped   int    `json:"stopped,omitempty"`   // by how many faults
+}
+
+// DigestOf returns eight hexadecimal digits that stand for the name of a step, which may be long and have any character.
+func DigestOf(s timeline.Step) string {
+	return fmt.Sprintf("%08x", uint32(sim.Sum([]byte(s.String()))))
 }

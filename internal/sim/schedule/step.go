@@ -1,12 +1,21 @@
 package schedule
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // AtStep reports whether the fault waits for a step of whole programs.
 func (f *Fault) AtStep() bool { return f.On == OnStep || f.On == OnRecoveryStep }
 
-// Unpinned reports whether the fault leaves the choice of its step to the run.
-func (f *Fault) Unpinned() bool { return f.AtStep() && f.Where == "" }
+// Unpinned reports whether the fault does not name its step. It leaves the choice to the run, or has only a digest.
+func (f *Fault) Unpinned() bool { return f.AtStep() && (f.Where == "" || f.HasDigest()) }
+
+// DigestMark begins a Fault.Where that has the digest of a step's name in place of the name.
+const DigestMark = "#"
+
+// HasDigest reports whether the fault waits for the step with a digest.
+func (f *Fault) HasDigest() bool { return f.AtStep() && strings.HasPrefix(f.Where, DigestMark) }
 
 // Pin returns a schedule with the same run, in which each fault names its step. It takes Result.Pinned of that run, and
 // drops the faults that have chosen no step. Call it before removing faults, or the others would choose other steps.
@@ -50,8 +59,10 @@ func (f *Fault) checkStep() (field, problem string) {
 		return ".side", `this needs "on" with "step"`
 	case f.Closes && (f.Kind != Reset || !f.AtStep()):
 		return ".closes", `this needs the kind "reset", and "on" with "step"`
-	case f.OnConnection() && f.DelayNs != 0:
+	case f.OnConnection() && f.DelayNs != 0 && f.Kind != Reset:
 		return ".delayNs", "a " + f.Kind + " at a step strikes that very message, so it cannot be delayed"
+	case f.OnConnection() && f.DelayNs != 0 && (f.Bytes != 0 || f.Closes):
+		return ".delayNs", `a delayed reset lets its message arrive whole, so it cannot have "bytes" or "closes"`
 	case f.OnConnection() && f.Direction != "":
 		return ".direction", "a " + f.Kind + " at a step has the direction of its message"
 	}
@@ -79,6 +90,8 @@ func connectionTitle(f *Fault) string {
 		return "silence on the connection after " + message
 	case f.Kind == Silence:
 		return "silence on the connection within " + message
+	case f.DelayNs > 0:
+		return fmt.Sprintf("reset of the connection %v after the arrival of %s", Rounded(f.DelayNs), message)
 	case f.Closes:
 		return "loss of " + message + " with a close of its connection"
 	}

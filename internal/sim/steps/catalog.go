@@ -16,9 +16,11 @@ const (
 type step struct {
 	runs.StepCount
 
-	number  int // among the steps of the network
-	credits [moments]credit
-	faults  map[string]int // how many have chosen it, by kind
+	number    int // among the steps of the network
+	digest    string
+	credits   [moments]credit
+	permitted [moments]bool  // some kind of fault may be aimed at this moment
+	faults    map[string]int // how many have chosen it, by kind
 }
 
 // catalog has the steps of a run.
@@ -66,6 +68,7 @@ func (c *catalog) find(name timeline.Step) *step {
 	if s == nil {
 		s = &step{StepCount: runs.StepCount{Step: name, Hits: map[string]int{}}, faults: map[string]int{}}
 		s.number = c.messages
+		s.digest = runs.DigestOf(name)
 		c.byName[name] = s
 		c.steps = append(c.steps, s)
 	}

@@ -152,13 +152,15 @@ func (t *Tracker) complete(f *schedule.Fault, o *occurrence, target netmodel.Add
 		draw := sim.NewRand(t.w.Schedule.Seed, "loss at a step", t.passed)
 		chooseLoss(f, o, t.w.Machines[target-1].Device().UnsyncedChanges(), draw)
 	case f.OnConnection():
-		// A close is the regular end of a message in some protocols, and after a part of HTTP's headers. No receiver could
-		// notice the loss there.
+		// A close is the regular end of a message in some protocols, and many libraries take it for the end of HTTP's
+		// headers. No program could notice the loss there.
 		f.Closes = f.Closes && o.framed
-		if f.Bytes > 0 && f.Closes {
-			f.Bytes = o.bytes
-		} else if f.Bytes > 0 {
-			f.Bytes = 1 + (f.Bytes-1)%max(o.bytes-1, 1)
+		least := int64(1)
+		if f.Closes {
+			least = max(o.headBytes, 1)
+		}
+		if f.Bytes > 0 {
+			f.Bytes = least + (f.Bytes-1)%max(o.bytes-least, 1)
 		}
 	}
 }

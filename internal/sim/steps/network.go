@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -15,6 +16,8 @@ const (
 	namedTurns = 4
 	// firstRandomPort is where the ports begin that the operating system chooses.
 	firstRandomPort = 32768
+	// longestFirstLine is the usual limit of HTTP servers for the line of a request.
+	longestFirstLine = 8 << 10
 	// more ends the name of a later part of a message, as in package protocols.
 	more = " (more)"
 )
@@ -59,12 +62,23 @@ func (c *connection) Wrote(end *netmodel.Conn, position int64, data []byte) {
 			next = messages[i+1].Offset
 		}
 		o := occurrence{moment: atMessage, end: end, position: position + int64(m.Offset), bytes: int64(max(next-m.Offset, 0)), framed: m.Name != ""}
+		o.headBytes = headBytes(data[min(m.Offset, next):next])
 		if m.Name == "" {
 			m = c.byTurn(end)
 		}
 		c.pass(m, &o)
 	}
 	c.lastWriter = end
+}
+
+// headBytes returns how many bytes of a message are headers of HTTP/1.
+func headBytes(message []byte) int64 {
+	line, _, _ := bytes.Cut(message[:min(len(message), longestFirstLine)], []byte("\r\n"))
+	if !bytes.Contains(line, []byte("HTTP/1.")) {
+		return 0
+	}
+	_, body, _ := bytes.Cut(message, []byte("\r\n\r\n"))
+	return int64(len(message) - len(body))
 }
 
 // byTurn names a write in an unknown protocol.

@@ -36,7 +36,8 @@ type occurrence struct {
 
 	end             *netmodel.Conn // of the sender
 	position, bytes int64
-	framed          bool // the protocol is known, so the receiver can tell where the message ends
+	framed          bool  // the protocol is known, so the receiver can tell where the message ends
+	headBytes       int64 // of the headers, if the message is one of HTTP/1
 	message         *timeline.Message
 }
 
@@ -80,6 +81,8 @@ func (o *occurrence) suits(f *schedule.Fault) bool {
 		return false
 	case o.moment == atClose:
 		return f.Kind == schedule.Clog
+	case f.OnConnection() && f.DelayNs > 0:
+		return o.step.Answer
 	case f.Kind == schedule.FailSync, f.Kind == schedule.SyncErrors:
 		return o.syncs()
 	case f.Kind == schedule.Shortage && (f.Of == schedule.OfDescriptors || f.Of == schedule.OfInodes):

@@ -52,6 +52,8 @@ func (t *Tracker) whyNoStep(f *schedule.Fault) string {
 	w := t.waiting[i]
 	first := slices.IndexFunc(t.steps, w.pattern.matches)
 	switch {
+	case f.HasDigest():
+		return "no step with that digest occurred where the fault can strike"
 	case f.Unpinned():
 		return "the run chose no step for it"
 	case len(t.steps) == 0:

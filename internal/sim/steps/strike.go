@@ -27,8 +27,9 @@ func (t *Tracker) pass(o *occurrence) {
 		return
 	}
 	o.byChild = o.process != 0 && t.config.IsChild(t.w.Machines[o.from-1], o.process)
-	if !o.step.Reachable && o.atNs >= int64(t.config.Warmup) {
-		o.step.Reachable = t.permits(o, o.from) || t.permits(o, o.to)
+	if !o.step.permitted[o.moment] && o.atNs >= int64(t.config.Warmup) {
+		t.notePermitted(o, o.from)
+		t.notePermitted(o, o.to)
 	}
 	for _, v := range t.surveys {
 		v.pass(o)
@@ -50,12 +51,22 @@ func (t *Tracker) pass(o *occurrence) {
 	t.remember(o)
 }
 
-// permits reports whether seeds may aim a fault on a machine at an occurrence.
-func (t *Tracker) permits(o *occurrence, machine netmodel.Addr) bool {
-	return t.server(machine) != nil && slices.ContainsFunc(t.config.Permitted[machine-1], func(kind string) bool {
+// notePermitted adds to the step of an occurrence the kinds of faults that seeds may aim at it on a machine.
+func (t *Tracker) notePermitted(o *occurrence, machine netmodel.Addr) {
+	if t.server(machine) == nil {
+		return
+	}
+	for _, kind := range t.config.Permitted[machine-1] {
 		f := schedule.Fault{Kind: kind, On: schedule.OnStep, Nodes: []uint64{uint64(machine)}}
-		return slices.Contains(schedule.KindsAtSteps, kind) && o.target(&f) != 0 && o.suits(&f)
-	})
+		if !slices.Contains(schedule.KindsAtSteps, kind) || o.target(&f) == 0 || !o.suits(&f) {
+			continue
+		}
+		o.step.permitted[o.moment] = true
+		o.step.Reachable = true
+		if !slices.Contains(o.step.Kinds, kind) {
+			o.step.Kinds = append(o.step.Kinds, kind)
+		}
+	}
 }
 
 // takeDue removes the faults that begin at an occurrence from the waiting ones. The run chooses at most one of them.
@@ -67,6 +78,8 @@ func (t *Tracker) takeDue(o *occurrence) (due []*waiting) {
 		}
 		begins := false
 		switch target := o.target(w.Fault); {
+		case w.HasDigest():
+			begins = target != 0 && len(due) == 0 && w.Where[len(schedule.DigestMark):] == o.step.digest && o.suits(w.Fault)
 		case w.Unpinned():
 			begins = target != 0 && len(due) == 0 && t.chooses(w, o, target, c)
 		case !w.pattern.matches(o.step):
@@ -116,9 +129,12 @@ func (t *Tracker) strike(f schedule.Fault, index int, o occurrence) {
 	if f.HoldsSyncs {
 		target.Device().HoldSyncs(t.w.Now() + f.DelayNs)
 	}
-	if o.moment == afterOperation && f.DelayNs == 0 {
+	switch {
+	case o.moment == afterOperation && f.DelayNs == 0:
 		begin()
-	} else {
+	case f.OnConnection(): // its delay counts from the arrival of the message
+		t.w.Kernel.After(0, begin)
+	default:
 		t.w.Kernel.After(time.Duration(f.DelayNs), begin)
 	}
 }
@@ -145,6 +161,8 @@ func (o *occurrence) onConnection(f *schedule.Fault) *world.Kind {
 			o.end.SilenceAt(position + o.bytes)
 		case f.Kind == schedule.Silence:
 			o.end.SilenceAt(position)
+		case f.DelayNs > 0:
+			o.end.ResetAfter(position+o.bytes, time.Duration(f.DelayNs))
 		case f.Closes:
 			o.end.CloseAt(position)
 		default:
@@ -166,6 +184,8 @@ func outcomeOnConnection(f *schedule.Fault) (outcome, fate string) {
 		return "silence", "is cut short by silence"
 	case f.Kind == schedule.Silence:
 		return "silence", "is followed by silence"
+	case f.DelayNs > 0:
+		return "reset after", "arrives, and its connection is reset " + schedule.Rounded(f.DelayNs).String() + " later"
 	case f.Bytes > 0:
 		return "cut short", "is cut short, and its connection ends"
 	}

@@ -254,7 +254,7 @@ func (w *World) missed() (all []string) {
 			why = "its target " + kindOf(w, f).NoVictim
 		case struck[f] || w.wheres[i] != "":
 			continue
-		case f.Unpinned() && f.Nth > 0: // seeds draw more of these than a run has room for
+		case f.Unpinned() && !f.HasDigest() && f.Nth > 0: // seeds draw more of these than a run has room for
 			continue
 		case f.AtNs >= w.Schedule.DurationNs || w.loadedNs+f.AtNs >= w.healedNs || f.On == schedule.OnTime && w.loadedNs+f.AtNs+f.DelayNs >= w.healedNs:
 			why = fmt.Sprintf("the phase with faults ends %v after the start", schedule.Rounded(w.healedNs))

@@ -66,6 +66,7 @@ func (t *Trial) Registry() *explore.Registry {
 			}
 			return result, err
 		},
+		AddAimed:      t.addAimed,
 		OwnProcesses:  true,
 		Inspectable:   true,
 		Checks:        checks,

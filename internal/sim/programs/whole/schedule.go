@@ -35,7 +35,28 @@ func (m *Machine) allows(kind string) bool {
 
 // Schedule draws the run of a seed.
 func (t *Trial) Schedule(seed uint64) schedule.Schedule {
-	search := programs.Search{
+	s := t.search().Schedule(seed)
+	s.Scenario, s.Digests = schedule.WholeScenario, t.Digests
+	s.Date = t.Cluster.Date
+	t.sparingLaterGroups(seed).confine(&s)
+	return s
+}
+
+// addAimed is explore.Registry.AddAimed.
+func (t *Trial) addAimed(s *schedule.Schedule, kind, digest string) {
+	chosen, err := t.with(s.Settings)
+	if err != nil {
+		return // the run reports the error
+	}
+	last := len(s.Faults)
+	chosen.search().AddAimed(s, kind, digest)
+	added := schedule.Schedule{Faults: s.Faults[last:]}
+	chosen.Cluster.confine(&added)
+	s.Faults = append(s.Faults[:last], added.Faults...)
+}
+
+func (t *Trial) search() *programs.Search {
+	search := &programs.Search{
 		Servers: len(t.Cluster.Servers), Clients: len(t.Cluster.Clients), Kinds: t.Faults,
 		Warmup: t.Warmup, Duration: t.Duration, Settle: t.Settle,
 		NoRollback: t.NoRollback, AtomicSectors: t.Cluster.AtomicSectors,
@@ -48,11 +69,7 @@ func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 		}
 		search.Versions = append(search.Versions, versions)
 	}
-	s := search.Schedule(seed)
-	s.Scenario, s.Digests = schedule.WholeScenario, t.Digests
-	s.Date = t.Cluster.Date
-	t.sparingLaterGroups(seed).confine(&s)
-	return s
+	return search
 }
 
 // sparingLaterGroups returns the cluster with the faults that a seed allows. Tests look for a server that stays broken,

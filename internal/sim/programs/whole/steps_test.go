@@ -11,6 +11,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 func bankAndBuyer(t *testing.T) *Cluster {
@@ -31,6 +33,7 @@ func TestFaultsStrikeAtNamedSteps(t *testing.T) {
 		{fault{Kind: schedule.Reset, Where: answer, Closes: true}, "lost", "EOF\norder 2: 3 "},
 		{fault{Kind: schedule.Reset, Where: answer, Bytes: 999}, "cut short", "2 charge, .*reset by peer"},
 		{fault{Kind: schedule.Reset, Where: answer, Bytes: 999, Closes: true}, "cut short", "2 charge, unexpected EOF"},
+		{fault{Kind: schedule.Reset, Where: answer, DelayNs: 1e6}, "reset after", "2 charged, <nil>\norder 2: 3 charged"},
 		{fault{Kind: schedule.Clog, Where: request, ForNs: 6e8}, "held", "Timeout.*\norder 2: 2 .*\norder 3: 4 "},
 		{fault{Kind: schedule.Clog, Where: answer, ForNs: 1e8, Bytes: 5}, "held", "2 charged, <nil>"},
 		{fault{Kind: schedule.Silence, Where: request}, "silence", "Timeout.*\norder 2: 3 "},
@@ -104,6 +107,62 @@ func TestSeedsHitAllStepsAndPinThem(t *testing.T) {
 		t.Errorf("%d runs have found the missing sync; the hits are %v", emptied, hits)
 	}
 }
+
+// TestAnAimedRunHitsItsStep aims each kind of fault at each step that some seeds with other faults have reached.
+func TestAnAimedRunHitsItsStep(t *testing.T) {
+	kinds := []string{schedule.Crash, schedule.PowerLoss, schedule.Stop, schedule.Reset, schedule.Clog}
+	trial := Trial{Cluster: *bankAndBuyer(t), Faults: kinds, Warmup: 300 * time.Millisecond, Duration: 2 * time.Second, Settle: time.Minute}
+	registry := trial.Registry()
+	run := func(job explore.Job) (schedule.Schedule, *runs.Result) {
+		s, err := registry.Schedule(job)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := trial.run(s, runs.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s, r
+	}
+	aimed := 0
+	for _, seed := range []uint64{1, 4, 5} {
+		_, base := run(explore.Job{Scenario: schedule.WholeScenario, Seed: seed})
+		for i, step := range base.Steps {
+			if len(step.Kinds) == 0 || len(step.Hits) > 0 {
+				continue
+			}
+			kind := step.Kinds[i%len(step.Kinds)]
+			s, r := run(explore.Job{Scenario: "whole+" + kind + "-" + runs.DigestOf(step.Step), Seed: seed})
+			if got := r.Pinned[len(s.Faults)-1]; got.Where != step.String() || got.Kind != kind {
+				t.Errorf("seed %d: the %s for %q has become %+v", seed, kind, step.Step, got)
+			}
+			if again, err := trial.run(s.Pin(r.Pinned), runs.Options{}); err != nil || again.Hash != r.Hash {
+				t.Errorf("seed %d: the run that is aimed at %q differs with its steps by name: %v", seed, step.Step, err)
+			}
+			aimed++
+		}
+	}
+	if aimed < 6 {
+		t.Errorf("only %d runs were aimed", aimed)
+	}
+}
+
+func TestAnOrderlyCloseCutsTheBodyAnywhere(t *testing.T) {
+	cuts := map[int64]bool{}
+	for bytes := range int64(12) {
+		f := schedule.Fault{Kind: schedule.Reset, On: schedule.OnStep, Where: "#" + answerDigest, Closes: true, Bytes: 1 + bytes}
+		r := simulate(t, bankAndBuyer(t), 1, time.Second, f)
+		if got := printed(r, "client-1"); !regexp.MustCompile("^order 0: [^\n]*, unexpected EOF").MatchString(got) {
+			t.Errorf("after byte %d:\n%s", r.Pinned[0].Bytes, got)
+		}
+		cuts[r.Pinned[0].Bytes] = true
+	}
+	if len(cuts) != len("1 charged") {
+		t.Errorf("the answer was cut after the bytes %v", cuts)
+	}
+}
+
+var answerDigest = runs.DigestOf(timeline.Step{From: "server", To: "client-1", What: "POST /charge/*", Answer: true})
 
 func TestASyncedDiskKeepsWhatWasWrittenBefore(t *testing.T) {
 	s := schedule.Defaults(1).ForPrograms()

@@ -140,7 +140,7 @@ func adopt(c *cobra.Command, r *explore.Registry, path string, s *schedule.Sched
 // needsCluster returns an error for a schedule of whole programs if there are none. The engine could often run it, and
 // would pass.
 func needsCluster(r *explore.Registry, path string, s *schedule.Schedule) error {
-	if _, err := r.Lookup(s.Scenario); err != nil && s.Scenario == schedule.WholeScenario {
+	if _, err := r.Lookup(s.Scenario); err != nil && explore.BaseScenario(s.Scenario) == schedule.WholeScenario {
 		return BadInputf("%s is from a run of whole programs; add their cluster file to the command, such as cluster.yaml", path)
 	}
 	return nil

@@ -31,7 +31,7 @@ func repeatFailure(f *explore.Failure, file string) string {
 
 // seedOptions returns the options that choose a run by its seed. A test of programs has only one scenario, and so may another guest.
 func seedOptions(r *explore.Registry, seed uint64, scenario string) string {
-	if !r.Partitions && len(r.Scenarios) == 1 {
+	if !r.Partitions && len(r.Scenarios) == 1 && explore.BaseScenario(scenario) == scenario {
 		return fmt.Sprintf(" --seed %d", seed)
 	}
 	return fmt.Sprintf(" --seed %d --scenario %s", seed, quote(scenario))

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -112,8 +113,7 @@ func (r *Report) Judge(list known.List) {
 		r.countKnown(f, 1)
 		if v := f.firstNew(); v == nil {
 			delete(before, f.Job)
-		} else if v != first {
-			failure := before[f.Job]
+		} else if failure, listed := before[f.Job]; v != first || !listed {
 			failure.Job, failure.Hash, failure.Oracle, failure.Message = f.Job, f.Hash, v.Oracle, v.Message
 			before[f.Job] = failure
 		}
@@ -121,15 +121,21 @@ func (r *Report) Judge(list known.List) {
 	for i := range r.Samples {
 		judge(&r.Samples[i].Run)
 	}
-	r.Known, r.Failures, r.Kinds = list, []Failure{}, []FailureKind{}
+	r.Known = list
 	if len(list) == 0 {
 		r.Known = nil
 	}
-	for _, f := range before {
-		r.Failures = append(r.Failures, f)
-		r.addKind(&f)
+	r.setFailures(slices.AppendSeq([]Failure{}, maps.Values(before)))
+}
+
+// setFailures replaces the failures. A seed counts once, with its first failure, however many runs have repeated it.
+func (r *Report) setFailures(all []Failure) {
+	slices.SortFunc(all, func(a, b Failure) int { return r.compareJobs(a.Job, b.Job) })
+	r.Failures = slices.CompactFunc(all, func(a, b Failure) bool { return r.number(a.Job) == r.number(b.Job) })
+	r.Kinds = []FailureKind{}
+	for i := range r.Failures {
+		r.addKind(&r.Failures[i])
 	}
-	slices.SortFunc(r.Failures, func(a, b Failure) int { return r.compareJobs(a.Job, b.Job) })
 	r.Failed = uint64(len(r.Failures))
 	r.Passed = r.Seeds - r.Failed
 }

@@ -43,7 +43,9 @@ func (r *Report) addKind(f *Failure) {
 	k.First = k.First[:min(len(k.First), maxFirst)]
 }
 
-func (r *Report) compareJobs(a, b Job) int { return cmp.Compare(r.number(a), r.number(b)) }
+func (r *Report) compareJobs(a, b Job) int {
+	return cmp.Or(cmp.Compare(r.number(a), r.number(b)), cmp.Compare(a.Scenario, b.Scenario))
+}
 
 // KindsByCount returns the kinds of failures, the most frequent first.
 func (r *Report) KindsByCount() []FailureKind {

@@ -21,6 +21,10 @@ type Registry struct {
 	// Unlisted has further scenarios, which only Lookup finds.
 	Unlisted []runs.Scenario
 
+	// AddAimed adds a fault of a kind to the schedule of a seed, at the step with a digest (see runs.DigestOf). It is nil if
+	// the runs have no steps.
+	AddAimed func(s *schedule.Schedule, kind, digest string)
+
 	// Guest makes the runs.
 	Guest runs.Func
 	// Options apply to every run, except that Replay does not call Options.Sink.
@@ -95,6 +99,9 @@ func (r *Registry) Lookup(name string) (runs.Scenario, error) {
 		if s.Name == name {
 			return s, nil
 		}
+	}
+	if s, ok := r.aimedScenario(name); ok {
+		return s, nil
 	}
 	return runs.Scenario{}, fmt.Errorf("%w %q; known: %s", ErrScenario, name, strings.Join(r.Names(), ", "))
 }

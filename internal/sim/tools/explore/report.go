@@ -181,7 +181,18 @@ func (r *Report) job(n uint64) Job {
 // of Scenarios.
 func (r *Report) number(j Job) uint64 {
 	nth := (j.Seed - r.Shard.first(r.From)) / r.Shard.of()
-	return nth*uint64(len(r.Scenarios)) + uint64(slices.Index(r.Scenarios, j.Scenario))
+	return nth*uint64(len(r.Scenarios)) + uint64(r.scenarioOf(j))
+}
+
+// scenarioOf returns the index of a job's scenario, or -1. An aimed run belongs to the scenario whose seed it repeats.
+func (r *Report) scenarioOf(j Job) int {
+	if i := slices.Index(r.Scenarios, j.Scenario); i >= 0 {
+		return i
+	}
+	if base, _, _, aimed := parseAimed(j.Scenario); aimed {
+		return slices.Index(r.Scenarios, base)
+	}
+	return -1
 }
 
 // add counts a run that ended.
@@ -357,7 +368,7 @@ func (m *SweepMetrics) check() error {
 
 // covers reports whether a job belongs to the sweep.
 func (r *Report) covers(j Job) bool {
-	return j.Seed >= r.From && j.Seed <= r.To && j.Seed%r.Shard.of() == r.Shard.Index && slices.Contains(r.Scenarios, j.Scenario)
+	return j.Seed >= r.From && j.Seed <= r.To && j.Seed%r.Shard.of() == r.Shard.Index && r.scenarioOf(j) >= 0
 }
 
 // Limits of a sweep, chosen so that job numbers always fit into 64 bits.

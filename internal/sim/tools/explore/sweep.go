@@ -11,6 +11,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -79,6 +80,7 @@ type Sweep struct {
 	reserve   atomic.Int64  // the part of Time that is kept for shrinking
 	untold    untold
 	repeats   repetitions
+	aims      aims
 }
 
 // ErrNotSaved is the error of a sweep that has a result, but could not write its last report.
@@ -92,6 +94,7 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	s.repeats.begin(report)
+	s.aims.begin(report)
 	s.kept.Store(int64(len(report.Failures)))
 	if s.KeepFew {
 		s.kept.Store(int64(len(s.repeats.ofGroup)))
@@ -139,8 +142,13 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 		}
 	}
 	done := func(f finished) bool {
-		report.To = max(report.To, f.job.Seed)
-		report.add(f.job, f.out, failureOf(f, s.folder(f.job)))
+		if slices.Contains(s.Scenarios, f.job.Scenario) {
+			report.To = max(report.To, f.job.Seed)
+			report.add(f.job, f.out, failureOf(f, s.folder(f.job)))
+			s.planAims(report, f)
+		} else {
+			report.addAimed(f.job, f.out, failureOf(f, s.folder(f.job)))
+		}
 		if f.out.shown != nil {
 			keepTimeFor(&FailedRun{Run: *f.out.shown})
 		}
@@ -157,14 +165,24 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 			saved = time.Now()
 			_ = s.save(report) // the runs are not in vain if this fails, and the last attempt reports that
 		}
-		enough := s.MaxFailures > 0 && report.Failed >= uint64(s.MaxFailures)
-		more = more && !enough
-		return !enough
+		more = more && !s.hasEnough(report)
+		return !s.hasEnough(report)
 	}
-	if broken := s.Pool.each(ctx, s.jobs(*report), s.keep, done); broken != nil {
-		err = broken
+	err = s.Pool.each(ctx, s.jobs(*report), s.keep, done)
+	if err == nil && ctx.Err() == nil && !s.hasEnough(report) { // the last seeds may have left runs to aim
+		err = s.Pool.each(ctx, s.aimedJobs, s.keep, done)
 	}
-	return more && report.Seeds < s.Shard.Count(s.From, s.To)*uint64(len(s.Scenarios)), err
+	return more && (s.aims.waiting() || report.Seeds < s.Shard.Count(s.From, s.To)*uint64(len(s.Scenarios))), err
+}
+
+// hasEnough reports whether the sweep has found MaxFailures.
+func (s *Sweep) hasEnough(r *Report) bool {
+	return s.MaxFailures > 0 && r.Failed >= uint64(s.MaxFailures)
+}
+
+// mayStart reports whether there is time for another run.
+func (s *Sweep) mayStart() bool {
+	return s.Time == 0 || s.left() > max(time.Duration(s.reserve.Load())-s.repeats.excess(s.Time), 0)
 }
 
 // shrink spends the time that the sweep may spend on shrinking. It saves the report first, in case it is killed.
@@ -248,7 +266,7 @@ func (s *Sweep) jobs(r Report) iter.Seq[Job] {
 	return func(yield func(Job) bool) {
 		handed := false
 		for n := range r.total() {
-			if s.Time > 0 && handed && n%each == 0 && s.left() <= max(time.Duration(s.reserve.Load())-s.repeats.excess(s.Time), 0) {
+			if handed && n%each == 0 && !s.mayStart() {
 				return
 			}
 			if done.has(n) {
@@ -256,6 +274,11 @@ func (s *Sweep) jobs(r Report) iter.Seq[Job] {
 			}
 			if handed = true; !yield(r.job(n)) {
 				return
+			}
+			for job := range s.aimedJobs {
+				if !yield(job) {
+					return
+				}
 			}
 		}
 	}

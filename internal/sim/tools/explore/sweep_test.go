@@ -58,6 +58,8 @@ func scriptedWorker(script string) {
 		case req.Schedule != nil:
 			o = scriptedRun(req.Schedule)
 		case req.Scenario == "good":
+		case BaseScenario(req.Scenario) == "steps":
+			o = runWithSteps(req.Job)
 		case req.Scenario == "fickle":
 			o.Hash, o.Known = Hash(time.Now().UnixNano()), []Violation{{Oracle: "lost-write", Known: "old"}}
 		case req.Scenario == "endless":

@@ -15,6 +15,8 @@ type Tried struct {
 	Reachable int                `json:"reachable"` // steps at which one could have been
 	Steps     []TriedStep        `json:"steps"`     // the network first, and then by name
 	Servers   []runs.ServerCount `json:"servers"`   // by name
+	// Aimed is the number of further runs, which have repeated a seed with a fault at a step that no run had hit.
+	Aimed uint64 `json:"aimed,omitempty"`
 	// Truncated means that the programs have further steps, which the report does not count.
 	Truncated bool `json:"truncated,omitempty"`
 }
@@ -78,6 +80,7 @@ func (r *Report) addTried(o *Tried) {
 	}
 	t := r.Tried
 	t.Truncated = t.Truncated || o.Truncated
+	t.Aimed += o.Aimed
 	for _, s := range o.Steps {
 		r.addStep(s)
 	}
@@ -137,7 +140,7 @@ func (t *Tried) check(r *Report) error {
 		return nil
 	}
 	for i, s := range t.Steps {
-		if s.Runs > r.Seeds || (i > 0 && compareSteps(t.Steps[i-1], s) >= 0) {
+		if s.Runs > r.Seeds+t.Aimed || (i > 0 && compareSteps(t.Steps[i-1], s) >= 0) {
 			return fmt.Errorf("the step %q is out of order, or has more runs than the report", s.Step)
 		}
 	}

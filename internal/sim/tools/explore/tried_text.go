@@ -19,6 +19,9 @@ func (t *Tried) Title() string {
 	if hit, reachable := countHit(network); reachable > 0 && reachable < t.Reachable {
 		text += fmt.Sprintf(" (network %d of %d, disks %d of %d)", hit, reachable, t.Hit-hit, t.Reachable-reachable)
 	}
+	if t.Aimed > 0 {
+		text += fmt.Sprintf(", with %s aimed at those that seeds had missed", story.Count(int(t.Aimed), "further run"))
+	}
 	return text
 }
 

@@ -1,0 +1,108 @@
+package explore
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/known"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+)
+
+// runWithSteps is the run of a scripted worker. Step n occurs in each nth seed, and seeds hit only step 1. A crash at
+// step 7 or 14 reveals a bug.
+func runWithSteps(job Job) *Outcome {
+	time.Sleep(time.Duration(job.Seed%4) * time.Millisecond) // workers end out of order
+	o := passed(job.Seed)
+	_, kind, digest, _ := parseAimed(job.Scenario)
+	for n := uint64(1); n <= 16; n++ {
+		if job.Seed%n != 0 {
+			continue
+		}
+		step := runs.StepCount{
+			Step: timeline.Step{From: "db", What: fmt.Sprint("sync ", n)}, Reachable: true, Kinds: []string{schedule.PowerLoss, schedule.Crash},
+		}
+		switch {
+		case n == 1:
+			step.Hits = map[string]int{schedule.Crash: 1}
+		case runs.DigestOf(step.Step) == digest:
+			step.Hits = map[string]int{kind: 1}
+			if n%7 == 0 && kind == schedule.Crash {
+				o.Passed = false
+				o.Violations = []Violation{{Oracle: "always", Message: "lost at " + step.What}}
+				o.shown = &known.Run{Violations: []known.Violation{o.Violations[0].shown()}}
+			}
+		}
+		o.Steps = append(o.Steps, step)
+	}
+	return o
+}
+
+func sweepWithSteps(t *testing.T, workers int, shard Shard, aims bool) *Report {
+	t.Helper()
+	s := scriptedSweep(t, 60, "steps")
+	s.Pool.Workers = workers
+	s.Shard = shard
+	if aims {
+		s.Registry.AddAimed = func(*schedule.Schedule, string, string) {}
+	}
+	r, err := s.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved, err := ParseReport(encode(t, r))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return saved
+}
+
+func TestASweepAimsAtTheStepsThatSeedsMiss(t *testing.T) {
+	plain, r := sweepWithSteps(t, 2, Shard{}, false), sweepWithSteps(t, 1, Shard{}, true)
+	if plain.Tried.Hit != 1 || plain.Failed != 0 || r.Tried.Hit != 16 || r.Tried.Aimed != 20 {
+		t.Errorf("%s; without aims: %s", r.Tried.Title(), plain.Tried.Title())
+	}
+	if r.Hashes != plain.Hashes || r.Seeds != 60 || r.Ops != plain.Ops || !r.Complete {
+		t.Errorf("the aimed runs have changed the figures of the seeds: %+v", r)
+	}
+	if len(r.FailedRuns) != 2 || r.Failed == 0 || r.Passed+r.Failed != 60 || r.Result.Verdict == plain.Result.Verdict {
+		t.Fatalf("%d seeds have failed, with the runs %+v", r.Failed, r.FailedRuns)
+	}
+	parallel := sweepWithSteps(t, 4, Shard{}, true)
+	if !reflect.DeepEqual(parallel.Tried, r.Tried) || !reflect.DeepEqual(parallel.FailedRuns, r.FailedRuns) {
+		t.Errorf("four workers have made other runs than one: %+v", parallel.FailedRuns)
+	}
+	failed := r.Failed
+	if r.Judge(nil); r.Failed != failed {
+		t.Errorf("%d seeds fail when they are judged again, and %d did before", r.Failed, failed)
+	}
+}
+
+func TestShardsWithAimedRunsMerge(t *testing.T) {
+	even, odd := sweepWithSteps(t, 2, Shard{Index: 0, Of: 2}, true), sweepWithSteps(t, 2, Shard{Index: 1, Of: 2}, true)
+	merged, err := Merge(even, odd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if merged, err = ParseReport(encode(t, merged)); err != nil {
+		t.Fatal(err)
+	}
+	if merged.Tried.Aimed != 20 || merged.Failed == 0 || merged.Failed != even.Failed+odd.Failed || merged.Seeds != 60 {
+		t.Errorf("%d of %d seeds have failed; %s", merged.Failed, merged.Seeds, merged.Tried.Title())
+	}
+}
+
+func TestASeedFailsOnceHoweverManyRunsRepeatIt(t *testing.T) {
+	r := newReport("b", 1, 1, Shard{}, []string{"x"})
+	r.add(r.job(0), passed(1), Failure{})
+	for _, name := range []string{"x+crash-0000000b", "x+crash-0000000a"} {
+		f := finished{job: Job{name, 1}, out: failing(1)}
+		r.addAimed(f.job, f.out, failureOf(f, "dir"))
+	}
+	if _, err := ParseReport(encode(t, r)); err != nil || r.Failed != 1 || r.Failures[0].Scenario != "x+crash-0000000a" {
+		t.Errorf("%v: %+v", err, r.Failures)
+	}
+}
