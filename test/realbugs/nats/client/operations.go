@@ -58,6 +58,9 @@ var (
 	keyUpdated = expect.Sometimes("a key is updated at its revision")
 
 	errSkipped = errors.New("the operation does not apply to this stream")
+	// errNotStoredYet stands for an acknowledgement with the number 0. Older releases give it for a message whose first
+	// copy is still being replicated (nats-server, pull request 5827). That copy may yet be stored or lost.
+	errNotStoredYet = errors.New("the message is a duplicate of one that is not stored yet")
 )
 
 // refused reports whether a request has certainly had no effect.
@@ -121,6 +124,9 @@ func (c *caller) send(s *stream, m *message, careful bool) error {
 			ack, err = c.js.Publish(ctx, m.subject, m.data(), jetstream.WithMsgID(m.id))
 		default:
 			ack, err = c.js.Publish(ctx, m.subject, m.data())
+		}
+		if err == nil && ack.Duplicate && ack.Sequence == 0 {
+			return errNotStoredYet
 		}
 		return err
 	})
