@@ -21,6 +21,10 @@ const (
 	fewDoublings  = 5  // 3 µs
 	manyDoublings = 15 // 3 ms
 
+	// With Tracer.SlowClock, a series goes from the first of these to the second, and no call ends it.
+	slowFromDoublings = 13 // 0.8 ms
+	slowToDoublings   = 25 // 3.4 s
+
 	// longReadingsDivisor gives the part of a process's time that readings beyond fewDoublings may take, after an
 	// allowance for its start.
 	longReadingsDivisor   = 100
@@ -29,6 +33,9 @@ const (
 
 // mostDoublings returns where the series starts over.
 func (p *process) mostDoublings() int64 {
+	if p.SlowClock {
+		return slowToDoublings
+	}
 	if p.readingsPaidAt-time.Duration(p.shared.now) > longReadingsAllowance*longReadingsDivisor {
 		return fewDoublings
 	}
@@ -47,8 +54,16 @@ func (p *process) chargeReading() {
 	}
 	s.readings++
 	if s.readings > plainReadings+s.mostDoublings {
-		s.readings = plainReadings
+		s.readings = max(plainReadings, p.leastReadings())
 	}
+}
+
+// leastReadings returns the count with which a series begins.
+func (p *process) leastReadings() int64 {
+	if p.SlowClock {
+		return plainReadings + slowFromDoublings
+	}
+	return 0
 }
 
 // countCall continues or ends a series of readings. A calibration may print its progress.
@@ -62,5 +77,7 @@ func (p *process) countCall(c *kernel.Call) {
 			return
 		}
 	}
-	p.shared.readings = 0
+	if !p.SlowClock {
+		p.shared.readings = 0
+	}
 }

@@ -16,6 +16,10 @@ import (
 // Tracer has what the programs of one run share. Linux lets only one thread trace them, so the goroutine that uses it
 // must be locked to its thread until all of them are killed.
 type Tracer struct {
+	// SlowClock lets each reading of the clock take between a millisecond and seconds, so that every calibration ends. It
+	// is for a program that runs alone.
+	SlowClock bool
+
 	stub   int // the descriptor of the stub's executable
 	fd     int // of the shared page
 	mapped []byte

@@ -36,7 +36,7 @@ func (p *process) Run(of *kernel.Thread, at kernel.Clocks) kernel.Turn {
 	case t.call == nil && t.owed > 0:
 		pause, t.owed = t.owed, 0
 	case t.call == nil: // otherwise it was woken while it waits
-		s.readings = t.readings
+		s.readings = max(t.readings, p.leastReadings())
 		s.mostDoublings = p.mostDoublings()
 		pause, turn.Exit = t.run()
 		t.readings = s.readings

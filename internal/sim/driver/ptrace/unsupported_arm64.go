@@ -9,7 +9,7 @@ import (
 )
 
 // Tracer does not work on this processor.
-type Tracer struct{}
+type Tracer struct{ SlowClock bool }
 
 // NewTracer returns an error.
 func NewTracer() (*Tracer, error) {

@@ -4,6 +4,7 @@ package whole
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -69,8 +70,28 @@ func (c *Cluster) firstFiles(m *Machine, date string, begins func(machine string
 }
 
 // run runs the command as the client of a world without faults and other programs.
+//
+// Computing takes no virtual time, so a command that increases its work until that takes long enough, as the calibration of
+// a key derivation does, may seem to hang. It gets a second try, in which readings of the clock take much longer.
 func (p *preparation) run(cache string) (*preparedDisk, error) {
-	const limit = 10 * time.Minute
+	disk, err := p.try(cache, false)
+	if errors.As(err, new(hangError)) {
+		if second, failed := p.try(cache, true); failed == nil {
+			return second, nil
+		}
+	}
+	return disk, err
+}
+
+// hangError is the error of a command that has computed for too long.
+type hangError struct{ error }
+
+// try runs the command once. For slowClock, see ptrace.Tracer.
+func (p *preparation) try(cache string, slowClock bool) (*preparedDisk, error) {
+	limit := 10 * time.Minute
+	if slowClock {
+		limit = 24 * time.Hour
+	}
 	c := &Cluster{Clients: []Machine{p.Machine}, Cache: cache, Date: p.Date}
 	s := schedule.Defaults(p.Seed)
 	s.Nodes, s.Faults = 0, nil
@@ -78,6 +99,7 @@ func (p *preparation) run(cache string) (*preparedDisk, error) {
 	defer native.StayOnCore()()
 	r := c.newRun(world.New(s, runs.Options{}))
 	defer r.close()
+	r.slowClock = slowClock
 	if err := r.furnish(c); err != nil {
 		return nil, err
 	}
@@ -88,7 +110,11 @@ func (p *preparation) run(cache string) (*preparedDisk, error) {
 	case r.err != nil:
 		return nil, fmt.Errorf("prepare: %w", r.err)
 	case len(violations) > 0:
-		return nil, fmt.Errorf("prepare: %s%s\n%s", violations[0].Message, r.explainDate(c, nil), violations[0].Details)
+		err := fmt.Errorf("prepare: %s%s\n%s", violations[0].Message, r.explainDate(c, nil), violations[0].Details)
+		if violations[0].Oracle == world.OracleHang {
+			err = hangError{err}
+		}
+		return nil, err
 	case !ends:
 		return nil, fmt.Errorf("prepare: the command of %s does not end%s\n%s", client.Name, client.retries(), r.stacks())
 	}

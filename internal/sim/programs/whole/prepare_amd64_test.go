@@ -55,3 +55,18 @@ func TestPrepareIsRepeatedOnlyIfItsInputsChange(t *testing.T) {
 		}
 	}
 }
+
+// TestACalibrationInPrepareEnds doubles the work of a shell until it takes half a second.
+func TestACalibrationInPrepareEnds(t *testing.T) {
+	const calibrate = `for ((n = 1; took < 500000; n *= 2)); do
+			began=${EPOCHREALTIME/./}
+			for ((i = 0; i < n; i++)); do :; done
+			took=$((${EPOCHREALTIME/./} - began))
+		done; echo calibrated > /made`
+	c := cluster(shell("read made < /made; echo $made; exec sleep 9999"), shell("true"))
+	c.Disks = buildcache.Cache(t.TempDir())
+	c.Servers[0].Prepare = []string{"/bin/bash", "-c", calibrate}
+	if got := printed(simulate(t, c, 1, time.Second), "server"); got != "calibrated\n" {
+		t.Errorf("got %q", got)
+	}
+}

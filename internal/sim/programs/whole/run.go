@@ -45,6 +45,7 @@ type run struct {
 	uncounted        bool           // what the programs execute is not added to the coverage
 	stop             *runs.Stop     // nil unless the run has yet to stop
 	tracer           *ptrace.Tracer // nil until it is needed
+	slowClock        bool           // see ptrace.Tracer
 	cache            string         // Cluster.Cache
 	beforeLoad       int            // the operations of the start and of the commands Ready, which prove nothing
 	abandoned        bool           // no program gets another turn

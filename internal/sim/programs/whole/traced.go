@@ -117,6 +117,7 @@ func (p *process) tracing() (kernel.Driver, error) {
 		if r.tracer, err = ptrace.NewTracer(); err != nil {
 			return nil, err
 		}
+		r.tracer.SlowClock = r.slowClock
 	}
 	if p.traced == nil {
 		p.traced = r.tracer.Driver(p.seed, r.rules.Delayed)
