@@ -38,12 +38,24 @@ type Violation struct {
 	AtNs    int64    `json:"atNs,omitempty"`  // 0 if it is only found at the end
 	Stack   []string `json:"stack,omitempty"` // see stack.Calls
 	Known   string   `json:"known,omitempty"` // the name of the known failure that it is
+	// Said is what a program has said about its assertion, as in "client-1 at main.go:12: got 7, want 8".
+	Said string `json:"said,omitempty"`
 }
 
 // ViolationOf converts what an oracle has reported.
 func ViolationOf(v checker.Violation) Violation {
-	return Violation{Oracle: v.Oracle, Message: v.Message, AtNs: v.AtNs, Stack: stack.Calls(v.Details)}
+	converted := Violation{Oracle: v.Oracle, Message: v.Message, AtNs: v.AtNs, Stack: stack.Calls(v.Details)}
+	if v.Oracle == assertions {
+		line, _, _ := strings.Cut(v.Details, "\n")
+		converted.Said = strings.ToValidUTF8(line[:min(len(line), longestSaid)], "")
+	}
+	return converted
 }
+
+const (
+	assertions  = "always" // the oracle of a program's own assertions
+	longestSaid = 200
+)
 
 // Promise returns the first line of the message.
 func (v *Violation) Promise() string {

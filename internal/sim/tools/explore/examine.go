@@ -134,7 +134,7 @@ func (e *examination) next(free int) *task {
 	}
 	slices.SortStableFunc(all, func(a, b *task) int {
 		if a.step == b.step && a.step <= explainFar { // so that as many causes as possible get their turn
-			return cmp.Compare(a.of.cost(), b.of.cost())
+			return cmp.Or(oneIf(b.of.begun())-oneIf(a.of.begun()), cmp.Compare(a.of.cost(), b.of.cost()))
 		}
 		return cmp.Or(cmp.Compare(a.step, b.step), len(a.runs)-len(b.runs))
 	})
@@ -237,9 +237,12 @@ func (p *part) untried(e evidence) *member {
 		return nil
 	}
 	return slices.MinFunc(open, func(a, b *member) int {
-		return cmp.Or(oneIf(a.follows)-oneIf(b.follows), alike[shapes[a]]-alike[shapes[b]], cmp.Compare(e.promise(p, b), e.promise(p, a)), cmp.Compare(a.cost(), b.cost()))
+		return cmp.Or(oneIf(a.follows)-oneIf(b.follows), oneIf(b.begun())-oneIf(a.begun()), alike[shapes[a]]-alike[shapes[b]], cmp.Compare(e.promise(p, b), e.promise(p, a)), cmp.Compare(a.cost(), b.cost()))
 	})
 }
+
+// begun reports whether the time ran out while the run was being isolated. It is finished before another is begun.
+func (m *member) begun() bool { return m.effort() == PartlyShrunk }
 
 // cost estimates the work of isolating a run.
 func (m *member) cost() uint64 { return uint64(len(m.has.Faults)+2) * (m.Events + 1) }
@@ -250,6 +253,7 @@ func (e *examination) prepare(t *task) *sampling {
 		registry: e.Registry, pool: e.Pool, job: t.of.Job, signature: t.Signature, known: t.known != "", has: t.of.has,
 		names: t.of.knownNames(), cost: time.Duration(t.of.WallNs), deadline: time.Now().Add(t.limit), step: t.step,
 	}
+	w.said = t.of.violation().Said
 	w.pinned = t.of.Pinned
 	w.suspects = e.evidence.suspects(t.of.FailedRun)
 	w.pool.Workers = t.workers

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -21,6 +22,7 @@ type sampling struct {
 	pool      Pool
 	job       Job
 	signature Signature
+	said      string                 // see known.Violation.Said
 	known     bool                   // the violation is a known failure
 	has       Needs                  // of the original run
 	names     []string               // the known failures of that run
@@ -106,6 +108,9 @@ func (w *sampling) fails(ctx context.Context, s schedule.Schedule) bool {
 func (w *sampling) accepts(s Sample) bool {
 	// A fault that waited in vain in the original run may be injected in a smaller one, and then shows another bug.
 	if s.Signature != w.signature || slices.ContainsFunc(s.Needs.Faults, func(kind string) bool { return severe(kind) && !w.has.has(kind) }) {
+		return false
+	}
+	if !saysAlike(s.Run.Violations[s.Index].Said, cmp.Or(w.said, s.Run.Violations[s.Index].Said)) { // older reports lack it
 		return false
 	}
 	slid := slices.ContainsFunc(s.Run.Violations, func(v known.Violation) bool { return v.Known != "" && !slices.Contains(w.names, v.Known) })
