@@ -35,7 +35,7 @@ const (
 	steadyTime = 10 * time.Second
 	// leastTries is how many of the usual longest delays fit into the time to settle.
 	leastTries = 16
-	// hopefulTries is how often a server may end in the same way before it gets longer delays.
+	// hopefulTries is how often a server may end in the same way before it counts as hopeless.
 	hopefulTries = 10
 )
 
@@ -76,7 +76,7 @@ func (m *Machine) gaveUp(e End) {
 		s.loop = e
 		s.loopAt = w.Now()
 	}
-	if m.ends.crashed { // the run has failed anyway
+	if m.ends.crashed || (m.hopeless() && w.Found.Failed()) { // the run has failed anyway
 		m.reportLoop()
 		m.Server.Hold()
 	}
@@ -107,18 +107,18 @@ func (m *Machine) restartDelay() time.Duration {
 	return time.Duration(max(delay, m.hopelessDelay()))
 }
 
-// hopelessDelay returns a longer delay for a server that ends in the same way again and again, because each start takes
-// real time. It may still be waiting for something such as the end of a lease. So it is tried until the deadline, and each
-// delay leaves it half of the remaining time.
+// hopeless reports whether a server has ended in the same way again and again, also after the faults.
+func (m *Machine) hopeless() bool { return m.loops() && m.restarts.same >= hopefulTries }
+
+// hopelessDelay returns a longer delay for a hopeless server, because each start takes real time. It may still be waiting
+// for something such as the end of a lease. So it is tried until the deadline, and each delay leaves it half of the
+// remaining time. Tests are repeated for that long, but another client might give up only because of the delay.
 func (m *Machine) hopelessDelay() sim.Time {
-	w := m.run.w
-	switch {
-	case m.restarts.same < hopefulTries:
+	r := m.run
+	if !m.hopeless() || (r.RunningClient() != nil && !r.Testing()) {
 		return 0
-	case w.Healed():
-		return (m.run.deadline - sim.Time(provingTime) - w.Now()) / 2
 	}
-	return w.Schedule.HealNs / leastTries
+	return (r.deadline - sim.Time(provingTime) - r.w.Now()) / 2
 }
 
 // LeastWait is for how long a server may exit while the machines boot, if it may be waiting for another.

@@ -51,6 +51,23 @@ func TestAHopelessServerIsTriedUntilTheDeadline(t *testing.T) {
 	}
 }
 
+func TestAFailedRunGivesUpAHopelessServer(t *testing.T) {
+	s := script{server: []plan{{time.Millisecond, Failed}}, client: plan{6 * time.Second, Failed}, settle: time.Hour}
+	if r := s.simulate(t); len(s.killed) != hopefulTries || len(r.Violations) != 2 || r.VirtualNs > int64(time.Minute) {
+		t.Errorf("the server exits at %v, and the run ends at %v: %+v", s.killed, time.Duration(r.VirtualNs), r.Violations)
+	}
+}
+
+func TestNoClientWaitsForTheDelayOfAHopelessServer(t *testing.T) {
+	s := script{server: []plan{{time.Millisecond, Failed}}, client: plan{time.Minute, Succeeded}, settle: 128 * time.Second}
+	s.simulate(t)
+	for i := 1; s.killed[i-1] < time.Minute; i++ {
+		if s.killed[i]-s.killed[i-1] > s.settle/leastTries+time.Second {
+			t.Fatalf("the server exits at %v", s.killed)
+		}
+	}
+}
+
 func TestTheTimeToSettleDoesNotDecideWhoIsHealthy(t *testing.T) {
 	untilTheEnd := func(kind string) []schedule.Fault {
 		return []schedule.Fault{{Kind: kind, Nodes: []uint64{1}, AtNs: 4e9, ForNs: 9e9}}
