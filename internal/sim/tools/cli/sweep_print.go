@@ -37,7 +37,11 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 		printFailures(w, r)
 	}
 	first := r.Failures[0]
-	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle)
+	aimed := ""
+	if explore.BaseScenario(first.Scenario) != first.Scenario {
+		aimed = " scenario=" + first.Scenario
+	}
+	fmt.Fprintf(w, "FAIL seeds=%s failed=%d of %d, first seed=%d oracle=%s%s\n", seedsText(r), r.Failed, r.Seeds, first.Seed, first.Oracle, aimed)
 	fmt.Fprintln(w, repeatFailure(&first, r.File))
 }
 

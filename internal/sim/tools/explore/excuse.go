@@ -85,9 +85,9 @@ func (u *Excuses) include(r *Report, o *Excuses) {
 }
 
 // check checks excuses that were read from a file. It returns an error if they contradict
-// the rest of the report r. The parameter `what` describes the runs in the error.
+// the rest of the report r, in which an aimed run may have made the seed of an excused run fail. The parameter `what` describes the runs in the error.
 func (u *Excuses) check(r *Report, what string) error {
-	if u.Count > r.Passed || uint64(len(u.First)) != min(u.Count, maxExcuses) {
+	if u.Count > r.Passed+r.Tried.aimed() || uint64(len(u.First)) != min(u.Count, maxExcuses) {
 		return fmt.Errorf("%d %s runs out of %d passed ones, and %d of them listed", u.Count, what, r.Passed, len(u.First))
 	}
 	for _, e := range u.First {

@@ -104,6 +104,9 @@ func junitCaseOf(job Job, f *Failure) junitCase {
 			Type: f.Oracle, Message: f.Message,
 			Text: fmt.Sprintf("%s: %s\nschedule: %s\n", f.Oracle, f.Message, f.Schedule),
 		}
+		if f.Job != job {
+			c.Failure.Text += "The run that has failed is " + SeedText(f.Job) + ".\n"
+		}
 	}
 	return c
 }

@@ -11,7 +11,6 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -110,7 +109,8 @@ func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 	err = cmp.Or(err, s.tellCauses(ctx, report))
 	s.tick(report)
 	// The range of a sweep with a time limit ends at the last seed that has run, so only the time can complete it.
-	report.Complete = report.Seeds == report.total() && (s.Time == 0 || ctx.Err() == nil || s.left() <= 0)
+	cutShort := ctx.Err() != nil && ((s.Time > 0 && s.left() > 0) || (s.Time == 0 && len(s.aims.pending) > 0))
+	report.Complete = report.Seeds == report.total() && !cutShort
 	if len(report.FailedRuns)+len(report.Known) > 0 {
 		report.Conclude()
 	}
@@ -142,13 +142,7 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 		}
 	}
 	done := func(f finished) bool {
-		if slices.Contains(s.Scenarios, f.job.Scenario) {
-			report.To = max(report.To, f.job.Seed)
-			report.add(f.job, f.out, failureOf(f, s.folder(f.job)))
-			s.planAims(report, f)
-		} else {
-			report.addAimed(f.job, f.out, failureOf(f, s.folder(f.job)))
-		}
+		s.count(report, f)
 		if f.out.shown != nil {
 			keepTimeFor(&FailedRun{Run: *f.out.shown})
 		}

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"sync"
@@ -40,6 +41,14 @@ func BaseScenario(name string) string {
 	return cmp.Or(base, name)
 }
 
+// SeedText returns a text such as "seed 7". That of an aimed run has its scenario, without which the seed passes.
+func SeedText(job Job) string {
+	if BaseScenario(job.Scenario) != job.Scenario {
+		return fmt.Sprintf("seed %d of %s", job.Seed, job.Scenario)
+	}
+	return fmt.Sprint("seed ", job.Seed)
+}
+
 // aimedScenario returns the scenario of an aimed run.
 func (r *Registry) aimedScenario(name string) (runs.Scenario, bool) {
 	base, kind, digest, ok := parseAimed(name)
@@ -66,6 +75,7 @@ type aims struct {
 	steps   map[timeline.Step]*aimedStep
 	seeds   int // how many results were taken
 	planned int
+	pending []Job // the planned runs that have not ended
 
 	mu    sync.Mutex // the goroutine that hands out jobs takes them from the queue
 	queue []Job
@@ -74,7 +84,7 @@ type aims struct {
 // seedResult is what aims needs of the run of a seed.
 type seedResult struct {
 	steps []runs.StepCount
-	// clean means that the run has passed without any reservation, so that a failure of an aimed run is news.
+	// clean means that the run has passed without a known failure, so that a failure of an aimed run is news.
 	clean bool
 }
 
@@ -88,14 +98,34 @@ type aimedStep struct {
 	aimed   bool
 }
 
-// begin takes over the steps that a resumed sweep has hit.
+// begin takes over what a resumed sweep has hit and planned. Any other step needs a new seed that reaches it.
 func (a *aims) begin(r *Report) {
 	*a = aims{early: map[uint64]seedResult{}, resumed: slices.Clone(r.Done), steps: map[timeline.Step]*aimedStep{}}
 	if r.Tried == nil {
 		return
 	}
+	a.seeds = int(r.Seeds)
+	a.planned = int(r.Tried.Aimed) + len(r.Tried.Pending)
+	a.pending = slices.Clone(r.Tried.Pending)
+	a.queue = slices.Clone(r.Tried.Pending)
 	for _, s := range r.Tried.Steps {
 		a.steps[s.Step] = &aimedStep{digest: runs.DigestOf(s.Step), reached: int(s.Runs), hit: len(s.Hits) > 0}
+	}
+}
+
+// count adds a run that has ended to the report, and plans further ones.
+func (s *Sweep) count(r *Report, f finished) {
+	failure := failureOf(f, s.folder(f.job))
+	if i := slices.Index(s.aims.pending, f.job); i >= 0 {
+		s.aims.pending = slices.Delete(s.aims.pending, i, i+1)
+		r.addAimed(f.job, f.out, failure)
+	} else {
+		r.To = max(r.To, f.job.Seed)
+		r.add(f.job, f.out, failure)
+		s.planAims(r, f)
+	}
+	if r.Tried != nil {
+		r.Tried.Pending = slices.Clone(s.aims.pending)
 	}
 }
 
@@ -105,7 +135,7 @@ func (s *Sweep) planAims(r *Report, f finished) {
 		return
 	}
 	a, o := &s.aims, f.out
-	clean := o.Passed && len(o.Known) == 0 && o.Unproven+o.Unrecoverable == "" && BaseScenario(f.job.Scenario) == f.job.Scenario
+	clean := o.Passed && len(o.Known) == 0 && BaseScenario(f.job.Scenario) == f.job.Scenario
 	a.early[r.number(f.job)] = seedResult{steps: o.Steps, clean: clean}
 	for ; ; a.next++ {
 		if result, ended := a.early[a.next]; ended {
@@ -141,8 +171,10 @@ func (a *aims) take(job Job, result seedResult) {
 		if s == nil {
 			return
 		}
+		aimed := Job{Scenario: s.job.Scenario + "+" + s.kinds[0] + "-" + s.digest, Seed: s.job.Seed}
+		a.pending = append(a.pending, aimed)
 		a.mu.Lock()
-		a.queue = append(a.queue, Job{Scenario: s.job.Scenario + "+" + s.kinds[0] + "-" + s.digest, Seed: s.job.Seed})
+		a.queue = append(a.queue, aimed)
 		a.mu.Unlock()
 		s.kinds = s.kinds[1:]
 		s.aimed = true

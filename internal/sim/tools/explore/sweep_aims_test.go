@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"context"
 	"fmt"
 	"reflect"
 	"testing"
@@ -78,6 +79,28 @@ func TestASweepAimsAtTheStepsThatSeedsMiss(t *testing.T) {
 	failed := r.Failed
 	if r.Judge(nil); r.Failed != failed {
 		t.Errorf("%d seeds fail when they are judged again, and %d did before", r.Failed, failed)
+	}
+}
+
+func TestAnInterruptedSweepMakesItsAimedRunsWhenItIsResumed(t *testing.T) {
+	s := scriptedSweep(t, seedsBeforeAims, "steps")
+	s.Registry.AddAimed = func(*schedule.Schedule, string, string) {}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	s.Progress = func(r *Report) {
+		if r.Seeds == seedsBeforeAims {
+			interrupt()
+		}
+	}
+	r, err := s.Run(ctx)
+	if err != nil || r.Complete || r.Result.ExitCode == ExitPassed {
+		t.Fatalf("%v: %+v", err, r.Result)
+	}
+	if s.Resume, err = ParseReport(encode(t, r)); err != nil {
+		t.Fatal(err)
+	}
+	if r, err = s.Run(t.Context()); err != nil || !r.Complete || r.Tried.Aimed != seedsBeforeAims/seedsPerAim || r.Failed == 0 || len(r.Tried.Pending) > 0 {
+		t.Errorf("%v: %d seeds have failed; %s", err, r.Failed, r.Tried.Title())
 	}
 }
 

@@ -17,6 +17,8 @@ type Tried struct {
 	Servers   []runs.ServerCount `json:"servers"`   // by name
 	// Aimed is the number of further runs, which have repeated a seed with a fault at a step that no run had hit.
 	Aimed uint64 `json:"aimed,omitempty"`
+	// Pending has such runs that were planned when the sweep ended. A resumed sweep makes them.
+	Pending []Job `json:"pending,omitempty"`
 	// Truncated means that the programs have further steps, which the report does not count.
 	Truncated bool `json:"truncated,omitempty"`
 }
@@ -125,6 +127,14 @@ func countHit(steps []TriedStep) (hit, reachable int) {
 	return hit, reachable
 }
 
+// aimed returns the number of aimed runs. The receiver may be nil.
+func (t *Tried) aimed() uint64 {
+	if t == nil {
+		return 0
+	}
+	return t.Aimed
+}
+
 // byMedium returns the steps of the network, and those of disks.
 func (t *Tried) byMedium() (network, disks []TriedStep) {
 	at := slices.IndexFunc(t.Steps, TriedStep.OnDisk)
@@ -138,6 +148,11 @@ func (t *Tried) byMedium() (network, disks []TriedStep) {
 func (t *Tried) check(r *Report) error {
 	if t == nil {
 		return nil
+	}
+	for i, job := range t.Pending {
+		if BaseScenario(job.Scenario) == job.Scenario || !r.covers(job) || !r.Done.has(r.number(job)) || slices.Contains(t.Pending[:i], job) {
+			return fmt.Errorf("the pending run of seed %d of %q is listed twice, or repeats no seed of the report", job.Seed, job.Scenario)
+		}
 	}
 	for i, s := range t.Steps {
 		if s.Runs > r.Seeds+t.Aimed || (i > 0 && compareSteps(t.Steps[i-1], s) >= 0) {

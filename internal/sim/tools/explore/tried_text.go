@@ -127,7 +127,7 @@ func (p *Markdown) tried(t *Tried) {
 func (h StepHits) text() string {
 	switch {
 	case h.Failed.Runs > 0:
-		return fmt.Sprintf("%d of %d failed (seed %d)", h.Failed.Runs, h.Failed.Runs+h.Passed.Runs, h.Failed.First.Seed)
+		return fmt.Sprintf("%d of %d failed (%s)", h.Failed.Runs, h.Failed.Runs+h.Passed.Runs, SeedText(Job(h.Failed.First)))
 	case h.Passed.Runs > 0:
 		return fmt.Sprintf("%d passed", h.Passed.Runs)
 	default:

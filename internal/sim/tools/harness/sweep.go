@@ -89,8 +89,12 @@ var Unshrunk bool
 // smallest looks for the smallest schedule that fails in the same way, and returns why it fails.
 func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 	t.Helper()
+	seed, options := explore.SeedText(f.Job), []string{"--seed", fmt.Sprint(f.Seed)}
+	if explore.BaseScenario(f.Scenario) != f.Scenario {
+		options = append(options, "--scenario", f.Scenario)
+	}
 	if f.Oracle == explore.Nondeterminism {
-		text := fmt.Sprintf("seed %d differs when it is repeated (nondeterminism): %s", f.Seed, f.Message)
+		text := fmt.Sprintf("%s differs when it is repeated (nondeterminism): %s", seed, f.Message)
 		if r.Difference == nil {
 			text += "\nThe usual causes are a clock (time.Now) in Apply, random numbers, the order of a map, a select with several ready cases, and variables that outlive a run."
 		}
@@ -100,9 +104,9 @@ func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 		// Each run of a search would end its process or take long. The report has the stack.
 		b, err := os.ReadFile(filepath.Join(filepath.Dir(f.Schedule), "report.txt"))
 		if err != nil {
-			return fmt.Sprintf("seed %d fails: %s", f.Seed, f.Message)
+			return fmt.Sprintf("%s fails: %s", seed, f.Message)
 		}
-		return fmt.Sprintf("seed %d fails:\n%s", f.Seed, b)
+		return fmt.Sprintf("%s fails:\n%s", seed, b)
 	}
 	var text, errs bytes.Buffer
 	file := filepath.Join(dir, fmt.Sprintf("smallest-%d.json", f.Seed))
@@ -112,14 +116,14 @@ func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 		limit = "1m"
 	}
 	if Unshrunk {
-		args = []string{"explain", "--seed", fmt.Sprint(f.Seed), "--pivot=false"}
-	} else if r.Command(t.Context(), []string{"shrink", "--seed", fmt.Sprint(f.Seed), "--time", limit, "-o", file}, strings.NewReader(""), &text, &errs) != cli.Passed {
-		args = []string{"explain", "--seed", fmt.Sprint(f.Seed)}
+		args = append([]string{"explain", "--pivot=false"}, options...)
+	} else if r.Command(t.Context(), append([]string{"shrink", "--time", limit, "-o", file}, options...), strings.NewReader(""), &text, &errs) != cli.Passed {
+		args = append([]string{"explain"}, options...)
 	}
 	text.Reset()
 	errs.Reset()
 	if r.Command(t.Context(), args, strings.NewReader(""), &text, &errs) != cli.Violated {
-		return fmt.Sprintf("seed %d fails, but not always in the same way: %s\n%s%s", f.Seed, f.Message, text.String(), errs.String())
+		return fmt.Sprintf("%s fails, but not always in the same way: %s\n%s%s", seed, f.Message, text.String(), errs.String())
 	}
-	return fmt.Sprintf("seed %d fails:\n%s%s", f.Seed, text.String(), errs.String())
+	return fmt.Sprintf("%s fails:\n%s%s", seed, text.String(), errs.String())
 }
