@@ -42,7 +42,8 @@ func (r replicated) shutDown(t *env.Task) error {
 	if !p.serves() && p.phase != phaseDiffers {
 		return nil
 	}
-	if err := p.node.checkpoint(t, p); err != nil {
+	// A replica may be fenced, or closed to be opened again, while it waits. The next start needs no new checkpoint.
+	if err := p.node.checkpoint(t, p); err != nil && !errors.Is(err, replica.ErrFenced) {
 		return fmt.Errorf("checkpoint of group %d: %w", p.spec.Group, err)
 	}
 	return nil
