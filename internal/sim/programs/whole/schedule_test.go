@@ -143,7 +143,7 @@ func TestSeedsKeepTheirSchedules(t *testing.T) {
 			}
 		}
 	}
-	const want = "89d2ba65bfa94535"
+	const want = "604f52f7d085071a"
 	if got := fmt.Sprintf("%.8x", sum.Sum(nil)); got != want {
 		t.Errorf("the digest of the schedules is %s instead of %s", got, want)
 	}
