@@ -66,6 +66,10 @@ func (j *Journal) limitAllowsAFile(needed bool) bool {
 	return kept <= max(most, inUse) || (needed && !j.roomComes(kept))
 }
 
+// OnLastSlot reports whether the limit allows only one more file, as it may after a crash. That file has to release others.
+// A Restart should wait meanwhile: its group keeps its old files until the record is durable, and can make no checkpoint.
+func (j *Journal) OnLastSlot() bool { return !j.account.leavesASlot(j.bytesFrom(0) + j.cfg.FileBytes) }
+
 // checkpointPatience is how long the writer waits for checkpoints before it takes a slot that is held back. A replica may
 // wait for the journal before it can make its checkpoint, for example while it is opened again.
 const checkpointPatience = 5 * time.Second
