@@ -32,7 +32,8 @@ var journalDrill = drill{
 		drawSlowPlaces(s, draw)
 		if draw.Chance(1, 2) {
 			// A node crashes whenever it is about to finish a checkpoint, so each recovery finds a fuller journal.
-			at, node := drawNs(draw, 0, drillLoad/2), anyNode(s, draw)
+			at := drawNs(draw, 0, drillLoad/2)
+			node := anyNode(s, draw)
 			for i := range 10 {
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: at, ForNs: int64(10 * time.Millisecond), Kind: cluster.Crash, Nodes: node, On: schedule.OnCall, Where: "rename copy of checkpoint", Nth: 1 + i,

@@ -21,7 +21,7 @@ const (
 	fewDoublings  = 5  // 3 µs
 	manyDoublings = 15 // 3 ms
 
-	// With Tracer.SlowClock, a series goes from the first of these to the second, and no call ends it.
+	// slowFromDoublings and slowToDoublings limit a series with Tracer.SlowClock, which no call ends.
 	slowFromDoublings = 13 // 0.8 ms
 	slowToDoublings   = 25 // 3.4 s
 

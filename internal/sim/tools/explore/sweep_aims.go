@@ -134,7 +134,8 @@ func (s *Sweep) planAims(r *Report, f finished) {
 	if s.Registry.AddAimed == nil {
 		return
 	}
-	a, o := &s.aims, f.out
+	a := &s.aims
+	o := f.out
 	clean := o.Passed && len(o.Known) == 0 && BaseScenario(f.job.Scenario) == f.job.Scenario
 	a.early[r.number(f.job)] = seedResult{steps: o.Steps, clean: clean}
 	for ; ; a.next++ {

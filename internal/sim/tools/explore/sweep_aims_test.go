@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"testing"
-	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -16,7 +15,6 @@ import (
 // runWithSteps is the run of a scripted worker. Step n occurs in each nth seed, and seeds hit only step 1. A crash at
 // step 7 or 14 reveals a bug.
 func runWithSteps(job Job) *Outcome {
-	time.Sleep(time.Duration(job.Seed%4) * time.Millisecond) // workers end out of order
 	o := passed(job.Seed)
 	_, kind, digest, _ := parseAimed(job.Scenario)
 	for n := uint64(1); n <= 16; n++ {
@@ -62,7 +60,8 @@ func sweepWithSteps(t *testing.T, workers int, shard Shard, aims bool) *Report {
 }
 
 func TestASweepAimsAtTheStepsThatSeedsMiss(t *testing.T) {
-	plain, r := sweepWithSteps(t, 2, Shard{}, false), sweepWithSteps(t, 1, Shard{}, true)
+	plain := sweepWithSteps(t, 2, Shard{}, false)
+	r := sweepWithSteps(t, 1, Shard{}, true)
 	if plain.Tried.Hit != 1 || plain.Failed != 0 || r.Tried.Hit != 16 || r.Tried.Aimed != 20 {
 		t.Errorf("%s; without aims: %s", r.Tried.Title(), plain.Tried.Title())
 	}
@@ -104,8 +103,27 @@ func TestAnInterruptedSweepMakesItsAimedRunsWhenItIsResumed(t *testing.T) {
 	}
 }
 
+func TestAimsDoNotDependOnTheOrderInWhichSeedsEnd(t *testing.T) {
+	plan := func(number func(i uint64) uint64) []Job {
+		s := scriptedSweep(t, 60, "steps")
+		s.Registry.AddAimed = func(*schedule.Schedule, string, string) {}
+		r := newReport("b", 1, 60, Shard{}, s.Scenarios)
+		s.aims.begin(r)
+		for i := range r.total() {
+			job := r.job(number(i))
+			s.count(r, finished{job: job, out: runWithSteps(job)})
+		}
+		return r.Tried.Pending
+	}
+	inOrder := plan(func(i uint64) uint64 { return i })
+	if mixed := plan(func(i uint64) uint64 { return (7*i + 3) % 60 }); len(inOrder) != 20 || !reflect.DeepEqual(mixed, inOrder) {
+		t.Errorf("%v, and in order %v", mixed, inOrder)
+	}
+}
+
 func TestShardsWithAimedRunsMerge(t *testing.T) {
-	even, odd := sweepWithSteps(t, 2, Shard{Index: 0, Of: 2}, true), sweepWithSteps(t, 2, Shard{Index: 1, Of: 2}, true)
+	even := sweepWithSteps(t, 2, Shard{Index: 0, Of: 2}, true)
+	odd := sweepWithSteps(t, 2, Shard{Index: 1, Of: 2}, true)
 	merged, err := Merge(even, odd)
 	if err != nil {
 		t.Fatal(err)

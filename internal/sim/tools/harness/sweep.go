@@ -89,7 +89,8 @@ var Unshrunk bool
 // smallest looks for the smallest schedule that fails in the same way, and returns why it fails.
 func smallest(t *testing.T, r *Tool, dir string, f *explore.Failure) string {
 	t.Helper()
-	seed, options := explore.SeedText(f.Job), []string{"--seed", fmt.Sprint(f.Seed)}
+	seed := explore.SeedText(f.Job)
+	options := []string{"--seed", fmt.Sprint(f.Seed)}
 	if explore.BaseScenario(f.Scenario) != f.Scenario {
 		options = append(options, "--scenario", f.Scenario)
 	}
