@@ -323,3 +323,26 @@ func TestADirectorySyncThatLacksRoomStopsTheJournal(t *testing.T) {
 		t.Error("the journal goes on")
 	}
 }
+
+// TestTheLastSlotIsNotHeldBackForEver lets a group that makes no checkpoint keep all files.
+func TestTheLastSlotIsNotHeldBackForEver(t *testing.T) {
+	n := newNode(t, 1, tightConfig(), 2)
+	n.open()
+	last, _ := n.fillToTheLimit(large)
+	n.crash(-1)
+	n.open()
+	n.j.Laggards(3)
+	n.j.View(1).SetApplied(last)
+	next := n.appendsNow(2, 1, large)
+	for i := uint64(1); *next; i++ {
+		n.j.View(2).SetApplied(i)
+		next = n.appendsNow(2, i+1, large)
+	}
+	for seconds := 1; seconds <= 10; seconds++ {
+		n.now += time.Second
+		n.j.ReleaseSurplus()
+		if n.settle(); *next != (seconds == 10) {
+			t.Fatalf("after %d s, the append is durable: %v", seconds, *next)
+		}
+	}
+}

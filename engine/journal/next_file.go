@@ -3,6 +3,8 @@ package journal
 import (
 	"slices"
 	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // The journal releases files only when it begins a new one, and the head of that file is the only place where groups
@@ -70,9 +72,23 @@ func (j *Journal) limitAllowsAFile(needed bool) bool {
 // A Restart should wait meanwhile: its group keeps its old files until the record is durable, and can make no checkpoint.
 func (j *Journal) OnLastSlot() bool { return !j.account.leavesASlot(j.bytesFrom(0) + j.cfg.FileBytes) }
 
+// CheckpointFrees reports whether a group keeps older files than the present one for entries that it has applied.
+func (j *Journal) CheckpointFrees(id env.GroupID) bool {
+	for _, g := range j.groupsNeeding(j.current().seq - 1) {
+		if g.id == id {
+			return !g.nothingToCheckpoint()
+		}
+	}
+	return false
+}
+
 // checkpointPatience is how long the writer waits for checkpoints before it takes a slot that is held back. A replica may
 // wait for the journal before it can make its checkpoint, for example while it is opened again.
 const checkpointPatience = 5 * time.Second
+
+// lastSlotPatience is that time for the last slot. The journal may then have to exceed its limit by a file. But a replica
+// that is out of service makes no checkpoint, and the node may need the journal to learn that it can end the group.
+const lastSlotPatience = 10 * time.Second
 
 // roomComes reports whether the journal gets room without writing anything. If not, only the requests in the queue can release
 // files, such as a Restart or entries that replace others. With a further file, the files in use would take `kept` bytes.
@@ -81,10 +97,14 @@ func (j *Journal) roomComes(kept int64) bool {
 		return false
 	}
 	w := &j.writer
-	waited := w.lacksFile && j.env.Clock.Monotonic()-w.lacksSince >= checkpointPatience
+	patience := lastSlotPatience
+	if j.account.leavesASlot(kept) {
+		patience = checkpointPatience
+	}
+	waited := w.lacksFile && j.env.Clock.Monotonic()-w.lacksSince >= patience
 	// A caller that has not asked for Laggards yet is still recovering its replicas, and makes no checkpoint.
 	starting := j.space.laggardFiles == 0 && (len(j.groups.changes) > 0 || slices.ContainsFunc(j.groups.ordered, (*group).resets))
-	if starting || (waited && j.account.leavesASlot(kept)) {
+	if starting || waited {
 		return false
 	}
 	for _, g := range j.groupsNeeding(j.current().seq - 1) {

@@ -193,7 +193,7 @@ func (r *Replica) installStaged() {
 	if in.phase != staged || in.message == nil || r.checkpoints.task == checkpointing || r.Holding() {
 		return
 	}
-	if r.cfg.Journal.OnLastSlot() && r.now()-in.stagedAt < slotPatience {
+	if j := r.cfg.Journal; j.OnLastSlot() && j.CheckpointFrees(r.cfg.Group) && r.now()-in.stagedAt < slotPatience {
 		return
 	}
 	m := in.message
