@@ -346,6 +346,7 @@
 // when it is opened, for example because the limit was lowered, it takes one more file, and shrinks with the
 // next checkpoints. That can also happen if a crash has left only one slot, and a group that keeps the oldest
 // file is then fenced, adopted or restarted (see [Journal.OnLastSlot]), or makes no checkpoint for ten seconds.
+// While such a group makes none, the journal may take a further file every ten seconds.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
 // again and again before the journal is sealed, or if the file takes the last slot, the copy may grow to a
