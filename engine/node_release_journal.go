@@ -57,7 +57,12 @@ func (n *Node) releaseNext() {
 		g := n.release.groups[0]
 		n.release.groups = n.release.groups[1:]
 		// While a group is being created or removed, it has no partition.
-		if p := n.byGroup[g]; p != nil && p.serves() {
+		switch p := n.byGroup[g]; {
+		case p == nil:
+		case p.lostForGood():
+			// The replica is replaced only when the node knows that the partition stays. That may need room in the journal.
+			n.journal.Fence(g, p.why)
+		case p.serves():
 			n.release.running++
 			// If the replica is already making a checkpoint, this call fails at once, and the loop
 			// continues with the next group.

@@ -35,6 +35,11 @@ func replaceable(err error) bool {
 	return false
 }
 
+// lostForGood reports whether the replica is fenced, and will be replaced or removed without being opened again.
+func (p *partition) lostForGood() bool {
+	return p.phase == phaseFenced && !p.ended && replaceable(p.why) && !errors.Is(p.why, wal.ErrUnread)
+}
+
 // unreadWait is how long a node waits if it cannot read the data of a replica. The disk may recover
 // in this time. After the wait, the node opens the replica again, or replaces it.
 const unreadWait = 5 * time.Second

@@ -101,6 +101,90 @@ func TestRequestsThatReleaseFilesPassTheLimit(t *testing.T) {
 	}
 }
 
+// fillToTheLastSlot lets group 1 keep so many files that only one more is allowed, and lets an entry wait for that file.
+func (n *node) fillToTheLastSlot() (last uint64, next *bool) {
+	last, _ = n.fillToTheLimit(large)
+	n.crash(-1)
+	n.guardLimit(nil)
+	n.open()
+	n.j.Laggards(3)
+	for {
+		n.j.View(1).SetApplied(last)
+		if next = n.appendsNow(1, last+1, large); !*next {
+			return last, next
+		}
+		last++
+	}
+}
+
+// TestAResetOnTheLastSlotReleasesFiles ends the process at each operation of the disk, while the last file begins.
+func TestAResetOnTheLastSlotReleasesFiles(t *testing.T) {
+	for _, fences := range []bool{false, true} {
+		for l := loss(-1); l < losses; l++ {
+			crashed := true
+			for at := 0; crashed; at++ {
+				n := newNode(t, 1, tightConfig(), 2)
+				n.open()
+				n.guardLimit(nil)
+				last, next := n.fillToTheLastSlot()
+				n.crashAt = n.steps + at
+				done := false
+				if fences {
+					n.j.Fence(1, env.ErrIO)
+				} else {
+					n.j.Restart(1, journal.HardState{Term: 2, Vote: 3}, 1, 50_000, 1, nil)
+				}
+				n.j.Drained(1, func() { done = true })
+				n.settle()
+				crashed = n.crashed
+				if !crashed && (!done || !*next || n.j.Stats().Files != 1 || n.j.Check() != nil) {
+					t.Fatalf("fence %v: done %v, the entry before it %v, %v, %+v", fences, done, *next, n.j.Check(), n.j.Stats())
+				}
+				n.crashAt = -1
+				for range 2 {
+					n.crash(l)
+					n.guardLimit(nil)
+					n.open()
+					g := n.j.Group(1)
+					fenced := g.Fenced != nil && strings.Contains(g.Fenced.Error(), env.ErrIO.Error())
+					restarted := g.Fenced == nil && g.CheckpointIndex == 50_000 && g.HardState.Vote == 3
+					unchanged := g.Fenced == nil && g.First == 1 && g.Last == last
+					if reset := (fences && fenced) || (!fences && restarted); !reset && (done || !unchanged) {
+						t.Fatalf("fence %v, loss %d, crash at %d: %+v", fences, l, at, g)
+					}
+				}
+			}
+		}
+	}
+}
+
+// TestRestartsLeaveRoomToMoveUncommittedEntries fills the file that each Open begins, while the oldest file has entries
+// that take two slots to move.
+func TestRestartsLeaveRoomToMoveUncommittedEntries(t *testing.T) {
+	n := newNode(t, 1, tightConfig(), 2)
+	n.open()
+	n.guardLimit(nil)
+	for i := range uint64(12) {
+		n.appendsNow(2, i+1, large)
+	}
+	last, _ := n.fillToTheLimit(large)
+	for range 3 {
+		n.crash(-1)
+		n.guardLimit(nil)
+		n.open()
+		n.j.Laggards(3)
+		for n.j.View(1).SetApplied(last); *n.appendsNow(1, last+1, large); n.j.View(1).SetApplied(last) {
+			last++
+			n.j.Append(1, journal.HardState{Term: 1, Commit: last}, nil, nil)
+		}
+	}
+	n.j.Checkpointed(1, 1, last, 1)
+	n.j.ReleaseSurplus()
+	if n.settle(); n.j.Stats().Files != 1 || n.j.Stats().QueueLength > 0 {
+		t.Errorf("%+v", n.j.Stats())
+	}
+}
+
 // TestRecoveryStaysWithinTheLimit ends the process of a journal at its limit at each operation, while it begins the next file.
 // The following recoveries end before the witness names their files, by a crash or by a failed sync of the directory.
 func TestRecoveryStaysWithinTheLimit(t *testing.T) {

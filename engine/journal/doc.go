@@ -45,6 +45,7 @@
 //	roll.go        continues in the next file
 //	spares.go      prepares the next files: new or recycled ones
 //	move.go        copies entries into the next file, so that older files can be released
+//	move_reset.go  does the same for a waiting Restart or Fence
 //	reclaim.go     decides which files are kept
 //	purge.go       erases old entries from all files after a deletion
 //	purge_room.go  keeps a purge from filling the disk
@@ -344,9 +345,8 @@
 // begins, and for the file that releases all others. That one is as long as the entries need that no
 // checkpoint can cover, so uncommitted entries do not keep old files. If the journal is beyond its limit
 // when it is opened, for example because the limit was lowered, it takes one more file, and shrinks with the
-// next checkpoints. That can also happen if a crash has left only one slot, and a group that keeps the oldest
-// file is then fenced, adopted or restarted (see [Journal.OnLastSlot]), or makes no checkpoint for ten seconds.
-// While such a group makes none, the journal may take a further file every ten seconds.
+// next checkpoints. The caller must checkpoint, fence or end each group that Laggards names. If it does none of
+// these, and the journal is on its last slot, the journal may take a further file every ten seconds.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
 // again and again before the journal is sealed, or if the file takes the last slot, the copy may grow to a

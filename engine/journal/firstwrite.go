@@ -11,6 +11,8 @@ type copiedRecord struct {
 	// recovery copies the new replica's records, from its adoption on (recordAdopt).
 	group *group
 	rec   record
+
+	sameVote bool // the record is a new one, and does not change the term or the vote
 }
 
 // buildFirstWrite returns the first write of a file: the head, and a batch with the copied records.
@@ -35,7 +37,8 @@ func (j *Journal) buildFirstWrite(f *file, h *head, copied []copiedRecord) ([]by
 		start := len(w.buf)
 		w.buf = appendRecord(w.buf, w.next(), &c.rec, nil)
 		w.added(c.rec.group, start)
-		records[i] = writtenRecord{group: c.group, replica: c.rec.replica, hs: c.rec.hs, traceState: c.rec.kind == recordAppend || c.rec.kind == recordRestart, offset: h.end + int64(start), length: int64(len(w.buf) - start)}
+		traceState := !c.sameVote && (c.rec.kind == recordAppend || c.rec.kind == recordRestart)
+		records[i] = writtenRecord{group: c.group, replica: c.rec.replica, hs: c.rec.hs, traceState: traceState, offset: h.end + int64(start), length: int64(len(w.buf) - start)}
 		if c.rec.count > 0 {
 			records[i].first, records[i].last = c.rec.index, c.rec.last()
 		}

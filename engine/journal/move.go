@@ -93,7 +93,7 @@ func (j *Journal) hasFew() func(blocker) bool {
 	return func(b blocker) bool { return b.oldest > stale && b.oldest <= late && b.bytes <= j.fewBytes() }
 }
 
-// worthMoving returns the groups whose entries should be moved into the next file. There are four reasons to
+// worthMoving returns the groups whose entries should be moved into the next file. There are five reasons to
 // move the entries of a group:
 //
 //  1. The group keeps old files that no checkpoint can release, and the journal needs the room. The
@@ -105,6 +105,7 @@ func (j *Journal) hasFew() func(blocker) bool {
 //     Laggards).
 //  3. The group keeps stale files that no checkpoint can release (see purge.go).
 //  4. A purge has no room for a further file, and the group has made its checkpoint (see purge_room.go).
+//  5. The journal is at its limit, and a Restart or Fence of the group waits (see move_reset.go).
 //
 // The groups that need the oldest files come first.
 func (j *Journal) worthMoving() (all []blocker) {
@@ -113,7 +114,12 @@ func (j *Journal) worthMoving() (all []blocker) {
 	fewLeft := int64(mostFewBytes)
 	for _, g := range j.groups.ordered {
 		b, ok := g.blocker()
+		if g.resets() {
+			b, ok = j.resetBlocker(g)
+		}
 		switch {
+		case ok && g.resets():
+			all = append(all, b)
 		case ok && few(b) && b.bytes <= fewLeft:
 			fewLeft -= b.bytes
 			all = append(all, b)
@@ -156,23 +162,40 @@ func (j *Journal) movedRecords(f *file) (out []copiedRecord) {
 		g.moving = false
 	}
 	for _, b := range j.movableInto(f.size) {
-		rec := record{kind: recordAppend, group: b.group.id, replica: b.group.replica, hs: b.group.hs, index: b.group.neededFrom(), count: len(b.entries)}
-		for _, e := range b.entries {
-			rec.payload = appendEntry(rec.payload, e)
+		g := b.group
+		if g.moving = true; g.resets() {
+			out = append(out, j.resetRecords(g)...)
+		} else {
+			out = append(out, copiedRecord{group: g, rec: appendOf(g, g.hs, b.entries)})
 		}
-		b.group.moving = true
-		out = append(out, copiedRecord{b.group, rec})
 	}
 	return out
 }
 
+// appendOf returns a record with a hard state and entries of a group.
+func appendOf(g *group, hs HardState, entries []*raftpb.Entry) record {
+	rec := record{kind: recordAppend, group: g.id, replica: g.replica, hs: hs, count: len(entries)}
+	if len(entries) > 0 {
+		rec.index = entries[0].GetIndex()
+	}
+	for _, e := range entries {
+		rec.payload = appendEntry(rec.payload, e)
+	}
+	return rec
+}
+
 // settleMoved is called when the moved entries are durable in the new file f. It updates
 // group.extents, which says where the entries of a group are on disk.
-func (j *Journal) settleMoved(f *file, records []writtenRecord) {
-	for i := range records {
-		r := &records[i]
+func (j *Journal) settleMoved(f *file, moved []copiedRecord, places []writtenRecord) {
+	for i := range places {
+		r := &places[i]
 		r.group.moving = false
-		r.group.addExtent(extent{first: r.first, last: r.last, file: f, offset: r.offset, length: int(r.length)})
+		switch {
+		case moved[i].rec.kind != recordAppend:
+			j.settleReset(r.group, fileRange{f.name, r.offset, r.length})
+		case r.first > 0:
+			r.group.addExtent(extent{first: r.first, last: r.last, file: f, offset: r.offset, length: int(r.length)})
+		}
 	}
 }
 

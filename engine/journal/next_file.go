@@ -3,8 +3,6 @@ package journal
 import (
 	"slices"
 	"time"
-
-	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // The journal releases files only when it begins a new one, and the head of that file is the only place where groups
@@ -68,26 +66,12 @@ func (j *Journal) limitAllowsAFile(needed bool) bool {
 	return kept <= max(most, inUse) || (needed && !j.roomComes(kept))
 }
 
-// OnLastSlot reports whether the limit allows only one more file, as it may after a crash. That file has to release others.
-// A Restart should wait meanwhile: its group keeps its old files until the record is durable, and can make no checkpoint.
-func (j *Journal) OnLastSlot() bool { return !j.account.leavesASlot(j.bytesFrom(0) + j.cfg.FileBytes) }
-
-// CheckpointFrees reports whether a group keeps older files than the present one for entries that it has applied.
-func (j *Journal) CheckpointFrees(id env.GroupID) bool {
-	for _, g := range j.groupsNeeding(j.current().seq - 1) {
-		if g.id == id {
-			return !g.nothingToCheckpoint()
-		}
-	}
-	return false
-}
-
 // checkpointPatience is how long the writer waits for checkpoints before it takes a slot that is held back. A replica may
 // wait for the journal before it can make its checkpoint, for example while it is opened again.
 const checkpointPatience = 5 * time.Second
 
 // lastSlotPatience is that time for the last slot. The journal may then have to exceed its limit by a file. But a replica
-// that is out of service makes no checkpoint, and the node may need the journal to learn that it can end the group.
+// that has panicked makes no checkpoint, and the node may need the journal to learn that it can end the group.
 const lastSlotPatience = 10 * time.Second
 
 // roomComes reports whether the journal gets room without writing anything. If not, only the requests in the queue can release

@@ -284,7 +284,7 @@ func (r *recovery) copyRecord(rec *record) {
 	}
 	kept := *rec
 	kept.payload = slices.Clone(rec.payload)
-	r.copied = append(r.copied, copiedRecord{g, kept})
+	r.copied = append(r.copied, copiedRecord{group: g, rec: kept})
 }
 
 // servesAgain reports whether a record of a fenced group belongs to a new replica, which was
@@ -306,7 +306,8 @@ func (r *recovery) copiesWhole(f *chainFile, end int64) bool {
 	for _, one := range r.files {
 		inUse += one.file.size
 	}
-	lastSlot := j.account.leavesASlot(inUse) && !j.account.leavesASlot(inUse+j.cfg.FileBytes)
+	// After this recovery's file, there must be room for the one that releases all others.
+	lastSlot := j.account.leavesASlot(inUse) && !j.account.leavesASlot(inUse+j.account.sizeFor(j.uncommittedBytes()))
 	few := end <= f.head.durableEnd || end-f.head.end <= int64(j.cfg.MaxBatchBytes)
 	if long := f.file.size > j.cfg.FileBytes && end-f.head.end > j.cfg.FileBytes/2; long || (!few && !lastSlot) {
 		return false
@@ -316,6 +317,18 @@ func (r *recovery) copiesWhole(f *chainFile, end int64) bool {
 	}
 	r.copied = nil // the journal keeps a damaged file, so its records need no copies
 	return false
+}
+
+// uncommittedBytes returns the length of the records that hold entries beyond the stored commit indexes.
+func (j *Journal) uncommittedBytes() (bytes int64) {
+	for _, g := range j.groups.ordered {
+		if g.fenced == nil {
+			for _, x := range g.extents[g.findExtent(g.hs.Commit+1):] {
+				bytes += int64(x.length)
+			}
+		}
+	}
+	return bytes
 }
 
 // apply applies a record to the state of its group. x is the place of the record.
@@ -375,7 +388,7 @@ func (g *group) contradiction(rec *record) string {
 // may copy all records of the newest file into a new file. The entries in these records are not in
 // g.extents yet, so checkGap also looks at `copied`.
 func (g *group) checkGap(copied []copiedRecord) {
-	if g.unread {
+	if g.unread || hasReset(copied, g) {
 		return
 	}
 	first := g.log.last + 1

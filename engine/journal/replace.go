@@ -146,34 +146,54 @@ func (j *Journal) pushSpecial(r request) {
 
 // putSpecial adds the record of a Restart, Adopt or Fence to the batch.
 func (j *Journal) putSpecial(r *request) {
-	g, c := r.group, r.checkpoint
-	g.pendingResets--
-	j.PlanPurge()
-	written := writtenRecord{group: g, truncations: r.truncations}
-	rec := record{kind: r.special, group: g.id, index: c.index, term: c.term, id: c.id}
+	g := r.group
+	rec := r.specialRecord()
+	traceState := r.special == recordRestart && (r.hs.Term != g.hs.Term || r.hs.Vote != g.hs.Vote)
+	j.putRecord(&rec, nil, writtenRecord{group: g, truncations: r.truncations, traceState: traceState})
+	written := &j.writer.inFlight.records[len(j.writer.inFlight.records)-1]
+	j.applySpecial(r, fileRange{j.current().name, written.offset, written.length})
+	written.hs = g.hs
+}
+
+// specialRecord returns the record of a Restart, Adopt or Fence.
+func (r *request) specialRecord() record {
+	c := r.checkpoint
+	rec := record{kind: r.special, group: r.group.id, replica: r.group.replica, index: c.index, term: c.term, id: c.id}
 	switch r.special {
 	case recordRestart:
-		written.traceState = r.hs.Term != g.hs.Term || r.hs.Vote != g.hs.Vote
-		g.restart(c, r.hs)
-		g.checkpointWritten = true
-		rec.hs = g.hs
+		rec.hs = r.hs
+		rec.hs.Commit = max(r.hs.Commit, c.index)
 		rec.payload = binary.LittleEndian.AppendUint64(nil, c.term)
 		rec.payload = binary.LittleEndian.AppendUint64(rec.payload, c.id)
 	case recordAdopt:
-		g.adopt(r.replica, c, j.current().seq)
+		rec.replica = r.replica
+	case recordFence:
+		rec.payload = []byte(reasonText(r.reason))
+	case recordAppend, recordCheckpoint:
+	}
+	return rec
+}
+
+// applySpecial changes a group as its Restart, Adopt or Fence says. The parameter `at` is the place of the record.
+func (j *Journal) applySpecial(r *request, at fileRange) {
+	g := r.group
+	g.pendingResets--
+	j.PlanPurge()
+	switch r.special {
+	case recordRestart:
+		g.restart(r.checkpoint, r.hs)
+		g.checkpointWritten = true
+	case recordAdopt:
+		g.adopt(r.replica, r.checkpoint, j.current().seq)
 		g.checkpointWritten = true
 	case recordFence:
 		if g.fenced == nil || g.unread {
 			g.fenced, g.unread = r.reason, false
 			j.giveUpUnread()
 		}
-		rec.payload = []byte(reasonText(r.reason))
 	case recordAppend, recordCheckpoint:
 	}
-	rec.replica, written.hs = g.replica, g.hs
-	j.putRecord(&rec, nil, written)
-	written = j.writer.inFlight.records[len(j.writer.inFlight.records)-1]
 	j.useCheckpoint(g)
 	j.remeasure()
-	g.specialRecord = fileRange{j.current().name, written.offset, written.length}
+	g.specialRecord = at
 }

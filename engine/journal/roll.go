@@ -15,9 +15,11 @@ func (j *Journal) roll() {
 		old := j.current()
 		old.end = j.writer.offset
 		var changed []groupChange
+		var moved []copiedRecord
 		f, records, err := j.startFile(t, old.seq+1, position{old.seq, old.end}, func(f *file) []copiedRecord {
 			changed = j.applyGroupChanges()
-			return j.movedRecords(f)
+			moved = j.movedRecords(f)
+			return moved
 		})
 		if err != nil {
 			j.stop(err)
@@ -28,7 +30,7 @@ func (j *Journal) roll() {
 		}
 		j.stats.Rolls++
 		j.position = positionOf(f.seq, 0)
-		j.settleMoved(f, records)
+		j.settleMoved(f, moved, records)
 		j.appendTo(f)
 		for _, r := range changed {
 			r.done() // if this callback appends entries, they are written later

@@ -80,7 +80,7 @@ func (r *recovery) fenceAfterCopies(g *group, err error) {
 		}
 	}
 	if !silent {
-		r.copied = append(r.copied, copiedRecord{g, record{
+		r.copied = append(r.copied, copiedRecord{group: g, rec: record{
 			kind: recordFence, group: g.id, replica: replica, payload: []byte(reasonText(err)),
 		}})
 	}

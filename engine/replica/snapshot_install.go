@@ -45,16 +45,15 @@ func (p installPhase) String() string {
 // raft cannot undo the installation, and the replica can do nothing else until the installation has
 // ended.
 type install struct {
-	stagedAt time.Duration // when all files had arrived
-	phase    installPhase
-	round    int             // number of the present attempt; callbacks of earlier attempts are ignored
-	ref      ship.Ref        // reference to the snapshot
-	message  *raftpb.Message // newest MsgSnap with this ref; nil once it was passed to raft
-	from     env.NodeID      // node that sent the MsgSnap
-	leader   env.ReplicaID
-	files    *Staged
-	inRaft   bool              // raft is processing the message
-	queue    []*raftpb.Message // messages for the journal that wait until the installation has ended
+	phase   installPhase
+	round   int             // number of the present attempt; callbacks of earlier attempts are ignored
+	ref     ship.Ref        // reference to the snapshot
+	message *raftpb.Message // newest MsgSnap with this ref; nil once it was passed to raft
+	from    env.NodeID      // node that sent the MsgSnap
+	leader  env.ReplicaID
+	files   *Staged
+	inRaft  bool              // raft is processing the message
+	queue   []*raftpb.Message // messages for the journal that wait until the installation has ended
 
 	reportedAt    time.Duration
 	reportedBytes int64 // bytes that had arrived at reportedAt
@@ -137,7 +136,6 @@ func (r *Replica) filesStaged(files *Staged, err error) {
 	}
 	become(r, &in.phase, staged)
 	in.files = files
-	in.stagedAt = r.now()
 }
 
 // endInstall forgets the snapshot. It keeps the number of the attempt, so that late callbacks of
@@ -175,12 +173,8 @@ func checkManifest(manifest machine.Manifest, offer *raftpb.Message) error {
 	return nil
 }
 
-// slotPatience is how long a staged snapshot waits for checkpoints to make room in the journal. If none does, the snapshot
-// may be the only way to release the journal's files.
-const slotPatience = 5 * time.Second
-
 // installStaged passes the MsgSnap of a staged snapshot to raft. If the state machine is making a
-// checkpoint, or committed entries wait for it, or the journal is on its last slot, the MsgSnap waits, too.
+// checkpoint, or committed entries wait for it, the MsgSnap waits, too.
 //
 // If the leader's term is over, raft ignores the MsgSnap. The files are then kept for a MsgSnap of
 // the next leader, unless the log reaches the snapshot's index before that.
@@ -191,9 +185,6 @@ func (r *Replica) installStaged() {
 		r.endInstall()
 	}
 	if in.phase != staged || in.message == nil || r.checkpoints.task == checkpointing || r.Holding() {
-		return
-	}
-	if j := r.cfg.Journal; j.OnLastSlot() && j.CheckpointFrees(r.cfg.Group) && r.now()-in.stagedAt < slotPatience {
 		return
 	}
 	m := in.message
