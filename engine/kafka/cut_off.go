@@ -14,6 +14,9 @@ import (
 // also need the leader's new epoch, and for a new topic or a producer id there is no node to name. Most clients would ask
 // the same node again for ever, so it closes their connection, after which they choose another one. A client that keeps
 // coming back may have no other node, or may use a partition that this one leads. So its connections last longer and longer.
+//
+// A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
+// that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
 
 const (
 	// firstPause is how old a connection must be before it is closed. For a client that returns, the pause doubles with each
@@ -58,10 +61,38 @@ func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
 
 // sendsAway reports whether the connection has to be closed instead of sending a response.
 func (s *Server) sendsAway(r *Request, body kmsg.Response) bool {
-	if s.Clock == nil || !s.cutOff() {
+	if s.Clock == nil {
 		return false
 	}
-	return s.othersKnowBetter(body) && s.partings.closes(r, s.Clock.Monotonic())
+	unhelped := (s.cutOff() && s.othersKnowBetter(body)) || (r.guessed && s.askers.insists(r, s.Clock.Monotonic()))
+	return unhelped && s.partings.closes(r, s.Clock.Monotonic())
+}
+
+// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients that lack a
+// leader ask about once a second, so one that pauses for this long has found it.
+const insistsAfter = 1500 * time.Millisecond
+
+// askers has the clients that have lately got a guess. Clients beyond maxPartings are not counted.
+type askers []asker
+
+type asker struct {
+	host, client string
+	first, last  time.Duration
+}
+
+// insists is called for a request that gets a guess. It reports whether earlier guesses have not helped the client.
+func (all *askers) insists(r *Request, now time.Duration) bool {
+	*all = slices.DeleteFunc(*all, func(a asker) bool { return now-a.last > insistsAfter })
+	i := slices.IndexFunc(*all, func(a asker) bool { return a.host == r.Host && a.client == r.Client })
+	if i < 0 {
+		if len(*all) < maxPartings {
+			*all = append(*all, asker{host: r.Host, client: r.Client, first: now, last: now})
+		}
+		return false
+	}
+	a := &(*all)[i]
+	a.last = now
+	return now-a.first > insistsAfter
 }
 
 // othersKnowBetter reports whether a response of a node that is cut off is about more than what this node leads.

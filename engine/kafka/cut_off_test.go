@@ -47,3 +47,16 @@ func TestPausesOfManyClientsTakeLimitedMemory(t *testing.T) {
 		t.Errorf("an hour later, %d clients are remembered", len(all))
 	}
 }
+
+func TestOnlyAClientThatKeepsAskingInsists(t *testing.T) {
+	var all askers
+	for second := range 10 {
+		now := time.Duration(second) * time.Second
+		if insists := all.insists(&Request{Client: "stuck"}, now); insists != (second >= 2) {
+			t.Errorf("after %v, a client that asks each second insists: %t", now, insists)
+		}
+		if second%3 == 0 && all.insists(&Request{Client: "monitor"}, now) {
+			t.Errorf("after %v, a client that asks every third second insists", now)
+		}
+	}
+}

@@ -107,6 +107,7 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 			break
 		}
 		leader := s.leaderOf(p)
+		r.guessed = r.guessed || (leader != p.Leader && p.LeaderEpoch >= 0)
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)

@@ -70,6 +70,7 @@ type Server struct {
 	Guide Guide
 
 	partings partings
+	askers   askers
 }
 
 // NewServer returns a server for a node.

@@ -37,6 +37,7 @@ type Request struct {
 	Session *FetchSession
 
 	noTransaction bool // the access rules forbid the transactional id of a produce
+	guessed       bool // the response names a leader that this node has only guessed, perhaps with an old epoch
 
 	fetches engine.FetchGroup // the partitions of a fetch
 
@@ -146,8 +147,8 @@ type Response struct {
 	// if the client wants no acknowledgements, but some of its records were refused. When the
 	// connection ends, the client asks which node leads the partitions now.
 	Close bool
-	// Elsewhere is set together with Close for another reason: the node is cut off from its cluster and other nodes
-	// know better, so the client should connect to another node.
+	// Elsewhere is set together with Close for another reason: the node is cut off from its cluster or from a
+	// partition, and other nodes know better. The client should connect to one of them.
 	Elsewhere bool
 
 	release []func() // the Release functions of the engine's fetch responses
