@@ -8,11 +8,13 @@ type account struct {
 	slotBytes  int64 // Config.FileBytes
 	maxBytes   int64 // Config.MaxBytes
 	limitBytes int64 // MaxBytes and a slot for each of Config.Spares
+	batchBytes int64 // Config.MaxBatchBytes
+	headBytes  int64 // of the newest file
 	usedBytes  int64
 }
 
 func newAccount(c *Config) account {
-	return account{slotBytes: c.FileBytes, maxBytes: c.MaxBytes, limitBytes: c.MaxBytes + int64(c.Spares)*c.FileBytes}
+	return account{slotBytes: c.FileBytes, maxBytes: c.MaxBytes, limitBytes: c.MaxBytes + int64(c.Spares)*c.FileBytes, batchBytes: int64(c.MaxBatchBytes)}
 }
 
 // resize sets the size of a file. It must be called before the file is created or grows, and after it was removed.
@@ -25,9 +27,11 @@ func (a *account) resize(f *file, size int64) {
 func (a *account) fits(size int64) bool { return a.usedBytes+size <= a.limitBytes }
 
 // sizeFor returns the size of a file into which so many bytes of entries can be moved. Half a slot remains for its head
-// and for appends.
+// and for appends. In tiny files, up to three quarters remain, so that a batch and its seal need not make the file longer.
 func (a *account) sizeFor(movedBytes int64) int64 {
-	slots := (movedBytes + a.slotBytes/2 + a.slotBytes - 1) / a.slotBytes
+	const framing = 3 * sectorBytes // the seal, and the headers and the padding of the moved entries
+	rest := min(max(a.headBytes+a.batchBytes+framing, a.slotBytes/2), a.slotBytes/4*3)
+	slots := (movedBytes + rest + a.slotBytes - 1) / a.slotBytes
 	return slots * a.slotBytes
 }
 

@@ -306,6 +306,7 @@ func (r *recovery) copiesWhole(f *chainFile, end int64) bool {
 	for _, one := range r.files {
 		inUse += one.file.size
 	}
+	j.account.headBytes = f.head.end
 	// After this recovery's file, there must be room for the one that releases all others.
 	lastSlot := j.account.leavesASlot(inUse) && !j.account.leavesASlot(inUse+j.account.sizeFor(j.uncommittedBytes()))
 	few := end <= f.head.durableEnd || end-f.head.end <= int64(j.cfg.MaxBatchBytes)

@@ -101,6 +101,7 @@ type recovery struct {
 	lost          error
 	witnessErr    error // why the witness is not valid, or nil
 	witnessWhole  bool  // both slots of the witness are valid
+	witnessAgrees bool  // both slots name the same file
 	mayRetry      bool  // Open will make another attempt if this one fails
 	retryHelps    bool  // this attempt had a read error; another attempt may succeed
 	resyncedBytes int64 // length of the batches that are copied because they may not be durable
@@ -378,6 +379,7 @@ func (r *recovery) clearHeads(f *file) error {
 // its final name, everything after `prev` in the old files is void.
 func (r *recovery) continueInNewFile(prev position) error {
 	j := r.journal
+	r.protectOlderSlot()
 	if err := r.freeReleased(prev); err != nil {
 		return err
 	}

@@ -44,6 +44,7 @@ func (j *Journal) roll() {
 func (j *Journal) appendTo(f *file) {
 	j.files = append(j.files, f)
 	j.spares.letGo(f)
+	j.account.headBytes = f.headEnd
 	// A seal is an empty batch that shows that everything before it is durable. The head already
 	// shows that, so no seal is needed yet.
 	j.writer.offset, j.sealing.sealed = f.end, true

@@ -198,10 +198,21 @@ func (r *recovery) readWitness() error {
 	}
 	j.witness.slot, j.witness.handle = w, handle
 	r.witnessWhole = true
+	r.witnessAgrees = true
 	for slot := range witnessSlots {
-		if _, err := parseWitness(both[min(len(both), slot*sectorBytes):], slot); err != nil {
-			r.witnessWhole = false
-		}
+		one, err := parseWitness(both[min(len(both), slot*sectorBytes):], slot)
+		r.witnessWhole = r.witnessWhole && err == nil
+		r.witnessAgrees = r.witnessAgrees && one.seq == w.seq
 	}
 	return r.checkIdentity(name, w.id)
+}
+
+// protectOlderSlot lets the next write of the witness replace the newer slot, if an earlier recovery has written that slot and
+// has then ended without a new file. Its sync may have failed. The older slot is then the only one on the disk that names the
+// newest file, and a power loss must not tear it.
+func (r *recovery) protectOlderSlot() {
+	w := &r.journal.witness.slot
+	if n := len(r.files); n > 0 && r.witnessAgrees && r.files[n-1].file.seq == w.seq {
+		w.counter++
+	}
 }

@@ -146,6 +146,29 @@ func TestLostWitnessIsWrittenAgain(t *testing.T) {
 	}
 }
 
+// TestRecoveryKeepsTheOnlyDurableSlot lets the first sync of the witness fail in one recovery after the other. They must all
+// write the same slot, because the other one is the only durable one that names the newest file.
+func TestRecoveryKeepsTheOnlyDurableSlot(t *testing.T) {
+	n := rolled(t)
+	before := slices.Clone(n.inode(witnessSlot).cache)
+	for range 3 {
+		n.crash(-1)
+		n.fault = func(op, name string) error {
+			if op == "sync" && name == witnessSlot {
+				return env.ErrIO
+			}
+			return nil
+		}
+		if _, err := n.tryOpen(); err == nil {
+			t.Fatal("the recovery has not failed")
+		}
+	}
+	after := n.inode(witnessSlot).cache
+	if slices.Equal(after[:512], before[:512]) == slices.Equal(after[512:], before[512:]) {
+		t.Error("the recoveries have written both slots, or none")
+	}
+}
+
 // TestOpenFailsWithoutFilesAndWitness checks that Open returns an error if there are no
 // files and the witness cannot be read.
 func TestOpenFailsWithoutFilesAndWitness(t *testing.T) {
