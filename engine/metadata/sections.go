@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/quota"
@@ -46,9 +47,10 @@ func (s *State) appendSections(dst []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(s.sectionCount()))
 	for _, one := range allSections() {
 		if !one.empty(s) {
-			content := one.append(s, nil)
-			dst = binary.AppendUvarint(binary.AppendUvarint(dst, one.key), uint64(len(content)))
-			dst = append(dst, content...)
+			dst = binary.AppendUvarint(dst, one.key)
+			start := len(dst)
+			dst = one.append(s, dst)
+			dst = slices.Insert(dst, start, binary.AppendUvarint(nil, uint64(len(dst)-start))...)
 		}
 	}
 	return dst

@@ -106,6 +106,7 @@ func (s *insync) setMembers(state isr.State, m membership.State) {
 }
 
 func splitIDs(members []membership.Member) (voters, learners []env.ReplicaID) {
+	voters = slices.Grow(voters, len(members))
 	for _, m := range members {
 		if m.Learner {
 			learners = append(learners, m.ID)

@@ -168,9 +168,16 @@ func (e extent) indexFile() string { return indexName(e.Base) + generationSuffix
 // a new generation, so its files never replace files that the log still uses. Manifests use the
 // names without the generation.
 
-func logicalName(base int64) string { return fmt.Sprintf("%020d.log", base) }
+func logicalName(base int64) string { return padded(base) + ".log" }
 
-func indexName(base int64) string { return fmt.Sprintf("%020d.index", base) }
+func indexName(base int64) string { return padded(base) + ".index" }
+
+// padded returns an offset with twenty digits. It is several times as fast as package fmt.
+func padded(base int64) string {
+	const zeros = "00000000000000000000"
+	digits := strconv.FormatInt(base, 10)
+	return zeros[len(digits):] + digits
+}
 
 func generationSuffix(generation uint32) string {
 	if generation == 0 {

@@ -96,12 +96,23 @@ func appendUnsummed(dst []byte, f *Frame, large *[]largeEntry) []byte {
 func Decode(b []byte) (Frame, error) { return DecodeSums(b, nil) }
 
 // DecodeSums is like Decode, and also adds the checksums of large entries to `known`, which may be nil.
-func DecodeSums(b []byte, known *crc.Entries) (Frame, error) {
+func DecodeSums(b []byte, known *crc.Entries) (Frame, error) { return decode(b, known, nil) }
+
+// A Viewer decodes frames for a caller that only looks at the messages. The zero value is ready for use.
+type Viewer struct {
+	messages []Message
+	blocks   []block
+}
+
+// Decode is like the function Decode, but the result is valid only until the next call.
+func (v *Viewer) Decode(b []byte) (Frame, error) { return decode(b, nil, v) }
+
+func decode(b []byte, known *crc.Entries, v *Viewer) (Frame, error) {
 	if err := checkLength(b); err != nil {
 		return Frame{}, err
 	}
 	r := reader{b: b, at: HeaderBytes, listsLarge: known != nil}
-	f, err := r.frame()
+	f, err := r.frame(v)
 	// Damaged bytes may look like any other error, so that of the checksum comes first.
 	if got, want := checksum(b, r.large, known), binary.LittleEndian.Uint32(b); got != want {
 		return Frame{}, fmt.Errorf("%w: bytes give %08x, header says %08x", ErrChecksum, got, want)
@@ -110,10 +121,10 @@ func DecodeSums(b []byte, known *crc.Entries) (Frame, error) {
 }
 
 // frame reads a frame whose checksum is not verified yet.
-func (r *reader) frame() (Frame, error) {
+func (r *reader) frame(v *Viewer) (Frame, error) {
 	b, le := r.b, binary.LittleEndian
-	if v := le.Uint32(b[versionAt:]); v != version {
-		return Frame{}, fmt.Errorf("%w: %d, this is %d", ErrVersion, v, version)
+	if its := le.Uint32(b[versionAt:]); its != version {
+		return Frame{}, fmt.Errorf("%w: %d, this is %d", ErrVersion, its, version)
 	}
 	f := Frame{
 		Cluster:     le.Uint64(b[clusterAt:]),
@@ -132,7 +143,7 @@ func (r *reader) frame() (Frame, error) {
 		}
 	}
 	var blocks []block
-	f.Messages, blocks = memoryFor(count)
+	f.Messages, blocks = memoryFor(count, v)
 	for i := range f.Messages {
 		r.message(&f.Messages[i], &blocks[i])
 		if r.bad != "" {
@@ -146,8 +157,13 @@ func (r *reader) frame() (Frame, error) {
 }
 
 // memoryFor returns memory for the messages of a frame. Most frames have one message, for which one
-// allocation is enough.
-func memoryFor(count uint32) ([]Message, []block) {
+// allocation is enough. If v is not nil, its memory is used again.
+func memoryFor(count uint32, v *Viewer) ([]Message, []block) {
+	if v != nil {
+		v.messages = append(v.messages[:0], make([]Message, count)...)
+		v.blocks = append(v.blocks[:0], make([]block, count)...)
+		return v.messages, v.blocks
+	}
 	if count == 1 {
 		var one struct {
 			message [1]Message

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/fnv"
 	"reflect"
+	"sync"
 	"unsafe"
 )
 
@@ -121,8 +122,19 @@ func Shape[T any](with ...uint64) uint64 {
 		b = binary.AppendUvarint(b, v)
 	}
 	h := fnv.New64a()
-	_, _ = h.Write(appendShape(b, reflect.TypeFor[T](), map[reflect.Type]int{})) // writing to a hash never fails
+	_, _ = h.Write(append(b, shapeOf(reflect.TypeFor[T]())...)) // writing to a hash never fails
 	return max(h.Sum64(), 1)
+}
+
+// shapes has the result of shapeOf for each type, because every replica asks for it.
+var shapes sync.Map
+
+func shapeOf(t reflect.Type) []byte {
+	shape, known := shapes.Load(t)
+	if !known {
+		shape, _ = shapes.LoadOrStore(t, appendShape(nil, t, map[reflect.Type]int{}))
+	}
+	return shape.([]byte)
 }
 
 func appendShape(b []byte, t reflect.Type, seen map[reflect.Type]int) []byte {

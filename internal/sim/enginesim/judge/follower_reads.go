@@ -70,7 +70,7 @@ func (c *Answers) appendsArrive(p *view.Process, frame []byte) {
 	if len(all) == 0 {
 		return
 	}
-	for _, m := range messagesOf(frame) {
+	for _, m := range c.messagesOf(frame) {
 		if missed, ok := all[m.Group]; ok && isAppend(m) {
 			missed.told = max(missed.told, m.Raft.GetCommit())
 			all[m.Group] = missed

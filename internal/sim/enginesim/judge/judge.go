@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
@@ -58,6 +59,7 @@ type Judge struct {
 	onEvent func(checker.Event)
 	seq     uint64
 	set     []uint64 // reused for Event.Set
+	frames  wire.Viewer
 	jobsNs  sim.Time // when the background jobs were last judged
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -118,19 +119,20 @@ func (c *Logs) compareLog(p *view.Process, e *env.Event) {
 		c.model(g).Excuses = &c.found.Tally
 	}
 	m := c.model(g).Partition
+	index := strconv.FormatUint(e.Index, 10)
 	if e.Index > m.Index() {
 		var command []byte
 		if len(e.Data) > 0 && e.Data[0] == 0 { // the first byte of commands for the log
 			command = e.Data[1:]
 		}
-		c.ruleLog(OracleLogState, g, p.Host.ID, fmt.Sprintf("entry %d", e.Index), m.Apply(e.Index, e.Term, command))
+		c.ruleLog(OracleLogState, g, p.Host.ID, "entry "+index, m.Apply(e.Index, e.Term, command))
 		c.Passed.executed(p, g, e.Index, command)
 		if m.PlannedAt(e.Index) && !c.found.Excuses(checker.Compaction, adminTopic, strings.HasPrefix(g.Part.Topic, clients.AdminTopics)) {
-			c.ruleLog(checker.Compaction, g, p.Host.ID, fmt.Sprintf("entry %d", e.Index), m.WrongPlan(e.Index, c.Jobs.tombstonesStay(), c.Jobs.compactionLag()))
+			c.ruleLog(checker.Compaction, g, p.Host.ID, "entry "+index, m.WrongPlan(e.Index, c.Jobs.tombstonesStay(), c.Jobs.compactionLag()))
 		}
 	}
 	if want, known := m.At(e.Index); known {
-		c.ruleLog(OracleLogState, g, p.Host.ID, fmt.Sprintf("after entry %d", e.Index), differs(&want, m.Start(), log, e.Offset))
+		c.ruleLog(OracleLogState, g, p.Host.ID, "after entry "+index, differs(&want, m.Start(), log, e.Offset))
 		c.judgeOldest(p, g, log, &want)
 	}
 }
@@ -198,8 +200,9 @@ func (c *Judge) ruleLog(oracle string, g *view.Group, node env.NodeID, what, wro
 
 // differs compares the state of a replica with the model. No replica may begin after the offset `most`.
 func differs(want *logmodel.Mark, most int64, log view.Log, end int64) string {
-	var producers []logmodel.Producer
-	for _, s := range log.Producers() {
+	all := log.Producers()
+	producers := make([]logmodel.Producer, 0, len(all))
+	for _, s := range all {
 		producers = append(producers, logmodel.Producer{
 			ID: s.ProducerID, Epoch: s.Epoch, Last: s.LastSequence, Offset: s.LastOffset, TimeMs: s.LastTimeMs, Batches: s.Batches,
 		})

@@ -34,7 +34,7 @@ func (w *watchedNetwork) Attach(r env.Receiver) {
 
 func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, frame []byte) {
 	if lane == env.Urgent || lane == env.Append && len(frame) <= smallFrame {
-		for _, m := range messagesOf(frame) {
+		for _, m := range w.judge.messagesOf(frame) {
 			w.judge.probes.ReachIf(m.Own != nil && m.Own.Kind == wire.ControlHeard, probes.HeartbeatsShared)
 			if m.Raft != nil && int(m.Group) <= len(w.process.Members) && w.process.Members[m.Group-1] != nil {
 				w.judge.sends(w.process.Members[m.Group-1], m.Raft)
@@ -46,7 +46,7 @@ func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, frame []byte) {
 
 func (w *watchedNetwork) Receive(from env.NodeID, lane env.Lane, frame []byte) {
 	if lane == env.Urgent && len(*w.judge.reads.of(w.process)) > 0 {
-		for _, m := range messagesOf(frame) {
+		for _, m := range w.judge.messagesOf(frame) {
 			if m.Raft.GetType() == raftpb.MsgHeartbeatResp {
 				w.judge.getsHeartbeatAnswer(w.process, m.Group, m.Raft)
 			}
@@ -58,9 +58,9 @@ func (w *watchedNetwork) Receive(from env.NodeID, lane env.Lane, frame []byte) {
 	w.Receiver.Receive(from, lane, frame)
 }
 
-// messagesOf returns the messages of a frame, or nothing if it is damaged.
-func messagesOf(frame []byte) []wire.Message {
-	f, err := wire.Decode(frame)
+// messagesOf returns the messages of a frame, or nothing if it is damaged. They are valid until the next call.
+func (c *Judge) messagesOf(frame []byte) []wire.Message {
+	f, err := c.frames.Decode(frame)
 	if err != nil {
 		return nil
 	}

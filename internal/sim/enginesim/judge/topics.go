@@ -104,7 +104,10 @@ func lostTarget(s *metadata.State, p *metadata.Partition) (lost env.NodeID, acti
 // stunted returns a problem if a partition of the cluster's own topic has fewer replicas than it would get
 // now in a cluster of three or more nodes.
 func stunted(s *metadata.State, p *metadata.Partition) string {
-	if nodes := len(newPlaces(s).nodes); s.TopicByID(p.Topic).Groups && len(p.Wish) < 3 && nodes >= 3 {
+	if !s.TopicByID(p.Topic).Groups || len(p.Wish) >= 3 {
+		return ""
+	}
+	if nodes := len(newPlaces(s).nodes); nodes >= 3 {
 		return fmt.Sprintf("it stores consumer groups only on nodes %v, although the cluster has %d nodes", p.Wish, nodes)
 	}
 	return ""
