@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/lease"
+	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
@@ -153,7 +155,8 @@ func (r *Replica) sendRound(now time.Duration) {
 		}
 	}
 	for _, m := range r.members.Outgoing {
-		if next, member := r.members.Member(m.ID); !m.Learner && (!member || next.Learner) {
+		asked := slices.ContainsFunc(r.members.Members, func(next membership.Member) bool { return next.ID == m.ID && !next.Learner })
+		if !m.Learner && !asked {
 			r.askSupport(m.ID, m.Node, round)
 		}
 	}
