@@ -95,6 +95,7 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 		t.changedRole(m, e)
 	case env.EventEntry:
 		m.Truth.Entry(m.Host.Instant(), e.Index)
+		m.Truth.Term = max(m.Truth.Term, e.Term)
 		if m.OwnFirst == 0 && m.Role == env.Leader && e.Term == m.Term {
 			m.OwnFirst = e.Index
 		}
@@ -118,6 +119,7 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 	case env.EventISR:
 		c.count.isrChanges++
 		m.Leading.InSync = append(m.Leading.InSync[:0], e.Set...)
+		m.Leading.InSyncNs = m.Host.Local()
 		c.world.Mark(Mark{Kind: MarkISR, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: m.Term, Nodes: nodesOf(e.Set)})
 	case env.EventQuiet, env.EventWoken, env.EventTransfer, env.EventSnapshotSent, env.EventSnapshotFailed:
 		t.followLeading(m, e)
@@ -164,6 +166,7 @@ func (t *tracker) followLeading(m *view.Member, e *env.Event) {
 		noteQuiet(m.Group, t.c.Now())
 	case env.EventTransfer:
 		l.HandsOver, l.HandOver = true, t.c.Now()
+		l.HandOverNs = m.Host.Local()
 	case env.EventSnapshotSent:
 		l.Snapshots = append(without(l.Snapshots, e.Peer), e.Peer)
 	case env.EventSnapshotFailed:
@@ -193,6 +196,7 @@ func (t *tracker) elected(g *view.Group, m *view.Member) {
 func installed(m *view.Member, e *env.Event) {
 	m.Commit, m.Applied = max(m.Commit, e.Index), e.Index
 	m.Truth.Recovered(m.Host.Instant(), e.Index)
+	m.Truth.Term = max(m.Truth.Term, e.Term)
 	received(m.Group, e.Replica)
 }
 

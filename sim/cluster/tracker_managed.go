@@ -83,11 +83,7 @@ func (t *tracker) configure(g *view.Group, s *metadata.State, p *metadata.Partit
 	if !slices.Equal(before, g.Targets) {
 		c.MovedNs = c.Now()
 	}
-	configs := s.ConfigsOf(p)
-	get := func(k metadata.Key) int64 {
-		v, _ := configs.Get(k)
-		return max(v, 0) // the metadata uses -1 for "no limit", and the run uses 0
-	}
+	get := func(k metadata.Key) int64 { return view.SettingOf(s, p, k) }
 	g.Part.MinISR, g.LagNs = int(get(metadata.MinISR)), get(metadata.LagMs)*million
 	g.Part.RetentionBytes, g.Part.RetentionMs = get(metadata.RetentionBytes), get(metadata.RetentionMs)
 	if get(metadata.CleanupPolicy) == metadata.PolicyCompact {

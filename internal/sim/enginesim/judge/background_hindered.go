@@ -30,7 +30,7 @@ func (c *Jobs) commits(g *view.Group) bool {
 			able++
 		}
 	}
-	return h.Fit() && !leading.HandsOver && able >= max(g.Quorum(), g.Part.MinISR)
+	return h.Fit() && !g.Leader.Current().HandsOverNow() && able >= max(g.Quorum(), g.Part.MinISR)
 }
 
 // lacksStorageNow reports whether the jobs of a running replica may fail, because there is no room, its disk returns errors,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
@@ -88,8 +89,9 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 	}
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
 	// On a full disk, a node deletes the files of an unwanted replica before the journal can record its end.
-	halfDeleted := why.has(byNoFiles|byMissingFile) && h.Disk().Stats().NoSpace > 0 && (g.Deleted || !slices.Contains(g.Targets, h))
-	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (g.Deleted || !votes)
+	deleted := c.deleted(g)
+	halfDeleted := why.has(byNoFiles|byMissingFile) && h.Disk().Stats().NoSpace > 0 && (deleted || !slices.Contains(g.Targets, h))
+	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (deleted || !votes)
 	notChosen := why.has(byRemoval) && id < g.Since
 	ofDamage := byDamage | byRemoval // the group removes a replica that it replaces
 	if h.Damage.Node {
@@ -102,6 +104,12 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 		c.diskErred(h, why) || c.mayFail(dataDamaged, why.has(ofDamage) && h.Damage.Lasts(g.ID))
 }
 
+// deleted reports whether the partition of a group was deleted. The field Group.Deleted follows the metadata with a delay.
+func (c *Events) deleted(g *view.Group) bool {
+	s := c.Latest()
+	return g.Deleted || (s != nil && !g.IsMetadata && s.Verdict(g.ID) == metadata.Drop)
+}
+
 // Failed is called when a node has stopped itself, although the cluster has not given it up. A full disk may keep a
 // node from starting, but must not stop one that serves.
 func (c *Events) Failed(h *view.Host, err error) {
@@ -112,7 +120,9 @@ func (c *Events) Failed(h *view.Host, err error) {
 }
 
 func (c *Events) mayStop(h *view.Host, why cause) bool {
-	return c.diskErred(h, why) || c.mayFail(dataDamaged, why.has(byDamage|byOldCopy) && h.Damage.LastsInJournal()) ||
+	// Damage that is found while the node serves costs only the replicas that need the damaged bytes.
+	ofJournal := why.has(byOldCopy) || (why.has(byDamage) && !h.Serves())
+	return c.diskErred(h, why) || c.mayFail(dataDamaged, ofJournal && h.Damage.LastsInJournal()) ||
 		c.mayFail(foreignDisk, why.has(byForeignDisk|byDamage) && h.Foreign()) || // the other disk may be empty or damaged
 		c.mayFail(givenUp, why.has(byOldCopy) && h.GivenUp)
 }

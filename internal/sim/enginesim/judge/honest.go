@@ -22,7 +22,7 @@ import (
 //   - KAFKA_STORAGE_ERROR: the node's disk is damaged, has failed or is full, its journal has
 //     reached its limit, or too few of the other voters have room.
 //   - NOT_LEADER_OR_FOLLOWER and OFFSET_NOT_AVAILABLE: the node does not lead, has not applied an
-//     entry of its term yet, or has begun to hand over its leadership in this term.
+//     entry of its term yet, or hands over its leadership.
 //     OFFSET_NOT_AVAILABLE can also mean that a leader could not confirm its leadership in the time
 //     that the request allows.
 //   - UNKNOWN_TOPIC_OR_PARTITION: there is no such partition.
@@ -48,7 +48,7 @@ var _ = checker.Declare(checker.Oracle{
 var (
 	leaderHandsOver = excuse.Declare(excuse.Excuse{
 		Name: "leader-hands-over", Oracles: []string{OracleHonestErrors},
-		When: "a leader denies that it leads after it has begun to hand over or to stop", Until: "its term ends",
+		When: "a leader denies that it leads after it has begun to hand over or to stop", Until: "it has stopped, or two seconds after the handover began",
 	})
 	lowPartitionLimits = excuse.Declare(excuse.Excuse{
 		Name: "low-partition-limits", Oracles: []string{OracleHonestErrors, oracleOverload},
@@ -106,7 +106,7 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 		if late := a.code == engine.OffsetNotAvailable && took(p, a) >= a.timeoutNs; m == nil || late {
 			return "", m != nil
 		}
-		if !c.mayErr(leaderHandsOver, p.Stopping() || m.Leading.HandsOver) {
+		if !c.mayErr(leaderHandsOver, p.Stopping() || m.HandsOverNow()) {
 			return fmt.Sprintf("it leads in term %d", m.Term), true
 		}
 	case engine.UnknownTopicOrPartition:
@@ -137,6 +137,9 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 		if took := took(p, a); took < a.timeoutNs {
 			return fmt.Sprintf("only %d of %d ms are over", took/million, a.timeoutNs/million), true
 		}
+		if a.code == engine.NotEnoughReplicasAfterAppend && !c.Schedule.Managed && m != nil && len(m.Leading.InSync) < g.Part.MinISR && m.Leading.InSyncNs < a.askedNs {
+			return "too few replicas were in sync when the batch arrived, so it should not have been written", true
+		}
 		return "", true
 	default:
 	}
@@ -159,9 +162,7 @@ func settingOn(p *view.Process, g *view.Group, k metadata.Key) (v int64, known b
 	if s == nil || s.Partition(g.ID) == nil {
 		return 0, false
 	}
-	configs := s.ConfigsOf(s.Partition(g.ID))
-	v, _ = configs.Get(k)
-	return max(v, 0), true
+	return view.SettingOf(s, s.Partition(g.ID), k), true
 }
 
 // took returns how long the node has worked on an answer, by its own clock.
@@ -251,6 +252,15 @@ func (c *Answers) hasStorage(p *view.Process, g *view.Group) (truth string, judg
 		return "", false
 	}
 	return "its disk is neither damaged nor full and has not failed", true
+}
+
+// judgeFull is called when a node reports that its disk is full. Several oracles excuse much after that.
+func (c *Answers) judgeFull(h *view.Host) {
+	problem := ""
+	if !h.RefusedRoom() {
+		problem = fmt.Sprintf("node %d says that its disk is full, but the disk has refused no operation for lack of room", h.ID)
+	}
+	c.found.Rule(OracleHonestErrors, problem)
 }
 
 // lacksStorage reports whether a node may refuse a request for a group because its own storage is full

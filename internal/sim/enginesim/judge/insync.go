@@ -42,6 +42,7 @@ type Sight struct {
 	Now       view.Instant  // the time of the leader's clock
 	Log       *view.Entries // the leader's log
 	Commit    uint64        // the leader's commit index
+	OwnFirst  uint64        // index of the leader's first entry of its own term
 	Disturbed bool          // faults delay the group's messages or disks
 	Members   []Member
 	Excuses   *excuse.Tally
@@ -56,6 +57,15 @@ func (s *Sight) allows(e *excuse.Excuse, sinceNs, lastsNs int64) bool {
 	return s.Excuses.Allows(checker.ISRAccuracy, e, sinceNs, lastsNs-int64(e.For))
 }
 
+// durableOn returns up to which index a member may have the leader's entries on its disk. A member that has never had one of
+// the leader's term may have a long log all the same, which the leader has yet to replace.
+func (s *Sight) durableOn(m *Member) uint64 {
+	if m.Log.Term < s.Leader.Term && s.OwnFirst > 0 {
+		return min(m.Log.Durable, s.OwnFirst-1)
+	}
+	return m.Log.Durable
+}
+
 // Member is what the simulator sees of a member of a group.
 type Member struct {
 	Node    env.NodeID
@@ -63,6 +73,7 @@ type Member struct {
 	Heard   bool // the leader receives the messages of the member
 	Healthy bool // the member serves, and is connected with the leader in both directions
 	Fenced  bool // the node does not use the replica
+	Leaves  bool // the node stops or is down, so it may have asked to be removed from the set
 	Damaged bool // the member may have lost entries, so the truth is not known
 }
 
@@ -77,6 +88,29 @@ type watch struct {
 	// Tenure.stuck). So as long as the tolerance has not passed, each check that finds the leader
 	// stuck sets goodSince to the current time. The tolerance then begins again.
 	goodSince sim.Time
+
+	// known is a moment at which the follower was caught up, and of which the leader must have heard. The follower has to stay
+	// in the set for the whole lag after it. The value of `next` takes its place once the follower has been well for the tolerance.
+	known, next view.Instant
+	nextSince   sim.Time
+}
+
+// isWell is called whenever the follower must be in the in-sync set because it is healthy and caught up.
+func (w *watch) isWell(s *Sight) {
+	if w.nextSince >= w.goodSince {
+		if s.Now.True-w.nextSince < s.ToleranceNs {
+			return
+		}
+		w.known = w.next
+	}
+	w.next = w.caughtUp
+	w.nextSince = s.Now.True
+}
+
+// mustStay reports whether the follower cannot have lagged for as long as the in-sync set allows. Leaders measure that in
+// coarse steps, for which a sixteenth is left out.
+func (w *watch) mustStay(s *Sight) bool {
+	return w.known.True != 0 && s.Now.Local-w.known.Local < s.LagNs-s.LagNs/16
 }
 
 // Tenure is a period in which a leader works without interruption. It also contains the real state
@@ -128,7 +162,7 @@ func (t *Tenure) Look(s *Sight) {
 func (s *Sight) committable() uint64 {
 	index := s.Commit
 	for i := range s.Members {
-		if durable := s.Members[i].Log.Durable; durable > index && s.onQuorum(durable) {
+		if durable := s.durableOn(&s.Members[i]); durable > index && s.onQuorum(durable) {
 			index = durable
 		}
 	}
@@ -138,7 +172,7 @@ func (s *Sight) committable() uint64 {
 func (s *Sight) onQuorum(index uint64) bool {
 	have := 0
 	for i := range s.Members {
-		if m := &s.Members[i]; m.Log.Durable >= index && m.Healthy && !m.Fenced {
+		if m := &s.Members[i]; s.durableOn(m) >= index && m.Healthy && !m.Fenced {
 			have++
 		}
 	}
@@ -149,11 +183,14 @@ func (s *Sight) onQuorum(index uint64) bool {
 func (t *Tenure) look(w *watch, s *Sight, m *Member) {
 	now := s.Now.True
 	if m.Heard {
-		if at, known := s.Log.CaughtUpAt(s.Now, m.Log.Durable); known && at.True > w.caughtUp.True {
+		if at, known := s.Log.CaughtUpAt(s.Now, s.durableOn(m)); known && at.True > w.caughtUp.True {
 			w.caughtUp = at
 		}
 	}
-	inReach := m.Healthy && now-w.caughtUp.True <= s.LagNs/2 && m.Log.Durable >= s.Commit
+	inReach := m.Healthy && now-w.caughtUp.True <= s.LagNs/2 && s.durableOn(m) >= s.Commit
+	if m.Leaves || m.Fenced {
+		w.known = view.Instant{}
+	}
 	switch {
 	case !inReach:
 		w.goodSince = -1
@@ -183,6 +220,9 @@ func (t *Tenure) Truth(list []checker.MemberTruth, s *Sight) []checker.MemberTru
 				state = checker.InSync
 			}
 		case w.goodSince >= 0 && !s.allows(followerReturns, s.Now.True-w.goodSince, s.ToleranceNs):
+			state = checker.InSync
+			w.isWell(s)
+		case w.mustStay(s):
 			state = checker.InSync
 		case w.goodSince < 0 && !s.allows(followerLags, s.Now.Local-w.caughtUp.Local, max(s.LagNs, s.UnheardNs)+s.ToleranceNs):
 			state = checker.OutOfSync

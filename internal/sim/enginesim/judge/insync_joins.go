@@ -16,8 +16,8 @@ import (
 // oracleJoinsInSync is the oracle for the return to the in-sync set. The oracle isr-accuracy only asks for how long a
 // follower has lagged, so it accepts one that lacks the newest committed entries.
 var oracleJoinsInSync = runs.Declare(runs.Subject{Runs: "runs that have a fault and several replicas", In: mayLag}, checker.Oracle{
-	Name: "joins-in-sync", About: "a leader adds a follower to the in-sync set only if it has a vote and has acknowledged all committed entries",
-	Meaning: "A replica counted as in sync although it lacked committed records, or had no vote.",
+	Name: "joins-in-sync", About: "a leader gives a learner a vote, or adds a voter to the in-sync set, only if it has acknowledged all committed entries",
+	Meaning: "A replica got a vote or counted as in sync although it lacked committed records, or counted as in sync without a vote.",
 })
 
 func mayLag(s *schedule.Schedule) bool { return s.Replication > 1 && len(s.Faults) > 0 }
@@ -35,7 +35,7 @@ type ack struct {
 	term, index uint64
 }
 
-// proposal describes a group at the moment when its leader appended an entry that may change the in-sync set.
+// proposal describes a group at the moment when its leader appended an entry that may change the in-sync set or the members.
 type proposal struct {
 	term, index, commit uint64
 	acks                []ack
@@ -54,7 +54,7 @@ func (c *Joins) acknowledges(m *view.Member, e *env.Event) {
 
 // appends is called for each EventEntry. The command for an in-sync set is shorter than any batch of records.
 func (c *Joins) appends(m *view.Member, e *env.Event) {
-	if m.Role != env.Leader || e.Length >= record.HeaderBytes {
+	if m.Role != env.Leader || (e.Length >= record.HeaderBytes && !m.Changing) {
 		return
 	}
 	list := c.leaders.of(m)
@@ -62,22 +62,27 @@ func (c *Joins) appends(m *view.Member, e *env.Event) {
 	*list = append(*list, proposal{term: e.Term, index: e.Index, commit: m.Commit, acks: slices.Clone(*c.acks.of(m.Group))})
 }
 
-// applied is called when an entry has changed the shared state of a replica, whose in-sync set was `before`.
-func (c *Joins) applied(m *view.Member, e *env.Event, before []env.ReplicaID, now *SharedState) {
+// applied is called when an entry has changed the shared state of a replica, which was `before` until then.
+func (c *Joins) applied(m *view.Member, e *env.Event, before, now *SharedState) {
 	list := *c.leaders.of(m)
 	i := slices.IndexFunc(list, func(p proposal) bool { return p.index == e.Index && p.term == e.Term })
-	if i < 0 || now.version != e.Index {
+	if i < 0 {
 		return
 	}
 	for _, id := range now.inSync {
-		if id != now.replica && !slices.Contains(before, id) {
-			c.found.Rule(oracleJoinsInSync, list[i].forbids(m, id, now.members.Members))
+		if now.version == e.Index && id != now.replica && !slices.Contains(before.inSync, id) {
+			c.found.Rule(oracleJoinsInSync, list[i].forbids(m, id, "in-sync set", now.members.Members))
+		}
+	}
+	for _, one := range now.members.Members {
+		if was, known := before.members.Member(one.ID); now.members.Index == e.Index && known && was.Learner && !one.Learner {
+			c.found.Rule(oracleJoinsInSync, list[i].forbids(m, one.ID, "voters", now.members.Members))
 		}
 	}
 }
 
-// forbids returns why the proposal should not have added a replica to the in-sync set, or "".
-func (p *proposal) forbids(leader *view.Member, id env.ReplicaID, members []membership.Member) string {
+// forbids returns why the proposal should not have added a replica to a set, or "".
+func (p *proposal) forbids(leader *view.Member, id env.ReplicaID, set string, members []membership.Member) string {
 	var why string
 	acked := uint64(0)
 	if i := slices.IndexFunc(p.acks, func(a ack) bool { return a.replica == id }); i >= 0 && p.acks[i].term > p.term {
@@ -93,5 +98,5 @@ func (p *proposal) forbids(leader *view.Member, id env.ReplicaID, members []memb
 	default:
 		return ""
 	}
-	return fmt.Sprintf("group %d: node %d adds replica %d to the in-sync set with entry %d, but %s", leader.Group.ID, leader.Host.ID, id, p.index, why)
+	return fmt.Sprintf("group %d: node %d adds replica %d to the %s with entry %d, but %s", leader.Group.ID, leader.Host.ID, id, set, p.index, why)
 }

@@ -48,9 +48,11 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 		Leader: Leader{Node: leader.ID, Boot: leader.Process.Incarnation, Term: g.Term},
 		Now:    leader.Instant(), Log: &g.Leader.Truth, Commit: g.Leader.Current().Commit, Disturbed: c.degraded(g), Members: s.Members[:0],
 		LagNs: g.LagNs, UnheardNs: c.Quiescence.unheardNs(), ToleranceNs: c.tolerance(), Excuses: &c.found.Tally,
+		OwnFirst: g.Leader.Current().OwnFirst,
 	}
 	for _, r := range g.Members {
 		m := Member{Node: r.Host.ID, Log: &r.Truth, Healthy: r.Host.Awake(), Fenced: r.Fenced(), Damaged: r.StillDamaged()}
+		m.Leaves = !r.Host.RunsNode() || r.Host.Process.Stopping()
 		if r.Host != leader {
 			// The leader learns from the follower's messages which entries the follower has. So only
 			// the link from the follower to the leader is checked. If the other direction is cut, the

@@ -40,6 +40,7 @@ type Judge struct {
 	Outages      *Outages
 	Passed       *Passed
 	Placement    *Placement
+	Promises     *Promises
 	Published    *Published
 	Quiescence   *Quiescence
 	Readiness    *Readiness
@@ -77,6 +78,7 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Backpressure = &Backpressure{Judge: c}
 	c.Departures = &Departures{Judge: c}
 	c.Joins = &Joins{Judge: c}
+	c.Promises = &Promises{Judge: c}
 	c.Service = &Service{Judge: c}
 	c.Settings = &Settings{Judge: c}
 	c.monitor = checker.NewMonitor(checker.Config{Groups: c.CheckedGroups()}, func(node uint64, file string, off, n int64) bool {
@@ -105,6 +107,8 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Events.judgeDamageReport(p.Host, e)
 	case env.EventPanicked:
 		c.Events.JudgePanic(p.Host, e)
+	case env.EventFull:
+		c.Answers.judgeFull(p.Host)
 	case env.EventScrubbed:
 		c.Events.foundNoDamage(p.Host, e.Group)
 	default: // package checker gets the other events first

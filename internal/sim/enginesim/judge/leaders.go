@@ -194,7 +194,7 @@ func (c *Leaders) electionTime(g *view.Group) time.Duration {
 const OracleLeases = "leases"
 
 var _ = runs.Declare(runs.Subject{Runs: "runs with leases", In: func(s *schedule.Schedule) bool { return s.Engine.LeaseNs > 0 }}, checker.Oracle{
-	Name: OracleLeases, About: "from the election of a leader on, no earlier leader of the group holds a lease; while a leader uses its lease, a quorum may elect no other",
+	Name: OracleLeases, About: "from the election of a leader on, no earlier leader of the group holds a lease; while a leader uses its lease, a quorum may elect no other; a voter neither campaigns nor votes during its promise",
 	Meaning: "A leader was elected, or could have been, while an older one could still answer reads alone.",
 })
 

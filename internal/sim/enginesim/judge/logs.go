@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge/logmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
@@ -117,6 +118,9 @@ func (c *Logs) compareLog(p *view.Process, e *env.Event) {
 	if c.model(g).Partition == nil {
 		c.model(g).Partition = logmodel.New(logmodel.Settings(log.Settings()))
 		c.model(g).Excuses = &c.found.Tally
+		if !c.Schedule.Managed {
+			c.ruleLog(OracleLogState, g, p.Host.ID, "its first settings", notAsConfigured(log.Settings(), c.Config(p.Host.ID).Log, g))
+		}
 	}
 	m := c.model(g).Partition
 	index := strconv.FormatUint(e.Index, 10)
@@ -196,6 +200,18 @@ func (c *Judge) ruleLog(oracle string, g *view.Group, node env.NodeID, what, wro
 	if wrong != "" {
 		c.found.Violate(oracle, fmt.Sprintf("group %d on node %d: %s: %s", g.ID, node, what, wrong))
 	}
+}
+
+// notAsConfigured compares the first settings of a log in a static cluster with the configuration of its node. The model and
+// other oracles follow the log's settings.
+func notAsConfigured(got, want wal.Settings, g *view.Group) string {
+	want.RetentionBytes = g.Part.RetentionBytes
+	want.RetentionMs = g.Part.RetentionMs
+	want.MaxBatchBytes = got.MaxBatchBytes // a log takes every batch, because only its leader has a limit
+	if got != want {
+		return fmt.Sprintf("they are %+v, but %+v was configured", got, want)
+	}
+	return ""
 }
 
 // differs compares the state of a replica with the model. No replica may begin after the offset `most`.

@@ -36,8 +36,14 @@ func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, frame []byte) {
 	if lane == env.Urgent || lane == env.Append && len(frame) <= smallFrame {
 		for _, m := range w.judge.messagesOf(frame) {
 			w.judge.probes.ReachIf(m.Own != nil && m.Own.Kind == wire.ControlHeard, probes.HeartbeatsShared)
-			if m.Raft != nil && int(m.Group) <= len(w.process.Members) && w.process.Members[m.Group-1] != nil {
-				w.judge.sends(w.process.Members[m.Group-1], m.Raft)
+			if m.Group == 0 || int(m.Group) > len(w.process.Members) || w.process.Members[m.Group-1] == nil {
+				continue
+			}
+			if from := w.process.Members[m.Group-1]; m.Raft != nil {
+				w.judge.sends(from, m.Raft)
+				w.judge.Promises.sends(from, m.Raft)
+			} else {
+				w.judge.Promises.sendsControl(from, m.Own)
 			}
 		}
 	}

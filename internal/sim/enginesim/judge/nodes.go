@@ -49,9 +49,9 @@ func (c *Events) observeState(p *view.Process, m *view.Member, e *env.Event) {
 		return
 	}
 	state := c.shown.of(m)
-	if before := state.inSync; state.Read(p.Node, e.Group) {
+	if before := *state; state.Read(p.Node, e.Group) {
 		c.monitor.ObserveState(uint64(e.Group), uint64(p.Host.ID), uint64(e.Replica), state.Describe())
-		c.Joins.applied(m, e, before, state)
+		c.Joins.applied(m, e, &before, state)
 	}
 }
 

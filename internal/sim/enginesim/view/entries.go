@@ -15,6 +15,7 @@ const maxGrowth = 512
 type Entries struct {
 	End     uint64   // index of the last entry
 	Durable uint64   // index of the last durable entry
+	Term    uint64   // highest term of all entries and snapshots that the log has ever had
 	growth  []growth // when the log grew and where it ended then, oldest first
 	// replaced has the ends of the log that were replaced before they were durable, oldest first. The disk
 	// still writes them, and only then the entries that have taken their place.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -173,6 +174,35 @@ type Leading struct {
 	Snapshots []env.ReplicaID // replicas to which the leader sends a snapshot
 	HandsOver bool
 	HandOver  sim.Time // when the last transfer of leadership began
+
+	// These are times of the leader's own clock.
+	HandOverNs int64
+	InSyncNs   int64 // when InSync last changed
+}
+
+// HandsOverNow reports whether a transfer of leadership may still be under way. Raft gives one up after an election timeout,
+// which it counts in ticks, and these are late on a busy node.
+func (m *Member) HandsOverNow() bool {
+	return m.Leading.HandsOver && m.Host.Local()-m.Leading.HandOverNs < int64(2*time.Second)
+}
+
+// SettingOf returns a setting of a partition, or 0 for "no limit". It works out min ISR without the engine's help, because an
+// engine that lowered it would otherwise excuse itself.
+func SettingOf(s *metadata.State, p *metadata.Partition, k metadata.Key) int64 {
+	if k != metadata.MinISR {
+		configs := s.ConfigsOf(p)
+		v, _ := configs.Get(k)
+		return max(v, 0) // the metadata uses -1 for "no limit"
+	}
+	least, own := s.TopicByID(p.Topic).Configs.Get(k)
+	if !own {
+		least = s.Default(k).Value
+	}
+	replicas := len(p.Wish)
+	if p.Moving() {
+		replicas = min(replicas, len(p.Before))
+	}
+	return min(least, int64(replicas))
 }
 
 // UnreplicatedLog is what the run knows about the log of an unreplicated partition, in addition to
