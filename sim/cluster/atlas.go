@@ -26,7 +26,7 @@ import (
 type atlas struct {
 	c *Cluster
 
-	// For each group, the indexes of its configuration and of its last entry when chooseCore chose a quorum.
+	// For each group, the index of its configuration when chooseCore chose a quorum, and that of its last entry shortly afterwards.
 	configured, logEnds []uint64
 }
 
@@ -207,12 +207,11 @@ func (at *atlas) chooseCore() []*view.Host {
 		return core
 	}
 	at.logEnds = make([]uint64, len(c.Groups))
-	for i, g := range c.Groups {
+	for _, g := range c.Groups {
 		at.configured = append(at.configured, g.Configured)
-		for _, r := range slices.Concat(g.Members, g.Others) {
-			at.logEnds[i] = max(at.logEnds[i], r.Truth.End)
-		}
 	}
+	at.noteLogEnds()
+	c.k.After(lossNoticed, at.noteLogEnds)
 	draw := sim.NewRand(c.Schedule.Seed, "core", 0)
 	order := slices.Clone(core)
 	draw.Shuffle(len(order), func(i, k int) { order[i], order[k] = order[k], order[i] })
@@ -241,8 +240,19 @@ func lacksQuorum(g *view.Group, nodes []*view.Host) bool {
 	return undamaged(g.Members, nodes) < g.Quorum() || (len(g.Outgoing) > 0 && 2*undamaged(g.Outgoing, nodes) <= len(g.Outgoing))
 }
 
+// lossNoticed is how long a leader may take a node for healthy that has just been lost: two election timeouts.
+const lossNoticed = time.Second
+
+func (at *atlas) noteLogEnds() {
+	for i, g := range at.c.Groups[:len(at.logEnds)] {
+		for _, r := range slices.Concat(g.Members, g.Others) {
+			at.logEnds[i] = max(at.logEnds[i], r.Truth.End)
+		}
+	}
+}
+
 // coreOvertaken reports whether the healed nodes lack the quorum of a group for a reason that no engine can prevent. Either
-// a change of its members was in some log already when they were chosen, and no leader can take it back. Or the group
+// a change of its members was in some log before a leader could notice the lost nodes, and nobody can take it back. Or the group
 // was created afterwards: the controller may place it before it can know which nodes stay away.
 func (at *atlas) coreOvertaken() bool {
 	if len(at.logEnds) == 0 {
