@@ -12,6 +12,10 @@ import (
 // down in a static cluster.
 const settleTime = 5 * time.Second
 
+// leaderSettleTime applies instead if the node leads a partition, whose clients can go nowhere else. Nodes that run have
+// announced themselves several times by then.
+const leaderSettleTime = time.Second
+
 // knowledge is what this node knows about the cluster, as far as clients depend on it.
 type knowledge struct {
 	current time.Duration // when this node first had the newest metadata; 0 before
@@ -29,7 +33,13 @@ func (n *Node) learnedEnough() bool {
 	if n.knows.current == 0 {
 		n.knows.current = now
 	}
-	return now-n.knows.current >= settleTime || n.knowsAddresses(now) && n.knowsLeaders(now)
+	waited := now - n.knows.current
+	return waited >= settleTime || (waited >= leaderSettleTime && n.leadsForClients()) || (n.knowsAddresses(now) && n.knowsLeaders(now))
+}
+
+// leadsForClients reports whether this node leads a replicated partition.
+func (n *Node) leadsForClients() bool {
+	return slices.ContainsFunc(n.replicated, func(p *partition) bool { return (n.managed == nil || p != n.managed.home) && p.leads() })
 }
 
 // knowsAddresses reports whether all nodes that are not offline have announced themselves.

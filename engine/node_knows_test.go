@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -195,5 +196,23 @@ func TestSilentNodesAreOffline(t *testing.T) {
 				t.Errorf("the node is back after %v", took)
 			}
 		})
+	}
+}
+
+// TestALeaderDoesNotWaitLongForANodeThatIsDown restarts two of three nodes. The leader's clients can go nowhere else.
+func TestALeaderDoesNotWaitLongForANodeThatIsDown(t *testing.T) {
+	w := newWorld(t, 3, servesKafka)
+	w.formatAndStart()
+	w.leader()
+	for _, h := range w.nodes {
+		h.crash()
+	}
+	w.nodes[0].start()
+	w.nodes[1].start()
+	opens := func() bool {
+		return slices.ContainsFunc(w.nodes[:2], func(h *host) bool { return h.node.KnowsCluster() && len(h.led()) > 0 })
+	}
+	if took := w.took(opens, "open port of the leader"); took > 2*time.Second {
+		t.Errorf("the leader opens its Kafka port after %v", took)
 	}
 }

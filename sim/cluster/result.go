@@ -57,7 +57,9 @@ func (c *Cluster) result() *Result {
 	if v, ok := report.Verdict(checker.LostWrite); ok {
 		r.Metrics.DataLoss = v.Violations
 	}
-	r.Metrics.ExcusedLoss = c.judge.Logs.ExcusedLoss(ops, history.Logs, c.operator.abandoned)
+	excused, single := c.judge.Logs.ExcusedLoss(ops, history.Logs, c.operator.abandoned)
+	r.Metrics.ExcusedLoss = excused
+	r.Counters["unreplicatedRecordsLost"] = uint64(single)
 	r.Concerned = runs.Concerned(c.Schedule)
 	maps.Copy(r.Counters, c.count.byName())
 	if r.History != nil {

@@ -26,10 +26,11 @@ type MachineState struct {
 	faults []*schedule.Fault // those in force that have an end, the oldest first
 	diskFaults
 
-	down       int   // number of faults that keep the machine down
-	restarting bool  // the process stopped itself, and a supervisor will start it again
-	unpowered  bool  // the machine has no power, so clients get no answer
-	paused     int   // number of faults that pause the process
+	down       int  // number of faults that keep the machine down
+	restarting bool // the process stopped itself, and a supervisor will start it again
+	unpowered  bool // the machine has no power, so clients get no answer
+	paused     int  // number of faults that pause the process
+	resumedNs  int64
 	lastErr    error // why the process last stopped itself
 
 	absent bool
@@ -86,6 +87,9 @@ func (m *MachineState) HandsOver() bool {
 
 // Paused reports whether a fault keeps the machine from executing anything.
 func (m *MachineState) Paused() bool { return m.paused > 0 }
+
+// ResumedNs returns when the last pause ended, by the machine's clock, or 0 if there was none.
+func (m *MachineState) ResumedNs() int64 { return m.resumedNs }
 
 // Unpowered reports whether the machine has no power.
 func (m *MachineState) Unpowered() bool { return m.unpowered }

@@ -46,7 +46,7 @@ func play(steps ...step) (checker.Report, int) {
 	}
 	abandoned := func(topic string) bool { return topic == s.deleted }
 	h := &s.history
-	lost := c.Logs.ExcusedLoss(h.Ops, h.Logs, abandoned)
+	lost, _ := c.Logs.ExcusedLoss(h.Ops, h.Logs, abandoned)
 	h.Ops = c.Logs.JudgedOps(h.Ops, abandoned)
 	if s.unread {
 		h = nil

@@ -14,14 +14,20 @@ type diskLoss struct {
 }
 
 // ExcusedLoss counts the acknowledged records that the logs lack, and that the oracle lost-write excuses because of a
-// fault. It leaves out what retention, compaction or the deletion of a topic may have removed.
-func (c *Logs) ExcusedLoss(ops []checker.Op, logs []checker.Log, abandoned func(topic string) bool) (lost int) {
+// fault. It leaves out what retention, compaction or the deletion of a topic may have removed. The result `single` is the
+// part of them that was in unreplicated partitions.
+func (c *Logs) ExcusedLoss(ops []checker.Op, logs []checker.Log, abandoned func(topic string) bool) (lost, single int) {
 	for i := range logs {
-		if !abandoned(logs[i].Topic) {
-			lost += c.excusedIn(&logs[i], ops)
+		log := &logs[i]
+		if abandoned(log.Topic) {
+			continue
+		}
+		records := c.excusedIn(log, ops)
+		if lost += records; c.unreplicatedOf(log.Topic, log.Partition) != nil {
+			single += records
 		}
 	}
-	return lost
+	return lost, single
 }
 
 func (c *Logs) excusedIn(log *checker.Log, ops []checker.Op) (lost int) {

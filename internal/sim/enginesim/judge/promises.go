@@ -55,7 +55,8 @@ func (c *Promises) sends(from *view.Member, m *raftpb.Message) {
 	if kind == raftpb.MsgTimeoutNow {
 		p.released = max(p.released, m.GetTerm())
 	}
-	votes := (kind == raftpb.MsgVoteResp || kind == raftpb.MsgPreVoteResp) && !m.GetReject()
+	// A pre-vote may have been granted before the promise, and have waited for the disk since. A vote would have prevented it.
+	votes := kind == raftpb.MsgVoteResp && !m.GetReject()
 	if !votes && kind != raftpb.MsgVote && kind != raftpb.MsgPreVote {
 		return
 	}

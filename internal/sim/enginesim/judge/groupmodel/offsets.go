@@ -223,7 +223,7 @@ func (c *coordinator) committed(t *talk, r *request, have *groups.Group, a *kmsg
 			switch {
 			case p.ErrorCode == 0:
 				if problem = c.mayNot(t, r, have, a.Topics[i].Topic, p.Partition); problem == "" {
-					problem = c.unstored(all[at:], r.group)
+					problem = c.unstored(all[at:], r.group, &groups.Offset{Topic: a.Topics[i].Topic, Partition: p.Partition})
 				}
 			case one.refused && one.stored != 0:
 				problem = "it is refused, but stored"
@@ -241,10 +241,10 @@ func (c *coordinator) committed(t *talk, r *request, have *groups.Group, a *kmsg
 }
 
 // unstored checks that the first of some commits is stored, or that a later one has replaced it at once. A request to
-// delete the group may also have followed at once.
-func (c *coordinator) unstored(all []*commit, group string) string {
+// delete the offset or its group may also have followed at once.
+func (c *coordinator) unstored(all []*commit, group string, of *groups.Offset) string {
 	stored := slices.ContainsFunc(all, func(o *commit) bool { return o.stored != 0 })
-	if !stored && !slices.ContainsFunc(c.m.pending, func(r *request) bool { return r.node == c.node && deletes(r.body, group, nil) }) {
+	if !stored && !slices.ContainsFunc(c.m.pending, func(r *request) bool { return r.node == c.node && deletes(r.body, group, of) }) {
 		return "it is acknowledged, but not replicated"
 	}
 	return ""
