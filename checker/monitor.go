@@ -113,6 +113,7 @@ type replica struct {
 	whole bool // whether the Monitor has seen the replica start, and so all its later events
 	fresh bool // whether no entry was applied since the restart
 	begun bool // whether the last Recovered event said from which checkpoint the replica begins
+	apart bool // whether its log ended at another offset than that of the first replica, which replicas-equal has reported
 	role  Role
 
 	term        uint64 // highest term in the Role events since the restart

@@ -142,7 +142,7 @@ func (m *Monitor) sameApplied(r *replica, e *Event, first *appliedEntry) {
 		m.object(oStateMachineSafety, e, "group %d: replica %d applies at %d an entry of term %d sum %08x, replica %d one of term %d sum %08x",
 			g.ID, r.id, e.Index, e.Term, e.Sum, first.replica, first.term, first.sum)
 	}
-	if first.offset != e.Offset {
+	if r.apart = first.offset != e.Offset; r.apart {
 		m.object(oReplicasEqual, e, "group %d: after entry %d the log of replica %d ends at offset %d, that of replica %d at %d", g.ID, e.Index, r.id, e.Offset, first.replica, first.offset)
 	}
 }
@@ -151,7 +151,7 @@ func (m *Monitor) sameApplied(r *replica, e *Event, first *appliedEntry) {
 // replica applies the entry.
 func (m *Monitor) offsetsGrow(r *replica, e *Event) {
 	before := r.group.applied.get(e.Index - 1)
-	if before.term == 0 || before.offset < 0 || e.Offset < 0 {
+	if before.term == 0 || before.offset < 0 || e.Offset < 0 || r.apart {
 		return
 	}
 	m.checked[oGaplessOffsets]++

@@ -165,7 +165,8 @@
 //     It is also longer if a fault has made several elections fail, because replicas then slow down.
 //   - Data loss: acknowledged records that the agreed log lacks. Those with an excuse are counted
 //     apart: their only copy was destroyed, a node has continued alone, or an old copy of a disk was
-//     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A run that is proven unrecoverable has no agreed log, so its records count for neither.
+//     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A run that is proven
+//     unrecoverable has no agreed log, so its records count for neither.
 //   - ISR accuracy: the share of reported in-sync states that are true, over all samples and
 //     members for which the truth is known.
 //
