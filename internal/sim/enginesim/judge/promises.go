@@ -31,6 +31,7 @@ type promise struct {
 	replica env.ReplicaID
 	term    uint64
 	id      uint64
+	givenNs sim.Time
 	untilNs sim.Time
 }
 
@@ -44,6 +45,7 @@ func (c *Promises) sendsControl(from *view.Member, o *wire.Control) {
 	case o.Kind == wire.ControlSupport && o.Term == p.round.term && o.ID == p.round.id:
 		given := p.round
 		given.replica = o.From
+		given.givenNs = c.Now()
 		p.given = append(slices.DeleteFunc(p.given, func(old promise) bool { return old.replica == o.From }), given)
 	}
 }
@@ -64,6 +66,9 @@ func (c *Promises) sends(from *view.Member, m *raftpb.Message) {
 	if i < 0 || m.GetTerm() <= p.given[i].term || p.given[i].term <= p.released || !c.Leaders.clocksFitLeases(from.Group) ||
 		c.found.Excuses(OracleLeases, leaseGivenUp, c.TakenNs != 0) {
 		return
+	}
+	if kind == raftpb.MsgPreVote && p.given[i].givenNs == c.Now() {
+		return // raft's messages leave at the end of a turn, in which the leader may have been heard again
 	}
 	problem := ""
 	if left := p.given[i].untilNs - c.Now(); left > 0 {
