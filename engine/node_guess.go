@@ -21,7 +21,8 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	// franz-go follows a refusal only to a newer epoch, so any other guess would hold it up for as long as that leader stays.
 	// If that leader is down, a group of three has no majority without this node.
 	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.links.watched {
-		if last := own.replica.LeaderOfTerm(); last != 0 && n.outOfSight(last, n.env.Clock.Monotonic()) {
+		now := n.env.Clock.Monotonic()
+		if last := own.replica.LeaderOfTerm(); last != 0 && n.outOfSight(last, now) && !n.closedOutOfSight(last, now) {
 			return last
 		}
 	}
@@ -32,7 +33,7 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()
 	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
-	outdated := p.Leader != 0 && now-n.heardAt(p.Leader) >= placeSilence && n.outOfSight(p.Leader, now)
+	outdated := p.Leader != 0 && n.outOfSight(p.Leader, now) && (now-n.heardAt(p.Leader) >= placeSilence || n.closedOutOfSight(p.Leader, now))
 	if !n.links.watched || (p.Leader != 0 && !outdated) {
 		return p.Leader
 	}
@@ -48,6 +49,12 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 		return p.Leader
 	}
 	return unseen[int64(now/guessFor)%int64(len(unseen))]
+}
+
+// closedOutOfSight reports whether a node that only others hear seems to have closed its Kafka port, for example because it has
+// restarted. They would otherwise have passed on its address by now.
+func (n *Node) closedOutOfSight(node env.NodeID, now time.Duration) bool {
+	return n.heardElsewhere(node, now) && n.relayedFor(node) == nil && now-n.heardAt(node) >= 2*n.lateAfter(node)
 }
 
 // outOfSight reports whether a node may serve clients although this one does not hear it. A node does not count if it was
