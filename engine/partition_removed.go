@@ -11,7 +11,7 @@ import (
 // Only learners and replicas without a leader ask.
 type contact struct {
 	lostAt  time.Duration // since when the replica has had no leader or no vote
-	askNext time.Duration // when the replica may ask again whether it was removed
+	askedAt time.Duration // when the replica last asked whether it was removed; 0 if it has not
 }
 
 // askWhetherRemoved asks the other nodes of the group whether the group has removed this replica,
@@ -26,15 +26,15 @@ func (p *partition) askWhetherRemoved(now time.Duration) {
 		return
 	}
 	every := n.cfg.LostEvery
-	if p == n.managed.home && p.learns() {
-		// Learners of the metadata group ask less often. In a large cluster, most nodes are such
-		// learners all the time, so their requests would be too many.
+	if p == n.managed.home && p.learns() && p.replica.LeaderSilentFor() < n.transferTimeout() {
+		// Learners of the metadata group ask less often while they hear their leader. In a large cluster,
+		// most nodes are such learners all the time, so their requests would be too many.
 		every *= 10
 	}
-	if now-p.contact.lostAt < n.transferTimeout() || now < p.contact.askNext {
+	if now-p.contact.lostAt < n.transferTimeout() || (p.contact.askedAt != 0 && now-p.contact.askedAt < every) {
 		return
 	}
-	p.contact.askNext = now + every
+	p.contact.askedAt = now
 	for _, node := range p.others() {
 		n.Send(node, wire.Message{Group: p.spec.Group, Own: &wire.Control{
 			Kind: wire.ControlLeaving, From: p.replica.Self(), Index: p.replica.Membership().Index,

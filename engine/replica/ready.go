@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"time"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -13,14 +14,15 @@ import (
 
 // raftState is the state that raft reported last, and the progress of applying the log.
 type raftState struct {
-	role       env.Role
-	leader     env.ReplicaID // 0 if no leader is known
-	termLeader env.ReplicaID // see LeaderOfTerm
-	term       uint64
-	commit     uint64
-	lastIndex  uint64
-	applied    uint64
-	readyTerm  uint64 // term of the last applied entry; a leader is ready once this is its own term
+	role          env.Role
+	leader        env.ReplicaID // 0 if no leader is known
+	termLeader    env.ReplicaID // see LeaderOfTerm
+	leaderHeardAt time.Duration
+	term          uint64
+	commit        uint64
+	lastIndex     uint64
+	applied       uint64
+	readyTerm     uint64 // term of the last applied entry; a leader is ready once this is its own term
 }
 
 // reported has the state that was last reported to the tracer and to the host.

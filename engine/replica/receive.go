@@ -83,6 +83,9 @@ func (r *Replica) step(sender env.ReplicaID, m *raftpb.Message) {
 	// Raft refuses only a response whose sender is not a member in raft's view: the sender was
 	// removed, or its addition is not applied yet. Such a response can be ignored.
 	_ = r.rn.Step(m)
+	if sender == r.leader {
+		r.leaderHeardAt = r.now()
+	}
 	if sender == r.campaign.suspect.leader {
 		r.campaign.suspect.silentTicks = 0
 	}
