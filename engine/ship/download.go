@@ -229,7 +229,14 @@ func (d *download) send(p *piece) {
 	d.s.port.Send(d.sources[d.current], wire.Message{Group: d.group, Own: o})
 }
 
-func (d *download) timeout() time.Duration { return d.s.cfg.ChunkTimeout << d.doublings }
+// timeout returns how long the download waits for an answer. If commits wait for a snapshot, and one source lacks the file, a
+// source that has not sent any of it gets little time. It may be down, and the leader can offer a newer snapshot at once.
+func (d *download) timeout() time.Duration {
+	if d.answers != nil && d.x.urgent() && !slices.Contains(d.holders, d.sources[d.current]) {
+		return d.s.cfg.ChunkTimeout / 4
+	}
+	return d.s.cfg.ChunkTimeout << d.doublings
+}
 
 // requestLater schedules another request for a piece.
 func (d *download) requestLater(p *piece, wait time.Duration) {

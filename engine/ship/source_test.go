@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/ship"
@@ -101,6 +102,23 @@ func TestMissingFileCostsNoTimeout(t *testing.T) {
 	o := w.fetch(info("0000.log", files["0000.log"]))
 	w.until(func() bool { return o.done > 0 })
 	if took := time.Duration(w.k.Now() - begin); o.err != nil || took > small.ChunkTimeout {
+		t.Errorf("%v after %v", o.err, took)
+	}
+}
+
+// TestAHurriedSnapshotSoonGivesUpASilentSource lets the leader lack a file of its snapshot, while the other source is down.
+func TestAHurriedSnapshotSoonGivesUpASilentSource(t *testing.T) {
+	w := newWorld(t, 42, 3, small)
+	w.replicate(randomFiles(42, 3000))
+	ref := w.offer(10)
+	w.host(2).files = map[string][]byte{}
+	w.host(3).crash(true, diskmodel.LoseAll)
+	p := w.host(1).p
+	p.Do(func() { p.ship.Hurry(group, time.Hour) })
+	begin := w.k.Now()
+	o := w.stage(ref, nil)
+	w.until(func() bool { return o.done > 0 })
+	if took := time.Duration(w.k.Now() - begin); !errors.Is(o.err, ship.ErrSources) || took > small.ChunkTimeout {
 		t.Errorf("%v after %v", o.err, took)
 	}
 }
