@@ -204,7 +204,7 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 	l.trimUnlisted(names)
 	l.become(c.checkpoint, segments)
 	l.findMarks(names)
-	return nil
+	return l.nameMarkedAgain(t)
 }
 
 // trimUnlisted finds files that the method removeStrays would miss when a snapshot replaces the

@@ -123,7 +123,7 @@ const largeSpanBytes = 128 << 10
 // that it returns.
 func (l *Log) readThrough(t *env.Task, memory Memory, s *segment, offset, limit int64, maxBytes int) (batches []byte, next int64, err error) {
 	defer l.hold(s)()
-	x, err := l.indexOf(t, s)
+	x, err := l.indexToRead(t, s, offset, maxBytes)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -151,6 +151,15 @@ func (l *Log) readThrough(t *env.Task, memory Memory, s *segment, offset, limit 
 		return nil, 0, l.damaged(s, repairs, pos, err)
 	}
 	return batches, next, nil
+}
+
+// indexToRead is like indexOf, but does not load the index for a read of a whole small segment. A consumer that catches up
+// then opens one file for each segment, and not two.
+func (l *Log) indexToRead(t *env.Task, s *segment, offset int64, maxBytes int) (*index, error) {
+	if s.index == nil && !s.Compacted && offset == s.Base && s.issued <= min(int64(maxBytes), largeSpanBytes) {
+		return &index{entries: []indexEntry{{Offset: s.Base}}}, nil
+	}
+	return l.indexOf(t, s)
 }
 
 // pick returns the batch that covers `offset`, and the batches after it as far as `limit` and
@@ -185,11 +194,22 @@ func (l *Log) pick(s *segment, from indexEntry, window []byte, offset, limit int
 }
 
 // indexOf returns the segment's index. If the index is not in memory, indexOf reads it from the
-// index file. If that file is missing or damaged, it builds the index from the segment.
+// index file. If that file is missing or damaged, it builds the index from the segment. Only one
+// reader does that at a time, because all the others would repeat its work on a disk that may be slow already.
 func (l *Log) indexOf(t *env.Task, s *segment) (*index, error) {
+	for s.indexWaits != nil {
+		t.Await(func(done func()) { s.indexWaits = append(s.indexWaits, done) })
+	}
 	if s.index != nil && s.unloaded == nil {
 		return s.index, nil
 	}
+	s.indexWaits = []func(){}
+	defer func() {
+		for _, wake := range s.indexWaits {
+			l.env.Clock.Post(wake)
+		}
+		s.indexWaits = nil
+	}()
 	e := s.extent
 	if s.unloaded != nil {
 		e = *s.unloaded

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/engine/checkpoints"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -59,4 +60,33 @@ func (l *Log) findMarks(names []string) {
 			l.noteBad(l.badSegment(s.extent, -1, errRepairUnfinished))
 		}
 	}
+}
+
+// nameMarkedAgain makes the name of the active segment durable when the log opens, if that segment is marked. A repair may have
+// renamed a new file over it, and failed to sync the directory. No later sync would make up for that, and the next repair
+// overwrites the active segment in place. A crash between the two renames leaves the file missing, and it is fetched again.
+func (l *Log) nameMarkedAgain(t *env.Task) error {
+	s := l.active()
+	if l.opened || s == nil || !s.marked {
+		return nil
+	}
+	name := s.fileName()
+	f, err := l.store.Open(t, name, env.OpenExisting)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := t.Sync(f); err != nil {
+		return err
+	}
+	switch err := l.store.Rename(t, name, name+checkpoints.Temporary); {
+	case errors.Is(err, env.ErrNoSpace):
+		return nil // as in markRepair
+	case err != nil:
+		return err
+	}
+	if err := l.store.Rename(t, name+checkpoints.Temporary, name); err != nil {
+		return err
+	}
+	return l.store.Sync(t)
 }
