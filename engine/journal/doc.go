@@ -349,8 +349,8 @@
 // these, and the journal is on its last slot, the journal may take a further file every ten seconds.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
-// again and again before the journal is sealed, or if the file takes the last slot, the copy may grow to a
-// whole file.
+// again and again before the journal is sealed, or if the file takes a slot that is needed to release the
+// others, the copy may grow to a whole file.
 //
 // # Decisions
 //

@@ -43,7 +43,8 @@ func (j *Journal) resetRecords(g *group) (out []copiedRecord) {
 			return append(out, copiedRecord{group: g, rec: r.specialRecord(), sameVote: r.hs.Term == hs.Term && r.hs.Vote == hs.Vote})
 		}
 		if r.changed {
-			hs.Term, hs.Vote = r.hs.Term, r.hs.Vote
+			hs.Term = r.hs.Term
+			hs.Vote = r.hs.Vote
 		}
 		out = append(out, copiedRecord{group: g, rec: appendOf(g, hs, r.entries[r.taken:]), sameVote: !r.changed || r.taken > 0})
 	}

@@ -71,7 +71,7 @@ func (j *Journal) limitAllowsAFile(needed bool) bool {
 const checkpointPatience = 5 * time.Second
 
 // lastSlotPatience is that time for the last slot. The journal may then have to exceed its limit by a file. But a replica
-// that has panicked makes no checkpoint, and the node may need the journal to learn that it can end the group.
+// that waits for a repair or an operator makes no checkpoint, and the node may need the journal to end that wait.
 const lastSlotPatience = 10 * time.Second
 
 // roomComes reports whether the journal gets room without writing anything. If not, only the requests in the queue can release

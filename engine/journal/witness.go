@@ -14,7 +14,7 @@ import (
 // journal that has lost all files would look as if it had never existed.
 //
 // The witness has two slots, which are written in turn, so that a crash during a write damages only
-// one of them. A slot is written and synced after a new journal file was renamed to its final name,
+// one of them (but see protectOlderSlot). A slot is written and synced after a new journal file was renamed to its final name,
 // and before anything is appended to that file. The format is described in doc.go.
 //
 // The witness also holds the history of the journal (history.go). Open writes that into both slots.
@@ -124,7 +124,7 @@ func (j *Journal) updateWitness(t *env.Task, seq uint64) error {
 	return j.writeSlot(t)
 }
 
-// writeSlot writes the witness into the older of its slots.
+// writeSlot writes the witness into the slot that its next counter selects, usually the older one.
 func (j *Journal) writeSlot(t *env.Task) error {
 	w, name := &j.witness.slot, witnessName(j.cfg.Dir)
 	w.counter++
@@ -212,7 +212,7 @@ func (r *recovery) readWitness() error {
 // newest file, and a power loss must not tear it.
 func (r *recovery) protectOlderSlot() {
 	w := &r.journal.witness.slot
-	if n := len(r.files); n > 0 && r.witnessAgrees && r.files[n-1].file.seq == w.seq {
+	if n := len(r.files); r.witnessAgrees && (n == 0 || r.files[n-1].file.seq <= w.seq) {
 		w.counter++
 	}
 }

@@ -233,7 +233,7 @@ func (d *download) send(p *piece) {
 // source that has not sent any of it gets little time. It may be down, and the leader can offer a newer snapshot at once.
 func (d *download) timeout() time.Duration {
 	if d.answers != nil && d.x.urgent() && !slices.Contains(d.holders, d.sources[d.current]) {
-		return d.s.cfg.ChunkTimeout / 4
+		return d.s.cfg.ChunkTimeout / 4 << d.doublings
 	}
 	return d.s.cfg.ChunkTimeout << d.doublings
 }

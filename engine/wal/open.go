@@ -56,6 +56,9 @@ func (l *Log) recover(t *env.Task) error {
 	if err != nil {
 		return err
 	}
+	if err := l.renameBack(t, newest, names); err != nil {
+		return err
+	}
 	if err := l.adopt(t, newest, names, false); err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func (l *Log) findMarks(names []string) {
 
 // nameMarkedAgain makes the name of the active segment durable when the log opens, if that segment is marked. A repair may have
 // renamed a new file over it, and failed to sync the directory. No later sync would make up for that, and the next repair
-// overwrites the active segment in place. A crash between the two renames leaves the file missing, and it is fetched again.
+// overwrites the active segment in place.
 func (l *Log) nameMarkedAgain(t *env.Task) error {
 	s := l.active()
 	if l.opened || s == nil || !s.marked {
@@ -89,4 +89,19 @@ func (l *Log) nameMarkedAgain(t *env.Task) error {
 		return err
 	}
 	return l.store.Sync(t)
+}
+
+// renameBack does the second rename of nameMarkedAgain, if an earlier attempt has ended before it. It updates the list of names.
+func (l *Log) renameBack(t *env.Task, c *stored, names []string) error {
+	if len(c.segments) == 0 {
+		return nil
+	}
+	active := c.segments[len(c.segments)-1]
+	name := active.fileName()
+	at := slices.Index(names, name+checkpoints.Temporary)
+	if at < 0 || slices.Contains(names, name) || !slices.Contains(names, active.repairMark()) {
+		return nil
+	}
+	names[at] = name
+	return l.store.Rename(t, name+checkpoints.Temporary, name)
 }

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,6 +81,27 @@ func TestRepair(t *testing.T) {
 			p.kill()
 		}
 	}
+}
+
+// TestAMarkedSegmentOpensUnderEitherName opens a log whose last process has ended between the two renames of its active segment.
+func TestAMarkedSegmentOpensUnderEitherName(t *testing.T) {
+	want := reference(t, makeHistory(21, 120)[:100])
+	active := slices.Max(slices.Collect(maps.Keys(filesOf(want.content()))))
+	d := worn(t, 1)
+	d.files(t)
+	file := "groups/7/" + active
+	mark := "groups/7/repairing-" + strings.TrimSuffix(active, ".log")
+	empty := *d.names[file]
+	empty.data = nil
+	d.names[mark] = &empty
+	d.names[file+".tmp"] = d.names[file]
+	delete(d.names, file)
+	p := start(t, d, 4096)
+	p.mustOpen()
+	if bad := p.log.Bad(); len(bad) != 1 || bad[0].File != file || d.names[file+".tmp"] != nil {
+		t.Errorf("the damaged files are %v", bad)
+	}
+	equal(t, want, p)
 }
 
 // TestRepairUnderLoad repairs segments while readers and appends continue. Each read must return

@@ -48,7 +48,7 @@ var _ = checker.Declare(checker.Oracle{
 var (
 	leaderHandsOver = excuse.Declare(excuse.Excuse{
 		Name: "leader-hands-over", Oracles: []string{OracleHonestErrors},
-		When: "a leader denies that it leads after it has begun to hand over or to stop", Until: "it has stopped, or has run for two seconds since the handover began",
+		When: "a leader denies that it leads after it has begun to hand over or to stop", Until: "it has stopped, or has run for five seconds since the handover began",
 	})
 	lowPartitionLimits = excuse.Declare(excuse.Excuse{
 		Name: "low-partition-limits", Oracles: []string{OracleHonestErrors, oracleOverload},

@@ -181,9 +181,9 @@ type Leading struct {
 }
 
 // HandsOverNow reports whether a transfer of leadership may still be under way. Raft gives one up after an election timeout,
-// which it counts in ticks, and these are late on a busy node and stop during a pause.
+// which it counts in ticks, and these stop during a pause and are up to eight times slower after failed elections.
 func (m *Member) HandsOverNow() bool {
-	return m.Leading.HandsOver && m.Host.Local()-max(m.Leading.HandOverNs, m.Host.ResumedNs()) < int64(2*time.Second)
+	return m.Leading.HandsOver && m.Host.Local()-max(m.Leading.HandOverNs, m.Host.ResumedNs()) < int64(5*time.Second)
 }
 
 // SettingOf returns a setting of a partition, or 0 for "no limit". It works out min ISR without the engine's help, because an
