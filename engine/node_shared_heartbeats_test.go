@@ -150,3 +150,24 @@ func TestALostAppendDoesNotWasteATurnToCatchUp(t *testing.T) {
 		t.Errorf("the append is repeated after %v", waited)
 	}
 }
+
+func TestAFollowerThatFellSilentInItsTurnGetsANewOneAtOnce(t *testing.T) {
+	w := awake(t, 1)
+	w.startWithOneLeader()
+	appends := 0
+	back := false
+	w.loseIf(func(from, to env.NodeID, m wire.Message) bool {
+		entries := to == 3 && m.Group == 1 && len(m.Raft.GetEntries()) > 0
+		if entries {
+			appends++
+		}
+		return !back && (entries || (from == 3 && appends >= 2))
+	})
+	w.produce("t", 0, "x")
+	w.until(func() bool { return appends >= 2 }, "append of the turn")
+	w.sleep(1500 * time.Millisecond)
+	back = true
+	if took := w.took(func() bool { return w.nodes[2].statusOf("t", 0).HighWatermark == 1 }, "record on node 3"); took > 300*time.Millisecond {
+		t.Errorf("node 3 has caught up after %v", took)
+	}
+}

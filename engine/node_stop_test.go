@@ -431,3 +431,22 @@ func TestRequestsOfAStoppedNodeAreRefused(t *testing.T) {
 		t.Errorf("list offsets: %v", r.Err)
 	}
 }
+
+// TestAStopSucceedsWhileAReplicaIsOpenedAgain reopens a replica at each step of a stop that has to wait for a checkpoint.
+func TestAStopSucceedsWhileAReplicaIsOpenedAgain(t *testing.T) {
+	for steps := range 40 {
+		w := newWorld(t, 1, smallFiles)
+		w.formatAndStart()
+		w.fill(t, 0, 5)
+		h := w.leader()
+		r := h.node.Replica(1)
+		h.do(func() { r.Checkpoint(func(error) {}) })
+		s := h.stop()
+		if w.steps(steps); len(s.errs) == 0 {
+			h.do(func() { h.node.Reopen(r) })
+		}
+		if err := s.end(t, w); err != nil {
+			t.Errorf("after %d steps: %v", steps, err)
+		}
+	}
+}
