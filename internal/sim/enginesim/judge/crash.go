@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -89,7 +90,7 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 	}
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
 	// On a full disk, a node deletes the files of an unwanted replica before the journal can record its end.
-	deleted := c.deleted(g)
+	deleted := c.deleted(h, g)
 	halfDeleted := why.has(byNoFiles|byMissingFile) && h.Disk().Stats().NoSpace > 0 && (deleted || !slices.Contains(g.Targets, h))
 	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (deleted || !votes)
 	notChosen := why.has(byRemoval) && id < g.Since
@@ -105,9 +106,12 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 }
 
 // deleted reports whether the partition of a group was deleted. The field Group.Deleted follows the metadata with a delay.
-func (c *Events) deleted(g *view.Group) bool {
-	s := c.Latest()
-	return g.Deleted || (s != nil && !g.IsMetadata && s.Verdict(g.ID) == metadata.Drop)
+func (c *Events) deleted(h *view.Host, g *view.Group) bool {
+	if g.Deleted || !c.Schedule.Managed || g.IsMetadata || !h.RunsNode() {
+		return g.Deleted
+	}
+	s := cmp.Or(c.Latest(), h.Process.Node.Cluster())
+	return s != nil && s.Verdict(g.ID) == metadata.Drop
 }
 
 // Failed is called when a node has stopped itself, although the cluster has not given it up. A full disk may keep a

@@ -81,6 +81,9 @@ func (s *scene) restart() {
 	s.w.Machines[0].StartUnlessDown()
 }
 
+// ceaseToServe puts the node where one is that starts.
+func (s *scene) ceaseToServe() { s.w.Machines[0].Crash() }
+
 func (s *scene) swapDisks() { s.w.Inflict(&schedule.Fault{Kind: schedule.SwapDisks}, s.w.Machines[:2]) }
 
 func (s *scene) failSync() {

@@ -33,9 +33,10 @@ var borders = []struct {
 	},
 	{
 		excuse: "data-damaged", oracle: "crash",
-		inside: []step{damageOf(0), repairOf(0), damageOf(0), stopsItself(journal.ErrDamaged)},
+		inside: []step{damageOf(0), repairOf(0), damageOf(0), (*scene).ceaseToServe, stopsItself(journal.ErrDamaged)},
 		outside: [][]step{
-			{damageOf(0), repairOf(0), stopsItself(journal.ErrDamaged)},
+			{damageOf(0), stopsItself(journal.ErrDamaged)},
+			{damageOf(0), repairOf(0), (*scene).ceaseToServe, stopsItself(journal.ErrDamaged)},
 			{damageOf(0), stopsItself(env.ErrIO)},
 		},
 	},
