@@ -23,10 +23,11 @@ var onlyRead = map[string]string{
 	"world.State": "*", "world.MachineState": "*", "world.ProcessState": "*", "world.Clock": "*", "world.Link": "*",
 	"view.Cluster": "*", "view.Host": "*", "view.Process": "*", "view.Node": "*", "view.Group": "*", "view.Replica": "*", "view.Damage": "*",
 	"view.Entries": "Appended CaughtUpAt",
-	"view.Places":  "Of", "sim.Rand": "Below Uint64", // an oracle has its own
+	"view.Member":  "HandsOverNow",
+	"view.Places":  "Of", "sim.Rand": "Below Uint64", "wire.Viewer": "Decode", // an oracle has its own
 
 	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
-	"env.Event": "CheckpointIndex MinISR Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder", "kafka.Response": "RecordBytes",
+	"env.Event": "CheckpointIndex MinISR Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder Promise", "kafka.Response": "RecordBytes",
 	"metadata.State":     "Append ConfigsOf Deleted Evacuate Moving MovingCount Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Verdict Version",
 	"metadata.Partition": "Holders Moving", "metadata.Topic": "Group Partitions",
 	"groups.State": "AllPending Group IDs Load Save Transactions", // an oracle loads only into a new state
