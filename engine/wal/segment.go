@@ -173,7 +173,7 @@ func logicalName(base int64) string { return padded(base) + ".log" }
 
 func indexName(base int64) string { return padded(base) + ".index" }
 
-// padded returns an offset with twenty digits. It is several times as fast as package fmt.
+// padded returns an offset with twenty digits. It avoids package fmt, because the simulator names segments very often.
 func padded(base int64) string {
 	const zeros = "00000000000000000000"
 	digits := strconv.FormatInt(base, 10)
