@@ -81,13 +81,20 @@ func (e *Excuse) incomplete() string {
 }
 
 // All returns the declared excuses, by name.
-func All() []*Excuse {
-	return slices.SortedFunc(slices.Values(declared), func(a, b *Excuse) int { return strings.Compare(a.Name, b.Name) })
-}
+func All() []*Excuse { return slices.SortedFunc(slices.Values(declared), byName) }
+
+func byName(a, b *Excuse) int { return strings.Compare(a.Name, b.Name) }
 
 // Of returns the excuses of an oracle, by name.
 func Of(oracle string) []*Excuse {
-	return slices.DeleteFunc(All(), func(e *Excuse) bool { return !slices.Contains(e.Oracles, oracle) })
+	var own []*Excuse
+	for _, e := range declared {
+		if slices.Contains(e.Oracles, oracle) {
+			own = append(own, e)
+		}
+	}
+	slices.SortFunc(own, byName)
+	return own
 }
 
 // Label returns the name of an excuse for reports, with a mark if it is a limit of the engine.
