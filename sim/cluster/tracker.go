@@ -81,8 +81,10 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 	switch e.Kind {
 	case env.EventFenced:
 		m.Fenced, m.Role = true, env.Follower
+		c.judge.Outages.ReassessGroup(m.Group)
 	case env.EventReplica: // the replica continues under a fresh id
 		m.Fenced, m.First, m.ID = false, cmp.Or(m.First, m.ID), e.Replica
+		c.judge.Outages.ReassessGroup(m.Group)
 	case env.EventMembers:
 		t.reconfigured(m, e)
 	case env.EventSnapshot:
