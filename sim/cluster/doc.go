@@ -166,7 +166,8 @@
 //   - Data loss: acknowledged records that the agreed log lacks. Those with an excuse are counted
 //     apart: their only copy was destroyed, a node has continued alone, or an old copy of a disk was
 //     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A run that is proven
-//     unrecoverable has no agreed log, so its records count for neither.
+//     unrecoverable has no agreed log, so its records count for neither. The counter runsWithDestroyedQuorum
+//     has these runs, and those in which a node has continued alone or an old copy was believed.
 //   - ISR accuracy: the share of reported in-sync states that are true, over all samples and
 //     members for which the truth is known.
 //

@@ -60,12 +60,22 @@ func (c *Cluster) result() *Result {
 	excused, single := c.judge.Logs.ExcusedLoss(ops, history.Logs, c.operator.abandoned)
 	r.Metrics.ExcusedLoss = excused
 	r.Counters["unreplicatedRecordsLost"] = uint64(single)
+	r.Counters["runsWithDestroyedQuorum"] = 0
+	if c.quorumDestroyed() {
+		r.Counters["runsWithDestroyedQuorum"] = 1
+	}
 	r.Concerned = runs.Concerned(c.Schedule)
 	maps.Copy(r.Counters, c.count.byName())
 	if r.History != nil {
 		r.History = history
 	}
 	return r
+}
+
+// quorumDestroyed reports whether faults have taken what a quorum had promised: a majority was lost for good, an old
+// copy of a disk was believed, or damage has left a group unrecoverable.
+func (c *Cluster) quorumDestroyed() bool {
+	return c.TakenNs != 0 || c.Believed.HeardNs != 0 || c.proof != ""
 }
 
 // countOps counts the operations of the load so far.

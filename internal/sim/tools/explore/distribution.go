@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
 // Distribution collects the times of many runs in a limited amount of memory. It rounds each time
@@ -18,6 +20,23 @@ type Distribution struct {
 	Longest Job `json:"longest"`
 	// Counts contains the number of samples for each rounded time in milliseconds.
 	Counts map[int64]uint64 `json:"counts"`
+	// Slow lists the runs with a time of runs.RequiredRecovery or more, the slowest first, and at most maxSlow of them.
+	Slow []SlowRun `json:"slow,omitempty"`
+}
+
+// SlowRun is a run with its longest time, which is rounded like those of a Distribution.
+type SlowRun struct {
+	Job
+	Ms int64 `json:"ms"`
+}
+
+const maxSlow = 100
+
+// addSlow adds runs to Slow. The result does not depend on the order of the calls.
+func (d *Distribution) addSlow(slow ...SlowRun) {
+	d.Slow = append(d.Slow, slow...)
+	slices.SortFunc(d.Slow, func(a, b SlowRun) int { return cmp.Or(cmp.Compare(b.Ms, a.Ms), compareRuns(a.Job, b.Job)) })
+	d.Slow = d.Slow[:min(len(d.Slow), maxSlow)]
 }
 
 // add adds the samples of a run, in nanoseconds, and returns the distribution. A distribution
@@ -38,6 +57,9 @@ func (d *Distribution) add(job Job, ns []int64) *Distribution {
 	if longest > before || longest == before && compareRuns(job, d.Longest) < 0 {
 		d.Longest = job
 	}
+	if longest >= runs.RequiredRecovery.Milliseconds() {
+		d.addSlow(SlowRun{job, longest})
+	}
 	d.Quantiles = d.quantiles()
 	return d
 }
@@ -56,6 +78,7 @@ func (d *Distribution) merge(o *Distribution) *Distribution {
 	for ms, n := range o.Counts {
 		d.Counts[ms] += n
 	}
+	d.addSlow(o.Slow...)
 	d.Quantiles = d.quantiles()
 	return d
 }
