@@ -16,7 +16,7 @@
 //	registry.go           which files were verified
 //	staged.go             the result of a transfer
 //	budget.go             limits the bytes per second
-//	hurry.go              lifts these limits while commits wait
+//	hurry.go              lifts these limits, and repeats requests early, while commits wait
 //	room.go               whether a snapshot fits on the disk, and how far it has come
 //	valid.go              the invariants of a transfer
 //	inspect.go            reads manifests and progress files for people
@@ -58,7 +58,8 @@
 //	           A hurried snapshot begins with a quarter of the timeout once a node has lacked the file.
 //
 // If a piece is still missing after three later requests were answered, it is requested again at
-// once.
+// once. A hurried snapshot repeats a request after an eighth of the timeout, also to the leader, and
+// goes on with the node that answers first.
 //
 // If the checksum of a complete file is wrong, the file is fetched again. If one node has sent the
 // whole file, that node gets a damage report (Port.Suspect) and is not asked for the file again.

@@ -75,6 +75,7 @@ type piece struct {
 	asked     bool
 	refused   bool       // whether the piece waits because the source was busy
 	repeated  bool       // whether the piece was requested again before its timeout
+	reminders uint       // how often the wait before the next reminder is doubled; see remind
 	overtaken int        // number of later requests that were answered before this one
 	questions []question // all requests for this piece; the answer to any of them is accepted
 	data      []byte     // content; nil until it arrives
@@ -83,8 +84,9 @@ type piece struct {
 // question is one request for a piece. A repeated request has an id of its own. So each answer
 // shows which request it belongs to, and how long it took.
 type question struct {
-	id uint64
-	at time.Duration
+	id    uint64
+	at    time.Duration
+	aside bool // it went to another node than the current source
 }
 
 // question returns the request with this id and its piece, or nil if the download has no such
@@ -218,15 +220,17 @@ func (d *download) repeat(p *piece, now time.Duration) time.Duration {
 	return p.expires
 }
 
-func (d *download) send(p *piece) {
-	q := question{id: d.s.nextID(), at: d.s.now()}
+func (d *download) send(p *piece) { d.sendTo(d.sources[d.current], p) }
+
+func (d *download) sendTo(node env.NodeID, p *piece) {
+	q := question{id: d.s.nextID(), at: d.s.now(), aside: node != d.sources[d.current]}
 	p.questions = append(p.questions, q)
 	o := &wire.Control{
 		Kind: wire.ControlFetch, ID: q.id, Index: d.ref.Index, Term: d.ref.Term,
 		File: d.file.Name, Bytes: d.file.Bytes, Sum: d.file.Sum, Offset: p.off, Count: uint32(p.count),
 	}
 	o.SetUrgent(d.x.urgent())
-	d.s.port.Send(d.sources[d.current], wire.Message{Group: d.group, Own: o})
+	d.s.port.Send(node, wire.Message{Group: d.group, Own: o})
 }
 
 // timeout returns how long the download waits for an answer. If commits wait for a snapshot, and one source lacks the file, a
@@ -299,6 +303,9 @@ func (d *download) answer(from env.NodeID, o *wire.Control) bool {
 	}
 	if d.err != nil || p.data != nil || o.File != d.file.Name || !slices.Contains(d.sources, from) {
 		return true
+	}
+	if q.aside && d.sources[d.current] != from {
+		d.switchTo(slices.Index(d.sources, from)) // it has answered first, although it was asked later
 	}
 	current := d.sources[d.current] == from
 	switch {

@@ -18,7 +18,7 @@ type hurry struct {
 
 // Hurry lifts Config.ReceiveBytes for the snapshot of a group, and Config.SendBytes on the nodes that send it. It lasts for
 // the given time, and 0 ends it. Meanwhile, the snapshot does not wait for those of other groups, unless Config.StagesAtOnce
-// of them are hurried, too.
+// of them are hurried, too. Each further call repeats requests whose answers are overdue.
 func (s *Ship) Hurry(g env.GroupID, d time.Duration) {
 	now := s.now()
 	was := s.hurries(g)
@@ -28,7 +28,11 @@ func (s *Ship) Hurry(g env.GroupID, d time.Duration) {
 	}
 	s.hurried = append(s.hurried, hurry{g, now + d})
 	for _, one := range s.downloads {
-		if !was && one.group == g && one.x.urgent() {
+		switch {
+		case one.group != g || !one.x.urgent():
+		case was:
+			one.remind(now)
+		default:
 			one.askAgain(now)
 		}
 	}
@@ -56,7 +60,29 @@ func (d *download) askAgain(now time.Duration) {
 			p.asked = false
 			p.due = now
 			p.allowed = now
+			p.reminders = 0
 		}
 	}
 	d.requestDue()
+}
+
+// remind repeats the request for the first missing piece long before its timeout, because one lost message or a silent
+// source would otherwise stop the group for seconds. It also asks the leader, which is known to be up. A reminder counts
+// as no failure, and the waits between them double, so that a link that is only slow gets few of them.
+func (d *download) remind(now time.Duration) {
+	const firstWait = 8 // as a fraction of ChunkTimeout
+	i := slices.IndexFunc(d.pieces, func(p *piece) bool { return p.asked && p.data == nil })
+	if d.err != nil || i < 0 {
+		return
+	}
+	p := d.pieces[i]
+	wait := max(repeatFactor*d.typical, d.s.cfg.ChunkTimeout/firstWait) << p.reminders
+	if now-p.questions[len(p.questions)-1].at < wait {
+		return
+	}
+	p.reminders++
+	d.send(p)
+	if leader := d.x.offered[0]; leader != d.sources[d.current] && slices.Contains(d.sources, leader) {
+		d.sendTo(leader, p)
+	}
 }
