@@ -5,6 +5,7 @@
 # new packages that should be internal.
 #
 #   scripts/promises.sh
+#   scripts/promises.sh api flags         only these parts; the others are packages, keys, schedules and clusters
 #   LOCKSTEP_LONG=1 scripts/promises.sh   also builds the large servers of cluster files, such as etcd
 #
 # It prints one line for each difference. If a difference is right, because the
@@ -15,6 +16,12 @@
 # Exit codes: 0 nothing is missing; 1 something is; 2 it cannot be compared.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+parts=(api packages flags keys schedules clusters)
+for part; do
+  [[ " ${parts[*]} " == *" $part "* ]] || { echo "promises.sh: no part $part; there are: ${parts[*]}" >&2; exit 2; }
+done
+[ $# = 0 ] || parts=("$@")
 
 old=$(scripts/released.sh) || exit 2
 new=$(mktemp -d)
@@ -139,13 +146,15 @@ clusters() {
   done <"$new/clusters"
 }
 
-for part in api packages flags keys schedules clusters; do
+for part in "${parts[@]}"; do
   "$part" >"$new/part" || { echo "promises.sh: the $part cannot be compared" >&2; exit 2; }
   cat "$new/part" >>"$new/all"
 done
 sed -e '/^#/d' -e 's/  *# .*//' -e '/^ *$/d' scripts/corrected.txt | sort >"$new/corrected"
 sort "$new/all" | comm -23 - "$new/corrected" >"$new/missing"
-sort "$new/all" | comm -13 - "$new/corrected" >"$new/stale"
+if [ $# = 0 ]; then # otherwise a line may belong to another part
+  sort "$new/all" | comm -13 - "$new/corrected" >"$new/stale"
+fi
 if [ -s "$new/missing" ]; then
   echo "Today's version breaks these promises:"
   cat "$new/missing"
@@ -155,4 +164,4 @@ if [ -s "$new/stale" ]; then
   cat "$new/stale"
 fi
 [ ! -s "$new/missing" ] && [ ! -s "$new/stale" ] || exit 1
-echo "PASS: today's version offers all that the released one did; $(wc -l <"$new/corrected") corrections"
+echo "PASS: today's version offers all that the released one did${*:+ ($*)}; $(wc -l <"$new/corrected") corrections"

@@ -78,10 +78,12 @@ step_lint() {
   done
 }
 
-# What the newest release offered is there. This step and the next need the released commits, so a clone
-# with the whole history.
+# What the newest release offered is there. This needs a clone with the whole history. Without --long, the release's
+# cluster files are left to step whole.
 step_promises() {
-  GOGC=400 scripts/promises.sh
+  local parts=(api packages flags keys schedules)
+  [ -z "${LOCKSTEP_LONG:-}" ] || parts=()
+  GOGC=400 scripts/promises.sh "${parts[@]}"
 }
 
 # The race detector runs where there are goroutines. TestPurity forbids them in the engine, which runs under the

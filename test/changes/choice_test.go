@@ -23,14 +23,14 @@ func TestStepsOfAChange(t *testing.T) {
 		"sim/cluster/cluster.go":                "regressions",
 		"sim/cluster/cluster_test.go":           "",
 		"scenarios/regressions/new.json":        "regressions",
-		"go.mod":                                "tidy program-test race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
+		"go.mod":                                "tidy program-test whole race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
 		"deploy/package/postinst":               "deploy",
 		"deploy/monitoring/alerts.yaml":         "monitoring",
 		"deploy/packaged":                       "",
 		"test/rivals/page_test.go":              "performance",
 		"engine/kafka/fetch.go":                 "clients upgrades regressions",
 		"engine/kafka/fetch_test.go":            "",
-		"internal/sim/programs/bubble/patch.go": "program-test examples newest-go",
+		"internal/sim/programs/bubble/patch.go": "program-test whole examples newest-go",
 	} {
 		var got []string
 		for _, s := range steps {

@@ -72,7 +72,7 @@ func TestANewRequirementIsNoUpgrade(t *testing.T) {
 		"newer Go":         {strings.Replace(goMod, "1.26", "1.27", 1), true},
 	} {
 		got := chosen(t, map[string]string{"go.mod": test.text})
-		if test.upgrade && !strings.HasPrefix(got, "tidy program-test race ") {
+		if test.upgrade && !strings.HasPrefix(got, "tidy program-test whole race ") {
 			t.Errorf("%s: only these steps run: %s", name, got)
 		}
 		if !test.upgrade && got != "tidy mutants" {

@@ -17,6 +17,14 @@ type step struct {
 	additions bool
 }
 
+// belowPrograms is the code on which the simulation of users' programs rests. The engine is no part of it.
+var belowPrograms = []string{
+	"checker/", "diskmodel/", "engine/env/*.go", "files/", "input/", "netmodel/", "sim/*.go", "sim/eventloop/", "simtest/expect/", "test/simulated/",
+	"internal/processes/", "internal/shell/", "internal/shorttest/", "internal/stack/", "internal/version/",
+	"internal/sim/driver/", "internal/sim/excuse/", "internal/sim/kernel/", "internal/sim/known/", "internal/sim/models/", "internal/sim/protocols/",
+	"internal/sim/runs/", "internal/sim/schedule/", "internal/sim/steps/", "internal/sim/timeline/", "internal/sim/tools/", "internal/sim/world/",
+}
+
 // steps lists what is most likely to break each step, and not all that it depends on, which is nearly everything.
 // .ci/run --long finds the rest.
 var steps = []step{
@@ -30,12 +38,12 @@ var steps = []step{
 		own: []string{
 			"examples/journal/", "examples/register/", "internal/sim/programs/", "simtest/programs/", "simtest/whole/", "test/internal/faults/", "go.mod",
 		},
-		code: []string{
-			"checker/", "diskmodel/", "engine/env/*.go", "files/", "input/", "netmodel/", "sim/*.go", "sim/eventloop/", "simtest/expect/", "test/simulated/",
-			"internal/processes/", "internal/shell/", "internal/shorttest/", "internal/stack/", "internal/version/",
-			"internal/sim/driver/", "internal/sim/excuse/", "internal/sim/kernel/", "internal/sim/known/", "internal/sim/models/", "internal/sim/protocols/",
-			"internal/sim/runs/", "internal/sim/schedule/", "internal/sim/steps/", "internal/sim/timeline/", "internal/sim/tools/", "internal/sim/world/",
-		},
+		code: belowPrograms,
+	},
+	{
+		name: "whole",
+		own:  []string{"examples/bbolt/", "scripts/promises.sh", "scripts/released.sh", "scripts/corrected.txt", "test/released/testdata/", "go.mod"},
+		code: slices.Concat(belowPrograms, []string{"internal/sim/programs/", "simtest/workloads/", "cmd/sim/", "sim/cli/", "sim/explore/"}),
 	},
 	{
 		name: "race",
