@@ -286,3 +286,38 @@ func TestBatchIsCutToFitAfterMovedEntries(t *testing.T) {
 	n.expect(1, waiting)
 	n.expect(2, long)
 }
+
+// A file of several slots counts against the limit as long as it is the newest one. If the next append does not fit beside
+// it, nothing would ever fill it.
+func TestALongFileDoesNotKeepAppendsOut(t *testing.T) {
+	n := newNode(t, 1, tightConfig(), 2)
+	n.open()
+	wanted := n.j.Room() - n.cfg.FileBytes
+	const last = 48 // these take less room in one record than in a batch each
+	for i := uint64(1); i <= last; i++ {
+		n.put(1, journal.HardState{Term: 1}, span(i, i, 1, strings.Repeat("w", 900)))
+	}
+	tick := func() bool {
+		admitted := n.j.Admit(journal.ProposedRecords, wanted, journal.Neighbours{}) == journal.Admitted
+		n.j.ReleaseSurplus()
+		if len(n.j.Laggards(2)) > 0 {
+			n.j.Checkpointed(1, last, last, 1)
+		}
+		n.settle()
+		return admitted
+	}
+	for range 5 {
+		tick()
+	}
+	rolls := n.j.Stats().Rolls
+	if tick() || n.j.Stats().Files != 1 || n.j.Stats().Rolls != rolls {
+		t.Fatalf("the entries do not rest in one long file: %+v", n.j.Stats())
+	}
+	n.put(1, journal.HardState{Term: 1, Commit: last}, nil)
+	n.j.View(1).SetApplied(last)
+	for i := 0; !tick(); i++ {
+		if i == 5 {
+			t.Fatalf("there is room for only %d of %d bytes, although all entries are applied", n.j.Room(), wanted)
+		}
+	}
+}

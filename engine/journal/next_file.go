@@ -122,7 +122,7 @@ func (j *Journal) ReleaseSurplus() {
 	case j.stopped() || j.phase.activity == rolling:
 	case j.writer.waits || len(j.groups.changes) > 0:
 		j.flushSoon()
-	case j.overLimit() || j.moveMakesRoom() || j.hasSurplus():
+	case j.overLimit() || j.moveMakesRoom() || j.longFileBlocks() || j.hasSurplus():
 		j.wish(forRoom)
 	}
 }
@@ -131,6 +131,14 @@ func (j *Journal) ReleaseSurplus() {
 func (j *Journal) overLimit() bool {
 	inUse := j.bytesFrom(0)
 	return inUse > j.account.mostInUse(0) && j.keptAfter(j.movable(), j.nextFileBytes()) < inUse
+}
+
+// longFileBlocks reports whether an append was refused only because the current file has several slots, although the
+// entries that were moved into it are applied by now. No append would fill that file, so it has to end early.
+func (j *Journal) longFileBlocks() bool {
+	f := j.current()
+	return j.space.refused > 0 && f.prepared > j.cfg.FileBytes && j.space.needed <= f.size &&
+		j.account.sizeFor(j.unappliedBytes()) == j.cfg.FileBytes
 }
 
 // hasSurplus reports whether a new file would release many old ones.

@@ -186,6 +186,9 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 		files = 1
 	}
 	j.space.laggardFiles = files
+	if j.longFileBlocks() {
+		files = 0 // the limit may not allow a further file beside this one
+	}
 	var behind []env.GroupID
 	if latest, some := j.newestToFree(files); some {
 		for _, g := range j.groupsNeeding(latest) {
