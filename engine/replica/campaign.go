@@ -32,6 +32,7 @@ type campaigning struct {
 
 	preVoteAt   time.Duration // when this replica became a pre-candidate
 	preVoteTook time.Duration // how long a candidate has waited for its pre-votes; 0 in other roles
+	rival       env.ReplicaID // the member to which the present round of pre-votes yields; see yields
 }
 
 // leaderGone is called when the node of the leader seems to be gone. The replica forgets the leader
@@ -180,6 +181,22 @@ func (r *Replica) campaignIfNewer(m *raftpb.Message) {
 			}
 		})
 	})
+}
+
+// yields must be called for each message before raft gets it, and reports whether it has to be dropped. If two members
+// with equal logs ask for pre-votes at the same moment, each grants the other's, and their votes then split. So the one
+// with the higher id does not count the pre-vote of the other, until it asks again.
+func (r *Replica) yields(m *raftpb.Message) bool {
+	sender := env.ReplicaID(m.GetFrom())
+	if r.role != env.PreCandidate || m.GetTerm() != r.term+1 {
+		return false
+	}
+	if m.GetType() == raftpb.MsgPreVote && sender < r.cfg.Self && m.GetIndex() == r.lastIndex {
+		if last, err := r.view.Term(r.lastIndex); err == nil && last == m.GetLogTerm() {
+			r.campaign.rival = sender
+		}
+	}
+	return m.GetType() == raftpb.MsgPreVoteResp && !m.GetReject() && sender == r.campaign.rival
 }
 
 // campaignAgain plans to repeat the campaign that has just begun, in case it fails, for example

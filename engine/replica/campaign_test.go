@@ -197,3 +197,28 @@ func TestTheNewestLogCampaigns(t *testing.T) {
 		}
 	}
 }
+
+// If two members ask each other for their pre-votes at the same moment, only one may go on, or the votes would split.
+func TestCrossedPreVotesMakeOneCandidate(t *testing.T) {
+	for _, c := range []struct {
+		self, rival env.ReplicaID
+		want        env.Role
+	}{{102, 103, env.Candidate}, {103, 102, env.PreCandidate}} {
+		w := newWorld(t, c.self)
+		w.followLeader(101)
+		w.run(w.down(1)[0] + time.Millisecond)
+		w.step(message(raftpb.MsgPreVote, c.rival, c.self, 6))
+		w.step(message(raftpb.MsgPreVoteResp, c.rival, c.self, 6))
+		if w.r.role != c.want {
+			t.Errorf("replica %d is a %v, want a %v", c.self, w.r.role, c.want)
+		}
+		if c.want == env.Candidate {
+			continue
+		}
+		w.run(w.r.electionTimeout()) // the rival has not gone on, and the campaign is repeated
+		w.step(message(raftpb.MsgPreVoteResp, c.rival, c.self, 6))
+		if w.r.role != env.Candidate {
+			t.Errorf("replica %d still yields in its next campaign", c.self)
+		}
+	}
+}

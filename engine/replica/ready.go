@@ -266,6 +266,8 @@ func (r *Replica) send(m *raftpb.Message) {
 		r.sendings.began(r, m)
 	case raftpb.MsgTimeoutNow:
 		r.leases.revoke(r, "leadership is handed over")
+	case raftpb.MsgPreVote:
+		r.campaign.rival = 0
 	default:
 	}
 	r.transmit(to, m)

@@ -59,7 +59,7 @@ func (r *Replica) Step(from env.NodeID, disk uint64, w wire.Message) {
 		switch {
 		case !r.mayReachRaft(from, disk, w), r.lacksAcknowledged(m), r.contradictsCommitted(m), r.isAhead(m):
 			return
-		case r.postponesRejection(m):
+		case r.postponesRejection(m), r.yields(m):
 			return
 		case m.GetType() == raftpb.MsgApp && r.cfg.Journal.Congested() && !r.completesElection(m):
 			r.cfg.Dropped.Add(drops.MessageNoRoom, uint64(from))
