@@ -43,3 +43,35 @@ func TestAFencedReplicaOfAMovedPartitionIsRemoved(t *testing.T) {
 	w.until(func() bool { return h.traced(env.EventFenced) > 0 }, "fenced replica")
 	w.until(func() bool { return !h.hasDirectory(g) }, "removal of the replica's files")
 }
+
+// A lost replica makes no checkpoint. While its partition moves away, it is neither replaced nor removed.
+func TestALostReplicaKeepsNoJournalFiles(t *testing.T) {
+	w := newManaged(t, 4, smallJournal)
+	w.formatAndStart()
+	w.active(4)
+	g := w.administer(metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{2, 3, 1}}}).(metadata.TopicCreated).First
+	w.administer(metadata.CreateTopic{Name: "busy", Placement: [][]env.NodeID{{2, 3, 1}}})
+	w.produce("a", 0, strings.Repeat("x", 4000))
+	w.sleep(time.Second)
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Group == g })
+	w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: []env.NodeID{2, 3, 4}}}})
+	w.sleep(time.Second)
+	h := w.nodes[0]
+	h.crash()
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, fmt.Sprintf("groups/%d/checkpoint-", g)) {
+			h.disk.Rot(name, 20, 1)
+		}
+	}
+	h.start()
+	w.until(func() bool { return h.traced(env.EventFenced) > 0 }, "fenced replica")
+	for range 300 { // enough records for 18 journal files
+		w.produce("busy", 0, strings.Repeat("x", 4000))
+	}
+	if !h.hasDirectory(g) {
+		t.Fatal("the replica was removed, so this test shows nothing")
+	}
+	if n, limit := h.journalFiles(), w.config(1).CheckpointFiles+2; n > limit {
+		t.Errorf("the node keeps %d journal files, want %d at most", n, limit)
+	}
+}
