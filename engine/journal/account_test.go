@@ -382,8 +382,6 @@ func TestAGroupIsDrainedAlthoughNoSlotIsLeft(t *testing.T) {
 	var own, other bool
 	n.j.GroupDrained(1, func() { own = true })
 	n.j.GroupDrained(2, func() { other = true })
-	n.now += 5 * time.Second
-	n.j.ReleaseSurplus()
 	if n.settle(); !own || other {
 		t.Errorf("drained: the group without appends %v, the one with appends %v", own, other)
 	}

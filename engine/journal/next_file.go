@@ -42,7 +42,7 @@ func (j *Journal) beginsFile(full bool) bool {
 		w.began = j.env.Clock.Monotonic()
 	}
 	w.waits = full && !begins
-	if w.waits && j.env.Clock.Monotonic()-w.lacksSince >= checkpointPatience {
+	if w.waits {
 		j.endGroupDrains()
 	}
 	return begins
