@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -23,4 +24,15 @@ func TestALeaderWithoutMetadataHandsOver(t *testing.T) {
 		}
 	}
 	t.Error("node 3 was not elected, or has never handed over")
+}
+
+// After an operator has chosen one of the replicas that differ, the others are fenced. The election ends when they are back.
+func TestAnElectionEndsWhenReplicasAreReplaced(t *testing.T) {
+	r := runSaved(t, "testdata/leader-of-fenced-replicas.json")
+	if r.Counters["runsWithDestroyedQuorum"] != 1 || r.Counters["fencedReplicas"] < 4 {
+		t.Fatalf("no old copy was believed, or too few replicas were fenced: %v", r.Counters)
+	}
+	if longest := time.Duration(slices.Max(r.ElectionNs)); longest > 2*time.Second {
+		t.Errorf("an election is said to have taken %v", longest)
+	}
 }
