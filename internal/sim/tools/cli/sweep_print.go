@@ -139,6 +139,13 @@ func printSummary(w io.Writer, r *explore.Report, f *sweepOutput) {
 // printEngine prints all that a sweep says about the engine.
 func printEngine(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printTargets(w, r)
+	if rows := r.SlowRows(); len(rows) > 0 {
+		t := NewTable(w, explore.SlowTitle)
+		for _, row := range rows {
+			t.Row(row...)
+		}
+		t.End()
+	}
 	printCounts(w, "Faults", r.Faults, true)
 	printCounts(w, "Counters", r.Counters, true)
 	printExplored(w, r)

@@ -23,6 +23,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	}
 	p.figures(r)
 	p.targets(r)
+	p.table(SlowTitle, []string{"run", "what", "longest"}, r.SlowRows())
 	if len(r.FailedRuns)+len(r.Known) > 0 {
 		p.causes(r)
 	} else { // as in the reports of older versions

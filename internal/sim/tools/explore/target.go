@@ -52,6 +52,25 @@ func (r *Report) LeftOutText() string {
 		m.LeftOutMs.Samples, time.Duration(all.Max)*time.Millisecond, all.Longest.Scenario, all.Longest.Seed)
 }
 
+// SlowTitle is the title of Report.SlowRows.
+const SlowTitle = "Runs with an election or a failover of 5 s or more"
+
+// SlowRows lists the runs that have missed a required time: the run, the metric, and its longest sample.
+func (r *Report) SlowRows() (rows [][]string) {
+	add := func(what string, d *Distribution) {
+		if d == nil {
+			return
+		}
+		for _, s := range d.Slow {
+			rows = append(rows, []string{fmt.Sprintf("%s %d", s.Scenario, s.Seed), what, (time.Duration(s.Ms) * time.Millisecond).String()})
+		}
+	}
+	add("election", r.Metrics.ElectionMs)
+	add("failover", r.Metrics.FailoverMs)
+	add("left out for injected delays", r.Metrics.LeftOutMs)
+	return rows
+}
+
 // judgeTargets compares the report's metrics with their targets.
 func (r *Report) judgeTargets() []Target {
 	if r.OwnGuest {

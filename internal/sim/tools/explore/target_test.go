@@ -86,3 +86,27 @@ func TestSamplesThatAreLeftOutAreShown(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAllSlowRunsAreNamed(t *testing.T) {
+	const second = int64(time.Second)
+	var merged Report
+	for seed, ns := range [][]int64{{5 * second}, {4 * second}, {6 * second, 9 * second}} {
+		r := newReport("b", 0, 2, Shard{}, []string{"x"})
+		r.add(Job{"x", uint64(seed)}, &Outcome{Passed: true, samples: samples{FailoverNs: ns}}, Failure{})
+		merged.Metrics.merge(&r.Metrics)
+	}
+	want := [][]string{{"x 2", "failover", "9s"}, {"x 0", "failover", "5s"}}
+	if got := merged.SlowRows(); !slices.EqualFunc(got, want, slices.Equal) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyTheSlowestRunsAreKept(t *testing.T) {
+	var d *Distribution
+	for seed := range uint64(2 * maxSlow) {
+		d = d.add(Job{"x", seed}, []int64{int64(5+seed) * int64(time.Second)})
+	}
+	if len(d.Slow) != maxSlow || d.Slow[maxSlow-1].Seed != maxSlow {
+		t.Errorf("kept %v", d.Slow)
+	}
+}
