@@ -191,3 +191,25 @@ func TestARepairWhoseSyncFailsIsRepeated(t *testing.T) {
 	h.start()
 	w.until(func() bool { return len(h.disk.Damaged()) == 0 && h.filesOf(1, "repairing-") == 0 }, "second repair")
 }
+
+// A follower that stops cleanly leaves the in-sync set. The leader then refuses records, so no commit waits, but clients do.
+func TestASnapshotIsNotThrottledBelowMinISR(t *testing.T) {
+	w := newWorld(t, 3, shipsAt(4<<10))
+	w.formatAndStart()
+	behind := follower(w)
+	behind.crash()
+	w.fill(t, 0, 400)
+	leader := w.leader()
+	behind.start()
+	w.sleep(3 * time.Second)
+	w.eachOther(leader, func(h *host) {
+		if h != behind {
+			h.stop()
+		}
+	})
+	inSync := func(n int) func() bool { return func() bool { return len(leader.partition("t").ISR) == n } }
+	w.until(inSync(1), "leader that is alone in sync")
+	if took := w.took(inSync(2), "second replica in sync"); took > 2*time.Second {
+		t.Errorf("the partition has refused records for %v", took)
+	}
+}

@@ -24,11 +24,19 @@ func (r *Replica) watchCommits(now time.Duration) {
 	}
 }
 
-// commitsWaitFor reports whether a member has a vote, and the leader has had entries on its disk for half an election timeout
-// without committing any. The other voters are then too few for a quorum, or too slow.
-func (r *Replica) commitsWaitFor(id env.ReplicaID) bool {
+// commitsStall reports whether the leader has had entries on its disk for half an election timeout without committing any.
+// The voters that get entries are then too few for a quorum, or too slow.
+func (r *Replica) commitsStall() bool {
 	w := &r.commitWait
-	if w.since == 0 || w.commit != r.commit || r.insync.matchOf(r.cfg.Self) <= r.commit || r.now()-w.since < r.electionTimeout()/2 {
+	return w.since != 0 && w.commit == r.commit && r.insync.matchOf(r.cfg.Self) > r.commit && r.now()-w.since >= r.electionTimeout()/2
+}
+
+// commitsWaitFor reports whether a member has a vote, and the group cannot commit records. Below min ISR no commit
+// stalls, because the leader refuses the records.
+func (r *Replica) commitsWaitFor(id env.ReplicaID) bool {
+	inSync := len(r.insync.inForce) // 0 until a new leader has committed an entry
+	belowMinISR := inSync > 0 && inSync < r.cfg.MinISR
+	if !belowMinISR && !r.commitsStall() {
 		return false
 	}
 	voters, _ := splitIDs(slices.Concat(r.members.Members, r.members.Outgoing))
