@@ -118,6 +118,9 @@ func (n *Node) status(spec *Partition) PartitionStatus {
 	for _, r := range spec.Replicas {
 		s.Replicas = append(s.Replicas, r.Node)
 	}
+	if spec.Unreplicated {
+		s.LeaderEpoch = 0 // it never changes, and franz-go ignores a leader without an epoch once it knows one
+	}
 	p := n.partitionOf(spec.Group)
 	if p == nil && n.managed != nil {
 		if l, known := n.managed.leadOf(spec.Group); known {

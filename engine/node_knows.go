@@ -37,9 +37,10 @@ func (n *Node) learnedEnough() bool {
 	return waited >= settleTime || (waited >= leaderSettleTime && n.leadsForClients()) || (n.knowsAddresses(now) && n.knowsLeaders(now))
 }
 
-// leadsForClients reports whether this node leads a replicated partition.
+// leadsForClients reports whether this node leads a partition.
 func (n *Node) leadsForClients() bool {
-	return slices.ContainsFunc(n.replicated, func(p *partition) bool { return (n.managed == nil || p != n.managed.home) && p.leads() })
+	leads := func(p *partition) bool { return (n.managed == nil || p != n.managed.home) && p.leads() }
+	return slices.ContainsFunc(n.replicated, leads) || slices.ContainsFunc(n.unreplicated, leads)
 }
 
 // knowsAddresses reports whether all nodes that are not offline have announced themselves.
@@ -53,6 +54,9 @@ func (n *Node) knowsAddresses(now time.Duration) bool {
 // knowsLeaders reports whether this node knows the leader of each partition whose nodes all work.
 func (n *Node) knowsLeaders(now time.Duration) bool {
 	return !slices.ContainsFunc(n.Metadata(nil).Partitions, func(p PartitionStatus) bool {
+		if n.managed == nil && !slices.Contains(p.Replicas, n.cfg.Node) {
+			return false // in a static cluster, only the replicas ever learn who leads
+		}
 		return p.Leader == 0 && !slices.ContainsFunc(p.Replicas, func(id env.NodeID) bool { return n.offline.has(id, now) })
 	})
 }

@@ -216,3 +216,51 @@ func TestALeaderDoesNotWaitLongForANodeThatIsDown(t *testing.T) {
 		t.Errorf("the leader opens its Kafka port after %v", took)
 	}
 }
+
+// withUnreplicated returns a static cluster in which only node 1 has partition 1.
+func withUnreplicated(t *testing.T) *world {
+	t.Helper()
+	w := newWorld(t, 3, func(c *engine.Config) {
+		servesKafka(c)
+		c.Topology.Partitions = append(c.Topology.Partitions, engine.Partition{
+			Group: 2, Topic: "t", Partition: 1, MinISR: 1, Unreplicated: true, Replicas: []engine.ReplicaInfo{{Node: 1, ID: 201}},
+		})
+	})
+	w.formatAndStart()
+	return w
+}
+
+func TestAStaticNodeDoesNotWaitForLeadersThatNobodyNames(t *testing.T) {
+	w := withUnreplicated(t)
+	w.leader()
+	w.sleep(time.Second / 2)
+	for _, h := range w.nodes {
+		if !h.node.KnowsCluster() {
+			t.Errorf("the Kafka port of node %d is closed", h.id)
+		}
+	}
+}
+
+// franz-go ignores an answer without an epoch once it knows one.
+func TestEachNodeKnowsTheEpochOfAnUnreplicatedPartition(t *testing.T) {
+	w := withUnreplicated(t)
+	w.leader()
+	for _, h := range w.nodes {
+		if epoch := h.node.Metadata(nil).Partitions[1].LeaderEpoch; epoch != 0 {
+			t.Errorf("node %d names the epoch %d", h.id, epoch)
+		}
+	}
+}
+
+func TestTheNodeOfAnUnreplicatedPartitionOpensItsPortSoon(t *testing.T) {
+	w := withUnreplicated(t)
+	w.leader()
+	for _, h := range w.nodes {
+		h.crash()
+	}
+	h := w.nodes[0]
+	h.start()
+	if took := w.took(h.node.KnowsCluster, "open port"); took > 2*time.Second {
+		t.Errorf("the port was closed for %v", took)
+	}
+}

@@ -107,7 +107,8 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 			break
 		}
 		leader := s.leaderOf(p)
-		r.guessed = r.guessed || (leader != p.Leader && p.LeaderEpoch >= 0)
+		unreplicated := len(p.Replicas) == 1 && p.LeaderEpoch == 0 // no client knows a newer epoch then
+		r.guessed = r.guessed || (leader != p.Leader && p.LeaderEpoch >= 0 && !unreplicated)
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
