@@ -29,6 +29,9 @@ type peerMark struct {
 	mark journal.Mark // its Position is 0 if nothing is known
 	// accepts says that the other node needs no history, because it has accepted this process. It is not stored.
 	accepts bool
+	// awaited is the latest incarnation of the disk whose history this process has had to ask for. An earlier process of
+	// this node had accepted it, so older incarnations are outdated even if the history never comes. It is not stored.
+	awaited uint64
 }
 
 func (ms *marks) of(node env.NodeID) *peerMark {
@@ -64,11 +67,14 @@ func (n *Node) trusts(f *wire.Frame) bool {
 	known, p := n.marks.of(f.From), n.peers[f.From]
 	known.accepts = !f.Stamp.Present || f.Stamp.Seen == n.journal.Incarnation()
 	switch {
+	case known.awaited != 0 && known.disk == f.Disk && superseded(f.Incarnation, known.awaited):
+		n.remind(f.From, known.disk, known.awaited)
 	case !f.Stamp.Present, known.mark.Position == 0, known.disk != f.Disk, known.mark.Incarnation == f.Incarnation:
 		return true
 	case p != nil && p.disk == f.Disk && p.incarnation == f.Incarnation:
 		return true // an earlier frame had the history
 	case f.Stamp.History == nil:
+		known.awaited = f.Incarnation
 		n.announce(f.From) // this node has restarted, which the stamp of the answer shows
 	case journal.Lacks(f.Stamp.History, known.mark):
 		n.Send(f.From, wire.Message{Own: markReminder(known)})
@@ -90,6 +96,7 @@ func (n *Node) noteMark(f *wire.Frame) {
 	if f.Stamp.Position == 0 || known.mark.Incarnation == f.Incarnation && f.Stamp.Position <= known.mark.Position {
 		return
 	}
+	known.awaited = 0 // peers.admit refuses older incarnations from now on
 	known.disk, known.mark = f.Disk, journal.Mark{Incarnation: f.Incarnation, Era: f.Stamp.Era, Position: f.Stamp.Position}
 	n.storeMarksSoon()
 }

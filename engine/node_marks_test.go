@@ -176,3 +176,39 @@ func TestFramesCarryTheHistoryOnlyUntilItIsAccepted(t *testing.T) {
 		t.Error("no frames")
 	}
 }
+
+// After its restart, the witness hears a later process of the third node, but never gets that one's history, and has
+// no durable mark of it.
+func TestAnOldCopyIsRecognizedByFramesWithoutAHistory(t *testing.T) {
+	w, _ := snapshotWorld(t, false)
+	one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
+	one.crash()
+	three.crash()
+	w.sleep(2 * time.Second)
+	old := three.disk.Backup()
+	marksLost := two.disk.Backup()
+	// The nodes only greet each other, so the journal of the witness stays as it is.
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Raft != nil })
+	three.start()
+	w.sleep(time.Second)
+	two.crash()
+	two.disk.Restore(marksLost)
+	w.rewrite = func(from env.NodeID, b []byte) []byte { // as if the third node did not learn of the restart
+		f, err := wire.Decode(b)
+		if err != nil || from == two.id {
+			return b[:1]
+		}
+		f.Stamp.History = nil
+		return wire.AppendFrame(nil, &f)
+	}
+	two.start()
+	w.sleep(2 * time.Second)
+	three.crash()
+	w.rewrite = nil
+	three.disk.Restore(old)
+	three.start()
+	w.sleep(2 * time.Second)
+	if !errors.Is(three.failed, engine.ErrOutdated) || two.failed != nil {
+		t.Errorf("the old copy has ended with %v, and the witness with %v", three.failed, two.failed)
+	}
+}
