@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -177,11 +178,14 @@ func (n *Node) judgeService() Service {
 }
 
 // wasRemoved reports whether this node has learned that it was removed from the cluster.
-func (n *Node) wasRemoved() bool {
+func (n *Node) wasRemoved() bool { return n.isGone(n.cfg.Node) }
+
+// isGone reports whether a node was removed from the cluster. After a removal by force, it may still run and be in sync.
+func (n *Node) isGone(node env.NodeID) bool {
 	s := n.Cluster()
 	if s == nil {
 		return false
 	}
-	me, _ := s.Node(n.cfg.Node)
-	return me.State == metadata.Gone
+	registered, _ := s.Node(node)
+	return registered.State == metadata.Gone
 }

@@ -44,7 +44,7 @@ func (n *Node) standingOf(node env.NodeID, forClients bool) standing {
 		s = &n.announced.told
 	}
 	switch {
-	case s.Has(announce.Stopping):
+	case s.Has(announce.Stopping), node != n.cfg.Node && n.isGone(node):
 		return standingStops
 	case !n.links.watched:
 		return standingGood
