@@ -143,32 +143,42 @@ func (l *Log) commit(t *env.Task, c checkpoint) (full, failed error) {
 // saveIndexes writes the indexes of the segments that were sealed since the last checkpoint, and
 // the index of the active segment up to the checkpoint c. It does not sync the index files, because
 // a torn index is detected and built again.
+//
+// After a burst it writes several at once, because the journal can release nothing until the checkpoint ends.
 func (l *Log) saveIndexes(t *env.Task, c checkpoint) error {
-	for i, e := range c.segments {
+	const indexesForEach = 32 // a further task, and so a further open file, needs this much work
+	var due []int
+	for i := range c.segments {
+		if l.needsIndexFile(c, i) {
+			due = append(due, i)
+		}
+	}
+	return t.Each(len(due), min(1+len(due)/indexesForEach, segmentsAtOnce), func(t *env.Task, n int) error {
+		if !l.needsIndexFile(c, due[n]) {
+			return nil // the segment has changed meanwhile
+		}
+		e := c.segments[due[n]]
 		s := l.segmentAt(e.Base)
-		if s == nil || s.Generation != e.Generation || s.index == nil || s.unloaded != nil {
-			// There is no index to write: the segment was trimmed or compacted, or its index is
-			// already in a file, or the next reader will build its index.
-			continue
-		}
-		entries := s.index.entries
-		switch {
-		case s.Bytes == e.Bytes && i < len(c.segments)-1: // the segment was sealed before the checkpoint
-			if s.hasIndexFile {
-				continue
-			}
-		case i < len(c.segments)-1:
-			continue
-		default:
-			entries = entries[:countBelow(entries, e.Bytes)]
-		}
+		entries := s.index.entries[:countBelow(s.index.entries, e.Bytes)]
 		made, err := l.saveIndex(t, e, &index{entries: entries, aborted: s.index.aborted[:s.index.abortedFrom(e.End)], bases: s.index.bases})
 		if err != nil {
 			return err
 		}
 		s.hasIndexFile = made && s.Bytes == e.Bytes && s != l.active()
+		return nil
+	})
+}
+
+// needsIndexFile reports whether a checkpoint has to write the index of its segment i.
+func (l *Log) needsIndexFile(c checkpoint, i int) bool {
+	e := c.segments[i]
+	s := l.segmentAt(e.Base)
+	if s == nil || s.Generation != e.Generation || s.index == nil || s.unloaded != nil {
+		// There is no index to write: the segment was trimmed or compacted, or its index is
+		// already in a file, or the next reader will build its index.
+		return false
 	}
-	return nil
+	return i == len(c.segments)-1 || (s.Bytes == e.Bytes && !s.hasIndexFile)
 }
 
 // countBelow returns the number of entries whose position is below pos.

@@ -122,7 +122,7 @@ func (l *Log) fetchSegments(t *env.Task, c *checkpoint, compacted uint32, from m
 	return refused, nil
 }
 
-// segmentsAtOnce limits the segments of a snapshot that are installed concurrently.
+// segmentsAtOnce limits the segments of a snapshot that are installed concurrently, and the indexes that a checkpoint writes.
 const segmentsAtOnce = 8
 
 // A verifiedGiver knows the lengths and checksums of its files, as ship.Staged does.
