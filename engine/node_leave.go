@@ -39,10 +39,10 @@ func (n *Node) handsOver(p *partition) bool {
 	return n.staysInSync(p)
 }
 
-// staysInSync reports whether the in-sync set of a partition has a node that may take over, because it does not stop, too.
+// staysInSync reports whether the in-sync set of a partition has a node that may take over, because it neither stops nor was removed.
 func (n *Node) staysInSync(p *partition) bool {
 	return slices.ContainsFunc(p.replica.InSync(nil), func(node env.NodeID) bool {
-		return node != n.cfg.Node && !n.serviceOf(node).Has(announce.Stopping)
+		return node != n.cfg.Node && !n.serviceOf(node).Has(announce.Stopping) && !n.isGone(node)
 	})
 }
 

@@ -165,11 +165,12 @@ func (j *Journal) Needed() int64 { return j.space.needed }
 // Laggards returns the groups that should make a checkpoint, so that the journal can release files.
 // The parameter `files` says how many of the newest files the groups may still need. Laggards
 // returns a group if it needs an older file. It also returns a group that needs a damaged file, or
-// a file that is older than a damaged one, and a group that a purge waits for. Two rules can lower `files`:
+// a file that is older than a damaged one, and a group that a purge waits for. Three rules can lower `files`:
 //
 //   - `files` is at most half of the number of files that MaxBytes allows.
 //   - After Admit has refused an append, `files` is 1 until there is room for that append. It is
 //     also 1 while the journal's limit keeps it from beginning a file.
+//   - `files` is 0 if the current file has several slots, and alone keeps that append out.
 //
 // A group is left out if no entry was applied since its last checkpoint, because a new checkpoint
 // would release nothing.

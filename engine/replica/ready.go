@@ -259,6 +259,8 @@ func (r *Replica) send(m *raftpb.Message) {
 		return
 	}
 	switch m.GetType() {
+	case raftpb.MsgPreVote:
+		r.campaign.rival = 0
 	case raftpb.MsgSnap:
 		if r.role != env.Leader || m.GetTerm() != r.term {
 			return // the same Ready has deposed the leader that made the message
@@ -266,8 +268,6 @@ func (r *Replica) send(m *raftpb.Message) {
 		r.sendings.began(r, m)
 	case raftpb.MsgTimeoutNow:
 		r.leases.revoke(r, "leadership is handed over")
-	case raftpb.MsgPreVote:
-		r.campaign.rival = 0
 	default:
 	}
 	r.transmit(to, m)

@@ -59,7 +59,7 @@
 //
 // If a piece is still missing after three later requests were answered, it is requested again at
 // once. A hurried snapshot repeats a request after an eighth of the timeout, also to the leader, and
-// goes on with the node that answers first.
+// goes on with the node that delivers first.
 //
 // If the checksum of a complete file is wrong, the file is fetched again. If one node has sent the
 // whole file, that node gets a damage report (Port.Suspect) and is not asked for the file again.

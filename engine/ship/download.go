@@ -304,15 +304,15 @@ func (d *download) answer(from env.NodeID, o *wire.Control) bool {
 	if d.err != nil || p.data != nil || o.File != d.file.Name || !slices.Contains(d.sources, from) {
 		return true
 	}
-	if q.aside && d.sources[d.current] != from {
-		d.switchTo(slices.Index(d.sources, from)) // it has answered first, although it was asked later
-	}
 	current := d.sources[d.current] == from
 	switch {
 	case o.Code == wire.OK && d.matches(p, o):
 		d.accept(p, q, from, o)
-	case !current:
-		// Ignore errors of this source, because the download has switched to another one.
+		if q.aside && !current {
+			d.switchTo(slices.Index(d.sources, from)) // it has delivered first, although it was asked later
+		}
+	case !current && (!q.aside || o.Code != wire.Gone):
+		// Ignore errors of this source, because the download uses another one.
 	case o.Code == wire.OK:
 		d.requestLater(p, 0)
 		d.failures++

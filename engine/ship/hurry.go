@@ -67,8 +67,8 @@ func (d *download) askAgain(now time.Duration) {
 }
 
 // remind repeats the request for the first missing piece long before its timeout, because one lost message or a silent
-// source would otherwise stop the group for seconds. It also asks the leader, which is known to be up. A reminder counts
-// as no failure, and the waits between them double, so that a link that is only slow gets few of them.
+// source would otherwise stop the group for seconds. It also asks the leader, which is known to be up. The waits between
+// reminders double, so that a link that is only slow gets few of them.
 func (d *download) remind(now time.Duration) {
 	const firstWait = 8 // as a fraction of ChunkTimeout
 	i := slices.IndexFunc(d.pieces, func(p *piece) bool { return p.asked && p.data == nil })
