@@ -120,6 +120,12 @@ func (s *StockClient) HeldBy() env.NodeID {
 	return 0
 }
 
+// LacksLeader reports whether the client sends nothing until a node names a leader.
+func (s *StockClient) LacksLeader() bool {
+	p := s.producer
+	return p != nil && (p.known.leader == 0 || (p.batch != nil && p.batch.parked))
+}
+
 // Trail returns what the client has last been told since its last acknowledgement, as lines.
 func (s *StockClient) Trail() string {
 	if s.producer == nil {

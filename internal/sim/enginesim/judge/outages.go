@@ -63,6 +63,7 @@ const (
 // Reassess updates the outages of all groups after a change that affects
 // leadership: a fault, a restart or a new role.
 func (c *Outages) Reassess() {
+	c.Service.noteSilence()
 	for _, g := range c.Groups {
 		c.ReassessGroup(g)
 		c.Quiescence.judgeQuiescence(g) // its replicas may wake before the next regular look

@@ -55,6 +55,7 @@ func (c *Service) sample() {
 	if c.Healed() {
 		return // the producers have ended
 	}
+	c.noteSilence()
 	for _, s := range c.clients {
 		c.judgeWait(s)
 	}

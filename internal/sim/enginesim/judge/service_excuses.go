@@ -20,6 +20,11 @@ var (
 		When:  "the nodes of the working replicas cannot reach a working majority of the metadata group, so the cluster cannot tell clients about them",
 		Until: "they can",
 	})
+	takenForDead = excuse.Declare(excuse.Excuse{
+		Name: "taken-for-dead", Oracles: []string{oracleService},
+		When:  "the client looks for a partition's only replica, which the other nodes must report as offline, because none of them hears its node",
+		Until: "one of them hears it",
+	})
 	silentNode = excuse.Declare(excuse.Excuse{
 		Name: "silent-node", Oracles: []string{oracleService},
 		When:  "the client waits for a node that has meanwhile been cut off from it, without power, paused or without a running clock",
@@ -45,13 +50,21 @@ var (
 	})
 )
 
+// noteSilence is called at each sample, and when a fault begins, because it may end before the next sample.
+func (c *Service) noteSilence() {
+	for _, s := range c.clients {
+		for i, h := range c.Hosts {
+			if !c.reaches(s, h) || h.Unpowered() || h.Paused() || len(h.Under(schedule.Freeze)) > 0 {
+				s.silentNs[i] = c.Now() + int64(SampleEvery) // it may stay so until the next sample
+			}
+		}
+	}
+}
+
 // excused reports whether a client need not get an acknowledgement now.
 func (c *Service) excused(s *served, g *view.Group) bool {
 	awaitsSilent := false
 	for i, h := range c.Hosts {
-		if !c.reaches(s, h) || h.Unpowered() || h.Paused() || len(h.Under(schedule.Freeze)) > 0 {
-			s.silentNs[i] = c.Now() + int64(SampleEvery) // it may stay so until the next sample
-		}
 		awaitsSilent = awaitsSilent || s.Awaits(h.ID, s.silentNs[i])
 	}
 	works := func(h *view.Host) bool { return c.reaches(s, h) && c.works(g, h) }
@@ -65,6 +78,7 @@ func (c *Service) excused(s *served, g *view.Group) bool {
 	}
 	return f.Excuses(oracleService, noWorkingMajority, !c.enough(g, works)) ||
 		f.Excuses(oracleService, noMetadataMajority, !c.enough(g, known)) ||
+		f.Excuses(oracleService, takenForDead, len(g.Members) == 1 && s.LacksLeader() && c.seemsDead(g.Members[0].Host)) ||
 		f.Excuses(oracleService, silentNode, awaitsSilent) ||
 		f.Excuses(oracleService, nextFailover, struck) ||
 		f.Excuses(oracleService, askedInVain, s.HeldBy() != 0 && leader != nil && c.cannotKnow(c.Hosts[s.HeldBy()-1], g)) ||
@@ -107,6 +121,13 @@ func (c *Service) cannotKnow(h *view.Host, g *view.Group) bool {
 	}
 	m := g.Members[i].Current()
 	return m == nil || m.Term != g.Term
+}
+
+// seemsDead reports whether other nodes run, and none of them can tell a host from one without power.
+func (c *Service) seemsDead(h *view.Host) bool {
+	other := func(o *view.Host) bool { return o != h && o.Serves() }
+	hears := func(o *view.Host) bool { return other(o) && c.Link(h.Addr(), o.Addr()).Open() }
+	return slices.ContainsFunc(c.Hosts, other) && !slices.ContainsFunc(c.Hosts, hears)
 }
 
 func (c *Service) reachesMetadata(h *view.Host) bool {

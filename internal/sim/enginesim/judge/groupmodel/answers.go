@@ -152,7 +152,9 @@ func (c *coordinator) judge(r *request, answer kmsg.Response) {
 func (c *coordinator) accepted(t *talk, r *request, id string) *member {
 	e := t.member(id)
 	e.heard = max(e.heard, r.at)
-	if r.at > e.leaves {
+	// A later request shows that the member has stayed, unless it has overtaken the one that removes it.
+	overtakes := slices.Contains(c.m.pending, e.leavesBy) && !e.leavesBy.ended
+	if r.at > e.leaves && !overtakes {
 		e.leaves = 0
 	}
 	if record := c.m.homeOf(r.group).groups[r.group]; record != nil {

@@ -39,6 +39,7 @@ type member struct {
 	heard    time.Duration // when the coordinator last accepted a request of the member, or ended its wait
 	asked    time.Duration // when its last request arrived, accepted or not
 	leaves   time.Duration // when it has asked to leave, or another process has asked for its place; 0 if nobody has
+	leavesBy *request      // the request that has asked
 	revokes  time.Duration // when at the earliest it was asked to give up partitions (consumer protocol)
 	revoked  time.Duration // when this was replicated
 	instance string
@@ -210,6 +211,7 @@ func (c *coordinator) markLeaving(r *request) {
 		}
 		for _, one := range c.named(t, r.group, id, instance) {
 			t.member(one).leaves = max(c.m.Local(c.node), 1)
+			t.member(one).leavesBy = r
 		}
 	}
 	switch q := r.body.(type) {

@@ -222,3 +222,29 @@ func TestRebalanceKeepsItsDeadline(t *testing.T) {
 	watch(5)
 	w.expect(t, checker.GroupProgress, "has not answered")
 }
+
+// A static member gets an answer after another process has asked for its place. It may be replaced only while that request waits.
+func TestAHeartbeatOvertakesAJoin(t *testing.T) {
+	w := newWorld()
+	c := w.homeOf("g").at(1)
+	talk := c.talk("g")
+	talk.member("old").instance = "i"
+	join := joinOf("")
+	join.InstanceID = new("i")
+	answered := w.Asked(1, join)
+	mayGo := func() bool {
+		w.now += time.Second
+		c.accepted(talk, &request{group: "g", at: w.now}, "old")
+		stored := &groups.Group{ID: "g", Generation: 1, Members: []groups.Member{{ID: "old", Instance: "i", SessionMs: 30_000, RebalMs: 30_000}}}
+		return c.goes(talk, stored, &stored.Members[0], &groups.Group{ID: "g", Generation: 1}) == ""
+	}
+	if !mayGo() {
+		t.Error("the member must stay, although the join still waits")
+	}
+	refusal := kmsg.NewPtrJoinGroupResponse()
+	refusal.ErrorCode = int16(groups.CoordinatorNotAvailable)
+	answered(refusal)
+	if mayGo() {
+		t.Error("the member may go, although the join was refused")
+	}
+}
