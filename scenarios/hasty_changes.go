@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -42,12 +43,27 @@ func hastyChanges() Scenario {
 			}
 			return s
 		},
-		Check: checkReached(name, "cluster/reassigned"),
+		Check: func(r *cluster.Result) []checker.Violation {
+			return append(checkReached(name, "cluster/reassigned")(r), checkPromotionWaits(name, r)...)
+		},
 	}
 }
 
+// checkPromotionWaits fails if a new replica has its vote before the disks stall, because the run then tests nothing.
+func checkPromotionWaits(name string, r *cluster.Result) []checker.Violation {
+	const partition = 2 // its group
+	v := verdict{scenario: name}
+	faults := marks(r, cluster.MarkFault) // the reassignment is the first
+	for _, m := range marks(r, cluster.MarkISR) {
+		if len(faults) > 1 && m.Group == partition && len(m.Nodes) > 3 && m.AtNs < faults[1].AtNs {
+			v.fail(m.AtNs, "a new replica was promoted before the disks stalled; the scenario's faults must begin earlier")
+		}
+	}
+	return v.found
+}
+
 // afterReassign returns a fault. The parameter `after` is the time from the reassignment to the
-// beginning of the fault. The new replicas become learners 1.1 s after the reassignment, and the
+// beginning of the fault. The new replicas become learners 0.2 s after the reassignment, and the
 // first one is promoted 0.5 s later.
 func afterReassign(after, lasts time.Duration, kind string, nodes ...uint64) cluster.Fault {
 	return cluster.Fault{AtNs: int64(8*time.Second + after), ForNs: int64(lasts), Kind: kind, Nodes: nodes}
@@ -55,11 +71,11 @@ func afterReassign(after, lasts time.Duration, kind string, nodes ...uint64) clu
 
 // oneHastyLeader returns the faults for the case in which node 1 remains the leader.
 func oneHastyLeader(draw *sim.Rand) []cluster.Fault {
-	unheard := afterReassign(2850*time.Millisecond, 3*time.Second, cluster.OneWay, 2, 3)
+	unheard := afterReassign(1950*time.Millisecond, 3*time.Second, cluster.OneWay, 2, 3)
 	unheard.Direction = cluster.DirectionIn
 	return []cluster.Fault{
-		afterReassign(1300*time.Millisecond, 1600*time.Millisecond, cluster.StallDisk, 2, 3),
-		afterReassign(1650*time.Millisecond, 950*time.Millisecond, cluster.Pause, pick(draw, uint64(4), 5)),
+		afterReassign(400*time.Millisecond, 1600*time.Millisecond, cluster.StallDisk, 2, 3),
+		afterReassign(750*time.Millisecond, 950*time.Millisecond, cluster.Pause, pick(draw, uint64(4), 5)),
 		unheard,
 	}
 }
@@ -68,14 +84,14 @@ func oneHastyLeader(draw *sim.Rand) []cluster.Fault {
 // promotion is committed. Node 2 has this promotion in its log and becomes the leader. The disks
 // stall again as soon as node 2 has its votes, so it cannot commit anything.
 func twoHastyLeaders(draw *sim.Rand) []cluster.Fault {
-	elected := afterReassign(1751*time.Millisecond, 950*time.Millisecond, cluster.StallDisk, 2, 3)
+	elected := afterReassign(851*time.Millisecond, 950*time.Millisecond, cluster.StallDisk, 2, 3)
 	elected.On, elected.Nth = cluster.OnSync, int(draw.Between(4, 5))
-	unheard := afterReassign(2600*time.Millisecond, 3*time.Second, cluster.OneWay, 1, 3)
+	unheard := afterReassign(1700*time.Millisecond, 3*time.Second, cluster.OneWay, 1, 3)
 	unheard.Direction = cluster.DirectionIn
 	return []cluster.Fault{
-		afterReassign(1300*time.Millisecond, 450*time.Millisecond, cluster.StallDisk, 2, 3),
-		afterReassign(1650*time.Millisecond, 950*time.Millisecond, cluster.Pause, pick(draw, uint64(4), 5)),
-		afterReassign(1700*time.Millisecond, 1050*time.Millisecond, cluster.Crash, 1),
+		afterReassign(400*time.Millisecond, 450*time.Millisecond, cluster.StallDisk, 2, 3),
+		afterReassign(750*time.Millisecond, 950*time.Millisecond, cluster.Pause, pick(draw, uint64(4), 5)),
+		afterReassign(800*time.Millisecond, 1050*time.Millisecond, cluster.Crash, 1),
 		elected, unheard,
 	}
 }
