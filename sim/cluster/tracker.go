@@ -90,6 +90,7 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 	case env.EventSnapshot:
 		installed(m, e)
 	case env.EventRecovered:
+		m.Recovered = true
 		m.Commit = e.Index
 		m.Truth.Recovered(m.Host.Instant(), e.Last)
 		c.world.Mark(Mark{Kind: MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})

@@ -59,12 +59,19 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 			// follower may still be answering a message that arrived before the cut.
 			l := c.Link(r.Host.Addr(), leader.Addr())
 			m.Heard = l.Open() && (m.Healthy || r.Host.HandsOver() || l.Flushing())
-			m.Healthy = m.Healthy && c.Connected(r.Host, leader)
+			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !waitsForRoom(r)
 		}
 		s.Members = append(s.Members, m)
 	}
 	c.tenures.of(g).Look(s)
 	return s
+}
+
+// waitsForRoom reports whether a full disk has kept a running node from opening a replica. Such a replica answers no
+// leader, whatever it has on its disk.
+func waitsForRoom(r *view.Replica) bool {
+	m := r.Current()
+	return m != nil && !m.Recovered && r.Host.RefusedRoom()
 }
 
 // degraded reports whether faults delay the group's messages or disks.

@@ -150,6 +150,7 @@ type Member struct {
 	Applied   uint64
 	OwnFirst  uint64             // index of the replica's first entry as leader of its term; 0 if none
 	Fenced    bool               // the replica is out of service, because its data may be damaged
+	Recovered bool               // the process has read the replica from its disk, or has created it
 	Confirmed bool               // the replica is leader and has committed an entry of its term
 	Open      bool               // the replica is an unreplicated log and serves
 	Quiet     bool               // the group is idle, so the replica neither sends nor expects heartbeats
