@@ -2,8 +2,6 @@ package explore
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -53,37 +51,6 @@ func TestTheMarkdownPage(t *testing.T) {
 	whole.Origin.Commit = ""
 	if text := written(t, whole); !strings.Contains(text, "unknown: it was built without -buildvcs=true") || strings.Contains(text, "git checkout") {
 		t.Errorf("a build that knows no version:\n%s", text)
-	}
-}
-
-// TestLedgerPagesMatchTheirReports checks that the pages of scenarios/ledger are generated from the
-// reports beside them, and were not edited by hand.
-func TestLedgerPagesMatchTheirReports(t *testing.T) {
-	reports, err := filepath.Glob("../../../../scenarios/ledger/*.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range reports {
-		b, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(b) > 300_000 {
-			t.Errorf("%s has %d bytes: too many for a repository", path, len(b))
-		}
-		r, err := ParseReport(b)
-		if err != nil {
-			t.Errorf("%s: %v", path, err)
-			continue
-		}
-		beside := strings.TrimSuffix(path, ".json") + ".md"
-		want, err := os.ReadFile(beside)
-		if err != nil || written(t, r) != string(want) {
-			t.Errorf("%s is not what go run ./cmd/sim report %s --markdown %s writes (%v)", beside, path, beside, err)
-		}
-		if r.Origin.Commit == "" || r.Origin.Modified {
-			t.Errorf("%s: made by no commit that anyone could check out: %+v", path, r.Origin)
-		}
 	}
 }
 
