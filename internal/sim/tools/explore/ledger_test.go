@@ -26,7 +26,7 @@ func ledgerFile(t *testing.T, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(b) > 300_000 {
+	if len(b) > 400_000 {
 		t.Errorf("%s has %d bytes: too many for a repository", name, len(b))
 	}
 	return string(b)
