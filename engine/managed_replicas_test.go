@@ -71,7 +71,8 @@ func TestALostReplicaKeepsNoJournalFiles(t *testing.T) {
 	if !h.hasDirectory(g) {
 		t.Fatal("the replica was removed, so this test shows nothing")
 	}
-	if n, limit := h.journalFiles(), w.config(1).CheckpointFiles+2; n > limit {
+	limit := w.config(1).CheckpointFiles + 2
+	if n := h.journalFiles(); n > limit {
 		t.Errorf("the node keeps %d journal files, want %d at most", n, limit)
 	}
 }

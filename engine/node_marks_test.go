@@ -181,8 +181,9 @@ func TestFramesCarryTheHistoryOnlyUntilItIsAccepted(t *testing.T) {
 // no durable mark of it.
 func TestAnOldCopyIsRecognizedByFramesWithoutAHistory(t *testing.T) {
 	w, _ := snapshotWorld(t, false)
-	one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
-	one.crash()
+	two := w.nodes[1]
+	three := w.nodes[2]
+	w.nodes[0].crash()
 	three.crash()
 	w.sleep(2 * time.Second)
 	old := three.disk.Backup()

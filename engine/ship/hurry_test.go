@@ -48,7 +48,8 @@ func TestRemindersBecomeRare(t *testing.T) {
 		w.until(func() bool { return o.done > 0 })
 		return len(w.host(1).asked)
 	}
-	if with, without := asked(true), asked(false); with < without+3 || with > 3*without {
+	without := asked(false)
+	if with := asked(true); with < without+3 || with > 3*without {
 		t.Errorf("a silent leader got %d requests with reminders, and %d without", with, without)
 	}
 }

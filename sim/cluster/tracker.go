@@ -90,10 +90,7 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 	case env.EventSnapshot:
 		installed(m, e)
 	case env.EventRecovered:
-		m.Recovered = true
-		m.Commit = e.Index
-		m.Truth.Recovered(m.Host.Instant(), e.Last)
-		c.world.Mark(Mark{Kind: MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
+		t.recovered(m, e)
 	case env.EventRole:
 		t.changedRole(m, e)
 	case env.EventEntry:
@@ -128,6 +125,14 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 		t.followLeading(m, e)
 	default: // other events change nothing here
 	}
+}
+
+// recovered is called when a process has opened the replica.
+func (t *tracker) recovered(m *view.Member, e *env.Event) {
+	m.Recovered = true
+	m.Commit = e.Index
+	m.Truth.Recovered(m.Host.Instant(), e.Last)
+	t.c.world.Mark(Mark{Kind: MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
 }
 
 // changedRole is called when the role, the term or the leader of the replica has changed.
