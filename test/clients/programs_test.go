@@ -96,10 +96,14 @@ func (p *program) read(events *json.Decoder, handle func(event) error) error {
 	}
 }
 
-// fail fails the test because of this program.
+// fail fails the test because of this program. It quotes the end of the program's log, which CI does not keep.
 func (p *program) fail(why string) {
 	p.t.Helper()
-	p.t.Errorf("%s %s; see %s", p.name, why, p.log.Name())
+	logged, err := os.ReadFile(p.log.Name())
+	if err != nil {
+		p.t.Error(err)
+	}
+	p.t.Errorf("%s %s; its last output is %q; see %s", p.name, why, logged[max(0, len(logged)-300):], p.log.Name())
 }
 
 func (p *program) running() bool {

@@ -3,9 +3,11 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"log"
 	"os"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -15,6 +17,20 @@ import (
 func copyTopic(servers []string, from, to, member string) {
 	var stall atomic.Bool
 	go func() { stall.Store(bufio.NewScanner(os.Stdin).Scan()) }()
+	for {
+		// The library gives up if its search for a coordinator meets a closed port, and the next attempt fails too. That
+		// one may go to the same node as a seed, or use a connection that an earlier kill has ended.
+		// Any other error ends the program, and fails the test.
+		err := copyInSession(servers, from, to, member, &stall)
+		if !errors.Is(err, syscall.ECONNREFUSED) {
+			log.Fatal(err)
+		}
+		log.Print("starting a new session: ", err)
+	}
+}
+
+// copyInSession copies records until the session cannot be used any more, and returns the reason.
+func copyInSession(servers []string, from, to, member string, stall *atomic.Bool) error {
 	session, err := kgo.NewGroupTransactSession(
 		kgo.SeedBrokers(servers...),
 		kgo.ConsumeTopics(from),
@@ -26,13 +42,14 @@ func copyTopic(servers []string, from, to, member string) {
 		kgo.AlwaysRetryEOF(),
 	)
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
+	defer session.Close()
 	ctx := context.Background()
 	// This ends what an earlier process with this name has left open. Otherwise its offsets would hold up
 	// the first poll until the transaction times out.
 	if _, _, err := session.Client().ProducerID(ctx); err != nil {
-		log.Fatal(err)
+		return err
 	}
 	for {
 		fetches := session.PollFetches(ctx)
@@ -43,7 +60,7 @@ func copyTopic(servers []string, from, to, member string) {
 			continue
 		}
 		if err := session.Begin(); err != nil {
-			log.Fatal(err)
+			return err
 		}
 		failed := session.ProduceSync(ctx, copies...).FirstErr()
 		if failed != nil {
@@ -54,7 +71,7 @@ func copyTopic(servers []string, from, to, member string) {
 		}
 		// After an abort, the session goes back to the committed offsets.
 		if _, err := session.End(ctx, failed == nil); err != nil {
-			log.Fatal(err)
+			return err
 		}
 	}
 }
