@@ -39,7 +39,7 @@ func (n *Node) learnedEnough() bool {
 
 // leadsForClients reports whether this node leads a partition.
 func (n *Node) leadsForClients() bool {
-	leads := func(p *partition) bool { return (n.managed == nil || p != n.managed.home) && p.leads() }
+	leads := func(p *partition) bool { return !p.isMetadata() && p.leads() }
 	return slices.ContainsFunc(n.replicated, leads) || slices.ContainsFunc(n.unreplicated, leads)
 }
 

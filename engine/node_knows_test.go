@@ -6,9 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -262,5 +266,32 @@ func TestTheNodeOfAnUnreplicatedPartitionOpensItsPortSoon(t *testing.T) {
 	h.start()
 	if took := w.took(h.node.KnowsCluster, "open port"); took > 2*time.Second {
 		t.Errorf("the port was closed for %v", took)
+	}
+}
+
+// A node whose own messages get lost still learns that it is offline. It may become the controller before that is revoked.
+func TestANewControllerIsNotOffline(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	old, second, unheard := w.roles()
+	var offline []uint64
+	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
+		if m.Own != nil && m.Own.Kind == wire.ControlNodeStatus {
+			if note, err := announce.Decode(m.Own.Data); err == nil && note.Term > 0 {
+				offline = note.Offline
+			}
+		}
+		return from == second.id && m.Raft.GetType() == raftpb.MsgPreVote
+	})
+	w.sleep(5 * time.Second)
+	w.eachOther(unheard, func(h *host) { w.net.Cut(netmodel.Addr(unheard.id), netmodel.Addr(h.id)) })
+	w.until(func() bool { return slices.Contains(offline, uint64(unheard.id)) }, "offline node")
+	w.sleep(time.Second)
+	old.crash()
+	w.link(unheard, second, w.net.Heal)
+	w.sleep(15 * time.Second)
+	if !slices.Equal(offline, []uint64{uint64(old.id)}) {
+		t.Errorf("node %d is down, and node %d reports %v as offline", old.id, w.leader().id, offline)
 	}
 }

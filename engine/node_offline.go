@@ -31,8 +31,8 @@ func (n *Node) reviewOffline(now time.Duration) {
 		next.term = n.managed.home.replica.Term()
 	}
 	for _, other := range n.nodes() {
-		// A new controller keeps the nodes that were offline for the last one, until it hears them.
-		still := n.offline.has(other.ID, now) && n.seenAt(other.ID) < n.offline.at
+		// A new controller keeps the other nodes that were offline for the last one, until it hears them.
+		still := other.ID != n.cfg.Node && n.offline.has(other.ID, now) && n.seenAt(other.ID) < n.offline.at
 		if (still || n.silentFor(other.ID, placeSilence)) && !n.heardElsewhere(other.ID, now) {
 			next.nodes = append(next.nodes, other.ID)
 		}
