@@ -185,8 +185,9 @@ func (n *Node) hasCaughtUp(l *laggard, now time.Duration) bool {
 	}
 	applied := p.replica.AppliedIndex()
 	// A leader cannot give a read index before it has committed an entry, for which it may need this replica.
-	// Only a voter notices that its leader is gone.
-	if applied != l.applied || p.votes() && p.leader() != 0 {
+	// Only a voter notices that its leader is gone, so a learner must have heard it lately.
+	hasLeader := p.leader() != 0 && (p.votes() || p.replica.LeaderSilentFor() < n.transferTimeout())
+	if applied != l.applied || hasLeader {
 		l.applied, l.alive, l.leaderless = applied, now, false
 	}
 	switch {

@@ -244,3 +244,26 @@ func TestASlowCopyIsNotCalledStuck(t *testing.T) {
 		t.Error("the copy has ended too soon to show anything")
 	}
 }
+
+// A learner that gets a snapshot applies nothing. If its requests for a read index get lost, its group still has a leader.
+func TestANodeWaitsForALearnerThatHearsItsLeader(t *testing.T) {
+	w := slowToCatchUp(t)
+	h := w.nodes[2]
+	h.crash()
+	for range 600 {
+		w.produce("t", 0, strings.Repeat("x", 1000))
+	}
+	h.disk = diskmodel.New(w.k, 33, diskmodel.DefaultConfig())
+	if err := h.formatAs(engine.FormatReplace); err != nil {
+		t.Fatal(err)
+	}
+	group := w.nodes[0].statusOf("t", 0).Group
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool {
+		return m.Group == group && m.Own != nil && m.Own.Kind == wire.ControlAnswer && h.statusOf("t", 0).HighWatermark <= 0
+	})
+	h.start()
+	h.caughtUp()
+	if s := h.statusOf("t", 0); s.HighWatermark != 600 {
+		t.Errorf("the node is ready with %+v", s)
+	}
+}
