@@ -82,11 +82,12 @@ func (n *Node) awaitPartitions(t *env.Task, limit time.Duration, pending func(*p
 	return false
 }
 
-// learnLeaving is called when another node has announced itself, has restarted, or has left the cluster.
-func (n *Node) learnLeaving(node env.NodeID) {
+// learnLeaving is called when another node has announced itself, has restarted, or has left the cluster. In the last
+// two cases, the service is nil.
+func (n *Node) learnLeaving(node env.NodeID, service *announce.Service) {
 	a := &n.announced
-	switch leaves := n.serviceOf(node).Has(announce.Leaving); {
-	case !leaves:
+	switch {
+	case !service.Has(announce.Leaving):
 		a.leaving = slices.DeleteFunc(a.leaving, func(id env.NodeID) bool { return id == node })
 	case !slices.Contains(a.leaving, node):
 		a.leaving = append(a.leaving, node)
@@ -97,6 +98,19 @@ func (n *Node) learnLeaving(node env.NodeID) {
 			p.replica.PeerLeaves(node)
 		}
 	}
+}
+
+// serviceInStatus returns the service in the announcement that has just arrived, or nil. The announcements of a node that
+// was removed by force are not stored, but it may be in sync until its replicas are replaced.
+func (n *Node) serviceInStatus(from env.NodeID, data []byte) *announce.Service {
+	if n.managed == nil || !slices.ContainsFunc(n.managed.leaving, func(one NodeInfo) bool { return one.ID == from }) {
+		return n.serviceOf(from)
+	}
+	note, err := announce.Decode(data)
+	if err != nil {
+		return nil
+	}
+	return note.Service
 }
 
 // leavingNodes is replica.Config.Leaving.

@@ -88,7 +88,7 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		delete(n.space.full, from)
 		delete(n.received, from) // a new process counts its requests anew
 		n.announced.restarted(from)
-		n.learnLeaving(from)
+		n.learnLeaving(from, nil)
 		n.giveUpRequests(func(p passed) bool { return p.to == from })
 		n.announce(from)
 		if n.managed != nil {
@@ -168,7 +168,7 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 	n.compareAddresses()
 	n.learnOffline(from)
 	n.learnLinks(from, now)
-	n.learnLeaving(from)
+	n.learnLeaving(from, n.serviceInStatus(from, o.Data))
 	if n.service.state == ServiceLearning {
 		n.reviewService()
 	}
@@ -293,7 +293,7 @@ func (n *Node) PeerUp(peer env.NodeID) {
 // forget removes what is stored about a node that left the cluster.
 func (n *Node) forget(node env.NodeID) {
 	n.marks.forget(node)
-	n.learnLeaving(node)
+	n.learnLeaving(node, nil)
 	delete(n.links.byNode, node)
 	if n.idle != nil {
 		n.idle.Forget(node)

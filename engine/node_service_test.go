@@ -470,3 +470,19 @@ func TestANodeThatReturnsGetsTheMetadataFirst(t *testing.T) {
 		t.Errorf("the port opens after %v, with the first snapshot at event %d", took, first)
 	}
 }
+
+// A node that was removed by force keeps its replicas while no other node can take them.
+func TestARemovedNodeLeavesTheInSyncSetsWhenItStops(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	leader, second, removed := w.roles()
+	w.place("t", leader, second, removed)
+	w.administer(metadata.RemoveNode{Node: removed.id, Force: true})
+	w.sleep(time.Second)
+	if p := leader.partition("t"); len(p.ISR) != 3 {
+		t.Fatalf("before the stop, the partition is %+v", p)
+	}
+	removed.stopsWithin(t, time.Second)
+	if p := leader.partition("t"); slices.Contains(p.ISR, removed.id) {
+		t.Errorf("the partition is %+v", p)
+	}
+}
