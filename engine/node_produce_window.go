@@ -79,8 +79,11 @@ func (n *Node) admitBatch(p *partition, code Code, r ProduceRequest, done func(P
 	}
 }
 
-// backlogged reports whether the partition gets no turn, because its earlier entries wait for disks.
-func (p *partition) backlogged() bool { return p.leads() && p.replica.Backlogged() }
+// backlogged reports whether the partition gets no turn, because its earlier entries wait for disks, or have taken
+// all places for proposals. If a batch were refused instead, clients that retry sooner could keep its client out.
+func (p *partition) backlogged() bool {
+	return p.leads() && (p.replica.Backlogged() || p.replica.Crowded())
+}
 
 func batchCost(r *ProduceRequest) int64 { return int64(len(r.Batch)) + batchCostBytes }
 

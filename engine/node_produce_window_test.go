@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -130,5 +131,19 @@ func TestABatchThatWaitsForItsCoordinatorTakesNoRoom(t *testing.T) {
 	h.do(func() { h.node.Produce(x.request("t", "a"), func(engine.ProduceResponse) {}) })
 	if got := h.produce(t, batch("plain")); got.Err != engine.None || got.BaseOffset != 0 {
 		t.Errorf("another producer got %+v", got)
+	}
+}
+
+func TestBatchesWaitForAPlaceAmongTheProposals(t *testing.T) {
+	h := newWorld(t, 3, func(c *engine.Config) { c.MaxWaiters = 2 }).startWithOneLeader()
+	h.produce(t, batch("first")) // which also proposes the leader's time
+	offsets := map[int]int64{}
+	for i := range 5 {
+		h.send("t", 0, time.Minute, func(r engine.ProduceResponse) { offsets[i] = r.BaseOffset })
+	}
+	h.w.until(func() bool { return len(offsets) == 5 }, "answers")
+	// Two batches are proposed at once, two wait for them, and the last one is refused.
+	if want := map[int]int64{0: 1, 1: 2, 2: 3, 3: 4, 4: -1}; !maps.Equal(offsets, want) {
+		t.Errorf("the offsets are %v, want %v", offsets, want)
 	}
 }

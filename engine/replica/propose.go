@@ -105,6 +105,9 @@ func (r *Replica) takeQueued() []*proposal {
 	return queued
 }
 
+// Crowded reports whether as many proposals wait as Config.MaxWaiters allows.
+func (r *Replica) Crowded() bool { return r.waiters.len()+len(r.proposals.queued) >= r.cfg.MaxWaiters }
+
 // admit returns the reason why a new proposal must be refused, or nil. A refused proposal is never
 // written.
 func (r *Replica) admit(size uint64, space bool) error {
@@ -116,7 +119,7 @@ func (r *Replica) admit(size uint64, space bool) error {
 		return ErrStorage
 	case len(r.insync.inForce) < r.cfg.MinISR:
 		return ErrNotEnoughReplicas
-	case r.waiters.len()+len(r.proposals.queued) >= r.cfg.MaxWaiters, r.cfg.Journal.Pressure():
+	case r.Crowded(), r.cfg.Journal.Pressure():
 		return ErrOverloaded
 	case r.proposals.bytes+r.lent.bytes > 0 && r.proposals.bytes+r.lent.bytes+size > r.cfg.MaxUncommitted:
 		return ErrOverloaded // as in raft, only the first uncommitted command may exceed the limit
