@@ -230,6 +230,15 @@ func (j *Journal) moveMakesRoom() bool {
 // The entries of a group can only be moved all at once, because a record replaces all later entries. It reports whether the
 // move has to wait for that spare.
 func (j *Journal) prepareLongMove(somebodyWaits bool) bool {
+	size := j.longMoveBytes(somebodyWaits)
+	if size > 0 {
+		j.wantLongSpare(size)
+	}
+	return size > 0
+}
+
+// longMoveBytes returns the size of the spare that prepareLongMove needs, or 0 if it needs none.
+func (j *Journal) longMoveBytes(somebodyWaits bool) int64 {
 	moved := slices.DeleteFunc(j.worthMoving(), func(b blocker) bool { return b.vain })
 	bytes := int64(0)
 	for _, b := range moved {
@@ -242,10 +251,9 @@ func (j *Journal) prepareLongMove(somebodyWaits bool) bool {
 		least = 1
 	}
 	if size <= j.nextFileBytes() || size > maxFileBytes || j.bytesFrom(0)-j.keptAfter(moved, size) < least {
-		return false
+		return 0
 	}
-	j.wantLongSpare(size)
-	return true
+	return size
 }
 
 // awaitsCheckpoint reports whether the oldest needed file waits for a checkpoint, so that every move would be in

@@ -190,6 +190,12 @@ func (j *Journal) wantLongSpare(size int64) {
 // the journal might otherwise wait for ever. A lack of room on the disk is no error.
 func (j *Journal) makeLongSpare(t *env.Task) error {
 	s := &j.spares
+	if !j.account.fits(s.longBytes) {
+		// Entries may have been applied since the request, so that a checkpoint can cover them.
+		if s.longBytes = j.longMoveBytes(true); s.longBytes == 0 {
+			return nil
+		}
+	}
 	if last := len(s.ready) - 1; last >= 0 && !j.account.fits(s.longBytes) && (j.lacksRoom() || j.bytesFrom(0)+s.longBytes <= j.account.limitBytes) {
 		f := s.ready[last]
 		s.ready = s.ready[:last]
