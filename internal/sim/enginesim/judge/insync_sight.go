@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -12,6 +13,11 @@ import (
 // counting the delays of the network and the disks. It is the sum of two ticks, one election timeout
 // in which heartbeats are lost, and one sampling interval.
 const toleranceBase = 750 * time.Millisecond
+
+var replicaUnopened = excuse.Declare(excuse.Excuse{
+	Name: "replica-unopened", Oracles: []string{checker.ISRAccuracy},
+	When: "a full disk has kept a node from opening a follower since its start, so that it need not be in sync", Until: "the node has opened it",
+})
 
 // InSync compares the in-sync sets that leaders report with the real state of the replicas.
 type InSync struct {
@@ -59,7 +65,7 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 			// follower may still be answering a message that arrived before the cut.
 			l := c.Link(r.Host.Addr(), leader.Addr())
 			m.Heard = l.Open() && (m.Healthy || r.Host.HandsOver() || l.Flushing())
-			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !waitsForRoom(r)
+			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.found.Excuses(checker.ISRAccuracy, replicaUnopened, waitsForRoom(r))
 		}
 		s.Members = append(s.Members, m)
 	}
