@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -19,13 +20,14 @@ func copyTopic(servers []string, from, to, member string) {
 	go func() { stall.Store(bufio.NewScanner(os.Stdin).Scan()) }()
 	for {
 		// The library gives up if its search for a coordinator meets a closed port, and the next attempt fails too. That
-		// one may go to the same node as a seed, or use a connection that an earlier kill has ended.
+		// one may go to a node that still starts, or use a connection that an earlier kill has ended.
 		// Any other error ends the program, and fails the test.
 		err := copyInSession(servers, from, to, member, &stall)
 		if !errors.Is(err, syscall.ECONNREFUSED) {
 			log.Fatal(err)
 		}
 		log.Print("starting a new session: ", err)
+		time.Sleep(100 * time.Millisecond)
 	}
 }
 
