@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
@@ -35,11 +36,14 @@ func (h *host) caughtUp() (said string) {
 }
 
 // slowToCatchUp returns a cluster whose topic "t" takes many seconds to copy.
-func slowToCatchUp(t *testing.T) *world {
+func slowToCatchUp(t *testing.T, changes ...func(*engine.Config)) *world {
 	w := newManaged(t, 3, func(c *engine.Config) {
 		smallFiles(c)
 		c.Journal.FileBytes, c.Journal.MaxBatchBytes, c.Journal.RetainBytes = 256<<10, 128<<10, 0
 		c.Ship.SendBytes = 20 << 10
+		for _, change := range changes {
+			change(c)
+		}
 	})
 	w.formatAndStart()
 	for _, h := range w.nodes {
@@ -247,7 +251,16 @@ func TestASlowCopyIsNotCalledStuck(t *testing.T) {
 
 // A learner that gets a snapshot applies nothing. If its requests for a read index get lost, its group still has a leader.
 func TestANodeWaitsForALearnerThatHearsItsLeader(t *testing.T) {
-	w := slowToCatchUp(t)
+	t.Run("own heartbeats", func(t *testing.T) { waitsForLearner(t, slowToCatchUp(t)) })
+	t.Run("shared heartbeats", func(t *testing.T) {
+		waitsForLearner(t, slowToCatchUp(t, func(c *engine.Config) {
+			c.Idle = quiet.DefaultConfig()
+			c.Idle.ShareFrom = 1
+		}))
+	})
+}
+
+func waitsForLearner(t *testing.T, w *world) {
 	h := w.nodes[2]
 	h.crash()
 	for range 600 {
@@ -259,7 +272,7 @@ func TestANodeWaitsForALearnerThatHearsItsLeader(t *testing.T) {
 	}
 	group := w.nodes[0].statusOf("t", 0).Group
 	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool {
-		return m.Group == group && m.Own != nil && m.Own.Kind == wire.ControlAnswer && h.statusOf("t", 0).HighWatermark <= 0
+		return m.Group == group && m.Own != nil && m.Own.Kind == wire.ControlCommand && h.statusOf("t", 0).HighWatermark <= 0
 	})
 	h.start()
 	h.caughtUp()

@@ -145,7 +145,7 @@ func (r *Replica) Leader() env.NodeID { return r.nodeOf(r.leader) }
 // replica has not heard of one since it was opened.
 func (r *Replica) LeaderOfTerm() env.NodeID { return r.nodeOf(r.termLeader) }
 
-// LeaderSilentFor returns for how long raft has got no message of the leader. Shared heartbeats do not count.
+// LeaderSilentFor returns for how long the replica has got no message and no shared heartbeat of its leader.
 func (r *Replica) LeaderSilentFor() time.Duration { return r.now() - r.leaderHeardAt }
 
 // Leading reports whether this replica is the leader and has applied an entry of its own term.

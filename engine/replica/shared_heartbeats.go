@@ -191,13 +191,14 @@ func answersShared(m *raftpb.Message) bool { return bytes.Equal(m.Context, share
 
 // sharedHeartbeat handles a shared heartbeat, and reports whether this replica follows its sender. Raft gets
 // the heartbeat only if it has news for raft.
-func (r *Replica) sharedHeartbeat(from env.NodeID, disk uint64, h wire.Heartbeat) bool {
+func (r *Replica) sharedHeartbeat(from env.NodeID, disk uint64, h wire.Heartbeat, now time.Duration) bool {
 	follows := r.role == env.Follower && r.term == h.Term && r.leader == h.Leader && r.cfg.Self == h.Follower
 	if r.rn == nil || follows && !r.admitsSender(from, disk, h.Leader) {
 		return false
 	}
 	if follows && r.sharing.on && h.Commit <= r.commit && r.campaign.suspect.leader == 0 && r.install.response == nil {
 		r.leases.heldTicks = 0
+		r.leaderHeardAt = now
 		if h.RetainFrom > r.sharing.retained {
 			r.sharing.retained = h.RetainFrom
 			r.cfg.Journal.Retain(r.cfg.Group, h.RetainFrom)

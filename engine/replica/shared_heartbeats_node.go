@@ -84,7 +84,7 @@ func ReceiveHeartbeats(host Host, find func(env.GroupID) *Replica, f *wire.Frame
 	}
 	heard := make([]byte, 0, len(o.Data))
 	for h := range wire.Heartbeats(o.Data) {
-		if r := find(h.Group); r != nil && r.sharedHeartbeat(f.From, f.Disk, h) {
+		if r := find(h.Group); r != nil && r.sharedHeartbeat(f.From, f.Disk, h, now) {
 			heard = h.Append(heard)
 		}
 	}
