@@ -85,6 +85,15 @@ func (p *partition) backlogged() bool {
 	return p.leads() && (p.replica.Backlogged() || p.replica.Crowded())
 }
 
+// reservedWaiters returns how many places for proposals the waiting batches leave free. They would otherwise keep out the
+// commands that have no queue, such as deletions and the ends of transactions. A batch may also need two commands before it.
+func (p *partition) reservedWaiters() int {
+	if p.log == nil || p.node.cfg.ProduceWindowBytes == 0 {
+		return 0
+	}
+	return 4
+}
+
 func batchCost(r *ProduceRequest) int64 { return int64(len(r.Batch)) + batchCostBytes }
 
 // admitsAtOnce reports whether a route has room that no waiting batch is about to take.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
@@ -136,7 +137,7 @@ func TestABatchThatWaitsForItsCoordinatorTakesNoRoom(t *testing.T) {
 
 func TestBatchesWaitForAPlaceAmongTheProposals(t *testing.T) {
 	h := newWorld(t, 3, func(c *engine.Config) { c.MaxWaiters = 2 }).startWithOneLeader()
-	h.produce(t, batch("first")) // which also proposes the leader's time
+	h.produce(t, batch("first")) // the first batch also proposes the log's settings
 	offsets := map[int]int64{}
 	for i := range 5 {
 		h.send("t", 0, time.Minute, func(r engine.ProduceResponse) { offsets[i] = r.BaseOffset })
@@ -145,5 +146,24 @@ func TestBatchesWaitForAPlaceAmongTheProposals(t *testing.T) {
 	// Two batches are proposed at once, two wait for them, and the last one is refused.
 	if want := map[int]int64{0: 1, 1: 2, 2: 3, 3: 4, 4: -1}; !maps.Equal(offsets, want) {
 		t.Errorf("the offsets are %v, want %v", offsets, want)
+	}
+}
+
+func TestWaitingBatchesLeavePlacesForOtherCommands(t *testing.T) {
+	h := newWorld(t, 3, func(c *engine.Config) { c.MaxWaiters = 2 }).startWithOneLeader()
+	h.produce(t, batch("first"))
+	h.send("t", 0, time.Minute, func(engine.ProduceResponse) {})
+	var codes []engine.Code
+	for sequence := range int32(2) { // the first one needs a command with the leader's time
+		r := engine.ProduceRequest{Topic: "t", Batch: batch("x"), LeaderEpoch: -1}
+		record.SetProducer(r.Batch, 7, 0, sequence)
+		h.do(func() { h.node.Produce(r, func(a engine.ProduceResponse) { codes = append(codes, a.Err) }) })
+	}
+	if r := h.deleteRecords(t, 0, 1); r.Err != engine.None {
+		t.Errorf("the deletion has failed with %v", r.Err)
+	}
+	h.w.until(func() bool { return len(codes) == 2 }, "answers")
+	if codes[0] != engine.None || codes[1] != engine.None {
+		t.Errorf("the producer has got %v", codes)
 	}
 }

@@ -99,7 +99,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		Disk: n.journal.Disk(), Opens: p.opens, Created: p.created && p.opens == 0,
 		ElectionTicks: n.cfg.ElectionTicks, Tick: n.cfg.Tick, ISRLag: p.lag(),
 		MaxInflight: n.cfg.MaxInflight, MaxInflightByte: n.cfg.MaxInflightByte,
-		MaxUncommitted: n.cfg.MaxUncommitted, MaxWaiters: n.cfg.MaxWaiters,
+		MaxUncommitted: n.cfg.MaxUncommitted, MaxWaiters: n.cfg.MaxWaiters, ReservedWaiters: p.reservedWaiters(),
 		CheckpointBytes: n.cfg.CheckpointBytes, Lease: n.cfg.Lease, Idle: n.idle, StallAfter: n.cfg.StallAfter,
 		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, Accepts: p.roomFor, Fills: p.fills,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,

@@ -119,6 +119,10 @@ type Config struct {
 	MaxWaiters      int
 	CheckpointBytes int64
 
+	// ReservedWaiters is how many proposals may wait beyond MaxWaiters. An owner that holds its batches back while the
+	// replica is Crowded keeps these places for other commands.
+	ReservedWaiters int
+
 	// Lease configures the leases of a leader. The zero value turns leases off.
 	Lease lease.Config
 	// Idle manages the quiescent replicas of the node. If it is nil, no replica quiesces.

@@ -105,8 +105,10 @@ func (r *Replica) takeQueued() []*proposal {
 	return queued
 }
 
-// Crowded reports whether as many proposals wait as Config.MaxWaiters allows.
-func (r *Replica) Crowded() bool { return r.waiters.len()+len(r.proposals.queued) >= r.cfg.MaxWaiters }
+// Crowded reports whether so many proposals wait that only the places of Config.ReservedWaiters are left.
+func (r *Replica) Crowded() bool { return r.waitingProposals() >= r.cfg.MaxWaiters }
+
+func (r *Replica) waitingProposals() int { return r.waiters.len() + len(r.proposals.queued) }
 
 // admit returns the reason why a new proposal must be refused, or nil. A refused proposal is never
 // written.
@@ -119,7 +121,7 @@ func (r *Replica) admit(size uint64, space bool) error {
 		return ErrStorage
 	case len(r.insync.inForce) < r.cfg.MinISR:
 		return ErrNotEnoughReplicas
-	case r.Crowded(), r.cfg.Journal.Pressure():
+	case r.waitingProposals()-r.cfg.ReservedWaiters >= r.cfg.MaxWaiters, r.cfg.Journal.Pressure():
 		return ErrOverloaded
 	case r.proposals.bytes+r.lent.bytes > 0 && r.proposals.bytes+r.lent.bytes+size > r.cfg.MaxUncommitted:
 		return ErrOverloaded // as in raft, only the first uncommitted command may exceed the limit
