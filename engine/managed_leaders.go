@@ -42,8 +42,8 @@ type leadReport struct {
 // leadChanged is called for a partition that this node leads, if its leader epoch or its in-sync set
 // may have changed. It notes the partition for the next call of reportLeaders.
 func (m *managed) leadChanged(p *partition) {
-	if len(p.placed.Wish) >= len(m.nodes) {
-		return // every node has a replica, so no node needs a report
+	if m.allNodesHost(p) {
+		return
 	}
 	// A script may ask any node for the in-sync set as soon as a node that leaves it has stopped.
 	sent := &p.leadReport.sent
@@ -53,6 +53,12 @@ func (m *managed) leadChanged(p *partition) {
 		p.leadReport.queued = true
 		m.unreported = append(m.unreported, p)
 	}
+}
+
+// allNodesHost reports whether every node has a replica of a partition, so that none needs a report. Counting is not
+// enough, because the partition may still be placed on nodes that were removed.
+func (m *managed) allNodesHost(p *partition) bool {
+	return !slices.ContainsFunc(m.nodes, func(n NodeInfo) bool { return !slices.Contains(p.placed.Wish, n.ID) })
 }
 
 // reportLeaders reports the partitions that this node leads. Each partition is reported to the
@@ -75,7 +81,7 @@ func (m *managed) reportLeaders(now time.Duration) {
 	}
 	m.unreported = nil
 	for _, p := range reported {
-		if p.placed == nil || len(p.placed.Wish) >= len(m.nodes) || !p.leads() {
+		if p.placed == nil || m.allNodesHost(p) || !p.leads() {
 			continue
 		}
 		isr = p.replica.Agreeing(isr[:0])

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -37,5 +38,20 @@ func TestALostReportOfALeaderIsRepeated(t *testing.T) {
 		if took := time.Duration(w.k.Now() - began); took > 10*time.Second {
 			t.Errorf("node 4 named the old leader for another %v", took)
 		}
+	}
+}
+
+// The partition is placed on more nodes than the cluster has left, but not on the new one.
+func TestANewNodeLearnsTheLeaderOfAPartitionOnRemovedNodes(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	w.place("t", w.nodes...)
+	for _, h := range w.nodes[3:] {
+		h.crash()
+		w.administer(metadata.RemoveNode{Node: h.id, Force: true})
+	}
+	added := w.join()
+	w.sleep(15 * time.Second)
+	if p := added.partition("t"); p.Leader != 1 || slices.Contains(p.Replicas, added.id) {
+		t.Errorf("want node 1 as the leader, and no replica on the new node: %+v", p)
 	}
 }
