@@ -76,7 +76,11 @@ func (c *coordinator) announced(t *talk, was, now *groups.Group) string {
 		if !d.members[s.ID] && !absent {
 			return fmt.Sprintf("member %s is in generation %d, which it has not joined", s.ID, now.Generation)
 		}
-		if !t.member(s.ID).subscribed(now.Protocol, s.Metadata) {
+		// A static member that has missed the rebalance keeps its subscription, even if its join has arrived since.
+		keeps := !d.members[s.ID] && slices.ContainsFunc(was.Members, func(o groups.Member) bool {
+			return o.ID == s.ID && bytes.Equal(o.Metadata, s.Metadata)
+		})
+		if !keeps && !t.member(s.ID).subscribed(now.Protocol, s.Metadata) {
 			return fmt.Sprintf("the subscription of member %s in generation %d is not the one that it has sent", s.ID, now.Generation)
 		}
 	}
