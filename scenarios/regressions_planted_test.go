@@ -46,7 +46,8 @@ func TestRegressionsFindTheirBugs(t *testing.T) {
 	}
 	update := flag.Lookup("update").Value.String() == "true"
 	if update {
-		hunt.Seeds, hunt.Time = math.MaxInt32, 30*time.Second
+		hunt.Seeds = math.MaxInt32
+		hunt.Time = 3 * time.Minute
 	}
 	for c, err := range hunt.Each(t.Context(), namedBugs(t), t.TempDir()) {
 		switch {
