@@ -142,6 +142,7 @@ func TestNoAlarmWhileAMajorityOfTheCopiesIsLeft(t *testing.T) {
 
 // TestAProbeIsAnsweredWhileTheNodeHangs blocks the event loop, as a state machine may.
 func TestAProbeIsAnsweredWhileTheNodeHangs(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 1)
 	all[0].Admin = livetest.Address(t)

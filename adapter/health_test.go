@@ -130,6 +130,7 @@ func TestANodeThatHasNotRecoveredIsNotReady(t *testing.T) {
 // TestAReadyNodeAcceptsKafkaClients checks that /readyz does not send Kafka clients to a closed port. The
 // other nodes of this cluster are down, so the node opens the port some time after its recovery.
 func TestAReadyNodeAcceptsKafkaClients(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := configs(t, 3)
 	all[0].Kafka, all[0].Admin = livetest.Address(t), livetest.Address(t)

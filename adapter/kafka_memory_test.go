@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 var requestBytesUsed = regexp.MustCompile(`lockstep_bound_used_bytes\{bound="RequestBytes"[^}]*\} (\S+)`)
@@ -20,6 +21,7 @@ var requestBytesUsed = regexp.MustCompile(`lockstep_bound_used_bytes\{bound="Req
 // TestWaitingFetchesGiveUpTheirMemory sends fetches that may wait for an hour, and take most of the memory for
 // requests. They must end when their client leaves, and when another request needs the memory.
 func TestWaitingFetchesGiveUpTheirMemory(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 1)
 	seeds := kafkaAddresses(t, all)

@@ -15,10 +15,12 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestALargeGroupIsReportedBeforeItFails lets the assignment of a consumer group grow beyond the size of an entry.
 func TestALargeGroupIsReportedBeforeItFails(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := managed(t, 1)
 	all[0].Admin = livetest.Address(t)

@@ -85,6 +85,7 @@ func TestNodesSendTheirSecretEncrypted(t *testing.T) {
 // TestRulesThatAreNotKnownYet connects with a certificate to a node that has not received the cluster's
 // access rules yet. The client must not get an authorization error, because clients give up after it.
 func TestRulesThatAreNotKnownYet(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := secured(t, 3)
 	_, f := certified(t, all)

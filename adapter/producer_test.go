@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // logged returns the values of all records in a partition, and the number of batches.
@@ -224,6 +225,7 @@ func TestProducerLingers(t *testing.T) {
 // TestProducerBuffersALimit checks that Send blocks while the buffer is full, and returns when its
 // context ends.
 func TestProducerBuffersALimit(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	all := configs(t, 3)
 	formatAll(t, all)

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 const slowLinkBytes = 400_000 // per second, from node 1 to node 3
@@ -105,6 +106,7 @@ func TestASlowFollowerDelaysOnlyItsPartitions(t *testing.T) {
 }
 
 func TestStuckPartitionsLeaveMemoryToOthers(t *testing.T) {
+	shorttest.Skip(t)
 	slow := behindSlowLink(1, 100)
 	healthy := copied{topic: "other", follower: 2}
 	neighbour := copied{topic: "other", partition: 1, follower: 2} // gets stuck, too, but with little

@@ -18,6 +18,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // stalling is a connection that stops reading after some bytes, until it is closed.
@@ -96,6 +97,7 @@ func TestAClientThatDoesNotReadCostsALimitedShare(t *testing.T) {
 // TestClientsThatDoNotReadMakeRoom lets four such clients use all memory for answers. Another client must get
 // records soon, although they stay connected.
 func TestClientsThatDoNotReadMakeRoom(t *testing.T) {
+	shorttest.Skip(t)
 	const answer = 1 << 20
 	budgets := rpc.NewBudgets(rpc.Limits{AnswerBytes: 4 * answer})
 	s := serveWithin(t, &fakeNode{ready: true, fetch: engine.FetchResponse{Batches: make([]byte, answer)}}, budgets)
@@ -117,6 +119,7 @@ func TestClientsThatDoNotReadMakeRoom(t *testing.T) {
 
 // TestARequestMustArriveInTime begins a request and never sends it. A request that has arrived may take longer.
 func TestARequestMustArriveInTime(t *testing.T) {
+	shorttest.Skip(t)
 	const limit = time.Second
 	budgets := rpc.NewBudgets(rpc.Limits{})
 	budgets.SetArrivalTime(limit)

@@ -123,6 +123,7 @@ func (s *fakeServer) mustProduce(t *testing.T, bytes int) {
 // TestIncompleteMessagesTakeLimitedMemory sends three times the limit, on several connections and streams, and
 // completes no message. Another client must get room for a large request.
 func TestIncompleteMessagesTakeLimitedMemory(t *testing.T) {
+	shorttest.Skip(t)
 	const limit = 16 << 20
 	budgets := rpc.NewBudgets(rpc.Limits{RequestBytes: limit})
 	s := serveWithin(t, &fakeNode{ready: true}, budgets)

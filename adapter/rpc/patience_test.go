@@ -6,10 +6,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // TestAStandstillMakesNoMachineSeemDown lets the first attempt to connect stand still until its time is over.
 func TestAStandstillMakesNoMachineSeemDown(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // excess returns by how many bytes the files in the journal's directory exceed its limit.
@@ -119,6 +120,7 @@ func (n *node) fillToTheLastSlot() (last uint64, next *bool) {
 
 // TestAResetOnTheLastSlotReleasesFiles ends the process at each operation of the disk, while the last file begins.
 func TestAResetOnTheLastSlotReleasesFiles(t *testing.T) {
+	shorttest.Skip(t)
 	for _, fences := range []bool{false, true} {
 		for l := loss(-1); l < losses; l++ {
 			crashed := true

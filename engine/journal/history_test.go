@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 // snapshot copies the disk as processes see it. The result kills the process and puts the copy back.
@@ -78,6 +79,7 @@ func TestASnapshotLacksLaterMarks(t *testing.T) {
 }
 
 func TestCrashesLoseNoMark(t *testing.T) {
+	shorttest.Skip(t)
 	for seed := range uint64(20) {
 		n := newNode(t, seed, smallConfig(), 1)
 		var marks []journal.Mark

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 var updatePicture = flag.Bool("update", false, "draw the picture of the manual anew")
@@ -16,6 +18,7 @@ var updatePicture = flag.Bool("update", false, "draw the picture of the manual a
 // compares the result with the picture in docs/internals/simulation.md. If the text has changed, run:
 // go test ./sim/cli -run PictureOfTheManual -update
 func TestThePictureOfTheManual(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	const schedule, file = "docs/internals/stale-read.json", "../../docs/internals/stale-read.svg"
 	r := run(t, "../..", "explain", schedule)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
@@ -25,6 +26,7 @@ var programs = map[string]func() explore.Registry{
 const programVariable = "SIM_CLI_TEST_PROGRAM"
 
 func TestSweepPrintsEachKindOfFailureOnce(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..17", "--report", "r.json", "--keep", "1")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 )
 
@@ -27,6 +28,7 @@ func typed(t *testing.T, dir, command string) int {
 // TestPrintedCommandRepeatsTheFailure checks that the printed command names the saved schedule if
 // there is one, because a later version may make another schedule from the seed.
 func TestPrintedCommandRepeatsTheFailure(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "flawed", dir, "sweep", "--seeds", "2..2", "--artefacts", "it's kept", "--report", "r.json")

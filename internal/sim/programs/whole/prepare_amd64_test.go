@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 )
 
@@ -58,6 +59,7 @@ func TestPrepareIsRepeatedOnlyIfItsInputsChange(t *testing.T) {
 
 // TestACalibrationInPrepareEnds doubles the work of a shell until it takes half a second.
 func TestACalibrationInPrepareEnds(t *testing.T) {
+	shorttest.Skip(t)
 	const calibrate = `for ((n = 1; took < 500000; n *= 2)); do
 			began=${EPOCHREALTIME/./}
 			for ((i = 0; i < n; i++)); do :; done

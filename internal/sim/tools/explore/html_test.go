@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 func htmlOf(t *testing.T, r *Report) string {
@@ -87,6 +89,7 @@ func TestLevelsAndTicks(t *testing.T) {
 // TestPageWorksInABrowser opens the page of a sweep in a browser. It moves the pointer over a cell of
 // a table, and then over the curve. Each time, the page must describe what is at the pointer.
 func TestPageWorksInABrowser(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	browser, err := exec.LookPath("chromium")
 	if err != nil {

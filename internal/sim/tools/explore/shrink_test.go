@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -60,6 +61,7 @@ func scriptedFaults(seed uint64, kinds ...string) cluster.Schedule {
 }
 
 func TestShrinkContinuesAfterWorkersDie(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	s := scriptedShrink()
 	s.Oracle = "lost-write"
@@ -96,6 +98,7 @@ func TestShrinkRefusesPassingAndNondeterministicRuns(t *testing.T) {
 }
 
 func TestShrinkKeepsAProof(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	schedule := scriptedFaults(1, cluster.LostDisk, cluster.Stop, cluster.LostDisk)
 	if _, err := scriptedShrink().Run(t.Context(), schedule); !errors.Is(err, ErrPasses) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -30,6 +31,7 @@ func TestTheStatusLineHasTheSimulatedTime(t *testing.T) {
 }
 
 func TestOnlyARunWithoutProgressHangs(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		job  Job

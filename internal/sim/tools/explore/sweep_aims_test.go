@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -60,6 +61,7 @@ func sweepWithSteps(t *testing.T, workers int, shard Shard, aims bool) *Report {
 }
 
 func TestASweepAimsAtTheStepsThatSeedsMiss(t *testing.T) {
+	shorttest.Skip(t)
 	plain := sweepWithSteps(t, 2, Shard{}, false)
 	r := sweepWithSteps(t, 1, Shard{}, true)
 	if plain.Tried.Hit != 1 || plain.Failed != 0 || r.Tried.Hit != 16 || r.Tried.Aimed != 20 {

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -145,6 +146,7 @@ func scriptedSweep(t *testing.T, to uint64, names ...string) *Sweep {
 }
 
 func TestSweepContinuesAfterWorkersDie(t *testing.T) {
+	shorttest.Skip(t)
 	t.Parallel()
 	s := scriptedSweep(t, 12, "bad")
 	r, err := s.Run(t.Context())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/browser"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/models/isolation"
 	"github.com/lockstep-log/lockstep/internal/sim/models/span"
 )
@@ -31,6 +32,7 @@ func pageWithCycle(t *testing.T, keys ...string) *Page {
 }
 
 func TestACycleIsDrawn(t *testing.T) {
+	shorttest.Skip(t)
 	browser.Find(t)
 	p := pageWithCycle(t, "x", "<i>y", "z")
 	b := openTab(t)

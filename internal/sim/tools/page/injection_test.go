@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/story"
 )
@@ -31,6 +32,7 @@ func hostileStory() *story.Story {
 
 // TestTextStaysText checks that no text of a run is interpreted as HTML.
 func TestTextStaysText(t *testing.T) {
+	shorttest.Skip(t)
 	p := &Page{Title: hostile, Text: hostile + "\n" + hostile, Story: hostileStory(), Pictures: []Picture{{Title: hostile, HTML: "<p>ok</p>"}}}
 	b := pageOf(t, p, mostBytes)
 	if n := strings.Count(string(b), "<img"); n != 0 {

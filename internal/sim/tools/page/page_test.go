@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/browser"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/story"
@@ -43,6 +44,7 @@ var screenshots = flag.String("screenshots", "", "save screenshots of the page i
 
 // TestBrowser opens the page of a failed run in a browser and uses it as a person would do.
 func TestBrowser(t *testing.T) {
+	shorttest.Skip(t)
 	browser.Find(t)
 	p := &Page{Title: "suspended-leader-leases, seed 1", Story: failedRun()}
 	b := openTab(t)
