@@ -27,7 +27,7 @@ func copyTopic(servers []string, from, to, member string) {
 			log.Fatal(err)
 		}
 		log.Print("starting a new session: ", err)
-		time.Sleep(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond) //nolint:forbidigo // a pause between attempts, not a wait for a condition
 	}
 }
 
