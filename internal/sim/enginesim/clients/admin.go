@@ -131,7 +131,7 @@ func (a *Administrator) step() {
 // cluster must have everything that it has acknowledged.
 func (a *Administrator) Settle() {
 	last := []chore{
-		(*Administrator).listVersions, (*Administrator).alterUsers, (*Administrator).alterQuotas, (*Administrator).createRules,
+		(*Administrator).learnVersions, (*Administrator).alterUsers, (*Administrator).alterQuotas, (*Administrator).createRules,
 		(*Administrator).describeUsers, (*Administrator).describeRules, (*Administrator).describeQuotas, (*Administrator).describeCluster,
 	}
 	for range a.topics {
@@ -228,6 +228,17 @@ func (a *Administrator) change(name, value string, o outcome) {
 // mayLack reports whether a thing may not exist now.
 func (a *Administrator) mayLack(name string) bool {
 	return a.facts.of(name).mayBe("")
+}
+
+// learnVersions repeats listVersions until some node has answered it, because all other requests need the versions.
+func (a *Administrator) learnVersions(next func()) {
+	a.listVersions(func() {
+		if a.versions == nil {
+			a.c.Kernel().After(100*time.Millisecond, func() { a.learnVersions(next) })
+			return
+		}
+		next()
+	})
 }
 
 // listVersions asks a node which versions of the requests it supports.
