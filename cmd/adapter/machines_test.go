@@ -152,15 +152,18 @@ var votersOfTheCluster = regexp.MustCompile(`group=1 index=\d+ voters="?\[([^]]*
 
 // votersSpread reports whether the first machine has less than a majority of those who vote about the state of the
 // cluster. At first, replicas 1 to 5 vote, and nodes 1 to 3 have the first three of them.
+//
+// The leader's report is not enough. Until the new voters know that the change has ended, they need a majority of the old ones.
 func (h *hall) votersSpread() bool {
 	h.log.mu.Lock()
 	defer h.log.mu.Unlock()
-	all := votersOfTheCluster.FindAllSubmatch(h.log.text.Bytes(), -1)
-	if len(all) == 0 {
-		return false
+	reports := 0
+	for _, match := range votersOfTheCluster.FindAllSubmatch(h.log.text.Bytes(), -1) {
+		if voters := strings.Fields(string(match[1])); len(voters) == 5 && !slices.Contains(voters, "3") {
+			reports++
+		}
 	}
-	voters := strings.Fields(string(all[len(all)-1][1]))
-	return len(voters) == 5 && !slices.Contains(voters, "3")
+	return reports >= len(h.nodes)-2 // the two replaced voters need not report it
 }
 
 // TestSeveralNodesOnAMachine checks that no partition ever has two replicas on one machine: when topics are created,
