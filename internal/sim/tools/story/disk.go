@@ -47,7 +47,8 @@ func Changes(all []diskmodel.Lost) (groups [][]diskmodel.Lost) {
 func DescribeLost(change []diskmodel.Lost) string { return describeLost(change, absolute) }
 
 func describeLost(all []diskmodel.Lost, file func(string) string) string {
-	first, last := all[0], all[len(all)-1]
+	byTime := func(a, b diskmodel.Lost) int { return cmp.Compare(a.AtNs, b.AtNs) }
+	first, last := slices.MinFunc(all, byTime), slices.MaxFunc(all, byTime)
 	name, when := file(first.Name), "at "+Moment(first.AtNs)
 	switch first.Kind {
 	case diskmodel.StepOpen:
