@@ -4,3 +4,40 @@
   promise: "not true: a table keeps its values until it is emptied or dropped"
   faults: power-loss
   timeline: {regexp: 'loses the renaming of \S+\.frm'}
+
+- name: table-half-altered
+  reason: ALTER, OPTIMIZE and TRUNCATE do not sync their renames either, so a table's files can disagree with InnoDB's dictionary.
+  oracle: always
+  promise: "not true: each table can be read after the faults"
+  message: {regexp: 'Tablespace is missing for a table|is corrupted\. Please drop the table'}
+  timeline: "loses the renaming of *#sql-*"
+
+- name: rename-not-replayed
+  reason: If a power loss undoes the renaming of a table's data, InnoDB may fail to replay it and never start again.
+  oracle: exit
+  promise: db exits again and again* Aborting
+  log: {regexp: 'InnoDB: Plugin initialization aborted with error (Tablespace already exists|Tablespace not found|Data structure corruption)'}
+  timeline: {regexp: 'loses the renaming of \S+\.ibd'}
+
+- name: checkpoint-over-unsynced-pages
+  reason: After a crash, InnoDB advances its checkpoint without syncing the pages that the killed process wrote.
+  message: has crashed with SIGABRT
+  log: "Failing assertion: tail.trx_no <= last_trx_no"
+  timeline: [crash of db, loses unsynced bytes * of /data/ibdata1]
+
+- name: no-write-without-server
+  reason: &server-down The only server does not start any more, which is a violation of its own.
+  promise: "not true: a new write reaches every server after the faults"
+  after: db exits again and again*
+
+- name: no-answer-without-server
+  reason: *server-down
+  promise: "not true: the primary answers after the faults"
+  after: db exits again and again*
+
+- name: visible-before-synced
+  reason: InnoDB shows a commit to readers before its log is synced, so a power loss can undo what they have read.
+  oracle: transactions
+  promise: "transactions violate *: two reads of a list have incompatible orders"
+  message: "T2: * -> unknown"
+  timeline: loses unsynced bytes * of /data/ib_logfile0
