@@ -38,6 +38,6 @@
 - name: visible-before-synced
   reason: InnoDB shows a commit to readers before its log is synced, so a power loss can undo what they have read.
   oracle: transactions
-  promise: "transactions violate *: two reads of a list have incompatible orders"
+  promise: "transactions violate read committed: two reads of a list have incompatible orders"
   message: "T2: * -> unknown"
   timeline: loses unsynced bytes * of /data/ib_logfile0
