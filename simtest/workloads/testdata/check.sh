@@ -108,6 +108,7 @@ check_redis() {
   notices redis keeps-deleted durable 'what was deleted or dropped stays away'
   notices redis standby-keeps-deleted durable 'each standby has the tables of the primary'
   notices redis breaks-tables durable 'each table can be read'
+  notices redis breaks-first-keeps-rest durable 'what was deleted or dropped stays away'
   "$sim" sweep "$files/wrong/redis.yaml" --seeds 1..2 | grep -F '{table}' | grep -F 'unknown command' # The sweep lists what it skips.
   notices redis refuses durable
   notices redis refuses strict-serializable

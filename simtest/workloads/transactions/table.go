@@ -115,6 +115,11 @@ func (c *client) judgeTables(ctx context.Context, tables []*table, withStandbys 
 	want := make([][]string, len(tables))
 	for i, t := range tables {
 		if want[i], err = t.read(ctx, primary); err != nil {
+			if rest := tables[i+1:]; len(rest) > 0 && ctx.Err() == nil {
+				// This table must not hide a loss in the others. They get a new connection, and only the first error is reported.
+				primary.Close()
+				_ = c.judgeTables(ctx, rest, false)
+			}
 			return err
 		}
 		t.judge(want[i], c.window > 0)

@@ -30,6 +30,10 @@ def strikes(name: str) -> bool:
     return flaw == name and requests % 5 == 0
 
 
+def tables() -> list[bytes]:
+    return [key for key in primary if key.startswith(b"lockstep_")]
+
+
 def write(verb: bytes, key: bytes, value: bytes) -> None:
     if strikes("loses"):
         return
@@ -53,6 +57,10 @@ def run(data: Data, command: Command) -> bytes:
             return b"+OK\r\n" if verb == b"set" else b":1\r\n"
         case [b"lrange", key, _, _] if flaw == "breaks-tables" and key.startswith(b"lockstep_") and key in data:
             return b"-ERR cannot read\r\n"
+        case [b"lrange", key, _, _] if flaw == "breaks-first-keeps-rest" and tables()[:1] == [key] and len(tables()) > 1:
+            return b"-ERR cannot read\r\n"
+        case [b"del", _] if flaw == "breaks-first-keeps-rest":
+            return b":1\r\n"
         case [b"lrange", key, _, _] if flaw != "hides-lists":
             values = data.get(key, [])
             if flaw == "caches" and requests < 20:  # the final read is right
