@@ -31,14 +31,16 @@ func Refusal(err error) string {
 
 func absolute(name string) string { return path.Join("/", name) }
 
-// Changes groups what a power loss has undone. Each change of a name is alone, and the writes to one file are together.
+// Changes groups what a power loss has undone. Each change of a name is alone, and the writes to one file are together,
+// the oldest first.
 func Changes(all []diskmodel.Lost) (groups [][]diskmodel.Lost) {
 	for len(all) > 0 {
 		n := 1
 		for n < len(all) && all[0].Kind == diskmodel.StepWrite && all[n].Kind == diskmodel.StepWrite && all[n].Name == all[0].Name {
 			n++
 		}
-		groups, all = append(groups, all[:n]), all[n:]
+		group := slices.SortedStableFunc(slices.Values(all[:n]), func(a, b diskmodel.Lost) int { return cmp.Compare(a.AtNs, b.AtNs) })
+		groups, all = append(groups, group), all[n:]
 	}
 	return groups
 }
@@ -47,8 +49,7 @@ func Changes(all []diskmodel.Lost) (groups [][]diskmodel.Lost) {
 func DescribeLost(change []diskmodel.Lost) string { return describeLost(change, absolute) }
 
 func describeLost(all []diskmodel.Lost, file func(string) string) string {
-	byTime := func(a, b diskmodel.Lost) int { return cmp.Compare(a.AtNs, b.AtNs) }
-	first, last := slices.MinFunc(all, byTime), slices.MaxFunc(all, byTime)
+	first, last := all[0], all[len(all)-1]
 	name, when := file(first.Name), "at "+Moment(first.AtNs)
 	switch first.Kind {
 	case diskmodel.StepOpen:

@@ -13,7 +13,7 @@ func TestLostWritesRangeFromTheEarliestToTheLatest(t *testing.T) {
 		writes = append(writes, diskmodel.Lost{Kind: diskmodel.StepWrite, Name: "pid", Off: int64(i), Bytes: 1, AtNs: at})
 	}
 	const want = "unsynced bytes 0-3 of /pid, written from 1.000000s to 4.000000s"
-	if got := DescribeLost(writes); got != want {
+	if got := DescribeLost(Changes(writes)[0]); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
