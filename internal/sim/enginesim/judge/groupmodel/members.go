@@ -78,7 +78,9 @@ func (c *coordinator) announced(t *talk, was, now *groups.Group) string {
 		}
 		// A static member that has missed the rebalance keeps its subscription, even if its join has arrived since.
 		keeps := !d.members[s.ID] && slices.ContainsFunc(was.Members, func(o groups.Member) bool {
-			return o.ID == s.ID && bytes.Equal(o.Metadata, s.Metadata)
+			return o.ID == s.ID && slices.ContainsFunc(o.Protocols, func(p groups.Protocol) bool {
+				return p.Name == now.Protocol && bytes.Equal(p.Metadata, s.Metadata)
+			})
 		})
 		if !keeps && !t.member(s.ID).subscribed(now.Protocol, s.Metadata) {
 			return fmt.Sprintf("the subscription of member %s in generation %d is not the one that it has sent", s.ID, now.Generation)

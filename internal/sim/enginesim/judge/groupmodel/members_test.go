@@ -18,12 +18,14 @@ func TestOnlyAnAbsentMemberKeepsItsSubscription(t *testing.T) {
 		{joined: true, stored: "old"},
 		{stored: "old", right: true},
 		{stored: "other"},
+		{stored: "for the last assignor"},
 	} {
 		c := &coordinator{talks: map[string]*talk{}}
 		heard := c.talk("g")
 		heard.member("m").joins = []*kmsg.JoinGroupRequest{{Protocols: []kmsg.JoinGroupRequestProtocol{{Metadata: []byte("new")}}}}
 		heard.rounds[2] = &round{members: map[string]bool{"m": test.joined}, assignments: []map[string][]byte{nil}}
-		was := &groups.Group{Generation: 1, Members: []groups.Member{{ID: "m", Instance: "i", Metadata: []byte("old")}}}
+		sent := []groups.Protocol{{Name: "last", Metadata: []byte("for the last assignor")}, {Metadata: []byte("old")}}
+		was := &groups.Group{Generation: 1, Protocol: "last", Members: []groups.Member{{ID: "m", Instance: "i", Protocols: sent, Metadata: sent[0].Metadata}}}
 		now := &groups.Group{Generation: 2, Members: []groups.Member{{ID: "m", Instance: "i", Metadata: []byte(test.stored)}}}
 		if problem := c.announced(heard, was, now); (problem == "") != test.right {
 			t.Errorf("%+v: %q", test, problem)
