@@ -94,6 +94,7 @@ func (ch *chooser) chooseReplica(g *view.Group) {
 	case c.Now() < d.chooseAt:
 	case d.chosen == nil && draw.Chance(1, 3):
 		d.chooseAt = c.Now() + sim.Time(time.Second)
+		c.judge.InSync.LookAtAll()
 		for _, h := range stopped {
 			h.machine.Crash()
 			h.machine.StartUnlessDown()

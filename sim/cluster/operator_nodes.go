@@ -119,6 +119,7 @@ func (op *operator) takeAway(h *host) {
 		})
 		return
 	}
+	c.judge.InSync.LookAtAll()
 	h.Removed = true
 	for _, made := range op.making {
 		made.nodeHasLeft = true

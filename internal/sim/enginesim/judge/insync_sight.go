@@ -31,7 +31,7 @@ type InSync struct {
 func (c *InSync) MembersChanged(g *view.Group) { *c.tenures.of(g) = Tenure{} }
 
 // LookAtAll finds out, for all groups, which followers have caught up with their leader. It must be
-// called right before a fault begins or ends, and before a restart. Otherwise, a follower that was
+// called right before a fault begins or ends, and before a node ends. Otherwise, a follower that was
 // up to date only between two periodic samples would be missed.
 func (c *InSync) LookAtAll() {
 	for _, g := range c.Groups {
