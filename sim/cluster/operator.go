@@ -63,6 +63,9 @@ func (op *operator) removeLost(node env.NodeID, then func(engine.AdminResponse))
 func (e *operatorCommand) ask() {
 	c, node := e.o.c, e.o.target
 	e.tries++
+	if e.settings != nil && e.tries > 1 {
+		e.settings.Repeated()
+	}
 	answered := false
 	once := func(f func()) func() {
 		return func() {

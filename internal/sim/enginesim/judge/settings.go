@@ -58,6 +58,9 @@ func (c *Settings) Requested(command metadata.Command) *SettingsRequest {
 	return r
 }
 
+// Repeated is called when the operator sends the request again, as it does if the acknowledgement was lost.
+func (r *SettingsRequest) Repeated() { r.overNs = 0 }
+
 // Acknowledges is called when a node with the metadata s acknowledges a request. If that was the first attempt, no other
 // copy of the request exists.
 func (c *Settings) Acknowledges(r *SettingsRequest, node env.NodeID, s *metadata.State, firstAttempt bool) {
