@@ -40,7 +40,8 @@ func Changes(all []diskmodel.Lost) (groups [][]diskmodel.Lost) {
 			n++
 		}
 		group := slices.SortedStableFunc(slices.Values(all[:n]), func(a, b diskmodel.Lost) int { return cmp.Compare(a.AtNs, b.AtNs) })
-		groups, all = append(groups, group), all[n:]
+		groups = append(groups, group)
+		all = all[n:]
 	}
 	return groups
 }
