@@ -1,9 +1,11 @@
-// Plain is the part of the linter that concerns only new code. It reports two kinds of statements that are hard to read:
+// Plain is the part of the linter that concerns only new code. It reports what is hard to read:
 //
 //   - an assignment of several values to several variables, such as a, b, c = x, y, z, unless it swaps them
 //   - && and || in one expression without brackets
+//   - a line of more than 120 columns, with a tab stop every four columns
 //
-// Code that commit acc26355 already had is left alone, even if it has moved. Run it in the root of a clone with its history:
+// Code that is older than a rule is left alone, even if it has moved, and so are generated files. Run it in the root
+// of a clone with its history:
 //
 //	go run ./test/plain
 package main
@@ -20,14 +22,30 @@ import (
 	"strings"
 )
 
-// base is the last commit before these rules.
-const base = "acc26355"
+// finder returns the findings in one file.
+type finder func(name string, source []byte) ([]finding, error)
+
+// rule is a check that applies to the code that was written after a certain commit.
+type rule struct {
+	base string // the last commit before the rule
+	find finder
+	old  finder // what a file of the base has that the rule leaves alone
+}
+
+var rules = []rule{
+	{base: "acc26355", find: hardStatements, old: hardStatements},
+	{base: "f5c91d55", find: longLines, old: allLines}, // gofmt may push an old line beyond the limit
+}
 
 func main() {
-	found, err := newFindings()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "plain:", err)
-		os.Exit(2)
+	var found []finding
+	for _, r := range rules {
+		more, err := r.newFindings()
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "plain:", err)
+			os.Exit(2)
+		}
+		found = append(found, more...)
 	}
 	for _, f := range found {
 		fmt.Printf("%s: %s: %s\n", f.at, f.advice, f.code)
@@ -45,18 +63,20 @@ type finding struct {
 }
 
 // newFindings returns the findings in the changed files, without those that these files had at the base.
-func newFindings() ([]finding, error) {
-	old, err := findIn(func(name string) ([]byte, error) { return git("show", base+":"+name) }, changed("MD"))
+func (r rule) newFindings() ([]finding, error) {
+	atBase := func(name string) ([]byte, error) { return git("show", r.base+":"+name) }
+	old, err := findIn(r.old, atBase, r.changed("MD"))
 	if err != nil {
 		return nil, err
 	}
-	now, err := findIn(os.ReadFile, changed("MA"), []string{"ls-files", "-z", "--others", "--exclude-standard"})
+	untracked := []string{"ls-files", "-z", "--others", "--exclude-standard"}
+	now, err := findIn(r.find, os.ReadFile, r.changed("MA"), untracked)
 	return without(now, old), err
 }
 
 // changed returns the arguments with which git lists the files that have changed in one of the given ways.
-func changed(ways string) []string {
-	return []string{"diff", "-z", "--name-only", "--no-renames", "--diff-filter=" + ways, base}
+func (r rule) changed(ways string) []string {
+	return []string{"diff", "-z", "--name-only", "--no-renames", "--diff-filter=" + ways, r.base}
 }
 
 // without removes one finding with the same code for each old one.
@@ -72,7 +92,7 @@ func without(now, old []finding) []finding {
 }
 
 // findIn returns the findings in the Go files that some commands of git list.
-func findIn(read func(name string) ([]byte, error), commands ...[]string) ([]finding, error) {
+func findIn(find finder, read func(name string) ([]byte, error), commands ...[]string) ([]finding, error) {
 	var all []finding
 	for _, args := range commands {
 		names, err := git(args...)
@@ -107,8 +127,8 @@ func git(args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// find returns the findings in one file.
-func find(name string, source []byte) (found []finding, err error) {
+// hardStatements returns the assignments and conditions of a file that break a rule.
+func hardStatements(name string, source []byte) (found []finding, err error) {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, name, source, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil || ast.IsGenerated(file) {

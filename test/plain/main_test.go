@@ -4,7 +4,7 @@ import "testing"
 
 func findings(t *testing.T, statements string) []finding {
 	t.Helper()
-	found, err := find("f.go", []byte("package p\nfunc f() {\n"+statements+"\n}"))
+	found, err := hardStatements("f.go", []byte("package p\nfunc f() {\n"+statements+"\n}"))
 	if err != nil {
 		t.Fatal(err)
 	}
