@@ -260,8 +260,10 @@ type TuningConfig struct {
 	// journalMaxBytes if that is less.
 	JournalRetainBytes int64 `yaml:"journalRetainBytes,omitempty"`
 
-	// JournalMaxBytes is the maximum size of the journal. If checkpoints do not free enough
-	// space in it, produce requests are refused. In the worst case, a starting node reads the
+	// JournalMaxBytes is the size to which the journal may grow, not counting two spare files. If
+	// checkpoints do not free enough space in it, produce requests are refused. The journal can
+	// exceed this size in four cases, one of them without a bound: see
+	// docs/reference/bounds.md#the-size-of-the-journal. In the worst case, a starting node reads the
 	// whole journal. Default: 1 GiB.
 	JournalMaxBytes int64 `yaml:"journalMaxBytes,omitempty"`
 

@@ -335,8 +335,10 @@ tuning:
   # Default: 512 MiB, or half of journalMaxBytes if that is less.
   #journalRetainBytes: 512MiB
 
-  # The maximum size of the journal. If checkpoints do not free enough space in it, produce requests
-  # are refused. In the worst case, a starting node reads the whole journal.
+  # The size to which the journal may grow, not counting two spare files. If checkpoints do not free
+  # enough space in it, produce requests are refused. The journal can exceed this size in four
+  # cases, one of them without a bound: see docs/reference/bounds.md#the-size-of-the-journal. In the
+  # worst case, a starting node reads the whole journal.
   # Default: 1 GiB.
   #journalMaxBytes: 1GiB
 
