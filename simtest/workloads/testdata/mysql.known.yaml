@@ -1,26 +1,37 @@
+# Not all of these are bugs of MariaDB. docs/simulate/workloads.md#known-failures-of-mariadb has the evidence.
+
 - name: lost-rename
-  reason: MariaDB 10.11 acknowledges RENAME TABLE without syncing the directory, so a power loss can undo it.
+  reason: >-
+    A real bug, also on ext4 and XFS. MariaDB 10.11 acknowledges RENAME TABLE without syncing the directory, so a
+    power loss can undo it.
   oracle: always
   promise: "not true: a table keeps its values until it is emptied or dropped"
   faults: power-loss
   timeline: {regexp: 'loses the renaming of \S+\.frm'}
 
 - name: table-half-altered
-  reason: ALTER, OPTIMIZE and TRUNCATE do not sync their renames either, so a table's files can disagree with InnoDB's dictionary.
+  reason: >-
+    The same cause as lost-rename. ALTER, OPTIMIZE and TRUNCATE do not sync their renames either, so a table's files
+    can disagree with InnoDB's dictionary.
   oracle: always
   promise: "not true: each table can be read after the faults"
   message: {regexp: 'Tablespace is missing for a table|is corrupted\. Please drop the table'}
   timeline: "loses the renaming of *#sql-*"
 
 - name: rename-not-replayed
-  reason: If a power loss undoes the renaming of a table's data, InnoDB may fail to replay it and never start again.
+  reason: >-
+    The same cause as lost-rename. If a power loss undoes the renaming of a table's data, InnoDB may fail to replay it
+    and never start again.
   oracle: exit
   promise: db exits again and again* Aborting
   log: {regexp: 'InnoDB: Plugin initialization aborted with error (Tablespace already exists|Tablespace not found|Data structure corruption)'}
   timeline: {regexp: 'loses the renaming of \S+\.ibd'}
 
 - name: checkpoint-over-unsynced-pages
-  reason: After a crash, InnoDB advances its checkpoint without syncing the pages that the killed process wrote.
+  reason: >-
+    Unproven, and probably caused by the simulator's model of O_DIRECT. After a crash, InnoDB advances its checkpoint
+    without syncing the pages that the killed process wrote. On a real disk, any later fdatasync would save them,
+    unless their blocks were newly allocated.
   message: has crashed with SIGABRT
   log: "Failing assertion: tail.trx_no <= last_trx_no"
   timeline: [crash of db, loses unsynced bytes * of /data/ibdata1]
@@ -35,8 +46,11 @@
   promise: "not true: the primary answers after the faults"
   after: db exits again and again*
 
+# This pattern is wider than its cause, so it may hide another failure after a power loss.
 - name: visible-before-synced
-  reason: InnoDB shows a commit to readers before its log is synced, so a power loss can undo what they have read.
+  reason: >-
+    Intended by InnoDB (see trx_t::commit_state). It shows a commit to readers before its log is synced, so a power
+    loss can undo what they have read.
   oracle: transactions
   promise: "transactions violate read committed: two reads of a list have incompatible orders"
   message: "T2: * -> unknown"

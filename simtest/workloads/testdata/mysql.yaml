@@ -1,4 +1,4 @@
-# One MariaDB, at the levels that it really gives. Every seed must pass, but for the bugs in mysql.known.yaml.
+# One MariaDB, at the levels that it really gives. Every seed must pass, but for the failures in mysql.known.yaml.
 settings:
   level: [serializable, read-committed]
   isolation: [""] # check.sh sets a weaker one
