@@ -72,13 +72,46 @@ func TestLedgerExplainsEachSlowRun(t *testing.T) {
 	}
 }
 
-func TestLedgerTablesMatchTheReports(t *testing.T) {
+func TestLedgerTableMatchesTheReports(t *testing.T) {
+	if want := ledgerTable(t, readLedger(t)); !strings.Contains(ledgerFile(t, "README.md"), want) {
+		t.Errorf("scenarios/ledger/README.md must have this table:\n%s", want)
+	}
+}
+
+// TestLedgerVerdictsAreInTheReadme checks the verdict and the totals of each requirement that the sweeps measure.
+func TestLedgerVerdictsAreInTheReadme(t *testing.T) {
 	sweeps := readLedger(t)
-	for page, columns := range map[string][]ledgerSweep{"README.md": sweeps, "../../README.md": sweeps[:2]} {
-		if want := ledgerTable(t, columns); !strings.Contains(ledgerFile(t, page), want) {
-			t.Errorf("scenarios/ledger/%s must have this table:\n%s", page, want)
+	readme := ledgerFile(t, "../../README.md")
+	check := func(requirement string, count func(ledgerSweep) (bad, all uint64)) {
+		var bad, all uint64
+		for _, s := range sweeps {
+			b, a := count(s)
+			bad += b
+			all += a
+		}
+		verdict := "met"
+		if bad > 0 {
+			verdict = "missed"
+		}
+		want := fmt.Sprintf("| %s | %s | %s of %s ", requirement, verdict, thousands(bad), thousands(all))
+		if !strings.Contains(readme, want) {
+			t.Errorf("the README must have a row that begins with:\n%s", want)
 		}
 	}
+	check("an election takes under 5 s", func(s ledgerSweep) (bad, all uint64) {
+		return tooSlow(s.Metrics.ElectionMs), s.Metrics.ElectionMs.Samples
+	})
+	check("a failover takes under 5 s", func(s ledgerSweep) (bad, all uint64) {
+		return tooSlow(s.Metrics.FailoverMs), s.Metrics.FailoverMs.Samples
+	})
+	check("no acknowledged record is lost", func(s ledgerSweep) (bad, all uint64) {
+		return uint64(s.Metrics.DataLoss), s.verdict(checker.LostWrite).Checked
+	})
+	check("the reported in-sync replicas are exact", func(s ledgerSweep) (bad, all uint64) {
+		v := s.verdict(checker.ISRAccuracy)
+		return uint64(v.Violations), v.Checked
+	})
+	check("all seeds pass", func(s ledgerSweep) (bad, all uint64) { return s.Seeds - s.Passed, s.Seeds })
 }
 
 func ledgerTable(t *testing.T, sweeps []ledgerSweep) string {
@@ -128,13 +161,18 @@ func countCell(bad, all uint64, what string) string {
 }
 
 func timesCell(d *Distribution) string {
+	return countCell(tooSlow(d), d.Samples, fmt.Sprintf("slower; p99 %.1f s, longest %.1f s", d.P99/1000, d.Max/1000))
+}
+
+// tooSlow counts the samples that miss the required time.
+func tooSlow(d *Distribution) uint64 {
 	var slow uint64
 	for ms, n := range d.Counts {
 		if ms >= runs.RequiredRecovery.Milliseconds() {
 			slow += n
 		}
 	}
-	return countCell(slow, d.Samples, fmt.Sprintf("slower; p99 %.1f s, longest %.1f s", d.P99/1000, d.Max/1000))
+	return slow
 }
 
 // failuresCell counts failed runs by their classes. These come from the ledger's page, because an oracle cannot tell
