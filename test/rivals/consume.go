@@ -11,8 +11,10 @@ import (
 )
 
 // fill fills one partition of a topic after the other. So the batches are full, however fast the cluster takes them.
-func (c *contest) fill(ctx context.Context, seeds []string, topic string, partitions int, options ...kgo.Opt) error {
-	return c.produceEach(ctx, seeds, topic, c.records, func(i int) int32 { return int32(i * partitions / c.records) },
+func (c *contest) fill(
+	ctx context.Context, seeds []string, topic string, partitions, records int, options ...kgo.Opt,
+) error {
+	return c.produceEach(ctx, seeds, topic, records, func(i int) int32 { return int32(i * partitions / records) },
 		append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 }
 

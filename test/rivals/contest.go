@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/adapter"
 )
 
 const (
@@ -34,22 +37,41 @@ type contest struct {
 	results  results
 	value    []byte
 	lockstep servers
+	other    servers       // another build of Lockstep; no addresses if it does not take part
 	kafka    servers       // no addresses if it does not take part
 	nats     servers       // no addresses if it does not take part
 	atOnce   *atOnceNodes  // a cluster that answers at once and stores nothing
 	javaCPU  time.Duration // processor time of all Java clients so far
 }
 
-func startContest(ctx context.Context, o *options, dir string) (c *contest, err error) {
-	c = &contest{options: o, value: make([]byte, recordBytes)}
+func newContest(o *options) *contest {
+	c := &contest{options: o, value: make([]byte, recordBytes)}
 	_, _ = rand.Read(c.value) // Read never fails
-	if c.lockstep, err = startLockstep(ctx, dir, o.adapter); err != nil {
-		return c, err
+	return c
+}
+
+// startSpeakingKafka starts the clusters that take part and serve Kafka's clients.
+func (c *contest) startSpeakingKafka(
+	ctx context.Context, dir string, tuning adapter.TuningConfig, kafkaSettings string,
+) (err error) {
+	if c.lockstep, err = startLockstep(ctx, dir, c.adapter, tuning); err != nil {
+		return err
 	}
-	if o.jars != "" {
-		if c.kafka, err = startKafka(ctx, dir, o.jars); err != nil {
-			return c, err
+	if c.otherAdapter != "" {
+		if c.other, err = startLockstep(ctx, filepath.Join(dir, "other"), c.otherAdapter, tuning); err != nil {
+			return err
 		}
+	}
+	if c.jars != "" {
+		c.kafka, err = startKafka(ctx, dir, c.jars, kafkaSettings)
+	}
+	return err
+}
+
+func startContest(ctx context.Context, o *options, dir string) (c *contest, err error) {
+	c = newContest(o)
+	if err := c.startSpeakingKafka(ctx, dir, adapter.TuningConfig{}, ""); err != nil {
+		return c, err
 	}
 	if o.nats != "" {
 		if c.nats, err = startNATS(dir, o.nats); err != nil {
@@ -63,7 +85,7 @@ func startContest(ctx context.Context, o *options, dir string) (c *contest, err 
 }
 
 func (c *contest) stop() {
-	for _, s := range []*servers{&c.lockstep, &c.kafka, &c.nats} {
+	for _, s := range []*servers{&c.lockstep, &c.other, &c.kafka, &c.nats} {
 		s.stop()
 	}
 	if c.atOnce != nil {
@@ -121,7 +143,7 @@ func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
 		return err
 	}
 	if c.has("consume") {
-		if err := c.fill(ctx, seeds, readTopic, readPartitions); err != nil {
+		if err := c.fill(ctx, seeds, readTopic, readPartitions, c.records); err != nil {
 			return err
 		}
 	}
@@ -140,7 +162,7 @@ func (c *contest) prepareTopics(ctx context.Context, seeds []string) error {
 		return err
 	}
 	progress("the partitions are created")
-	return c.fill(ctx, seeds, wideTopic, c.wide, kgo.ProducerBatchMaxBytes(16<<10))
+	return c.fill(ctx, seeds, wideTopic, c.wide, c.records, kgo.ProducerBatchMaxBytes(16<<10))
 }
 
 func newTopic(name string, partitions int32, replicas int16) kmsg.CreateTopicsRequestTopic {
@@ -196,9 +218,15 @@ type rival struct {
 	*servers
 }
 
+// otherBuild is the name of the cluster that runs the program of the flag -other.
+const otherBuild = "other build"
+
 // speakingKafka returns the clusters that take part and serve Kafka's clients.
 func (c *contest) speakingKafka() []rival {
 	all := []rival{{"Lockstep", &c.lockstep}}
+	if len(c.other.addresses) > 0 {
+		all = append(all, rival{otherBuild, &c.other})
+	}
 	if len(c.kafka.addresses) > 0 {
 		all = append(all, rival{"Kafka", &c.kafka})
 	}
@@ -213,13 +241,17 @@ func inTurn(round int, turns []turn) error {
 	for i := range turns {
 		// No turn shares the disk with the unsynced records of the previous one, or the processors with its
 		// background work.
-		_ = exec.Command("sync").Run() // not every system has this program
+		syncDisks()
 		<-time.After(time.Second)
 		if err := turns[(i+round)%len(turns)](); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func syncDisks() {
+	_ = exec.Command("sync").Run() // not every system has this program
 }
 
 func (c *contest) javaArgs(args ...string) []string {

@@ -24,7 +24,8 @@ var small = []struct{ command, flags string }{
 	{"GOMAXPROCS=1 go run ./cmd/sim bench", "--seeds 1"},
 	{"go test ", "-benchtime 1x"},
 	{"go run -C test/embedding ", "-rounds 1 -turn 20ms -warm 0"},
-	{"go run ./test/rivals ", "-rounds 1 -records 2000 -singles 20 -warm 2000 -wide 200 -sustain 2s"},
+	{"go run ./test/rivals ", "-rounds 1 -records 2000 -singles 20 -warm 2000 -wide 200 -sustain 2s " +
+		"-rows steady -length 2s -warm-up 1s -results= -plot="},
 }
 
 // TestCommandsOfThePage runs every command in the code blocks of docs/reference/performance.md, on a small load.

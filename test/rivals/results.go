@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -42,14 +43,18 @@ func (r *results) addTimes(name string, times []time.Duration) {
 }
 
 // write prints the median, the smallest and the largest value of each measurement, and all values. The
-// ratios between Lockstep and Apache Kafka follow.
+// ratios between Lockstep and the other clusters follow.
 func (r *results) write(to io.Writer) {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "MEASURED\tMEDIAN\tMIN\tMAX\tROUNDS")
 	for _, name := range r.names {
 		writeRow(w, name, r.values[name])
 	}
-	for _, other := range []string{"Kafka", syncedKafka} {
+	others := []string{"Kafka", syncedKafka}
+	if slices.ContainsFunc(r.names, func(name string) bool { return strings.Contains(name, otherBuild) }) {
+		others = append(others, otherBuild)
+	}
+	for _, other := range others {
 		fmt.Fprintf(w, "\t\t\t\t\nLOCKSTEP / %s\tMEDIAN\tMIN\tMAX\tROUNDS\n", strings.ToUpper(other))
 		for _, name := range r.names {
 			if ratios := r.ratios(name, other); len(ratios) > 0 {

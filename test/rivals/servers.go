@@ -9,8 +9,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/internal/freeport"
 	"github.com/lockstep-log/lockstep/internal/live"
 )
@@ -23,13 +25,47 @@ type servers struct {
 	running   []*live.Process
 	addresses []string // addresses for clients of Kafka, or of NATS
 	own       []string // addresses for the client of this project
+	data      []string // data directories
+
+	launch       []func() (*live.Process, error) // starts the node with this index again
+	writtenEnded float64                         // bytes that the processes wrote which stopNode has ended
 }
 
 // start starts a process whose output goes to a file in dir.
 func (s *servers) start(dir, name, program string, args ...string) error {
-	p, err := live.StartProcess(filepath.Join(dir, name+".log"), program, args...)
+	launch := func() (*live.Process, error) {
+		return live.StartProcess(filepath.Join(dir, name+".log"), program, args...)
+	}
+	p, err := launch()
 	if err == nil {
 		s.running = append(s.running, p)
+		s.launch = append(s.launch, launch)
+		s.data = append(s.data, filepath.Join(dir, name))
+	}
+	return err
+}
+
+// stopNode stops a node cleanly. It kills the node if ctx ends first.
+func (s *servers) stopNode(ctx context.Context, i int) error {
+	p := s.running[i]
+	s.writtenEnded += ioCount(p, writeBytes)
+	if err := p.Signal(syscall.SIGTERM); err != nil {
+		p.Kill()
+		return fmt.Errorf("stop node %d: %w", i+1, err)
+	}
+	spare := context.AfterFunc(ctx, p.Kill)
+	_ = p.Wait() // after a signal, Java's exit status is not 0
+	if !spare() {
+		return fmt.Errorf("node %d has not stopped: %w", i+1, context.Cause(ctx))
+	}
+	return nil
+}
+
+// startNode starts a node that has stopped.
+func (s *servers) startNode(i int) error {
+	p, err := s.launch[i]()
+	if err == nil {
+		s.running[i] = p
 	}
 	return err
 }
@@ -42,10 +78,21 @@ func (s *servers) stop() {
 }
 
 // startLockstep starts three nodes of this project, each in its own process.
-func startLockstep(ctx context.Context, dir, program string) (s servers, err error) {
+func startLockstep(ctx context.Context, dir, program string, tuning adapter.TuningConfig) (s servers, err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return s, err
+	}
 	c, err := live.New(dir, program, nodes)
 	if err != nil {
 		return s, err
+	}
+	for _, n := range c {
+		n.Config.Tuning = tuning
+		s.data = append(s.data, n.Config.Data)
+		s.launch = append(s.launch, func() (*live.Process, error) {
+			err := n.Start(ctx)
+			return n.Process(), err
+		})
 	}
 	err = c.Start(ctx)
 	for _, n := range c {
@@ -72,8 +119,8 @@ transaction.state.log.num.partitions=16
 log.dirs=%[5]s
 `
 
-// startKafka starts three nodes of Apache Kafka.
-func startKafka(ctx context.Context, dir, jars string) (s servers, err error) {
+// startKafka starts three nodes of Apache Kafka. The lines in settings are added to their properties.
+func startKafka(ctx context.Context, dir, jars, settings string) (s servers, err error) {
 	free, err := freeport.Addresses(2 * nodes)
 	if err != nil {
 		return s, err
@@ -88,7 +135,7 @@ func startKafka(ctx context.Context, dir, jars string) (s servers, err error) {
 	for i := range nodes {
 		file := filepath.Join(dir, kafkaName(i)+".properties")
 		text := fmt.Sprintf(kafkaProperties, i+1, strings.Join(voters, ","), free[i], free[nodes+i], filepath.Join(dir, kafkaName(i)))
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(text+settings), 0o644); err != nil {
 			return s, err
 		}
 		go func() {

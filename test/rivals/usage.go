@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/live"
 	"github.com/lockstep-log/lockstep/internal/processes"
 )
 
@@ -21,17 +22,36 @@ func (s *servers) cpu() (sum time.Duration) {
 	return sum
 }
 
-var writeBytes = regexp.MustCompile(`(?m)^write_bytes: (\d+)`)
+var (
+	writeBytes = regexp.MustCompile(`(?m)^write_bytes: (\d+)`)
+	readBytes  = regexp.MustCompile(`(?m)^read_bytes: (\d+)`)
+)
+
+// ioCount returns one of the counters of a process's I/O, or 0 if the system is not Linux.
+func ioCount(p *live.Process, counter *regexp.Regexp) float64 {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.Pid)) // without the file, nothing matches
+	found := counter.FindSubmatch(text)
+	if found == nil {
+		return 0
+	}
+	n, _ := strconv.ParseFloat(string(found[1]), 64) // it has only digits
+	return n
+}
 
 // written returns how many bytes the processes have written to files so far, or 0 if the system is not Linux.
 // A page of the page cache counts when it is changed, and again if it is changed after it has reached the disk.
-func (s *servers) written() (sum float64) {
+func (s *servers) written() float64 {
+	sum := s.writtenEnded
 	for _, p := range s.running {
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.Pid)) // without the file, nothing matches
-		if found := writeBytes.FindSubmatch(text); found != nil {
-			n, _ := strconv.ParseFloat(string(found[1]), 64) // it has only digits
-			sum += n
-		}
+		sum += ioCount(p, writeBytes)
+	}
+	return sum
+}
+
+// readFromDisk returns how many bytes the processes have read that were not in the page cache.
+func (s *servers) readFromDisk() (sum float64) {
+	for _, p := range s.running {
+		sum += ioCount(p, readBytes)
 	}
 	return sum
 }
