@@ -97,7 +97,7 @@ func TestTheLastOfThreeNodesIsRecovered(t *testing.T) {
 // each release since the third, in both kinds of cluster.
 func TestReleasedDataIsRecovered(t *testing.T) {
 	onlyLive(t)
-	for _, release := range []string{thirdRelease, fourthRelease, fifthRelease, newestRelease} {
+	for _, release := range releasesFrom(thirdRelease) {
 		t.Run(release, func(t *testing.T) { recoverReleasedData(t, released(t, release)) })
 	}
 }

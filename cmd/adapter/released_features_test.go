@@ -10,14 +10,22 @@ import (
 // newFeatures uses what the newest release does not know, in each step of an upgrade. If a node still
 // runs that release, the cluster has to behave as it does. After the last step, the features must work.
 // Features of package lockstep have tests of their own, such as TestReleasedIDsAreForgottenAlike.
-func (k *kafkaUse) newFeatures(step int, upgraded bool) {
+func (k *kafkaUse) newFeatures(step int, _ bool) {
+	k.t.Helper()
+	k.noReplicasDiffer(step)
+	k.nodesServe(true)
+}
+
+// featuresAfterSixthRelease is like newFeatures, for an upgrade from the sixth release.
+func (k *kafkaUse) featuresAfterSixthRelease(step int, upgraded bool) {
 	k.t.Helper()
 	k.noReplicasDiffer(step)
 	k.nodesServe(upgraded)
 }
 
-// nodesServe checks that no node takes the rarer announcements of the release for a broken link.
-func (k *kafkaUse) nodesServe(upgraded bool) {
+// nodesServe checks that no node takes the announcements of another version for a broken link. Unless allReport is
+// set, one node may report no state, as those of the sixth release do.
+func (k *kafkaUse) nodesServe(allReport bool) {
 	k.t.Helper()
 	var states []string
 	if !livetest.Eventually(func() bool {
@@ -26,8 +34,9 @@ func (k *kafkaUse) nodesServe(upgraded bool) {
 		for i := range s.Nodes {
 			states = append(states, s.Nodes[i].Service)
 		}
-		slices.Sort(states) // the release reports no state
-		return len(states) == 3 && (states[0] == "serving" || !upgraded) && states[1] == "serving" && states[2] == "serving"
+		slices.Sort(states) // an empty state comes first
+		return len(states) == 3 && (states[0] == "serving" || !allReport) &&
+			states[1] == "serving" && states[2] == "serving"
 	}) {
 		k.t.Errorf("the states of the nodes are %q", states)
 	}

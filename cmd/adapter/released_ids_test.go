@@ -60,7 +60,7 @@ func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 func TestReleasedIDsAreKept(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	for _, release := range []string{fifthRelease, newestRelease} {
+	for _, release := range releasesFrom(fifthRelease) {
 		t.Run(release, func(t *testing.T) { idsAreKept(t, release) })
 	}
 }

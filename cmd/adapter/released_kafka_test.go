@@ -27,7 +27,7 @@ import (
 // topics, users, access rules, quotas, and transactions that are committed, aborted or open.
 func TestReleasedKafkaDataIsOpenedWhole(t *testing.T) {
 	onlyLive(t)
-	for _, release := range []string{secondRelease, thirdRelease, fourthRelease, fifthRelease, newestRelease} {
+	for _, release := range releasesFrom(secondRelease) {
 		for _, end := range []string{"killed", "stopped"} {
 			t.Run(release+", "+end, func(t *testing.T) {
 				binary := released(t, release)

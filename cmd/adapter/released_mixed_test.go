@@ -31,6 +31,7 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 		thirdRelease:  (*kafkaUse).featuresAfterThirdRelease,
 		fourthRelease: (*kafkaUse).featuresAfterFourthRelease,
 		fifthRelease:  (*kafkaUse).featuresAfterFifthRelease,
+		sixthRelease:  (*kafkaUse).featuresAfterSixthRelease,
 		newestRelease: (*kafkaUse).newFeatures,
 	} {
 		t.Run(release, func(t *testing.T) {

@@ -26,7 +26,7 @@ func TestReleasedStatesAreOpenedWhole(t *testing.T) {
 // fromEachRelease runs a test with testdata/counters, for each release that has package lockstep.
 func fromEachRelease(t *testing.T, test func(t *testing.T, old, today string)) {
 	today := buildProgram(t, "counters", "../..")
-	for _, release := range []string{thirdRelease, fourthRelease, fifthRelease, newestRelease} {
+	for _, release := range releasesFrom(thirdRelease) {
 		t.Run(release, func(t *testing.T) { test(t, buildProgram(t, "counters", releasedSource(t, release)), today) })
 	}
 }

@@ -26,10 +26,17 @@ const (
 	thirdRelease  = "741a8ce1"
 	fourthRelease = "74781e88"
 	fifthRelease  = "acc26355"
-	newestRelease = "e4689635"
+	sixthRelease  = "e4689635"
+	newestRelease = "f5c91d55"
 )
 
-var releases = []string{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, newestRelease}
+// releases has all releases, the oldest first.
+var releases = []string{
+	firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, newestRelease,
+}
+
+// releasesFrom returns a release and all later ones.
+func releasesFrom(oldest string) []string { return releases[slices.Index(releases, oldest):] }
 
 // released builds a released version, and returns the path of its adapter command.
 func released(t *testing.T, commit string) string {
