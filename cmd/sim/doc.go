@@ -8,7 +8,7 @@
 //	sim sweep --seeds 1..2000      run many seeds in worker processes, and write a report
 //	sim merge REPORT...            combine the reports of several shards
 //	sim report REPORT              print a saved report, or write it as a Markdown page
-//	sim replay TRACE               repeat a recorded run and compare it event by event
+//	sim replay TRACE|FOLDER        repeat a recorded run and compare it event by event
 //	sim check HISTORY              check the recorded history of a run or of a live cluster
 //	sim shrink --seed N -o FILE    reduce a failing schedule to the smallest one that still fails
 //	sim mutants                    run planted bugs, and show which oracle finds each of them

@@ -225,6 +225,29 @@ func TestTheSameScheduleGivesTheSameRun(t *testing.T) {
 	}
 }
 
+func TestReplayTakesAFolder(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	folder := filepath.Join(dir, "saved")
+	if err := os.Mkdir(folder, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(code int, want string, args ...string) {
+		t.Helper()
+		if r := run(t, dir, args...); r.code != code || !strings.Contains(r.out+r.errors, want) {
+			t.Fatalf("%q: code %d, want %d and %q: %s%s", args, r.code, code, want, r.out, r.errors)
+		}
+	}
+	expect(cli.BadInput, "name the folder of one failed run", "replay", "saved")
+	write(t, folder, "schedule.json", healthy(5).JSON())
+	expect(cli.BadInput, "run --schedule saved/schedule.json", "replay", "saved")
+	write(t, folder, "trace.bin", nil)
+	expect(cli.BadInput, "saved/trace.bin: ", "replay", "saved")
+	expect(cli.Passed, "PASS", "run", "--schedule", "saved/schedule.json", "--trace", "saved/trace.bin")
+	expect(cli.Passed, "all equal", "replay", "saved")
+	expect(cli.Passed, `"saved/trace.bin"`, "replay", "saved", "--json")
+}
+
 func TestReplay(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

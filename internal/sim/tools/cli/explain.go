@@ -201,7 +201,7 @@ func (f *explainFlags) read(c *cobra.Command, r *explore.Registry, args []string
 // readAnySchedule reads the schedule from a schedule file, from a trace, or from the folder in
 // which a sweep has saved a failed run.
 func readAnySchedule(c *cobra.Command, r *explore.Registry, path string) (schedule.Schedule, error) {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	if isFolder(path) {
 		return readSchedule(c, r, "explain", filepath.Join(path, explore.ScheduleName))
 	}
 	if !explore.IsTrace(path) {
@@ -221,7 +221,7 @@ func (f *explainFlags) commands(r *explore.Registry, s *schedule.Schedule, oracl
 	file := f.from.schedule
 	if len(args) > 0 {
 		file = args[0]
-		if info, err := os.Stat(file); err == nil && info.IsDir() {
+		if isFolder(file) {
 			file = filepath.Join(file, explore.ScheduleName)
 		} else if explore.IsTrace(file) {
 			file = ""

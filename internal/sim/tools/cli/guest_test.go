@@ -116,6 +116,7 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 		"failed=2 of 4", "Probes: 1 reached, 0 rare, 1 never", "the number wraps")
 	run(cli.Violated, []string{"run", "--scenario", "crashes", "--seed", "2"}, "node 1, node 2, node 3", "--seed 2 --scenario crashes")
 	run(cli.Violated, []string{"replay", in("crashes-2/trace.bin")}, "all equal")
+	run(cli.Violated, []string{"replay", in("crashes-2")}, "all equal")
 	run(cli.Passed, []string{"shrink", in("crashes-2/schedule.json"), "--workers", "1", "-o", in("small.json")}, "faults=3->1")
 	run(cli.Violated, []string{"explain", in("small.json"), "--oracle", "counts-up", "--html", in("page.html"), "--perfetto", in("trace.json")},
 		"got 1 after 1", "Point of no return: 1.00", "crash of [1]", "node 1 restarts", "client 0 gets an answer from node 1: 1")

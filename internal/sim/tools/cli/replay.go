@@ -1,8 +1,12 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -35,26 +39,33 @@ type divergence struct {
 func newReplay(r *explore.Registry) *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
-		Use:   "replay TRACE",
+		Use:   "replay TRACE | FOLDER",
 		Short: "Repeat a recorded run and compare every event",
 		Long: "Repeat a recorded run and compare every event. If one differs, the first such event\n" +
 			"is printed as recorded and as replayed, and the exit code is 3. If the replay panics\n" +
-			"or hangs, it prints where, and the exit code is 1.",
-		Example: "  sim run --seed 42 --trace t.bin && sim replay t.bin",
-		Args:    OneArg("the trace file that sim run --trace wrote"),
+			"or hangs, it prints where, and the exit code is 1.\n\n" +
+			"The recording is a trace that sim run --trace wrote, or the one in a folder that a\n" +
+			"sweep left behind.",
+		Example: "  sim run --seed 42 --trace t.bin && sim replay t.bin\n" +
+			"  sim replay out/artefacts/mixed-3",
+		Args: OneArg("the trace file that sim run --trace wrote, or the folder of a failed run"),
 		RunE: func(c *cobra.Command, args []string) error {
-			trace, err := explore.OpenTrace(args[0])
+			path, err := traceIn(r, args[0])
 			if err != nil {
-				return Unreadable("replay", args[0], "sim run --seed N --trace FILE", err)
+				return err
 			}
-			if err := adopt(c, r, args[0], &trace.Schedule); err != nil {
+			trace, err := explore.OpenTrace(path)
+			if err != nil {
+				return Unreadable("replay", path, "sim run --seed N --trace FILE", err)
+			}
+			if err := adopt(c, r, path, &trace.Schedule); err != nil {
 				return err
 			}
 			out, diverged, err := r.Replay(trace)
 			if err != nil {
 				return BadInputf("replay: %w", err)
 			}
-			answer := replayOf(r, args[0], trace, out, diverged)
+			answer := replayOf(r, path, trace, out, diverged)
 			if asJSON {
 				err = PrintJSON(c.OutOrStdout(), answer)
 			} else {
@@ -71,6 +82,29 @@ func newReplay(r *explore.Registry) *cobra.Command {
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c
+}
+
+// traceIn returns the path of the trace in the folder of a failed run. A path that is no folder is returned unchanged.
+func traceIn(r *explore.Registry, path string) (string, error) {
+	if !isFolder(path) {
+		return path, nil
+	}
+	trace := filepath.Join(path, explore.TraceName)
+	if _, err := os.Stat(trace); !errors.Is(err, fs.ErrNotExist) {
+		return trace, nil
+	}
+	saved := filepath.Join(path, explore.ScheduleName)
+	if _, err := os.Stat(saved); err != nil {
+		return "", BadInputf("replay: %s has no %s; name the folder of one failed run, such as out/artefacts/mixed-3",
+			path, explore.TraceName)
+	}
+	return "", BadInputf("replay: %s has no %s, because the run was not recorded; to repeat it: %s --schedule %s",
+		path, explore.TraceName, command(r, "run"), quote(saved))
+}
+
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }
 
 func replayCode(a *replayed) int {

@@ -78,7 +78,8 @@ func (s *Sweep) addDivergence(ctx context.Context, p *process, f *finished) (ali
 	for range tries {
 		var out *Outcome
 		var err error
-		if out, alive, err = p.ask(ctx, request{Job: f.job, Replay: filepath.Join(s.folder(f.job), traceName)}); err != nil || !alive {
+		trace := filepath.Join(s.folder(f.job), TraceName)
+		if out, alive, err = p.ask(ctx, request{Job: f.job, Replay: trace}); err != nil || !alive {
 			break
 		}
 		if out.Oracle() == Nondeterminism {

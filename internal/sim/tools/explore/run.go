@@ -128,7 +128,7 @@ func (r *Registry) record(s schedule.Schedule, dir string) (*story.Story, *Outco
 	if err := WriteBytes(path(ScheduleName), s.JSON()); err != nil {
 		return nil, nil, err
 	}
-	told, out, err := r.Watch(s, Recording{Trace: path(traceName), History: path(historyName)})
+	told, out, err := r.Watch(s, Recording{Trace: path(TraceName), History: path(historyName)})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -147,9 +147,11 @@ func (r *Registry) record(s schedule.Schedule, dir string) (*story.Story, *Outco
 // ScheduleName is the name of the schedule's file in the folder of a failed run.
 const ScheduleName = "schedule.json"
 
-// The files that only a recorded run has.
+// TraceName is the name of the trace's file in that folder. Only a recorded run has one.
+const TraceName = "trace.bin"
+
+// The other files that only a recorded run has.
 const (
-	traceName   = "trace.bin"
 	historyName = "history.jsonl"
 	pageName    = "page.html"
 )

@@ -344,7 +344,7 @@ func (s *Sweep) repeatFailed(ctx context.Context, p *process, f *finished, plann
 // saved.
 func (s *Sweep) keepSchedule(dir string, f *finished) string {
 	f.out.Programs = !s.Registry.Partitions // a worker that has died could not say so
-	for _, name := range []string{traceName, historyName, pageName} {
+	for _, name := range []string{TraceName, historyName, pageName} {
 		_ = os.Remove(filepath.Join(dir, name)) // an earlier sweep may have left that of another run
 	}
 	schedule, err := s.Registry.Schedule(f.job)
