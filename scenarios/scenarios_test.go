@@ -2,11 +2,13 @@ package scenarios
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,8 +77,51 @@ func TestGoldenHashes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got.Bytes(), want) {
-		t.Errorf("hashes changed; run with -update if that is meant:\n%s", got.Bytes())
+	if got.String() != string(want) {
+		t.Errorf("%s differs; run with -update if that is meant:\n%s", file, changedHashes(string(want), got.String()))
+	}
+}
+
+// changedHashes describes how two different versions of golden.txt differ, with one line for each scenario.
+func changedHashes(before, now string) string {
+	old := hashesByScenario(before)
+	var lines []string
+	for name, hash := range hashesByScenario(now) {
+		if was, ok := old[name]; !ok {
+			lines = append(lines, fmt.Sprintf("%s: is new, with %s", name, hash))
+		} else if was != hash {
+			lines = append(lines, fmt.Sprintf("%s: was %s, is %s", name, was, hash))
+		}
+		delete(old, name)
+	}
+	for name := range old {
+		lines = append(lines, name+": is no scenario any more")
+	}
+	slices.Sort(lines)
+	return cmp.Or(strings.Join(lines, "\n"), "the hashes are the same, but the order or the form of the lines is not")
+}
+
+func hashesByScenario(golden string) map[string]string {
+	hashes := map[string]string{}
+	for line := range strings.Lines(golden) {
+		if words := strings.Fields(line); len(words) > 0 {
+			hashes[words[0]] = words[len(words)-1]
+		}
+	}
+	return hashes
+}
+
+func TestOnlyChangedHashesAreNamed(t *testing.T) {
+	const before = "a 1 0a\nb 1 0b\n"
+	for now, want := range map[string]string{
+		"a 1 0a\nb 1 ff\n":         "b: was 0b, is ff",
+		"a 1 0a\nc 1 0c\nb 1 0b\n": "c: is new, with 0c",
+		"b 1 ff\n":                 "a: is no scenario any more\nb: was 0b, is ff",
+		"b 1 0b\na 1 0a\n":         "the hashes are the same, but the order or the form of the lines is not",
+	} {
+		if got := changedHashes(before, now); got != want {
+			t.Errorf("%q: got %q, want %q", now, got, want)
+		}
 	}
 }
 
