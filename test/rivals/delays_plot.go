@@ -13,9 +13,9 @@ const (
 	panelColumns = 4
 	panelWidth   = 230
 	panelHeight  = 205
-	gridLeft     = 46
+	gridLeft     = 54
 	gridTop      = 40
-	gridWidth    = 165
+	gridWidth    = 156
 	gridHeight   = 135
 	legendHeight = 30
 )

@@ -17,8 +17,9 @@ type trial struct {
 	length  time.Duration
 	topic   string
 
-	stream *stream
-	notes  []string // what the background work did, and when
+	program context.Context // ends only if the program is interrupted
+	stream  *stream
+	notes   []string // what the background work did, and when
 }
 
 func (d *delayContest) newTrial(r row, c *cluster, length time.Duration) *trial {
@@ -62,6 +63,7 @@ var (
 const disturbingBytes = 32 << 20
 
 func (t *trial) measure(ctx context.Context, result *runResult) error {
+	t.program = ctx
 	runtime.GC()
 	own := t.cluster.written()
 	others := t.writtenByOthers()

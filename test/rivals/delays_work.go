@@ -24,9 +24,9 @@ var (
 // lookEvery is how often the progress of the work is looked at in a run. It is long, because looking disturbs.
 const lookEvery = time.Second
 
-// awaitCue waits until a tenth of the measured time has passed, at which the work begins.
+// awaitCue waits until a twentieth of the measured time has passed, at which the work begins.
 func (t *trial) awaitCue(ctx context.Context) error {
-	return pause(ctx, time.Until(t.stream.start.Add(leadIn+t.length/10)))
+	return pause(ctx, time.Until(t.stream.start.Add(leadIn+t.length/20)))
 }
 
 // checkShrunk checks at the end of the run that retention or compaction has removed records from the disk.
@@ -101,12 +101,13 @@ func readBacklog(ctx context.Context, t *trial) error {
 	}
 	before := c.readFromDisk()
 	t.note("the consumer of the backlog starts")
-	if _, err := consumeGo(ctx, c.addresses, c.backlog, t.backlogRecords()); err != nil {
+	if err := consumeApart(ctx, c.addresses, c.backlog, t.backlogRecords()); err != nil {
 		return fmt.Errorf("the backlog was not read within the run: %w", err)
 	}
 	read := (c.readFromDisk() - before) / 1e6
 	t.note("it has all records, and the nodes have read %.0f MB from the disk", read)
-	if read < 0.8*float64(t.contest.delays.backlog) {
+	// Lockstep keeps the newest records of each log in its own memory.
+	if read < float64(t.contest.delays.backlog)/2 {
 		return fmt.Errorf("only %.0f MB of the backlog came from the disk", read)
 	}
 	return nil
@@ -134,9 +135,15 @@ func stopAndReturn(ctx context.Context, t *trial) error {
 		return err
 	}
 	t.note("it starts")
-	if err := poll(ctx, lookEvery, func() error { return c.checkInSync(ctx, t.topic, nodes) }); err != nil {
+	// The wait outlasts the run, because Apache Kafka may keep the files of a topic that is deleted while it starts.
+	longer, cancel := context.WithTimeout(t.program, t.length+patience)
+	defer cancel()
+	if err := poll(longer, lookEvery, func() error { return c.checkInSync(longer, t.topic, nodes) }); err != nil {
 		return fmt.Errorf("the node is not back in sync: %w", err)
 	}
 	t.note("it is in sync")
+	if ctx.Err() != nil {
+		return errors.New("the node was back in sync only after the run")
+	}
 	return nil
 }

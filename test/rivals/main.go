@@ -28,6 +28,12 @@ type options struct {
 }
 
 func main() {
+	if task := os.Getenv(readerVariable); task != "" {
+		if err := runReader(task); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	var o options
 	flag.StringVar(&o.dir, "dir", "", "create the temporary data in this `directory`")
 	flag.StringVar(&o.adapter, "adapter", "out/adapter", "the `program` cmd/adapter")
