@@ -36,8 +36,9 @@ type Config struct {
 	// gets a snapshot. With 0, no file is kept for followers. Default: 512 MiB. Simulations typically
 	// use 32 KiB to 512 KiB.
 	RetainBytes int64
-	// MaxBytes is the maximum total size of the journal's files, without the spares. It must be at
-	// least 8*FileBytes. When the files come close to it, Journal.Admit refuses records. A node may
+	// MaxBytes limits the total size of the journal's files, without the spares, and with the exceptions
+	// that the package's documentation lists under "Limits". It must be at least 8*FileBytes.
+	// When the files come close to it, Journal.Admit refuses records. A node may
 	// have to read and replay all of them when it starts: docs/reference/performance.md says how long that
 	// takes. Default: 1 GiB. Simulations use this default, or the size of 8 to 16 files.
 	MaxBytes int64
