@@ -29,6 +29,8 @@ type Config struct {
 	Entry Latency `json:"entry"` // latency of Open, Rename, Remove, Mkdir and List
 	// SyncDir is the latency of the operation SyncDir.
 	SyncDir Latency `json:"syncDir"`
+	// SlowRemoval is the most by which RemoveSlowly completes later than Remove (0 to 100 ms).
+	SlowRemoval time.Duration `json:"slowRemovalNs,omitempty"`
 	// DirtyBytes bounds the unsynced bytes of one file. If they exceed it, all of them are written
 	// back to the medium.
 	DirtyBytes int64 `json:"dirtyBytes"`

@@ -2,6 +2,7 @@ package diskmodel_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -17,7 +18,9 @@ type world struct {
 
 func newWorld(seed uint64) *world {
 	k := sim.New(seed)
-	return &world{k, diskmodel.New(k, 1, diskmodel.DefaultConfig())}
+	cfg := diskmodel.DefaultConfig()
+	cfg.SlowRemoval = time.Second
+	return &world{k, diskmodel.New(k, 1, cfg)}
 }
 
 func (w *world) Do(f func()) { f() }

@@ -15,7 +15,8 @@
 //     then on, reads see the change. Only a later sync of the file or the directory makes the
 //     change durable.
 //   - Operations on one file are carried out in order. Files are independent of each other. All
-//     directory operations and opens are carried out in order, too.
+//     directory operations and opens are carried out in order, too. Only the callback of RemoveSlowly
+//     may come after those of later operations (Config.SlowRemoval).
 //
 // The disk of an ordinary program (MountProgram) is closer to Linux:
 //

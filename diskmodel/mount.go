@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // mount implements env.Disk for one process.
@@ -53,6 +54,25 @@ func (m *mount) Remove(name string, done func(error)) {
 	op := m.entryOperation(opRemove, name)
 	op.doneError = done
 	m.ask(op)
+}
+
+// RemoveSlowly implements env.SlowRemover. The space is free at once, as on a nearly full disk, but the caller
+// learns it late.
+func (m *mount) RemoveSlowly(name string, done func(error)) {
+	d := m.disk
+	m.Remove(name, func(err error) {
+		if err != nil || d.config.SlowRemoval == 0 {
+			done(err)
+			return
+		}
+		d.kernel.At(d.kernel.Now()+sim.Time(d.latency.Duration(0, d.config.SlowRemoval)), func() {
+			m.exec(func() {
+				if !m.dead {
+					done(nil)
+				}
+			})
+		})
+	})
 }
 
 func (m *mount) Mkdir(dir string, done func(error)) {

@@ -57,6 +57,7 @@ func (d drill) schedule(seed uint64) cluster.Schedule {
 	s.Engine.RestartNs = int64(100 * time.Millisecond)
 	s.Limits = map[string]int64{}
 	drawKafkaClients(&s.Workload, draw)
+	s.Disk.SlowRemovalNs = int64(pick(sim.NewRand(seed, "slow removal", 0), 0, 20*time.Millisecond))
 
 	d.press(&s, draw)
 

@@ -47,6 +47,23 @@ type Disk interface {
 	SyncDir(dir string, done func(error))
 }
 
+// SlowRemover is a Disk that can free the space of a file slowly, so that other operations are not delayed.
+type SlowRemover interface {
+	// RemoveSlowly is Remove for a caller who is in no hurry. The name goes in the same order as with Remove. But
+	// done is called only when the space is free, and may come after the callbacks of later operations. A nearly
+	// full disk does not delay it. After a power loss, the name is gone or has the whole file.
+	RemoveSlowly(name string, done func(error))
+}
+
+// RemoveSlowly calls SlowRemover.RemoveSlowly if the disk has this method, and Disk.Remove otherwise.
+func RemoveSlowly(d Disk, name string, done func(error)) {
+	if slow, ok := d.(SlowRemover); ok {
+		slow.RemoveSlowly(name, done)
+		return
+	}
+	d.Remove(name, done)
+}
+
 // BufferMaker is implemented by disks that can allocate buffers for their callers. Such a disk
 // writes whole sectors faster from its own buffers.
 type BufferMaker interface {

@@ -18,6 +18,7 @@ var diskOrder = []diskPart{
 	{"each of many files keeps its own order", diskManyFiles},
 	{"directory operations complete in order", diskEntryOrder},
 	{"directory operations that fail complete in order, too", diskFailingOrder},
+	{"a slow removal takes the name in order", diskSlowRemoval},
 	{"no callback runs inside the call", diskNotInside},
 	{"Close completes earlier operations and refuses later ones", diskClose},
 	{"refused operations complete in order, too", diskCloseOrder},
@@ -161,6 +162,21 @@ func diskFailingOrder(s *diskScript) {
 		s.disk.List("d", func(_ []string, err error) { expect(8, nil)(err) })
 	})
 	s.check(len(found) == 0, "%s", strings.Join(found, "\n"))
+}
+
+func diskSlowRemoval(s *diskScript) {
+	f := s.open("a", env.OpenNew)
+	s.must(s.Truncate(f, 16<<20))
+	f.Close()
+	var created error
+	s.must(s.AwaitError(func(done func(error)) {
+		env.RemoveSlowly(s.disk, "a", done)
+		s.disk.Open("a", env.OpenNew, func(_ env.File, err error) { created = err })
+	}))
+	s.lists("", "a")
+	s.must(created)
+	s.holds(s.open("a", env.OpenExisting), "")
+	s.fails(s.AwaitError(func(done func(error)) { env.RemoveSlowly(s.disk, "b", done) }), env.ErrNotExist)
 }
 
 func diskNotInside(s *diskScript) {

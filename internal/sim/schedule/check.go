@@ -202,6 +202,7 @@ func (d *Disk) check(c *fieldCheck) {
 	c.between("disk.jitterNs", d.JitterNs, 0, maxTime)
 	c.between("disk.tailNs", d.TailNs, 0, maxTime)
 	c.ppm("disk.tailPPM", d.TailPPM)
+	c.between("disk.slowRemovalNs", d.SlowRemovalNs, 0, maxTime)
 }
 
 func (e *Engine) check(c *fieldCheck) {

@@ -188,6 +188,9 @@ type Disk struct {
 	// 20,000.
 	TailNs  int64  `json:"tailNs,omitempty"`
 	TailPPM uint64 `json:"tailPPM,omitempty"`
+	// SlowRemovalNs is the longest time for which the engine's disk delays the removal of a file that is not
+	// urgent. Sensible values are up to 100 ms.
+	SlowRemovalNs int64 `json:"slowRemovalNs,omitempty"`
 }
 
 // Clock limits how wrong the clocks of a node can be while no fault affects them. Each clock can be
