@@ -24,10 +24,16 @@ type Disk struct {
 	drainEvent  func() // the method `drain`, stored as a func value so that it is allocated only once
 	tally       tally
 	progress    progress
+	pacer       pacer
+	unlinked    atomic.Int32          // number of files that RemoveSlowly keeps open
 	free        atomic.Pointer[int64] // see FreeBytes
 	closing     chan struct{}         // closed by Close to end the pauses of waiting operations
 	abandoned   atomic.Bool           // Close has ended such a pause, so no further operation may run
 	copyOnWrite bool                  // the data directory is on Btrfs: overwriting needs new space unless an attribute of the file prevents it
+
+	// Only tests change these fields.
+	writerOut  func(*os.File) func(off, n int64) error
+	ampleBytes uint64
 
 	// OnShortage is called with the reason when an operation has to wait because the system
 	// lacks a resource. It is called at most every 10 seconds, on any goroutine. It must be set
@@ -76,6 +82,7 @@ func OpenDisk(loop *Loop, dir string) (*Disk, error) {
 	d := &Disk{
 		loop: loop, root: root, lock: lock, limit: DefaultWorkers, open: map[*File]struct{}{}, names: newNames(),
 		queues: map[inode]*queue{}, closing: make(chan struct{}), copyOnWrite: copiesOnWrite(lock),
+		writerOut: writerOut, ampleBytes: ampleBytes,
 	}
 	d.ended.L = &d.mu
 	d.drainEvent = d.drain
@@ -94,6 +101,7 @@ func (d *Disk) Close() error {
 		d.ended.Wait()
 	}
 	d.mu.Unlock()
+	d.pacer.close()
 	for f := range d.open {
 		// All data that must be durable was synced, so this error does not matter. Closing a file
 		// twice is harmless.
@@ -162,7 +170,9 @@ func (d *Disk) forget(f *File) {
 	delete(d.open, f)
 	d.spent = slices.DeleteFunc(d.spent, func(other *File) bool { return other == f })
 	d.names.forget(f)
-	if f.queue.handles--; f.queue.handles == 0 {
+	f.queue.handles--
+	// A queue stays if an early write has failed, so that a sync through a later handle reports it.
+	if f.queue.handles == 0 && f.queue.early.failed() == nil {
 		delete(d.queues, f.inode)
 	}
 }

@@ -66,15 +66,16 @@ func (d *Disk) List(dir string, done func([]string, error)) {
 // SyncDir implements env.Disk.
 func (d *Disk) SyncDir(dir string, done func(error)) {
 	dir = rooted(dir)
-	act := func() error {
-		return d.withDir(dir, func(f *os.File) error {
-			if err := f.Sync(); err != nil {
-				return syncError{err}
-			}
-			return nil
-		})
-	}
-	d.directory(verbSyncDir, dir, act, done)
+	d.directory(verbSyncDir, dir, func() error { return d.syncDir(dir) }, done)
+}
+
+func (d *Disk) syncDir(dir string) error {
+	return d.withDir(dir, func(f *os.File) error {
+		if err := f.Sync(); err != nil {
+			return syncError{err}
+		}
+		return nil
+	})
 }
 
 // syncError is an error from syncing a directory, as opposed to opening it.

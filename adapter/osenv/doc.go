@@ -31,9 +31,11 @@
 //
 // On Linux, a write of whole sectors that is followed by a sync through the same handle becomes
 // a single direct write if the file system supports it (see direct.go). The journal writes from memory that is physically
-// contiguous (MakeBuffer), which makes direct writes faster. At a checkpoint, the sync of a log may
-// have to write much data. This data is written to the disk in parts before the sync, so that the
-// journal's syncs do not have to wait for all of it.
+// contiguous (MakeBuffer), which makes direct writes faster.
+//
+// Work that nobody waits for reaches the device in small steps, so that the journal's syncs never
+// wait behind much of it (pacer.go). On Linux, appended data is written before its sync asks for
+// that (write_early.go), and RemoveSlowly frees a large file piece by piece (remove_slowly.go).
 //
 // Names are resolved by os.Root, so no name, link or ".." leads out of the data directory.
 //
@@ -41,10 +43,11 @@
 // the kernel reports such an error only once. A handle that is opened later does not know about the
 // failure. This is safe because the engine then deletes the file, writes all of it again, or stops.
 // After a stop, some data may exist only in the page cache. The engine writes this data again when
-// it starts.
+// it starts. If writing early fails, every later Sync of the file fails, through any handle.
 //
 // # Known gaps
 //
+//   - Truncate, Remove and Rename free a file's blocks at once, which can delay the journal.
 //   - The queue of a file has no limit. The data of queued operations stays in memory, so each
 //     caller has to limit how many operations it requests, as the journal does.
 //   - Durability depends on the device: a drive that acknowledges a sync before its cache is

@@ -26,11 +26,10 @@ type File struct {
 	written bool // closing the file may have to wait for the device
 
 	// Only workers, the goroutines for disk operations, may use these fields.
-	closed   bool
-	failed   error  // error of the first Sync that failed
-	nextRead int64  // end of the last read, to detect sequential reads
-	unsynced extent // newest contiguous range of unsynced bytes
-	direct   direct
+	closed bool
+	failed error  // error of the first Sync that failed
+	read   extent // what the last reads have covered without a gap
+	direct direct
 }
 
 // Name implements env.File.
@@ -61,10 +60,13 @@ func (f *File) Sync(done func(error)) {
 	f.push(operation{verb: verbSync, done: done})
 }
 
+// keptBytes is the most that DropCache leaves in the cache.
+const keptBytes = 1 << 20
+
 // DropCache implements env.CacheDropper. It keeps the last bytes, because an append to a page that is not in the
 // cache has to read it first.
 func (f *File) DropCache(n int64) {
-	if n -= n % writeOutBytes; n > 0 {
+	if n -= n % keptBytes; n > 0 {
 		f.push(operation{verb: verbDrop, off: n})
 	}
 }
@@ -97,8 +99,9 @@ func (f *File) execute(op *operation) (err error) {
 	switch op.verb {
 	case verbWrite:
 		f.queue.dirty = true
-		_, err = f.os.WriteAt(op.p, op.off)
-		f.unsynced.add(op.off, op.off+int64(len(op.p)))
+		if _, err = f.os.WriteAt(op.p, op.off); err == nil {
+			f.queue.early.wrote(f, op.off, op.off+int64(len(op.p)))
+		}
 	case verbRead:
 		var n int
 		n, err = f.os.ReadAt(op.p, op.off)
@@ -118,6 +121,7 @@ func (f *File) execute(op *operation) (err error) {
 		adviseDrop(f.os, op.off)
 	case verbClose:
 		f.closed = true
+		f.queue.early.closes(f)
 		f.direct.close()
 		f.closeDescriptor()
 		err = f.closeErr
@@ -133,7 +137,7 @@ func (f *File) sync() error {
 	if f.failed != nil {
 		return f.failed
 	}
-	if f.failed = f.writeOut(); f.failed == nil {
+	if f.failed = f.queue.early.beforeSync(); f.failed == nil {
 		f.failed = SyncData(f.os)
 	}
 	if f.failed == nil {
@@ -142,57 +146,17 @@ func (f *File) sync() error {
 	return f.failed
 }
 
-// readAheadBytes is how many bytes the system reads ahead when a file is read sequentially. The
+// readAheadBytes is the most that the system reads ahead when a file is read sequentially. The
 // disk can then work while the event loop processes the data.
 const readAheadBytes = 8 << 20
 
 // readAhead is called after a read of the bytes in [from, to). If the file is read sequentially, it
-// asks the system to read the next bytes ahead.
+// asks the system to read the next bytes ahead. It asks for no more than has been read so far, or a
+// consumer that begins with many partitions would fill the device's queue in front of the journal.
 func (f *File) readAhead(from, to int64) {
-	if from == f.nextRead && to-from >= readAheadBytes/64 {
-		adviseRead(f.os, to, readAheadBytes)
+	sequential := from == f.read.to
+	f.read.add(from, to)
+	if sequential && to-from >= readAheadBytes/64 {
+		adviseRead(f.os, to, min(f.read.to-f.read.from, readAheadBytes))
 	}
-	f.nextRead = to
-}
-
-// extent is a contiguous range of a file's bytes.
-type extent struct{ from, to int64 }
-
-func (e *extent) add(from, to int64) {
-	if from != e.to {
-		e.from = from
-	}
-	e.to = to
-}
-
-// writeOutBytes is the size of the parts in which writeOut writes to the disk.
-const writeOutBytes = 1 << 20
-
-// writeOut is called before a sync. If the file has much unsynced data, writeOut writes it to the
-// disk in parts. A sync of 64 MiB, such as that of a log at a checkpoint, would delay all other
-// syncs, including those of the journal, by a tenth of a second. Between the parts, the other syncs
-// can proceed. The caller must treat an error of writeOut like an error of a sync, because the
-// system reports the error only once.
-func (f *File) writeOut() error {
-	unsynced := f.unsynced
-	f.unsynced = extent{}
-	if unsynced.to-unsynced.from <= writeOutBytes {
-		return nil
-	}
-	write := writerOut(f.os)
-	if write == nil {
-		return nil
-	}
-	return unsynced.pieces(func(off, n int64) error {
-		// Each part is progress, so that a long sync on a slow disk is no stall.
-		return f.disk.progress.during(depthSync, func() error { return write(off, n) })
-	})
-}
-
-// pieces calls the function `write` for each part of the extent.
-func (e extent) pieces(write func(off, n int64) error) (err error) {
-	for ; e.from < e.to && err == nil; e.from += writeOutBytes {
-		err = write(e.from, min(e.to-e.from, writeOutBytes))
-	}
-	return err
 }

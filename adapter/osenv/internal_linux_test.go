@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"unsafe"
 
@@ -94,34 +93,6 @@ func TestHandlesOfAFileShareItsQueue(t *testing.T) {
 	})
 }
 
-// TestLargeFilesAreWrittenBeforeASync checks that a large file is written to the disk in parts
-// before a sync. An error of such a write must be returned, because the system does not report it
-// again. If the system does not support such writes for a file, the sync must still succeed.
-func TestLargeFilesAreWrittenBeforeASync(t *testing.T) {
-	const much = 3*writeOutBytes + 1
-	var written []int64
-	lost := errors.New("lost")
-	err := extent{1, 1 + much}.pieces(func(off, n int64) error {
-		written = append(written, off, n)
-		if len(written) == 8 {
-			return lost
-		}
-		return nil
-	})
-	if want := []int64{1, writeOutBytes, 1 + writeOutBytes, writeOutBytes, 1 + 2*writeOutBytes, writeOutBytes, 1 + 3*writeOutBytes, 1}; !slices.Equal(written, want) || !errors.Is(err, lost) {
-		t.Errorf("written %v, want %v: %v", written, want, err)
-	}
-	r, w, err := os.Pipe() // sync_file_range fails for a pipe
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	defer w.Close()
-	if f := (&File{disk: new(Disk), os: w, unsynced: extent{0, much}}); f.writeOut() != nil || f.unsynced != (extent{}) {
-		t.Errorf("a file that cannot be written out beforehand: unsynced %v", f.unsynced)
-	}
-}
-
 // BenchmarkBuffer compares direct writes of 64 KiB from normal memory and from a buffer of
 // MakeBuffer.
 func BenchmarkBuffer(b *testing.B) {
@@ -143,7 +114,7 @@ func BenchmarkBuffer(b *testing.B) {
 	}
 	defer direct.Close()
 	normal := make([]byte, 2*n)
-	normal = normal[pageBytes-int(uintptr(unsafe.Pointer(&normal[0]))%pageBytes):][:n]
+	normal = normal[pageBytes-int64(uintptr(unsafe.Pointer(&normal[0]))%uintptr(pageBytes)):][:n]
 	for name, p := range map[string][]byte{"normal": normal, "buffer": makeBuffer()} {
 		b.Run(name, func(b *testing.B) {
 			if p == nil {
@@ -158,8 +129,6 @@ func BenchmarkBuffer(b *testing.B) {
 		})
 	}
 }
-
-const pageBytes = 4096
 
 // TestCloseReleasesTheLock checks that a data directory can be opened again as soon as it was closed,
 // even if a child process has inherited the file descriptor that holds the lock. Instead of starting a

@@ -22,6 +22,8 @@ type queue struct {
 	// meaning for the queue of directories.
 	dirty bool
 
+	early earlyWrite // has its own lock
+
 	// handles is the number of open handles of the file. Only the event loop uses it.
 	handles int
 
@@ -156,11 +158,15 @@ func (d *Disk) execute(ops []operation, i int) {
 		return
 	}
 	name, started := op.name, time.Now()
+	syncFollows := op.verb == verbWrite && i+1 < len(ops) && ops[i+1].verb == verbSync
+	if op.verb == verbSync || syncFollows {
+		d.pacer.noteSync(started)
+	}
 	if op.act != nil {
 		d.retry(op, name, op.act)
 	} else {
 		name = op.file.opened
-		if next := i + 1; op.verb == verbWrite && next < len(ops) && ops[next].verb == verbSync && op.file.writeThrough(op, &ops[next]) {
+		if next := i + 1; syncFollows && op.file.writeThrough(op, &ops[next]) {
 			d.record(&ops[next], name, time.Since(started))
 			// The write and the sync were a single system call. Its whole duration counts for the sync,
 			// and the write is recorded with a duration of almost 0.

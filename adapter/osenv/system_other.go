@@ -21,6 +21,9 @@ func adviseDrop(*os.File, int64) {}
 // The next sync flushes all data of the file.
 func writerOut(*os.File) func(off, n int64) error { return nil }
 
+// lastReference returns false, because this system does not tell whether others have a file open.
+func lastReference(*os.File) bool { return false }
+
 // write returns errNoDirect, because direct writes are not supported.
 func (*direct) write(*os.File, []byte, int64) error { return errNoDirect }
 
