@@ -2,10 +2,12 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -74,5 +76,28 @@ func TestALostReplicaKeepsNoJournalFiles(t *testing.T) {
 	limit := w.config(1).CheckpointFiles + 2
 	if n := h.journalFiles(); n > limit {
 		t.Errorf("the node keeps %d journal files, want %d at most", n, limit)
+	}
+}
+
+func TestADeletedTopicGoesSlowlyUntilNewReplicasWait(t *testing.T) {
+	disks := diskmodel.DefaultConfig()
+	disks.SlowRemoval = time.Second
+	w := newManagedOn(t, 3, disks, nil)
+	w.formatAndStart()
+	w.active(3)
+	const partitions = 30 // with two files each, which take half a minute
+	old := metadata.CreateTopic{Name: "old", Placement: slices.Repeat([][]env.NodeID{{1, 2, 3}}, partitions)}
+	last := w.administer(old).(metadata.TopicCreated).First + partitions - 1
+	w.produce("old", partitions-1, "one")
+	w.administer(metadata.DeleteTopic{Name: "old"})
+	w.sleep(3 * time.Second)
+	if w.nodes[0].countFiles(fmt.Sprintf("groups/%d.removed/", last)) == 0 {
+		t.Fatalf("the files were not removed slowly: %v", w.nodes[0].disk.Files())
+	}
+	began := w.k.Now()
+	w.administer(metadata.CreateTopic{Name: "new", Placement: [][]env.NodeID{{1, 2, 3}}})
+	w.produce("new", 0, "one")
+	if took := time.Duration(w.k.Now() - began); took > 3*time.Second {
+		t.Errorf("the new topic has waited %v for the removal", took)
 	}
 }

@@ -19,7 +19,13 @@ import (
 // newManaged returns a managed cluster that is not formatted yet.
 func newManaged(t testing.TB, nodes int, tune func(*engine.Config)) *world {
 	t.Helper()
-	return newWorld(t, nodes, func(c *engine.Config) {
+	return newManagedOn(t, nodes, diskmodel.DefaultConfig(), tune)
+}
+
+// newManagedOn is newManaged with other disks.
+func newManagedOn(t testing.TB, nodes int, disks diskmodel.Config, tune func(*engine.Config)) *world {
+	t.Helper()
+	return newWorldOn(t, nodes, disks, func(c *engine.Config) {
 		c.Topology.Partitions = nil
 		for i := range nodes {
 			c.Topology.Metadata = append(c.Topology.Metadata, engine.ReplicaInfo{Node: env.NodeID(i + 1), ID: env.ReplicaID(i + 1)})

@@ -60,6 +60,11 @@ func (d *watchedDisk) syncFailed(err error) {
 	}
 }
 
+// RemoveSlowly implements env.SlowRemover.
+func (d *watchedDisk) RemoveSlowly(name string, done func(error)) {
+	env.RemoveSlowly(d.Disk, name, done)
+}
+
 // MakeBuffer implements env.BufferMaker.
 func (d *watchedDisk) MakeBuffer() []byte {
 	if m, ok := d.Disk.(env.BufferMaker); ok {

@@ -23,6 +23,10 @@ func (d *observedDisk) FreeBytes() (int64, bool) {
 	return free, known && !d.h.roomUnknown
 }
 
+func (d *observedDisk) RemoveSlowly(name string, done func(error)) {
+	env.RemoveSlowly(d.Disk, name, done)
+}
+
 func (d *observedDisk) Open(name string, mode env.OpenMode, done func(env.File, error)) {
 	d.Disk.Open(name, mode, func(f env.File, err error) {
 		if err == nil && strings.HasPrefix(name, "groups/") {

@@ -85,7 +85,7 @@ func (l *Log) removeSegments(trimmed []*segment) {
 				names = append(names, s.repairMark())
 			}
 			for _, name := range names {
-				l.env.Disk.Remove(l.store.Path(name), func(err error) {
+				env.RemoveSlowly(l.env.Disk, l.store.Path(name), func(err error) {
 					if err != nil && !errors.Is(err, env.ErrNotExist) {
 						l.failed(err)
 					}
