@@ -111,7 +111,8 @@ type Node struct {
 	unsent    unsent
 	received  map[env.NodeID]*received
 
-	electionWaits []*electionWait
+	electionWaits        []*electionWait
+	electionReviewPosted bool // see reviewElectionWaitsSoon
 
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.

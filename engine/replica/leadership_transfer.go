@@ -138,6 +138,9 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 	return r.now()-heard <= limit
 }
 
+// HandsOver reports whether this replica leads, and refuses proposals because it hands over its leadership.
+func (r *Replica) HandsOver() bool { return r.Leading() && r.transferring() }
+
 func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee != 0 }
 
 // successor returns the in-sync voter with the longest durable log, and the last index of that log.
