@@ -38,9 +38,9 @@ type Config struct {
 	RetainBytes int64
 	// MaxBytes limits the total size of the journal's files, without the spares, and with the exceptions
 	// that the package's documentation lists under "Limits". It must be at least 8*FileBytes.
-	// When the files come close to it, Journal.Admit refuses records. A node may
-	// have to read and replay all of them when it starts: docs/reference/performance.md says how long that
-	// takes. Default: 1 GiB. Simulations use this default, or the size of 8 to 16 files.
+	// When the files come close to it, Journal.Admit refuses records. A node may have to read and
+	// replay all of them when it starts: docs/reference/performance.md says how long that takes.
+	// Default: 1 GiB. Simulations use this default, or the size of 8 to 16 files.
 	MaxBytes int64
 	// Spares is the least number of files that are kept ready to become the next journal files. They
 	// already have their full length. Released files may become additional spares. Default: 2.

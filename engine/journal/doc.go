@@ -241,7 +241,8 @@
 //     only if the entry at that index has the same term on disk as in the View, which may be ahead
 //     of the disk. Oracle: stored-commit.
 //   - Files that no group needs any more are released. All files together take at most MaxBytes and a
-//     slot for each of Config.Spares, also during recovery. Oracles: deadlines, journal-bounded.
+//     slot for each of Config.Spares, also during recovery. "Limits" has the exceptions. Oracles:
+//     deadlines, journal-bounded.
 //   - Damage is reported, except for the known gaps below. If a record that was durable is missing
 //     or invalid, its group is fenced, and [Recovered].Fenced says in which file, where and why.
 //     Every later Open reports the same, even after the file is gone. Other groups continue. Every
