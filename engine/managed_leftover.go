@@ -44,9 +44,8 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 	if err := t.SyncDir(disk, groupsDir); err != nil && !errors.Is(err, env.ErrNoSpace) {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
 	}
-	remove := m.removeInTurn()
 	for _, dir := range dirs {
-		if err := removeAll(t, disk, dir, remove); err != nil {
+		if err := removeAll(t, disk, dir); err != nil {
 			return fmt.Errorf("engine: remove %s: %w", dir, err)
 		}
 	}
@@ -57,27 +56,9 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 	return nil
 }
 
-// removeInTurn returns a function that removes a file without haste, unless new replicas wait. These are created
-// only when the removal has ended.
-func (m *managed) removeInTurn() func(name string, done func(error)) {
-	var seen *metadata.State
-	hurry := false
-	return func(name string, done func(error)) {
-		if seen != m.state {
-			seen = m.state
-			hurry = len(m.replicaPlan().Begin) > 0
-		}
-		if hurry {
-			m.n.env.Disk.Remove(name, done)
-		} else {
-			env.RemoveSlowly(m.n.env.Disk, name, done)
-		}
-	}
-}
-
-// removeAll removes a directory, and each file in it with the given function. A missing directory is not an error.
-// On a damaged disk the emptied directory may stay, which is harmless.
-func removeAll(t *env.Task, disk env.Disk, dir string, remove func(name string, done func(error))) error {
+// removeAll removes a directory and all files in it. A missing directory is not an error. On a
+// damaged disk the emptied directory may stay, which is harmless.
+func removeAll(t *env.Task, disk env.Disk, dir string) error {
 	names, err := t.List(disk, dir)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
@@ -86,8 +67,7 @@ func removeAll(t *env.Task, disk env.Disk, dir string, remove func(name string, 
 		return err
 	}
 	for _, name := range names {
-		err := t.AwaitError(func(done func(error)) { remove(dir+"/"+name, done) })
-		if err != nil && !errors.Is(err, env.ErrNotExist) {
+		if err := t.Remove(disk, dir+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}
@@ -106,7 +86,7 @@ func (m *managed) findLeftover(t *env.Task) error {
 	}
 	for _, name := range names {
 		if dir := groupsDir + "/" + name; strings.HasSuffix(name, removedSuffix) {
-			if err := removeAll(t, m.n.env.Disk, dir, m.removeInTurn()); err != nil {
+			if err := removeAll(t, m.n.env.Disk, dir); err != nil {
 				return fmt.Errorf("engine: remove %s: %w", dir, err)
 			}
 		}

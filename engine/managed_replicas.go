@@ -30,7 +30,8 @@ const atOnce = 32
 //	remove  the replica; the group's row in the journal; the files; then tell the controller
 func (m *managed) updateReplicas() {
 	n := m.n
-	plan := m.replicaPlan()
+	place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
+	plan := control.Next(m.state, place, m.hosted(), replicasAtOnce)
 	m.reportAbsent(plan.Absent)
 	if len(plan.Begin)+len(plan.End)+len(plan.Dropped)+len(m.leftover) == 0 && m.leftoverKnown {
 		m.unfinished = len(plan.Absent) > 0
@@ -48,13 +49,6 @@ func (m *managed) updateReplicas() {
 			n.fail(err)
 		}
 	})
-}
-
-// replicaPlan returns the replicas that this node has to create and to remove next.
-func (m *managed) replicaPlan() control.Plan {
-	n := m.n
-	place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
-	return control.Next(m.state, place, m.hosted(), replicasAtOnce)
 }
 
 // mustWait reports whether an update of the replicas has failed only because the disk is full or the

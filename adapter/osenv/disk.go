@@ -24,6 +24,7 @@ type Disk struct {
 	drainEvent  func() // the method `drain`, stored as a func value so that it is allocated only once
 	tally       tally
 	progress    progress
+	dirSyncs    backgroundSyncs
 	pacer       pacer
 	unlinked    atomic.Int32          // number of files that RemoveSlowly keeps open
 	free        atomic.Pointer[int64] // see FreeBytes
@@ -142,6 +143,9 @@ func (d *Disk) Open(name string, mode env.OpenMode, done func(env.File, error)) 
 			return
 		}
 		f := &File{disk: d, os: opened, inode: inodeOf(info), opened: name, name: name}
+		if q := d.queues[f.inode]; q != nil && q.handles == 0 && info.Size() == 0 {
+			delete(d.queues, f.inode) // the file whose early write failed is gone, and this one has its number
+		}
 		d.add(f)
 		done(f, nil)
 	})

@@ -1,6 +1,7 @@
 package osenv
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -66,16 +67,15 @@ func (d *Disk) List(dir string, done func([]string, error)) {
 // SyncDir implements env.Disk.
 func (d *Disk) SyncDir(dir string, done func(error)) {
 	dir = rooted(dir)
-	d.directory(verbSyncDir, dir, func() error { return d.syncDir(dir) }, done)
-}
-
-func (d *Disk) syncDir(dir string) error {
-	return d.withDir(dir, func(f *os.File) error {
-		if err := f.Sync(); err != nil {
-			return syncError{err}
-		}
-		return nil
-	})
+	act := func() error {
+		return d.withDir(dir, func(f *os.File) error {
+			if err := cmp.Or(f.Sync(), d.dirSyncs.failed()); err != nil {
+				return syncError{err}
+			}
+			return nil
+		})
+	}
+	d.directory(verbSyncDir, dir, act, done)
 }
 
 // syncError is an error from syncing a directory, as opposed to opening it.

@@ -1,9 +1,10 @@
 package osenv
 
 import (
-	"errors"
+	"io/fs"
 	"os"
 	"path"
+	"sync"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -26,17 +27,17 @@ var _ env.SlowRemover = (*Disk)(nil)
 // RemoveSlowly implements env.SlowRemover.
 func (d *Disk) RemoveSlowly(name string, done func(error)) {
 	paced := false
-	act := func() (err error) {
+	act := func() error {
 		f := d.holdLarge(name)
-		if f == nil {
-			return d.root.Remove(name)
-		}
-		f.done = done
-		paced, err = f.unlink(name)
-		if paced {
-			d.pacer.add(laneFree, f)
-		} else {
+		err := d.root.Remove(name)
+		switch {
+		case f == nil:
+		case err != nil:
 			f.release()
+		default:
+			paced = true
+			f.done = done
+			d.pacer.add(laneFree, f)
 		}
 		return err
 	}
@@ -56,6 +57,10 @@ type unlinkedFile struct {
 	file *os.File
 	size int64
 	done func(error)
+
+	dir     string // the directory in which it had its name
+	dirInfo fs.FileInfo
+	synced  bool // that directory was synced after the removal
 }
 
 // holdLarge opens a file that is about to be removed. It returns nil if the file should be freed at once.
@@ -64,9 +69,14 @@ func (d *Disk) holdLarge(name string) *unlinkedFile {
 	if err != nil || !info.Mode().IsRegular() || info.Size() <= freeStepBytes || d.nearlyFull() {
 		return nil
 	}
+	dir := path.Dir(name)
+	dirInfo, err := d.root.Stat(dir)
+	if err != nil {
+		return nil
+	}
 	if d.unlinked.Add(1) <= mostUnlinked {
 		if f, err := d.root.OpenFile(name, os.O_RDWR, 0); err == nil {
-			return &unlinkedFile{disk: d, file: f, size: info.Size()}
+			return &unlinkedFile{disk: d, file: f, size: info.Size(), dir: dir, dirInfo: dirInfo}
 		}
 	}
 	d.unlinked.Add(-1)
@@ -79,23 +89,45 @@ func (d *Disk) nearlyFull() bool {
 	return !known || free < d.ampleBytes || d.NoRoom() != nil
 }
 
-// unlink removes the name, and reports whether the file may now shrink. That needs a sync of the directory, or a
-// power loss could bring the name back with only a part of the file.
-func (f *unlinkedFile) unlink(name string) (mayShrink bool, err error) {
-	if err := f.disk.root.Remove(name); err != nil {
-		return false, err
+// backgroundSyncs guards the syncs of directories that the pacer makes. The system reports a failed sync only once,
+// although it may have lost names for which others wait. So every later SyncDir has to report it.
+type backgroundSyncs struct {
+	mu   sync.Mutex // held during a sync
+	lost error
+}
+
+func (s *backgroundSyncs) run(call func() error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lost == nil {
+		s.lost = call()
 	}
-	err = f.disk.syncDir(path.Dir(name))
-	if _, failed := errors.AsType[syncError](err); failed {
-		// Whatever the cause, this must become env.ErrIO: other names may be lost, and no later sync says so.
-		return false, errors.New("the sync of its directory has failed: " + err.Error())
+	return s.lost
+}
+
+// failed waits for a running sync, and returns the error of the first one that has failed.
+func (s *backgroundSyncs) failed() error { return s.run(func() error { return nil }) }
+
+// nameIsGone makes the removal of the name durable, and reports whether it is. Otherwise a power loss could bring
+// the name back with only a part of the file.
+func (f *unlinkedFile) nameIsGone() bool {
+	if f.synced {
+		return true
 	}
-	return err == nil, nil
+	d := f.disk
+	err := d.withDir(f.dir, func(dir *os.File) error {
+		if now, err := dir.Stat(); err != nil || !os.SameFile(now, f.dirInfo) {
+			return os.ErrNotExist // the directory was renamed
+		}
+		return d.dirSyncs.run(func() error { return d.progress.during(depthSync, dir.Sync) })
+	})
+	f.synced = err == nil
+	return f.synced
 }
 
 func (f *unlinkedFile) step(closing bool) (more bool) {
 	// A hard link or a reader, such as a backup, must keep the whole file.
-	if f.size > freeStepBytes && !closing && !f.urgent() && lastReference(f.file) {
+	if f.size > freeStepBytes && !closing && !f.urgent() && f.nameIsGone() && lastReference(f.file) {
 		f.size -= freeStepBytes
 		if f.disk.progress.during(depthWrite, func() error { return f.file.Truncate(f.size) }) == nil {
 			return true

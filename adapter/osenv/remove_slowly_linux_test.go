@@ -142,3 +142,23 @@ func TestSlowRemovalsKeepFewDescriptorsAndNoneAfterClose(t *testing.T) {
 		t.Errorf("%d files are open after Close", len(open))
 	}
 }
+
+func TestAFileDoesNotShrinkUnlessItsNameIsDurablyGone(t *testing.T) {
+	dir := t.TempDir()
+	largeFile(t, dir, "old")
+	OnDisk(t, dir, func(task *env.Task, d *Disk) {
+		d.ampleBytes = 0
+		_ = d.dirSyncs.run(func() error { return errors.New("lost") })
+		f := d.holdLarge("old")
+		f.done = func(error) {}
+		if err := d.root.Remove("old"); err != nil {
+			t.Error(err)
+		}
+		if f.step(false) || f.size != largeBytes {
+			t.Errorf("the file has shrunk to %d bytes", f.size)
+		}
+		if err := task.SyncDir(d, ""); !errors.Is(err, env.ErrIO) {
+			t.Errorf("after a failed sync in the background, SyncDir returns %v", err)
+		}
+	})
+}
