@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 // removeDropped removes the files of groups that have no replica on this node any more. If the
-// topic of a group was deleted, it also reports to the controller that the files are gone.
+// topic of a group was deleted, it also reports to the controller that the replica is gone.
 func (m *managed) removeDropped(t *env.Task, groups []env.GroupID) error {
 	if err := m.removeFiles(t, groups); err != nil {
 		return err
@@ -34,21 +35,29 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 	if len(groups) == 0 {
 		return nil
 	}
-	disk, dirs := m.n.env.Disk, make([]string, len(groups))
-	for i, g := range groups {
-		// If the new name is refused, for example on a full disk, the files must still go.
-		if dirs[i] = machineDir(g); t.Rename(disk, dirs[i], dirs[i]+removedSuffix) == nil {
-			dirs[i] += removedSuffix
+	disk := m.n.env.Disk
+	var renamed, inPlace []string
+	for _, g := range groups {
+		dir := machineDir(g)
+		to := dir + removedSuffix
+		for slices.Contains(m.emptying, to) { // the files of an earlier replica of the group
+			to += removedSuffix
+		}
+		if t.Rename(disk, dir, to) == nil {
+			renamed = append(renamed, to)
+		} else { // for example on a full disk; the files must still go
+			inPlace = append(inPlace, dir)
 		}
 	}
 	if err := t.SyncDir(disk, groupsDir); err != nil && !errors.Is(err, env.ErrNoSpace) {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
 	}
-	for _, dir := range dirs {
-		if err := removeAll(t, disk, dir); err != nil {
+	for _, dir := range inPlace {
+		if err := removeAll(t, disk, dir, disk.Remove); err != nil {
 			return fmt.Errorf("engine: remove %s: %w", dir, err)
 		}
 	}
+	m.removeRenamed(t, renamed)
 	// A directory that has kept its name must not come back with some of its files after a power loss.
 	if err := t.SyncDir(disk, groupsDir); err != nil {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
@@ -56,9 +65,38 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 	return nil
 }
 
-// removeAll removes a directory and all files in it. A missing directory is not an error. On a
-// damaged disk the emptied directory may stay, which is harmless.
-func removeAll(t *env.Task, disk env.Disk, dir string) error {
+// removalWait is how long other changes of replicas wait for the removal of files, which may take minutes.
+const removalWait = time.Second
+
+// removeRenamed removes directories whose names end with removedSuffix, without haste. After removalWait it returns,
+// and the removal goes on in the background. If the node ends meanwhile, findLeftover finds the rest.
+func (m *managed) removeRenamed(t *env.Task, dirs []string) {
+	if len(dirs) == 0 {
+		return
+	}
+	n := m.n
+	m.emptying = append(m.emptying, dirs...)
+	slowly := func(name string, done func(error)) { env.RemoveSlowly(n.env.Disk, name, done) }
+	t.Await(func(done func()) {
+		timer := n.env.Clock.AfterFunc(removalWait, done)
+		n.tasks.Go("remove files", func(t *env.Task) {
+			for _, dir := range dirs {
+				if err := removeAll(t, n.env.Disk, dir, slowly); err != nil {
+					n.fail(fmt.Errorf("engine: remove %s: %w", dir, err))
+					return
+				}
+				m.emptying = slices.DeleteFunc(m.emptying, func(other string) bool { return other == dir })
+			}
+			if timer.Stop() {
+				done()
+			}
+		})
+	})
+}
+
+// removeAll removes a directory, and each file in it with the given function. A missing directory is not an error.
+// On a damaged disk the emptied directory may stay, which is harmless.
+func removeAll(t *env.Task, disk env.Disk, dir string, remove func(name string, done func(error))) error {
 	names, err := t.List(disk, dir)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
@@ -67,7 +105,8 @@ func removeAll(t *env.Task, disk env.Disk, dir string) error {
 		return err
 	}
 	for _, name := range names {
-		if err := t.Remove(disk, dir+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
+		err := t.AwaitError(func(done func(error)) { remove(dir+"/"+name, done) })
+		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}
@@ -84,17 +123,17 @@ func (m *managed) findLeftover(t *env.Task) error {
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return fmt.Errorf("engine: list %s: %w", groupsDir, err)
 	}
+	var renamed []string
 	for _, name := range names {
-		if dir := groupsDir + "/" + name; strings.HasSuffix(name, removedSuffix) {
-			if err := removeAll(t, m.n.env.Disk, dir); err != nil {
-				return fmt.Errorf("engine: remove %s: %w", dir, err)
-			}
+		if dir := groupsDir + "/" + name; strings.HasSuffix(name, removedSuffix) && !slices.Contains(m.emptying, dir) {
+			renamed = append(renamed, dir)
 		}
 		g, err := strconv.ParseUint(name, 10, 64)
 		if err == nil && m.n.partitionOf(env.GroupID(g)) == nil {
 			m.leftover = append(m.leftover, env.GroupID(g))
 		}
 	}
+	m.removeRenamed(t, renamed)
 	m.leftoverKnown = true
 	return nil
 }

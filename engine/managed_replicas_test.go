@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -79,25 +80,36 @@ func TestALostReplicaKeepsNoJournalFiles(t *testing.T) {
 	}
 }
 
-func TestADeletedTopicGoesSlowlyUntilNewReplicasWait(t *testing.T) {
+func TestTheFilesOfADeletedTopicGoSlowlyAndHoldUpNothing(t *testing.T) {
 	disks := diskmodel.DefaultConfig()
 	disks.SlowRemoval = time.Second
 	w := newManagedOn(t, 3, disks, nil)
 	w.formatAndStart()
 	w.active(3)
 	const partitions = 30 // with two files each, which take half a minute
-	old := metadata.CreateTopic{Name: "old", Placement: slices.Repeat([][]env.NodeID{{1, 2, 3}}, partitions)}
-	last := w.administer(old).(metadata.TopicCreated).First + partitions - 1
-	w.produce("old", partitions-1, "one")
-	w.administer(metadata.DeleteTopic{Name: "old"})
-	w.sleep(3 * time.Second)
-	if w.nodes[0].countFiles(fmt.Sprintf("groups/%d.removed/", last)) == 0 {
-		t.Fatalf("the files were not removed slowly: %v", w.nodes[0].disk.Files())
-	}
+	nodes := [][]env.NodeID{{1, 2, 3}}
+	old := w.administer(metadata.CreateTopic{Name: "a", Placement: slices.Repeat(nodes, partitions)})
+	last := fmt.Sprintf("groups/%d.removed/", old.(metadata.TopicCreated).First+partitions-1)
+	w.produce("a", partitions-1, "one")
 	began := w.k.Now()
-	w.administer(metadata.CreateTopic{Name: "new", Placement: [][]env.NodeID{{1, 2, 3}}})
-	w.produce("new", 0, "one")
-	if took := time.Duration(w.k.Now() - began); took > 3*time.Second {
-		t.Errorf("the new topic has waited %v for the removal", took)
+	w.administer(metadata.DeleteTopic{Name: "a"})
+	for w.try(metadata.CreateTopic{Name: "a", Placement: nodes}).Err != engine.None {
+		w.sleep(100 * time.Millisecond)
 	}
+	w.produce("a", 0, "one")
+	if took := time.Duration(w.k.Now() - began); took > 3*time.Second {
+		t.Errorf("a new topic of the same name has waited %v", took)
+	}
+	w.nodes[0].crash()
+	w.nodes[0].start()
+	for _, h := range w.nodes {
+		if h.countFiles(last) == 0 {
+			t.Errorf("node %d has not removed the files slowly", h.id)
+		}
+	}
+	w.until(func() bool {
+		return !slices.ContainsFunc(w.nodes, func(h *host) bool {
+			return strings.Contains(strings.Join(h.disk.Files(), " "), ".removed")
+		})
+	}, "removal of all files")
 }
