@@ -62,10 +62,10 @@ func (n *Node) elects(g env.GroupID, now time.Duration) bool {
 	return known && slices.Contains(n.passedOn.cut, l.node) && now-n.heardAt(l.node) < frequentEvery+n.electionTime()
 }
 
-// changesLeader reports whether a group elects its next leader, or this node is handing it over.
+// changesLeader reports whether a group elects its next leader, or this node has just begun to hand it over.
 func (n *Node) changesLeader(g env.GroupID, now time.Duration) bool {
 	p := n.byGroup[g]
-	return n.elects(g, now) || (p != nil && p.leads() && p.replica.HandsOver())
+	return n.elects(g, now) || (p != nil && p.leads() && p.replica.JustHandsOver())
 }
 
 // AwaitElections calls done when the elections that have just begun in these partitions have ended, or have taken two

@@ -348,6 +348,26 @@ func TestAnAnswerDuringAHandOverNamesTheSuccessorAtOnce(t *testing.T) {
 	}
 }
 
+// A waiting answer delays all later ones on its connection.
+func TestAnswersDoNotWaitForAHandOverThatHangs(t *testing.T) {
+	w := kafkaCluster(t, 3, func(c *engine.Config) { c.LeadersAtOnce = 0 })
+	w.place("t", w.nodes[0], w.nodes[1], w.nodes[2])
+	w.sleep(time.Second)
+	from := w.nodes[slices.IndexFunc(w.nodes, func(h *host) bool { return w.leads(h.id, "t") })]
+	to := w.nodes[from.id%3]
+	to.crash()
+	answered := false
+	began := w.k.Now()
+	from.do(func() {
+		from.node.TransferLeader("t", 0, to.id, func(engine.Code) {})
+		from.node.AwaitLeader("t", 0, func(env.NodeID, int32) { answered = true })
+	})
+	w.until(func() bool { return answered }, "answer")
+	if took := time.Duration(w.k.Now() - began); took < 100*time.Millisecond || took > 160*time.Millisecond {
+		t.Errorf("the answer has waited %v", took)
+	}
+}
+
 // stopsWithin stops a node, and fails the test if that takes too long.
 func (h *host) stopsWithin(t *testing.T, limit time.Duration) {
 	t.Helper()

@@ -85,6 +85,7 @@ func (r *Replica) handOver(to env.ReplicaID, why string) {
 	r.guard(func() {
 		r.trace(env.Event{Kind: env.EventTransfer, Term: r.term, Peer: to, Text: why})
 		if r.rn.BasicStatus().LeadTransferee != uint64(to) { // otherwise raft goes on with the earlier transfer
+			r.handOverAt = r.now()
 			r.askUntil = r.now() + time.Duration(r.elections.every())*r.electionTimeout()/2
 		}
 		r.rn.TransferLeader(uint64(to))
@@ -138,8 +139,11 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 	return r.now()-heard <= limit
 }
 
-// HandsOver reports whether this replica leads, and refuses proposals because it hands over its leadership.
-func (r *Replica) HandsOver() bool { return r.Leading() && r.transferring() }
+// JustHandsOver reports whether this replica leads, and began a moment ago to hand over its leadership. A transfer
+// that has taken longer may well fail.
+func (r *Replica) JustHandsOver() bool {
+	return r.Leading() && r.transferring() && r.now()-r.handOverAt < r.electionTimeout()/5
+}
 
 func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee != 0 }
 
