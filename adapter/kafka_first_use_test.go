@@ -2,6 +2,7 @@ package adapter_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
@@ -45,8 +47,20 @@ func TestTopicsAreCreatedOnFirstUse(t *testing.T) {
 		wait.Wait()
 	}
 	write()
-	if r, err := kadm.NewClient(kafkaClient(t, seeds)).DeleteTopic(t.Context(), "new-0"); err != nil {
-		t.Fatal(r, err)
+	deleter := kafkaClient(t, seeds)
+	deleted, err := kadm.NewClient(deleter).DeleteTopic(t.Context(), "new-0")
+	if err != nil || deleted.ID == (kadm.TopicID{}) {
+		t.Fatal(deleted, err)
+	}
+	// franz-go fails its records if it first gets the id of the deleted topic from a node that lags behind.
+	for _, node := range deleter.SeedBrokers() {
+		isOld := func(topic kmsg.MetadataResponseTopic) bool { return topic.TopicID == deleted.ID }
+		if !livetest.Eventually(func() bool {
+			m, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), node)
+			return err == nil && !slices.ContainsFunc(m.Topics, isOld)
+		}) {
+			t.Fatal("a node still lists the deleted topic")
+		}
 	}
 	write()
 	s, err := a.Cluster(t.Context())
