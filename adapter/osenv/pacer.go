@@ -101,7 +101,7 @@ func (p *pacer) step(c chore) (more bool) {
 	began := time.Now()
 	more = c.step(p.closing.Load())
 	now := time.Now()
-	time.Sleep(p.pauseAfter(c, now.Sub(began), now))
+	time.Sleep(p.pauseAfter(c, now.Sub(began), now)) //nolint:forbidigo // leaving the device alone is the purpose
 	return more
 }
 

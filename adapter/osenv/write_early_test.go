@@ -91,7 +91,7 @@ func TestAFailedEarlyWriteFailsTheNextSync(t *testing.T) {
 			d.writerOut = func(*os.File) func(off, n int64) error {
 				return func(int64, int64) error {
 					close(began)
-					time.Sleep(20 * time.Millisecond) // a sync that did not wait would end in this time
+					time.Sleep(20 * time.Millisecond) //nolint:forbidigo // a sync must not end meanwhile
 					return errors.New("lost")
 				}
 			}
