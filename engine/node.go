@@ -111,8 +111,7 @@ type Node struct {
 	unsent    unsent
 	received  map[env.NodeID]*received
 
-	electionWaits        []*electionWait
-	electionReviewPosted bool // see reviewElectionWaitsSoon
+	electionWaits []*electionWait
 
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.

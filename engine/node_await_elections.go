@@ -29,9 +29,6 @@ func (p *partition) noteLeader() {
 	if !led && (v.led || (v.since != 0 && epoch != v.epoch)) {
 		v.since = p.node.env.Clock.Monotonic()
 	}
-	if led && (!v.led || epoch != v.epoch) {
-		p.node.reviewElectionWaitsSoon()
-	}
 	v.led = led
 	v.epoch = epoch
 }
@@ -62,15 +59,8 @@ func (n *Node) elects(g env.GroupID, now time.Duration) bool {
 	return known && slices.Contains(n.passedOn.cut, l.node) && now-n.heardAt(l.node) < frequentEvery+n.electionTime()
 }
 
-// changesLeader reports whether a group elects its next leader, or this node has just begun to hand it over.
-func (n *Node) changesLeader(g env.GroupID, now time.Duration) bool {
-	p := n.byGroup[g]
-	return n.elects(g, now) || (p != nil && p.leads() && p.replica.JustHandsOver())
-}
-
 // AwaitElections calls done when the elections that have just begun in these partitions have ended, or have taken two
-// election timeouts. A hand-over by this node counts as an election. If there are none, it returns false and never
-// calls done.
+// election timeouts. If there are none, it returns false and never calls done.
 func (n *Node) AwaitElections(partitions []PartitionStatus, done func()) (waits bool) {
 	if !n.Ready() || len(n.electionWaits) >= n.cfg.MaxWaiters {
 		return false
@@ -78,7 +68,7 @@ func (n *Node) AwaitElections(partitions []PartitionStatus, done func()) (waits 
 	now := n.env.Clock.Monotonic()
 	var groups []env.GroupID
 	for i := range partitions {
-		if g := partitions[i].Group; n.changesLeader(g, now) {
+		if g := partitions[i].Group; n.elects(g, now) {
 			groups = append(groups, g)
 		}
 	}
@@ -104,25 +94,13 @@ func (n *Node) AwaitLeader(topic string, number int32, done func(leader env.Node
 	}
 }
 
-// reviewElectionWaitsSoon is called when a partition has a new leader. One review covers all of this turn.
-func (n *Node) reviewElectionWaitsSoon() {
-	if len(n.electionWaits) == 0 || n.electionReviewPosted {
-		return
-	}
-	n.electionReviewPosted = true
-	n.env.Clock.Post(func() {
-		n.electionReviewPosted = false
-		n.reviewElectionWaits()
-	})
-}
-
-// reviewElectionWaits is called at each tick, after an election, and when the node ends.
+// reviewElectionWaits is called at each tick, and when the node ends.
 func (n *Node) reviewElectionWaits() {
 	now := n.env.Clock.Monotonic()
 	pending := n.electionWaits
 	n.electionWaits = nil
 	for _, w := range pending {
-		for len(w.groups) > 0 && !n.changesLeader(w.groups[0], now) {
+		for len(w.groups) > 0 && !n.elects(w.groups[0], now) {
 			w.groups = w.groups[1:]
 		}
 		switch {

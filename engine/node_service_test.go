@@ -326,48 +326,6 @@ func TestAnswersWaitForAnElection(t *testing.T) {
 	}
 }
 
-// A client that is sent back to the old leader, or is answered at the next tick, waits far longer than a hand-over
-// takes.
-func TestAnAnswerDuringAHandOverNamesTheSuccessorAtOnce(t *testing.T) {
-	w := kafkaCluster(t, 3, func(c *engine.Config) { c.LeadersAtOnce = 0 })
-	w.place("t", w.nodes[0], w.nodes[1], w.nodes[2])
-	for round := range 6 { // at different moments of a tick
-		w.sleep(time.Second + 7*time.Millisecond)
-		from := w.nodes[slices.IndexFunc(w.nodes, func(h *host) bool { return w.leads(h.id, "t") })]
-		to := from.id%3 + 1
-		var named []env.NodeID
-		began := w.k.Now()
-		from.do(func() {
-			from.node.TransferLeader("t", 0, to, func(engine.Code) {})
-			from.node.AwaitLeader("t", 0, func(leader env.NodeID, _ int32) { named = append(named, leader) })
-		})
-		w.until(func() bool { return len(named) > 0 }, "answer")
-		if took := time.Duration(w.k.Now() - began); named[0] != to || took > 15*time.Millisecond {
-			t.Errorf("round %d: after %v, node %d names node %d instead of %d", round, took, from.id, named[0], to)
-		}
-	}
-}
-
-// A waiting answer delays all later ones on its connection.
-func TestAnswersDoNotWaitForAHandOverThatHangs(t *testing.T) {
-	w := kafkaCluster(t, 3, func(c *engine.Config) { c.LeadersAtOnce = 0 })
-	w.place("t", w.nodes[0], w.nodes[1], w.nodes[2])
-	w.sleep(time.Second)
-	from := w.nodes[slices.IndexFunc(w.nodes, func(h *host) bool { return w.leads(h.id, "t") })]
-	to := w.nodes[from.id%3]
-	to.crash()
-	answered := false
-	began := w.k.Now()
-	from.do(func() {
-		from.node.TransferLeader("t", 0, to.id, func(engine.Code) {})
-		from.node.AwaitLeader("t", 0, func(env.NodeID, int32) { answered = true })
-	})
-	w.until(func() bool { return answered }, "answer")
-	if took := time.Duration(w.k.Now() - began); took < 100*time.Millisecond || took > 160*time.Millisecond {
-		t.Errorf("the answer has waited %v", took)
-	}
-}
-
 // stopsWithin stops a node, and fails the test if that takes too long.
 func (h *host) stopsWithin(t *testing.T, limit time.Duration) {
 	t.Helper()

@@ -85,7 +85,6 @@ func (r *Replica) handOver(to env.ReplicaID, why string) {
 	r.guard(func() {
 		r.trace(env.Event{Kind: env.EventTransfer, Term: r.term, Peer: to, Text: why})
 		if r.rn.BasicStatus().LeadTransferee != uint64(to) { // otherwise raft goes on with the earlier transfer
-			r.handOverAt = r.now()
 			r.askUntil = r.now() + time.Duration(r.elections.every())*r.electionTimeout()/2
 		}
 		r.rn.TransferLeader(uint64(to))
@@ -137,12 +136,6 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 		limit = max(limit, 3*r.cfg.Idle.cfg.BeatEvery)
 	}
 	return r.now()-heard <= limit
-}
-
-// JustHandsOver reports whether this replica leads, and began a moment ago to hand over its leadership. A transfer
-// that has taken longer may well fail.
-func (r *Replica) JustHandsOver() bool {
-	return r.Leading() && r.transferring() && r.now()-r.handOverAt < r.electionTimeout()/5
 }
 
 func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee != 0 }

@@ -65,7 +65,6 @@ type Replica struct {
 	elections  electionPace
 	yieldAt    time.Duration // time from which yieldIfDiskStalls may act again
 	askUntil   time.Duration // time at which repeatHandOver stops asking the successor
-	handOverAt time.Duration // when the last transfer of leadership began
 	quiescence quiescence
 	comparison comparison
 	stop       stop

@@ -26,7 +26,7 @@ var inProgress = map[string]string{
 	"direct.commit":         "bytes posted running waiting",
 	"direct.firstTime":      "bytes held saving",
 	"direct.note":           "armed running",
-	"engine.Node":           "electionReviewPosted electionWaits fetched stops transfers",
+	"engine.Node":           "electionWaits fetched stops transfers",
 	"engine.admission":      "cost queued stuck waiting",
 	"engine.agreement":      "proposing",
 	"engine.compaction":     "proposing sealing",
