@@ -334,7 +334,7 @@
 // which the default MaxBytes leaves no room. More files are kept for slow followers,
 // up to RetainBytes in all, until a purge releases them. The journal creates Config.Spares spares. Up to n
 // released files become additional ones, so that a steady load needs no new files. Open and SaveSpace
-// remove these.
+// remove these. Further released files are removed in steps (shrink.go).
 //
 // If checkpoints are late, the journal grows. The caller asks Admit before it accepts entries. Records are
 // refused when MaxBytes leaves room for less than two more files; these are for small appends. Appends

@@ -422,7 +422,8 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	old := f.name
 	j.stats.Recycled++
 	j.env.Tracer.Trace(env.Event{Kind: env.EventRecycled, File: old})
-	if len(s.ready) >= j.sparesToKeep() || f.size != j.cfg.FileBytes || f.damaged {
+	surplus := len(s.ready) >= j.sparesToKeep()
+	if (surplus && !j.mayShrink(f.size)) || f.size != j.cfg.FileBytes || f.damaged {
 		return j.remove(t, f)
 	}
 	s.inHand = append(s.inHand, f) // until addSpare
@@ -438,6 +439,9 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	f.seq = 0
 	if err := j.syncSpares(t); err != nil {
 		return err
+	}
+	if surplus {
+		return j.shrinkAndRemove(t, f)
 	}
 	j.addSpare(f)
 	return nil
