@@ -16,17 +16,22 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 )
 
+// mostOfOtherClients limits the records of all producers but franz-go. Some of them would need many minutes for a round of
+// several GB, and all rounds stay on the disk.
+const mostOfOtherClients = 600_000
+
 // measureProduce measures how many bytes are acknowledged in a second, and the processor time that
 // this takes.
 func (c *contest) measureProduce(ctx context.Context, round int) error {
-	turns := []turn{c.produceTurn("Lockstep, own client", &c.lockstep, c.records, func() (float64, error) { return c.produceOwn(ctx, c.records) })}
+	few := min(c.records, mostOfOtherClients)
+	turns := []turn{c.produceTurn("Lockstep, own client", &c.lockstep, few, func() (float64, error) { return c.produceOwn(ctx, few) })}
 	for _, s := range c.producedTo() {
 		turns = append(turns, s.configured(ctx, c.produceTurn(s.name+", franz-go", s.servers, c.records, func() (float64, error) {
 			return c.produceGo(ctx, s.addresses, topic, c.records)
 		})))
 	}
 	if c.jars != "" {
-		slow := int(float64(c.records) * shareOfTool)
+		slow := int(float64(few) * shareOfTool)
 		// The nodes that store nothing run in this process. So their processor time counts as the client's.
 		for _, s := range append(c.producedTo(), rival{"nothing stored", &servers{addresses: c.atOnce.addresses}}) {
 			turns = append(turns, s.configured(ctx, c.produceTurn(s.name+", Kafka's tool", s.servers, slow, func() (float64, error) {
@@ -35,7 +40,7 @@ func (c *contest) measureProduce(ctx context.Context, round int) error {
 		}
 	}
 	if len(c.nats.addresses) > 0 {
-		slow := int(float64(c.records) * shareOfNATS)
+		slow := int(float64(few) * shareOfNATS)
 		turns = append(turns, c.produceTurn("NATS", &c.nats, slow, func() (float64, error) { return c.produceNATS(slow) }))
 	}
 	return inTurn(round, turns)

@@ -67,7 +67,7 @@ func (c *contest) sustain(ctx context.Context, name string, s *servers, produce 
 	}()
 	s.watchMemory(running, c.sustainTime/4)
 	before, errBefore := committed(running, admin)
-	began, cpu := time.Now(), s.cpu()
+	began, cpu, written := time.Now(), s.cpu(), s.written()
 	memory := s.watchMemory(running, c.sustainTime)
 	after, errAfter := committed(running, admin)
 	if err := errors.Join(context.Cause(running), errBefore, errAfter); err != nil {
@@ -76,6 +76,7 @@ func (c *contest) sustain(ctx context.Context, name string, s *servers, produce 
 	c.results.add(name+", MB/s", speed(after-before, began))
 	gib := float64(max(after-before, 1)) * recordBytes / (1 << 30)
 	c.results.add(name+", processor time of the nodes, s/GiB", (s.cpu()-cpu).Seconds()/gib)
+	c.results.add(name+", bytes written for each byte", (s.written()-written)/(gib*(1<<30)))
 	c.results.add(name+", most memory of a node, GiB", float64(memory)/(1<<30))
 	return nil
 }
