@@ -84,8 +84,8 @@ func (n *Node) maySoonKnow(f announce.Feature) bool {
 // maySoonAnnounce reports whether a node has announced nothing, but may do so soon.
 func (n *Node) maySoonAnnounce(id env.NodeID, now time.Duration) bool {
 	since := n.wallTime.began // a node that was never heard of is not awaited for longer than this node runs
-	if p := n.peers[id]; p != nil {
-		since = p.heard
+	if n.peers.WasHeard(id) {
+		since = n.peers.HeardAt(id)
 	}
-	return n.announced.of(id) == nil && now-since < muteAfter && !n.hasNoClock(id, now)
+	return n.peers.Note(id) == nil && now-since < muteAfter && !n.hasNoClock(id, now)
 }

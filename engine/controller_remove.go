@@ -45,7 +45,7 @@ func (m *managed) answers(t *env.Task, node env.NodeID, limit time.Duration) boo
 	end := clock.Monotonic() + min(2*time.Duration(m.n.cfg.ElectionTicks)*m.n.cfg.Tick, limit)
 	for node != m.n.cfg.Node && clock.Monotonic() < end {
 		t.Sleep(clock, m.n.cfg.Tick)
-		if p := m.n.peers[node]; p != nil && p.heard > late {
+		if m.n.peers.HeardAt(node) > late {
 			return true
 		}
 	}
@@ -58,7 +58,7 @@ func (m *managed) refusalOfRemoval(node env.NodeID) string {
 	s := m.current()
 	only := s.OnlyOn(node, func(p *metadata.Partition, other env.NodeID) bool {
 		isr := m.n.status(specOf(s, p)).ISR
-		return !m.n.silentFor(other, placeSilence) && (len(isr) == 0 || slices.Contains(isr, other))
+		return !m.n.peers.SilentFor(other, placeSilence) && (len(isr) == 0 || slices.Contains(isr, other))
 	})
 	return s.StillThere(node, only)
 }

@@ -47,7 +47,7 @@ func (m *managed) leadChanged(p *partition) {
 	}
 	// A script may ask any node for the in-sync set as soon as a node that leaves it has stopped.
 	sent := &p.leadReport.sent
-	left := len(m.n.announced.leaving) > 0 && len(p.replica.ReplicatedInSync().Members) < len(sent.isr)
+	left := len(m.n.peers.Leaving()) > 0 && len(p.replica.ReplicatedInSync().Members) < len(sent.isr)
 	m.leadsUnreported = m.leadsUnreported || sent.epoch != p.replica.Term() || left
 	if !p.leadReport.queued {
 		p.leadReport.queued = true

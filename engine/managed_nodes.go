@@ -19,11 +19,6 @@ func (n *Node) nodes() []NodeInfo {
 	return n.managed.nodes
 }
 
-// isMember reports whether a node is part of the cluster, as far as this node knows.
-func (n *Node) isMember(id env.NodeID) bool {
-	return slices.ContainsFunc(n.nodes(), func(one NodeInfo) bool { return one.ID == id })
-}
-
 func compareNode(n NodeInfo, id env.NodeID) int { return cmp.Compare(n.ID, id) }
 
 // merge adds nodes to a list that is sorted by id, and returns the new list. If the list already
@@ -70,7 +65,7 @@ func (m *managed) updateNodes() {
 	for _, one := range gone {
 		// The smallest batch limit that any node has announced applies to all nodes. The limit of a
 		// removed node must not count, even if that node still runs.
-		m.n.announced.forget(one)
+		m.n.peers.Removed(one)
 		if _, still := slices.BinarySearchFunc(reached, one, compareNode); !still {
 			m.n.forget(one)
 		}

@@ -76,7 +76,7 @@ func (m *managed) wording(c metadata.Command, controller env.NodeID) []byte {
 	if c == nil {
 		return nil
 	}
-	if one := m.n.announced.of(controller); controller != m.n.cfg.Node && (one == nil || !one.note.Features.Has(announce.GivenSettings)) {
+	if controller != m.n.cfg.Node && !m.n.peers.Knows(controller, announce.GivenSettings) {
 		c = metadata.WithoutGiven(c)
 	}
 	return metadata.AppendCommand(nil, c)

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/crc"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/membership"
@@ -109,23 +109,20 @@ type Node struct {
 	transfers []transfer    // requests of clients to transfer leadership that are not answered yet
 	passedOn  passedOn
 	unsent    unsent
-	received  map[env.NodeID]*received
 
 	electionWaits []*electionWait
 
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.
-	peers     peers
-	marks     marks
-	announced announced
-	settings  settings
-	wallTime  wallTime
-	space     space
-	silence   silence
-	offline   offline
-	knows     knowledge
-	links     links
-	handing   handing
+	peers       *peers.Table
+	memberLists peers.Members // memory for Node.members
+	marks       marks
+	announcing  announcing
+	settings    settings
+	wallTime    wallTime
+	space       space
+	knows       knowledge
+	handing     handing
 
 	service  service
 	begun    bool          // the node takes part in its cluster, or has done so before
@@ -159,8 +156,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 		byGroup: map[env.GroupID]*partition{}, leftAs: map[env.GroupID]env.ReplicaID{},
 		byName: map[topicPartition]*Partition{},
 	}
-	n.peers, n.space.full = peers{}, map[env.NodeID]time.Duration{}
-	n.links.byNode = map[env.NodeID]*link{}
+	n.peers = newPeers(n)
 	n.stalls, _ = e.Disk.(env.StallReporter)
 	n.room, _ = e.Disk.(env.RoomReporter)
 	n.env.Disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}

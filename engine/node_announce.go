@@ -1,137 +1,44 @@
 package engine
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
-// announceEvery is how often a node announces itself to every other node, in a cluster without Kafka
-// ports. It also announces itself when a connection is made, when the other node has restarted, when
-// its own disk becomes full or has room again, and when its service changes.
-const announceEvery = 2 * time.Second
-
-// announced has what the other nodes have announced about themselves. When another node restarts,
-// its old announcement is dropped, because the node may now run another version of the program.
-// Only the settings are kept until the next announcement (see announcement.earlier).
-type announced struct {
-	nodes []*announcement // sorted by node id
-	next  due
-
-	told    announce.Service // what this node announces about its own service, without the field Heard
-	leaving []env.NodeID     // the nodes that have asked to be removed from the in-sync sets
+// announcing is the state of this node's own announcements. Apart from the regular ones, it announces itself when a
+// connection is made, when the other node has restarted, when its own disk becomes full or has room again, and when its
+// service changes.
+type announcing struct {
+	next due
+	told announce.Service // what it says about its service, without the field Heard
 }
-
-// announcement is the newest announcement of another node.
-type announcement struct {
-	node  env.NodeID
-	note  announce.Note
-	heard time.Duration // when this announcement arrived, by the monotonic clock of this node
-
-	// earlier is true if the other node has restarted since this announcement. Until the next
-	// announcement arrives, only the settings in this announcement apply. Without these settings, a
-	// leader might accept a batch that the other node refuses.
-	earlier bool
-
-	// ahead has one value for each of the newest announcements, in the order of their arrival. Each
-	// value is the other node's wall clock minus this node's monotonic clock. Because an
-	// announcement takes some time to arrive, each value is too small. So the largest value is the
-	// most accurate.
-	ahead []time.Duration
-}
-
-const (
-	maxClockSamples = 4
-	// setBack is the step by which another node's clock counts as set back. Each announcement of
-	// that node adds a value to `ahead`. If the new value is lower than the largest earlier one by
-	// more than setBack, this node forgets the earlier values. If the announcement was only
-	// delayed, the next one corrects this mistake.
-	setBack = time.Second
-)
-
-func compareAnnouncement(a *announcement, id env.NodeID) int { return cmp.Compare(a.node, id) }
-
-// of returns the announcement of a node, or nil if the node has announced nothing since it last
-// started.
-func (a *announced) of(node env.NodeID) *announcement {
-	if i, found := slices.BinarySearchFunc(a.nodes, node, compareAnnouncement); found && !a.nodes[i].earlier {
-		return a.nodes[i]
-	}
-	return nil
-}
-
-// restarted is called when a node has restarted. It removes what the node has announced, except for
-// its settings.
-func (a *announced) restarted(node env.NodeID) {
-	if one := a.of(node); one != nil {
-		*one = announcement{node: node, note: announce.Note{Settings: one.note.Settings}, earlier: true}
-	}
-}
-
-func (a *announced) forget(node env.NodeID) {
-	a.nodes = slices.DeleteFunc(a.nodes, func(one *announcement) bool { return one.node == node })
-}
-
-// receive stores the announcement of another node, and reports whether the settings in it differ
-// from those that the node announced before. If `data` is empty, the other node runs the first
-// release of this program.
-func (a *announced) receive(from env.NodeID, data []byte, now time.Duration) (changed bool, err error) {
-	if len(data) == 0 {
-		known := len(a.nodes)
-		a.forget(from)
-		return len(a.nodes) < known, nil
-	}
-	note, err := announce.Decode(data)
-	if err != nil {
-		return false, err
-	}
-	i, found := slices.BinarySearchFunc(a.nodes, from, compareAnnouncement)
-	if !found {
-		a.nodes = slices.Insert(a.nodes, i, &announcement{node: from})
-	}
-	one := a.nodes[i]
-	changed = !found || !slices.Equal(one.note.Settings, note.Settings)
-	one.note, one.heard, one.earlier = note, now, false
-	sample := time.Duration(note.Wall) - now
-	if len(one.ahead) > 0 && one.offset()-sample > setBack {
-		one.ahead = one.ahead[:0]
-	}
-	one.ahead = append(one.ahead, sample)
-	one.ahead = one.ahead[max(0, len(one.ahead)-maxClockSamples):]
-	return changed, nil
-}
-
-// offset returns the wall clock of the other node minus the monotonic clock of this node. Each
-// value in `ahead` is too small, because its announcement took some time to arrive. So the largest
-// value is the most accurate one.
-func (a *announcement) offset() time.Duration { return slices.Max(a.ahead) }
 
 // announcePause returns the time between two regular announcements.
 func (n *Node) announcePause() time.Duration {
-	if n.links.watched {
-		return frequentEvery
+	if n.peers.HasKafkaPorts() {
+		return peers.FrequentEvery
 	}
-	return announceEvery
+	return peers.AnnounceEvery
 }
 
 // ownService returns what this node has to announce about its service.
 func (n *Node) ownService() announce.Service {
-	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(len(n.links.broken))}
+	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(len(n.peers.Broken()))}
 	if !n.leavesAtStop() {
 		s.Flags &^= announce.Leaving
 	}
-	if n.links.watched {
+	if n.peers.HasKafkaPorts() {
 		s.Flags |= announce.Frequent
 	}
 	if n.servesKafka() && !n.service.open {
 		s.Flags |= announce.PortClosed
 	}
 	now := n.env.Clock.Monotonic()
-	if now < n.links.mendedUntil || (n.servesKafka() && n.service.open && now-n.service.openedAt < redialedWithin) {
+	if n.peers.Mends(now) || (n.servesKafka() && n.service.open && now-n.service.openedAt < redialedWithin) {
 		s.Flags |= announce.Returning
 	}
 	return s
@@ -140,7 +47,7 @@ func (n *Node) ownService() announce.Service {
 // announceIfChanged informs the other nodes at once if the service of this one has changed.
 func (n *Node) announceIfChanged() {
 	s := n.ownService()
-	told := &n.announced.told
+	told := &n.announcing.told
 	if s.Flags != told.Flags || s.BrokenLinks != told.BrokenLinks {
 		*told = s
 		n.announceToAll()
@@ -165,12 +72,14 @@ func (n *Node) announce(to env.NodeID) {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}
 	note.DiskStalls = n.diskStall() >= diskStallsAfter
-	note.Service = new(n.announced.told)
+	note.Service = new(n.announcing.told)
 	if note.Service.Has(announce.Frequent) {
-		note.Service.Heard = n.tellHeard(n.env.Clock.Monotonic())
-		note.Relayed = n.relayTo(to)
+		note.Service.Heard = n.peers.TellHeard(n.members(), n.env.Clock.Monotonic())
+		note.Relayed = n.peers.RelayTo(to, n.env.Clock.Monotonic())
 	}
-	n.tellOffline(&note)
+	if m := n.managed; m != nil && m.home.replica.Leading() {
+		n.peers.TellOffline(&note, m.home.replica.Term())
+	}
 	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})
 }
 
@@ -183,10 +92,9 @@ func (n *Node) EveryNodeKnows(f announce.Feature) bool { return n.without(f) == 
 // without returns the nodes that have not announced a feature.
 func (n *Node) without(f announce.Feature) (nodes []env.NodeID) {
 	for _, other := range n.nodes() {
-		one := n.announced.of(other.ID)
 		switch {
-		case other.ID == n.cfg.Node, n.peers[other.ID] == nil && !n.takesPart(other.ID):
-		case one == nil || !one.note.Features.Has(f):
+		case other.ID == n.cfg.Node, !n.peers.WasHeard(other.ID) && !n.takesPart(other.ID):
+		case !n.peers.Knows(other.ID, f):
 			nodes = append(nodes, other.ID)
 		}
 	}
@@ -200,23 +108,21 @@ func (n *Node) StateVersion() uint64 {
 		return 0
 	}
 	version := n.cfg.StateVersion
-	for _, one := range n.announced.nodes {
-		its, _ := one.note.Setting(announce.StateVersion)
+	for _, note := range n.peers.Notes {
+		its, _ := note.Setting(announce.StateVersion)
 		version = min(version, its)
 	}
 	return version
 }
 
-// hasFeature reports whether another node has announced its features, and whether f is among them.
-func (n *Node) hasFeature(node env.NodeID, f announce.Feature) (has, announced bool) {
-	one := n.announced.of(node)
-	return one != nil && one.note.Features.Has(f), one != nil
-}
-
 // answersSharedHeartbeats is the argument of replica.Idle.ShareHeartbeats. A node that runs and announces nothing
 // has the first release.
 func (n *Node) answersSharedHeartbeats(node env.NodeID) (knows, announced bool) {
-	knows, announced = n.hasFeature(node, announce.SharedHeartbeats)
-	p := n.peers[node]
-	return knows, announced || p != nil && n.env.Clock.Monotonic()-p.heard < announceEvery
+	runs := n.peers.WasHeard(node) && n.env.Clock.Monotonic()-n.peers.HeardAt(node) < peers.AnnounceEvery
+	return n.peers.Knows(node, announce.SharedHeartbeats), runs || n.peers.Note(node) != nil
+}
+
+// hasFeature reports whether another node has announced its features, and whether f is among them.
+func (n *Node) hasFeature(node env.NodeID, f announce.Feature) (has, announced bool) {
+	return n.peers.Knows(node, f), n.peers.Note(node) != nil
 }

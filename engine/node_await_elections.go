@@ -1,10 +1,10 @@
 package engine
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
 // Apache Kafka replaces one leader by the next, and clients are not made for the time of an election in between. The
@@ -56,7 +56,7 @@ func (n *Node) elects(g env.GroupID, now time.Duration) bool {
 		return false
 	}
 	l, known := n.managed.leadersElsewhere[g]
-	return known && slices.Contains(n.passedOn.cut, l.node) && now-n.heardAt(l.node) < frequentEvery+n.electionTime()
+	return known && n.peers.IsDisconnected(l.node) && now-n.peers.HeardAt(l.node) < peers.FrequentEvery+n.electionTime()
 }
 
 // AwaitElections calls done when the elections that have just begun in these partitions have ended, or have taken two

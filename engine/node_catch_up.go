@@ -248,6 +248,6 @@ func (n *Node) askForIndex(l *laggard) {
 
 // givesNoIndex reports whether a node runs, but with a release that does not know the request.
 func (n *Node) givesNoIndex(node env.NodeID) bool {
-	now, one := n.env.Clock.Monotonic(), n.announced.of(node)
-	return node != n.cfg.Node && n.hears(node, now) && !n.maySoonAnnounce(node, now) && (one == nil || !one.note.Features.Has(announce.Requests))
+	now := n.env.Clock.Monotonic()
+	return node != n.cfg.Node && n.peers.Hears(node, now) && !n.maySoonAnnounce(node, now) && !n.peers.Knows(node, announce.Requests)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/clocks"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -46,11 +47,11 @@ const (
 	// other nodes may be wrong (see wallTime.doubted). clockDoubt is how long the node then does
 	// not rely on these offsets.
 	clockStep  = 10 * time.Second
-	clockDoubt = announceEvery + clockEvery
+	clockDoubt = peers.AnnounceEvery + clockEvery
 	// muteAfter is how long another node may send frames without announcing its clock. After that,
 	// this node assumes that the other node runs the first release of this program, which never
 	// announces clocks.
-	muteAfter = 2 * announceEvery
+	muteAfter = 2 * peers.AnnounceEvery
 	// missedFor is how long this node waits for the clock of a silent node. If many nodes are
 	// silent, this node does not know the clocks of a majority, and deletes no old records while it
 	// waits. After the time missedFor, this node computes the cluster's time without the silent
@@ -73,8 +74,8 @@ func (n *Node) readClocks() (own time.Duration) {
 			if other.ID == n.cfg.Node {
 				continue
 			}
-			if one := n.announced.of(other.ID); one != nil {
-				others = append(others, one.offset())
+			if offset, known := n.peers.ClockOffset(other.ID); known {
+				others = append(others, offset)
 			} else if n.awaitsClock(other.ID, now) {
 				silent++
 			}
@@ -94,10 +95,7 @@ func wallOffset(c env.Clock) time.Duration { return time.Duration(c.Wall()) - c.
 // awaitsClock reports whether this node should still wait for another node to announce its wall
 // clock. It is called only if that announcement is missing.
 func (n *Node) awaitsClock(node env.NodeID, now time.Duration) bool {
-	since := n.wallTime.began
-	if p := n.peers[node]; p != nil {
-		since = max(since, p.heard)
-	}
+	since := max(n.wallTime.began, n.peers.HeardAt(node))
 	return now-since < missedFor && !n.hasNoClock(node, now) && n.takesPart(node)
 }
 
@@ -105,8 +103,8 @@ func (n *Node) awaitsClock(node env.NodeID, now time.Duration) bool {
 // been sending frames for longer than muteAfter. The node then evidently runs the first release of
 // this program, which never announces its clock.
 func (n *Node) hasNoClock(node env.NodeID, now time.Duration) bool {
-	p := n.peers[node]
-	return p != nil && now-p.began > muteAfter && now-p.heard < muteAfter
+	p, heard := n.peers.Process(node)
+	return heard && now-p.Began > muteAfter && now-p.Heard < muteAfter
 }
 
 // takesPart reports whether a node has ever registered in the cluster. The nodes with which the
@@ -176,8 +174,8 @@ func (n *Node) ClockOffset() (ahead time.Duration, known bool) {
 // clockIsOff reports whether the clock of another node is so far from the cluster's time that the
 // node should not lead.
 func (n *Node) clockIsOff(node env.NodeID) bool {
-	one := n.announced.of(node)
-	return one != nil && !n.wallTime.clocks.Near(one.offset(), n.readClocks(), clockLimit/2)
+	offset, known := n.peers.ClockOffset(node)
+	return known && !n.wallTime.clocks.Near(offset, n.readClocks(), clockLimit/2)
 }
 
 // reviewClock checks whether this node's clock is far from the clocks of the majority. If so, it
@@ -213,7 +211,7 @@ func (n *Node) reviewClock(now time.Duration) {
 // giveUpLeading hands over some of the partitions that this node leads, but should not.
 func (n *Node) giveUpLeading(now time.Duration) {
 	unfit := func(node env.NodeID) bool {
-		return n.announced.of(node) == nil || n.clockIsOff(node) || n.isFull(node)
+		return n.peers.Note(node) == nil || n.clockIsOff(node) || n.isFull(node)
 	}
 	left := max(n.cfg.LeadersAtOnce, 1)
 	for _, p := range n.replicated {

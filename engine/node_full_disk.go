@@ -9,8 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
-// space is what this node knows about the free space on its own disk and on the disks of the
-// others.
+// space is what this node knows about the free space on its disk.
 //
 // While the disk is full, the node refuses produce requests before anything is written. It accepts
 // appends of other leaders only while they fit into the current journal file. After that, it accepts
@@ -23,18 +22,10 @@ type space struct {
 	moved   due   // when the node next tries to transfer its leadership
 
 	yieldUntil time.Duration // until when the journal keeps no additional spares; see Node.lackedRoom
-
-	// full has the nodes that have reported a full disk, each with the time until which its report
-	// counts.
-	full map[env.NodeID]time.Duration
 }
 
-const (
-	fullEvery = 2 * time.Second // minimum time between two trims of a partition on a full disk
-	// fullFor is how long a report of a full disk stays valid. Nodes repeat the report at the
-	// interval announceEvery.
-	fullFor = 6 * time.Second
-)
+// fullEvery is the minimum time between two trims of a partition on a full disk.
+const fullEvery = 2 * time.Second
 
 // admits asks the journal whether the node has room for entries of the partition. Consumer groups may use the reserve.
 func (p *partition) admits(c journal.Class, bytes int64) journal.Refusal {
@@ -44,7 +35,7 @@ func (p *partition) admits(c journal.Class, bytes int64) journal.Refusal {
 		return journal.Admitted
 	}
 	// An entry that the other nodes refuse would block everything after it, including commands that free space.
-	if c == journal.NewRecords && len(n.space.full) > 0 && p.mostFull() {
+	if c == journal.NewRecords && p.mostFull() {
 		return journal.DiskFull
 	}
 	return n.journal.Admit(c, bytes, logs)
@@ -189,17 +180,8 @@ func (n *Node) transferAllLeaders() {
 	}
 }
 
-// heard is called when another node has reported that its disk is full, or that it has room.
-func (s *space) heard(from env.NodeID, full bool, now time.Duration) {
-	if full {
-		s.full[from] = now + fullFor
-	} else {
-		delete(s.full, from)
-	}
-}
-
 // isFull reports whether a node has recently reported that its disk is full.
-func (n *Node) isFull(node env.NodeID) bool { return n.env.Clock.Monotonic() < n.space.full[node] }
+func (n *Node) isFull(node env.NodeID) bool { return n.peers.IsFull(node, n.env.Clock.Monotonic()) }
 
 // diskRetry returns how long a partition waits before it tries again to open its files, as on a full disk. Its group
 // may have no leader meanwhile, so a long Config.LostEvery does not apply.

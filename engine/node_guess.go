@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
 // Most Kafka clients ask a node to which they are connected, and believe it. If it answers that a partition has no
@@ -20,9 +21,9 @@ const guessFor = time.Second
 func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	// franz-go follows a refusal only to a newer epoch, so any other guess would hold it up for as long as that leader stays.
 	// If that leader is down, a group of three has no majority without this node.
-	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.links.watched {
+	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.peers.HasKafkaPorts() {
 		now := n.env.Clock.Monotonic()
-		if last := own.replica.LeaderOfTerm(); last != 0 && n.outOfSight(last, now) && !n.closedOutOfSight(last, now) {
+		if last := own.replica.LeaderOfTerm(); last != 0 && n.peers.OutOfSight(last, now) && !n.peers.ClosedOutOfSight(last, now) {
 			return last
 		}
 	}
@@ -33,8 +34,8 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()
 	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
-	outdated := p.Leader != 0 && n.outOfSight(p.Leader, now) && (now-n.heardAt(p.Leader) >= placeSilence || n.closedOutOfSight(p.Leader, now))
-	if !n.links.watched || (p.Leader != 0 && !outdated) {
+	outdated := p.Leader != 0 && n.peers.OutOfSight(p.Leader, now) && (now-n.peers.HeardAt(p.Leader) >= peers.OfflineAfter || n.peers.ClosedOutOfSight(p.Leader, now))
+	if !n.peers.HasKafkaPorts() || (p.Leader != 0 && !outdated) {
 		return p.Leader
 	}
 	// If the node has a replica that does not serve, it hears of no election either.
@@ -42,31 +43,11 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	// In a static cluster, nobody tells a node who leads the partitions of which it has no replica.
 	blind = blind || (n.managed == nil && p.Group != 0 && n.byGroup[p.Group] == nil)
 	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
-		mayLead := n.outOfSight(node, now) || (blind && n.arrives(node, now) && !n.isHidden(node))
+		mayLead := n.peers.OutOfSight(node, now) || (blind && n.peers.Arrives(node, now) && !n.peers.IsHidden(node, now))
 		return !mayLead
 	})
 	if len(unseen) == 0 {
 		return p.Leader
 	}
 	return unseen[int64(now/guessFor)%int64(len(unseen))]
-}
-
-// closedOutOfSight reports whether a node that only others hear seems to have closed its Kafka port, for example because it has
-// restarted. They would otherwise have passed on its address by now.
-func (n *Node) closedOutOfSight(node env.NodeID, now time.Duration) bool {
-	return n.heardElsewhere(node, now) && n.relayedFor(node) == nil && now-n.heardAt(node) >= 2*n.lateAfter(node)
-}
-
-// outOfSight reports whether a node may serve clients although this one does not hear it. A node does not count if it was
-// already silent for all others when this one was cut off.
-func (n *Node) outOfSight(node env.NodeID, now time.Duration) bool {
-	switch {
-	case n.relayedFor(node) != nil:
-		return true
-	case node == n.cfg.Node || n.arrives(node, now) || n.announced.of(node) == nil || n.isHidden(node):
-		return false
-	case n.links.cutOff:
-		return n.links.contactAt-n.seenAt(node) < 2*n.lateAfter(node)
-	}
-	return n.heardElsewhere(node, now)
 }

@@ -42,7 +42,7 @@ func (n *Node) handsOver(p *partition) bool {
 // staysInSync reports whether the in-sync set of a partition has a node that may take over, because it neither stops nor was removed.
 func (n *Node) staysInSync(p *partition) bool {
 	return slices.ContainsFunc(p.replica.InSync(nil), func(node env.NodeID) bool {
-		return node != n.cfg.Node && !n.serviceOf(node).Has(announce.Stopping) && !n.isGone(node)
+		return node != n.cfg.Node && !n.peers.Service(node).Has(announce.Stopping) && !n.isGone(node)
 	})
 }
 
@@ -59,9 +59,9 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 		case leader == n.cfg.Node:
 			return handedOver && n.handsOver(p) && (!p.leads() || now < p.leadership.transferUntil)
 		case leader == 0:
-			return !n.links.cutOff && n.elects(p.spec.Group, now) && n.staysInSync(p)
+			return !n.peers.CutOff() && n.elects(p.spec.Group, now) && n.staysInSync(p)
 		}
-		return n.serviceOf(leader) != nil && n.inContact(leader, now) && n.staysInSync(p)
+		return n.peers.Service(leader) != nil && n.peers.InContact(leader, now) && n.staysInSync(p)
 	})
 }
 
@@ -81,37 +81,3 @@ func (n *Node) awaitPartitions(t *env.Task, limit time.Duration, pending func(*p
 	}
 	return false
 }
-
-// learnLeaving is called when another node has announced itself, has restarted, or has left the cluster. In the last
-// two cases, the service is nil.
-func (n *Node) learnLeaving(node env.NodeID, service *announce.Service) {
-	a := &n.announced
-	switch {
-	case !service.Has(announce.Leaving):
-		a.leaving = slices.DeleteFunc(a.leaving, func(id env.NodeID) bool { return id == node })
-	case !slices.Contains(a.leaving, node):
-		a.leaving = append(a.leaving, node)
-		if n.service.state >= ServiceStopping {
-			return // the whole cluster may be stopping, and no group needs to wake for that
-		}
-		for _, p := range n.replicated {
-			p.replica.PeerLeaves(node)
-		}
-	}
-}
-
-// serviceInStatus returns the service in the announcement that has just arrived, or nil. The announcements of a node that
-// was removed by force are not stored, but it may be in sync until its replicas are replaced.
-func (n *Node) serviceInStatus(from env.NodeID, data []byte) *announce.Service {
-	if n.managed == nil || !slices.ContainsFunc(n.managed.leaving, func(one NodeInfo) bool { return one.ID == from }) {
-		return n.serviceOf(from)
-	}
-	note, err := announce.Decode(data)
-	if err != nil {
-		return nil
-	}
-	return note.Service
-}
-
-// leavingNodes is replica.Config.Leaving.
-func (n *Node) leavingNodes() []env.NodeID { return n.announced.leaving }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -50,8 +51,8 @@ func (ms *marks) forget(node env.NodeID) {
 func (n *Node) stamp(to env.NodeID) wire.Stamp {
 	own, known := n.journal.Mark(), n.marks.of(to)
 	s := wire.Stamp{Present: true, Era: own.Era, Position: own.Position}
-	if p := n.peers[to]; p != nil {
-		if s.Seen = p.incarnation; known.mark.Incarnation == p.incarnation {
+	if p, heard := n.peers.Process(to); heard {
+		if s.Seen = p.Incarnation; known.mark.Incarnation == p.Incarnation {
 			s.SeenPosition = known.mark.Position
 		}
 	}
@@ -64,14 +65,15 @@ func (n *Node) stamp(to env.NodeID) wire.Stamp {
 // trusts reports whether the sender of a frame still has everything that this node has seen it write. If not, or
 // if the frame does not show it, trusts answers the sender.
 func (n *Node) trusts(f *wire.Frame) bool {
-	known, p := n.marks.of(f.From), n.peers[f.From]
+	known := n.marks.of(f.From)
+	p, heard := n.peers.Process(f.From)
 	known.accepts = !f.Stamp.Present || f.Stamp.Seen == n.journal.Incarnation()
 	switch {
-	case known.awaited != 0 && known.disk == f.Disk && superseded(f.Incarnation, known.awaited):
+	case known.awaited != 0 && known.disk == f.Disk && peers.Superseded(f.Incarnation, known.awaited):
 		n.remind(f.From, known.disk, known.awaited)
 	case !f.Stamp.Present, known.mark.Position == 0, known.disk != f.Disk, known.mark.Incarnation == f.Incarnation:
 		return true
-	case p != nil && p.disk == f.Disk && p.incarnation == f.Incarnation:
+	case heard && p.Disk == f.Disk && p.Incarnation == f.Incarnation:
 		return true // an earlier frame had the history
 	case f.Stamp.History == nil:
 		known.awaited = f.Incarnation
@@ -96,7 +98,7 @@ func (n *Node) noteMark(f *wire.Frame) {
 	if f.Stamp.Position == 0 || known.mark.Incarnation == f.Incarnation && f.Stamp.Position <= known.mark.Position {
 		return
 	}
-	known.awaited = 0 // peers.admit refuses older incarnations from now on
+	known.awaited = 0 // the table of peers refuses older incarnations from now on
 	known.disk, known.mark = f.Disk, journal.Mark{Incarnation: f.Incarnation, Era: f.Stamp.Era, Position: f.Stamp.Position}
 	n.storeMarksSoon()
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
@@ -44,19 +45,15 @@ func (n *Node) suspects(f *wire.Frame, now time.Duration) bool {
 		return false
 	}
 	registered, _ := n.managed.state.Node(f.From)
-	if now-n.peers[f.From].began >= suspectFor && registered.Incarnation != never {
+	if p, _ := n.peers.Process(f.From); now-p.Began >= suspectFor && registered.Incarnation != never {
 		return false
 	}
-	if !superseded(f.Incarnation, registered.Incarnation) {
+	if !peers.Superseded(f.Incarnation, registered.Incarnation) {
 		return false
 	}
 	n.remind(f.From, registered.Disk, registered.Incarnation)
 	return true
 }
-
-// superseded reports whether a process with the incarnation `own` must not run if there was one with
-// the incarnation `known` on the same disk.
-func superseded(own, known uint64) bool { return own < known || env.Forked(own, known) }
 
 // withReminder returns the messages for one frame to another node. It puts that node's registered
 // incarnation before messages of raft, unless this node has heard from that incarnation or a later one.
@@ -65,11 +62,8 @@ func (n *Node) withReminder(to env.NodeID, messages []wire.Message) []wire.Messa
 		return messages
 	}
 	registered, _ := n.managed.state.Node(to)
-	heard := uint64(0)
-	if p := n.peers[to]; p != nil {
-		heard = p.incarnation
-	}
-	if !superseded(heard, registered.Incarnation) || !slices.ContainsFunc(messages, func(m wire.Message) bool { return m.Raft != nil }) {
+	heard, _ := n.peers.Process(to)
+	if !peers.Superseded(heard.Incarnation, registered.Incarnation) || !slices.ContainsFunc(messages, func(m wire.Message) bool { return m.Raft != nil }) {
 		return messages
 	}
 	return append([]wire.Message{{Own: wire.IncarnationReminder(registered.Disk, registered.Incarnation)}}, messages...)
@@ -93,7 +87,7 @@ func (n *Node) remind(node env.NodeID, disk, incarnation uint64) {
 // In both cases, the node ends.
 func (n *Node) reminded(disk, incarnation uint64) {
 	j := n.journal
-	if (disk == j.Disk() || disk == j.Life()) && superseded(j.Incarnation(), incarnation) {
+	if (disk == j.Disk() || disk == j.Life()) && peers.Superseded(j.Incarnation(), incarnation) {
 		n.endAsOldCopy(fmt.Sprintf("its newest incarnation is %x, but other nodes know incarnation %x", j.Incarnation(), incarnation), incarnation != never)
 	}
 }

@@ -1,10 +1,6 @@
 package engine
 
-import (
-	"slices"
-
-	"github.com/lockstep-log/lockstep/engine/env"
-)
+import "github.com/lockstep-log/lockstep/engine/env"
 
 // PeerProgram is what a node knows about the program of another node.
 type PeerProgram struct {
@@ -19,12 +15,12 @@ type PeerProgram struct {
 // PeerPrograms yields the other nodes of the cluster, except those that have never taken part in it.
 func (n *Node) PeerPrograms(yield func(PeerProgram) bool) {
 	for _, other := range n.nodes() {
-		if other.ID == n.cfg.Node || n.peers[other.ID] == nil && !n.takesPart(other.ID) {
+		if other.ID == n.cfg.Node || !n.peers.WasHeard(other.ID) && !n.takesPart(other.ID) {
 			continue
 		}
 		p := PeerProgram{Node: other.ID}
-		if one := n.announced.of(other.ID); one != nil {
-			p.Program, p.Heard = one.note.Program, !slices.Contains(n.passedOn.cut, other.ID)
+		if note := n.peers.Note(other.ID); note != nil {
+			p.Program, p.Heard = note.Program, !n.peers.IsDisconnected(other.ID)
 		}
 		if !yield(p) {
 			return

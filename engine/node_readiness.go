@@ -54,7 +54,7 @@ func (n *Node) obstacle() string {
 	switch state := n.service.state; {
 	case services[state].ready, state == ServiceCatchingUp:
 		return ""
-	case state == ServiceCutOff && n.managed == nil && (!n.links.watched || n.links.contactAt == 0):
+	case state == ServiceCutOff && n.managed == nil && (!n.peers.HasKafkaPorts() || !n.peers.HadMajority()):
 		// A rollout may start the next node of a static cluster only when this one is ready. And the engine's own
 		// clients find the other nodes by themselves.
 		return n.DiskObstacle()
@@ -89,11 +89,11 @@ func (n *Node) diskStall() time.Duration {
 // otherDiskWorks reports whether a node is another one that runs and announces no stall. Older versions never
 // announce one.
 func (n *Node) otherDiskWorks(other NodeInfo) bool {
-	if other.ID == n.cfg.Node || !n.hears(other.ID, n.env.Clock.Monotonic()) {
+	if other.ID == n.cfg.Node || !n.peers.Hears(other.ID, n.env.Clock.Monotonic()) {
 		return false
 	}
-	one := n.announced.of(other.ID)
-	return one == nil || !one.note.DiskStalls
+	note := n.peers.Note(other.ID)
+	return note == nil || !note.DiskStalls
 }
 
 // onlyDiskFull reports whether this node's disk is full while another node has room.
@@ -103,12 +103,6 @@ func (n *Node) onlyDiskFull() bool {
 	})
 }
 
-// hears reports whether this node is connected to a node, and gets its announcements.
-func (n *Node) hears(node env.NodeID, now time.Duration) bool {
-	p := n.peers[node]
-	return node == n.cfg.Node || p != nil && now-p.heard < 3*announceEvery && !slices.Contains(n.passedOn.cut, node)
-}
-
 // electsController reports whether the metadata group had a leader a moment ago, and most of its voters
 // run. The loss of the controller's node must not make all other nodes unready.
 func (n *Node) electsController() bool {
@@ -116,13 +110,13 @@ func (n *Node) electsController() bool {
 	if !n.Ready() || !n.knows.catchUp.listed || !n.managed.home.serves() || now-n.knows.controlled >= electedWithin {
 		return false
 	}
-	return n.isMajority(func(node env.NodeID) bool { return n.hears(node, now) })
+	return n.members().HasMajority(func(node env.NodeID) bool { return n.peers.Hears(node, now) })
 }
 
 // noteController notes the time if this node knows a controller whose node it hears.
 func (n *Node) noteController() {
 	now := n.env.Clock.Monotonic()
-	if m := n.managed; m != nil && m.home.serves() && n.hears(m.home.leader(), now) {
+	if m := n.managed; m != nil && m.home.serves() && n.peers.Hears(m.home.leader(), now) {
 		n.knows.controlled = now
 	}
 }

@@ -3,8 +3,6 @@ package engine
 import (
 	"bytes"
 	"errors"
-	"slices"
-	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -13,54 +11,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/drops"
 )
-
-// peers has the newest known process of every other node. A node has a new process after each
-// start. The disk and the incarnation in a frame identify the process that has sent it.
-type peers map[env.NodeID]*peer
-
-type peer struct {
-	disk        uint64
-	incarnation uint64        // the newest incarnation of the disk
-	began       time.Duration // when the first frame of this incarnation arrived
-	heard       time.Duration // when the node's last frame arrived
-	retired     []uint64      // the numbers of earlier disks of the node, the newest last
-}
-
-const (
-	maxRetired = 4
-	// retiredFor is used when another node has a new disk. This node then refuses the frames of the
-	// old disk, until no frame of the new disk has arrived for the time retiredFor. This time must
-	// be short, because a late frame can make this node take the old disk for the new one. This
-	// node then refuses the frames of the disk that is really in use, until the time is over.
-	retiredFor = 10 * time.Second
-)
-
-// admit decides whether the node accepts a frame. ok is false if the frame comes from an earlier
-// process of the sender, or from a second process on a copy of the sender's disk. fresh is true if
-// the frame is the first one of a new process.
-func (ps peers) admit(f *wire.Frame, now time.Duration) (fresh, ok bool) {
-	p := ps[f.From]
-	switch {
-	case p == nil:
-		p = &peer{disk: f.Disk}
-		ps[f.From] = p
-	case p.disk == f.Disk && superseded(f.Incarnation, p.incarnation):
-		return false, false
-	case p.disk != f.Disk && slices.Contains(p.retired, f.Disk) && now-p.heard < retiredFor:
-		return false, false
-	case p.disk != f.Disk:
-		// The sender has a new disk, whose incarnations are counted from the beginning. Late frames
-		// from the old disk will be refused.
-		p.retired = append(slices.DeleteFunc(p.retired, func(d uint64) bool { return d == f.Disk }), p.disk)
-		p.retired = p.retired[max(0, len(p.retired)-maxRetired):]
-		p.disk, p.incarnation = f.Disk, 0
-	}
-	if fresh = f.Incarnation != p.incarnation; fresh {
-		p.began = now
-	}
-	p.incarnation, p.heard = f.Incarnation, now
-	return fresh, true
-}
 
 // Receive implements env.Receiver. It drops frames that are damaged, that belong to another cluster
 // or node, or that come from an earlier process of their sender or from a snapshot of its disk. If a
@@ -75,30 +25,17 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		return
 	}
 	now := n.env.Clock.Monotonic()
-	fresh, ok := n.peers.admit(&frame, now)
+	restarted, ok := n.peers.Frame(from, frame.Disk, frame.Incarnation, now)
 	if !ok {
 		n.drop(drops.FrameOutdated, from)
-		if p := n.peers[from]; p.disk == frame.Disk {
-			n.remind(from, p.disk, p.incarnation)
+		if p, _ := n.peers.Process(from); p.Disk == frame.Disk {
+			n.remind(from, p.Disk, p.Incarnation)
 		}
 		return
 	}
 	n.noteMark(&frame)
-	if fresh {
-		delete(n.space.full, from)
-		delete(n.received, from) // a new process counts its requests anew
-		n.announced.restarted(from)
-		n.learnLeaving(from, nil)
-		n.giveUpRequests(func(p passed) bool { return p.to == from })
-		n.announce(from)
-		if n.managed != nil {
-			// The restarted node does not know any leaders, so it gets a full report at the next tick.
-			// The value 1 is a time in the past. 0 would mean that no time is set (see due).
-			n.managed.nextFullReport = 1
-		}
-		for _, p := range n.replicated {
-			p.replica.PeerRestarted(from)
-		}
+	if restarted {
+		n.peerRestarted(from)
 	}
 	if n.suspects(&frame, now) {
 		n.drop(drops.FrameOutdated, from)
@@ -144,41 +81,6 @@ func (n *Node) drop(why drops.Reason, peer env.NodeID) { n.dropped.Add(why, uint
 
 // Dropped counts the frames and messages that the node has dropped since its start, by reason.
 func (n *Node) Dropped() drops.Counts { return n.dropped }
-
-// receiveStatus handles a report in which a node announces itself.
-func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
-	now := n.env.Clock.Monotonic()
-	n.space.heard(from, o.Code == wire.Full, now)
-	first := n.announced.of(from) == nil
-	if n.isMember(from) {
-		changed, err := n.announced.receive(from, o.Data, now)
-		if err != nil {
-			n.drop(drops.MessageMalformed, from)
-		}
-		if changed {
-			n.compareSettings()
-		}
-	}
-	if first && n.announced.of(from) != nil {
-		for _, p := range n.replicated {
-			p.replica.PeerAnnounced(from)
-			p.peerReturned(from) // its connection may have opened before it served
-		}
-	}
-	n.compareAddresses()
-	n.learnOffline(from)
-	n.learnLinks(from, now)
-	n.learnLeaving(from, n.serviceInStatus(from, o.Data))
-	if n.service.state == ServiceLearning {
-		n.reviewService()
-	}
-	n.wallTime.fresh = false
-	if o.Code == wire.Full {
-		for _, p := range n.replicated {
-			p.tellStart(from)
-		}
-	}
-}
 
 // receiveControl handles a message of the engine itself, as opposed to a message of raft. p is nil if
 // this node does not host the group.
@@ -269,51 +171,5 @@ func detach(entries []*raftpb.Entry, frame int) {
 	for _, e := range entries {
 		n := len(e.Data)
 		e.Data, block = block[:n:n], block[n:]
-	}
-}
-
-// PeerUp implements env.Receiver. It informs all replicas, because a group that had no quorum
-// without the peer may have one now.
-func (n *Node) PeerUp(peer env.NodeID) {
-	if !n.Ready() {
-		return
-	}
-	n.marks.of(peer).accepts = false // it may have restarted
-	n.announce(peer)
-	n.passedOn.connected(peer, true)
-	if n.managed != nil {
-		n.managed.guide(peer)
-	}
-	for _, p := range n.replicated {
-		p.replica.PeerUp(peer)
-		p.peerReturned(peer)
-	}
-}
-
-// forget removes what is stored about a node that left the cluster.
-func (n *Node) forget(node env.NodeID) {
-	n.marks.forget(node)
-	n.learnLeaving(node, nil)
-	delete(n.links.byNode, node)
-	if n.idle != nil {
-		n.idle.Forget(node)
-	}
-}
-
-// PeerDown implements env.Receiver.
-func (n *Node) PeerDown(peer env.NodeID) {
-	if !n.Ready() {
-		return
-	}
-	n.ship.PeerDown(peer)
-	n.passedOn.connected(peer, false)
-	n.giveUpRequests(func(p passed) bool { return p.to == peer })
-	if n.idle != nil {
-		// This call wakes the quiescent replicas. It must come before Replica.PeerDown, which
-		// expects replicas that are awake.
-		n.idle.PeerDown(peer)
-	}
-	for _, p := range n.replicated {
-		p.replica.PeerDown(peer)
 	}
 }

@@ -248,8 +248,8 @@ func (n *Node) specOf(g env.GroupID) *Partition {
 
 func (n *Node) serve() {
 	n.service.enter(ServiceLearning, n.env.Clock.Monotonic())
-	n.reviewLinks(n.env.Clock.Monotonic())
-	n.announced.told = n.ownService()
+	n.peers.Tick(n.members(), n.env.Clock.Monotonic())
+	n.announcing.told = n.ownService()
 	booted := env.Event{Kind: env.EventBooted}
 	booted.SetIncarnation(n.journal.Incarnation())
 	n.env.Tracer.Trace(booted)

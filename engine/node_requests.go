@@ -24,7 +24,6 @@ type passedOn struct {
 	// leaders has the leaders of groups, as far as answers have named them. It is used if this node has no
 	// replica that knows the leader.
 	leaders map[env.GroupID]env.NodeID
-	cut     []env.NodeID // nodes whose connection was closed, and not made again
 }
 
 type passed struct {
@@ -84,8 +83,8 @@ func (n *Node) request(g env.GroupID, kind wire.RequestKind, data []byte, timeou
 		done(ProposeResponse{Err: MessageTooLarge, Leader: leader})
 		return
 	}
-	one := n.announced.of(leader)
-	if one == nil || !one.note.Features.Has(announce.Requests) || slices.Contains(n.passedOn.cut, leader) {
+	// Without a connection the request would be lost, and nobody could say whether it was executed.
+	if !n.peers.Knows(leader, announce.Requests) || n.peers.IsDisconnected(leader) {
 		n.passedOn.learnLeader(g, 0)
 		done(ProposeResponse{Err: LeaderNotAvailable, Leader: leader})
 		return
@@ -137,7 +136,7 @@ func (n *Node) leaderOf(g env.GroupID) env.NodeID {
 			replicas = append(replicas, r.Node)
 		}
 	}
-	replicas = slices.DeleteFunc(replicas, func(id env.NodeID) bool { return id == n.cfg.Node || slices.Contains(n.passedOn.cut, id) })
+	replicas = slices.DeleteFunc(replicas, func(id env.NodeID) bool { return id == n.cfg.Node || n.peers.IsDisconnected(id) })
 	if len(replicas) == 0 {
 		return 0
 	}
@@ -210,7 +209,7 @@ func (n *Node) receiveRequest(from env.NodeID, g env.GroupID, o *wire.Control) {
 	case kind == wire.NextPiece:
 		n.sendPiece(from, g, o.ID, o.Offset)
 		return
-	case kind == wire.Command && len(o.Data) > 0 && !n.isFirst(from, o.ID):
+	case kind == wire.Command && len(o.Data) > 0 && !n.peers.FirstArrival(from, o.ID):
 		return // the first message is answered
 	case kind == wire.WholeState && n.unsent.full():
 		n.Send(from, wire.Message{Group: g, Own: &wire.Control{
@@ -238,18 +237,6 @@ func (n *Node) receiveRequest(from env.NodeID, g env.GroupID, o *wire.Control) {
 		}
 		n.Send(from, wire.Message{Group: g, Own: answer})
 	})
-}
-
-// isFirst reports whether a command of another node arrives for the first time.
-func (n *Node) isFirst(from env.NodeID, id uint64) bool {
-	r := n.received[from]
-	if r == nil {
-		if r = new(received); n.received == nil {
-			n.received = map[env.NodeID]*received{}
-		}
-		n.received[from] = r
-	}
-	return r.first(id)
 }
 
 // receiveAnswer handles the answer to a request that this node has passed on.
@@ -282,15 +269,6 @@ func (n *Node) receiveAnswer(from env.NodeID, g env.GroupID, o *wire.Control) {
 	}
 	r.Result.Offset = -1
 	one.done(r)
-}
-
-// connected notes that the connection to another node was made or closed. While there is none, requests are
-// refused, because they would be lost, and nobody could say whether they were executed.
-func (q *passedOn) connected(peer env.NodeID, up bool) {
-	q.cut = slices.DeleteFunc(q.cut, func(id env.NodeID) bool { return id == peer })
-	if !up {
-		q.cut = append(q.cut, peer)
-	}
 }
 
 // replacedAfter is how long a node still waits for the answer of a leader that was replaced. The answer may

@@ -161,7 +161,7 @@ func (n *Node) judgeService() Service {
 		return ServiceRemoved
 	case !n.service.open && !n.learnedEnough():
 		return ServiceLearning
-	case n.links.cutOff:
+	case n.peers.CutOff():
 		return ServiceCutOff
 	case n.DiskObstacle() != "":
 		return ServiceDiskHangs
@@ -169,9 +169,9 @@ func (n *Node) judgeService() Service {
 		return ServiceDiskFull
 	case !n.knows.catchUp.ended:
 		return ServiceCatchingUp
-	case n.isHidden(n.cfg.Node):
+	case n.peers.IsHidden(n.cfg.Node, n.env.Clock.Monotonic()):
 		return ServiceHidden
-	case len(n.links.broken) > 0:
+	case len(n.peers.Broken()) > 0:
 		return ServiceLinkBroken
 	}
 	return ServiceServing

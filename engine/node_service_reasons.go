@@ -36,7 +36,7 @@ func (n *Node) explainService() string {
 		}
 		return "the controller does not hear the node, so the other nodes do not name it to Kafka clients"
 	case ServiceLinkBroken:
-		return "the node has no contact with " + nameNodes(n.links.broken) + ", although other nodes have, so it hands over its leadership"
+		return "the node has no contact with " + nameNodes(n.peers.Broken()) + ", although other nodes have, so it hands over its leadership"
 	case ServiceRemoved:
 		return "the node was removed from the cluster; stop its process"
 	case ServiceStopping, ServiceLeaving, ServiceEnded:
@@ -60,7 +60,7 @@ func (n *Node) explainCutOff() string {
 	now := n.env.Clock.Monotonic()
 	var lost []env.NodeID
 	for _, other := range n.nodes() {
-		if !n.inContact(other.ID, now) {
+		if !n.peers.InContact(other.ID, now) {
 			lost = append(lost, other.ID)
 		}
 	}
@@ -98,7 +98,7 @@ func (n *Node) Unusable() (u Unusable) {
 	if !n.Ready() {
 		return u
 	}
-	hidden := n.links.watched && (!n.service.open || n.isHidden(n.cfg.Node))
+	hidden := n.peers.HasKafkaPorts() && (!n.service.open || n.peers.IsHidden(n.cfg.Node, n.env.Clock.Monotonic()))
 	var inSync []env.NodeID
 	for p := range n.hosted() {
 		if p.spec.Topic == "" || p.ended {

@@ -74,13 +74,13 @@ func digest(b []byte) uint64 {
 
 // announcedBy returns the settings that the given nodes have announced, or those of all nodes if
 // `nodes` is nil.
-func (n *Node) announcedBy(nodes []env.NodeID) (peers []announce.Peer) {
-	for _, one := range n.announced.nodes {
-		if nodes == nil || slices.Contains(nodes, one.node) {
-			peers = append(peers, announce.Peer{Node: uint64(one.node), Settings: one.note.Settings})
+func (n *Node) announcedBy(nodes []env.NodeID) (all []announce.Peer) {
+	for node, note := range n.peers.Notes {
+		if nodes == nil || slices.Contains(nodes, node) {
+			all = append(all, announce.Peer{Node: uint64(node), Settings: note.Settings})
 		}
 	}
-	return peers
+	return all
 }
 
 // compareSettings is called when the announced settings of a node have changed. It calls
@@ -100,9 +100,9 @@ func (n *Node) compareSettings() {
 // compareAddresses calls Events.SharesAddress if its list has changed.
 func (n *Node) compareAddresses() {
 	var shares []env.NodeID
-	for _, one := range n.announced.nodes {
-		if n.sharesAddress(&one.note) {
-			shares = append(shares, one.node)
+	for node, note := range n.peers.Notes {
+		if n.sharesAddress(note) {
+			shares = append(shares, node)
 		}
 	}
 	if slices.Equal(shares, n.settings.shares) {

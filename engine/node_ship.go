@@ -141,7 +141,7 @@ func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 	}
 	now := s.n.env.Clock.Monotonic()
 	silent := func(node env.NodeID) int {
-		if peer := s.n.peers[node]; peer != nil && now-peer.heard < s.n.cfg.LostEvery {
+		if s.n.peers.WasHeard(node) && now-s.n.peers.HeardAt(node) < s.n.cfg.LostEvery {
 			return 0
 		}
 		return 1
@@ -153,8 +153,7 @@ func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 
 // HeardSince implements ship.Hearer.
 func (s shipping) HeardSince(node env.NodeID, since time.Duration) bool {
-	peer := s.n.peers[node]
-	return peer != nil && peer.heard > since
+	return s.n.peers.WasHeard(node) && s.n.peers.HeardAt(node) > since
 }
 
 // Replica implements ship.Port.

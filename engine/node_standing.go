@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
 // Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it.
@@ -24,7 +25,7 @@ const (
 
 // findableWithin is how long a leader that clients cannot find keeps its partitions, although they can find another node.
 // Nodes that start together open their ports within this time, and the first of them should not get all partitions.
-const findableWithin = 2 * frequentEvery
+const findableWithin = 2 * peers.FrequentEvery
 
 // redialedWithin is how long clients may need to connect to a port that has refused them for a while. librdkafka pauses for
 // up to 10 s between attempts (reconnect.backoff.max.ms), even if it learns meanwhile that the node leads its partition.
@@ -39,18 +40,18 @@ type handing struct {
 // standingOf returns the standing of a node for a partition of a topic, or else for the metadata group. Clients need not
 // find the controller, because each node passes their requests on.
 func (n *Node) standingOf(node env.NodeID, forClients bool) standing {
-	s := n.serviceOf(node)
+	s := n.peers.Service(node)
 	if node == n.cfg.Node {
-		s = &n.announced.told
+		s = &n.announcing.told
 	}
 	switch {
 	case s.Has(announce.Stopping), node != n.cfg.Node && n.isGone(node):
 		return standingStops
-	case !n.links.watched:
+	case !n.peers.HasKafkaPorts():
 		return standingGood
-	case s.Has(announce.CutOff), node != n.cfg.Node && n.announced.of(node) == nil:
+	case s.Has(announce.CutOff), node != n.cfg.Node && n.peers.Note(node) == nil:
 		return standingUnfindable
-	case forClients && (s.Has(announce.PortClosed|announce.Hidden) || n.isHidden(node)):
+	case forClients && (s.Has(announce.PortClosed|announce.Hidden) || n.peers.IsHidden(node, n.env.Clock.Monotonic())):
 		return standingUnfindable
 	case s == nil, n.managed == nil: // a static cluster would never return the leadership when the link works again
 		return standingGood
@@ -81,7 +82,7 @@ func (p *partition) transferAway(avoid func(env.NodeID) bool) {
 		return
 	}
 	worse := func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best }
-	worseOrNew := func(node env.NodeID) bool { return worse(node) || p.node.serviceOf(node).Has(announce.Returning) }
+	worseOrNew := func(node env.NodeID) bool { return worse(node) || p.node.peers.Service(node).Has(announce.Returning) }
 	if p.bestSuccessor(worseOrNew) == best {
 		p.replica.TransferAway(worseOrNew)
 	} else {
@@ -110,10 +111,10 @@ func (n *Node) yieldLeadership(now time.Duration) {
 	if h.worseSince == 0 {
 		h.worseSince = now
 	}
-	if now < h.next || (len(n.links.broken) == 0 && now-h.worseSince < findableWithin) {
+	if now < h.next || (len(n.peers.Broken()) == 0 && now-h.worseSince < findableWithin) {
 		return
 	}
-	h.next = now + frequentEvery/2
+	h.next = now + peers.FrequentEvery/2
 	left := max(n.cfg.LeadersAtOnce, 1)
 	for _, p := range n.replicated {
 		if !p.canTransfer(now) {
@@ -141,7 +142,7 @@ func (p *partition) isWorthATransfer(node env.NodeID, urgent bool) bool {
 	case urgent:
 		return quick || complete
 	}
-	return quick && (p.isMetadata() || !n.serviceOf(node).Has(announce.Returning))
+	return quick && (p.isMetadata() || !n.peers.Service(node).Has(announce.Returning))
 }
 
 func (n *Node) othersStandBetter(now time.Duration) bool {
@@ -151,7 +152,7 @@ func (n *Node) othersStandBetter(now time.Duration) bool {
 			return false
 		}
 		for _, other := range n.nodes() {
-			if n.inContact(other.ID, now) && n.standingOf(other.ID, forClients) < own {
+			if n.peers.InContact(other.ID, now) && n.standingOf(other.ID, forClients) < own {
 				return true
 			}
 		}

@@ -66,7 +66,7 @@ func (n *Node) Stop(done func(error)) {
 func (n *Node) retire() {
 	wasOpen := n.service.open
 	n.service.enter(ServiceEnded, n.env.Clock.Monotonic())
-	n.announced.told = n.ownService()
+	n.announcing.told = n.ownService()
 	n.announceToAll()
 	n.tick.Stop()
 	for p := range n.hosted() {

@@ -30,9 +30,9 @@ func (n *Node) onTick() {
 		n.sums.Forget() // frames that were dropped have begun no turn
 	}
 	now := n.env.Clock.Monotonic()
-	n.reviewLinks(now)
+	n.peers.Tick(n.members(), now)
 	n.reviewService()
-	if n.announced.next.passed(now, n.announcePause()) {
+	if n.announcing.next.passed(now, n.announcePause()) {
 		n.announceToAll()
 	}
 	n.yieldLeadership(now)

@@ -104,7 +104,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, Accepts: p.roomFor, Fills: p.fills,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,
 		Compares: n.compares, DigestTime: n.digestTime, Stopped: p.differs, Dropped: &n.dropped,
-		Leaving: n.leavingNodes, Shuns: p.shuns, Hurry: func(d time.Duration) { n.ship.Hurry(p.spec.Group, d) },
+		Leaving: n.peers.Leaving, Shuns: p.shuns, Hurry: func(d time.Duration) { n.ship.Hurry(p.spec.Group, d) },
 	}
 	if n.managed != nil {
 		config.Wish = p.wish

@@ -47,7 +47,7 @@ func (n *Node) AwaitIndex(g env.GroupID, index uint64, timeout time.Duration, do
 			return
 		}
 	}
-	if leader := n.announced.of(n.leaderOf(g)); leader != nil && !leader.note.Features.Has(announce.Waits) {
+	if leader := n.peers.Note(n.leaderOf(g)); leader != nil && !leader.Features.Has(announce.Waits) {
 		n.env.Clock.AfterFunc(awaitStep, func() { n.ReadIndex(g, timeout, done) })
 		return
 	}

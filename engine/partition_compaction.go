@@ -66,7 +66,7 @@ func (p *partition) compact(nowMs int64) {
 		p.propose(log.Seal(nowMs, set.SegmentMs), &p.compaction.sealing)
 	}
 	now := p.node.env.Clock.Monotonic()
-	full := p.node.space.out || len(p.node.space.full) > 0 && p.mostFull()
+	full := p.node.space.out || p.mostFull()
 	if full {
 		p.compaction.after = now + compactAfterFull
 	}

@@ -67,7 +67,7 @@ func (p *partition) refer(f *fetch) bool {
 func (p *partition) followerFor(r *FetchRequest) env.NodeID {
 	n, lag := p.node, p.readerLag()/2
 	nodes := slices.DeleteFunc(p.replica.CloseFollowers(make([]env.NodeID, 0, 8), lag), func(id env.NodeID) bool {
-		return !n.knowsFollowerReads(id) || !n.inRack(id, r.Rack) || !n.heardWithin(id, lag) || !n.reachable(id, r)
+		return !n.knowsFollowerReads(id) || !n.inRack(id, r.Rack) || !n.peers.HeardWithin(id, lag, n.env.Clock.Monotonic()) || !n.reachable(id, r)
 	})
 	if len(nodes) == 0 {
 		return 0
@@ -90,7 +90,7 @@ func (p *partition) checkReader(r *FetchRequest) error {
 func (p *partition) keepsUp() bool {
 	lag := p.readerLag()
 	late := p.replica.AppliedIndex() < p.arrears.index && p.node.env.Clock.Monotonic()-p.arrears.since > lag
-	return !late && p.serves() && !p.ended && p.replica.Follows() && p.node.heardWithin(p.leader(), lag)
+	return !late && p.serves() && !p.ended && p.replica.Follows() && p.node.peers.HeardWithin(p.leader(), lag, p.node.env.Clock.Monotonic())
 }
 
 // arrears measures how long a follower takes to apply what its leader has committed. The in-sync set does
@@ -175,8 +175,7 @@ func (n *Node) placedOn(topic string, number int32) (nodes []env.NodeID) {
 }
 
 func (n *Node) knowsFollowerReads(id env.NodeID) bool {
-	one := n.announced.of(id)
-	return one != nil && one.note.Features.Has(announce.FollowerReads)
+	return n.peers.Knows(id, announce.FollowerReads)
 }
 
 func (n *Node) inRack(id env.NodeID, rack string) bool {
@@ -187,10 +186,4 @@ func (n *Node) inRack(id env.NodeID, rack string) bool {
 func (n *Node) reachable(id env.NodeID, r *FetchRequest) bool {
 	address, _ := n.ListenerAddress(r.Listener, id)
 	return address != ""
-}
-
-// heardWithin reports whether this node is connected to another one, whose last frame is not older than d.
-func (n *Node) heardWithin(id env.NodeID, d time.Duration) bool {
-	p := n.peers[id]
-	return p != nil && n.env.Clock.Monotonic()-p.heard <= d && !slices.Contains(n.passedOn.cut, id)
 }

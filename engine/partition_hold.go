@@ -23,7 +23,7 @@ type hold struct {
 func (n *Node) Hold(g env.GroupID, timeout time.Duration, done func(ProposeResponse)) {
 	kind := wire.Hold
 	if leader := n.leaderOf(g); leader != n.cfg.Node {
-		if one := n.announced.of(leader); one == nil || !one.note.Features.Has(announce.Waits) {
+		if !n.peers.Knows(leader, announce.Waits) {
 			kind = wire.Command
 		}
 	}

@@ -232,7 +232,7 @@ func (p *partition) giveBack(now time.Duration) bool {
 		// still runs.
 		return false
 	}
-	if !p.servesAsWell(to) || p.node.serviceOf(to).Has(announce.Returning) {
+	if !p.servesAsWell(to) || p.node.peers.Service(to).Has(announce.Returning) {
 		return false
 	}
 	if now < l.giveBackAt || p.placed.Moving() || p.node.isFull(to) || p.node.clockIsOff(to) || !p.mayTransfer(now) || p.replica.TransferTo(to) != nil {

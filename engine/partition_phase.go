@@ -121,13 +121,14 @@ func (p *partition) checkParts() (err error) {
 }
 
 // Check returns an error if the state of the node contradicts itself, which is a bug of the engine. It checks the invariants
-// of the journal, the transfers, the replicas and their logs. It is a hook for tests, which the simulator calls often.
+// of the journal, the transfers, the table of peers, the replicas and their logs. It is a hook for tests, which the
+// simulator calls often.
 func (n *Node) Check() error {
 	if err := n.service.misstep; err != nil {
 		return fmt.Errorf("engine: %w", err)
 	}
 	if n.Ready() {
-		if err := errors.Join(n.journal.Check(), n.ship.Check()); err != nil {
+		if err := errors.Join(n.journal.Check(), n.ship.Check(), n.peers.Check()); err != nil {
 			return err
 		}
 	}

@@ -36,7 +36,6 @@ var inProgress = map[string]string{
 	"engine.leadReport":     "queued",
 	"engine.managed": "askingForNewest barriers changed elections emptying leaderWaits leadsUnreported " +
 		"leftover membersChanged planning questions unfinished unreported updating",
-	"engine.offline":           "nodes",
 	"engine.partition":         "choosing early recovering scrubs tellingTime",
 	"engine.passedOn":          "waiting",
 	"engine.peerOutbox":        "bytes",
@@ -65,6 +64,7 @@ var inProgress = map[string]string{
 	"journal.spares":           "filling inHand longBytes noSpace retired retry saveSpace urgent wanted yielding",
 	"journal.writer":           "flushPosted lacksFile waits wishes",
 	"memstate.Machine":         "busy",
+	"peers.offline":            "nodes",
 	"quiet.Groups":             "offers",
 	"quiet.outgoing":           "changes",
 	"transactions.Coordinator": "creating jobs",

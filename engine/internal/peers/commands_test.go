@@ -1,10 +1,10 @@
-package engine
+package peers
 
 import "testing"
 
 // TestRepeatedIDs passes on ids in another order, and repeats each of them.
 func TestRepeatedIDs(t *testing.T) {
-	r, begin := new(received), uint64(1)<<40
+	r, begin := new(commands), uint64(1)<<40
 	for i := range uint64(3 * idWindow) {
 		id := begin + i ^ 5 // groups of eight ids are reordered
 		if !r.first(id) {

@@ -1,22 +1,24 @@
-package engine
+package peers
+
+import "github.com/lockstep-log/lockstep/engine/env"
 
 // idWindow is how many ids of a node's newest requests are remembered.
 const idWindow = 1 << 16
 
-// received has the ids of the commands that another node has passed on. The network may deliver a message
+// commands has the ids of the commands that another node has passed on. The network may deliver a message
 // twice, and a command must not be executed twice.
-type received struct {
+type commands struct {
 	newest uint64
 	seen   [idWindow / 64]uint64 // a bit for each id, at id % idWindow
 }
 
 // first reports whether a command arrives for the first time. If so many newer ones have arrived that nobody
 // remembers, it counts as repeated.
-func (r *received) first(id uint64) bool {
+func (r *commands) first(id uint64) bool {
 	word, bit := &r.seen[id%idWindow/64], uint64(1)<<(id%64)
 	switch {
 	case r.newest == 0 || id > r.newest && id-r.newest >= idWindow:
-		*r = received{newest: id}
+		*r = commands{newest: id}
 	case id > r.newest:
 		for ; r.newest < id; r.newest++ {
 			next := r.newest + 1
@@ -27,4 +29,13 @@ func (r *received) first(id uint64) bool {
 	}
 	*word |= bit
 	return true
+}
+
+// FirstArrival notes that a node has passed on a command, and reports whether it arrives for the first time.
+func (t *Table) FirstArrival(from env.NodeID, id uint64) bool {
+	p := t.edit(from)
+	if p.commands == nil {
+		p.commands = new(commands)
+	}
+	return p.commands.first(id)
 }

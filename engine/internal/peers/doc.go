@@ -1,0 +1,16 @@
+// Package peers is the table of what a node knows about the other nodes. It has one record for each of them.
+//
+// The table does no I/O, and reads no clock. The node tells it what has happened, and asks it questions. The events are:
+//
+//	Frame                     a frame has arrived; it may show that its sender has restarted
+//	Announced                 a node has described itself (package announce)
+//	Connected, Disconnected   the connection to a node was made or closed
+//	Removed, Forget           a node has left the cluster, or no group needs it any more
+//	Tick, TickSilence         time has passed
+//
+// Silence alone does not tell a node whether another one is down, whether the link to it is broken, or whether it is cut
+// off itself. So each node also announces when it has last heard each other one (links.go).
+//
+// How far the journal of each node was seen is not in the table, because that is stored on the disk (node_marks.go in
+// package engine).
+package peers

@@ -1,0 +1,193 @@
+package peers
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+const (
+	// brokenAfter is how long a link must be in doubt to count as broken. A node that returns connects to the others
+	// one by one, with pauses of up to a second.
+	brokenAfter = 3 * FrequentEvery
+	// mendedFor is how long a node gets no leadership back after its last broken link has begun to work. The time doubles
+	// with each relapse, at most mendedDoublings times, until the links have worked for relapseWithin.
+	mendedFor       = 10 * time.Second
+	mendedDoublings = 4
+	relapseWithin   = 10 * time.Minute
+)
+
+// links is what the last tick has concluded from all links together.
+type links struct {
+	watched bool          // a node of the cluster has a Kafka port. Without one, no link is ever in doubt.
+	from    time.Duration // silence before this time proves nothing, because this node did not run
+	ticked  time.Duration
+
+	cutOff    bool
+	contactAt time.Duration // when this node last had contact with a majority; 0 if never
+	broken    []env.NodeID
+
+	troubled    bool
+	mendedUntil time.Duration
+	relapses    int
+}
+
+// link is what this node knows about its contact with another one.
+type link struct {
+	seen    time.Duration // when a third node last heard the other node
+	deaf    bool          // its last announcement says that it does not hear this node
+	doubted time.Duration // since when the link is in doubt; 0 if it is not
+
+	relayed   announce.Note // its addresses for Kafka clients, as a third node has last passed them on
+	relayedAt time.Duration
+}
+
+// lateAfter returns the silence after which a node has missed at least two of its announcements.
+func (t *Table) lateAfter(node env.NodeID) time.Duration {
+	if node == t.cfg.Self || t.Service(node).Has(announce.Frequent) {
+		return 2 * (FrequentEvery + t.cfg.Tick)
+	}
+	return 3 * AnnounceEvery
+}
+
+// seenAt returns when any node last heard a node, as far as this one knows.
+func (t *Table) seenAt(node env.NodeID) time.Duration {
+	p := t.of(node)
+	return max(p.process.Heard, p.link.seen)
+}
+
+// Arrives reports whether the frames of another node arrive.
+func (t *Table) Arrives(node env.NodeID, now time.Duration) bool {
+	p := &t.of(node).process
+	return p.known && now-max(p.Heard, t.links.from) < t.lateAfter(node)
+}
+
+// InContact reports whether frames travel to a node and back.
+func (t *Table) InContact(node env.NodeID, now time.Duration) bool {
+	return node == t.cfg.Self || (t.Arrives(node, now) && !t.of(node).link.deaf)
+}
+
+// HeardElsewhere reports whether other nodes hear a node whose frames do not arrive here.
+func (t *Table) HeardElsewhere(node env.NodeID, now time.Duration) bool {
+	p := t.of(node)
+	late := t.lateAfter(node)
+	return p.link.seen-max(p.process.Heard, t.links.from) >= late && now-p.link.seen < 2*late
+}
+
+// TellHeard returns for an announcement when this node last heard each other one.
+func (t *Table) TellHeard(m Members, now time.Duration) []announce.Heard {
+	heard := make([]announce.Heard, 0, len(m.Nodes))
+	for _, node := range m.Nodes {
+		if p := &t.of(node).process; p.known {
+			heard = append(heard, announce.Heard{Node: uint64(node), AgoMs: uint64((now - p.Heard).Milliseconds())})
+		}
+	}
+	return heard
+}
+
+// learnLinks takes from the announcement of a member what that member knows about the others.
+func (t *Table) learnLinks(sender *peer, note *announce.Note, m Members, now time.Duration) {
+	s := note.Service
+	if s == nil {
+		return
+	}
+	sender.link.deaf = s.Has(announce.Frequent) && !t.saysHeard(s, t.cfg.Self)
+	isPeer := func(node env.NodeID) bool { return node != t.cfg.Self && slices.Contains(m.Nodes, node) }
+	for _, r := range note.Relayed {
+		if node := env.NodeID(r.Node); isPeer(node) {
+			l := &t.edit(node).link
+			l.relayed = announce.Note{Kafka: r.Kafka, Listeners: r.Listeners}
+			l.relayedAt = now
+		}
+	}
+	for _, h := range s.Heard {
+		if node := env.NodeID(h.Node); h.AgoMs <= uint64(now.Milliseconds()) && isPeer(node) {
+			l := &t.edit(node).link
+			l.seen = max(l.seen, now-time.Duration(h.AgoMs)*time.Millisecond)
+		}
+	}
+}
+
+// saysHeard reports whether the sender of an announcement heard a node when it made the announcement.
+func (t *Table) saysHeard(s *announce.Service, node env.NodeID) bool {
+	late := uint64(t.lateAfter(node).Milliseconds())
+	return slices.ContainsFunc(s.Heard, func(h announce.Heard) bool { return env.NodeID(h.Node) == node && h.AgoMs < late })
+}
+
+// Tick decides whether this node is cut off, and which of its links are broken.
+func (t *Table) Tick(m Members, now time.Duration) {
+	l := &t.links
+	if l.ticked == 0 || (!l.cutOff && now-l.ticked > FrequentEvery+t.cfg.Tick) {
+		l.from = now
+	}
+	l.ticked = now
+	l.watched = t.cfg.ServesKafka || slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
+	l.cutOff = !m.HasMajority(func(node env.NodeID) bool { return t.InContact(node, now) })
+	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
+		l.contactAt = now
+	}
+	l.broken = l.broken[:0]
+	for _, node := range m.Nodes {
+		if node == t.cfg.Self {
+			continue
+		}
+		switch one := &t.edit(node).link; {
+		case !l.watched || l.cutOff || !t.doubtsLink(node, m, now):
+			one.doubted = 0
+		case one.doubted == 0:
+			one.doubted = now
+		case now-one.doubted >= brokenAfter:
+			l.broken = append(l.broken, node)
+		}
+	}
+	l.noteTrouble(now, len(l.broken) > 0 || (l.watched && l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
+}
+
+// doubtsLink reports whether this node has no contact with a node that is a working part of the cluster. If the other
+// node is cut off, the fault is its own, or else most nodes would hand over their leadership because of it.
+func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
+	switch {
+	case t.Arrives(node, now):
+		if !t.of(node).link.deaf || t.Service(node).Has(announce.CutOff) {
+			return false
+		}
+	case !t.HeardElsewhere(node, now):
+		return false
+	}
+	return m.HasMajority(func(witness env.NodeID) bool {
+		s := t.Service(witness)
+		return witness == node || (s != nil && t.Arrives(witness, now) && t.saysHeard(s, node))
+	})
+}
+
+// noteTrouble is called at each tick. The node is troubled if one of its links is broken, or all of them.
+func (l *links) noteTrouble(now time.Duration, troubled bool) {
+	relapse := !l.troubled
+	l.troubled = troubled
+	switch {
+	case !troubled:
+		return
+	case l.mendedUntil == 0 || now-l.mendedUntil > relapseWithin:
+		l.relapses = 0
+	case relapse:
+		l.relapses = min(l.relapses+1, mendedDoublings)
+	}
+	l.mendedUntil = now + mendedFor<<l.relapses
+}
+
+// HasKafkaPorts reports whether a node of the cluster serves Kafka clients.
+func (t *Table) HasKafkaPorts() bool { return t.links.watched }
+
+// CutOff reports whether this node had no contact with a majority at the last tick.
+func (t *Table) CutOff() bool { return t.links.cutOff }
+
+// HadMajority reports whether this node has had contact with a majority since its start.
+func (t *Table) HadMajority() bool { return t.links.contactAt != 0 }
+
+// Broken returns the nodes with which this one has no contact, although others have. The list is valid until the next tick.
+func (t *Table) Broken() []env.NodeID { return t.links.broken }
+
+// Mends reports whether the links of this node have failed so lately that it should get no leadership.
+func (t *Table) Mends(now time.Duration) bool { return now < t.links.mendedUntil }

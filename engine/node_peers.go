@@ -1,0 +1,163 @@
+package engine
+
+import (
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/drops"
+)
+
+// This file passes the events of the node to its table of peers, and acts on what the table reports.
+
+func newPeers(n *Node) *peers.Table {
+	return peers.New(peers.Config{Self: n.cfg.Node, Tick: n.cfg.Tick, ServesKafka: n.servesKafka(), Suspension: n.transferTimeout()})
+}
+
+// members returns the nodes of the cluster. The lists are valid until the next call. The voters are those of the
+// metadata group. If there is no such group, or its voters are unknown, all nodes count.
+func (n *Node) members() peers.Members {
+	m := &n.memberLists
+	m.Nodes, m.Voters, m.Removed = m.Nodes[:0], m.Voters[:0], m.Removed[:0]
+	for _, one := range n.nodes() {
+		m.Nodes = append(m.Nodes, one.ID)
+	}
+	if n.managed != nil {
+		m.Voters = n.managed.appendVoters(m.Voters)
+		for _, one := range n.managed.leaving {
+			m.Removed = append(m.Removed, one.ID)
+		}
+	}
+	if len(m.Voters) == 0 {
+		m.Voters = append(m.Voters, m.Nodes...)
+	}
+	return *m
+}
+
+// appendVoters appends the nodes with a vote in the metadata group, if this node's replica of it serves.
+func (m *managed) appendVoters(nodes []env.NodeID) []env.NodeID {
+	if !m.home.serves() {
+		return nodes
+	}
+	for _, member := range m.home.replica.Membership().Members {
+		if !member.Learner {
+			nodes = append(nodes, member.Node)
+		}
+	}
+	return nodes
+}
+
+// trackSilence is called at each tick. The controller informs the other nodes at once if its list of offline nodes changes.
+func (n *Node) trackSilence(now time.Duration) {
+	m := n.managed
+	if m == nil {
+		n.peers.TickSilence(n.hearsMostNodes(now), 0, n.members(), now)
+	} else if n.peers.TickSilence(m.home.replica.Leading(), m.home.replica.Term(), n.members(), now) {
+		n.announceToAll()
+	}
+}
+
+func (n *Node) hearsMostNodes(now time.Duration) bool {
+	return n.members().HasMajority(func(node env.NodeID) bool {
+		return node == n.cfg.Node || n.peers.WasHeard(node) && now-n.peers.HeardAt(node) < 3*peers.AnnounceEvery
+	})
+}
+
+// peerRestarted is called when the first frame of another node's process has arrived.
+func (n *Node) peerRestarted(node env.NodeID) {
+	n.giveUpRequests(func(p passed) bool { return p.to == node })
+	n.announce(node)
+	if n.managed != nil {
+		// The restarted node does not know any leaders, so it gets a full report at the next tick.
+		// The value 1 is a time in the past. 0 would mean that no time is set (see due).
+		n.managed.nextFullReport = 1
+	}
+	for _, p := range n.replicated {
+		p.replica.PeerRestarted(node)
+	}
+}
+
+// receiveStatus handles the message in which a node announces itself. Nodes of the first release send no note in it.
+func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
+	status := peers.Status{DiskFull: o.Code == wire.Full}
+	if len(o.Data) > 0 {
+		note, err := announce.Decode(o.Data)
+		if err != nil {
+			n.drop(drops.MessageMalformed, from)
+			return
+		}
+		status.Note = &note
+	}
+	news := n.peers.Announced(from, status, n.members(), n.env.Clock.Monotonic())
+	if news.Settings {
+		n.compareSettings()
+	}
+	if news.First {
+		for _, p := range n.replicated {
+			p.replica.PeerAnnounced(from)
+			p.peerReturned(from) // its connection may have opened before it served
+		}
+	}
+	n.compareAddresses()
+	if news.Leaves && n.service.state < ServiceStopping { // if the whole cluster stops, no group needs to wake for that
+		for _, p := range n.replicated {
+			p.replica.PeerLeaves(from)
+		}
+	}
+	if n.service.state == ServiceLearning {
+		n.reviewService()
+	}
+	n.wallTime.fresh = false
+	if status.DiskFull {
+		for _, p := range n.replicated {
+			p.tellStart(from)
+		}
+	}
+}
+
+// PeerUp implements env.Receiver. It informs all replicas, because a group that had no quorum
+// without the peer may have one now.
+func (n *Node) PeerUp(peer env.NodeID) {
+	if !n.Ready() {
+		return
+	}
+	n.marks.of(peer).accepts = false // it may have restarted
+	n.announce(peer)
+	n.peers.Connected(peer)
+	if n.managed != nil {
+		n.managed.guide(peer)
+	}
+	for _, p := range n.replicated {
+		p.replica.PeerUp(peer)
+		p.peerReturned(peer)
+	}
+}
+
+// forget removes what is stored about a node that left the cluster.
+func (n *Node) forget(node env.NodeID) {
+	n.marks.forget(node)
+	n.peers.Forget(node)
+	if n.idle != nil {
+		n.idle.Forget(node)
+	}
+}
+
+// PeerDown implements env.Receiver.
+func (n *Node) PeerDown(peer env.NodeID) {
+	if !n.Ready() {
+		return
+	}
+	n.ship.PeerDown(peer)
+	n.peers.Disconnected(peer)
+	n.giveUpRequests(func(p passed) bool { return p.to == peer })
+	if n.idle != nil {
+		// This call wakes the quiescent replicas. It must come before Replica.PeerDown, which
+		// expects replicas that are awake.
+		n.idle.PeerDown(peer)
+	}
+	for _, p := range n.replicated {
+		p.replica.PeerDown(peer)
+	}
+}
