@@ -118,7 +118,7 @@ func (n *Node) StateVersion() uint64 {
 // answersSharedHeartbeats is the argument of replica.Idle.ShareHeartbeats. A node that runs and announces nothing
 // has the first release.
 func (n *Node) answersSharedHeartbeats(node env.NodeID) (knows, announced bool) {
-	runs := n.peers.WasHeard(node) && n.env.Clock.Monotonic()-n.peers.HeardAt(node) < peers.AnnounceEvery
+	runs := n.peers.HeardWithin(node, peers.AnnounceEvery, n.env.Clock.Monotonic())
 	return n.peers.Knows(node, announce.SharedHeartbeats), runs || n.peers.Note(node) != nil
 }
 

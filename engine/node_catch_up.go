@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -249,5 +250,6 @@ func (n *Node) askForIndex(l *laggard) {
 // givesNoIndex reports whether a node runs, but with a release that does not know the request.
 func (n *Node) givesNoIndex(node env.NodeID) bool {
 	now := n.env.Clock.Monotonic()
-	return node != n.cfg.Node && n.peers.Hears(node, now) && !n.maySoonAnnounce(node, now) && !n.peers.Knows(node, announce.Requests)
+	runs := node != n.cfg.Node && n.peers.ConnectedAndHeardWithin(node, peers.MissedAfter, now)
+	return runs && !n.maySoonAnnounce(node, now) && !n.peers.Knows(node, announce.Requests)
 }

@@ -61,7 +61,7 @@ func (n *Node) trackSilence(now time.Duration) {
 
 func (n *Node) hearsMostNodes(now time.Duration) bool {
 	return n.members().HasMajority(func(node env.NodeID) bool {
-		return node == n.cfg.Node || n.peers.WasHeard(node) && now-n.peers.HeardAt(node) < 3*peers.AnnounceEvery
+		return node == n.cfg.Node || n.peers.HeardWithin(node, peers.MissedAfter, now)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
 // electedWithin is how long a node stays ready while the metadata group could elect a controller, but has none.
@@ -89,7 +90,7 @@ func (n *Node) diskStall() time.Duration {
 // otherDiskWorks reports whether a node is another one that runs and announces no stall. Older versions never
 // announce one.
 func (n *Node) otherDiskWorks(other NodeInfo) bool {
-	if other.ID == n.cfg.Node || !n.peers.Hears(other.ID, n.env.Clock.Monotonic()) {
+	if other.ID == n.cfg.Node || !n.peers.ConnectedAndHeardWithin(other.ID, peers.MissedAfter, n.env.Clock.Monotonic()) {
 		return false
 	}
 	note := n.peers.Note(other.ID)
@@ -110,13 +111,16 @@ func (n *Node) electsController() bool {
 	if !n.Ready() || !n.knows.catchUp.listed || !n.managed.home.serves() || now-n.knows.controlled >= electedWithin {
 		return false
 	}
-	return n.members().HasMajority(func(node env.NodeID) bool { return n.peers.Hears(node, now) })
+	return n.members().HasMajority(func(node env.NodeID) bool {
+		return n.peers.ConnectedAndHeardWithin(node, peers.MissedAfter, now)
+	})
 }
 
 // noteController notes the time if this node knows a controller whose node it hears.
 func (n *Node) noteController() {
 	now := n.env.Clock.Monotonic()
-	if m := n.managed; m != nil && m.home.serves() && n.peers.Hears(m.home.leader(), now) {
+	m := n.managed
+	if m != nil && m.home.serves() && n.peers.ConnectedAndHeardWithin(m.home.leader(), peers.MissedAfter, now) {
 		n.knows.controlled = now
 	}
 }

@@ -141,7 +141,7 @@ func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 	}
 	now := s.n.env.Clock.Monotonic()
 	silent := func(node env.NodeID) int {
-		if s.n.peers.WasHeard(node) && now-s.n.peers.HeardAt(node) < s.n.cfg.LostEvery {
+		if s.n.peers.HeardWithin(node, s.n.cfg.LostEvery, now) {
 			return 0
 		}
 		return 1

@@ -13,8 +13,9 @@ const (
 	AnnounceEvery = 2 * time.Second
 	// FrequentEvery takes the place of AnnounceEvery in a cluster with Kafka ports.
 	FrequentEvery = 500 * time.Millisecond
-	// fullFor is how long a report of a full disk counts. Each announcement repeats it.
-	fullFor = 3 * AnnounceEvery
+	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full disk
+	// counts for as long.
+	MissedAfter = 3 * AnnounceEvery
 
 	maxClockSamples = 4
 	// setBack is the step by which another node's clock counts as set back, so that its earlier samples are dropped. If the
@@ -83,7 +84,7 @@ func (t *Table) Announced(from env.NodeID, s Status, m Members, now time.Duratio
 	p := t.edit(from)
 	p.fullUntil = 0
 	if s.DiskFull {
-		p.fullUntil = now + fullFor
+		p.fullUntil = now + MissedAfter
 	}
 	p.link.deaf = false
 	member := slices.Contains(m.Nodes, from)

@@ -49,7 +49,7 @@ func (t *Table) lateAfter(node env.NodeID) time.Duration {
 	if node == t.cfg.Self || t.Service(node).Has(announce.Frequent) {
 		return 2 * (FrequentEvery + t.cfg.Tick)
 	}
-	return 3 * AnnounceEvery
+	return MissedAfter
 }
 
 // seenAt returns when any node last heard a node, as far as this one knows.

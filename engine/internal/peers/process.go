@@ -79,14 +79,13 @@ func (t *Table) WasHeard(node env.NodeID) bool { return t.of(node).process.known
 // HeardAt returns when the last frame of a node arrived, or 0.
 func (t *Table) HeardAt(node env.NodeID) time.Duration { return t.of(node).process.Heard }
 
-// Hears reports whether this node is connected to a node, and gets its announcements.
-func (t *Table) Hears(node env.NodeID, now time.Duration) bool {
-	p := t.of(node)
-	return node == t.cfg.Self || p.process.known && now-p.process.Heard < 3*AnnounceEvery && !p.disconnected
+// HeardWithin reports whether the last frame of a node is younger than d, whatever has happened to its connection.
+func (t *Table) HeardWithin(node env.NodeID, d, now time.Duration) bool {
+	p := &t.of(node).process
+	return p.known && now-p.Heard < d
 }
 
-// HeardWithin reports whether this node is connected to another one, whose last frame is not older than d.
-func (t *Table) HeardWithin(node env.NodeID, d, now time.Duration) bool {
-	p := t.of(node)
-	return p.process.known && now-p.process.Heard <= d && !p.disconnected
+// ConnectedAndHeardWithin is like HeardWithin, but false as soon as the connection closes. It holds for this node itself.
+func (t *Table) ConnectedAndHeardWithin(node env.NodeID, d, now time.Duration) bool {
+	return node == t.cfg.Self || (t.HeardWithin(node, d, now) && !t.IsDisconnected(node))
 }
