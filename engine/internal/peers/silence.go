@@ -82,11 +82,6 @@ func (t *Table) TellOffline(note *announce.Note, term uint64) {
 	}
 }
 
-// ListedOffline reports whether a node is in the list of offline nodes.
-func (t *Table) ListedOffline(node env.NodeID, now time.Duration) bool {
-	return t.offline.has(node, now)
-}
-
 // IsOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a node if
 // only their link is broken, so the list does not apply to a node that this one is in contact with.
 func (t *Table) IsOffline(node env.NodeID, now time.Duration) bool {
