@@ -58,7 +58,7 @@ func (m *managed) refusalOfRemoval(node env.NodeID) string {
 	s := m.current()
 	only := s.OnlyOn(node, func(p *metadata.Partition, other env.NodeID) bool {
 		isr := m.n.status(specOf(s, p)).ISR
-		return !m.n.peers.SilentFor(other, placeSilence) && (len(isr) == 0 || slices.Contains(isr, other))
+		return !m.n.peers.JudgedSilentFor(other, placeSilence) && (len(isr) == 0 || slices.Contains(isr, other))
 	})
 	return s.StillThere(node, only)
 }

@@ -9,7 +9,7 @@ import (
 // silent reports whether a node has been silent for longer than Config.VoterSilence. Its vote in
 // the metadata group, and the replicas that are moving to it, then go to other nodes.
 func (m *managed) silent(node env.NodeID) bool {
-	return m.n.cfg.VoterSilence > 0 && m.n.peers.SilentFor(node, m.n.cfg.VoterSilence)
+	return m.n.cfg.VoterSilence > 0 && m.n.peers.JudgedSilentFor(node, m.n.cfg.VoterSilence)
 }
 
 // placeSilence is how long a node may be silent and still get new partitions. A partition on a node
@@ -27,7 +27,7 @@ const placeSilence = peers.OfflineAfter
 // Only the controller does this, so that nodes with different versions of the program apply the
 // command in the same way.
 func (m *managed) placed(c metadata.Command) metadata.Command {
-	silent := func(node env.NodeID) bool { return m.n.peers.SilentFor(node, placeSilence) }
+	silent := func(node env.NodeID) bool { return m.n.peers.JudgedSilentFor(node, placeSilence) }
 	if !m.home.replica.Leading() {
 		return c
 	}

@@ -61,7 +61,7 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 		case leader == 0:
 			return !n.peers.CutOff() && n.elects(p.spec.Group, now) && n.staysInSync(p)
 		}
-		return n.peers.Service(leader) != nil && n.peers.InContact(leader, now) && n.staysInSync(p)
+		return n.peers.Service(leader) != nil && n.peers.FramesGoBothWays(leader, now) && n.staysInSync(p)
 	})
 }
 

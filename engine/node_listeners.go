@@ -25,7 +25,7 @@ func (n *Node) ListenerAddress(listener string, node env.NodeID) (address string
 		note = relayed
 	} else if node != n.cfg.Node {
 		note = n.peers.Note(node)
-		if note == nil || n.peers.IsOffline(node, now) || n.hasClosedPort(node) {
+		if note == nil || n.peers.JudgedOffline(node, now) || n.hasClosedPort(node) {
 			return "", false
 		}
 	}

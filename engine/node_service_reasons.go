@@ -60,7 +60,7 @@ func (n *Node) explainCutOff() string {
 	now := n.env.Clock.Monotonic()
 	var lost []env.NodeID
 	for _, other := range n.nodes() {
-		if !n.peers.InContact(other.ID, now) {
+		if !n.peers.FramesGoBothWays(other.ID, now) {
 			lost = append(lost, other.ID)
 		}
 	}

@@ -152,7 +152,7 @@ func (n *Node) othersStandBetter(now time.Duration) bool {
 			return false
 		}
 		for _, other := range n.nodes() {
-			if n.peers.InContact(other.ID, now) && n.standingOf(other.ID, forClients) < own {
+			if n.peers.FramesGoBothWays(other.ID, now) && n.standingOf(other.ID, forClients) < own {
 				return true
 			}
 		}

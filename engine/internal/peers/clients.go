@@ -20,7 +20,7 @@ func (t *Table) IsHidden(node env.NodeID, now time.Duration) bool {
 	if node != t.cfg.Self {
 		serves = ServesKafka(t.Note(node))
 	}
-	return t.HasKafkaPorts() && (!serves || t.IsOffline(node, now))
+	return t.HasKafkaPorts() && (!serves || t.JudgedOffline(node, now))
 }
 
 // RelayTo returns the addresses of the nodes that serve Kafka clients, and that this node hears although the receiver of
@@ -43,28 +43,28 @@ func (t *Table) RelayTo(to env.NodeID, now time.Duration) (all []announce.Relaye
 // Relayed returns the addresses of a node that this one does not hear, if a third node has just passed them on.
 func (t *Table) Relayed(node env.NodeID, now time.Duration) *announce.Note {
 	l := &t.of(node).link
-	if l.relayedAt == 0 || now-l.relayedAt >= 2*t.lateAfter(t.cfg.Self) || t.Arrives(node, now) {
+	if l.relayedAt == 0 || now-l.relayedAt >= 2*t.lateAfter(t.cfg.Self) || t.FramesArrive(node, now) {
 		return nil
 	}
 	return &l.relayed
 }
 
-// ClosedOutOfSight reports whether a node that only others hear seems to have closed its Kafka port, for example because it
+// ClosedItsPortUnheard reports whether a node that only others hear seems to have closed its Kafka port, for example because it
 // has restarted. They would otherwise have passed on its address by now.
-func (t *Table) ClosedOutOfSight(node env.NodeID, now time.Duration) bool {
-	return t.HeardElsewhere(node, now) && t.Relayed(node, now) == nil && now-t.HeardAt(node) >= 2*t.lateAfter(node)
+func (t *Table) ClosedItsPortUnheard(node env.NodeID, now time.Duration) bool {
+	return t.heardOnlyByOthers(node, now) && t.Relayed(node, now) == nil && now-t.HeardAt(node) >= 2*t.lateAfter(node)
 }
 
-// OutOfSight reports whether a node may serve clients although this one does not hear it. A node does not count if it was
+// MayServeUnheard reports whether a node may serve clients although this one does not hear it. A node does not count if it was
 // already silent for all others when this one was cut off.
-func (t *Table) OutOfSight(node env.NodeID, now time.Duration) bool {
+func (t *Table) MayServeUnheard(node env.NodeID, now time.Duration) bool {
 	switch {
 	case t.Relayed(node, now) != nil:
 		return true
-	case node == t.cfg.Self || t.Arrives(node, now) || t.Note(node) == nil || t.IsHidden(node, now):
+	case node == t.cfg.Self || t.FramesArrive(node, now) || t.Note(node) == nil || t.IsHidden(node, now):
 		return false
 	case t.links.cutOff:
 		return t.links.contactAt-t.seenAt(node) < 2*t.lateAfter(node)
 	}
-	return t.HeardElsewhere(node, now)
+	return t.heardOnlyByOthers(node, now)
 }

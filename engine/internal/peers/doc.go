@@ -11,6 +11,15 @@
 // Silence alone does not tell a node whether another one is down, whether the link to it is broken, or whether it is cut
 // off itself. So each node also announces when it has last heard each other one (links.go).
 //
+// There are several answers to "is that node there?", because their users need different certainty:
+//
+//	HeardWithin, ConnectedAndHeardWithin   a frame has arrived within a time that the caller chooses
+//	FramesArrive                           it has missed fewer than two announcements while this node ran
+//	FramesGoBothWays                       it also says that it hears this node; this is called contact
+//	JudgedSilentFor                        this node speaks for the cluster, and has not heard it for that long
+//	JudgedOffline                          a node that speaks for the cluster says that nobody has heard it for 10 s
+//	MayServeUnheard                        its frames do not arrive here, but Kafka clients may reach it
+//
 // How far the journal of each node was seen is not in the table, because that is stored on the disk (node_marks.go in
 // package engine).
 package peers

@@ -58,19 +58,19 @@ func (t *Table) seenAt(node env.NodeID) time.Duration {
 	return max(p.process.Heard, p.link.seen)
 }
 
-// Arrives reports whether the frames of another node arrive.
-func (t *Table) Arrives(node env.NodeID, now time.Duration) bool {
+// FramesArrive reports whether the frames of another node arrive.
+func (t *Table) FramesArrive(node env.NodeID, now time.Duration) bool {
 	p := &t.of(node).process
 	return p.known && now-max(p.Heard, t.links.from) < t.lateAfter(node)
 }
 
-// InContact reports whether frames travel to a node and back.
-func (t *Table) InContact(node env.NodeID, now time.Duration) bool {
-	return node == t.cfg.Self || (t.Arrives(node, now) && !t.of(node).link.deaf)
+// FramesGoBothWays reports whether frames travel to a node and back.
+func (t *Table) FramesGoBothWays(node env.NodeID, now time.Duration) bool {
+	return node == t.cfg.Self || (t.FramesArrive(node, now) && !t.of(node).link.deaf)
 }
 
-// HeardElsewhere reports whether other nodes hear a node whose frames do not arrive here.
-func (t *Table) HeardElsewhere(node env.NodeID, now time.Duration) bool {
+// heardOnlyByOthers reports whether other nodes hear a node whose frames do not arrive here.
+func (t *Table) heardOnlyByOthers(node env.NodeID, now time.Duration) bool {
 	p := t.of(node)
 	late := t.lateAfter(node)
 	return p.link.seen-max(p.process.Heard, t.links.from) >= late && now-p.link.seen < 2*late
@@ -124,7 +124,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 	}
 	l.ticked = now
 	l.watched = t.cfg.ServesKafka || slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
-	l.cutOff = !m.HasMajority(func(node env.NodeID) bool { return t.InContact(node, now) })
+	l.cutOff = !m.HasMajority(func(node env.NodeID) bool { return t.FramesGoBothWays(node, now) })
 	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
 		l.contactAt = now
 	}
@@ -149,16 +149,16 @@ func (t *Table) Tick(m Members, now time.Duration) {
 // node is cut off, the fault is its own, or else most nodes would hand over their leadership because of it.
 func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
 	switch {
-	case t.Arrives(node, now):
+	case t.FramesArrive(node, now):
 		if !t.of(node).link.deaf || t.Service(node).Has(announce.CutOff) {
 			return false
 		}
-	case !t.HeardElsewhere(node, now):
+	case !t.heardOnlyByOthers(node, now):
 		return false
 	}
 	return m.HasMajority(func(witness env.NodeID) bool {
 		s := t.Service(witness)
-		return witness == node || (s != nil && t.Arrives(witness, now) && t.saysHeard(s, node))
+		return witness == node || (s != nil && t.FramesArrive(witness, now) && t.saysHeard(s, node))
 	})
 }
 

@@ -57,7 +57,7 @@ func (t *Table) TickSilence(judges bool, term uint64, m Members, now time.Durati
 	for _, node := range m.Nodes {
 		// A new controller keeps the other nodes that were offline for the last one, until it hears them.
 		still := node != t.cfg.Self && t.offline.has(node, now) && t.seenAt(node) < t.offline.at
-		if (still || t.SilentFor(node, OfflineAfter)) && !t.HeardElsewhere(node, now) {
+		if (still || t.JudgedSilentFor(node, OfflineAfter)) && !t.heardOnlyByOthers(node, now) {
 			next.nodes = append(next.nodes, node)
 		}
 	}
@@ -66,8 +66,8 @@ func (t *Table) TickSilence(judges bool, term uint64, m Members, now time.Durati
 	return changed
 }
 
-// SilentFor reports whether a node has been silent for the given time, during all of which this node could judge that.
-func (t *Table) SilentFor(node env.NodeID, limit time.Duration) bool {
+// JudgedSilentFor reports whether a node has been silent for the given time, during all of which this node could judge that.
+func (t *Table) JudgedSilentFor(node env.NodeID, limit time.Duration) bool {
 	return node != t.cfg.Self && t.silence.ticked-max(t.silence.from, t.HeardAt(node)) >= limit
 }
 
@@ -82,9 +82,9 @@ func (t *Table) TellOffline(note *announce.Note, term uint64) {
 	}
 }
 
-// IsOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a node if
+// JudgedOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a node if
 // only their link is broken, so the list does not apply to a node that this one is in contact with.
-func (t *Table) IsOffline(node env.NodeID, now time.Duration) bool {
-	vouched := node != t.cfg.Self && t.Service(node).Has(announce.Frequent) && t.InContact(node, now)
+func (t *Table) JudgedOffline(node env.NodeID, now time.Duration) bool {
+	vouched := node != t.cfg.Self && t.Service(node).Has(announce.Frequent) && t.FramesGoBothWays(node, now)
 	return t.offline.has(node, now) && !vouched
 }

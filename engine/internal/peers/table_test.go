@@ -114,14 +114,14 @@ func TestASilentNodeIsCutOffAndBreaksNoLink(t *testing.T) {
 	c.run(5 * time.Second)
 	c.want("cut off", c.isCutOff, 3)
 	c.want("a broken link", c.hasBrokenLink)
-	c.want("offline after 5 s", c.at(c.tables[2].IsOffline))
-	c.want("may serve the clients of node 3", c.at(c.tables[3].OutOfSight), 1, 2)
-	c.want("may serve the clients of node 2", c.at(c.tables[2].OutOfSight))
+	c.want("offline after 5 s", c.at(c.tables[2].JudgedOffline))
+	c.want("may serve the clients of node 3", c.at(c.tables[3].MayServeUnheard), 1, 2)
+	c.want("may serve the clients of node 2", c.at(c.tables[2].MayServeUnheard))
 	c.run(6 * time.Second)
-	c.want("offline after 11 s", c.at(c.tables[2].IsOffline), 3)
+	c.want("offline after 11 s", c.at(c.tables[2].JudgedOffline), 3)
 	c.split(nodes(3), nodes(1, 2), false)
 	c.run(2 * time.Second)
-	c.want("offline in the end", c.at(c.tables[2].IsOffline))
+	c.want("offline in the end", c.at(c.tables[2].JudgedOffline))
 	c.want("cut off in the end", c.isCutOff)
 }
 
@@ -131,10 +131,10 @@ func TestBothEndsNoticeALinkThatFailsInOneDirection(t *testing.T) {
 	c.run(15 * time.Second)
 	c.want("a broken link", c.hasBrokenLink, 1, 2)
 	c.want("cut off", c.isCutOff)
-	c.want("arrive at node 2", c.at(c.tables[2].Arrives), 1, 3)
-	c.want("in contact with node 2", c.at(c.tables[2].InContact), 2, 3)
-	c.want("heard only by others than node 1", c.at(c.tables[1].HeardElsewhere), 2)
-	c.want("offline", c.at(c.tables[3].IsOffline))
+	c.want("arrive at node 2", c.at(c.tables[2].FramesArrive), 1, 3)
+	c.want("in contact with node 2", c.at(c.tables[2].FramesGoBothWays), 2, 3)
+	c.want("heard only by others than node 1", c.at(c.tables[1].heardOnlyByOthers), 2)
+	c.want("offline", c.at(c.tables[3].JudgedOffline))
 	if relayed := c.tables[1].Relayed(2, c.now); relayed == nil || relayed.Kafka == "" {
 		t.Errorf("node 3 has passed on %v as the address of node 2", relayed)
 	}
@@ -158,7 +158,7 @@ func TestASuspendedNodeBlamesNobody(t *testing.T) {
 	c.now += time.Minute
 	c.run(tick)
 	c.want("cut off", c.isCutOff)
-	c.want("offline", c.at(c.tables[1].IsOffline))
+	c.want("offline", c.at(c.tables[1].JudgedOffline))
 }
 
 func TestARestartKeepsOnlyTheSettings(t *testing.T) {
