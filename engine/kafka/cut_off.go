@@ -23,36 +23,55 @@ const (
 	// connection that is closed, up to longestPause.
 	firstPause   = 200 * time.Millisecond
 	longestPause = 30 * time.Second
-	// maxPartings limits the clients whose pauses are remembered. Further ones get the longest pause.
-	maxPartings = 1024
+	// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients that
+	// lack a leader ask about once a second, so one that pauses for this long has found it.
+	insistsAfter = 1500 * time.Millisecond
+	// maxUnhelped limits the clients that are remembered. Further ones get the longest pause.
+	maxUnhelped = 1024
 )
 
-// partings has the clients whose connections were closed lately.
-type partings []parting
+// unhelped has the clients that this node has lately been unable to help.
+type unhelped []unhelpedClient
 
-type parting struct {
-	host, client string
-	pause        time.Duration
-	raised       time.Duration // when the pause was last doubled
+type unhelpedClient struct {
+	host, name  string
+	first, last time.Duration // when it got the first and the last of its present series of useless answers
+	pause       time.Duration // the age at which its connections are closed
+	raised      time.Duration // when the pause was last doubled; 0 if none of its connections was closed
 }
 
-// closes reports whether the connection of a request is old enough to be closed.
-func (all *partings) closes(r *Request, now time.Duration) bool {
-	*all = slices.DeleteFunc(*all, func(p parting) bool { return now-p.raised > 4*longestPause })
-	i := slices.IndexFunc(*all, func(p parting) bool { return p.host == r.Host && p.client == r.Client })
-	switch {
-	case i < 0 && len(*all) >= maxPartings:
-		return r.Age >= longestPause
-	case i < 0 && r.Age >= firstPause:
-		*all = append(*all, parting{host: r.Host, client: r.Client, pause: 2 * firstPause, raised: now})
-		return true
-	case i < 0 || r.Age < (*all)[i].pause:
+// note is called for a request that this node cannot help with. It returns nil if too many clients are remembered.
+func (all *unhelped) note(r *Request, now time.Duration) *unhelpedClient {
+	*all = slices.DeleteFunc(*all, func(c unhelpedClient) bool {
+		return now-c.last > insistsAfter && (c.raised == 0 || now-c.raised > 4*longestPause)
+	})
+	i := slices.IndexFunc(*all, func(c unhelpedClient) bool { return c.host == r.Host && c.name == r.Client })
+	if i < 0 {
+		if i = len(*all); i >= maxUnhelped {
+			return nil
+		}
+		*all = append(*all, unhelpedClient{host: r.Host, name: r.Client, first: now, last: now, pause: firstPause})
+	}
+	c := &(*all)[i]
+	if now-c.last > insistsAfter {
+		c.first = now
+	}
+	c.last = now
+	return c
+}
+
+// insists reports whether earlier answers have not helped the client either.
+func (c *unhelpedClient) insists() bool { return c.last-c.first > insistsAfter }
+
+// closes reports whether a connection of the client is old enough to be closed.
+func (c *unhelpedClient) closes(age, now time.Duration) bool {
+	if age < c.pause {
 		return false
 	}
 	// Many clients on a host may have the same name. Their pause grows as fast as that of a single one.
-	if p := &(*all)[i]; now-p.raised >= p.pause {
-		p.pause = min(2*p.pause, longestPause)
-		p.raised = now
+	if c.raised == 0 || now-c.raised >= c.pause {
+		c.pause = min(2*c.pause, longestPause)
+		c.raised = now
 	}
 	return true
 }
@@ -64,35 +83,16 @@ func (s *Server) sendsAway(r *Request, body kmsg.Response) bool {
 	if s.Clock == nil {
 		return false
 	}
-	unhelped := (s.cutOff() && s.othersKnowBetter(body)) || (r.guessed && s.askers.insists(r, s.Clock.Monotonic()))
-	return unhelped && s.partings.closes(r, s.Clock.Monotonic())
-}
-
-// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients that lack a
-// leader ask about once a second, so one that pauses for this long has found it.
-const insistsAfter = 1500 * time.Millisecond
-
-// askers has the clients that have lately got a guess. Clients beyond maxPartings are not counted.
-type askers []asker
-
-type asker struct {
-	host, client string
-	first, last  time.Duration
-}
-
-// insists is called for a request that gets a guess. It reports whether earlier guesses have not helped the client.
-func (all *askers) insists(r *Request, now time.Duration) bool {
-	*all = slices.DeleteFunc(*all, func(a asker) bool { return now-a.last > insistsAfter })
-	i := slices.IndexFunc(*all, func(a asker) bool { return a.host == r.Host && a.client == r.Client })
-	if i < 0 {
-		if len(*all) < maxPartings {
-			*all = append(*all, asker{host: r.Host, client: r.Client, first: now, last: now})
-		}
+	useless := s.cutOff() && s.othersKnowBetter(body)
+	if !useless && !r.guessed {
 		return false
 	}
-	a := &(*all)[i]
-	a.last = now
-	return now-a.first > insistsAfter
+	now := s.Clock.Monotonic()
+	c := s.unhelped.note(r, now)
+	if c == nil {
+		return r.Age >= longestPause
+	}
+	return (useless || c.insists()) && c.closes(r.Age, now)
 }
 
 // othersKnowBetter reports whether a response of a node that is cut off is about more than what this node leads.

@@ -69,8 +69,7 @@ type Server struct {
 	// node implements the interface.
 	Guide Guide
 
-	partings partings
-	askers   askers
+	unhelped unhelped
 }
 
 // NewServer returns a server for a node.
