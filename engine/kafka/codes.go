@@ -114,7 +114,7 @@ const (
 
 // codeFor returns the error code that a client gets instead of `code`.
 func codeFor(key, version int16, code engine.Code) engine.Code {
-	if !code.Transient() && code != unavailable && code != loading {
+	if !isPassing(code) {
 		return code
 	}
 	list := repeated[kmsg.Key(key)]
@@ -137,9 +137,21 @@ func codeFor(key, version int16, code engine.Code) engine.Code {
 	return list[0].code
 }
 
-// replaceCodes replaces the error codes in a response by those that the client knows (see `repeated`).
-func replaceCodes(r kmsg.Response) {
-	codesIn[r.Key()].replace(reflect.ValueOf(r).Elem(), r.Key(), r.GetVersion())
+// replaceCodes replaces the error codes in a response by those that the client knows (see `repeated`). It reports whether
+// one of them is a passing failure.
+func replaceCodes(r kmsg.Response) (passing bool) {
+	return codesIn[r.Key()].replace(reflect.ValueOf(r).Elem(), r.Key(), r.GetVersion())
+}
+
+// isPassing reports whether a code stands for a failure after which a client may repeat its request.
+func isPassing(code engine.Code) bool {
+	return code.Transient() || code == unavailable || code == loading
+}
+
+// forAnyNode reports whether a client may send a request to any node, which then needs the controller to answer it.
+func forAnyNode(key kmsg.Key) bool {
+	list := repeated[key]
+	return key == kmsg.InitProducerID || list == nil || list[0].code == engine.NotController
 }
 
 // codesIn has the places of the error codes in the response to each request that is served.
@@ -181,24 +193,24 @@ func fieldsWithCodes(t reflect.Type) *codeFields {
 	return &out
 }
 
-func (f *codeFields) replace(v reflect.Value, key, version int16) {
+func (f *codeFields) replace(v reflect.Value, key, version int16) (passing bool) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		if !v.IsNil() {
-			f.replace(v.Elem(), key, version)
-		}
+		return !v.IsNil() && f.replace(v.Elem(), key, version)
 	case reflect.Slice:
 		for i := range v.Len() {
-			f.replace(v.Index(i), key, version)
+			passing = f.replace(v.Index(i), key, version) || passing
 		}
 	default:
 		for _, i := range f.codes {
-			if code := v.Field(i); code.Int() != 0 {
-				code.SetInt(int64(codeFor(key, version, engine.Code(code.Int()))))
+			if code := engine.Code(v.Field(i).Int()); isPassing(code) {
+				v.Field(i).SetInt(int64(codeFor(key, version, code)))
+				passing = true
 			}
 		}
 		for _, inner := range f.nested {
-			inner.replace(v.Field(inner.field), key, version)
+			passing = inner.replace(v.Field(inner.field), key, version) || passing
 		}
 	}
+	return passing
 }

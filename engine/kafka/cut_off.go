@@ -11,9 +11,9 @@ import (
 )
 
 // A node that is cut off from its cluster names other nodes as leaders, and so its clients connect to them. But consumers
-// also need the leader's new epoch, and for a new topic or a producer id there is no node to name. Most clients would ask
-// the same node again for ever, so it closes their connection, after which they choose another one. A client that keeps
-// coming back may have no other node, or may use a partition that this one leads. So its connections last longer and longer.
+// also need the leader's new epoch, and for a new topic, a producer id or a setting there is no node to name. Most clients
+// would ask the same node again for ever, so it closes their connection, after which they choose a node at random. A client
+// that keeps coming back may use a partition that this node leads. If it leads any, the connections last longer and longer.
 //
 // A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
 // that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
@@ -78,14 +78,24 @@ func (c *unhelpedClient) closes(age, now time.Duration) bool {
 
 func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
 
-// sendsAway reports whether the connection has to be closed instead of sending a response.
-func (s *Server) sendsAway(r *Request, body kmsg.Response) bool {
+// leadsNothing reports whether no client needs its connection to this node for a partition.
+func (s *Server) leadsNothing() bool {
+	node, counts := s.node.(interface{ Leading() int })
+	return counts && node.Leading() == 0
+}
+
+// sendsAway reports whether the connection has to be closed instead of sending a response. `failed` says that the
+// response has a passing failure.
+func (s *Server) sendsAway(r *Request, body kmsg.Response, failed bool) bool {
 	if s.Clock == nil {
 		return false
 	}
-	useless := s.cutOff() && s.othersKnowBetter(body)
+	useless := s.cutOff() && (s.othersKnowBetter(body) || (failed && forAnyNode(kmsg.Key(body.Key()))))
 	if !useless && !r.guessed {
 		return false
+	}
+	if useless && s.leadsNothing() {
+		return r.Age >= firstPause
 	}
 	now := s.Clock.Monotonic()
 	c := s.unhelped.note(r, now)
@@ -110,8 +120,6 @@ func (s *Server) othersKnowBetter(body kmsg.Response) bool {
 		return slices.ContainsFunc(r.Coordinators, func(c kmsg.FindCoordinatorResponseCoordinator) bool {
 			return c.ErrorCode == noCoordinator || (c.ErrorCode == 0 && c.NodeID != self)
 		})
-	case *kmsg.InitProducerIDResponse:
-		return r.ErrorCode == int16(engine.RequestTimedOut) || r.ErrorCode == noCoordinator
 	}
 	return false
 }

@@ -4,6 +4,11 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // closings lets clients with the same name ask ten times a second, and returns when the connections of the first were closed.
@@ -57,6 +62,57 @@ func TestOnlyAClientThatKeepsAskingInsists(t *testing.T) {
 		}
 		if second%3 == 0 && all.note(&Request{Client: "monitor"}, now).insists() {
 			t.Errorf("after %v, a client that asks every third second insists", now)
+		}
+	}
+}
+
+// cutOffNode is a node that has no contact with its cluster.
+type cutOffNode struct {
+	Node
+	Guide
+	env.Clock
+	led int
+}
+
+func (cutOffNode) CutOff() bool             { return true }
+func (n cutOffNode) Leading() int           { return n.led }
+func (cutOffNode) Monotonic() time.Duration { return time.Minute }
+
+// sentAway reports whether a server closes a connection of the given age instead of sending a response.
+func sentAway(s *Server, body kmsg.Response, age time.Duration) bool {
+	return s.sendsAway(&Request{Age: age}, body, replaceCodes(body))
+}
+
+func cutOffServer(led int) *Server {
+	node := cutOffNode{led: led}
+	return &Server{node: node, Guide: node, Clock: node}
+}
+
+func TestACutOffNodeClosesWhatAnotherNodeCouldAnswer(t *testing.T) {
+	const timedOut = int16(engine.RequestTimedOut)
+	for _, c := range []struct {
+		body   kmsg.Response
+		closes bool
+	}{
+		{&kmsg.InitProducerIDResponse{ErrorCode: timedOut}, true},
+		{&kmsg.InitProducerIDResponse{}, false},
+		{&kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{}, {ErrorCode: timedOut}}}, true},
+		{&kmsg.DescribeACLsResponse{ErrorCode: int16(engine.NotController)}, true},
+		{&kmsg.DescribeACLsResponse{ErrorCode: int16(engine.ClusterAuthorizationFailed)}, false},
+		{&kmsg.HeartbeatResponse{ErrorCode: int16(unavailable)}, false}, // the client looks for its coordinator next
+	} {
+		if closed := sentAway(cutOffServer(0), c.body, time.Second); closed != c.closes {
+			t.Errorf("%T: closed is %t", c.body, closed)
+		}
+	}
+}
+
+func TestPausesGrowOnlyOnANodeThatLeads(t *testing.T) {
+	for led, want := range []bool{true, false} {
+		s := cutOffServer(led)
+		refusal := &kmsg.InitProducerIDResponse{ErrorCode: int16(engine.RequestTimedOut)}
+		if first, second := sentAway(s, refusal, firstPause), sentAway(s, refusal, firstPause); !first || second != want {
+			t.Errorf("a node that leads %d partitions closes the first connection: %t, and the second: %t", led, first, second)
 		}
 	}
 }

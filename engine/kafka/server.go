@@ -86,9 +86,7 @@ func NewServer(n Node) *Server {
 // the node is killed, `done` may never be called.
 func (s *Server) Handle(r *Request, done func(*Response)) {
 	answer := func(body kmsg.Response) {
-		if body != nil {
-			replaceCodes(body)
-		}
+		failed := body != nil && replaceCodes(body)
 		out := &Response{Correlation: r.Correlation, Body: body, release: r.release, later: r.later, omitted: r.omitted}
 		out.Pause = s.throttle(r, out)
 		if body == nil && out.Pause == 0 {
@@ -96,7 +94,7 @@ func (s *Server) Handle(r *Request, done func(*Response)) {
 			return
 		}
 		produce, ok := r.Body.(*kmsg.ProduceRequest)
-		out.Elsewhere = s.sendsAway(r, body)
+		out.Elsewhere = s.sendsAway(r, body, failed)
 		out.Close = (ok && produce.Acks == 0 && body != nil) || out.Elsewhere
 		done(out)
 	}
