@@ -203,8 +203,11 @@ type TransactionCode = transactions.Code
 
 // Permit asks the coordinator of a transaction, which may be any node. The function `done` is called once,
 // unless the node is killed. If the coordinator does not answer, the code is CoordinatorNotAvailable. After
-// any error, the permit is zero.
+// any error, the permit is zero. If this node leads the partition, the wait ends with its leadership.
 func (n *Node) Permit(r PermitRequest, done func(producer.Permit, TransactionCode)) {
+	if p := n.byGroup[r.Partition.Group]; p != nil && p.replica != nil && p.leads() {
+		done = p.permits.whileLeading(done)
+	}
 	c := transactions.Command{
 		Kind: transactions.Verify, ID: r.TransactionalID, Producer: r.Producer, Partitions: []transactions.Partition{r.Partition},
 		NowMs: n.wallMs(), Spare: -1,

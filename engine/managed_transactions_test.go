@@ -435,3 +435,20 @@ func TestBatchesThatWaitForAPermitAreAnswered(t *testing.T) {
 		})
 	}
 }
+
+func TestNothingWaitsForAPermitAtALeaderThatWasCutOff(t *testing.T) {
+	w, x := withTransactor(t, nil)
+	w.sleep(5 * time.Second)
+	coordinator, _ := w.coordinatorOfX()
+	h := w.nodes[coordinator.id%3]
+	w.place("v", h, coordinator, w.nodes[h.id%3])
+	w.sleep(time.Second)
+	w.eachOther(h, func(other *host) { w.link(h, other, w.net.Cut) })
+	began := w.k.Now()
+	r := x.request("v", "one")
+	r.Timeout = 30 * time.Second
+	a := ask(t, h, func(done func(engine.ProduceResponse)) { h.node.Produce(r, done) })
+	if took := time.Duration(w.k.Now() - began); a.Err != engine.NotLeaderOrFollower || a.Unknown || took > 2*time.Second {
+		t.Errorf("after %v, the answer is %+v", took, a)
+	}
+}

@@ -339,6 +339,7 @@ func (n *Node) Applied(r *replica.Replica) {
 		}
 		p.serveEarly()
 		p.serveAwaited()
+		p.endQuestions()
 	}
 }
 

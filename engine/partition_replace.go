@@ -57,6 +57,7 @@ func (n *Node) Fenced(r *replica.Replica, err error) {
 		n.managed.changed = true
 	}
 	p.failFetches(readCodeOf(r.CheckLeader()))
+	p.endQuestions()
 	if n.ship != nil {
 		n.ship.Cancel(p.spec.Group)
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
@@ -15,7 +16,31 @@ import (
 // log checks each permit when it applies the batch.
 type permits struct {
 	byProducer map[int64]*permit
-	waiting    int // number of batches that wait for a permit
+	waiting    int             // number of batches that wait for a permit
+	questions  []*permitAnswer // the callbacks of the open questions to coordinators, also those for offsets
+}
+
+type permitAnswer func(producer.Permit, TransactionCode)
+
+// whileLeading returns a callback for the answer of a coordinator. It calls done, unless endQuestions has done that.
+func (s *permits) whileLeading(done permitAnswer) permitAnswer {
+	s.questions = append(s.questions, &done)
+	return func(given producer.Permit, code TransactionCode) {
+		if i := slices.Index(s.questions, &done); i >= 0 {
+			s.questions = slices.Delete(s.questions, i, i+1)
+			done(given, code)
+		}
+	}
+}
+
+// endQuestions is called when this node may have stopped leading the partition. A leader that was cut off would otherwise
+// keep its clients until the coordinator's answer is overdue.
+func (p *partition) endQuestions() {
+	for s := &p.permits; len(s.questions) > 0 && !p.leads() && !p.node.stopped; {
+		done := *s.questions[0]
+		s.questions = slices.Delete(s.questions, 0, 1)
+		done(producer.Permit{}, transactions.CoordinatorNotAvailable)
+	}
 }
 
 // permit is kept from the question to the coordinator until all batches that carry it have a result.
@@ -96,7 +121,7 @@ func (p *partition) permitted(producerID int64, one *permit, given producer.Perm
 	one.users++
 	for i := range waiting {
 		w := &waiting[i]
-		if code != transactions.OK && w.epoch == one.epoch {
+		if code != transactions.OK && w.epoch == one.epoch && p.leads() { // otherwise the client learns who leads
 			w.done(p.produced(permitCode(code), -1))
 			continue
 		}

@@ -39,7 +39,7 @@ var inProgress = map[string]string{
 	"engine.partition":         "choosing early recovering scrubs tellingTime",
 	"engine.passedOn":          "waiting",
 	"engine.peerOutbox":        "bytes",
-	"engine.permits":           "byProducer waiting",
+	"engine.permits":           "byProducer questions waiting",
 	"engine.placement":         "settling",
 	"engine.produceWindow":     "routes posted turns",
 	"engine.load":              "stuck used",
