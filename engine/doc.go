@@ -44,6 +44,7 @@
 //	Which nodes may lead, and when does a leader hand over?      node_standing.go, replica/leadership_transfer.go
 //	What do Kafka clients get during an election?                node_await_elections.go, kafka/leaders.go
 //	Where does a node that is cut off send its Kafka clients?    node_guess.go, kafka/cut_off.go
+//	And one on the larger side of a split network?               node_split.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
 //	How does one node go on after a majority is lost?            node_takeover.go, node_salvage.go

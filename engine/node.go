@@ -123,6 +123,7 @@ type Node struct {
 	space       space
 	knows       knowledge
 	handing     handing
+	split       split
 
 	service  service
 	begun    bool          // the node takes part in its cluster, or has done so before

@@ -33,6 +33,9 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 // leaderOrGuess returns p.Leader, or else each replica in turn that may lead or know the leader.
 func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()
+	if node := n.guessSplitOff(p, now); node != 0 {
+		return node
+	}
 	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
 	outdated := p.Leader != 0 && n.peers.MayServeUnheard(p.Leader, now) && (now-n.peers.HeardAt(p.Leader) >= peers.OfflineAfter || n.peers.ClosedItsPortUnheard(p.Leader, now))
 	if !n.peers.HasKafkaPorts() || (p.Leader != 0 && !outdated) {
@@ -49,5 +52,9 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	if len(unseen) == 0 {
 		return p.Leader
 	}
-	return unseen[int64(now/guessFor)%int64(len(unseen))]
+	return inTurn(unseen, now)
+}
+
+func inTurn(nodes []env.NodeID, now time.Duration) env.NodeID {
+	return nodes[int64(now/guessFor)%int64(len(nodes))]
 }

@@ -134,3 +134,36 @@ func TestAnswersWaitForTheElectionOfEachTerm(t *testing.T) {
 		t.Error("answers do not wait for the election")
 	}
 }
+
+func TestTheLargerSideOfASplitNamesLeadersOnTheSmallerOne(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	large, small := w.nodes[:3], w.nodes[3:]
+	w.place("there", small[0], small[1], large[0])
+	w.place("moves", large[0], small[0], small[1])
+	w.place("here", small[0], large[0], large[1])
+	w.sleep(time.Second)
+	for _, a := range large {
+		for _, b := range small {
+			w.link(a, b, w.net.Cut)
+		}
+	}
+	w.sleep(15 * time.Second)
+	for topic, limit := range map[string]time.Duration{"there": 0, "moves": time.Second, "here": 0} {
+		if outage := w.longestOutage(topic, 10*time.Second, large...); outage > limit {
+			t.Errorf("%s: a node named no real leader for %v", topic, outage)
+		}
+	}
+}
+
+func TestNoNodeThatHasCrashedIsNamed(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	w.place("t", w.nodes[3], w.nodes[4], w.nodes[0])
+	w.nodes[3].crash()
+	w.nodes[4].crash()
+	w.sleep(15 * time.Second)
+	for _, h := range w.nodes[:3] {
+		if named := h.names("t"); named != 0 {
+			t.Errorf("node %d names node %d", h.id, named)
+		}
+	}
+}

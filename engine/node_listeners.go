@@ -10,7 +10,8 @@ import (
 )
 
 // ClientAddress returns the address (host:port) at which a node serves Kafka clients (Config.KafkaAddress). It
-// returns "" if the node serves none, has not announced the address yet, is offline, or has closed its port.
+// returns "" if the node serves none, has not announced the address yet, is offline, or has closed its port. A node
+// does not count as offline while it may lead a partition on the other side of a split network.
 func (n *Node) ClientAddress(node env.NodeID) string {
 	address, _ := n.ListenerAddress("", node)
 	return address
@@ -25,7 +26,7 @@ func (n *Node) ListenerAddress(listener string, node env.NodeID) (address string
 		note = relayed
 	} else if node != n.cfg.Node {
 		note = n.peers.Note(node)
-		if note == nil || n.peers.JudgedOffline(node, now) || n.hasClosedPort(node) {
+		if note == nil || n.hasClosedPort(node) || (n.peers.JudgedOffline(node, now) && !slices.Contains(n.split.needed, node)) {
 			return "", false
 		}
 	}

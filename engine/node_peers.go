@@ -150,7 +150,7 @@ func (n *Node) PeerDown(peer env.NodeID) {
 		return
 	}
 	n.ship.PeerDown(peer)
-	n.peers.Disconnected(peer)
+	n.peers.Disconnected(peer, n.env.Clock.Monotonic())
 	n.giveUpRequests(func(p passed) bool { return p.to == peer })
 	if n.idle != nil {
 		// This call wakes the quiescent replicas. It must come before Replica.PeerDown, which

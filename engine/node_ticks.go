@@ -32,6 +32,7 @@ func (n *Node) onTick() {
 	now := n.env.Clock.Monotonic()
 	n.peers.Tick(n.members(), now)
 	n.reviewService()
+	n.reviewSplit(now)
 	if n.announcing.next.passed(now, n.announcePause()) {
 		n.announceToAll()
 	}

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
@@ -67,4 +68,17 @@ func (t *Table) MayServeUnheard(node env.NodeID, now time.Duration) bool {
 		return t.links.contactAt-t.seenAt(node) < 2*t.lateAfter(node)
 	}
 	return t.heardOnlyByOthers(node, now)
+}
+
+// MayBeSplitOff reports whether a node may serve clients on the smaller side of a split network, while this node is on the
+// larger one. To the larger side, that looks like a power loss of several nodes. So it holds for a node that has fallen
+// silent without ending, if another one has, too.
+func (t *Table) MayBeSplitOff(node env.NodeID, now time.Duration) bool {
+	vanished := func(p *peer) bool {
+		note := p.announcement.current()
+		return ServesKafka(note) && !note.Service.Has(announce.Stopping) && !p.ended &&
+			!t.FramesArrive(p.id, now) && !t.heardOnlyByOthers(p.id, now)
+	}
+	return !t.CutOff() && vanished(t.of(node)) &&
+		slices.ContainsFunc(t.peers, func(other *peer) bool { return other.id != node && vanished(other) })
 }

@@ -19,6 +19,7 @@
 //	JudgedSilentFor                        this node speaks for the cluster, and has not heard it for that long
 //	JudgedOffline                          a node that speaks for the cluster says that nobody has heard it for 10 s
 //	MayServeUnheard                        its frames do not arrive here, but Kafka clients may reach it
+//	MayBeSplitOff                          the same, if no node on this side of the network hears it either
 //
 // How far the journal of each node was seen is not in the table, because that is stored on the disk (node_marks.go in
 // package engine).

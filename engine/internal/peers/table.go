@@ -52,6 +52,7 @@ type peer struct {
 	id           env.NodeID
 	process      process
 	disconnected bool // its connection was closed, and not made again
+	ended        bool // that happened while its frames still arrived, as at the end of a process
 	announcement announcement
 	fullUntil    time.Duration // until when its report of a full disk counts
 	link         link
@@ -83,10 +84,18 @@ func (t *Table) search(node env.NodeID) (int, bool) {
 }
 
 // Connected notes that the connection to a node was made.
-func (t *Table) Connected(node env.NodeID) { t.edit(node).disconnected = false }
+func (t *Table) Connected(node env.NodeID) {
+	p := t.edit(node)
+	p.disconnected = false
+	p.ended = false
+}
 
 // Disconnected notes that the connection to a node was closed.
-func (t *Table) Disconnected(node env.NodeID) { t.edit(node).disconnected = true }
+func (t *Table) Disconnected(node env.NodeID, now time.Duration) {
+	p := t.edit(node)
+	p.disconnected = true
+	p.ended = t.FramesArrive(node, now)
+}
 
 // IsDisconnected reports whether the connection to a node was closed, and not made again.
 func (t *Table) IsDisconnected(node env.NodeID) bool { return t.of(node).disconnected }

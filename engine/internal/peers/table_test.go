@@ -221,3 +221,25 @@ func TestARemovedNodeCanOnlyLeave(t *testing.T) {
 		t.Error("it still leaves")
 	}
 }
+
+func TestOnlySeveralSilentNodesMayBeSplitOff(t *testing.T) {
+	c := newCluster(t, 5)
+	splitOff := c.at(c.tables[2].MayBeSplitOff)
+	c.split(nodes(5), nodes(1, 2, 3), true)
+	c.split(nodes(5), nodes(4), true)
+	c.run(5 * time.Second)
+	c.want("one is silent", splitOff)
+	c.split(nodes(4), nodes(1, 2, 3), true)
+	c.run(15 * time.Second)
+	c.tables[2].Disconnected(4, c.now) // its connection has timed out
+	c.want("two are silent", splitOff, 4, 5)
+	c.want("as the smaller side sees it", c.at(c.tables[4].MayBeSplitOff))
+
+	c.split(nodes(4), nodes(1, 2, 3), false)
+	c.tables[2].Connected(4)
+	c.run(time.Second)
+	c.split(nodes(4), nodes(1, 2, 3), true)
+	c.tables[2].Disconnected(4, c.now)
+	c.run(15 * time.Second)
+	c.want("one is silent, and one has crashed", splitOff)
+}

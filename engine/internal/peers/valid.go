@@ -43,6 +43,8 @@ func (t *Table) valid() error {
 func (p *peer) valid() error {
 	a := &p.announcement
 	switch {
+	case p.ended && !p.disconnected:
+		return errors.New("it has ended, but is connected")
 	case p.process.Began > p.process.Heard:
 		return errors.New("its process began after its last frame")
 	case slices.Contains(p.process.retired, p.process.Disk) || len(p.process.retired) > maxRetired:
