@@ -66,7 +66,7 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 		}
 		pass := started
 		started = func(n *Node) {
-			if n.serves.Go(n.watchReplaced); pass != nil {
+			if n.serves.Go(n.watchCluster); pass != nil {
 				pass(n)
 			}
 		}

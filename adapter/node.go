@@ -180,6 +180,7 @@ func (n *Node) run(p *ports) {
 		Cluster: n.cfg.Cluster, Node: env.NodeID(n.cfg.Node), Peers: addresses(n.cfg.topology().Nodes),
 		QueueBytes: n.cfg.Tuning.SendQueueBytes, FrameBytes: n.cfg.frameBytes(), TLS: n.tls.port(), Log: n.log, Secret: sentSecret(n.secrets),
 	})
+	n.network.SetToken(n.cfg.notedToken())
 	world := env.Env{
 		Clock: n.loop, Network: n.network, Disk: n.disk, Tracer: n.tracer, Entropy: osenv.Entropy{},
 	}

@@ -19,14 +19,15 @@ import (
 // write only a list of addresses, which may get longer. So such a node has to find out the id and the first nodes of
 // its cluster: from its directory (states_directory.go), or from the other nodes if the directory is empty (this file).
 //
-// A cluster that begins empty has the id 1. One that is restored or recovered begins with one node and a higher
-// id (states_found.go), so its nodes refuse those of the cluster that it replaces.
+// A cluster that begins empty has the id 1, and a token (states_token.go). One that is restored or recovered begins with
+// one node and a higher id (states_found.go), so its nodes refuse those of the cluster that it replaces.
 
 // statesNode is what a node of package lockstep knows beyond its configuration.
 type statesNode struct {
 	listed  bool     // the node is in the user's list, so it may announce itself
 	joins   bool     // other nodes have told it its cluster, so it must never begin that cluster anew
 	givenUp []string // addresses of the nodes that this node has left behind in a recovery
+	token   clusterToken
 }
 
 // givenUpKey is the key of the setting by which a node reports statesNode.givenUp.
@@ -188,13 +189,23 @@ func (c *Config) errReplaced(by uint64) error {
 		"move the directory away and start the node again, so that it joins the new cluster", c.Data, c.Cluster, by)
 }
 
-// watchReplaced ends the node when its cluster was replaced.
-func (n *Node) watchReplaced() {
-	every := time.NewTicker(replacedEvery)
+// tokenEvery is how often a node looks for the token of its cluster, until it has found it.
+const tokenEvery = 100 * time.Millisecond
+
+// watchCluster learns the token of the node's cluster, and ends the node when its cluster was replaced.
+func (n *Node) watchCluster() {
+	c := n.cfg // this goroutine alone writes the note from now on
+	every, tokens := time.NewTicker(replacedEvery), time.NewTicker(tokenEvery)
 	defer every.Stop()
+	defer tokens.Stop()
 	for dropped := uint64(0); ; {
 		select {
 		case <-every.C:
+		case <-tokens.C:
+			if n.learnToken(&c) {
+				tokens.Stop()
+			}
+			continue
 		case <-n.ctx.Done():
 			return
 		}
@@ -206,8 +217,8 @@ func (n *Node) watchReplaced() {
 		if n.loop.Call(func() { begun = n.engine.Begun() }); !begun {
 			continue // it has no data, and checkBeginning lets it join
 		}
-		if by := n.cfg.replacedBy(n.ctx); by != 0 {
-			n.fail(errors.Join(n.cfg.errReplaced(by), n.cfg.remember(by)))
+		if by := c.replacedBy(n.ctx); by != 0 {
+			n.fail(errors.Join(c.errReplaced(by), c.remember(by)))
 			return
 		}
 	}

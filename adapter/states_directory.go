@@ -31,14 +31,18 @@ const (
 // note describes a node, for its next start and for "adapter recover". It is no configuration file, so that
 // "adapter serve" refuses it.
 type note struct {
-	Program    Config   `yaml:"program"`
-	GivenUp    []string `yaml:"givenUp,omitempty"`
-	ReplacedBy uint64   `yaml:"replacedBy,omitempty"` // id of the cluster that has replaced this one
+	Program    Config       `yaml:"program"`
+	GivenUp    []string     `yaml:"givenUp,omitempty"`
+	ReplacedBy uint64       `yaml:"replacedBy,omitempty"` // id of the cluster that has replaced this one
+	Token      clusterToken `yaml:"token,omitempty"`
 }
 
 // remember writes the note, unless it is up to date.
 func (c *Config) remember(replacedBy uint64) error {
-	n := note{Config{Cluster: c.Cluster, Node: c.Node, Nodes: c.Nodes, FirstNodes: c.FirstNodes, TLS: c.TLS, Tuning: c.Tuning}, c.states.givenUp, replacedBy}
+	n := note{
+		Program: Config{Cluster: c.Cluster, Node: c.Node, Nodes: c.Nodes, FirstNodes: c.FirstNodes, TLS: c.TLS, Tuning: c.Tuning},
+		GivenUp: c.states.givenUp, ReplacedBy: replacedBy, Token: c.states.token,
+	}
 	dir, err := os.Getwd()
 	if err == nil {
 		_ = n.Program.TLS.resolve(dir) // the node itself reports a name that cannot be used
@@ -100,6 +104,7 @@ func (c *Config) recall(ctx context.Context) (*note, error) {
 	c.Cluster = id.Cluster
 	if n := readNote(c.Data); n != nil && n.Program.Cluster == c.Cluster && n.Program.Node == c.Node {
 		c.FirstNodes, c.states.givenUp = n.Program.FirstNodes, n.GivenUp
+		c.states.token = n.Token
 		return n, nil
 	}
 	// The release 741a8ce1 wrote no note, and the list may have got longer since.

@@ -20,7 +20,8 @@ import (
 // otherwise.
 type Network struct {
 	cfg      Config
-	process  uint64 // random number that identifies this process
+	process  uint64        // random number that identifies this process
+	token    atomic.Uint64 // see SetToken
 	loop     *osenv.Loop
 	client   *secure.Client                       // secures the streams to peers
 	peers    atomic.Pointer[map[env.NodeID]*peer] // the map is replaced as a whole, never modified

@@ -414,3 +414,27 @@ func BenchmarkFrames(b *testing.B) {
 		})
 	}
 }
+
+func TestOnlyDifferentTokensAreRefused(t *testing.T) {
+	for _, c := range []struct {
+		first, second uint64
+		refused       bool
+	}{{0, 0, false}, {5, 0, false}, {5, 5, false}, {5, 6, true}} {
+		listeners, peers := listen(t, 1, 2)
+		b := startNode(t, listeners[2], rpc.Config{Cluster: 7, Node: 2, Peers: peers})
+		b.network.SetToken(c.second)
+		a := startNode(t, listeners[1], rpc.Config{Cluster: 7, Node: 1, Peers: peers})
+		a.network.SetToken(c.first)
+		if c.refused {
+			// Node 1 may have accepted node 2 before it had its token. The first frame then ends the session.
+			within(t, "node 1 refuses node 2", func() bool {
+				b.send(1, env.Urgent, "x")
+				return strings.Contains(a.log.String(), "belong to different clusters that both have the id 7")
+			})
+			continue
+		}
+		b.wait(&b.peers, "up 1")
+		b.send(1, env.Urgent, "x")
+		a.wait(&a.frames, "2 urgent x")
+	}
+}

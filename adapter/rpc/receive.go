@@ -45,7 +45,8 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	if err != nil {
 		return err
 	}
-	p, err := n.checkHello(first)
+	token := tokenOf(stream.Context())
+	p, err := n.checkHello(first, token)
 	if err != nil {
 		return err
 	}
@@ -58,7 +59,7 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	}
 	session := first.GetHello().GetSession()
 	check := func() error {
-		if now, err := n.checkHello(first); err != nil {
+		if now, err := n.checkHello(first, token); err != nil {
 			return err // the peer has been removed in the meantime
 		} else if now != p {
 			return status.Error(codes.Unavailable, "the node was removed and added again")
@@ -116,7 +117,7 @@ func (n *Network) receiveFrames(p *peer, lane env.Lane, stream inStream, check f
 }
 
 // checkHello checks the first message of a stream, and returns the peer that opened it.
-func (n *Network) checkHello(first *raftpb.Envelope) (*peer, error) {
+func (n *Network) checkHello(first *raftpb.Envelope, token uint64) (*peer, error) {
 	h := first.GetHello()
 	if h == nil || len(first.GetFrames()) > 0 {
 		return nil, n.refuse(codes.InvalidArgument, "the first message is not a hello")
@@ -126,6 +127,10 @@ func (n *Network) checkHello(first *raftpb.Envelope) (*peer, error) {
 		return nil, n.refuse(codes.FailedPrecondition, fmt.Sprintf(
 			"node %d belongs to cluster %d, but this is node %d of cluster %d: check the address and the cluster id",
 			h.GetFrom(), h.GetCluster(), n.cfg.Node, n.cfg.Cluster))
+	case n.isStranger(token):
+		return nil, n.refuse(codes.FailedPrecondition, fmt.Sprintf(
+			"node %d and node %d belong to different clusters that both have the id %d: check the addresses",
+			h.GetFrom(), n.cfg.Node, n.cfg.Cluster))
 	case h.GetTo() != uint64(n.cfg.Node):
 		return nil, n.refuse(codes.FailedPrecondition, fmt.Sprintf(
 			"node %d tried to reach node %d here, but this is node %d: check the addresses", h.GetFrom(), h.GetTo(), n.cfg.Node))

@@ -186,7 +186,7 @@ func (n *Network) open(ctx context.Context, p *peer, conn *grpc.ClientConn, numb
 		Cluster: n.cfg.Cluster, From: uint64(n.cfg.Node), To: uint64(p.id), Session: number, Process: n.process,
 	}}
 	for lane, method := range methods {
-		s, err := method(ctx)
+		s, err := method(n.withToken(ctx))
 		if err == nil {
 			// If Send fails, its error is always io.EOF. Recv below returns the reason.
 			_ = s.Send(hello)
