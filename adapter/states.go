@@ -19,8 +19,8 @@ import (
 // write only a list of addresses, which may get longer. So such a node has to find out the id and the first nodes of
 // its cluster: from its directory (states_directory.go), or from the other nodes if the directory is empty (this file).
 //
-// A cluster that begins empty has the id 1, and a token (states_token.go). One that is restored or recovered begins with
-// one node and a higher id (states_found.go), so its nodes refuse those of the cluster that it replaces.
+// A cluster that begins empty has the id 1, and a token (states_token.go). One that is restored or recovered begins
+// with one node and a higher id (states_found.go), so its nodes refuse those of the cluster that it replaces.
 
 // statesNode is what a node of package lockstep knows beyond its configuration.
 type statesNode struct {
@@ -195,7 +195,8 @@ const tokenEvery = 100 * time.Millisecond
 // watchCluster learns the token of the node's cluster, and ends the node when its cluster was replaced.
 func (n *Node) watchCluster() {
 	c := n.cfg // this goroutine alone writes the note from now on
-	every, tokens := time.NewTicker(replacedEvery), time.NewTicker(tokenEvery)
+	every := time.NewTicker(replacedEvery)
+	tokens := time.NewTicker(tokenEvery)
 	defer every.Stop()
 	defer tokens.Stop()
 	for dropped := uint64(0); ; {

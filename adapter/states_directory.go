@@ -40,7 +40,9 @@ type note struct {
 // remember writes the note, unless it is up to date.
 func (c *Config) remember(replacedBy uint64) error {
 	n := note{
-		Program: Config{Cluster: c.Cluster, Node: c.Node, Nodes: c.Nodes, FirstNodes: c.FirstNodes, TLS: c.TLS, Tuning: c.Tuning},
+		Program: Config{
+			Cluster: c.Cluster, Node: c.Node, Nodes: c.Nodes, FirstNodes: c.FirstNodes, TLS: c.TLS, Tuning: c.Tuning,
+		},
 		GivenUp: c.states.givenUp, ReplacedBy: replacedBy, Token: c.states.token,
 	}
 	dir, err := os.Getwd()

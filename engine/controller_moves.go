@@ -64,7 +64,9 @@ func (m *managed) planGrowth(s *metadata.State, now time.Duration) *metadata.Rea
 		m.unsettled = true
 		return nil
 	}
-	moves, more := s.GrowTo(t, factor, m.n.cfg.MovesAtOnce, func(node env.NodeID) bool { return m.silent(node) || m.n.peers.JudgedSilentFor(node, placeSilence) })
+	moves, more := s.GrowTo(t, factor, m.n.cfg.MovesAtOnce, func(node env.NodeID) bool {
+		return m.silent(node) || m.n.peers.JudgedSilentFor(node, placeSilence)
+	})
 	m.unsettled = m.unsettled || more
 	return moves
 }

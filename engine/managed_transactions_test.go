@@ -448,7 +448,8 @@ func TestNothingWaitsForAPermitAtALeaderThatWasCutOff(t *testing.T) {
 	r := x.request("v", "one")
 	r.Timeout = 30 * time.Second
 	a := ask(t, h, func(done func(engine.ProduceResponse)) { h.node.Produce(r, done) })
-	if took := time.Duration(w.k.Now() - began); a.Err != engine.NotLeaderOrFollower || a.Unknown || took > 2*time.Second {
+	took := time.Duration(w.k.Now() - began)
+	if a.Err != engine.NotLeaderOrFollower || a.Unknown || took > 2*time.Second {
 		t.Errorf("after %v, the answer is %+v", took, a)
 	}
 }

@@ -23,7 +23,8 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	// If that leader is down, a group of three has no majority without this node.
 	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.peers.HasKafkaPorts() {
 		now := n.env.Clock.Monotonic()
-		if last := own.replica.LeaderOfTerm(); last != 0 && n.peers.MayServeUnheard(last, now) && !n.peers.ClosedItsPortUnheard(last, now) {
+		last := own.replica.LeaderOfTerm()
+		if last != 0 && n.peers.MayServeUnheard(last, now) && !n.peers.ClosedItsPortUnheard(last, now) {
 			return last
 		}
 	}
@@ -37,7 +38,8 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 		return node
 	}
 	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
-	outdated := p.Leader != 0 && n.peers.MayServeUnheard(p.Leader, now) && (now-n.peers.HeardAt(p.Leader) >= peers.OfflineAfter || n.peers.ClosedItsPortUnheard(p.Leader, now))
+	outdated := p.Leader != 0 && n.peers.MayServeUnheard(p.Leader, now) &&
+		(now-n.peers.HeardAt(p.Leader) >= peers.OfflineAfter || n.peers.ClosedItsPortUnheard(p.Leader, now))
 	if !n.peers.HasKafkaPorts() || (p.Leader != 0 && !outdated) {
 		return p.Leader
 	}
@@ -46,7 +48,8 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	// In a static cluster, nobody tells a node who leads the partitions of which it has no replica.
 	blind = blind || (n.managed == nil && p.Group != 0 && n.byGroup[p.Group] == nil)
 	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
-		mayLead := n.peers.MayServeUnheard(node, now) || (blind && n.peers.FramesArrive(node, now) && !n.peers.IsHidden(node, now))
+		mayLead := n.peers.MayServeUnheard(node, now) ||
+			(blind && n.peers.FramesArrive(node, now) && !n.peers.IsHidden(node, now))
 		return !mayLead
 	})
 	if len(unseen) == 0 {

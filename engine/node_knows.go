@@ -46,8 +46,8 @@ func (n *Node) leadsForClients() bool {
 // knowsAddresses reports whether all nodes that are not offline have announced themselves.
 func (n *Node) knowsAddresses(now time.Duration) bool {
 	return !slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
-		return other.ID != n.cfg.Node && n.peers.Note(other.ID) == nil && n.peers.Relayed(other.ID, now) == nil && !n.peers.JudgedOffline(other.ID, now) &&
-			(n.peers.WasHeard(other.ID) || n.takesPart(other.ID))
+		return other.ID != n.cfg.Node && n.peers.Note(other.ID) == nil && n.peers.Relayed(other.ID, now) == nil &&
+			!n.peers.JudgedOffline(other.ID, now) && (n.peers.WasHeard(other.ID) || n.takesPart(other.ID))
 	})
 }
 
@@ -57,6 +57,7 @@ func (n *Node) knowsLeaders(now time.Duration) bool {
 		if n.managed == nil && !slices.Contains(p.Replicas, n.cfg.Node) {
 			return false // in a static cluster, only the replicas ever learn who leads
 		}
-		return p.Leader == 0 && !slices.ContainsFunc(p.Replicas, func(id env.NodeID) bool { return n.peers.JudgedOffline(id, now) })
+		return p.Leader == 0 &&
+			!slices.ContainsFunc(p.Replicas, func(id env.NodeID) bool { return n.peers.JudgedOffline(id, now) })
 	})
 }

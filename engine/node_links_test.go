@@ -137,7 +137,8 @@ func TestAnswersWaitForTheElectionOfEachTerm(t *testing.T) {
 
 func TestTheLargerSideOfASplitNamesLeadersOnTheSmallerOne(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)
-	large, small := w.nodes[:3], w.nodes[3:]
+	large := w.nodes[:3]
+	small := w.nodes[3:]
 	w.place("there", small[0], small[1], large[0])
 	w.place("moves", large[0], small[0], small[1])
 	w.place("here", small[0], large[0], large[1])

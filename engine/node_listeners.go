@@ -26,7 +26,8 @@ func (n *Node) ListenerAddress(listener string, node env.NodeID) (address string
 		note = relayed
 	} else if node != n.cfg.Node {
 		note = n.peers.Note(node)
-		if note == nil || n.hasClosedPort(node) || (n.peers.JudgedOffline(node, now) && !slices.Contains(n.split.needed, node)) {
+		offline := n.peers.JudgedOffline(node, now) && !slices.Contains(n.split.needed, node)
+		if note == nil || offline || n.hasClosedPort(node) {
 			return "", false
 		}
 	}

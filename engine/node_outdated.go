@@ -63,7 +63,8 @@ func (n *Node) withReminder(to env.NodeID, messages []wire.Message) []wire.Messa
 	}
 	registered, _ := n.managed.state.Node(to)
 	heard, _ := n.peers.Process(to)
-	if !peers.Superseded(heard.Incarnation, registered.Incarnation) || !slices.ContainsFunc(messages, func(m wire.Message) bool { return m.Raft != nil }) {
+	if !peers.Superseded(heard.Incarnation, registered.Incarnation) ||
+		!slices.ContainsFunc(messages, func(m wire.Message) bool { return m.Raft != nil }) {
 		return messages
 	}
 	return append([]wire.Message{{Own: wire.IncarnationReminder(registered.Disk, registered.Incarnation)}}, messages...)

@@ -13,14 +13,18 @@ import (
 // This file passes the events of the node to its table of peers, and acts on what the table reports.
 
 func newPeers(n *Node) *peers.Table {
-	return peers.New(peers.Config{Self: n.cfg.Node, Tick: n.cfg.Tick, ServesKafka: n.servesKafka(), Suspension: n.transferTimeout()})
+	return peers.New(peers.Config{
+		Self: n.cfg.Node, Tick: n.cfg.Tick, ServesKafka: n.servesKafka(), Suspension: n.transferTimeout(),
+	})
 }
 
 // members returns the nodes of the cluster. The lists are valid until the next call. The voters are those of the
 // metadata group. If there is no such group, or its voters are unknown, all nodes count.
 func (n *Node) members() peers.Members {
 	m := &n.memberLists
-	m.Nodes, m.Voters, m.Removed = m.Nodes[:0], m.Voters[:0], m.Removed[:0]
+	m.Nodes = m.Nodes[:0]
+	m.Voters = m.Voters[:0]
+	m.Removed = m.Removed[:0]
 	for _, one := range n.nodes() {
 		m.Nodes = append(m.Nodes, one.ID)
 	}
@@ -49,7 +53,8 @@ func (m *managed) appendVoters(nodes []env.NodeID) []env.NodeID {
 	return nodes
 }
 
-// trackSilence is called at each tick. The controller informs the other nodes at once if its list of offline nodes changes.
+// trackSilence is called at each tick. The controller informs the other nodes at once if its list of offline nodes
+// changes.
 func (n *Node) trackSilence(now time.Duration) {
 	m := n.managed
 	if m == nil {

@@ -15,12 +15,13 @@ type PeerProgram struct {
 // PeerPrograms yields the other nodes of the cluster, except those that have never taken part in it.
 func (n *Node) PeerPrograms(yield func(PeerProgram) bool) {
 	for _, other := range n.nodes() {
-		if other.ID == n.cfg.Node || !n.peers.WasHeard(other.ID) && !n.takesPart(other.ID) {
+		if other.ID == n.cfg.Node || (!n.peers.WasHeard(other.ID) && !n.takesPart(other.ID)) {
 			continue
 		}
 		p := PeerProgram{Node: other.ID}
 		if note := n.peers.Note(other.ID); note != nil {
-			p.Program, p.Heard = note.Program, !n.peers.IsDisconnected(other.ID)
+			p.Program = note.Program
+			p.Heard = !n.peers.IsDisconnected(other.ID)
 		}
 		if !yield(p) {
 			return

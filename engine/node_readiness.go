@@ -90,7 +90,8 @@ func (n *Node) diskStall() time.Duration {
 // otherDiskWorks reports whether a node is another one that runs and announces no stall. Older versions never
 // announce one.
 func (n *Node) otherDiskWorks(other NodeInfo) bool {
-	if other.ID == n.cfg.Node || !n.peers.ConnectedAndHeardWithin(other.ID, peers.MissedAfter, n.env.Clock.Monotonic()) {
+	now := n.env.Clock.Monotonic()
+	if other.ID == n.cfg.Node || !n.peers.ConnectedAndHeardWithin(other.ID, peers.MissedAfter, now) {
 		return false
 	}
 	note := n.peers.Note(other.ID)

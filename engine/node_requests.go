@@ -136,7 +136,9 @@ func (n *Node) leaderOf(g env.GroupID) env.NodeID {
 			replicas = append(replicas, r.Node)
 		}
 	}
-	replicas = slices.DeleteFunc(replicas, func(id env.NodeID) bool { return id == n.cfg.Node || n.peers.IsDisconnected(id) })
+	replicas = slices.DeleteFunc(replicas, func(id env.NodeID) bool {
+		return id == n.cfg.Node || n.peers.IsDisconnected(id)
+	})
 	if len(replicas) == 0 {
 		return 0
 	}

@@ -36,7 +36,8 @@ func (n *Node) explainService() string {
 		}
 		return "the controller does not hear the node, so the other nodes do not name it to Kafka clients"
 	case ServiceLinkBroken:
-		return "the node has no contact with " + nameNodes(n.peers.Broken()) + ", although other nodes have, so it hands over its leadership"
+		return "the node has no contact with " + nameNodes(n.peers.Broken()) +
+			", although other nodes have, so it hands over its leadership"
 	case ServiceRemoved:
 		return "the node was removed from the cluster; stop its process"
 	case ServiceStopping, ServiceLeaving, ServiceEnded:

@@ -7,14 +7,14 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// If the network splits, Kafka moves all partitions to the larger side. A Raft group can only go on where its majority is,
-// and clients may well reach both sides. So the larger side names the replicas of such a partition, although they might
-// also have lost their power.
+// If the network splits, Kafka moves all partitions to the larger side. A Raft group can only go on where its majority
+// is, and clients may well reach both sides. So the larger side names the replicas of such a partition, although they
+// might also have lost their power.
 
 // split is what a node on the larger side knows about the smaller one.
 type split struct {
-	// needed has the silent nodes that clients need for some partition. They stay in every list of brokers, because franz-go
-	// forgets a broker that any answer lacks.
+	// needed has the silent nodes that clients need for some partition. They stay in every list of brokers, because
+	// franz-go forgets a broker that any answer lacks.
 	needed []env.NodeID
 	review due
 }
@@ -39,7 +39,8 @@ func (n *Node) reviewSplit(now time.Duration) {
 	}
 }
 
-// splitOffMajority returns the replicas of a partition that may be on the smaller side, or nil unless they are most of them.
+// splitOffMajority returns the replicas of a partition that may be on the smaller side, or nil unless they are most of
+// them.
 func (n *Node) splitOffMajority(p *PartitionStatus, now time.Duration) (away []env.NodeID) {
 	for _, node := range p.Replicas {
 		if n.peers.MayBeSplitOff(node, now) {

@@ -82,7 +82,9 @@ func (p *partition) transferAway(avoid func(env.NodeID) bool) {
 		return
 	}
 	worse := func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best }
-	worseOrNew := func(node env.NodeID) bool { return worse(node) || p.node.peers.Service(node).Has(announce.Returning) }
+	worseOrNew := func(node env.NodeID) bool {
+		return worse(node) || p.node.peers.Service(node).Has(announce.Returning)
+	}
 	if p.bestSuccessor(worseOrNew) == best {
 		p.replica.TransferAway(worseOrNew)
 	} else {

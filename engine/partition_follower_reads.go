@@ -67,7 +67,8 @@ func (p *partition) refer(f *fetch) bool {
 func (p *partition) followerFor(r *FetchRequest) env.NodeID {
 	n, lag := p.node, p.readerLag()/2
 	nodes := slices.DeleteFunc(p.replica.CloseFollowers(make([]env.NodeID, 0, 8), lag), func(id env.NodeID) bool {
-		return !n.knowsFollowerReads(id) || !n.inRack(id, r.Rack) || !n.peers.ConnectedAndHeardWithin(id, lag, n.env.Clock.Monotonic()) || !n.reachable(id, r)
+		return !n.knowsFollowerReads(id) || !n.inRack(id, r.Rack) ||
+			!n.peers.ConnectedAndHeardWithin(id, lag, n.env.Clock.Monotonic()) || !n.reachable(id, r)
 	})
 	if len(nodes) == 0 {
 		return 0
@@ -90,7 +91,8 @@ func (p *partition) checkReader(r *FetchRequest) error {
 func (p *partition) keepsUp() bool {
 	lag := p.readerLag()
 	late := p.replica.AppliedIndex() < p.arrears.index && p.node.env.Clock.Monotonic()-p.arrears.since > lag
-	return !late && p.serves() && !p.ended && p.replica.Follows() && p.node.peers.ConnectedAndHeardWithin(p.leader(), lag, p.node.env.Clock.Monotonic())
+	return !late && p.serves() && !p.ended && p.replica.Follows() &&
+		p.node.peers.ConnectedAndHeardWithin(p.leader(), lag, p.node.env.Clock.Monotonic())
 }
 
 // arrears measures how long a follower takes to apply what its leader has committed. The in-sync set does

@@ -33,8 +33,8 @@ func (s *permits) whileLeading(done permitAnswer) permitAnswer {
 	}
 }
 
-// endQuestions is called when this node may have stopped leading the partition. A leader that was cut off would otherwise
-// keep its clients until the coordinator's answer is overdue.
+// endQuestions is called when this node may have stopped leading the partition. A leader that was cut off would
+// otherwise keep its clients until the coordinator's answer is overdue.
 func (p *partition) endQuestions() {
 	for s := &p.permits; len(s.questions) > 0 && !p.leads() && !p.node.stopped; {
 		done := *s.questions[0]

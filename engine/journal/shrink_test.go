@@ -10,7 +10,8 @@ import (
 // TestSurplusFilesShrinkUnderTheNameOfASpare also lets the power fail between two steps.
 func TestSurplusFilesShrinkUnderTheNameOfASpare(t *testing.T) {
 	cfg := journal.DefaultConfig()
-	cfg.FileBytes, cfg.RetainBytes = 9<<20, 0
+	cfg.FileBytes = 9 << 20
+	cfg.RetainBytes = 0
 	n := newNode(t, 1, cfg, 1)
 	n.open()
 	last := uint64(0)
@@ -42,7 +43,8 @@ func TestSurplusFilesShrinkUnderTheNameOfASpare(t *testing.T) {
 			t.Errorf("%s has shrunk under a name that Open reads", name)
 		}
 	}
-	n.fault, n.hold = nil, nil
+	n.fault = nil
+	n.hold = nil
 	n.powerLoss(loseAll)
 	n.open()
 	n.wantFenced()

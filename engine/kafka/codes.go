@@ -137,8 +137,8 @@ func codeFor(key, version int16, code engine.Code) engine.Code {
 	return list[0].code
 }
 
-// replaceCodes replaces the error codes in a response by those that the client knows (see `repeated`). It reports whether
-// one of them is a passing failure.
+// replaceCodes replaces the error codes in a response by those that the client knows (see `repeated`). It reports
+// whether one of them is a passing failure.
 func replaceCodes(r kmsg.Response) (passing bool) {
 	return codesIn[r.Key()].replace(reflect.ValueOf(r).Elem(), r.Key(), r.GetVersion())
 }

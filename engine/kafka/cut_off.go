@@ -10,10 +10,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/groups"
 )
 
-// A node that is cut off from its cluster names other nodes as leaders, and so its clients connect to them. But consumers
-// also need the leader's new epoch, and for a new topic, a producer id or a setting there is no node to name. Most clients
-// would ask the same node again for ever, so it closes their connection, after which they choose a node at random. A client
-// that keeps coming back may use a partition that this node leads. If it leads any, the connections last longer and longer.
+// A node that is cut off from its cluster names other nodes as leaders, and so its clients connect to them. But
+// consumers also need the leader's new epoch, and for a new topic, a producer id or a setting there is no node to name.
+// Most clients would ask the same node again for ever, so it closes their connection, after which they choose a node at
+// random. A client that keeps coming back may use a partition that this node leads. If it leads any, the connections
+// last longer and longer.
 //
 // A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
 // that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
@@ -23,8 +24,8 @@ const (
 	// connection that is closed, up to longestPause.
 	firstPause   = 200 * time.Millisecond
 	longestPause = 30 * time.Second
-	// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients that
-	// lack a leader ask about once a second, so one that pauses for this long has found it.
+	// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients
+	// that lack a leader ask about once a second, so one that pauses for this long has found it.
 	insistsAfter = 1500 * time.Millisecond
 	// maxUnhelped limits the clients that are remembered. Further ones get the longest pause.
 	maxUnhelped = 1024

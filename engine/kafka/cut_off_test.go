@@ -111,8 +111,9 @@ func TestPausesGrowOnlyOnANodeThatLeads(t *testing.T) {
 	for led, want := range []bool{true, false} {
 		s := cutOffServer(led)
 		refusal := &kmsg.InitProducerIDResponse{ErrorCode: int16(engine.RequestTimedOut)}
-		if first, second := sentAway(s, refusal, firstPause), sentAway(s, refusal, firstPause); !first || second != want {
-			t.Errorf("a node that leads %d partitions closes the first connection: %t, and the second: %t", led, first, second)
+		first := sentAway(s, refusal, firstPause)
+		if second := sentAway(s, refusal, firstPause); !first || second != want {
+			t.Errorf("with %d partitions, the first connection is closed: %t, and the second: %t", led, first, second)
 		}
 	}
 }

@@ -14,7 +14,9 @@ import (
 // TestANodeAtAnotherClustersAddressIsNotHarmed starts node 3 of one cluster at the address of another cluster's node 3,
 // which the nodes of that cluster still dial. Both clusters have the id 1.
 func TestANodeAtAnotherClustersAddressIsNotHarmed(t *testing.T) {
-	ctx, live, other := limited(t), newCluster(t, newNotes, nil), newCluster(t, newNotes, nil)
+	ctx := limited(t)
+	live := newCluster(t, newNotes, nil)
+	other := newCluster(t, newNotes, nil)
 	for c, commands := range map[*testCluster[*notes, note, int]]int{live: 1, other: 50} {
 		for range commands {
 			if _, err := c.nodes[2].Propose(ctx, "", note{"cluster", c.configs[0].Address}); err != nil {

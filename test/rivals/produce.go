@@ -16,15 +16,17 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 )
 
-// mostOfOtherClients limits the records of all producers but franz-go. Some of them would need many minutes for a round of
-// several GB, and all rounds stay on the disk.
+// mostOfOtherClients limits the records of all producers but franz-go. Some of them would need many minutes for a round
+// of several GB, and all rounds stay on the disk.
 const mostOfOtherClients = 600_000
 
 // measureProduce measures how many bytes are acknowledged in a second, and the processor time that
 // this takes.
 func (c *contest) measureProduce(ctx context.Context, round int) error {
 	few := min(c.records, mostOfOtherClients)
-	turns := []turn{c.produceTurn("Lockstep, own client", &c.lockstep, few, func() (float64, error) { return c.produceOwn(ctx, few) })}
+	turns := []turn{c.produceTurn("Lockstep, own client", &c.lockstep, few, func() (float64, error) {
+		return c.produceOwn(ctx, few)
+	})}
 	for _, s := range c.producedTo() {
 		turns = append(turns, s.configured(ctx, c.produceTurn(s.name+", franz-go", s.servers, c.records, func() (float64, error) {
 			return c.produceGo(ctx, s.addresses, topic, c.records)

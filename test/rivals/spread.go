@@ -67,7 +67,9 @@ func (c *contest) sustain(ctx context.Context, name string, s *servers, produce 
 	}()
 	s.watchMemory(running, c.sustainTime/4)
 	before, errBefore := committed(running, admin)
-	began, cpu, written := time.Now(), s.cpu(), s.written()
+	began := time.Now()
+	cpu := s.cpu()
+	written := s.written()
 	memory := s.watchMemory(running, c.sustainTime)
 	after, errAfter := committed(running, admin)
 	if err := errors.Join(context.Cause(running), errBefore, errAfter); err != nil {

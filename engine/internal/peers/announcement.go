@@ -13,13 +13,13 @@ const (
 	AnnounceEvery = 2 * time.Second
 	// FrequentEvery takes the place of AnnounceEvery in a cluster with Kafka ports.
 	FrequentEvery = 500 * time.Millisecond
-	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full disk
-	// counts for as long.
+	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full
+	// disk counts for as long.
 	MissedAfter = 3 * AnnounceEvery
 
 	maxClockSamples = 4
-	// setBack is the step by which another node's clock counts as set back, so that its earlier samples are dropped. If the
-	// announcement was only delayed, the next one corrects this mistake.
+	// setBack is the step by which another node's clock counts as set back, so that its earlier samples are dropped. If
+	// the announcement was only delayed, the next one corrects this mistake.
 	setBack = time.Second
 )
 
@@ -56,7 +56,8 @@ func (a *announcement) replace(note *announce.Note, now time.Duration) (changed 
 		return changed
 	}
 	changed = a.note == nil || !slices.Equal(a.note.Settings, note.Settings)
-	a.note, a.earlier = note, false
+	a.note = note
+	a.earlier = false
 	sample := time.Duration(note.Wall) - now
 	if len(a.ahead) > 0 && slices.Max(a.ahead)-sample > setBack {
 		a.ahead = a.ahead[:0]
@@ -112,14 +113,15 @@ func (t *Table) setLeaving(node env.NodeID, leaves bool) {
 	}
 }
 
-// Leaving returns the nodes that have asked to be removed from the in-sync sets. The list is valid until the next event.
+// Leaving returns the nodes that have asked to be removed from the in-sync sets. The list is valid until the next
+// event.
 func (t *Table) Leaving() []env.NodeID { return t.leaving }
 
 // Note returns the newest announcement of a node, or nil if it has made none since it last started.
 func (t *Table) Note(node env.NodeID) *announce.Note { return t.of(node).announcement.current() }
 
-// Notes yields the newest announcement of each node, by ascending id. For a node that has restarted since, it has only the
-// settings.
+// Notes yields the newest announcement of each node, by ascending id. For a node that has restarted since, it has only
+// the settings.
 func (t *Table) Notes(yield func(env.NodeID, *announce.Note) bool) {
 	for _, p := range t.peers {
 		if note := p.announcement.note; note != nil && !yield(p.id, note) {

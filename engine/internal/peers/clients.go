@@ -24,8 +24,8 @@ func (t *Table) IsHidden(node env.NodeID, now time.Duration) bool {
 	return t.HasKafkaPorts() && (!serves || t.JudgedOffline(node, now))
 }
 
-// RelayTo returns the addresses of the nodes that serve Kafka clients, and that this node hears although the receiver of
-// an announcement does not. One of the two may have restarted since their link broke.
+// RelayTo returns the addresses of the nodes that serve Kafka clients, and that this node hears although the receiver
+// of an announcement does not. One of the two may have restarted since their link broke.
 func (t *Table) RelayTo(to env.NodeID, now time.Duration) (all []announce.Relayed) {
 	its := t.Service(to)
 	if !its.Has(announce.Frequent) {
@@ -50,14 +50,14 @@ func (t *Table) Relayed(node env.NodeID, now time.Duration) *announce.Note {
 	return &l.relayed
 }
 
-// ClosedItsPortUnheard reports whether a node that only others hear seems to have closed its Kafka port, for example because it
-// has restarted. They would otherwise have passed on its address by now.
+// ClosedItsPortUnheard reports whether a node that only others hear seems to have closed its Kafka port, for example
+// because it has restarted. They would otherwise have passed on its address by now.
 func (t *Table) ClosedItsPortUnheard(node env.NodeID, now time.Duration) bool {
 	return t.heardOnlyByOthers(node, now) && t.Relayed(node, now) == nil && now-t.HeardAt(node) >= 2*t.lateAfter(node)
 }
 
-// MayServeUnheard reports whether a node may serve clients although this one does not hear it. A node does not count if it was
-// already silent for all others when this one was cut off.
+// MayServeUnheard reports whether a node may serve clients although this one does not hear it. A node does not count if
+// it was already silent for all others when this one was cut off.
 func (t *Table) MayServeUnheard(node env.NodeID, now time.Duration) bool {
 	switch {
 	case t.Relayed(node, now) != nil:
@@ -70,9 +70,9 @@ func (t *Table) MayServeUnheard(node env.NodeID, now time.Duration) bool {
 	return t.heardOnlyByOthers(node, now)
 }
 
-// MayBeSplitOff reports whether a node may serve clients on the smaller side of a split network, while this node is on the
-// larger one. To the larger side, that looks like a power loss of several nodes. So it holds for a node that has fallen
-// silent without ending, if another one has, too.
+// MayBeSplitOff reports whether a node may serve clients on the smaller side of a split network, while this node is on
+// the larger one. To the larger side, that looks like a power loss of several nodes. So it holds for a node that has
+// fallen silent without ending, if another one has, too.
 func (t *Table) MayBeSplitOff(node env.NodeID, now time.Duration) bool {
 	vanished := func(p *peer) bool {
 		note := p.announcement.current()

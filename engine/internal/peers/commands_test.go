@@ -4,7 +4,8 @@ import "testing"
 
 // TestRepeatedIDs passes on ids in another order, and repeats each of them.
 func TestRepeatedIDs(t *testing.T) {
-	r, begin := new(commands), uint64(1)<<40
+	r := new(commands)
+	begin := uint64(1) << 40
 	for i := range uint64(3 * idWindow) {
 		id := begin + i ^ 5 // groups of eight ids are reordered
 		if !r.first(id) {

@@ -1,6 +1,7 @@
 // Package peers is the table of what a node knows about the other nodes. It has one record for each of them.
 //
-// The table does no I/O, and reads no clock. The node tells it what has happened, and asks it questions. The events are:
+// The table does no I/O, and reads no clock. The node tells it what has happened, and asks it questions. The events
+// are:
 //
 //	Frame                     a frame has arrived; it may show that its sender has restarted
 //	Announced                 a node has described itself (package announce)

@@ -123,7 +123,8 @@ func (t *Table) Tick(m Members, now time.Duration) {
 		l.from = now
 	}
 	l.ticked = now
-	l.watched = t.cfg.ServesKafka || slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
+	l.watched = t.cfg.ServesKafka ||
+		slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
 	l.cutOff = !m.HasMajority(func(node env.NodeID) bool { return t.FramesGoBothWays(node, now) })
 	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
 		l.contactAt = now
@@ -186,7 +187,8 @@ func (t *Table) CutOff() bool { return t.links.cutOff }
 // HadMajority reports whether this node has had contact with a majority since its start.
 func (t *Table) HadMajority() bool { return t.links.contactAt != 0 }
 
-// Broken returns the nodes with which this one has no contact, although others have. The list is valid until the next tick.
+// Broken returns the nodes with which this one has no contact, although others have. The list is valid until the next
+// tick.
 func (t *Table) Broken() []env.NodeID { return t.links.broken }
 
 // Mends reports whether the links of this node have failed so lately that it should get no leadership.

@@ -49,7 +49,8 @@ func (t *Table) Frame(from env.NodeID, disk, incarnation uint64, now time.Durati
 func (p *process) admit(disk, incarnation uint64, now time.Duration) (restarted, ok bool) {
 	switch {
 	case !p.known:
-		p.known, p.Disk = true, disk
+		p.known = true
+		p.Disk = disk
 	case p.Disk == disk && Superseded(incarnation, p.Incarnation):
 		return false, false
 	case p.Disk != disk && slices.Contains(p.retired, disk) && now-p.Heard < retiredFor:
@@ -58,12 +59,14 @@ func (p *process) admit(disk, incarnation uint64, now time.Duration) (restarted,
 		// The sender has a new disk, whose incarnations are counted from the beginning.
 		p.retired = append(slices.DeleteFunc(p.retired, func(d uint64) bool { return d == disk }), p.Disk)
 		p.retired = p.retired[max(0, len(p.retired)-maxRetired):]
-		p.Disk, p.Incarnation = disk, 0
+		p.Disk = disk
+		p.Incarnation = 0
 	}
 	if restarted = incarnation != p.Incarnation; restarted {
 		p.Began = now
 	}
-	p.Incarnation, p.Heard = incarnation, now
+	p.Incarnation = incarnation
+	p.Heard = now
 	return restarted, true
 }
 
@@ -85,7 +88,8 @@ func (t *Table) HeardWithin(node env.NodeID, d, now time.Duration) bool {
 	return p.known && now-p.Heard < d
 }
 
-// ConnectedAndHeardWithin is like HeardWithin, but false as soon as the connection closes. It holds for this node itself.
+// ConnectedAndHeardWithin is like HeardWithin, but false as soon as the connection closes. It holds for this node
+// itself.
 func (t *Table) ConnectedAndHeardWithin(node env.NodeID, d, now time.Duration) bool {
 	return node == t.cfg.Self || (t.HeardWithin(node, d, now) && !t.IsDisconnected(node))
 }

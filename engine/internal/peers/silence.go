@@ -8,11 +8,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// Not every node can judge whether another one is silent for the whole cluster. In a managed cluster only the controller
-// can, to which all nodes send messages. In a static one, each node can that hears a majority.
+// Not every node can judge whether another one is silent for the whole cluster. In a managed cluster only the
+// controller can, to which all nodes send messages. In a static one, each node can that hears a majority.
 
-// OfflineAfter is how long a node may be silent before it counts as offline. Kafka waits about as long for the heartbeats
-// of its brokers.
+// OfflineAfter is how long a node may be silent before it counts as offline. Kafka waits about as long for the
+// heartbeats of its brokers.
 const OfflineAfter = 10 * time.Second
 
 // silence has the times between which this node has judged the silence of the others.
@@ -43,8 +43,8 @@ func (o *offline) learn(note *announce.Note, now time.Duration) {
 	}
 }
 
-// TickSilence is called at each tick, and reports whether this node has changed the list of offline nodes. `term` is the
-// term of the metadata group, or 0. Silence counts only while the node can judge it, and is not suspended.
+// TickSilence is called at each tick, and reports whether this node has changed the list of offline nodes. `term` is
+// the term of the metadata group, or 0. Silence counts only while the node can judge it, and is not suspended.
 func (t *Table) TickSilence(judges bool, term uint64, m Members, now time.Duration) (changed bool) {
 	s := &t.silence
 	if !judges || now-s.ticked > t.cfg.Suspension {
@@ -66,7 +66,8 @@ func (t *Table) TickSilence(judges bool, term uint64, m Members, now time.Durati
 	return changed
 }
 
-// JudgedSilentFor reports whether a node has been silent for the given time, during all of which this node could judge that.
+// JudgedSilentFor reports whether a node has been silent for the given time, during all of which this node could judge
+// that.
 func (t *Table) JudgedSilentFor(node env.NodeID, limit time.Duration) bool {
 	return node != t.cfg.Self && t.silence.ticked-max(t.silence.from, t.HeardAt(node)) >= limit
 }
@@ -82,8 +83,8 @@ func (t *Table) TellOffline(note *announce.Note, term uint64) {
 	}
 }
 
-// JudgedOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a node if
-// only their link is broken, so the list does not apply to a node that this one is in contact with.
+// JudgedOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a
+// node if only their link is broken, so the list does not apply to a node that this one is in contact with.
 func (t *Table) JudgedOffline(node env.NodeID, now time.Duration) bool {
 	vouched := node != t.cfg.Self && t.Service(node).Has(announce.Frequent) && t.FramesGoBothWays(node, now)
 	return t.offline.has(node, now) && !vouched

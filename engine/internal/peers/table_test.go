@@ -169,14 +169,16 @@ func TestARestartKeepsOnlyTheSettings(t *testing.T) {
 		Service: &announce.Service{Flags: announce.Leaving},
 	}
 	news := table.Announced(2, Status{Note: note, DiskFull: true}, c.members, c.now)
-	if news != (News{Settings: true, Leaves: true}) || !table.IsFull(2, c.now) || !table.FirstArrival(2, 9) || table.FirstArrival(2, 9) {
+	if news != (News{Settings: true, Leaves: true}) || !table.IsFull(2, c.now) ||
+		!table.FirstArrival(2, 9) || table.FirstArrival(2, 9) {
 		t.Errorf("before the restart, the news are %+v", news)
 	}
 	if restarted, ok := table.Frame(2, 1, 2<<32, c.now); !restarted || !ok {
 		t.Fatal("the next incarnation is no restart")
 	}
 	c.check(table)
-	if table.Knows(2, announce.Notes) || table.IsFull(2, c.now) || len(table.Leaving()) > 0 || !table.FirstArrival(2, 9) {
+	if table.Knows(2, announce.Notes) || table.IsFull(2, c.now) || len(table.Leaving()) > 0 ||
+		!table.FirstArrival(2, 9) {
 		t.Error("something of the earlier process is left")
 	}
 	if news := table.Announced(2, Status{Note: note}, c.members, c.now); !news.First || news.Settings {
@@ -211,7 +213,8 @@ func TestARemovedNodeCanOnlyLeave(t *testing.T) {
 	table := c.tables[1]
 	table.Removed(3)
 	members := Members{Nodes: nodes(1, 2), Voters: nodes(1, 2), Removed: nodes(3)}
-	news := table.Announced(3, Status{Note: &announce.Note{Service: &announce.Service{Flags: announce.Leaving}}}, members, c.now)
+	leaves := &announce.Note{Service: &announce.Service{Flags: announce.Leaving}}
+	news := table.Announced(3, Status{Note: leaves}, members, c.now)
 	if news != (News{Leaves: true}) || table.Note(3) != nil {
 		t.Errorf("the news are %+v, and its note is %v", news, table.Note(3))
 	}

@@ -24,7 +24,8 @@ func (t *Table) valid() error {
 			return fmt.Errorf("node %d: %w", p.id, err)
 		}
 	}
-	u, l := &t.unknown, &t.links
+	u := &t.unknown
+	l := &t.links
 	switch {
 	case u.process.known || u.disconnected || u.announcement.note != nil || u.link.seen != 0 || u.link.doubted != 0:
 		return errors.New("the record that stands for unknown nodes was changed")
