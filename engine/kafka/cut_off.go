@@ -81,7 +81,7 @@ func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
 
 // leadsNothing reports whether no client needs its connection to this node for a partition.
 func (s *Server) leadsNothing() bool {
-	node, counts := s.node.(interface{ Leading() int })
+	node, counts := s.Guide.(interface{ Leading() int })
 	return counts && node.Leading() == 0
 }
 

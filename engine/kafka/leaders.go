@@ -6,6 +6,7 @@ import (
 )
 
 // Guide is what a server needs of a node to lead clients through a failover; *engine.Node implements it.
+// If it also has the method Leading of engine.Node, a node that leads nothing sends its clients away sooner.
 type Guide interface {
 	CutOff() bool
 	LeaderForClients(p *engine.PartitionStatus) env.NodeID

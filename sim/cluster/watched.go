@@ -25,6 +25,7 @@ type servedNode interface {
 	kafka.Transactions
 	kafka.Guide
 	FullDisks() string
+	Leading() int
 }
 
 func (p *process) watched() watchedNode { return watchedNode{p.node, p} }
