@@ -24,4 +24,11 @@
 //
 // How far the journal of each node was seen is not in the table, because that is stored on the disk (node_marks.go in
 // package engine).
+//
+// # Promises
+//
+//   - Once a frame of a process was accepted, those of earlier processes on the same disk are refused.
+//   - A command that a process passes on arrives for the first time only once. Oracle: passed-on.
+//   - A node is not judged offline while other nodes hear it. Oracle: clients-served.
+//   - Silence while this node was suspended counts against nobody.
 package peers
