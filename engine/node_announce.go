@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"time"
-
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
@@ -14,15 +12,7 @@ import (
 // service changes.
 type announcing struct {
 	next due
-	told announce.Service // what it says about its service, without the field Heard
-}
-
-// announcePause returns the time between two regular announcements.
-func (n *Node) announcePause() time.Duration {
-	if n.peers.HasKafkaPorts() {
-		return peers.FrequentEvery
-	}
-	return peers.AnnounceEvery
+	told announce.Service // what it says about its service, without the field Heard and the flag Frequent
 }
 
 // ownService returns what this node has to announce about its service.
@@ -30,9 +20,6 @@ func (n *Node) ownService() announce.Service {
 	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(len(n.peers.Broken()))}
 	if !n.leavesAtStop() {
 		s.Flags &^= announce.Leaving
-	}
-	if n.peers.HasKafkaPorts() {
-		s.Flags |= announce.Frequent
 	}
 	if n.servesKafka() && !n.service.open {
 		s.Flags |= announce.PortClosed
@@ -73,7 +60,8 @@ func (n *Node) announce(to env.NodeID) {
 	}
 	note.DiskStalls = n.diskStall() >= diskStallsAfter
 	note.Service = new(n.announcing.told)
-	if note.Service.Has(announce.Frequent) {
+	if n.peers.ExpectsFrequent(to) {
+		note.Service.Flags |= announce.Frequent
 		note.Service.Heard = n.peers.TellHeard(n.members(), n.env.Clock.Monotonic())
 		note.Relayed = n.peers.RelayTo(to, n.env.Clock.Monotonic())
 	}

@@ -109,14 +109,24 @@ func TestAWrongClockHidesNoLeader(t *testing.T) {
 	}
 }
 
-func TestABrokenLinkMovesNoLeadershipInAStaticCluster(t *testing.T) {
-	w := newWorld(t, 3, servesKafka)
-	w.formatAndStart()
-	w.sleep(15 * time.Second)
-	leader := w.leader()
-	w.link(leader, w.nodes[leader.id%3], w.net.Cut)
-	if outage := w.longestOutage("t", 20*time.Second, w.nodes...); outage > 2*time.Second || w.leader() != leader {
-		t.Errorf("a node named no leader for %v, and node %d leads", outage, w.leader().id)
+func TestTheNodeThatReachesBothOthersLeads(t *testing.T) {
+	for name, start := range map[string]func() *world{
+		"static":                   func() *world { return newWorld(t, 3, nil) },
+		"static, with Kafka ports": func() *world { return newWorld(t, 3, servesKafka) },
+		"managed":                  func() *world { return newManaged(t, 3, nil) },
+	} {
+		w := start()
+		w.formatAndStart()
+		w.sleep(15 * time.Second)
+		leader, far, third := w.roles()
+		w.link(leader, far, w.net.Cut)
+		w.sleep(5 * time.Second)
+		for range 30 {
+			if w.leader() != third {
+				t.Fatalf("%s: node %d leads, and node %d reaches both others", name, w.leader().id, third.id)
+			}
+			w.sleep(time.Second)
+		}
 	}
 }
 

@@ -247,16 +247,6 @@ func TestALeaderWithoutAKafkaPortHandsOver(t *testing.T) {
 	}
 }
 
-func TestABrokenLinkMovesNothingWithoutKafkaPorts(t *testing.T) {
-	w := kafkaCluster(t, 3, func(c *engine.Config) { c.KafkaAddress = "" })
-	controller, leader, third := w.roles()
-	w.place("t", leader, controller, third)
-	w.link(leader, controller, w.net.Cut)
-	if w.sleep(30 * time.Second); !w.leads(leader.id, "t") || w.leader() != controller {
-		t.Errorf("the controller is node %d, and the partition is %+v", w.leader().id, third.partition("t"))
-	}
-}
-
 // TestANodeWithAClosedPortGetsNoLeadership restarts a node that hears its leader, but no controller.
 func TestANodeWithAClosedPortGetsNoLeadership(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)

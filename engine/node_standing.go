@@ -9,9 +9,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
-// Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it.
-// So a leader hands over to an in-sync replica whose node has a better standing, and never of its own accord to one
-// with a worse standing. Leadership thus moves in one direction only while the faults stay the same.
+// Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it,
+// nor to a follower that it cannot reach. So a leader hands over to an in-sync replica whose node has a better standing, and
+// never of its own accord to one with a worse standing. Leadership thus moves in one direction only while the faults stay the same.
 
 // standing says how well a node is placed to lead. Lower values are better, and those between the constants count the
 // node's broken links.
@@ -47,13 +47,11 @@ func (n *Node) standingOf(node env.NodeID, forClients bool) standing {
 	switch {
 	case s.Has(announce.Stopping), node != n.cfg.Node && n.isGone(node):
 		return standingStops
-	case !n.peers.HasKafkaPorts():
-		return standingGood
 	case s.Has(announce.CutOff), node != n.cfg.Node && n.peers.Note(node) == nil:
 		return standingUnfindable
 	case forClients && (s.Has(announce.PortClosed|announce.Hidden) || n.peers.IsHidden(node, n.env.Clock.Monotonic())):
 		return standingUnfindable
-	case s == nil, n.managed == nil: // a static cluster would never return the leadership when the link works again
+	case s == nil:
 		return standingGood
 	}
 	return min(standing(s.BrokenLinks), standingUnfindable)

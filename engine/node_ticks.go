@@ -3,6 +3,8 @@ package engine
 import (
 	"slices"
 	"time"
+
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
 func (n *Node) armTick() { n.tick = n.env.Clock.AfterFunc(n.cfg.Tick, n.ticked) }
@@ -33,7 +35,7 @@ func (n *Node) onTick() {
 	n.peers.Tick(n.members(), now)
 	n.reviewService()
 	n.reviewSplit(now)
-	if n.announcing.next.passed(now, n.announcePause()) {
+	if n.announcing.next.passed(now, peers.FrequentEvery) {
 		n.announceToAll()
 	}
 	n.yieldLeadership(now)

@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// AnnounceEvery is how often a node announces itself to every other node, in a cluster without Kafka ports.
-	AnnounceEvery = 2 * time.Second
-	// FrequentEvery takes the place of AnnounceEvery in a cluster with Kafka ports.
+	// FrequentEvery is how often a node announces itself to every other node.
 	FrequentEvery = 500 * time.Millisecond
-	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full
-	// disk counts for as long.
+	// AnnounceEvery is how often earlier releases do that, at the least.
+	AnnounceEvery = 2 * time.Second
+	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full disk
+	// counts for as long.
 	MissedAfter = 3 * AnnounceEvery
 
 	maxClockSamples = 4

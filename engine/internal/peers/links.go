@@ -21,9 +21,9 @@ const (
 
 // links is what the last tick has concluded from all links together.
 type links struct {
-	watched bool          // a node of the cluster has a Kafka port. Without one, no link is ever in doubt.
-	from    time.Duration // silence before this time proves nothing, because this node did not run
-	ticked  time.Duration
+	kafkaPorts bool          // a node of the cluster has a port for Kafka clients
+	from       time.Duration // silence before this time proves nothing, because this node did not run
+	ticked     time.Duration
 
 	cutOff    bool
 	contactAt time.Duration // when this node last had contact with a majority; 0 if never
@@ -123,8 +123,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 		l.from = now
 	}
 	l.ticked = now
-	l.watched = t.cfg.ServesKafka ||
-		slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
+	l.kafkaPorts = t.cfg.ServesKafka || slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
 	l.cutOff = !m.HasMajority(func(node env.NodeID) bool { return t.FramesGoBothWays(node, now) })
 	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
 		l.contactAt = now
@@ -135,7 +134,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 			continue
 		}
 		switch one := &t.edit(node).link; {
-		case !l.watched || l.cutOff || !t.doubtsLink(node, m, now):
+		case l.cutOff || !t.doubtsLink(node, m, now):
 			one.doubted = 0
 		case one.doubted == 0:
 			one.doubted = now
@@ -143,7 +142,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 			l.broken = append(l.broken, node)
 		}
 	}
-	l.noteTrouble(now, len(l.broken) > 0 || (l.watched && l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
+	l.noteTrouble(now, len(l.broken) > 0 || (l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
 }
 
 // doubtsLink reports whether this node has no contact with a node that is a working part of the cluster. If the other
@@ -179,7 +178,7 @@ func (l *links) noteTrouble(now time.Duration, troubled bool) {
 }
 
 // HasKafkaPorts reports whether a node of the cluster serves Kafka clients.
-func (t *Table) HasKafkaPorts() bool { return t.links.watched }
+func (t *Table) HasKafkaPorts() bool { return t.links.kafkaPorts }
 
 // CutOff reports whether this node had no contact with a majority at the last tick.
 func (t *Table) CutOff() bool { return t.links.cutOff }
@@ -193,3 +192,10 @@ func (t *Table) Broken() []env.NodeID { return t.links.broken }
 
 // Mends reports whether the links of this node have failed so lately that it should get no leadership.
 func (t *Table) Mends(now time.Duration) bool { return now < t.links.mendedUntil }
+
+// ExpectsFrequent reports whether a node may be told when it was last heard (announce.Frequent). In a cluster without Kafka
+// ports, earlier releases announce themselves so rarely that they would conclude that they are cut off. A node that was never
+// heard may conclude that.
+func (t *Table) ExpectsFrequent(node env.NodeID) bool {
+	return t.HasKafkaPorts() || t.Knows(node, announce.Links) || !t.WasHeard(node)
+}
