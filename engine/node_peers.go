@@ -58,16 +58,10 @@ func (m *managed) appendVoters(nodes []env.NodeID) []env.NodeID {
 func (n *Node) trackSilence(now time.Duration) {
 	m := n.managed
 	if m == nil {
-		n.peers.TickSilence(n.hearsMostNodes(now), 0, n.members(), now)
+		n.peers.TickSilence(!n.peers.CutOff(), 0, n.members(), now)
 	} else if n.peers.TickSilence(m.home.replica.Leading(), m.home.replica.Term(), n.members(), now) {
 		n.announceToAll()
 	}
-}
-
-func (n *Node) hearsMostNodes(now time.Duration) bool {
-	return n.members().HasMajority(func(node env.NodeID) bool {
-		return node == n.cfg.Node || n.peers.HeardWithin(node, peers.MissedAfter, now)
-	})
 }
 
 // peerRestarted is called when the first frame of another node's process has arrived.

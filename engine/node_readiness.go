@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
 )
 
@@ -112,9 +111,7 @@ func (n *Node) electsController() bool {
 	if !n.Ready() || !n.knows.catchUp.listed || !n.managed.home.serves() || now-n.knows.controlled >= electedWithin {
 		return false
 	}
-	return n.members().HasMajority(func(node env.NodeID) bool {
-		return n.peers.ConnectedAndHeardWithin(node, peers.MissedAfter, now)
-	})
+	return !n.peers.CutOff()
 }
 
 // noteController notes the time if this node knows a controller whose node it hears.

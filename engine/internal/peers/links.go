@@ -64,9 +64,10 @@ func (t *Table) FramesArrive(node env.NodeID, now time.Duration) bool {
 	return p.known && now-max(p.Heard, t.links.from) < t.lateAfter(node)
 }
 
-// FramesGoBothWays reports whether frames travel to a node and back.
+// FramesGoBothWays reports whether frames travel to a node and back. That ends at once if its connection closes.
 func (t *Table) FramesGoBothWays(node env.NodeID, now time.Duration) bool {
-	return node == t.cfg.Self || (t.FramesArrive(node, now) && !t.of(node).link.deaf)
+	p := t.of(node)
+	return node == t.cfg.Self || (t.FramesArrive(node, now) && !p.link.deaf && !p.ended)
 }
 
 // heardOnlyByOthers reports whether other nodes hear a node whose frames do not arrive here.
@@ -124,7 +125,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 	}
 	l.ticked = now
 	l.kafkaPorts = t.cfg.ServesKafka || slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
-	l.cutOff = !m.HasMajority(func(node env.NodeID) bool { return t.FramesGoBothWays(node, now) })
+	l.cutOff = !m.hasMajority(func(node env.NodeID) bool { return t.FramesGoBothWays(node, now) })
 	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
 		l.contactAt = now
 	}
@@ -156,7 +157,7 @@ func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
 	case !t.heardOnlyByOthers(node, now):
 		return false
 	}
-	return m.HasMajority(func(witness env.NodeID) bool {
+	return m.hasMajority(func(witness env.NodeID) bool {
 		s := t.Service(witness)
 		return witness == node || (s != nil && t.FramesArrive(witness, now) && t.saysHeard(s, node))
 	})

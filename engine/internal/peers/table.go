@@ -24,8 +24,8 @@ type Members struct {
 	Removed []env.NodeID // nodes that have left the cluster, but that some group may still need
 }
 
-// HasMajority reports whether a condition holds for most voters.
-func (m Members) HasMajority(holds func(env.NodeID) bool) bool {
+// hasMajority reports whether a condition holds for most voters.
+func (m Members) hasMajority(holds func(env.NodeID) bool) bool {
 	count := 0
 	for _, node := range m.Voters {
 		if holds(node) {
