@@ -22,6 +22,7 @@ func (n *Node) leavesAtStop() bool { return n.cfg.NewMachine == nil }
 // handOver transfers the leadership of all partitions that this node leads, so that clients have new leaders at once and
 // need not wait for elections. It reports whether that has ended in time.
 func (n *Node) handOver(t *env.Task) bool {
+	n.awaitPartitions(t, n.transferTimeout(), func(p *partition) bool { return n.handsOver(p) && p.replica.Finishing() })
 	return n.awaitPartitions(t, n.transferTimeout(), n.handsOver)
 }
 
@@ -35,6 +36,9 @@ func (n *Node) handsOver(p *partition) bool {
 	if p.canTransfer(now) && p.bestSuccessor(n.isFull) < standingStops {
 		p.beganTransfer(now)
 		p.transferAway(n.isFull)
+	}
+	if p.replica.Finishing() { // raft's time for the transfer has not begun
+		p.leadership.transferUntil = now + time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick
 	}
 	return n.staysInSync(p)
 }

@@ -247,6 +247,10 @@ func (p *partition) tickAdmission(now time.Duration) {
 		p.failWaitingBatches(codeOf(err))
 		return
 	}
+	if p.replica.Finishing() {
+		p.failWaitingBatches(NotLeaderOrFollower)
+		return
+	}
 	var late []parked
 	a.waiting = slices.DeleteFunc(a.waiting, func(w parked) bool {
 		if now >= w.deadline {

@@ -275,3 +275,38 @@ func TestAReplacedLeaderIsNotAwaited(t *testing.T) {
 		t.Errorf("after %v: %+v", took, got)
 	}
 }
+
+func TestAStoppingLeaderAnswersWhatItHasProposed(t *testing.T) {
+	for _, slow := range []string{"the leader", "all nodes"} {
+		w := newManaged(t, 3, func(cfg *engine.Config) { cfg.NewMachine = store.NewMachine })
+		w.formatAndStart()
+		w.active(3)
+		g := w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3}).(metadata.TopicCreated).First
+		w.sleep(10 * time.Second)
+		leader := w.leaderOf(g)
+		caller := w.nodes[leader.id%3]
+		for _, h := range w.nodes {
+			if h == leader || slow == "all nodes" {
+				h.disk.SetSlow(200 * time.Millisecond)
+			}
+		}
+		var answers []engine.ProposeResponse
+		const calls = 40
+		for i := range calls {
+			if i == calls/2 {
+				leader.stop()
+			}
+			put := store.Request{Op: store.Put, Key: "k", Value: fmt.Sprint(i)}
+			caller.do(func() {
+				caller.node.Execute(g, put.Command(), 10*time.Second, func(r engine.ProposeResponse) { answers = append(answers, r) })
+			})
+			w.sleep(20 * time.Millisecond)
+		}
+		w.until(func() bool { return len(answers) == calls && w.leaderOf(g) != leader }, "all answers and a successor")
+		for _, r := range answers {
+			if r.Unknown {
+				t.Fatalf("with a slow disk on %s, an answer is %+v", slow, r)
+			}
+		}
+	}
+}

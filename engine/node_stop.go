@@ -35,11 +35,11 @@ func (n *Node) killPartitions() {
 	}
 }
 
-// Stop ends the node cleanly. It first transfers leadership to other nodes, for at most 3 election
-// timeouts, and leaves the in-sync sets, for at most 3 s. Then it answers all waiting requests, makes
-// a checkpoint of each state machine, and closes the journal. The function `done` is called with the
-// first error, or with nil. After an error, the data is as safe as after a crash. If the node does not
-// serve yet, Stop ends it as Kill does.
+// Stop ends the node cleanly. It first finishes its proposals and transfers leadership to other nodes,
+// each for at most 3 election timeouts, and leaves the in-sync sets, for at most 3 s. Then it answers all
+// waiting requests, makes a checkpoint of each state machine, and closes the journal. The function `done`
+// is called with the first error, or with nil. After an error, the data is as safe as after a crash. If
+// the node does not serve yet, Stop ends it as Kill does.
 func (n *Node) Stop(done func(error)) {
 	n.stops = append(n.stops, done)
 	if len(n.stops) > 1 {

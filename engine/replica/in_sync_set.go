@@ -110,6 +110,7 @@ func (r *Replica) flushLeader() {
 	if r.rn != nil {
 		r.reads.answer(r)
 	}
+	r.finishHandOver(now)
 }
 
 // readProgress asks raft for the last durable index of each member. It tells the journal which

@@ -25,8 +25,8 @@ var (
 // ignores voters that do not answer or get a snapshot, and voters on nodes for which the function `avoid` returns
 // true. If no voter is left, nothing happens.
 //
-// During the transfer raft refuses proposals (ErrTransferring), but reads are still answered. Raft
-// gives up the transfer after an election timeout.
+// From then on, proposals are refused (ErrTransferring), but reads are still answered. The leader first
+// finishes its proposals (see Finishing). Raft gives up the transfer itself after an election timeout.
 func (r *Replica) TransferAway(avoid func(env.NodeID) bool) {
 	if r.CheckLeader() != nil {
 		return
@@ -79,11 +79,56 @@ func (r *Replica) TransferTo(node env.NodeID) error {
 	return nil
 }
 
+// finishing is a hand-over that waits for the answers to earlier proposals. Raft waits only until the successor has their
+// entries. A leader that was deposed then could not tell its clients whether they are committed.
+type finishing struct {
+	to    env.ReplicaID // 0 if no hand-over waits
+	until time.Duration
+}
+
+// finishTimeouts is how many election timeouts a hand-over waits for proposals.
+const finishTimeouts = 3
+
+// Finishing reports whether a hand-over waits for the answers to earlier proposals. That takes at most three election timeouts.
+func (r *Replica) Finishing() bool { return r.finishing.to != 0 }
+
+// handOver refuses further proposals, and starts the transfer when the earlier ones are answered.
 func (r *Replica) handOver(to env.ReplicaID, why string) {
+	r.noteActivity()
+	r.traceTransfer(to, why)
+	switch {
+	case r.Finishing():
+		r.finishing.to = to
+	case r.waitingProposals() == 0 || r.transferring():
+		r.transfer(to)
+	default:
+		r.finishing = finishing{to: to, until: r.now() + finishTimeouts*r.electionTimeout()}
+		r.sharing.on, r.sharing.handsOver = false, true
+	}
+}
+
+func (r *Replica) traceTransfer(to env.ReplicaID, why string) {
+	r.trace(env.Event{Kind: env.EventTransfer, Term: r.term, Peer: to, Text: why})
+}
+
+// finishHandOver is called at each Flush of a leader.
+func (r *Replica) finishHandOver(now time.Duration) {
+	f := r.finishing
+	if f.to == 0 || (r.waitingProposals() > 0 && now < f.until) {
+		return
+	}
+	r.finishing = finishing{}
+	if r.mayTakeOver(f.to) {
+		r.transfer(f.to)
+	}
+}
+
+// transfer lets raft hand over the leadership.
+func (r *Replica) transfer(to env.ReplicaID) {
+	r.finishing = finishing{}
 	r.noteActivity()
 	r.sharing.on, r.sharing.handsOver = false, true
 	r.guard(func() {
-		r.trace(env.Event{Kind: env.EventTransfer, Term: r.term, Peer: to, Text: why})
 		if r.rn.BasicStatus().LeadTransferee != uint64(to) { // otherwise raft goes on with the earlier transfer
 			r.askUntil = r.now() + time.Duration(r.elections.every())*r.electionTimeout()/2
 		}
@@ -138,7 +183,7 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 	return r.now()-heard <= limit
 }
 
-func (r *Replica) transferring() bool { return r.rn.BasicStatus().LeadTransferee != 0 }
+func (r *Replica) transferring() bool { return r.Finishing() || r.rn.BasicStatus().LeadTransferee != 0 }
 
 // successor returns the in-sync voter with the longest durable log, and the last index of that log.
 // It ignores voters that may not take over, and voters on nodes for which the function `avoid` returns
@@ -188,5 +233,6 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	}
 	r.yieldAt = now + 2*r.electionTimeout() // the transfer has ended by that time
 	r.leases.revoke(r, "the disk stalls")
-	r.handOver(to, "the disk stalls")
+	r.traceTransfer(to, "the disk stalls")
+	r.transfer(to)
 }

@@ -103,6 +103,7 @@ func (r *Replica) check() {
 // stage already.
 func (r *Replica) stopRaft(next stage) {
 	r.rn, r.role, r.leader = nil, env.Follower, 0
+	r.finishing = finishing{}
 	r.withdrawUnsent()
 	r.endExpectation()
 	if next > r.life.stage {

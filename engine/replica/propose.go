@@ -117,6 +117,8 @@ func (r *Replica) admit(size uint64, space bool) error {
 		return err
 	}
 	switch {
+	case r.Finishing():
+		return ErrTransferring
 	case !space:
 		return ErrStorage
 	case len(r.insync.inForce) < r.cfg.MinISR:

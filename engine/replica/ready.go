@@ -155,6 +155,7 @@ func (r *Replica) stateChanged(rd raft.Ready) {
 	default:
 	}
 	if led {
+		r.finishing = finishing{}
 		r.leases.end()
 		r.insync.stopLeading()
 		r.changes.stopLeading()

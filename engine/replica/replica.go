@@ -64,6 +64,7 @@ type Replica struct {
 	campaign   campaigning
 	elections  electionPace
 	yieldAt    time.Duration // time from which yieldIfDiskStalls may act again
+	finishing  finishing
 	askUntil   time.Duration // time at which repeatHandOver stops asking the successor
 	quiescence quiescence
 	comparison comparison

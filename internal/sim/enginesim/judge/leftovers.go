@@ -73,6 +73,7 @@ var inProgress = map[string]string{
 	"replica.checkpoints":      "due retryAt task",
 	"replica.comparison":       "taking",
 	"replica.exchange":         "voters",
+	"replica.finishing":        "to",
 	"replica.install":          "files phase queue",
 	"replica.insync":           "answered pending",
 	"replica.leases":           "delayedVotes",
