@@ -41,6 +41,7 @@
 //	Which states can a node have? Can it serve clients?          node_service.go, node_readiness.go
 //	What does a node wait for after its start?                   node_knows.go, node_catch_up*.go
 //	Is a peer down, is a link broken, or is this node cut off?   node_peers.go, package peers
+//	What if heartbeats arrive, but entries do not?               node_probes.go, replica/give_way.go
 //	Which nodes may lead, and when does a leader hand over?      node_standing.go, replica/leadership_transfer.go
 //	What do Kafka clients get during an election?                node_await_elections.go, kafka/leaders.go
 //	Where does a node that is cut off send its Kafka clients?    node_guess.go, kafka/cut_off.go

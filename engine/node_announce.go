@@ -12,19 +12,19 @@ import (
 // service changes.
 type announcing struct {
 	next due
-	told announce.Service // what it says about its service, without the field Heard and the flag Frequent
+	told announce.Service // what it says about its service, without what depends on the receiver
 }
 
 // ownService returns what this node has to announce about its service.
 func (n *Node) ownService() announce.Service {
-	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(len(n.peers.Broken()))}
+	now := n.env.Clock.Monotonic()
+	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(n.peers.BadLinks(now))}
 	if !n.leavesAtStop() {
 		s.Flags &^= announce.Leaving
 	}
 	if n.servesKafka() && !n.service.open {
 		s.Flags |= announce.PortClosed
 	}
-	now := n.env.Clock.Monotonic()
 	if n.peers.Mends(now) || (n.servesKafka() && n.service.open && now-n.service.openedAt < redialedWithin) {
 		s.Flags |= announce.Returning
 	}
@@ -63,6 +63,7 @@ func (n *Node) announce(to env.NodeID) {
 	if n.peers.ExpectsFrequent(to) {
 		note.Service.Flags |= announce.Frequent
 		note.Service.Heard = n.peers.TellHeard(n.members(), n.env.Clock.Monotonic())
+		note.Service.Received = n.peers.Received(to)
 		note.Relayed = n.peers.RelayTo(to, n.env.Clock.Monotonic())
 	}
 	if m := n.managed; m != nil && m.home.replica.Leading() {

@@ -15,7 +15,7 @@ import (
 // Receive implements env.Receiver. It drops frames that are damaged, that belong to another cluster
 // or node, or that come from an earlier process of their sender or from a snapshot of its disk. If a
 // message is for a group that has no replica on this node, Receive does not create one.
-func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
+func (n *Node) Receive(from env.NodeID, lane env.Lane, b []byte) {
 	frame, ok := n.decode(from, b)
 	if !ok {
 		return
@@ -34,6 +34,9 @@ func (n *Node) Receive(from env.NodeID, _ env.Lane, b []byte) {
 		return
 	}
 	n.noteMark(&frame)
+	if lane == env.Append {
+		n.peers.CountReceived(from, len(b))
+	}
 	if restarted {
 		n.peerRestarted(from)
 	}
@@ -92,6 +95,9 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		return
 	case wire.ControlNodeStatus:
 		n.receiveStatus(f.From, o)
+		return
+	case wire.ControlProbe:
+		n.receiveProbe(f.From, o)
 		return
 	case wire.ControlHeartbeats, wire.ControlHeard:
 		replica.ReceiveHeartbeats(n, n.replicaOf, f, o, n.env.Clock.Monotonic())

@@ -23,7 +23,7 @@ const (
 	ServiceDiskFull                  // its disk is full, and another node has room
 	ServiceCatchingUp                // its replicas have not caught up since its start
 	ServiceHidden                    // it has no Kafka port although others have, or the controller reports it offline
-	ServiceLinkBroken                // it has no contact with a node that runs
+	ServiceLinkBroken                // it has no contact with a node that runs, or its entries do not get there
 	ServiceServing                   // nothing is wrong
 	ServiceRemoved                   // it was removed from the cluster
 	ServiceStopping                  // it stops cleanly, and hands over its leadership
@@ -171,7 +171,7 @@ func (n *Node) judgeService() Service {
 		return ServiceCatchingUp
 	case n.peers.IsHidden(n.cfg.Node, n.env.Clock.Monotonic()):
 		return ServiceHidden
-	case len(n.peers.Broken()) > 0:
+	case len(n.peers.Broken())+len(n.peers.Slow()) > 0:
 		return ServiceLinkBroken
 	}
 	return ServiceServing

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
@@ -35,6 +36,7 @@ const redialedWithin = 11 * time.Second
 type handing struct {
 	worseSince time.Duration // since when another node has a better standing; 0 if none has
 	next       time.Duration
+	probes     due // when probeLinks next looks at the partitions
 }
 
 // standingOf returns the standing of a node for a partition of a topic, or else for the metadata group. Clients need not
@@ -111,24 +113,35 @@ func (n *Node) yieldLeadership(now time.Duration) {
 	if h.worseSince == 0 {
 		h.worseSince = now
 	}
-	if now < h.next || (len(n.peers.Broken()) == 0 && now-h.worseSince < findableWithin) {
+	if now < h.next || (n.peers.BadLinks(now) == 0 && now-h.worseSince < findableWithin) {
 		return
 	}
 	h.next = now + peers.FrequentEvery/2
 	left := max(n.cfg.LeadersAtOnce, 1)
 	for _, p := range n.replicated {
-		if !p.canTransfer(now) {
+		if now < p.leadership.transferUntil || p.leader() != n.cfg.Node {
 			continue
 		}
 		own := p.standingOf(n.cfg.Node)
 		unfit := func(node env.NodeID) bool { return !p.isWorthATransfer(node, own >= standingUnfindable) }
 		// Clients can use a leader with a broken link, so its partitions move at a pace that they do not notice.
-		if (left > 0 || own >= standingUnfindable) && p.bestSuccessor(unfit) < own {
+		if p.leads() && (left > 0 || own >= standingUnfindable) && p.bestSuccessor(unfit) < own {
 			p.beganTransfer(now)
 			p.transferAway(unfit)
 			left--
+		} else if p.hasSlowLink() && p.replica.HeldUp(heldUpAfter) { // it may never have committed an entry of its term
+			p.beganTransfer(now)
+			p.replica.GiveWay(func(node env.NodeID) bool { return p.standingOf(node) >= own })
 		}
 	}
+}
+
+// hasSlowLink reports whether the link to another voter of the partition is slow.
+func (p *partition) hasSlowLink() bool {
+	return slices.ContainsFunc(p.node.peers.Slow(), func(node env.NodeID) bool {
+		m, member := p.replica.Membership().OnNode(node)
+		return member && !m.Learner
+	})
 }
 
 // isWorthATransfer reports whether a node would keep the leadership of a partition, and get it quickly. A leader accepts no

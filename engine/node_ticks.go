@@ -38,6 +38,7 @@ func (n *Node) onTick() {
 	if n.announcing.next.passed(now, peers.FrequentEvery) {
 		n.announceToAll()
 	}
+	n.probeLinks(now)
 	n.yieldLeadership(now)
 	n.reviewElectionWaits()
 	n.reviewClock(now)

@@ -67,7 +67,7 @@ func (p *port) Send(to env.NodeID, lane env.Lane, frame []byte) {
 		l.record(lane, Unreachable, 0, len(frame), sum)
 		return
 	}
-	fate := l.fate(n)
+	fate := l.fate(n, len(frame))
 	if fate >= Lost {
 		l.record(lane, fate, 0, len(frame), sum)
 		return
@@ -79,7 +79,7 @@ func (p *port) Send(to env.NodeID, lane env.Lane, frame []byte) {
 
 // fate decides whether a frame is lost, damaged, duplicated or reordered, or simply arrives. It
 // also updates the statistics.
-func (l *link) fate(n *Net) Fate {
+func (l *link) fate(n *Net, bytes int) Fate {
 	switch k := l.knobs; {
 	case l.cuts > 0:
 		n.stats.Cut++
@@ -87,7 +87,7 @@ func (l *link) fate(n *Net) Fate {
 	case n.kernel.Now() < l.opens:
 		n.stats.Reset++
 		return WasReset
-	case l.rand.PPM(k.LossPPM):
+	case k.LargestBytes > 0 && int64(bytes) > k.LargestBytes, l.rand.PPM(k.LossPPM):
 		n.stats.Lost++
 		return Lost
 	case l.rand.PPM(k.CorruptPPM):

@@ -50,7 +50,8 @@
 //	  6  what a program with its own state machine says about itself (engine.Config.Program)
 //	  7  further listeners for Kafka clients: for each a name and an address, both with a uvarint length
 //	  8  no value; present while the sender's disk stalls
-//	  9  Service: the flags, the number of broken links, a count, and so many pairs of a node and AgoMs (uvarints)
+//	  9  Service: the flags, the number of broken links, a count, so many pairs of a node and AgoMs, and
+//	     Received unless it is 0 (uvarints)
 //	 10  relayed addresses: for each node its id, and the values of its fields 4 and 7, both with a uvarint length
 //
 // A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1, 2

@@ -61,7 +61,8 @@ const (
 	// WholeCompaction means that the program can compact the last segment of a log once that segment has ended,
 	// and knows batches from which compaction has removed all records.
 	WholeCompaction
-	// Links means that the program announces itself twice a second in every kind of cluster.
+	// Links means that the program announces itself twice a second in every kind of cluster, and takes
+	// part in probes (wire.ControlProbe).
 	Links
 
 	featureCount

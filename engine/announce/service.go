@@ -11,10 +11,13 @@ import (
 // Service says how well the sender can serve clients. Earlier releases do not announce it.
 type Service struct {
 	Flags ServiceFlags
-	// BrokenLinks is the number of nodes that run, but with which the sender has no contact.
+	// BrokenLinks is the number of nodes that run, but with which the sender has no contact, or to which
+	// its entries have lately not got through.
 	BrokenLinks uint64
 	// Heard says when the sender last got a frame from each other node. It is sent only with the flag Frequent.
 	Heard []Heard
+	// Received is how many bytes the sender has got from the receiver on the lane of entries, since the sender's start.
+	Received uint64
 }
 
 // ServiceFlags is a set of facts about the sender. A reader ignores bits that it does not know.
@@ -48,6 +51,9 @@ func (s *Service) encode() []byte {
 	for _, h := range s.Heard {
 		p = binary.AppendUvarint(binary.AppendUvarint(p, h.Node), h.AgoMs)
 	}
+	if s.Received != 0 {
+		p = binary.AppendUvarint(p, s.Received)
+	}
 	return p
 }
 
@@ -62,6 +68,7 @@ func (n *Note) readService(p []byte) error {
 	if r.Bad {
 		return ErrMalformed
 	}
+	s.Received = r.Uvarint() // it is 0 if the sender has left it out
 	n.Service = s
 	return nil
 }
@@ -70,5 +77,6 @@ func (s *Service) equal(other *Service) bool {
 	if s == nil || other == nil {
 		return s == other
 	}
-	return s.Flags == other.Flags && s.BrokenLinks == other.BrokenLinks && slices.Equal(s.Heard, other.Heard)
+	return s.Flags == other.Flags && s.BrokenLinks == other.BrokenLinks && slices.Equal(s.Heard, other.Heard) &&
+		s.Received == other.Received
 }

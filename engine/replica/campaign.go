@@ -33,6 +33,8 @@ type campaigning struct {
 	preVoteAt   time.Duration // when this replica became a pre-candidate
 	preVoteTook time.Duration // how long a candidate has waited for its pre-votes; 0 in other roles
 	rival       env.ReplicaID // the member to which the present round of pre-votes yields; see yields
+
+	abstainUntil time.Duration // see give_way.go
 }
 
 // leaderGone is called when the node of the leader seems to be gone. The replica forgets the leader
@@ -142,7 +144,7 @@ func (r *Replica) campaignAfter(wait time.Duration, still func() bool) {
 }
 
 func (r *Replica) campaignNow() {
-	if r.promiseLeft() > 0 {
+	if r.promiseLeft() > 0 || r.abstains() {
 		return
 	}
 	_ = r.rn.Campaign() // raft ignores this call if the member has no vote

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"go.etcd.io/raft/v3/raftpb"
-
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -149,7 +147,7 @@ func (r *Replica) repeatHandOver(now time.Duration) {
 	}
 	to := r.rn.BasicStatus().LeadTransferee
 	if to != 0 && r.insync.matchOf(env.ReplicaID(to)) == r.lastIndex {
-		r.send(&raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: new(uint64(r.cfg.Self)), To: new(to), Term: new(r.term)})
+		r.askToCampaign(env.ReplicaID(to))
 	}
 }
 

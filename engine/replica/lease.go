@@ -212,7 +212,7 @@ func (r *Replica) promiseLeft() time.Duration {
 // without leases. If a message of the leader arrives first, the withheld ticks are dropped.
 func (r *Replica) tickRaft() {
 	l := &r.leases
-	if r.waitsForFirstVoter() || r.savesVote() || r.skipsRaftTick() {
+	if r.waitsForFirstVoter() || r.savesVote() || r.abstains() || r.skipsRaftTick() {
 		return
 	}
 	if r.role != env.Leader && r.promiseLeft() > 0 {

@@ -31,6 +31,7 @@ const (
 	ControlCompare                           // replicas compare their content; see package replica
 	ControlHeartbeats                        // the heartbeats of many groups
 	ControlHeard                             // the answer to ControlHeartbeats
+	ControlProbe                             // nodes measure whether large frames get through
 	controlKinds                             // one more than the last kind
 )
 
@@ -39,7 +40,7 @@ func (k ControlKind) String() string {
 	if k == 0 || k >= controlKinds {
 		return "control?"
 	}
-	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard"}[k-1]
+	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard", "probe"}[k-1]
 }
 
 // Code is the outcome that a control message reports.

@@ -112,6 +112,7 @@
 //	                             3, the sender has stopped because the replicas differ: data: the reason
 //	  17  heartbeats   urgent  data: for each [Heartbeat], its six fields as uvarints; the group is 0
 //	  18  heard        urgent  data: those of the heartbeats whose receivers follow the leader; the group is 0
+//	  19  probe        any     count: the [ProbeStep]; id: the round; term: a node; data: padding; the group is 0
 //
 // Some kinds store a value in a field whose name does not fit. The functions in control_values.go set
 // and return these values. Packages ship, replica, lease and quiet document how a node handles each

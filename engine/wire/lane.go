@@ -18,6 +18,8 @@ func LaneOf(m Message) env.Lane {
 		switch m.Own.Kind {
 		case ControlChunk:
 			return env.Bulk
+		case ControlProbe:
+			return probeLane(m.Own)
 		case ControlLeads:
 			// This message may be long and is sent repeatedly, so it must not delay urgent ones.
 			return env.Append

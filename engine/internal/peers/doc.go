@@ -7,10 +7,12 @@
 //	Announced                 a node has described itself (package announce)
 //	Connected, Disconnected   the connection to a node was made or closed
 //	Removed, Forget           a node has left the cluster, or no group needs it any more
+//	ProbeArrived              a node has got a large frame that was sent to measure a link
 //	Tick, TickSilence         time has passed
 //
 // Silence alone does not tell a node whether another one is down, whether the link to it is broken, or whether it is cut
-// off itself. So each node also announces when it has last heard each other one (links.go).
+// off itself. So each node also announces when it has last heard each other one (links.go). Contact does not
+// show that entries get through, so a leader that waits for its followers measures that (probes.go).
 //
 // There are several answers to "is that node there?", because their users need different certainty:
 //

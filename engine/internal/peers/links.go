@@ -28,6 +28,9 @@ type links struct {
 	cutOff    bool
 	contactAt time.Duration // when this node last had contact with a majority; 0 if never
 	broken    []env.NodeID
+	slow      []env.NodeID
+	wasSlow   int // how many links were slow when one last was; it counts until slowUntil
+	slowUntil time.Duration
 
 	troubled    bool
 	mendedUntil time.Duration
@@ -39,6 +42,10 @@ type link struct {
 	seen    time.Duration // when a third node last heard the other node
 	deaf    bool          // its last announcement says that it does not hear this node
 	doubted time.Duration // since when the link is in doubt; 0 if it is not
+	slow    bool          // large frames of this node do not get through, although those of another node do
+	probe   probe
+	// These count the bytes on the lane of entries: those that the other node says it has got, and those that came from it.
+	delivered, received uint64
 
 	relayed   announce.Note // its addresses for Kafka clients, as a third node has last passed them on
 	relayedAt time.Duration
@@ -94,6 +101,7 @@ func (t *Table) learnLinks(sender *peer, note *announce.Note, m Members, now tim
 	if s == nil {
 		return
 	}
+	sender.link.delivered = s.Received
 	sender.link.deaf = s.Has(announce.Frequent) && !t.saysHeard(s, t.cfg.Self)
 	isPeer := func(node env.NodeID) bool { return node != t.cfg.Self && slices.Contains(m.Nodes, node) }
 	for _, r := range note.Relayed {
@@ -117,7 +125,7 @@ func (t *Table) saysHeard(s *announce.Service, node env.NodeID) bool {
 	return slices.ContainsFunc(s.Heard, func(h announce.Heard) bool { return env.NodeID(h.Node) == node && h.AgoMs < late })
 }
 
-// Tick decides whether this node is cut off, and which of its links are broken.
+// Tick decides whether this node is cut off, and which of its links are broken or slow.
 func (t *Table) Tick(m Members, now time.Duration) {
 	l := &t.links
 	if l.ticked == 0 || (!l.cutOff && now-l.ticked > FrequentEvery+t.cfg.Tick) {
@@ -129,12 +137,14 @@ func (t *Table) Tick(m Members, now time.Duration) {
 	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
 		l.contactAt = now
 	}
-	l.broken = l.broken[:0]
+	t.judgeProbes(now)
+	l.broken, l.slow = l.broken[:0], l.slow[:0]
 	for _, node := range m.Nodes {
 		if node == t.cfg.Self {
 			continue
 		}
-		switch one := &t.edit(node).link; {
+		one := &t.edit(node).link
+		switch {
 		case l.cutOff || !t.doubtsLink(node, m, now):
 			one.doubted = 0
 		case one.doubted == 0:
@@ -142,8 +152,14 @@ func (t *Table) Tick(m Members, now time.Duration) {
 		case now-one.doubted >= brokenAfter:
 			l.broken = append(l.broken, node)
 		}
+		if one.slow {
+			l.slow = append(l.slow, node)
+		}
 	}
-	l.noteTrouble(now, len(l.broken) > 0 || (l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
+	l.noteTrouble(now, len(l.broken)+len(l.slow) > 0 || (l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
+	if len(l.slow) > 0 {
+		l.wasSlow, l.slowUntil = len(l.slow), l.mendedUntil
+	}
 }
 
 // doubtsLink reports whether this node has no contact with a node that is a working part of the cluster. If the other
@@ -163,7 +179,7 @@ func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
 	})
 }
 
-// noteTrouble is called at each tick. The node is troubled if one of its links is broken, or all of them.
+// noteTrouble is called at each tick. The node is troubled if one of its links is broken or slow, or if it is cut off.
 func (l *links) noteTrouble(now time.Duration, troubled bool) {
 	relapse := !l.troubled
 	l.troubled = troubled
@@ -190,6 +206,20 @@ func (t *Table) HadMajority() bool { return t.links.contactAt != 0 }
 // Broken returns the nodes with which this one has no contact, although others have. The list is valid until the next
 // tick.
 func (t *Table) Broken() []env.NodeID { return t.links.broken }
+
+// Slow returns the nodes to which large frames of this one do not get through, although those of another node do. The list is
+// valid until the next tick.
+func (t *Table) Slow() []env.NodeID { return t.links.slow }
+
+// BadLinks returns how many links count against this node as a leader. A slow link still counts for a pause that grows with
+// each relapse, because it may seem to work as soon as it carries no entries.
+func (t *Table) BadLinks(now time.Duration) int {
+	l := &t.links
+	if now < l.slowUntil {
+		return len(l.broken) + l.wasSlow
+	}
+	return len(l.broken)
+}
 
 // Mends reports whether the links of this node have failed so lately that it should get no leadership.
 func (t *Table) Mends(now time.Duration) bool { return now < t.links.mendedUntil }

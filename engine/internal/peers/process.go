@@ -39,6 +39,7 @@ func (t *Table) Frame(from env.NodeID, disk, incarnation uint64, now time.Durati
 	restarted, ok = p.process.admit(disk, incarnation, now)
 	if restarted {
 		p.fullUntil = 0
+		p.link.probe.void = p.link.probe.sent
 		p.commands = nil // a new process counts its commands anew
 		p.announcement.outdate()
 		t.setLeaving(from, false)

@@ -43,6 +43,7 @@ type Table struct {
 
 	leaving []env.NodeID // the nodes that have asked to be removed from the in-sync sets
 	links   links
+	probing probing
 	silence silence
 	offline offline
 }
@@ -95,6 +96,7 @@ func (t *Table) Disconnected(node env.NodeID, now time.Duration) {
 	p := t.edit(node)
 	p.disconnected = true
 	p.ended = t.FramesArrive(node, now)
+	p.link.probe.void = p.link.probe.sent
 }
 
 // IsDisconnected reports whether the connection to a node was closed, and not made again.

@@ -33,6 +33,8 @@ func (t *Table) valid() error {
 		return errors.New("the node is among its own peers")
 	case len(l.broken) > 0 && (l.cutOff || !l.troubled):
 		return errors.New("a link is broken, but the node is cut off or has no trouble")
+	case t.probing.began == 0 && slices.ContainsFunc(t.peers, func(p *peer) bool { return p.link.probe != probe{} }):
+		return errors.New("a probe has outlived its round")
 	case l.contactAt > l.ticked || l.from > l.ticked || t.silence.from > t.silence.ticked:
 		return errors.New("a time is later than the last tick")
 	case len(slices.Compact(slices.Sorted(slices.Values(t.leaving)))) != len(t.leaving):
