@@ -14,7 +14,7 @@ import (
 func partialFaults() Scenario {
 	return Scenario{
 		Name:  "partial-faults",
-		About: "a link or a direction stays broken, or a node stops, hangs or returns late; producers like those of Kafka's libraries go on within 5 s",
+		About: "a link stays broken or slow, the network splits, or a node stops, hangs or returns late; producers like those of Kafka's libraries go on within 5 s",
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)
 			draw := sim.NewRand(seed, "partial-faults", 0)
@@ -33,8 +33,11 @@ func partialFaults() Scenario {
 			w.ListsPerMinute = 10
 			w.StockProducers = pick(draw, 3, 6)
 			at := drawNs(draw, time.Second, 3*time.Second)
-			for range 2 {
+			for i := range 2 {
 				faults := drawLastingFault(&s, draw, at)
+				if other := sim.NewRand(seed, "partial-faults.contact", uint64(i)); other.Chance(1, 3) {
+					faults = []cluster.Fault{drawFaultWithContact(&s, other, at)}
+				}
 				s.Faults = append(s.Faults, faults...)
 				last := faults[len(faults)-1]
 				s.DurationNs = last.AtNs + last.ForNs
@@ -71,6 +74,30 @@ func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.F
 		return drawLateReturn(s, draw, f)
 	}
 	return []cluster.Fault{f}
+}
+
+// drawFaultWithContact draws a fault under which the nodes of a working majority go on hearing each other, although
+// contact says little about service.
+func drawFaultWithContact(s *cluster.Schedule, draw *sim.Rand, at int64) cluster.Fault {
+	f := cluster.Fault{
+		AtNs: at, ForNs: drawNs(draw, 12*time.Second, 18*time.Second), Kind: cluster.Degrade,
+		Role: cluster.RoleLeader, Group: 2 + draw.Below(uint64(s.Partitions)),
+	}
+	w := &s.Workload
+	switch kind := draw.Pick(5); {
+	case s.Nodes == 5 && len(s.Faults) == 0 && kind < 3: // a node that has just restarted could not open its port
+		first := 1 + draw.Below(5)
+		f = cluster.Fault{AtNs: at, ForNs: f.ForNs + int64(10*time.Second), Kind: cluster.Partition, Nodes: []uint64{first, first%5 + 1}}
+	case kind < 2:
+		f.Bytes = 1400
+		w.ValueBytes = max(w.ValueBytes, 3000)
+	case kind < 4:
+		f.BytesPerSecond = 12_000
+		w.ValueBytes, w.MaxRecords = 40_000, 1
+	default:
+		f.Kind, f.LatencyNs = cluster.SlowDisk, drawNs(draw, 20*time.Millisecond, 200*time.Millisecond)
+	}
+	return f
 }
 
 // drawLateReturn keeps a node away for the time of f. When it is back, it cannot reach one other node.

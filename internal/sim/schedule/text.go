@@ -96,6 +96,9 @@ func linkText(f *Fault) string {
 	if f.BytesPerSecond != 0 {
 		fmt.Fprintf(&b, ", %d bytes a second left", f.BytesPerSecond)
 	}
+	if f.Bytes != 0 {
+		fmt.Fprintf(&b, ", frames over %d bytes lost", f.Bytes)
+	}
 	return b.String()
 }
 

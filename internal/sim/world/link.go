@@ -72,6 +72,7 @@ func (s *State) Effective(l *Link) netmodel.Link {
 		}
 		now.BytesPerSecond = tighter(now.BytesPerSecond, f.BytesPerSecond)
 		now.QueueBytes = tighter(now.QueueBytes, f.QueueBytes)
+		now.LargestBytes = tighter(now.LargestBytes, f.Bytes)
 		now.Base += time.Duration(f.LatencyNs)
 		now.LossPPM = max(now.LossPPM, f.LossPPM)
 		now.DuplicatePPM = max(now.DuplicatePPM, f.DuplicatePPM)

@@ -17,7 +17,7 @@ var (
 	})
 	noMetadataMajority = excuse.Declare(excuse.Excuse{
 		Name: "no-metadata-majority", Oracles: []string{oracleService},
-		When:  "the nodes of the working replicas cannot reach a working majority of the metadata group, so the cluster cannot tell clients about them",
+		When:  "outside partial-faults, the nodes of the working replicas cannot reach a working majority of the metadata group, so the cluster cannot tell clients about them",
 		Until: "they can",
 	})
 	takenForDead = excuse.Declare(excuse.Excuse{
@@ -45,7 +45,7 @@ var (
 	})
 	leaderHindered = excuse.Declare(excuse.Excuse{
 		Name: "leader-hindered", Oracles: []string{oracleService},
-		When:  "a fault slows down the leader or its links, or its disk refuses writes; a disk that hangs counts only if leaders do not watch for that",
+		When:  "the leader's disk refuses writes, or outside partial-faults a fault slows down the leader or its links; a disk that hangs counts only if leaders do not watch for that",
 		Until: "the fault ends, or another node leads", EngineLimit: true,
 	})
 )
@@ -68,7 +68,7 @@ func (c *Service) excused(s *served, g *view.Group) bool {
 		awaitsSilent = awaitsSilent || s.Awaits(h.ID, s.silentNs[i])
 	}
 	works := func(h *view.Host) bool { return c.reaches(s, h) && c.works(g, h) }
-	known := func(h *view.Host) bool { return works(h) && c.reachesMetadata(h) }
+	known := func(h *view.Host) bool { return works(h) && (c.strict() || c.reachesMetadata(h)) }
 	f := c.found
 	leader := g.LeaderHost()
 	struck := s.leader != nil && !c.intact(g, s.leader)
@@ -99,7 +99,17 @@ func (c *Service) enough(g *view.Group, able func(*view.Host) bool) bool {
 // works reports whether the replica on a host is not hindered, and has what was committed at the previous sample.
 func (c *Service) works(g *view.Group, h *view.Host) bool {
 	behind := func(r *view.Replica) bool { return r.Host == h && r.Truth.Durable < *c.committed.of(g) }
-	return h.Fit() && !h.GivenUp && !h.Process.Full && !c.Outages.slowed(g, h) && !slices.ContainsFunc(g.Members, behind)
+	return c.fit(h) && !h.GivenUp && !h.Process.Full && !c.slowed(g, h) && !slices.ContainsFunc(g.Members, behind)
+}
+
+func (c *Service) fit(h *view.Host) bool { return h.Fit() || (c.strict() && h.FitOrSlow()) }
+
+// slowed reports whether a host need not work at the usual speed. In a strict run, the far ends of its bad links have to.
+func (c *Service) slowed(g *view.Group, h *view.Host) bool {
+	if c.strict() {
+		return len(h.Under(schedule.Degrade)) > 0
+	}
+	return c.Outages.slowed(g, h)
 }
 
 // intact reports whether a host is fit, and connected with all members of a group that run.
@@ -143,5 +153,5 @@ func (c *Service) hindered(g *view.Group, leader *view.Host) bool {
 	if !leader.Awake() || (c.Schedule.Engine.StallNs > 0 && len(leader.Under(schedule.StallDisk)) > 0) {
 		return false
 	}
-	return !leader.Fit() || leader.Process.Full || c.Outages.slowed(g, leader)
+	return !c.fit(leader) || leader.Process.Full || (!c.strict() && c.Outages.slowed(g, leader))
 }

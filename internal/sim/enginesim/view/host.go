@@ -63,8 +63,11 @@ const Slowest = 50 * time.Millisecond
 
 // Fit reports whether a host can take part in its groups: its node and its clock run, its disk
 // works and is no old copy, and it accepts frames of every size.
-func (h *Host) Fit() bool {
-	return h.Awake() && h.SlowNs() <= int64(Slowest) && !h.Foreign() && !h.Unaware && !h.Excused(schedule.Elections)
+func (h *Host) Fit() bool { return h.FitOrSlow() && h.SlowNs() <= int64(Slowest) }
+
+// FitOrSlow is like Fit, but allows a slow disk.
+func (h *Host) FitOrSlow() bool {
+	return h.Awake() && !h.Foreign() && !h.Unaware && !h.Excused(schedule.Elections)
 }
 
 // Sound reports whether no fault but a stop is in force on the host, its disk has never failed its process, and all
