@@ -50,7 +50,7 @@ const (
 	inlineBytes = 16 << 10
 )
 
-// tickets has a chan net.Conn for each ticket of this process that was not used yet.
+// tickets has a chan net.Conn for each ticket of this process that can be used now.
 var tickets sync.Map
 
 // plainCredentials are those of a server without TLS. They recognize direct connections.
@@ -110,18 +110,46 @@ func (d *directReceiver) end() {
 	d.ended = true
 }
 
-// run waits for the connection, and calls put with the frames that arrive on it, until put returns false or ctx
-// ends.
+// run calls put with the frames that arrive on the direct connection, until ctx ends. A further connection with the same
+// ticket replaces the earlier one, unless put has returned false.
 func (d *directReceiver) run(ctx context.Context, maxBytes int, count *counters, put func(frames [][]byte, bytes int) bool) {
-	var conn net.Conn
-	select {
-	case conn = <-d.conns:
-	case <-ctx.Done():
-		if _, unused := tickets.LoadAndDelete(d.ticket); unused {
-			return
-		}
-		conn = <-d.conns // it has just arrived
+	ctx, refuse := context.WithCancel(ctx)
+	defer refuse()
+	var reading sync.WaitGroup
+	replace := func() {}
+	for conn := d.await(ctx); conn != nil; conn = d.await(ctx) {
+		replace()
+		reading.Wait()
+		current, cancel := context.WithCancel(ctx)
+		replace = cancel
+		reading.Go(func() {
+			readDirect(current, conn, maxBytes, count, func(frames [][]byte, bytes int) bool {
+				if !put(frames, bytes) {
+					refuse()
+				}
+				return ctx.Err() == nil
+			})
+		})
+		tickets.Store(d.ticket, d.conns)
 	}
+	replace()
+}
+
+// await returns the next connection with the ticket. If ctx ends first, it withdraws the ticket and returns nil.
+func (d *directReceiver) await(ctx context.Context) net.Conn {
+	select {
+	case conn := <-d.conns:
+		return conn
+	case <-ctx.Done():
+		if _, unused := tickets.LoadAndDelete(d.ticket); !unused {
+			_ = (<-d.conns).Close() // it has just arrived
+		}
+		return nil
+	}
+}
+
+// readDirect accepts a direct connection, and calls put with its frames until put returns false or ctx ends.
+func readDirect(ctx context.Context, conn net.Conn, maxBytes int, count *counters, put func(frames [][]byte, bytes int) bool) {
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	if _, err := conn.Write([]byte{directPreface}); err != nil {
@@ -227,7 +255,39 @@ func (d *directSender) sendNow(frame outgoing) int {
 	return writeNow(d.raw, d.buffer)
 }
 
-// writeDirect sends the frames that the event loop has left in the queue of a lane, until the session ends.
+// sendDirect sends the frames of a lane on its direct connection, and returns why the session has to end.
+//
+// On a path that loses large packets, the connection of the append lane times out again and again. That one is replaced
+// with `reopen`, because the end of a session would make the peer's followers elect another leader each time.
+func (n *Network) sendDirect(ctx context.Context, q *laneQueue, d *directSender, reopen func() *directSender) error {
+	for {
+		err := n.useDirect(ctx, q, d)
+		if q.lane != env.Append || !errors.Is(err, syscall.ETIMEDOUT) {
+			return err
+		}
+		q.setOpen(false, nil)
+		if d = reopen(); d == nil {
+			return err
+		}
+		q.setOpen(true, d)
+	}
+}
+
+// useDirect writes to a connection until it fails or ctx ends, and closes it.
+func (n *Network) useDirect(ctx context.Context, q *laneQueue, d *directSender) error {
+	ctx, cancel := context.WithCancel(ctx)
+	context.AfterFunc(ctx, func() { _ = d.conn.Close() })
+	written := make(chan error, 1)
+	go func() { written <- n.writeDirect(ctx, q, d) }()
+	err := d.watch()
+	cancel()
+	if failed := <-written; errors.Is(failed, syscall.ETIMEDOUT) { // the system tells only one of the two
+		return failed
+	}
+	return err
+}
+
+// writeDirect sends the frames that the event loop has left in the queue of a lane, until ctx ends.
 func (n *Network) writeDirect(ctx context.Context, q *laneQueue, d *directSender) error {
 	var frames []outgoing
 	for {

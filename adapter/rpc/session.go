@@ -151,9 +151,8 @@ func (n *Network) session(ctx context.Context, p *peer, to *addressConn, limit t
 			begin(func() error { return n.write(ctx, q, s) })
 			continue
 		}
-		defer context.AfterFunc(ctx, func() { _ = d.conn.Close() })()
-		begin(d.watch)
-		begin(func() error { return n.writeDirect(ctx, q, d) })
+		reopen := func() *directSender { return n.openDirect(ctx, to.address, s) }
+		begin(func() error { return n.sendDirect(ctx, q, d, reopen) })
 	}
 	n.inbox.put(notice{kind: noticeOutUp, peer: p, session: number, process: process, address: to.address, end: cancel})
 	err = <-results
