@@ -22,7 +22,9 @@ func (n *Node) leavesAtStop() bool { return n.cfg.NewMachine == nil }
 // handOver transfers the leadership of all partitions that this node leads, so that clients have new leaders at once and
 // need not wait for elections. It reports whether that has ended in time.
 func (n *Node) handOver(t *env.Task) bool {
-	n.awaitPartitions(t, n.transferTimeout(), func(p *partition) bool { return n.handsOver(p) && p.replica.Finishing() })
+	n.awaitPartitions(t, n.transferTimeout(), func(p *partition) bool {
+		return n.handsOver(p) && p.replica.Finishing()
+	})
 	return n.awaitPartitions(t, n.transferTimeout(), n.handsOver)
 }
 

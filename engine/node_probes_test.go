@@ -26,8 +26,8 @@ func (w *world) spoil(h *host, change func(*netmodel.Link)) {
 	})
 }
 
-// sendLarge sends a record of 30 KB to the leader of the topic "t" twice a second. It returns the longest time without an
-// acknowledgement.
+// sendLarge sends a record of 30 KB to the leader of the topic "t" twice a second. It returns the longest time without
+// an acknowledgement.
 func (w *world) sendLarge(d time.Duration) (longest time.Duration) {
 	const every = 500 * time.Millisecond
 	last := w.k.Now()
@@ -64,13 +64,14 @@ func TestALeaderWhoseEntriesDoNotGetThroughGivesWay(t *testing.T) {
 			if gap := w.sendLarge(time.Minute); gap > time.Second || a.partition("t").LeaderEpoch != epoch {
 				t.Errorf("afterwards, nothing was acknowledged for %v, and the partition is %+v", gap, a.partition("t"))
 			}
-			if state, why := leader.node.Service(); state != engine.ServiceLinkBroken || !strings.Contains(why, "large messages") {
+			state, why := leader.node.Service()
+			if state != engine.ServiceLinkBroken || !strings.Contains(why, "large messages") {
 				t.Errorf("the node is in the state %q: %s", state, why)
 			}
 			w.spoil(leader, nil)
 			w.sleep(time.Minute)
 			if !w.leads(leader.id, "t") || leader.service() != engine.ServiceServing {
-				t.Errorf("a minute after the fault, the node is in the state %q, and has %+v", leader.service(), leader.partition("t"))
+				t.Errorf("a minute later, the node is %q, and has %+v", leader.service(), leader.partition("t"))
 			}
 		})
 	}

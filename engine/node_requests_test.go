@@ -298,7 +298,9 @@ func TestAStoppingLeaderAnswersWhatItHasProposed(t *testing.T) {
 			}
 			put := store.Request{Op: store.Put, Key: "k", Value: fmt.Sprint(i)}
 			caller.do(func() {
-				caller.node.Execute(g, put.Command(), 10*time.Second, func(r engine.ProposeResponse) { answers = append(answers, r) })
+				caller.node.Execute(g, put.Command(), 10*time.Second, func(r engine.ProposeResponse) {
+					answers = append(answers, r)
+				})
 			})
 			w.sleep(20 * time.Millisecond)
 		}

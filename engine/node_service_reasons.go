@@ -38,9 +38,11 @@ func (n *Node) explainService() string {
 	case ServiceLinkBroken:
 		if slow := n.peers.Slow(); len(slow) > 0 {
 			return "large messages of the node do not get through to " + nameNodes(slow) +
-				", although those of other nodes do, so it hands over its leadership; check the MTU and the bandwidth of its links"
+				", although those of other nodes do, so it hands over its leadership; " +
+				"check the MTU and the bandwidth of its links"
 		}
-		return "the node has no contact with " + nameNodes(n.peers.Broken()) + ", although other nodes have, so it hands over its leadership"
+		return "the node has no contact with " + nameNodes(n.peers.Broken()) +
+			", although other nodes have, so it hands over its leadership"
 	case ServiceRemoved:
 		return "the node was removed from the cluster; stop its process"
 	case ServiceStopping, ServiceLeaving, ServiceEnded:

@@ -11,8 +11,9 @@ import (
 )
 
 // Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it,
-// nor to a follower that it cannot reach. So a leader hands over to an in-sync replica whose node has a better standing, and
-// never of its own accord to one with a worse standing. Leadership thus moves in one direction only while the faults stay the same.
+// nor to a follower that it cannot reach. So a leader hands over to an in-sync replica whose node has a better
+// standing, and never of its own accord to one with a worse standing. Leadership thus moves in one direction only while
+// the faults stay the same.
 
 // standing says how well a node is placed to lead. Lower values are better, and those between the constants count the
 // node's broken links.

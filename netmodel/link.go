@@ -34,7 +34,8 @@ type Link struct {
 	// CorruptPPM is the probability that bits of a frame are flipped. Sensible values are 0 to
 	// 20,000.
 	CorruptPPM uint64 `json:"corruptPPM"`
-	// LargestBytes is the size above which all frames of nodes are lost, as on a path with a wrong MTU. 0 means no limit.
+	// LargestBytes is the size above which all frames of nodes are lost, as on a path with a wrong MTU. 0 means no
+	// limit.
 	LargestBytes int64 `json:"largestBytes,omitempty"`
 
 	// BytesPerSecond is the bandwidth that all lanes share (see the package comment). 0 means no

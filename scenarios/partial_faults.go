@@ -13,8 +13,9 @@ import (
 // wait. The faults come one after the other, and each leaves a working majority.
 func partialFaults() Scenario {
 	return Scenario{
-		Name:  "partial-faults",
-		About: "a link stays broken or slow, the network splits, or a node stops, hangs or returns late; producers like those of Kafka's libraries go on within 5 s",
+		Name: "partial-faults",
+		About: "a link stays broken or slow, the network splits, or a node stops, hangs or returns late; " +
+			"producers like those of Kafka's libraries go on within 5 s",
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)
 			draw := sim.NewRand(seed, "partial-faults", 0)
@@ -87,15 +88,18 @@ func drawFaultWithContact(s *cluster.Schedule, draw *sim.Rand, at int64) cluster
 	switch kind := draw.Pick(5); {
 	case s.Nodes == 5 && len(s.Faults) == 0 && kind < 3: // a node that has just restarted could not open its port
 		first := 1 + draw.Below(5)
-		f = cluster.Fault{AtNs: at, ForNs: f.ForNs + int64(10*time.Second), Kind: cluster.Partition, Nodes: []uint64{first, first%5 + 1}}
+		f = cluster.Fault{AtNs: at, ForNs: f.ForNs, Kind: cluster.Partition, Nodes: []uint64{first, first%5 + 1}}
+		f.ForNs += int64(10 * time.Second) // only then does the controller count a node as offline
 	case kind < 2:
 		f.Bytes = 1400
 		w.ValueBytes = max(w.ValueBytes, 3000)
 	case kind < 4:
 		f.BytesPerSecond = 12_000
-		w.ValueBytes, w.MaxRecords = 40_000, 1
+		w.ValueBytes = 40_000
+		w.MaxRecords = 1
 	default:
-		f.Kind, f.LatencyNs = cluster.SlowDisk, drawNs(draw, 20*time.Millisecond, 200*time.Millisecond)
+		f.Kind = cluster.SlowDisk
+		f.LatencyNs = drawNs(draw, 20*time.Millisecond, 200*time.Millisecond)
 	}
 	return f
 }

@@ -110,8 +110,8 @@ func (d *directReceiver) end() {
 	d.ended = true
 }
 
-// run calls put with the frames that arrive on the direct connection, until ctx ends. A further connection with the same
-// ticket replaces the earlier one, unless put has returned false.
+// run calls put with the frames that arrive on the direct connection, until ctx ends. A further connection with the
+// same ticket replaces the earlier one, unless put has returned false.
 func (d *directReceiver) run(ctx context.Context, maxBytes int, count *counters, put func(frames [][]byte, bytes int) bool) {
 	ctx, refuse := context.WithCancel(ctx)
 	defer refuse()
@@ -149,7 +149,7 @@ func (d *directReceiver) await(ctx context.Context) net.Conn {
 }
 
 // readDirect accepts a direct connection, and calls put with its frames until put returns false or ctx ends.
-func readDirect(ctx context.Context, conn net.Conn, maxBytes int, count *counters, put func(frames [][]byte, bytes int) bool) {
+func readDirect(ctx context.Context, conn net.Conn, maxBytes int, count *counters, put func([][]byte, int) bool) {
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	if _, err := conn.Write([]byte{directPreface}); err != nil {

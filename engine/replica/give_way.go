@@ -9,11 +9,12 @@ import (
 )
 
 // Raft hands over only to a member that has the leader's whole log. A leader whose entries do not get through has no
-// such member. So it tells one to campaign nevertheless, and stays out of the election, which it would win with its longer log.
-// That is as safe as any election. The entries that only the old leader has are lost, and none of them was committed.
+// such member. So it tells one to campaign nevertheless, and stays out of the election, which it would win with its
+// longer log. That is as safe as any election. The entries that only the old leader has are lost, and none of them was
+// committed.
 
-// abstainTimeouts is for how many election timeouts a leader that has given way does not campaign. If its successor lacks
-// entries of another member, that one wins after at most two.
+// abstainTimeouts is for how many election timeouts a leader that has given way does not campaign. If its successor
+// lacks entries of another member, that one wins after at most two.
 const abstainTimeouts = 4
 
 // HeldUp reports whether this replica leads, and too few followers acknowledge its entries within the limit.
@@ -22,7 +23,8 @@ func (r *Replica) HeldUp(limit time.Duration) bool {
 	if r.rn == nil || s.tracker == nil || (r.commit == r.lastIndex && r.waiters.len() == 0) {
 		return false
 	}
-	voters, quick := 0, 0
+	voters := 0
+	quick := 0
 	for _, m := range r.members.Members {
 		if m.Learner {
 			continue
@@ -36,8 +38,8 @@ func (r *Replica) HeldUp(limit time.Duration) bool {
 }
 
 // GiveWay asks the voter with the longest log to campaign at once, except for those on nodes for which `avoid` returns
-// true. Nothing happens unless the voters that answer are a majority without this replica. The proposals that wait get an
-// unknown outcome.
+// true. Nothing happens unless the voters that answer are a majority without this replica. The proposals that wait get
+// an unknown outcome.
 func (r *Replica) GiveWay(avoid func(env.NodeID) bool) {
 	if r.rn == nil || r.role != env.Leader || r.members.Joint() {
 		return
@@ -68,5 +70,7 @@ func (r *Replica) GiveWay(avoid func(env.NodeID) bool) {
 func (r *Replica) abstains() bool { return r.leader == 0 && r.now() < r.campaign.abstainUntil }
 
 func (r *Replica) askToCampaign(id env.ReplicaID) {
-	r.send(&raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: new(uint64(r.cfg.Self)), To: new(uint64(id)), Term: new(r.term)})
+	r.send(&raftpb.Message{
+		Type: raftpb.MsgTimeoutNow.Enum(), From: new(uint64(r.cfg.Self)), To: new(uint64(id)), Term: new(r.term),
+	})
 }

@@ -77,8 +77,8 @@ func (r *Replica) TransferTo(node env.NodeID) error {
 	return nil
 }
 
-// finishing is a hand-over that waits for the answers to earlier proposals. Raft waits only until the successor has their
-// entries. A leader that was deposed then could not tell its clients whether they are committed.
+// finishing is a hand-over that waits for the answers to earlier proposals. Raft waits only until the successor has
+// their entries. A leader that was deposed then could not tell its clients whether they are committed.
 type finishing struct {
 	to    env.ReplicaID // 0 if no hand-over waits
 	until time.Duration
@@ -87,7 +87,8 @@ type finishing struct {
 // finishTimeouts is how many election timeouts a hand-over waits for proposals.
 const finishTimeouts = 3
 
-// Finishing reports whether a hand-over waits for the answers to earlier proposals. That takes at most three election timeouts.
+// Finishing reports whether a hand-over waits for the answers to earlier proposals. That takes at most three election
+// timeouts.
 func (r *Replica) Finishing() bool { return r.finishing.to != 0 }
 
 // handOver refuses further proposals, and starts the transfer when the earlier ones are answered.
@@ -125,7 +126,8 @@ func (r *Replica) finishHandOver(now time.Duration) {
 func (r *Replica) transfer(to env.ReplicaID) {
 	r.finishing = finishing{}
 	r.noteActivity()
-	r.sharing.on, r.sharing.handsOver = false, true
+	r.sharing.on = false
+	r.sharing.handsOver = true
 	r.guard(func() {
 		if r.rn.BasicStatus().LeadTransferee != uint64(to) { // otherwise raft goes on with the earlier transfer
 			r.askUntil = r.now() + time.Duration(r.elections.every())*r.electionTimeout()/2

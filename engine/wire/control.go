@@ -40,7 +40,10 @@ func (k ControlKind) String() string {
 	if k == 0 || k >= controlKinds {
 		return "control?"
 	}
-	return [...]string{"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer", "leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard", "probe"}[k-1]
+	return [...]string{
+		"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer",
+		"leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard", "probe",
+	}[k-1]
 }
 
 // Code is the outcome that a control message reports.

@@ -13,8 +13,8 @@ const (
 	FrequentEvery = 500 * time.Millisecond
 	// AnnounceEvery is how often earlier releases do that, at the least.
 	AnnounceEvery = 2 * time.Second
-	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full disk
-	// counts for as long.
+	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full
+	// disk counts for as long.
 	MissedAfter = 3 * AnnounceEvery
 
 	maxClockSamples = 4

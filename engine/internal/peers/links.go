@@ -44,7 +44,8 @@ type link struct {
 	doubted time.Duration // since when the link is in doubt; 0 if it is not
 	slow    bool          // large frames of this node do not get through, although those of another node do
 	probe   probe
-	// These count the bytes on the lane of entries: those that the other node says it has got, and those that came from it.
+	// These count the bytes on the lane of entries: those that the other node says it has got, and those that came from
+	// it.
 	delivered, received uint64
 
 	relayed   announce.Note // its addresses for Kafka clients, as a third node has last passed them on
@@ -132,13 +133,15 @@ func (t *Table) Tick(m Members, now time.Duration) {
 		l.from = now
 	}
 	l.ticked = now
-	l.kafkaPorts = t.cfg.ServesKafka || slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
+	l.kafkaPorts = t.cfg.ServesKafka ||
+		slices.ContainsFunc(t.peers, func(p *peer) bool { return ServesKafka(p.announcement.note) })
 	l.cutOff = !m.hasMajority(func(node env.NodeID) bool { return t.FramesGoBothWays(node, now) })
 	if !l.cutOff && now-l.from >= t.lateAfter(t.cfg.Self) {
 		l.contactAt = now
 	}
 	t.judgeProbes(now)
-	l.broken, l.slow = l.broken[:0], l.slow[:0]
+	l.broken = l.broken[:0]
+	l.slow = l.slow[:0]
 	for _, node := range m.Nodes {
 		if node == t.cfg.Self {
 			continue
@@ -156,9 +159,11 @@ func (t *Table) Tick(m Members, now time.Duration) {
 			l.slow = append(l.slow, node)
 		}
 	}
-	l.noteTrouble(now, len(l.broken)+len(l.slow) > 0 || (l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter))
+	longCutOff := l.cutOff && l.contactAt != 0 && now-l.contactAt >= brokenAfter
+	l.noteTrouble(now, len(l.broken)+len(l.slow) > 0 || longCutOff)
 	if len(l.slow) > 0 {
-		l.wasSlow, l.slowUntil = len(l.slow), l.mendedUntil
+		l.wasSlow = len(l.slow)
+		l.slowUntil = l.mendedUntil
 	}
 }
 
@@ -207,12 +212,12 @@ func (t *Table) HadMajority() bool { return t.links.contactAt != 0 }
 // tick.
 func (t *Table) Broken() []env.NodeID { return t.links.broken }
 
-// Slow returns the nodes to which large frames of this one do not get through, although those of another node do. The list is
-// valid until the next tick.
+// Slow returns the nodes to which large frames of this one do not get through, although those of another node do. The
+// list is valid until the next tick.
 func (t *Table) Slow() []env.NodeID { return t.links.slow }
 
-// BadLinks returns how many links count against this node as a leader. A slow link still counts for a pause that grows with
-// each relapse, because it may seem to work as soon as it carries no entries.
+// BadLinks returns how many links count against this node as a leader. A slow link still counts for a pause that grows
+// with each relapse, because it may seem to work as soon as it carries no entries.
 func (t *Table) BadLinks(now time.Duration) int {
 	l := &t.links
 	if now < l.slowUntil {
@@ -224,9 +229,9 @@ func (t *Table) BadLinks(now time.Duration) int {
 // Mends reports whether the links of this node have failed so lately that it should get no leadership.
 func (t *Table) Mends(now time.Duration) bool { return now < t.links.mendedUntil }
 
-// ExpectsFrequent reports whether a node may be told when it was last heard (announce.Frequent). In a cluster without Kafka
-// ports, earlier releases announce themselves so rarely that they would conclude that they are cut off. A node that was never
-// heard may conclude that.
+// ExpectsFrequent reports whether a node may be told when it was last heard (announce.Frequent). In a cluster without
+// Kafka ports, earlier releases announce themselves so rarely that they would conclude that they are cut off. A node
+// that was never heard may conclude that.
 func (t *Table) ExpectsFrequent(node env.NodeID) bool {
 	return t.HasKafkaPorts() || t.Knows(node, announce.Links) || !t.WasHeard(node)
 }

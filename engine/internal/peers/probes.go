@@ -8,10 +8,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// Heartbeats may arrive although entries do not, as on a path with a wrong MTU or with very little bandwidth. To a leader,
-// that looks like slow followers. So when its entries are held up, it sends a large frame to each peer, and asks others to
-// send the same. Its link to a peer is slow only if another node's frame has got there much sooner, and if the link is not
-// merely busy. If all links are equally bad, or the disks are slow, no link is slow, and no leadership moves.
+// Heartbeats may arrive although entries do not, as on a path with a wrong MTU or with very little bandwidth. To a
+// leader, that looks like slow followers. So when its entries are held up, it sends a large frame to each peer, and
+// asks others to send the same. Its link to a peer is slow only if another node's frame has got there much sooner, and
+// if the link is not merely busy. If all links are equally bad, or the disks are slow, no link is slow, and no
+// leadership moves.
 
 const (
 	// slowAfter is the least time after which a probe counts as slow.
@@ -37,8 +38,8 @@ type probing struct {
 	pause    time.Duration
 }
 
-// probe is the result of the present round for one peer. Its times count from the beginning of the round, and are 0 until
-// the report arrives.
+// probe is the result of the present round for one peer. Its times count from the beginning of the round, and are 0
+// until the report arrives.
 type probe struct {
 	sent bool
 	void bool // the connection has closed during the round
@@ -61,8 +62,8 @@ func (t *Table) CountReceived(from env.NodeID, bytes int) {
 // Received returns the sum of what CountReceived has noted for a node.
 func (t *Table) Received(from env.NodeID) uint64 { return t.of(from).link.received }
 
-// DueProbes returns the probes that have to be sent now, and their id. `heldUp` says whether the entries of a leader on this
-// node wait too long for their followers. A slow link is probed until it works.
+// DueProbes returns the probes that have to be sent now, and their id. `heldUp` says whether the entries of a leader on
+// this node wait too long for their followers. A slow link is probed until it works.
 func (t *Table) DueProbes(heldUp bool, bytes int, m Members, now time.Duration) (id uint64, probes []Probe) {
 	switch r := &t.probing; {
 	case r.began == 0 && now >= r.next && (heldUp || len(t.links.slow) > 0):
@@ -91,7 +92,8 @@ func (t *Table) beginRound(m Members, now time.Duration) (probes []Probe) {
 		return nil // there is nobody to compare with
 	}
 	r := &t.probing
-	r.began, r.repeated = now, false
+	r.began = now
+	r.repeated = false
 	r.rounds++
 	for i, node := range able {
 		l := &t.edit(node).link
@@ -104,13 +106,15 @@ func (t *Table) beginRound(m Members, now time.Duration) (probes []Probe) {
 	return probes
 }
 
-// ProbeArrived notes that a peer has reported the arrival of a probe. An echo is such a report on the lane of acknowledgements.
+// ProbeArrived notes that a peer has reported the arrival of a probe. An echo is such a report on the lane of
+// acknowledgements.
 func (t *Table) ProbeArrived(id uint64, arrived Probe, echo bool, now time.Duration) {
 	began := t.probing.began
 	if began == 0 || id != uint64(began) || !t.of(arrived.To).link.probe.sent {
 		return
 	}
-	p, took := &t.edit(arrived.To).link.probe, max(now-began, 1)
+	p := &t.edit(arrived.To).link.probe
+	took := max(now-began, 1)
 	if arrived.From != t.cfg.Self {
 		p.other = cmp.Or(p.other, took)
 		return
@@ -129,11 +133,12 @@ func (r *probing) showsSlow(l *link, elapsed time.Duration) bool {
 		return took >= max(slowAfter, slowFactor*p.other) && !busy
 	}
 	own := cmp.Or(p.own, elapsed)
-	return p.other != 0 && (worse(own, l.delivered-p.delivered) || worse(cmp.Or(p.echo, elapsed)-own, l.received-p.received))
+	return p.other != 0 &&
+		(worse(own, l.delivered-p.delivered) || worse(cmp.Or(p.echo, elapsed)-own, l.received-p.received))
 }
 
-// judgeProbes is called at each tick. A link counts as slow as soon as a round shows that, and until the end of a round that
-// does not.
+// judgeProbes is called at each tick. A link counts as slow as soon as a round shows that, and until the end of a round
+// that does not.
 func (t *Table) judgeProbes(now time.Duration) {
 	r := &t.probing
 	if r.began == 0 {
@@ -158,5 +163,6 @@ func (t *Table) judgeProbes(now time.Duration) {
 	if r.pause = min(2*r.pause, longestProbePause); elapsed < slowAfter || r.pause == 0 {
 		r.pause = probePause
 	}
-	r.began, r.next = 0, now+r.pause
+	r.began = 0
+	r.next = now + r.pause
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// Not every node can judge whether another one is silent for the whole cluster. In a managed cluster only the controller
-// can, to which all nodes send messages. In a static one, each node can that is not cut off.
+// Not every node can judge whether another one is silent for the whole cluster. In a managed cluster only the
+// controller can, to which all nodes send messages. In a static one, each node can that is not cut off.
 
 // OfflineAfter is how long a node may be silent before it counts as offline. Kafka waits about as long for the
 // heartbeats of its brokers.

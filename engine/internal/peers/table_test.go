@@ -72,7 +72,9 @@ func (c *cluster) announce(from env.NodeID) {
 		if sender.CutOff() {
 			service.Flags |= announce.CutOff
 		}
-		note := &announce.Note{Features: announce.Known, Kafka: "host:9092", Service: service, Relayed: sender.RelayTo(to, c.now)}
+		note := &announce.Note{
+			Features: announce.Known, Kafka: "host:9092", Service: service, Relayed: sender.RelayTo(to, c.now),
+		}
 		if from == c.judge {
 			sender.TellOffline(note, 1)
 		}

@@ -26,7 +26,9 @@ var oracleService = runs.Declare(runs.Subject{Runs: "runs with stock producers",
 
 var failoverTakes = excuse.Declare(excuse.Excuse{
 	Name: "failover-time", Oracles: []string{oracleService}, When: "the producer has only just begun to wait, or the partition has only just become able to work",
-	For: 5 * time.Second, Plus: "the longest pause that the library has made before a retry, before a request for metadata, and before a new connection; in partial-faults also ten operations of a slow disk",
+	For: 5 * time.Second,
+	Plus: "the longest pause that the library has made before a retry, before a request for metadata, " +
+		"and before a new connection; in partial-faults also ten operations of a slow disk",
 })
 
 // Service is the state of the oracle clients-served.
@@ -80,7 +82,9 @@ func (c *Service) judgeWait(s *served) {
 		return
 	}
 	// A client that has its acknowledgement begins the next wait in less than a second, so the task is always due.
-	task := excuse.Task{NowNs: c.Now() - s.excusedNs, Due: true, Progress: s.Waits, PlusNs: int64(s.Pauses()) + c.diskDelayNs(g)}
+	task := excuse.Task{
+		NowNs: c.Now() - s.excusedNs, Due: true, Progress: s.Waits, PlusNs: int64(s.Pauses()) + c.diskDelayNs(g),
+	}
 	if !c.late(&s.timer, oracleService, failoverTakes, task) {
 		return
 	}
@@ -92,12 +96,13 @@ func (c *Service) judgeWait(s *served) {
 		g.ID, s.Number, s.Library, s.timer.allowed().Round(time.Millisecond), truth), s.Trail())
 }
 
-// strict reports whether the run has so few causes that an excuse need only pause the clock. A leader with bad links or a
-// slow disk then has no excuse either.
+// strict reports whether the run has so few causes that an excuse need only pause the clock. A leader with bad links or
+// a slow disk then has no excuse either.
 func (c *Service) strict() bool { return c.Schedule.Scenario == "partial-faults" }
 
-// failoverOperations is how many disk operations a failover needs one after the other. These are a write and a sync each
-// for the batch that is under way, the vote, the first entry of the term, a change of the in-sync set, and the batch again.
+// failoverOperations is how many disk operations a failover needs one after the other. These are a write and a sync
+// each for the batch that is under way, the vote, the first entry of the term, a change of the in-sync set, and the
+// batch again.
 const failoverOperations = 10
 
 // diskDelayNs returns what the slowest disk of a group adds to a failover in a strict run.

@@ -17,7 +17,8 @@ var (
 	})
 	noMetadataMajority = excuse.Declare(excuse.Excuse{
 		Name: "no-metadata-majority", Oracles: []string{oracleService},
-		When:  "outside partial-faults, the nodes of the working replicas cannot reach a working majority of the metadata group, so the cluster cannot tell clients about them",
+		When: "outside partial-faults, the nodes of the working replicas cannot reach a working majority " +
+			"of the metadata group, so the cluster cannot tell clients about them",
 		Until: "they can",
 	})
 	takenForDead = excuse.Declare(excuse.Excuse{
@@ -45,7 +46,8 @@ var (
 	})
 	leaderHindered = excuse.Declare(excuse.Excuse{
 		Name: "leader-hindered", Oracles: []string{oracleService},
-		When:  "the leader's disk refuses writes, or outside partial-faults a fault slows down the leader or its links; a disk that hangs counts only if leaders do not watch for that",
+		When: "the leader's disk refuses writes, or outside partial-faults a fault slows down the leader " +
+			"or its links; a disk that hangs counts only if leaders do not watch for that",
 		Until: "the fault ends, or another node leads", EngineLimit: true,
 	})
 )
@@ -104,7 +106,8 @@ func (c *Service) works(g *view.Group, h *view.Host) bool {
 
 func (c *Service) fit(h *view.Host) bool { return h.Fit() || (c.strict() && h.FitOrSlow()) }
 
-// slowed reports whether a host need not work at the usual speed. In a strict run, the far ends of its bad links have to.
+// slowed reports whether a host need not work at the usual speed. In a strict run, the far ends of its bad links have
+// to.
 func (c *Service) slowed(g *view.Group, h *view.Host) bool {
 	if c.strict() {
 		return len(h.Under(schedule.Degrade)) > 0
