@@ -49,9 +49,7 @@ func mixed() Scenario {
 				drawPlaces(&s, sim.NewRand(seed, "mixed.places", 0))
 			}
 			chooseLosses(&s, sim.NewRand(seed, "mixed.losses", 0))
-			if seed > 100 { // the seeds that tests and pages name keep their runs
-				s.Disk.SlowRemovalNs = int64(pick(sim.NewRand(seed, "mixed.removals", 0), 0, 0, 0, 20*time.Millisecond))
-			}
+			s.Disk.SlowRemovalNs = int64(pick(sim.NewRand(seed, "mixed.removals", 0), 0, 0, 0, 20*time.Millisecond))
 			return s
 		},
 	}
