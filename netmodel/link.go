@@ -34,7 +34,7 @@ type Link struct {
 	// CorruptPPM is the probability that bits of a frame are flipped. Sensible values are 0 to
 	// 20,000.
 	CorruptPPM uint64 `json:"corruptPPM"`
-	// LargestBytes is the size above which all frames of nodes are lost, as on a path with a wrong MTU. 0 means no
+	// LargestBytes is the size above which all frames and packets are lost, as on a path with a wrong MTU. 0 means no
 	// limit.
 	LargestBytes int64 `json:"largestBytes,omitempty"`
 
@@ -215,3 +215,5 @@ func each(a, b []Addr, act func(from, to Addr)) {
 
 // severed reports whether either direction is cut.
 func (n *Net) severed(a, b Addr) bool { return n.link(a, b).cuts > 0 || n.link(b, a).cuts > 0 }
+
+func (k *Link) tooLarge(bytes int) bool { return k.LargestBytes > 0 && int64(bytes) > k.LargestBytes }

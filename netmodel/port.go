@@ -87,7 +87,7 @@ func (l *link) fate(n *Net, bytes int) Fate {
 	case n.kernel.Now() < l.opens:
 		n.stats.Reset++
 		return WasReset
-	case k.LargestBytes > 0 && int64(bytes) > k.LargestBytes, l.rand.PPM(k.LossPPM):
+	case k.tooLarge(bytes), l.rand.PPM(k.LossPPM):
 		n.stats.Lost++
 		return Lost
 	case l.rand.PPM(k.CorruptPPM):

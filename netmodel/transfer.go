@@ -15,7 +15,7 @@ func (n *Net) Transfer(from, to Addr, bytes int, deliver func()) bool {
 // transfer also records a digest of the message.
 func (n *Net) transfer(from, to Addr, bytes int, sum uint64, deliver func()) bool {
 	l := n.link(from, to)
-	return l.transfer(l.transferFate(n), bytes, sum, deliver)
+	return l.transfer(l.transferFate(n, bytes), bytes, sum, deliver)
 }
 
 // transfer sends a message whose fate is decided.
@@ -31,8 +31,8 @@ func (l *link) transfer(fate Fate, bytes int, sum uint64, deliver func()) bool {
 }
 
 // datagramFate is transferFate for UDP, where no protocol hides that packets are duplicated or reordered.
-func (l *link) datagramFate(n *Net) Fate {
-	switch fate := l.transferFate(n); {
+func (l *link) datagramFate(n *Net, bytes int) Fate {
+	switch fate := l.transferFate(n, bytes); {
 	case fate != Arrives || l.from == l.to: // a loopback does neither
 		return fate
 	case l.rand.PPM(l.knobs.DuplicatePPM):
@@ -45,12 +45,12 @@ func (l *link) datagramFate(n *Net) Fate {
 	return Arrives
 }
 
-func (l *link) transferFate(n *Net) Fate {
+func (l *link) transferFate(n *Net, bytes int) Fate {
 	switch {
 	case l.cuts > 0:
 		n.stats.Cut++
 		return CutOff
-	case l.rand.PPM(l.knobs.LossPPM + l.knobs.CorruptPPM):
+	case l.knobs.tooLarge(bytes), l.rand.PPM(l.knobs.LossPPM + l.knobs.CorruptPPM):
 		n.stats.Lost++
 		return Lost
 	}

@@ -57,7 +57,7 @@ func (s *Socket) Send(to Endpoint, data []byte) { s.SendDatagram(Datagram{To: to
 func (s *Socket) SendDatagram(d Datagram, refused func()) {
 	d.From, d.Data = s.Endpoint(), slices.Clone(d.Data)
 	l := s.net.link(s.addr, d.To.Addr)
-	fate := l.datagramFate(s.net)
+	fate := l.datagramFate(s.net, headBytes+len(d.Data))
 	l.transfer(fate, headBytes+len(d.Data), sim.Sum(d.Data), func() {
 		d := d
 		if fate == Duplicated {

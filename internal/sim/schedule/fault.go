@@ -100,7 +100,7 @@ type Fault struct {
 	// removing files makes room. If this capacity is 0, no file can grow, even after other files
 	// were removed. For a batch limit, Bytes is the size of the largest batch, and for a frame limit
 	// the size of the largest frame. For a change of a topic, it is the size of segments, unless it is 0.
-	// A degraded link loses the larger frames of engine nodes, unless it is 0.
+	// A degraded link loses all larger frames and packets, unless it is 0.
 	// For a reset, a silence or a clog at a step, so many bytes of the message arrive first, but never all.
 	Bytes int64 `json:"bytes,omitempty"`
 

@@ -97,7 +97,7 @@ func linkText(f *Fault) string {
 		fmt.Fprintf(&b, ", %d bytes a second left", f.BytesPerSecond)
 	}
 	if f.Bytes != 0 {
-		fmt.Fprintf(&b, ", frames over %d bytes lost", f.Bytes)
+		fmt.Fprintf(&b, ", all over %d bytes lost", f.Bytes)
 	}
 	return b.String()
 }
