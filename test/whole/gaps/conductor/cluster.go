@@ -7,6 +7,7 @@ import (
 	"log"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -30,6 +31,8 @@ type cluster struct {
 
 	groups  map[string]string // by client
 	topicID [16]byte
+
+	feedsLarge atomic.Bool // the feeder's records do not fit into one packet
 }
 
 func connect(addresses []string) *cluster {

@@ -34,10 +34,14 @@ var faults = map[string]func(*cluster){
 	"link-follower":   func(c *cluster) { strike("bridge", c.third) },
 
 	"one-way": func(c *cluster) { trigger(c.leader) },
+	"large-packets": func(c *cluster) {
+		trigger(c.leader)
+		c.feedsLarge.Store(true)
+	},
 }
 
-// trigger logs the line for which a fault of the schedule waits, because expect.Fault would draw the direction of a
-// one-way fault. The line has no digits, which the simulator would ignore.
+// trigger logs the line for which a fault of the schedule waits, because expect.Fault would draw the details of the
+// fault. The line has no digits, which the simulator would ignore.
 func trigger(node int32) {
 	log.Printf("fault: as scheduled for the %s node", []string{"first", "second", "third"}[node-1])
 }

@@ -35,9 +35,14 @@ func (c *cluster) feed(progress *stream) {
 func (c *cluster) produce(node *kgo.Broker) (offset int64, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
+	value := []byte("feeder")
+	if c.feedsLarge.Load() {
+		value = make([]byte, 3000)
+	}
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks = -1
-	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, TopicID: c.topicID, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch()}}}}
+	partitions := []kmsg.ProduceRequestTopicPartition{{Records: batch(value)}}
+	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, TopicID: c.topicID, Partitions: partitions}}
 	response, err := request.RequestWith(ctx, node)
 	if err != nil {
 		return 0, err
@@ -47,9 +52,9 @@ func (c *cluster) produce(node *kgo.Broker) (offset int64, err error) {
 }
 
 // batch encodes a batch with one record.
-func batch() []byte {
+func batch(value []byte) []byte {
 	const lengthAt, crcAt = 8, 17 // each field has four bytes, and covers all that follows it
-	record := kmsg.Record{Value: []byte("feeder")}
+	record := kmsg.Record{Value: value}
 	record.Length = int32(len(record.AppendTo(nil)) - 1)
 	now := time.Now().UnixMilli()
 	b := kmsg.RecordBatch{

@@ -13,7 +13,7 @@ type row struct {
 
 	direction     string // of a one-way fault
 	shortTimeouts bool
-	onlyLockstep  bool          // a variant of another row, for which the long runs of Apache Kafka are saved
+	onlyLockstep  bool          // the long runs of Apache Kafka are saved
 	lasts         time.Duration // the least time from the fault to the end of the run
 }
 
@@ -35,6 +35,7 @@ var rows = []row{
 	{name: "link-follower", title: "no link to a follower", fault: "link-follower", lasts: long},
 	{name: "one-way-in", title: "one direction: it hears no peer", fault: "one-way", direction: "in", lasts: long},
 	{name: "one-way-out", title: "one direction: no peer hears it", fault: "one-way", direction: "out", onlyLockstep: true, lasts: long},
+	{name: "large-packets", title: "its links lose large packets", fault: "large-packets", onlyLockstep: true, lasts: long},
 	{name: "disk", title: "a hanging disk", fault: "disk", lasts: long},
 	{name: "return", title: "its return after 70 s", fault: "return", lasts: absence + short},
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,19 +57,23 @@ func (r run) schedule() object {
 		"nodes": 3, "workload": object{"clients": 4}, "durationNs": (latestFault + r.row.lasts).String(), "healNs": "60s",
 		"network": network, "disk": object{"writeNs": "20us", "syncNs": "500us"},
 	}
-	if r.row.fault == "one-way" {
-		schedule["faults"] = oneWayFaults(r.row.direction)
+	switch r.row.fault {
+	case "one-way":
+		schedule["faults"] = onEachNode(object{"kind": "one-way", "direction": r.row.direction})
+	case "large-packets":
+		schedule["faults"] = onEachNode(object{"kind": "degrade", "bytes": 1400})
 	}
 	return schedule
 }
 
-// oneWayFaults returns a fault for each node, of which the conductor triggers one.
-func oneWayFaults(direction string) (faults []object) {
+// onEachNode returns a copy of a fault for each node, of which the conductor triggers one.
+func onEachNode(fault object) (faults []object) {
 	for i, node := range []string{"first", "second", "third"} {
-		faults = append(faults, object{
-			"kind": "one-way", "direction": direction, "nodes": []int{i + 1}, "forNs": "1h",
-			"on": "log", "where": "fault: as scheduled for the " + node + " node",
-		})
+		one := object{
+			"nodes": []int{i + 1}, "forNs": "1h", "on": "log", "where": "fault: as scheduled for the " + node + " node",
+		}
+		maps.Copy(one, fault)
+		faults = append(faults, one)
 	}
 	return faults
 }
