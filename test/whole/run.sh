@@ -57,7 +57,7 @@ set_up
 first=$((10#${1%..*})) count=$((10#${1#*..} - first + 1))
 shift
 failed=0 percent=0 profiles=()
-for share in today:25 upgrade:22 old-node:22 first-start:12 store-machines:17 store:2; do
+for share in today:25 upgrade:22 old-node:22 first-start:12 store-machines:14 strangers:3 store:2; do
   name=${share%:*} from=$((first + count * percent / 100))
   percent=$((percent + ${share#*:}))
   to=$((first + count * percent / 100 - 1))

@@ -20,7 +20,8 @@ import (
 )
 
 // init serves at port 80. Without arguments, main runs all three nodes as usual, and the requests are passed on to one of them. With
-// the arguments NUMBER ADDRESS,ADDRESS,..., the process runs only that node of a cluster, and main is never called.
+// the arguments NUMBER ADDRESS,ADDRESS,..., the process runs only that node of a cluster, and main is never called. A second list
+// takes the place of the first when the node starts again.
 func init() {
 	if len(os.Args) == 1 {
 		proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
@@ -34,6 +35,9 @@ func init() {
 		log.Fatal(err)
 	}
 	config := lockstep.Config{Dir: "/var/lib/store", Node: number, Nodes: strings.Split(os.Args[2], ",")}
+	if _, err := os.Stat(config.Dir); err == nil && len(os.Args) > 3 {
+		config.Nodes = strings.Split(os.Args[3], ",")
+	}
 	// Runs with larger files and more heartbeats take much longer.
 	config.Tuning.MaxBatchBytes, config.Tuning.JournalFileBytes, config.Tuning.CheckpointBytes = 256<<10, 512<<10, 1<<10
 	config.Tuning.Tick, config.Tuning.ElectionTicks = adapter.Duration(150*time.Millisecond), 4

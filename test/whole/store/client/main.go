@@ -43,7 +43,7 @@ type call struct {
 func main() {
 	var keys sync.WaitGroup
 	for i := range 1 + rand.N(2) {
-		keys.Go(func() { use(fmt.Sprint("key-", i)) })
+		keys.Go(func() { use(fmt.Sprint(hosts[0], "-key-", i)) })
 	}
 	keys.Wait()
 }
