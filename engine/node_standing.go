@@ -173,3 +173,6 @@ func (n *Node) othersStandBetter(now time.Duration) bool {
 	}
 	return false
 }
+
+// Mends reports whether the links of this node have failed so lately that other nodes return no leadership to it.
+func (n *Node) Mends() bool { return n.peers.Mends(n.env.Clock.Monotonic()) }

@@ -36,6 +36,12 @@ var (
 		When:  "the partition has had more than three leaders, or the faults are over",
 		Until: "the last phase waits for the leaders, which it does in runs with chores or a restart",
 	})
+	linksMend = excuse.Declare(excuse.Excuse{
+		Name: "links-mend", Oracles: []string{oraclePreferred},
+		When: "the last fault has only just ended, and the preferred leader pauses because its links have failed; " +
+			"the pause of 10 s doubles with each relapse, four times at most",
+		For: 160 * time.Second, EngineLimit: true,
+	})
 	leaderClockOff = excuse.Declare(excuse.Excuse{
 		Name: "leader-clock-off", Oracles: []string{oraclePreferred},
 		When:        "the wall clock of the leader, of the preferred leader or of half of the nodes has been wrong by more than 20 s",
@@ -53,7 +59,8 @@ func (c *Deadlines) listReturn(g *view.Group, p *metadata.Partition) {
 	}
 	c.strayed = c.strayed || !excused
 	d := c.add(oraclePreferred, "the return of group %[1]d to its preferred leader on node %[2]v", g, to.ID, g.Term)
-	d.excused = excused || c.found.Excuses(oraclePreferred, returnUnwatched, g.Elections > 3 || c.Healed())
+	d.excused = excused || c.found.Excuses(oraclePreferred, returnUnwatched, g.Elections > 3 || c.Healed()) ||
+		(to.RunsNode() && to.Process.Node.Mends() && c.found.Allows(oraclePreferred, linksMend, c.Now()-c.steadySince, 0))
 }
 
 // awaitedLeader returns the preferred leader of a partition if it could lead, but another node does. Otherwise, and if

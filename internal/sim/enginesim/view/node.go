@@ -24,6 +24,7 @@ type Node struct {
 
 type reader interface {
 	Ready() bool
+	Mends() bool
 	EveryNodeKnows(announce.Feature) bool
 	Check() error
 	CatchingUp() string
