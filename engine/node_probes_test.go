@@ -28,13 +28,15 @@ func (w *world) spoil(h *host, change func(*netmodel.Link)) {
 
 // sendLarge sends a record of 30 KB to the leader of the topic "t" twice a second. It returns the longest time without
 // an acknowledgement.
-func (w *world) sendLarge(d time.Duration) (longest time.Duration) {
+func (w *world) sendLarge(d time.Duration) (longest time.Duration) { return w.sendOfSize(30_000, d) }
+
+func (w *world) sendOfSize(bytes int, d time.Duration) (longest time.Duration) {
 	const every = 500 * time.Millisecond
 	last := w.k.Now()
 	for range d / every {
 		for _, h := range w.nodes {
 			h.do(func() {
-				r := engine.ProduceRequest{Topic: "t", Batch: batch(strings.Repeat("x", 30_000)), LeaderEpoch: -1}
+				r := engine.ProduceRequest{Topic: "t", Batch: batch(strings.Repeat("x", bytes)), LeaderEpoch: -1}
 				h.node.Produce(r, func(a engine.ProduceResponse) {
 					if a.Err == engine.None {
 						last = w.k.Now()
@@ -101,6 +103,20 @@ func TestLeadershipStaysIfNoNodeDoesBetter(t *testing.T) {
 		if changes := w.nodes[0].partition("t").LeaderEpoch - before; changes > 0 || gap < time.Second {
 			t.Errorf("%s: %d elections, and the longest time without an acknowledgement was %v", name, changes, gap)
 		}
+	}
+}
+
+func TestLeadershipStaysIfEachFrameTakesSecondsOnAllLinks(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	w.place("t", w.nodes...)
+	w.sleep(time.Second)
+	before := w.nodes[0].partition("t").LeaderEpoch
+	for _, h := range w.nodes {
+		w.spoil(h, func(l *netmodel.Link) { l.BytesPerSecond = 300_000 })
+	}
+	gap := w.sendOfSize(900_000, 40*time.Second)
+	if changes := w.nodes[0].partition("t").LeaderEpoch - before; changes > 0 || gap < time.Second {
+		t.Errorf("%d elections, and the longest time without an acknowledgement was %v", changes, gap)
 	}
 }
 

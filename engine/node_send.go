@@ -111,6 +111,9 @@ func (n *Node) sendFrames(to env.NodeID, lane env.Lane, messages []wire.Message)
 			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: n.withReminder(to, messages[:count]),
 		}
 		frame.Stamp = n.stamp(to)
+		if lane == env.Append {
+			n.peers.CountSent(to, size, n.env.Clock.Monotonic())
+		}
 		n.sendPieces(to, lane, wire.Pieces(&frame, &n.sums))
 		messages = messages[count:]
 	}

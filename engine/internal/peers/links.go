@@ -47,6 +47,9 @@ type link struct {
 	// These count the bytes on the lane of entries: those that the other node says it has got, and those that came from
 	// it.
 	delivered, received uint64
+	deliveredAt         time.Duration // when the first of them last rose
+	largest             int           // the largest frame that was lately sent on that lane
+	largestAt           time.Duration
 
 	relayed   announce.Note // its addresses for Kafka clients, as a third node has last passed them on
 	relayedAt time.Duration
@@ -101,6 +104,9 @@ func (t *Table) learnLinks(sender *peer, note *announce.Note, m Members, now tim
 	s := note.Service
 	if s == nil {
 		return
+	}
+	if s.Received != sender.link.delivered {
+		sender.link.deliveredAt = now
 	}
 	sender.link.delivered = s.Received
 	sender.link.deaf = s.Has(announce.Frequent) && !t.saysHeard(s, t.cfg.Self)

@@ -19,6 +19,11 @@ const (
 	slowAfter = 1500 * time.Millisecond
 	// slowFactor is how much better another node must do, both in time and in bytes a second.
 	slowFactor = 4
+	// burstTime is the least time that counts for a probe if it stands for the speed of a link. A link that limits its
+	// rate may let one frame pass much faster.
+	burstTime = 100 * time.Millisecond
+	// largestFor is how long the size of a frame says what a link may be busy with.
+	largestFor = 30 * time.Second
 	// roundTime is how long a node waits for its probes.
 	roundTime = 4 * time.Second
 	// probePause is the pause after a round. It doubles while probes are lost or slow, so that they do not fill a link.
@@ -47,6 +52,7 @@ type probe struct {
 	own   time.Duration // this node's frame has arrived
 	echo  time.Duration // the peer has said that on the lane of acknowledgements, too
 	other time.Duration // the first frame of another node has arrived
+	out   time.Duration // the first frame of the peer has arrived at another node
 
 	delivered, received uint64 // the counts of the link when the round began
 }
@@ -57,6 +63,14 @@ type Probe struct{ From, To env.NodeID }
 // CountReceived notes the size of a frame that has arrived on the lane of entries.
 func (t *Table) CountReceived(from env.NodeID, bytes int) {
 	t.edit(from).link.received += uint64(bytes)
+}
+
+// CountSent notes the size of a frame that was sent on the lane of entries.
+func (t *Table) CountSent(to env.NodeID, bytes int, now time.Duration) {
+	if l := &t.edit(to).link; bytes >= l.largest || now-l.largestAt > largestFor {
+		l.largest = bytes
+		l.largestAt = now
+	}
 }
 
 // Received returns the sum of what CountReceived has noted for a node.
@@ -117,6 +131,10 @@ func (t *Table) ProbeArrived(id uint64, arrived Probe, echo bool, now time.Durat
 	took := max(now-began, 1)
 	if arrived.From != t.cfg.Self {
 		p.other = cmp.Or(p.other, took)
+		if t.of(arrived.From).link.probe.sent {
+			helper := &t.edit(arrived.From).link.probe
+			helper.out = cmp.Or(helper.out, took)
+		}
 		return
 	}
 	p.own = cmp.Or(p.own, took)
@@ -128,13 +146,30 @@ func (t *Table) ProbeArrived(id uint64, arrived Probe, echo bool, now time.Durat
 // showsSlow reports whether the present round shows that a link is slow, in either direction.
 func (r *probing) showsSlow(l *link, elapsed time.Duration) bool {
 	p := &l.probe
-	worse := func(took time.Duration, carried uint64) bool {
-		busy := slowFactor*float64(carried)/elapsed.Seconds() >= float64(r.bytes)/p.other.Seconds()
-		return took >= max(slowAfter, slowFactor*p.other) && !busy
-	}
 	own := cmp.Or(p.own, elapsed)
-	return p.other != 0 &&
-		(worse(own, l.delivered-p.delivered) || worse(cmp.Or(p.echo, elapsed)-own, l.received-p.received))
+	// A large frame counts only when all of it has arrived. So one may be on its way, unless that has taken too long.
+	underWay := l.largest
+	if r.began+elapsed-l.deliveredAt > FrequentEvery+slowFactor*p.other*time.Duration(underWay)/time.Duration(r.bytes) {
+		underWay = 0
+	}
+	there := way{took: own, carried: l.delivered - p.delivered, underWay: uint64(underWay)}
+	back := way{took: cmp.Or(p.echo, elapsed) - own, carried: l.received - p.received}
+	return r.isWorse(there, p.other, elapsed) || r.isWorse(back, p.out, elapsed)
+}
+
+// way is how one direction of a link has done in a round.
+type way struct {
+	took              time.Duration
+	carried, underWay uint64 // bytes
+}
+
+// isWorse reports whether a direction is much slower than a probe between other nodes, and is not merely busy.
+func (r *probing) isWorse(w way, other, elapsed time.Duration) bool {
+	keepsUp := func(bytes uint64, probeTime time.Duration) bool {
+		return slowFactor*float64(bytes)/elapsed.Seconds() >= float64(r.bytes)/probeTime.Seconds()
+	}
+	return other != 0 && w.took >= max(slowAfter, slowFactor*other) &&
+		!keepsUp(w.carried, max(other, burstTime)) && !keepsUp(w.carried+w.underWay, other)
 }
 
 // judgeProbes is called at each tick. A link counts as slow as soon as a round shows that, and until the end of a round

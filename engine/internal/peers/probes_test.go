@@ -88,3 +88,20 @@ func TestOnlyAnIdleWayBackIsSlow(t *testing.T) {
 		}
 	}
 }
+
+func TestAPeerThatIsSlowToAllIsNotThisNodesFault(t *testing.T) {
+	c := newCluster(t, 3)
+	table := c.tables[1]
+	id, probes := table.DueProbes(true, probeBytes, c.members, c.now)
+	for table.probing.began != 0 {
+		c.run(tick)
+		for _, p := range probes {
+			if p.From != 3 { // nothing large gets out of node 3, and its echo waits behind that
+				table.ProbeArrived(id, p, p.To != 3, c.now)
+			}
+		}
+	}
+	if slow := table.Slow(); len(slow) > 0 {
+		t.Errorf("the links to %v are slow", slow)
+	}
+}
