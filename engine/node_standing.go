@@ -125,14 +125,16 @@ func (n *Node) yieldLeadership(now time.Duration) {
 		}
 		own := p.standingOf(n.cfg.Node)
 		unfit := func(node env.NodeID) bool { return !p.isWorthATransfer(node, own >= standingUnfindable) }
+		stuck := p.hasSlowLink() && p.replica.HeldUp(heldUpAfter) // it may never have committed an entry of its term
 		// Clients can use a leader with a broken link, so its partitions move at a pace that they do not notice.
-		if p.leads() && (left > 0 || own >= standingUnfindable) && p.bestSuccessor(unfit) < own {
+		urgent := own >= standingUnfindable
+		if p.leads() && ((left > 0 && !urgent) || (urgent && !stuck)) && p.bestSuccessor(unfit) < own {
 			p.beganTransfer(now)
 			p.transferAway(unfit)
 			left--
-		} else if p.hasSlowLink() && p.replica.HeldUp(heldUpAfter) { // it may never have committed an entry of its term
+		} else if stuck {
 			p.beganTransfer(now)
-			p.replica.GiveWay(func(node env.NodeID) bool { return p.standingOf(node) >= own })
+			p.replica.GiveWay(func(node env.NodeID) bool { return p.standingOf(node) >= own || n.isFull(node) })
 		}
 	}
 }

@@ -52,7 +52,9 @@ func (r *Replica) GiveWay(avoid func(env.NodeID) bool) {
 			continue
 		}
 		answering++
-		if r.mayTakeOver(id) && !avoid(r.members.Node(id)) && (to == 0 || r.insync.matchOf(id) > r.insync.matchOf(to)) {
+		match := r.insync.matchOf(id) // a new leader may not know it
+		mayWin := r.mayTakeOver(id) && (match == 0 || match >= r.commit)
+		if mayWin && !avoid(r.members.Node(id)) && (to == 0 || match > r.insync.matchOf(to)) {
 			to = id
 		}
 	}
