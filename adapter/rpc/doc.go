@@ -13,7 +13,8 @@
 // PeerUp means that two sessions exist: ours, which the peer has accepted, and the peer's own
 // session to us. Both sessions must be with the same process of the peer. (Each process has a
 // random number, which is part of the first message on a stream and of its answer.) After PeerUp, a
-// frame arrives unless a connection breaks. A session that is left over from a dead process of the
+// frame arrives unless a connection breaks; if that is replaced within its session, no PeerDown tells of the loss.
+// A session that is left over from a dead process of the
 // peer does not count. PeerDown follows as soon as one of the six streams ends, or when a new
 // process of the peer opens a stream. In the second case, our session with the old process is
 // ended, too. A closed socket is noticed immediately. A peer that stops responding is only detected

@@ -14,6 +14,7 @@
 //	first_election.go, election_pace.go
 //	                               elections in new groups, and on slow machines
 //	leadership_transfer.go         when a leader hands over leadership
+//	give_way.go                    how it does so if its entries do not get through
 //	quiescence.go, quiescence_node.go, tick_pace.go
 //	                               idle groups, and ticks that are skipped
 //	shared_heartbeats.go, shared_heartbeats_node.go, catch_up.go
@@ -84,6 +85,7 @@
 // change of the membership removes it, and when its disk stalls. The disk counts as stalled if a
 // write of the journal takes longer than StallAfter while another member stores entries in less
 // than half of that time. The leader repeats its request to the successor for half an election timeout.
+// Unless its disk stalls, it first answers its proposals. If no member can get its whole log, it gives way (give_way.go).
 //
 // # Quiescence
 //

@@ -18,7 +18,7 @@
 //
 //	HeardWithin, ConnectedAndHeardWithin   a frame has arrived within a time that the caller chooses
 //	FramesArrive                           it has missed fewer than two announcements while this node ran
-//	FramesGoBothWays                       it also says that it hears this node; this is called contact
+//	FramesGoBothWays                       it also hears this node, and its connection is open; this is called contact
 //	JudgedSilentFor                        this node speaks for the cluster, and has not heard it for that long
 //	JudgedOffline                          a node that speaks for the cluster says that nobody has heard it for 10 s
 //	MayServeUnheard                        its frames do not arrive here, but Kafka clients may reach it
