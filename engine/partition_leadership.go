@@ -73,7 +73,11 @@ func (n *Node) TransferLeader(topic string, number int32, to env.NodeID, done fu
 			done(codeOf(err))
 			return
 		}
-		n.transfers = append(n.transfers, transfer{p, to, now + n.transferTimeout(), done})
+		deadline := now + n.transferTimeout()
+		if p.replica.Finishing() { // that may take as long again
+			deadline += n.transferTimeout()
+		}
+		n.transfers = append(n.transfers, transfer{p, to, deadline, done})
 	}
 }
 
