@@ -39,6 +39,10 @@ type Config struct {
 	// CapacityBytes bounds the sum of the lengths of all files that have a name or are open. 0
 	// means no bound.
 	CapacityBytes int64 `json:"capacityBytes"`
+	// StrictRoom makes a full disk behave like ext4 and XFS in two further ways. The gap that a write beyond the end of
+	// a file leaves is a hole, which takes room only when it is written. And a rename to a new name needs room, unless
+	// the directory has lost a name since it last grew.
+	StrictRoom bool `json:"strictRoom,omitempty"`
 }
 
 // DefaultConfig returns latencies that resemble ext4 on the solid state disk of a cloud machine: an

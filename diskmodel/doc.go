@@ -50,9 +50,9 @@
 //     can still be read, but later syncs write them only if their sector is changed again.
 //   - On a full disk (SetFull, SetCapacity, Config.CapacityBytes) no file can grow. A write that
 //     runs out of space may write a prefix of its bytes, as an ordinary unsynced change.
-//   - During a shortage (SetShortage), operations that create a file or make it longer fail for
-//     lack of space. Other operations that need the missing resource wait until the shortage is
-//     over, as env.Shortage demands of every disk. No data is lost.
+//     With Config.StrictRoom, renames and writes into holes need room, too.
+//   - During a shortage (SetShortage), operations that lack room fail, and those that lack a
+//     descriptor wait, as env.Shortage demands of every disk. No data is lost.
 //     With MountProgram, all of them fail at once.
 //   - A lost device (Lose) refuses everything and has no files. Replace replaces it by an empty
 //     one, and Restore by one with the files of an earlier Backup.

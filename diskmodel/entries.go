@@ -47,6 +47,8 @@ func (d *Disk) see(c entryChange) {
 			old.at = entry{}
 			d.touchName(old)
 			d.removed = true
+		} else if c.to.dir.dir.vacant > 0 {
+			c.to.dir.dir.vacant--
 		}
 		entries[c.to.base] = c.node
 		c.to.dir.dir.names = nil
@@ -55,6 +57,7 @@ func (d *Disk) see(c entryChange) {
 	c.madeAt, c.sequence = d.kernel.Now(), d.nextSequence()
 	if c.from.set() {
 		c.from.dir.journaled = c.sequence
+		c.from.dir.dir.vacant++ // only now, because a rename adds the new name first
 	} else {
 		c.node.journaled = c.sequence
 	}

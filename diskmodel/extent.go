@@ -53,3 +53,11 @@ func (x extents) without(off, end int64) extents {
 	}
 	return out
 }
+
+// bytesIn returns how many bytes of [off, end) are in the set.
+func (x extents) bytesIn(off, end int64) (bytes int64) {
+	for _, e := range x {
+		bytes += max(min(e.end, end)-max(e.off, off), 0)
+	}
+	return bytes
+}

@@ -2,6 +2,7 @@ package diskmodel
 
 import (
 	"math"
+	"sort"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -52,7 +53,9 @@ func (d *Disk) space(grow int64) int64 {
 }
 
 // allocated returns how much of the disk's space a file has.
-func (n *node) allocated() int64 { return max(n.cache.size, n.reserved) }
+func (n *node) allocated() int64 {
+	return max(n.cache.size, n.reserved) - n.holes.bytesIn(0, n.cache.size)
+}
 
 // Allocated returns the length of the file, or the room that Reserve has given it if that is more.
 func (i Inode) Allocated() int64 { return i.node.allocated() }
@@ -77,8 +80,8 @@ func (d *Disk) limited() bool { return d.full || d.bound() > 0 }
 // write, the operation fails, but it may still write a prefix of its bytes. The length of this
 // prefix is random, and never more than what fits.
 func (op *operation) fits(bytes int) int {
-	d, n := op.disk, op.node
-	grow := op.off + int64(bytes) - n.allocated()
+	d := op.disk
+	grow := op.growth(int64(bytes))
 	if grow <= 0 || !d.limited() {
 		return bytes
 	}
@@ -87,14 +90,33 @@ func (op *operation) fits(bytes int) int {
 		return bytes
 	}
 	op.refuseSpace()
-	fit := max(n.allocated()+room-op.off, 0)
-	return int(d.keyed("disk.full", n.id).Between(0, fit))
+	fit := sort.Search(bytes, func(n int) bool { return op.growth(int64(n)+1) > room })
+	return int(d.keyed("disk.full", op.node.id).Between(0, int64(fit)))
+}
+
+// growth returns how much room the first bytes of a write need.
+func (op *operation) growth(bytes int64) int64 {
+	n := op.node
+	end := op.off + bytes
+	length := max(n.cache.size, n.reserved)
+	if op.disk.config.StrictRoom {
+		return n.holes.bytesIn(op.off, min(end, n.cache.size)) + max(end-max(length, op.off), 0)
+	}
+	return end - length
+}
+
+// noteHoles is called before so many bytes of a write are carried out.
+func (op *operation) noteHoles(bytes int64) {
+	if n := op.node; op.disk.config.StrictRoom && bytes > 0 {
+		size := n.cache.size // a truncation or a power loss may have cut off some holes
+		n.holes = n.holes.without(size, forever).with(size, op.off).without(op.off, op.off+bytes)
+	}
 }
 
 // extends checks whether Truncate can make the file longer. If the disk has no room for that, the
 // method makes the operation fail and returns false.
 func (op *operation) extends() bool {
-	grow := op.off - op.node.allocated()
+	grow := op.off - max(op.node.cache.size, op.node.reserved)
 	if grow > 0 && op.disk.limited() && op.disk.space(grow) < grow {
 		op.refuseSpace()
 		return false
@@ -109,6 +131,16 @@ func (op *operation) refusesEntry() bool {
 		op.refuseSpace()
 	}
 	return op.disk.full
+}
+
+// refusesName reports whether a directory has no room for the new name of a rename. If so, it makes the operation fail.
+func (op *operation) refusesName(dir *directory) bool {
+	d := op.disk
+	refused := d.config.StrictRoom && dir.vacant == 0 && d.limited() && d.space(sectorBytes) < sectorBytes
+	if refused {
+		op.refuseSpace()
+	}
+	return refused
 }
 
 func (op *operation) refuseSpace() {

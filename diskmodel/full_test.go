@@ -106,3 +106,23 @@ func TestCapacity(t *testing.T) {
 		t.Errorf("%d refused", s.n)
 	}
 }
+
+func TestWithStrictRoomHolesAndRenamesNeedRoom(t *testing.T) {
+	s := &noSpace{story: newStory(t, 1)}
+	s.config.StrictRoom = true
+	f := s.durableFile("a", "aaaa")
+	s.durableFile("other", "o")
+	s.SetCapacity(6)
+	f.WriteAt([]byte("z"), 9, s.must) // the hole takes no room
+	f.WriteAt([]byte("b"), 0, s.must)
+	f.WriteAt([]byte("c"), 5, s.refused)
+	s.settle()
+	s.mount.Rename("a", "b", s.refused)
+	s.mount.Remove("other", s.must)
+	s.mount.Rename("a", "b", s.must)
+	s.settle()
+	s.holds("b", "baaa\x00\x00\x00\x00\x00z")
+	if s.n != 2 {
+		t.Errorf("%d operations were refused, want 2", s.n)
+	}
+}

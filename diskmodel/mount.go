@@ -209,6 +209,8 @@ func (op *operation) rename() {
 	case n.dir != nil && n.holds(toDir):
 		op.fail(ErrIntoItself)
 		return
+	case old == nil && op.refusesName(toDir.dir):
+		return
 	}
 	d.see(entryChange{node: n, from: entry{fromDir, fromBase}, to: entry{toDir, toBase}})
 }

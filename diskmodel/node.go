@@ -28,7 +28,8 @@ type node struct {
 
 	journaled uint64 // up to which change a sync of this node commits the journal
 	failures  syncFailures
-	reserved  int64 // the file has room to grow up to this length; see Inode.Reserve
+	reserved  int64   // the file has room to grow up to this length; see Inode.Reserve
+	holes     extents // see Config.StrictRoom
 }
 
 // A directory has two maps from names to nodes: `entries` is what processes see, and `durable` is
@@ -37,6 +38,7 @@ type directory struct {
 	entries map[string]*node
 	durable map[string]*node
 	names   []string // the sorted names in `entries`; nil if they have changed
+	vacant  int      // how many names it has room for without growing
 }
 
 func newDirectory() *directory {

@@ -326,6 +326,7 @@ func (op *operation) write(bytes int) {
 		bytes = op.fits(bytes)
 	}
 	op.n = int64(bytes)
+	op.noteHoles(op.n)
 	size := n.cache.size
 	n.write(op.p[:bytes], op.off, &d.pages)
 	if bytes > 0 {

@@ -19,17 +19,16 @@ const (
 	// grow.
 	Inodes
 	// Copies is a full disk whose file system copies on write, so that even overwriting needs
-	// space. Nothing can be written at all.
+	// space. Nothing can be written at all. With Mount, nothing can be renamed, cut or removed either.
 	Copies
 )
 
 // shortagePause is how long an operation waits before it is tried again.
 const shortagePause = 50 * time.Millisecond
 
-// SetShortage begins a shortage, or ends it if s is NoShortage. Some of the affected operations
-// wait until the shortage is over (env.Shortage decides which). The others fail with
-// env.ErrNoSpace. A process must not stop itself because of these failures, so Stats.Errors does
-// not count them.
+// SetShortage begins a shortage, or ends it if s is NoShortage. Operations that lack a descriptor
+// wait until the shortage is over. Those that lack room fail with env.ErrNoSpace. A process must not stop
+// itself because of these failures, so Stats.Errors does not count them.
 func (d *Disk) SetShortage(s Shortage) {
 	if d.shortage != s {
 		d.shortage = s
@@ -47,27 +46,41 @@ func (d *Disk) RefusesDescriptor() bool {
 	return true
 }
 
-// lacks returns the shortage that affects an operation. The result `grows` is true if the operation
-// makes a file longer or creates a name.
-func (op *operation) lacks() (short env.Shortage, grows bool) {
+// lacks returns the shortage that affects an operation.
+func (op *operation) lacks() env.Shortage {
 	d := op.disk
 	switch d.shortage {
 	case Descriptors:
 		// A program opens a directory with a call of its own, and then needs no further descriptor to list or sync it.
 		if op.kind == opOpen || (op.kind == opList || op.kind == opSyncDir) && !op.process.program {
-			return env.ShortOfMeans, false
+			return env.ShortOfMeans
 		}
 	case Inodes:
 		if (op.kind == opOpen && op.mode != env.OpenExisting || op.kind == opMkdir) && d.lookup(op.name) == nil {
-			return env.ShortOfRoom, true
+			return env.ShortOfRoom
 		}
 	case Copies:
-		if op.kind == opWrite && len(op.p) > 0 || op.kind == opTruncate && op.off > op.node.cache.size {
-			return env.ShortOfRoom, op.off+int64(len(op.p)) > op.node.cache.size
+		if op.needsCopy() {
+			return env.ShortOfRoom
 		}
 	case NoShortage:
 	}
-	return env.NoShortage, false
+	return env.NoShortage
+}
+
+// needsCopy reports whether a file system that copies on write refuses the operation when it is full. Such file systems
+// keep a reserve for changes that free room, so programs need not survive their failure. The engine does.
+func (op *operation) needsCopy() bool {
+	switch op.kind {
+	case opWrite:
+		return len(op.p) > 0
+	case opTruncate:
+		return op.off > op.node.cache.size || !op.process.program
+	case opRename, opRemove:
+		return !op.process.program
+	default:
+		return false
+	}
 }
 
 // waits reports whether an operation must wait until the current shortage is over, and postpones it
@@ -77,11 +90,11 @@ func (op *operation) waits() bool {
 	if d.shortage == NoShortage || op.err != nil || d.lost {
 		return false
 	}
-	short, grows := op.lacks()
+	short := op.lacks()
 	if short == env.NoShortage {
 		return false
 	}
-	if short.Waits(grows) && !op.process.program {
+	if short == env.ShortOfMeans && !op.process.program {
 		d.stats.Waits++
 		op.queue.timer = d.kernel.After(shortagePause, op.expire)
 		return true

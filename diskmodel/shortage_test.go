@@ -49,11 +49,13 @@ func TestShortages(t *testing.T) {
 
 	s.SetShortage(Copies)
 	f.WriteAt([]byte("c"), 5, s.refused)
-	f.WriteAt([]byte("cc"), 2, works)
-	f.Sync(works) // this sync waits for the write before it
-	over(2, 1)
-	s.holds("a", "baccb")
-	if stats := s.Stats(); stats.Errors != 0 || stats.Waits == 0 || stats.NoSpace != 3 {
+	f.WriteAt([]byte("cc"), 2, s.refused)
+	f.Truncate(1, s.refused)
+	s.mount.Rename("a", "b", s.refused)
+	s.mount.Remove("a", s.refused)
+	over(0, 5)
+	s.holds("a", "baaab")
+	if stats := s.Stats(); stats.Errors != 0 || stats.Waits == 0 || stats.NoSpace != 7 {
 		t.Errorf("%+v: a shortage is no reason to stop", stats)
 	}
 }

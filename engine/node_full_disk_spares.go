@@ -1,17 +1,18 @@
 package engine
 
 import (
+	"errors"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
 )
 
 // After a heavy load, the journal keeps additional spare files. They give way to other files that
 // need room: logs, checkpoints, compactions, snapshots, repairs, new replicas and the files of a user's
 // state machine. All of these write through a watchedDisk, and try again after a failure.
 //
-// The spares do not give way to a rename or an overwrite that lacks room. The disk repeats such an
-// operation by itself (see env.Shortage), so the node never sees it fail.
+// For a rename or a removal, the journal also gives up its other spares (see insistingDisk).
 
 // yieldFor is how long the journal keeps no additional spares after the disk has refused something.
 const yieldFor = time.Second
@@ -32,4 +33,45 @@ func (n *Node) makeRoom(t *env.Task) (made bool) {
 		t.Sleep(n.env.Clock, n.cfg.Tick) // a file is closed in the background, and keeps its room until then
 	}
 	return made
+}
+
+// insistingDisk is the disk of all parts of a node but the journal. Their renames and removals come when a change can no
+// longer be undone, or are the way to more room. So if one lacks room, the journal makes some, and it is repeated. Other
+// operations overtake it meanwhile, as if it had been requested later.
+type insistingDisk struct {
+	*watchedDisk
+	n *Node
+}
+
+func (d insistingDisk) Rename(from, to string, done func(error)) {
+	d.insist(func(result func(error)) { d.watchedDisk.Rename(from, to, result) }, done)
+}
+
+func (d insistingDisk) Remove(name string, done func(error)) {
+	d.insist(func(result func(error)) { d.watchedDisk.Remove(name, result) }, done)
+}
+
+// RemoveSlowly implements env.SlowRemover.
+func (d insistingDisk) RemoveSlowly(name string, done func(error)) {
+	d.insist(func(result func(error)) { d.watchedDisk.RemoveSlowly(name, result) }, done)
+}
+
+func (d insistingDisk) insist(operation func(result func(error)), done func(error)) {
+	operation(func(err error) {
+		n := d.n
+		if !errors.Is(err, env.ErrNoSpace) || n.service.state == ServiceEnded {
+			done(err)
+			return
+		}
+		if n.journal != nil {
+			n.journal.MakeRoom()
+		}
+		n.env.Clock.AfterFunc(journal.RefusalPause, func() {
+			if n.service.state == ServiceEnded { // the directory may belong to another node by now
+				done(err)
+				return
+			}
+			d.insist(operation, done)
+		})
+	})
 }

@@ -51,7 +51,9 @@ func (n *Node) openJournal(t *env.Task) error {
 	}
 	n.pool = wal.NewPool(n.cfg.MaxOpenFiles, n.cfg.IdleClose)
 	n.tails = wal.NewTails(n.cfg.LogTailsBytes)
-	j, err := journal.Open(t, n.env, n.cfg.journalConfig(), identity(&n.cfg), n.expected(), &n.tasks, n.fail)
+	e := n.env
+	e.Disk = n.disk
+	j, err := journal.Open(t, e, n.cfg.journalConfig(), identity(&n.cfg), n.expected(), &n.tasks, n.fail)
 	if err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ func (d drill) schedule(seed uint64) cluster.Schedule {
 	s.Limits = map[string]int64{}
 	drawKafkaClients(&s.Workload, draw)
 	s.Disk.SlowRemovalNs = int64(pick(sim.NewRand(seed, "slow removal", 0), 0, 20*time.Millisecond))
+	s.Disk.StrictRoom = sim.NewRand(seed, "strict room", 0).Chance(3, 4)
 
 	d.press(&s, draw)
 

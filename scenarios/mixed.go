@@ -50,6 +50,7 @@ func mixed() Scenario {
 			}
 			chooseLosses(&s, sim.NewRand(seed, "mixed.losses", 0))
 			s.Disk.SlowRemovalNs = int64(pick(sim.NewRand(seed, "mixed.removals", 0), 0, 0, 0, 20*time.Millisecond))
+			s.Disk.StrictRoom = sim.NewRand(seed, "mixed.room", 0).Chance(1, 2)
 			return s
 		},
 	}

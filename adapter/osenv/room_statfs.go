@@ -12,5 +12,13 @@ func Room(dir string) (free, size uint64, ok bool) {
 	if unix.Statfs(dir, &s) != nil {
 		return 0, 0, false
 	}
-	return s.Bavail * uint64(s.Bsize), s.Blocks * uint64(s.Bsize), true
+	return roomOf(&s)
+}
+
+func roomOf(s *unix.Statfs_t) (free, size uint64, ok bool) {
+	size = s.Blocks * blockBytes(s)
+	if size == 0 { // ramfs, a tmpfs without a limit and many FUSE file systems report no size
+		return 0, 0, false
+	}
+	return s.Bavail * blockBytes(s), size, true
 }

@@ -30,28 +30,10 @@ func shortageOf(err error) env.Shortage {
 }
 
 // waits reports whether a failed operation should be repeated. A sync is never repeated, because
-// the failed sync may have lost data, and the next one would not report the loss (see
-// env.Shortage).
+// the failed sync may have lost data, and the next one would not report the loss.
 func (op *operation) waits() bool {
-	short := shortageOf(op.err)
-	if _, unsynced := errors.AsType[syncError](op.err); unsynced || short == env.NoShortage || op.verb == verbSync || op.verb == verbClose {
-		return false
-	}
-	return short.Waits(op.grows())
-}
-
-// grows reports whether the operation might need more disk space: it might create a file or
-// directory, or make a file longer.
-func (op *operation) grows() bool {
-	switch op.verb {
-	case verbOpen, verbMkdir:
-		return true
-	case verbWrite, verbTruncate:
-		info, err := op.file.os.Stat()
-		return err != nil || op.off+int64(len(op.p)) > info.Size()
-	default:
-		return false
-	}
+	_, unsynced := errors.AsType[syncError](op.err)
+	return shortageOf(op.err) == env.ShortOfMeans && !unsynced && op.verb != verbSync && op.verb != verbClose
 }
 
 // retry executes an operation. As long as the operation fails and its method `waits` returns true,
@@ -76,8 +58,7 @@ func (d *Disk) pause() bool {
 	}
 }
 
-// shortage holds what the status reports about operations that wait for disk space, memory or file
-// descriptors.
+// shortage holds what the status reports about operations that wait for memory or file descriptors.
 type shortage struct {
 	waits    uint64    // number of times that an operation was repeated
 	last     error     // error that last caused an operation to be repeated
@@ -100,8 +81,8 @@ func (d *Disk) noteShortage(err error) {
 	}
 }
 
-// Shortage returns how often the disk has repeated an operation because the system lacked disk
-// space, memory or file descriptors. If an operation is waiting at the moment, Shortage also
+// Shortage returns how often the disk has repeated an operation because the system lacked
+// memory or file descriptors. If an operation is waiting at the moment, Shortage also
 // returns the error of this operation. Shortage may be called from any goroutine.
 func (d *Disk) Shortage() (waits uint64, now error) {
 	d.tally.mu.Lock()

@@ -138,14 +138,17 @@ func (l *Log) renewNote(t *env.Task) error {
 func (l *Log) writeNote(t *env.Task) error {
 	n := &l.note
 	end, at, base := l.end, l.appended, l.wal.Active()
-	n.counter++
-	if err := l.writeSlot(t, n.counter, end); err != nil {
+	if err := l.writeSlot(t, n.counter+1, end); err != nil {
 		return err
 	}
+	n.counter++
 	n.end, n.at, n.base = max(n.end, end), at, base
 	l.cfg.Trace(env.Event{Kind: env.EventDurableEnd, Offset: end})
 	return nil
 }
+
+// errNoteRefused means that the disk had no room to overwrite a slot. Unlike a failed sync, that can be tried again.
+var errNoteRefused = fmt.Errorf("the slot was not written: %w", env.ErrNoSpace)
 
 // writeSlot writes one slot and syncs it.
 func (l *Log) writeSlot(t *env.Task, counter uint64, end int64) error {
@@ -154,7 +157,9 @@ func (l *Log) writeSlot(t *env.Task, counter uint64, end int64) error {
 		return err
 	}
 	defer f.Close()
-	if err := t.WriteAt(f, encodeSlot(counter, end), slotApart*int64(counter%2)); err != nil {
+	if err := t.WriteAt(f, encodeSlot(counter, end), slotApart*int64(counter%2)); errors.Is(err, env.ErrNoSpace) {
+		return errNoteRefused
+	} else if err != nil {
 		return err
 	}
 	return t.Sync(f)
@@ -202,7 +207,7 @@ func (l *Log) noteNow() {
 		if l.closed {
 			return
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, errNoteRefused) {
 			l.failed(fmt.Errorf("direct: record the durable end: %w", err))
 			return
 		}

@@ -33,6 +33,9 @@ const (
 // To make a created, renamed or removed entry durable, call SyncDir for its directory. If the power
 // fails before this call has completed, the entry may survive, vanish, or (after a rename) have its
 // old name.
+//
+// Any operation may fail with ErrNoSpace. A rename needs room if its directory has to grow, and an overwrite if the
+// file has a hole there, or if the file system copies on write.
 type Disk interface {
 	Open(name string, mode OpenMode, done func(File, error))
 	// Rename changes the name of a file or directory. It replaces the file that has the new

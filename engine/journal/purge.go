@@ -2,6 +2,7 @@ package journal
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -183,11 +184,14 @@ func (j *Journal) rollFreesStale() bool {
 func (j *Journal) erasePiece(t *env.Task, f *file) error {
 	name, n := f.name, min(zeroChunkBytes, f.size-f.zeroBytes)
 	err := t.WriteAt(f.handle, zeros[:n], f.zeroBytes)
+	if errors.Is(err, env.ErrNoSpace) {
+		return err
+	}
 	if err == nil {
 		err = t.Sync(f.handle)
 	}
 	if err != nil {
-		// Even a lack of space stops the journal here, because it may have lost the write of a head.
+		// A sync that lacks space stops the journal, too, because it may have lost the write of a head.
 		err = fmt.Errorf("journal: erase %s: %w", name, err)
 		j.stop(err)
 		return err

@@ -340,11 +340,14 @@ func (r *recovery) openSpares(numbers []uint64) error {
 			return err
 		}
 		if f.size == j.cfg.FileBytes && len(j.spares.ready) < j.cfg.Spares {
-			if err := r.clearHeads(f); err != nil {
+			err := r.clearHeads(f)
+			if err == nil {
+				j.spares.ready = append(j.spares.ready, f)
+				continue
+			}
+			if !errors.Is(err, env.ErrNoSpace) { // a spare that cannot be overwritten is of more use as room
 				return err
 			}
-			j.spares.ready = append(j.spares.ready, f)
-			continue
 		}
 		if err := j.remove(r.t, f); err != nil {
 			return err
@@ -461,7 +464,7 @@ func (r *recovery) nameAgain(f *file) error {
 	spare := spareName(j.cfg.Dir, j.spares.next)
 	j.spares.next++
 	for _, names := range [][2]string{{f.name, spare}, {spare, f.name}} {
-		if err := r.t.Rename(j.env.Disk, names[0], names[1]); err != nil {
+		if err := j.rename(r.t, names[0], names[1]); err != nil {
 			return fmt.Errorf("journal: rename %s to %s: %w", names[0], names[1], err)
 		}
 	}

@@ -87,14 +87,14 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 	f.oldest, f.headEnd, f.begin, f.end = h.oldest, h.end, h.durableEnd, h.durableEnd
 	j.account.resize(f, max(f.size, f.end))
 	j.traceFile(env.EventWritten, name, h, written)
-	if err := t.WriteAt(f.handle, b, 0); err != nil {
+	if err := j.overwrite(t, f.handle, b, 0); err != nil {
 		return nil, nil, fmt.Errorf("journal: write head of %s: %w", name, err)
 	}
 	if err := t.Sync(f.handle); err != nil {
 		return nil, nil, fmt.Errorf("journal: sync head of %s: %w", name, err)
 	}
 	f.name = name
-	if err := t.Rename(j.env.Disk, spare, name); err != nil {
+	if err := j.rename(t, spare, name); err != nil {
 		return nil, nil, fmt.Errorf("journal: rename %s to %s: %w", spare, name, err)
 	}
 	if err := t.SyncDir(j.env.Disk, j.cfg.Dir); err != nil {

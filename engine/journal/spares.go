@@ -43,17 +43,18 @@ type spares struct {
 
 	saveSpace bool // see Journal.SaveSpace
 	yielding  bool // an additional spare is being removed
+	refusals  refusals
 }
 
 // spaceRetry is the time between two attempts to create a spare file while the disk is full.
 const spaceRetry = 250 * time.Millisecond
 
 // NoSpace reports whether the disk is full and fewer than Config.ReserveSpares prepared files
-// (spares) are left. The caller must then refuse new records, but may still append small entries,
-// such as those that free space. Once the last file is full, the journal acknowledges nothing until
-// there is room again.
+// (spares) are left, or whether it refuses even renames or overwrites. The caller must then refuse new
+// records, but may still append small entries, such as those that free space. Once the last file is full,
+// the journal acknowledges nothing until there is room again.
 func (j *Journal) NoSpace() bool {
-	return j.spares.noSpace && len(j.spares.ready) < min(j.cfg.ReserveSpares, j.cfg.Spares)
+	return j.starves() || (j.spares.noSpace && len(j.spares.ready) < min(j.cfg.ReserveSpares, j.cfg.Spares))
 }
 
 // Cramped reports whether the disk is full and at most one prepared file (a spare) is left. The
@@ -126,6 +127,12 @@ func (j *Journal) fillSpares(t *env.Task) error {
 	for j.failed == nil && !j.closed() {
 		if f := j.takeRetired(); f != nil {
 			if err := j.recycle(t, f); err != nil {
+				return err
+			}
+			continue
+		}
+		if j.owesSpare() {
+			if err := j.yieldSpare(t); err != nil {
 				return err
 			}
 			continue
@@ -288,6 +295,9 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 
 // makeSpare creates a file full of zeros.
 func (j *Journal) makeSpare(t *env.Task, size int64) (*file, error) {
+	if j.starves() {
+		return nil, env.ErrNoSpace
+	}
 	s := &j.spares
 	name := spareName(j.cfg.Dir, s.next)
 	s.next++
@@ -400,7 +410,7 @@ func (j *Journal) remove(t *env.Task, f *file) error {
 	}
 	f.handle.Close()
 	if err == nil || errors.Is(err, env.ErrNoSpace) { // some file systems need room to shorten a file
-		err = t.Remove(j.env.Disk, f.name)
+		err = j.insist(t, func() error { return t.Remove(j.env.Disk, f.name) })
 	}
 	if err != nil {
 		return fmt.Errorf("journal: remove %s: %w", f.name, err)

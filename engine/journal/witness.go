@@ -130,7 +130,7 @@ func (j *Journal) writeSlot(t *env.Task) error {
 	w.counter++
 	slot := make([]byte, sectorBytes)
 	w.put(slot)
-	if err := t.WriteAt(j.witness.handle, slot, w.place().offset); err != nil {
+	if err := j.overwrite(t, j.witness.handle, slot, w.place().offset); err != nil {
 		return fmt.Errorf("journal: write %s: %w", name, err)
 	}
 	if err := t.Sync(j.witness.handle); err != nil {

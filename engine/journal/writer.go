@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -43,6 +44,8 @@ type writer struct {
 	inFlight    batchInFlight
 	began       time.Duration // when the batch or file in flight was begun
 	flushPosted bool
+	encoded     []byte // the batch in flight
+	refused     bool   // the disk has had no room for it
 
 	wishes     reason // why a file should be begun before the next batch
 	lacksFile  bool   // the journal's limit prevents a file that is needed
@@ -306,12 +309,19 @@ func (j *Journal) submit() {
 	if batch.seal {
 		j.stats.Seals++
 	}
-	f.handle.WriteAt(b, j.writer.offset, j.writer.onWritten)
+	j.writer.encoded = b
+	j.writeBatch()
+}
+
+func (j *Journal) writeBatch() {
+	f := j.current()
+	f.handle.WriteAt(j.writer.encoded, j.writer.offset, j.writer.onWritten)
 	f.handle.Sync(j.writer.onSynced)
 }
 
 func (j *Journal) written(err error) {
-	if err != nil {
+	j.writer.refused = errors.Is(err, env.ErrNoSpace)
+	if err != nil && !j.writer.refused {
 		j.stop(fmt.Errorf("journal: write %s at %d: %w", j.current().name, j.writer.offset, err))
 	}
 }
@@ -320,7 +330,22 @@ func (j *Journal) synced(err error) {
 	if err != nil {
 		j.stop(fmt.Errorf("journal: sync %s: %w", j.current().name, err))
 	}
+	if j.writer.refused && j.failed == nil {
+		j.writeAgain()
+		return
+	}
+	j.writer.encoded = nil
 	j.batchDurable()
+}
+
+// writeAgain repeats the batch in flight after a pause.
+func (j *Journal) writeAgain() {
+	j.MakeRoom()
+	j.env.Clock.AfterFunc(RefusalPause, func() {
+		if j.failed == nil && !j.closed() {
+			j.writeBatch()
+		}
+	})
 }
 
 // batchDurable is called after the sync of a batch. The batch is durable unless the journal has

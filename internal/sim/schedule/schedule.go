@@ -191,6 +191,8 @@ type Disk struct {
 	// SlowRemovalNs is the longest time for which the engine's disk delays the removal of a file that is not
 	// urgent. Sensible values are up to 100 ms.
 	SlowRemovalNs int64 `json:"slowRemovalNs,omitempty"`
+	// StrictRoom lets a full disk of the engine refuse renames and writes into holes (diskmodel.Config.StrictRoom).
+	StrictRoom bool `json:"strictRoom,omitempty"`
 }
 
 // Clock limits how wrong the clocks of a node can be while no fault affects them. Each clock can be

@@ -112,5 +112,6 @@ func (w *World) diskConfig() diskmodel.Config {
 	cfg.Read, cfg.Write, cfg.Entry = latency(d.WriteNs), latency(d.WriteNs), latency(d.WriteNs)
 	cfg.Sync, cfg.SyncDir = latency(d.SyncNs), latency(d.SyncNs)
 	cfg.SlowRemoval = time.Duration(d.SlowRemovalNs)
+	cfg.StrictRoom = d.StrictRoom
 	return cfg
 }

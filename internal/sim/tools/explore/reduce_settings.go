@@ -47,6 +47,7 @@ func defaultEdits() []Edit {
 		func(s *schedule.Schedule) { s.Network.BaseNs = usual.Network.BaseNs },
 		func(s *schedule.Schedule) { s.Disk.TailPPM, s.Disk.TailNs = 0, 0 },
 		func(s *schedule.Schedule) { s.Disk.SlowRemovalNs = 0 },
+		func(s *schedule.Schedule) { s.Disk.StrictRoom = false },
 		func(s *schedule.Schedule) { s.Disk.JitterNs = 0 },
 		func(s *schedule.Schedule) { s.Disk.WriteNs = usual.Disk.WriteNs },
 		func(s *schedule.Schedule) { s.Disk.SyncNs = usual.Disk.SyncNs },

@@ -50,7 +50,8 @@ func (p *page) hardware(s *schedule.Schedule, row func(...string)) {
 		chance(n.DuplicatePPM, "duplicated"), chance(n.ReorderPPM, "reordered"), chance(n.CorruptPPM, "corrupted"),
 		chance(n.SplitPPM, "split"), chance(n.JoinPPM, "joined"), bandwidth(n.BytesPerSecond), size("queues of ", n.QueueBytes))
 	optional(row, "disk", timed("write ", d.WriteNs), timed("sync ", d.SyncNs), timed("each plus up to ", d.JitterNs),
-		late(d.TailPPM, d.TailNs), timed("removals plus up to ", d.SlowRemovalNs))
+		late(d.TailPPM, d.TailNs), timed("removals plus up to ", d.SlowRemovalNs),
+		map[bool]string{true: "renames and holes need room"}[d.StrictRoom])
 	optional(row, "clocks", timed("wall clocks wrong by up to ", s.Clock.WallSpreadNs), counted("drift up to ", s.Clock.DriftPPM, " ppm"))
 	if s.Locks.SlowPPM > 0 {
 		optional(row, "locks", chance(s.Locks.SlowPPM, "of the places slow"), timed("delays up to ", s.Locks.DelayNs))

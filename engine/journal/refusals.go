@@ -1,0 +1,76 @@
+package journal
+
+import (
+	"errors"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// A full disk may refuse even a rename or an overwrite. Without these, the node can neither start nor delete records,
+// so waiting for room might never end. Therefore the journal gives up its spares for them, one at a time.
+
+const (
+	// RefusalPause is the time after which such an operation is tried again.
+	RefusalPause = 50 * time.Millisecond
+	// yieldEvery is how long the room of one spare must have been in vain before the next one goes.
+	yieldEvery = time.Second
+)
+
+// refusals is what the journal knows about operations that cannot do without room.
+type refusals struct {
+	until   time.Duration // one counts as waiting until this time, and no new spare takes its room
+	owed    bool          // a spare has to go
+	yieldAt time.Duration // no further one goes before this time
+}
+
+// MakeRoom gives up a spare, because the disk has refused an operation without which no room can be freed. The caller
+// must try again after RefusalPause, and call MakeRoom again after each refusal.
+func (j *Journal) MakeRoom() {
+	r := &j.spares.refusals
+	now := j.env.Clock.Monotonic()
+	r.until = now + spaceRetry
+	r.owed = now >= r.yieldAt
+	if r.owed {
+		j.prepareSpares()
+	}
+}
+
+// starves reports whether such an operation waits.
+func (j *Journal) starves() bool { return j.env.Clock.Monotonic() < j.spares.refusals.until }
+
+// owesSpare reports whether yieldSpare has to be called.
+func (j *Journal) owesSpare() bool {
+	return j.spares.refusals.owed && j.starves() && len(j.spares.ready) > 0
+}
+
+func (j *Journal) yieldSpare(t *env.Task) error {
+	s := &j.spares
+	last := len(s.ready) - 1
+	f := s.ready[last]
+	s.ready = s.ready[:last]
+	err := j.remove(t, f)
+	s.refusals.owed = false
+	s.refusals.yieldAt = j.env.Clock.Monotonic() + yieldEvery
+	return err
+}
+
+// insist repeats an operation for as long as the disk has no room for it.
+func (j *Journal) insist(t *env.Task, operation func() error) error {
+	for {
+		err := operation()
+		if !errors.Is(err, env.ErrNoSpace) || j.failed != nil || j.closed() {
+			return err
+		}
+		j.MakeRoom()
+		t.Sleep(j.env.Clock, RefusalPause)
+	}
+}
+
+func (j *Journal) overwrite(t *env.Task, f env.File, p []byte, off int64) error {
+	return j.insist(t, func() error { return t.WriteAt(f, p, off) })
+}
+
+func (j *Journal) rename(t *env.Task, from, to string) error {
+	return j.insist(t, func() error { return t.Rename(j.env.Disk, from, to) })
+}
