@@ -79,7 +79,7 @@ func (c *kafkaPortConn) serve() {
 	}
 	p := c.port.p
 	c.busy = true
-	p.watched().answerKafka(request[4:], p.Monotonic()-c.opened, func(answer []byte, closes bool) {
+	p.watched().answerKafka(request[4:], p.Monotonic()-c.opened, nil, func(answer []byte, closes bool) {
 		if c.tcp == nil || !p.Alive() {
 			return
 		}

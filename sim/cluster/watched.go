@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -115,21 +116,39 @@ type kafkaListener struct {
 // requestTakes is the time that a node spends with each Kafka request, as far as quotas are concerned.
 const requestTakes = 5 * time.Millisecond
 
-// AnswerKafka answers a Kafka request. The parameter b contains the request without the length that
-// precedes it on a connection. It must be called on the event loop of the process.
-func (n watchedNode) AnswerKafka(b []byte, done func(answer []byte)) {
-	n.answerKafka(b, 0, func(answer []byte, _ bool) { done(answer) })
+// AnswerKafka implements clients.Node.
+func (n watchedNode) AnswerKafka(on *clients.Connection, b []byte, done func(answer []byte)) (accepted bool) {
+	var session *kafka.FetchSession
+	if on != nil {
+		server := n.listener().server
+		if on.Server != nil && on.Server != server {
+			return false
+		}
+		on.Server = server
+		session = &on.Session
+	}
+	n.answerKafka(b, 0, session, func(answer []byte, _ bool) { done(answer) })
+	return true
 }
 
-// answerKafka is AnswerKafka for a connection of the given age. It also tells done() whether to close the connection
-// instead of sending the answer.
-func (n watchedNode) answerKafka(b []byte, age time.Duration, done func(answer []byte, closes bool)) {
+func (n watchedNode) listener() *kafkaListener {
 	p := n.p
 	if p.kafka == nil {
 		p.kafka = &kafkaListener{server: kafka.NewServer(n)}
 		p.kafka.server.Clock = p.of.Clock()
-		p.kafka.server.Protected, p.kafka.server.SuperUsers = true, []string{access.UserPrefix + clients.SuperUser}
+		p.kafka.server.Protected = true
+		p.kafka.server.SuperUsers = []string{access.UserPrefix + clients.SuperUser}
 	}
+	return p.kafka
+}
+
+// answerKafka answers a request on a connection of the given age. The request does not begin with its length. It also
+// tells done() whether to close the connection instead of sending the answer.
+func (n watchedNode) answerKafka(
+	b []byte, age time.Duration, session *kafka.FetchSession, done func(answer []byte, closes bool),
+) {
+	p := n.p
+	l := n.listener()
 	r, err := kafka.ReadRequest(b)
 	if err != nil {
 		p.c.found.Violate(clients.OracleKafka, "a node cannot read a client's request: "+err.Error())
@@ -138,16 +157,17 @@ func (n watchedNode) answerKafka(b []byte, age time.Duration, done func(answer [
 	name, host, _ := strings.Cut(r.Client, "@")
 	r.Principal, r.Host, r.Spent = access.UserPrefix+name, host, requestTakes
 	r.Age = age
-	r.Open(&p.kafka.opener)
+	r.Session = session
+	r.Open(&l.opener)
 	judge := p.c.judge.Kafka.Asked(p.Process, r, b)
-	p.kafka.server.Handle(r, func(a *kafka.Response) {
+	l.server.Handle(r, func(a *kafka.Response) {
 		if a == nil {
 			p.c.found.Violate(clients.OracleKafka, "a node gives no response although the client waits for one")
 			return
 		}
 		a.Finish()
 		judge(a)
-		b := a.AppendTo(nil)
+		b := slices.Concat(a.Pieces(nil)...)
 		closes := a.Close
 		a.Release()
 		done(b, closes)

@@ -79,8 +79,9 @@ type Node interface {
 	NewProducerID(timeout time.Duration, done func(id int64, code engine.Code))
 	AskMetadata(topics []string, timeout time.Duration, done func(engine.MetadataResponse))
 	// AnswerKafka answers a request in Kafka's protocol. The request does not begin with its length, but the
-	// answer does.
-	AnswerKafka(request []byte, done func(answer []byte))
+	// answer does. `on` is nil unless the request is a fetch in a session. The result is false, and nothing
+	// is answered, if that connection was to an earlier process.
+	AnswerKafka(on *Connection, request []byte, done func(answer []byte)) (accepted bool)
 }
 
 // anyNode returns a random node.

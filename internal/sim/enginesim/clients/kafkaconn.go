@@ -65,6 +65,7 @@ type kafkaConn struct {
 	batches     kafkaBatches
 	fetches     kafkaFetches
 	nearby      nearby
+	sessions    map[env.NodeID]*fetchSession
 }
 
 var _ client.Conn = (*kafkaConn)(nil)
@@ -76,11 +77,31 @@ const SuperUser = "sim"
 // exchange sends a request to a node. When the response arrives, it decodes the response and passes
 // it to done(). After an error of the connection, it calls failed().
 func (n *kafkaConn) exchange(node env.NodeID, request kmsg.Request, done func(kmsg.Response), failed func(error)) *Attempt {
+	s := n.sessionFor(node, request)
+	if s == nil {
+		return n.exchangeOn(nil, node, request, done, failed)
+	}
+	return n.exchangeOn(&s.far, node, s.shorten(request.(*kmsg.FetchRequest)), func(response kmsg.Response) {
+		a := response.(*kmsg.FetchResponse)
+		if a.ErrorCode != 0 {
+			n.garbled(node, request, fmt.Errorf("its session is refused with the error code %d", a.ErrorCode))
+		} else if problem := s.complete(a); problem != "" {
+			n.garbled(node, request, errors.New(problem))
+		} else {
+			done(a)
+		}
+	}, failed)
+}
+
+// exchangeOn is exchange on a connection with a fetch session, or on any other one if that is nil.
+func (n *kafkaConn) exchangeOn(
+	on *Connection, node env.NodeID, request kmsg.Request, done func(kmsg.Response), failed func(error),
+) *Attempt {
 	n.correlation++
 	correlation := n.correlation
 	sent := kmsg.NewRequestFormatter(kmsg.FormatterClientID(cmp.Or(n.user, SuperUser))).AppendRequest(nil, request, correlation)
 	return n.c.SendKafka(n.from, node, len(sent), func(to Node, reply func(int, func())) {
-		to.AnswerKafka(sent[4:], func(answer []byte) {
+		accepted := to.AnswerKafka(on, sent[4:], func(answer []byte) {
 			reply(len(answer), func() {
 				n.c.Judged(OracleKafka, 1)
 				response, err := readKafka(request, correlation, answer)
@@ -91,6 +112,9 @@ func (n *kafkaConn) exchange(node env.NodeID, request kmsg.Request, done func(km
 				done(response)
 			})
 		})
+		if !accepted {
+			reply(0, func() { failed(client.ErrNotSent) })
+		}
 	}, failed)
 }
 
