@@ -12,7 +12,7 @@ import (
 // Events.Admit). It asks only before the node takes part for the first time. No other node has
 // received a message from the node's replicas by then, so the node can still be stopped without harm.
 func (n *Node) admit(t *env.Task, groups []journal.Recovered) error {
-	if slices.ContainsFunc(groups, spoke) || len(groups) == 0 {
+	if slices.ContainsFunc(groups, n.tookPart) || len(groups) == 0 {
 		n.begun = true
 		return nil
 	}
@@ -43,6 +43,19 @@ func (n *Node) Begun() bool { return n.begun }
 func (n *Node) Unused() bool {
 	used := func(p *partition) bool { return !p.serves() || !p.replica.Unused() }
 	return n.begun && n.Ready() && len(n.replicated) > 0 && !slices.ContainsFunc(n.replicated, used)
+}
+
+// tookPart reports whether a replica shows that this is not the node's first start. All replicas may be without a term
+// and entries even then, if they have just been made to replace others.
+func (n *Node) tookPart(g journal.Recovered) bool {
+	if spoke(g) || (n.managed != nil && g.Group != metadataGroup) { // only a running node makes such a group
+		return true
+	}
+	p := n.byGroup[g.Group]
+	if g.Blank || p == nil || !p.serves() {
+		return false
+	}
+	return p.replica.Membership().Node(g.Replica) == 0 // its group has granted it a fresh id
 }
 
 // spoke reports whether a replica may ever have sent a message. That is possible if it has a term
