@@ -73,9 +73,10 @@ type segment struct {
 
 	// standIns are the old segments that this compacted segment replaces. Readers use them until
 	// the new file is on this disk. After that, standIns is nil (swap.go).
-	standIns []*segment
-	job      *compactionJob // the compaction that writes the file of this segment; nil once it has ended
-	missing  bool           // this replica could not write the file, and has to fetch it
+	standIns   []*segment
+	job        *compactionJob // the compaction that writes the file of this segment; nil once it has ended
+	missing    bool           // this replica could not write the file, and has to fetch it
+	bequeathed bool           // its files now belong to a newer segment; see Log.inherit
 }
 
 // SegmentInfo describes one segment, including bytes that are only in memory.

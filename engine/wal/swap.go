@@ -109,7 +109,6 @@ func (l *Log) settle(j *compactionJob) {
 	}
 	j.files = nil
 	l.lackAll(j, cmp.Or(j.err, errOtherBytes))
-	l.forgetSources(j)
 	if j.triesAgain() && l.awaited(j) {
 		// The disks of the other replicas may have been full, too, and then no replica has the
 		// files. So this replica tries again to write them.
@@ -157,13 +156,31 @@ func (l *Log) keeps(s *segment) bool {
 	return slices.Contains(l.segments, s) || slices.Contains(l.trimmed, s)
 }
 
-// lackAll calls the method `lack` for each new segment of the compaction j that has no file yet.
+// lackAll finds another source for each new segment of the compaction j that has no file yet.
 func (l *Log) lackAll(j *compactionJob, why error) {
 	for _, s := range j.target {
-		if s.standIns != nil {
+		if s.standIns != nil && !l.inherit(s) {
 			l.lack(s, why)
 		}
 	}
+	l.forgetSources(j)
+}
+
+// inherit gives a new segment the file of an old one with the same bytes, and reports whether there is one. A compaction
+// often leaves most segments as they were. A replica that fetched them again after each one might never have them all.
+//
+// The new segment is trimmed after the old one, so the file stays for as long as either needs it.
+func (l *Log) inherit(s *segment) bool {
+	old := s.stored(s.Base)
+	if s.missing || !old.same(s.extent) || !old.verified || old.marked || old.bequeathed || !slices.Contains(l.segments, s) {
+		return false
+	}
+	old.bequeathed = true
+	s.Generation = old.Generation
+	s.file = l.newHandle(s.extent)
+	s.verified = true
+	l.gotFile(s)
+	return true
 }
 
 // lack is called if this replica could not write the file of a compacted segment. The replica then

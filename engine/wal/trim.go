@@ -79,6 +79,10 @@ func (l *Log) removeSegments(trimmed []*segment) {
 			continue // the segment has no file yet; a compaction may be writing a file with its name
 		}
 		l.dropWaiting(s)
+		if s.bequeathed {
+			s.file.retire(nil)
+			continue
+		}
 		s.file.retire(func() {
 			names := []string{s.fileName(), s.indexFile()}
 			if s.marked {
