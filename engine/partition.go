@@ -161,6 +161,15 @@ func (p *partition) trace(e env.Event) {
 // find returns the partition that a request is for. If the partition is not available on this node,
 // it returns the error code for the response.
 func (n *Node) find(topic string, number int32) (*partition, Code) {
+	p, code := n.findAny(topic, number)
+	if code == None && p.log == nil {
+		return nil, UnknownTopicOrPartition
+	}
+	return p, code
+}
+
+// findAny is like find, but also finds the partitions that are no logs, such as those of coordinators.
+func (n *Node) findAny(topic string, number int32) (*partition, Code) {
 	spec := n.lookUp(topic, number)
 	if spec == nil {
 		return nil, UnknownTopicOrPartition
@@ -171,9 +180,6 @@ func (n *Node) find(topic string, number int32) (*partition, Code) {
 	p := n.partitionOf(spec.Group)
 	if p == nil {
 		return nil, NotLeaderOrFollower
-	}
-	if p.log == nil {
-		return nil, UnknownTopicOrPartition
 	}
 	return p, None
 }

@@ -51,7 +51,7 @@ func (n *Node) transferTimeout() time.Duration {
 // If the other node does not answer, is getting a snapshot, or Kafka clients cannot find it, the transfer begins when that
 // has changed. Until then, this node accepts records.
 func (n *Node) TransferLeader(topic string, number int32, to env.NodeID, done func(Code)) {
-	p, code := n.find(topic, number)
+	p, code := n.findAny(topic, number)
 	switch {
 	case code != None:
 		done(code)
