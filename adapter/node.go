@@ -201,6 +201,7 @@ func (n *Node) run(p *ports) {
 
 			KnowsCluster: func(bool) { n.updateKafka() },
 		})
+		n.tracer.engine = n.engine
 	})
 	if n.cfg.servesKafka() {
 		connections /= 2 // the other half is for Kafka clients

@@ -4,10 +4,12 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -18,6 +20,7 @@ import (
 // goroutines.
 type tracer struct {
 	log     *slog.Logger
+	engine  *engine.Node // nil while the node is being made; only used on the event loop
 	events  [env.EventKinds]atomic.Uint64
 	written atomic.Uint64 // bytes written to the journal
 	records atomic.Uint64 // number of acknowledged records
@@ -87,11 +90,9 @@ func (t *tracer) Trace(e env.Event) {
 	case env.EventBooted:
 		t.log.Debug("node recovered", "incarnation", e.Incarnation())
 	case env.EventRole:
-		t.logReplica(slog.LevelInfo, "role", e, "role", e.Role.String(), "leader", uint64(e.Peer))
+		t.logReplica(slog.LevelInfo, "role", e, "role", e.Role.String(), "leader", t.nodeOf(e.Group, e.Peer))
 	case env.EventISR:
-		if t.log.Enabled(context.Background(), slog.LevelInfo) {
-			t.log.Info("in-sync replicas", "group", uint64(e.Group), "term", e.Term, "nodes", append([]env.NodeID(nil), e.Set...))
-		}
+		t.logGroup(slog.LevelInfo, "in-sync replicas", e.Group, "term", e.Term, "nodes", slices.Clone(e.Set))
 	case env.EventTornTail:
 		t.log.Warn("removed an incomplete write from the end of a file", "file", e.File, "offset", e.Offset)
 	case env.EventResynced:
@@ -126,9 +127,9 @@ func (t *tracer) logFenced(e env.Event) {
 func (t *tracer) logStorage(e env.Event) {
 	switch e.Kind {
 	case env.EventDamaged:
-		t.log.Warn("file is damaged", "group", uint64(e.Group), "file", e.File, "offset", e.Offset, "reason", e.Text)
+		t.logGroup(slog.LevelWarn, "file is damaged", e.Group, "file", e.File, "offset", e.Offset, "reason", e.Text)
 	case env.EventRepaired:
-		t.log.Info("file is repaired", "group", uint64(e.Group), "file", e.File, "what", e.Text)
+		t.logGroup(slog.LevelInfo, "file is repaired", e.Group, "file", e.File, "what", e.Text)
 	case env.EventUnrepairable:
 		t.logReplica(slog.LevelError, "no other replica has intact records", e, "offset", e.Offset, "records", e.Length)
 	case env.EventReplica:
@@ -141,12 +142,12 @@ func (t *tracer) logStorage(e env.Event) {
 		if e.Kind == env.EventSnapshotSent && !t.shouldLog(e, time.Now()) {
 			return
 		}
-		t.logReplica(slog.LevelInfo, eventName(e.Kind), e, "index", e.Index, "peer", uint64(e.Peer))
+		t.logReplica(slog.LevelInfo, eventName(e.Kind), e, "index", e.Index, "peer", t.nodeOf(e.Group, e.Peer))
 	case env.EventSnapshotFailed:
 		if !t.shouldLog(e, time.Now()) {
 			return
 		}
-		t.logReplica(slog.LevelWarn, eventName(e.Kind), e, "index", e.Index, "peer", uint64(e.Peer), "reason", e.Text)
+		t.logReplica(slog.LevelWarn, eventName(e.Kind), e, "index", e.Index, "peer", t.nodeOf(e.Group, e.Peer), "reason", e.Text)
 	case env.EventMembers:
 		t.logMembers(e)
 	case env.EventRetention:
@@ -183,19 +184,40 @@ func (t *tracer) logClock(ahead time.Duration) {
 }
 
 func (t *tracer) logMembers(e env.Event) {
-	if t.log.Enabled(context.Background(), slog.LevelInfo) {
-		ids := func(from []env.ReplicaID) []env.ReplicaID { return append([]env.ReplicaID(nil), from...) }
-		t.log.Info("members", "group", uint64(e.Group), "index", e.Index,
-			"voters", ids(e.Voters), "outgoing", ids(e.Outgoing), "learners", ids(e.Learners))
+	nodes := func(replicas []env.ReplicaID) (all []uint64) {
+		for _, id := range replicas {
+			all = append(all, t.nodeOf(e.Group, id))
+		}
+		return all
 	}
+	t.logGroup(slog.LevelInfo, "members", e.Group, "index", e.Index,
+		"voters", nodes(e.Voters), "outgoing", nodes(e.Outgoing), "learners", nodes(e.Learners))
 }
 
 func (t *tracer) logReplica(level slog.Level, text string, e env.Event, more ...any) {
-	if !t.log.Enabled(context.Background(), level) {
-		return
+	if t.log.Enabled(context.Background(), level) {
+		t.logGroup(level, text, e.Group, append([]any{"replica", uint64(e.Replica), "term", e.Term}, more...)...)
 	}
-	args := append([]any{"group", uint64(e.Group), "replica", uint64(e.Replica), "term", e.Term}, more...)
-	t.log.Log(context.Background(), level, text, args...)
+}
+
+// logGroup logs a line about a group, and names its partition.
+func (t *tracer) logGroup(level slog.Level, text string, g env.GroupID, more ...any) {
+	var args []any
+	if t.engine != nil {
+		if topic, number := t.engine.PartitionOf(g); topic != "" {
+			args = []any{"topic", topic, "partition", number}
+		}
+	}
+	t.log.Log(context.Background(), level, text, slices.Concat(args, []any{"group", uint64(g)}, more)...)
+}
+
+// nodeOf returns the node of a group's replica, or 0 if it is not known. Operators know nodes, and the ids of replicas
+// are other numbers.
+func (t *tracer) nodeOf(g env.GroupID, id env.ReplicaID) uint64 {
+	if t.engine == nil || t.engine.Replica(g) == nil {
+		return 0
+	}
+	return uint64(t.engine.Replica(g).NodeOf(id))
 }
 
 // eventName returns the metrics label of an event kind.

@@ -194,6 +194,16 @@ func (n *Node) Replica(g env.GroupID) *replica.Replica {
 	return nil
 }
 
+// PartitionOf returns the topic and the number of the partition that a group of this node replicates. The topic is
+// empty if the node does not know it, and for the metadata group. A Tracer may call it.
+func (n *Node) PartitionOf(g env.GroupID) (topic string, number int32) {
+	p := n.partitionOf(g)
+	if p == nil || p.isMetadata() {
+		return "", 0
+	}
+	return p.spec.Topic, p.spec.Partition
+}
+
 // groupsDir is the directory that has one directory for each state machine.
 const groupsDir = "groups"
 

@@ -166,7 +166,9 @@ func (r *Replica) forgetRoutes() {
 	r.routes = kept
 }
 
-// nodeOf returns the node of a replica, or 0 if the replica is unknown.
+// NodeOf returns the node of a replica of this group, or 0 if the replica is unknown.
+func (r *Replica) NodeOf(id env.ReplicaID) env.NodeID { return r.nodeOf(id) }
+
 func (r *Replica) nodeOf(id env.ReplicaID) env.NodeID {
 	if node := r.members.Node(id); node != 0 {
 		return node
