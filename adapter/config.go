@@ -171,7 +171,8 @@ type TuningConfig struct {
 	ElectionTicks int `yaml:"electionTicks,omitempty"`
 
 	// ISRLag is how long a follower may lag behind before it is removed from the in-sync
-	// replicas. Default: 10s.
+	// replicas. In a managed cluster, it becomes the replica.lag.time.max.ms of new topics, and existing
+	// topics keep theirs. Default: 10s.
 	ISRLag Duration `yaml:"isrLag,omitempty"`
 
 	// Leases lets leaders answer linearizable reads on their own, which saves a round trip to
@@ -204,7 +205,8 @@ type TuningConfig struct {
 
 	// MaxBatchBytes is the size of the largest record batch. It should be the same on all nodes.
 	// While the values differ, the smallest value among the nodes of a partition applies to that
-	// partition. Default: 1 MiB.
+	// partition. In a managed cluster, a value above the default becomes the max.message.bytes of new
+	// topics, and existing topics keep theirs. Default: 1 MiB.
 	MaxBatchBytes int `yaml:"maxBatchBytes,omitempty"`
 
 	// MaxFetchBytes is the size of the largest response to a fetch. A single batch that is
@@ -354,6 +356,7 @@ func (c *Config) Engine() engine.Config {
 	set(&e.Tick, time.Duration(t.Tick))
 	set(&e.ElectionTicks, t.ElectionTicks)
 	set(&e.ISRLag, time.Duration(t.ISRLag))
+	e.NewTopics = t.newTopics()
 	if t.Leases {
 		e.Lease = lease.DefaultConfig()
 	}

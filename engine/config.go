@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/lease"
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -94,6 +95,9 @@ type Config struct {
 	// ISRLag is how long a follower may lag behind before it leaves the in-sync set. For the topics of
 	// a managed cluster, their setting replica.lag.time.max.ms applies instead. Default 10 s.
 	ISRLag time.Duration
+	// NewTopics has settings that this node gives a new topic which lacks them, if it is the controller. It first
+	// brings a value within the limits of the cluster. Default: none.
+	NewTopics []metadata.Setting
 
 	MaxBatchBytes int // size of the largest record batch; default 1 MiB
 	// MaxAhead is how far the timestamps of a batch may be in the future (Kafka's

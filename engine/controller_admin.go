@@ -143,7 +143,7 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 		return m.refuseNeeded(c.Node, c.Force)
 	}
 	for _, s := range settings {
-		if least := int64(leastLagTicks * m.n.cfg.Tick / time.Millisecond); s.Key == metadata.LagMs && s.Value < least {
+		if least := m.leastLagMs(); s.Key == metadata.LagMs && s.Value < least {
 			return &metadata.Error{Code: metadata.InvalidConfig, Text: fmt.Sprintf("%s is %d, but followers report their progress only every %v: below %d, healthy ones would leave the in-sync set", s.Key, s.Value, m.n.cfg.Tick, least)}
 		}
 		if limit, node := m.n.batchLimit(nil); s.Key == metadata.MaxMessageBytes && s.Value > int64(limit) {
@@ -152,6 +152,27 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 	}
 	return nil
 }
+
+// withSettings adds Config.NewTopics to the settings of a new topic.
+func (m *managed) withSettings(c metadata.CreateTopic) metadata.CreateTopic {
+	for _, s := range m.n.cfg.NewTopics {
+		if slices.ContainsFunc(c.Configs, func(own metadata.Setting) bool { return own.Key == s.Key }) {
+			continue
+		}
+		switch s.Key {
+		case metadata.LagMs:
+			s.Value = max(s.Value, m.leastLagMs())
+		case metadata.MaxMessageBytes:
+			limit, _ := m.n.batchLimit(nil)
+			s.Value = min(s.Value, int64(limit), m.current().MaxMessageBytes())
+		default:
+		}
+		c.Configs = append(slices.Clip(c.Configs), s)
+	}
+	return c
+}
+
+func (m *managed) leastLagMs() int64 { return (leastLagTicks * m.n.cfg.Tick).Milliseconds() }
 
 // tooLarge returns an error if a command with this number of bytes cannot be replicated.
 func (m *managed) tooLarge(bytes int) *metadata.Error {

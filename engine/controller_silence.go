@@ -33,7 +33,7 @@ func (m *managed) placed(c metadata.Command) metadata.Command {
 	}
 	s := m.current()
 	if create, ok := c.(metadata.CreateTopic); ok {
-		c = m.withFactor(create)
+		c = m.withSettings(m.withFactor(create))
 	}
 	c = m.shortened(c)
 	if anySilent(s, silent) {

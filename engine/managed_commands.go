@@ -84,7 +84,7 @@ func (n *Node) Rehearse(c metadata.Command) (*metadata.State, AdminResponse) {
 		return nil, n.notAdministered()
 	}
 	if create, ok := c.(metadata.CreateTopic); ok {
-		c = m.withFactor(create)
+		c = m.withSettings(m.withFactor(create))
 	}
 	data := metadata.AppendCommand(nil, m.placed(c))
 	c, err := metadata.DecodeCommand(data) // refuses a command that other nodes could not decode
