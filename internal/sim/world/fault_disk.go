@@ -87,6 +87,10 @@ func (m *Machine) applyCapacity() {
 		full = full || f.Bytes == 0
 		bytes = tighter(bytes, f.Bytes)
 	}
+	if m.cramped {
+		m.crampedEnd = m.Local()
+	}
+	m.cramped = full || bytes > 0
 	m.disk.SetFull(full)
 	m.disk.SetCapacity(bytes)
 }

@@ -36,6 +36,9 @@ type MachineState struct {
 	absent bool
 	lostNs sim.Time
 	inCore bool
+
+	cramped    bool  // a fault limits the capacity of the disk
+	crampedEnd int64 // when the last one ended, by the clock of the machine
 }
 
 // Disk is what can be read of a disk. The methods are those of diskmodel.Disk.
@@ -144,6 +147,14 @@ func (m *MachineState) Refused() bool { return m.disk.Stats().Errors > m.refusal
 
 // RefusedRoom reports whether the disk has had no room for an operation of the present process.
 func (m *MachineState) RefusedRoom() bool { return m.disk.Stats().NoSpace > m.roomRefusals }
+
+// RoomyNs returns for how long, by the machine's clock, no fault has limited the room on its disk.
+func (m *MachineState) RoomyNs() int64 {
+	if m.cramped || m.Short() {
+		return 0
+	}
+	return m.Local() - max(m.crampedEnd, m.ShortageEnd())
+}
 
 // Short reports whether the disk lacks a resource now.
 func (m *MachineState) Short() bool { return m.short != diskmodel.NoShortage }

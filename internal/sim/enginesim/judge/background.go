@@ -92,7 +92,9 @@ var (
 	})
 	compactionAfterSnapshot = excuse.Declare(excuse.Excuse{
 		Name: "compaction-after-snapshot", Oracles: []string{OracleBackground, oracleTombstones},
-		When: "the leader has been sending a snapshot, whose files a compaction would delete", For: 3 * time.Second,
+		When: "the leader has just been sending a snapshot, whose files a compaction would delete, and has " +
+			"not been sending snapshots without a fault for longer than `step-time` gives a replica to fetch the log",
+		For: 3 * time.Second,
 	})
 	versionUnknown = excuse.Declare(excuse.Excuse{
 		Name: "version-unknown", Oracles: []string{OracleBackground},
@@ -128,7 +130,8 @@ type memberWork struct {
 	checkpoints
 	fullNs int64 // when the process last had a reason to pause compactions, by its clock; 0 if it never had
 
-	sentNs int64 // when the replica was last seen to send a snapshot, by its clock; 0 if it never was
+	sendsFrom sim.Time // when the present series of snapshots began
+	sentNs    int64    // when the replica was last seen to send a snapshot, by its clock; 0 if it never was
 
 	unwritten   int64 // how many compactions the replica has applied since it last had all their files
 	compactedNs int64 // when it applied the last one, by its clock

@@ -104,11 +104,23 @@ func (c *Jobs) compactionWaits(m *view.Member, rewrite time.Duration) bool {
 	allows := func(e *excuse.Excuse, sinceNs, plusNs int64) bool {
 		return c.found.Allows(OracleBackground, e, sinceNs, plusNs) && c.found.Allows(oracleTombstones, e, sinceNs, plusNs)
 	}
-	work.sentNs = max(work.sentNs, m.SnapshotNs) // a snapshot may begin and end between two looks
-	if len(m.Leading.Snapshots) > 0 {
-		work.sentNs = now
-	}
-	return (work.sentNs != 0 && allows(compactionAfterSnapshot, now-work.sentNs, 0)) ||
+	return (c.noteSending(m) && allows(compactionAfterSnapshot, now-work.sentNs, 0)) ||
 		(work.fullNs != 0 && allows(compactionPaused, now-work.fullNs, 0)) ||
 		(work.unwritten > 1 && allows(compactionsRepeated, now-work.compactedNs, work.unwritten*each))
+}
+
+// noteSending records whether a leader sends a snapshot now. It returns false if the leader has never sent one, or has
+// been sending them for longer than they can take.
+func (c *Jobs) noteSending(m *view.Member) bool {
+	work := c.members.of(m)
+	sentNs := max(work.sentNs, m.SnapshotNs) // a snapshot may begin and end between two looks
+	if len(m.Leading.Snapshots) > 0 {
+		sentNs = m.Host.Local()
+	}
+	if work.sentNs == 0 || sentNs-work.sentNs > compactionAfterSnapshot.Limit(0) || c.Deadlines.SteadySince() == 0 {
+		work.sendsFrom = c.Now()
+	}
+	work.sentNs = sentNs
+	fetchNs := int64(c.Deadlines.stepTime(&dutyName{oracle: oracleCatchingUp, group: m.Group}))
+	return sentNs != 0 && c.Now()-work.sendsFrom <= stepTime.Limit(fetchNs)
 }

@@ -16,7 +16,8 @@ const toleranceBase = 750 * time.Millisecond
 
 var replicaUnopened = excuse.Declare(excuse.Excuse{
 	Name: "replica-unopened", Oracles: []string{checker.ISRAccuracy},
-	When: "a full disk has kept a node from opening a follower since its start, so that it need not be in sync", Until: "the node has opened it",
+	When: "a follower has not been open since its node's start, and the disk lacked room a moment ago",
+	For:  3 * time.Second, // the node tries again each second
 })
 
 // InSync compares the in-sync sets that leaders report with the real state of the replicas.
@@ -65,7 +66,7 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 			// follower may still be answering a message that arrived before the cut.
 			l := c.Link(r.Host.Addr(), leader.Addr())
 			m.Heard = l.Open() && (m.Healthy || r.Host.HandsOver() || l.Flushing())
-			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.found.Excuses(checker.ISRAccuracy, replicaUnopened, waitsForRoom(r))
+			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r)
 		}
 		s.Members = append(s.Members, m)
 	}
@@ -75,9 +76,10 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 
 // waitsForRoom reports whether a full disk has kept a running node from opening a replica. Such a replica answers no
 // leader, whatever it has on its disk.
-func waitsForRoom(r *view.Replica) bool {
+func (c *InSync) waitsForRoom(r *view.Replica) bool {
 	m := r.Current()
-	return m != nil && !m.Recovered && r.Host.RefusedRoom()
+	return m != nil && !m.Recovered && r.Host.RefusedRoom() &&
+		c.found.Allows(checker.ISRAccuracy, replicaUnopened, r.Host.RoomyNs(), 0)
 }
 
 // degraded reports whether faults delay the group's messages or disks.

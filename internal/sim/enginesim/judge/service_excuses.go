@@ -46,8 +46,8 @@ var (
 	})
 	leaderHindered = excuse.Declare(excuse.Excuse{
 		Name: "leader-hindered", Oracles: []string{oracleService},
-		When: "the leader's disk refuses writes, or outside partial-faults a fault slows down the leader " +
-			"or its links; a disk that hangs counts only if leaders do not watch for that",
+		When: "a fault hinders the leader's disk, or outside partial-faults its links; a disk that hangs counts " +
+			"only if leaders do not watch for that, and a full one only if no in-sync replica has room",
 		Until: "the fault ends, or another node leads", EngineLimit: true,
 	})
 )
@@ -156,5 +156,18 @@ func (c *Service) hindered(g *view.Group, leader *view.Host) bool {
 	if !leader.Awake() || (c.Schedule.Engine.StallNs > 0 && len(leader.Under(schedule.StallDisk)) > 0) {
 		return false
 	}
+	if leader.Process.Full && (!leader.Process.Node.KnowsCluster() || c.hasHeirWithRoom(g, leader)) {
+		return c.Outages.slowed(g, leader)
+	}
 	return !c.fit(leader) || leader.Process.Full || (!c.strict() && c.Outages.slowed(g, leader))
+}
+
+// hasHeirWithRoom reports whether a leader can hand over at once to a replica that works.
+func (c *Service) hasHeirWithRoom(g *view.Group, leader *view.Host) bool {
+	inSync := leader.Status(g.ID).ISR
+	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
+		h := r.Host
+		return h != leader && slices.Contains(inSync, h.ID) && c.works(g, h) && c.Connected(leader, h) &&
+			r.Truth.Durable >= g.Leader.Truth.Durable && fullAgo(h, leader) > fullMemory
+	})
 }

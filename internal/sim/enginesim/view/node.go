@@ -25,6 +25,7 @@ type Node struct {
 type reader interface {
 	Ready() bool
 	Mends() bool
+	KnowsCluster() bool
 	EveryNodeKnows(announce.Feature) bool
 	Check() error
 	CatchingUp() string
