@@ -44,12 +44,17 @@ func (d *Disk) space(grow int64) int64 {
 	case free == 0:
 		return grow
 	}
+	return max(min(free-d.UsedBytes(), grow), 0)
+}
+
+// UsedBytes returns how much of the disk's space the files have that have a name or are open.
+func (d *Disk) UsedBytes() (used int64) {
 	for _, n := range d.files {
 		if n.named().at.set() || n.handles > 0 {
-			free -= n.allocated()
+			used += n.allocated()
 		}
 	}
-	return max(min(free, grow), 0)
+	return used
 }
 
 // allocated returns how much of the disk's space a file has.

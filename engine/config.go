@@ -138,6 +138,9 @@ type Config struct {
 	// ids that have finished longer ago than MaxTransactionTimeout make room. If there are none, a new id is refused.
 	// Default 65,536, which 0 also means, and which is the maximum.
 	MaxTransactionalIDs int
+	// FirstTransactionEpoch is the epoch of a new transactional id. It is for tests, which would otherwise never use
+	// up the epochs. Earlier releases cannot read the entries of a coordinator with another value than the default, 0.
+	FirstTransactionEpoch int
 	// MaxInflight limits the number of append messages in flight to one follower. Default 256.
 	MaxInflight int
 	// MaxInflightByte limits the bytes in flight to one follower. Default 8 MiB.
@@ -318,6 +321,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%w: OffsetRetention %v; need 0 or more", ErrConfig, c.OffsetRetention)
 	case c.MaxTransactionTimeout < 0 || c.TransactionalIDExpiry < 0:
 		return fmt.Errorf("%w: MaxTransactionTimeout %v, TransactionalIDExpiry %v; need 0 or more", ErrConfig, c.MaxTransactionTimeout, c.TransactionalIDExpiry)
+	case c.FirstTransactionEpoch < 0 || c.FirstTransactionEpoch >= math.MaxInt16:
+		return fmt.Errorf("%w: FirstTransactionEpoch %d; need 0 to %d", ErrConfig, c.FirstTransactionEpoch, math.MaxInt16-1)
 	case c.MaxTransactionalIDs < 0 || c.MaxTransactionalIDs > transactions.MostIDs:
 		return fmt.Errorf("%w: MaxTransactionalIDs %d; need 0 to %d", ErrConfig, c.MaxTransactionalIDs, transactions.MostIDs)
 	case c.FrameBytes < 0:

@@ -24,7 +24,7 @@ func (p *partition) newTransactionCoordinator(machine *memstate.Machine[*groups.
 	return transactions.New(transactions.Host{
 		Clock: n.env.Clock, Group: p.spec.Group, NowMs: n.wallMs, Mark: n.mark,
 		MaxTimeout: n.cfg.MaxTransactionTimeout, Expiry: n.cfg.TransactionalIDExpiry,
-		MaxIDs: n.cfg.MaxTransactionalIDs, EarliestMs: n.expiryMs,
+		MaxIDs: n.cfg.MaxTransactionalIDs, EarliestMs: n.expiryMs, FirstEpoch: int16(n.cfg.FirstTransactionEpoch),
 		State: func() *transactions.State { return machine.State().Transactions() },
 		NewProducerID: func(done func(int64)) {
 			n.NewProducerID(groupTimeout, func(id int64, _ Code) { done(id) })

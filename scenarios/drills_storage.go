@@ -75,6 +75,9 @@ var snapshotDrill = drill{
 			back := at + drawNs(draw, 1500*time.Millisecond, 2500*time.Millisecond)
 			s.Faults = append(s.Faults, cluster.Fault{AtNs: at, ForNs: back - at, Kind: pick(draw, cluster.Crash, cluster.Partition), Nodes: away})
 			s.Faults = append(s.Faults, mishap(draw, back, away, cluster.OnStageIO, 25), mishap(draw, back, away, cluster.OnInstallIO, 6))
+			if draw.Chance(1, 3) {
+				s.Faults = append(s.Faults, barelyRoom(draw, back, away))
+			}
 			for range 2 {
 				s.Faults = append(s.Faults, dethrone(draw, back+drawNs(draw, 50*time.Millisecond, time.Second), anyPartition(s, draw)))
 			}

@@ -22,6 +22,7 @@ func allFull() Scenario {
 			w.DeadlineNs = int64(time.Second)
 			w.TransactionalIDs, w.TransactionTimeoutNs = pick(draw, 3, 5), drawNs(draw, 2*time.Second, 4*time.Second)
 			drawConsumerGroups(w, draw)
+			s.Disk.StrictRoom = true
 			at := drawNs(draw, 6*time.Second, 8*time.Second)
 			s.Faults = []cluster.Fault{{AtNs: at, ForNs: s.DurationNs - at, Kind: cluster.FullDisk, Role: cluster.RoleAll}}
 			if draw.Chance(1, 2) {

@@ -56,6 +56,7 @@ func (c *Cluster) engineConfig(node env.NodeID) engine.Config {
 	set(&cfg.Log.IndexIntervalBytes, e.IndexIntervalBytes)
 	set(&cfg.Log.MaxBatchBytes, limit)
 	set(&cfg.MaxTransactionalIDs, e.MaxTransactionalIDs)
+	cfg.FirstTransactionEpoch = e.FirstTransactionEpoch
 	set(&cfg.Log.MaxProducers, e.MaxProducers)
 	set(&cfg.Log.ProducerExpiryMs, e.ProducerExpiryNs/million)
 	set(&cfg.Journal.FileBytes, e.JournalFileBytes)

@@ -35,6 +35,7 @@ type Command struct {
 	NewEpoch   bool        // End: the producer continues with a new epoch (KIP-890)
 	Since      uint64      // advance, expire: the command is only for the phase that began with this entry
 	Spare      int64       // an unused producer id, or -1. The Coordinator sets it if one may be needed
+	FirstEpoch int16       // Init: see Host.FirstEpoch. It is only encoded if it is not 0
 }
 
 // entryVersion is the first byte of an entry.
@@ -50,7 +51,11 @@ var ErrMalformed = errors.New("malformed command or state of a transaction coord
 func (c *Command) Encode() []byte {
 	b := appendProducer(appendText([]byte{entryVersion, byte(c.Kind)}, c.ID), c.Producer)
 	b = appendPartitions(appendNumbers(b, c.NowMs, int64(c.TimeoutMs), int64(c.Since), c.Spare), c.Partitions)
-	return appendFlag(appendFlag(b, c.Commit), c.NewEpoch)
+	b = appendFlag(appendFlag(b, c.Commit), c.NewEpoch)
+	if c.FirstEpoch != 0 {
+		b = binary.AppendUvarint(b, uint64(c.FirstEpoch))
+	}
+	return b
 }
 
 // DecodeCommand reads what Command.Encode has written.
@@ -62,6 +67,10 @@ func DecodeCommand(entry []byte) (Command, error) {
 	c := Command{Kind: Kind(r.Byte()), ID: r.Text(math.MaxInt), Producer: r.producer()}
 	c.NowMs, c.TimeoutMs, c.Since, c.Spare = r.Varint(), r.Int32(), uint64(r.Varint()), r.Varint()
 	c.Partitions, c.Commit, c.NewEpoch = r.partitions(), r.Flag(), r.Flag()
+	if len(r.B) > 0 {
+		c.FirstEpoch = int16(r.UpTo(lastEpoch))
+		r.Bad = r.Bad || c.FirstEpoch == 0
+	}
 	if r.Bad || len(r.B) > 0 || c.Kind < Init || c.Kind > expire {
 		return Command{}, ErrMalformed
 	}

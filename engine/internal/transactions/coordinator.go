@@ -31,6 +31,8 @@ type Host struct {
 	MaxTimeout time.Duration
 	// Expiry is how long a transactional id is remembered after its last use. 0 means 7 days, as in Kafka.
 	Expiry time.Duration
+	// FirstEpoch is the epoch of a new transactional id. Tests raise it, so that the epochs are soon used up.
+	FirstEpoch int16
 }
 
 // UsualMaxTimeout is the default of Kafka's setting transaction.max.timeout.ms.

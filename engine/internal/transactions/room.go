@@ -72,6 +72,7 @@ func (c *Coordinator) create(command Command, done func(Answer)) {
 		return
 	}
 	c.creating++
+	command.FirstEpoch = c.host.FirstEpoch
 	c.replicateWithID(command, func(a Answer) {
 		c.creating--
 		answer(a)

@@ -107,7 +107,7 @@ func (s *State) create(c *Command, index uint64) Code {
 	case c.Spare < 0: // the id has expired since the command was proposed
 		return ConcurrentTransactions
 	}
-	t := &Transaction{ID: c.ID, Producer: Producer{ID: c.Spare}, Last: Nobody, Ran: Nobody, TimeoutMs: c.TimeoutMs}
+	t := &Transaction{ID: c.ID, Producer: Producer{c.Spare, c.FirstEpoch}, Last: Nobody, Ran: Nobody, TimeoutMs: c.TimeoutMs}
 	t.enter(Empty, c, index)
 	s.put(t)
 	return OK

@@ -246,6 +246,7 @@ func (e *Engine) check(c *fieldCheck) {
 	}
 	c.between("engine.offsetRetentionNs", e.OffsetRetentionNs, 0, maxTime)
 	c.between("engine.transactionalIdExpiryNs", e.TransactionalIDExpiryNs, 0, maxTime)
+	c.between("engine.firstTransactionEpoch", int64(e.FirstTransactionEpoch), 0, math.MaxInt16-1)
 	c.between("engine.maxTransactionalIds", int64(e.MaxTransactionalIDs), 0, 1<<16)
 	c.between("engine.restartNs", e.RestartNs, 0, maxTime)
 }

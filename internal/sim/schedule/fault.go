@@ -104,6 +104,9 @@ type Fault struct {
 	// For a reset, a silence or a clog at a step, so many bytes of the message arrive first, but never all.
 	Bytes int64 `json:"bytes,omitempty"`
 
+	// Left makes Bytes the room that a full disk has left when the fault begins, instead of its capacity.
+	Left bool `json:"left,omitempty"`
+
 	// Of is the resource that is used up in a shortage: "descriptors", "inodes" or "copies". The
 	// default is "copies": the disk is full and its file system copies on write, so that even
 	// overwriting needs space.

@@ -290,6 +290,9 @@ var kinds = []Kind{
 	{
 		Name: FullDisk, Family: disks, Title: "full disk of", Excuses: Elections | KeepingUp,
 		Details: func(f *Fault) string {
+			if f.Bytes > 0 && f.Left {
+				return fmt.Sprintf(", but for %d bytes", f.Bytes)
+			}
 			if f.Bytes > 0 {
 				return fmt.Sprintf(", which holds %d bytes", f.Bytes)
 			}

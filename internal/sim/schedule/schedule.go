@@ -306,6 +306,8 @@ type Engine struct {
 	TransactionalIDExpiryNs int64 `json:"transactionalIdExpiryNs,omitempty"`
 	// MaxTransactionalIDs limits the transactional ids of each coordinator. Sensible values are 5 to 20.
 	MaxTransactionalIDs int `json:"maxTransactionalIds,omitempty"`
+	// FirstTransactionEpoch is the epoch of a new transactional id. Sensible values are just below the last one, 32766.
+	FirstTransactionEpoch int `json:"firstTransactionEpoch,omitempty"`
 	// Rebalance makes the controller of a managed cluster move partitions until they are spread evenly.
 	Rebalance bool `json:"rebalance,omitempty"`
 	// RestartNs is the time after which a supervisor restarts a node that has stopped itself.

@@ -85,7 +85,7 @@ func (m *Machine) applyCapacity() {
 	full, bytes := false, int64(0)
 	for _, f := range m.Under(schedule.FullDisk) {
 		full = full || f.Bytes == 0
-		bytes = tighter(bytes, f.Bytes)
+		bytes = tighter(bytes, m.capacityUnder(f))
 	}
 	if m.cramped {
 		m.crampedEnd = m.Local()
@@ -93,6 +93,20 @@ func (m *Machine) applyCapacity() {
 	m.cramped = full || bytes > 0
 	m.disk.SetFull(full)
 	m.disk.SetCapacity(bytes)
+}
+
+// capacityUnder returns the capacity that a fault of the kind FullDisk gives the disk.
+func (m *Machine) capacityUnder(f *schedule.Fault) int64 {
+	if !f.Left || f.Bytes == 0 {
+		return f.Bytes
+	}
+	if m.capacities == nil {
+		m.capacities = map[*schedule.Fault]int64{}
+	}
+	if m.capacities[f] == 0 {
+		m.capacities[f] = m.disk.UsedBytes() + f.Bytes
+	}
+	return m.capacities[f]
 }
 
 // applyShortage makes the disk lack a resource. If several Shortage faults are active, the newest

@@ -21,6 +21,8 @@ type Machine struct {
 	clockShown  clockErrors // clock errors that Observer.Clock got last
 	moves       int         // how often it has got a new address
 	moving      bool        // its next process gets one
+
+	capacities map[*schedule.Fault]int64 // see capacityUnder
 }
 
 func (w *World) newMachine(id env.NodeID) *Machine {
