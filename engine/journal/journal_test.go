@@ -66,6 +66,9 @@ func (n *node) tryOpen() (ok bool, err error) {
 	ok = n.await(func(t *env.Task) {
 		n.j, err = journal.Open(t, n.env(), n.cfg, testID, n.expected, n.tasks, func(e error) { n.failed = errors.Join(n.failed, e) })
 	})
+	if ok && err == nil {
+		n.checked = n.j
+	}
 	return ok, err
 }
 

@@ -6,11 +6,14 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
 )
 
 // world simulates a computer for tests. It has an event loop, processes that end and start again,
 // and a disk that distinguishes the page cache from durable content.
 type world struct {
+	checked *journal.Journal // nil while none is open
+
 	tb      tester
 	rng     *rand.Rand
 	posted  []func()
@@ -161,13 +164,26 @@ func (w *world) run(cond func() bool) bool {
 			w.tb.Fatalf("nothing is left to do, but the condition is false")
 		}
 	}
+	w.check()
 	return true
+}
+
+// check fails the test if the journal of the present process breaks one of its invariants.
+func (w *world) check() {
+	w.tb.Helper()
+	if w.checked == nil || w.crashed || w.dying {
+		return
+	}
+	if err := w.checked.Check(); err != nil {
+		w.tb.Fatalf("%v", err)
+	}
 }
 
 // settle calls step until nothing is left to do.
 func (w *world) settle() {
 	for w.step() {
 	}
+	w.check()
 }
 
 // await runs `body` as a task. It returns false if the process crashed before the end.
@@ -181,6 +197,7 @@ func (w *world) await(body func(t *env.Task)) bool {
 // kill ends the process. Disk operations that were not carried out yet are lost. Everything that
 // was written stays in the page cache.
 func (w *world) kill() {
+	w.checked = nil
 	w.process++
 	w.tasks.Stop()
 	w.tasks = &env.Tasks{}

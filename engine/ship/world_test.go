@@ -284,6 +284,14 @@ func (w *world) within(d time.Duration, cond func() bool) bool {
 		}
 		w.k.Step()
 	}
+	for _, h := range w.hosts {
+		if h.p == nil {
+			continue
+		}
+		if err := h.p.ship.Check(); err != nil {
+			w.t.Fatalf("node %d: %v", h.id, err)
+		}
+	}
 	return true
 }
 

@@ -66,11 +66,21 @@ func (p *process) until(cond func() bool) {
 			p.t.Fatalf("the loop ran dry (fatal: %v)", p.fatal)
 		}
 	}
+	p.check()
 }
 
 // steps runs the event loop for n steps, or until nothing is left to do.
 func (p *process) steps(n int) {
 	for i := 0; i < n && p.mount.step(); i++ {
+	}
+	p.check()
+}
+
+// check fails the test if the log breaks one of its invariants.
+func (p *process) check() {
+	p.t.Helper()
+	if err := p.log.Check(); err != nil && !p.mount.stopped {
+		p.t.Fatal(err)
 	}
 }
 
