@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/lockstep-log/lockstep/adapter/rpc"
@@ -26,6 +27,8 @@ type Status struct {
 	Groups []GroupStatus `json:"groups,omitempty"`
 	// Differences are the settings that should be equal on all nodes but are not.
 	Differences []SettingStatus `json:"differences,omitempty"`
+	// MaxBatchBytes is the smallest tuning.maxBatchBytes of the nodes that have answered.
+	MaxBatchBytes int64 `json:"maxBatchBytes,omitempty"`
 	// DifferingReplicas are the partitions whose replicas have different content, ordered by name.
 	DifferingReplicas []DifferenceStatus `json:"differingReplicas,omitempty"`
 }
@@ -279,7 +282,20 @@ func combine(cluster uint64, nodes []engine.NodeInfo, answers map[env.NodeID]rpc
 	s.addDetails(answers)
 	s.addDifferingReplicas(answers)
 	s.Differences = differences(nodes, answers)
+	s.MaxBatchBytes = leastBatchLimit(answers)
 	return s
+}
+
+func leastBatchLimit(answers map[env.NodeID]rpc.NodeStatus) (least int64) {
+	for node := range answers {
+		for _, s := range answers[node].Settings {
+			bytes, err := strconv.ParseInt(s.Value, 10, 64)
+			if s.Key == "tuning.maxBatchBytes" && err == nil && (least == 0 || bytes < least) {
+				least = bytes
+			}
+		}
+	}
+	return least
 }
 
 // differences returns the settings for which the nodes report more than one value.

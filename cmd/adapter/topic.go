@@ -137,6 +137,9 @@ type description struct {
 	Placement []adapter.PlacementInfo `json:"placement"`
 }
 
+// kafkasSurplus is by how many bytes Kafka's default for max.message.bytes exceeds 1 MiB, which is not worth a note.
+const kafkasSurplus = 12
+
 func topicDescribeCommand() *cobra.Command {
 	return administer("describe NAME", "Show a topic's settings and partitions", "", cobra.ExactArgs(1),
 		func(ctx context.Context, a *administration, args []string) error {
@@ -152,6 +155,9 @@ func topicDescribeCommand() *cobra.Command {
 					note := "default"
 					if slices.Contains(d.Set, name) {
 						note = ""
+					}
+					if limit := live.MaxBatchBytes; name == "max.message.bytes" && limit > 0 && limit < d.Settings[name]-kafkasSurplus {
+						note = "but tuning.maxBatchBytes allows only " + showSetting(name, strconv.FormatInt(limit, 10))
 					}
 					fmt.Fprintf(w, "%s\t%s\t%s\n", name, showSetting(name, d.Values[name]), note)
 				}
