@@ -140,7 +140,7 @@ func TestCloseEndsAWait(t *testing.T) {
 	started := make(chan struct{}, 1000)
 	d.directory(verbRename, "a", func() error {
 		started <- struct{}{}
-		return syscall.ENOSPC
+		return syscall.ENOMEM
 	}, func(error) {})
 	<-started
 	at := time.Now()
@@ -158,7 +158,7 @@ func TestNothingOvertakesAnAbandonedOperation(t *testing.T) {
 	started := make(chan struct{}, 1000)
 	d.directory(verbRename, "a", func() error {
 		started <- struct{}{}
-		return syscall.ENOSPC
+		return syscall.ENOMEM
 	}, func(error) {})
 	for _, v := range []verb{verbRemove, verbSyncDir, verbSyncDir} {
 		d.directory(v, "b", func() error {
