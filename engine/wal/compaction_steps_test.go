@@ -486,7 +486,8 @@ func repairLate(t *testing.T, segment, steps int) {
 
 // TestRepairOfASegmentWithAnEqualSuccessor repairs a segment while a compaction replaces it by one with
 // the same bytes, and so with the same name in transfers. The replica could not write the new segment,
-// because the old one was damaged. It must still report the new one as missing after the repair.
+// because the old one was damaged. It must report the new one as missing, unless the repair has ended before:
+// then the new segment gets the file of the old one.
 func TestRepairOfASegmentWithAnEqualSuccessor(t *testing.T) {
 	for steps, repaired := 0, false; !repaired; steps++ {
 		c := severalSegments(t)
@@ -518,8 +519,9 @@ func TestRepairOfASegmentWithAnEqualSuccessor(t *testing.T) {
 		repaired = done
 		p.apply(c.h, uint64(len(c.h)))
 		p.until(func() bool { return done })
-		if bad := p.log.Bad(); len(bad) == 0 || bad[0].Info() != old.Info() || !bad[0].Missing {
-			t.Fatalf("after %d steps: the successor of %s is not reported as missing: %+v", steps, old.File, bad)
+		bad := p.log.Bad()
+		if missing := len(bad) > 0 && bad[0].Info() == old.Info() && bad[0].Missing; missing == repaired {
+			t.Fatalf("after %d steps: %s is repaired: %v, and the bad files are %+v", steps, old.File, repaired, bad)
 		}
 		c.converge(0)
 	}
