@@ -1,8 +1,8 @@
 package wal
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -109,8 +109,8 @@ func (l *Log) Harden(done func(error)) {
 		case err != nil && !s.onlyWaits(err):
 			l.failed(err)
 			return
-		case s != nil && len(s.waiting) > 0:
-			full = fmt.Errorf("%w: %s has unwritten bytes", env.ErrNoSpace, s.file.name)
+		case s != nil:
+			full = cmp.Or(l.unwritten(s), full)
 		}
 		if left--; left > 0 {
 			return
@@ -198,22 +198,21 @@ func (l *Log) zeroAhead() {
 }
 
 // cut truncates the file of segment s after its last batch. Earlier writes to the file take effect
-// before the truncation. The next sync of the file makes the new length durable.
+// before the truncation. The next sync of the file makes the new length durable. If the disk has no
+// room for that, the method `unwritten` tries again.
 func (l *Log) cut(s *segment) {
 	h := s.file
 	h.writes++
 	h.use(func(f env.File, err error) {
 		if err != nil {
 			h.done()
+			s.uncut = true
 			l.failUnlessFull(err)
 			return
 		}
 		f.Truncate(s.Bytes, func(err error) {
 			h.done()
-			// If some of the segment's bytes still wait for space, the file may be shorter than
-			// s.Bytes. Truncate then has to extend it, which fails on a full disk. This does not
-			// stop the log, because the file gets the right length when the waiting bytes are
-			// written.
+			s.uncut = err != nil
 			l.failUnlessFull(err)
 		})
 	})

@@ -121,12 +121,19 @@ func (l *Log) syncSegment(t *env.Task, s *segment) (full, failed error) {
 			return nil, err
 		}
 	}
-	// The sync has ended, so all earlier writes have ended too. Writes that found no space are in
-	// s.waiting.
-	if len(s.waiting) > 0 {
-		return fmt.Errorf("%w: %s has unwritten bytes", env.ErrNoSpace, s.file.name), nil
+	return l.unwritten(s), nil
+}
+
+// unwritten is called after a sync of a segment, when all earlier changes of its file have ended. It returns an error if
+// the disk had no room for some of them.
+func (l *Log) unwritten(s *segment) error {
+	if s.uncut && !l.dead {
+		l.cut(s)
 	}
-	return nil, nil
+	if len(s.waiting) > 0 || s.uncut {
+		return fmt.Errorf("%w: %s has unwritten bytes", env.ErrNoSpace, s.file.name)
+	}
+	return nil
 }
 
 // commit writes the checkpoint c to the disk as the newest one. The segments that c names must be

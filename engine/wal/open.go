@@ -192,6 +192,8 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 		switch err := l.checkLength(t, s, active); {
 		case l.dead:
 			return ErrStopped // the log was closed meanwhile, so `err` says nothing about the file
+		case errors.Is(err, env.ErrNoSpace): // the file is intact, but could not be cut
+			return err
 		case err != nil:
 			bad = append(bad, l.badSegment(e, -1, err))
 		}

@@ -77,6 +77,7 @@ type segment struct {
 	job        *compactionJob // the compaction that writes the file of this segment; nil once it has ended
 	missing    bool           // this replica could not write the file, and has to fetch it
 	bequeathed bool           // its files now belong to a newer segment; see Log.inherit
+	uncut      bool           // the disk had no room to cut its file after the last batch
 }
 
 // SegmentInfo describes one segment, including bytes that are only in memory.
