@@ -25,7 +25,12 @@ step_page() {
 step_end-to-end() {
   local log=$out/end-to-end.txt
   command -v mkfs.btrfs >/dev/null || install btrfs-progs
-  LOCKSTEP_E2E=1 go test -vet=off -count=1 -v -timeout 12m -run EndToEnd ./cmd/adapter >"$log" 2>&1 || { cat "$log"; return 1; }
+  local tests=EndToEnd
+  if [ -n "${LOCKSTEP_LONG:-}" ]; then
+    command -v mkfs.xfs >/dev/null || install xfsprogs
+    tests+='|FullFileSystems'
+  fi
+  LOCKSTEP_E2E=1 go test -vet=off -count=1 -v -timeout "$test_limit" -run "$tests" ./cmd/adapter >"$log" 2>&1 || { cat "$log"; return 1; }
   grep -E '^(---|ok)' "$log"
   grep -oE 'end-to-end: .*' "$log" || true
   # Do not pipe into grep -q: it ends at the first match, and a program that still writes then fails.

@@ -213,3 +213,64 @@ func aDiskFullOfRecords(t *testing.T, kind string) {
 		}
 	}
 }
+
+// TestFullFileSystemsAgainAndAgain fills a disk, restarts its node, deletes records and writes again. What a full file
+// system refuses depends on the layout of its directories and on races, so one round proves little.
+func TestFullFileSystemsAgainAndAgain(t *testing.T) {
+	onlyLive(t)
+	if os.Getenv("LOCKSTEP_LONG") == "" {
+		t.Skip("set LOCKSTEP_LONG=1 to run it")
+	}
+	for _, kind := range []string{"ext4", "xfs"} {
+		t.Run(kind, func(t *testing.T) { fillAgainAndAgain(t, smallDisk(t, kind, 300)) })
+	}
+}
+
+func fillAgainAndAgain(t *testing.T, disk string) {
+	nodes, err := live.New(t.TempDir(), program(t), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := nodes[0]
+	node.Config.Data = filepath.Join(disk, "data")
+	node.Config.Tuning = adapter.TuningConfig{JournalFileBytes: 4 << 20, JournalMaxBytes: 32 << 20, CheckpointBytes: 4 << 20}
+	t.Cleanup(nodes.Kill)
+	if err := nodes.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	server := node.Config.Listen
+	run := func(stdin, line string) (ok bool, text string) {
+		code, out, errs := execute(stdin, append(strings.Fields(line), "--server", server)...)
+		return code == 0, out + errs
+	}
+	soon := func(round int, stdin, line string) {
+		t.Helper()
+		var ok bool
+		var text string
+		if !livetest.Eventually(func() bool { ok, text = run(stdin, line); return ok }) {
+			t.Fatalf("round %d: adapter %s: %s\n%s", round, line, text, nodes.Output())
+		}
+	}
+	records := strings.Repeat(strings.Repeat("x", 999)+"\n", 24_000)
+	ballast := filepath.Join(disk, "ballast")
+	soon(0, "", "topic create t --set segment.bytes=4MiB")
+	for round := range 20 {
+		soon(round, records, "produce t")
+		if err := fillUp(ballast); err != nil {
+			t.Fatal(err)
+		}
+		run(records+records, "produce --timeout 1s t") // it takes what room is left
+		awaitStatus(t, server, "full", func(s *adapter.Status) bool { return s.Nodes[0].Full })
+		if round%2 == 0 {
+			stop(t, node)
+		} else {
+			node.Kill()
+		}
+		startAgain(t, node)
+		soon(round, "", "delete-records t 0 end")
+		soon(round, "a\n", "produce --timeout 2s t")
+		if err := os.Remove(ballast); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
