@@ -21,7 +21,7 @@ func TestANodeStartsAlthoughAFullDiskRefusesARename(t *testing.T) {
 	w.sleep(time.Second)
 	h := w.nodes[0]
 	for _, name := range []string{"journal/other-1", "journal/other-2"} { // they take the vacant entries
-		h.disk.Place(name, nil)
+		h.disk.Place(name, nil, 0o600)
 	}
 	h.crash()
 	h.bound(0)

@@ -28,13 +28,14 @@ type refusals struct {
 // must try again after RefusalPause, and call MakeRoom again after each refusal.
 func (j *Journal) MakeRoom() {
 	r := &j.spares.refusals
-	now := j.env.Clock.Monotonic()
-	r.until = now + spaceRetry
-	r.owed = now >= r.yieldAt
+	j.noteRefusal()
+	r.owed = j.env.Clock.Monotonic() >= r.yieldAt
 	if r.owed {
 		j.prepareSpares()
 	}
 }
+
+func (j *Journal) noteRefusal() { j.spares.refusals.until = j.env.Clock.Monotonic() + spaceRetry }
 
 // starves reports whether such an operation waits.
 func (j *Journal) starves() bool { return j.env.Clock.Monotonic() < j.spares.refusals.until }
@@ -57,12 +58,16 @@ func (j *Journal) yieldSpare(t *env.Task) error {
 
 // insist repeats an operation for as long as the disk has no room for it.
 func (j *Journal) insist(t *env.Task, operation func() error) error {
+	return j.repeatRefused(t, operation, j.MakeRoom)
+}
+
+func (j *Journal) repeatRefused(t *env.Task, operation func() error, refused func()) error {
 	for {
 		err := operation()
 		if !errors.Is(err, env.ErrNoSpace) || j.failed != nil || j.closed() {
 			return err
 		}
-		j.MakeRoom()
+		refused()
 		t.Sleep(j.env.Clock, RefusalPause)
 	}
 }

@@ -341,7 +341,8 @@ func (j *Journal) synced(err error) {
 // writeAgain repeats the batch in flight after a pause.
 func (j *Journal) writeAgain() {
 	j.MakeRoom()
-	j.env.Clock.AfterFunc(RefusalPause, func() {
+	j.tasks.Go("journal write", func(t *env.Task) {
+		t.Sleep(j.env.Clock, RefusalPause)
 		if j.failed == nil && !j.closed() {
 			j.writeBatch()
 		}
