@@ -43,7 +43,7 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 		for slices.Contains(m.emptying, to) { // the files of an earlier replica of the group
 			to += removedSuffix
 		}
-		if t.Rename(disk, dir, to) == nil {
+		if t.Rename(m.n.disk, dir, to) == nil { // this disk does not wait for room
 			renamed = append(renamed, to)
 		} else { // for example on a full disk; the files must still go
 			inPlace = append(inPlace, dir)

@@ -59,7 +59,7 @@ func (d insistingDisk) RemoveSlowly(name string, done func(error)) {
 func (d insistingDisk) insist(operation func(result func(error)), done func(error)) {
 	operation(func(err error) {
 		n := d.n
-		if !errors.Is(err, env.ErrNoSpace) || n.service.state == ServiceEnded {
+		if !errors.Is(err, env.ErrNoSpace) || n.stopped {
 			done(err)
 			return
 		}
@@ -67,7 +67,7 @@ func (d insistingDisk) insist(operation func(result func(error)), done func(erro
 			n.journal.MakeRoom()
 		}
 		n.env.Clock.AfterFunc(journal.RefusalPause, func() {
-			if n.service.state == ServiceEnded { // the directory may belong to another node by now
+			if n.stopped { // the directory may belong to another node by now
 				done(err)
 				return
 			}
