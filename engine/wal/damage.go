@@ -97,10 +97,13 @@ func (l *Log) badSegment(e extent, pos int64, why error) BadFile {
 // that s.repairs had before the read.
 func (l *Log) damaged(s *segment, repairs int, pos int64, why error) error {
 	b := l.badSegment(s.extent, pos, why)
-	if l.dead || s.repairs != repairs || !slices.Contains(l.segments, s) {
+	if l.dead || s.repairs != repairs {
 		return &DamageError{Bad: []BadFile{b}}
 	}
-	s.verified = false
+	s.verified = false // also if it was replaced, so that no new segment inherits its file
+	if !slices.Contains(l.segments, s) {
+		return &DamageError{Bad: []BadFile{b}}
+	}
 	known := slices.ContainsFunc(l.bad, func(o BadFile) bool { return o.Base == b.Base })
 	if !known {
 		l.noteBad(b)
