@@ -108,11 +108,20 @@ var codesSince = map[kmsg.Key]int16{kmsg.OffsetFetch: 2, kmsg.DescribeLogDirs: 3
 // Judge returns what is wrong with the answer to a request, or "". Both must have been decoded, so that they have
 // only the fields of their version.
 func (u *User) Judge(request kmsg.Request, response kmsg.Response) string {
+	fetch, inSession := request.(*kmsg.FetchRequest)
+	if inSession = inSession && fetch.SessionEpoch > 0; inSession {
+		rest := *fetch
+		rest.ForgottenTopics = nil // forgetting needs no permission
+		request = &rest
+	}
 	asked, told, key := read(request), read(response), kmsg.Key(request.Key())
 	if request.GetVersion() < codesSince[key] {
 		told[0].codes = nil
 	}
 	known := texts(reflect.ValueOf(request).Elem())
+	for i := 0; inSession && i < len(told); i++ {
+		known = append(known, told[i].name)
+	}
 	if code := u.mustNot(request); code != 0 {
 		return refused(told, code, known, len(asked) > 1 && key != kmsg.DescribeLogDirs)
 	}
@@ -122,8 +131,8 @@ func (u *User) Judge(request kmsg.Request, response kmsg.Response) string {
 			return fmt.Sprintf("%q is forbidden, and the answer does not say so", q.name)
 		}
 	}
-	for _, p := range told {
-		if wrong := u.judge(request, p, slices.ContainsFunc(asked, p.same), known); wrong != "" {
+	for _, p := range told { // an earlier request of a session may have named the part
+		if wrong := u.judge(request, p, inSession || slices.ContainsFunc(asked, p.same), known); wrong != "" {
 			return wrong
 		}
 	}
