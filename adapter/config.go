@@ -356,7 +356,7 @@ func (c *Config) Engine() engine.Config {
 	set(&e.Tick, time.Duration(t.Tick))
 	set(&e.ElectionTicks, t.ElectionTicks)
 	set(&e.ISRLag, time.Duration(t.ISRLag))
-	e.NewTopics = t.newTopics()
+	e.NewTopics = c.newTopics()
 	if t.Leases {
 		e.Lease = lease.DefaultConfig()
 	}

@@ -47,6 +47,7 @@ func (c *Config) limits() []rpc.Setting {
 	e := c.Engine()
 	all := []rpc.Setting{
 		{Key: "tuning.maxBatchBytes", Value: strconv.Itoa(e.MaxBatchBytes)},
+		{Key: "tuning.isrLag", Value: e.ISRLag.String()},
 		{Key: "tuning.tick", Value: e.Tick.String()},
 		{Key: "tuning.consumerSession", Value: e.ConsumerSession.String()},
 		{Key: "tuning.maxTransactionTimeout", Value: e.MaxTransactionTimeout.String()},

@@ -189,10 +189,13 @@ func (n *Node) run(p *ports) {
 	cfg := n.cfg.Engine()
 	files, connections := shareDescriptors(osenv.Descriptors()/max(n.cfg.otherNodes+1, 1), &cfg)
 	cfg.MaxOpenFiles = files
+	if files < n.cfg.Tuning.MaxOpenFiles {
+		n.log.Warn("the process may not open as many files as tuning.maxOpenFiles allows", "applies", files)
+	}
 	n.loop.Start()
 	n.loop.Call(func() {
 		n.engine = engine.Start(world, cfg, engine.Events{
-			Ready:   func() { n.warnOfTakeover(); close(n.recovered) },
+			Ready:   func() { n.warnOfTakeover(); n.logFixedKeys(); close(n.recovered) },
 			Admit:   n.admit,
 			Differs: n.logDifferences,
 

@@ -165,6 +165,9 @@ func (m *managed) withSettings(c metadata.CreateTopic) metadata.CreateTopic {
 		case metadata.MaxMessageBytes:
 			limit, _ := m.n.batchLimit(nil)
 			s.Value = min(s.Value, int64(limit), m.current().MaxMessageBytes())
+			if s.Value <= m.current().Default(s.Key).Value { // a node that is not raised yet must not lower it for good
+				continue
+			}
 		default:
 		}
 		c.Configs = append(slices.Clip(c.Configs), s)

@@ -135,10 +135,9 @@ func ownSettings(t *adapter.TopicInfo) string {
 type description struct {
 	adapter.TopicInfo
 	Placement []adapter.PlacementInfo `json:"placement"`
+	// Notes says for some settings why their value does not apply.
+	Notes map[string]string `json:"notes,omitempty"`
 }
-
-// kafkasSurplus is by how many bytes Kafka's default for max.message.bytes exceeds 1 MiB, which is not worth a note.
-const kafkasSurplus = 12
 
 func topicDescribeCommand() *cobra.Command {
 	return administer("describe NAME", "Show a topic's settings and partitions", "", cobra.ExactArgs(1),
@@ -148,16 +147,14 @@ func topicDescribeCommand() *cobra.Command {
 				return err
 			}
 			live := a.Status(ctx)
-			d := description{adapter.DescribeTopic(s, t), adapter.DescribePartitions(s, t, &live)}
+			d := description{TopicInfo: adapter.DescribeTopic(s, t), Placement: adapter.DescribePartitions(s, t, &live)}
+			d.Notes = limitsOfSettings(t, &d.TopicInfo, live.MaxBatchBytes)
 			return a.print(&d, func(w io.Writer) {
 				fmt.Fprintf(w, "%s: %s\n\nSETTING\tVALUE\t\n", t.Name, describeSize(t))
 				for _, name := range slices.Sorted(maps.Keys(d.Values)) {
-					note := "default"
-					if slices.Contains(d.Set, name) {
-						note = ""
-					}
-					if limit := live.MaxBatchBytes; name == "max.message.bytes" && limit > 0 && limit < d.Settings[name]-kafkasSurplus {
-						note = "but tuning.maxBatchBytes allows only " + showSetting(name, strconv.FormatInt(limit, 10))
+					note := d.Notes[name]
+					if note == "" && !slices.Contains(d.Set, name) {
+						note = "default"
 					}
 					fmt.Fprintf(w, "%s\t%s\t%s\n", name, showSetting(name, d.Values[name]), note)
 				}
