@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -66,6 +67,11 @@ var snapshotDrill = drill{
 		threeReplicas(s, 3, pick(draw, 1, 1, 2))
 		smallStorage(s, draw)
 		s.Engine.JournalRetainBytes = 1
+		if draw.Chance(1, 3) { // the snapshot is installed while the journal is at its limit
+			s.Engine.JournalMaxBytes = 8 * s.Engine.JournalFileBytes
+			s.Engine.CheckpointBytes = 64 << 20
+			s.Limits["Journal.PendingBytes"] = byDefault
+		}
 		s.Engine.ShipBytesPerSecond = pick(draw, int64(32<<10), 64<<10, 256<<10)
 		if s.Managed && draw.Chance(1, 2) {
 			drawCompaction(s, draw)
@@ -103,7 +109,12 @@ var repairDrill = drill{
 			}
 			s.Faults = append(s.Faults, damage, mishap(draw, at, victim, cluster.OnStageIO, 12), dethrone(draw, at+drawNs(draw, 0, time.Second), anyPartition(s, draw)))
 		}
-		if draw.Chance(1, 3) {
+		switch draw.Pick(6) {
+		case 0, 1:
+			loseCheckpoints(s, draw, victim)
+		case 2:
+			damageAllCopies(s, draw)
+		case 3, 4:
 			// Only a managed cluster is sure to remember how far the node was.
 			s.Managed = true
 			s.Faults = append(s.Faults, cluster.Fault{
@@ -112,6 +123,30 @@ var repairDrill = drill{
 			})
 		}
 	},
+}
+
+// loseCheckpoints damages both files of a checkpoint right before a crash, twice. The replica is replaced, and keeps those
+// of its old segments that the snapshot has, too.
+func loseCheckpoints(s *cluster.Schedule, draw *sim.Rand, victim []uint64) {
+	s.Engine.JournalRetainBytes = 1
+	for _, at := range spread(draw, 3)[1:] {
+		s.Faults = append(s.Faults,
+			cluster.Fault{AtNs: at, ForNs: int64(100 * time.Millisecond), Kind: cluster.Crash, Nodes: victim},
+			cluster.Fault{AtNs: at + 1, Kind: cluster.Rot, Nodes: victim, Area: cluster.AreaCheckpoint, Sectors: 64},
+			mishap(draw, at+2, victim, cluster.OnInstallIO, 12))
+	}
+}
+
+// damageAllCopies lets a sector of the same large segment rot on each node, which has to put the segment together from
+// the good batches of all copies.
+func damageAllCopies(s *cluster.Schedule, draw *sim.Rand) {
+	s.Beyond = true
+	s.Partitions = 1
+	s.Engine.SegmentBytes = 64 << 10
+	s.Faults = slices.DeleteFunc(s.Faults, func(f cluster.Fault) bool { return f.Area != "" || f.Group > 1 })
+	for _, at := range spread(draw, 3)[1:] {
+		s.Faults = append(s.Faults, cluster.Fault{AtNs: at, Kind: cluster.Rot, Role: cluster.RoleAll, Area: cluster.AreaSegment})
+	}
 }
 
 var compactionDrill = drill{
