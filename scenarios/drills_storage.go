@@ -125,15 +125,16 @@ var repairDrill = drill{
 	},
 }
 
-// loseCheckpoints damages both files of a checkpoint right before a crash, twice. The replica is replaced, and keeps those
-// of its old segments that the snapshot has, too.
+// loseCheckpoints damages so many files of checkpoints after a crash that a log mostly loses both of its own. The replica
+// is replaced, and keeps those of its old segments that the snapshot has, too.
 func loseCheckpoints(s *cluster.Schedule, draw *sim.Rand, victim []uint64) {
 	s.Engine.JournalRetainBytes = 1
-	for _, at := range spread(draw, 3)[1:] {
-		s.Faults = append(s.Faults,
-			cluster.Fault{AtNs: at, ForNs: int64(100 * time.Millisecond), Kind: cluster.Crash, Nodes: victim},
-			cluster.Fault{AtNs: at + 1, Kind: cluster.Rot, Nodes: victim, Area: cluster.AreaCheckpoint, Sectors: 64},
-			mishap(draw, at+2, victim, cluster.OnInstallIO, 12))
+	at := drawNs(draw, 2*time.Second, 5*time.Second)
+	s.Faults = append(s.Faults,
+		cluster.Fault{AtNs: at, ForNs: int64(100 * time.Millisecond), Kind: cluster.Crash, Nodes: victim},
+		mishap(draw, at+1, victim, cluster.OnInstallIO, 12))
+	for i := range int64(8) {
+		s.Faults = append(s.Faults, cluster.Fault{AtNs: at + 2 + i, Kind: cluster.Rot, Nodes: victim, Area: cluster.AreaCheckpoint})
 	}
 }
 
