@@ -76,20 +76,10 @@ func drawAddPartitions(_ *cluster.Schedule, draw *sim.Rand, at int64) []cluster.
 	return []cluster.Fault{{AtNs: at, Kind: cluster.AddPartitions, Count: int(draw.Between(1, 2))}}
 }
 
-// drawAlterTopic changes the settings of the load's topic for a while. A higher min ISR matters only if a replica is
-// missing, so one often is.
 func drawAlterTopic(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
-	alter := cluster.Fault{
+	return []cluster.Fault{{
 		AtNs: at, ForNs: drawNs(draw, time.Second, 8*time.Second), Kind: cluster.AlterTopic,
 		Count: 1 + draw.Pick(s.Replication), Bytes: pick(draw, int64(0), 1<<10, 4<<10),
-	}
-	if s.Replication < 3 || s.MinISR == s.Replication || draw.Chance(1, 3) {
-		return []cluster.Fault{alter}
-	}
-	alter.Count = s.Replication
-	alter.ForNs = drawNs(draw, 3*time.Second, 6*time.Second)
-	return []cluster.Fault{alter, {
-		AtNs: at, ForNs: alter.ForNs, Kind: cluster.Stop, Role: cluster.RoleISRFollower, Group: anyPartition(s, draw),
 	}}
 }
 

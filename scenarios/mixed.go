@@ -50,6 +50,7 @@ func mixed() Scenario {
 			}
 			chooseLosses(&s, sim.NewRand(seed, "mixed.losses", 0))
 			s.Disk.SlowRemovalNs = int64(pick(sim.NewRand(seed, "mixed.removals", 0), 0, 0, 0, 20*time.Millisecond))
+			drawRaisedMinISR(&s, sim.NewRand(seed, "mixed.min-isr", 0))
 			drawTightDisks(&s, sim.NewRand(seed, "mixed.tight", 0))
 			drawCounters(&s, sim.NewRand(seed, "mixed.counters", 0))
 			s.Disk.StrictRoom = sim.NewRand(seed, "mixed.room", 0).Chance(1, 2)

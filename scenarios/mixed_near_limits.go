@@ -1,7 +1,9 @@
 package scenarios
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/sim"
@@ -36,4 +38,18 @@ func drawTightDisks(s *cluster.Schedule, draw *sim.Rand) {
 			f.Left = true
 		}
 	}
+}
+
+// drawRaisedMinISR lets some runs demand all replicas for a while, when one of them is down. Only then does a raised min
+// ISR matter.
+func drawRaisedMinISR(s *cluster.Schedule, draw *sim.Rand) {
+	if !s.Managed || s.Replication < 3 || s.MinISR == s.Replication || s.Workload.StockProducers > 0 || !draw.Chance(1, 5) {
+		return
+	}
+	at := drawNs(draw, 0, 2*time.Second)
+	lasts := drawNs(draw, 3*time.Second, 4*time.Second)
+	s.Faults = append(s.Faults,
+		cluster.Fault{AtNs: at, ForNs: lasts, Kind: cluster.AlterTopic, Count: s.Replication},
+		cluster.Fault{AtNs: at, ForNs: lasts, Kind: cluster.Stop, Role: cluster.RoleISRFollower, Group: anyPartition(s, draw)})
+	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
 }

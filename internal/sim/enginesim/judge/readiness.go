@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
@@ -17,7 +18,9 @@ import (
 // oracleReadiness is the oracle for engine.Node.CatchingUp. The oracle convergence demands that every node is
 // ready in the end.
 var oracleReadiness = runs.Declare(runs.SubjectOf(checker.RecoveredState), checker.Oracle{
-	Name: "readiness", About: "a node that has started is ready only when its replicas have caught up and vote, and then stays ready",
+	Name: "readiness",
+	About: "a node that has started is ready only when its replicas have caught up and vote, " +
+		"and then stays ready and keeps its Kafka port open",
 	Meaning: "A rolling restart would go on too early, or the loss of one node would take clients away from the others.",
 })
 
@@ -44,6 +47,7 @@ type Readiness struct {
 type readiness struct {
 	since sim.Time // when the process was first seen to serve; 0 before
 	ready bool
+	open  bool // its port for Kafka clients
 	owed  []owed
 }
 
@@ -89,6 +93,7 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 	if !h.Serves() || h.Process.Node == nil {
 		return
 	}
+	c.judgePort(h)
 	r, why := c.processes.of(h.Process), h.Process.Node.CatchingUp()
 	if r.ready {
 		if why != "" {
@@ -117,6 +122,21 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 			}
 		}
 		r.owed = nil
+	}
+}
+
+// judgePort checks that a node keeps its Kafka port open until it ends or leaves the cluster. Clients need even a node
+// that is cut off or has a full disk, to read from it or to be sent elsewhere.
+func (c *Readiness) judgePort(h *view.Host) {
+	r := c.processes.of(h.Process)
+	open := h.Process.Node.KnowsCluster()
+	closed := r.open && !open
+	r.open = open
+	if !closed {
+		return
+	}
+	if state, _ := h.Process.Node.Service(); state < engine.ServiceRemoved {
+		c.found.Rule(oracleReadiness, fmt.Sprintf("node %d has closed its Kafka port in the state %q", h.ID, state))
 	}
 }
 

@@ -26,6 +26,7 @@ type reader interface {
 	Ready() bool
 	Mends() bool
 	KnowsCluster() bool
+	Service() (engine.Service, string)
 	EveryNodeKnows(announce.Feature) bool
 	Check() error
 	CatchingUp() string
