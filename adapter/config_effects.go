@@ -35,8 +35,8 @@ type idleKey struct{ key, why string }
 var (
 	coordinatorKeys = []string{"consumerSession", "maxTransactionTimeout", "transactionalIdExpiry"}
 	recordKeys      = []string{
-		"segmentBytes", "maxFetchBytes", "fetchBytes", "logTailBytes", "logTailsBytes", "zeroBytes", "produceWindowBytes",
-		"retentionEvery", "idleClose",
+		"segmentBytes", "maxFetchBytes", "fetchBytes", "logTailBytes", "logTailsBytes", "zeroBytes",
+		"produceWindowBytes", "retentionEvery", "idleClose",
 	}
 )
 
@@ -55,7 +55,8 @@ func (c *Config) idleKeys() (idle []idleKey) {
 		case c.managed():
 			note(key == "segmentBytes", "tuning."+key, "in a managed cluster, each topic has the setting segment.bytes")
 		default:
-			note(slices.Contains(coordinatorKeys, key), "tuning."+key, "a static cluster has no groups and no transactions")
+			note(slices.Contains(coordinatorKeys, key), "tuning."+key,
+				"a static cluster has no groups and no transactions")
 		}
 	}
 	const noLogins = "security.authentication is not required"
@@ -78,7 +79,7 @@ func (n *Node) logEffects() {
 	}
 	keys := map[metadata.Key]string{metadata.LagMs: "tuning.isrLag", metadata.MaxMessageBytes: "tuning.maxBatchBytes"}
 	for _, s := range n.cfg.newTopics() {
-		n.log.Info(`a key gives new topics a setting; existing topics keep theirs until "adapter topic alter" changes it`,
+		n.log.Info("a key gives new topics a setting; existing topics keep theirs until they are altered",
 			"key", keys[s.Key], "setting", s.Key.String(), "value", s.Value)
 	}
 }

@@ -107,10 +107,14 @@ func TestACoordinatorIsTransferredAndTheLogNamesItsNode(t *testing.T) {
 	if err := a.CreateTopic(t.Context(), create); err != nil {
 		t.Fatal(err)
 	}
-	if !livetest.Eventually(func() bool { err = a.TransferLeader(t.Context(), engine.GroupTopic, 0, 2); return err == nil }) {
+	if !livetest.Eventually(func() bool {
+		err = a.TransferLeader(t.Context(), engine.GroupTopic, 0, 2)
+		return err == nil
+	}) {
 		t.Fatal(err)
 	}
-	if !livetest.Eventually(func() bool { return log.hasLine("topic="+engine.GroupTopic, "role=follower leader=2\n") }) {
+	named := func() bool { return log.hasLine("topic="+engine.GroupTopic, "role=follower leader=2\n") }
+	if !livetest.Eventually(named) {
 		t.Error("the log of node 1 does not name node 2 as the leader")
 	}
 }

@@ -147,7 +147,8 @@ func (t *tracer) logStorage(e env.Event) {
 		if !t.shouldLog(e, time.Now()) {
 			return
 		}
-		t.logReplica(slog.LevelWarn, eventName(e.Kind), e, "index", e.Index, "peer", t.nodeOf(e.Group, e.Peer), "reason", e.Text)
+		t.logReplica(slog.LevelWarn, eventName(e.Kind), e,
+			"index", e.Index, "peer", t.nodeOf(e.Group, e.Peer), "reason", e.Text)
 	case env.EventMembers:
 		t.logMembers(e)
 	case env.EventRetention:

@@ -322,7 +322,8 @@ func (c *Config) Validate() error {
 	case c.MaxTransactionTimeout < 0 || c.TransactionalIDExpiry < 0:
 		return fmt.Errorf("%w: MaxTransactionTimeout %v, TransactionalIDExpiry %v; need 0 or more", ErrConfig, c.MaxTransactionTimeout, c.TransactionalIDExpiry)
 	case c.FirstTransactionEpoch < 0 || c.FirstTransactionEpoch >= math.MaxInt16:
-		return fmt.Errorf("%w: FirstTransactionEpoch %d; need 0 to %d", ErrConfig, c.FirstTransactionEpoch, math.MaxInt16-1)
+		return fmt.Errorf("%w: FirstTransactionEpoch %d; need 0 to %d",
+			ErrConfig, c.FirstTransactionEpoch, math.MaxInt16-1)
 	case c.MaxTransactionalIDs < 0 || c.MaxTransactionalIDs > transactions.MostIDs:
 		return fmt.Errorf("%w: MaxTransactionalIDs %d; need 0 to %d", ErrConfig, c.MaxTransactionalIDs, transactions.MostIDs)
 	case c.FrameBytes < 0:

@@ -35,9 +35,9 @@ func (n *Node) makeRoom(t *env.Task) (made bool) {
 	return made
 }
 
-// insistingDisk is the disk of all parts of a node but the journal. Their renames and removals come when a change can no
-// longer be undone, or are the way to more room. So if one lacks room, the journal makes some, and it is repeated. Other
-// operations overtake it meanwhile, as if it had been requested later.
+// insistingDisk is the disk of all parts of a node but the journal. Their renames and removals come when a change can
+// no longer be undone, or are the way to more room. So if one lacks room, the journal makes some, and it is repeated.
+// Other operations overtake it meanwhile, as if it had been requested later.
 type insistingDisk struct {
 	*watchedDisk
 	n *Node

@@ -107,7 +107,8 @@ func spread(draw *sim.Rand, n int64) (times []int64) {
 func mishap(draw *sim.Rand, at int64, nodes []uint64, on string, most int) cluster.Fault {
 	return cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 20*time.Millisecond, 400*time.Millisecond), Nodes: nodes, On: on, Nth: 1 + draw.Pick(most),
-		Kind: pick(draw, cluster.FailSync, pick(draw, cluster.FullDisk, cluster.Shortage), cluster.Crash, cluster.PowerLoss),
+		Kind: pick(draw, cluster.FailSync, pick(draw, cluster.FullDisk, cluster.Shortage),
+			cluster.Crash, cluster.PowerLoss),
 	}
 }
 

@@ -125,8 +125,8 @@ var repairDrill = drill{
 	},
 }
 
-// loseCheckpoints damages so many files of checkpoints after a crash that a log mostly loses both of its own. The replica
-// is replaced, and keeps those of its old segments that the snapshot has, too.
+// loseCheckpoints damages so many files of checkpoints after a crash that a log mostly loses both of its own. The
+// replica is replaced, and keeps those of its old segments that the snapshot has, too.
 func loseCheckpoints(s *cluster.Schedule, draw *sim.Rand, victim []uint64) {
 	s.Engine.JournalRetainBytes = 1
 	at := drawNs(draw, 2*time.Second, 5*time.Second)
@@ -134,7 +134,9 @@ func loseCheckpoints(s *cluster.Schedule, draw *sim.Rand, victim []uint64) {
 		cluster.Fault{AtNs: at, ForNs: int64(100 * time.Millisecond), Kind: cluster.Crash, Nodes: victim},
 		mishap(draw, at+1, victim, cluster.OnInstallIO, 12))
 	for i := range int64(8) {
-		s.Faults = append(s.Faults, cluster.Fault{AtNs: at + 2 + i, Kind: cluster.Rot, Nodes: victim, Area: cluster.AreaCheckpoint})
+		s.Faults = append(s.Faults, cluster.Fault{
+			AtNs: at + 2 + i, Kind: cluster.Rot, Nodes: victim, Area: cluster.AreaCheckpoint,
+		})
 	}
 }
 
@@ -146,7 +148,9 @@ func damageAllCopies(s *cluster.Schedule, draw *sim.Rand) {
 	s.Engine.SegmentBytes = 64 << 10
 	s.Faults = slices.DeleteFunc(s.Faults, func(f cluster.Fault) bool { return f.Area != "" || f.Group > 1 })
 	for _, at := range spread(draw, 3)[1:] {
-		s.Faults = append(s.Faults, cluster.Fault{AtNs: at, Kind: cluster.Rot, Role: cluster.RoleAll, Area: cluster.AreaSegment})
+		s.Faults = append(s.Faults, cluster.Fault{
+			AtNs: at, Kind: cluster.Rot, Role: cluster.RoleAll, Area: cluster.AreaSegment,
+		})
 	}
 }
 

@@ -116,7 +116,7 @@ func TestOperationsThatAreRepeated(t *testing.T) {
 		{"a file without a descriptor", operation{verb: verbOpen, err: syscall.EMFILE}, true},
 		{"a file while the system has no descriptor", operation{verb: verbOpen, err: syscall.ENFILE}, true},
 		{"a file on a broken disk", operation{verb: verbOpen, err: syscall.EIO}, false},
-		{"an overwrite without room", operation{verb: verbWrite, file: file, p: make([]byte, 50), off: 50, err: syscall.ENOSPC}, false},
+		{"an overwrite without room", operation{verb: verbWrite, file: file, err: syscall.ENOSPC}, false},
 		{"an overwrite of a broken disk", operation{verb: verbWrite, file: file, p: make([]byte, 50), off: 50, err: syscall.EIO}, false},
 		{"a write beyond the end without room", operation{verb: verbWrite, file: file, p: make([]byte, 51), off: 50, err: syscall.ENOSPC}, false},
 		{"a cut without room", operation{verb: verbTruncate, file: file, off: 10, err: syscall.ENOSPC}, false},

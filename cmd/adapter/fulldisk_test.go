@@ -233,7 +233,9 @@ func fillAgainAndAgain(t *testing.T, disk string) {
 	}
 	node := nodes[0]
 	node.Config.Data = filepath.Join(disk, "data")
-	node.Config.Tuning = adapter.TuningConfig{JournalFileBytes: 4 << 20, JournalMaxBytes: 32 << 20, CheckpointBytes: 4 << 20}
+	node.Config.Tuning = adapter.TuningConfig{
+		JournalFileBytes: 4 << 20, JournalMaxBytes: 32 << 20, CheckpointBytes: 4 << 20,
+	}
 	t.Cleanup(nodes.Kill)
 	if err := nodes.Start(t.Context()); err != nil {
 		t.Fatal(err)

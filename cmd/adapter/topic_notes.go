@@ -28,7 +28,8 @@ func limitsOfSettings(t *metadata.Topic, info *adapter.TopicInfo, maxBatchBytes 
 		case strings.HasPrefix(name, "retention.") && !strings.Contains(policy, "delete"):
 			notes[name] = "no effect without the cleanup.policy delete"
 		case name == "max.message.bytes" && maxBatchBytes > 0 && maxBatchBytes < info.Settings[name]-kafkasSurplus:
-			notes[name] = "but tuning.maxBatchBytes allows only " + showSetting(name, strconv.FormatInt(maxBatchBytes, 10))
+			notes[name] = "but tuning.maxBatchBytes allows only " +
+				showSetting(name, strconv.FormatInt(maxBatchBytes, 10))
 		}
 	}
 	return notes

@@ -81,11 +81,11 @@
 // become the leader. So the other members wait for up to 5 s before they campaign, as long as the
 // node of the first voter is up (first_election.go).
 //
-// A leader hands over leadership in three cases (leadership_transfer.go): on request, before a
-// change of the membership removes it, and when its disk stalls. The disk counts as stalled if a
-// write of the journal takes longer than StallAfter while another member stores entries in less
-// than half of that time. The leader repeats its request to the successor for half an election timeout.
-// Unless its disk stalls, it first answers its proposals. If no member can get its whole log, it gives way (give_way.go).
+// A leader hands over leadership in three cases (leadership_transfer.go): on request, before a change of the membership
+// removes it, and when its disk stalls. The disk counts as stalled if a write of the journal takes longer than
+// StallAfter while another member stores entries in less than half of that time. The leader repeats its request to the
+// successor for half an election timeout. Unless its disk stalls, it first answers its proposals. If no member can get
+// its whole log, it gives way (give_way.go).
 //
 // # Quiescence
 //

@@ -124,8 +124,8 @@ func (l *Log) syncSegment(t *env.Task, s *segment) (full, failed error) {
 	return l.unwritten(s), nil
 }
 
-// unwritten is called after a sync of a segment, when all earlier changes of its file have ended. It returns an error if
-// the disk had no room for some of them.
+// unwritten is called after a sync of a segment, when all earlier changes of its file have ended. It returns an error
+// if the disk had no room for some of them.
 func (l *Log) unwritten(s *segment) error {
 	if s.uncut && !l.dead {
 		l.cut(s)

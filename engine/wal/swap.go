@@ -166,13 +166,15 @@ func (l *Log) lackAll(j *compactionJob, why error) {
 	l.forgetSources(j)
 }
 
-// inherit gives a new segment the file of an old one with the same bytes, and reports whether there is one. A compaction
-// often leaves most segments as they were. A replica that fetched them again after each one might never have them all.
+// inherit gives a new segment the file of an old one with the same bytes, and reports whether there is one. A
+// compaction often leaves most segments as they were. A replica that fetched them again after each one might never have
+// them all.
 //
 // The new segment is trimmed after the old one, so the file stays for as long as either needs it.
 func (l *Log) inherit(s *segment) bool {
 	old := s.stored(s.Base)
-	if s.missing || !old.same(s.extent) || !old.verified || old.marked || old.bequeathed || !slices.Contains(l.segments, s) {
+	usable := old.same(s.extent) && old.verified && !old.marked && !old.bequeathed
+	if !usable || s.missing || !slices.Contains(l.segments, s) {
 		return false
 	}
 	old.bequeathed = true

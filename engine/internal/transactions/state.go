@@ -107,7 +107,8 @@ func (s *State) create(c *Command, index uint64) Code {
 	case c.Spare < 0: // the id has expired since the command was proposed
 		return ConcurrentTransactions
 	}
-	t := &Transaction{ID: c.ID, Producer: Producer{c.Spare, c.FirstEpoch}, Last: Nobody, Ran: Nobody, TimeoutMs: c.TimeoutMs}
+	t := &Transaction{ID: c.ID, Last: Nobody, Ran: Nobody, TimeoutMs: c.TimeoutMs}
+	t.Producer = Producer{ID: c.Spare, Epoch: c.FirstEpoch}
 	t.enter(Empty, c, index)
 	s.put(t)
 	return OK

@@ -19,9 +19,9 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 )
 
-// init serves at port 80. Without arguments, main runs all three nodes as usual, and the requests are passed on to one of them. With
-// the arguments NUMBER ADDRESS,ADDRESS,..., the process runs only that node of a cluster, and main is never called. A second list
-// takes the place of the first when the node starts again.
+// init serves at port 80. Without arguments, main runs all three nodes as usual, and the requests are passed on to one
+// of them. With the arguments NUMBER ADDRESS,ADDRESS,..., the process runs only that node of a cluster, and main is
+// never called. A second list takes the place of the first when the node starts again.
 func init() {
 	if len(os.Args) == 1 {
 		proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {

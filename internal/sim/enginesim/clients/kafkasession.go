@@ -70,7 +70,8 @@ func (s *fetchSession) shorten(whole *kmsg.FetchRequest) *kmsg.FetchRequest {
 				p = before[i]
 				before = slices.Delete(before, i, i+1)
 			}
-			if i < 0 || p.asked.FetchOffset != asked.FetchOffset || p.asked.PartitionMaxBytes != asked.PartitionMaxBytes {
+			if i < 0 || p.asked.FetchOffset != asked.FetchOffset ||
+				p.asked.PartitionMaxBytes != asked.PartitionMaxBytes {
 				changed.Partitions = append(changed.Partitions, asked)
 			}
 			p.asked = asked
@@ -88,7 +89,9 @@ func (s *fetchSession) shorten(whole *kmsg.FetchRequest) *kmsg.FetchRequest {
 }
 
 func indexOfPart(parts []*sessionPart, topic string, partition int32) int {
-	return slices.IndexFunc(parts, func(p *sessionPart) bool { return p.topic == topic && p.asked.Partition == partition })
+	return slices.IndexFunc(parts, func(p *sessionPart) bool {
+		return p.topic == topic && p.asked.Partition == partition
+	})
 }
 
 // complete adds the partitions without news to an answer. It returns what is wrong with the answer, or "".
@@ -109,7 +112,8 @@ func (s *fetchSession) complete(a *kmsg.FetchResponse) (problem string) {
 		if one == nil {
 			return "the response lacks a partition that is new in the session"
 		}
-		a.Topics = append(a.Topics, kmsg.FetchResponseTopic{Topic: p.topic, Partitions: []kmsg.FetchResponseTopicPartition{*one}})
+		partitions := []kmsg.FetchResponseTopicPartition{*one}
+		a.Topics = append(a.Topics, kmsg.FetchResponseTopic{Topic: p.topic, Partitions: partitions})
 		p.told = new(*one)
 		p.told.RecordBatches = nil
 		p.told.AbortedTransactions = nil

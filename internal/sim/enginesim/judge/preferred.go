@@ -60,7 +60,8 @@ func (c *Deadlines) listReturn(g *view.Group, p *metadata.Partition) {
 	c.strayed = c.strayed || !excused
 	d := c.add(oraclePreferred, "the return of group %[1]d to its preferred leader on node %[2]v", g, to.ID, g.Term)
 	d.excused = excused || c.found.Excuses(oraclePreferred, returnUnwatched, g.Elections > 3 || c.Healed()) ||
-		(to.RunsNode() && to.Process.Node.Mends() && c.found.Allows(oraclePreferred, linksMend, c.Now()-c.steadySince, 0))
+		(to.RunsNode() && to.Process.Node.Mends() &&
+			c.found.Allows(oraclePreferred, linksMend, c.Now()-c.steadySince, 0))
 }
 
 // awaitedLeader returns the preferred leader of a partition if it could lead, but another node does. Otherwise, and if

@@ -35,7 +35,7 @@ var rows = []row{
 	{name: "link-follower", title: "no link to a follower", fault: "link-follower", lasts: long},
 	{name: "one-way-in", title: "one direction: it hears no peer", fault: "one-way", direction: "in", lasts: long},
 	{name: "one-way-out", title: "one direction: no peer hears it", fault: "one-way", direction: "out", onlyLockstep: true, lasts: long},
-	{name: "large-packets", title: "its links lose large packets", fault: "large-packets", onlyLockstep: true, lasts: long},
+	{name: "large-packets", title: "large packets are lost", fault: "large-packets", onlyLockstep: true, lasts: long},
 	{name: "disk", title: "a hanging disk", fault: "disk", lasts: long},
 	{name: "return", title: "its return after 70 s", fault: "return", lasts: absence + short},
 }
