@@ -270,7 +270,7 @@ func (j *Journal) addSpare(f *file) {
 // is full. If the journal is being closed, it returns an error instead of waiting for room.
 func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 	s := &j.spares
-	for len(s.ready) == 0 {
+	for j.dropVainSpare(); len(s.ready) == 0; j.dropVainSpare() {
 		j.stats.RollsWaiting = 1
 		s.err = nil
 		s.urgent = true
@@ -291,6 +291,24 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 	s.ready = slices.Delete(s.ready, n, n+1)
 	s.inHand = append(s.inHand, f)
 	return f, nil
+}
+
+// dropVainSpare gives up a long spare that would take the journal's last slots, although an ordinary file would release as
+// much. The entries for which it was made may have been applied meanwhile.
+func (j *Journal) dropVainSpare() {
+	s := &j.spares
+	n := j.nextSpare()
+	if n < 0 || s.ready[n].size <= j.cfg.FileBytes || j.closing() {
+		return
+	}
+	keptWith := func(size int64) int64 { return j.keptAfter(j.movableInto(size), size) }
+	if kept := keptWith(s.ready[n].size); j.account.leavesASlot(kept) || kept < keptWith(j.cfg.FileBytes) {
+		return
+	}
+	s.retired = append(s.retired, s.ready[n])
+	s.ready = slices.Delete(s.ready, n, n+1)
+	s.longAt = j.env.Clock.Monotonic() + longSpareEvery
+	j.prepareSpares()
 }
 
 // makeSpare creates a file full of zeros.
