@@ -186,7 +186,9 @@ func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
 	}
 	return m.hasMajority(func(witness env.NodeID) bool {
 		s := t.Service(witness)
-		return witness == node || (s != nil && t.FramesArrive(witness, now) && t.saysHeard(s, node))
+		// Nodes that only others hear may well hear each other, as on the far side of a bridge.
+		far := t.heardOnlyByOthers(node, now) && t.heardOnlyByOthers(witness, now) && witness != t.cfg.Self
+		return witness == node || far || (s != nil && t.FramesArrive(witness, now) && t.saysHeard(s, node))
 	})
 }
 
