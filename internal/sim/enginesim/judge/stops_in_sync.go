@@ -64,7 +64,9 @@ func (c *Departures) Stops(p *view.Process) {
 		if _, isLog := p.Node.Log(g.ID); !isLog && !g.Coordinates {
 			continue // the promise is Kafka's, and does not cover a program's own state machine
 		}
-		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)) {
+		disturbed := !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members) ||
+			(g.LeaderHost() != p.Host && g.LeaderHost().GivenUp) // a node that was removed hears no announcements
+		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, disturbed) {
 			d.groups = append(d.groups, g)
 		}
 	}
