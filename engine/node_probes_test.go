@@ -92,7 +92,7 @@ func TestLeadershipStaysIfNoNodeDoesBetter(t *testing.T) {
 		faults[name] = func(w *world, h *host) { w.spoil(h, fault) }
 	}
 	for name, fault := range faults {
-		w := kafkaCluster(t, 3, nil)
+		w := kafkaCluster(t, 3, func(c *engine.Config) { c.OutboxBytes = 64 << 10 }) // it must drop no probe
 		w.place("t", w.nodes...)
 		w.sleep(time.Second)
 		before := w.nodes[0].partition("t").LeaderEpoch

@@ -293,6 +293,30 @@ func TestALostDiskComesBackUnderFreshIDs(t *testing.T) {
 	}
 }
 
+func TestAStartWithAReplacedReplicaIsNotTheFirstOne(t *testing.T) {
+	w := newWorld(t, 3, smallFiles)
+	w.formatAndStart()
+	n := w.fill(t, 0, 10)
+	h := follower(w)
+	h.crash()
+	h.disk.Lose()
+	h.disk.Replace()
+	if err := h.formatAs(engine.FormatReplace); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	w.until(func() bool { return h.traced(env.EventReplica) > 0 }, "fresh id")
+	h.crash() // the new replica has neither a term nor entries
+	h.admit = func(done func(error)) {
+		t.Errorf("the node asks to be admitted; it founds the cluster: %v", h.node.Founds())
+		done(nil)
+	}
+	h.start()
+	w.until(func() bool { return h.node.Ready() }, "recovery")
+	w.whole(t)
+	w.needs(t, h, n)
+}
+
 // TestANodeWithoutAReplicaIsNoLeader checks the answers of a node whose new disk has no replica yet.
 // The disk is in order, so KAFKA_STORAGE_ERROR would be wrong.
 func TestANodeWithoutAReplicaIsNoLeader(t *testing.T) {

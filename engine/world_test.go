@@ -41,12 +41,13 @@ type host struct {
 	disk    *diskmodel.Disk
 	node    *engine.Node
 	failed  error
-	loop    *eventloop.Loop // event loop of the host's newest process
-	ready   int             // number of calls of Events.Ready
-	differs []string        // the differences that Events.Differs has reported
-	shares  []string        // what Events.SharesAddress has reported
-	onReady func()          // called by Events.Ready
-	onKnows func(bool)      // called by Events.KnowsCluster
+	loop    *eventloop.Loop        // event loop of the host's newest process
+	ready   int                    // number of calls of Events.Ready
+	differs []string               // the differences that Events.Differs has reported
+	shares  []string               // what Events.SharesAddress has reported
+	onReady func()                 // called by Events.Ready
+	admit   func(done func(error)) // Events.Admit
+	onKnows func(bool)             // called by Events.KnowsCluster
 	rand    *sim.Rand
 	events  []env.Event
 
@@ -148,6 +149,7 @@ func (h *host) start() {
 					h.onReady()
 				}
 			},
+			Admit:         h.admit,
 			Failed:        func(err error) { h.failed = err },
 			Differs:       func(d []announce.Difference) { h.differs = append(h.differs, fmt.Sprint(d)) },
 			SharesAddress: func(with []env.NodeID) { h.shares = append(h.shares, fmt.Sprint(with)) },
