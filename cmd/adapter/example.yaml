@@ -237,7 +237,8 @@ tuning:
   # Default: 10.
   #electionTicks: 10
 
-  # How long a follower may lag behind before it is removed from the in-sync replicas.
+  # How long a follower may lag behind before it is removed from the in-sync replicas. In a managed
+  # cluster, it becomes the replica.lag.time.max.ms of new topics, and existing topics keep theirs.
   # Default: 10s.
   #isrLag: 10s
 
@@ -270,7 +271,9 @@ tuning:
   #transactionalIdExpiry: 168h
 
   # The size of the largest record batch. It should be the same on all nodes. While the values
-  # differ, the smallest value among the nodes of a partition applies to that partition.
+  # differ, the smallest value among the nodes of a partition applies to that partition. In a
+  # managed cluster, a value above the default becomes the max.message.bytes of new topics, and
+  # existing topics keep theirs.
   # Default: 1 MiB.
   #maxBatchBytes: 1MiB
 
