@@ -264,7 +264,7 @@ func fillAgainAndAgain(t *testing.T, disk string) {
 		run(records+records, "produce --timeout 1s t") // it takes what room is left
 		awaitStatus(t, server, "full", func(s *adapter.Status) bool { return s.Nodes[0].Full })
 		if round%2 == 0 {
-			stop(t, node)
+			_ = node.Stop(t.Context()) // it may report that its last checkpoints had no room
 		} else {
 			node.Kill()
 		}
