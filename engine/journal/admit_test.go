@@ -26,3 +26,12 @@ func TestAdmitRefusesEachClassForItsReason(t *testing.T) {
 		}
 	}
 }
+
+func TestMovedEntriesLeaveRoomForABatchAndItsSeal(t *testing.T) {
+	a := account{slotBytes: 8 << 10, batchBytes: 3 << 10, headBytes: 1 << 10}
+	for moved := int64(0); moved < 4*a.slotBytes; moved += 100 {
+		if left := a.sizeFor(moved) - moved - a.headBytes; left < a.batchBytes+sectorBytes {
+			t.Fatalf("%d moved bytes leave %d", moved, left)
+		}
+	}
+}

@@ -34,3 +34,12 @@ func TestReturnWaitsForTheDisks(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesOfAnEarlierTermDoNotCountAsCaughtUp(t *testing.T) {
+	s := &Sight{Leader: Leader{Term: 3}, OwnFirst: 8}
+	for term, want := range map[uint64]uint64{2: 7, 3: 20} {
+		if got := s.durableOn(&Member{Log: &view.Entries{Term: term, Durable: 20}}); got != want {
+			t.Errorf("a log of term %d counts up to %d, want %d", term, got, want)
+		}
+	}
+}
