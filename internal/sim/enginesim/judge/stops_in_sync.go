@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -65,7 +66,7 @@ func (c *Departures) Stops(p *view.Process) {
 			continue // the promise is Kafka's, and does not cover a program's own state machine
 		}
 		disturbed := !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members) ||
-			(g.LeaderHost() != p.Host && g.LeaderHost().GivenUp) // a node that was removed hears no announcements
+			(g.LeaderHost() != p.Host && c.wasRemoved(g.LeaderHost()))
 		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, disturbed) {
 			d.groups = append(d.groups, g)
 		}
@@ -87,6 +88,16 @@ func (c *Departures) Exits(p *view.Process) {
 		}
 		c.found.Rule(oracleLeavesInSync, problem)
 	}
+}
+
+// wasRemoved reports whether a host no longer belongs to the cluster. It may still lead, but hears no announcements.
+func (c *Departures) wasRemoved(h *view.Host) bool {
+	s := c.Latest()
+	if s == nil {
+		return false
+	}
+	node, _ := s.Node(h.ID)
+	return node.State == metadata.Gone
 }
 
 // calm reports whether a group has a leader, and nothing is wrong with it except that a host stops.
