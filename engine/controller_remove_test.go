@@ -34,6 +34,22 @@ func TestTwoNodesRemovedInTurn(t *testing.T) {
 // TestARemovedNodeLeadsNothing checks that a node that was removed by force leads no partition,
 // whether it still runs or starts again later. Clients could not reach such a leader, because they
 // do not get the address of a removed node.
+func TestANodeThatStopsHandsNothingToARemovedOne(t *testing.T) {
+	w := kafkaCluster(t, 4, nil)
+	leader, gone, down := w.nodes[0], w.nodes[1], w.nodes[2]
+	w.place("t", leader, gone, down)
+	w.administer(metadata.RemoveNode{Node: gone.id, Force: true})
+	w.sleep(200 * time.Millisecond)
+	down.crash()
+	w.sleep(200 * time.Millisecond)
+	leader.do(func() { leader.node.Stop(func(error) {}) })
+	for range 100 {
+		if w.sleep(10 * time.Millisecond); gone.partition("t").Leader == gone.id {
+			t.Fatal("the removed node leads")
+		}
+	}
+}
+
 func TestARemovedNodeLeadsNothing(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		t.Run(map[bool]string{false: "runs on", true: "comes back"}[dead], func(t *testing.T) {

@@ -18,6 +18,7 @@ type cluster struct {
 	members Members
 	tables  map[env.NodeID]*Table
 	cuts    map[[2]env.NodeID]bool // the directions in which nothing arrives
+	closed  env.NodeID             // the node whose Kafka port is closed
 	judge   env.NodeID             // the controller
 }
 
@@ -72,6 +73,9 @@ func (c *cluster) announce(from env.NodeID) {
 		if sender.CutOff() {
 			service.Flags |= announce.CutOff
 		}
+		if from == c.closed {
+			service.Flags |= announce.PortClosed
+		}
 		note := &announce.Note{
 			Features: announce.Known, Kafka: "host:9092", Service: service, Relayed: sender.RelayTo(to, c.now),
 		}
@@ -125,6 +129,17 @@ func TestASilentNodeIsCutOffAndBreaksNoLink(t *testing.T) {
 	c.run(2 * time.Second)
 	c.want("offline in the end", c.at(c.tables[2].JudgedOffline))
 	c.want("cut off in the end", c.isCutOff)
+}
+
+func TestNodesBeyondABridgeHaveBrokenLinksAndMayCloseTheirPorts(t *testing.T) {
+	c := newCluster(t, 5)
+	c.split(nodes(1, 2), nodes(3, 4), true)
+	c.run(5 * time.Second)
+	c.want("a broken link", c.hasBrokenLink, 1, 2, 3, 4)
+	c.want("a closed port before", c.at(c.tables[1].ClosedItsPortUnheard))
+	c.closed = 3
+	c.run(5 * time.Second)
+	c.want("a closed port", c.at(c.tables[1].ClosedItsPortUnheard), 3)
 }
 
 func TestBothEndsNoticeALinkThatFailsInOneDirection(t *testing.T) {
