@@ -44,6 +44,7 @@
 //	next_file.go   decides when a file begins
 //	roll.go        continues in the next file
 //	spares.go      prepares the next files: new or recycled ones
+//	refusals.go    gives up spares if a full disk refuses a rename or an overwrite
 //	move.go        copies entries into the next file, so that older files can be released
 //	move_reset.go  does the same for a waiting Restart or Fence
 //	reclaim.go     decides which files are kept
@@ -270,7 +271,8 @@
 //     A purge begins a file only if it has an additional spare, or if that releases another file.
 //   - A full disk does not make the journal fail. Batches are written into files that have their
 //     full length already. When the next file is needed, the journal waits for room and tries again
-//     every 250 ms. Nothing is acknowledged meanwhile.
+//     every 250 ms. Nothing is acknowledged meanwhile. If the disk refuses even a rename or an overwrite,
+//     the journal repeats it, and removes one spare each second to make room.
 //   - If the disk returns an error for durable bytes, they may still be correct, so this does not
 //     count as damage. If a second attempt fails too, the groups that may have records there are
 //     fenced, but only until the process ends. During this time, new heads do not hold the state of
