@@ -54,10 +54,13 @@ func newKnown(t *Tool) *cobra.Command {
 		Long: "Add causes of the last sweep to the known failures of a cluster file, which are in\n" +
 			"cluster.known.yaml for cluster.yaml. They are then counted apart, and no longer fail a\n" +
 			"run or a sweep. CAUSE is a number that sweep, merge or report has printed last, or all.\n\n" +
+			"The engine has no cluster file. Name a file with --known, here and in each run or sweep.\n\n" +
 			"The command prints the patterns that it adds. They match what the runs of a cause have\n" +
-			"in common; docs/simulate/known-failures.md says how to change them.",
-		Example: "  sim known cluster.yaml 2 --name lost-rename --link https://example.com/issues/12",
-		RunE:    func(c *cobra.Command, args []string) error { return f.run(c, t, args) },
+			"in common; docs/simulate/known-failures.md says how to change them. A pattern can\n" +
+			"also match another bug, which then fails no sweep.",
+		Example: "  sim known cluster.yaml 2 --name lost-rename --link https://example.com/issues/12\n" +
+			"  sim known 1 --known engine.known.yaml --reason 'It is older than this branch.'",
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, t, args) },
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.name, "name", "", "the `NAME` of the failure (default some words of its message)")
@@ -70,9 +73,14 @@ func newKnown(t *Tool) *cobra.Command {
 func (f *knownFlags) run(c *cobra.Command, t *Tool, args []string) error {
 	cluster, files := t.Registry.File, t.Clusters.Known
 	f.name, f.link, f.reason = strings.TrimSpace(f.name), strings.TrimSpace(f.link), strings.TrimSpace(f.reason)
+	path, _ := c.Flags().GetString(knownFlag)
+	if path == knownOff {
+		path = ""
+	}
 	switch {
-	case cluster == "" || len(args) == 0:
-		return BadInputf("known takes a cluster file and the numbers of causes, as in: sim known cluster.yaml 2 --reason TEXT")
+	case (cluster == "" && path == "") || len(args) == 0:
+		return BadInputf("known takes a cluster file and the numbers of causes, as in: sim known cluster.yaml 2 --reason TEXT; " +
+			"for the engine, give --known FILE in place of the cluster file")
 	case f.link == "" && f.reason == "":
 		return BadInputf("known needs --link or --reason, so that others can tell why the failure does not fail a sweep")
 	}
@@ -80,8 +88,7 @@ func (f *knownFlags) run(c *cobra.Command, t *Tool, args []string) error {
 	if err != nil {
 		return err
 	}
-	path, _ := c.Flags().GetString(knownFlag)
-	if path == "" || path == knownOff {
+	if path == "" {
 		path = files.Path(cluster)
 	}
 	list, err := files.Read(path)
