@@ -63,6 +63,15 @@ type Oracle struct {
 	// Unless says when the oracle does not judge, or what it tolerates. It is empty if it always judges.
 	// For Lockstep's own oracles, Oracles and AllOracles make it from the excuses in docs/reference/oracles.md.
 	Unless string
+	// Minor marks an oracle for a deadline, a limit of size, or a report that is wrong for a while. Violations of all
+	// other oracles are serious.
+	Minor bool
+}
+
+// IsMinor reports whether an oracle is declared as minor. An unknown one is not.
+func IsMinor(name string) bool {
+	minor := func(o Oracle) bool { return o.Minor && o.Name == name }
+	return slices.ContainsFunc(oracleTable[:], minor) || slices.ContainsFunc(declared, minor)
 }
 
 // Promise returns what the oracle promises, with the exception.
@@ -218,6 +227,7 @@ var oracleTable = [oracleCount]Oracle{
 	oISRAccuracy: {
 		Name: ISRAccuracy, About: "the reported in-sync set is correct, except for the detection delay",
 		Meaning: "The in-sync set that the leader reports is wrong.",
+		Minor:   true,
 	},
 	oConvergence: {
 		Name: Convergence, About: "at the end all replicas of a partition have the same applied index",
@@ -246,6 +256,7 @@ var oracleTable = [oracleCount]Oracle{
 	oJournalBounded: {
 		Name: JournalBounded, About: "a node's journal never exceeds its size limit",
 		Meaning: "A journal is larger than it may be.",
+		Minor:   true,
 	},
 	oTopicExists: {
 		Name: TopicExists, About: "a created partition exists on every node that it was placed on, and for every client",

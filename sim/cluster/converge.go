@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
@@ -67,20 +69,54 @@ func (c *Cluster) converge() bool {
 	return c.aftermath()
 }
 
-// settle waits until the healed nodes have recovered from the faults. If they do not recover in
-// time, that is a violation, unless the disks prove that no correct system could recover.
+// settle waits until the healed nodes have recovered from the faults, and reports whether they have. If they do not
+// recover in time, that is a violation, unless the disks prove that no correct system could recover.
 func (c *Cluster) settle(who string) bool {
-	begun := c.Now()
-	problem, ok := c.world.Settle(c.unsettled, c.judge.Recovery.SettledBy)
+	r, begun := c.judge.Recovery, c.Now()
+	problem, ok := c.world.Settle(c.unsettled, r.SettledBy)
 	if ok {
-		c.judge.Recovery.Settled(begun)
-		return true
+		r.Settled(begun)
+		return c.awaitOverdue()
 	}
-	if proof := c.judge.Recovery.NotSettled(who, problem, c.operator.pending > 0); proof != "" {
+	if proof := r.NotSettled(who, problem, c.operator.pending > 0); proof != "" {
 		c.proof = proof
 		c.world.Mark(Mark{Kind: MarkUnrecoverable, Text: proof})
+		return false
 	}
-	return false
+	if overtime := r.Overtime(1); overtime == 0 || c.runOvertime(overtime, c.unsettled) != "" {
+		return false
+	}
+	r.SettledLate()
+	return c.awaitOverdue()
+}
+
+// awaitOverdue waits for the tasks that have missed their deadlines. It returns false if the cluster is stuck.
+func (c *Cluster) awaitOverdue() bool {
+	r := c.judge.Recovery
+	overtime := r.Overtime(0)
+	if r.Overdue() == "" || overtime == 0 {
+		return true
+	}
+	problem := c.runOvertime(overtime, func() string { return cmp.Or(r.Overdue(), c.unsettled()) })
+	if problem != "" {
+		r.Stuck(problem, overtime)
+	}
+	return problem == ""
+}
+
+// runOvertime runs until `unsettled` finds no problem, and returns the problem that remains after the given time. A
+// light load writes to each partition. Its pauses double, because some work needs a further record and some needs quiet.
+func (c *Cluster) runOvertime(overtime sim.Time, unsettled func() string) string {
+	end := c.Now() + overtime
+	for pause := sim.Time(time.Second); ; pause *= 2 {
+		if load, ok := c.load.(*clients.LogLoad); ok && load.Pending() == 0 {
+			load.Close() // writes once to each partition
+		}
+		problem, ok := c.world.Settle(unsettled, func(begun sim.Time) sim.Time { return min(begun+pause, end) })
+		if ok || c.Now() >= end {
+			return problem
+		}
+	}
 }
 
 // unsettled returns the first reason why the healed nodes have not recovered from the faults, or "".
@@ -163,8 +199,11 @@ func (c *Cluster) aftermath() bool {
 	if c.Schedule.Chores && !c.doChores() {
 		return false
 	}
-	if c.Schedule.Chores || c.Schedule.Restart != "" {
+	if c.Schedule.Chores || c.Schedule.Restart != "" || c.judge.Deadlines.ReturnMissed() {
 		c.awaitPreferred()
+	}
+	if !c.awaitOverdue() { // a restart could hide that a task is stuck
+		return false
 	}
 	if c.Schedule.Restart != "" {
 		c.restartAll()

@@ -32,8 +32,7 @@
 // The second phase heals some nodes, which are called the core. The core is all nodes or, if the
 // schedule's Heal is HealQuorum, a random selection that holds a quorum of every group. All other
 // nodes are broken for the whole phase: down, without power, paused, or cut off in one direction or
-// both. The core must settle within HealNs. Otherwise the run has a violation of "convergence". A
-// settled core fulfils these conditions:
+// both. The core must settle within HealNs. A settled core fulfils these conditions:
 //
 //   - Every group has a leader, and every operation has an answer.
 //   - All replicas in the core are in sync and have applied the same entries.
@@ -51,6 +50,10 @@
 // Schedule.Restart, the leaders must return to their preferred nodes. With Schedule.Restart, all nodes then
 // restart and settle again. Finally every log is read from its leader, and the copies on all replicas
 // are compared by their digests.
+//
+// If the nodes do not settle in time, or a task has missed its deadline, the run goes on for up to ten
+// times HealNs, with a few writes to each partition. Nodes that settle then violate "timely-recovery",
+// and the run continues. Whatever is still stuck violates "convergence".
 //
 // # What damage excuses
 //

@@ -99,6 +99,7 @@ const oraclesPageIntroduction = `# Oracles
 Each run of the [simulator](../simulate/simulator.md) is judged by these checks. A violation of one of them is a bug in Lockstep, or in your own state machine or program.
 Scenarios can have a check of their own, which has the scenario's name.
 
+A violation is [serious](../internals/simulation.md#serious-and-minor-failures), unless its oracle is marked as **minor**.
 An oracle with a **subject** concerns only those runs. An **excuse** is a reason for which it skips a check, gives time or tolerates an error.
 Each [excuse](#excuses) has a name and an end, and a sweep shows [what it costs](../simulate/simulator.md#could-the-oracles-have-failed). A **limit of the engine** is an excuse that another correct engine could do without. This page is written from their declarations in the code.
 
@@ -117,6 +118,9 @@ func TestTheOraclesPageListsAllOracles(t *testing.T) {
 			excuses = append(excuses, fmt.Sprintf("[%s](#%[1]s)", e.Name))
 		}
 		fmt.Fprintf(want, "- **`%s`**: %s.", o.Name, o.About)
+		if o.Minor {
+			want.WriteString(" Minor.")
+		}
 		if subject := runs.SubjectOf(o.Name).Runs; !strings.HasPrefix(subject, "every run") {
 			fmt.Fprintf(want, " Subject: %s.", subject)
 		}

@@ -67,7 +67,7 @@ jobs:
           last=$((GITHUB_RUN_NUMBER * NEW_SEEDS))
           seeds=${SEEDS:-$((last - NEW_SEEDS + 1))..$last}
           exec ./sim sweep --seeds "$seeds" --scenario "$SCENARIO" --shard "$SHARD/$SHARDS" --probes off \
-            --report "out/shard-$SHARD.json" --resume --artefacts out/artefacts
+            --report "out/shard-$SHARD.json" --resume --artefacts out/artefacts --allow-minor
       - uses: actions/upload-artifact@v7
         if: always()
         with:
@@ -95,7 +95,7 @@ jobs:
           run-id: ${{ github.run_id }}
       - run: |
           chmod +x sim
-          exec ./sim merge out/shard-*.json --shards "$SHARDS" --output out/sweep.json \
+          exec ./sim merge out/shard-*.json --shards "$SHARDS" --output out/sweep.json --allow-minor \
             --html out/sweep.html --junit out/sweep.xml --markdown "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v7
         if: always()

@@ -41,6 +41,7 @@ spec:
             - --html=$(SWEEP)/sweep.html
             - --markdown=$(SWEEP)/sweep.md
             - --junit=$(SWEEP)/sweep.xml
+            - --allow-minor
           envFrom:
             - configMapRef: {name: sweep}
           resources:

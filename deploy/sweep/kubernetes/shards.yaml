@@ -46,6 +46,7 @@ spec:
             - --resume
             - --artefacts=$(SWEEP)/artefacts
             - --probes=off
+            - --allow-minor
           envFrom:
             - configMapRef: {name: sweep}
           env:

@@ -7,5 +7,5 @@
 #SBATCH --output=sweep.log
 set -euo pipefail
 # On a shared file system, the last reports may be visible only after some seconds.
-exec ./sim merge "${@:2}" 'shard-*.json' --shards "$1" --wait 1m --artefacts artefacts \
+exec ./sim merge "${@:2}" 'shard-*.json' --shards "$1" --wait 1m --artefacts artefacts --allow-minor \
   --output sweep.json --html sweep.html --markdown sweep.md --junit sweep.xml

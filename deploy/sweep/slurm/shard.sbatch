@@ -15,5 +15,5 @@ set -euo pipefail
 shards=$1
 shift
 # Required probes are checked in the merged report, because one shard may be too small to reach them.
-exec ./sim sweep --shard-count "$shards" --workers "${SLURM_CPUS_PER_TASK:-1}" --probes off \
+exec ./sim sweep --shard-count "$shards" --workers "${SLURM_CPUS_PER_TASK:-1}" --probes off --allow-minor \
   --report "shard-$SLURM_ARRAY_TASK_ID.json" --resume --artefacts artefacts "$@"

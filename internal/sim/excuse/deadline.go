@@ -66,3 +66,6 @@ func (d *Deadline) Waiting(nowNs int64) (ns int64) {
 	}
 	return nowNs - d.dueNs
 }
+
+// Overdue reports whether the task was reported as late, and has made no progress since.
+func (d *Deadline) Overdue() bool { return d.late }

@@ -86,7 +86,7 @@ func (f *Findings) Unlisted() (all []checker.Violation) {
 // Include adds violations as they are.
 func (f *Findings) Include(all ...checker.Violation) { f.found = append(f.found, all...) }
 
-// Violations returns the violations so far.
+// Violations returns the violations so far. An oracle may correct its own.
 func (f *Findings) Violations() []checker.Violation { return f.found }
 
 // Checked returns how many checks an oracle has made so far.

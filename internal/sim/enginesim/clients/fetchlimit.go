@@ -13,6 +13,7 @@ import (
 var oracleFetchLimit = checker.Declare(checker.Oracle{
 	Name: "fetch-limit", About: "a fetch returns no more bytes than the client asked for, unless they are a single batch",
 	Meaning: "A node answered a fetch with more data than the client had asked for.",
+	Minor:   true,
 })
 
 // judgeFetch reports a violation if the records that a client has received exceed the limit of its

@@ -27,24 +27,28 @@ var (
 	_ = runs.Declare(runs.Compacting, checker.Oracle{
 		Name: OracleBackground, About: "a log is compacted soon after that is due",
 		Meaning: "A node has stopped compacting a log, so its disk would become full.",
+		Minor:   true,
 	})
 	oracleSegmentsEnd = runs.Declare(runs.Subject{Runs: "runs that compact and limit the age of segments", In: func(s *schedule.Schedule) bool {
 		return s.Workload.Compacted() && s.Engine.SegmentNs > 0
 	}}, checker.Oracle{
 		Name: "timely-segments", About: "the newest segment of a compacted log ends soon after segment.ms",
 		Meaning: "A node keeps writing to one segment, which compaction leaves out.",
+		Minor:   true,
 	})
 	oracleTombstones = runs.Declare(runs.Subject{Runs: "runs that compact and write tombstones", In: func(s *schedule.Schedule) bool {
 		return s.Workload.Compacted() && s.Workload.TombstonePPM > 0 && s.Engine.DeleteRetentionNs > 0
 	}}, checker.Oracle{
 		Name: "timely-tombstones", About: "compaction removes tombstones soon after delete.retention.ms",
 		Meaning: "A node keeps tombstones forever, so its disk would become full.",
+		Minor:   true,
 	})
 	oracleTimelyRetention = runs.Declare(runs.Subject{Runs: "runs that limit the size or age of logs", In: func(s *schedule.Schedule) bool {
 		return (s.Engine.RetentionBytes > 0 || s.Engine.RetentionNs > 0) && s.Workload.CleanupPolicy != schedule.CleanupCompact
 	}}, checker.Oracle{
 		Name: "timely-retention", About: "the oldest segment of a log is deleted soon after the log exceeds its limit of size or age",
 		Meaning: "A node has stopped deleting old records, so its disk would become full.",
+		Minor:   true,
 	})
 )
 

@@ -19,6 +19,7 @@ var oracleCheckpoints = runs.Declare(runs.Subject{Runs: "runs with frequent chec
 }}, checker.Oracle{
 	Name: "timely-checkpoints", About: "a replica makes a checkpoint soon after it has applied enough entries, and journals give up the files that they do not need",
 	Meaning: "A node has stopped saving its replicas or releasing journal files, so its disk would become full.",
+	Minor:   true,
 })
 
 var (

@@ -31,10 +31,12 @@ var (
 	}}, checker.Oracle{
 		Name: OracleDeadlines, About: "moves, drains, deletions of topics and replacements of replicas make progress while nothing is wrong",
 		Meaning: "The cluster has stopped working on something that it has to do by itself.",
+		Minor:   true,
 	})
 	oracleCatchingUp = runs.Declare(runs.SubjectOf(checker.ReplicasEqual), checker.Oracle{
 		Name: "catching-up", About: "a replica that is behind its leader makes progress while nothing is wrong",
 		Meaning: "A replica gets no entries from its leader, or does not apply them.",
+		Minor:   true,
 	})
 	dutyOracles = []string{OracleDeadlines, oracleCatchingUp, oraclePreferred, oracleCheckpoints}
 )

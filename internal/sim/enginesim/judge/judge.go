@@ -62,6 +62,7 @@ type Judge struct {
 	set     []uint64 // reused for Event.Set
 	frames  wire.Viewer
 	jobsNs  sim.Time // when the background jobs were last judged
+	overdue overdueTask
 }
 
 // New returns the oracles for a cluster whose first groups are known. They report to `found`, and count rare situations

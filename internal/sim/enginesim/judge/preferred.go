@@ -19,6 +19,7 @@ var oraclePreferred = runs.Declare(runs.Subject{Runs: "runs of a managed cluster
 }}, checker.Oracle{
 	Name: "preferred-leaders", About: "a partition returns to its preferred leader when that is in sync",
 	Meaning: "Some nodes keep leading the partitions of others, so the load stays uneven.",
+	Minor:   true,
 })
 
 // firstReturns is how long a leader may keep a partition of another node that has had few elections. Leaders wait for 5 s at
@@ -97,9 +98,15 @@ func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
 			g := waiting[0]
 			c.found.Rule(oraclePreferred, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
 				g.ID, s.Partition(g.ID).Wish[0], returnTime.For))
+			c.Recovery.Stuck(fmt.Sprintf("group %d keeps its leader beyond the longest pause between returns", g.ID), returnTime.Limit(0))
 		case c.strayed:
 			c.found.Count(oraclePreferred, 1)
 		}
 		return true
 	}
+}
+
+// ReturnMissed reports whether a partition has returned to its preferred leader too late, or not yet.
+func (c *Deadlines) ReturnMissed() bool {
+	return slices.ContainsFunc(c.found.Violations(), func(v checker.Violation) bool { return v.Oracle == oraclePreferred })
 }

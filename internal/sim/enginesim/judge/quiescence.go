@@ -22,6 +22,7 @@ const OracleQuiescence = "quiescence"
 var _ = runs.Declare(runs.Quiescing, checker.Oracle{
 	Name: OracleQuiescence, About: "no follower stays quiescent without its leader or behind it, and no leader while a member that it can reach lacks entries",
 	Meaning: "A replica stayed quiescent although it had to follow a new leader, or to get or send entries.",
+	Minor:   true,
 })
 
 var (

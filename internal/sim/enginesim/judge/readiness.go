@@ -22,6 +22,7 @@ var oracleReadiness = runs.Declare(runs.SubjectOf(checker.RecoveredState), check
 	About: "a node that has started is ready only when its replicas have caught up and vote, " +
 		"and then stays ready and keeps its Kafka port open",
 	Meaning: "A rolling restart would go on too early, or the loss of one node would take clients away from the others.",
+	Minor:   true,
 })
 
 var (

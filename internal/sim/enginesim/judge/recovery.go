@@ -86,6 +86,7 @@ func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 // gone on if one of the tasks that it waits for had been stuck, so the open checks of these tasks count.
 func (c *Recovery) Settled(begun sim.Time) {
 	c.found.Count(checker.Convergence, 1)
+	c.found.Count(oracleTimelyRecovery, 1)
 	wait := time.Duration(c.RecoveredBy(begun) - c.Now())
 	c.Deadlines.awaited(wait)
 	for _, g := range c.Groups {

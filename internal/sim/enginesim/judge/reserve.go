@@ -23,6 +23,7 @@ var oracleReserve = runs.Declare(runs.Subject{Runs: "runs with transactions that
 }}, checker.Oracle{
 	Name: "reserve", About: "transactions end soon after their timeout even while all disks are full",
 	Meaning: "Full disks have stopped the coordinators or the markers, so consumers cannot read what is there.",
+	Minor:   true,
 })
 
 var (

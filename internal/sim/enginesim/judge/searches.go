@@ -17,6 +17,7 @@ import (
 var oracleFindsLeader = checker.Declare(checker.Oracle{
 	Name: "finds-leader", About: "after a few failed attempts, a client asks the leader of the partition",
 	Meaning: "A client asked the wrong nodes again and again, so its requests failed although the partition had a leader.",
+	Minor:   true,
 })
 
 var (

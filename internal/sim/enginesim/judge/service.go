@@ -22,6 +22,7 @@ var oracleService = runs.Declare(runs.Subject{Runs: "runs with stock producers",
 	Name:    "clients-served",
 	About:   "a producer that behaves like a Kafka library gets an acknowledgement within 5 s and its own pauses, whenever it can reach a working majority of its partition",
 	Meaning: "A partition could have worked, but Kafka's clients were not led to a node that serves it.",
+	Minor:   true,
 })
 
 var failoverTakes = excuse.Declare(excuse.Excuse{

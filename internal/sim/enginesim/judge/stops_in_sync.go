@@ -18,6 +18,7 @@ import (
 var oracleLeavesInSync = runs.Declare(runs.Subject{Runs: "runs that stop one of three or more replicas while no other fault is planned", In: stopsAlone}, checker.Oracle{
 	Name: "leaves-in-sync", About: "a node that stops cleanly has left the in-sync sets when it exits",
 	Meaning: "A script for rolling restarts would see full in-sync sets, and stop the next node too early.",
+	Minor:   true,
 })
 
 var stopDisturbed = excuse.Declare(excuse.Excuse{

@@ -31,7 +31,11 @@ func (c *Judge) late(t *timer, oracle string, limit *excuse.Excuse, task excuse.
 	}
 	task.PlusNs = t.plusNs
 	t.due = task.Due
-	return c.found.Late(oracle, limit, &t.Deadline, task)
+	late := c.found.Late(oracle, limit, &t.Deadline, task)
+	if t.Overdue() {
+		c.overdue = overdueTask{oracle, c.Now()}
+	}
+	return late
 }
 
 // allowed returns how long the task may be due.

@@ -17,6 +17,7 @@ import (
 var oracleTransactionAge = runs.Declare(runs.Transactions, checker.Oracle{
 	Name: "transaction-age", About: "each replica shows the transaction that holds readers back, with an age that grows as its clock does",
 	Meaning: "A transaction could hang without a metric or an alert that shows it.",
+	Minor:   true,
 })
 
 var ageBeginsAnew = excuse.Declare(excuse.Excuse{

@@ -268,6 +268,7 @@ func addViolation(out *explore.Outcome, oracle, message string) {
 
 func (f *runFlags) print(w io.Writer, r *explore.Registry, s schedule.Schedule, out *explore.Outcome) error {
 	if f.json {
+		out.Rate()
 		return PrintJSON(w, out)
 	}
 	if err := explore.Text(w, s, out, f.verbose); err != nil {

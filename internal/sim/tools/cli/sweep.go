@@ -44,6 +44,7 @@ type sweepOutput struct {
 	probes    string
 	artefacts string
 	saved     bool // the causes are in that folder
+	minor     bool // rare minor failures are allowed
 	json      bool
 	verbose   bool
 	whole     bool    // an incomplete report gives an error code, too
@@ -57,6 +58,7 @@ func (f *sweepOutput) flags(c *cobra.Command) {
 	flags.StringVar(&f.markdown, "markdown", "", "write the report as a Markdown page to this `FILE` at the end")
 	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
 	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
+	flags.BoolVar(&f.minor, "allow-minor", false, "pass with rare minor failures: for each oracle at most one, or 1 in 1,000 runs")
 	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
 	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, the steps that were not hit, and all probes, counters and oracles")
 }
@@ -90,6 +92,9 @@ func newSweep(r *explore.Registry) *cobra.Command {
 			"time (--shrink) it shrinks a few runs of each group, and splits the group by what they\n" +
 			"need. It ends with these causes, the rarest first; causes.html in --artefacts has their\n" +
 			"whole stories. sim known names a cause, which then no longer fails a sweep.\n\n" +
+			"Severity: a failure of the engine is minor if something was only late, too large or\n" +
+			"reported wrongly for a while. All other failures are serious. Both fail a sweep, but\n" +
+			"with --allow-minor, rare minor ones are only printed and saved.\n\n" +
 			"Time limit: with --time the sweep starts new seeds until the time is up, and then\n" +
 			"waits for the runs that have started. The range may have no end, as in --seeds 100..,\n" +
 			"and the report says which seeds were run. A resumed sweep has the whole time again.\n\n" +
@@ -174,7 +179,7 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 // demands returns what the options and the registry demand of a sweep.
 func (f *sweepOutput) demands(r *explore.Registry) explore.Demands {
 	off := f.probes == probesOff
-	return explore.Demands{Complete: f.whole, SometimesOptional: off, ProbesOptional: off || r.ProbesOptional}
+	return explore.Demands{Complete: f.whole, SometimesOptional: off, ProbesOptional: off || r.ProbesOptional, AllowMinor: f.minor}
 }
 
 // conclude computes the result and saves the causes of a report that was read from files.

@@ -25,16 +25,20 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printFigures(&figures, r, f)
 	printKnown(&figures, r, f.verbose)
 	fmt.Fprint(w, figures.String())
-	if r.Failed == 0 {
-		fmt.Fprint(w, explore.UncheckedAdvice(r.Counters))
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, explore.Unchecked(r.Counters))
-		return
-	}
-	if len(r.Causes) > 0 {
+	if len(r.Causes) > 0 && r.Failed > 0 {
 		const around = 7 // the lines before and after the causes
 		printCauses(w, r, f, max(twoScreens-around-strings.Count(figures.String(), "\n"), leastLines))
-	} else { // the report is from an older version
+	} else if r.Failed > 0 { // the report is from an older version
 		printFailures(w, r)
+	}
+	if r.Failed == 0 || r.Tolerates() {
+		minor := ""
+		if r.Failed > 0 {
+			minor = fmt.Sprintf(" minor=%d", r.Failed)
+		}
+		fmt.Fprint(w, explore.UncheckedAdvice(r.Counters))
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, minor, explore.Unchecked(r.Counters))
+		return
 	}
 	first := r.Failures[0]
 	aimed := ""
@@ -52,6 +56,9 @@ const manyCauses = 4
 func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 	t := NewTable(w, "Sweep")
 	t.Row("runs", r.RunsText())
+	if text := r.SeverityText(); text != "" {
+		t.Row("failures", text)
+	}
 	if r.Shard.Of > 0 {
 		t.Row("shard", fmt.Sprintf("%v: the seeds whose remainder, divided by %d, is %d", r.Shard, r.Shard.Of, r.Shard.Index))
 	}

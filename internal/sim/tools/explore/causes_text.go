@@ -91,7 +91,8 @@ func (r *Report) OutlookText() string {
 		len(alone), r.Seeds, min(100*float64(len(alone))/float64(r.Seeds), 99))
 }
 
-// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or what is known instead.
+// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or what is known instead. For the engine,
+// it begins with the severity.
 func (r *Report) NeedsText(c *Cause) string {
 	var text string
 	switch {
@@ -101,6 +102,9 @@ func (r *Report) NeedsText(c *Cause) string {
 		text = "not isolated"
 	default:
 		text = "not isolated, always with " + strings.TrimPrefix(c.Needs.String(), "no fault; ")
+	}
+	if c.Severity != "" && !r.Programs {
+		text = c.Severity + ", " + text
 	}
 	if c.Follows != 0 {
 		return fmt.Sprintf("%s; after cause %d", text, c.Follows)

@@ -98,6 +98,9 @@ func (p *Markdown) figures(r *Report) {
 	}
 	p.textRow("seeds", fmt.Sprintf("%d to %d%s, each over %s", r.From, r.To, shard, strings.Join(r.Scenarios, ", ")))
 	p.textRow("runs", r.RunsText())
+	if text := r.SeverityText(); text != "" {
+		p.textRow("failures", text)
+	}
 	virtual := time.Duration(r.VirtualNs).Round(time.Second)
 	p.textRow("virtual time", fmt.Sprintf("%v in all clusters together, %s events recorded", virtual, thousands(r.Events)))
 	p.textRow("real time", fmt.Sprintf("%v: %.1f runs and %.0f virtual seconds per second",

@@ -54,6 +54,8 @@ type Outcome struct {
 	Hash       Hash        `json:"hash"`
 	Passed     bool        `json:"passed"`
 	Violations []Violation `json:"violations"`
+	// Severity is Serious or Minor if the run has failed.
+	Severity string `json:"severity,omitempty"`
 	// Expected contains the violations that the scenario requires, because it breaks an assumption
 	// of the engine on purpose. They do not make the run fail. Instead, a run of such a scenario
 	// fails if it has no expected violation.
@@ -225,6 +227,7 @@ func outcomeOf(r *runs.Result) *Outcome {
 	for _, v := range r.Oracles {
 		o.Oracles = append(o.Oracles, Verdict{v.Oracle, v.Checked, r.HistoryChecked[v.Oracle], v.Violations})
 	}
+	o.Rate()
 	return o
 }
 

@@ -133,7 +133,9 @@ type Failure struct {
 	Job
 	Oracle  string `json:"oracle"` // the oracle of the first violation
 	Message string `json:"message"`
-	Hash    Hash   `json:"hash"`
+	// Severity is Serious or Minor. It is set when the sweep ends, and reports of older versions do not have it.
+	Severity string `json:"severity,omitempty"`
+	Hash     Hash   `json:"hash"`
 	// Schedule is the path of the saved schedule. It is empty if the file could not be written.
 	Schedule string `json:"schedule"`
 	// Artefacts is the folder with the files that were saved about the run.

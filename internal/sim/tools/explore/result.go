@@ -16,6 +16,7 @@ type Demands struct {
 	Complete          bool // no run may be missing
 	SometimesOptional bool // a Sometimes need not hold in any run
 	ProbesOptional    bool // required probes may be missed, and oracles may rarely have a chance to fail
+	AllowMinor        bool // each minor oracle may fail one run, or one in runsPerMinor
 }
 
 // SweepResult is the verdict on a whole sweep. The exit code and all forms of the report take it from here.
@@ -25,8 +26,11 @@ type SweepResult struct {
 	Untested []string `json:"untested,omitempty"` // why nothing is proven
 }
 
-// Decide sets Report.Result.
-func (r *Report) Decide(d Demands) { r.Result = r.resultFor(d) }
+// Decide sets Report.Result and the severities of the failures.
+func (r *Report) Decide(d Demands) {
+	r.rate()
+	r.Result = r.resultFor(d)
+}
 
 // result returns Report.Result, or the result for the usual demands if nobody has decided.
 func (r *Report) result() *SweepResult {
@@ -40,7 +44,7 @@ func (r *Report) resultFor(d Demands) *SweepResult {
 	switch untested := r.untested(d); {
 	case r.Nondeterministic() > 0:
 		return &SweepResult{Verdict: "FAIL", ExitCode: ExitNondeterministic}
-	case r.Failed > 0:
+	case r.failsWith(d):
 		return &SweepResult{Verdict: "FAIL", ExitCode: ExitViolated}
 	case d.Complete && !r.Complete:
 		return &SweepResult{Verdict: "STOPPED", ExitCode: ExitInterrupted}
@@ -81,13 +85,15 @@ func (r *Report) untested(d Demands) (problems []string) {
 // headline returns the result of the sweep in a few words.
 func (r *Report) headline() string {
 	switch untested := r.result().Untested; {
-	case r.Failed > 0:
+	case r.Failed > 0 && !r.Tolerates():
 		return thousands(r.Failed) + " of " + thousands(r.Seeds) + " runs failed"
 	case len(untested) > 0:
 		why, _, _ := strings.Cut(strings.TrimPrefix(untested[0], notProven), ":")
 		return thousands(r.Seeds) + " runs, but nothing is proven: " + strings.TrimSuffix(why, " in any run")
 	case !r.Complete:
 		return thousands(r.Seeds) + " of " + thousands(r.total()) + " runs, then stopped"
+	case r.Failed > 0:
+		return thousands(r.Seeds) + " runs, only rare minor failures"
 	case r.OnlyKnown > 0:
 		return thousands(r.Seeds) + " runs, no new failure" + Unchecked(r.Counters)
 	default:

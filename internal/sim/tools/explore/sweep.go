@@ -169,9 +169,9 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 	return more && (s.aims.waiting() || report.Seeds < s.Shard.Count(s.From, s.To)*uint64(len(s.Scenarios))), err
 }
 
-// hasEnough reports whether the sweep has found MaxFailures.
+// hasEnough reports whether the sweep has found MaxFailures, and fails with them.
 func (s *Sweep) hasEnough(r *Report) bool {
-	return s.MaxFailures > 0 && r.Failed >= uint64(s.MaxFailures)
+	return s.MaxFailures > 0 && r.Failed >= uint64(s.MaxFailures) && r.failsWith(s.Demands)
 }
 
 // mayStart reports whether there is time for another run.

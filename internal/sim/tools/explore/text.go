@@ -54,6 +54,7 @@ func (p *page) engine(s *schedule.Schedule, o *Outcome, all bool) {
 		p.counters(o)
 		p.oracles(o)
 	}
+	p.severity(o)
 }
 
 // VerdictLine returns the result of a run in one line.
