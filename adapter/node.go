@@ -176,6 +176,19 @@ func listen(key, address string) (net.Listener, error) {
 	return l, nil
 }
 
+// registerClientService lets the server answer the requests of clients and operators.
+func (n *Node) registerClientService() {
+	n.service = rpc.NewClientService(n.loop, n.engine, n.budgets, n.cfg.FirstNodes)
+	n.service.SetMeter(&n.meter)
+	n.service.SetShortage(n.shortOf)
+	n.service.SetClock(n.engine.ClockOffset)
+	n.service.SetDetails(n.details)
+	n.service.SetKafka(n.cfg.kafkaAddress())
+	n.service.SetSettings(n.settings(), n.engine.Begun)
+	n.service.SetFirstStart(n.progress)
+	n.service.Register(n.server)
+}
+
 func (n *Node) run(p *ports) {
 	n.network = rpc.NewNetwork(n.loop, rpc.Config{
 		Cluster: n.cfg.Cluster, Node: env.NodeID(n.cfg.Node), Peers: addresses(n.cfg.topology().Nodes),
@@ -218,15 +231,7 @@ func (n *Node) run(p *ports) {
 	n.protect()
 	n.server = rpc.NewServerTLS(n.cfg.frameBytes(), n.budgets, n.tls.port())
 	n.network.Register(n.server)
-	n.service = rpc.NewClientService(n.loop, n.engine, n.budgets, n.cfg.FirstNodes)
-	n.service.SetMeter(&n.meter)
-	n.service.SetShortage(n.shortOf)
-	n.service.SetClock(n.engine.ClockOffset)
-	n.service.SetDetails(n.details)
-	n.service.SetKafka(n.cfg.kafkaAddress())
-	n.service.SetSettings(n.settings(), n.engine.Begun)
-	n.service.SetFirstStart(n.progress)
-	n.service.Register(n.server)
+	n.registerClientService()
 	if n.cfg.servesKafka() {
 		server := n.newKafkaServer(connections)
 		n.loop.Call(func() {

@@ -19,7 +19,7 @@ const (
 	// lookForHeldUpEvery is how often a node looks for such entries.
 	lookForHeldUpEvery = peers.FrequentEvery / 2
 
-	// A probe is as large as the largest batch, which every node accepts, but within these limits.
+	// leastProbeBytes and mostProbeBytes limit a probe, which is otherwise as large as the largest batch that every node accepts.
 	leastProbeBytes = 16 << 10
 	mostProbeBytes  = 64 << 10
 )

@@ -108,24 +108,7 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		}
 		return
 	case wire.ControlCommand, wire.ControlAnswer, wire.ControlLeads:
-		switch {
-		case o.IsIncarnationReminder() && o.Index != 0:
-			n.remindedOfMark(o)
-		case o.IsIncarnationReminder():
-			n.reminded(o.Disk, o.Incarnation)
-		case o.ID != 0 && (n.managed == nil || m.Group != metadataGroup): // static clusters have no metadata group
-			if o.Kind == wire.ControlCommand {
-				n.receiveRequest(f.From, m.Group, o)
-			} else {
-				n.receiveAnswer(f.From, m.Group, o)
-			}
-		case o.Kind == wire.ControlCommand && m.Group != metadataGroup:
-			if p != nil {
-				p.handToPreferred()
-			}
-		case n.managed != nil:
-			n.managed.receive(f.From, o)
-		}
+		n.receiveCommand(f.From, p, m)
 		return
 	default:
 	}
@@ -156,6 +139,29 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 			// addresses of the voters.
 			n.managed.sendVoters(f.From)
 		}
+	}
+}
+
+// receiveCommand handles a command for the node, or an answer to one. p is nil if this node does not host the group.
+func (n *Node) receiveCommand(from env.NodeID, p *partition, m wire.Message) {
+	o := m.Own
+	switch {
+	case o.IsIncarnationReminder() && o.Index != 0:
+		n.remindedOfMark(o)
+	case o.IsIncarnationReminder():
+		n.reminded(o.Disk, o.Incarnation)
+	case o.ID != 0 && (n.managed == nil || m.Group != metadataGroup): // static clusters have no metadata group
+		if o.Kind == wire.ControlCommand {
+			n.receiveRequest(from, m.Group, o)
+		} else {
+			n.receiveAnswer(from, m.Group, o)
+		}
+	case o.Kind == wire.ControlCommand && m.Group != metadataGroup:
+		if p != nil {
+			p.handToPreferred()
+		}
+	case n.managed != nil:
+		n.managed.receive(from, o)
 	}
 }
 
