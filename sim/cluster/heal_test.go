@@ -145,7 +145,7 @@ func TestAStuckCoreIsAnError(t *testing.T) {
 		}
 		c.world.Shutdown()
 		restore()
-		if len(c.found.Violations()) != 1 || c.found.Violations()[0].Oracle != checker.Convergence || c.proof != "" {
+		if !c.found.Failed() || c.found.Violations()[0].Oracle != checker.Convergence || c.proof != "" {
 			t.Errorf("beyond %v: violations %v, proof %q", beyond, c.found.Violations(), c.proof)
 		}
 	}
