@@ -84,11 +84,15 @@ func convert(p *types.Project, c choices, folder string) (*file, error) {
 	} else if len(clients) == len(c.loads) {
 		f.add(important, "", "A load checks nothing, so only crashes fail a run. Name the service that runs your test suite with --tests.")
 	}
+	var commandless []string
 	for _, g := range f.groups {
 		if c.installed && len(g.Entrypoint)+len(g.Command) == 0 {
-			return nil, fmt.Errorf("--installed: only the image of %s knows its command; give the service a command", g.Name)
+			commandless = append(commandless, g.Name)
 		}
 		g.job = g.isJob()
+	}
+	if len(commandless) > 0 {
+		return nil, fmt.Errorf("--installed: only the image of %s knows its command; give each of these services a command", strings.Join(commandless, " and of "))
 	}
 	f.order()
 	f.nameGroups()

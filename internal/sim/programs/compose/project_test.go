@@ -92,6 +92,13 @@ func TestASharedAliasIsNoted(t *testing.T) {
 	}
 }
 
+func TestTheAliasOfReplicasIsNoted(t *testing.T) {
+	_, out := converted(t, "a: {image: i, scale: 2, networks: {default: {aliases: [pool]}}}")
+	if !strings.Contains(out, "a: The alias pool leads only to the first replica") {
+		t.Error(out)
+	}
+}
+
 func TestTheDateSuitsANewCertificate(t *testing.T) {
 	made := time.Now()
 	file, _ := converted(t, "db: {image: db}")
