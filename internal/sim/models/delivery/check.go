@@ -170,7 +170,7 @@ func (h *History) checkMembers(o *Op) {
 		return o
 	})
 	for _, it := range h.known[:o.due] {
-		if add, _ := it.attempts(); it.read != o && add != nil && !window.excuses(it, o) {
+		if add, _ := it.attempts(); it.read != o && add != nil && h.mustKeep(it, o) && !window.excuses(it, o) {
 			missing, first = append(missing, it.known), cmp.Or(first, it)
 		}
 	}
@@ -183,6 +183,11 @@ func (h *History) checkMembers(o *Op) {
 	}
 	sentence := fmt.Sprintf("A read of all items lacks %s; it lacks %d in all", first, len(missing))
 	h.lacking = window.finding(first, title, sentence, slices.Concat([]*Op{o, first.known}, first.adds, missing))
+}
+
+// mustKeep reports whether a read of all members must have an item that was known before.
+func (h *History) mustKeep(it *item, read *Op) bool {
+	return !h.OnlyAcknowledged || slices.ContainsFunc(it.adds, func(add *Op) bool { return add.OK() && add.ended < read.began })
 }
 
 // lastDrain returns the acknowledged drain that began last, and how many items may have been removed unseen. It returns

@@ -23,6 +23,8 @@ const (
 type History struct {
 	// Outages, unless it is nil, returns the events so far in which the newest items may have been lost, in their order.
 	Outages func() []Outage
+	// OnlyAcknowledged lets an item vanish that was read, but whose add was never acknowledged.
+	OnlyAcknowledged bool
 
 	clock  int64
 	ops    []*Op   // in the order of their beginnings

@@ -63,6 +63,7 @@ func (d *device) declareQueue(words []string) error {
 	}
 	q.promises, q.declared = p, true
 	q.window = window
+	q.OnlyAcknowledged = window == 0
 	if window > 0 {
 		q.Outages = func() []delivery.Outage { return d.outages.within(window) }
 	}
