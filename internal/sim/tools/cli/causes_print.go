@@ -71,7 +71,7 @@ func (f *sweepOutput) artefactsOption() string {
 
 // causeLines returns the lines of a cause.
 func causeLines(r *explore.Report, c *explore.Cause, form int, wide bool) []string {
-	head := fmt.Sprintf("%3d. %s", c.Number, story.Count(len(c.Runs), "run"))
+	head := fmt.Sprintf("%3d. %s", c.Number, c.RunsText())
 	where := c.Path
 	if where == "" {
 		where = explore.SeedsText([]explore.Job{c.Smallest})
@@ -109,7 +109,7 @@ func consequenceLines(r *explore.Report, cause *explore.Cause, all bool) (lines 
 			return append(lines, fmt.Sprintf("     and %d more, which --verbose shows", len(later)-i))
 		}
 		where := cmp.Or(c.Path, explore.SeedsText([]explore.Job{c.Smallest}))
-		lines = append(lines, fmt.Sprintf("     then %d. %s: %s: %s", c.Number, story.Count(len(c.Runs), "run"), explore.Clip(c.Message, widestLine), where))
+		lines = append(lines, fmt.Sprintf("     then %d. %s: %s: %s", c.Number, c.RunsText(), explore.Clip(c.Message, widestLine), where))
 	}
 	return lines
 }

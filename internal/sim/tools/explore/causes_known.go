@@ -18,6 +18,8 @@ type KnownMatch struct {
 func (r *Report) knownMatches(groups []*group) (all []KnownMatch) {
 	for _, f := range r.Known {
 		match := KnownMatch{Name: f.Name, Link: f.Link, Runs: r.KnownRuns[f.Name]}
+		runs := r.jobsOf(func(run *FailedRun) bool { return slices.Contains(run.knownNames(), f.Name) })
+		match.Runs -= len(runs) - countSeeds(runs)
 		for _, g := range groups {
 			if g.known == f.Name {
 				match.Causes = append(match.Causes, g.examples(r.FaultKinds())...)

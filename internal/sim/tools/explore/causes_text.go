@@ -69,6 +69,9 @@ func SeedsText(jobs []Job) string {
 	return strings.Join(words, ", ")
 }
 
+// RunsText says in how many runs the cause has shown. An aimed run counts as the run of its seed.
+func (c *Cause) RunsText() string { return story.Count(countSeeds(c.Runs), "run") }
+
 // CausesTitle says how many causes the failed runs have.
 func (r *Report) CausesTitle() string {
 	return fmt.Sprintf("%s of %s, the rarest first", story.Count(len(r.Following(0)), "cause"), story.Count(int(r.Failed), "failed run"))
@@ -80,8 +83,8 @@ func (r *Report) OutlookText() string {
 	const leastAlone = 3 // fewer say too little
 	alone := map[Job]bool{}
 	for _, c := range r.Following(0) {
-		if runs := c.Runs; len(runs) == 1 {
-			alone[runs[0]] = true
+		if countSeeds(c.Runs) == 1 {
+			alone[seedOf(c.Runs[0])] = true
 		}
 	}
 	if len(alone) < leastAlone {
@@ -91,17 +94,12 @@ func (r *Report) OutlookText() string {
 		len(alone), r.Seeds, min(100*float64(len(alone))/float64(r.Seeds), 99))
 }
 
-// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or what is known instead. For the engine,
+// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or that this is not known. For the engine,
 // it begins with the severity.
 func (r *Report) NeedsText(c *Cause) string {
-	var text string
-	switch {
-	case c.Effort >= Isolated:
+	text := "not isolated" // what its runs have in common may be chance
+	if c.Effort >= Isolated {
 		text = "needs " + c.Needs.String()
-	case len(c.Runs) == 1 || len(c.Needs.Faults)+len(c.Needs.Settings) == 0:
-		text = "not isolated"
-	default:
-		text = "not isolated, always with " + strings.TrimPrefix(c.Needs.String(), "no fault; ")
 	}
 	if c.Severity != "" && !r.Programs {
 		text = c.Severity + ", " + text
@@ -173,7 +171,7 @@ func (r *Report) causeViews(number int) (all []causeView) {
 	for _, c := range r.Following(number) {
 		v := causeView{
 			Number: c.Number, Title: c.Signature.String(), Story: strings.TrimRight(c.Story, "\n"),
-			About:   fmt.Sprintf("%s (%s); %s", story.Count(len(c.Runs), "run"), SeedsText(c.Runs), r.NeedsText(c)),
+			About:   fmt.Sprintf("%s (%s); %s", c.RunsText(), SeedsText(c.Runs), r.NeedsText(c)),
 			Command: Command("sim", "run", r.File) + " " + c.Repeat(shell.Quote),
 		}
 		if c.Schedule != nil {

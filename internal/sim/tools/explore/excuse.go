@@ -45,8 +45,8 @@ func (r *Report) RunsText() string {
 	if n := r.Unrecoverable.Count; n > 0 {
 		passed += fmt.Sprintf(", of them %d proven unrecoverable", n)
 	}
-	if r.OnlyKnown > 0 {
-		passed += fmt.Sprintf(", %d of them with known failures", r.OnlyKnown)
+	if n := r.passedWithKnown(); n > 0 {
+		passed += fmt.Sprintf(", %d of them with known failures", n)
 	}
 	if n := r.Unproven.Count; n > 0 && !r.Programs { // see UnprovenText
 		passed += fmt.Sprintf(", %d of them without any success during the faults", n)

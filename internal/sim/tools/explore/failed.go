@@ -39,6 +39,23 @@ func (f *FailedRun) knownNames() (names []string) {
 	return names
 }
 
+// jobsOf returns the runs with violations that meet a condition.
+func (r *Report) jobsOf(condition func(*FailedRun) bool) (jobs []Job) {
+	for i := range r.FailedRuns {
+		if f := &r.FailedRuns[i]; condition(f) {
+			jobs = append(jobs, f.Job)
+		}
+	}
+	return jobs
+}
+
+// passedWithKnown is OnlyKnown with each seed counted once, and not at all if another of its runs has failed.
+func (r *Report) passedWithKnown() int {
+	onlyKnown := r.jobsOf(func(f *FailedRun) bool { return f.firstNew() == nil })
+	failed := r.jobsOf(func(f *FailedRun) bool { return f.firstNew() != nil })
+	return r.OnlyKnown - len(onlyKnown) + countSeeds(slices.Concat(onlyKnown, failed)) - countSeeds(failed)
+}
+
 // keptKnown is how many passing runs a report keeps for each known failure. It only counts the others.
 const keptKnown = 1000
 

@@ -41,6 +41,18 @@ func BaseScenario(name string) string {
 	return cmp.Or(base, name)
 }
 
+// seedOf returns the run of the seed that an aimed run repeats. Any other job stays as it is.
+func seedOf(job Job) Job { return Job{Scenario: BaseScenario(job.Scenario), Seed: job.Seed} }
+
+// countSeeds counts runs as all figures of a report do: the aimed runs of a seed count as one with it.
+func countSeeds(jobs []Job) int {
+	seeds := map[Job]bool{}
+	for _, job := range jobs {
+		seeds[seedOf(job)] = true
+	}
+	return len(seeds)
+}
+
 // SeedText returns a text such as "seed 7". That of an aimed run has its scenario, without which the seed passes.
 func SeedText(job Job) string {
 	if BaseScenario(job.Scenario) != job.Scenario {

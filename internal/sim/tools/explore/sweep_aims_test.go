@@ -145,6 +145,9 @@ func TestASeedFailsOnceHoweverManyRunsRepeatIt(t *testing.T) {
 		f := finished{job: Job{name, 1}, out: failing(1)}
 		r.addAimed(f.job, f.out, failureOf(f, "dir"))
 	}
+	if got := (&Cause{Runs: []Job{{"x+crash-0000000a", 1}, {"x+crash-0000000b", 1}}}).RunsText(); got != "1 run" {
+		t.Errorf("their cause has %s", got)
+	}
 	if _, err := ParseReport(encode(t, r)); err != nil || r.Failed != 1 || r.Failures[0].Scenario != "x+crash-0000000a" {
 		t.Errorf("%v: %+v", err, r.Failures)
 	}
