@@ -92,8 +92,8 @@ func (j *Journal) validMemory() error {
 //  1. The log begins at most one entry after the checkpoint, and reaches the stored commit index.
 //  2. The extents cover the log without a gap, and lie in files that are in use.
 //  3. The window ends where the view's log ends, and has every entry that is not applied.
-//  4. The view's term is not below the stored one. If nothing waits in the queue, the two have the same term, vote and
-//     last entry.
+//  4. The view's term is not below the stored one, unless it is of a new replica. If nothing waits in the queue, the
+//     two have the same term, vote and last entry.
 func (g *group) valid(oldest uint64) error {
 	v := &g.view
 	if g.fenced != nil || v.fenced {
@@ -115,7 +115,7 @@ func (g *group) valid(oldest uint64) error {
 		return fmt.Errorf("invariant 2: the log ends at %d, and its extents at %d", g.log.last, next-1)
 	case w.first+uint64(len(w.entries)) != v.log.last+1 || w.first > v.applied+1:
 		return fmt.Errorf("invariant 3: %d entries from %d on are in memory, the log ends at %d, and %d is applied", len(w.entries), w.first, v.log.last, v.applied)
-	case v.hs.Term < g.hs.Term, g.waiting == 0 && (v.hs.Term != g.hs.Term || v.hs.Vote != g.hs.Vote || v.log.last != g.log.last):
+	case v.replica == g.replica && v.hs.Term < g.hs.Term, g.waiting == 0 && (v.hs.Term != g.hs.Term || v.hs.Vote != g.hs.Vote || v.log.last != g.log.last):
 		return fmt.Errorf("invariant 4: the view has %+v and ends at %d, the files have %+v and end at %d", v.hs, v.log.last, g.hs, g.log.last)
 	}
 	return nil
