@@ -166,7 +166,8 @@ type way struct {
 // isWorse reports whether a direction is much slower than a probe between other nodes, and is not merely busy.
 func (r *probing) isWorse(w way, other, elapsed time.Duration) bool {
 	keepsUp := func(bytes uint64, probeTime time.Duration) bool {
-		return slowFactor*float64(bytes)/elapsed.Seconds() >= float64(r.bytes)/probeTime.Seconds()
+		slowly := slowFactor * probeTime // for the bytes of one probe
+		return bytes >= uint64((time.Duration(r.bytes)*elapsed+slowly-1)/slowly)
 	}
 	return other != 0 && w.took >= max(slowAfter, slowFactor*other) &&
 		!keepsUp(w.carried, max(other, burstTime)) && !keepsUp(w.carried+w.underWay, other)
