@@ -13,6 +13,7 @@ import (
 // End is how a process has ended that no fault has killed.
 type End struct {
 	Kind EndKind
+	Code int // the exit code, if there is one
 	// How continues a sentence that begins with the machine's name, such as "exits with code 1".
 	How string
 	// Reason, unless it is empty, is an error's text that takes the place of How where no sentence is needed.

@@ -10,10 +10,12 @@ type cargo struct {
 	Report
 
 	failure string // the test whose reason comes next
+	listing bool   // the output of the failed tests is being printed
 }
 
 var (
 	cargoEnds   = regexp.MustCompile(`^test (\S+(?: - .+?)?) \.\.\. (ok|FAILED|ignored)(?:, .*)?$`)
+	cargoOutput = regexp.MustCompile(`^---- (\S+) stdout ----$`)
 	cargoPanic  = regexp.MustCompile(`^thread '(\S+)'(?: \(\d+\))? panicked at `)
 	cargoTotals = regexp.MustCompile(`^test result: \w+\. (\d+ passed; \d+ failed; \d+ ignored);`)
 )
@@ -21,12 +23,25 @@ var (
 func (c *cargo) line(line string) {
 	if m := cargoTotals.FindStringSubmatch(line); m != nil {
 		c.countTotals(strings.ReplaceAll(m[1], ";", ","))
+		c.named.nextRunner()
+		c.listing = false
 	} else if m := cargoEnds.FindStringSubmatch(line); m != nil {
-		c.add(Test{Name: m[1], Outcome: outcomeOf(m[2])})
+		c.ends(m[1], outcomeOf(m[2]))
+	} else if m := cargoOutput.FindStringSubmatch(line); m != nil && c.listing {
+		c.ends(m[1], Failed)
+	} else if line == "failures:" || line == "successes:" {
+		c.listing = line == "failures:"
 	} else if m := cargoPanic.FindStringSubmatch(line); m != nil {
 		c.failure = m[1]
 	} else if i, known := c.index[c.failure]; known && c.Tests[i].Outcome == Failed {
 		c.add(Test{Name: c.failure, Outcome: Failed, Reason: line})
 		c.failure = ""
+	}
+}
+
+func (c *cargo) ends(name string, o Outcome) {
+	c.add(Test{Name: name, Outcome: o})
+	if o == Failed {
+		c.named.add(name)
 	}
 }

@@ -22,11 +22,16 @@ type goPackage struct {
 	partial  string // -json splits long lines
 	current  string // the test that prints
 	panic    string
-	timedOut bool // the list of the running tests has begun
+	timedOut bool            // the list of the running tests has begun
+	paused   map[string]bool // parallel tests that wait for their turn
+	noTests  bool            // -run has matched no test, or only parents of the wanted ones
+	ended    bool            // the program has printed its verdict, so it has not died
+	blamed   int             // the tests during which it has died
 }
 
 var (
 	goBegins  = regexp.MustCompile(`^=== (?:RUN|CONT|NAME) +(\S+)$`)
+	goPauses  = regexp.MustCompile(`^=== PAUSE +(\S+)$`)
 	goEnds    = regexp.MustCompile(`--- (PASS|FAIL|SKIP): (\S+) \([\d.]+s\)$`)
 	goLogs    = regexp.MustCompile(`^ +\S+\.go:\d+: `)
 	goRunning = regexp.MustCompile(`^\t\t(\S+) \(\S+s\)$`)
@@ -34,12 +39,15 @@ var (
 )
 
 func (g *goTest) line(line string) {
-	var event struct{ Action, Package, Output string }
+	var event struct{ Action, Package, Test, Output string }
 	if !strings.HasPrefix(line, "{") || !strings.Contains(line, `"Action"`) || json.Unmarshal([]byte(line), &event) != nil {
 		g.text("", line)
 		return
 	}
 	p := g.of(event.Package)
+	if o := outcomeOf(event.Action); o != Unfinished && event.Test != "" {
+		p.add(Test{Name: event.Test, Outcome: o})
+	}
 	text, whole := strings.CutSuffix(p.partial+event.Output, "\n")
 	p.partial = ""
 	if whole {
@@ -54,7 +62,7 @@ func (g *goTest) of(key string) *goPackage {
 		g.open = map[string]*goPackage{}
 	}
 	if g.open[key] == nil {
-		g.open[key] = &goPackage{}
+		g.open[key] = &goPackage{paused: map[string]bool{}}
 	}
 	return g.open[key]
 }
@@ -70,7 +78,8 @@ func (g *goTest) text(key, line string) {
 	remark := m[3]
 	g.Counted = true
 	g.Cached = g.Cached || strings.HasPrefix(remark, "(cached)")
-	if m[1] == "ok" && len(p.Tests) == 0 && !strings.Contains(remark, "[no tests to run]") {
+	p.noTests = p.noTests || strings.Contains(remark, "[no tests to run]")
+	if m[1] == "ok" && len(p.Tests) == 0 && !p.noTests {
 		g.count(Passed, 1)
 	}
 	if m[1] == "FAIL" && len(p.With(Failed)) == 0 {
@@ -86,6 +95,9 @@ func (p *goPackage) line(line string) {
 	if m := goBegins.FindStringSubmatch(line); m != nil {
 		p.current = m[1]
 		p.add(Test{Name: p.current})
+		delete(p.paused, p.current)
+	} else if m := goPauses.FindStringSubmatch(line); m != nil {
+		p.paused[m[1]] = true
 	} else if m := goEnds.FindStringSubmatch(line); m != nil {
 		p.current = m[2]
 		p.add(Test{Name: p.current, Outcome: outcomeOf(m[1])})
@@ -94,7 +106,9 @@ func (p *goPackage) line(line string) {
 	}
 	switch {
 	case line == "testing: warning: no tests to run":
-		p.Counted = true
+		p.Counted, p.noTests = true, true
+	case line == "PASS" || line == "FAIL":
+		p.ended = true
 	case line == "\trunning tests:":
 		p.timedOut = true
 	case strings.HasPrefix(line, "panic: "):
@@ -108,12 +122,37 @@ func (p *goPackage) line(line string) {
 
 // blameUnfinished fails the tests during which the program has ended.
 func (p *goPackage) blameUnfinished() {
+	waiting := p.waitingParents()
 	for _, t := range p.With(Unfinished) {
-		p.add(Test{Name: t.Name, Outcome: Failed})
+		if !p.paused[t.Name] && !waiting[t.Name] {
+			p.add(Test{Name: t.Name, Outcome: Failed})
+			p.blamed++
+		}
 	}
 }
 
-// close moves the tests of a package to the report. Subtests stand for their parent, unless it has failed without them.
+// waitingParents returns the tests that have an unfinished subtest.
+func (p *goPackage) waitingParents() map[string]bool {
+	waiting := map[string]bool{}
+	for _, t := range p.With(Unfinished) {
+		for _, parent := range parentsOf(t.Name) {
+			waiting[parent] = true
+		}
+	}
+	return waiting
+}
+
+func parentsOf(name string) (parents []string) {
+	for i, c := range name {
+		if c == '/' {
+			parents = append(parents, name[:i])
+		}
+	}
+	return parents
+}
+
+// close moves the tests of a package to the report. Subtests stand for their parent, unless it has failed or hangs without
+// them. A paused test has not begun.
 func (g *goTest) close(key, name string) {
 	p := g.open[key]
 	delete(g.open, key)
@@ -121,16 +160,21 @@ func (g *goTest) close(key, name string) {
 	if p.panic != "" && !p.timedOut && p.current != "" && slices.ContainsFunc(p.With(Unfinished), func(t Test) bool { return t.Name == p.current }) {
 		p.add(Test{Name: p.current, Outcome: Failed})
 	}
-	below := map[string]Outcome{}
+	g.Complete = g.Complete || (!p.ended && len(p.Tests) > 0 && (p.panic != "" || len(p.With(Unfinished))+p.blamed > 0))
+	below, waiting := map[string]Outcome{}, p.waitingParents()
 	for _, t := range p.Tests {
-		for i, c := range t.Name {
-			if c == '/' {
-				below[t.Name[:i]] = max(below[t.Name[:i]], t.Outcome)
-			}
+		for _, parent := range parentsOf(t.Name) {
+			below[parent] = max(below[parent], t.Outcome)
 		}
 	}
 	for _, t := range p.Tests {
-		if worst, isParent := below[t.Name]; isParent && (t.Outcome != Failed || worst == Failed) {
+		worst, isParent := below[t.Name]
+		switch {
+		case t.Outcome == Unfinished && (p.paused[t.Name] || waiting[t.Name]):
+			continue
+		case t.Outcome == Passed && p.noTests:
+			continue
+		case isParent && t.Outcome != Unfinished && (t.Outcome != Failed || worst == Failed):
 			continue
 		}
 		if name != "" {

@@ -14,6 +14,8 @@ type jest struct {
 	inTree  bool   // --verbose lists its tests, until an empty line
 	groups  []string
 	failure string // the test whose reason comes next
+
+	files mentions // those with a failure that has a name
 }
 
 const jestSeparator = " › "
@@ -21,18 +23,24 @@ const jestSeparator = " › "
 var (
 	jestFile   = regexp.MustCompile(`^ ?(PASS|FAIL) +(\S.*\.[cm]?[jt]sx?)(?: \(.*\))?$`)
 	jestLeaf   = regexp.MustCompile(`^(✓|✕|○ skipped|✎ todo) (.*?)(?: \([\d.]+ ?m?s\))?$`)
+	jestFiles  = regexp.MustCompile(`^Test Suites: +(.*\d total)$`)
 	jestTotals = regexp.MustCompile(`^Tests: +(.*\d total)$`)
 )
 
 func (j *jest) line(line string) {
 	if m := jestFile.FindStringSubmatch(line); m != nil {
 		file := strings.Join(strings.Fields(m[2]), " ") // colours pad the name of a project
-		*j = jest{Report: j.Report, file: strings.TrimPrefix(file, "./"), failed: m[1] == "FAIL", inTree: true}
+		*j = jest{Report: j.Report, files: j.files, file: strings.TrimPrefix(file, "./"), failed: m[1] == "FAIL", inTree: true}
 		return
 	}
 	if m := jestTotals.FindStringSubmatch(line); m != nil {
 		j.countTotals(m[1])
+		j.named.nextRunner()
 		*j = jest{Report: j.Report}
+		return
+	}
+	if m := jestFiles.FindStringSubmatch(line); m != nil {
+		j.filesFailed(m[1], &j.files)
 		return
 	}
 	title, isTitle := strings.CutPrefix(line, "  ● ")
@@ -59,7 +67,9 @@ func (j *jest) title(title string) {
 	j.failure = j.file
 	if title != "Test suite failed to run" {
 		j.failure += jestSeparator + title
+		j.named.add(j.failure)
 	}
+	j.files.add(j.file)
 	j.add(Test{Name: j.failure, Outcome: Failed})
 }
 

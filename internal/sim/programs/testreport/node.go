@@ -11,11 +11,11 @@ import (
 type nodeTest struct {
 	Report
 
-	begun   bool     // the output is that of node --test; the lines of its tests alone could be anybody's
-	open    []string // the names of the suites around the present line, the outermost first
-	parents []bool   // whether each has had a test
-	failure string   // the test whose reason comes next
-	over    bool     // the totals were printed, after which spec repeats the failures
+	begun   bool      // the output is that of node --test; the lines of its tests alone could be anybody's
+	open    []string  // the names of the suites around the present line, the outermost first
+	below   []Outcome // the worst outcome of the tests in each; Unfinished if it has had none
+	failure string    // the test whose reason comes next
+	over    bool      // the totals were printed, after which spec repeats the failures
 }
 
 var (
@@ -53,27 +53,32 @@ func (n *nodeTest) line(line string) {
 func (n *nodeTest) begins(depth int, name string) {
 	depth = min(depth, len(n.open))
 	n.open = append(n.open[:depth], name)
-	n.parents = append(n.parents[:depth], false)
+	n.below = append(n.below[:depth], Unfinished)
 }
 
-// ends adds a test. A suite is left out, because its tests stand for it.
+// ends adds a test. Its subtests stand for it, unless it has failed without them.
 func (n *nodeTest) ends(depth int, name string, failed, skipped bool) {
 	depth = min(depth, len(n.open))
-	isSuite := depth < len(n.open) && n.open[depth] == name && n.parents[depth]
-	n.open = n.open[:depth]
-	n.parents = n.parents[:depth]
-	n.failure = ""
-	if depth > 0 {
-		n.parents[depth-1] = true
+	below := Unfinished
+	if depth < len(n.open) && n.open[depth] == name {
+		below = n.below[depth]
 	}
+	n.open, n.below, n.failure = n.open[:depth], n.below[:depth], ""
 	t := Test{Name: strings.Join(slices.Concat(n.open, []string{name}), jestSeparator), Outcome: Passed}
 	switch {
-	case isSuite:
-		return
 	case skipped:
 		t.Outcome = Skipped
-	case failed:
+	case failed || below == Failed: // older versions show the failure of a parent only by its colour
 		t.Outcome = Failed
+		n.named.count++
+	}
+	if depth > 0 {
+		n.below[depth-1] = max(n.below[depth-1], t.Outcome)
+	}
+	if below == Failed || (below != Unfinished && t.Outcome != Failed) {
+		return
+	}
+	if t.Outcome == Failed {
 		n.failure = t.Name
 	}
 	n.add(t)
@@ -93,5 +98,7 @@ func (n *nodeTest) end() *Report {
 	if !n.begun {
 		return &Report{}
 	}
+	n.compared()
+	n.Complete = false // the totals leave out suites, which the output does not always tell from tests
 	return &n.Report
 }

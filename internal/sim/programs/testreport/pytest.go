@@ -31,8 +31,13 @@ var (
 func (p *pytest) line(line string) {
 	if m := pytestTotals.FindStringSubmatch(line); m != nil {
 		p.countTotals(m[1])
+		p.named.nextRunner()
+		p.headings.named.nextRunner()
 		p.section = ""
 		return
+	}
+	if strings.HasPrefix(line, "INTERNALERROR> Traceback") {
+		p.Unnamed++
 	}
 	if m := pytestSection.FindStringSubmatch(line); m != nil {
 		switch m[1] { // tests print such lines, too
@@ -46,16 +51,33 @@ func (p *pytest) line(line string) {
 		p.whileRunning(line)
 	case "FAILURES", "ERRORS":
 		if m := pytestHeading.FindStringSubmatch(line); m != nil {
-			p.headings.add(Test{Name: m[1], Outcome: Failed})
+			p.heading(strings.Trim(line, "_ "), m[1])
 		}
 	case "short test summary info":
 		p.summary(line)
 	}
 }
 
+// heading reads the title of a traceback.
+func (p *pytest) heading(title, name string) {
+	p.headings.add(Test{Name: name, Outcome: Failed})
+	if title == "ERROR at teardown of "+name && p.headings.named.seen["ERROR at setup of "+name] {
+		p.named.add(title) // everywhere else, the two errors look alike
+	}
+	p.headings.named.add(title)
+}
+
+// ends adds a test with one of the words of pytestOutcome.
+func (p *pytest) ends(name, word, reason string) {
+	p.add(Test{Name: name, Outcome: outcomeOf(word), Reason: reason})
+	if outcomeOf(word) == Failed {
+		p.named.add(word + " " + name)
+	}
+}
+
 func (p *pytest) whileRunning(line string) {
 	if m := pytestWorker.FindStringSubmatch(line); m != nil {
-		p.add(Test{Name: m[2], Outcome: outcomeOf(m[1])})
+		p.ends(m[2], m[1], "")
 		p.running = ""
 		return
 	}
@@ -76,7 +98,7 @@ func (p *pytest) whileRunning(line string) {
 		return
 	}
 	if m := pytestEnd.FindStringSubmatch(line); m != nil && (m[0] == line || (named != nil && isOnlyOutcome(named[2], m[0]))) {
-		p.add(Test{Name: p.running, Outcome: outcomeOf(m[1])})
+		p.ends(p.running, m[1], "")
 		p.running = ""
 	}
 }
@@ -88,15 +110,18 @@ func isOnlyOutcome(rest, outcome string) bool {
 
 func (p *pytest) summary(line string) {
 	if m := pytestSummary.FindStringSubmatch(line); m != nil {
-		p.addWithReason(m[2], outcomeOf(m[1]))
+		name, reason := cutReason(m[2])
+		p.ends(name, m[1], reason)
 	} else if m := pytestSubtest.FindStringSubmatch(line); m != nil {
-		p.addWithReason(m[1], Failed)
+		name, reason := cutReason(m[1])
+		p.add(Test{Name: name, Outcome: Failed, Reason: reason})
+		p.named.add(line)
 	}
 }
 
-// addWithReason reads "name - reason". The parameters of a test may have such a dash, too.
-func (p *pytest) addWithReason(text string, o Outcome) {
-	name, reason, _ := strings.Cut(text, " - ")
+// cutReason reads "name - reason". The parameters of a test may have such a dash, too.
+func cutReason(text string) (name, reason string) {
+	name, reason, _ = strings.Cut(text, " - ")
 	if strings.Contains(name, "[") {
 		var cut bool
 		name, reason, cut = strings.Cut(text, "] - ")
@@ -104,15 +129,16 @@ func (p *pytest) addWithReason(text string, o Outcome) {
 			name += "]"
 		}
 	}
-	p.add(Test{Name: name, Outcome: o, Reason: reason})
+	return name, reason
 }
 
 func (p *pytest) end() *Report {
 	if len(p.With(Failed)) == 0 {
 		p.include(&p.headings)
+		p.named.count = p.headings.named.count
 	}
 	if !p.Counted {
 		p.include(&p.progress)
 	}
-	return &p.Report
+	return p.compared()
 }

@@ -16,7 +16,7 @@ type Reader struct {
 	mocha    mocha
 	vitest   vitest
 	cargo    cargo
-	junit    Report
+	junit    junit
 }
 
 // escapes matches the sequences that colour a text or move the cursor. pytest spells the first byte out in XML.
@@ -44,21 +44,16 @@ func (r *Reader) Line(line string) {
 func (r *Reader) Report() *Report {
 	var printed Report
 	for _, one := range []*Report{
-		r.pytest.end(), r.goTest.end(), &r.jest.Report, &r.unittest.Report, r.node.end(), &r.mocha.Report, &r.vitest.Report, &r.cargo.Report,
+		r.pytest.end(), r.goTest.end(), r.jest.compared(), r.unittest.compared(), r.node.end(), r.mocha.compared(), r.vitest.compared(),
+		r.cargo.compared(),
 	} {
 		printed.include(one)
 	}
-	for _, t := range r.junit.Tests { // a test that was tried again has several entries
-		r.junit.count(t.Outcome, 1)
-	}
 	if !r.junit.Counted || len(printed.With(Failed)) > len(r.junit.With(Failed)) {
+		printed.Unnamed = max(printed.Unnamed, r.junit.claimed-max(printed.Failed, len(printed.With(Failed))))
 		return &printed
 	}
-	for _, t := range printed.With(Unfinished) {
-		r.junit.add(t)
-	}
-	r.junit.Cached = printed.Cached
-	return &r.junit
+	return r.junit.end(&printed)
 }
 
 // outcomes has the words of all runners, in lower case.

@@ -23,7 +23,7 @@ const (
 	vitestPay = "shop.vitest.mjs › shop › pays"
 )
 
-// samples has commands for testdata/suites. Each has at most one failure.
+// samples has commands for testdata/suites. The names of their failures are joined.
 var samples = []struct {
 	file, command, failed, reason string
 	passed                        int
@@ -65,6 +65,23 @@ var samples = []struct {
 	{"vitest-verbose", "cd others; FORCE_COLOR=1 vitest run --reporter verbose --retry 1", vitestPay, "twice", 2, "shop.vitest.mjs › shop › lists"},
 	{"vitest-nothing", "cd others; vitest run --passWithNoTests nothing", "", "", 0, ""},
 	{"cargo", "rustc --test others/shop.rs && ./shop", "pays", "twice", 1, "lists"},
+
+	{"go-no-subtest", "go test -v -count=1 -run TestPay/nothing .", "", "", 0, ""},
+	{"unittest-skipped-class", "cd two; python3 -m unittest skipped_class", "", "", 1, ""},
+	{"node-parent", "node --test --test-reporter tap two/parent.mjs", "balance", "twice", 1, "balance › prepares"},
+	{"node-parent-spec", "node --test --test-reporter spec two/parent.mjs", "balance", "twice", 1, "balance › prepares"},
+
+	// In these, the tests orders and pings fail. Package whole uses them, too.
+	{"two-go", "go test -v ./two", "shop/two.TestOrdersshop/two.TestHealth/pings", "down", 2, "shop/two.TestHealth/lists"},
+	{"two-go-json", "go test -json ./two", "shop/two.TestOrdersshop/two.TestHealth/pings", "down", 2, "shop/two.TestHealth/lists"},
+	{"two-pytest", "cd two; pytest-3 -v", "test_two.py::Health::test_pingstest_two.py::Shop::test_orders", "down", 2, "test_two.py::Health::test_lists"},
+	{"two-unittest", "cd two; python3 -m unittest -v test_two", "test_two.Health.test_pingstest_two.Shop.test_orders", "down", 2, "test_two.Health.test_lists"},
+	{"two-mocha", "mocha two/two.cjs", "shop › ordersHealth › pings", "down", 2, "Health › lists"},
+	{"two-jest", "jest --verbose two.test", "two/two.test.js › Health › pingstwo/two.test.js › orders", "down", 2, "two/two.test.js › Health › lists"},
+	{"two-vitest", "cd two; vitest run --reporter verbose", "two.vitest.mjs › orderstwo.vitest.mjs › Health › pings", "down", 1, "two.vitest.mjs › Health › lists"},
+	{"two-node-tap", "node --test --test-reporter tap two/node.mjs", "ordersHealth › pings", "down", 1, "Health › lists"},
+	{"two-node-spec", "node --test --test-reporter spec two/node.mjs", "ordersHealth › pings", "down", 1, "Health › lists"},
+	{"two-cargo", "rustc --test two/two.rs -o two/two && RUST_BACKTRACE=0 two/two --test-threads 1", "Health::pingsorders", "down", 1, "Health::lists"},
 }
 
 func outputOf(t *testing.T, file string) string {
@@ -121,7 +138,7 @@ func TestTheOutputOfRealRunners(t *testing.T) {
 		for _, end := range []string{"\n", "\r\n"} {
 			r := read(strings.ReplaceAll(outputOf(t, s.file), "\n", end))
 			names, reasons := failures(r)
-			if names != s.failed || !strings.Contains(reasons, s.reason) || !r.Counted || r.Passed != s.passed || (s.named != "" && !r.HasPassed(s.named)) {
+			if names != s.failed || !strings.Contains(reasons, s.reason) || !r.Counted || r.Unnamed > 0 || r.Passed != s.passed || (s.named != "" && !r.HasPassed(s.named)) {
 				t.Errorf("%s with %q: %+v", s.command, end, r)
 			}
 		}
@@ -141,6 +158,43 @@ func TestOtherTexts(t *testing.T) {
 	} {
 		if got, _ := failures(read(text)); got != want {
 			t.Errorf("%q has the failure %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestFailuresThatOnlyTheTotalsShow(t *testing.T) {
+	for text, want := range map[string]int{
+		`<testsuite failures="1" errors="1"><testcase name="a"><failure/></testcase></testsuite>`:          1,
+		`<testsuite errors="1"><testcase name="" classname="ShopTest"><error/></testcase></testsuite>`:     0,
+		`<testsuite><testcase><error/></testcase></testsuite>`:                                             1,
+		`<testsuite><testcase name="a"><failure/></testcase><testca`:                                       1,
+		`<testsuites><testsuite failures="0"><testcase name="a"/></testsuite><!-- fail 1 --></testsuites>`: 1,
+		"t.py::a FAILED\nt.py::a ERROR\n=== 1 failed, 1 error in 0.10s ===":                                0,
+		"t.py::a FAILED\nt.py::a FAILED\n=== 2 failed in 0.10s ===":                                        1,
+		"t.py::a FAILED\n=== 1 failed in 0.10s ===\nt.py::a FAILED\n=== 1 failed in 0.10s ===":             0,
+		"FAIL a.test.js\n  ● pays\nTest Suites: 2 failed, 2 total\nTests: 1 failed, 1 total":               1,
+	} {
+		if r := read(text); r.Unnamed != want {
+			t.Errorf("%q has %d failures without a name, want %d", text, r.Unnamed, want)
+		}
+	}
+}
+
+func TestWhichGoTestHangs(t *testing.T) {
+	for text, want := range map[string]string{
+		"=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB":                   "TestB",
+		"=== RUN   TestA\n=== PAUSE TestA\n=== CONT  TestA":                   "TestA",
+		"=== RUN   TestA\n=== RUN   TestA/a\n=== PAUSE TestA/a":               "",
+		"=== RUN   TestA\n=== RUN   TestA/a\n--- PASS: TestA/a (0.00s)":       "TestA",
+		"=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB\nFAIL\tshop\t0.1s": "shop.TestB",
+	} {
+		r := read(text)
+		got := ""
+		for _, test := range slices.Concat(r.With(Unfinished), r.With(Failed)) {
+			got += test.Name
+		}
+		if got != want {
+			t.Errorf("%q blames %q, want %q", text, got, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 // Package testreport reads which tests have passed and failed, from JUnit's XML and from the output of pytest,
-// unittest, go test, Jest, Mocha, Vitest, node --test and cargo test. It ignores what it does not understand, so the exit code
-// of the runner must count, too.
+// unittest, go test, Jest, Mocha, Vitest, node --test and cargo test. It ignores what it does not understand. So that such
+// a mistake hides no failure, it compares the failures that it has read with the runner's own totals: see Report.Unnamed.
+// The exit code of the runner must count, too.
 package testreport
 
 import (
@@ -41,7 +42,49 @@ type Report struct {
 	// Interrupted is the number of tests that JUnit's XML shows as begun, but without a name. pytest writes these.
 	Interrupted int
 
+	// Unnamed is how many more failures the runner's totals have than Tests explains.
+	Unnamed int
+	// Complete says that no failed test can be missing from Tests, because the totals agree with them, or because the runner
+	// has died in one of them. So a test that is missing has not run.
+	Complete bool
+
 	index map[string]int // of Tests, by name
+	named mentions
+}
+
+// mentions counts the failures that a runner has listed. One test may have several, such as one in its tear-down.
+type mentions struct {
+	count int
+	seen  map[string]bool // since the last totals; runners repeat a failure in several places
+}
+
+func (m *mentions) add(key string) {
+	if m.seen[key] || len(m.seen) >= mostTests {
+		return
+	}
+	if m.seen == nil {
+		m.seen = map[string]bool{}
+	}
+	m.seen[key] = true
+	m.count++
+}
+
+// nextRunner is called between two executions of a runner, whose totals add up.
+func (m *mentions) nextRunner() { m.seen = nil }
+
+// compared compares the totals of one runner with the failures that it has listed, and returns the report.
+func (r *Report) compared() *Report {
+	r.Unnamed += max(r.Failed-r.named.count, 0)
+	r.Complete = r.Failed > 0 && r.Unnamed == 0
+	return r
+}
+
+// filesFailed is called with the number of files that have failed according to the totals.
+func (r *Report) filesFailed(totals string, named *mentions) {
+	var files Report
+	files.countTotals(totals)
+	r.Unnamed += max(files.Failed-len(named.seen), 0)
+	named.nextRunner()
 }
 
 const (
@@ -91,6 +134,8 @@ func (r *Report) include(other *Report) {
 	r.Passed += other.Passed
 	r.Skipped += other.Skipped
 	r.Failed += other.Failed
+	r.Unnamed += other.Unnamed
+	r.Complete = r.Complete || other.Complete
 }
 
 func firstLine(text string) string {

@@ -1,6 +1,7 @@
 package testreport
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -10,10 +11,12 @@ import (
 type unittest struct {
 	Report
 
-	running   string // with -v, the test whose outcome comes next
-	failure   string // the test whose traceback is being printed
-	traceback bool
-	ran       int // from the line before the totals; 0 if that has not come
+	running    string // with -v, the test whose outcome comes next
+	failure    string // the test whose traceback is being printed
+	traceback  bool
+	ran        int // from the line before the totals; 0 if that has not come
+	passes     int // the dots, or the words ok, since the last totals
+	separators int // the lines of equals signs so far
 }
 
 // unittestName matches "test_a (module.Class.test_a)". Before Python 3.11, the brackets have only the class.
@@ -22,7 +25,8 @@ const unittestName = `(\w+) \(([\w.]+)\)`
 var (
 	unittestBegins  = regexp.MustCompile(`^` + unittestName + `(?: \.\.\..*)?$`)
 	unittestEnds    = regexp.MustCompile(`(?:^|\.\.\. )(ok|FAIL|ERROR|skipped ['"].*|expected failure|unexpected success)$`)
-	unittestHeading = regexp.MustCompile(`^(?:FAIL|ERROR): ` + unittestName)
+	unittestHeading = regexp.MustCompile(`^(?:FAIL|ERROR|UNEXPECTED SUCCESS): ` + unittestName)
+	unittestMarks   = regexp.MustCompile(`^[.sxuFE]+`) // the output of a test may follow
 	unittestRan     = regexp.MustCompile(`^Ran (\d{1,7}) tests? in [\d.]+s$`)
 	unittestTotals  = regexp.MustCompile(`^(?:OK|FAILED|NO TESTS RAN)(?: \((.*)\))?$`)
 )
@@ -38,15 +42,22 @@ func (u *unittest) line(line string) {
 		u.totals(m[1])
 		return
 	}
+	if line == strings.Repeat("=", 70) {
+		u.separators++
+	}
 	if m := unittestHeading.FindStringSubmatch(line); m != nil {
 		u.running = ""
 		u.failure = fullName(m[1], m[2])
 		u.add(Test{Name: u.failure, Outcome: Failed})
+		u.mention(line)
 		return
 	}
 	if u.failure != "" {
 		u.reason(line)
 		return
+	}
+	if !strings.HasPrefix(line, "...") || unittestMarks.FindString(line) == line {
+		u.passes += strings.Count(unittestMarks.FindString(line), ".")
 	}
 	if m := unittestBegins.FindStringSubmatch(line); m != nil && strings.HasPrefix(m[1], "test") {
 		u.running = fullName(m[1], m[2])
@@ -54,9 +65,16 @@ func (u *unittest) line(line string) {
 	}
 	if m := unittestEnds.FindStringSubmatch(line); m != nil && u.running != "" {
 		u.add(Test{Name: u.running, Outcome: unittestOutcome(m[1])})
+		if m[1] == "ok" {
+			u.passes++
+		}
 		u.running = ""
 	}
 }
+
+// mention counts the heading of a failure. A test can have the same one twice, such as for an error in its tear-down, so
+// only the line of equals signs before a heading makes it new.
+func (u *unittest) mention(heading string) { u.named.add(fmt.Sprint(u.separators, heading)) }
 
 func fullName(method, place string) string {
 	return strings.TrimSuffix(place, "."+method) + "." + method
@@ -100,6 +118,7 @@ func (u *unittest) totals(text string) {
 			u.count(Failed, int(n))
 		}
 	}
-	u.count(Passed, max(passed, 0)) // subtests and fixtures fail without being counted as tests
-	u.ran = 0
+	// Subtests, classes and modules fail or are skipped without being counted as tests, so the difference can be too small.
+	u.count(Passed, max(passed, min(u.passes, u.ran)))
+	u.ran, u.passes = 0, 0
 }

@@ -9,7 +9,8 @@ import (
 type vitest struct {
 	Report
 
-	failure string // the test whose reason comes next
+	failure string   // the test whose reason comes next
+	files   mentions // those with a failure that has a name
 }
 
 const vitestFile = `(?:\|\S+\| +)?(\S+\.[cm]?[jt]sx?`
@@ -17,6 +18,8 @@ const vitestFile = `(?:\|\S+\| +)?(\S+\.[cm]?[jt]sx?`
 var (
 	vitestLeaf    = regexp.MustCompile(`^ (✓|↓) ` + vitestFile + ` > .+?)(?: \d+ms)?(?: \(retry x\d+\))?$`)
 	vitestFailure = regexp.MustCompile(`^ FAIL  ` + vitestFile + `)(?:( > .+)| \[ .* \])$`)
+	vitestFiles   = regexp.MustCompile(`^ Test Files  (.+) \(\d+\)$`)
+	vitestErrors  = regexp.MustCompile(`^ {5}Errors  \d+ errors?$`) // outside of any test
 	vitestTotals  = regexp.MustCompile(`^ {6}Tests  (?:(.+) \(\d+\)|no tests)$`)
 )
 
@@ -24,11 +27,21 @@ func (v *vitest) line(line string) {
 	named := func(text string) string { return strings.ReplaceAll(text, " > ", jestSeparator) }
 	if m := vitestTotals.FindStringSubmatch(line); m != nil {
 		v.countTotals(strings.ReplaceAll(m[1], " | ", ", "))
+		v.named.nextRunner()
+	} else if m := vitestFiles.FindStringSubmatch(line); m != nil {
+		v.filesFailed(strings.ReplaceAll(m[1], " | ", ", "), &v.files)
+	} else if vitestErrors.MatchString(line) {
+		v.Unnamed++
 	} else if strings.HasPrefix(line, "No test files found, exiting") {
 		v.Counted = true
 	} else if m := vitestFailure.FindStringSubmatch(line); m != nil {
 		v.failure = named(m[1] + m[2])
 		v.add(Test{Name: v.failure, Outcome: Failed})
+		project, _, _ := strings.Cut(line, m[1])
+		v.files.add(project + m[1])
+		if m[2] != "" {
+			v.named.add(project + v.failure)
+		}
 	} else if m := vitestLeaf.FindStringSubmatch(line); m != nil && m[1] == "✓" {
 		v.add(Test{Name: named(m[2]), Outcome: Passed})
 	} else if m != nil {

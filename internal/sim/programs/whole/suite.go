@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
@@ -182,16 +181,8 @@ func (s *suite) judgeDuringFaults(x *repetition) {
 	const when = "during the faults"
 	tolerated := slices.Clone(x.failures)
 	for _, pattern := range s.Always {
-		matches := testreport.Matcher(pattern)
-		missing := !x.resetting && !x.passes(pattern)
-		counts := func(f failure) bool {
-			// An unfinished test has its name from the output, which differs from that in JUnit.
-			hangs := slices.ContainsFunc(x.unfinished(), func(t testreport.Test) bool { return t.Name == f.test })
-			ofNoTest := !hangs && !s.first.report.HasPassed(f.test) // but of a file, a package or the runner
-			return pattern == everyTest || (f.test != "" && matches(f.test)) || (missing && ofNoTest)
-		}
-		failures := slices.DeleteFunc(slices.Clone(x.failures), func(f failure) bool { return !counts(f) })
-		tolerated = slices.DeleteFunc(tolerated, counts)
+		failures := x.against(pattern)
+		tolerated = slices.DeleteFunc(tolerated, func(f failure) bool { return slices.Contains(failures, f) })
 		var ran uint64
 		if len(failures) > 0 || x.passes(pattern) {
 			ran = 1

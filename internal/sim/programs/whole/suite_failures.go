@@ -21,6 +21,8 @@ type failure struct {
 	what    string // continues a sentence that begins with the client's name
 	reason  string
 	details string
+	// unexplained marks a failure of the runner that none of its tests accounts for. It may hide that of any test.
+	unexplained bool
 }
 
 // text leaves the reason to a second line, because the first one tells causes apart.
@@ -97,10 +99,12 @@ func (x *repetition) failuresAt(e programs.End) []failure {
 		all = append(all, failuresOf("does not finish", unfinished)...)
 	case x.stopped:
 		all = append(all, failure{what: e.How, reason: x.suspects()})
-	case !succeeded && (len(all) == 0 || e.Kind != programs.Failed):
-		all = append(all, failure{what: e.How})
+	case !succeeded && len(all) == 0 && len(unfinished) > 0: // as after log.Fatal
+		all = append(failuresOf("does not finish", unfinished), failure{what: e.How})
+	case !succeeded && (len(all) == 0 || !x.isThatOfFailedTests(e)):
+		all = append(all, failure{what: e.How, unexplained: true})
 	case len(failed) == 0 && report.Failed > 0:
-		all = append(all, failure{what: "has failed tests", reason: "Its output does not name them."})
+		all = append(all, failure{what: "has failed tests", reason: "Its output does not name them." + askForJUnit, unexplained: true})
 	}
 	if first := x.s.first; first != nil {
 		skipped := slices.DeleteFunc(report.With(testreport.Skipped), func(t testreport.Test) bool { return !first.report.HasPassed(t.Name) })

@@ -18,13 +18,15 @@ type repetition struct {
 	s         *suite
 	then      func(*repetition)
 	began     sim.Time
+	command   []string
 	resetting bool
 	stopped   bool // it has taken too long
 
 	// These are set at its end.
-	took     time.Duration
-	report   *testreport.Report
-	failures []failure
+	took      time.Duration
+	report    *testreport.Report
+	failures  []failure
+	lastLines string // of its log
 }
 
 // timeToReport is how long an interrupted runner may take to clean up and to name its tests.
@@ -48,6 +50,7 @@ func (x *repetition) start() {
 		program.Args = s.Reset
 		s.tell("runs its command reset")
 	}
+	x.command = program.Args
 	s.r.startClient(s.m, &program)
 }
 
@@ -112,20 +115,12 @@ func (x *repetition) ended(p *process, e programs.End) {
 	x.took = time.Duration(w.Now() - x.began)
 	x.report = p.testReport()
 	x.failures = x.failuresAt(e)
+	x.lastLines = p.log.lastLines()
 	for i := range x.failures {
-		x.failures[i].details = p.log.lastLines()
+		x.failures[i].details = x.lastLines
 	}
 	w.Kernel.After(0, func() {
 		s.running = nil
 		x.then(x)
 	})
-}
-
-// passes reports whether a test has passed that an element of Suite.Always names.
-func (x *repetition) passes(pattern string) bool {
-	if pattern == everyTest {
-		return len(x.failures) == 0
-	}
-	matches := testreport.Matcher(pattern)
-	return slices.ContainsFunc(x.report.With(testreport.Passed), func(t testreport.Test) bool { return matches(t.Name) })
 }
