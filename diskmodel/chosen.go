@@ -65,15 +65,21 @@ func loseChosen(d *Disk, mode LossMode, match func(path string) bool, report *Lo
 		if i := slices.IndexFunc(d.entryChanges, losesName); i >= 0 {
 			firstLost = d.entryChanges[i].sequence
 		}
+		if mode == LoseLength && victim != nil {
+			firstLost = victim.firstExtension()
+		}
 		endJournal(d, firstLost, report)
 	} else {
 		loseEntriesIf(d, func(i int) bool { return losesName(d.entryChanges[i]) }, report)
 	}
 	strikeFiles(d, firstLost, report, func(l loss) {
-		if l.node == victim {
-			l.strikeChosen(mode)
-		} else {
+		switch {
+		case l.node != victim:
 			l.keep(l.node.changes)
+		case mode == LoseLength:
+			l.keepOverwrites()
+		default:
+			l.strikeChosen(mode)
 		}
 	})
 }
@@ -83,7 +89,7 @@ func loseChosen(d *Disk, mode LossMode, match func(path string) bool, report *Lo
 func chooseFile(d *Disk, mode LossMode, match func(path string) bool) *node {
 	var files []*node
 	for _, n := range d.files {
-		if mode != LoseNames && n.hasUnsyncedWrite() && (match == nil || match(n.path())) {
+		if mode != LoseNames && (mode != LoseLength || n.mayLoseLength()) && n.hasUnsyncedWrite() && (match == nil || match(n.path())) {
 			files = append(files, n)
 		}
 	}
@@ -119,5 +125,41 @@ func (l loss) strikeChosen(mode LossMode) {
 	}
 	if mode == ZeroBytes && l.disk.fileSystem.ZeroTails && !n.truncated() {
 		n.durable.grow(n.cache.size)
+	}
+}
+
+// MayLoseLength reports whether a power loss could keep unsynced overwrites of a file, and lose its new length.
+func (i Inode) MayLoseLength() bool { return i.node.mayLoseLength() }
+
+func (n *node) mayLoseLength() bool {
+	return n.cache.size > n.durable.size &&
+		slices.ContainsFunc(n.changes, func(ch change) bool { return !ch.truncate && ch.off < n.durable.size }) &&
+		!slices.ContainsFunc(n.changes, func(ch change) bool { return ch.truncate && ch.off < n.durable.size })
+}
+
+// firstExtension returns the sequence number of the first unsynced truncation that makes the file longer, or the
+// largest number if there is none.
+func (n *node) firstExtension() uint64 {
+	for _, ch := range n.changes {
+		if ch.truncate && ch.off > n.durable.size {
+			return ch.sequence
+		}
+	}
+	return math.MaxUint64
+}
+
+// keepOverwrites keeps what was written within the durable length of the file.
+func (l loss) keepOverwrites() {
+	length := l.node.durable.size
+	for _, ch := range l.node.changes {
+		lost := ch
+		if !ch.truncate {
+			l.keep(appendWrite(nil, ch.within(0, length)))
+			lost = ch.within(length, forever)
+		}
+		if lost.truncate || lost.n > 0 {
+			l.report.LostWrites++
+			l.tell(lost)
+		}
 	}
 }

@@ -57,6 +57,24 @@ func TestAChosenOutcomeTakesOneThing(t *testing.T) {
 	}
 }
 
+func TestAFileLosesItsLengthAndKeepsItsOverwrites(t *testing.T) {
+	for _, fs := range []FileSystem{{}, {Journaling: true}} {
+		for _, truncates := range []bool{false, true} {
+			s := newProgram(t, 1, fs)
+			table := s.durableFile("table", "old")
+			if truncates {
+				table.Truncate(9, s.must)
+			}
+			s.write(table, "more", 3)
+			s.write(table, "new", 0)
+			s.PowerLossOf(LoseLength, nil)
+			if got := s.left(); got != "table=new" {
+				t.Errorf("%+v, with a truncation %v: it leaves %s", fs, truncates, got)
+			}
+		}
+	}
+}
+
 // A chosen outcome that the random modes cannot produce would blame a program for what its file system rules out.
 func TestRandomPowerLossesCanHaveEachChosenOutcome(t *testing.T) {
 	for rules := range 8 {

@@ -25,6 +25,7 @@ type content struct {
 type change struct {
 	truncate bool
 	zeros    bool  // whether the change writes only zeros, which are not stored in `held`
+	inDevice bool  // see Inode.WroteDirectly
 	fate     fate  // whether the device will carry out, lose or misdirect a write
 	shift    int32 // distance in sectors by which a misdirected write misses its place
 	off      int64 // offset of a write; new size of a truncation

@@ -32,7 +32,11 @@ func (c *content) syncPart(by cover, pages *pool) {
 		c.sync(pages)
 		return
 	}
-	taken := c.take(by, true)
+	c.syncTaken(c.take(by, true), pages)
+}
+
+// syncTaken makes changes durable that take has returned.
+func (c *content) syncTaken(taken []change, pages *pool) {
 	for _, ch := range taken {
 		c.unwritten = c.unwritten.without(ch.covers())
 		c.apply(ch, 0, ch.n, pages)

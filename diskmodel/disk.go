@@ -15,6 +15,7 @@ type Disk struct {
 	origin Origin // see SetOrigin
 
 	fileSystem FileSystem
+	inDevice   bool    // some change may have change.inDevice
 	sequence   uint64  // the sequence number of the newest change of a file or a directory
 	settledTo  uint64  // see settleUpTo
 	truncated  []*node // the files that may have truncations in the journal

@@ -23,6 +23,8 @@
 //   - A sync begins after the operations that were asked for before it, and covers only these. Later
 //     operations do not wait for it. SyncRange covers only some pages of a file.
 //   - A failed sync is told to each descriptor of the file (SyncWatch).
+//   - With a journal, the sync of any file also saves the direct writes to blocks that other files
+//     already had (Inode.WroteDirectly).
 //   - Link gives a file a further name. Each name becomes durable or is lost by itself, and the file
 //     lasts as long as one of them.
 //

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -92,9 +93,16 @@ func TestAtomicSectorsHaveAStateOfTheCache(t *testing.T) {
 			s.settle()
 		}
 		s.holds("f", string(cache))
-		s.PowerLoss(LossMode(seed % uint64(lossModes)))
+		mode := LossMode(seed % uint64(lossModes))
+		s.PowerLoss(mode)
 		data, _ := s.ReadRaw("f")
 		for i, sector := range sectorsOf(data) {
+			if mode == LoseLength && i == len(data)/sectorBytes { // the length is not in the sector, and hides its end
+				sector = string(data[i*sectorBytes:])
+				if slices.ContainsFunc(v[i], func(version string) bool { return strings.HasPrefix(version, sector) }) {
+					continue
+				}
+			}
 			if !slices.Contains(v[i], sector) {
 				t.Fatalf("seed %d: sector %d is %v", seed, i, []byte(sector))
 			}

@@ -34,6 +34,8 @@ type Step struct {
 	Made  bool   // whether this open created the file
 	Err   error  // the error that the process will get
 
+	// Grows is set for a program's write beyond the end that the file had when the write began.
+	Grows bool
 	// Unsynced is set for a rename if the file has unsynced changes.
 	Unsynced bool
 	// Reopened is set for a sync that covers writes after which the same process has closed the file. An operating system
@@ -67,8 +69,8 @@ func OriginOf(d *Disk) Origin { return d.origin }
 // for these. f is not called for operations on a closed file either. Observe(nil) removes f.
 func (d *Disk) Observe(f func(Step)) { d.observer = f }
 
-// ObserveBegin sets a function f that is called when the disk begins an operation. The step has only its kind, origin and
-// names. f returns the part of the delay of SetSlow that this operation is spared, and must not use the disk.
+// ObserveBegin sets a function f that is called when the disk begins an operation. The step has only its kind, origin,
+// names and Grows. f returns the part of the delay of SetSlow that this operation is spared, and must not use the disk.
 // ObserveBegin(nil) removes f.
 func (d *Disk) ObserveBegin(f func(Step) (spared time.Duration)) { d.onBegin = f }
 
@@ -83,7 +85,7 @@ func (op *operation) path() string {
 func (op *operation) step() Step {
 	s := Step{
 		Kind: StepKind(op.kind), Name: op.path(), To: op.to, Off: op.off, Bytes: int(op.n), Made: op.made, Err: op.err,
-		RequestedNs: op.requestedAt, BegunNs: op.begunAt, Reopened: op.reopened, Origin: op.origin,
+		RequestedNs: op.requestedAt, BegunNs: op.begunAt, Reopened: op.reopened, Grows: op.grows, Origin: op.origin,
 	}
 	switch op.kind {
 	case opWrite:

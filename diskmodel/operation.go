@@ -105,6 +105,7 @@ type operation struct {
 	injected bool // whether a fault caused err
 	made     bool // whether this open created the file
 	reopened bool // see Step.Reopened
+	grows    bool // see Step.Grows
 	n        int64
 	file     *file
 	names    []string
@@ -154,8 +155,9 @@ func (op *operation) begin() {
 	d := op.disk
 	op.begunAt = d.kernel.Now()
 	slow := d.slow
+	op.grows = op.kind == opWrite && op.process.program && op.node != nil && (op.appends || op.off+int64(len(op.p)) > op.node.cache.size)
 	if d.onBegin != nil && !op.closed() {
-		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to, Origin: op.origin})
+		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to, Grows: op.grows, Origin: op.origin})
 	}
 	if slow > 0 {
 		d.stats.Slowed++
@@ -328,6 +330,7 @@ func (op *operation) write(bytes int) {
 	op.n = int64(bytes)
 	op.noteHoles(op.n)
 	size := n.cache.size
+	d.noteGap(n, op.off)
 	n.write(op.p[:bytes], op.off, &d.pages)
 	if bytes > 0 {
 		d.dateChange(n)
@@ -364,6 +367,7 @@ func (op *operation) truncate() {
 	if op.off <= n.cache.size {
 		n.reserved = 0
 	}
+	d.noteGap(n, op.off)
 	n.truncate(op.off, &d.pages)
 	d.dateChange(n)
 	d.journalTruncation(n)

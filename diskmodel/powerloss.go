@@ -26,6 +26,7 @@ const (
 	LoseNames      // unsynced creations, renames and removals are lost
 	LoseWriteEnd   // the last write loses its end
 	LoseWriteStart // the last write loses its first sectors
+	LoseLength     // one file keeps its overwritten bytes, but does not grow
 	lossModes
 )
 
@@ -36,7 +37,7 @@ func (m LossMode) String() string {
 	}
 	return [...]string{
 		"any", "lose-all", "keep-prefix", "keep-subset", "torn-sector",
-		"lose-bytes", "zero-bytes", "lose-names", "lose-write-end", "lose-write-start",
+		"lose-bytes", "zero-bytes", "lose-names", "lose-write-end", "lose-write-start", "lose-length",
 	}[m]
 }
 

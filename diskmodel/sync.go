@@ -62,7 +62,9 @@ func (op *operation) sync() {
 // flush makes the covered changes of a file durable.
 func (d *Disk) flush(n *node, c cover) {
 	d.commit(c.journal)
+	n.noteZeros(c)
 	n.syncPart(c, &d.pages)
+	d.flushDevice(c.upTo)
 }
 
 // failFlush is flush for a sync that fails. A journal keeps its truncations, because it never skips a change. So does a

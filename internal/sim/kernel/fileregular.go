@@ -167,6 +167,9 @@ func (r *regular) writeTo(c *Call, d *description, data []byte, off int64) {
 			if n > 0 {
 				r.m.notify(r.location(), unix.IN_MODIFY)
 			}
+			if n > 0 && flags&unix.O_DIRECT != 0 && r.ram == nil {
+				r.inode.WroteDirectly(off, off+int64(n))
+			}
 			before, after := r.offset, off+int64(n)
 			if advances && n > 0 {
 				r.offset = after

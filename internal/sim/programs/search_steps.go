@@ -95,7 +95,7 @@ func (t *Search) resetsAfterAnswers(seed uint64) (faults []schedule.Fault) {
 	return faults
 }
 
-// AddAimed adds a fault to the schedule of a seed. It waits for the first occurrence of the step with a digest. Until
+// AddAimed adds a fault to the schedule of a seed. It waits for an occurrence of the step with a digest. Until
 // then the run stays the same, because the other faults keep their indexes, on which their choices depend.
 func (t *Search) AddAimed(s *schedule.Schedule, kind, digest string) {
 	chosen := *t

@@ -17,6 +17,12 @@ type StepCount struct {
 	Reachable bool `json:"reachable,omitempty"`
 	// Kinds has the kinds of faults that seeds may aim at it.
 	Kinds []string `json:"kinds,omitempty"`
+	// Openings counts its occurrences between the warmup and the end of the faults. InRecovery is the number of one of
+	// these during the recovery from a kill. LengthAtRisk is that of a sync whose file has both grown and been
+	// overwritten. They are 0 if there was none.
+	Openings     int `json:"openings,omitempty"`
+	InRecovery   int `json:"inRecovery,omitempty"`
+	LengthAtRisk int `json:"lengthAtRisk,omitempty"`
 	// Request means that a client sends it, in a protocol that is known.
 	Request bool `json:"request,omitempty"`
 	// Hits counts the faults that were aimed at it, by Strike.Outcome.

@@ -63,8 +63,8 @@ type Fault struct {
 	// keeps only the first ones, and "subset" destroys a random part. "torn" is like "prefix", but
 	// only a part of the last kept write remains. "any" and "" choose one of these at random for
 	// each file. The other modes take one thing and leave the rest: "bytes" the writes of one file,
-	// "zeros" those but not the length that they gave it, "names" the changes of names, and "write-end"
-	// and "write-start" that part of the last write.
+	// "zeros" those but not the length that they gave it, "names" the changes of names, "write-end"
+	// and "write-start" that part of the last write, and "length" what has made one file longer.
 	Mode string `json:"mode,omitempty"`
 	// File limits those modes to the files whose paths end with this pattern, in the syntax of path.Match.
 	File string `json:"file,omitempty"`

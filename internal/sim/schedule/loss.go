@@ -25,6 +25,7 @@ var lossModes = []lossMode{
 	diskmodel.LoseNames:      {name: "names", text: "undoing the unsynced creation, rename or removal of"},
 	diskmodel.LoseWriteEnd:   {name: "write-end", text: "losing only the end of the last write to"},
 	diskmodel.LoseWriteStart: {name: "write-start", text: "losing only the start of the last write to"},
+	diskmodel.LoseLength:     {name: "length", text: "keeping the overwritten bytes but losing the new length of"},
 }
 
 // ModeName returns the value of Fault.Mode for a mode of the disk model.

@@ -230,7 +230,7 @@ func TestThePageNamesEveryWordOfAFault(t *testing.T) {
 		"role":      {RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll},
 		"on":        {OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnJoint, OnCall, OnLog, OnStep, OnRecoveryStep},
 		"area":      {AreaAny, AreaAnyKind, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint},
-		"mode":      {"all", "prefix", "subset", "torn", "any", "bytes", "zeros", "names", "write-end", "write-start"},
+		"mode":      {"all", "prefix", "subset", "torn", "any", "bytes", "zeros", "names", "write-end", "write-start", "length"},
 		"direction": {DirectionIn, DirectionOut},
 	} {
 		said := strings.Split(rows["faults[]."+field].bounds, ", ")

@@ -16,11 +16,12 @@ const (
 type step struct {
 	runs.StepCount
 
-	number    int // among the steps of the network
-	digest    string
-	credits   [moments]credit
-	permitted [moments]bool  // some kind of fault may be aimed at this moment
-	faults    map[string]int // how many have chosen it, by kind
+	inRecovery, lengthAtRisk int // how many of its occurrences were such: see runs.StepCount
+	number                   int // among the steps of the network
+	digest                   string
+	credits                  [moments]credit
+	permitted                [moments]bool  // some kind of fault may be aimed at this moment
+	faults                   map[string]int // how many have chosen it, by kind
 }
 
 // catalog has the steps of a run.

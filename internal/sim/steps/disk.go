@@ -17,6 +17,7 @@ type operation struct {
 	machine        *world.Machine
 	kind           diskmodel.StepKind
 	name, to, site string
+	grows          bool
 }
 
 const mostCachedOperations = 4096
@@ -61,10 +62,13 @@ func (t *Tracker) operationEnds(m *world.Machine, s diskmodel.Step) {
 }
 
 func (t *Tracker) onDisk(m *world.Machine, s diskmodel.Step, when moment) occurrence {
-	key := operation{machine: m, kind: s.Kind, name: s.Name, to: s.To, site: s.Origin.Site}
+	key := operation{machine: m, kind: s.Kind, name: s.Name, to: s.To, site: s.Origin.Site, grows: t.grows(s, when)}
 	named := t.operations[key]
 	if named == nil {
 		what := verbs[s.Kind] + " " + t.kindOf(s.Name)
+		if key.grows {
+			what = growVerb + " " + t.kindOf(s.Name)
+		}
 		if s.To != "" {
 			what += " to " + t.kindOf(s.To)
 		}
@@ -82,11 +86,37 @@ func (t *Tracker) onDisk(m *world.Machine, s diskmodel.Step, when moment) occurr
 	return o
 }
 
-// kindOf is kindOfFile with a cache.
+// growVerb takes the place of "write" if that makes a file longer which is otherwise overwritten. That is rare in a file
+// of pages, and would be lost among its overwrites.
+const growVerb = "grow"
+
+// grows reports whether an operation gets growVerb.
+func (t *Tracker) grows(s diskmodel.Step, when moment) bool {
+	if s.Kind != diskmodel.StepWrite {
+		return false
+	}
+	kind := t.kindOf(s.Name)
+	if !s.Grows && when == afterOperation {
+		t.overwritten[kind] = true
+	}
+	return s.Grows && t.overwritten[kind]
+}
+
+// withoutRepeats shortens a name that has got the same suffix several times, such as "x.bac.bac".
+func withoutRepeats(name string) string {
+	for i := len(name) - 1; i > 0; i-- {
+		if suffix := name[i:]; strings.IndexByte("._-~", suffix[0]) >= 0 && strings.HasSuffix(name[:i], suffix) {
+			return withoutRepeats(name[:i])
+		}
+	}
+	return name
+}
+
+// kindOf returns the kind of file in the name of a step.
 func (t *Tracker) kindOf(path string) string {
 	kind, known := t.kinds[path]
 	if !known {
-		kind = kindOfFile(path)
+		kind = kindOfFile(withoutRepeats(path))
 		t.kinds[path] = kind
 	}
 	return kind

@@ -31,6 +31,9 @@ func (t *Tracker) pass(o *occurrence) {
 		t.notePermitted(o, o.from)
 		t.notePermitted(o, o.to)
 	}
+	if o.atNs >= int64(t.config.Warmup) {
+		t.noteOpening(o)
+	}
 	for _, v := range t.surveys {
 		v.pass(o)
 	}
@@ -73,13 +76,17 @@ func (t *Tracker) notePermitted(o *occurrence, machine netmodel.Addr) {
 func (t *Tracker) takeDue(o *occurrence) (due []*waiting) {
 	c := t.chanceOf(o)
 	for _, w := range t.waiting {
+		named := w.HasDigest() && w.Where[len(schedule.DigestMark):] == o.step.digest && o.target(w.Fault) != 0 && o.suits(w.Fault)
+		if named && o.atNs >= int64(t.config.Warmup) { // as StepCount.Openings counts, also if the fault must wait longer
+			w.count++
+		}
 		if o.atNs < w.AtNs || (w.On == schedule.OnRecoveryStep && c.struckNs < w.AtNs) {
 			continue
 		}
 		begins := false
 		switch target := o.target(w.Fault); {
 		case w.HasDigest():
-			begins = target != 0 && len(due) == 0 && w.Where[len(schedule.DigestMark):] == o.step.digest && o.suits(w.Fault)
+			begins = named && w.count >= w.Nth && len(due) == 0
 		case w.Unpinned():
 			begins = target != 0 && len(due) == 0 && t.chooses(w, o, target, c)
 		case !w.pattern.matches(o.step):

@@ -33,7 +33,8 @@ type Tracker struct {
 	servers     []server
 	connections int
 	operations  map[operation]*step // spares most operations of the disks the work of naming
-	kinds       map[string]string   // the results of kindOfFile
+	kinds       map[string]string   // the results of kindOf
+	overwritten map[string]bool     // the kinds of files that were written within their length
 
 	waiting       []*waiting
 	recent        []occurrence   // the last ones at which a fault could have begun
@@ -50,13 +51,14 @@ type server struct {
 	runs.ServerCount
 
 	writes   bool  // it has had a step of its disk
+	recovers bool  // a fault has killed it, and it has answered no request since
 	struckNs int64 // when the last fault on it began, as Fault.AtNs counts, or -1
 }
 
 // Watch makes a world follow steps. It wraps Watch.Changes and Watch.FaultBegins, so these must be set before.
 func Watch(w *world.World, c Config) *Tracker {
 	t := &Tracker{w: w, config: c, catalog: newCatalog(), operations: map[operation]*step{}, pinned: map[int]schedule.Fault{}}
-	t.kinds = map[string]string{}
+	t.kinds, t.overwritten = map[string]string{}, map[string]bool{}
 	for i, m := range w.Machines {
 		count := runs.ServerCount{Name: w.Load.Names().Of(m.Addr()), Stoppable: slices.ContainsFunc(c.Permitted[i], stops)}
 		t.servers = append(t.servers, server{ServerCount: count, struckNs: -1})
@@ -98,6 +100,7 @@ func (t *Tracker) faultBegins(f *schedule.Fault, targets []*world.Machine) {
 		s.struckNs = nowNs
 		if stops(f.Kind) && m.Process() != nil {
 			s.Stopped++
+			s.recovers = f.Kind != schedule.Stop
 		}
 	}
 }

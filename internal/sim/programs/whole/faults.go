@@ -43,7 +43,7 @@ func (r *run) watchSteps(c *Cluster) {
 		return id != kernel.FirstID && r.childWithID(server, id) != nil
 	}}
 	for _, m := range c.Servers {
-		config.Permitted = append(config.Permitted, slices.DeleteFunc(slices.Clone(c.faults), func(kind string) bool { return !m.allows(kind) }))
+		config.Permitted = append(config.Permitted, m.aimableKinds(c.faults))
 	}
 	r.steps = steps.Watch(r.w, config)
 }

@@ -33,6 +33,17 @@ func (m *Machine) allows(kind string) bool {
 	return m.Faults == nil || slices.Contains(m.Faults, kind)
 }
 
+// aimableKinds returns the kinds of faults that aimed runs may inject on a server, in a cluster with these kinds. A server
+// that gets all usual faults must also survive a disk that is full for a moment.
+func (m *Machine) aimableKinds(ofCluster []string) []string {
+	kinds := slices.DeleteFunc(slices.Clone(ofCluster), func(kind string) bool { return !m.allows(kind) })
+	lacks := func(kind string) bool { return !slices.Contains(kinds, kind) }
+	if lacks(schedule.FullDisk) && !slices.ContainsFunc(schedule.UsualKinds(), lacks) {
+		kinds = append(kinds, schedule.FullDisk)
+	}
+	return kinds
+}
+
 // Schedule draws the run of a seed.
 func (t *Trial) Schedule(seed uint64) schedule.Schedule {
 	s := t.search().Schedule(seed)
@@ -51,7 +62,12 @@ func (t *Trial) addAimed(s *schedule.Schedule, kind, digest string) {
 	last := len(s.Faults)
 	chosen.search().AddAimed(s, kind, digest)
 	added := schedule.Schedule{Faults: s.Faults[last:]}
-	chosen.Cluster.confine(&added)
+	c := chosen.Cluster
+	c.Servers = slices.Clone(c.Servers)
+	for i := range c.Servers {
+		c.Servers[i].Faults = c.Servers[i].aimableKinds(chosen.Faults)
+	}
+	c.confine(&added)
 	s.Faults = append(s.Faults[:last], added.Faults...)
 }
 

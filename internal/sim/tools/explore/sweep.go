@@ -163,7 +163,8 @@ func (s *Sweep) search(ctx context.Context, report *Report) (more bool, err erro
 		return !s.hasEnough(report)
 	}
 	err = s.Pool.each(ctx, s.jobs(*report), s.keep, done)
-	if err == nil && ctx.Err() == nil && !s.hasEnough(report) { // the last seeds may have left runs to aim
+	// The last seeds may have left runs to aim, and these may lead to further ones.
+	for err == nil && ctx.Err() == nil && !s.hasEnough(report) && s.aims.waiting() && s.mayStart() {
 		err = s.Pool.each(ctx, s.aimedJobs, s.keep, done)
 	}
 	return more && (s.aims.waiting() || report.Seeds < s.Shard.Count(s.From, s.To)*uint64(len(s.Scenarios))), err

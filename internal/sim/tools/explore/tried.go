@@ -15,7 +15,7 @@ type Tried struct {
 	Reachable int                `json:"reachable"` // steps at which one could have been
 	Steps     []TriedStep        `json:"steps"`     // the network first, and then by name
 	Servers   []runs.ServerCount `json:"servers"`   // by name
-	// Aimed is the number of further runs, which have repeated a seed with a fault at a step that no run had hit.
+	// Aimed is the number of further runs, which have repeated a seed with one more fault at a step.
 	Aimed uint64 `json:"aimed,omitempty"`
 	// Pending has such runs that were planned when the sweep ended. A resumed sweep makes them.
 	Pending []Job `json:"pending,omitempty"`

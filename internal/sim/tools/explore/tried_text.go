@@ -20,7 +20,7 @@ func (t *Tried) Title() string {
 		text += fmt.Sprintf(" (network %d of %d, disks %d of %d)", hit, reachable, t.Hit-hit, t.Reachable-reachable)
 	}
 	if t.Aimed > 0 {
-		text += fmt.Sprintf(", with %s aimed at those that seeds had missed", story.Count(int(t.Aimed), "further run"))
+		text += fmt.Sprintf(", with %s aimed at steps", story.Count(int(t.Aimed), "further run"))
 	}
 	return text
 }

@@ -1,0 +1,41 @@
+package diskmodel
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTheSyncOfAnotherFileSavesDirectOverwrites(t *testing.T) {
+	page := func(c string) string { return strings.Repeat(c, pageBytes) }
+	for name, c := range map[string]struct {
+		fs            FileSystem
+		old           string
+		grown, direct bool
+		saved         bool
+	}{
+		"an overwrite":     {fs: FileSystem{Journaling: true}, old: page("o"), direct: true, saved: true},
+		"one of zeros":     {fs: FileSystem{Journaling: true}, old: page("\x00"), direct: true, saved: true},
+		"a buffered one":   {fs: FileSystem{Journaling: true}, old: page("o")},
+		"one under POSIX":  {old: page("o"), direct: true},
+		"an append":        {fs: FileSystem{Journaling: true}, direct: true},
+		"a write to a gap": {fs: FileSystem{Journaling: true}, grown: true, direct: true},
+	} {
+		s := newProgram(t, 1, c.fs)
+		table, log := s.durableFile("table", c.old), s.durableFile("log", "")
+		if c.grown {
+			table.Truncate(pageBytes, s.must)
+			table.Sync(s.must)
+			s.settle()
+		}
+		s.write(table, page("n"), 0)
+		if inode, _ := s.Lookup("table"); c.direct {
+			inode.WroteDirectly(0, pageBytes)
+		}
+		log.Sync(s.must)
+		s.settle()
+		s.PowerLoss(LoseAll)
+		if data, _ := s.ReadRaw("table"); (string(data) == page("n")) != c.saved {
+			t.Errorf("%s: the file begins with %.8q", name, data)
+		}
+	}
+}

@@ -1,0 +1,22 @@
+package clusterfile
+
+import (
+	"testing"
+
+	"github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+)
+
+// TestASweepFindsBugsThatNeedRareFaults sweeps a store with the default faults.
+func TestASweepFindsBugsThatNeedRareFaults(t *testing.T) {
+	inCopy(t)
+	const sweep = "sim sweep c.yaml --max-failures 1 --shrink 0% --seeds "
+	store := func(bug string) {
+		write(t, "c.yaml", "servers:\n  db: {build: ./store, args: ["+bug+"]}\nduration: 4s\n")
+	}
+	store("none")
+	sim(t, cli.Passed, sweep+"1..60", "aimed")
+	for bug, want := range map[string]string{"recovery": "+full-disk-", "length": "pages of its header", "later": "catalog is whole"} {
+		store(bug)
+		sim(t, cli.Violated, sweep+"1..1000", want)
+	}
+}
