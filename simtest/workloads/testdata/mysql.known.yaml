@@ -27,15 +27,6 @@
   log: {regexp: 'InnoDB: Plugin initialization aborted with error (Tablespace already exists|Tablespace not found|Data structure corruption)'}
   timeline: {regexp: 'loses the renaming of \S+\.ibd'}
 
-- name: checkpoint-over-unsynced-pages
-  reason: >-
-    Unproven, and probably caused by the simulator's model of O_DIRECT. After a crash, InnoDB advances its checkpoint
-    without syncing the pages that the killed process wrote. On a real disk, any later fdatasync would save them,
-    unless their blocks were newly allocated.
-  message: has crashed with SIGABRT
-  log: "Failing assertion: tail.trx_no <= last_trx_no"
-  timeline: [crash of db, loses unsynced bytes * of /data/ibdata1]
-
 - name: no-write-without-server
   reason: &server-down The only server does not start any more, which is a violation of its own.
   promise: "not true: a new write reaches every server after the faults"
