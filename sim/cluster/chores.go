@@ -71,6 +71,7 @@ func (c *Cluster) expireRecords() {
 	}
 	if c.command(metadata.AlterTopic{Name: Topic, Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 1}}}) {
 		c.awaitJobs(false)
+		c.awaitOverdue()
 	}
 }
 

@@ -105,11 +105,12 @@ func (c *Cluster) awaitOverdue() bool {
 }
 
 // runOvertime runs until `unsettled` finds no problem, and returns the problem that remains after the given time. A
-// light load writes to each partition. Its pauses double, because some work needs a further record and some needs quiet.
+// light load writes to each partition, unless the logs have been read. Its pauses double, because some work needs a
+// further record and some needs quiet.
 func (c *Cluster) runOvertime(overtime sim.Time, unsettled func() string) string {
 	end := c.Now() + overtime
 	for pause := sim.Time(time.Second); ; pause *= 2 {
-		if load, ok := c.load.(*clients.LogLoad); ok && load.Pending() == 0 {
+		if load, ok := c.load.(*clients.LogLoad); ok && load.Pending() == 0 && !c.reader.readable {
 			load.Close() // writes once to each partition
 		}
 		problem, ok := c.world.Settle(unsettled, func(begun sim.Time) sim.Time { return min(begun+pause, end) })

@@ -19,7 +19,6 @@ const HonestDamage = "honest-damage"
 var _ = checker.Declare(checker.Oracle{
 	Name: HonestDamage, About: "a node reports a file as damaged only if a fault has damaged its disk, or the disk has returned an error",
 	Meaning: "A node reported damage on a good disk.",
-	Minor:   true,
 })
 
 var diskFailedEarlier = excuse.Declare(excuse.Excuse{

@@ -93,8 +93,15 @@ func (r *Report) rate() severities {
 	return s
 }
 
-// minorLimit returns how many runs each minor oracle may fail with Demands.AllowMinor.
-func (r *Report) minorLimit() int { return max(int(r.Seeds/runsPerMinor), 1) }
+// minorLimit returns how many runs each minor oracle may fail with Demands.AllowMinor. A shard gets the limit of all
+// shards together, because only their merge can tell whether the failures are rare.
+func (r *Report) minorLimit() int {
+	runs := r.Seeds
+	if len(r.Parts) == 0 {
+		runs *= r.Shard.of()
+	}
+	return max(int(runs/runsPerMinor), 1)
+}
 
 // failsWith reports whether the failed runs make the sweep fail.
 func (r *Report) failsWith(d Demands) bool {

@@ -66,6 +66,13 @@ func TestOnlyRareMinorFailuresAreAllowed(t *testing.T) {
 	}
 }
 
+func TestAShardLeavesTheRateToTheMerge(t *testing.T) {
+	r := &Report{Seeds: 1250, Shard: Shard{Index: 1, Of: 8}}
+	if got := r.minorLimit(); got != 10 {
+		t.Errorf("one of eight shards allows %d minor failures", got)
+	}
+}
+
 func TestAllowedFailuresDoNotHideThatNothingIsProven(t *testing.T) {
 	r := sweepWith(10, []string{checker.ISRAccuracy})
 	r.Ops.OK = 0
