@@ -50,11 +50,14 @@ func (n *node) noteZeros(by cover) {
 	}
 }
 
+// writesThrough reports whether a sync is only that of a direct overwrite with O_DSYNC. Linux sends such a write past the
+// device's cache (FUA), and flushes nothing.
+func (n *node) writesThrough(by cover) bool {
+	return by.end != forever && slices.ContainsFunc(n.changes, func(ch change) bool { return ch.inDevice && ch.within(by.off, by.end).n > 0 })
+}
+
 // flushDevice makes the direct overwrites of all files durable, up to a change.
 func (d *Disk) flushDevice(upTo uint64) {
-	if !d.inDevice {
-		return
-	}
 	d.inDevice = false
 	for _, n := range d.files {
 		for _, ch := range slices.Clone(n.changes) {

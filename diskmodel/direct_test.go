@@ -11,17 +11,19 @@ func TestTheSyncOfAnotherFileSavesDirectOverwrites(t *testing.T) {
 		fs            FileSystem
 		old           string
 		grown, direct bool
+		forced        bool // the other file is synced by a direct overwrite with O_DSYNC
 		saved         bool
 	}{
-		"an overwrite":     {fs: FileSystem{Journaling: true}, old: page("o"), direct: true, saved: true},
-		"one of zeros":     {fs: FileSystem{Journaling: true}, old: page("\x00"), direct: true, saved: true},
-		"a buffered one":   {fs: FileSystem{Journaling: true}, old: page("o")},
-		"one under POSIX":  {old: page("o"), direct: true},
-		"an append":        {fs: FileSystem{Journaling: true}, direct: true},
-		"a write to a gap": {fs: FileSystem{Journaling: true}, grown: true, direct: true},
+		"an overwrite":            {fs: FileSystem{Journaling: true}, old: page("o"), direct: true, saved: true},
+		"one of zeros":            {fs: FileSystem{Journaling: true}, old: page("\x00"), direct: true, saved: true},
+		"a buffered one":          {fs: FileSystem{Journaling: true}, old: page("o")},
+		"one under POSIX":         {old: page("o"), direct: true},
+		"before one with O_DSYNC": {fs: FileSystem{Journaling: true}, old: page("o"), direct: true, forced: true},
+		"an append":               {fs: FileSystem{Journaling: true}, direct: true},
+		"a write to a gap":        {fs: FileSystem{Journaling: true}, grown: true, direct: true},
 	} {
 		s := newProgram(t, 1, c.fs)
-		table, log := s.durableFile("table", c.old), s.durableFile("log", "")
+		table, log := s.durableFile("table", c.old), s.durableFile("log", page("l"))
 		if c.grown {
 			table.Truncate(pageBytes, s.must)
 			table.Sync(s.must)
@@ -31,7 +33,13 @@ func TestTheSyncOfAnotherFileSavesDirectOverwrites(t *testing.T) {
 		if inode, _ := s.Lookup("table"); c.direct {
 			inode.WroteDirectly(0, pageBytes)
 		}
-		log.Sync(s.must)
+		if inode, _ := s.Lookup("log"); c.forced {
+			s.write(log, page("m"), 0)
+			inode.WroteDirectly(0, pageBytes)
+			SyncRange(log.(ProgramFile), nil, 0, pageBytes, s.must)
+		} else {
+			log.Sync(s.must)
+		}
 		s.settle()
 		s.PowerLoss(LoseAll)
 		if data, _ := s.ReadRaw("table"); (string(data) == page("n")) != c.saved {

@@ -63,8 +63,11 @@ func (op *operation) sync() {
 func (d *Disk) flush(n *node, c cover) {
 	d.commit(c.journal)
 	n.noteZeros(c)
+	flushes := d.inDevice && !n.writesThrough(c)
 	n.syncPart(c, &d.pages)
-	d.flushDevice(c.upTo)
+	if flushes {
+		d.flushDevice(c.upTo)
+	}
 }
 
 // failFlush is flush for a sync that fails. A journal keeps its truncations, because it never skips a change. So does a
@@ -116,6 +119,7 @@ func (op *operation) flushAll(fails bool) {
 		case fails:
 			op.failFlush(n)
 		default:
+			n.noteZeros(c)
 			n.syncPart(c, &d.pages)
 		}
 	}
