@@ -11,9 +11,11 @@ type cargo struct {
 
 	failure string // the test whose reason comes next
 	listing bool   // the output of the failed tests is being printed
+	running int    // the programs that have begun, and have not printed their totals
 }
 
 var (
+	cargoBegins = regexp.MustCompile(`^running \d+ tests?$`)
 	cargoEnds   = regexp.MustCompile(`^test (\S+(?: - .+?)?) \.\.\. (ok|FAILED|ignored)(?:, .*)?$`)
 	cargoOutput = regexp.MustCompile(`^---- (\S+) stdout ----$`)
 	cargoPanic  = regexp.MustCompile(`^thread '(\S+)'(?: \(\d+\))? panicked at `)
@@ -25,6 +27,9 @@ func (c *cargo) line(line string) {
 		c.countTotals(strings.ReplaceAll(m[1], ";", ","))
 		c.named.nextRunner()
 		c.listing = false
+		c.running--
+	} else if cargoBegins.MatchString(line) {
+		c.running++
 	} else if m := cargoEnds.FindStringSubmatch(line); m != nil {
 		c.ends(m[1], outcomeOf(m[2]))
 	} else if m := cargoOutput.FindStringSubmatch(line); m != nil && c.listing {
@@ -44,4 +49,10 @@ func (c *cargo) ends(name string, o Outcome) {
 	if o == Failed {
 		c.named.add(name)
 	}
+}
+
+func (c *cargo) end() *Report {
+	c.compared()
+	c.Complete = c.Complete && c.running <= 0 // otherwise a program has died in an unknown test
+	return &c.Report
 }

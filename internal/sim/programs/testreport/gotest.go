@@ -131,15 +131,20 @@ func (p *goPackage) blameUnfinished() {
 	}
 }
 
-// waitingParents returns the tests that have an unfinished subtest.
+// waitingParents returns the tests that wait for an unfinished subtest. A paused subtest counts only if some test runs,
+// because otherwise its parent is still in its own code.
 func (p *goPackage) waitingParents() map[string]bool {
-	waiting := map[string]bool{}
-	for _, t := range p.With(Unfinished) {
+	unfinished, ofAny, ofRunning := p.With(Unfinished), map[string]bool{}, map[string]bool{}
+	for _, t := range unfinished {
 		for _, parent := range parentsOf(t.Name) {
-			waiting[parent] = true
+			ofAny[parent] = true
+			ofRunning[parent] = ofRunning[parent] || !p.paused[t.Name]
 		}
 	}
-	return waiting
+	if p.blamed > 0 || slices.ContainsFunc(unfinished, func(t Test) bool { return !p.paused[t.Name] && !ofAny[t.Name] }) {
+		return ofAny
+	}
+	return ofRunning
 }
 
 func parentsOf(name string) (parents []string) {

@@ -86,7 +86,7 @@ func (j *jest) tree(line string) {
 	name := strings.Join(slices.Concat([]string{j.file}, j.groups, m[2:]), jestSeparator)
 	switch m[1] {
 	case "✓":
-		j.add(Test{Name: name, Outcome: Passed})
+		j.addCopy(name)
 	case "○ skipped":
 		j.add(Test{Name: name, Outcome: Skipped})
 	}

@@ -46,6 +46,9 @@ func (r *Reader) JUnit(text []byte) {
 	f := junitFile{junit: &r.junit}
 	for f.next(d) {
 	}
+	if f.begun {
+		r.junit.Files++
+	}
 	r.junit.claimed += max(f.inSuites, f.inComments-f.parents)
 }
 

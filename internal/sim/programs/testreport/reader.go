@@ -45,7 +45,7 @@ func (r *Reader) Report() *Report {
 	var printed Report
 	for _, one := range []*Report{
 		r.pytest.end(), r.goTest.end(), r.jest.compared(), r.unittest.compared(), r.node.end(), r.mocha.compared(), r.vitest.compared(),
-		r.cargo.compared(),
+		r.cargo.end(),
 	} {
 		printed.include(one)
 	}

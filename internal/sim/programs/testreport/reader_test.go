@@ -180,13 +180,30 @@ func TestFailuresThatOnlyTheTotalsShow(t *testing.T) {
 	}
 }
 
+func TestLoggedDotsAreNoTests(t *testing.T) {
+	for _, progress := range []string{"...\ns", "./wait\ns", "...s"} {
+		if r := read(progress + "\nRan 1 test in 0.1s\n\nOK (skipped=1)"); r.Passed != 0 {
+			t.Errorf("%q has %d passed tests", progress, r.Passed)
+		}
+	}
+}
+
+func TestFailedTestsMayShareAName(t *testing.T) {
+	passed := read("PASS a.test.js\n  ✓ orders\n  ✓ orders\n\nTests: 2 passed, 2 total")
+	failed := read("FAIL a.test.js\n  ✕ orders\n  ✕ orders\n\n  ● orders\n  ● orders\nTests: 2 failed, 2 total")
+	if failed.Unnamed != 1 || failed.UnnamedSince(passed) != 0 {
+		t.Errorf("%d failures have no name, and %d remain", failed.Unnamed, failed.UnnamedSince(passed))
+	}
+}
+
 func TestWhichGoTestHangs(t *testing.T) {
 	for text, want := range map[string]string{
-		"=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB":                   "TestB",
-		"=== RUN   TestA\n=== PAUSE TestA\n=== CONT  TestA":                   "TestA",
-		"=== RUN   TestA\n=== RUN   TestA/a\n=== PAUSE TestA/a":               "",
-		"=== RUN   TestA\n=== RUN   TestA/a\n--- PASS: TestA/a (0.00s)":       "TestA",
-		"=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB\nFAIL\tshop\t0.1s": "shop.TestB",
+		"=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB":                      "TestB",
+		"=== RUN   TestA\n=== PAUSE TestA\n=== CONT  TestA":                      "TestA",
+		"=== RUN   TestA\n=== RUN   TestA/a\n=== PAUSE TestA/a\n=== CONT  TestB": "TestB",
+		"=== RUN   TestA\n=== RUN   TestA/a\n=== PAUSE TestA/a":                  "TestA",
+		"=== RUN   TestA\n=== RUN   TestA/a\n--- PASS: TestA/a (0.00s)":          "TestA",
+		"=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB\nFAIL\tshop\t0.1s":    "shop.TestB",
 	} {
 		r := read(text)
 		got := ""

@@ -48,6 +48,11 @@ type Report struct {
 	// has died in one of them. So a test that is missing has not run.
 	Complete bool
 
+	// Files is the number of JUnit's files that were read.
+	Files int
+	// Copies counts the passed tests of Jest and Vitest by name. They list several failed tests of one name as one.
+	Copies map[string]int
+
 	index map[string]int // of Tests, by name
 	named mentions
 }
@@ -112,6 +117,27 @@ func (r *Report) add(t Test) {
 	r.Tests = append(r.Tests, t)
 }
 
+// addCopy adds a test that has passed, and counts it in Copies.
+func (r *Report) addCopy(name string) {
+	r.add(Test{Name: name, Outcome: Passed})
+	if r.Copies == nil {
+		r.Copies = map[string]int{}
+	}
+	if len(r.Copies) < mostTests {
+		r.Copies[firstLine(name)]++
+	}
+}
+
+// UnnamedSince is Unnamed without the failed tests that share their name with another failed one. An earlier report, in
+// which all have passed, shows how many have each name.
+func (r *Report) UnnamedSince(passed *Report) int {
+	unnamed := r.Unnamed
+	for _, t := range r.With(Failed) {
+		unnamed -= max(passed.Copies[t.Name]-r.Copies[t.Name]-1, 0)
+	}
+	return max(unnamed, 0)
+}
+
 func (r *Report) count(o Outcome, n int) {
 	r.Counted = true
 	switch o {
@@ -135,6 +161,9 @@ func (r *Report) include(other *Report) {
 	r.Skipped += other.Skipped
 	r.Failed += other.Failed
 	r.Unnamed += other.Unnamed
+	if other.Copies != nil {
+		r.Copies = other.Copies
+	}
 	r.Complete = r.Complete || other.Complete
 }
 

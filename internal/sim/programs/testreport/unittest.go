@@ -15,7 +15,8 @@ type unittest struct {
 	failure    string // the test whose traceback is being printed
 	traceback  bool
 	ran        int // from the line before the totals; 0 if that has not come
-	passes     int // the dots, or the words ok, since the last totals
+	passes     int // the words ok since the last totals
+	dots       int // in the last line of progress, which has one for each test that has passed
 	separators int // the lines of equals signs so far
 }
 
@@ -26,7 +27,7 @@ var (
 	unittestBegins  = regexp.MustCompile(`^` + unittestName + `(?: \.\.\..*)?$`)
 	unittestEnds    = regexp.MustCompile(`(?:^|\.\.\. )(ok|FAIL|ERROR|skipped ['"].*|expected failure|unexpected success)$`)
 	unittestHeading = regexp.MustCompile(`^(?:FAIL|ERROR|UNEXPECTED SUCCESS): ` + unittestName)
-	unittestMarks   = regexp.MustCompile(`^[.sxuFE]+`) // the output of a test may follow
+	unittestMarks   = regexp.MustCompile(`^[.sxuFE]+$`)
 	unittestRan     = regexp.MustCompile(`^Ran (\d{1,7}) tests? in [\d.]+s$`)
 	unittestTotals  = regexp.MustCompile(`^(?:OK|FAILED|NO TESTS RAN)(?: \((.*)\))?$`)
 )
@@ -56,8 +57,8 @@ func (u *unittest) line(line string) {
 		u.reason(line)
 		return
 	}
-	if !strings.HasPrefix(line, "...") || unittestMarks.FindString(line) == line {
-		u.passes += strings.Count(unittestMarks.FindString(line), ".")
+	if unittestMarks.MatchString(line) { // the last such line is the runner's
+		u.dots = strings.Count(line, ".")
 	}
 	if m := unittestBegins.FindStringSubmatch(line); m != nil && strings.HasPrefix(m[1], "test") {
 		u.running = fullName(m[1], m[2])
@@ -119,6 +120,9 @@ func (u *unittest) totals(text string) {
 		}
 	}
 	// Subtests, classes and modules fail or are skipped without being counted as tests, so the difference can be too small.
-	u.count(Passed, max(passed, min(u.passes, u.ran)))
-	u.ran, u.passes = 0, 0
+	if seen := max(u.passes, u.dots); seen <= u.ran {
+		passed = max(passed, seen)
+	}
+	u.count(Passed, max(passed, 0))
+	u.ran, u.passes, u.dots = 0, 0, 0
 }

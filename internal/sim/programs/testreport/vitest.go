@@ -43,7 +43,7 @@ func (v *vitest) line(line string) {
 			v.named.add(project + v.failure)
 		}
 	} else if m := vitestLeaf.FindStringSubmatch(line); m != nil && m[1] == "✓" {
-		v.add(Test{Name: named(m[2]), Outcome: Passed})
+		v.addCopy(named(m[2]))
 	} else if m != nil {
 		v.add(Test{Name: named(m[2]), Outcome: Skipped})
 	} else if v.failure != "" && line != "" {

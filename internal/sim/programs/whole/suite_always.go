@@ -42,8 +42,8 @@ func (x *repetition) against(pattern string) (counted []failure) {
 	case len(begun) > 0 && missing && len(x.failures) > 0:
 		counted = failuresOf("does not finish", begun[:1])
 		counted[0].details = x.lastLines
-	case x.report.Unnamed > 0 && (len(x.failures) > 0 || missing):
-		reason := fmt.Sprintf("Its totals have %d more than it names.", x.report.Unnamed)
+	case x.report.UnnamedSince(first) > 0 && (len(x.failures) > 0 || missing):
+		reason := fmt.Sprintf("Its totals have %d more than it names.", x.report.UnnamedSince(first))
 		counted = []failure{{what: "has failures that no test explains", reason: reason + askForJUnit, details: x.lastLines}}
 	case missing && len(x.failures) > 0 && !x.endedEarly():
 		reason := "Its output does not show that they have all passed, or why they have not run."
@@ -61,12 +61,14 @@ func countPassed(r *testreport.Report, matches func(name string) bool) (n int) {
 	return n
 }
 
-// stopsAtAFailure matches a command that leaves tests out after a failure, without saying so.
-var stopsAtAFailure = regexp.MustCompile(`failfast|&&`)
+// failsFast matches the flag with which go test leaves tests out after a failure, without saying so.
+var failsFast = regexp.MustCompile(`[-.]failfast(=true)?(\s|$)`)
 
-// endedEarly reports whether it is known that the tests which a failed repetition does not name have not run.
+// endedEarly reports whether it is known that the tests which a failed repetition does not name have not run. A JUnit
+// file that is missing may be that of a process which has died.
 func (x *repetition) endedEarly() bool {
-	return x.report.Complete || x.stopped || stopsAtAFailure.MatchString(strings.Join(x.command, " "))
+	complete := x.report.Complete && x.report.Files >= x.s.first.report.Files
+	return complete || x.stopped || failsFast.MatchString(strings.Join(x.command, " "))
 }
 
 // leastShellCode is the lowest exit code with which a shell says that a command was not found, or was killed.

@@ -33,11 +33,13 @@ func suiteOf(lines []string) *suite {
 	}
 	var r testreport.Reader
 	r.JUnit([]byte(text + "</testsuite>"))
-	return &suite{Suite: &Suite{}, first: &repetition{report: r.Report()}}
+	first := r.Report()
+	first.Files = 0 // the output has none
+	return &suite{Suite: &Suite{}, first: &repetition{report: first}}
 }
 
 func (s *suite) endedWith(code int, lines []string) *repetition {
-	x := &repetition{s: s, report: reportOf(lines)}
+	x := &repetition{s: s, report: reportOf(lines), command: []string{"cd /tests && make test"}}
 	x.failures = x.failuresAt(programs.End{Kind: programs.Failed, Code: code, How: fmt.Sprint("exits with code ", code)})
 	return x
 }
@@ -97,5 +99,21 @@ func TestAFailedAlwaysTestNeverPasses(t *testing.T) {
 				break
 			}
 		}
+	}
+}
+
+func TestAProcessThatDiesHidesNoAlwaysTest(t *testing.T) {
+	const orders = `<testsuite failures="1"><testcase name="orders"><failure/></testcase></testsuite>`
+	var first, later testreport.Reader
+	first.JUnit([]byte(`<testsuite><testcase name="orders"/></testsuite>`))
+	first.JUnit([]byte(`<testsuite><testcase name="pings"/></testsuite>`))
+	later.JUnit([]byte(orders))
+	x := &repetition{s: &suite{Suite: &Suite{}, first: &repetition{report: first.Report()}}, report: later.Report()}
+	if x.failures = x.failuresAt(programs.End{Kind: programs.Failed, Code: 1}); len(x.against("pings")) == 0 {
+		t.Error("a JUnit file is missing, and that is tolerated")
+	}
+	lines := []string{"running 1 test", "test orders ... FAILED", "test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured", "running 1 test"}
+	if s := suiteOf(append(lines, "test pings ... ok")); len(s.endedWith(101, lines).against("pings")) == 0 {
+		t.Error("a program of cargo test has no totals, and that is tolerated")
 	}
 }
