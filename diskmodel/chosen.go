@@ -89,7 +89,8 @@ func loseChosen(d *Disk, mode LossMode, match func(path string) bool, report *Lo
 func chooseFile(d *Disk, mode LossMode, match func(path string) bool) *node {
 	var files []*node
 	for _, n := range d.files {
-		if mode != LoseNames && (mode != LoseLength || n.mayLoseLength()) && n.hasUnsyncedWrite() && (match == nil || match(n.path())) {
+		if mode != LoseNames && (mode != LoseLength || n.mayLoseLength()) && n.hasUnsyncedWrite() &&
+			(match == nil || match(n.path())) {
 			files = append(files, n)
 		}
 	}

@@ -2,10 +2,10 @@ package diskmodel
 
 import "slices"
 
-// A write with O_DIRECT has reached the device when it returns, but may still be in the device's cache. On ext4 and XFS,
-// the sync of any file flushes that whole cache: see ext4_sync_file and xfs_file_fsync in Linux. That saves a direct
-// write to blocks that were written before. Other blocks also need a change of their own file's extents, which the sync
-// of another file need not commit.
+// A write with O_DIRECT has reached the device when it returns, but may still be in the device's cache. On ext4 and
+// XFS, the sync of any file flushes that whole cache: see ext4_sync_file and xfs_file_fsync in Linux. That saves a
+// direct write to blocks that were written before. Other blocks also need a change of their own file's extents, which
+// the sync of another file need not commit.
 
 // WroteDirectly tells the disk that a write with O_DIRECT to the bytes [off, end) has ended. That has also written the
 // earlier changes of these bytes to the device.
@@ -16,14 +16,17 @@ func (i Inode) WroteDirectly(off, end int64) {
 	}
 	for k := range n.changes {
 		if ch := &n.changes[k]; !ch.truncate && ch.off >= off && ch.off+ch.n <= end {
-			ch.inDevice, i.disk.inDevice = true, true
+			ch.inDevice = true
+			i.disk.inDevice = true
 		}
 	}
 }
 
 // hasBlocks reports whether the blocks of a range are durably allocated and written. A block of zeros may be a hole.
 func (n *node) hasBlocks(off, end int64) bool {
-	if end > n.durable.size || slices.ContainsFunc(n.changes, func(ch change) bool { return ch.truncate && ch.off < end }) {
+	if end > n.durable.size || slices.ContainsFunc(n.changes, func(ch change) bool {
+		return ch.truncate && ch.off < end
+	}) {
 		return false
 	}
 	for page := off &^ (pageBytes - 1); page < end; page += pageBytes {
@@ -50,10 +53,12 @@ func (n *node) noteZeros(by cover) {
 	}
 }
 
-// writesThrough reports whether a sync is only that of a direct overwrite with O_DSYNC. Linux sends such a write past the
-// device's cache (FUA), and flushes nothing.
+// writesThrough reports whether a sync is only that of a direct overwrite with O_DSYNC. Linux sends such a write past
+// the device's cache (FUA), and flushes nothing.
 func (n *node) writesThrough(by cover) bool {
-	return by.end != forever && slices.ContainsFunc(n.changes, func(ch change) bool { return ch.inDevice && ch.within(by.off, by.end).n > 0 })
+	return by.end != forever && slices.ContainsFunc(n.changes, func(ch change) bool {
+		return ch.inDevice && ch.within(by.off, by.end).n > 0
+	})
 }
 
 // flushDevice makes the direct overwrites of all files durable, up to a change.

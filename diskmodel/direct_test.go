@@ -23,7 +23,8 @@ func TestTheSyncOfAnotherFileSavesDirectOverwrites(t *testing.T) {
 		"a write to a gap":        {fs: FileSystem{Journaling: true}, grown: true, direct: true},
 	} {
 		s := newProgram(t, 1, c.fs)
-		table, log := s.durableFile("table", c.old), s.durableFile("log", page("l"))
+		table := s.durableFile("table", c.old)
+		log := s.durableFile("log", page("l"))
 		if c.grown {
 			table.Truncate(pageBytes, s.must)
 			table.Sync(s.must)

@@ -155,7 +155,8 @@ func (op *operation) begin() {
 	d := op.disk
 	op.begunAt = d.kernel.Now()
 	slow := d.slow
-	op.grows = op.kind == opWrite && op.process.program && op.node != nil && (op.appends || op.off+int64(len(op.p)) > op.node.cache.size)
+	op.grows = op.kind == opWrite && op.process.program && op.node != nil &&
+		(op.appends || op.off+int64(len(op.p)) > op.node.cache.size)
 	if d.onBegin != nil && !op.closed() {
 		slow -= d.onBegin(Step{Kind: StepKind(op.kind), Name: op.path(), To: op.to, Grows: op.grows, Origin: op.origin})
 	}

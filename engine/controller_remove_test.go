@@ -36,7 +36,9 @@ func TestTwoNodesRemovedInTurn(t *testing.T) {
 // do not get the address of a removed node.
 func TestANodeThatStopsHandsNothingToARemovedOne(t *testing.T) {
 	w := kafkaCluster(t, 4, nil)
-	leader, gone, down := w.nodes[0], w.nodes[1], w.nodes[2]
+	leader := w.nodes[0]
+	gone := w.nodes[1]
+	down := w.nodes[2]
 	w.place("t", leader, gone, down)
 	w.administer(metadata.RemoveNode{Node: gone.id, Force: true})
 	w.sleep(200 * time.Millisecond)

@@ -19,7 +19,8 @@ const (
 	// lookForHeldUpEvery is how often a node looks for such entries.
 	lookForHeldUpEvery = peers.FrequentEvery / 2
 
-	// leastProbeBytes and mostProbeBytes limit a probe, which is otherwise as large as the largest batch that every node accepts.
+	// leastProbeBytes and mostProbeBytes limit a probe, which is otherwise as large as the largest batch that every
+	// node accepts.
 	leastProbeBytes = 16 << 10
 	mostProbeBytes  = 64 << 10
 )

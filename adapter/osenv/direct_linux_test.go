@@ -20,7 +20,10 @@ func openDirect(t *testing.T) (*File, func(p []byte, off int64) bool) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = f.Close() })
-	file := &File{os: f, opened: "journal", queue: &queue{dirty: true}, disk: &Disk{writerOut: func(*os.File) func(off, n int64) error { return nil }}}
+	file := &File{
+		os: f, opened: "journal", queue: &queue{dirty: true},
+		disk: &Disk{writerOut: func(*os.File) func(off, n int64) error { return nil }},
+	}
 	t.Cleanup(file.direct.close)
 	return file, func(p []byte, off int64) bool {
 		var d Disk

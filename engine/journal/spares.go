@@ -293,8 +293,8 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 	return f, nil
 }
 
-// dropVainSpare gives up a long spare that would take the journal's last slots, although an ordinary file would release as
-// much. The entries for which it was made may have been applied meanwhile.
+// dropVainSpare gives up a long spare that would take the journal's last slots, although an ordinary file would release
+// as much. The entries for which it was made may have been applied meanwhile.
 func (j *Journal) dropVainSpare() {
 	s := &j.spares
 	n := j.nextSpare()

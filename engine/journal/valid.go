@@ -115,7 +115,8 @@ func (g *group) valid(oldest uint64) error {
 		return fmt.Errorf("invariant 2: the log ends at %d, and its extents at %d", g.log.last, next-1)
 	case w.first+uint64(len(w.entries)) != v.log.last+1 || w.first > v.applied+1:
 		return fmt.Errorf("invariant 3: %d entries from %d on are in memory, the log ends at %d, and %d is applied", len(w.entries), w.first, v.log.last, v.applied)
-	case v.replica == g.replica && v.hs.Term < g.hs.Term, g.waiting == 0 && (v.hs.Term != g.hs.Term || v.hs.Vote != g.hs.Vote || v.log.last != g.log.last):
+	case v.replica == g.replica && v.hs.Term < g.hs.Term,
+		g.waiting == 0 && (v.hs.Term != g.hs.Term || v.hs.Vote != g.hs.Vote || v.log.last != g.log.last):
 		return fmt.Errorf("invariant 4: the view has %+v and ends at %d, the files have %+v and end at %d", v.hs, v.log.last, g.hs, g.log.last)
 	}
 	return nil

@@ -72,7 +72,8 @@ func (c *Cluster) converge() bool {
 // settle waits until the healed nodes have recovered from the faults, and reports whether they have. If they do not
 // recover in time, that is a violation, unless the disks prove that no correct system could recover.
 func (c *Cluster) settle(who string) bool {
-	r, begun := c.judge.Recovery, c.Now()
+	r := c.judge.Recovery
+	begun := c.Now()
 	problem, ok := c.world.Settle(c.unsettled, r.SettledBy)
 	if ok {
 		r.Settled(begun)

@@ -23,17 +23,23 @@ func (m muteFor) Send(to env.NodeID, lane env.Lane, frame []byte) {
 }
 
 func TestTheOvertimeTellsLateFromStuck(t *testing.T) {
-	for lasts, want := range map[time.Duration]string{20 * time.Second: "timely-recovery", 40 * time.Second: checker.Convergence} {
+	wanted := map[time.Duration]string{20 * time.Second: "timely-recovery", 40 * time.Second: checker.Convergence}
+	for lasts, want := range wanted {
 		s := Defaults(1)
-		s.DurationNs, s.HealNs = int64(time.Second), int64(3*time.Second)
+		s.DurationNs = int64(time.Second)
+		s.HealNs = int64(3 * time.Second)
 		c := newCluster(s, Options{})
 		c.options.network = func(_ env.NodeID, n env.Network) env.Network { return muteFor{n, c, lasts} }
 		restore := c.world.Enter()
 		c.world.Run()
 		r := c.result()
 		restore()
-		stuck := slices.ContainsFunc(r.Violations, func(v checker.Violation) bool { return v.Oracle == checker.Convergence })
-		late := slices.ContainsFunc(r.Violations, func(v checker.Violation) bool { return v.Oracle == "timely-recovery" })
+		stuck := slices.ContainsFunc(r.Violations, func(v checker.Violation) bool {
+			return v.Oracle == checker.Convergence
+		})
+		late := slices.ContainsFunc(r.Violations, func(v checker.Violation) bool {
+			return v.Oracle == "timely-recovery"
+		})
 		if stuck == late || stuck != (want == checker.Convergence) {
 			t.Errorf("mute for %v: want %s, got %v", lasts, want, r.Violations)
 		}

@@ -227,10 +227,13 @@ func around(t *testing.T, fault string) []byte {
 func TestThePageNamesEveryWordOfAFault(t *testing.T) {
 	rows := rows(t, page(t))
 	for field, words := range map[string][]string{
-		"role":      {RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll},
-		"on":        {OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnJoint, OnCall, OnLog, OnStep, OnRecoveryStep},
-		"area":      {AreaAny, AreaAnyKind, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint},
-		"mode":      {"all", "prefix", "subset", "torn", "any", "bytes", "zeros", "names", "write-end", "write-start", "length"},
+		"role": {RoleLeader, RoleFollower, RoleISRFollower, RoleLongestLog, RoleShortestLog, RoleAll},
+		"on":   {OnTime, OnWrite, OnStart, OnSync, OnIO, OnRecoveryIO, OnStageIO, OnInstallIO, OnRare, OnJoint, OnCall, OnLog, OnStep, OnRecoveryStep},
+		"area": {AreaAny, AreaAnyKind, AreaJournal, AreaTail, AreaSegment, AreaIndex, AreaCheckpoint},
+		"mode": {
+			"all", "prefix", "subset", "torn", "any", "bytes", "zeros", "names", "write-end", "write-start",
+			"length",
+		},
 		"direction": {DirectionIn, DirectionOut},
 	} {
 		said := strings.Split(rows["faults[]."+field].bounds, ", ")

@@ -86,8 +86,8 @@ func (t *Tracker) onDisk(m *world.Machine, s diskmodel.Step, when moment) occurr
 	return o
 }
 
-// growVerb takes the place of "write" if that makes a file longer which is otherwise overwritten. That is rare in a file
-// of pages, and would be lost among its overwrites.
+// growVerb takes the place of "write" if that makes a file longer which is otherwise overwritten. That is rare in a
+// file of pages, and would be lost among its overwrites.
 const growVerb = "grow"
 
 // grows reports whether an operation gets growVerb.

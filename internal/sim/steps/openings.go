@@ -2,10 +2,11 @@ package steps
 
 import "github.com/lockstep-log/lockstep/sim"
 
-// noteOpening counts an occurrence at which an aimed run could inject a fault, and notes those that are special. Of each
-// sort it keeps a random one, so that different seeds offer different ones.
+// noteOpening counts an occurrence at which an aimed run could inject a fault, and notes those that are special. Of
+// each sort it keeps a random one, so that different seeds offer different ones.
 func (t *Tracker) noteOpening(o *occurrence) {
-	s, from := o.step, t.server(o.from)
+	s := o.step
+	from := t.server(o.from)
 	if from != nil && s.Answer {
 		from.recovers = false
 	}
@@ -26,7 +27,8 @@ func (t *Tracker) noteOpening(o *occurrence) {
 	if !o.syncs() {
 		return
 	}
-	if file, exists := t.w.Machines[o.from-1].Device().Lookup(o.file); exists && file.MayLoseLength() && keeps(&s.lengthAtRisk) {
+	if file, exists := t.w.Machines[o.from-1].Device().Lookup(o.file); exists && file.MayLoseLength() &&
+		keeps(&s.lengthAtRisk) {
 		s.LengthAtRisk = s.Openings
 	}
 }

@@ -39,7 +39,8 @@ func (p pattern) matches(s *step) bool {
 func (p pattern) names(s timeline.Step) bool {
 	rest := strings.TrimSpace(strings.TrimPrefix(p.text, normalized(s.Who())+":"))
 	action := normalized(s.Action())
-	if file, grows := strings.CutPrefix(action, growVerb+" "); grows && s.OnDisk() && strings.HasPrefix(rest, "write ") {
+	if file, grows := strings.CutPrefix(action, growVerb+" "); grows && s.OnDisk() &&
+		strings.HasPrefix(rest, "write ") {
 		action = "write " + file // growing is a kind of writing
 	}
 	rest, found := strings.CutPrefix(rest, action)

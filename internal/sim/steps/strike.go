@@ -76,8 +76,10 @@ func (t *Tracker) notePermitted(o *occurrence, machine netmodel.Addr) {
 func (t *Tracker) takeDue(o *occurrence) (due []*waiting) {
 	c := t.chanceOf(o)
 	for _, w := range t.waiting {
-		named := w.HasDigest() && w.Where[len(schedule.DigestMark):] == o.step.digest && o.target(w.Fault) != 0 && o.suits(w.Fault)
-		if named && o.atNs >= int64(t.config.Warmup) { // as StepCount.Openings counts, also if the fault must wait longer
+		named := w.HasDigest() && w.Where[len(schedule.DigestMark):] == o.step.digest && o.target(w.Fault) != 0 &&
+			o.suits(w.Fault)
+		// It counts as StepCount.Openings does, also while the fault must wait.
+		if named && o.atNs >= int64(t.config.Warmup) {
 			w.count++
 		}
 		if o.atNs < w.AtNs || (w.On == schedule.OnRecoveryStep && c.struckNs < w.AtNs) {

@@ -58,7 +58,8 @@ type server struct {
 // Watch makes a world follow steps. It wraps Watch.Changes and Watch.FaultBegins, so these must be set before.
 func Watch(w *world.World, c Config) *Tracker {
 	t := &Tracker{w: w, config: c, catalog: newCatalog(), operations: map[operation]*step{}, pinned: map[int]schedule.Fault{}}
-	t.kinds, t.overwritten = map[string]string{}, map[string]bool{}
+	t.kinds = map[string]string{}
+	t.overwritten = map[string]bool{}
 	for i, m := range w.Machines {
 		count := runs.ServerCount{Name: w.Load.Names().Of(m.Addr()), Stoppable: slices.ContainsFunc(c.Permitted[i], stops)}
 		t.servers = append(t.servers, server{ServerCount: count, struckNs: -1})

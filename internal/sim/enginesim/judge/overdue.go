@@ -15,8 +15,9 @@ import (
 
 // oracleTimelyRecovery takes the place of convergence if the cluster recovers in the overtime.
 var oracleTimelyRecovery = checker.Declare(checker.Oracle{
-	Name:    "timely-recovery",
-	About:   "the cluster recovers within the schedule's healNs after the faults; if it does not within ten times as long, `convergence` fails instead",
+	Name: "timely-recovery",
+	About: "the cluster recovers within the schedule's healNs after the faults; if it does not within ten " +
+		"times as long, `convergence` fails instead",
 	Meaning: "After all faults had ended, the cluster recovered too late.",
 	Minor:   true,
 })
@@ -64,5 +65,6 @@ func (c *Recovery) Overdue() string {
 
 // Stuck is called when a problem has lasted for the whole overtime.
 func (c *Recovery) Stuck(problem string, overtime sim.Time) {
-	c.found.Violate(checker.Convergence, fmt.Sprintf("the cluster is stuck after a further %v without faults: %s", time.Duration(overtime), problem))
+	c.found.Violate(checker.Convergence, fmt.Sprintf("the cluster is stuck after a further %v without faults: %s",
+		time.Duration(overtime), problem))
 }

@@ -98,7 +98,8 @@ func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
 			g := waiting[0]
 			c.found.Rule(oraclePreferred, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
 				g.ID, s.Partition(g.ID).Wish[0], returnTime.For))
-			c.Recovery.Stuck(fmt.Sprintf("group %d keeps its leader beyond the longest pause between returns", g.ID), returnTime.Limit(0))
+			c.Recovery.Stuck(fmt.Sprintf("group %d keeps its leader beyond the longest pause between returns", g.ID),
+				returnTime.Limit(0))
 		case c.strayed:
 			c.found.Count(oraclePreferred, 1)
 		}
@@ -108,5 +109,7 @@ func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
 
 // ReturnMissed reports whether a partition has returned to its preferred leader too late, or not yet.
 func (c *Deadlines) ReturnMissed() bool {
-	return slices.ContainsFunc(c.found.Violations(), func(v checker.Violation) bool { return v.Oracle == oraclePreferred })
+	return slices.ContainsFunc(c.found.Violations(), func(v checker.Violation) bool {
+		return v.Oracle == oraclePreferred
+	})
 }

@@ -24,7 +24,10 @@ var (
 		When: "a replica changes or is repaired while the digests of its group are computed", UpTo: 200, Unit: "attempts",
 	})
 	recoveryTime = excuse.Declare(excuse.Excuse{
-		Name: "recovery-time", Oracles: []string{checker.Convergence, checker.DamageRepaired, checker.ReplicasEqual, oraclePlacement, oracleTimelyRecovery},
+		Name: "recovery-time", Oracles: []string{
+			checker.Convergence, checker.DamageRepaired, checker.ReplicasEqual,
+			oraclePlacement, oracleTimelyRecovery,
+		},
 		When: "the faults, or the last step after them, have only just ended",
 		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and copies that the schedule slows down, and the round trips and syncs for the snapshots that replicas fetch",
 	})

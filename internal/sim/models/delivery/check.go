@@ -187,7 +187,9 @@ func (h *History) checkMembers(o *Op) {
 
 // mustKeep reports whether a read of all members must have an item that was known before.
 func (h *History) mustKeep(it *item, read *Op) bool {
-	return !h.OnlyAcknowledged || slices.ContainsFunc(it.adds, func(add *Op) bool { return add.OK() && add.ended < read.began })
+	return !h.OnlyAcknowledged || slices.ContainsFunc(it.adds, func(add *Op) bool {
+		return add.OK() && add.ended < read.began
+	})
 }
 
 // lastDrain returns the acknowledged drain that began last, and how many items may have been removed unseen. It returns

@@ -15,7 +15,8 @@ func TestASweepFindsBugsThatNeedRareFaults(t *testing.T) {
 	}
 	store("none")
 	sim(t, cli.Passed, sweep+"1..60", "aimed")
-	for bug, want := range map[string]string{"recovery": "+full-disk-", "length": "pages of its header", "later": "catalog is whole"} {
+	wanted := map[string]string{"recovery": "+full-disk-", "length": "-length", "later": "catalog is whole"}
+	for bug, want := range wanted {
 		store(bug)
 		sim(t, cli.Violated, sweep+"1..1000", want)
 	}

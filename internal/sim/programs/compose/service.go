@@ -100,9 +100,11 @@ func (g *group) aliases() {
 		default:
 			aliases = append(aliases, name)
 			if slices.ContainsFunc(g.file.groups, func(other *group) bool { return other != g && slices.Contains(other.hostNames(), name) }) {
-				g.warn("The name %s leads only to the first of these services. Under Compose, such an alias leads to all of them.", name)
+				g.warn("The name %s leads only to the first of these services. Under Compose, such an alias "+
+					"leads to all of them.", name)
 			} else if g.GetScale() > 1 && name != g.Name {
-				g.warn("The alias %s leads only to the first replica. Under Compose it leads to all of them, as the name %s does here.", name, g.name)
+				g.warn("The alias %s leads only to the first replica. Under Compose it leads to all of them, as "+
+					"the name %s does here.", name, g.name)
 			}
 		}
 	}

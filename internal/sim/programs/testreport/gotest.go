@@ -106,7 +106,8 @@ func (p *goPackage) line(line string) {
 	}
 	switch {
 	case line == "testing: warning: no tests to run":
-		p.Counted, p.noTests = true, true
+		p.Counted = true
+		p.noTests = true
 	case line == "PASS" || line == "FAIL":
 		p.ended = true
 	case line == "\trunning tests:":
@@ -134,14 +135,18 @@ func (p *goPackage) blameUnfinished() {
 // waitingParents returns the tests that wait for an unfinished subtest. A paused subtest counts only if some test runs,
 // because otherwise its parent is still in its own code.
 func (p *goPackage) waitingParents() map[string]bool {
-	unfinished, ofAny, ofRunning := p.With(Unfinished), map[string]bool{}, map[string]bool{}
+	unfinished := p.With(Unfinished)
+	ofAny := map[string]bool{}
+	ofRunning := map[string]bool{}
 	for _, t := range unfinished {
 		for _, parent := range parentsOf(t.Name) {
 			ofAny[parent] = true
 			ofRunning[parent] = ofRunning[parent] || !p.paused[t.Name]
 		}
 	}
-	if p.blamed > 0 || slices.ContainsFunc(unfinished, func(t Test) bool { return !p.paused[t.Name] && !ofAny[t.Name] }) {
+	if p.blamed > 0 || slices.ContainsFunc(unfinished, func(t Test) bool {
+		return !p.paused[t.Name] && !ofAny[t.Name]
+	}) {
 		return ofAny
 	}
 	return ofRunning
@@ -156,8 +161,8 @@ func parentsOf(name string) (parents []string) {
 	return parents
 }
 
-// close moves the tests of a package to the report. Subtests stand for their parent, unless it has failed or hangs without
-// them. A paused test has not begun.
+// close moves the tests of a package to the report. Subtests stand for their parent, unless it has failed or hangs
+// without them. A paused test has not begun.
 func (g *goTest) close(key, name string) {
 	p := g.open[key]
 	delete(g.open, key)
@@ -166,7 +171,8 @@ func (g *goTest) close(key, name string) {
 		p.add(Test{Name: p.current, Outcome: Failed})
 	}
 	g.Complete = g.Complete || (!p.ended && len(p.Tests) > 0 && (p.panic != "" || len(p.With(Unfinished))+p.blamed > 0))
-	below, waiting := map[string]Outcome{}, p.waitingParents()
+	below := map[string]Outcome{}
+	waiting := p.waitingParents()
 	for _, t := range p.Tests {
 		for _, parent := range parentsOf(t.Name) {
 			below[parent] = max(below[parent], t.Outcome)

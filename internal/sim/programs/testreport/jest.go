@@ -30,7 +30,10 @@ var (
 func (j *jest) line(line string) {
 	if m := jestFile.FindStringSubmatch(line); m != nil {
 		file := strings.Join(strings.Fields(m[2]), " ") // colours pad the name of a project
-		*j = jest{Report: j.Report, files: j.files, file: strings.TrimPrefix(file, "./"), failed: m[1] == "FAIL", inTree: true}
+		*j = jest{
+			Report: j.Report, files: j.files, file: strings.TrimPrefix(file, "./"), failed: m[1] == "FAIL",
+			inTree: true,
+		}
 		return
 	}
 	if m := jestTotals.FindStringSubmatch(line); m != nil {

@@ -90,7 +90,8 @@ func (f *junitFile) next(d *xml.Decoder) bool {
 func (f *junitFile) element(d *xml.Decoder, start *xml.StartElement) bool {
 	switch name := start.Name.Local; {
 	case name == "testsuites" || name == "testsuite":
-		f.begun, f.Counted = true, true
+		f.begun = true
+		f.Counted = true
 		if name == "testsuite" {
 			f.suite(start)
 		}
@@ -108,7 +109,8 @@ func (f *junitFile) element(d *xml.Decoder, start *xml.StartElement) bool {
 func (f *junitFile) suite(start *xml.StartElement) {
 	failures := 0
 	for _, a := range start.Attr {
-		if n, err := strconv.ParseUint(a.Value, 10, 24); err == nil && (a.Name.Local == "failures" || a.Name.Local == "errors") {
+		if n, err := strconv.ParseUint(a.Value, 10, 24); err == nil &&
+			(a.Name.Local == "failures" || a.Name.Local == "errors") {
 			failures += int(n)
 		}
 	}
@@ -128,7 +130,8 @@ func (j *junit) testCase(c *junitCase) {
 	j.add(t)
 	for _, child := range c.Children {
 		// The totals of Surefire may include the failures of a test that has passed at last.
-		if name := child.XMLName.Local; t.Name != "" && (outcomeOf(name) == Failed || strings.HasPrefix(name, "flaky")) {
+		if name := child.XMLName.Local; t.Name != "" &&
+			(outcomeOf(name) == Failed || strings.HasPrefix(name, "flaky")) {
 			j.named.count++
 		}
 	}

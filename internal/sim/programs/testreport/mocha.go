@@ -34,7 +34,9 @@ func (m *mocha) line(line string) {
 		n, _ := strconv.Atoi(total[1]) // it has only a few digits
 		m.count(outcomeOf(total[2]+total[3]), n)
 		m.include(&m.tree)
-		m.tree, m.groups, m.logging = Report{}, nil, false
+		m.tree = Report{}
+		m.groups = nil
+		m.logging = false
 		m.named.nextRunner()
 		m.failing = total[3] == "failing"
 	case m.failing:
@@ -72,10 +74,12 @@ func (m *mocha) branch(line string) {
 		if m.isSuite(indent, text) {
 			m.groups = append(m.groups[:indent/2-1], text)
 		}
-		m.blank, m.logging = false, m.logging || (mochaCall.MatchString(text) && opensObject(text))
+		m.blank = false
+		m.logging = m.logging || (mochaCall.MatchString(text) && opensObject(text))
 		return
 	}
-	m.blank, m.logging = false, false
+	m.blank = false
+	m.logging = false
 	m.groups = m.groups[:min(indent/2-1, len(m.groups))]
 	name := strings.Join(slices.Concat(m.groups, leaf[2:]), jestSeparator)
 	switch leaf[1] { // failures are left to their list, which has the reasons
@@ -93,7 +97,8 @@ const mostTitleLines = 20
 func (m *mocha) listed(line string) {
 	text := strings.TrimSpace(line)
 	if first := mochaFailure.FindStringSubmatch(line); first != nil {
-		m.title, m.number = []string{}, strings.Fields(line)[0]
+		m.title = []string{}
+		m.number = strings.Fields(line)[0]
 		text = first[1]
 	}
 	switch name, isLast := strings.CutSuffix(text, ":"); {

@@ -63,7 +63,9 @@ func (n *nodeTest) ends(depth int, name string, failed, skipped bool) {
 	if depth < len(n.open) && n.open[depth] == name {
 		below = n.below[depth]
 	}
-	n.open, n.below, n.failure = n.open[:depth], n.below[:depth], ""
+	n.open = n.open[:depth]
+	n.below = n.below[:depth]
+	n.failure = ""
 	t := Test{Name: strings.Join(slices.Concat(n.open, []string{name}), jestSeparator), Outcome: Passed}
 	switch {
 	case skipped:

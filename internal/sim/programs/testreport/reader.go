@@ -44,8 +44,8 @@ func (r *Reader) Line(line string) {
 func (r *Reader) Report() *Report {
 	var printed Report
 	for _, one := range []*Report{
-		r.pytest.end(), r.goTest.end(), r.jest.compared(), r.unittest.compared(), r.node.end(), r.mocha.compared(), r.vitest.compared(),
-		r.cargo.end(),
+		r.pytest.end(), r.goTest.end(), r.jest.compared(), r.unittest.compared(), r.node.end(), r.mocha.compared(),
+		r.vitest.compared(), r.cargo.end(),
 	} {
 		printed.include(one)
 	}

@@ -69,19 +69,50 @@ var samples = []struct {
 	{"go-no-subtest", "go test -v -count=1 -run TestPay/nothing .", "", "", 0, ""},
 	{"unittest-skipped-class", "cd two; python3 -m unittest skipped_class", "", "", 1, ""},
 	{"node-parent", "node --test --test-reporter tap two/parent.mjs", "balance", "twice", 1, "balance › prepares"},
-	{"node-parent-spec", "node --test --test-reporter spec two/parent.mjs", "balance", "twice", 1, "balance › prepares"},
+	{
+		"node-parent-spec", "node --test --test-reporter spec two/parent.mjs", "balance", "twice", 1,
+		"balance › prepares",
+	},
 
 	// In these, the tests orders and pings fail. Package whole uses them, too.
-	{"two-go", "go test -v ./two", "shop/two.TestOrdersshop/two.TestHealth/pings", "down", 2, "shop/two.TestHealth/lists"},
-	{"two-go-json", "go test -json ./two", "shop/two.TestOrdersshop/two.TestHealth/pings", "down", 2, "shop/two.TestHealth/lists"},
-	{"two-pytest", "cd two; pytest-3 -v", "test_two.py::Health::test_pingstest_two.py::Shop::test_orders", "down", 2, "test_two.py::Health::test_lists"},
-	{"two-unittest", "cd two; python3 -m unittest -v test_two", "test_two.Health.test_pingstest_two.Shop.test_orders", "down", 2, "test_two.Health.test_lists"},
+	{
+		"two-go", "go test -v ./two", "shop/two.TestOrdersshop/two.TestHealth/pings", "down", 2,
+		"shop/two.TestHealth/lists",
+	},
+	{
+		"two-go-json", "go test -json ./two", "shop/two.TestOrdersshop/two.TestHealth/pings", "down", 2,
+		"shop/two.TestHealth/lists",
+	},
+	{
+		"two-pytest", "cd two; pytest-3 -v", "test_two.py::Health::test_pingstest_two.py::Shop::test_orders", "down", 2,
+		"test_two.py::Health::test_lists",
+	},
+	{
+		"two-unittest", "cd two; python3 -m unittest -v test_two",
+		"test_two.Health.test_pingstest_two.Shop.test_orders",
+		"down", 2, "test_two.Health.test_lists",
+	},
 	{"two-mocha", "mocha two/two.cjs", "shop › ordersHealth › pings", "down", 2, "Health › lists"},
-	{"two-jest", "jest --verbose two.test", "two/two.test.js › Health › pingstwo/two.test.js › orders", "down", 2, "two/two.test.js › Health › lists"},
-	{"two-vitest", "cd two; vitest run --reporter verbose", "two.vitest.mjs › orderstwo.vitest.mjs › Health › pings", "down", 1, "two.vitest.mjs › Health › lists"},
-	{"two-node-tap", "node --test --test-reporter tap two/node.mjs", "ordersHealth › pings", "down", 1, "Health › lists"},
-	{"two-node-spec", "node --test --test-reporter spec two/node.mjs", "ordersHealth › pings", "down", 1, "Health › lists"},
-	{"two-cargo", "rustc --test two/two.rs -o two/two && RUST_BACKTRACE=0 two/two --test-threads 1", "Health::pingsorders", "down", 1, "Health::lists"},
+	{
+		"two-jest", "jest --verbose two.test", "two/two.test.js › Health › pingstwo/two.test.js › orders", "down", 2,
+		"two/two.test.js › Health › lists",
+	},
+	{
+		"two-vitest", "cd two; vitest run --reporter verbose", "two.vitest.mjs › orderstwo.vitest.mjs › Health › pings",
+		"down", 1, "two.vitest.mjs › Health › lists",
+	},
+	{
+		"two-node-tap", "node --test --test-reporter tap two/node.mjs", "ordersHealth › pings", "down", 1,
+		"Health › lists",
+	},
+	{
+		"two-node-spec", "node --test --test-reporter spec two/node.mjs", "ordersHealth › pings", "down", 1,
+		"Health › lists",
+	},
+	{
+		"two-cargo", "rustc --test two/two.rs -o two/two && RUST_BACKTRACE=0 two/two --test-threads 1",
+		"Health::pingsorders", "down", 1, "Health::lists",
+	},
 }
 
 func outputOf(t *testing.T, file string) string {
@@ -138,7 +169,8 @@ func TestTheOutputOfRealRunners(t *testing.T) {
 		for _, end := range []string{"\n", "\r\n"} {
 			r := read(strings.ReplaceAll(outputOf(t, s.file), "\n", end))
 			names, reasons := failures(r)
-			if names != s.failed || !strings.Contains(reasons, s.reason) || !r.Counted || r.Unnamed > 0 || r.Passed != s.passed || (s.named != "" && !r.HasPassed(s.named)) {
+			if names != s.failed || !strings.Contains(reasons, s.reason) || !r.Counted || r.Unnamed > 0 ||
+				r.Passed != s.passed || (s.named != "" && !r.HasPassed(s.named)) {
 				t.Errorf("%s with %q: %+v", s.command, end, r)
 			}
 		}

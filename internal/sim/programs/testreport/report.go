@@ -1,7 +1,7 @@
 // Package testreport reads which tests have passed and failed, from JUnit's XML and from the output of pytest,
-// unittest, go test, Jest, Mocha, Vitest, node --test and cargo test. It ignores what it does not understand. So that such
-// a mistake hides no failure, it compares the failures that it has read with the runner's own totals: see Report.Unnamed.
-// The exit code of the runner must count, too.
+// unittest, go test, Jest, Mocha, Vitest, node --test and cargo test. It ignores what it does not understand. So that
+// such a mistake hides no failure, it compares the failures that it has read with the runner's own totals: see
+// Report.Unnamed. The exit code of the runner must count, too.
 package testreport
 
 import (
@@ -44,8 +44,8 @@ type Report struct {
 
 	// Unnamed is how many more failures the runner's totals have than Tests explains.
 	Unnamed int
-	// Complete says that no failed test can be missing from Tests, because the totals agree with them, or because the runner
-	// has died in one of them. So a test that is missing has not run.
+	// Complete says that no failed test can be missing from Tests, because the totals agree with them, or because the
+	// runner has died in one of them. So a test that is missing has not run.
 	Complete bool
 
 	// Files is the number of JUnit's files that were read.

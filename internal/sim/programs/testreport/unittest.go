@@ -73,8 +73,8 @@ func (u *unittest) line(line string) {
 	}
 }
 
-// mention counts the heading of a failure. A test can have the same one twice, such as for an error in its tear-down, so
-// only the line of equals signs before a heading makes it new.
+// mention counts the heading of a failure. A test can have the same one twice, such as for an error in its tear-down,
+// so only the line of equals signs before a heading makes it new.
 func (u *unittest) mention(heading string) { u.named.add(fmt.Sprint(u.separators, heading)) }
 
 func fullName(method, place string) string {
@@ -119,10 +119,13 @@ func (u *unittest) totals(text string) {
 			u.count(Failed, int(n))
 		}
 	}
-	// Subtests, classes and modules fail or are skipped without being counted as tests, so the difference can be too small.
+	// Subtests, classes and modules fail or are skipped without being counted as tests, so the difference can be too
+	// small.
 	if seen := max(u.passes, u.dots); seen <= u.ran {
 		passed = max(passed, seen)
 	}
 	u.count(Passed, max(passed, 0))
-	u.ran, u.passes, u.dots = 0, 0, 0
+	u.ran = 0
+	u.passes = 0
+	u.dots = 0
 }

@@ -109,7 +109,10 @@ func (p *process) howItEnded() programs.End {
 	case status.ExitStatus() == 0:
 		return programs.End{Kind: programs.Succeeded, How: "exits with code 0"}
 	}
-	e := programs.End{Kind: programs.Failed, Code: status.ExitStatus(), How: fmt.Sprint("exits with code ", status.ExitStatus())}
+	e := programs.End{
+		Kind: programs.Failed, Code: status.ExitStatus(),
+		How: fmt.Sprint("exits with code ", status.ExitStatus()),
+	}
 	if why := p.log.lastError(); why != "" {
 		e.How += ": " + why
 		e.Details = p.log.lastLines()

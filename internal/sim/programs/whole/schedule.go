@@ -33,8 +33,8 @@ func (m *Machine) allows(kind string) bool {
 	return m.Faults == nil || slices.Contains(m.Faults, kind)
 }
 
-// aimableKinds returns the kinds of faults that aimed runs may inject on a server, in a cluster with these kinds. A server
-// that gets all usual faults must also survive a disk that is full for a moment.
+// aimableKinds returns the kinds of faults that aimed runs may inject on a server, in a cluster with these kinds. A
+// server that gets all usual faults must also survive a disk that is full for a moment.
 func (m *Machine) aimableKinds(ofCluster []string) []string {
 	kinds := slices.DeleteFunc(slices.Clone(ofCluster), func(kind string) bool { return !m.allows(kind) })
 	lacks := func(kind string) bool { return !slices.Contains(kinds, kind) }

@@ -16,7 +16,8 @@ import (
 // misname it, so a failed repetition is tolerated only if the other tests explain it fully.
 
 // askForJUnit ends the reason of a failure that a structured report might have explained.
-const askForJUnit = " If its output was not understood, let the runner write a JUnit file, or give go test the flag -json."
+const askForJUnit = " If its output was not understood, let the runner write a JUnit file, or give go test the " +
+	"flag -json."
 
 // against returns the failures of a repetition that count against an element of Suite.Always.
 func (x *repetition) against(pattern string) (counted []failure) {
@@ -26,7 +27,8 @@ func (x *repetition) against(pattern string) (counted []failure) {
 	if x.resetting {
 		return nil
 	}
-	matches, first := testreport.Matcher(pattern), x.s.first.report
+	matches := testreport.Matcher(pattern)
+	first := x.s.first.report
 	missing := countPassed(x.report, matches) < countPassed(first, matches)
 	for _, f := range x.failures {
 		// An unfinished test has its name from the output, which differs from that in JUnit.
@@ -36,7 +38,9 @@ func (x *repetition) against(pattern string) (counted []failure) {
 			counted = append(counted, f)
 		}
 	}
-	begun := slices.DeleteFunc(x.report.With(testreport.Unfinished), func(t testreport.Test) bool { return !matches(t.Name) })
+	begun := slices.DeleteFunc(x.report.With(testreport.Unfinished), func(t testreport.Test) bool {
+		return !matches(t.Name)
+	})
 	switch {
 	case len(counted) > 0:
 	case len(begun) > 0 && missing && len(x.failures) > 0:
@@ -44,10 +48,16 @@ func (x *repetition) against(pattern string) (counted []failure) {
 		counted[0].details = x.lastLines
 	case x.report.UnnamedSince(first) > 0 && (len(x.failures) > 0 || missing):
 		reason := fmt.Sprintf("Its totals have %d more than it names.", x.report.UnnamedSince(first))
-		counted = []failure{{what: "has failures that no test explains", reason: reason + askForJUnit, details: x.lastLines}}
+		counted = []failure{{
+			what: "has failures that no test explains", reason: reason + askForJUnit,
+			details: x.lastLines,
+		}}
 	case missing && len(x.failures) > 0 && !x.endedEarly():
 		reason := "Its output does not show that they have all passed, or why they have not run."
-		counted = []failure{{what: "fails without the results of " + pattern, reason: reason + askForJUnit, details: x.lastLines}}
+		counted = []failure{{
+			what: "fails without the results of " + pattern, reason: reason + askForJUnit,
+			details: x.lastLines,
+		}}
 	}
 	return counted
 }
@@ -74,8 +84,8 @@ func (x *repetition) endedEarly() bool {
 // leastShellCode is the lowest exit code with which a shell says that a command was not found, or was killed.
 const leastShellCode = 126
 
-// isThatOfFailedTests reports whether a runner may end in this way because tests have failed. Mocha's exit code is their
-// number.
+// isThatOfFailedTests reports whether a runner may end in this way because tests have failed. Mocha's exit code is
+// their number.
 func (x *repetition) isThatOfFailedTests(e programs.End) bool {
 	return e.Kind == programs.Failed && (e.Code < leastShellCode || x.report.Failed >= e.Code)
 }

@@ -40,17 +40,22 @@ func suiteOf(lines []string) *suite {
 
 func (s *suite) endedWith(code int, lines []string) *repetition {
 	x := &repetition{s: s, report: reportOf(lines), command: []string{"cd /tests && make test"}}
-	x.failures = x.failuresAt(programs.End{Kind: programs.Failed, Code: code, How: fmt.Sprint("exits with code ", code)})
+	x.failures = x.failuresAt(programs.End{
+		Kind: programs.Failed, Code: code,
+		How: fmt.Sprint("exits with code ", code),
+	})
 	return x
 }
 
 // programLines has lines that programs print, and that look like those of runners.
 var programLines = []string{
-	"", "ok", "FAIL", "PASS", "{", "}", "  id: 1,", "    retrying", "FAIL: connect (db)", "ERROR could not connect", "panic: lost",
+	"", "ok", "FAIL", "PASS", "{", "}", "  id: 1,", "    retrying", "FAIL: connect (db)", "ERROR could not connect",
+	"panic: lost",
 	"  ✔ connected", "  1) first try", "not ok 1 - connect", "=== FAILURES ===", "...", "no line feed",
 }
 
-var garbledOutputs = flag.Int("garbled", 300, "how many garbled forms of each sample TestAFailedAlwaysTestNeverPasses tries")
+var garbledOutputs = flag.Int("garbled", 300,
+	"how many garbled forms of each sample TestAFailedAlwaysTestNeverPasses tries")
 
 // garbled drops, repeats or adds up to three lines.
 func garbled(lines []string, draw *rand.Rand) []string {
@@ -73,7 +78,8 @@ func garbled(lines []string, draw *rand.Rand) []string {
 	return lines
 }
 
-// TestAFailedAlwaysTestNeverPasses uses real output, in which the test pings has failed beside the tolerated test orders.
+// TestAFailedAlwaysTestNeverPasses uses real output, in which the test pings has failed beside the tolerated test
+// orders.
 func TestAFailedAlwaysTestNeverPasses(t *testing.T) {
 	files, _ := filepath.Glob("../testreport/testdata/output/two-*.txt") // the pattern is valid
 	if len(files) < 10 {
@@ -85,15 +91,22 @@ func TestAFailedAlwaysTestNeverPasses(t *testing.T) {
 			t.Fatal(err)
 		}
 		lines := strings.Split(string(text), "\n")
-		s, draw := suiteOf(lines), rand.New(rand.NewPCG(1, 1))
+		s := suiteOf(lines)
+		draw := rand.New(rand.NewPCG(1, 1))
 		if counted := s.endedWith(1, lines).against("*lists"); len(counted) > 0 {
 			t.Errorf("%s: the failures of other tests count against lists: %+v", file, counted)
 		}
 		if len(s.endedWith(137, lines).against("*lists")) == 0 {
 			t.Errorf("%s: the tests explain that the runner was killed", file)
 		}
-		unnamed := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.Contains(line, "pings") })
-		for output, tries := unnamed, 0; tries < *garbledOutputs; output, tries = garbled(lines, draw), tries+1 {
+		unnamed := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+			return strings.Contains(line, "pings")
+		})
+		for tries := range *garbledOutputs {
+			output := unnamed
+			if tries > 0 {
+				output = garbled(lines, draw)
+			}
 			if x := s.endedWith(1, output); len(x.against("*Health")) == 0 || len(x.against("*pings")) == 0 {
 				t.Errorf("%s: the failure of pings is tolerated in\n%s", file, strings.Join(output, "\n"))
 				break
@@ -112,7 +125,10 @@ func TestAProcessThatDiesHidesNoAlwaysTest(t *testing.T) {
 	if x.failures = x.failuresAt(programs.End{Kind: programs.Failed, Code: 1}); len(x.against("pings")) == 0 {
 		t.Error("a JUnit file is missing, and that is tolerated")
 	}
-	lines := []string{"running 1 test", "test orders ... FAILED", "test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured", "running 1 test"}
+	lines := []string{
+		"running 1 test", "test orders ... FAILED",
+		"test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured", "running 1 test",
+	}
 	if s := suiteOf(append(lines, "test pings ... ok")); len(s.endedWith(101, lines).against("pings")) == 0 {
 		t.Error("a program of cargo test has no totals, and that is tolerated")
 	}

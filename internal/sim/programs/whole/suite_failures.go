@@ -104,7 +104,10 @@ func (x *repetition) failuresAt(e programs.End) []failure {
 	case !succeeded && (len(all) == 0 || !x.isThatOfFailedTests(e)):
 		all = append(all, failure{what: e.How, unexplained: true})
 	case len(failed) == 0 && report.Failed > 0:
-		all = append(all, failure{what: "has failed tests", reason: "Its output does not name them." + askForJUnit, unexplained: true})
+		all = append(all, failure{
+			what: "has failed tests", reason: "Its output does not name them." + askForJUnit,
+			unexplained: true,
+		})
 	}
 	if first := x.s.first; first != nil {
 		skipped := slices.DeleteFunc(report.With(testreport.Skipped), func(t testreport.Test) bool { return !first.report.HasPassed(t.Name) })

@@ -109,7 +109,8 @@ func consequenceLines(r *explore.Report, cause *explore.Cause, all bool) (lines 
 			return append(lines, fmt.Sprintf("     and %d more, which --verbose shows", len(later)-i))
 		}
 		where := cmp.Or(c.Path, explore.SeedsText([]explore.Job{c.Smallest}))
-		lines = append(lines, fmt.Sprintf("     then %d. %s: %s: %s", c.Number, c.RunsText(), explore.Clip(c.Message, widestLine), where))
+		lines = append(lines, fmt.Sprintf("     then %d. %s: %s: %s", c.Number, c.RunsText(),
+			explore.Clip(c.Message, widestLine), where))
 	}
 	return lines
 }

@@ -79,8 +79,8 @@ func (f *knownFlags) run(c *cobra.Command, t *Tool, args []string) error {
 	}
 	switch {
 	case (cluster == "" && path == "") || len(args) == 0:
-		return BadInputf("known takes a cluster file and the numbers of causes, as in: sim known cluster.yaml 2 --reason TEXT; " +
-			"for the engine, give --known FILE in place of the cluster file")
+		return BadInputf("known takes a cluster file and the numbers of causes, as in: " +
+			"sim known cluster.yaml 2 --reason TEXT; for the engine, give --known FILE in place of the cluster file")
 	case f.link == "" && f.reason == "":
 		return BadInputf("known needs --link or --reason, so that others can tell why the failure does not fail a sweep")
 	}

@@ -58,7 +58,8 @@ func (f *sweepOutput) flags(c *cobra.Command) {
 	flags.StringVar(&f.markdown, "markdown", "", "write the report as a Markdown page to this `FILE` at the end")
 	flags.StringVar(&f.html, "html", "", "write the report as a page that shows what was explored to this `FILE` at the end")
 	flags.StringVar(&f.probes, "probes", probesOn, "list the probes and, after 200 or more seeds of mixed, demand the required ones and oracles that can fail: `on|off`")
-	flags.BoolVar(&f.minor, "allow-minor", false, "pass with rare minor failures: for each oracle at most one, or 1 in 1,000 runs")
+	flags.BoolVar(&f.minor, "allow-minor", false,
+		"pass with rare minor failures: for each oracle at most one, or 1 in 1,000 runs")
 	flags.BoolVar(&f.json, "json", false, "print the report as one JSON object")
 	flags.BoolVar(&f.verbose, "verbose", false, "print the whole story of each cause, the steps that were not hit, and all probes, counters and oracles")
 }
@@ -179,7 +180,9 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 // demands returns what the options and the registry demand of a sweep.
 func (f *sweepOutput) demands(r *explore.Registry) explore.Demands {
 	off := f.probes == probesOff
-	return explore.Demands{Complete: f.whole, SometimesOptional: off, ProbesOptional: off || r.ProbesOptional, AllowMinor: f.minor}
+	return explore.Demands{
+		Complete: f.whole, SometimesOptional: off, ProbesOptional: off || r.ProbesOptional, AllowMinor: f.minor,
+	}
 }
 
 // conclude computes the result and saves the causes of a report that was read from files.

@@ -37,7 +37,8 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 			minor = fmt.Sprintf(" minor=%d", r.Failed)
 		}
 		fmt.Fprint(w, explore.UncheckedAdvice(r.Counters))
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, minor, explore.Unchecked(r.Counters))
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes,
+			minor, explore.Unchecked(r.Counters))
 		return
 	}
 	first := r.Failures[0]

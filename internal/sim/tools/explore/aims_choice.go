@@ -10,8 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// aimChoice chooses the faults of aimed runs. It prefers the steps that no run has hit, and takes turns between these and
-// the special ways to hit a step. After that, it tries all ways again, each time with a new seed and another occurrence.
+// aimChoice chooses the faults of aimed runs. It prefers the steps that no run has hit, and takes turns between these
+// and the special ways to hit a step. After that, it tries all ways again, each time with a new seed and another
+// occurrence.
 type aimChoice struct {
 	steps  map[timeline.Step]*aimedStep
 	seen   map[Signature]bool // the causes so far
@@ -51,7 +52,10 @@ type way struct {
 type yield struct{ tries, repeats int }
 
 func newAimChoice(before *Tried) aimChoice {
-	c := aimChoice{steps: map[timeline.Step]*aimedStep{}, seen: map[Signature]bool{}, yields: map[manner]*yield{}, chosen: map[Job]bool{}}
+	c := aimChoice{
+		steps: map[timeline.Step]*aimedStep{}, seen: map[Signature]bool{}, yields: map[manner]*yield{},
+		chosen: map[Job]bool{},
+	}
 	if before != nil {
 		for _, s := range before.Steps {
 			c.steps[s.Step] = &aimedStep{digest: runs.DigestOf(s.Step), reached: int(s.Runs), hit: len(s.Hits) > 0}
@@ -92,7 +96,8 @@ func (c *aimChoice) takeAimed(w *way, causes []Signature) {
 // isNews notes causes, and reports whether one is new.
 func (c *aimChoice) isNews(causes []Signature) (news bool) {
 	for _, cause := range causes {
-		news, c.seen[cause] = news || !c.seen[cause], true
+		news = news || !c.seen[cause]
+		c.seen[cause] = true
 	}
 	return news
 }
@@ -102,10 +107,12 @@ func (c *aimChoice) offerWays(s *aimedStep, seed Job, count *runs.StepCount) {
 	offer := func(m manner, nth int) *way {
 		i := slices.IndexFunc(s.ways, func(w *way) bool { return w.manner == m })
 		if i < 0 {
-			i, s.ways = len(s.ways), append(s.ways, &way{manner: m, step: s, order: len(s.ways)})
+			i = len(s.ways)
+			s.ways = append(s.ways, &way{manner: m, step: s, order: len(s.ways)})
 			c.yields[m] = cmp.Or(c.yields[m], &yield{})
 		}
-		s.ways[i].seed, s.ways[i].nth = seed, nth
+		s.ways[i].seed = seed
+		s.ways[i].nth = nth
 		return s.ways[i]
 	}
 	anyOccurrence := 1 + int(sim.Mix(seed.Seed, sim.Sum([]byte(s.digest)))%uint64(max(count.Openings, 1)))
@@ -127,8 +134,8 @@ func (c *aimChoice) offerWays(s *aimedStep, seed Job, count *runs.StepCount) {
 	}
 }
 
-// kindsToAim returns the first faults for a step: the loss of a message, or a crash and then a power loss at an operation
-// of a disk. If the cluster file permits none of these, it returns another.
+// kindsToAim returns the first faults for a step: the loss of a message, or a crash and then a power loss at an
+// operation of a disk. If the cluster file permits none of these, it returns another.
 func kindsToAim(s *runs.StepCount) []string {
 	forbidden := func(kind string) bool { return !slices.Contains(s.Kinds, kind) }
 	best := []string{schedule.Reset}
@@ -142,16 +149,19 @@ func kindsToAim(s *runs.StepCount) []string {
 	return others[:min(len(others), 1)]
 }
 
-// choose returns the next aimed run and its way, or nil if there is none. It is told whether special ways have their turn.
+// choose returns the next aimed run and its way, or nil if there is none. It is told whether special ways have their
+// turn.
 func (c *aimChoice) choose(specialTurn bool) (Job, *way) {
 	var best *way
 	var bestRank []int
 	for _, s := range c.steps {
 		for _, w := range s.ways {
 			rank := c.rank(w, specialTurn)
-			better := best == nil || cmp.Or(slices.Compare(rank, bestRank), cmp.Compare(s.digest, best.step.digest), w.order-best.order) < 0
+			better := best == nil ||
+				cmp.Or(slices.Compare(rank, bestRank), cmp.Compare(s.digest, best.step.digest), w.order-best.order) < 0
 			if better && !c.chosen[w.job()] {
-				best, bestRank = w, rank
+				best = w
+				bestRank = rank
 			}
 		}
 	}

@@ -12,14 +12,15 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
-// An aimed run has a scenario of its own, such as "whole+crash-5f3a09c1", whose name has the kind of the fault and the digest
-// of the step. So a scenario and a seed identify it, like any other run. The name may go on with the number of a later
-// occurrence than the first, and with the mode of a power loss, as in "whole+power-loss-5f3a09c1-7-length".
+// An aimed run has a scenario of its own, such as "whole+crash-5f3a09c1", whose name has the kind of the fault and the
+// digest of the step. So a scenario and a seed identify it, like any other run. The name may go on with the number of a
+// later occurrence than the first, and with the mode of a power loss, as in "whole+power-loss-5f3a09c1-7-length".
 
 // lostLength is the one mode of a power loss that only aimed runs have.
 var lostLength = schedule.ModeName(diskmodel.LoseLength)
 
-var aimedName = regexp.MustCompile(`^([^+]+)\+([a-z-]+)-([0-9a-f]{8})(?:-([1-9][0-9]{0,7}))?(?:-(` + lostLength + `))?$`)
+var aimedName = regexp.MustCompile(`^([^+]+)\+([a-z-]+)-([0-9a-f]{8})` +
+	`(?:-([1-9][0-9]{0,7}))?(?:-(` + lostLength + `))?$`)
 
 // aimedJob returns the run that repeats a seed with a fault at the nth occurrence of a step. The mode may be empty.
 func aimedJob(seed Job, kind, digest string, nth int, mode string) Job {
@@ -82,7 +83,8 @@ func (r *Registry) aimedScenario(name string) (runs.Scenario, bool) {
 		s.Scenario = name
 		before := len(s.Faults)
 		if r.AddAimed(&s, kind, digest); len(s.Faults) > before {
-			f, parts := &s.Faults[before], aimedName.FindStringSubmatch(name)
+			f := &s.Faults[before]
+			parts := aimedName.FindStringSubmatch(name)
 			f.Nth, _ = strconv.Atoi(parts[4]) // it is empty for the first occurrence
 			f.Mode = cmp.Or(parts[5], f.Mode)
 		}

@@ -94,8 +94,8 @@ func (r *Report) OutlookText() string {
 		len(alone), r.Seeds, min(100*float64(len(alone))/float64(r.Seeds), 99))
 }
 
-// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or that this is not known. For the engine,
-// it begins with the severity.
+// NeedsText says what a cause needs, as in "needs power-loss; file data/*.log", or that this is not known. For the
+// engine, it begins with the severity.
 func (r *Report) NeedsText(c *Cause) string {
 	text := "not isolated" // what its runs have in common may be chance
 	if c.Effort >= Isolated {

@@ -95,7 +95,8 @@ func (all *junitSuites) skipFailures() {
 		s.Failures = 0
 		for j := range s.Cases {
 			if c := &s.Cases[j]; c.Failure != nil {
-				c.Failure, c.Skipped = nil, &junitSkipped{"a rare minor failure of " + c.Failure.Type + ": " + c.Failure.Message}
+				c.Skipped = &junitSkipped{"a rare minor failure of " + c.Failure.Type + ": " + c.Failure.Message}
+				c.Failure = nil
 			}
 		}
 	}

@@ -53,7 +53,8 @@ func (p *page) severity(o *Outcome) {
 	if serious := firstSerious(o.oracles()); serious != "" {
 		p.line("The failure is serious, because of its violation of %s.", serious)
 	} else if len(o.Violations) > 0 {
-		p.line("The failure is minor: something was late, too large or reported wrongly, but no promise about data was broken.")
+		p.line("The failure is minor: something was late, too large or reported wrongly, but no promise about " +
+			"data was broken.")
 	}
 }
 
@@ -78,7 +79,8 @@ type severities struct {
 
 // rate sets the severity of each failure, and counts them.
 func (r *Report) rate() severities {
-	s, violated := severities{minorOf: map[string]int{}}, r.violated()
+	s := severities{minorOf: map[string]int{}}
+	violated := r.violated()
 	for i := range r.Failures {
 		f := &r.Failures[i]
 		if f.Severity = severityOf(violated[f.Job]); f.Severity == Serious {

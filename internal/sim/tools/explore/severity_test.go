@@ -19,7 +19,8 @@ func sweepWith(runs uint64, failed ...[]string) *Report {
 			out.shown = &known.Run{}
 			for _, oracle := range failed[i] {
 				out.Violations = append(out.Violations, Violation{Oracle: oracle, Message: "it is wrong"})
-				out.shown.Violations = append(out.shown.Violations, known.Violation{Oracle: oracle, Message: "it is wrong"})
+				out.shown.Violations = append(out.shown.Violations,
+					known.Violation{Oracle: oracle, Message: "it is wrong"})
 			}
 		}
 		r.add(job, out, Failure{Job: job, Oracle: out.Oracle()})
@@ -30,18 +31,25 @@ func sweepWith(runs uint64, failed ...[]string) *Report {
 }
 
 func TestOnlyRareMinorFailuresAreAllowed(t *testing.T) {
-	isr, journal := []string{checker.ISRAccuracy}, []string{checker.JournalBounded}
+	isr := []string{checker.ISRAccuracy}
+	journal := []string{checker.JournalBounded}
 	for name, c := range map[string]struct {
 		report *Report
 		passes bool
 		says   string
 	}{
-		"one in a short sweep":     {sweepWith(10, isr), true, "0 serious, 1 minor"},
-		"one of each oracle":       {sweepWith(10, isr, journal), true, "0 serious, 2 minor"},
-		"two in 1,999":             {sweepWith(1999, isr, isr), false, "allows 1 for each"},
-		"two in 2,000":             {sweepWith(2000, isr, isr), true, "allows 2 for each"},
-		"twice, not as the first":  {sweepWith(10, isr, []string{checker.JournalBounded, checker.ISRAccuracy}), false, "2 minor"},
-		"serious after minor":      {sweepWith(2000, []string{checker.ISRAccuracy, checker.LostWrite}), false, "1 serious, 0 minor"},
+		"one in a short sweep": {sweepWith(10, isr), true, "0 serious, 1 minor"},
+		"one of each oracle":   {sweepWith(10, isr, journal), true, "0 serious, 2 minor"},
+		"two in 1,999":         {sweepWith(1999, isr, isr), false, "allows 1 for each"},
+		"two in 2,000":         {sweepWith(2000, isr, isr), true, "allows 2 for each"},
+		"twice, not as the first": {
+			sweepWith(10, isr, []string{checker.JournalBounded, checker.ISRAccuracy}), false,
+			"2 minor",
+		},
+		"serious after minor": {
+			sweepWith(2000, []string{checker.ISRAccuracy, checker.LostWrite}), false,
+			"1 serious, 0 minor",
+		},
 		"stuck":                    {sweepWith(2000, []string{checker.Convergence}), false, "1 serious"},
 		"an oracle with no record": {sweepWith(2000, []string{"my-own"}), false, "1 serious"},
 	} {
@@ -60,7 +68,8 @@ func TestOnlyRareMinorFailuresAreAllowed(t *testing.T) {
 		if !strings.Contains(markdown.String(), c.says) {
 			t.Errorf("%s: the page lacks %q:\n%s", name, c.says, &markdown)
 		}
-		if read, err := ParseReport([]byte(json.String())); err != nil || read.Failures[0].Severity == "" || read.Causes[0].Severity == "" {
+		if read, err := ParseReport([]byte(json.String())); err != nil || read.Failures[0].Severity == "" ||
+			read.Causes[0].Severity == "" {
 			t.Errorf("%s: the report has no severities, or is unreadable: %v", name, err)
 		}
 	}
@@ -78,7 +87,8 @@ func TestAllowedFailuresDoNotHideThatNothingIsProven(t *testing.T) {
 	r.Ops.OK = 0
 	r.Decide(Demands{ProbesOptional: true, AllowMinor: true})
 	var junit strings.Builder
-	if err := r.WriteJUnit(&junit); err != nil || r.Result.ExitCode != ExitNothingProven || !strings.Contains(junit.String(), "<failure") {
+	if err := r.WriteJUnit(&junit); err != nil || r.Result.ExitCode != ExitNothingProven ||
+		!strings.Contains(junit.String(), "<failure") {
 		t.Errorf("the result is %+v (%v), and JUnit has\n%s", r.Result, err, &junit)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
-// A seed chooses its steps without knowledge of other runs, so it seldom hits one that few seeds reach. A sweep therefore
-// adds aimed runs. Each repeats a seed with one more fault, at a step that this seed has reached: see aims_choice.go. If
-// it fails, its seed counts as failed.
+// A seed chooses its steps without knowledge of other runs, so it seldom hits one that few seeds reach. A sweep
+// therefore adds aimed runs. Each repeats a seed with one more fault, at a step that this seed has reached: see
+// aims_choice.go. If it fails, its seed counts as failed.
 //
 // The choice depends only on results that are taken in a fixed order. It is the same for any number of workers.
 const (
@@ -72,12 +72,15 @@ func (a *aims) begin(r *Report) {
 
 // count adds a run that has ended to the report, and plans further ones.
 func (s *Sweep) count(r *Report, f finished) {
-	a, o, failure := &s.aims, f.out, failureOf(f, s.folder(f.job))
+	a := &s.aims
+	o := f.out
+	failure := failureOf(f, s.folder(f.job))
 	if i := slices.Index(a.pending, f.job); i >= 0 {
 		a.pending = slices.Delete(a.pending, i, i+1)
 		r.addAimed(f.job, o, failure)
 		if i := slices.IndexFunc(a.unread, func(run *aimedRun) bool { return run.Job == f.job }); i >= 0 {
-			a.unread[i].ended, a.unread[i].causes = true, causesIn(o)
+			a.unread[i].ended = true
+			a.unread[i].causes = causesIn(o)
 		}
 	} else {
 		r.To = max(r.To, f.job.Seed)
@@ -122,7 +125,8 @@ func (a *aims) plan() {
 		if chosen == nil {
 			return
 		}
-		a.pending, a.unread = append(a.pending, job), append(a.unread, &aimedRun{Job: job, way: chosen})
+		a.pending = append(a.pending, job)
+		a.unread = append(a.unread, &aimedRun{Job: job, way: chosen})
 		a.mu.Lock()
 		a.queue = append(a.queue, job)
 		a.mu.Unlock()

@@ -76,7 +76,8 @@ func main() {
 	if !recovers {
 		create()
 	}
-	f, header := must(os.OpenFile("/data/pages", os.O_RDWR, 0)), make([]byte, 8)
+	f := must(os.OpenFile("/data/pages", os.O_RDWR, 0))
+	header := make([]byte, 8)
 	must(f.ReadAt(header, 0))
 	pages := int64(binary.LittleEndian.Uint64(header))
 	demand(must(f.Stat()).Size() >= pages*pageBytes, "the file has the pages of its header")
