@@ -176,9 +176,8 @@ func TestEveryKindOfFaultIsDrawn(t *testing.T) {
 func TestEveryFieldIsDrawn(t *testing.T) {
 	constants := map[string]string{
 		"Version": "of the format", "HealNs": "how long a cluster may take to recover",
-		"Engine.JournalWindowBytes": "limits the memory of large journals",
-		"Workload.QuietTopic":       "its oracle needs disks and links that are fast enough, as in busy-partitions",
-		"Network.SplitPPM":          "only for programs", "Network.JoinPPM": "only for programs",
+		"Workload.QuietTopic": "its oracle needs disks and links that are fast enough, as in busy-partitions",
+		"Network.SplitPPM":    "only for programs", "Network.JoinPPM": "only for programs",
 		"Locks.SlowPPM": "only for programs", "Locks.DelayNs": "only for programs", "MachineClocks": "only for simtest.Replicated",
 		"Programs": "only for programs", "Date": "only for programs", "SyncedNs": "only for programs", "Shrunk": "only shrinking sets it",
 		"ClientSeed": "only for programs",

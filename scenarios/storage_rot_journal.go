@@ -44,8 +44,22 @@ func rotInJournal() Scenario {
 			s.Faults = append(s.Faults,
 				cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 24},
 				cluster.Fault{AtNs: at + 1, ForNs: down, Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any"})
+			if seed%3 == 0 {
+				rotUnderTheLeader(&s)
+			}
 			return s
 		},
 		Check: checkReached(name, "damage/replica-fenced", "storage/replica-replaced-after-rot"),
 	}
+}
+
+// rotUnderTheLeader lets the leader find damage in entries that it no longer has in memory, when it reads them for a
+// follower that returns.
+func rotUnderTheLeader(s *cluster.Schedule) {
+	const second = int64(time.Second)
+	s.Engine.JournalWindowBytes = 4 << 10
+	s.Faults = append([]cluster.Fault{
+		{AtNs: second / 2, ForNs: second, Kind: cluster.Crash, Role: cluster.RoleFollower},
+		{AtNs: 3 * second / 2, Kind: cluster.Rot, Role: cluster.RoleLeader, Area: cluster.AreaJournal, Sectors: 64},
+	}, s.Faults...)
 }
