@@ -44,7 +44,7 @@ func rotInJournal() Scenario {
 			s.Faults = append(s.Faults,
 				cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 24},
 				cluster.Fault{AtNs: at + 1, ForNs: down, Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any"})
-			if seed%3 == 0 {
+			if seed%2 == 0 {
 				rotUnderTheLeader(&s)
 			}
 			return s

@@ -92,8 +92,8 @@ func convert(p *types.Project, c choices, folder string) (*file, error) {
 		g.job = g.isJob()
 	}
 	if len(commandless) > 0 {
-		return nil, fmt.Errorf("--installed: only the image of %s knows its command; give each of these "+
-			"services a command", strings.Join(commandless, " and of "))
+		return nil, fmt.Errorf("--installed: only the image of %s knows its command; give the service a command",
+			strings.Join(commandless, " and of "))
 	}
 	f.order()
 	f.nameGroups()

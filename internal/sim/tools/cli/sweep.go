@@ -79,55 +79,57 @@ const (
 	probesOff = "off"
 )
 
+const sweepHelp = "Run a range of seeds in worker processes.\n\n" +
+	"For each failing run the sweep saves the schedule and a report in a folder of\n" +
+	"--artefacts, and for a few of each kind (--keep) also the trace and the history. If a\n" +
+	"run crashes, hangs or uses too much memory, its seed counts as failed and the sweep\n" +
+	"continues. Ctrl-C saves the report and stops; --resume continues from that report.\n\n" +
+	"Causes: the sweep groups all violations by their messages and stacks. In a share of its\n" +
+	"time (--shrink) it shrinks a few runs of each group, and splits the group by what they\n" +
+	"need. It ends with these causes, the rarest first; causes.html in --artefacts has their\n" +
+	"whole stories. sim known names a cause, which then no longer fails a sweep.\n\n" +
+	"Severity: a failure of the engine is minor if something was only late, too large or\n" +
+	"reported wrongly for a while. All other failures are serious. Both fail a sweep, but\n" +
+	"with --allow-minor, rare minor ones are only printed and saved.\n\n" +
+	"Time limit: with --time the sweep starts new seeds until the time is up, and then\n" +
+	"waits for the runs that have started. The range may have no end, as in --seeds 100..,\n" +
+	"and the report says which seeds were run. A resumed sweep has the whole time again.\n\n" +
+	"Several machines: with --shard I/N the sweep runs only the seeds whose remainder,\n" +
+	"divided by N, is I (0 to N-1). Give each machine the same range, the same N and\n" +
+	"another I, and combine the reports with sim merge.\n\n" +
+	"Job arrays: without --shard, the shard is taken from the environment, if it has\n" +
+	"  - BUILDKITE_PARALLEL_JOB and BUILDKITE_PARALLEL_JOB_COUNT,\n" +
+	"  - SLURM_ARRAY_TASK_ID, with _COUNT, _MIN, _MAX and _STEP, or\n" +
+	"  - JOB_COMPLETION_INDEX of a Kubernetes indexed job. It does not contain the number\n" +
+	"    of shards, so give that with --shard-count N or in SIM_SHARD_COUNT.\n" +
+	"--shard 0/1 runs all seeds in such a job, too. To be able to repeat a single task of\n" +
+	"a Slurm array later, number the tasks from 0 and give --shard-count: start with\n" +
+	"sbatch --array=0-9 ... --shard-count 10, and repeat task 3 with --array=3 and the\n" +
+	"same --shard-count.\n\n" +
+	"Determinism: a share of the runs (--audit) and the first failed runs of each kind are\n" +
+	"repeated. If the second run has another hash, the seed fails as nondeterminism, and the\n" +
+	"exit code is 3.\n\n" +
+	"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
+	"was injected, such as during an election, and how likely the next run is to show\n" +
+	"behaviour that no run has shown yet. --verbose prints that table,\n" +
+	"and --html draws it. sim list explains the phases. For a cluster file, it says\n" +
+	"instead which steps faults have hit; --verbose names all the others.\n\n" +
+	"Probes: --verbose lists the rare situations that the sweep reached, those it reached in\n" +
+	"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
+	"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
+	"shows which ones are required. It is also 4 if a Sometimes of a simulated program held\n" +
+	"in no run; for shards, merge decides that. And it is 4 if there are clients, but none\n" +
+	"reached a server in any run.\n\n" +
+	"Oracles: the report says for each oracle in how many of the runs with its subject it\n" +
+	"could have failed, and which excuses cost most. If that is clearly less than half in\n" +
+	"200 or more seeds of mixed, the exit code is 4, too."
+
 func newSweep(r *explore.Registry) *cobra.Command {
 	var f sweepFlags
 	c := &cobra.Command{
 		Use:   "sweep --seeds A..B [--time 10m] [--shard I/N]",
 		Short: "Run a range of seeds in worker processes",
-		Long: "Run a range of seeds in worker processes.\n\n" +
-			"For each failing run the sweep saves the schedule and a report in a folder of\n" +
-			"--artefacts, and for a few of each kind (--keep) also the trace and the history. If a\n" +
-			"run crashes, hangs or uses too much memory, its seed counts as failed and the sweep\n" +
-			"continues. Ctrl-C saves the report and stops; --resume continues from that report.\n\n" +
-			"Causes: the sweep groups all violations by their messages and stacks. In a share of its\n" +
-			"time (--shrink) it shrinks a few runs of each group, and splits the group by what they\n" +
-			"need. It ends with these causes, the rarest first; causes.html in --artefacts has their\n" +
-			"whole stories. sim known names a cause, which then no longer fails a sweep.\n\n" +
-			"Severity: a failure of the engine is minor if something was only late, too large or\n" +
-			"reported wrongly for a while. All other failures are serious. Both fail a sweep, but\n" +
-			"with --allow-minor, rare minor ones are only printed and saved.\n\n" +
-			"Time limit: with --time the sweep starts new seeds until the time is up, and then\n" +
-			"waits for the runs that have started. The range may have no end, as in --seeds 100..,\n" +
-			"and the report says which seeds were run. A resumed sweep has the whole time again.\n\n" +
-			"Several machines: with --shard I/N the sweep runs only the seeds whose remainder,\n" +
-			"divided by N, is I (0 to N-1). Give each machine the same range, the same N and\n" +
-			"another I, and combine the reports with sim merge.\n\n" +
-			"Job arrays: without --shard, the shard is taken from the environment, if it has\n" +
-			"  - BUILDKITE_PARALLEL_JOB and BUILDKITE_PARALLEL_JOB_COUNT,\n" +
-			"  - SLURM_ARRAY_TASK_ID, with _COUNT, _MIN, _MAX and _STEP, or\n" +
-			"  - JOB_COMPLETION_INDEX of a Kubernetes indexed job. It does not contain the number\n" +
-			"    of shards, so give that with --shard-count N or in SIM_SHARD_COUNT.\n" +
-			"--shard 0/1 runs all seeds in such a job, too. To be able to repeat a single task of\n" +
-			"a Slurm array later, number the tasks from 0 and give --shard-count: start with\n" +
-			"sbatch --array=0-9 ... --shard-count 10, and repeat task 3 with --array=3 and the\n" +
-			"same --shard-count.\n\n" +
-			"Determinism: a share of the runs (--audit) and the first failed runs of each kind are\n" +
-			"repeated. If the second run has another hash, the seed fails as nondeterminism, and the\n" +
-			"exit code is 3.\n\n" +
-			"Exploration: the report says in which protocol phase of a group each kind of fault\n" +
-			"was injected, such as during an election, and how likely the next run is to show\n" +
-			"behaviour that no run has shown yet. --verbose prints that table,\n" +
-			"and --html draws it. sim list explains the phases. For a cluster file, it says\n" +
-			"instead which steps faults have hit; --verbose names all the others.\n\n" +
-			"Probes: --verbose lists the rare situations that the sweep reached, those it reached in\n" +
-			"less than 1% of the runs (rare), and those it never reached. If a sweep over 200 or\n" +
-			"more seeds of mixed never reached a required probe, the exit code is 4; sim list\n" +
-			"shows which ones are required. It is also 4 if a Sometimes of a simulated program held\n" +
-			"in no run; for shards, merge decides that. And it is 4 if there are clients, but none\n" +
-			"reached a server in any run.\n\n" +
-			"Oracles: the report says for each oracle in how many of the runs with its subject it\n" +
-			"could have failed, and which excuses cost most. If that is clearly less than half in\n" +
-			"200 or more seeds of mixed, the exit code is 4, too.",
+		Long:  sweepHelp,
 		Example: "  sim sweep --seeds 1..2000 --report out/sweep.json\n" +
 			"  sim sweep --seeds 1..200 --scenario all --junit out/junit.xml\n" +
 			"  sim sweep --time 10m --shard 0/4 --report out/shard-0.json",

@@ -15,7 +15,7 @@ type Cause struct {
 	Follows int `json:"follows,omitempty"`
 	Signature
 	Runs []Job `json:"runs"`
-	// Severity is that of its worst run. Reports of older versions do not have it.
+	// Severity is that of its worst run.
 	Severity string `json:"severity,omitempty"`
 	// Needs is what its shrunk runs need. If Effort is below Isolated, it is only what all its runs have.
 	Needs  Needs  `json:"needs"`
@@ -240,10 +240,7 @@ func (r *Report) Conclude() {
 	}
 	tellPanicsApart(all)
 	r.Causes = r.causesOf(all)
-	violated := r.violated()
-	for i := range r.Causes {
-		r.Causes[i].Severity = severityOfCause(&r.Causes[i], violated)
-	}
+	r.rateCauses()
 }
 
 // causeOf returns the cause of a part, without its number.

@@ -101,7 +101,7 @@ func (r *Report) NeedsText(c *Cause) string {
 	if c.Effort >= Isolated {
 		text = "needs " + c.Needs.String()
 	}
-	if c.Severity != "" && !r.Programs {
+	if !r.Programs {
 		text = c.Severity + ", " + text
 	}
 	if c.Follows != 0 {

@@ -312,6 +312,7 @@ func ParseReport(b []byte) (*Report, error) {
 	for i := range r.Failures {
 		r.addKind(&r.Failures[i])
 	}
+	r.rateCauses() // the reports of older versions have no severities
 	return r, nil
 }
 

@@ -130,10 +130,14 @@ func (r *Report) SeverityText() string {
 	return text
 }
 
-// severityOfCause returns the severity of a cause's worst run.
-func severityOfCause(c *Cause, violated map[Job][]string) string {
-	if slices.ContainsFunc(c.Runs, func(j Job) bool { return severityOf(violated[j]) == Serious }) {
-		return Serious
+// rateCauses gives each cause the severity of its worst run.
+func (r *Report) rateCauses() {
+	violated := r.violated()
+	for i := range r.Causes {
+		c := &r.Causes[i]
+		c.Severity = Minor
+		if slices.ContainsFunc(c.Runs, func(j Job) bool { return severityOf(violated[j]) == Serious }) {
+			c.Severity = Serious
+		}
 	}
-	return Minor
 }

@@ -90,7 +90,8 @@ func main() {
 		log.Fatal(err)
 	}
 	journal, archive = open("/data/journal"), open("/data/archive")
-	syscall.Sync()
+	syncDir("/")
+	syncDir("/data")
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM)
 	go func() {
@@ -121,5 +122,15 @@ func main() {
 				fmt.Fprintln(c, answer(verb, word))
 			}
 		}()
+	}
+}
+
+func syncDir(name string) {
+	dir, err := os.Open(name)
+	if err == nil {
+		err = dir.Sync()
+	}
+	if err != nil {
+		log.Fatal(err)
 	}
 }
