@@ -45,7 +45,7 @@ func rotInJournal() Scenario {
 				cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 24},
 				cluster.Fault{AtNs: at + 1, ForNs: down, Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any"})
 			if seed%2 == 0 {
-				rotUnderTheLeader(&s)
+				rotUnderTheLeader(&s, node)
 			}
 			return s
 		},
@@ -53,13 +53,14 @@ func rotInJournal() Scenario {
 	}
 }
 
-// rotUnderTheLeader lets the leader find damage in entries that it no longer has in memory, when it reads them for a
-// follower that returns.
-func rotUnderTheLeader(s *cluster.Schedule) {
+// rotUnderTheLeader makes node the leader, and lets it find damage in entries that it no longer has in memory, when it
+// reads them for a follower that returns.
+func rotUnderTheLeader(s *cluster.Schedule, node []uint64) {
 	const second = int64(time.Second)
 	s.Engine.JournalWindowBytes = 4 << 10
 	s.Faults = append([]cluster.Fault{
-		{AtNs: second / 2, ForNs: second, Kind: cluster.Crash, Role: cluster.RoleFollower},
-		{AtNs: 3 * second / 2, Kind: cluster.Rot, Role: cluster.RoleLeader, Area: cluster.AreaJournal, Sectors: 64},
+		{AtNs: second / 2, Kind: cluster.TransferLeader, Nodes: node},
+		{AtNs: second, ForNs: second, Kind: cluster.Crash, Role: cluster.RoleFollower},
+		{AtNs: 2 * second, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 64},
 	}, s.Faults...)
 }

@@ -169,7 +169,8 @@ func hasCausesEverywhere(t *testing.T, r *explore.Report, out string) {
 		}
 		sim(t, cli.Violated, "sim run cluster.yaml --schedule "+c.Path, promise)
 	}
-	if rows := strings.Count(markdown, "| batch="); rows != len(r.FailedRuns) || strings.Count(page, "<td>batch=") != rows {
+	rows := strings.Count(markdown, "| batch=")
+	if rows != len(r.FailedRuns) || strings.Count(page, "<td>batch=") != rows {
 		t.Errorf("the table has %d of %d failed runs", rows, len(r.FailedRuns))
 	}
 }
