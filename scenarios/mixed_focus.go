@@ -59,6 +59,9 @@ func drawTempo(s *cluster.Schedule, draw *sim.Rand) {
 	w := &s.Workload
 	switch draw.Pick(10) {
 	case 0, 1: // virtual time in which little happens costs next to nothing
+		if w.StockProducers > 0 && w.ValueBytes >= largeValue {
+			return // these producers keep their pace, and would write more than the memory of a worker holds
+		}
 		slower := draw.Between(3, 10)
 		s.DurationNs *= slower
 		for i := range s.Faults {

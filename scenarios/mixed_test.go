@@ -3,6 +3,7 @@ package scenarios
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cluster"
@@ -64,5 +65,23 @@ func TestRareLoadsAndFaultsOfMixed(t *testing.T) {
 			}
 			t.Error("no seed below 3000")
 		})
+	}
+}
+
+// TestLargeRecordsOfStockProducersStopInTime checks the length of runs whose cost is not limited by their events.
+func TestLargeRecordsOfStockProducersStopInTime(t *testing.T) {
+	runs := 0
+	for seed := range uint64(5000) {
+		s := mixed().Schedule(seed)
+		if s.Workload.StockProducers == 0 || s.Workload.ValueBytes < largeValue {
+			continue
+		}
+		runs++
+		if d := time.Duration(s.DurationNs); d > 2*time.Minute {
+			t.Errorf("in seed %d, stock producers write records of %d bytes for %v", seed, s.Workload.ValueBytes, d)
+		}
+	}
+	if runs == 0 {
+		t.Error("no seed has stock producers with large records")
 	}
 }
