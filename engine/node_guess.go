@@ -37,10 +37,7 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	if node := n.guessSplitOff(p, now); node != 0 {
 		return node
 	}
-	// Without a vote in the group, this node names the last leader that it has heard of, however long ago that was.
-	outdated := p.Leader != 0 && n.peers.MayServeUnheard(p.Leader, now) &&
-		(now-n.peers.HeardAt(p.Leader) >= peers.OfflineAfter || n.peers.ClosedItsPortUnheard(p.Leader, now))
-	if !n.peers.HasKafkaPorts() || (p.Leader != 0 && !outdated) {
+	if !n.peers.HasKafkaPorts() || (p.Leader != 0 && n.mayStillLead(p.Leader, now)) {
 		return p.Leader
 	}
 	// If the node has a replica that does not serve, it hears of no election either.
@@ -56,6 +53,15 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 		return p.Leader
 	}
 	return inTurn(unseen, now)
+}
+
+// mayStillLead reports whether clients should try the last leader that this node has heard of. Without a vote in the
+// group, it hears of the next one only from that node itself, to which its link may be broken.
+func (n *Node) mayStillLead(leader env.NodeID, now time.Duration) bool {
+	if n.peers.MayServeUnheard(leader, now) {
+		return now-n.peers.HeardAt(leader) < peers.OfflineAfter && !n.peers.ClosedItsPortUnheard(leader, now)
+	}
+	return leader == n.cfg.Node || (n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader))
 }
 
 func inTurn(nodes []env.NodeID, now time.Duration) env.NodeID {

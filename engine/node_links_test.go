@@ -178,3 +178,18 @@ func TestNoNodeThatHasCrashedIsNamed(t *testing.T) {
 		}
 	}
 }
+
+// TestANodeWithoutAReplicaGivesUpALeaderThatIsGone checks a node that the report of the next leader does not reach.
+func TestANodeWithoutAReplicaGivesUpALeaderThatIsGone(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	old, next, third, outsider := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
+	w.place("t", old, next, third)
+	w.sleep(time.Second)
+	w.link(outsider, next, w.net.Cut)
+	old.do(func() { old.node.TransferLeader("t", 0, next.id, func(engine.Code) {}) })
+	w.until(func() bool { return w.leads(next.id, "t") }, "next leader")
+	old.crash()
+	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
