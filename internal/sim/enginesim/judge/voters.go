@@ -66,9 +66,10 @@ func (c *Voters) lookAtReach() {
 
 // judgeVoters is called when a leader uses new members. It objects if most of the new voters could not be
 // reached for long when the leader proposed them: the group could then commit nothing, not even a change
-// to other voters, until they are back.
+// to other voters, until they are back. A leader has no choice about a change that an earlier one has proposed.
 func (c *Voters) judgeVoters(m *view.Member, e *env.Event) {
-	if m.Role != env.Leader || e.Index == 0 || slices.Equal(m.Voters[0], e.Voters) || c.found.Excuses(checker.Membership, givenUp, m.Host.GivenUp) {
+	own := m.Role == env.Leader && m.OwnFirst != 0 && e.Index >= m.OwnFirst
+	if !own || slices.Equal(m.Voters[0], e.Voters) || c.found.Excuses(checker.Membership, givenUp, m.Host.GivenUp) {
 		return
 	}
 	plus := max(m.Group.LagNs, c.Schedule.Engine.ISRLagNs, c.Quiescence.unheardNs()) + 2*(c.InSync.tolerance()-int64(toleranceBase))
