@@ -31,9 +31,6 @@ func TestTwoNodesRemovedInTurn(t *testing.T) {
 	}
 }
 
-// TestARemovedNodeLeadsNothing checks that a node that was removed by force leads no partition,
-// whether it still runs or starts again later. Clients could not reach such a leader, because they
-// do not get the address of a removed node.
 func TestANodeThatStopsHandsNothingToARemovedOne(t *testing.T) {
 	w := kafkaCluster(t, 4, nil)
 	leader := w.nodes[0]
@@ -52,6 +49,28 @@ func TestANodeThatStopsHandsNothingToARemovedOne(t *testing.T) {
 	}
 }
 
+func TestANodeThatHasMissedItsRemovalLeadsNothing(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	heir, leader, gone := w.roles()
+	w.place("t", leader, heir, gone)
+	w.eachOther(gone, func(h *host) { w.link(gone, h, w.net.Cut) })
+	w.administer(metadata.RemoveNode{Node: gone.id, Force: true})
+	w.sleep(5 * time.Second)
+	w.eachOther(gone, func(h *host) { w.link(gone, h, w.net.Heal) })
+	w.sleep(5 * time.Second)
+	w.link(leader, heir, w.net.Cut) // so that only the removed node can win the election
+	w.produce("t", 0, "one")
+	leader.crash()
+	w.until(func() bool { return w.leads(gone.id, "t") }, "election of the removed node")
+	w.sleep(5 * time.Second)
+	if !w.leads(heir.id, "t") {
+		t.Errorf("node %d leads, and node %d was removed", heir.partition("t").Leader, gone.id)
+	}
+}
+
+// TestARemovedNodeLeadsNothing checks that a node that was removed by force leads no partition,
+// whether it still runs or starts again later. Clients could not reach such a leader, because they
+// do not get the address of a removed node.
 func TestARemovedNodeLeadsNothing(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		t.Run(map[bool]string{false: "runs on", true: "comes back"}[dead], func(t *testing.T) {

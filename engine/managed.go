@@ -206,6 +206,7 @@ func (m *managed) applied(p *partition) {
 // repeatLost is called regularly, at the interval Config.LostEvery. It repeats requests and steps
 // that may have failed, or whose messages may have been lost.
 func (m *managed) repeatLost(now time.Duration) {
+	m.stopLeadingIfRemoved(now)
 	if m.state == nil {
 		return
 	}
@@ -216,7 +217,6 @@ func (m *managed) repeatLost(now time.Duration) {
 	m.membersChanged = true
 	m.home.replica.Reconsider()
 	m.register()
-	m.stopLeadingIfRemoved(now)
 	// Quiescent replicas are not in this list. They have a leader, so they need not ask whether
 	// they were removed.
 	for _, p := range m.n.ticking {

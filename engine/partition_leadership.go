@@ -210,7 +210,7 @@ func (m *managed) transferToPreferred(now time.Duration) {
 // the cluster but still runs. Clients do not get the address of such a node any more, and the node
 // receives no changes of the metadata, such as new target replicas.
 func (m *managed) stopLeadingIfRemoved(now time.Duration) {
-	if me, _ := m.state.Node(m.n.cfg.Node); me.State != metadata.Gone {
+	if !m.n.wasRemoved() && !m.seemsRemoved(now) {
 		return
 	}
 	for _, p := range m.n.replicated {
@@ -218,6 +218,14 @@ func (m *managed) stopLeadingIfRemoved(now time.Duration) {
 			p.transferAway(m.n.isFull)
 		}
 	}
+}
+
+// seemsRemoved reports whether the metadata group has removed this node's replica, and has not taken a new one. A node
+// that was away when it was removed from the cluster learns no more than that.
+func (m *managed) seemsRemoved(now time.Duration) bool {
+	h := m.home
+	return h != nil && !h.serves() && errors.Is(h.why, replica.ErrRemoved) &&
+		now-h.replacement.fencedAt >= m.n.transferTimeout()
 }
 
 // giveBack transfers the leadership of a partition to the preferred leader, if this node has led it
