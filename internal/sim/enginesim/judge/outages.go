@@ -68,6 +68,7 @@ func (c *Outages) Reassess() {
 		c.ReassessGroup(g)
 		c.Quiescence.judgeQuiescence(g) // its replicas may wake before the next regular look
 	}
+	c.Voters.lookAtReach() // two nodes may reach each other only between two samples
 }
 
 // ReassessGroup starts and stops the stopwatches for a group's election and failover.
