@@ -56,12 +56,32 @@ func (c *Jobs) judgeCheckpoints(g *view.Group, r *view.Replica) {
 	bytes := c.model(g).Bytes(own.from, m.Applied)
 	task := excuse.Task{NowNs: h.Local(), Due: bytes > 2*c.checkpointBytes(), Progress: own.saved}
 	if task.Due {
-		task.PlusNs, own.from = int64(c.jobRounds()+c.Leaders.electionTime(g)+retryTime(r)), own.saved
+		task.PlusNs = int64(c.jobRounds() + c.Leaders.electionTime(g) + retryTime(r) + c.directoryTime(h, bytes))
+		if own.saves.due && own.from == own.saved { // a disk that is fast again does not make up for lost time
+			task.PlusNs = max(task.PlusNs, own.saves.plusNs)
+		}
+		own.from = own.saved
 	}
 	if c.late(&own.saves, oracleCheckpoints, jobTime, task) {
 		c.found.Violate(oracleCheckpoints, fmt.Sprintf("group %d: a checkpoint has been due on node %d for %v: %d bytes were applied since the last one",
 			g.ID, h.ID, own.saves.allowed().Round(time.Second), bytes))
 	}
+}
+
+// directoryTime returns what a slow disk adds to a checkpoint of so many bytes. A disk does one operation on its
+// directories at a time, so each may wait for one of every client, whose fetches open segments.
+func (c *Jobs) directoryTime(h *view.Host, bytes int64) time.Duration {
+	const (
+		// The directory is synced twice. Each of the two copies is created and renamed, and its predecessor is removed.
+		always = 2 + 2*3
+		// Each new segment gets an index file. If there are more, the engine writes several at once.
+		mostIndexes = 32
+	)
+	indexes := int64(1)
+	if size := c.Schedule.Engine.SegmentBytes; size > 0 {
+		indexes = min(1+bytes/size, mostIndexes)
+	}
+	return time.Duration((always + indexes) * int64(1+c.Schedule.Workload.Clients) * h.SlowNs())
 }
 
 // keepsFiles reports whether a host's journal has more files than it can need.
