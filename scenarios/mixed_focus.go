@@ -107,10 +107,12 @@ func drawChores(s *cluster.Schedule, draw *sim.Rand) {
 
 // bytesPerLog estimates how much the load writes to each partition, if each batch has one record.
 func bytesPerLog(s *cluster.Schedule) int64 {
-	const batchOverhead = 70
 	w := &s.Workload
 	return w.ProducesPerMinute * (s.DurationNs / int64(time.Second)) / 60 * int64(w.ValueBytes+batchOverhead) / int64(s.Partitions)
 }
+
+// batchOverhead is about what a batch needs besides its value.
+const batchOverhead = 70
 
 // largeValue is the size of records from which logs grow to megabytes without bursts.
 const largeValue = 4 << 10

@@ -98,7 +98,18 @@ func suits(limit string, value int64, s *cluster.Schedule) bool {
 	if w.ValueBytes >= largeValue {
 		return !strings.HasSuffix(limit, "Bytes")
 	}
-	return limit != "Ship.StageBytes" || (w.MaxBurst == 0 && w.LargePPM == 0 && bytesPerLog(s)*int64(w.MaxRecords) < value)
+	return limit != stageLimit ||
+		(w.MaxBurst == 0 && w.LargePPM == 0 && (bytesPerLog(s)+stockBytes(s))*int64(w.MaxRecords) < value)
+}
+
+// stageLimit is the name of the limit on the size of a snapshot.
+const stageLimit = "Ship.StageBytes"
+
+// stockBytes estimates what the stock producers write. They may all choose the same partition.
+func stockBytes(s *cluster.Schedule) int64 {
+	w := &s.Workload
+	batches := int64(w.StockProducers) * schedule.StockPerMinute * (s.DurationNs / int64(time.Second)) / 60
+	return batches * int64(w.ValueBytes+batchOverhead)
 }
 
 // drawTopicSettings gives the topics of some managed clusters settings that Kafka's clients can give.

@@ -85,3 +85,14 @@ func TestLargeRecordsOfStockProducersStopInTime(t *testing.T) {
 		t.Error("no seed has stock producers with large records")
 	}
 }
+
+// TestSnapshotsOfStockProducersFit checks the limit on the size of snapshots, beyond which no replica can move.
+func TestSnapshotsOfStockProducersFit(t *testing.T) {
+	s := mixed().Schedule(3130005570003)
+	if w := &s.Workload; w.StockProducers != 6 || w.ValueBytes != 3000 || s.Limits["Ship.RepairsAtOnce"] == 0 {
+		t.Fatal("the seed no longer has a log of over 1 MiB and unusual limits")
+	}
+	if limit := s.Limits[stageLimit]; limit != 0 {
+		t.Errorf("a snapshot may have %d bytes", limit)
+	}
+}

@@ -140,6 +140,9 @@ func drawStockProducers(s *cluster.Schedule, draw *sim.Rand) {
 		return
 	}
 	s.Workload.StockProducers = 3
+	if !suits(stageLimit, s.Limits[stageLimit], s) {
+		delete(s.Limits, stageLimit)
+	}
 	if s.Nodes >= 3 && draw.Chance(1, 2) {
 		s.Faults = append(s.Faults, drawLastingFault(s, draw, drawNs(draw, time.Second, 6*time.Second))...)
 		slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })

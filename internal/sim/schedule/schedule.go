@@ -429,6 +429,9 @@ func (s *Schedule) ForgetsProducers() bool {
 	return s.Engine.ForgetsProducers() || s.Workload.AgeNs >= int64(24*time.Hour)
 }
 
+// StockPerMinute is how many batches each stock producer sends in a minute.
+const StockPerMinute = 100
+
 // Compacted reports whether the topics of the load are compacted.
 func (w *WorkloadSpec) Compacted() bool { return w.CleanupPolicy != "" }
 

@@ -8,11 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
-
-// stockPerMinute is how many batches each stock producer sends in a minute.
-const stockPerMinute = 100
 
 // StockClient is a client that runs one stock producer after another. Some of these last as long as the load, like a
 // service. The others are soon replaced, like the calls of a tool, so that they have to find the leader during faults.
@@ -36,7 +34,7 @@ func (l *LogLoad) StartStock(first int) []*StockClient {
 	k := l.cluster.Kernel()
 	draw := k.Rand("stock", 0)
 	firstLibrary := draw.Pick(len(libraries))
-	l.stockPace = NewPace(k, 1, stockPerMinute)
+	l.stockPace = NewPace(k, 1, schedule.StockPerMinute)
 	for i := range l.spec.StockProducers {
 		s := &StockClient{Number: first + i, part: draw.Pick(len(l.parts)), library: &libraries[(firstLibrary+i)%len(libraries)], brief: draw.Chance(1, 2)}
 		s.Group = l.parts[s.part].Group
