@@ -37,7 +37,7 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	if node := n.guessSplitOff(p, now); node != 0 {
 		return node
 	}
-	if !n.peers.HasKafkaPorts() || (p.Leader != 0 && n.mayStillLead(p.Leader, now)) {
+	if !n.peers.HasKafkaPorts() || n.mayStillLead(p, now) {
 		return p.Leader
 	}
 	// If the node has a replica that does not serve, it hears of no election either.
@@ -57,11 +57,17 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 
 // mayStillLead reports whether clients should try the last leader that this node has heard of. Without a vote in the
 // group, it hears of the next one only from that node itself, to which its link may be broken.
-func (n *Node) mayStillLead(leader env.NodeID, now time.Duration) bool {
-	if n.peers.MayServeUnheard(leader, now) {
+func (n *Node) mayStillLead(p *PartitionStatus, now time.Duration) bool {
+	leader := p.Leader
+	switch {
+	case leader == n.cfg.Node:
+		return true
+	case leader == 0, !slices.Contains(p.Replicas, leader) && !n.isMoving(p.Group):
+		return false
+	case n.peers.MayServeUnheard(leader, now):
 		return now-n.peers.HeardAt(leader) < peers.OfflineAfter && !n.peers.ClosedItsPortUnheard(leader, now)
 	}
-	return leader == n.cfg.Node || (n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader))
+	return n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader)
 }
 
 func inTurn(nodes []env.NodeID, now time.Duration) env.NodeID {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 func TestANodeThatIsCutOffGoesOnGuessingAfterAPause(t *testing.T) {
@@ -190,6 +191,19 @@ func TestANodeWithoutAReplicaGivesUpALeaderThatIsGone(t *testing.T) {
 	w.until(func() bool { return w.leads(next.id, "t") }, "next leader")
 	old.crash()
 	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
+
+func TestANodeWithoutAReplicaGivesUpALeaderWhoseReplicaHasMoved(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	old, next, outsider := w.roles()
+	w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{old.id}}})
+	w.until(func() bool { return outsider.names("t") == old.id }, "first leader")
+	w.link(outsider, next, w.net.Cut)
+	w.move(old.partition("t").Group, next.id)
+	w.settled("t", next.id)
+	if outage := w.longestOutage("t", 10*time.Second, outsider); outage > 2*time.Second {
 		t.Errorf("it named no real leader for %v", outage)
 	}
 }
