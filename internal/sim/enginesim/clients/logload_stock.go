@@ -109,6 +109,13 @@ func (s *StockClient) Awaits(node env.NodeID, sinceNs sim.Time) bool {
 	})
 }
 
+// MissesReset reports whether the client waits for an answer on a connection whose reset the network has lost.
+func (s *StockClient) MissesReset() bool {
+	return s.producer != nil && slices.ContainsFunc(s.producer.conns, func(c *stockConn) bool {
+		return c.up && len(c.pending) > 0 && c.tcp.HalfOpen()
+	})
+}
+
 // HeldBy returns the node whose answer to Metadata the client has to live with, because its library asks only every few
 // seconds. It returns 0 if the client does not wait, or may ask again soon.
 func (s *StockClient) HeldBy() env.NodeID {

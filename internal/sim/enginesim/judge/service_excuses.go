@@ -28,7 +28,8 @@ var (
 	})
 	silentNode = excuse.Declare(excuse.Excuse{
 		Name: "silent-node", Oracles: []string{oracleService},
-		When:  "the client waits for a node that has meanwhile been cut off from it, without power, paused or without a running clock",
+		When: "the client waits for a node that has meanwhile been cut off from it, without power, paused or without a " +
+			"running clock, or whose reset of the connection the network has lost",
 		Until: "the node answers, or the client's own timeout ends the connection",
 	})
 	nextFailover = excuse.Declare(excuse.Excuse{
@@ -65,7 +66,7 @@ func (c *Service) noteSilence() {
 
 // excused reports whether a client need not get an acknowledgement now.
 func (c *Service) excused(s *served, g *view.Group) bool {
-	awaitsSilent := false
+	awaitsSilent := c.Schedule.Network.LossPPM > 0 && s.MissesReset()
 	for i, h := range c.Hosts {
 		awaitsSilent = awaitsSilent || s.Awaits(h.ID, s.silentNs[i])
 	}
