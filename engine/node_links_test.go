@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
 func TestANodeThatIsCutOffGoesOnGuessingAfterAPause(t *testing.T) {
@@ -204,6 +205,19 @@ func TestANodeWithoutAReplicaGivesUpALeaderWhoseReplicaHasMoved(t *testing.T) {
 	w.move(old.partition("t").Group, next.id)
 	w.settled("t", next.id)
 	if outage := w.longestOutage("t", 10*time.Second, outsider); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
+
+func TestANodeThatHasMissedTheReportOfALeaderNamesAReplica(t *testing.T) {
+	w := kafkaCluster(t, 4, nil)
+	old, second, third, outsider := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
+	w.place("t", old, second, third)
+	w.sleep(time.Second)
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
+	old.crash()
+	w.sleep(2 * time.Second)
+	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
 		t.Errorf("it named no real leader for %v", outage)
 	}
 }
