@@ -403,3 +403,22 @@ func TestDatagramsWithinAMachineArriveOnceAndInOrder(t *testing.T) {
 		t.Errorf("the datagrams 0 to 99 arrive as %v", got)
 	}
 }
+
+func TestALostResetLeavesAConnectionHalfOpen(t *testing.T) {
+	for _, lost := range []bool{false, true} {
+		k := sim.New(1)
+		n := New(k, DefaultConfig())
+		client, server := connect(t, k, n, 1, 2)
+		if client.HalfOpen() {
+			t.Fatal("a new connection is half open")
+		}
+		if lost {
+			n.Cut(2, 1)
+		}
+		server.Abort()
+		k.Run(k.Now() + int64(time.Second))
+		if client.HalfOpen() != lost {
+			t.Errorf("reset lost: %t, half open: %t", lost, client.HalfOpen())
+		}
+	}
+}
