@@ -184,8 +184,10 @@ func TestNoNodeThatHasCrashedIsNamed(t *testing.T) {
 // TestANodeWithoutAReplicaGivesUpALeaderThatIsGone checks a node that the report of the next leader does not reach.
 func TestANodeWithoutAReplicaGivesUpALeaderThatIsGone(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)
-	old, next, third, outsider := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
-	w.place("t", old, next, third)
+	old := w.nodes[0]
+	next := w.nodes[1]
+	outsider := w.nodes[3]
+	w.place("t", w.nodes[:3]...)
 	w.sleep(time.Second)
 	w.link(outsider, next, w.net.Cut)
 	old.do(func() { old.node.TransferLeader("t", 0, next.id, func(engine.Code) {}) })
@@ -211,8 +213,9 @@ func TestANodeWithoutAReplicaGivesUpALeaderWhoseReplicaHasMoved(t *testing.T) {
 
 func TestANodeThatHasMissedTheReportOfALeaderNamesAReplica(t *testing.T) {
 	w := kafkaCluster(t, 4, nil)
-	old, second, third, outsider := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
-	w.place("t", old, second, third)
+	old := w.nodes[0]
+	outsider := w.nodes[3]
+	w.place("t", w.nodes[:3]...)
 	w.sleep(time.Second)
 	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
 	old.crash()

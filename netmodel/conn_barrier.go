@@ -129,8 +129,8 @@ func (c *Conn) landReset() {
 	c.peer.fail(ErrReset)
 }
 
-// HalfOpen reports whether the other end has given up the connection, and this end will not notice, because the reset has
-// not arrived and it has nothing to send again.
+// HalfOpen reports whether the other end has given up the connection, and this end will not notice, because the reset
+// has not arrived and it has nothing to send again.
 func (c *Conn) HalfOpen() bool {
 	return !c.gone && !c.ended && c.idle() && c.peer != nil && c.peer.gone
 }

@@ -70,8 +70,8 @@ var (
 	jobTime = excuse.Declare(excuse.Excuse{
 		Name: "job-time", Oracles: append(jobOracles[:], oracleCheckpoints), When: "the job has only just become due",
 		For: learnTheTime,
-		Plus: "two rounds in which nodes look for work and repeat what has failed, the time for the job's messages and " +
-			"writes, that for which a segment or a tombstone may stay, and 30 s if the disk has failed before; " +
+		Plus: "two rounds in which nodes look for work and repeat what has failed, the time for the job's messages " +
+			"and writes, that for which a segment or a tombstone may stay, and 30 s if the disk has failed before; " +
 			"on a slow disk, each operation of a checkpoint on its directory may wait for one of every client",
 	})
 	jobOutlastsRun = excuse.Declare(excuse.Excuse{

@@ -28,8 +28,8 @@ var (
 	})
 	silentNode = excuse.Declare(excuse.Excuse{
 		Name: "silent-node", Oracles: []string{oracleService},
-		When: "the client waits for a node that has meanwhile been cut off from it, without power, paused or without a " +
-			"running clock, or whose reset of the connection the network has lost",
+		When: "the client waits for a node that has meanwhile been cut off from it, without power, paused or " +
+			"without a running clock, or whose reset of the connection the network has lost",
 		Until: "the node answers, or the client's own timeout ends the connection",
 	})
 	nextFailover = excuse.Declare(excuse.Excuse{
