@@ -45,7 +45,7 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	// In a static cluster, nobody tells a node who leads the partitions of which it has no replica.
 	blind = blind || (n.managed == nil && p.Group != 0 && n.byGroup[p.Group] == nil)
 	// In a managed one, the report of the next leader may have been lost.
-	blind = blind || (p.Leader != 0 && p.Group != 0 && n.byGroup[p.Group] == nil && n.hearsMost(p.Replicas, now))
+	blind = blind || (p.Leader != 0 && p.Group != 0 && n.byGroup[p.Group] == nil && n.peers.HearsMost(p.Replicas, now))
 	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
 		mayLead := n.peers.MayServeUnheard(node, now) ||
 			(blind && n.peers.FramesArrive(node, now) && !n.peers.IsHidden(node, now))
@@ -57,8 +57,8 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	return inTurn(unseen, now)
 }
 
-// mayStillLead reports whether clients should try the last leader that this node has heard of. Without a vote in the
-// group, it hears of the next one only from that node itself, to which its link may be broken.
+// mayStillLead reports whether clients should try the last leader that this node has heard of. A node without a vote
+// in the group learns of a new leader only from that leader, and the link between them may be broken.
 func (n *Node) mayStillLead(p *PartitionStatus, now time.Duration) bool {
 	leader := p.Leader
 	switch {
@@ -70,17 +70,6 @@ func (n *Node) mayStillLead(p *PartitionStatus, now time.Duration) bool {
 		return now-n.peers.HeardAt(leader) < peers.OfflineAfter && !n.peers.ClosedItsPortUnheard(leader, now)
 	}
 	return n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader)
-}
-
-// hearsMost reports whether the frames of most of the given nodes arrive.
-func (n *Node) hearsMost(nodes []env.NodeID, now time.Duration) bool {
-	heard := 0
-	for _, node := range nodes {
-		if n.peers.FramesArrive(node, now) {
-			heard++
-		}
-	}
-	return 2*heard > len(nodes)
 }
 
 func inTurn(nodes []env.NodeID, now time.Duration) env.NodeID {

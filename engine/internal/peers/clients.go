@@ -82,3 +82,8 @@ func (t *Table) MayBeSplitOff(node env.NodeID, now time.Duration) bool {
 	return !t.CutOff() && vanished(t.of(node)) &&
 		slices.ContainsFunc(t.peers, func(other *peer) bool { return other.id != node && vanished(other) })
 }
+
+// HearsMost reports whether the frames of most of the given nodes arrive.
+func (t *Table) HearsMost(nodes []env.NodeID, now time.Duration) bool {
+	return Members{Voters: nodes}.hasMajority(func(node env.NodeID) bool { return t.FramesArrive(node, now) })
+}
