@@ -26,6 +26,7 @@ const (
 var elsewhere = []exception{
 	{dir: "adapter", names: "TestConsole", step: "page"},
 	{dir: "cmd/adapter", names: "TestEndToEnd.*", step: "end-to-end"},
+	{dir: "cmd/adapter", names: "TestFullFileSystemsAgainAndAgain", step: "end-to-end", long: true},
 	{dir: "cmd/adapter", names: "TestReleased.*", step: "upgrades"},
 	{dir: "internal/sim/programs/clusterfile", names: "TestRealRunners", step: "suites"},
 	{dir: "internal/sim/programs/whole", names: "TestMappedMemoryIsLimited|TestADiskHasALimit|TestAHangIsNamedWithItsStack", step: "program-test", long: true},
