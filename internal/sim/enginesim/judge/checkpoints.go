@@ -74,12 +74,13 @@ func (c *Jobs) directoryTime(h *view.Host, bytes int64) time.Duration {
 	const (
 		// The directory is synced twice. Each of the two copies is created and renamed, and its predecessor is removed.
 		always = 2 + 2*3
-		// Each new segment gets an index file. If there are more, the engine writes several at once.
-		mostIndexes = 32
+		// Each new segment gets an index file. The engine starts a further task for so many of them, up to a limit.
+		indexesOfATask, mostTasks = 32, 8
 	)
-	indexes := int64(1)
+	indexes := int64(1) // of the task that has most
 	if size := c.Schedule.Engine.SegmentBytes; size > 0 {
-		indexes = min(1+bytes/size, mostIndexes)
+		segments := 1 + bytes/size
+		indexes = max(min(segments, indexesOfATask), segments/mostTasks)
 	}
 	return time.Duration((always + indexes) * int64(1+c.Schedule.Workload.Clients) * h.SlowNs())
 }
