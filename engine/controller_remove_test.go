@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quiet"
+	"github.com/lockstep-log/lockstep/netmodel"
 )
 
 // TestTwoNodesRemovedInTurn removes two of four nodes, and stops each of them as soon as its
@@ -65,6 +66,34 @@ func TestANodeThatHasMissedItsRemovalLeadsNothing(t *testing.T) {
 	w.sleep(5 * time.Second)
 	if !w.leads(heir.id, "t") {
 		t.Errorf("node %d leads, and node %d was removed", heir.partition("t").Leader, gone.id)
+	}
+}
+
+// Nobody tells a removed node that the port of a restarted one has opened, so two removed nodes find only each other fit.
+func TestTwoNodesThatHaveMissedTheirRemovalDoNotTradeAPartition(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	gone, staying, heir := w.nodes[:2], w.nodes[2:], w.nodes[2]
+	links := func(change func(from, to netmodel.Addr)) {
+		for _, h := range staying {
+			w.link(gone[0], h, change)
+			w.link(gone[1], h, change)
+		}
+	}
+	w.place("t", gone[0], gone[1], heir)
+	w.sleep(2 * time.Second)
+	links(w.net.Cut)
+	w.sleep(5 * time.Second)
+	for _, h := range gone {
+		w.administer(metadata.RemoveNode{Node: h.id, Force: true})
+	}
+	w.sleep(5 * time.Second)
+	heir.crash()
+	links(w.net.Heal)
+	w.sleep(10 * time.Second)
+	heir.start()
+	w.sleep(5 * time.Second)
+	if !w.leads(heir.id, "t") {
+		t.Errorf("node %d leads, which was removed", heir.partition("t").Leader)
 	}
 }
 

@@ -22,6 +22,9 @@ func (n *Node) ownService() announce.Service {
 	if !n.leavesAtStop() {
 		s.Flags &^= announce.Leaving
 	}
+	if n.managed != nil && n.managed.seemsRemoved(now) {
+		s.Flags |= announce.Stopping // others that were removed with it do not know that it is gone
+	}
 	if n.servesKafka() && !n.service.open {
 		s.Flags |= announce.PortClosed
 	}

@@ -30,7 +30,7 @@ const (
 	CutOff                              // it has no contact with a majority
 	Returning                           // its ports were closed or one of its links was broken lately, so it should not lead yet
 	Hidden                              // some nodes do not name it to Kafka clients
-	Stopping                            // it stops cleanly, and must not get any leadership
+	Stopping                            // it stops cleanly or seems to be removed, and must not get any leadership
 	Leaving                             // it stops cleanly, and asks to be removed from the in-sync sets
 )
 
