@@ -42,10 +42,11 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	}
 	// If the node has a replica that does not serve, it hears of no election either.
 	blind := p.Leader == 0 && p.State != StateServing && p.State != StateDiffers && slices.Contains(p.Replicas, n.cfg.Node)
-	// In a static cluster, nobody tells a node who leads the partitions of which it has no replica.
-	blind = blind || (n.managed == nil && p.Group != 0 && n.byGroup[p.Group] == nil)
-	// In a managed one, the report of the next leader may have been lost.
-	blind = blind || (p.Leader != 0 && p.Group != 0 && n.byGroup[p.Group] == nil && n.peers.HearsMost(p.Replicas, now))
+	if p.Group != 0 && n.byGroup[p.Group] == nil {
+		// In a static cluster, nobody tells a node who leads the partitions of which it has no replica. In a managed
+		// one, the leader's report may have been lost.
+		blind = blind || n.managed == nil || n.peers.HearsMost(p.Replicas, now)
+	}
 	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
 		mayLead := n.peers.MayServeUnheard(node, now) ||
 			(blind && n.peers.FramesArrive(node, now) && !n.peers.IsHidden(node, now))
@@ -61,12 +62,16 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 // in the group learns of a new leader only from that leader, and the link between them may be broken.
 func (n *Node) mayStillLead(p *PartitionStatus, now time.Duration) bool {
 	leader := p.Leader
+	unheard := func(node env.NodeID) bool { return n.peers.MayServeUnheard(node, now) }
 	switch {
 	case leader == n.cfg.Node:
 		return true
-	case leader == 0, !slices.Contains(p.Replicas, leader) && !n.isMoving(p.Group):
+	case leader == 0:
 		return false
-	case n.peers.MayServeUnheard(leader, now):
+	case !slices.Contains(p.Replicas, leader) && !n.isMoving(p.Group) && slices.ContainsFunc(p.Replicas, unheard):
+		// Its replica has moved away. If all replicas are heard, it is rather this node's list of them that is old.
+		return false
+	case unheard(leader):
 		return now-n.peers.HeardAt(leader) < peers.OfflineAfter && !n.peers.ClosedItsPortUnheard(leader, now)
 	}
 	return n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader)

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -220,6 +221,32 @@ func TestANodeThatHasMissedTheReportOfALeaderNamesAReplica(t *testing.T) {
 	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
 	old.crash()
 	w.sleep(2 * time.Second)
+	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
+
+func TestANodeThatHasMissedTheFirstReportOfALeaderNamesAReplica(t *testing.T) {
+	w := kafkaCluster(t, 4, nil)
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
+	w.place("t", w.nodes[:3]...)
+	w.sleep(time.Second)
+	if outage := w.longestOutage("t", 9*time.Second, w.nodes[3]); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
+
+func TestANodeWithOldMetadataBelievesTheReportOfALeader(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	controller := w.leader()
+	others := slices.DeleteFunc(slices.Clone(w.nodes), func(h *host) bool { return h == controller })
+	old, next, outsider := others[0], others[1], others[2]
+	w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{old.id}}})
+	w.until(func() bool { return outsider.names("t") == old.id }, "first leader")
+	outsider.disk.Stall(w.k.Now() + int64(time.Minute))
+	w.administer(metadata.CreateTopic{Name: "first-to-be-missed", Placement: [][]env.NodeID{{controller.id}}})
+	w.move(old.partition("t").Group, next.id)
+	w.until(func() bool { return w.leads(next.id, "t") }, "end of the move")
 	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
 		t.Errorf("it named no real leader for %v", outage)
 	}
