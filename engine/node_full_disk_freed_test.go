@@ -115,24 +115,32 @@ func TestAMoveFreesAFullDisk(t *testing.T) {
 
 // TestAPartitionComesBackToAFullDisk moves a partition away from a node with a full disk, and back
 // again. The old replica must be removed completely before the new one is created, even if the node
-// has restarted in between.
+// has restarted in between. The files that it has removed itself are no damage.
 func TestAPartitionComesBackToAFullDisk(t *testing.T) {
 	shorttest.Skip(t)
-	for _, dies := range []bool{false, true} {
+	for _, dies := range []string{"never", "before the return", "after the return"} {
 		w, g := newCrammedOne(t)
 		full := w.nodes[2]
 		full.disk.SetFull(true)
 		w.move(g, 1, 2, 4)
 		w.until(func() bool { return !full.hasDirectory(g) }, "room")
 		w.settled("t", 1, 2, 4)
-		if dies {
+		if dies == "before the return" {
 			full.crash()
 			full.start()
 		}
 		w.move(g, 1, 2, 3)
 		w.sleep(10 * time.Second)
+		if dies == "after the return" {
+			full.crash()
+			full.start()
+			w.sleep(10 * time.Second)
+		}
 		full.disk.SetFull(false)
 		full.disk.SetCapacity(0)
 		w.settled("t", 1, 2, 3)
+		if full.traced(env.EventDamaged) > 0 {
+			t.Errorf("a node that dies %s has reported damage", dies)
+		}
 	}
 }
