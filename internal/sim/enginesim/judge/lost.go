@@ -104,9 +104,9 @@ func Describe(d diskmodel.Damage) string {
 	return fmt.Sprintf("%s in %s at %d", d.Kind, d.Name, d.Off)
 }
 
-// LostBatch looks for a batch that no replica of a group has whole any more, because of damage to each of
-// their disks. It returns a text that names the batch and the damage, or "" if there is none. It looks only at
-// segments with offsets from `from` up to, but not including, `end`.
+// LostBatch looks for a batch that no replica of a group has whole any more, because each of them is
+// damaged there or has never got it. It returns a text that names the batch and the damage, or "" if there is
+// none. It looks only at segments with offsets from `from` up to, but not including, `end`.
 //
 // Replicas may be damaged in different batches of a segment. This is no loss, because each batch is then
 // whole on some disk.
@@ -156,7 +156,7 @@ func (g *Group) Segments() (longest []wal.SegmentInfo) {
 	return longest
 }
 
-// lostIn returns the first batch of a segment that every replica lacks because of damage, or "".
+// lostIn returns the first batch of a segment that every replica lacks, or "".
 func (g *Group) lostIn(s wal.SegmentInfo) string {
 	copies := make([]segmentFile, len(g.Copies))
 	for i, r := range g.Copies {
@@ -222,10 +222,10 @@ func (c *Copy) segmentFile(id env.GroupID, base int64) segmentFile {
 }
 
 // batch returns the header of the batch at the position pos, if the batch is whole. If not, it
-// returns the damage to the disk that explains it. Without such damage, both results are empty.
+// returns why: the disk is damaged, or the replica is behind. Without such a reason, both results are empty.
 func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 	if pos >= int64(len(f.content)) {
-		return record.Header{}, cmp.Or(f.missing, f.damage(pos, 1))
+		return record.Header{}, cmp.Or(f.missing, f.damage(pos, 1), f.copy.endsBefore(next))
 	}
 	if damage := f.damage(pos, record.HeaderBytes); damage != "" {
 		return record.Header{}, damage
@@ -242,6 +242,14 @@ func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 		return record.Header{}, ""
 	}
 	return h, ""
+}
+
+// endsBefore says so if the replica's log is open and has not reached an offset, and returns "" otherwise.
+func (c *Copy) endsBefore(offset int64) string {
+	if n := len(c.Segments); n > 0 && c.Segments[n-1].End <= offset {
+		return fmt.Sprintf("its log ends at offset %d", c.Segments[n-1].End)
+	}
+	return ""
 }
 
 // damage describes the damage to n bytes at the position pos.
