@@ -271,7 +271,9 @@ func (l *Log) Seal(nowMs, segmentMs int64) []byte {
 		l.since = activeSince{base: s.Base}
 		l.readBegin(s, nowMs)
 	}
-	if !l.since.known || nowMs-l.since.ms < segmentMs {
+	// The time of day may have been set back since then.
+	ageMs := max(nowMs-l.since.ms, (l.env.Clock.Monotonic() - s.addedAt).Milliseconds())
+	if !l.since.known || ageMs < segmentMs {
 		return nil
 	}
 	return []byte{kindSeal, sealVersion}

@@ -58,3 +58,17 @@ func TestSealCountsFromTheFirstBatch(t *testing.T) {
 		}
 	}
 }
+
+func TestASegmentEndsOnTimeAlthoughTheTimeOfDayGoesBack(t *testing.T) {
+	_, p := fresh(t, 3, 4096)
+	b := record.NewBuilder(1000 * hourMs)
+	b.Add(1000*hourMs, nil, []byte("v"))
+	p.log.Apply(machine.Entry{Index: 1, Term: 1, Data: wal.AppendBatchCommand(nil, b.Build())})
+	if p.log.Seal(1000*hourMs, hourMs) != nil {
+		t.Error("a new segment ends")
+	}
+	p.mount.now += time.Hour
+	if p.log.Seal(900*hourMs, hourMs) == nil {
+		t.Error("a segment of an hour does not end")
+	}
+}
