@@ -43,6 +43,7 @@ type call struct {
 	wait     time.Duration
 	deadline time.Duration // on the monotonic clock
 	turn     int           // index of the node that is asked next if the leader is not known
+	next     env.NodeID    // that node, once the operation has asked nodes in turn; 0 before
 	place    int           // index in client.live, or -1 after the operation has ended
 	serial   int           // number of the current attempt; answers to other attempts are ignored
 	asked    bool          // whether an attempt is in flight; if not, the operation waits for one
@@ -118,6 +119,9 @@ func (op *call) pick() env.NodeID {
 	}
 	op.turn %= len(nodes) // the list may have become shorter
 	if op.out.Attempts == 1 {
+		if i := slices.Index(nodes, op.client.leaders.resume(op.key)); i >= 0 {
+			op.turn = i
+		}
 		op.turn = op.client.silent.skip(nodes, op.turn)
 	}
 	node := nodes[op.turn]
@@ -128,6 +132,7 @@ func (op *call) pick() env.NodeID {
 		node = nodes[op.turn]
 		op.turn = (op.turn + 1) % len(nodes)
 	}
+	op.next = nodes[op.turn]
 	return node
 }
 
@@ -310,6 +315,7 @@ func (op *call) finish(code engine.Code) {
 	op.out.Unknown = code != engine.None && op.out.UnknownAttempts > 0
 	if code != engine.None {
 		op.client.silent.operationFailed(&op.out)
+		op.client.leaders.interrupt(op.key, op.next)
 	}
 	if op.place >= 0 {
 		op.client.end(op)

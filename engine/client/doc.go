@@ -23,7 +23,8 @@
 // leader is known, the nodes are asked in turn, beginning with one whose last request has not timed out.
 //
 // If the known leader does not answer, the client asks the other nodes in turn, until one of them
-// answers as the leader or names another leader. Normally, the client accepts only a leader with a
+// answers as the leader or names another leader. If an operation fails before that, the next one
+// for the partition goes on with the next node. Normally, the client accepts only a leader with a
 // newer epoch. But if the topic was deleted and created again, its epochs have started from the
 // beginning. So while the known leader does not answer, the client also accepts a leader with an
 // older epoch. It asks that leader only after a pause, because the answer that named the leader may

@@ -16,6 +16,7 @@ type leader struct {
 	node  env.NodeID
 	epoch int32
 	doubt bool
+	next  env.NodeID // during the doubt, the node that a failed operation would have asked next; 0 if there is none
 
 	// The fields `past` and `pastEpoch` are the previous leader and its epoch. They are set only if
 	// hintInDoubt has replaced this leader by one whose epoch is not newer. A late answer that
@@ -89,6 +90,22 @@ func (l *leaders) doubts(key partitionKey, node env.NodeID) {
 		at.doubt = true
 		l.known[key] = at
 	}
+}
+
+// interrupt notes where a failed operation has left the search for a leader that is in doubt. If the next one began
+// elsewhere, a dead node could end each of them before the node behind it is asked.
+func (l *leaders) interrupt(key partitionKey, next env.NodeID) {
+	if at := l.known[key]; at.doubt {
+		at.next = next
+		l.known[key] = at
+	}
+}
+
+// resume returns the node with which an interrupted search goes on, or 0. Only one operation gets it.
+func (l *leaders) resume(key partitionKey) env.NodeID {
+	next := l.known[key].next
+	l.interrupt(key, 0)
+	return next
 }
 
 func (l *leaders) put(key partitionKey, to leader) {

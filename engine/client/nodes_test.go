@@ -64,3 +64,19 @@ func TestASilentNodeDoesNotHideAnother(t *testing.T) {
 		t.Errorf("asked %v, want %v", w.asked, want)
 	}
 }
+
+// TestTheNextOperationContinuesASearch checks that the node after a dead one is asked at once, although each produce
+// ends at the dead one, and the other nodes only name the leader that is in doubt.
+func TestTheNextOperationContinuesASearch(t *testing.T) {
+	silent := step{after: never}
+	follows := refuse(engine.NotLeaderOrFollower, 1, 4)
+	five := func(c *client.Config) { c.Nodes = []env.NodeID{1, 2, 3, 4, 5} }
+	w := start(five, ack(6), silent, follows, follows, silent, ack(7))
+	for range 4 {
+		w.produce(t, time.Minute)
+	}
+	want := []string{"produce 1", "produce 1", "produce 3", "produce 4", "produce 5", "produce 1"}
+	if !slices.Equal(w.asked, want) {
+		t.Errorf("asked %v, want %v", w.asked, want)
+	}
+}
