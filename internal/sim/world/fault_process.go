@@ -91,7 +91,6 @@ func beginPause(w *World, _ *schedule.Fault, targets []*Machine) {
 func endPause(_ *World, _ *schedule.Fault, targets []*Machine) {
 	for _, m := range targets {
 		m.paused--
-		m.resumedNs = m.Local()
 		m.resume()
 	}
 }

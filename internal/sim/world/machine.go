@@ -178,6 +178,7 @@ func (m *Machine) pause() {
 // resume lets the process run again if no fault pauses it any more.
 func (m *Machine) resume() {
 	if m.paused == 0 && m.process != nil {
+		m.resumedNs = m.Local()
 		m.w.Watch.Resumed(m)
 		m.process.Loop.Resume()
 	}
