@@ -34,6 +34,9 @@ type library struct {
 
 	asksAtOnce     bool // an error ends the pause between two requests for metadata
 	takesEqualHint bool // the leader that a refusal names counts even if its epoch is not newer
+	// forgetsUnlisted means that the producer forgets its leader and the epoch if an answer lacks that node.
+	// Otherwise it returns to this leader when a later answer has it again.
+	forgetsUnlisted bool
 	// parks means that a batch waits for metadata with a leader after every refusal that names none. Such a producer has
 	// separate connections for metadata, and does not ask only because a connection has ended.
 	parks bool
@@ -49,7 +52,7 @@ var libraries = [...]library{
 		retry:     backoff{first: 100 * time.Millisecond, most: time.Second, lessPercent: 20, morePercent: 20},
 		refresh:   backoff{first: 100 * time.Millisecond, most: time.Second, lessPercent: 20, morePercent: 20},
 		reconnect: backoff{first: 100 * time.Millisecond, most: 10 * time.Second, lessPercent: 25, morePercent: 50},
-		rescan:    time.Second, redialMemory: 10 * time.Second, asksAtOnce: true, takesEqualHint: true,
+		rescan:    time.Second, redialMemory: 10 * time.Second, asksAtOnce: true, takesEqualHint: true, forgetsUnlisted: true,
 	},
 	// Apache Kafka 4, package org.apache.kafka.clients. ProducerConfig.java and CommonClientConfigs.java have the times.
 	// NetworkClient.java (commit 00b37a85) chooses nodes, and Metadata.java (00b63173) has the pauses and the epochs.

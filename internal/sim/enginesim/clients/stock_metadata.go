@@ -17,7 +17,8 @@ import (
 // lasts until metadata expires, which takes five minutes in all three libraries.
 type stockMetadata struct {
 	brokers []env.NodeID // as the last answer has advertised them; nil while the producer uses its bootstrap addresses
-	leader  env.NodeID   // 0 if there is none
+	leader  env.NodeID   // 0 if there is none, or if it is not among the brokers
+	named   env.NodeID   // the leader, even if it is not among the brokers
 	epoch   int32
 
 	wanted     bool
@@ -166,13 +167,24 @@ func (p *stockProducer) takeLeader(leader env.NodeID, epoch int32) bool {
 			p.batch.parked = false
 		}
 	} else if epoch >= 0 && epoch < m.epoch {
-		if !slices.Contains(m.brokers, m.leader) {
-			m.leader = 0
-		}
-		return m.leader != 0
+		return p.keepLeader()
 	}
 	p.follow(leader, epoch)
 	return leader != 0
+}
+
+// keepLeader is called for an answer with an old epoch. It reports whether the answer has the address of the known leader.
+func (p *stockProducer) keepLeader() bool {
+	m := &p.known
+	if slices.Contains(m.brokers, m.named) {
+		m.leader = m.named
+		return true
+	}
+	if m.leader != 0 && p.library.forgetsUnlisted {
+		p.follow(0, -1)
+	}
+	m.leader = 0
+	return false
 }
 
 // takeHint is called with the leader that a refusal names. It reports whether the producer follows it.
@@ -195,6 +207,7 @@ func (p *stockProducer) follow(leader env.NodeID, epoch int32) {
 		p.batch.retryNs = 0
 	}
 	m.leader = leader
+	m.named = leader
 	m.epoch = epoch
 }
 
