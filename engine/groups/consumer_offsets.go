@@ -7,6 +7,9 @@ package groups
 func (c *Coordinator) mayCommitConsumer(r *CommitRequest) Code {
 	members := c.consumerState(r.Group)
 	if r.Generation < 0 && len(members.Members) == 0 {
+		if len(c.replicatedConsumers(r.Group).Members) > 0 {
+			return CoordinatorNotAvailable // the last member is just leaving, and that may still fail
+		}
 		return OK
 	}
 	m := members.Find(r.Member)
@@ -38,6 +41,14 @@ func (c *Coordinator) outdated(r *CommitRequest, o *Offset) bool {
 func (c *Coordinator) consumerState(id string) *Consumers {
 	if g := c.consumers[id]; g != nil {
 		return &g.now
+	}
+	return &Consumers{}
+}
+
+// replicatedConsumers is like consumerState, but without the changes that are not replicated yet.
+func (c *Coordinator) replicatedConsumers(id string) *Consumers {
+	if g := c.host.State().Group(id); g != nil && g.Consumers != nil {
+		return g.Consumers
 	}
 	return &Consumers{}
 }

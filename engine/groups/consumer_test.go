@@ -540,6 +540,26 @@ func TestOffsetsOfReaders(t *testing.T) {
 	}
 }
 
+// The removal of a member may still fail, and the member then goes on with the offsets that a tool has changed.
+func TestAToolWaitsUntilTheLastReaderHasLeft(t *testing.T) {
+	w := newWorld(t)
+	w.topics.put("t", 1)
+	a := w.reader("a", "t").start()
+	w.sleep(time.Second)
+	w.slow = true
+	a.leave(-1)
+	w.sleep(time.Second)
+	w.slow = false
+	offsets := []groups.Offset{{Topic: "t", Offset: 7}}
+	var committed, forgotten []groups.Code
+	w.c.Commit(groups.CommitRequest{Group: "g", Generation: -1, Offsets: offsets}, func(c []groups.Code) { committed = c })
+	w.c.Forget("g", offsets, func(c []groups.Code, _ groups.Code) { forgotten = c })
+	w.sleep(time.Millisecond)
+	if committed[0] != groups.CoordinatorNotAvailable || forgotten[0] != groups.GroupSubscribedToTopic {
+		t.Errorf("the commit gets %v, and the deletion %v", committed, forgotten)
+	}
+}
+
 // TestACommitWithAnEarlierEpoch checks that a member may commit offsets of partitions that it has kept,
 // although the group has begun a new epoch meanwhile.
 func TestACommitWithAnEarlierEpoch(t *testing.T) {

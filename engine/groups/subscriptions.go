@@ -11,7 +11,8 @@ import (
 // read the subscriptions in such a group.
 func (c *Coordinator) readTopics(id string) (reads func(topic string) bool, known bool) {
 	if g := c.consumers[id]; g != nil {
-		return g.now.reads(), true
+		now, before := g.now.reads(), c.replicatedConsumers(id).reads() // the change between them may still fail
+		return func(topic string) bool { return now(topic) || before(topic) }, true
 	}
 	g := c.groups[id]
 	switch {
