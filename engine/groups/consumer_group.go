@@ -83,6 +83,15 @@ func (c *Coordinator) consumerGroup(id string) *consumerGroup {
 	return g
 }
 
+// noticeLateMembers gives sessions to members whose entry was applied after their request to join had failed. If they
+// do not try again, they would otherwise stay for ever.
+func (c *Coordinator) noticeLateMembers(id string) {
+	if c.consumers[id] == nil && len(c.replicatedConsumers(id).Members) > 0 {
+		c.consumerGroup(id)
+		c.arm()
+	}
+}
+
 // load replaces the group in memory by the replicated state. Members that this coordinator did not
 // know get a new session.
 func (g *consumerGroup) load() {

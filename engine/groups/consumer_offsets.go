@@ -5,6 +5,7 @@ package groups
 // response with its newest epoch may still be on the way. The method `outdated` then checks each
 // offset.
 func (c *Coordinator) mayCommitConsumer(r *CommitRequest) Code {
+	c.noticeLateMembers(r.Group)
 	members := c.consumerState(r.Group)
 	if r.Generation < 0 && len(members.Members) == 0 {
 		if len(c.replicatedConsumers(r.Group).Members) > 0 {

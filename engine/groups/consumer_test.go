@@ -550,13 +550,31 @@ func TestAToolWaitsUntilTheLastReaderHasLeft(t *testing.T) {
 	a.leave(-1)
 	w.sleep(time.Second)
 	w.slow = false
-	offsets := []groups.Offset{{Topic: "t", Offset: 7}}
-	var committed, forgotten []groups.Code
-	w.c.Commit(groups.CommitRequest{Group: "g", Generation: -1, Offsets: offsets}, func(c []groups.Code) { committed = c })
-	w.c.Forget("g", offsets, func(c []groups.Code, _ groups.Code) { forgotten = c })
-	w.sleep(time.Millisecond)
-	if committed[0] != groups.CoordinatorNotAvailable || forgotten[0] != groups.GroupSubscribedToTopic {
+	var forgotten []groups.Code
+	w.c.Forget("g", []groups.Offset{{Topic: "t"}}, func(codes []groups.Code, _ groups.Code) { forgotten = codes })
+	committed := w.commitAsTool()
+	if committed != groups.CoordinatorNotAvailable || forgotten[0] != groups.GroupSubscribedToTopic {
 		t.Errorf("the commit gets %v, and the deletion %v", committed, forgotten)
+	}
+}
+
+func TestAReaderWhoseEntryIsAppliedLateLosesItsSession(t *testing.T) {
+	w := newWorld(t)
+	w.topics.put("t", 1)
+	w.late = true
+	join := groups.ConsumerRequest{
+		Group: "g", Member: "a", RebalanceMs: 1000, Names: []string{"t"}, Owned: []groups.Partition{},
+	}
+	w.c.ConsumerHeartbeat(join, func(groups.ConsumerResponse) {})
+	w.sleep(time.Second)
+	w.late = false
+	w.apply()
+	if code := w.commitAsTool(); code != groups.UnknownMemberID {
+		t.Errorf("during the session: %v", code)
+	}
+	w.sleep(time.Minute)
+	if code := w.commitAsTool(); code != groups.OK {
+		t.Errorf("after the session: %v", code)
 	}
 }
 

@@ -335,6 +335,10 @@ func (c *Coordinator) mayCommit(r *CommitRequest) Code {
 	case g == nil && stored == nil && r.Generation >= 0 && r.KnowsEpochs:
 		return GroupIDNotFound
 	case r.Generation < 0 && (g == nil || len(g.members) == 0):
+		if stored.mayResume() {
+			c.repeatEmptying(stored)
+			return CoordinatorNotAvailable
+		}
 		return OK
 	case g == nil:
 		return IllegalGeneration

@@ -114,10 +114,10 @@ func (c *Coordinator) expireGroup(g *Group, nowMs int64) {
 	id := g.ID
 	old := func(ms int64) bool { return nowMs-ms > c.host.Retention.Milliseconds() }
 	ignore := func(Code) {}
+	c.noticeLateMembers(id)
 	unused := (c.groups[id] == nil || len(c.groups[id].members) == 0) && c.consumers[id] == nil
 	if unused && len(g.Members) > 0 {
-		// The last member has left, but the entry that should say so was not replicated.
-		c.replicate(id, put{&Group{ID: id, ProtocolType: g.ProtocolType, Generation: c.lastGeneration(id), EmptySinceMs: c.host.NowMs()}}, ignore)
+		c.repeatEmptying(g)
 		return
 	}
 	reads, known := c.readTopics(id)
@@ -141,4 +141,17 @@ func (c *Coordinator) expireGroup(g *Group, nowMs int64) {
 	for some := range slices.Chunk(gone, forgotten) {
 		c.replicate(id, forget{id, some}, ignore)
 	}
+}
+
+// repeatEmptying is called if the last member has left a group, but the entry that should say so was not replicated.
+func (c *Coordinator) repeatEmptying(g *Group) {
+	empty := &Group{
+		ID: g.ID, ProtocolType: g.ProtocolType, Generation: c.lastGeneration(g.ID), EmptySinceMs: c.host.NowMs(),
+	}
+	c.replicate(g.ID, put{empty}, func(Code) {})
+}
+
+// mayResume reports whether another coordinator would let members of the classic protocol go on. The group may be nil.
+func (g *Group) mayResume() bool {
+	return g != nil && slices.ContainsFunc(g.Members, func(m Member) bool { return m.SessionMs > 0 })
 }

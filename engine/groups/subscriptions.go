@@ -11,13 +11,15 @@ import (
 // read the subscriptions in such a group.
 func (c *Coordinator) readTopics(id string) (reads func(topic string) bool, known bool) {
 	if g := c.consumers[id]; g != nil {
-		now, before := g.now.reads(), c.replicatedConsumers(id).reads() // the change between them may still fail
+		now := g.now.reads()
+		before := c.replicatedConsumers(id).reads() // the change between them may still fail
 		return func(topic string) bool { return now(topic) || before(topic) }, true
 	}
 	g := c.groups[id]
 	switch {
 	case g == nil || len(g.members) == 0:
-		return func(string) bool { return false }, true
+		mayResume := c.host.State().Group(id).mayResume()
+		return func(string) bool { return mayResume }, true
 	case g.protocolType != consumerType:
 		return nil, false
 	}
