@@ -25,6 +25,8 @@ type lead struct {
 	node  env.NodeID
 	epoch uint64
 	isr   []env.NodeID
+
+	placed bool // when the report arrived, this node's metadata allowed the leader a replica
 }
 
 const (
@@ -135,6 +137,8 @@ func (m *managed) receiveLeaders(from env.NodeID, data []byte) {
 			m.n.drop(drops.MessageMalformed, from)
 			break
 		}
+		p := m.current().Partition(g)
+		l.placed = p != nil && (slices.Contains(p.Wish, from) || p.Moving())
 		if was := m.leadersElsewhere[g]; l.epoch >= was.epoch && !m.wasDeleted(g) {
 			m.leadersElsewhere[g] = l
 		}

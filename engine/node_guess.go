@@ -62,19 +62,26 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 // in the group learns of a new leader only from that leader, and the link between them may be broken.
 func (n *Node) mayStillLead(p *PartitionStatus, now time.Duration) bool {
 	leader := p.Leader
-	unheard := func(node env.NodeID) bool { return n.peers.MayServeUnheard(node, now) }
 	switch {
 	case leader == n.cfg.Node:
 		return true
-	case leader == 0:
+	case leader == 0, n.hasMovedAway(p, now):
 		return false
-	case !slices.Contains(p.Replicas, leader) && !n.isMoving(p.Group) && slices.ContainsFunc(p.Replicas, unheard):
-		// Its replica has moved away. If all replicas are heard, it is rather this node's list of them that is old.
-		return false
-	case unheard(leader):
+	case n.peers.MayServeUnheard(leader, now):
 		return now-n.peers.HeardAt(leader) < peers.OfflineAfter && !n.peers.ClosedItsPortUnheard(leader, now)
 	}
 	return n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader)
+}
+
+// hasMovedAway reports whether the last leader that this node has heard of has no replica any more. If the metadata
+// here has none for it, either that or the leader's report is outdated. The report is, if the metadata has changed
+// after it, or if the next leader may be unable to send one.
+func (n *Node) hasMovedAway(p *PartitionStatus, now time.Duration) bool {
+	if slices.Contains(p.Replicas, p.Leader) || n.isMoving(p.Group) {
+		return false
+	}
+	return (n.managed != nil && n.managed.leadersElsewhere[p.Group].placed) ||
+		slices.ContainsFunc(p.Replicas, func(node env.NodeID) bool { return n.peers.MayServeUnheard(node, now) })
 }
 
 func inTurn(nodes []env.NodeID, now time.Duration) env.NodeID {

@@ -240,7 +240,9 @@ func TestANodeWithOldMetadataBelievesTheReportOfALeader(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)
 	controller := w.leader()
 	others := slices.DeleteFunc(slices.Clone(w.nodes), func(h *host) bool { return h == controller })
-	old, next, outsider := others[0], others[1], others[2]
+	old := others[0]
+	next := others[1]
+	outsider := others[2]
 	w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{old.id}}})
 	w.until(func() bool { return outsider.names("t") == old.id }, "first leader")
 	outsider.disk.Stall(w.k.Now() + int64(time.Minute))
@@ -248,6 +250,19 @@ func TestANodeWithOldMetadataBelievesTheReportOfALeader(t *testing.T) {
 	w.move(old.partition("t").Group, next.id)
 	w.until(func() bool { return w.leads(next.id, "t") }, "end of the move")
 	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
+		t.Errorf("it named no real leader for %v", outage)
+	}
+}
+
+func TestANodeThatHasMissedTheReportAfterAMoveNamesTheNewReplica(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	old, next, outsider := w.roles()
+	w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{old.id}}})
+	w.until(func() bool { return outsider.names("t") == old.id }, "first leader")
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
+	w.move(old.partition("t").Group, next.id)
+	w.until(func() bool { return w.leads(next.id, "t") }, "end of the move")
+	if outage := w.longestOutage("t", 9*time.Second, outsider); outage > 2*time.Second {
 		t.Errorf("it named no real leader for %v", outage)
 	}
 }
