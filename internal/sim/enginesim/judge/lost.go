@@ -28,6 +28,7 @@ type Copy struct {
 	Disk     world.Disk
 	Segments []wal.SegmentInfo       // nil if the replica's log is not open
 	Status   *engine.PartitionStatus // nil if the node does not serve
+	End      *int64                  // where the log would end with all entries of its journal; nil if unknown
 
 	Blank       bool // the disk was lost, and the new one is not formatted yet
 	Reformatted bool // the disk was lost, and the new one was formatted
@@ -244,10 +245,10 @@ func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 	return h, ""
 }
 
-// endsBefore says so if the replica's log is open and has not reached an offset, and returns "" otherwise.
+// endsBefore says so if neither the replica's log nor its journal has reached an offset, and returns "" otherwise.
 func (c *Copy) endsBefore(offset int64) string {
-	if n := len(c.Segments); n > 0 && c.Segments[n-1].End <= offset {
-		return fmt.Sprintf("its log ends at offset %d", c.Segments[n-1].End)
+	if c.End != nil && *c.End <= offset {
+		return fmt.Sprintf("its entries end at offset %d", *c.End)
 	}
 	return ""
 }

@@ -18,19 +18,19 @@ func TestABatchIsLostIfTheOnlyGoodDiskHasNeverGotIt(t *testing.T) {
 	segments := []wal.SegmentInfo{{Name: name, Base: 10, End: 11, Bytes: 100}}
 	for _, c := range []struct {
 		about string
-		other []wal.SegmentInfo
+		end   *int64
 		lost  bool
 	}{
-		{"is behind", []wal.SegmentInfo{{End: 10}}, true},
-		{"has the batch in memory", segments, false},
-		{"is not open", nil, false},
+		{"is behind", new(int64(10)), true},
+		{"has not applied the batch yet", new(int64(11)), false},
+		{"does not run", nil, false},
 	} {
 		g := Group{ID: 1, Copies: []Copy{
 			{Node: 1, Disk: rotten, Segments: segments},
-			{Node: 2, Disk: diskmodel.New(k, 2, diskmodel.Config{}), Segments: c.other},
+			{Node: 2, Disk: diskmodel.New(k, 2, diskmodel.Config{}), End: c.end},
 		}}
 		if proof := g.Unrecoverable(); strings.Contains(proof, "lost the batch at offset 10") != c.lost {
-			t.Errorf("if the other log %s, the proof is %q", c.about, proof)
+			t.Errorf("if the other replica %s, the proof is %q", c.about, proof)
 		}
 	}
 }

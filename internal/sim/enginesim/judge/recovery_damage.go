@@ -51,7 +51,8 @@ func harmless(r *view.Replica, area string, d diskmodel.Damage) bool {
 // isLost reports whether no disk has some batch of a segment whole any more, although Schedule.Beyond allows
 // that.
 func (c *Recovery) isLost(g *view.Group, from, end int64) bool {
-	return c.found.Excuses(checker.Convergence, unrecoverable, c.Schedule.Beyond && copies(g).LostBatch(from, end) != "")
+	lost := c.Schedule.Beyond && c.copies(g).LostBatch(from, end) != ""
+	return c.found.Excuses(checker.Convergence, unrecoverable, lost)
 }
 
 // Hidden reports whether a replica has damaged files that the engine could not repair. There are
@@ -94,7 +95,7 @@ func (c *Recovery) Unrecoverable() string {
 		if g.Unreplicated != nil || g.Deleted {
 			continue // an unreplicated partition may lose its only copy
 		}
-		if proof := copies(g).Unrecoverable(); proof != "" {
+		if proof := c.copies(g).Unrecoverable(); proof != "" {
 			lost = append(lost, proof)
 		}
 	}
@@ -133,7 +134,7 @@ func (c *Recovery) mayStay(d checker.Damage) bool {
 // that. The proof excuses the given oracle. Otherwise it returns "".
 func (c *Recovery) LostBatch(oracle string, g *view.Group) (proof string) {
 	if c.Schedule.Beyond {
-		proof = copies(g).LostBatch(0, math.MaxInt64)
+		proof = c.copies(g).LostBatch(0, math.MaxInt64)
 	}
 	c.found.Excuses(oracle, unrecoverable, proof != "")
 	return proof
@@ -173,7 +174,7 @@ func isNewest(h *view.Host, name string) bool {
 }
 
 // copies returns the members of a group with their disks, for proofs that data is lost.
-func copies(g *view.Group) *Group {
+func (c *Recovery) copies(g *view.Group) *Group {
 	all := &Group{ID: g.ID}
 	for _, r := range g.Members {
 		h := r.Host
@@ -184,6 +185,11 @@ func copies(g *view.Group) *Group {
 		if h.Serves() {
 			s := h.Status(g.ID)
 			one.Status = &s
+		}
+		if m := r.Current(); m != nil && c.model(g).Partition != nil {
+			if mark, known := c.model(g).At(max(m.Truth.End, m.Applied)); known {
+				one.End = &mark.End
+			}
 		}
 		all.Copies = append(all.Copies, one)
 	}
