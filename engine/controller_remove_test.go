@@ -69,12 +69,13 @@ func TestANodeThatHasMissedItsRemovalLeadsNothing(t *testing.T) {
 	}
 }
 
-// Nobody tells a removed node that the port of a restarted one has opened, so two removed nodes find only each other fit.
+// Nobody tells a removed node that the port of a restarted one has opened, so each finds only the other fit to lead.
 func TestTwoNodesThatHaveMissedTheirRemovalDoNotTradeAPartition(t *testing.T) {
 	w := kafkaCluster(t, 5, nil)
-	gone, staying, heir := w.nodes[:2], w.nodes[2:], w.nodes[2]
+	gone := w.nodes[:2]
+	heir := w.nodes[2]
 	links := func(change func(from, to netmodel.Addr)) {
-		for _, h := range staying {
+		for _, h := range w.nodes[2:] {
 			w.link(gone[0], h, change)
 			w.link(gone[1], h, change)
 		}

@@ -52,7 +52,8 @@ var libraries = [...]library{
 		retry:     backoff{first: 100 * time.Millisecond, most: time.Second, lessPercent: 20, morePercent: 20},
 		refresh:   backoff{first: 100 * time.Millisecond, most: time.Second, lessPercent: 20, morePercent: 20},
 		reconnect: backoff{first: 100 * time.Millisecond, most: 10 * time.Second, lessPercent: 25, morePercent: 50},
-		rescan:    time.Second, redialMemory: 10 * time.Second, asksAtOnce: true, takesEqualHint: true, forgetsUnlisted: true,
+		rescan:    time.Second, redialMemory: 10 * time.Second, asksAtOnce: true, takesEqualHint: true,
+		forgetsUnlisted: true,
 	},
 	// Apache Kafka 4, package org.apache.kafka.clients. ProducerConfig.java and CommonClientConfigs.java have the times.
 	// NetworkClient.java (commit 00b37a85) chooses nodes, and Metadata.java (00b63173) has the pauses and the epochs.

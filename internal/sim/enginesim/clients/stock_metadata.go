@@ -173,7 +173,7 @@ func (p *stockProducer) takeLeader(leader env.NodeID, epoch int32) bool {
 	return leader != 0
 }
 
-// keepLeader is called for an answer with an old epoch. It reports whether the answer has the address of the known leader.
+// keepLeader is called for an answer with an old epoch. It reports whether the answer lists the known leader.
 func (p *stockProducer) keepLeader() bool {
 	m := &p.known
 	if slices.Contains(m.brokers, m.named) {
