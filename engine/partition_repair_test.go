@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // staged returns the names of the files on a node's disk that were received but are not in use yet.
@@ -66,4 +67,34 @@ func TestDamageOnAllReplicasDelaysNoOtherRepair(t *testing.T) {
 	if took := time.Duration(w.k.Now() - found); took > 5*time.Second {
 		t.Errorf("the repair began after %v", took)
 	}
+}
+
+// The follower needs a snapshot, which the others cannot send before they have repaired their copies from its own.
+func TestABatchIsRepairedFromAFollowerThatHasOnlyAPartOfItsSegment(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		smallFiles(c)
+		c.ScrubBytes = 1 << 20
+		c.ScrubEvery = time.Second
+		c.Journal.FileBytes = 256 << 10
+		c.Journal.MaxBatchBytes = 128 << 10
+		c.Journal.RetainBytes = 0
+	})
+	w.formatAndStart()
+	n := w.fill(t, 0, 1)
+	w.whole(t)
+	w.sleep(time.Second)
+	behind := follower(w)
+	behind.crash()
+	n = w.fill(t, n, 600)
+	w.sleep(time.Second)
+	later := int64(1500) // each copy also lacks another batch, so that none can complete the follower's
+	w.eachOther(behind, func(h *host) {
+		h.disk.Rot(h.file(t, "groups/1/", ".log"), 700, 5)
+		h.disk.Rot(h.file(t, "groups/1/", ".log"), later, 5)
+		later += 1000
+	})
+	behind.start()
+	w.until(func() bool { return behind.traced(env.EventSnapshot) > 0 }, "snapshot")
+	w.whole(t)
+	w.holds(t, n)
 }

@@ -54,22 +54,28 @@ func (x *transfer) assemble(t *env.Task, whole error) error {
 }
 
 // readFrom returns a function that reads a part of the file from one node. If the node fails to answer, it
-// is not asked again.
+// is not asked again. One that lacks a part or cannot read it may still have others.
 func (x *transfer) readFrom(node env.NodeID) func(*env.Task, int64, int) ([]byte, error) {
 	var gone error
+	most := x.file.Bytes // the node's copy is no longer than this
 	return func(t *env.Task, off int64, n int) ([]byte, error) {
 		if gone != nil {
 			return nil, gone
 		}
 		piece := x.file
 		piece.Bytes = off + int64(n)
+		if piece.Bytes > most {
+			return nil, fmt.Errorf("node %d: %w", node, ErrGone)
+		}
 		d := x.download(Ref{}, piece, []env.NodeID{node}, off)
 		defer d.close()
 		b := make([]byte, 0, n)
 		for len(b) < n {
 			data, err := d.take(t, x.check)
 			if err != nil {
-				if !errors.Is(err, errDamaged) {
+				if errors.Is(err, ErrGone) {
+					most = piece.Bytes - 1
+				} else if !errors.Is(err, errDamaged) {
 					gone = err
 				}
 				return nil, err

@@ -50,6 +50,7 @@ type download struct {
 	err    error  // why the download failed
 
 	holders  []env.NodeID // nodes that have a copy, perhaps a damaged one
+	lacking  []env.NodeID // nodes that have no copy, or a shorter one
 	servedBy env.NodeID   // node that sent the first piece; reset when the download starts again
 	// mixed is true if the bytes come from several nodes, or partly from this node's disk. If the
 	// file's checksum is then wrong, it is unknown which copy is damaged.
@@ -320,6 +321,7 @@ func (d *download) answer(from env.NodeID, o *wire.Control) bool {
 	case o.Code == wire.Busy:
 		d.handleBusy(p, from)
 	case o.Code == wire.Gone:
+		d.lacking = append(d.lacking, from)
 		d.drop(from, fmt.Errorf("node %d: %w", from, ErrGone))
 	case o.Code == wire.Damaged:
 		d.holds(from)
@@ -354,6 +356,17 @@ func (d *download) holds(node env.NodeID) {
 	if !slices.Contains(d.holders, node) {
 		d.holders = append(d.holders, node)
 	}
+}
+
+// copies returns the nodes whose copies are worth putting together. If any node has one, the beginning of the file on a
+// replica that is behind may help, too.
+func (d *download) copies() []env.NodeID {
+	if len(d.holders) > 0 {
+		for _, node := range d.lacking {
+			d.holds(node)
+		}
+	}
+	return d.holders
 }
 
 func (d *download) accept(p *piece, q question, from env.NodeID, o *wire.Control) {

@@ -93,7 +93,7 @@ func (x *transfer) receive(t *env.Task, p *part) error {
 	d := x.download(Ref{}, p.info, x.sources(), p.have)
 	d.pace = x.pace
 	defer func() {
-		x.holders = d.holders
+		x.holders = d.copies()
 		d.close()
 	}()
 	for {
