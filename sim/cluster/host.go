@@ -130,7 +130,6 @@ func (h *host) kill() {
 	if c.Schedule.Managed && p.node != nil {
 		// The next process may run a new group from its journal before it has applied the metadata about it again.
 		c.tracker.learn(p.node.Cluster())
-		c.tracker.learnDeletions(p.node.Cluster())
 	}
 	c.judge.Events.Ends(h.Host)
 	h.process, h.Process, h.killed = nil, nil, p

@@ -56,14 +56,6 @@ func (t *tracker) learn(s *metadata.State) {
 	}
 }
 
-// learnDeletions marks the groups that are deleted in the metadata of a process that ends. After a restart of all
-// nodes, none may know of that for a while, although one has already removed the files.
-func (t *tracker) learnDeletions(s *metadata.State) {
-	for _, g := range t.c.Groups[view.MetadataGroup:] {
-		g.Deleted = g.Deleted || (s != nil && s.Verdict(g.ID) == metadata.Drop)
-	}
-}
-
 // describe fills a new group with the metadata of its partition.
 func (t *tracker) describe(g *view.Group, s *metadata.State, p *metadata.Partition) {
 	g.Part = engine.Partition{Group: g.ID, Topic: s.TopicByID(p.Topic).Name, Partition: p.Number, Unreplicated: p.Unreplicated}

@@ -107,6 +107,9 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 
 // deleted reports whether the partition of a group was deleted. The field Group.Deleted follows the metadata with a delay.
 func (c *Events) deleted(h *view.Host, g *view.Group) bool {
+	if *c.dropped.of(g) {
+		return true
+	}
 	if g.Deleted || !c.Schedule.Managed || g.IsMetadata || !h.RunsNode() {
 		return g.Deleted
 	}
