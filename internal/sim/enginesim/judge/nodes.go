@@ -8,13 +8,11 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/ship"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -26,6 +24,8 @@ type Events struct {
 	invalid  perProcess[bool]       // a violation was reported because a partition of the node is in an invalid state
 	shown    perMember[SharedState] // the state that observeState has reported last
 	dropped  perGroup[bool]         // a process that has ended knew that the partition is deleted
+
+	unemptied []hostFile // the journal files that a full disk has refused to empty
 }
 
 // judgeEvent passes an event to the oracle complete-events.
@@ -141,26 +141,6 @@ func (c *Events) checkPartitions(h *view.Host) {
 			c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d: %v", h.ID, err))
 		}
 	}
-}
-
-// MeasureJournal reports the size of the journal to the oracles whenever one of
-// its files was created, renamed or extended.
-func (c *Events) MeasureJournal(h *view.Host, s diskmodel.Step) {
-	if !strings.HasPrefix(s.Name, view.JournalDir+"/") || s.Err != nil {
-		return
-	}
-	grew := s.Kind == diskmodel.StepOpen && s.Made || s.Kind == diskmodel.StepRename || s.Kind == diskmodel.StepTruncate ||
-		s.Kind == diskmodel.StepWrite && h.Disk().Size(s.Name) == s.Off+int64(s.Bytes)
-	if !grew {
-		return
-	}
-	cfg := &c.Journals
-	bytes := h.Disk().SizeOf(view.JournalDir)
-	c.probes.ReachIf(bytes >= cfg.MaxBytes, probes.JournalAtLimit)
-	c.probes.ReachIf(bytes >= cfg.MaxBytes && !h.Serves(), probes.RecoveredAtLimit)
-	c.monitor.ObserveJournal(checker.JournalSize{
-		AtNs: c.Now(), Node: uint64(h.ID), Bytes: bytes, Bound: cfg.MaxBytes + int64(cfg.Spares)*cfg.FileBytes,
-	})
 }
 
 // JudgeFetched checks that a fetched state can be loaded, and has what the leader had applied before the request.
