@@ -588,9 +588,27 @@ func TestAToolWaitsUntilTheLastMemberHasLeft(t *testing.T) {
 	w.refuse = groups.OK
 	var forgotten []groups.Code
 	w.c.Forget("g", []groups.Offset{{Topic: "t"}}, func(codes []groups.Code, _ groups.Code) { forgotten = codes })
+	w.sleep(time.Millisecond)
 	first := w.commitAsTool()
 	second := w.commitAsTool()
 	if forgotten[0] != groups.GroupSubscribedToTopic || first != groups.CoordinatorNotAvailable || second != groups.OK {
 		t.Errorf("the deletion gets %v, and the commits %v and %v", forgotten, first, second)
+	}
+}
+
+func TestAToolDoesNotSetAGenerationBack(t *testing.T) {
+	w := newWorld(t)
+	a := w.consumer("")
+	w.sleep(7 * time.Second)
+	w.share(a)
+	a.stopped = true
+	w.slow = true
+	w.sleep(11 * time.Second)
+	w.commitAsTool()
+	for _, replicate := range w.waiting {
+		replicate()
+	}
+	if got := w.state.Group("g").Generation; got <= a.generation {
+		t.Errorf("the group is empty in generation %d, and had a member in %d", got, a.generation)
 	}
 }
