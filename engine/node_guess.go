@@ -73,9 +73,9 @@ func (n *Node) mayStillLead(p *PartitionStatus, now time.Duration) bool {
 	return n.peers.FramesArrive(leader, now) && !n.hasClosedPort(leader)
 }
 
-// hasMovedAway reports whether the last leader that this node has heard of has no replica any more. If the metadata
-// here has none for it, either that or the leader's report is outdated. The report is, if the metadata has changed
-// after it, or if the next leader may be unable to send one.
+// hasMovedAway reports whether the last leader that this node has heard of has no replica any more. The metadata alone
+// does not prove that, because it may be older than the leader's report. So it counts only if it has changed since
+// that report, or if a replica cannot reach this node to send a newer one.
 func (n *Node) hasMovedAway(p *PartitionStatus, now time.Duration) bool {
 	if slices.Contains(p.Replicas, p.Leader) || n.isMoving(p.Group) {
 		return false
