@@ -104,11 +104,13 @@ func TestRequestsThatReleaseFilesPassTheLimit(t *testing.T) {
 
 // fillToTheLastSlot lets group 1 keep so many files that only one more is allowed, and lets an entry wait for that file.
 func (n *node) fillToTheLastSlot() (last uint64, next *bool) {
-	last, _ = n.fillToTheLimit(large)
-	n.crash(-1)
-	n.guardLimit(nil)
-	n.open()
-	n.j.Laggards(3)
+	last, next = n.fillToTheLimit(large)
+	n.now += 5 * time.Second
+	n.j.ReleaseSurplus()
+	if n.settle(); !*next {
+		n.tb.Fatalf("the journal has not taken the slot that it holds back for Open")
+	}
+	last++
 	for {
 		n.j.View(1).SetApplied(last)
 		if next = n.appendsNow(1, last+1, large); !*next {
@@ -185,6 +187,49 @@ func TestRestartsLeaveRoomToMoveUncommittedEntries(t *testing.T) {
 	if n.settle(); n.j.Stats().Files != 1 || n.j.Stats().QueueLength > 0 {
 		t.Errorf("%+v", n.j.Stats())
 	}
+}
+
+// TestUncommittedEntriesThatGrowCanStillBeMoved appends entries that are never committed before and after each of three
+// crashes, for as long as the journal admits them. The other group has filled more and more files before.
+func TestUncommittedEntriesThatGrowCanStillBeMoved(t *testing.T) {
+	for _, early := range []uint64{1, 4, 8, 12} {
+		for applied := uint64(1); applied < 48; applied++ {
+			n := newNode(t, 1, tightConfig(), 2)
+			n.open()
+			n.guardLimit(nil)
+			n.j.Laggards(3)
+			n.appendAdmitted(2, early)
+			last := n.appendAdmitted(1, applied)
+			n.j.Append(1, journal.HardState{Term: 1, Commit: last}, nil, nil)
+			for range 3 {
+				n.j.View(1).SetApplied(last)
+				n.appendAdmitted(2, 6)
+				n.crash(-1)
+				n.guardLimit(nil)
+				n.open()
+				n.j.Laggards(3)
+			}
+			n.j.View(1).SetApplied(last)
+			n.j.Checkpointed(1, 1, last, 1)
+			n.appendAdmitted(2, 6)
+			n.j.ReleaseSurplus()
+			if n.settle(); n.j.Stats().QueueLength > 0 {
+				t.Errorf("%d early and %d applied entries: %+v", early, applied, n.j.Stats())
+			}
+		}
+	}
+}
+
+// appendAdmitted appends up to `count` entries to a group, until the journal refuses one. It returns the last index.
+func (n *node) appendAdmitted(g env.GroupID, count uint64) (last uint64) {
+	last = n.j.Group(g).Last
+	for range count {
+		if n.j.Admit(journal.ProposedRecords, large, journal.Neighbours{}) != journal.Admitted || !*n.appendsNow(g, last+1, large) {
+			break
+		}
+		last++
+	}
+	return last
 }
 
 // TestRecoveryStaysWithinTheLimit ends the process of a journal at its limit at each operation, while it begins the next file.
@@ -412,16 +457,7 @@ func TestADirectorySyncThatLacksRoomStopsTheJournal(t *testing.T) {
 func TestTheLastSlotIsNotHeldBackForEver(t *testing.T) {
 	n := newNode(t, 1, tightConfig(), 2)
 	n.open()
-	last, _ := n.fillToTheLimit(large)
-	n.crash(-1)
-	n.open()
-	n.j.Laggards(3)
-	n.j.View(1).SetApplied(last)
-	next := n.appendsNow(2, 1, large)
-	for i := uint64(1); *next; i++ {
-		n.j.View(2).SetApplied(i)
-		next = n.appendsNow(2, i+1, large)
-	}
+	_, next := n.fillToTheLastSlot()
 	for seconds := 1; seconds <= 10; seconds++ {
 		n.now += time.Second
 		n.j.ReleaseSurplus()

@@ -350,12 +350,11 @@
 // when it is opened, for example because the limit was lowered, it takes one more file, and shrinks with the
 // next checkpoints. The caller must checkpoint, fence or end each group that Laggards names. If it does none of
 // these, and the journal is on its last slot, the journal may take a further file every ten seconds. A power
-// loss may bring back a removed file that a full disk had refused to empty. Open removes it again. After
-// repeated crashes, the file that releases all others may itself exceed the limit until it has done so.
+// loss may bring back a removed file that a full disk had refused to empty. Open removes it again.
 //
 // Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
-// again and again before the journal is sealed, or if the file takes a slot that is needed to release the
-// others, the copy may grow to a whole file.
+// again and again before the journal is sealed, or if a further file would take a slot that is held back,
+// the copy may grow to a whole file.
 //
 // # Decisions
 //

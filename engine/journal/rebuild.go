@@ -307,10 +307,13 @@ func (r *recovery) copiesWhole(f *chainFile, end int64) bool {
 		inUse += one.file.size
 	}
 	j.account.headBytes = f.head.end
-	// After this recovery's file, there must be room for the one that releases all others.
-	lastSlot := j.account.leavesASlot(inUse) && !j.account.leavesASlot(inUse+j.account.sizeFor(j.uncommittedBytes()))
-	few := end <= f.head.durableEnd || end-f.head.end <= int64(j.cfg.MaxBatchBytes)
-	if long := f.file.size > j.cfg.FileBytes && end-f.head.end > j.cfg.FileBytes/2; long || (!few && !lastSlot) {
+	recordBytes := end - f.head.end
+	// To keep f is to begin a further file, so the slots that the writer holds back must stay free. The records of f are not
+	// applied yet, and may all be uncommitted.
+	most := j.account.mostInUse(j.uncommittedBytes() + recordBytes)
+	lastSlot := j.account.leavesASlot(inUse) && inUse+j.cfg.FileBytes > most
+	few := end <= f.head.durableEnd || recordBytes <= int64(j.cfg.MaxBatchBytes)
+	if long := f.file.size > j.cfg.FileBytes && recordBytes > j.cfg.FileBytes/2; long || (!few && !lastSlot) {
 		return false
 	}
 	if r.copyBatches(f, f.head.end, end) == end {
