@@ -31,6 +31,11 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	return n.leaderOrGuess(p)
 }
 
+// Hears reports whether the messages of a node arrive at this one. A node hears itself.
+func (n *Node) Hears(node env.NodeID) bool {
+	return node == n.cfg.Node || n.peers.FramesArrive(node, n.env.Clock.Monotonic())
+}
+
 // leaderOrGuess returns p.Leader, or else each replica in turn that may lead or know the leader.
 func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()

@@ -18,6 +18,8 @@ import (
 //
 // A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
 // that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
+// That does not help a client that takes this node for the leader, because it connects again at once. So if this node has a
+// replica, its guess then has no epoch. Java's client accepts such an answer, and so does librdkafka from version 2.8 on.
 
 const (
 	// firstPause is how old a connection must be before it is closed. For a client that returns, the pause doubles with each
@@ -46,7 +48,7 @@ func (all *unhelped) note(r *Request, now time.Duration) *unhelpedClient {
 	*all = slices.DeleteFunc(*all, func(c unhelpedClient) bool {
 		return now-c.last > insistsAfter && (c.raised == 0 || now-c.raised > 4*longestPause)
 	})
-	i := slices.IndexFunc(*all, func(c unhelpedClient) bool { return c.host == r.Host && c.name == r.Client })
+	i := all.index(r)
 	if i < 0 {
 		if i = len(*all); i >= maxUnhelped {
 			return nil
@@ -59,6 +61,16 @@ func (all *unhelped) note(r *Request, now time.Duration) *unhelpedClient {
 	}
 	c.last = now
 	return c
+}
+
+func (all unhelped) index(r *Request) int {
+	return slices.IndexFunc(all, func(c unhelpedClient) bool { return c.host == r.Host && c.name == r.Client })
+}
+
+// insists reports whether the sender of a request has asked in vain for a while, and until a moment ago.
+func (s *Server) insists(r *Request) bool {
+	i := s.unhelped.index(r)
+	return i >= 0 && s.unhelped[i].insists() && s.Clock.Monotonic()-s.unhelped[i].last <= insistsAfter
 }
 
 // insists reports whether earlier answers have not helped the client either.

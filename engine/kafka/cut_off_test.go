@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 // closings lets clients with the same name ask ten times a second, and returns when the connections of the first were closed.
@@ -114,6 +115,53 @@ func TestPausesGrowOnlyOnANodeThatLeads(t *testing.T) {
 		first := sentAway(s, refusal, firstPause)
 		if second := sentAway(s, refusal, firstPause); !first || second != want {
 			t.Errorf("with %d partitions, the first connection is closed: %t, and the second: %t", led, first, second)
+		}
+	}
+}
+
+// deafNode is a node that does not hear node 1, although it names that node as a leader.
+type deafNode struct {
+	Node
+	Guide
+	env.Clock
+	now time.Duration
+}
+
+func (*deafNode) CutOff() bool                                          { return false }
+func (*deafNode) Hears(node env.NodeID) bool                            { return node != 1 }
+func (*deafNode) LeaderForClients(p *engine.PartitionStatus) env.NodeID { return p.Leader }
+func (*deafNode) ClientAddress(node env.NodeID) string                  { return fmt.Sprintf("node%d:9092", node) }
+func (*deafNode) Cluster() *metadata.State                              { return nil }
+func (n *deafNode) Monotonic() time.Duration                            { return n.now }
+
+func TestAClientThatRejectsAnUnheardLeaderIsHelped(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		leader env.NodeID
+		state  engine.State
+		epoch  int32
+		closed bool
+	}{
+		{"the leader is heard", 2, engine.StateServing, 7, false},
+		{"no replica", 1, "", 7, true},
+		{"a replica", 1, engine.StateServing, -1, true},
+	} {
+		node := &deafNode{}
+		s := &Server{node: node, Guide: node, Clock: node}
+		ask := func(after time.Duration) (epoch int32, closed bool) {
+			node.now += after
+			r := &Request{Age: time.Minute}
+			topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: c.leader, LeaderEpoch: 7, State: c.state}})
+			return topic.Partitions[0].LeaderEpoch, s.sendsAway(r, &kmsg.MetadataResponse{}, false)
+		}
+		for range 3 {
+			ask(time.Second)
+		}
+		if epoch, closed := ask(time.Second); epoch != c.epoch || closed != c.closed {
+			t.Errorf("%s: a client that insists gets epoch %d, and closed is %t", c.name, epoch, closed)
+		}
+		if epoch, closed := ask(5 * time.Second); epoch != 7 || closed {
+			t.Errorf("%s: after a pause, it gets epoch %d, and closed is %t", c.name, epoch, closed)
 		}
 	}
 }

@@ -6,7 +6,8 @@ import (
 )
 
 // Guide is what a server needs of a node to lead clients through a failover; *engine.Node implements it.
-// If it also has the method Leading of engine.Node, a node that leads nothing sends its clients away sooner.
+// If it also has the method Leading of engine.Node, a node that leads nothing sends its clients away sooner. With
+// the method Hears, it also sends away clients that reject the last leader that the node has heard of.
 type Guide interface {
 	CutOff() bool
 	LeaderForClients(p *engine.PartitionStatus) env.NodeID
@@ -19,6 +20,12 @@ func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
 		return p.Leader
 	}
 	return s.Guide.LeaderForClients(p)
+}
+
+// isGuess reports whether this node may have missed the end of the leadership that it names.
+func (s *Server) isGuess(p *engine.PartitionStatus, leader env.NodeID) bool {
+	node, knows := s.Guide.(interface{ Hears(env.NodeID) bool })
+	return leader != p.Leader || (knows && leader != 0 && !node.Hears(leader))
 }
 
 // askMetadata is Node.AskMetadata, but also waits for elections that have just begun.

@@ -108,12 +108,16 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 		}
 		leader := s.leaderOf(p)
 		unreplicated := len(p.Replicas) == 1 && p.LeaderEpoch == 0 // no client knows a newer epoch then
-		r.guessed = r.guessed || (leader != p.Leader && p.LeaderEpoch >= 0 && !unreplicated)
+		guessed := s.isGuess(p, leader) && p.LeaderEpoch >= 0 && !unreplicated
+		r.guessed = r.guessed || guessed
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
 		if _, _, up := s.address(r, leader); up {
 			one.Leader = int32(leader)
+			if guessed && p.State != "" && s.insists(r) {
+				one.LeaderEpoch = -1 // see cut_off.go
+			}
 		} else { // some clients would dial the empty address of a node that is not among the brokers
 			one.ErrorCode = s.whyUnreachable(r, leader)
 		}

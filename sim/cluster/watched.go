@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/access"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
@@ -26,6 +27,7 @@ type servedNode interface {
 	kafka.Transactions
 	kafka.Guide
 	FullDisks() string
+	Hears(node env.NodeID) bool
 	Leading() int
 }
 
