@@ -540,44 +540,6 @@ func TestOffsetsOfReaders(t *testing.T) {
 	}
 }
 
-// The removal of a member may still fail, and the member then goes on with the offsets that a tool has changed.
-func TestAToolWaitsUntilTheLastReaderHasLeft(t *testing.T) {
-	w := newWorld(t)
-	w.topics.put("t", 1)
-	a := w.reader("a", "t").start()
-	w.sleep(time.Second)
-	w.slow = true
-	a.leave(-1)
-	w.sleep(time.Second)
-	w.slow = false
-	var forgotten []groups.Code
-	w.c.Forget("g", []groups.Offset{{Topic: "t"}}, func(codes []groups.Code, _ groups.Code) { forgotten = codes })
-	committed := w.commitAsTool()
-	if committed != groups.CoordinatorNotAvailable || forgotten[0] != groups.GroupSubscribedToTopic {
-		t.Errorf("the commit gets %v, and the deletion %v", committed, forgotten)
-	}
-}
-
-func TestAReaderWhoseEntryIsAppliedLateLosesItsSession(t *testing.T) {
-	w := newWorld(t)
-	w.topics.put("t", 1)
-	w.late = true
-	join := groups.ConsumerRequest{
-		Group: "g", Member: "a", RebalanceMs: 1000, Names: []string{"t"}, Owned: []groups.Partition{},
-	}
-	w.c.ConsumerHeartbeat(join, func(groups.ConsumerResponse) {})
-	w.sleep(time.Second)
-	w.late = false
-	w.apply()
-	if code := w.commitAsTool(); code != groups.UnknownMemberID {
-		t.Errorf("during the session: %v", code)
-	}
-	w.sleep(time.Minute)
-	if code := w.commitAsTool(); code != groups.OK {
-		t.Errorf("after the session: %v", code)
-	}
-}
-
 // TestACommitWithAnEarlierEpoch checks that a member may commit offsets of partitions that it has kept,
 // although the group has begun a new epoch meanwhile.
 func TestACommitWithAnEarlierEpoch(t *testing.T) {

@@ -339,6 +339,9 @@ func (c *Coordinator) mayCommit(r *CommitRequest) Code {
 			c.repeatEmptying(stored)
 			return CoordinatorNotAvailable
 		}
+		if len(c.consumerState(r.Group).Members) > 0 {
+			return CoordinatorNotAvailable // the first member is just joining
+		}
 		return OK
 	case g == nil:
 		return IllegalGeneration
@@ -347,6 +350,8 @@ func (c *Coordinator) mayCommit(r *CommitRequest) Code {
 	switch {
 	case code != OK:
 		return code
+	case m.session == 0: // it has left under the last coordinator, and a tool may have set offsets since
+		return UnknownMemberID
 	case r.Generation != g.generation:
 		return IllegalGeneration
 	case g.phase == syncing:

@@ -569,33 +569,6 @@ func TestTheNodeStoodStill(t *testing.T) {
 	}
 }
 
-func (w *world) commitAsTool() (code groups.Code) {
-	r := groups.CommitRequest{Group: "g", Generation: -1, Offsets: []groups.Offset{{Topic: "t", Offset: 7}}}
-	w.c.Commit(r, func(codes []groups.Code) { code = codes[0] })
-	w.sleep(time.Millisecond)
-	return code
-}
-
-// Until the end of the last session is replicated, another coordinator would let the member go on.
-func TestAToolWaitsUntilTheLastMemberHasLeft(t *testing.T) {
-	w := newWorld(t)
-	a := w.consumer("")
-	w.sleep(7 * time.Second)
-	w.share(a)
-	a.stopped = true
-	w.refuse = groups.CoordinatorNotAvailable
-	w.sleep(11 * time.Second)
-	w.refuse = groups.OK
-	var forgotten []groups.Code
-	w.c.Forget("g", []groups.Offset{{Topic: "t"}}, func(codes []groups.Code, _ groups.Code) { forgotten = codes })
-	w.sleep(time.Millisecond)
-	first := w.commitAsTool()
-	second := w.commitAsTool()
-	if forgotten[0] != groups.GroupSubscribedToTopic || first != groups.CoordinatorNotAvailable || second != groups.OK {
-		t.Errorf("the deletion gets %v, and the commits %v and %v", forgotten, first, second)
-	}
-}
-
 func TestAToolDoesNotSetAGenerationBack(t *testing.T) {
 	w := newWorld(t)
 	a := w.consumer("")

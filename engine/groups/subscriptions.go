@@ -26,7 +26,8 @@ func (c *Coordinator) readTopics(id string) (reads func(topic string) bool, know
 	var topics []string
 	for _, m := range g.members {
 		some, ok := subscribedTopics(metadata(m.protocols, g.protocol))
-		if !ok || g.phase == joining { // during a rebalance, members may yet add topics
+		// During a rebalance, members may yet add topics, and the next coordinator would go on with the former members.
+		if !ok || g.phase != stable {
 			return func(string) bool { return true }, true
 		}
 		topics = append(topics, some...)
