@@ -198,7 +198,10 @@ func (p *consumer) refused(request kmsg.Request, code int16) {
 		return
 	}
 	switch groups.Code(code) {
-	case groups.NotCoordinator, groups.CoordinatorNotAvailable:
+	case groups.NotCoordinator:
+		p.coordinator = 0
+		p.seat.group.movedNs = p.c.Kernel().Now()
+	case groups.CoordinatorNotAvailable:
 		p.coordinator = 0
 	case groups.RebalanceInProgress:
 		p.rejoin = true

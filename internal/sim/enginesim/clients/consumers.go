@@ -16,7 +16,8 @@ import (
 var (
 	ownerTime = excuse.Declare(excuse.Excuse{
 		Name: "new-owner", Oracles: []string{checker.GroupProgress},
-		When: "the group has only just changed for the last time", For: 10 * time.Second, Plus: "twice the longest timeout of its members",
+		When: "the group has only just changed for the last time, or got a new coordinator, at which its sessions begin again",
+		For:  10 * time.Second, Plus: "twice the longest timeout of its members",
 	})
 	// groupDeleted is for the oracles of package checker. They do not know that offsets expire and that groups are
 	// deleted, after which generations begin anew. Package groupmodel does.
@@ -62,6 +63,8 @@ type consumerGroup struct {
 	changes     bool // the group may be deleted, and its members may change to another protocol
 	transacts   bool // the members neither read nor commit, because transactions do that for them
 	deleted     bool // somebody has asked to delete the group
+
+	movedNs sim.Time // when a member last learned that its coordinator had changed
 }
 
 // seat is a member that may leave its group and come back. At most one process runs for it, except
@@ -282,7 +285,8 @@ func (q *Consumers) Settle() {
 	for _, g := range q.groups {
 		for {
 			missing := g.unowned()
-			from := max(since, q.changed)
+			moved := min(g.movedNs, since+int64(within)) // coordinators that change for ever are no excuse
+			from := max(since, q.changed, moved)
 			if len(missing) > 0 && k.Now()-from <= int64(within) {
 				k.Run(k.Now() + sim.Time(lookEvery))
 				continue
