@@ -206,7 +206,8 @@
 // RepairEvery.
 //
 // Sometimes a log cannot be opened until a certain file is repaired. If all other replicas have
-// deleted this file in the meantime, the replica is replaced as the next section describes.
+// deleted this file in the meantime, the replica is replaced as the next section describes. It waits for a
+// replica that is down only if the others have no quorum without that one.
 //
 // # Lost votes and entries
 //

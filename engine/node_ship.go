@@ -133,7 +133,7 @@ func (s shipping) Local(g env.GroupID) (machine.Source, bool) {
 }
 
 // Nodes implements ship.Port. It returns the nodes that may have files of a group. Nodes that have
-// been silent lately come last.
+// been silent lately come last, or are left out if the cluster has removed them.
 func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 	p := s.n.byGroup[g]
 	if p == nil {
@@ -146,7 +146,7 @@ func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 		}
 		return 1
 	}
-	nodes = p.others()
+	nodes = slices.DeleteFunc(p.others(), func(node env.NodeID) bool { return silent(node) > 0 && s.n.isGone(node) })
 	slices.SortFunc(nodes, func(a, b env.NodeID) int { return cmp.Or(silent(a)-silent(b), cmp.Compare(a, b)) })
 	return nodes
 }

@@ -189,3 +189,31 @@ func TestADamagedTopicDoesNotBlockOthers(t *testing.T) {
 		t.Errorf("a new topic accepted its first record after %v", took)
 	}
 }
+
+// Two replicas have each lost another file. The third one is behind, and so it lacks both.
+func TestARepairWaitsForTheOnlyReplicaThatHasTheFile(t *testing.T) {
+	w := newWorld(t, 3, smallFiles)
+	w.formatAndStart()
+	n := w.fill(t, 0, 1)
+	w.whole(t)
+	behind := follower(w)
+	behind.crash()
+	w.fill(t, n, 40)
+	w.sleep(time.Second)
+	var damaged []*host
+	w.eachOther(behind, func(h *host) {
+		h.crash()
+		h.disk.LoseEntry(h.file(t, "groups/1/", []string{"03.log", "06.log"}[len(damaged)]))
+		damaged = append(damaged, h)
+	})
+	behind.start()
+	for _, h := range damaged {
+		h.start()
+		w.sleep(time.Minute)
+	}
+	for _, h := range damaged {
+		if h.traced(env.EventFenced) > 0 || h.traced(env.EventRepaired) == 0 {
+			t.Errorf("node %d: %d fences and %d repairs", h.id, h.traced(env.EventFenced), h.traced(env.EventRepaired))
+		}
+	}
+}

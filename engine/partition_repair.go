@@ -34,7 +34,7 @@ type damagedFile struct {
 	base, end int64
 	lost      bool // no other replica had an undamaged copy when this node last asked
 	traced    bool // EventUnrepairable was traced for this file, and is not traced again
-	gone      int  // how many times in a row all other replicas answered that they have deleted the file
+	gone      int  // how many times in a row the other replicas lacked the file, and one may have deleted it
 }
 
 // foundDamage is called when a log has found a damaged file, or could not write the file of a compacted
@@ -224,7 +224,7 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 		r.traced = true
 		p.trace(env.Event{Kind: env.EventUnrepairable, Offset: b.Base, Length: b.End - b.Base})
 	}
-	if r.gone = r.gone + 1; !errors.Is(err, ship.ErrGone) {
+	if r.gone++; !errors.Is(err, ship.ErrGone) || p.needsSilentReplica() {
 		r.gone = 0
 	}
 	if p.phase != phaseRepairing {
@@ -235,6 +235,25 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 	}
 	// Try again soon, because the replica cannot serve clients until the file is repaired.
 	return p.node.cfg.LostEvery
+}
+
+// needsSilentReplica reports whether the other replicas have no quorum without one that this node does not hear. Nobody
+// could replace this replica then, and the silent one may have a file that the others lack only because they are behind.
+func (p *partition) needsSilentReplica() bool {
+	n := p.node
+	var placed []env.NodeID
+	if p.placed != nil {
+		placed = p.placed.Wish
+	} else {
+		placed = append(p.others(), n.cfg.Node)
+	}
+	silent := 0
+	for _, node := range placed {
+		if !n.Hears(node) && !n.isGone(node) {
+			silent++
+		}
+	}
+	return silent > 0 && 2*(len(placed)-1-silent) <= len(placed)
 }
 
 // cancelRepair ends the transfer of a file that the log does not need any more. The log may have
