@@ -14,7 +14,11 @@ import (
 )
 
 // Recovery judges whether the cluster recovers from the faults. It is the oracle convergence.
-type Recovery struct{ *Judge }
+type Recovery struct {
+	*Judge
+	lostNs   sim.Time // when a log last had a batch that no disk had whole
+	lookedNs sim.Time // when lookForLostBatches was last called
+}
 
 // Down describes a healed node that does not serve, or returns "". The other methods need nodes that serve.
 func (c *Recovery) Down() string {
@@ -72,8 +76,15 @@ func (c *Recovery) Unfinished() string {
 }
 
 // SettledBy is like RecoveredBy, but adds the time for copies if the schedule limits their speed, and for the
-// round trips and syncs of the snapshots that replicas have fetched since.
+// round trips and syncs of the snapshots that replicas have fetched since. No replica can copy a log that has a lost
+// batch, so the time begins again when retention has deleted the last such batch.
 func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
+	if c.Schedule.Beyond && (c.Now()-c.lookedNs >= sim.Time(time.Second) || c.Now() >= c.RecoveredBy(begun)) {
+		c.lookForLostBatches()
+	}
+	if c.lostNs < c.lookedNs {
+		begun = max(begun, c.lostNs)
+	}
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
 		copies := c.Deadlines.throttledCopies() + sim.Time(c.Deadlines.fetchWaits(begun))

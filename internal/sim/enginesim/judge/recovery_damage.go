@@ -102,6 +102,15 @@ func (c *Recovery) Unrecoverable() string {
 	return strings.Join(lost, ". ")
 }
 
+func (c *Recovery) lookForLostBatches() {
+	c.lookedNs = c.Now()
+	for _, g := range c.Groups {
+		if g.Unreplicated == nil && !g.Deleted && c.copies(g).LostBatch(0, math.MaxInt64) != "" {
+			c.lostNs = c.Now()
+		}
+	}
+}
+
 // Repairing reports whether a node has found damage that it must repair, and has not repaired yet.
 func (c *Recovery) Repairing() bool {
 	return slices.ContainsFunc(c.monitor.Damages(), func(d checker.Damage) bool { return !c.mayStay(d) }) && !c.mayNotRepair()

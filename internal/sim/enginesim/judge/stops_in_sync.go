@@ -23,7 +23,8 @@ var oracleLeavesInSync = runs.Declare(runs.Subject{Runs: "runs that stop one of 
 
 var stopDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
-	When:  "during the stop, another fault begins or affects a replica of the group, or the group changes its members or has no leader",
+	When: "during the stop, another fault begins or affects a replica of the group, or the group changes its members " +
+		"or has no leader that belongs to the cluster",
 	Until: "the next stop",
 })
 
@@ -66,8 +67,7 @@ func (c *Departures) Stops(p *view.Process) {
 		if _, isLog := p.Node.Log(g.ID); !isLog && !g.Coordinates {
 			continue // the promise is Kafka's, and does not cover a program's own state machine
 		}
-		disturbed := !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members) ||
-			(g.LeaderHost() != p.Host && c.wasRemoved(g.LeaderHost()))
+		disturbed := !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)
 		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, disturbed) {
 			d.groups = append(d.groups, g)
 		}
@@ -107,5 +107,9 @@ func (c *Departures) calm(g *view.Group, stopping *view.Host) bool {
 		h := r.Host
 		return !h.Sound() || r.Fenced() || (h != stopping && !h.Serves()) || !c.Outages.connectedToAll(h, c.Present())
 	}
-	return g.LeaderHost() != nil && !g.Joint && !c.degraded(g) && !slices.ContainsFunc(g.Members, troubled)
+	leader := g.LeaderHost()
+	if leader == nil || (leader != stopping && c.wasRemoved(leader)) {
+		return false
+	}
+	return !g.Joint && !c.degraded(g) && !slices.ContainsFunc(g.Members, troubled)
 }
