@@ -20,10 +20,11 @@ var fileCameBack = excuse.Declare(excuse.Excuse{
 	Until: "the journal has emptied it",
 })
 
-// hostFile is a file on the disk of a host.
-type hostFile struct {
-	host *view.Host
-	name string
+// unemptiedFile is a file that the full disk of a host has refused to empty.
+type unemptiedFile struct {
+	host    *view.Host
+	name    string
+	removed bool // the journal has removed it since, so it exists only if a power loss has brought it back
 }
 
 // MeasureJournal reports the size of the journal to the oracles whenever one of
@@ -46,7 +47,7 @@ func (c *Events) MeasureJournal(h *view.Host, s diskmodel.Step) {
 	c.probes.ReachIf(bytes >= cfg.MaxBytes, probes.JournalAtLimit)
 	c.probes.ReachIf(bytes >= cfg.MaxBytes && !h.Serves(), probes.RecoveredAtLimit)
 	bound := cfg.MaxBytes + int64(cfg.Spares)*cfg.FileBytes
-	if bytes > bound && c.found.Excuses(checker.JournalBounded, fileCameBack, bytes-c.unemptiedBytes(h) <= bound) {
+	if bytes > bound && c.found.Excuses(checker.JournalBounded, fileCameBack, bytes-c.returnedBytes(h) <= bound) {
 		return
 	}
 	c.monitor.ObserveJournal(checker.JournalSize{AtNs: c.Now(), Node: uint64(h.ID), Bytes: bytes, Bound: bound})
@@ -54,20 +55,24 @@ func (c *Events) MeasureJournal(h *view.Host, s diskmodel.Step) {
 
 // noteEmptying keeps the list of the files that a full disk has refused to empty.
 func (c *Events) noteEmptying(h *view.Host, s diskmodel.Step) {
-	file := hostFile{h, s.Name}
+	isIt := func(f unemptiedFile) bool { return f.host == h && f.name == s.Name }
 	empties := s.Kind == diskmodel.StepTruncate && s.Off == 0
-	if empties || s.Made {
-		c.unemptied = slices.DeleteFunc(c.unemptied, func(f hostFile) bool { return f == file })
-	}
-	if empties && errors.Is(s.Err, env.ErrNoSpace) {
-		c.unemptied = append(c.unemptied, file)
+	refused := empties && errors.Is(s.Err, env.ErrNoSpace)
+	switch i := slices.IndexFunc(c.unemptied, isIt); {
+	case i < 0 && refused:
+		c.unemptied = append(c.unemptied, unemptiedFile{host: h, name: s.Name})
+	case i < 0, s.Err != nil:
+	case empties, s.Made:
+		c.unemptied = slices.Delete(c.unemptied, i, i+1)
+	case s.Kind == diskmodel.StepRemove:
+		c.unemptied[i].removed = true
 	}
 }
 
-// unemptiedBytes returns the size of those files of the list that a host has now.
-func (c *Events) unemptiedBytes(h *view.Host) (bytes int64) {
+// returnedBytes returns the size of those files of the list that were removed, and that a host has again.
+func (c *Events) returnedBytes(h *view.Host) (bytes int64) {
 	for _, f := range c.unemptied {
-		if f.host == h {
+		if f.host == h && f.removed {
 			bytes += max(h.Disk().Size(f.name), 0)
 		}
 	}

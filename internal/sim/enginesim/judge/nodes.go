@@ -25,7 +25,7 @@ type Events struct {
 	shown    perMember[SharedState] // the state that observeState has reported last
 	dropped  perGroup[bool]         // a process that has ended knew that the partition is deleted
 
-	unemptied []hostFile // the journal files that a full disk has refused to empty
+	unemptied []unemptiedFile // the journal files that a full disk has refused to empty
 }
 
 // judgeEvent passes an event to the oracle complete-events.
