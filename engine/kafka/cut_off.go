@@ -19,7 +19,8 @@ import (
 // A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
 // that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
 // That does not help a client that takes this node for the leader, because it connects again at once. So if this node has a
-// replica, its guess then has no epoch. Java's client accepts such an answer, and so does librdkafka from version 2.8 on.
+// replica, its guess then has no epoch, half of the time. Java's client accepts such an answer, and so does librdkafka from
+// version 2.8 on. Earlier versions and franz-go reject it, and need the other half.
 
 const (
 	// firstPause is how old a connection must be before it is closed. For a client that returns, the pause doubles with each
@@ -29,6 +30,9 @@ const (
 	// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients
 	// that lack a leader ask about once a second, so one that pauses for this long has found it.
 	insistsAfter = 1500 * time.Millisecond
+	// epochTurn is how long a client that insists gets guesses without an epoch, and then with one. A node names another
+	// replica each second, so the client gets several of them in both forms.
+	epochTurn = 3 * time.Second
 	// maxUnhelped limits the clients that are remembered. Further ones get the longest pause.
 	maxUnhelped = 1024
 )
@@ -67,10 +71,15 @@ func (all unhelped) index(r *Request) int {
 	return slices.IndexFunc(all, func(c unhelpedClient) bool { return c.host == r.Host && c.name == r.Client })
 }
 
-// insists reports whether the sender of a request has asked in vain for a while, and until a moment ago.
-func (s *Server) insists(r *Request) bool {
+// omitsEpoch reports whether the sender of a request gets a guess without an epoch now.
+func (s *Server) omitsEpoch(r *Request) bool {
 	i := s.unhelped.index(r)
-	return i >= 0 && s.unhelped[i].insists() && s.Clock.Monotonic()-s.unhelped[i].last <= insistsAfter
+	if i < 0 {
+		return false
+	}
+	c := &s.unhelped[i]
+	turns := (c.last - c.first - insistsAfter) / epochTurn
+	return c.insists() && turns%2 == 0 && s.Clock.Monotonic()-c.last <= insistsAfter
 }
 
 // insists reports whether earlier answers have not helped the client either.

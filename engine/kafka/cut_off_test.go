@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -119,7 +120,7 @@ func TestPausesGrowOnlyOnANodeThatLeads(t *testing.T) {
 	}
 }
 
-// deafNode is a node that does not hear node 1, although it names that node as a leader.
+// deafNode is a node that hears neither node 1 nor node 3, and has no address of node 3.
 type deafNode struct {
 	Node
 	Guide
@@ -128,40 +129,42 @@ type deafNode struct {
 }
 
 func (*deafNode) CutOff() bool                                          { return false }
-func (*deafNode) Hears(node env.NodeID) bool                            { return node != 1 }
+func (*deafNode) Hears(node env.NodeID) bool                            { return node == 2 }
 func (*deafNode) LeaderForClients(p *engine.PartitionStatus) env.NodeID { return p.Leader }
-func (*deafNode) ClientAddress(node env.NodeID) string                  { return fmt.Sprintf("node%d:9092", node) }
 func (*deafNode) Cluster() *metadata.State                              { return nil }
 func (n *deafNode) Monotonic() time.Duration                            { return n.now }
 
+func (*deafNode) ClientAddress(node env.NodeID) string {
+	return map[env.NodeID]string{1: "node1:9092", 2: "node2:9092"}[node]
+}
+
 func TestAClientThatRejectsAnUnheardLeaderIsHelped(t *testing.T) {
+	always := []int32{7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7}
 	for _, c := range []struct {
 		name   string
 		leader env.NodeID
 		state  engine.State
-		epoch  int32
+		epochs []int32 // of an answer each second, and of one after a pause
 		closed bool
 	}{
-		{"the leader is heard", 2, engine.StateServing, 7, false},
-		{"no replica", 1, "", 7, true},
-		{"a replica", 1, engine.StateServing, -1, true},
+		{"the leader is heard", 2, engine.StateServing, always, false},
+		{"the partition is offline", 3, "", always, false},
+		{"no replica", 1, "", always, true},
+		{"a replica", 1, engine.StateServing, []int32{7, 7, 7, -1, -1, -1, 7, 7, 7, -1, 7}, true},
 	} {
 		node := &deafNode{}
 		s := &Server{node: node, Guide: node, Clock: node}
-		ask := func(after time.Duration) (epoch int32, closed bool) {
-			node.now += after
+		var epochs []int32
+		closed := false
+		for _, second := range []time.Duration{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 15} {
+			node.now = second * time.Second
 			r := &Request{Age: time.Minute}
 			topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: c.leader, LeaderEpoch: 7, State: c.state}})
-			return topic.Partitions[0].LeaderEpoch, s.sendsAway(r, &kmsg.MetadataResponse{}, false)
+			epochs = append(epochs, topic.Partitions[0].LeaderEpoch)
+			closed = s.sendsAway(r, &kmsg.MetadataResponse{}, false) || closed
 		}
-		for range 3 {
-			ask(time.Second)
-		}
-		if epoch, closed := ask(time.Second); epoch != c.epoch || closed != c.closed {
-			t.Errorf("%s: a client that insists gets epoch %d, and closed is %t", c.name, epoch, closed)
-		}
-		if epoch, closed := ask(5 * time.Second); epoch != 7 || closed {
-			t.Errorf("%s: after a pause, it gets epoch %d, and closed is %t", c.name, epoch, closed)
+		if !slices.Equal(epochs, c.epochs) || closed != c.closed {
+			t.Errorf("%s: the epochs are %v, and closed is %t", c.name, epochs, closed)
 		}
 	}
 }

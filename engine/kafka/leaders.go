@@ -22,10 +22,10 @@ func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
 	return s.Guide.LeaderForClients(p)
 }
 
-// isGuess reports whether this node may have missed the end of the leadership that it names.
-func (s *Server) isGuess(p *engine.PartitionStatus, leader env.NodeID) bool {
+// isUnheard reports whether this node does not hear a leader, and so may have missed the end of its leadership.
+func (s *Server) isUnheard(leader env.NodeID) bool {
 	node, knows := s.Guide.(interface{ Hears(env.NodeID) bool })
-	return leader != p.Leader || (knows && leader != 0 && !node.Hears(leader))
+	return knows && !node.Hears(leader)
 }
 
 // askMetadata is Node.AskMetadata, but also waits for elections that have just begun.

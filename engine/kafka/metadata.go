@@ -108,14 +108,15 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 		}
 		leader := s.leaderOf(p)
 		unreplicated := len(p.Replicas) == 1 && p.LeaderEpoch == 0 // no client knows a newer epoch then
-		guessed := s.isGuess(p, leader) && p.LeaderEpoch >= 0 && !unreplicated
+		_, _, up := s.address(r, leader)
+		guessed := (leader != p.Leader || (up && s.isUnheard(leader))) && p.LeaderEpoch >= 0 && !unreplicated
 		r.guessed = r.guessed || guessed
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
 		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
-		if _, _, up := s.address(r, leader); up {
+		if up {
 			one.Leader = int32(leader)
-			if guessed && p.State != "" && s.insists(r) {
+			if guessed && p.State != "" && s.omitsEpoch(r) {
 				one.LeaderEpoch = -1 // see cut_off.go
 			}
 		} else { // some clients would dial the empty address of a node that is not among the brokers
