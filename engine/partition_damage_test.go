@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -190,7 +191,8 @@ func TestADamagedTopicDoesNotBlockOthers(t *testing.T) {
 	}
 }
 
-// Two replicas have each lost another file. The third one is behind, and so it lacks both.
+// Two replicas have each lost another file. The third one is behind, and so it lacks both. The first one
+// cannot ask the second for two minutes: that node is down at first, and then it does not hear the first one.
 func TestARepairWaitsForTheOnlyReplicaThatHasTheFile(t *testing.T) {
 	w := newWorld(t, 3, smallFiles)
 	w.formatAndStart()
@@ -207,10 +209,15 @@ func TestARepairWaitsForTheOnlyReplicaThatHasTheFile(t *testing.T) {
 		damaged = append(damaged, h)
 	})
 	behind.start()
+	from := netmodel.Addr(damaged[0].id)
+	to := netmodel.Addr(damaged[1].id)
+	w.net.Cut(from, to)
 	for _, h := range damaged {
 		h.start()
 		w.sleep(time.Minute)
 	}
+	w.net.Heal(from, to)
+	w.sleep(time.Minute)
 	for _, h := range damaged {
 		if h.traced(env.EventFenced) > 0 || h.traced(env.EventRepaired) == 0 {
 			t.Errorf("node %d: %d fences and %d repairs", h.id, h.traced(env.EventFenced), h.traced(env.EventRepaired))

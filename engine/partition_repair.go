@@ -237,19 +237,22 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 	return p.node.cfg.LostEvery
 }
 
-// needsSilentReplica reports whether the other replicas have no quorum without one that this node does not hear. Nobody
+// needsSilentReplica reports whether the other replicas have no quorum without one that this node cannot ask. Nobody
 // could replace this replica then, and the silent one may have a file that the others lack only because they are behind.
 func (p *partition) needsSilentReplica() bool {
 	n := p.node
 	var placed []env.NodeID
-	if p.placed != nil {
-		placed = p.placed.Wish
-	} else {
+	switch {
+	case p.placed == nil:
 		placed = append(p.others(), n.cfg.Node)
+	case p.placed.Moving():
+		placed = p.placed.Before
+	default:
+		placed = p.placed.Wish
 	}
 	silent := 0
 	for _, node := range placed {
-		if !n.Hears(node) && !n.isGone(node) {
+		if !n.peers.FramesGoBothWays(node, n.env.Clock.Monotonic()) && !n.isGone(node) {
 			silent++
 		}
 	}
