@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -24,6 +25,7 @@ type Events struct {
 	invalid  perProcess[bool]       // a violation was reported because a partition of the node is in an invalid state
 	shown    perMember[SharedState] // the state that observeState has reported last
 	dropped  perGroup[bool]         // a process that has ended knew that the partition is deleted
+	newest   *metadata.State        // see newestKnown
 
 	unemptied []unemptiedFile // the journal files that a full disk has refused to empty
 }
@@ -95,12 +97,31 @@ func (c *Events) Ends(h *view.Host) {
 	if !h.RunsNode() || !h.Process.Ready() {
 		return
 	}
+	c.newestKnown()
 	s := h.Process.Node.Cluster()
 	for _, g := range c.Groups {
 		if s != nil && s.Verdict(g.ID) == metadata.Drop {
 			*c.dropped.of(g) = true
 		}
 	}
+}
+
+// newestKnown returns the newest metadata that any node has had, even one that stops or has ended. Once a node has
+// continued alone, what the others knew may be lost, so only the nodes that serve count.
+func (c *Events) newestKnown() *metadata.State {
+	if c.TakenNs != 0 {
+		c.newest = cmp.Or(c.Latest(), c.newest)
+		return c.newest
+	}
+	for _, h := range c.Hosts {
+		if !h.RunsNode() {
+			continue
+		}
+		if s := h.Process.Node.Cluster(); s != nil && (c.newest == nil || s.Version() > c.newest.Version()) {
+			c.newest = s
+		}
+	}
+	return c.newest
 }
 
 // judgeReopened checks that a node of a managed cluster has opened each voter that has entries on its disk. It learns of
