@@ -130,6 +130,7 @@ type leaderWork struct {
 	done   [leaderJobs]bool // the job has been done since the last look
 	sealed sealed
 	ended  wal.SegmentInfo // the newest segment when the log first said that it has ended
+	slowNs int64           // the largest delay that faults have added to the leader's disk while a compaction was due
 }
 
 // memberWork is the background work of each replica.
@@ -189,8 +190,12 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		c.forget(g)
 		return
 	}
+	if !work.jobs[compactionJob].due {
+		work.slowNs = 0
+	}
+	work.slowNs = max(work.slowNs, h.SlowNs())
 	limit := c.jobRounds() + 4*c.Leaders.electionTime(g)
-	rewrite := limit + c.rewriteTime(log) + retryTime(g.Leader)
+	rewrite := limit + c.rewriteTime(log, work.slowNs) + retryTime(g.Leader)
 	if compacts {
 		limit += learnTheTime + rewrite // retention waits for a compaction, which it would cancel
 	}
@@ -200,7 +205,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		return
 	}
 	c.judgeJob(g, segmentJob, c.segmentTask(g, log, segments, limit))
-	if c.compactionWaits(g.Leader.Current(), c.rewriteTime(log)) {
+	if c.compactionWaits(g.Leader.Current(), c.rewriteTime(log, h.SlowNs())) {
 		work.jobs[compactionJob].Reset()
 		work.jobs[tombstoneJob].Reset()
 		work.done[compactionJob] = false
@@ -258,11 +263,11 @@ func (c *Jobs) lostEvery() time.Duration {
 }
 
 // rewriteTime returns how long a node needs to compact its logs, one after the other. Each segment is read
-// twice, written and synced.
-func (c *Jobs) rewriteTime(log view.Log) time.Duration {
+// twice, written and synced. A slow disk adds slowNs to each operation.
+func (c *Jobs) rewriteTime(log view.Log, slowNs int64) time.Duration {
 	const operations = 8
 	d := &c.Schedule.Disk
-	one := time.Duration(d.WriteNs + d.SyncNs + 2*d.JitterNs + d.TailNs)
+	one := time.Duration(d.WriteNs + d.SyncNs + 2*d.JitterNs + d.TailNs + slowNs)
 	return operations * one * time.Duration(len(log.Segments())*max(len(c.Loaded), 1))
 }
 
