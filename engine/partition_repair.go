@@ -238,7 +238,7 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 }
 
 // needsSilentReplica reports whether the other replicas have no quorum without one that this node cannot ask. Nobody
-// could replace this replica then, and the silent one may have a file that the others lack only because they are behind.
+// could replace this replica then, and the silent one may have a file that the others lack because they are behind.
 func (p *partition) needsSilentReplica() bool {
 	n := p.node
 	var placed []env.NodeID

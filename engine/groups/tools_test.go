@@ -38,7 +38,8 @@ func (w *world) joinOnce(id, topic string) *groups.JoinResponse {
 func (w *world) syncOnce(members ...*groups.JoinResponse) {
 	w.sleep(4 * time.Second)
 	for _, m := range members {
-		w.c.Sync(groups.SyncRequest{Group: "g", Member: m.Member, Generation: m.Generation}, func(groups.SyncResponse) {})
+		request := groups.SyncRequest{Group: "g", Member: m.Member, Generation: m.Generation}
+		w.c.Sync(request, func(groups.SyncResponse) {})
 	}
 	w.sleep(time.Millisecond)
 }

@@ -224,7 +224,8 @@ func TestUncommittedEntriesThatGrowCanStillBeMoved(t *testing.T) {
 func (n *node) appendAdmitted(g env.GroupID, count uint64) (last uint64) {
 	last = n.j.Group(g).Last
 	for range count {
-		if n.j.Admit(journal.ProposedRecords, large, journal.Neighbours{}) != journal.Admitted || !*n.appendsNow(g, last+1, large) {
+		why := n.j.Admit(journal.ProposedRecords, large, journal.Neighbours{})
+		if why != journal.Admitted || !*n.appendsNow(g, last+1, large) {
 			break
 		}
 		last++

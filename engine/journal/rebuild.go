@@ -308,8 +308,8 @@ func (r *recovery) copiesWhole(f *chainFile, end int64) bool {
 	}
 	j.account.headBytes = f.head.end
 	recordBytes := end - f.head.end
-	// To keep f is to begin a further file, so the slots that the writer holds back must stay free. The records of f are not
-	// applied yet, and may all be uncommitted.
+	// To keep f is to begin a further file, so the slots that the writer holds back must stay free. The records of f
+	// are not applied yet, and may all be uncommitted.
 	most := j.account.mostInUse(j.uncommittedBytes() + recordBytes)
 	lastSlot := j.account.leavesASlot(inUse) && inUse+j.cfg.FileBytes > most
 	few := end <= f.head.durableEnd || recordBytes <= int64(j.cfg.MaxBatchBytes)

@@ -18,9 +18,9 @@ import (
 //
 // A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
 // that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
-// That does not help a client that takes this node for the leader, because it connects again at once. So if this node has a
-// replica, its guess then has no epoch, half of the time. Java's client accepts such an answer, and so does librdkafka from
-// version 2.8 on. Earlier versions and franz-go reject it, and need the other half.
+// That does not help a client that takes this node for the leader, because it connects again at once. So if this node
+// has a replica, its guess then has no epoch, half of the time. Java's client accepts such an answer, and so does
+// librdkafka from version 2.8 on. Earlier versions and franz-go reject it, and need the other half.
 
 const (
 	// firstPause is how old a connection must be before it is closed. For a client that returns, the pause doubles with each
@@ -30,8 +30,8 @@ const (
 	// insistsAfter is how long a client may ask again and again for a leader that this node can only guess. Clients
 	// that lack a leader ask about once a second, so one that pauses for this long has found it.
 	insistsAfter = 1500 * time.Millisecond
-	// epochTurn is how long a client that insists gets guesses without an epoch, and then with one. A node names another
-	// replica each second, so the client gets several of them in both forms.
+	// epochTurn is how long a client that insists gets guesses without an epoch, and then with one. A node names
+	// another replica each second, so the client gets several of them in both forms.
 	epochTurn = 3 * time.Second
 	// maxUnhelped limits the clients that are remembered. Further ones get the longest pause.
 	maxUnhelped = 1024

@@ -159,7 +159,8 @@ func TestAClientThatRejectsAnUnheardLeaderIsHelped(t *testing.T) {
 		for _, second := range []time.Duration{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 15} {
 			node.now = second * time.Second
 			r := &Request{Age: time.Minute}
-			topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: c.leader, LeaderEpoch: 7, State: c.state}})
+			status := engine.PartitionStatus{Topic: "t", Leader: c.leader, LeaderEpoch: 7, State: c.state}
+			topic := s.describe(r, []engine.PartitionStatus{status})
 			epochs = append(epochs, topic.Partitions[0].LeaderEpoch)
 			closed = s.sendsAway(r, &kmsg.MetadataResponse{}, false) || closed
 		}

@@ -16,7 +16,7 @@ import (
 var (
 	ownerTime = excuse.Declare(excuse.Excuse{
 		Name: "new-owner", Oracles: []string{checker.GroupProgress},
-		When: "the group has only just changed for the last time, or got a new coordinator, at which its sessions begin again",
+		When: "the group has only just changed for the last time, or its sessions began again at a new coordinator",
 		For:  10 * time.Second, Plus: "twice the longest timeout of its members",
 	})
 	// groupDeleted is for the oracles of package checker. They do not know that offsets expire and that groups are

@@ -73,7 +73,10 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Differences, c.Events, c.InSync, c.Jobs = &Differences{Judge: c}, &Events{Judge: c}, &InSync{Judge: c}, &Jobs{Judge: c}
 	c.Kafka, c.Leaders, c.Limits, c.Logs = &Kafka{Judge: c}, &Leaders{c}, &Limits{Judge: c}, &Logs{Judge: c}
 	c.Outages, c.Passed, c.Placement, c.Quiescence = &Outages{Judge: c}, &Passed{Judge: c}, &Placement{c}, &Quiescence{Judge: c}
-	c.Readiness, c.Recovery, c.Reserve, c.Retention = &Readiness{Judge: c}, &Recovery{Judge: c}, &Reserve{Judge: c}, &Retention{c}
+	c.Readiness = &Readiness{Judge: c}
+	c.Recovery = &Recovery{Judge: c}
+	c.Reserve = &Reserve{Judge: c}
+	c.Retention = &Retention{c}
 	c.Saved, c.Searches, c.Voters = &Saved{Judge: c}, newSearches(c), newVoters(c)
 	c.Files, c.Messages, c.Published, c.Rehearsals = &Files{Judge: c}, &Messages{Judge: c}, &Published{Judge: c}, newRehearsals(c)
 	c.Backpressure = &Backpressure{Judge: c}

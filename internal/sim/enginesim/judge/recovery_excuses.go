@@ -28,8 +28,8 @@ var (
 			checker.Convergence, checker.DamageRepaired, checker.ReplicasEqual,
 			oraclePlacement, oracleTimelyRecovery,
 		},
-		When: "the faults, or the last step after them, have only just ended, or the last batch that no disk had whole " +
-			"was only just deleted",
+		When: "the faults, or the last step after them, have only just ended, or the last batch that no disk had " +
+			"whole was only just deleted",
 		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and copies that the schedule slows down, and the round trips and syncs for the snapshots that replicas fetch",
 	})
 )
