@@ -239,24 +239,28 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 
 // needsSilentReplica reports whether the other replicas have no quorum without one that this node cannot ask. Nobody
 // could replace this replica then, and the silent one may have a file that the others lack because they are behind.
+// During a move, the voters may be the old replicas or the new ones.
 func (p *partition) needsSilentReplica() bool {
 	n := p.node
-	var placed []env.NodeID
-	switch {
-	case p.placed == nil:
-		placed = append(p.others(), n.cfg.Node)
-	case p.placed.Moving():
-		placed = p.placed.Before
-	default:
-		placed = p.placed.Wish
+	silent := func(node env.NodeID) bool {
+		return !n.peers.FramesGoBothWays(node, n.env.Clock.Monotonic()) && !n.isGone(node)
 	}
-	silent := 0
-	for _, node := range placed {
-		if !n.peers.FramesGoBothWays(node, n.env.Clock.Monotonic()) && !n.isGone(node) {
-			silent++
+	needs := func(voters []env.NodeID) bool { return needsSilentVoter(voters, n.cfg.Node, silent) }
+	if p.placed == nil {
+		return needs(append(p.others(), n.cfg.Node))
+	}
+	return needs(p.placed.Wish) || needs(p.placed.Before)
+}
+
+// needsSilentVoter reports whether some voters are silent, and the rest are no majority without the node `self`.
+func needsSilentVoter(voters []env.NodeID, self env.NodeID, silent func(env.NodeID) bool) bool {
+	able := 0
+	for _, node := range voters {
+		if node != self && !silent(node) {
+			able++
 		}
 	}
-	return silent > 0 && 2*(len(placed)-1-silent) <= len(placed)
+	return 2*able <= len(voters) && slices.ContainsFunc(voters, silent)
 }
 
 // cancelRepair ends the transfer of a file that the log does not need any more. The log may have
