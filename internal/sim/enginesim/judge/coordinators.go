@@ -32,11 +32,16 @@ func newCoordinators(j *Judge) *Coordinators {
 // newGroupModel returns the model that judges the coordinators of consumer groups.
 func (c *Coordinators) newGroupModel() *groupmodel.Model {
 	cfg := c.Config(1)
+	var newest *metadata.State
 	return groupmodel.New(groupmodel.World{
-		Now:       func() time.Duration { return time.Duration(c.Now()) },
-		Local:     func(n env.NodeID) time.Duration { return time.Duration(c.Hosts[n-1].Local()) },
-		State:     c.groupsOn,
-		Cluster:   func() *metadata.State { return c.Events.newestKnown() },
+		Now:   func() time.Duration { return time.Duration(c.Now()) },
+		Local: func(n env.NodeID) time.Duration { return time.Duration(c.Hosts[n-1].Local()) },
+		State: c.groupsOn,
+		Cluster: func() *metadata.State {
+			newest = cmp.Or(c.Latest(), newest)
+			return newest
+		},
+		Known:     func() *metadata.State { return c.Events.newestKnown() },
 		ClusterOn: func(n env.NodeID) *metadata.State { return c.Hosts[n-1].Process.Node.Cluster() },
 		Congested: c.congested,
 		ClockErrors: func() (early, late time.Duration) {

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -94,10 +93,10 @@ func (c *Events) Serves(h *view.Host) {
 // Ends is called just before the process of a host ends. It notes the deletions that the node knows of. The node may
 // have removed these replicas already, and the first node to serve again may have older metadata.
 func (c *Events) Ends(h *view.Host) {
+	c.newestKnown()
 	if !h.RunsNode() || !h.Process.Ready() {
 		return
 	}
-	c.newestKnown()
 	s := h.Process.Node.Cluster()
 	for _, g := range c.Groups {
 		if s != nil && s.Verdict(g.ID) == metadata.Drop {
@@ -106,13 +105,8 @@ func (c *Events) Ends(h *view.Host) {
 	}
 }
 
-// newestKnown returns the newest metadata that any node has had, even one that stops or has ended. Once a node has
-// continued alone, what the others knew may be lost, so only the nodes that serve count.
+// newestKnown returns the newest metadata that any node has had, even one that stops or has ended.
 func (c *Events) newestKnown() *metadata.State {
-	if c.TakenNs != 0 {
-		c.newest = cmp.Or(c.Latest(), c.newest)
-		return c.newest
-	}
 	for _, h := range c.Hosts {
 		if !h.RunsNode() {
 			continue

@@ -30,6 +30,7 @@ func newWorld() *world {
 		State: func(env.NodeID, int32) *groups.State { return w.state },
 
 		Cluster:     func() *metadata.State { return new(metadata.State) },
+		Known:       func() *metadata.State { return new(metadata.State) },
 		ClusterOn:   func(env.NodeID) *metadata.State { return new(metadata.State) },
 		Congested:   func(env.NodeID, int32) bool { return false },
 		ClockErrors: func() (early, late time.Duration) { return 0, 0 },

@@ -24,8 +24,8 @@ type World struct {
 	// State returns a node's replica of the groups in a partition of __consumer_offsets. It returns nil if
 	// the node has none.
 	State func(n env.NodeID, partition int32) *groups.State
-	// Cluster returns the newest metadata.
-	Cluster func() *metadata.State
+	// Cluster returns the newest metadata of the nodes that serve. Known also counts those that stop or have ended.
+	Cluster, Known func() *metadata.State
 	// ClusterOn returns the metadata that a node has.
 	ClusterOn func(env.NodeID) *metadata.State
 	// Congested reports whether a node may refuse proposals for a partition, because too many are not committed yet

@@ -84,7 +84,9 @@ func (m *Model) judgeOffsets(h *home, c *coordinator, was, now *record) {
 
 // vanishes returns what is wrong if an offset disappears now, or "".
 func (m *Model) vanishes(h *home, c *coordinator, g *record, o *groups.Offset) string {
-	if m.Cluster().Deleted(metadata.TopicID(o.TopicID)) || slices.ContainsFunc(m.pending, func(r *request) bool { return r.node == c.node && deletes(r.body, g.ID, o) }) {
+	topic := metadata.TopicID(o.TopicID)
+	asks := func(r *request) bool { return r.node == c.node && deletes(r.body, g.ID, o) }
+	if m.Cluster().Deleted(topic) || m.Known().Deleted(topic) || slices.ContainsFunc(m.pending, asks) {
 		return ""
 	}
 	by, used, keep := h.find(g.ID, o), time.Duration(0), m.Retention
