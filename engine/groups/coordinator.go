@@ -373,7 +373,9 @@ func (c *Coordinator) Delete(id string, done func(Code)) {
 	case c.host.State().Group(id) == nil:
 		done(GroupIDNotFound)
 	default:
-		delete(c.groups, id)
+		if g != nil {
+			g.pending = nil // the group itself stays until the deletion has an outcome (see tidy)
+		}
 		c.replicate(id, remove{id}, done)
 	}
 }

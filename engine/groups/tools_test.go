@@ -162,3 +162,17 @@ func TestAMemberThatHasLeftCannotCommitAtTheNextCoordinator(t *testing.T) {
 		t.Errorf("the tool gets %v, and the offset is %d", tool, offset)
 	}
 }
+
+func TestAGenerationIsNotRepeatedWhileADeletionIsUnderWay(t *testing.T) {
+	w := newWorld(t)
+	w.commitAsTool()
+	w.slow = true
+	first := w.joinOnce("", "t")
+	w.sleep(4 * time.Second)
+	w.c.Leave("g", first.Member, "", func(groups.Code) {})
+	w.c.Delete("g", func(groups.Code) {})
+	second := w.joinOnce("", "t")
+	if w.sleep(4 * time.Second); first.Code != groups.OK || second.Generation <= first.Generation {
+		t.Errorf("the answers are %+v and then %+v", first, second)
+	}
+}
