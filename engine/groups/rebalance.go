@@ -287,7 +287,7 @@ func (g *group) complete() {
 		return
 	}
 	g.storing, g.deadline = false, 0
-	g.generation++
+	g.generation = max(g.generation, g.c.lastGeneration(g.id)) + 1 // an entry may have been applied late
 	if len(g.members) == 0 {
 		g.phase, g.protocol, g.leader = empty, "", ""
 		generation := g.generation

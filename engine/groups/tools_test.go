@@ -176,3 +176,16 @@ func TestAGenerationIsNotRepeatedWhileADeletionIsUnderWay(t *testing.T) {
 		t.Errorf("the answers are %+v and then %+v", first, second)
 	}
 }
+
+func TestAGenerationFollowsTheEpochOfALateReader(t *testing.T) {
+	w := newWorld(t)
+	w.late = true
+	w.subscribeOnce("t")
+	member := w.joinOnce("", "t")
+	w.late = false
+	w.apply()
+	epoch := w.state.Group("g").Generation
+	if w.sleep(4 * time.Second); member.Code != groups.OK || member.Generation <= epoch {
+		t.Errorf("after the epoch %d, the answer is %+v", epoch, member)
+	}
+}
