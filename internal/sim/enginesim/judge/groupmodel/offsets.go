@@ -336,7 +336,9 @@ func (c *coordinator) deleted(t *talk, r *request, have *groups.Group, a *kmsg.O
 	if a.ErrorCode != 0 || r.before == nil {
 		return ""
 	}
-	quiet := members(r.before)+members(have)+len(t.causes) == 0 && t.newest <= have.Generation && !c.changing(r.group)
+	// The coordinator decides when the request arrives. Members of a generation that was not stored then count.
+	unstored := t.newest > min(r.before.Generation, have.Generation)
+	quiet := members(r.before)+members(have)+len(t.causes) == 0 && !unstored && !c.changing(r.group)
 	for i := range a.Topics {
 		topic := a.Topics[i].Topic
 		for _, p := range a.Topics[i].Partitions {
