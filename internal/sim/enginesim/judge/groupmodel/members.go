@@ -120,13 +120,23 @@ func (c *coordinator) mayRemove(t *talk, s *groups.Consumer) bool {
 	return e.leaves > 0 || c.consumerEnd(t, s) <= now || overdue
 }
 
+// replaces reports whether another process asks for the place of a static member. The model could not mark the member
+// as leaving if that request came before the member was replicated.
+func (c *coordinator) replaces(group string, s *groups.Consumer) bool {
+	return s.Instance != "" && slices.ContainsFunc(c.m.pending, func(r *request) bool {
+		q, ok := r.body.(*kmsg.ConsumerGroupHeartbeatRequest)
+		joins := ok && r.node == c.node && r.group == group && q.MemberEpoch == 0
+		return joins && q.MemberID != s.ID && text(q.InstanceID) == s.Instance
+	})
+}
+
 // consumerGoes checks what a change takes away from a member of the consumer protocol. A member
 // loses a partition only after it has said that it does not read the partition any more.
 func (c *coordinator) consumerGoes(t *talk, group string, s, next *groups.Consumer) string {
 	e := t.member(s.ID)
 	now := c.m.Local(c.node)
 	if next == nil {
-		if c.mayRemove(t, s) {
+		if c.mayRemove(t, s) || c.replaces(group, s) {
 			return ""
 		}
 		return fmt.Sprintf("member %s is removed %v before its session ends", s.ID, c.consumerEnd(t, s)-now)

@@ -32,3 +32,16 @@ func TestOnlyAnAbsentMemberKeepsItsSubscription(t *testing.T) {
 		}
 	}
 }
+
+func TestAToolMayCommitBetweenTwoMembers(t *testing.T) {
+	with := func(member string) *groups.Group {
+		return &groups.Group{Consumers: &groups.Consumers{Members: []*groups.Consumer{{ID: member}}}}
+	}
+	for after, right := range map[string]bool{"first": false, "second": true} {
+		c := &coordinator{talks: map[string]*talk{}}
+		r := &request{body: &kmsg.OffsetCommitRequest{Generation: -1}, before: with("first")}
+		if problem := c.mayNot(c.talk("g"), r, with(after), "t", 0); (problem == "") != right {
+			t.Errorf("if the member after the commit is the %s one: %q", after, problem)
+		}
+	}
+}
