@@ -206,8 +206,8 @@
 // RepairEvery.
 //
 // Sometimes a log cannot be opened until a certain file is repaired. If all other replicas have
-// deleted this file in the meantime, the replica is replaced as the next section describes. It waits for a
-// replica that is down only if the others have no quorum without that one.
+// deleted this file in the meantime, the replica is replaced as the next section describes. The repair
+// waits for a node that is down only if the group needs that node to grant the replacement.
 //
 // # Lost votes and entries
 //

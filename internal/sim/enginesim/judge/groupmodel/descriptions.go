@@ -121,8 +121,8 @@ func (m *Model) classic(node env.NodeID, a *kmsg.DescribeGroupsResponseGroup) st
 	return ""
 }
 
-// turnsClassic reports whether members of the classic protocol are forming a group at a node. They may have come before
-// the entry of a member of the consumer protocol was applied, whose request had failed.
+// turnsClassic reports whether members of the classic protocol are forming a group at a node. The stored group can
+// still have a member of the consumer protocol then, if its join had failed and its entry was applied late.
 func (m *Model) turnsClassic(node env.NodeID, g *groups.Group) bool {
 	joins := func(r *request) bool {
 		_, join := r.body.(*kmsg.JoinGroupRequest)
