@@ -142,6 +142,14 @@ func TestNodesBeyondABridgeHaveBrokenLinksAndMayCloseTheirPorts(t *testing.T) {
 	c.want("a closed port", c.at(c.tables[1].ClosedItsPortUnheard), 3)
 }
 
+func TestANodeThatHasJustStartedNoticesABrokenLinkAsSoonAsAnyOther(t *testing.T) {
+	c := newCluster(t, 3)
+	c.split(nodes(1), nodes(2), true)
+	c.tables[1] = New(c.tables[1].cfg)
+	c.run(4 * time.Second)
+	c.want("a broken link", c.hasBrokenLink, 1, 2)
+}
+
 func TestBothEndsNoticeALinkThatFailsInOneDirection(t *testing.T) {
 	c := newCluster(t, 3)
 	c.cut(nodes(2), nodes(1), true)
