@@ -233,6 +233,9 @@ func (c *coordinator) joined(t *talk, r *request, have *groups.Group, a *kmsg.Jo
 		clear(t.causes)
 	}
 	d.members[a.MemberID] = true
+	for i := range a.Members {
+		d.listed = append(d.listed, a.Members[i].MemberID)
+	}
 	return ""
 }
 

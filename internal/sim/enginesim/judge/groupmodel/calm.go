@@ -95,7 +95,7 @@ func (c *coordinator) longestRebalance(h *home, group string) (longest time.Dura
 		}
 	}
 	if d := t.rounds[t.newest]; d != nil {
-		for id := range d.members { //lockstep:unordered the largest value does not depend on the order
+		for _, id := range d.listed {
 			for _, q := range t.member(id).joins {
 				joining(q)
 			}

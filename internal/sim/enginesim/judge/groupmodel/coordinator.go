@@ -51,6 +51,7 @@ type member struct {
 type round struct {
 	leader, protocol string
 	members          map[string]bool
+	listed           []string            // those of whom the leader was told, also static members that have not joined
 	assignments      []map[string][]byte // what the leader has sent, once for each of its requests
 	unrest, at       time.Duration       // when the rebalance before it began and ended
 	told             bool                // a member has got its partitions
