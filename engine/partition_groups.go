@@ -73,6 +73,7 @@ func (p *partition) coordinate() {
 			Session:        cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
 			Retention:      p.node.cfg.OffsetRetention,
 			MaxBytes:       func() int { return p.node.settings.leastBatch },
+			InDoubt:        p.replica.InDoubt,
 			Topics:         func() groups.Topics { return subscribable{p.node.managed.current()} },
 			Deleted: func(topic uint64) bool {
 				s := p.node.managed.current()

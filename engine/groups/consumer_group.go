@@ -84,10 +84,9 @@ func (c *Coordinator) consumerGroup(id string) *consumerGroup {
 }
 
 // noticeLateMembers gives sessions to members whose entry was applied after their request to join had failed. If they
-// do not try again, they would otherwise stay for ever. If members of the classic protocol have come meanwhile, their
-// first assignment replaces the late ones.
+// do not try again, they would otherwise stay for ever.
 func (c *Coordinator) noticeLateMembers(id string) {
-	if c.consumers[id] == nil && c.groups[id] == nil && len(c.replicatedConsumers(id).Members) > 0 {
+	if c.consumers[id] == nil && len(c.replicatedConsumers(id).Members) > 0 {
 		c.consumerGroup(id)
 		c.arm()
 	}

@@ -46,6 +46,9 @@ type Host struct {
 	// Propose replicates an entry. It calls the function `done` once, with OK or the error code for
 	// clients.
 	Propose func(data []byte, done func(Code))
+	// InDoubt reports whether an entry for which Propose has reported a failure may still be applied. It may be nil
+	// if that never happens.
+	InDoubt func() bool
 	// MaxBytes returns the size of the largest entry that all replicas accept.
 	MaxBytes func() int
 	// Deleted reports whether the topic with this id has existed and was deleted.
@@ -200,6 +203,10 @@ func (c *Coordinator) landed(change *change, code Code) {
 		g.tidy()
 	}
 }
+
+// inDoubt reports whether the replicated state may still change because of an entry whose failure was reported. The
+// coordinator has forgotten that change, so it must not begin a generation that is based on the replicated state.
+func (c *Coordinator) inDoubt() bool { return c.host.InDoubt != nil && c.host.InDoubt() }
 
 func (c *Coordinator) now() time.Duration { return c.host.Clock.Monotonic() }
 

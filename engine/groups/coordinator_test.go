@@ -72,6 +72,7 @@ func (w *world) elect() {
 		KnowsRetention: func() bool { return !w.old },
 		Topics:         func() groups.Topics { return &w.topics },
 		Deleted:        func(topic uint64) bool { return topic != 0 && topic == w.deleted },
+		InDoubt:        func() bool { return len(w.delayed) > 0 },
 		Propose: func(data []byte, done func(groups.Code)) {
 			if len(data) > w.largest {
 				w.t.Errorf("an entry has %d bytes", len(data))

@@ -145,8 +145,8 @@ func (c *Coordinator) expireGroup(g *Group, nowMs int64) {
 
 // repeatEmptying is called if the last member has left a group, but the entry that should say so was not replicated.
 func (c *Coordinator) repeatEmptying(g *Group) {
-	if c.flying[g.ID] > 0 {
-		return // that entry may be under way, with a newer generation
+	if c.flying[g.ID] > 0 || c.inDoubt() {
+		return // an entry with a newer generation may be under way
 	}
 	empty := &Group{
 		ID: g.ID, ProtocolType: g.ProtocolType, Generation: c.lastGeneration(g.ID), EmptySinceMs: c.host.NowMs(),

@@ -40,6 +40,7 @@ func (c *Coordinator) Join(r JoinRequest, done func(JoinResponse)) {
 	r.Group = c.stored(r.Group)
 	refuse := func(code Code, member string) { done(JoinResponse{Code: code, Member: member, Generation: -1}) }
 	session := time.Duration(r.SessionMs) * time.Millisecond
+	c.noticeLateMembers(r.Group)
 	switch {
 	case r.Group == "":
 		refuse(InvalidGroupID, r.Member)
@@ -55,6 +56,10 @@ func (c *Coordinator) Join(r JoinRequest, done func(JoinResponse)) {
 	if g == nil {
 		if r.Member != "" {
 			refuse(UnknownMemberID, r.Member)
+			return
+		}
+		if c.inDoubt() { // a member of the consumer protocol may still appear
+			refuse(CoordinatorNotAvailable, r.Member)
 			return
 		}
 		g = &group{c: c, id: r.Group, generation: c.lastGeneration(r.Group)}
@@ -287,7 +292,7 @@ func (g *group) complete() {
 		return
 	}
 	g.storing, g.deadline = false, 0
-	g.generation = max(g.generation, g.c.lastGeneration(g.id)) + 1 // an entry may have been applied late
+	g.generation++
 	if len(g.members) == 0 {
 		g.phase, g.protocol, g.leader = empty, "", ""
 		generation := g.generation

@@ -366,6 +366,7 @@ func TestGenerationsNeverGoBack(t *testing.T) {
 		join()
 		w.sleep(time.Second)
 		w.slow = false
+		w.apply()
 		for _, replicate := range w.waiting {
 			replicate()
 		}

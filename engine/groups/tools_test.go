@@ -54,14 +54,6 @@ func (w *world) subscribeOnce(topic string) {
 	w.sleep(time.Second)
 }
 
-// subscribeLate lets the request to join fail, and applies its entry afterwards.
-func (w *world) subscribeLate(topic string) {
-	w.late = true
-	w.subscribeOnce(topic)
-	w.late = false
-	w.apply()
-}
-
 func TestAToolWaitsUntilTheLastMemberHasLeft(t *testing.T) {
 	w := newWorld(t)
 	w.syncOnce(w.joinOnce("", "t"))
@@ -114,32 +106,6 @@ func TestAToolDoesNotCommitBehindTheFirstReader(t *testing.T) {
 	}
 }
 
-func TestAReaderWhoseEntryIsAppliedLateLosesItsSession(t *testing.T) {
-	w := newWorld(t)
-	w.subscribeLate("t")
-	if code := w.commitAsTool(); code != groups.UnknownMemberID {
-		t.Errorf("during the session: %v", code)
-	}
-	w.sleep(time.Minute)
-	if code := w.commitAsTool(); code != groups.OK {
-		t.Errorf("after the session: %v", code)
-	}
-}
-
-func TestALateReaderDoesNotDisplaceClassicMembers(t *testing.T) {
-	w := newWorld(t)
-	w.commitAsTool()
-	w.subscribeLate("u")
-	member := w.joinOnce("", "t")
-	w.c.Expire(w.k.Now() / int64(time.Millisecond))
-	w.syncOnce(member)
-	forgotten := w.forgetAsTool()
-	again := w.joinOnce(member.Member, "t")
-	if w.sleep(time.Second); forgotten != groups.GroupSubscribedToTopic || again.Code != groups.OK {
-		t.Errorf("the deletion gets %v, and the member's next join %v", forgotten, again.Code)
-	}
-}
-
 func TestAMemberThatHasLeftCannotCommitAtTheNextCoordinator(t *testing.T) {
 	w := newWorld(t)
 	a := w.joinOnce("", "t")
@@ -174,18 +140,5 @@ func TestAGenerationIsNotRepeatedWhileADeletionIsUnderWay(t *testing.T) {
 	second := w.joinOnce("", "t")
 	if w.sleep(4 * time.Second); first.Code != groups.OK || second.Generation <= first.Generation {
 		t.Errorf("the answers are %+v and then %+v", first, second)
-	}
-}
-
-func TestAGenerationFollowsTheEpochOfALateReader(t *testing.T) {
-	w := newWorld(t)
-	w.late = true
-	w.subscribeOnce("t")
-	member := w.joinOnce("", "t")
-	w.late = false
-	w.apply()
-	epoch := w.state.Group("g").Generation
-	if w.sleep(4 * time.Second); member.Code != groups.OK || member.Generation <= epoch {
-		t.Errorf("after the epoch %d, the answer is %+v", epoch, member)
 	}
 }

@@ -121,23 +121,11 @@ func (m *Model) classic(node env.NodeID, a *kmsg.DescribeGroupsResponseGroup) st
 	return ""
 }
 
-// turnsClassic reports whether members of the classic protocol are forming a group at a node. The stored group can
-// still have a member of the consumer protocol then, if its join had failed and its entry was applied late.
-func (m *Model) turnsClassic(node env.NodeID, g *groups.Group) bool {
-	joins := func(r *request) bool {
-		_, join := r.body.(*kmsg.JoinGroupRequest)
-		return join && r.node == node && r.group == g.ID && !r.ended
-	}
-	c := m.homeOf(g.ID).at(node)
-	return c != nil && (c.talk(g.ID).newest > g.Generation || slices.ContainsFunc(m.pending, joins))
-}
-
 // consumers judges the description of a group of the consumer protocol. It must be exactly what is replicated.
 func (m *Model) consumers(node env.NodeID, a *kmsg.ConsumerGroupDescribeResponseGroup) string {
 	have := m.stored(node, a.Group)
 	if a.ErrorCode != 0 {
-		unknown := groups.Code(a.ErrorCode) == groups.GroupIDNotFound
-		if unknown && members(have) > 0 && have.Consumers != nil && !m.turnsClassic(node, have) {
+		if groups.Code(a.ErrorCode) == groups.GroupIDNotFound && members(have) > 0 && have.Consumers != nil {
 			return "it is described as unknown, but exists"
 		}
 		return ""
