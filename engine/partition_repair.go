@@ -239,28 +239,28 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 
 // needsSilentReplica reports whether the other replicas have no quorum without one that this node cannot ask. Nobody
 // could replace this replica then, and the silent one may have a file that the others lack because they are behind.
-// During a move, the voters may be the old replicas or the new ones.
+// During a move, the voters may be the old replicas or the new ones. A replica whose log is closed cannot learn which.
 func (p *partition) needsSilentReplica() bool {
 	n := p.node
-	silent := func(node env.NodeID) bool {
-		return !n.peers.FramesGoBothWays(node, n.env.Clock.Monotonic()) && !n.isGone(node)
-	}
-	needs := func(voters []env.NodeID) bool { return needsSilentVoter(voters, n.cfg.Node, silent) }
+	answers := func(node env.NodeID) bool { return n.peers.FramesGoBothWays(node, n.env.Clock.Monotonic()) }
+	able := func(node env.NodeID) bool { return node != n.cfg.Node && answers(node) }
+	silent := func(node env.NodeID) bool { return !answers(node) && !n.isGone(node) }
+	needs := func(voters []env.NodeID) bool { return needsSilentVoter(voters, able, silent) }
 	if p.placed == nil {
 		return needs(append(p.others(), n.cfg.Node))
 	}
 	return needs(p.placed.Wish) || needs(p.placed.Before)
 }
 
-// needsSilentVoter reports whether some voters are silent, and the rest are no majority without the node `self`.
-func needsSilentVoter(voters []env.NodeID, self env.NodeID, silent func(env.NodeID) bool) bool {
-	able := 0
+// needsSilentVoter reports whether some voters are silent, and those that are able are no majority.
+func needsSilentVoter(voters []env.NodeID, able, silent func(env.NodeID) bool) bool {
+	count := 0
 	for _, node := range voters {
-		if node != self && !silent(node) {
-			able++
+		if able(node) {
+			count++
 		}
 	}
-	return 2*able <= len(voters) && slices.ContainsFunc(voters, silent)
+	return 2*count <= len(voters) && slices.ContainsFunc(voters, silent)
 }
 
 // cancelRepair ends the transfer of a file that the log does not need any more. The log may have

@@ -7,7 +7,8 @@ import (
 )
 
 func TestARepairWaitsOnlyForASilentVoterThatTheQuorumNeeds(t *testing.T) {
-	const self, silent = 1, 9
+	const self, removed, silent = 1, 8, 9
+	able := func(n env.NodeID) bool { return n != self && n != removed && n != silent }
 	for _, c := range []struct {
 		voters []env.NodeID
 		waits  bool
@@ -19,8 +20,9 @@ func TestARepairWaitsOnlyForASilentVoterThatTheQuorumNeeds(t *testing.T) {
 		{[]env.NodeID{2, 3, silent}, false}, // this node is a learner
 		{[]env.NodeID{self, 2, 3, silent}, true},
 		{[]env.NodeID{self, 2, 3, 4, silent}, false},
+		{[]env.NodeID{self, 2, 3, removed, silent}, true},
 	} {
-		if waits := needsSilentVoter(c.voters, self, func(n env.NodeID) bool { return n == silent }); waits != c.waits {
+		if waits := needsSilentVoter(c.voters, able, func(n env.NodeID) bool { return n == silent }); waits != c.waits {
 			t.Errorf("with the voters %v, the repair waits: %t", c.voters, waits)
 		}
 	}
