@@ -120,23 +120,13 @@ func (c *coordinator) mayRemove(t *talk, s *groups.Consumer) bool {
 	return e.leaves > 0 || c.consumerEnd(t, s) <= now || overdue
 }
 
-// replaces reports whether another process asks for the place of a static member. The model could not mark the member
-// as leaving if that request came before the member was replicated.
-func (c *coordinator) replaces(group string, s *groups.Consumer) bool {
-	return s.Instance != "" && slices.ContainsFunc(c.m.pending, func(r *request) bool {
-		q, ok := r.body.(*kmsg.ConsumerGroupHeartbeatRequest)
-		joins := ok && r.node == c.node && r.group == group && q.MemberEpoch == 0
-		return joins && q.MemberID != s.ID && text(q.InstanceID) == s.Instance
-	})
-}
-
 // consumerGoes checks what a change takes away from a member of the consumer protocol. A member
 // loses a partition only after it has said that it does not read the partition any more.
 func (c *coordinator) consumerGoes(t *talk, group string, s, next *groups.Consumer) string {
 	e := t.member(s.ID)
 	now := c.m.Local(c.node)
 	if next == nil {
-		if c.mayRemove(t, s) || c.replaces(group, s) {
+		if c.mayRemove(t, s) {
 			return ""
 		}
 		return fmt.Sprintf("member %s is removed %v before its session ends", s.ID, c.consumerEnd(t, s)-now)
@@ -224,7 +214,21 @@ func (c *coordinator) welcome(t *talk, was, now *groups.Group) {
 		for _, s := range now.Consumers.Members {
 			if was.Consumers.Find(s.ID) == nil {
 				begin(s.ID)
+				c.markReplaced(t, now.ID, s)
 			}
+		}
+	}
+}
+
+// markReplaced marks a new static member as leaving if another process has already asked for its place. When that
+// request arrived, markLeaving did not know the member.
+func (c *coordinator) markReplaced(t *talk, group string, s *groups.Consumer) {
+	for _, r := range c.m.pending {
+		q, ok := r.body.(*kmsg.ConsumerGroupHeartbeatRequest)
+		joins := ok && r.node == c.node && r.group == group && q.MemberEpoch == 0
+		if joins && s.Instance != "" && text(q.InstanceID) == s.Instance && q.MemberID != s.ID {
+			e := t.member(s.ID)
+			e.leaves, e.leavesBy = max(r.at, 1), r
 		}
 	}
 }

@@ -2,6 +2,7 @@ package groupmodel
 
 import (
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -42,6 +43,26 @@ func TestAToolMayCommitBetweenTwoMembers(t *testing.T) {
 		r := &request{body: &kmsg.OffsetCommitRequest{Generation: -1}, before: with("first")}
 		if problem := c.mayNot(c.talk("g"), r, with(after), "t", 0); (problem == "") != right {
 			t.Errorf("if the member after the commit is the %s one: %q", after, problem)
+		}
+	}
+}
+
+func TestAFailedJoinReplacesOnlyAMemberThatHasJoinedBeforeIt(t *testing.T) {
+	for joinedAt, mayGo := range map[time.Duration]bool{time.Second: true, 3 * time.Second: false} {
+		w := newWorld()
+		w.now = 2 * time.Second
+		q := &kmsg.ConsumerGroupHeartbeatRequest{Group: "g", MemberID: "other", InstanceID: new("i")}
+		w.ask(q, func(a kmsg.Response) {
+			a.(*kmsg.ConsumerGroupHeartbeatResponse).ErrorCode = int16(groups.CoordinatorNotAvailable)
+		})
+		w.now = 4 * time.Second
+		c := w.homeOf("g").at(1)
+		s := &groups.Consumer{ID: "m", Subscription: groups.Subscription{Instance: "i"}}
+		with := &groups.Group{ID: "g", Consumers: &groups.Consumers{Members: []*groups.Consumer{s}}}
+		c.welcome(c.talk("g"), &groups.Group{ID: "g"}, with)
+		c.accepted(c.talk("g"), &request{group: "g", at: joinedAt}, s.ID)
+		if problem := c.consumerGoes(c.talk("g"), "g", s, nil); (problem == "") != mayGo {
+			t.Errorf("the removal of a member that has joined at %v: %q", joinedAt, problem)
 		}
 	}
 }
