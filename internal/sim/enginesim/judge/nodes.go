@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -105,8 +106,13 @@ func (c *Events) Ends(h *view.Host) {
 	}
 }
 
-// newestKnown returns the newest metadata that any node has had, even one that stops or has ended.
+// newestKnown returns the newest metadata that any node has had, even one that stops or has ended. Once a node has
+// continued alone, what the others knew may be lost, so only the nodes that serve count.
 func (c *Events) newestKnown() *metadata.State {
+	if c.TakenNs != 0 {
+		c.newest = cmp.Or(c.Latest(), c.newest)
+		return c.newest
+	}
 	for _, h := range c.Hosts {
 		if !h.RunsNode() {
 			continue
