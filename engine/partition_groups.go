@@ -73,12 +73,12 @@ func (p *partition) coordinate() {
 			Session:        cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
 			Retention:      p.node.cfg.OffsetRetention,
 			MaxBytes:       func() int { return p.node.settings.leastBatch },
-			InDoubt:        p.replica.InDoubt,
 			Topics:         func() groups.Topics { return subscribable{p.node.managed.current()} },
 			Deleted: func(topic uint64) bool {
 				s := p.node.managed.current()
 				return s != nil && s.Deleted(metadata.TopicID(topic))
 			},
+			InDoubt: p.replica.InDoubt,
 			Propose: func(data []byte, done func(groups.Code)) {
 				if p.replica.Term() != term { // another leader may have changed the groups meanwhile
 					done(groups.NotCoordinator)
