@@ -12,6 +12,9 @@ import (
 
 const (
 	maxSamples = 256
+	// mostRemembered limits what a slow acknowledgement adds to Tracker.Took once another one has followed. A longer
+	// time was an outage, which says nothing about the speed of the follower afterwards.
+	mostRemembered = 2 * time.Second
 	// resolution is the number of parts into which the lag limit is divided. The leader records the
 	// growth of its log at most about once in each part.
 	resolution = 64
@@ -154,7 +157,7 @@ func (t *Tracker) Heard(now time.Duration, id env.ReplicaID, match uint64) {
 	}
 	f := &t.followers[i]
 	if f.timed != 0 && match >= f.timed {
-		f.took, f.timed = max(now-f.timedAt, f.took*3/4), 0
+		f.took, f.timed = max(now-f.timedAt, min(f.took, mostRemembered)*3/4), 0
 	}
 	f.match, f.heard = max(f.match, match), max(f.heard, now)
 	f.caughtUp = max(f.caughtUp, t.caughtUpAt(now, f.match))

@@ -83,9 +83,9 @@
 //
 // A leader hands over leadership in three cases (leadership_transfer.go): on request, before a change of the membership
 // removes it, and when its disk stalls. The disk counts as stalled if a write of the journal takes longer than
-// StallAfter while another member stores entries in less than half of that time. The leader repeats its request to the
-// successor for half an election timeout. Unless its disk stalls, it first answers its proposals. If no member can get
-// its whole log, it gives way (give_way.go).
+// StallAfter while another member stores entries in half of the time that the write has taken. The leader repeats its
+// request to the successor for half an election timeout. Unless its disk stalls, it first answers its proposals. If no
+// member can get its whole log, it gives way (give_way.go).
 //
 // # Quiescence
 //

@@ -221,12 +221,13 @@ func (r *Replica) candidates() []env.ReplicaID {
 // disk. Otherwise, nodes that share one slow disk would hand over to each other again and again,
 // and each transfer interrupts the service.
 func (r *Replica) yieldIfDiskStalls(now time.Duration) {
-	if r.cfg.StallAfter == 0 || now < r.yieldAt || r.cfg.Journal.WriteAge() < r.cfg.StallAfter {
+	waited := r.cfg.Journal.WriteAge()
+	if r.cfg.StallAfter == 0 || now < r.yieldAt || waited < r.cfg.StallAfter {
 		return
 	}
 	to, durable := r.successor(func(node env.NodeID) bool {
 		m, _ := r.members.OnNode(node)
-		return r.insync.tracker == nil || r.insync.tracker.Took(m.ID) > r.cfg.StallAfter/2
+		return r.insync.tracker == nil || r.insync.tracker.Took(m.ID) > waited/2
 	})
 	if durable <= r.insync.matchOf(r.cfg.Self) {
 		return

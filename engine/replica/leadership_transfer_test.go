@@ -213,3 +213,27 @@ func TestLeaderWithAStalledDiskHandsOver(t *testing.T) {
 		c.waitSettled()
 	}
 }
+
+func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *testing.T) {
+	c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 2 * time.Second })
+	c.produce(3)
+	l := c.leader()
+	propose := func() {
+		l.do(func() { l.r.Propose(AppendCommand(nil, make([]byte, 8)), time.Second, func(Outcome) {}) })
+	}
+	for _, n := range c.nodes {
+		if n != l {
+			n.disk.Stall(c.k.Now() + int64(20*time.Second))
+		}
+	}
+	propose()
+	c.run(21 * time.Second)
+	if !l.r.Leading() {
+		t.Fatal("the only node whose disk worked does not lead")
+	}
+	l.disk.Stall(c.k.Now() + int64(time.Minute))
+	propose()
+	if c.run(4 * time.Second); l.r.Leading() {
+		t.Error("the leader has not handed over")
+	}
+}
