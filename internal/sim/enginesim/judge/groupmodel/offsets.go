@@ -196,8 +196,12 @@ func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, prob
 
 // forms reports whether members have joined an empty group, or wait to join it. In the classic protocol, they are
 // replicated only at the end of their first rebalance. A new coordinator does not know them, so only the time since `calm`
-// counts.
+// counts, or a generation that the present coordinator has announced.
 func (m *Model) forms(g *record, calm time.Duration) bool {
+	h := m.homeOf(g.ID)
+	if c := h.at(h.calm.leader); c != nil && c.talk(g.ID).newest > g.Generation {
+		return true
+	}
 	return len(g.uses) > 0 && g.uses[len(g.uses)-1] > max(g.emptied, calm) || slices.ContainsFunc(m.pending, func(r *request) bool {
 		_, joins := r.body.(*kmsg.JoinGroupRequest)
 		return joins && r.group == g.ID && !r.ended
