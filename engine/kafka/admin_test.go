@@ -174,3 +174,30 @@ func TestEveryAdministrativeRequestIsAnswered(t *testing.T) {
 		t.Error("no request has changed anything")
 	}
 }
+
+// repeatingNode sends each command twice, as if the first answer were lost. Its later barriers end with a given code.
+type repeatingNode struct {
+	*metadataNode
+	barrier, later engine.Code
+}
+
+func (n *repeatingNode) AskController(c metadata.Command, timeout time.Duration, done func(engine.AdminResponse)) {
+	n.barrier = n.later
+	n.metadataNode.AskController(c, timeout, func(engine.AdminResponse) { n.metadataNode.AskController(c, timeout, done) })
+}
+
+func (n *repeatingNode) ClusterBarrier(_ time.Duration, done func(engine.Code)) { done(n.barrier) }
+
+func TestNewPartitionsAreNotReportedAsRefusedAfterALostAnswer(t *testing.T) {
+	for _, later := range []engine.Code{engine.None, engine.RequestTimedOut} {
+		server := kafka.NewServer(&repeatingNode{metadataNode: newMetadataNode(t), later: later})
+		r := &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "b", Count: 2}}}
+		got := engine.UnknownServerError
+		server.Handle(&kafka.Request{Key: r.Key(), Body: r}, func(a *kafka.Response) {
+			got = engine.Code(a.Body.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode)
+		})
+		if got != later {
+			t.Errorf("if reading the metadata ends with %v, the client gets %v", later, got)
+		}
+	}
+}

@@ -244,11 +244,13 @@ func (s *Server) addPartitions(t *metadata.Topic, in *kmsg.CreatePartitionsReque
 			done(a)
 			return
 		}
-		// The topic has grown since the request arrived. The client has probably sent the request
-		// twice because the first response was lost. So the request succeeds if the topic has the
+		// The topic has grown since the request arrived. This node has probably sent the command
+		// twice because the first answer was lost. So the request succeeds if the topic has the
 		// requested size now.
-		s.newest(timeout, func(state *metadata.State, _ *metadata.Error) {
-			if state != nil && state.TopicByID(t.ID) != nil && state.TopicByID(t.ID).Partitions() == int(in.Count) {
+		s.newest(timeout, func(state *metadata.State, bad *metadata.Error) {
+			if bad != nil {
+				a = engine.AdminResponse{Err: engine.Code(bad.Code), Text: bad.Text + "; the topic may have grown"}
+			} else if state.TopicByID(t.ID) != nil && state.TopicByID(t.ID).Partitions() == int(in.Count) {
 				a = engine.AdminResponse{}
 			}
 			done(a)
