@@ -187,6 +187,8 @@ func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
 		}
 	case !t.heardOnlyByOthers(node, now):
 		return false
+	case !t.WasHeard(node) && now-t.seenAt(node) >= t.lateAfter(t.cfg.Self):
+		return false // it may have failed before it could connect to this node
 	}
 	return m.hasMajority(func(witness env.NodeID) bool {
 		s := t.Service(witness)

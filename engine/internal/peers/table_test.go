@@ -150,6 +150,17 @@ func TestANodeThatHasJustStartedNoticesABrokenLinkAsSoonAsAnyOther(t *testing.T)
 	c.want("a broken link", c.hasBrokenLink, 1, 2)
 }
 
+func TestANodeThatFailsBeforeItHasConnectedBreaksNoLink(t *testing.T) {
+	c := newCluster(t, 3)
+	c.split(nodes(1), nodes(2), true)
+	c.tables[1] = New(c.tables[1].cfg)
+	c.run(1500 * time.Millisecond)
+	c.split(nodes(2), nodes(3), true)
+	if c.run(8 * time.Second); c.mends(1) {
+		t.Error("node 1 has blamed its own link")
+	}
+}
+
 func TestBothEndsNoticeALinkThatFailsInOneDirection(t *testing.T) {
 	c := newCluster(t, 3)
 	c.cut(nodes(2), nodes(1), true)
