@@ -189,8 +189,13 @@ func (r *Replica) transferring() bool { return r.Finishing() || r.rn.BasicStatus
 // It ignores voters that may not take over, and voters on nodes for which the function `avoid` returns
 // true. Nodes that Config.Shuns names come last.
 func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
+	return r.successorAmong(r.candidates(), avoid)
+}
+
+// successorAmong is like successor, but chooses among the given voters.
+func (r *Replica) successorAmong(voters []env.ReplicaID, avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
 	bestShunned := false
-	for _, id := range r.candidates() {
+	for _, id := range voters {
 		match := r.insync.matchOf(id)
 		node := r.members.Node(id)
 		if id == r.cfg.Self || match == 0 || !r.mayTakeOver(id) || (avoid != nil && avoid(node)) {
@@ -225,7 +230,12 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	if r.cfg.StallAfter == 0 || now < r.yieldAt || waited < r.cfg.StallAfter {
 		return
 	}
-	to, durable := r.successor(func(node env.NodeID) bool {
+	// The in-sync set cannot grow while this replica applies nothing, so a voter with the whole log counts, too.
+	voters, _ := splitIDs(r.members.Members)
+	voters = slices.DeleteFunc(voters, func(id env.ReplicaID) bool {
+		return !slices.Contains(r.candidates(), id) && r.insync.matchOf(id) < r.lastIndex
+	})
+	to, durable := r.successorAmong(voters, func(node env.NodeID) bool {
 		m, _ := r.members.OnNode(node)
 		return r.insync.tracker == nil || r.insync.tracker.Took(m.ID) > waited/2
 	})

@@ -214,26 +214,30 @@ func TestLeaderWithAStalledDiskHandsOver(t *testing.T) {
 	}
 }
 
+// TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier lets the leader's disk stall just after the
+// others work again, or just before, when the leader is alone in the in-sync set.
 func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *testing.T) {
-	c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 2 * time.Second })
-	c.produce(3)
-	l := c.leader()
-	propose := func() {
-		l.do(func() { l.r.Propose(AppendCommand(nil, make([]byte, 8)), time.Second, func(Outcome) {}) })
-	}
-	for _, n := range c.nodes {
-		if n != l {
-			n.disk.Stall(c.k.Now() + int64(20*time.Second))
+	for _, at := range []time.Duration{21 * time.Second, 19 * time.Second} {
+		c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 2 * time.Second })
+		c.produce(3)
+		l := c.leader()
+		l.r.insync.tracker.SetLag(10 * time.Second)
+		propose := func() {
+			l.do(func() { l.r.Propose(AppendCommand(nil, make([]byte, 8)), time.Second, func(Outcome) {}) })
 		}
-	}
-	propose()
-	c.run(21 * time.Second)
-	if !l.r.Leading() {
-		t.Fatal("the only node whose disk worked does not lead")
-	}
-	l.disk.Stall(c.k.Now() + int64(time.Minute))
-	propose()
-	if c.run(4 * time.Second); l.r.Leading() {
-		t.Error("the leader has not handed over")
+		for _, n := range c.nodes {
+			if n != l {
+				n.disk.Stall(c.k.Now() + int64(20*time.Second))
+			}
+		}
+		propose()
+		if c.run(at); !l.r.Leading() {
+			t.Fatal("the only node whose disk worked does not lead")
+		}
+		l.disk.Stall(c.k.Now() + int64(time.Minute))
+		propose()
+		if c.run(5 * time.Second); l.r.Leading() {
+			t.Errorf("the leader whose disk stalls from %v on has not handed over", at)
+		}
 	}
 }
