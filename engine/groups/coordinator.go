@@ -205,7 +205,7 @@ func (c *Coordinator) landed(change *change, code Code) {
 }
 
 // inDoubt reports whether the replicated state may still change because of an entry whose failure was reported. The
-// coordinator has forgotten that change, so it must not begin a generation that is based on the replicated state.
+// coordinator has forgotten that change, so it cannot know whether a group has members.
 func (c *Coordinator) inDoubt() bool { return c.host.InDoubt != nil && c.host.InDoubt() }
 
 func (c *Coordinator) now() time.Duration { return c.host.Clock.Monotonic() }
@@ -373,10 +373,13 @@ func (c *Coordinator) mayCommit(r *CommitRequest) Code {
 // Delete deletes a group without members.
 func (c *Coordinator) Delete(id string, done func(Code)) {
 	id = c.stored(id)
+	c.noticeLateMembers(id)
 	g := c.groups[id]
 	switch {
 	case g != nil && len(g.members) > 0, c.consumers[id] != nil:
 		done(NonEmptyGroup)
+	case c.inDoubt():
+		done(CoordinatorNotAvailable)
 	case c.host.State().Group(id) == nil:
 		done(GroupIDNotFound)
 	default:

@@ -71,6 +71,11 @@ func (c *Coordinator) Forget(id string, offsets []Offset, done func([]Code, Code
 		done(nil, GroupIDNotFound)
 		return
 	}
+	if c.inDoubt() {
+		done(nil, CoordinatorNotAvailable)
+		return
+	}
+	c.noticeLateMembers(id)
 	reads, known := c.readTopics(id)
 	if !known {
 		done(nil, NonEmptyGroup)

@@ -89,3 +89,27 @@ func TestALateReaderLetsNoOffsetExpire(t *testing.T) {
 		t.Errorf("the offset is gone: %v", g)
 	}
 }
+
+func TestAToolDeletesNothingThatALateReaderNeeds(t *testing.T) {
+	for _, applied := range []bool{false, true} {
+		begin := func() *world {
+			w := newWorld(t)
+			w.commitAsTool()
+			w.late = true
+			w.subscribeOnce("t")
+			if w.late = false; applied {
+				w.apply()
+			}
+			return w
+		}
+		offset, group := begin(), begin()
+		offset.c.Forget("g", []groups.Offset{{Topic: "t"}}, func([]groups.Code, groups.Code) {})
+		group.c.Delete("g", func(groups.Code) {})
+		for _, w := range []*world{offset, group} {
+			w.sleep(time.Millisecond)
+			if g := w.state.Group("g"); g == nil || len(g.Offsets) == 0 {
+				t.Errorf("the offset is gone; the reader's entry was applied before the request: %t", applied)
+			}
+		}
+	}
+}
