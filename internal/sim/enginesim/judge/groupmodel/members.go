@@ -226,8 +226,8 @@ func (c *coordinator) markReplaced(t *talk, group string, s *groups.Consumer) {
 	for _, r := range c.m.pending {
 		q, ok := r.body.(*kmsg.ConsumerGroupHeartbeatRequest)
 		joins := ok && r.node == c.node && r.group == group && q.MemberEpoch == 0
-		if joins && s.Instance != "" && text(q.InstanceID) == s.Instance && q.MemberID != s.ID {
-			e := t.member(s.ID)
+		replaces := joins && s.Instance != "" && text(q.InstanceID) == s.Instance && q.MemberID != s.ID
+		if e := t.member(s.ID); replaces && r.at >= e.leaves {
 			e.leaves, e.leavesBy = max(r.at, 1), r
 		}
 	}

@@ -66,3 +66,18 @@ func TestAFailedJoinReplacesOnlyAMemberThatHasJoinedBeforeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberThatIsNotStoredKeepsOffsetsOnlyDuringItsSession(t *testing.T) {
+	w := newWorld()
+	w.ask(joinOf("m"), func(a kmsg.Response) {
+		j := a.(*kmsg.JoinGroupResponse)
+		j.MemberID, j.LeaderID, j.Generation = "m", "m", 1
+		j.Members = []kmsg.JoinGroupResponseMember{{MemberID: "m"}}
+	})
+	w.homeOf("g").calm.leader = 1
+	for _, w.now = range []time.Duration{10 * time.Second, time.Minute} {
+		if keeps := w.forms(&record{Group: &groups.Group{ID: "g"}}, 0); keeps != (w.now < time.Minute) {
+			t.Errorf("at %v, the member keeps them: %t", w.now, keeps)
+		}
+	}
+}

@@ -199,12 +199,29 @@ func (m *Model) overdueOffset(h *home, g *record, calm time.Duration) (who, prob
 // counts, or a generation that the present coordinator has announced.
 func (m *Model) forms(g *record, calm time.Duration) bool {
 	h := m.homeOf(g.ID)
-	if c := h.at(h.calm.leader); c != nil && c.talk(g.ID).newest > g.Generation {
+	if c := h.at(h.calm.leader); c != nil && c.mayHaveUnstored(h, g) {
 		return true
 	}
 	return len(g.uses) > 0 && g.uses[len(g.uses)-1] > max(g.emptied, calm) || slices.ContainsFunc(m.pending, func(r *request) bool {
 		_, joins := r.body.(*kmsg.JoinGroupRequest)
 		return joins && r.group == g.ID && !r.ended
+	})
+}
+
+// mayHaveUnstored reports whether the newest generation is not stored, and its members may still be there. Once they
+// are silent, their sessions end, and at most two rebalances wait for them.
+func (c *coordinator) mayHaveUnstored(h *home, g *record) bool {
+	t := c.talk(g.ID)
+	if t.newest <= g.Generation {
+		return false
+	}
+	wait := 2*c.longestRebalance(h, g.ID) + replicationTakes
+	return slices.ContainsFunc(t.rounds[t.newest].listed, func(id string) bool {
+		e := t.member(id)
+		silent := c.m.Local(c.node) - max(h.calm.local, e.asked, e.heard)
+		return slices.ContainsFunc(e.joins, func(q *kmsg.JoinGroupRequest) bool {
+			return silent <= time.Duration(q.SessionTimeoutMillis)*time.Millisecond+wait
+		})
 	})
 }
 
