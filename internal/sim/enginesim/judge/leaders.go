@@ -41,7 +41,9 @@ var (
 	})
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
-		When: "no majority of the voters works, is undamaged, is connected and knows of the group", Until: "there is such a majority",
+		When: "no majority of the voters works, is undamaged, knows of the group " +
+			"and is connected for frames of any size",
+		Until: "there is such a majority",
 	})
 	firstCommit = excuse.Declare(excuse.Excuse{
 		Name: "first-commit", Oracles: []string{OracleLeadership}, When: "a leader was elected, but a majority may need a snapshot first",

@@ -277,12 +277,19 @@ func (c *Outages) electorate(left, chosen []*view.Replica) bool {
 		return true
 	}
 	for i, r := range left {
-		apart := func(o *view.Replica) bool { return !c.Connected(r.Host, o.Host) }
+		apart := func(o *view.Replica) bool { return !c.Connected(r.Host, o.Host) || c.losesLarge(r.Host, o.Host) }
 		if r.Host.Fit() && !r.StillDamaged() && !r.Fenced() && !slices.ContainsFunc(chosen, apart) && c.electorate(left[i+1:], append(chosen, r)) {
 			return true
 		}
 	}
 	return false
+}
+
+// losesLarge reports whether all large frames between two hosts are lost, in either direction. Votes get through such a
+// link, but the entries that a leader must commit may not.
+func (c *Outages) losesLarge(a, b *view.Host) bool {
+	loses := func(l *world.Link) bool { return l.Degraded() && c.Effective(l).LargestBytes > 0 }
+	return loses(c.Link(a.Addr(), b.Addr())) || loses(c.Link(b.Addr(), a.Addr()))
 }
 
 // wins reports whether the replica has enough votes to become the leader if the replicas in `votes`
