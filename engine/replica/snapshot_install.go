@@ -61,11 +61,7 @@ type install struct {
 	// response is the acknowledgement of the last snapshot that was installed. It is nil if it need
 	// not be repeated any more.
 	response *raftpb.Message
-	repeats  int // how often the response may still be repeated
 }
-
-// maxResponses is how often the acknowledgement of a snapshot is repeated.
-const maxResponses = 10
 
 // statusEvery is the time between two progress reports to the leader.
 const statusEvery = time.Second
@@ -277,7 +273,7 @@ func (r *Replica) installed(m *raftpb.Message, c machine.Checkpoint, state meta)
 	r.endInstall()
 	for _, response := range m.Responses {
 		if response.GetType() == raftpb.MsgAppResp && response.GetTo() != uint64(r.cfg.Self) {
-			in.response, in.repeats = response, maxResponses
+			in.response = response
 		}
 	}
 	r.stored(m.Responses)
@@ -294,15 +290,18 @@ func (r *Replica) installed(m *raftpb.Message, c machine.Checkpoint, state meta)
 // repeatResponse is called for each message of another member, before raft gets it. The leader
 // sends no entries until it knows that the snapshot is installed, and the acknowledgement may have
 // been lost. So this replica repeats the acknowledgement after every heartbeat until entries
-// arrive, but at most maxResponses times.
+// arrive, or the commit index in a heartbeat shows that the leader has got it.
 func (r *Replica) repeatResponse(m *raftpb.Message) {
 	in, response := &r.install, r.install.response
 	switch {
 	case response == nil:
-	case in.repeats == 0, r.term != response.GetTerm(), m.GetType() == raftpb.MsgApp, m.GetType() == raftpb.MsgSnap:
+	case r.term != response.GetTerm(), m.GetType() == raftpb.MsgApp, m.GetType() == raftpb.MsgSnap:
 		in.response = nil
 	case m.GetType() == raftpb.MsgHeartbeat && m.GetFrom() == response.GetTo():
-		in.repeats--
+		if m.GetCommit() >= response.GetIndex() {
+			in.response = nil
+			return
+		}
 		r.traceResponse(response)
 		r.send(response)
 	}

@@ -85,3 +85,22 @@ func TestASnapshotThatIsNotSentIsWithdrawn(t *testing.T) {
 		})
 	}
 }
+
+func TestTheAcknowledgementOfASnapshotIsRepeatedUntilItArrives(t *testing.T) {
+	c := clusterBehindSnapshot(t)
+	l, n := c.leader(), c.nodes[2]
+	n.onEvent = func(e env.Event) {
+		if e.Kind == env.EventSnapshot {
+			c.drop = func(from, to env.NodeID) bool { return from == n.id && to == l.id }
+		}
+	}
+	n.boot(false)
+	c.until(func() bool { return n.events[env.EventSnapshot] > 0 }, "installation")
+	if c.run(time.Second); len(l.r.sendings) == 0 {
+		t.Fatal("no acknowledgement was lost")
+	}
+	c.drop = func(_, _ env.NodeID) bool { return false }
+	if c.run(200 * time.Millisecond); len(l.r.sendings) > 0 || n.r.install.response != nil {
+		t.Error("the leader still waits, or the member still repeats its acknowledgement")
+	}
+}
