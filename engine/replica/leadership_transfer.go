@@ -153,10 +153,10 @@ func (r *Replica) repeatHandOver(now time.Duration) {
 	}
 }
 
-// mayTakeOver reports whether a transfer to a follower can succeed before raft gives it up. A follower that is getting a
+// mayTakeOver reports whether a transfer to a follower can succeed before raft gives it up. A follower that needs a
 // snapshot may still count as in sync, but it needs an unknown time, during which the leader could write nothing.
 func (r *Replica) mayTakeOver(id env.ReplicaID) bool {
-	return r.answers(id) && r.sendings.of(id) == nil
+	return r.answers(id) && !r.needsSnapshot(id)
 }
 
 // answers reports whether a follower has answered this leader recently. If a follower does not

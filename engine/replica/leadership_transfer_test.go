@@ -241,3 +241,22 @@ func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *tes
 		}
 	}
 }
+
+func TestAMemberCannotTakeOverBetweenTwoAttemptsToSendItASnapshot(t *testing.T) {
+	c := clusterBehindSnapshot(t)
+	l, n := c.leader(), c.nodes[2]
+	l.onEvent = func(e env.Event) {
+		if e.Kind == env.EventSnapshotSent {
+			clear(l.offers) // so the member cannot fetch the files
+		}
+	}
+	n.boot(false)
+	c.until(func() bool { return l.events[env.EventSnapshotFailed] > 0 && len(l.r.sendings) == 0 }, "failed snapshot")
+	if l.r.mayTakeOver(n.r.Self()) {
+		t.Error("a member that needs a snapshot may take over")
+	}
+	l.onEvent = nil
+	if c.waitSettled(); !l.r.mayTakeOver(n.r.Self()) {
+		t.Error("a member that has caught up may not take over")
+	}
+}

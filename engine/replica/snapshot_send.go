@@ -8,6 +8,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -97,6 +98,19 @@ func (s sendings) of(to env.ReplicaID) *sending {
 		}
 	}
 	return nil
+}
+
+// needsSnapshot reports whether a member is getting a snapshot, or lacks entries that this leader does not have any more.
+// Nothing is being sent to such a member while it declines the snapshot, or while the leader makes a checkpoint for it.
+func (r *Replica) needsSnapshot(id env.ReplicaID) bool {
+	needs := r.sendings.of(id) != nil
+	if first, err := r.view.FirstIndex(); err == nil && r.insync.matchOf(id)+1 < first {
+		// A new leader does not know the member's log yet. Raft then assumes that it is complete.
+		r.rn.WithProgress(func(member uint64, _ raft.ProgressType, p tracker.Progress) {
+			needs = needs || (member == uint64(id) && p.Next < first)
+		})
+	}
+	return needs
 }
 
 // end forgets the snapshot that is being sent to a member, if there is one, and releases its files.
