@@ -162,6 +162,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 			one.doubted = 0
 		case one.doubted == 0:
 			one.doubted = now
+		case t.seenAt(node) < one.doubted+FrequentEvery: // it may have failed before it could connect to this node
 		case now-one.doubted >= brokenAfter:
 			l.broken = append(l.broken, node)
 		}
@@ -187,8 +188,6 @@ func (t *Table) doubtsLink(node env.NodeID, m Members, now time.Duration) bool {
 		}
 	case !t.heardOnlyByOthers(node, now):
 		return false
-	case !t.WasHeard(node) && now-t.seenAt(node) >= t.lateAfter(t.cfg.Self):
-		return false // it may have failed before it could connect to this node
 	}
 	return m.hasMajority(func(witness env.NodeID) bool {
 		s := t.Service(witness)

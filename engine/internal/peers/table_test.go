@@ -161,6 +161,20 @@ func TestANodeThatFailsBeforeItHasConnectedBreaksNoLink(t *testing.T) {
 	}
 }
 
+func TestALostAnnouncementOfAThirdNodeMendsNoLink(t *testing.T) {
+	c := newCluster(t, 3)
+	c.members.Nodes = nodes(3, 2, 1) // in this order, what node 3 says about node 2 is oldest
+	c.split(nodes(1), nodes(2), true)
+	c.tables[1] = New(c.tables[1].cfg)
+	c.run(5 * time.Second)
+	for i := range 40 {
+		c.cut(nodes(3), nodes(1), i/10 == 1)
+		if c.run(tick); !c.hasBrokenLink(1) {
+			t.Fatalf("at %v, node 1 has no broken link", c.now)
+		}
+	}
+}
+
 func TestBothEndsNoticeALinkThatFailsInOneDirection(t *testing.T) {
 	c := newCluster(t, 3)
 	c.cut(nodes(2), nodes(1), true)
