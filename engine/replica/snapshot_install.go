@@ -295,7 +295,7 @@ func (r *Replica) repeatResponse(m *raftpb.Message) {
 	in, response := &r.install, r.install.response
 	switch {
 	case response == nil:
-	case r.term != response.GetTerm(), m.GetType() == raftpb.MsgApp, m.GetType() == raftpb.MsgSnap:
+	case r.term != response.GetTerm(), m.GetType() == raftpb.MsgApp:
 		in.response = nil
 	case m.GetType() == raftpb.MsgHeartbeat && m.GetFrom() == response.GetTo():
 		if m.GetCommit() >= response.GetIndex() {

@@ -96,7 +96,7 @@ func TestTheAcknowledgementOfASnapshotIsRepeatedUntilItArrives(t *testing.T) {
 	}
 	n.boot(false)
 	c.until(func() bool { return n.events[env.EventSnapshot] > 0 }, "installation")
-	if c.run(time.Second); len(l.r.sendings) == 0 {
+	if c.run(repeatOfferAfter + 100*time.Millisecond); len(l.r.sendings) == 0 {
 		t.Fatal("no acknowledgement was lost")
 	}
 	c.drop = func(_, _ env.NodeID) bool { return false }
