@@ -230,10 +230,10 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	if r.cfg.StallAfter == 0 || now < r.yieldAt || waited < r.cfg.StallAfter {
 		return
 	}
-	// The in-sync set cannot grow while this replica applies nothing, so a voter with the whole log counts, too.
+	// The in-sync set cannot grow while this replica applies nothing, so voters that have caught up count, too.
 	voters, _ := splitIDs(r.members.Members)
 	voters = slices.DeleteFunc(voters, func(id env.ReplicaID) bool {
-		return !slices.Contains(r.candidates(), id) && r.insync.matchOf(id) < r.lastIndex
+		return !slices.Contains(r.candidates(), id) && !r.hasJustCaughtUp(id, now)
 	})
 	to, durable := r.successorAmong(voters, func(node env.NodeID) bool {
 		m, _ := r.members.OnNode(node)
@@ -246,4 +246,10 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	r.leases.revoke(r, "the disk stalls")
 	r.traceTransfer(to, "the disk stalls")
 	r.transfer(to)
+}
+
+// hasJustCaughtUp reports whether a follower had the whole log a moment ago, and its node does not stop.
+func (r *Replica) hasJustCaughtUp(id env.ReplicaID, now time.Duration) bool {
+	leaves := r.cfg.Leaving != nil && slices.Contains(r.cfg.Leaving(), r.members.Node(id))
+	return !leaves && r.insync.tracker != nil && r.insync.tracker.CaughtUp(id) >= now-r.electionTimeout()/2
 }

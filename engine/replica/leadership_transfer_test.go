@@ -217,11 +217,15 @@ func TestLeaderWithAStalledDiskHandsOver(t *testing.T) {
 // TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier lets the leader's disk stall just after the
 // others work again, or just before, when the leader is alone in the in-sync set.
 func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *testing.T) {
-	for _, at := range []time.Duration{21 * time.Second, 19 * time.Second} {
+	for _, one := range [][2]time.Duration{ // when the disk stalls, and the time between two proposals
+		{21 * time.Second, 5 * time.Second}, {19 * time.Second, time.Second}, {19 * time.Second, 2 * time.Millisecond},
+	} {
+		at, every := one[0], one[1]
 		c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 2 * time.Second })
 		c.produce(3)
 		l := c.leader()
-		l.r.insync.tracker.SetLag(10 * time.Second)
+		l.do(func() { l.r.Tune(1, 10*time.Second) })
+		l.r.cfg.MaxWaiters = 10_000
 		propose := func() {
 			l.do(func() { l.r.Propose(AppendCommand(nil, make([]byte, 8)), time.Second, func(Outcome) {}) })
 		}
@@ -235,10 +239,26 @@ func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *tes
 			t.Fatal("the only node whose disk worked does not lead")
 		}
 		l.disk.Stall(c.k.Now() + int64(time.Minute))
-		propose()
-		if c.run(5 * time.Second); l.r.Leading() {
+		for end := c.k.Now() + int64(5*time.Second); c.k.Now() < end && l.r.Leading(); c.run(every) {
+			propose()
+		}
+		if l.r.Leading() {
 			t.Errorf("the leader whose disk stalls from %v on has not handed over", at)
 		}
+	}
+}
+
+func TestLeaderWithAStalledDiskHandsOverToNoNodeThatStops(t *testing.T) {
+	c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 200 * time.Millisecond })
+	c.produce(3)
+	l := c.leader()
+	l.r.cfg.Leaving = func() []env.NodeID { return []env.NodeID{l.id%3 + 1, (l.id+1)%3 + 1} }
+	l.do(func() { l.r.Tune(1, 10*time.Second) })
+	c.run(time.Second)
+	l.disk.Stall(c.k.Now() + int64(time.Second))
+	l.do(func() { l.r.Propose(AppendCommand(nil, make([]byte, 8)), time.Second, func(Outcome) {}) })
+	if c.run(900 * time.Millisecond); !l.r.Leading() {
+		t.Error("it has handed over")
 	}
 }
 
