@@ -68,7 +68,7 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 		o.budget, o.hindered = 0, c.electionsTried(g)
 		o.timer.Reset()
 		return
-	case c.found.Excuses(OracleLeadership, noElectorate, !c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.unheardOf), nil)):
+	case c.found.Excuses(OracleLeadership, noElectorate, !c.canCommit(g)):
 		o.unknown = c.Now()
 		o.timer.Reset()
 	}
@@ -84,6 +84,17 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 	}
 	c.found.Violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
 		g.ID, o.budget.Round(time.Millisecond)))
+}
+
+// canCommit reports whether a majority knows of a group, and could elect a leader that commits an entry. Votes get
+// through a link that loses all large frames, but entries may wait behind such a frame for ever.
+func (c *Leaders) canCommit(g *view.Group) bool {
+	losesLarge := func(from, to *view.Host) bool {
+		l := c.Link(from.Addr(), to.Addr())
+		return l.Degraded() && c.Effective(l).LargestBytes > 0
+	}
+	linked := func(a, b *view.Host) bool { return c.Connected(a, b) && !losesLarge(a, b) && !losesLarge(b, a) }
+	return c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.unheardOf), nil, linked)
 }
 
 // electionsTried returns how many terms have begun since the group had a working leader.
@@ -158,7 +169,7 @@ func (c *Leaders) leadershipBudget(g *view.Group) time.Duration {
 		budget += 3*timeout<<n - timeout // some replicas that have slowed down wait three timeouts
 	}
 	lacks := func(r *view.Replica) bool { return r.Host.Fit() && r.Host.Process.Node.Replica(g.ID) == nil }
-	if !c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), lacks), nil) {
+	if !c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), lacks), nil, c.Connected) {
 		budget += 3 * c.Jobs.lostEvery()
 	}
 	return budget

@@ -257,7 +257,7 @@ func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int6
 // connected with each other must have enough votes. While the members change, these replicas may
 // have different configurations. The votes must then be enough in each configuration.
 func (c *Outages) electable(g *view.Group) bool {
-	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil)
+	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
 }
 
 // cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority
@@ -271,25 +271,19 @@ func (c *Outages) cannotLearnOf(r *view.Replica) bool {
 }
 
 // electorate reports whether the replicas in `chosen` can elect a leader, alone or together with
-// some of the replicas in `left`.
-func (c *Outages) electorate(left, chosen []*view.Replica) bool {
+// some of the replicas in `left`. The function `linked` says which hosts can work together.
+func (c *Outages) electorate(left, chosen []*view.Replica, linked func(a, b *view.Host) bool) bool {
 	if len(chosen) > 0 && !slices.ContainsFunc(chosen, func(r *view.Replica) bool { return !wins(r, chosen) }) {
 		return true
 	}
 	for i, r := range left {
-		apart := func(o *view.Replica) bool { return !c.Connected(r.Host, o.Host) || c.losesLarge(r.Host, o.Host) }
-		if r.Host.Fit() && !r.StillDamaged() && !r.Fenced() && !slices.ContainsFunc(chosen, apart) && c.electorate(left[i+1:], append(chosen, r)) {
+		apart := func(o *view.Replica) bool { return !linked(r.Host, o.Host) }
+		able := r.Host.Fit() && !r.StillDamaged() && !r.Fenced() && !slices.ContainsFunc(chosen, apart)
+		if able && c.electorate(left[i+1:], append(chosen, r), linked) {
 			return true
 		}
 	}
 	return false
-}
-
-// losesLarge reports whether all large frames between two hosts are lost, in either direction. Votes get through such a
-// link, but the entries that a leader must commit may not.
-func (c *Outages) losesLarge(a, b *view.Host) bool {
-	loses := func(l *world.Link) bool { return l.Degraded() && c.Effective(l).LargestBytes > 0 }
-	return loses(c.Link(a.Addr(), b.Addr())) || loses(c.Link(b.Addr(), a.Addr()))
 }
 
 // wins reports whether the replica has enough votes to become the leader if the replicas in `votes`
