@@ -189,9 +189,9 @@ func (l *Log) loadLeftovers(t *env.Task, names []string) error {
 	return nil
 }
 
-// Leftovers returns the number of leftover segments. Their files stay until a snapshot is installed or
-// the next checkpoint is complete.
-func (l *Log) Leftovers() int { return len(l.leftovers) }
+// Leftovers returns the number of leftover segments, and of other old files that Open had to keep.
+// They stay until a snapshot is installed or the next checkpoint is complete.
+func (l *Log) Leftovers() int { return len(l.leftovers) + len(l.spared) }
 
 // dropLeftover removes the file of one leftover segment.
 func (l *Log) dropLeftover(t *env.Task, s *leftover) error {
@@ -203,8 +203,14 @@ func (l *Log) dropLeftover(t *env.Task, s *leftover) error {
 }
 
 // dropLeftovers removes the files of all leftover segments, except those that the durable checkpoint
-// now uses. Then it removes the file that lists the leftovers.
+// now uses. Then it removes the file that lists the leftovers. It also removes the files in l.spared.
 func (l *Log) dropLeftovers(t *env.Task) error {
+	if spared := l.spared; len(spared) > 0 {
+		l.spared = nil
+		if err := l.removeStrays(t, spared, nil); err != nil {
+			return err
+		}
+	}
 	if len(l.leftovers) == 0 {
 		return nil
 	}

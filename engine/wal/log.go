@@ -119,6 +119,7 @@ type Log struct {
 	trimmed   []*segment // segments that were trimmed; the durable checkpoint may need their files
 	bad       []BadFile  // damaged segments, by offset
 	leftovers []leftover // old segments that stayed on the disk when the log lost its checkpoint
+	spared    []string   // files of trimmed segments that Open could not remove yet (see confirmShed)
 
 	waitingSegments []*segment // segments with bytes that wait for space on the disk
 	retryArmed      bool       // a timer is set to write the bytes of waitingSegments

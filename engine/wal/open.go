@@ -63,11 +63,10 @@ func (l *Log) recover(t *env.Task) error {
 		return err
 	}
 	if checkpoints.IsDurable(ids, lost) {
-		shed, err := l.confirmShed(t, names)
-		if err != nil {
+		if l.spared, err = l.confirmShed(t, names); err != nil {
 			return err
 		}
-		return l.removeStrays(t, names, shed)
+		return l.removeStrays(t, names, l.spared)
 	}
 	older := l.otherSegments(t, ids, names)
 	damaged := l.store.Damaged(newest, names, ids, lost)
@@ -240,6 +239,7 @@ func (l *Log) become(c checkpoint, segments []*segment) {
 	}
 	l.removeSegments(l.trimmed)
 	l.trimmed = nil
+	l.spared = nil
 	l.cancelJob()
 	l.since = activeSince{base: -1}
 	l.generation = c.generation

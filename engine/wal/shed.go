@@ -88,8 +88,8 @@ func (l *Log) shed(t *env.Task, start int64) (failed error) {
 // checkpoint, the last process may have ended inside the method `shed`, while it overwrote the
 // checkpoint to free space. One of the checkpoint's two files may then not be durable, so
 // confirmShed writes both files again. If it cannot write them, it returns the older segments. They
-// must stay, because a power loss could bring back the old version of the checkpoint, which needs
-// them.
+// must stay until the next checkpoint, because a power loss could bring back the old version of this
+// one, which needs them.
 func (l *Log) confirmShed(t *env.Task, names []string) (older []string, failed error) {
 	if older = l.olderSegments(names); len(older) == 0 {
 		return nil, nil

@@ -177,3 +177,36 @@ func TestDamageAfterAProcessDiedShedding(t *testing.T) {
 		}
 	}
 }
+
+// TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint ends a process while it removes trimmed segments to free space.
+// The next process cannot overwrite the checkpoint, so it may not remove them at once.
+func TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint(t *testing.T) {
+	h := makeHistory(61, 200)
+	kept := 0
+	ended := false
+	for died := 1; !ended; died++ {
+		m := full(t, 1, h)
+		m.await(m.syncDir)
+		ended = !m.interrupt(-1, died, m.shedTo(1))
+		m.end(-1)
+		m.disk.SetShortage(diskmodel.Copies)
+		m = boot(t, m.kernel, m.disk)
+		var err error
+		m.await(func(done func()) { m.log.Open(func(_ machine.Checkpoint, e error) { err = e; done() }) })
+		if err == nil && m.segmentFiles() > len(m.log.Segments()) {
+			kept++
+			m.disk.SetShortage(diskmodel.NoShortage)
+			m.disk.SetFull(false)
+			if m.log.Leftovers() == 0 {
+				t.Errorf("died after %d steps: the log does not ask for a checkpoint", died)
+			}
+			if m.checkpoint("next"); m.segmentFiles() != len(m.log.Segments()) {
+				t.Errorf("died after %d steps: %d files for %d segments", died, m.segmentFiles(), len(m.log.Segments()))
+			}
+		}
+		m.tasks.Stop()
+	}
+	if kept == 0 {
+		t.Error("Open never had to keep a segment")
+	}
+}
