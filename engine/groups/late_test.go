@@ -102,7 +102,8 @@ func TestAToolDeletesNothingThatALateReaderNeeds(t *testing.T) {
 			}
 			return w
 		}
-		offset, group := begin(), begin()
+		offset := begin()
+		group := begin()
 		offset.c.Forget("g", []groups.Offset{{Topic: "t"}}, func([]groups.Code, groups.Code) {})
 		group.c.Delete("g", func(groups.Code) {})
 		for _, w := range []*world{offset, group} {

@@ -157,7 +157,8 @@ func (t *Tracker) Heard(now time.Duration, id env.ReplicaID, match uint64) {
 	}
 	f := &t.followers[i]
 	if f.timed != 0 && match >= f.timed {
-		f.took, f.timed = max(now-f.timedAt, min(f.took, mostRemembered)*3/4), 0
+		f.took = max(now-f.timedAt, min(f.took, mostRemembered)*3/4)
+		f.timed = 0
 	}
 	f.match, f.heard = max(f.match, match), max(f.heard, now)
 	f.caughtUp = max(f.caughtUp, t.caughtUpAt(now, f.match))

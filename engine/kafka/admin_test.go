@@ -183,7 +183,8 @@ type repeatingNode struct {
 
 func (n *repeatingNode) AskController(c metadata.Command, timeout time.Duration, done func(engine.AdminResponse)) {
 	n.barrier = n.later
-	n.metadataNode.AskController(c, timeout, func(engine.AdminResponse) { n.metadataNode.AskController(c, timeout, done) })
+	n.metadataNode.AskController(c, timeout, func(engine.AdminResponse) {})
+	n.metadataNode.AskController(c, timeout, done)
 }
 
 func (n *repeatingNode) ClusterBarrier(_ time.Duration, done func(engine.Code)) { done(n.barrier) }

@@ -193,9 +193,9 @@ func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, mo
 }
 
 // successorAmong is like successor, but chooses among the given voters.
-func (r *Replica) successorAmong(voters []env.ReplicaID, avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
+func (r *Replica) successorAmong(ids []env.ReplicaID, avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
 	bestShunned := false
-	for _, id := range voters {
+	for _, id := range ids {
 		match := r.insync.matchOf(id)
 		node := r.members.Node(id)
 		if id == r.cfg.Self || match == 0 || !r.mayTakeOver(id) || (avoid != nil && avoid(node)) {

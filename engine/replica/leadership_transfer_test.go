@@ -217,10 +217,9 @@ func TestLeaderWithAStalledDiskHandsOver(t *testing.T) {
 // TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier lets the leader's disk stall just after the
 // others work again, or just before, when the leader is alone in the in-sync set.
 func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *testing.T) {
-	for _, one := range [][2]time.Duration{ // when the disk stalls, and the time between two proposals
+	for _, load := range []struct{ stallAt, proposeEvery time.Duration }{
 		{21 * time.Second, 5 * time.Second}, {19 * time.Second, time.Second}, {19 * time.Second, 2 * time.Millisecond},
 	} {
-		at, every := one[0], one[1]
 		c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 2 * time.Second })
 		c.produce(3)
 		l := c.leader()
@@ -235,15 +234,15 @@ func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *tes
 			}
 		}
 		propose()
-		if c.run(at); !l.r.Leading() {
+		if c.run(load.stallAt); !l.r.Leading() {
 			t.Fatal("the only node whose disk worked does not lead")
 		}
 		l.disk.Stall(c.k.Now() + int64(time.Minute))
-		for end := c.k.Now() + int64(5*time.Second); c.k.Now() < end && l.r.Leading(); c.run(every) {
+		for end := c.k.Now() + int64(5*time.Second); c.k.Now() < end && l.r.Leading(); c.run(load.proposeEvery) {
 			propose()
 		}
 		if l.r.Leading() {
-			t.Errorf("the leader whose disk stalls from %v on has not handed over", at)
+			t.Errorf("the leader whose disk stalls from %v on has not handed over", load.stallAt)
 		}
 	}
 }
@@ -264,7 +263,8 @@ func TestLeaderWithAStalledDiskHandsOverToNoNodeThatStops(t *testing.T) {
 
 func TestAMemberCannotTakeOverBetweenTwoAttemptsToSendItASnapshot(t *testing.T) {
 	c := clusterBehindSnapshot(t)
-	l, n := c.leader(), c.nodes[2]
+	l := c.leader()
+	n := c.nodes[2]
 	l.onEvent = func(e env.Event) {
 		if e.Kind == env.EventSnapshotSent {
 			clear(l.offers) // so the member cannot fetch the files

@@ -100,7 +100,7 @@ func (s sendings) of(to env.ReplicaID) *sending {
 	return nil
 }
 
-// needsSnapshot reports whether a member is getting a snapshot, or lacks entries that this leader does not have any more.
+// needsSnapshot reports whether a member is getting a snapshot, or lacks entries that this leader has dropped.
 // Nothing is being sent to such a member while it declines the snapshot, or while the leader makes a checkpoint for it.
 func (r *Replica) needsSnapshot(id env.ReplicaID) bool {
 	needs := r.sendings.of(id) != nil

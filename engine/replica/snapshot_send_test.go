@@ -88,7 +88,8 @@ func TestASnapshotThatIsNotSentIsWithdrawn(t *testing.T) {
 
 func TestTheAcknowledgementOfASnapshotIsRepeatedUntilItArrives(t *testing.T) {
 	c := clusterBehindSnapshot(t)
-	l, n := c.leader(), c.nodes[2]
+	l := c.leader()
+	n := c.nodes[2]
 	n.onEvent = func(e env.Event) {
 		if e.Kind == env.EventSnapshot {
 			c.drop = func(from, to env.NodeID) bool { return from == n.id && to == l.id }

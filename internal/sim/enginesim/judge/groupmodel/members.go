@@ -228,7 +228,8 @@ func (c *coordinator) markReplaced(t *talk, group string, s *groups.Consumer) {
 		joins := ok && r.node == c.node && r.group == group && q.MemberEpoch == 0
 		replaces := joins && s.Instance != "" && text(q.InstanceID) == s.Instance && q.MemberID != s.ID
 		if e := t.member(s.ID); replaces && r.at >= e.leaves {
-			e.leaves, e.leavesBy = max(r.at, 1), r
+			e.leaves = max(r.at, 1)
+			e.leavesBy = r
 		}
 	}
 }

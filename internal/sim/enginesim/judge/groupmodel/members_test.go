@@ -71,7 +71,9 @@ func TestAMemberThatIsNotStoredKeepsOffsetsOnlyDuringItsSession(t *testing.T) {
 	w := newWorld()
 	w.ask(joinOf("m"), func(a kmsg.Response) {
 		j := a.(*kmsg.JoinGroupResponse)
-		j.MemberID, j.LeaderID, j.Generation = "m", "m", 1
+		j.MemberID = "m"
+		j.LeaderID = "m"
+		j.Generation = 1
 		j.Members = []kmsg.JoinGroupResponseMember{{MemberID: "m"}}
 	})
 	w.homeOf("g").calm.leader = 1
