@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -363,6 +364,27 @@ func TestAStoppedNodeIsInNoInSyncSet(t *testing.T) {
 				h.start()
 			}
 		})
+	}
+}
+
+func TestANodeThatStopsBeforeItKnowsALeaderLeavesTheInSyncSets(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) { c.ISRLag = time.Minute })
+	w.formatAndStart()
+	leader := w.leader()
+	h := w.nodes[leader.id%3]
+	w.sleep(3 * time.Second)
+	w.spoil(h, func(l *netmodel.Link) { l.Base = 20 * time.Millisecond })
+	h.crash()
+	deafUntil := w.k.Now() + int64(300*time.Millisecond)
+	w.loseIf(func(_, to env.NodeID, _ wire.Message) bool { return to == h.id && w.k.Now() < deafUntil })
+	h.start()
+	w.until(h.node.Ready, "end of the recovery")
+	if leader.inSyncSetsWith(h) == 0 {
+		t.Fatal("the node has left the set before its stop")
+	}
+	h.stopsWithin(t, 2*time.Second)
+	if leader.inSyncSetsWith(h) > 0 {
+		t.Error("the node has stopped, but is still in the set")
 	}
 }
 
