@@ -1,13 +1,18 @@
 package engine_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
@@ -142,5 +147,54 @@ func TestAPartitionComesBackToAFullDisk(t *testing.T) {
 		if full.traced(env.EventDamaged) > 0 {
 			t.Errorf("a node that dies %s has reported damage", dies)
 		}
+	}
+}
+
+// A new replica of the metadata begins with older metadata than its node has acted on.
+func TestRemovedFilesAreNoDamageWhileTheMetadataIsReplaced(t *testing.T) {
+	shorttest.Skip(t)
+	const metadataGroup = 1
+	w, g := newCrammedOne(t)
+	full := w.nodes[2]
+	beforeDeletion := uint64(0)
+	for _, e := range full.events {
+		if e.Kind == env.EventEntry && e.Group == metadataGroup {
+			beforeDeletion = e.Index
+		}
+	}
+	full.disk.SetFull(true)
+	w.move(g+1, 1, 2, 4) // this takes the journal's last room, so that it cannot forget a group
+	w.until(func() bool { return !full.hasDirectory(g + 1) }, "end of the move")
+	w.administer(metadata.DeleteTopic{Name: "t"})
+	w.until(func() bool { return !full.hasDirectory(g) }, "end of the deletion")
+	w.withholdAfter(full, metadataGroup, beforeDeletion)
+	full.events = nil
+	full.do(func() { engine.ReportDamage(full.node, metadataGroup, journal.ErrDamaged) })
+	w.until(func() bool { return full.traced(env.EventReplica) > 0 }, "new replica of the metadata")
+	w.sleep(time.Second)
+	full.crash()
+	full.events = nil
+	full.start()
+	w.sleep(time.Second)
+	for _, e := range full.events {
+		if e.Kind == env.EventDamaged {
+			t.Errorf("group %d: %s", e.Group, e.Text)
+		}
+	}
+}
+
+// withholdAfter removes the entries after an index from the messages that a host gets for a group.
+func (w *world) withholdAfter(h *host, g env.GroupID, index uint64) {
+	w.rewrite = func(_ env.NodeID, b []byte) []byte {
+		frame, err := wire.Decode(b)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		for _, m := range frame.Messages {
+			if frame.To == h.id && m.Group == g && m.Raft != nil {
+				m.Raft.Entries = slices.DeleteFunc(m.Raft.Entries, func(e *raftpb.Entry) bool { return e.GetIndex() > index })
+			}
+		}
+		return wire.AppendFrame(nil, &frame)
 	}
 }

@@ -85,14 +85,17 @@ func (p *partition) lostCheckpoint(err error) {
 
 // mayBeRemoved reports whether this node may have removed the files of the replica on purpose. On a full disk it does so before
 // the journal records anything, so after a power loss it may not know any more that the command is committed. And if
-// the replica was fenced, the metadata may have returned the partition to this node since then.
+// the replica was fenced, the metadata may have returned the partition to this node since then. A new replica of the
+// metadata may know less than the old one did, until it has applied the entry that makes it a member.
 func (p *partition) mayBeRemoved() bool {
 	m := p.node.managed
 	if m == nil || p == m.home {
 		return false
 	}
 	home := p.node.journal.Group(m.home.spec.Group)
-	return !p.wanted() || home.HardState.Commit < home.Last || p.node.journal.Group(p.spec.Group).Fenced != nil
+	_, member := m.home.replica.Membership().Member(m.home.replica.Self())
+	knewMore := home.HardState.Commit < home.Last || !member
+	return !p.wanted() || knewMore || p.node.journal.Group(p.spec.Group).Fenced != nil
 }
 
 // foundCheckpoint is called when a log has opened, which shows that it has a good checkpoint.
