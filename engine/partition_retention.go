@@ -54,7 +54,8 @@ func (p *partition) freeSegmentsSoon() {
 // because the leader may send a snapshot with the same segments, which then need not be transferred
 // (see wal.Log.Reformat). But if the leader still has all entries, it sends the entries instead of
 // a snapshot. Once the replica has applied them, the leftovers are useless. The next checkpoint
-// removes the leftovers, but a log without traffic would not make a checkpoint soon.
+// removes the leftovers, but a log without traffic would not make a checkpoint soon. The same holds
+// for trimmed segments that the log had to keep because it was opened on a full disk.
 func (p *partition) freeLeftoversSoon() {
 	log, ok := p.machine.(*wal.Log)
 	if !ok || log.Leftovers() == 0 || log.AppliedIndex() == 0 || !p.serves() {

@@ -29,7 +29,7 @@ func (r *Replica) TransferAway(avoid func(env.NodeID) bool) {
 	if r.CheckLeader() != nil {
 		return
 	}
-	if to, _ := r.successor(avoid); to != 0 {
+	if to, _ := r.successor(r.candidates(), avoid); to != 0 {
 		r.handOver(to, "to another node")
 	}
 }
@@ -185,15 +185,10 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 
 func (r *Replica) transferring() bool { return r.Finishing() || r.rn.BasicStatus().LeadTransferee != 0 }
 
-// successor returns the in-sync voter with the longest durable log, and the last index of that log.
+// successor returns which of the given voters has the longest durable log, and the last index of that log.
 // It ignores voters that may not take over, and voters on nodes for which the function `avoid` returns
 // true. Nodes that Config.Shuns names come last.
-func (r *Replica) successor(avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
-	return r.successorAmong(r.candidates(), avoid)
-}
-
-// successorAmong is like successor, but chooses among the given voters.
-func (r *Replica) successorAmong(ids []env.ReplicaID, avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
+func (r *Replica) successor(ids []env.ReplicaID, avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
 	bestShunned := false
 	for _, id := range ids {
 		match := r.insync.matchOf(id)
@@ -235,7 +230,7 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	voters = slices.DeleteFunc(voters, func(id env.ReplicaID) bool {
 		return !slices.Contains(r.candidates(), id) && !r.hasJustCaughtUp(id, now)
 	})
-	to, durable := r.successorAmong(voters, func(node env.NodeID) bool {
+	to, durable := r.successor(voters, func(node env.NodeID) bool {
 		m, _ := r.members.OnNode(node)
 		return r.insync.tracker == nil || r.insync.tracker.Took(m.ID) > waited/2
 	})
