@@ -186,6 +186,9 @@ func (m *managed) tick(now time.Duration) {
 func (m *managed) applied(p *partition) {
 	if p != m.home {
 		m.reviewLeaderWaits()
+		if m.followed != m.state { // a higher min ISR must not wait for a tick
+			p.follow(m.state)
+		}
 		p.applySettings()
 		m.membersChanged = m.membersChanged || p.placed != nil && p.placed.Moving()
 		if p.placed != nil && p.leads() {

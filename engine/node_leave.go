@@ -64,7 +64,7 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 			return false
 		case leader == n.cfg.Node:
 			return handedOver && n.handsOver(p) && (!p.leads() || now < p.leadership.transferUntil)
-		case now-n.service.began < n.electionTime(): // the node may not have heard the others yet
+		case now-n.service.began < leaveWithin: // the node may not have heard the others yet
 			return n.staysInSync(p)
 		case leader == 0:
 			return !n.peers.CutOff() && n.elects(p.spec.Group, now) && n.staysInSync(p)

@@ -228,7 +228,7 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	// The in-sync set cannot grow while this replica applies nothing, so voters that have caught up count, too.
 	voters, _ := splitIDs(r.members.Members)
 	voters = slices.DeleteFunc(voters, func(id env.ReplicaID) bool {
-		return !slices.Contains(r.candidates(), id) && !r.hasJustCaughtUp(id, now)
+		return !slices.Contains(r.candidates(), id) && !slices.Contains(r.insync.wanted, id)
 	})
 	to, durable := r.successor(voters, func(node env.NodeID) bool {
 		m, _ := r.members.OnNode(node)
@@ -241,10 +241,4 @@ func (r *Replica) yieldIfDiskStalls(now time.Duration) {
 	r.leases.revoke(r, "the disk stalls")
 	r.traceTransfer(to, "the disk stalls")
 	r.transfer(to)
-}
-
-// hasJustCaughtUp reports whether a follower had the whole log a moment ago, and its node does not stop.
-func (r *Replica) hasJustCaughtUp(id env.ReplicaID, now time.Duration) bool {
-	leaves := r.cfg.Leaving != nil && slices.Contains(r.cfg.Leaving(), r.members.Node(id))
-	return !leaves && r.insync.tracker != nil && r.insync.tracker.CaughtUp(id) >= now-r.electionTimeout()/2
 }

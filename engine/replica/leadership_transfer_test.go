@@ -217,8 +217,11 @@ func TestLeaderWithAStalledDiskHandsOver(t *testing.T) {
 // TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier lets the leader's disk stall just after the
 // others work again, or just before, when the leader is alone in the in-sync set.
 func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *testing.T) {
-	for _, load := range []struct{ stallAt, proposeEvery time.Duration }{
-		{21 * time.Second, 5 * time.Second}, {19 * time.Second, time.Second}, {19 * time.Second, 2 * time.Millisecond},
+	for _, load := range []struct{ stallAt, proposeEvery, delay time.Duration }{
+		{21 * time.Second, 5 * time.Second, 0},
+		{19 * time.Second, time.Second, 0},
+		{19 * time.Second, 2 * time.Millisecond, 0},
+		{19 * time.Second, 10 * time.Millisecond, 130 * time.Millisecond},
 	} {
 		c := newClusterOn(t, 3, 3, 1, withLeases, func(c *cluster) { c.stallAfter = 2 * time.Second })
 		c.produce(3)
@@ -233,6 +236,7 @@ func TestLeaderWithAStalledDiskHandsOverToMembersWhoseDisksStalledEarlier(t *tes
 				n.disk.Stall(c.k.Now() + int64(20*time.Second))
 			}
 		}
+		c.delay = load.delay
 		propose()
 		if c.run(load.stallAt); !l.r.Leading() {
 			t.Fatal("the only node whose disk worked does not lead")

@@ -63,7 +63,7 @@ func (l *Log) shed(t *env.Task, start int64) (failed error) {
 		l.removedBefore = l.durable.id
 	}
 	c := l.durable.withoutBelow(start)
-	if len(c.segments) == len(l.durable.segments) {
+	if len(c.segments) == len(l.durable.segments) && len(l.spared) == 0 {
 		return nil
 	}
 	next := newStored(c)
@@ -81,7 +81,9 @@ func (l *Log) shed(t *env.Task, start int64) (failed error) {
 	}
 	l.removeSegments(l.trimmed[:gone])
 	l.trimmed = slices.Delete(l.trimmed, 0, gone)
-	return nil
+	spared := l.spared
+	l.spared = nil
+	return l.removeStrays(t, spared, nil)
 }
 
 // confirmShed is called by Open. If the directory has segments that are older than those in the

@@ -178,9 +178,10 @@ func TestDamageAfterAProcessDiedShedding(t *testing.T) {
 	}
 }
 
-// TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint ends a process while it removes trimmed segments to free space.
-// The next process cannot overwrite the checkpoint, so it may not remove them at once.
-func TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint(t *testing.T) {
+// afterSparing ends a process at each step while it removes trimmed segments to free space. The next process cannot
+// overwrite the checkpoint. If it therefore has to keep segments, afterSparing calls free, which must remove them.
+func afterSparing(t *testing.T, free func(*modelled)) {
+	t.Helper()
 	h := makeHistory(61, 200)
 	kept := 0
 	ended := false
@@ -196,11 +197,10 @@ func TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint(t *testing.T) {
 		if err == nil && m.segmentFiles() > len(m.log.Segments()) {
 			kept++
 			m.disk.SetShortage(diskmodel.NoShortage)
-			m.disk.SetFull(false)
 			if m.log.Leftovers() == 0 {
 				t.Errorf("died after %d steps: the log does not ask for a checkpoint", died)
 			}
-			if m.checkpoint("next"); m.segmentFiles() != len(m.log.Segments()) {
+			if free(m); m.segmentFiles() != len(m.log.Segments()) {
 				t.Errorf("died after %d steps: %d files for %d segments", died, m.segmentFiles(), len(m.log.Segments()))
 			}
 		}
@@ -209,4 +209,18 @@ func TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint(t *testing.T) {
 	if kept == 0 {
 		t.Error("Open never had to keep a segment")
 	}
+}
+
+func TestSegmentsThatOpenMustKeepGoWithTheNextCheckpoint(t *testing.T) {
+	afterSparing(t, func(m *modelled) {
+		m.disk.SetFull(false)
+		m.checkpoint("next")
+	})
+}
+
+func TestSegmentsThatOpenMustKeepGoWhileTheDiskIsFull(t *testing.T) {
+	afterSparing(t, func(m *modelled) {
+		m.await(func(done func()) { m.log.Checkpoint(nil, func(machine.Checkpoint, error) { done() }) })
+		m.await(m.syncDir)
+	})
 }

@@ -84,12 +84,11 @@ func (t *Table) FramesGoBothWays(node env.NodeID, now time.Duration) bool {
 // heardOnlyByOthers reports whether other nodes hear a node whose frames do not arrive here.
 func (t *Table) heardOnlyByOthers(node env.NodeID, now time.Duration) bool {
 	p := t.of(node)
-	late := t.lateAfter(node)
-	missed := late
+	missed := t.lateAfter(node)
 	if !p.process.known { // even a node that announces itself rarely does so as soon as it is connected
 		missed = t.lateAfter(t.cfg.Self)
 	}
-	return p.link.seen-max(p.process.Heard, t.links.from) >= missed && now-p.link.seen < 2*late
+	return p.link.seen-max(p.process.Heard, t.links.from) >= missed && now-p.link.seen < 2*missed
 }
 
 // TellHeard returns for an announcement when this node last heard each other one.

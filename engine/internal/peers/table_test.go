@@ -296,3 +296,24 @@ func TestOnlySeveralSilentNodesMayBeSplitOff(t *testing.T) {
 	c.run(15 * time.Second)
 	c.want("one is silent, and one has crashed", splitOff)
 }
+
+// Node 2 reaches node 3, and dies before node 1 has ever heard it. At its next start, it needs half a second longer to
+// connect to node 1 than to node 3.
+func TestADoubtAboutALinkEndsWithTheOtherNode(t *testing.T) {
+	for _, down := range []time.Duration{2 * time.Second, 4 * time.Second, 8 * time.Second} {
+		c := newCluster(t, 3)
+		c.split(nodes(2), nodes(1, 3), true)
+		c.tables[1] = New(c.tables[1].cfg)
+		c.run(20 * time.Second)
+		c.split(nodes(2), nodes(3), false)
+		c.run(500 * time.Millisecond)
+		c.split(nodes(2), nodes(3), true)
+		c.run(down)
+		c.split(nodes(2), nodes(3), false)
+		c.run(500 * time.Millisecond)
+		c.split(nodes(2), nodes(1), false)
+		if c.run(2 * time.Second); c.mends(1) {
+			t.Errorf("node 2 was down for %v, and node 1 has blamed its own link", down)
+		}
+	}
+}
