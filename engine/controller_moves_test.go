@@ -101,3 +101,22 @@ func TestAGrownClusterCanShrink(t *testing.T) {
 	w.join()
 	expect(20*time.Second, 3)
 }
+
+func TestTheFirstGroupWorksWhileOneOfThreeNodesIsDrained(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	w.administer(metadata.DrainNode{Node: 3})
+	found := false
+	w.until(func() bool {
+		h := w.nodes[0]
+		h.do(func() { h.node.FindCoordinator("a", time.Second, func(id env.NodeID) { found = id != 0 }) })
+		w.sleep(time.Second)
+		return found
+	}, "coordinator")
+	w.administer(metadata.UndrainNode{Node: 3})
+	w.until(func() bool {
+		replicas, _ := w.groupReplicas()
+		return replicas[3] == replicas[1]
+	}, "third replica of each partition")
+}
