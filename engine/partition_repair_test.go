@@ -1,12 +1,14 @@
 package engine_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 // staged returns the names of the files on a node's disk that were received but are not in use yet.
@@ -97,4 +99,40 @@ func TestABatchIsRepairedFromAFollowerThatHasOnlyAPartOfItsSegment(t *testing.T)
 	w.until(func() bool { return behind.traced(env.EventSnapshot) > 0 }, "snapshot")
 	w.whole(t)
 	w.holds(t, n)
+}
+
+// Node 4 misses the end of one move and the beginning of the next. So it still has the log of its first replica.
+func TestAnOldLogIsVerifiedBeforeItBecomesTheOnlyCopy(t *testing.T) {
+	w := newManaged(t, 5, func(c *engine.Config) {
+		smallFiles(c)
+		c.ScrubBytes = 0
+	})
+	w.formatAndStart()
+	w.active(5)
+	small := []metadata.Setting{{Key: metadata.SegmentBytes, Value: 4 << 10}, {Key: metadata.MinISR, Value: 1}}
+	created := w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1}}, Configs: small})
+	g := created.(metadata.TopicCreated).First
+	const records = 40
+	for range records {
+		w.produce("t", 0, strings.Repeat("x", 1000))
+	}
+	h := w.nodes[3]
+	w.nodes[4].crash() // so that the first move cannot end
+	w.move(g, 1, 4, 5)
+	w.sleep(10 * time.Second)
+	h.stopsWithin(t, 5*time.Second)
+	if !h.disk.Rot(h.file(t, fmt.Sprintf("groups/%d/", g), ".log"), 700, 5) {
+		t.Fatal(h.disk.Files())
+	}
+	w.nodes[4].start()
+	w.administer(metadata.CancelReassign{Groups: []env.GroupID{g}})
+	w.sleep(10 * time.Second)
+	w.settled("t", 1)
+	w.move(g, 4)
+	h.start()
+	w.sleep(10 * time.Second)
+	w.settled("t", 4)
+	if got := len(w.records("t", 0)); got < records {
+		t.Errorf("%d of %d records are left", got, records)
+	}
 }

@@ -165,6 +165,9 @@ func (p *partition) rejoin(t *env.Task) error {
 func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 	for !p.ended {
 		p.buildMachine(0)
+		if log, ok := p.machine.(*wal.Log); ok && p.becomesOnlyCopy() {
+			log.VerifyAtOpen()
+		}
 		c, err := env.AwaitResult(t, p.machine.Open)
 		panics.Trace(p.node.env.Tracer, err)
 		if err != nil && !p.node.Ready() {
@@ -190,6 +193,13 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 		}
 	}
 	return nil, nil //nolint:nilnil // the partition leaves this node
+}
+
+// becomesOnlyCopy reports whether the partition is moving from other nodes to this one alone. If the node has kept the
+// log of an earlier replica, damage in it can be repaired only until the move ends.
+func (p *partition) becomesOnlyCopy() bool {
+	return p.placed != nil && p.placed.Moving() && len(p.placed.Wish) == 1 &&
+		!slices.Contains(p.placed.Before, p.node.cfg.Node)
 }
 
 // repairOrReformat handles the error of a log that did not open. It fetches damaged files from

@@ -137,6 +137,8 @@ type Log struct {
 	since     activeSince
 	replayEnd uint64 // index of the last entry that the journal had when the log was opened
 
+	verifiesAtOpen bool
+
 	readable []*segment // segments with an open file and a loaded index; least recently read first
 	wasRead  bool       // the log has had a reader since it was opened
 	backlog  int64      // number of bytes that were given to the disk and are not written yet

@@ -13,7 +13,7 @@ import (
 )
 
 // Open implements machine.StateMachine. It loads the newest checkpoint and checks the length
-// of each segment. The content of a segment is verified when it is read.
+// of each segment. The content of a segment is verified when it is read, unless VerifyAtOpen was called.
 //
 // The errors are ErrNotFormatted, ErrForeign, ErrVersion, ErrUnread, ErrDamaged and those of the
 // disk. After an error the log stays closed, and Open may be called again. If the error is a
@@ -38,6 +38,9 @@ func (l *Log) Open(done func(machine.Checkpoint, error)) {
 		done(l.durable.public(), nil)
 	})
 }
+
+// VerifyAtOpen makes Open read all segments, so that it returns a *DamageError for any damage in them.
+func (l *Log) VerifyAtOpen() { l.verifiesAtOpen = true }
 
 // recover loads the newest checkpoint, makes sure that it is durable, and removes files that are
 // not part of it.
@@ -188,7 +191,11 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 		if verified && !active && slices.Contains(names, e.fileName()) {
 			continue
 		}
-		switch err := l.checkLength(t, s, active); {
+		err := l.checkLength(t, s, active)
+		if err == nil && l.verifiesAtOpen {
+			err = l.checkContent(t, e, c.state.terms)
+		}
+		switch {
 		case l.dead:
 			return ErrStopped // the log was closed meanwhile, so `err` says nothing about the file
 		case errors.Is(err, env.ErrNoSpace): // the file is intact, but could not be cut
@@ -290,6 +297,15 @@ func (l *Log) checkLengthOnce(t *env.Task, s *segment, active bool) error {
 		return t.Truncate(f, s.Bytes)
 	}
 	return nil
+}
+
+// checkContent reads and verifies a segment that is not part of the log yet.
+func (l *Log) checkContent(t *env.Task, e extent, terms []termStart) error {
+	s := l.newSegment(e)
+	s.issued = e.Bytes
+	defer s.file.retire(nil)
+	_, err := l.scan(t, s, e, terms, nil)
+	return err
 }
 
 // removeStrays removes those files in the list `names` that the durable checkpoint does not need:
