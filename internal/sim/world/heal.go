@@ -77,16 +77,7 @@ func (w *World) healMachines(machines []*Machine) {
 	w.wholeNs = w.Now()
 	w.healLinks(machines)
 	for _, m := range machines {
-		if m.clock.still {
-			m.thaw()
-		}
-		m.faults = nil
-		m.applyFaults()
-		m.healDisk()
-		if m.paused > 0 {
-			m.paused = 0
-			m.resume()
-		}
+		m.heal()
 	}
 	for _, m := range machines {
 		if m.lostNs != 0 {
@@ -97,6 +88,20 @@ func (w *World) healMachines(machines []*Machine) {
 		m.StartUnlessDown()
 	}
 	w.Watch.Changed()
+}
+
+// heal removes the effects of faults on the clock, the disk and the process of a machine.
+func (m *Machine) heal() {
+	if m.clock.still {
+		m.thaw()
+	}
+	m.faults = nil
+	m.applyFaults()
+	m.healDisk()
+	if m.paused > 0 {
+		m.paused = 0
+		m.resume()
+	}
 }
 
 func (w *World) healLinks(machines []*Machine) {

@@ -138,13 +138,15 @@ func (m *Machine) EndProcess() {
 	}
 }
 
-// Join lets an absent machine take part. If the time for faults is over, all links were healed before it joined,
-// so its links are healed now.
+// Join lets an absent machine take part. If the time for faults is over, the others were healed before it joined,
+// so it is healed now.
 func (m *Machine) Join() {
 	m.absent = false
 	if w := m.w; w.healed {
 		w.setCore(append(w.core, m))
 		w.healLinks(w.core)
+		m.heal()
+		m.down = 0
 	}
 }
 
