@@ -128,8 +128,10 @@ func TestAnOldLogIsVerifiedBeforeItBecomesTheOnlyCopy(t *testing.T) {
 	w.administer(metadata.CancelReassign{Groups: []env.GroupID{g}})
 	w.sleep(10 * time.Second)
 	w.settled("t", 1)
-	w.move(g, 4)
+	w.move(g, 1, 4)
 	h.start()
+	w.sleep(10 * time.Second)
+	w.move(g, 4)
 	w.sleep(10 * time.Second)
 	w.settled("t", 4)
 	if got := len(w.records("t", 0)); got < records {

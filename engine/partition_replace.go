@@ -165,7 +165,8 @@ func (p *partition) rejoin(t *env.Task) error {
 func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 	for !p.ended {
 		p.buildMachine(0)
-		if log, ok := p.machine.(*wal.Log); ok && p.becomesOnlyCopy() {
+		if log, ok := p.machine.(*wal.Log); ok && p.vacant() {
+			// The log of a removed replica returns in a move, which may soon delete all other copies.
 			log.VerifyAtOpen()
 		}
 		c, err := env.AwaitResult(t, p.machine.Open)
@@ -193,13 +194,6 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 		}
 	}
 	return nil, nil //nolint:nilnil // the partition leaves this node
-}
-
-// becomesOnlyCopy reports whether the partition is moving from other nodes to this one alone. If the node has kept the
-// log of an earlier replica, damage in it can be repaired only until the move ends.
-func (p *partition) becomesOnlyCopy() bool {
-	return p.placed != nil && p.placed.Moving() && len(p.placed.Wish) == 1 &&
-		!slices.Contains(p.placed.Before, p.node.cfg.Node)
 }
 
 // repairOrReformat handles the error of a log that did not open. It fetches damaged files from
