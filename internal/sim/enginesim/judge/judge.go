@@ -165,7 +165,6 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 	case env.EventRetention:
 		c.Retention.expires(p, c.Groups[e.Group-1], e)
 		c.Jobs.noteDone(p, c.Groups[e.Group-1], retentionJob)
-		*c.Quiescence.expiredNs.of(c.Groups[e.Group-1]) = c.Now()
 	case env.EventTrim:
 		c.Logs.trimmed(c.Groups[e.Group-1], e)
 	case env.EventCompacted:

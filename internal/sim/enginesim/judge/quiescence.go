@@ -39,11 +39,6 @@ var (
 		Name: "slow-to-rest", Oracles: []string{checker.Convergence},
 		When: "groups must be idle for more than 300 ms to become quiescent, which the end of a run then does not wait for", Until: excuse.EndOfRun,
 	})
-	stillExpiring = excuse.Declare(excuse.Excuse{
-		Name: "still-expiring", Oracles: []string{checker.Convergence},
-		When:  "retention keeps a group awake when the time for recovery is over",
-		Until: "it has deleted nothing for as long as a group may need to become quiescent",
-	})
 )
 
 // Quiescence is the state of the oracle OracleQuiescence.
@@ -53,8 +48,6 @@ type Quiescence struct {
 	neglect perMember[timer]
 	// restedNs is the last time when all replicas of a group had been quiescent for settledAfter, or 0.
 	restedNs perGroup[sim.Time]
-	// expiredNs is the last time when a leader decided to delete old records of a group, or 0.
-	expiredNs perGroup[sim.Time]
 }
 
 // judgeQuiescence reports a violation if a replica of the group stays quiescent for too long although it
@@ -137,20 +130,11 @@ func (c *Quiescence) restless() string {
 		}
 		used := g.IsMetadata || g.Coordinates
 		if !g.Deleted && g.Unreplicated == nil && !used && *c.restedNs.of(g) < c.WholeNs() &&
-			!c.found.Excuses(checker.Convergence, tooFewNodes, g.Part.MinISR > g.Present() || c.movesInVain(g)) &&
-			!c.found.Excuses(checker.Convergence, stillExpiring, c.expiresToTheEnd(g)) {
+			!c.found.Excuses(checker.Convergence, tooFewNodes, g.Part.MinISR > g.Present() || c.movesInVain(g)) {
 			return fmt.Sprintf("group %d does not become quiescent, although nobody uses it", g.ID)
 		}
 	}
 	return ""
-}
-
-// expiresToTheEnd reports whether the time for recovery is over, and retention has only just used a group. A group that
-// recovers slowly may get no rest before its records begin to expire.
-func (c *Quiescence) expiresToTheEnd(g *view.Group) bool {
-	const mostIdleTimes = 16 // see slowToRest
-	rests := *c.expiredNs.of(g) + mostIdleTimes*c.Schedule.Engine.IdleNs + settledAfter
-	return c.Now() >= c.Recovery.RecoveredBy(c.WholeNs()) && c.Now() < rests
 }
 
 // movesInVain reports whether a group is in a move that lacks nodes, or in the replacement of a replica on a node that was

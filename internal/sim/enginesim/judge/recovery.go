@@ -18,6 +18,9 @@ type Recovery struct {
 	*Judge
 	lostNs   sim.Time // when a log last had a batch that no disk had whole
 	lookedNs sim.Time // when lookForLostBatches was last called
+
+	// copying has the time for throttled copies of the logs, as they were when a wait began.
+	copying struct{ begun, atFirst sim.Time }
 }
 
 // Down describes a healed node that does not serve, or returns "". The other methods need nodes that serve.
@@ -85,9 +88,13 @@ func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	if c.lostNs < c.lookedNs {
 		begun = max(begun, c.lostNs)
 	}
+	if c.copying.begun != begun { // retention may shrink the logs while they are copied
+		c.copying.begun = begun
+		c.copying.atFirst = c.Deadlines.throttledCopies()
+	}
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
-		copies := c.Deadlines.throttledCopies() + sim.Time(c.Deadlines.fetchWaits(begun))
+		copies := max(c.copying.atFirst, c.Deadlines.throttledCopies()) + sim.Time(c.Deadlines.fetchWaits(begun))
 		deadline = begun + recoveryTime.Limit(deadline-begun+copies)
 	}
 	return deadline
