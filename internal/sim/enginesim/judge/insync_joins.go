@@ -69,6 +69,8 @@ func (c *Joins) applied(m *view.Member, e *env.Event, before, now *SharedState) 
 	if i < 0 {
 		return
 	}
+	// A replica that is opened again may apply the entry once more, and `before` is a later state then.
+	*c.leaders.of(m) = list[i+1:]
 	for _, id := range now.inSync {
 		if now.version == e.Index && id != now.replica && !slices.Contains(before.inSync, id) {
 			c.found.Rule(oracleJoinsInSync, list[i].forbids(m, id, "in-sync set", now.members.Members))
