@@ -185,6 +185,7 @@ func TestRemovedFilesAreNoDamageWhileTheMetadataIsReplaced(t *testing.T) {
 
 // withholdAfter removes the entries after an index from the messages that a host gets for a group.
 func (w *world) withholdAfter(h *host, g env.GroupID, index uint64) {
+	later := func(e *raftpb.Entry) bool { return e.GetIndex() > index }
 	w.rewrite = func(_ env.NodeID, b []byte) []byte {
 		frame, err := wire.Decode(b)
 		if err != nil {
@@ -192,7 +193,7 @@ func (w *world) withholdAfter(h *host, g env.GroupID, index uint64) {
 		}
 		for _, m := range frame.Messages {
 			if frame.To == h.id && m.Group == g && m.Raft != nil {
-				m.Raft.Entries = slices.DeleteFunc(m.Raft.Entries, func(e *raftpb.Entry) bool { return e.GetIndex() > index })
+				m.Raft.Entries = slices.DeleteFunc(m.Raft.Entries, later)
 			}
 		}
 		return wire.AppendFrame(nil, &frame)
