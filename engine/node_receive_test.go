@@ -213,6 +213,7 @@ func TestFramesAreDroppedWhenTheNodeDoesNotServe(t *testing.T) {
 	if !h.untouched() {
 		t.Error("a frame was accepted during recovery")
 	}
+	h.w.sleep(3 * time.Second) // a node that has just started would serve on, and wait for its leader
 	h.do(func() {
 		h.node.Stop(func(error) {})
 		h.node.Receive(2, env.Append, frame)

@@ -373,7 +373,7 @@ func TestStopInsideTheLastAnswerOfADeposedLeader(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.formatAndStart()
 	l := w.leader()
-	w.sleep(time.Second)
+	w.sleep(3 * time.Second) // a node that has just started would not end at once
 	s := &stopping{}
 	answers := 0
 	// The followers receive the messages of the leader, but their acknowledgements do not arrive.
