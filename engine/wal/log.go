@@ -137,7 +137,7 @@ type Log struct {
 	since     activeSince
 	replayEnd uint64 // index of the last entry that the journal had when the log was opened
 
-	verifiesAtOpen bool
+	verifiesAtOpen bool // see VerifyAtOpen
 
 	readable []*segment // segments with an open file and a loaded index; least recently read first
 	wasRead  bool       // the log has had a reader since it was opened

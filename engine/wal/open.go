@@ -13,7 +13,7 @@ import (
 )
 
 // Open implements machine.StateMachine. It loads the newest checkpoint and checks the length
-// of each segment. The content of a segment is verified when it is read, unless VerifyAtOpen was called.
+// of each segment. The content of a segment is verified when it is read, or at once after VerifyAtOpen.
 //
 // The errors are ErrNotFormatted, ErrForeign, ErrVersion, ErrUnread, ErrDamaged and those of the
 // disk. After an error the log stays closed, and Open may be called again. If the error is a
