@@ -38,6 +38,10 @@ func TestRunSaysWhatAStepHasLeftOut(t *testing.T) {
 		{commands: "id() { echo 1000; }; install kcat", args: "page", want: `(?s)page +skipped .*\(lacks kcat\).*0 passed, 0 failed`},
 		{commands: "no_skips <(echo '  --- SKIP: TestA/b (0s)')", args: "page", want: `page +skipped .*TestA/b`},
 		{commands: "lacks kcat", args: "--long page", want: `(?s)page +FAILED .*\(lacks kcat\).*0 passed, 1 failed`},
+		{
+			commands: `printf '%s\n' '=== NAME  TestA' 'a_test.go:1: why' '=== NAME  TestB' 'b_test.go:1: fine' '--- FAIL: TestA (1s)'; false`,
+			args:     "page", want: `\nTestA: a_test.go:1: why\nin all`,
+		},
 	} {
 		repo := newRepository(t)
 		copyRun(t, repo, c.commands)
