@@ -47,6 +47,9 @@ func (p *partition) hasSpace(bytes int64) bool {
 	return p.admits(journal.NewRecords, bytes) == journal.Admitted
 }
 
+// slowDisk reports whether proposals are refused because the disk is slow, and not because it is full.
+func (p *partition) slowDisk() bool { return p.admits(journal.NewRecords, 0) == journal.DiskSlow }
+
 // roomFor returns how many bytes of a leader's append this node has room for, and whether these bytes may contain records.
 // The result is -1 if it does not even accept an empty entry.
 func (p *partition) roomFor(bytes int64) (room int64, records bool) {

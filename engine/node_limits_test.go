@@ -164,8 +164,12 @@ func TestBacklogOfTheNodeThrottles(t *testing.T) {
 	}{{limit, engine.None}, {limit + 1, engine.ThrottlingQuotaExceeded}, {0, engine.None}} {
 		backlog = c.backlog
 		w.until(func() bool { return l.node.Storage().BacklogBytes == backlog }, "a tick that measures the backlog")
-		if r := l.produce(t, batch("x")); r.Err != c.want || r.Unknown {
+		if r := l.produce(t, batch("x", "y", "z", "zz")); r.Err != c.want || r.Unknown {
 			t.Errorf("%d bytes behind, limit %d: %v, unknown %v", c.backlog, limit, r.Err, r.Unknown)
+		}
+		start := l.deleteRecords(t, 0, l.fetch(t, engine.FetchRequest{}).LogStart+1).LogStart // even a full disk admits one
+		if r := l.deleteRecords(t, 0, start+1); r.Err != c.want || r.Unknown {
+			t.Errorf("a deletion, %d bytes behind, limit %d: %v, unknown %v", c.backlog, limit, r.Err, r.Unknown)
 		}
 	}
 }

@@ -165,8 +165,6 @@ func (p *partition) proposeBatch(command []byte, batchBytes int, header record.H
 	}
 	p.replica.Propose(command, timeout, func(o replica.Outcome) {
 		switch {
-		case errors.Is(o.Err, replica.ErrStorage) && p.admits(journal.NewRecords, 0) == journal.DiskSlow:
-			answer(ThrottlingQuotaExceeded, o.Unknown, -1)
 		case o.Err != nil:
 			answer(codeOf(o.Err), o.Unknown, -1)
 		case o.Result.Err != nil: // all replicas refused the batch, so nothing was written
@@ -180,15 +178,11 @@ func (p *partition) proposeBatch(command []byte, batchBytes int, header record.H
 func (r replicated) trim(offset int64, timeout time.Duration, done func(replica.Outcome)) {
 	p := r.p
 	command := wal.AppendTrimCommand(replica.AppendCommand(nil), offset)
-	if p.hasSpace(int64(len(command))) {
-		p.replica.Propose(command, timeout, done)
-		return
-	}
 	// On a full disk, trims use the room that is reserved for small entries. It may take a while
 	// until that room is free again, so there must be some time between two trims.
 	now := p.node.env.Clock.Monotonic()
-	if now < p.retention.nextOnFull {
-		done(replica.Outcome{Err: replica.ErrStorage})
+	if p.hasSpace(int64(len(command))) || now < p.retention.nextOnFull {
+		p.replica.Propose(command, timeout, done)
 		return
 	}
 	p.retention.nextOnFull = now + fullEvery

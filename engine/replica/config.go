@@ -148,6 +148,9 @@ type Config struct {
 	// Space reports whether the disks and the journal have room for this many bytes of entries. The
 	// room that is reserved for small entries does not count.
 	Space func(bytes int64) bool
+	// SlowDisk reports whether Space is false only until the disk has caught up. Proposals then get ErrOverloaded
+	// instead of ErrStorage. It may be nil.
+	SlowDisk func() bool
 	// Accepts is called before a follower appends entries. The parameter `bytes` is the total size
 	// of the entries. The result `room` is how many of these bytes fit, or -1 if not even an empty
 	// entry does. If the result `records` is

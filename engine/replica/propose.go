@@ -119,6 +119,8 @@ func (r *Replica) admit(size uint64, space bool) error {
 	switch {
 	case r.Finishing():
 		return ErrTransferring
+	case !space && r.cfg.SlowDisk != nil && r.cfg.SlowDisk():
+		return ErrOverloaded
 	case !space:
 		return ErrStorage
 	case len(r.insync.inForce) < r.cfg.MinISR:

@@ -113,7 +113,7 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 		return "the partition exists", true
 	case engine.ThrottlingQuotaExceeded:
 		produces := a.kind == checker.Produce
-		if usesHalf(p, limitFor(a.kind)) || (produces && backlogged(p)) {
+		if usesHalf(p, limitFor(a.kind)) || ((produces || a.kind == checker.DeleteRecords) && backlogged(p)) {
 			return "", true
 		}
 		if !c.mayErr(batchWaited, produces && missedTurn(p, a)) && !c.mayErr(lowPartitionLimits, c.limitsPartitions(a.kind)) {
