@@ -18,6 +18,11 @@ import (
 // withoutFeature changes the announcements of a node, as if the node ran a program that lacks a
 // feature.
 func (w *world) withoutFeature(node env.NodeID, f announce.Feature) {
+	w.changeNotes(node, func(note *announce.Note) { note.Features &^= 1 << f })
+}
+
+// changeNotes changes what a node announces, on the way to the other nodes.
+func (w *world) changeNotes(node env.NodeID, change func(*announce.Note)) {
 	w.rewrite = func(from env.NodeID, b []byte) []byte {
 		frame, err := wire.Decode(b)
 		if err != nil {
@@ -30,7 +35,7 @@ func (w *world) withoutFeature(node env.NodeID, f announce.Feature) {
 				if err != nil {
 					w.t.Fatal(err)
 				}
-				note.Features &^= 1 << f
+				change(&note)
 				o.Data, changed = note.Append(nil), true
 			}
 		}

@@ -64,6 +64,8 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 			return false
 		case leader == n.cfg.Node:
 			return handedOver && n.handsOver(p) && (!p.leads() || now < p.leadership.transferUntil)
+		case n.peers.Note(leader) != nil && n.peers.Service(leader) == nil: // an earlier release
+			return false
 		case now-n.service.began < leaveWithin: // the node may not have heard the others yet
 			return n.staysInSync(p)
 		case leader == 0:
