@@ -39,8 +39,8 @@ func TestRunSaysWhatAStepHasLeftOut(t *testing.T) {
 		{commands: "no_skips <(echo '  --- SKIP: TestA/b (0s)')", args: "page", want: `page +skipped .*TestA/b`},
 		{commands: "lacks kcat", args: "--long page", want: `(?s)page +FAILED .*\(lacks kcat\).*0 passed, 1 failed`},
 		{
-			commands: `printf '%s\n' '=== NAME  TestA' 'a_test.go:1: why' '=== NAME  TestB' 'b_test.go:1: fine' '--- FAIL: TestA (1s)'; false`,
-			args:     "page", want: `\nTestA: a_test.go:1: why\nin all`,
+			commands: `printf '=== NAME TestA\n    why\n=== NAME TestB\n    fine\n%s\n' '--- FAIL: TestA'; false`,
+			args:     "page", want: `\nTestA: +why\nin all`,
 		},
 	} {
 		repo := newRepository(t)
