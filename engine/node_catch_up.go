@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -49,6 +50,7 @@ type laggard struct {
 	answered time.Duration // when the last request for a read index ended; 0 before the first one
 	index    uint64        // its result; 0 if it has failed
 	keepsUp  time.Duration // since when the replica reaches each index in time; 0 if it does not
+	reached  time.Duration // when it last had applied a fresh index
 
 	progress   progress
 	applied    uint64
@@ -191,14 +193,17 @@ func (n *Node) hasCaughtUp(l *laggard, now time.Duration) bool {
 	if applied != l.applied || hasLeader {
 		l.applied, l.alive, l.leaderless = applied, now, false
 	}
-	switch {
-	case l.index == 0 || now-l.answered > n.freshFor(l):
+	switch fresh := l.index != 0 && now-l.answered <= n.freshFor(l); {
+	case fresh && applied >= l.index:
+		l.keepsUp = cmp.Or(l.keepsUp, now)
+		l.reached = now
+	case fresh:
+		return false
+	case applied < l.index || now-l.reached > 2*leaderlessAfter:
 		l.keepsUp = 0
 		return false
-	case applied < l.index:
-		return false
-	case l.keepsUp == 0:
-		l.keepsUp = now
+	default: // a single lost request says nothing about the replica
+		return l.keepsUp != 0 && now-l.keepsUp >= admittedWithin
 	}
 	if m := n.managed; m != nil && p == m.home && !p.votes() && !slices.Contains(p.wish().Voters, n.cfg.Node) {
 		return true // the metadata group has enough voters without this node
