@@ -65,7 +65,11 @@ func (c *Deadlines) noteFetches() {
 // segments and pieces, that takes much longer than copyTime.
 func (c *Deadlines) fetchWaits(since sim.Time) time.Duration {
 	disk, network := &c.Schedule.Disk, &c.Schedule.Network
-	cfg := ship.Config{ChunkBytes: int(c.Schedule.Engine.ChunkBytes), Window: int(c.Schedule.Limits["Ship.Window"])}.WithDefaults()
+	cfg := ship.Config{
+		ChunkBytes: int(c.Schedule.Engine.ChunkBytes), Window: int(c.Schedule.Limits["Ship.Window"]),
+		StageSyncBytes: c.Schedule.Engine.StageSyncBytes,
+	}.WithDefaults()
+	roundBytes := int64(cfg.ChunkBytes * cfg.Window)
 	roundNs := 2*(network.BaseNs+network.JitterNs) + disk.WriteNs + disk.JitterNs
 	allNs := int64(0)
 	for _, g := range c.Groups {
@@ -76,8 +80,10 @@ func (c *Deadlines) fetchWaits(since sim.Time) time.Duration {
 		dir := groupDir(g) + "/"
 		for _, name := range h.Disk().Files() {
 			if strings.HasPrefix(name, dir) {
-				rounds := 1 + h.Disk().Size(name)/int64(cfg.ChunkBytes*cfg.Window)
-				allNs += rounds*roundNs + disk.SyncNs + disk.JitterNs
+				size := h.Disk().Size(name)
+				rounds := 1 + size/roundBytes
+				syncs := 1 + 2*(size/max(cfg.StageSyncBytes, roundBytes)) // of the file, and of its progress
+				allNs += rounds*roundNs + syncs*(disk.SyncNs+disk.JitterNs)
 			}
 		}
 	}
