@@ -167,7 +167,8 @@ func TestBacklogOfTheNodeThrottles(t *testing.T) {
 		if r := l.produce(t, batch("x", "y", "z", "zz")); r.Err != c.want || r.Unknown {
 			t.Errorf("%d bytes behind, limit %d: %v, unknown %v", c.backlog, limit, r.Err, r.Unknown)
 		}
-		start := l.deleteRecords(t, 0, l.fetch(t, engine.FetchRequest{}).LogStart+1).LogStart // even a full disk admits one
+		// Even a full disk admits a first deletion.
+		start := l.deleteRecords(t, 0, l.fetch(t, engine.FetchRequest{}).LogStart+1).LogStart
 		if r := l.deleteRecords(t, 0, start+1); r.Err != c.want || r.Unknown {
 			t.Errorf("a deletion, %d bytes behind, limit %d: %v, unknown %v", c.backlog, limit, r.Err, r.Unknown)
 		}
