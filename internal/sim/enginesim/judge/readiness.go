@@ -56,6 +56,7 @@ type readiness struct {
 type owed struct {
 	group *view.Group
 	index uint64
+	wish  uint64 // the version of the placement that gave the node a replica
 }
 
 // Begins is called when a process begins. It notes what the process must have before it is ready.
@@ -63,7 +64,7 @@ func (c *Readiness) Begins(p *view.Process) {
 	r := c.processes.of(p)
 	for _, g := range c.Groups {
 		if placedOn(g, p.Host) && !c.found.Excuses(oracleReadiness, cannotCatchUp, !c.Working(g)) {
-			r.owed = append(r.owed, owed{g, g.Leader.Current().Commit})
+			r.owed = append(r.owed, owed{g, g.Leader.Current().Commit, g.TargetsVersion})
 		}
 	}
 }
@@ -77,7 +78,7 @@ func (c *Readiness) metadataApplied(p *view.Process) {
 	}
 	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool {
 		placed := p.Node.Cluster().Partition(o.group.ID)
-		return placed != nil && placed.WishVersion > o.group.TargetsVersion && !slices.Contains(placed.Wish, p.Host.ID)
+		return placed != nil && placed.WishVersion > o.wish && !slices.Contains(placed.Wish, p.Host.ID)
 	})
 }
 
