@@ -82,10 +82,19 @@ func (c *Deadlines) fetchWaits(since sim.Time) time.Duration {
 			if strings.HasPrefix(name, dir) {
 				size := h.Disk().Size(name)
 				rounds := 1 + size/roundBytes
-				syncs := 1 + 2*(size/max(cfg.StageSyncBytes, roundBytes)) // of the file, and of its progress
+				syncs := fetchSyncs(size / max(cfg.StageSyncBytes, roundBytes))
 				allNs += rounds*roundNs + syncs*(disk.SyncNs+disk.JitterNs)
 			}
 		}
 	}
 	return time.Duration(allNs)
+}
+
+// fetchSyncs returns the number of syncs for a fetched file whose progress is saved so often. Each save syncs the file
+// and the record of its progress. The directory is synced at the first save, and again when such a file is complete.
+func fetchSyncs(saves int64) int64 {
+	if saves == 0 {
+		return 1
+	}
+	return 1 + 2*saves + 2
 }
