@@ -49,7 +49,7 @@ type laggard struct {
 	asking   bool
 	answered time.Duration // when the last request for a read index ended; 0 before the first one
 	index    uint64        // its result; 0 if it has failed
-	keepsUp  time.Duration // since when the replica reaches each index in time; 0 if it does not
+	keepsUp  time.Duration // since when the replica reaches in time each index that it gets; otherwise 0
 	reached  time.Duration // when it last had applied a fresh index
 
 	progress   progress
@@ -202,7 +202,7 @@ func (n *Node) hasCaughtUp(l *laggard, now time.Duration) bool {
 	case applied < l.index || now-l.reached > 2*leaderlessAfter:
 		l.keepsUp = 0
 		return false
-	default: // a single lost request says nothing about the replica
+	default: // a request was lost, which says nothing about the replica, and the next one has time left
 		return l.keepsUp != 0 && now-l.keepsUp >= admittedWithin
 	}
 	if m := n.managed; m != nil && p == m.home && !p.votes() && !slices.Contains(p.wish().Voters, n.cfg.Node) {
