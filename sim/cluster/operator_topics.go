@@ -234,18 +234,15 @@ func (op *operator) deleteLeaderless(s *metadata.State) (done bool) {
 		}
 		op.leaderless = append(op.leaderless, g.Topic)
 		c.probes.Reach(probes.TopicLeaderless)
-		if g.Coordinates {
-			op.run(metadata.DeleteTopic{Name: g.Part.Topic, ID: g.Topic}, func(engine.AdminResponse) {})
-			continue
-		}
-		if c.admin.Loses(g.Part.Topic) {
-			op.run(metadata.DeleteTopic{Name: g.Part.Topic, ID: g.Topic}, func(engine.AdminResponse) {})
-			continue
-		}
+		deleteNow := g.Coordinates || c.admin.Loses(g.Part.Topic)
 		for _, made := range op.making {
 			if made.Name == g.Part.Topic {
 				op.discard(made)
+				deleteNow = made.ID == 0 // no acknowledgement follows if a repetition of the request is refused
 			}
+		}
+		if deleteNow {
+			op.run(metadata.DeleteTopic{Name: g.Part.Topic, ID: g.Topic}, func(engine.AdminResponse) {})
 		}
 	}
 	return done
