@@ -72,6 +72,13 @@ func TestCompactedHistory(t *testing.T) {
 			b.expires(20_000, 3, b.at(2).CallNs-1)
 			b.at(2).Keys[0] = "x"
 		},
+		"a young record was replaced by a produce that nobody has seen": func(b *book) {
+			b.h.Logs[0].StartOffset = 6
+			b.store("6 z2", "7 v1")
+			b.keeps(0, 1)
+			b.expires(20_000, 3, b.at(2).CallNs-1) // y1 is too young, but operation 4 may have replaced it
+			b.expires(30_000, 6, 25_000)
+		},
 	} {
 		b := compacted()
 		change(b)
