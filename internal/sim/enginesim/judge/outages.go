@@ -64,6 +64,7 @@ const (
 // leadership: a fault, a restart or a new role.
 func (c *Outages) Reassess() {
 	c.Service.noteSilence()
+	c.Departures.noteSilence()
 	for _, g := range c.Groups {
 		c.ReassessGroup(g)
 		c.Quiescence.judgeQuiescence(g) // its replicas may wake before the next regular look

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // oracleLeavesInSync is the oracle for what Kafka calls a controlled shutdown. The oracle isr-accuracy would allow a node
@@ -21,10 +22,14 @@ var oracleLeavesInSync = runs.Declare(runs.Subject{Runs: "runs that stop one of 
 	Minor:   true,
 })
 
+// mendNoticed is how long a node may not know that a silence has ended: the time for two announcements. A node that
+// stops does not wait for a leader that, by the last announcement, does not hear it.
+const mendNoticed = sim.Time(time.Second)
+
 var stopDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
 	When: "during the stop, another fault begins or affects a replica of the group, or the group changes its members " +
-		"or has no leader that belongs to the cluster",
+		"or has no leader that belongs to the cluster; or a cut or a pause has ended in the second before the stop",
 	Until: "the next stop",
 })
 
@@ -46,6 +51,20 @@ type Departures struct {
 	*Judge
 	processes perProcess[departure]
 	stops     int // how many processes were asked to stop; the restart at the end of a run is no fault
+
+	silent   bool     // a node is paused, or cut off from another one
+	mendedNs sim.Time // when that last ended, or 0
+}
+
+// noteSilence is called when a fault begins or ends.
+func (c *Departures) noteSilence() {
+	silent := slices.ContainsFunc(c.Present(), func(h *view.Host) bool {
+		return h.Paused() || len(h.Under(schedule.Freeze)) > 0 || !c.Outages.connectedToAll(h, c.Present())
+	})
+	if c.silent && !silent {
+		c.mendedNs = c.Now()
+	}
+	c.silent = silent
 }
 
 // departure is what the oracle has seen when a process was asked to stop.
@@ -59,6 +78,7 @@ func (c *Departures) Stops(p *view.Process) {
 	d := c.processes.of(p)
 	c.stops++
 	d.faults = len(c.Begun()) + c.stops
+	justMended := c.mendedNs != 0 && c.Now()-c.mendedNs < mendNoticed
 	for _, g := range c.Groups {
 		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == p.Host })
 		if !member || len(g.Members) < 3 || g.IsMetadata || g.Deleted || p.Node == nil {
@@ -67,7 +87,7 @@ func (c *Departures) Stops(p *view.Process) {
 		if _, isLog := p.Node.Log(g.ID); !isLog && !g.Coordinates {
 			continue // the promise is Kafka's, and does not cover a program's own state machine
 		}
-		disturbed := !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)
+		disturbed := justMended || !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)
 		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, disturbed) {
 			d.groups = append(d.groups, g)
 		}
