@@ -26,8 +26,12 @@ func (j *judge) expired(p *partition) {
 			if last >= e.Offset {
 				continue
 			}
+			young := o.CallNs > e.BeforeNs
+			if j.excused(oRetention, recordsCompacted, young && p.perhapsReplaced(o, last, e.AtNs)) {
+				break
+			}
 			j.checked[oRetention]++
-			if o.CallNs > e.BeforeNs {
+			if young {
 				j.fail(oRetention, Violation{AtNs: e.AtNs, Seq: o.Seq}.WithOps(o.Seq),
 					"%v: offset %d was produced at %v and deleted for its age at %v; only what was produced before %v was old enough",
 					p.key, last, time.Duration(o.CallNs), time.Duration(e.AtNs), time.Duration(e.BeforeNs))

@@ -80,7 +80,19 @@ func (p *partition) lasting(o *Op) int64 {
 		return o.Offset + int64(len(o.Values)) - 1
 	}
 	if p.newest == nil {
-		p.newest = p.newestOffsets()
+		p.newest = map[string]int64{}
+		for _, o := range p.produces {
+			for i, key := range o.Keys {
+				if o.Outcome == OK {
+					p.newest[key] = max(p.newest[key], o.Offset+int64(i))
+				}
+			}
+		}
+		for _, r := range p.log.Records {
+			if key, _, ok := p.owners[r.Value].key(); ok {
+				p.newest[key] = max(p.newest[key], r.Offset)
+			}
+		}
 	}
 	for i, key := range slices.Backward(o.Keys) {
 		offset := o.Offset + int64(i)
@@ -91,26 +103,18 @@ func (p *partition) lasting(o *Op) int64 {
 	return -1
 }
 
-// newestOffsets returns the highest offset at which the log may have had a record of each key. A produce whose outcome
-// is unknown may have replaced older records before retention deleted it, unless the log shows where it is.
-func (p *partition) newestOffsets() map[string]int64 {
-	newest, placed := map[string]int64{}, map[*Op]bool{}
-	for _, r := range p.log.Records {
-		by := p.owners[r.Value]
-		if key, _, ok := by.key(); ok {
-			newest[key] = max(newest[key], r.Offset)
-			placed[by.op] = true
-		}
+// perhapsReplaced reports whether compaction may have removed a record of an acknowledged batch before the time atNs,
+// in favour of a record that nobody has seen. That is a copy from an attempt whose outcome is unknown.
+func (p *partition) perhapsReplaced(o *Op, offset, atNs int64) bool {
+	if offset >= p.log.CompactedTo-1 {
+		return false
 	}
-	for _, o := range p.produces {
-		for i, key := range o.Keys {
-			switch {
-			case o.Outcome == OK:
-				newest[key] = max(newest[key], o.Offset+int64(i))
-			case o.Outcome == Unknown && !placed[o]:
-				newest[key] = max(newest[key], p.log.CompactedTo-1)
-			}
+	key := o.Keys[offset-o.Offset]
+	return slices.ContainsFunc(p.produces, func(other *Op) bool {
+		unseen := other.copies()
+		if other.Outcome == OK {
+			unseen--
 		}
-	}
-	return newest
+		return unseen > 0 && other.CallNs <= atNs && slices.Contains(other.Keys, key)
+	})
 }

@@ -138,6 +138,17 @@ var compactionPlants = []historyPlant{
 		b.keeps(0, 1)
 		b.expires(20_000, 4, b.at(2).CallNs) // the record w1 is too young to be deleted
 	}},
+	{"a record was deleted too early, before anything could replace it", checker.Retention, func(b *book) {
+		b.become(compacted()).h.Logs[0].StartOffset = 4
+		b.store("6 z2", "7 v1")
+		b.keeps(0, 1)
+		b.expires(b.at(8).CallNs, 4, b.at(2).CallNs)
+		late := b.produce(0, "w2")
+		late.Keys = []string{"w"}
+		late.Outcome = checker.Unknown
+		late.Return = 0
+		late.UnknownAttempts = 1
+	}},
 }
 
 func TestCompactedHistoryIsKept(t *testing.T) {
