@@ -22,14 +22,15 @@ var oracleLeavesInSync = runs.Declare(runs.Subject{Runs: "runs that stop one of 
 	Minor:   true,
 })
 
-// mendNoticed is how long a node may not know that a silence has ended: the time for two announcements. A node that
-// stops does not wait for a leader that, by the last announcement, does not hear it.
+// mendNoticed is how long a node may not know that a silence has ended: the time for two announcements, which go
+// out every 500 ms. A node that stops does not wait for a leader that, by the last announcement, does not hear it.
 const mendNoticed = sim.Time(time.Second)
 
 var stopDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
 	When: "during the stop, another fault begins or affects a replica of the group, or the group changes its members " +
-		"or has no leader that belongs to the cluster; or a cut or a pause has ended in the second before the stop",
+		"or has no leader that belongs to the cluster; or a cut, a delay or a pause of a replica " +
+		"has ended less than two announcements before the stop",
 	Until: "the next stop",
 })
 
@@ -51,20 +52,37 @@ type Departures struct {
 	*Judge
 	processes perProcess[departure]
 	stops     int // how many processes were asked to stop; the restart at the end of a run is no fault
+	silences  newest[*view.Host, silence]
+}
 
-	silent   bool     // a node is paused, or cut off from another one
-	mendedNs sim.Time // when that last ended, or 0
+// silence is what the oracle knows about faults that keep the announcements of a host from arriving in time.
+type silence struct {
+	lasts     bool
+	delayNs   int64    // the delay that faults add to its links
+	noticedNs sim.Time // when all nodes know that the silence has ended
 }
 
 // noteSilence is called when a fault begins or ends.
 func (c *Departures) noteSilence() {
-	silent := slices.ContainsFunc(c.Present(), func(h *view.Host) bool {
-		return h.Paused() || len(h.Under(schedule.Freeze)) > 0 || !c.Outages.connectedToAll(h, c.Present())
-	})
-	if c.silent && !silent {
-		c.mendedNs = c.Now()
+	for _, h := range c.Present() {
+		s := c.silences.on(h, h)
+		if s.lasts { // a message that was sent just now still has the delay, and so has the answer to an earlier one
+			s.noticedNs = max(s.noticedNs, c.Now()+mendNoticed+2*s.delayNs)
+		}
+		s.delayNs = 0
+		for _, f := range h.Under(schedule.Degrade) {
+			s.delayNs += f.LatencyNs
+		}
+		paused := h.Paused() || len(h.Under(schedule.Freeze)) > 0
+		s.lasts = s.delayNs > 0 || paused || !c.Outages.connectedToAll(h, c.Present())
 	}
-	c.silent = silent
+}
+
+// justMended reports whether a replica of the group may not know yet that a silence has ended.
+func (c *Departures) justMended(g *view.Group) bool {
+	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
+		return c.Now() < c.silences.on(r.Host, r.Host).noticedNs
+	})
 }
 
 // departure is what the oracle has seen when a process was asked to stop.
@@ -78,7 +96,6 @@ func (c *Departures) Stops(p *view.Process) {
 	d := c.processes.of(p)
 	c.stops++
 	d.faults = len(c.Begun()) + c.stops
-	justMended := c.mendedNs != 0 && c.Now()-c.mendedNs < mendNoticed
 	for _, g := range c.Groups {
 		member := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == p.Host })
 		if !member || len(g.Members) < 3 || g.IsMetadata || g.Deleted || p.Node == nil {
@@ -87,7 +104,7 @@ func (c *Departures) Stops(p *view.Process) {
 		if _, isLog := p.Node.Log(g.ID); !isLog && !g.Coordinates {
 			continue // the promise is Kafka's, and does not cover a program's own state machine
 		}
-		disturbed := justMended || !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)
+		disturbed := c.justMended(g) || !c.calm(g, p.Host) || len(g.LeaderHost().Status(g.ID).ISR) < len(g.Members)
 		if !c.found.Excuses(oracleLeavesInSync, stopDisturbed, disturbed) {
 			d.groups = append(d.groups, g)
 		}
