@@ -50,6 +50,9 @@ func (n *Node) administer(c metadata.Command, timeout time.Duration, done func(A
 	if bad == nil {
 		bad = m.refuseMoves(c)
 	}
+	if create, ok := c.(metadata.CreateTopic); ok && bad != nil && create.Token != 0 {
+		bad = m.unlessCreated(create, bad)
+	}
 	if bad != nil {
 		done(AdminResponse{Err: Code(bad.Code), Text: bad.Text, Leader: m.home.leader()})
 		return
@@ -151,6 +154,23 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 		}
 	}
 	return nil
+}
+
+// unlessCreated returns the refusal of a creation only if no earlier attempt with its token has succeeded. The cluster
+// may have changed since that attempt, but a repetition must get the same answer. Only the controller can tell.
+func (m *managed) unlessCreated(c metadata.CreateTopic, refusal *metadata.Error) *metadata.Error {
+	switch {
+	case Code(refusal.Code).Transient():
+		return refusal
+	case !m.home.replica.Leading():
+		return &metadata.Error{Code: int16(NotController)}
+	case !m.home.replica.UpToDate() || m.current() == nil:
+		return errNotUpToDate()
+	}
+	if made := m.current().Topic(c.Name); made != nil && made.Token == c.Token {
+		return nil
+	}
+	return refusal
 }
 
 // withSettings adds Config.NewTopics to the settings of a new topic.

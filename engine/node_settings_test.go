@@ -23,6 +23,31 @@ func (w *world) produceTo(g env.GroupID, topic, value string) engine.Code {
 	return got.Err
 }
 
+// TestCreationIsRepeatedAfterLimitIsLowered repeats a creation that the cluster would refuse by now. The topic
+// exists, so the answer must be that of the first attempt.
+func TestCreationIsRepeatedAfterLimitIsLowered(t *testing.T) {
+	limits := map[env.NodeID]int{1: 32 << 10, 2: 32 << 10, 3: 32 << 10}
+	w := newManaged(t, 3, func(c *engine.Config) { c.MaxBatchBytes = limits[c.Node] })
+	w.formatAndStart()
+	w.active(3)
+	w.sleep(3 * time.Second) // wait until every node has announced its MaxBatchBytes
+	larger := []metadata.Setting{{Key: metadata.MaxMessageBytes, Value: 32 << 10}}
+	create := metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: larger, Token: 7}
+	first := w.administer(create)
+
+	limits[3] = 8 << 10
+	w.nodes[2].crash()
+	w.nodes[2].start()
+	w.sleep(3 * time.Second)
+	if r := w.try(create); r.Err != engine.None || r.Answer != first {
+		t.Errorf("the repetition got %+v, and the first attempt %+v", r, first)
+	}
+	create.Token = 9
+	if r := w.try(create); r.Err != engine.Code(metadata.InvalidConfig) {
+		t.Errorf("another creation got %+v", r)
+	}
+}
+
 // TestLimitIsRaisedNodeByNode raises the batch limit of one node after the other. While any node
 // still has the old limit, no topic may get a larger one, and partitions with a replica on that
 // node must refuse larger batches. Other partitions may accept them.

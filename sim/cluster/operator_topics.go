@@ -234,15 +234,18 @@ func (op *operator) deleteLeaderless(s *metadata.State) (done bool) {
 		}
 		op.leaderless = append(op.leaderless, g.Topic)
 		c.probes.Reach(probes.TopicLeaderless)
-		deleteNow := g.Coordinates || c.admin.Loses(g.Part.Topic)
+		if g.Coordinates {
+			op.run(metadata.DeleteTopic{Name: g.Part.Topic, ID: g.Topic}, func(engine.AdminResponse) {})
+			continue
+		}
+		if c.admin.Loses(g.Part.Topic) {
+			op.run(metadata.DeleteTopic{Name: g.Part.Topic, ID: g.Topic}, func(engine.AdminResponse) {})
+			continue
+		}
 		for _, made := range op.making {
 			if made.Name == g.Part.Topic {
 				op.discard(made)
-				deleteNow = made.ID == 0 // no acknowledgement follows if a repetition of the request is refused
 			}
-		}
-		if deleteNow {
-			op.run(metadata.DeleteTopic{Name: g.Part.Topic, ID: g.Topic}, func(engine.AdminResponse) {})
 		}
 	}
 	return done
