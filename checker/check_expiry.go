@@ -27,7 +27,7 @@ func (j *judge) expired(p *partition) {
 				continue
 			}
 			young := o.CallNs > e.BeforeNs
-			if j.excused(oRetention, recordsCompacted, young && p.perhapsReplaced(o, last, e.AtNs)) {
+			if j.excused(oRetention, recordsCompacted, young && p.perhapsReplaced(o, e.AtNs)) {
 				break
 			}
 			j.checked[oRetention]++

@@ -103,18 +103,28 @@ func (p *partition) lasting(o *Op) int64 {
 	return -1
 }
 
-// perhapsReplaced reports whether compaction may have removed a record of an acknowledged batch before the time atNs,
-// in favour of a record that nobody has seen. That is a copy from an attempt whose outcome is unknown.
-func (p *partition) perhapsReplaced(o *Op, offset, atNs int64) bool {
-	if offset >= p.log.CompactedTo-1 {
-		return false
+// perhapsReplaced reports whether compaction may have removed a whole acknowledged batch before the time atNs,
+// in favour of records that nobody has seen. It uses the offsets that lasting has noted.
+func (p *partition) perhapsReplaced(o *Op, atNs int64) bool {
+	for i, key := range o.Keys {
+		offset := o.Offset + int64(i)
+		if slices.Contains(o.Tombstones, i) || p.newest[key] > offset {
+			continue
+		}
+		if offset >= p.log.CompactedTo-1 || !p.perhapsWritten(key, atNs) {
+			return false
+		}
 	}
-	key := o.Keys[offset-o.Offset]
-	return slices.ContainsFunc(p.produces, func(other *Op) bool {
-		unseen := other.copies()
-		if other.Outcome == OK {
+	return p.log.CompactedTo > 0
+}
+
+// perhapsWritten reports whether an attempt of unknown outcome may have appended a record with the key before atNs.
+func (p *partition) perhapsWritten(key string, atNs int64) bool {
+	return slices.ContainsFunc(p.produces, func(o *Op) bool {
+		unseen := o.copies()
+		if o.Outcome == OK {
 			unseen--
 		}
-		return unseen > 0 && other.CallNs <= atNs && slices.Contains(other.Keys, key)
+		return unseen > 0 && o.CallNs <= atNs && slices.Contains(o.Keys, key)
 	})
 }

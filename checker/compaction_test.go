@@ -138,6 +138,14 @@ var compactionPlants = []historyPlant{
 		b.keeps(0, 1)
 		b.expires(20_000, 4, b.at(2).CallNs) // the record w1 is too young to be deleted
 	}},
+	{"a batch was deleted too early, and only its end may have been replaced", checker.Retention, func(b *book) {
+		b.become(compacted()).h.Logs[0].StartOffset = 5
+		b.at(3).Tombstones = nil
+		b.at(4).Keys = []string{"x"}
+		b.store("6 z2", "7 v1")
+		b.keeps(0, 1)
+		b.expires(20_000, 5, b.at(2).CallNs)
+	}},
 	{"a record was deleted too early, before anything could replace it", checker.Retention, func(b *book) {
 		b.become(compacted()).h.Logs[0].StartOffset = 4
 		b.store("6 z2", "7 v1")
