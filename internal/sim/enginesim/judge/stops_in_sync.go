@@ -22,15 +22,19 @@ var oracleLeavesInSync = runs.Declare(runs.Subject{Runs: "runs that stop one of 
 	Minor:   true,
 })
 
-// mendNoticed is how long a node may not know that a silence has ended: the time for two announcements, which go
-// out every 500 ms. A node that stops does not wait for a leader that, by the last announcement, does not hear it.
-const mendNoticed = sim.Time(time.Second)
+const (
+	// announceEvery is how often a node announces itself to the others.
+	announceEvery = sim.Time(500 * time.Millisecond)
+	// mendNoticed is how long a node may not know that a silence has ended. A node that stops does not wait for a
+	// leader that, by the last announcement, does not hear it.
+	mendNoticed = 2 * announceEvery
+)
 
 var stopDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
 	When: "during the stop, another fault begins or affects a replica of the group, or the group changes its members " +
-		"or has no leader that belongs to the cluster; or a cut, a delay or a pause of a replica " +
-		"has ended less than two announcements before the stop",
+		"or has no leader that belongs to the cluster; or a cut, a pause or a delay of 500 ms or more " +
+		"has ended so shortly before the stop that two announcements have not arrived since",
 	Until: "the next stop",
 })
 
@@ -74,7 +78,7 @@ func (c *Departures) noteSilence() {
 			s.delayNs += f.LatencyNs
 		}
 		paused := h.Paused() || len(h.Under(schedule.Freeze)) > 0
-		s.lasts = s.delayNs > 0 || paused || !c.Outages.connectedToAll(h, c.Present())
+		s.lasts = s.delayNs >= announceEvery || paused || !c.Outages.connectedToAll(h, c.Present())
 	}
 }
 
