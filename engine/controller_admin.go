@@ -157,14 +157,15 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 }
 
 // unlessCreated returns the refusal of a creation only if no earlier attempt with its token has succeeded. The cluster
-// may have changed since that attempt, but a repetition must get the same answer. Only the controller can tell.
+// may have changed since that attempt, but a repetition must get the same answer. Only the controller can tell, once it
+// has applied the entries of earlier terms. It does not wait for its own proposals, because a busy one always has some.
 func (m *managed) unlessCreated(c metadata.CreateTopic, refusal *metadata.Error) *metadata.Error {
 	switch {
 	case Code(refusal.Code).Transient():
 		return refusal
 	case !m.home.replica.Leading():
 		return &metadata.Error{Code: int16(NotController)}
-	case !m.home.replica.UpToDate() || m.current() == nil:
+	case !m.home.replica.Current() || m.current() == nil:
 		return errNotUpToDate()
 	}
 	if made := m.current().Topic(c.Name); made != nil && made.Token == c.Token {

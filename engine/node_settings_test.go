@@ -48,6 +48,24 @@ func TestCreationIsRepeatedAfterLimitIsLowered(t *testing.T) {
 	}
 }
 
+// TestBusyControllerRefusesAtOnce asks for an invalid topic while another command is not committed yet.
+func TestBusyControllerRefusesAtOnce(t *testing.T) {
+	w := newManaged(t, 3, func(*engine.Config) {})
+	w.formatAndStart()
+	w.active(3)
+	invalid := metadata.CreateTopic{Name: "b", Configs: []metadata.Setting{{Key: metadata.LagMs, Value: 1}}, Token: 7}
+	var got engine.AdminResponse
+	h := w.leader()
+	h.do(func() {
+		h.node.Administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3}, 0, func(engine.AdminResponse) {})
+		h.node.Administer(invalid, 0, func(r engine.AdminResponse) { got = r })
+	})
+	w.sleep(time.Second)
+	if got.Err != engine.Code(metadata.InvalidConfig) {
+		t.Errorf("the answer is %+v", got)
+	}
+}
+
 // TestLimitIsRaisedNodeByNode raises the batch limit of one node after the other. While any node
 // still has the old limit, no topic may get a larger one, and partitions with a replica on that
 // node must refuse larger batches. Other partitions may accept them.
