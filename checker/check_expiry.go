@@ -1,6 +1,9 @@
 package checker
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Expiry is a decision to delete records because of their age.
 type Expiry struct {
@@ -18,25 +21,34 @@ func (j *judge) expired(p *partition) {
 		return
 	}
 	for _, o := range p.produces {
-		last := p.lasting(o)
-		if o.Outcome != OK || j.excused(oRetention, recordsCompacted, last < 0 && o.Offset < p.log.StartOffset) || last < p.asked || last >= p.log.StartOffset {
+		if o.Outcome == OK {
+			j.expiredBatch(p, o)
+		}
+	}
+}
+
+// expiredBatch checks the age of an acknowledged batch, if a decision has deleted some of its records.
+func (j *judge) expiredBatch(p *partition, o *Op) {
+	for place := range slices.Backward(o.Values) {
+		offset := o.Offset + int64(place)
+		if offset < p.asked || offset >= p.log.StartOffset {
 			continue
 		}
-		for _, e := range p.log.Expired {
-			if last >= e.Offset {
-				continue
-			}
-			young := o.CallNs > e.BeforeNs
-			if j.excused(oRetention, recordsCompacted, young && p.perhapsReplaced(o, e.AtNs)) {
-				break
-			}
-			j.checked[oRetention]++
-			if young {
-				j.fail(oRetention, Violation{AtNs: e.AtNs, Seq: o.Seq}.WithOps(o.Seq),
-					"%v: offset %d was produced at %v and deleted for its age at %v; only what was produced before %v was old enough",
-					p.key, last, time.Duration(o.CallNs), time.Duration(e.AtNs), time.Duration(e.BeforeNs))
-			}
-			break // this decision deleted the batch, so later decisions do not matter
+		first := slices.IndexFunc(p.log.Expired, func(e Expiry) bool { return offset < e.Offset })
+		if first < 0 {
+			continue
 		}
+		e := p.log.Expired[first]
+		young := o.CallNs > e.BeforeNs
+		if j.excused(oRetention, recordsCompacted, young && p.perhapsRemoved(o, place, e.AtNs)) {
+			continue
+		}
+		j.checked[oRetention]++
+		if young {
+			j.fail(oRetention, Violation{AtNs: e.AtNs, Seq: o.Seq}.WithOps(o.Seq),
+				"%v: offset %d was produced at %v and deleted for its age at %v; only what was produced before %v was old enough",
+				p.key, offset, time.Duration(o.CallNs), time.Duration(e.AtNs), time.Duration(e.BeforeNs))
+		}
+		return
 	}
 }

@@ -29,18 +29,7 @@ func (p *partition) complete() {
 			whole.Records = append(whole.Records, LogRecord{offset, value})
 		}
 	}
-	for _, o := range p.produces {
-		if o.Outcome == OK {
-			for i, v := range o.Values {
-				add(o.Offset+int64(i), v)
-			}
-		}
-	}
-	for _, o := range p.fetches {
-		for _, r := range o.Fetched {
-			add(r.Offset, r.Value)
-		}
-	}
+	p.shown(add)
 	for _, r := range whole.Records {
 		by, ok := p.owners[r.Value]
 		if !ok || (by.place == 0 || there[r.Offset-1]) && (by.place == len(by.op.Values)-1 || there[r.Offset+1]) {
@@ -73,58 +62,68 @@ func (o owner) key() (key string, tombstone, ok bool) {
 	return o.op.Keys[o.place], slices.Contains(o.op.Tombstones, o.place), true
 }
 
-// lasting returns the offset of the last record that compaction must keep in an acknowledged batch.
-// It returns -1 if compaction may remove the whole batch.
-func (p *partition) lasting(o *Op) int64 {
+// perhapsRemoved reports whether compaction may have removed the record with the index `place` in an acknowledged
+// batch before the time atNs.
+func (p *partition) perhapsRemoved(o *Op, place int, atNs int64) bool {
 	if p.log.CompactedTo == 0 {
-		return o.Offset + int64(len(o.Values)) - 1
+		return false
 	}
-	if p.newest == nil {
-		p.newest = map[string]int64{}
-		for _, o := range p.produces {
-			for i, key := range o.Keys {
-				if o.Outcome == OK {
-					p.newest[key] = max(p.newest[key], o.Offset+int64(i))
-				}
-			}
-		}
-		for _, r := range p.log.Records {
-			if key, _, ok := p.owners[r.Value].key(); ok {
-				p.newest[key] = max(p.newest[key], r.Offset)
-			}
-		}
+	key, tombstone, keyed := owner{o, place}.key()
+	if !keyed || tombstone {
+		return true
 	}
-	for i, key := range slices.Backward(o.Keys) {
-		offset := o.Offset + int64(i)
-		if !slices.Contains(o.Tombstones, i) && p.newest[key] <= offset {
-			return offset
-		}
-	}
-	return -1
+	return slices.ContainsFunc(p.produces, func(other *Op) bool {
+		return other.CallNs <= atNs && p.perhapsReplaces(other, key, o.Offset+int64(place))
+	})
 }
 
-// perhapsReplaced reports whether compaction may have removed a whole acknowledged batch before the time atNs,
-// in favour of records that nobody has seen. It uses the offsets that lasting has noted.
-func (p *partition) perhapsReplaced(o *Op, atNs int64) bool {
-	for i, key := range o.Keys {
-		offset := o.Offset + int64(i)
-		if slices.Contains(o.Tombstones, i) || p.newest[key] > offset {
+// perhapsReplaces reports whether a produce may have appended a record with the key after the offset.
+func (p *partition) perhapsReplaces(o *Op, key string, offset int64) bool {
+	for i, k := range o.Keys {
+		if k != key {
 			continue
 		}
-		if offset >= p.log.CompactedTo-1 || !p.perhapsWritten(key, atNs) {
-			return false
+		seen := p.seenAt(o.Values[i])
+		if slices.ContainsFunc(seen, func(at int64) bool { return at > offset }) {
+			return true
+		}
+		if len(seen) < o.copies() && offset+1 < p.log.CompactedTo {
+			return true // a copy that nobody has seen
 		}
 	}
-	return p.log.CompactedTo > 0
+	return false
 }
 
-// perhapsWritten reports whether an attempt of unknown outcome may have appended a record with the key before atNs.
-func (p *partition) perhapsWritten(key string, atNs int64) bool {
-	return slices.ContainsFunc(p.produces, func(o *Op) bool {
-		unseen := o.copies()
-		if o.Outcome == OK {
-			unseen--
+// seenAt returns the offsets at which an acknowledgement, a fetch or the agreed log has shown a value.
+func (p *partition) seenAt(value string) []int64 {
+	if p.seen != nil {
+		return p.seen[value]
+	}
+	p.seen = map[string][]int64{}
+	note := func(offset int64, value string) {
+		if !slices.Contains(p.seen[value], offset) {
+			p.seen[value] = append(p.seen[value], offset)
 		}
-		return unseen > 0 && o.CallNs <= atNs && slices.Contains(o.Keys, key)
-	})
+	}
+	p.shown(note)
+	for _, r := range p.log.Records {
+		note(r.Offset, r.Value)
+	}
+	return p.seen[value]
+}
+
+// shown calls visit for each record that a client has seen in an acknowledgement or in the answer to a fetch.
+func (p *partition) shown(visit func(offset int64, value string)) {
+	for _, o := range p.produces {
+		if o.Outcome == OK {
+			for i, v := range o.Values {
+				visit(o.Offset+int64(i), v)
+			}
+		}
+	}
+	for _, o := range p.fetches {
+		for _, r := range o.Fetched {
+			visit(r.Offset, r.Value)
+		}
+	}
 }

@@ -157,6 +157,29 @@ var compactionPlants = []historyPlant{
 		late.Return = 0
 		late.UnknownAttempts = 1
 	}},
+	{"a record was deleted too early, and its key was written again later", checker.Retention, func(b *book) {
+		b.become(compacted()).h.Logs[0].StartOffset = 4
+		b.keeps(0, 1)
+		b.expires(b.at(8).CallNs, 4, b.at(2).CallNs)
+		b.produce(8, "w2").Keys = []string{"w"}
+		b.store("6 z2", "7 v1", "8 w2")
+	}},
+	{"a record was deleted too early, and a produce of unknown outcome came before it", checker.Retention, func(b *book) {
+		b.become(newBook())
+		early := b.produce(0, "w0")
+		early.Keys = []string{"w"}
+		early.Outcome = checker.Unknown
+		early.Return = 0
+		early.UnknownAttempts = 1
+		b.fetch(1, 0).Fetched = []checker.FetchedRecord{{Offset: 0, Value: "w0"}}
+		b.produce(1, "w1").Keys = []string{"w"}
+		b.produce(2, "z1").Keys = []string{"z"}
+		b.store("2 z1")
+		b.h.Logs[0].StartOffset = 2
+		b.h.Logs[0].CompactedTo = 3
+		b.keeps(0, 1)
+		b.expires(20_000, 2, early.CallNs)
+	}},
 }
 
 func TestCompactedHistoryIsKept(t *testing.T) {

@@ -25,7 +25,7 @@ type partition struct {
 	// copies lists the batches in the agreed log, with their offsets. A batch that was written twice
 	// is in the list twice. Acknowledged batches that were deleted later are also in the list.
 	copies []placed
-	newest map[string]int64 // the newest offset of each key; the method `lasting` fills it
+	seen   map[string][]int64 // the offsets of each value; the method `seenAt` fills it
 }
 
 // owner is the operation that produced a value, and the value's index in its batch.
