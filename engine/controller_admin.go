@@ -67,6 +67,7 @@ func (n *Node) administer(c metadata.Command, timeout time.Duration, done func(A
 		done(r)
 		return
 	}
+	m.noteCreation(c)
 	propose := m.home.replica.ProposeSmall
 	if m.grows(c) {
 		propose = m.home.replica.Propose
@@ -156,22 +157,35 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 	return nil
 }
 
-// unlessCreated returns the refusal of a creation only if no earlier attempt with its token has succeeded. The cluster
-// may have changed since that attempt, but a repetition must get the same answer. Only the controller can tell, once it
-// has applied the entries of earlier terms. It does not wait for its own proposals, because a busy one always has some.
+// unlessCreated returns the refusal of a creation only if no earlier attempt with its token can succeed. The cluster
+// may have changed since that attempt, but a repetition must get the same answer. Only the controller can tell. It has
+// applied the entries of earlier terms, and knows what it has proposed itself.
 func (m *managed) unlessCreated(c metadata.CreateTopic, refusal *metadata.Error) *metadata.Error {
 	switch {
 	case Code(refusal.Code).Transient():
 		return refusal
 	case !m.home.replica.Leading():
 		return &metadata.Error{Code: int16(NotController)}
-	case !m.home.replica.Current() || m.current() == nil:
+	case m.current() == nil:
 		return errNotUpToDate()
 	}
 	if made := m.current().Topic(c.Name); made != nil && made.Token == c.Token {
 		return nil
 	}
+	if slices.Contains(m.creations, c.Token) && !m.home.replica.UpToDate() {
+		return errNotUpToDate()
+	}
 	return refusal
+}
+
+// noteCreation keeps the token of a creation that is about to be proposed.
+func (m *managed) noteCreation(c metadata.Command) {
+	if m.home.replica.UpToDate() {
+		m.creations = nil
+	}
+	if create, ok := c.(metadata.CreateTopic); ok && m.home.replica.Leading() {
+		m.creations = append(m.creations, create.Token)
+	}
 }
 
 // withSettings adds Config.NewTopics to the settings of a new topic.

@@ -49,6 +49,7 @@ type managed struct {
 
 	questions []*question // questions to the controller that have no answer yet
 	answered  answers     // what this node has answered as the controller
+	creations []uint64    // the tokens of the creations that it has proposed, and perhaps not applied yet
 	barriers  []barrier
 	elections []*election // clients that wait until the preferred leader of a partition leads
 

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,6 +46,44 @@ func TestCreationIsRepeatedAfterLimitIsLowered(t *testing.T) {
 	create.Token = 9
 	if r := w.try(create); r.Err != engine.Code(metadata.InvalidConfig) {
 		t.Errorf("another creation got %+v", r)
+	}
+}
+
+// TestCreationIsRepeatedBeforeItIsCommitted lowers the limit while the first attempt waits for a majority. That
+// attempt succeeds, so no repetition may be called invalid.
+func TestCreationIsRepeatedBeforeItIsCommitted(t *testing.T) {
+	limit := 32 << 10
+	w := newManaged(t, 3, func(c *engine.Config) { c.MaxBatchBytes = limit })
+	w.formatAndStart()
+	w.active(3)
+	w.sleep(3 * time.Second) // wait until every node has announced its MaxBatchBytes
+	larger := []metadata.Setting{{Key: metadata.MaxMessageBytes, Value: 32 << 10}}
+	create := metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: larger, Token: 7}
+	controller := w.leader()
+	var answers []engine.Code
+	attempt := func() {
+		controller.node.Administer(create, 0, func(r engine.AdminResponse) { answers = append(answers, r.Err) })
+	}
+
+	limit = 8 << 10
+	followers := slices.DeleteFunc(slices.Clone(w.nodes), func(h *host) bool { return h == controller })
+	for _, h := range followers {
+		h.crash()
+	}
+	controller.do(attempt)
+	for _, h := range followers {
+		h.start()
+	}
+	for range 3000 {
+		w.sleep(100 * time.Microsecond)
+		controller.do(attempt)
+	}
+	w.sleep(5 * time.Second)
+	if r := w.try(create); r.Err != engine.None {
+		t.Fatalf("the last repetition got %+v", r)
+	}
+	if slices.Contains(answers, engine.Code(metadata.InvalidConfig)) {
+		t.Error("a repetition was called invalid, but the topic was created")
 	}
 }
 
