@@ -33,8 +33,8 @@ const (
 var stopDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
 	When: "during the stop, another fault begins or affects a replica of the group, or the group changes its members " +
-		"or has no leader that belongs to the cluster; or a cut, a pause or a delay of 500 ms or more " +
-		"has ended so shortly before the stop that two announcements have not arrived since",
+		"or has no leader that belongs to the cluster; or a cut, a pause, a loss of messages " +
+		"or a delay of 500 ms or more has ended so shortly before the stop that two announcements have not arrived since",
 	Until: "the next stop",
 })
 
@@ -74,11 +74,13 @@ func (c *Departures) noteSilence() {
 			s.noticedNs = max(s.noticedNs, c.Now()+mendNoticed+2*s.delayNs)
 		}
 		s.delayNs = 0
+		lossy := false
 		for _, f := range h.Under(schedule.Degrade) {
 			s.delayNs += f.LatencyNs
+			lossy = lossy || f.LossPPM > 0 || f.CorruptPPM > 0
 		}
 		paused := h.Paused() || len(h.Under(schedule.Freeze)) > 0
-		s.lasts = s.delayNs >= announceEvery || paused || !c.Outages.connectedToAll(h, c.Present())
+		s.lasts = s.delayNs >= announceEvery || lossy || paused || !c.Outages.connectedToAll(h, c.Present())
 	}
 }
 
