@@ -164,7 +164,7 @@ var compactionPlants = []historyPlant{
 		b.produce(8, "w2").Keys = []string{"w"}
 		b.store("6 z2", "7 v1", "8 w2")
 	}},
-	{"a record was deleted too early, and a produce of unknown outcome came before it", checker.Retention, func(b *book) {
+	{"a record was deleted too early, after a produce of unknown outcome", checker.Retention, func(b *book) {
 		b.become(newBook())
 		early := b.produce(0, "w0")
 		early.Keys = []string{"w"}

@@ -34,7 +34,8 @@ var stopDisturbed = excuse.Declare(excuse.Excuse{
 	Name: "stop-disturbed", Oracles: []string{oracleLeavesInSync},
 	When: "during the stop, another fault begins or affects a replica of the group, or the group changes its members " +
 		"or has no leader that belongs to the cluster; or a cut, a pause, a loss of messages " +
-		"or a delay of 500 ms or more has ended so shortly before the stop that two announcements have not arrived since",
+		"or a delay of 500 ms or more has ended so shortly before the stop " +
+		"that two announcements have not arrived since",
 	Until: "the next stop",
 })
 
