@@ -1,6 +1,7 @@
 package ship
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -37,9 +38,13 @@ func (s *registry) rename(t *env.Task, from, to string) error {
 	return t.Rename(s.disk, from, to)
 }
 
+// remove removes a file if it exists. A repair may have renamed or removed it since the caller listed the directory.
 func (s *registry) remove(t *env.Task, path string) error {
 	delete(s.verified, path)
-	return t.Remove(s.disk, path)
+	if err := t.Remove(s.disk, path); !errors.Is(err, env.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // give renames a staged file to its final name.

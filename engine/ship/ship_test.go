@@ -823,3 +823,31 @@ func TestARepairBeginsWhileItsDirectoryIsCleaned(t *testing.T) {
 		}
 	}
 }
+
+// TestARepairEndsWhileItsDirectoryIsCleaned checks a repair that removes its files after Clean has listed them.
+func TestARepairEndsWhileItsDirectoryIsCleaned(t *testing.T) {
+	w := newWorld(t, 13, 2, small)
+	files := randomFiles(13, 600, 600, 600, 600, 600, 600, 600, 600)
+	w.replicate(files)
+	w.mustStage(w.offer(10), files) // Clean removes these files before it comes to those of the repair
+	w.host(1).crash(false, 0)
+	w.host(1).boot()
+	o := w.fetch(info("0000.log", files["0000.log"]))
+	w.until(func() bool { return o.done > 0 })
+
+	cleaned := false
+	w.host(1).p.Do(func() {
+		w.host(1).p.ship.Clean(dir, 10, func(_ bool, err error) {
+			cleaned = true
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	})
+	w.until(func() bool { return len(w.leftovers()) < len(files) })
+	w.host(1).p.Do(func() { o.staged.Discard(nil) })
+	w.until(func() bool { return cleaned })
+	if got := w.leftovers(); len(got) != 0 {
+		t.Errorf("left: %v", got)
+	}
+}
