@@ -22,11 +22,15 @@ func snapshotCatchUp() Scenario {
 			at := drawNs(draw, time.Second, 2*time.Second)
 			back := drawNs(draw, 8*time.Second, 9*time.Second)
 			s.Faults = []cluster.Fault{{AtNs: at, ForNs: back, Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: away, Mode: "any"}}
-			at += back + drawNs(draw, 1500*time.Millisecond, 2000*time.Millisecond)
+			at += back
+			// The crashes follow the progress of the transfer, which is not throttled while commits stall.
 			for _, kind := range []string{pick(draw, cluster.Crash, cluster.PowerLoss), cluster.Crash} {
-				s.Faults = append(s.Faults, cluster.Fault{AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 300*time.Millisecond), Kind: kind, Nodes: away, Mode: "any"})
-				at += drawNs(draw, 1200*time.Millisecond, 1800*time.Millisecond)
+				s.Faults = append(s.Faults, cluster.Fault{
+					AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 300*time.Millisecond),
+					Kind: kind, Nodes: away, On: cluster.OnStageIO, Nth: int(draw.Between(25, 40)), Mode: "any",
+				})
 			}
+			at += drawNs(draw, 3900*time.Millisecond, 5600*time.Millisecond)
 			s.Faults = append(s.Faults, cluster.Fault{
 				AtNs: at, ForNs: drawNs(draw, 500*time.Millisecond, 2*time.Second),
 				Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition), Role: cluster.RoleLeader, Mode: "any",
