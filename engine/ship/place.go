@@ -51,6 +51,12 @@ func (p place) owns(name string) bool {
 	return strings.HasPrefix(name, Prefix) && (p.all || !strings.HasPrefix(name, repairPrefix))
 }
 
+// ownsPath is like owns, but takes the name together with its directory.
+func (p place) ownsPath(path string) bool {
+	name, ok := strings.CutPrefix(path, p.dir+"/")
+	return ok && p.owns(name)
+}
+
 // same reports whether two places have the same files. Only one transfer at a time may use these
 // files.
 func (p place) same(o place) bool { return p.dir == o.dir && p.only == o.only }

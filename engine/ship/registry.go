@@ -2,7 +2,7 @@ package ship
 
 import (
 	"errors"
-	"strings"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -14,6 +14,14 @@ import (
 type registry struct {
 	disk     env.Disk
 	verified map[string]machine.FileInfo // the content of each verified file, by path
+	removals []*removal                  // those that have not ended
+}
+
+// A removal is the removal of one file. It may take effect after later operations, because the node repeats it if
+// the disk is full.
+type removal struct {
+	path    string
+	waiting []func()
 }
 
 func newRegistry(disk env.Disk) registry {
@@ -41,10 +49,29 @@ func (s *registry) rename(t *env.Task, from, to string) error {
 // remove removes a file if it exists. A repair may have renamed or removed it since the caller listed the directory.
 func (s *registry) remove(t *env.Task, path string) error {
 	delete(s.verified, path)
-	if err := t.Remove(s.disk, path); !errors.Is(err, env.ErrNotExist) {
-		return err
+	r := &removal{path: path}
+	s.removals = append(s.removals, r)
+	err := t.Remove(s.disk, path)
+	s.removals = slices.DeleteFunc(s.removals, func(o *removal) bool { return o == r })
+	for _, resume := range r.waiting {
+		resume()
 	}
-	return nil
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// awaitRemovals waits until no file of a place is being removed.
+func (s *registry) awaitRemovals(t *env.Task, at place) {
+	for {
+		i := slices.IndexFunc(s.removals, func(r *removal) bool { return at.ownsPath(r.path) })
+		if i < 0 {
+			return
+		}
+		r := s.removals[i]
+		t.Await(func(done func()) { r.waiting = append(r.waiting, done) })
+	}
 }
 
 // give renames a staged file to its final name.
@@ -57,7 +84,7 @@ func (s *registry) give(path, to string, done func(error)) {
 // files are deleted, so that a file whose deletion fails is verified again before it is used.
 func (s *registry) forget(at place) {
 	for path := range s.verified { //lockstep:unordered entries are only deleted
-		if name, ok := strings.CutPrefix(path, at.dir+"/"); ok && at.owns(name) {
+		if at.ownsPath(path) {
 			delete(s.verified, path)
 		}
 	}

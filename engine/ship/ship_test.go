@@ -851,3 +851,27 @@ func TestARepairEndsWhileItsDirectoryIsCleaned(t *testing.T) {
 		t.Errorf("left: %v", got)
 	}
 }
+
+func TestARepairBeginsWhileItsLeftoverIsRemoved(t *testing.T) {
+	files := randomFiles(12, 5000)
+	f := info("0000.log", files["0000.log"])
+	for delay := time.Millisecond; delay < 20*time.Millisecond; delay += time.Millisecond {
+		w := newWorld(t, 1, 2, small)
+		h := w.host(1)
+		w.replicate(files)
+		w.fetch(f)
+		w.until(func() bool { return h.p.ship.Stats().ReceivedBytes > 3000 })
+		h.crash(false, 0)
+		h.boot()
+
+		cleaned := false
+		h.removalDelay = delay
+		h.p.Do(func() { h.p.ship.Clean(dir, 10, func(bool, error) { cleaned = true }) })
+		w.until(func() bool { return h.removalDelay == 0 })
+		o := w.fetch(f)
+		w.until(func() bool { return o.done > 0 && cleaned })
+		if o.err != nil || len(w.leftovers()) == 0 {
+			t.Errorf("delay %v: the repair ends with the error %v and the files %v", delay, o.err, w.leftovers())
+		}
+	}
+}

@@ -214,6 +214,7 @@ func (x *transfer) stage(t *env.Task) error {
 func (x *transfer) repair(t *env.Task) error {
 	x.manifest = machine.Manifest{Files: []machine.FileInfo{x.file}}
 	x.kept = []bool{false}
+	x.s.registry.awaitRemovals(t, x.at) // Clean or Leave may have begun to remove what an earlier repair left
 	if err := x.progress.load(t); err != nil {
 		return err
 	}

@@ -59,6 +59,24 @@ type host struct {
 	events   []env.Event
 	hears    []env.NodeID // the nodes from which it gets other messages all the time
 	p        *process
+
+	removalDelay time.Duration // by which the next removal of a file is put off
+}
+
+// lateRemovals lets other operations overtake a removal, as a node does when its disk is full.
+type lateRemovals struct {
+	env.Disk
+	clock env.Clock
+	h     *host
+}
+
+func (d lateRemovals) Remove(name string, done func(error)) {
+	if d.h.removalDelay == 0 {
+		d.Disk.Remove(name, done)
+		return
+	}
+	d.clock.AfterFunc(d.h.removalDelay, func() { d.Disk.Remove(name, done) })
+	d.h.removalDelay = 0
 }
 
 type process struct {
@@ -100,7 +118,10 @@ func (h *host) boot() *process {
 	h.p = p
 	p.network = h.w.net.Attach(h.id, p.Do)
 	p.disk = h.disk.Mount(p.Do)
-	e := env.Env{Clock: p, Network: p.network, Disk: p.disk, Tracer: p, Entropy: entropy{h.w.k.Rand("entropy", uint64(h.id))}}
+	e := env.Env{
+		Clock: p, Network: p.network, Disk: lateRemovals{p.disk, p, h}, Tracer: p,
+		Entropy: entropy{h.w.k.Rand("entropy", uint64(h.id))},
+	}
 	p.env = e
 	p.ship = ship.New(e, p.tasks, h.cfg, p)
 	p.network.Attach(p)
