@@ -159,7 +159,8 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 
 // unlessCreated returns the refusal of a creation only if no earlier attempt with its token can succeed. The cluster
 // may have changed since that attempt, but a repetition must get the same answer. Only the controller can tell. It has
-// applied the entries of earlier terms, and knows what it has proposed itself.
+// applied the entries of earlier terms, and knows what it has proposed itself. A controller that has been replaced
+// and does not know it yet can still refuse wrongly.
 func (m *managed) unlessCreated(c metadata.CreateTopic, refusal *metadata.Error) *metadata.Error {
 	switch {
 	case Code(refusal.Code).Transient():
@@ -183,7 +184,8 @@ func (m *managed) noteCreation(c metadata.Command) {
 	if m.home.replica.UpToDate() {
 		m.creations = nil
 	}
-	if create, ok := c.(metadata.CreateTopic); ok && m.home.replica.Leading() {
+	create, ok := c.(metadata.CreateTopic)
+	if ok && create.Token != 0 && m.home.replica.Leading() && !slices.Contains(m.creations, create.Token) {
 		m.creations = append(m.creations, create.Token)
 	}
 }
