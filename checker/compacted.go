@@ -65,7 +65,7 @@ func (o owner) key() (key string, tombstone, ok bool) {
 // perhapsRemoved reports whether compaction may have removed the record with the index `place` in an acknowledged
 // batch before the time atNs.
 func (p *partition) perhapsRemoved(o *Op, place int, atNs int64) bool {
-	if p.log.CompactedTo == 0 {
+	if o.Offset+int64(place) >= p.log.CompactedTo {
 		return false
 	}
 	key, tombstone, keyed := owner{o, place}.key()

@@ -157,6 +157,17 @@ var compactionPlants = []historyPlant{
 		late.Return = 0
 		late.UnknownAttempts = 1
 	}},
+	{"a record was deleted too early, and compaction had not reached it", checker.Retention, func(b *book) {
+		b.become(newBook())
+		b.produce(0, "a0").Keys = []string{"a"}
+		b.produce(1, "w1").Keys = []string{"w"}
+		b.produce(2, "w2").Keys = []string{"w"}
+		b.store("2 w2")
+		b.h.Logs[0].StartOffset = 2
+		b.h.Logs[0].CompactedTo = 1
+		b.keeps(0, 1)
+		b.expires(20_000, 2, b.at(1).CallNs)
+	}},
 	{"a record was deleted too early, and its key was written again later", checker.Retention, func(b *book) {
 		b.become(compacted()).h.Logs[0].StartOffset = 4
 		b.keeps(0, 1)
