@@ -57,17 +57,18 @@ type judge struct {
 
 // object adds a violation to the report. The operation `op` shows the violation.
 func (j *judge) object(o oracle, op *Op, format string, args ...any) {
-	at := op.ReturnNs
+	j.fail(o, shownBy(op).WithOps(op.Seq), format, args...)
+}
+
+// shownBy returns a violation at the time of an operation.
+func shownBy(op *Op) Violation {
 	if op.Return == 0 {
-		at = op.CallNs
+		return Violation{AtNs: op.CallNs, Seq: op.Seq}
 	}
-	j.fail(o, Violation{AtNs: at, Seq: op.Seq}.WithOps(op.Seq), format, args...)
+	return Violation{AtNs: op.ReturnNs, Seq: op.Seq}
 }
 
 // objectBoth reports a violation that can only be seen by comparing two operations.
 func (j *judge) objectBoth(o oracle, op, other *Op, format string, args ...any) {
-	j.object(o, op, format, args...)
-	if last := len(j.violations) - 1; j.found[o] <= KeptViolations {
-		j.violations[last] = j.violations[last].WithOps(op.Seq, other.Seq)
-	}
+	j.fail(o, shownBy(op).WithOps(op.Seq, other.Seq), format, args...)
 }

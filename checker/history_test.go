@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -389,6 +390,31 @@ func TestReportCountsWhatItDrops(t *testing.T) {
 	both := checker.Merge(r, r)
 	if got := violations(t, both, checker.ElectionSafety); got != 50 || len(both.Violations) != checker.KeptViolations {
 		t.Errorf("after merging: counted %d, kept %d", got, len(both.Violations))
+	}
+}
+
+func TestReportListsTheEarliestViolation(t *testing.T) {
+	b := newBook()
+	first := b.produce(0, "first")
+	first.Partition = 1 // so it is judged last
+	atNs := first.ReturnNs
+	for i := range int64(2 * checker.KeptViolations) {
+		b.produce(i, "lost"+strconv.FormatInt(i, 10))
+	}
+	b.agree()
+	b.h.Logs = append(b.h.Logs, checker.Log{Topic: b.h.Logs[0].Topic, Partition: 1})
+	r := check(t, b.h, checker.Options{})
+
+	var later checker.Report
+	for range checker.KeptViolations {
+		later.Violations = append(later.Violations, checker.Violation{Oracle: checker.LostWrite, AtNs: atNs + 1})
+	}
+	earliest := func(v checker.Violation) bool { return v.Oracle == checker.LostWrite && v.AtNs == atNs }
+	if !slices.ContainsFunc(r.Violations, earliest) {
+		t.Errorf("the report lists %v", r.Violations)
+	}
+	if merged := checker.Merge(later, r); !slices.ContainsFunc(merged.Violations, earliest) {
+		t.Errorf("the merged report lists %v", merged.Violations)
 	}
 }
 

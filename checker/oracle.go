@@ -50,8 +50,8 @@ const (
 )
 
 // KeptViolations is the largest number of violations of one oracle that a report lists. The report
-// only counts the others. The limit also applies to a report that combines other reports, such as
-// one from Merge or Check.
+// only counts the others, but always lists the earliest. The limit also applies to a report that
+// combines other reports, such as one from Merge or Check.
 const KeptViolations = 10
 
 // Oracle says everything about an oracle, except how it checks.
@@ -394,7 +394,7 @@ func (r *Report) Verdict(name string) (Verdict, bool) {
 }
 
 // Merge combines reports about the same run. Violations stay in the order of the reports. If there are
-// more than KeptViolations violations of an oracle, Merge lists only the first ones.
+// more than KeptViolations violations of an oracle, Merge lists only the first ones, and the earliest in time.
 func Merge(reports ...Report) Report {
 	var t tally
 	out := Report{}
@@ -407,6 +407,8 @@ func Merge(reports ...Report) Report {
 		for _, v := range r.Violations {
 			if listed[v.Oracle]++; listed[v.Oracle] <= KeptViolations {
 				out.Violations = append(out.Violations, v)
+			} else if i := displacedBy(v, out.Violations); i >= 0 {
+				out.Violations[i] = v
 			}
 		}
 		out.Excused = excuse.Sum(out.Excused, r.Excused)
@@ -429,11 +431,30 @@ type tally struct {
 // adds the oracle and the message.
 func (t *tally) fail(o oracle, v Violation, format string, args ...any) {
 	t.found[o]++
-	if t.found[o] > KeptViolations {
-		return
+	v.Oracle = oracleTable[o].Name
+	if t.found[o] <= KeptViolations {
+		v.Message = fmt.Sprintf(format, args...)
+		t.violations = append(t.violations, v)
+	} else if i := displacedBy(v, t.violations); i >= 0 {
+		v.Message = fmt.Sprintf(format, args...)
+		t.violations[i] = v
 	}
-	v.Oracle, v.Message = oracleTable[o].Name, fmt.Sprintf(format, args...)
-	t.violations = append(t.violations, v)
+}
+
+// displacedBy returns the index of the violation whose place v takes in a list that is full for its oracle, or -1. The
+// list must have the earliest violation, because an excuse may hold only from a certain time on.
+func displacedBy(v Violation, listed []Violation) int {
+	last := -1
+	for i, o := range listed {
+		if o.Oracle != v.Oracle {
+			continue
+		}
+		if v.AtNs == 0 || (o.AtNs != 0 && o.AtNs <= v.AtNs) {
+			return -1
+		}
+		last = i
+	}
+	return last
 }
 
 // verdicts returns the results of all oracles. Each violation needed a check, even if none was counted.
