@@ -73,7 +73,7 @@ func (ch *chooser) differs(p *process, g *view.Group, e *env.Event) {
 	}
 }
 
-// chooseReplica is called regularly. Some time after a replica has stopped, the operator chooses any stopped one,
+// chooseReplica is called regularly. Some time after a replica has stopped, the operator chooses any side,
 // and may first try to restart the nodes.
 func (ch *chooser) chooseReplica(g *view.Group) {
 	c := ch.c
@@ -100,11 +100,28 @@ func (ch *chooser) chooseReplica(g *view.Group) {
 			h.machine.StartUnlessDown()
 		}
 	case d.chosen == nil:
-		d.chosen = h
+		d.chosen = ch.longestLike(h, g, stopped)
 		ch.askToTakeOver(g)
 	case slices.Contains(stopped, d.chosen) && d.asked != d.chosen.process:
 		ch.askToTakeOver(g)
 	}
+}
+
+// longestLike returns the host with the longest log among those that agree with h, as the manual tells the operator.
+// A shorter log may be that of a new replica, which lacks records that both sides have.
+func (ch *chooser) longestLike(h *host, g *view.Group, stopped []*host) *host {
+	end := func(o *host) int64 {
+		if log := o.process.node.StoppedLog(g.ID); log != nil {
+			return log.EndOffset()
+		}
+		return 0
+	}
+	for _, o := range stopped {
+		if end(o) > end(h) && !ch.c.judge.Differences.Conflict(g, h.Host, o.Host) {
+			h = o
+		}
+	}
+	return h
 }
 
 func (ch *chooser) askToTakeOver(g *view.Group) {

@@ -78,6 +78,15 @@ func (c *Differences) of(g *view.Group) *differences {
 // Chosen is called when the replica that an operator has chosen has recovered under its new id.
 func (c *Differences) Chosen(g *view.Group) { *c.groups.of(g) = differences{} }
 
+// Conflict reports whether the replicas on two nodes are known to have other records at the same index.
+func (c *Differences) Conflict(g *view.Group, a, b *view.Host) bool {
+	d := c.of(g)
+	if d == nil {
+		return false
+	}
+	return slices.ContainsFunc(d.branches, func(o *branch) bool { return o.host == a && o.conflictsWith(b) })
+}
+
 // differences is what the replicas of a group have applied since an operator last chose one of them.
 type differences struct {
 	branches  []*branch

@@ -103,6 +103,10 @@ func (c *Answers) contradicts(p *view.Process, g *view.Group, a *clientAnswer) (
 	case engine.KafkaStorageError:
 		return c.hasStorage(p, g)
 	case engine.NotLeaderOrFollower, engine.OffsetNotAvailable:
+		// A replica that finds a difference answers its requests before it reports that it has stopped.
+		if r := p.Node.Replica(g.ID); r != nil && r.Stopped() {
+			return "", true
+		}
 		if late := a.code == engine.OffsetNotAvailable && took(p, a) >= a.timeoutNs; m == nil || late {
 			return "", m != nil
 		}

@@ -69,6 +69,7 @@ var (
 		Oracles: []string{
 			checker.ElectionSafety, checker.LeaderCompleteness, checker.LogMatching, checker.StateMachineSafety, checker.ReplicasEqual,
 			checker.GroupState, OracleLogState, OracleLogAnswers, checker.Recency,
+			checker.Durability, // a leader counts what the copy has stored, which no oracle sees
 		},
 		When: "a node that could not recognize an old copy of a disk has got its messages of raft", Until: excuse.EndOfRun,
 	})
