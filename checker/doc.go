@@ -109,7 +109,7 @@
 // The messages of violations depend on the history alone, and not on clocks, the order of maps or
 // floating point. So two checks of the same history give the same report. The Checked count of an
 // oracle shows whether it judged anything at all. For each oracle, a report counts all violations,
-// but lists only the first ones (see KeptViolations).
+// but lists only a few (see KeptViolations).
 //
 // # Limits and known gaps
 //

@@ -74,9 +74,14 @@ func (f *Findings) Again(oracle, message string) {
 
 // Unlisted returns the violations that AddTo does not list if there is no other report.
 func (f *Findings) Unlisted() (all []checker.Violation) {
-	listed := map[string]int{}
+	listed := checker.Merge(checker.Report{Violations: f.found}).Violations
 	for _, v := range f.found {
-		if listed[v.Oracle]++; listed[v.Oracle] > checker.KeptViolations {
+		same := func(o checker.Violation) bool {
+			return o.Oracle == v.Oracle && o.Message == v.Message && o.AtNs == v.AtNs
+		}
+		if i := slices.IndexFunc(listed, same); i >= 0 {
+			listed = slices.Delete(listed, i, i+1)
+		} else {
 			all = append(all, v)
 		}
 	}

@@ -72,7 +72,7 @@ type Result struct {
 	// proves nothing about that time. It is empty for all other runs.
 	Unproven string `json:"unproven,omitempty"`
 
-	// Violations lists the first checker.KeptViolations of each oracle. Oracles counts all of them.
+	// Violations lists at most checker.KeptViolations of each oracle. Oracles counts all of them.
 	Violations []checker.Violation `json:"violations"`
 	// Unlisted has the further violations of programs: those beyond that limit, and assertions that have failed again.
 	// One of them may be new although the listed ones are known failures.
@@ -159,7 +159,7 @@ type Result struct {
 }
 
 // Fail adds violations that were found outside of the run, for example by a scenario. The result
-// then lists no more than the first checker.KeptViolations of each oracle.
+// then lists no more than checker.KeptViolations of each oracle.
 func (r *Result) Fail(v ...checker.Violation) {
 	if len(v) > 0 {
 		r.Violations = checker.Merge(checker.Report{Violations: r.Violations}, checker.Report{Violations: v}).Violations
