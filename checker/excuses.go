@@ -62,6 +62,11 @@ var (
 		Name: "acknowledgement-overtaken", Oracles: []string{Durability},
 		When: "a follower acknowledges entries after it has entered a newer term, which may have replaced them", Until: "it acknowledges in that term",
 	})
+	oldCopyCounted = excuse.Declare(excuse.Excuse{
+		Name: "old-copy-counted", Oracles: []string{Durability},
+		When:  "the quorum of an entry needs a replica on an old copy of a disk, which other nodes could not recognize",
+		Until: "that replica is replaced",
+	})
 	snapshotStaged = excuse.Declare(excuse.Excuse{
 		Name: "snapshot-staged", Oracles: []string{StoredCommit},
 		When: "the replica may have installed a snapshot that it has not reported yet", Until: "it reports the snapshot or commits beyond it",

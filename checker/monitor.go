@@ -113,6 +113,9 @@ type replica struct {
 	whole bool // whether the Monitor has seen the replica start, and so all its later events
 	fresh bool // whether no entry was applied since the restart
 	begun bool // whether the last Recovered event said from which checkpoint the replica begins
+	// believed means that others rely on an old copy of the replica, whose writes the monitor does not see.
+	believed bool
+
 	apart bool // whether its log ended at another offset than that of the first replica, which replicas-equal has reported
 	role  Role
 

@@ -339,7 +339,10 @@ func (m *Monitor) durableEntry(v *replica, index, term uint64) bool {
 		return true
 	}
 	s := v.log.at(index)
-	return s != nil && (s.term == term || s.term == 0) && m.unverified(v, s.op) == nil
+	if s != nil && (s.term == term || s.term == 0) && m.unverified(v, s.op) == nil {
+		return true
+	}
+	return v.believed && m.excused(oDurability, oldCopyCounted, true)
 }
 
 // recycled is called when the journal reuses a file. The journal no longer needs the old contents,

@@ -72,6 +72,14 @@ func (m *Monitor) diskLost(e *Event) {
 	m.forgetDamage(e.Node, "")
 }
 
+// Believe tells the monitor that a node runs on an old copy of its lost disk, and that other nodes cannot know it. They
+// may then count its replicas as holders of entries.
+func (m *Monitor) Believe(node uint64) {
+	for _, r := range m.node(node).replicas {
+		r.believed = true
+	}
+}
+
 // comesToLife handles the recovery of a replica, and checks that it may still act in its group. The
 // replica may have a new id for which there was no EventReplica, because the previous process ended
 // before it reported that event. The new id then replaces the older ids on the node.

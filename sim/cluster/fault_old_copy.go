@@ -169,6 +169,7 @@ func (c *Cluster) believe(sender *host, f *wire.Frame) {
 	if !slices.ContainsFunc(f.Messages, func(m wire.Message) bool { return m.Raft != nil }) {
 		return
 	}
+	c.judge.Differences.Believe(sender.ID)
 	if b := &c.Believed; b.HeardNs == 0 {
 		b.HeardNs, b.CopiedNs = c.Now(), sender.old.copiedNs
 		c.probes.Reach(probes.OldCopyBelieved)

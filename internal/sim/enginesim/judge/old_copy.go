@@ -61,6 +61,9 @@ func (c *Differences) Accepts(node, other env.NodeID, r Recognition, accepts boo
 	c.found.Rule(oracleOldCopy, problem)
 }
 
+// Believe is called when a node relies on the old copy on which another one runs.
+func (c *Differences) Believe(copied env.NodeID) { c.monitor.Believe(uint64(copied)) }
+
 // These oracles cannot hold after an old copy was believed. The first excuse is for what replicas do from then on. The
 // second one is for the answers to clients, including those that were given between the copy and its return.
 var (
@@ -69,7 +72,6 @@ var (
 		Oracles: []string{
 			checker.ElectionSafety, checker.LeaderCompleteness, checker.LogMatching, checker.StateMachineSafety, checker.ReplicasEqual,
 			checker.GroupState, OracleLogState, OracleLogAnswers, checker.Recency,
-			checker.Durability, // a leader counts what the copy has stored, which no oracle sees
 		},
 		When: "a node that could not recognize an old copy of a disk has got its messages of raft", Until: excuse.EndOfRun,
 	})
