@@ -71,7 +71,7 @@ type Member struct {
 	Node    env.NodeID
 	Log     *view.Entries
 	Heard   bool // the leader receives the messages of the member
-	Healthy bool // the member serves, and is connected with the leader in both directions
+	Healthy bool // the member serves, has a vote, and is connected with the leader in both directions
 	Fenced  bool // the node does not use the replica
 	Leaves  bool // the node stops or is down, so it may have asked to be removed from the set
 	Damaged bool // the member may have lost entries, so the truth is not known

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -66,12 +67,19 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 			// follower may still be answering a message that arrived before the cut.
 			l := c.Link(r.Host.Addr(), leader.Addr())
 			m.Heard = l.Open() && (m.Healthy || r.Host.HandsOver() || l.Flushing())
-			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r)
+			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r) && !isLearner(r)
 		}
 		s.Members = append(s.Members, m)
 	}
 	c.tenures.of(g).Look(s)
 	return s
+}
+
+// isLearner reports whether the leader's configuration gives a replica no vote, so that it cannot be in sync yet.
+// Only a static cluster has such replicas among the members of a view.Group.
+func isLearner(r *view.Replica) bool {
+	voters := r.Group.Leader.Current().Voters[0]
+	return !r.Group.Leader.Host.Cluster.Schedule.Managed && len(voters) > 0 && !slices.Contains(voters, r.ID)
 }
 
 // waitsForRoom reports whether a full disk has kept a running node from opening a replica. Such a replica answers no
