@@ -5,6 +5,7 @@ package livetest
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -24,11 +25,11 @@ func Listen(t testing.TB, ports int) []net.Listener {
 // Port returns the first of several consecutive free loopback ports.
 func Port(t testing.TB, ports int) int {
 	t.Helper()
-	all := Listen(t, ports)
-	for _, l := range all {
-		_ = l.Close() // the port was only opened as a check
+	addresses, err := freeport.Addresses(ports)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return all[0].Addr().(*net.TCPAddr).Port
+	return int(netip.MustParseAddrPort(addresses[0]).Port())
 }
 
 // Address returns a loopback address with a free port.

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"strconv"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/examples/kv/store"
 )
 
@@ -43,25 +42,6 @@ func process(t *testing.T, dir string, port, node int) (kill func()) {
 	return kill
 }
 
-// freePort returns the first of a range of free ports for a cluster.
-func freePort(t *testing.T) int {
-	t.Helper()
-next:
-	for range 100 {
-		port := 10_000 + rand.IntN(20_000)
-		for _, p := range []int{port, port + 1, port + 2, port + 3, port + 4, port + 5, port + 100, port + 101, port + 102} {
-			l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", p))
-			if err != nil {
-				continue next
-			}
-			_ = l.Close()
-		}
-		return port
-	}
-	t.Fatal("no free ports in a hundred tries")
-	return 0
-}
-
 // writer puts one key after another until the channel `stop` is closed. After each acknowledged
 // request it sends on the channel `done`. It returns the acknowledged requests, and the number of
 // requests with an unknown outcome.
@@ -91,7 +71,7 @@ func TestKillingNodesLosesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts and kills processes")
 	}
-	dir, port := t.TempDir(), freePort(t)
+	dir, port := t.TempDir(), livetest.Port(t, 103) // the ports for clients are 100 higher
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	// serve creates the cluster and returns at once, because the context has ended.

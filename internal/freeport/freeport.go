@@ -18,8 +18,8 @@ const (
 	last  = 29_999
 )
 
-// blockPorts is the number of ports that are reserved at once.
-const blockPorts = 100
+// blockPorts is the number of ports that are reserved at once. A caller can get fewer than that in a row.
+const blockPorts = 200
 
 // reserved describes ports that only this process uses.
 var reserved struct {
@@ -74,7 +74,7 @@ func closeAll(all []net.Listener) {
 	}
 }
 
-// Addresses returns n different loopback addresses whose ports are free.
+// Addresses returns n loopback addresses whose ports are consecutive and free.
 func Addresses(n int) (addresses []string, err error) {
 	all, err := Listen(n)
 	for _, l := range all {

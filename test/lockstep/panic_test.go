@@ -35,6 +35,8 @@ func (slowToPrint) Error() string {
 var faultAt = flag.String("fault-at", "", "the address of the node, in the child process of stopWithFault")
 
 // stopWithFault runs the test again in a child process, which stops a node that has a faultyLog and then exits.
+// The test must not be parallel: a new process has a copy of every socket for a moment, so a node that another test
+// restarts could find its port in use.
 func stopWithFault(t *testing.T, fault func()) (output []byte, err error) {
 	t.Helper()
 	if address := *faultAt; address != "" {
@@ -55,7 +57,6 @@ func stopWithFault(t *testing.T, fault func()) (output []byte, err error) {
 // TestAPanicIsNoCleanStop checks that Stop does not return after a panic on the node's goroutine. A program would exit
 // with code 0 before the panic is printed.
 func TestAPanicIsNoCleanStop(t *testing.T) {
-	t.Parallel()
 	output, err := stopWithFault(t, func() { panic(slowToPrint{}) })
 	if err == nil || !bytes.Contains(output, []byte("a bug in the log")) {
 		t.Errorf("%v, with the output %s", err, output)
@@ -64,7 +65,6 @@ func TestAPanicIsNoCleanStop(t *testing.T) {
 
 // TestStopReturnsAfterGoexit checks that a test whose logger calls t.Fatal does not hang.
 func TestStopReturnsAfterGoexit(t *testing.T) {
-	t.Parallel()
 	if output, err := stopWithFault(t, runtime.Goexit); err != nil {
 		t.Errorf("%v, with the output %s", err, output)
 	}

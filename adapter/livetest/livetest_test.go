@@ -1,4 +1,4 @@
-package freeport
+package livetest
 
 import (
 	"net"
@@ -22,14 +22,10 @@ func TestAddressesAreFreeWhileProgramsStart(t *testing.T) {
 		}
 	})
 	for range 300 {
-		addresses, err := Addresses(1)
+		l, err := net.Listen("tcp", Address(t))
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := net.Listen("tcp", addresses[0])
-		if err != nil {
-			t.Fatal(err)
-		}
-		closeAll([]net.Listener{l})
+		_ = l.Close()
 	}
 }
