@@ -394,7 +394,8 @@ func (r *Report) Verdict(name string) (Verdict, bool) {
 }
 
 // Merge combines reports about the same run. Violations stay in the order of the reports. If there are
-// more than KeptViolations violations of an oracle, Merge lists only the first ones, and the earliest in time.
+// more than KeptViolations violations of an oracle, Merge lists only the first ones. If the earliest violation in
+// time is not among them, it takes the place of the last one.
 func Merge(reports ...Report) Report {
 	var t tally
 	out := Report{}
