@@ -100,8 +100,10 @@ func (ch *chooser) chooseReplica(g *view.Group) {
 			h.machine.StartUnlessDown()
 		}
 	case d.chosen == nil:
-		d.chosen = ch.longestLike(h, g, stopped)
-		ch.askToTakeOver(g)
+		if best := ch.longestLike(h, g, stopped); !ch.awaitsLonger(best, g, stopped) {
+			d.chosen = best
+			ch.askToTakeOver(g)
+		}
 	case slices.Contains(stopped, d.chosen) && d.asked != d.chosen.process:
 		ch.askToTakeOver(g)
 	}
@@ -122,6 +124,17 @@ func (ch *chooser) longestLike(h *host, g *view.Group, stopped []*host) *host {
 		}
 	}
 	return h
+}
+
+// awaitsLonger reports whether a replica that agrees with the one on h has a longer log, and may still be chosen once
+// its node is back and has stopped it. The operator forces a choice only if there is none.
+func (ch *chooser) awaitsLonger(h *host, g *view.Group, stopped []*host) bool {
+	c := ch.c
+	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
+		o := c.host(r.Host.ID)
+		comes := (!c.Healed() || o.InCore()) && !o.Unaware && o.Status(g.ID).State != engine.StateFenced
+		return comes && !slices.Contains(stopped, o) && c.judge.Differences.Extends(g, o.Host, h.Host)
+	})
 }
 
 func (ch *chooser) askToTakeOver(g *view.Group) {

@@ -87,6 +87,13 @@ func (c *Differences) Conflict(g *view.Group, a, b *view.Host) bool {
 	return slices.ContainsFunc(d.branches, func(o *branch) bool { return o.host == a && o.conflictsWith(b) })
 }
 
+// Extends reports whether the log on node a was longer than that on node b when they last ran, and is not known to
+// have other records.
+func (c *Differences) Extends(g *view.Group, a, b *view.Host) bool {
+	d := c.of(g)
+	return d != nil && d.branchOf(a).end > d.branchOf(b).end && !c.Conflict(g, a, b)
+}
+
 // differences is what the replicas of a group have applied since an operator last chose one of them.
 type differences struct {
 	branches  []*branch
