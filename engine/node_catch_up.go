@@ -159,7 +159,7 @@ func (n *Node) listLaggards(now time.Duration) bool {
 // needsReplica reports whether the node has or will have a replica of the group that can serve.
 func (n *Node) needsReplica(g env.GroupID) bool {
 	p := n.byGroup[g]
-	if p != nil && (p.phase == phaseAbandoned || p.phase == phaseDiffers || p.phase == phaseFenced && !replaceable(p.why)) {
+	if p != nil && (p.phase == phaseAbandoned || (p.phase == phaseFenced && !replaceable(p.why))) {
 		return false
 	}
 	if n.managed == nil || g == metadataGroup {
@@ -245,6 +245,9 @@ func (n *Node) askForIndex(l *laggard) {
 	switch p := n.byGroup[l.group]; {
 	case n.managed != nil && p == n.managed.home:
 		n.ClusterBarrier(leaderlessAfter, func(c Code) { answer(ProposeResponse{Err: c, Index: p.replica.AppliedIndex()}) })
+	case p != nil && p.phase == phaseDiffers:
+		// If another replica was chosen while this node was away, it says so before the group counts as leaderless.
+		answer(ProposeResponse{Err: LeaderNotAvailable})
 	case p != nil && p.serves() && p.replica.Current() && n.givesNoIndex(p.leader()):
 		answer(ProposeResponse{Index: p.replica.AppliedIndex()}) // the vote and the in-sync set have to do
 	default:
