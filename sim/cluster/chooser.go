@@ -132,7 +132,9 @@ func (ch *chooser) awaitsLonger(h *host, g *view.Group, stopped []*host) bool {
 	c := ch.c
 	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
 		o := c.host(r.Host.ID)
-		comes := (!c.Healed() || o.InCore()) && !o.Unaware && o.Status(g.ID).State != engine.StateFenced
+		state := o.Status(g.ID).State
+		mayStop := !o.Awake() || state == engine.StateOpening || state == engine.StateServing
+		comes := mayStop && !o.Unaware && (!c.Healed() || o.InCore())
 		return comes && !slices.Contains(stopped, o) && c.judge.Differences.Extends(g, o.Host, h.Host)
 	})
 }
