@@ -72,6 +72,7 @@ type Member struct {
 	Log     *view.Entries
 	Heard   bool // the leader receives the messages of the member
 	Healthy bool // the member serves, has a vote, and is connected with the leader in both directions
+	Learner bool // the member has no vote
 	Fenced  bool // the node does not use the replica
 	Leaves  bool // the node stops or is down, so it may have asked to be removed from the set
 	Damaged bool // the member may have lost entries, so the truth is not known
@@ -170,13 +171,17 @@ func (s *Sight) committable() uint64 {
 }
 
 func (s *Sight) onQuorum(index uint64) bool {
-	have := 0
+	voters, have := 0, 0
 	for i := range s.Members {
-		if m := &s.Members[i]; s.durableOn(m) >= index && m.Healthy && !m.Fenced {
+		m := &s.Members[i]
+		if !m.Learner {
+			voters++
+		}
+		if s.durableOn(m) >= index && m.Healthy && !m.Fenced {
 			have++
 		}
 	}
-	return have > len(s.Members)/2
+	return have > voters/2
 }
 
 // look compares a follower with the leader, and updates w, the watch of this follower.

@@ -67,7 +67,8 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 			// follower may still be answering a message that arrived before the cut.
 			l := c.Link(r.Host.Addr(), leader.Addr())
 			m.Heard = l.Open() && (m.Healthy || r.Host.HandsOver() || l.Flushing())
-			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r) && !isLearner(r)
+			m.Learner = isLearner(r)
+			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r) && !m.Learner
 		}
 		s.Members = append(s.Members, m)
 	}

@@ -118,8 +118,9 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 	}
 	if r.ready = why == ""; r.ready {
 		for _, o := range r.owed {
-			lost := h.Status(o.group.ID).Fenced
-			if !c.found.Excuses(oracleReadiness, cannotCatchUp, lost != "" && !strings.Contains(lost, journal.ErrBlank.Error())) {
+			s := h.Status(o.group.ID)
+			lost := s.Fenced != "" && s.State != engine.StateDiffers && !strings.Contains(s.Fenced, journal.ErrBlank.Error())
+			if !c.found.Excuses(oracleReadiness, cannotCatchUp, lost) {
 				c.found.Rule(oracleReadiness, c.lags(h, o))
 			}
 		}
