@@ -116,11 +116,11 @@ func (s *Server) sendsAway(r *Request, body kmsg.Response, failed bool) bool {
 	if !useless && !r.guessed {
 		return false
 	}
-	if useless && s.leadsNothing() {
-		return r.Age >= firstPause
-	}
 	now := s.Clock.Monotonic()
 	c := s.unhelped.note(r, now)
+	if useless && s.leadsNothing() {
+		return r.Age >= firstPause && !r.noEpoch // closing has not helped this client, so it needs the answer
+	}
 	if c == nil {
 		return r.Age >= longestPause
 	}

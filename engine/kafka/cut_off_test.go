@@ -169,3 +169,31 @@ func TestAClientThatRejectsAnUnheardLeaderIsHelped(t *testing.T) {
 		}
 	}
 }
+
+// loneNode is a deafNode that is cut off and leads nothing.
+type loneNode struct{ deafNode }
+
+func (*loneNode) CutOff() bool { return true }
+func (*loneNode) Leading() int { return 0 }
+
+func (*loneNode) Metadata([]string) engine.MetadataResponse { return engine.MetadataResponse{Node: 2} }
+
+// TestAClientThatTakesACutOffNodeForTheLeaderIsHelped plays a client that connects again whenever it is sent away.
+func TestAClientThatTakesACutOffNodeForTheLeaderIsHelped(t *testing.T) {
+	node := &loneNode{}
+	s := &Server{node: node, Guide: node, Clock: node}
+	var got []string
+	for second := range time.Duration(7) {
+		node.now = (1 + second) * time.Second
+		r := &Request{Age: time.Second}
+		topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: 1, LeaderEpoch: 7, State: engine.StateServing}})
+		answer := fmt.Sprint(topic.Partitions[0].LeaderEpoch)
+		if s.sendsAway(r, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{topic}}, false) {
+			answer = "closed"
+		}
+		got = append(got, answer)
+	}
+	if want := []string{"closed", "closed", "closed", "-1", "-1", "-1", "closed"}; !slices.Equal(got, want) {
+		t.Errorf("the client gets %v, want %v", got, want)
+	}
+}

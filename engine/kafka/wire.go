@@ -38,6 +38,7 @@ type Request struct {
 
 	noTransaction bool // the access rules forbid the transactional id of a produce
 	guessed       bool // the response names a leader that this node has only guessed, perhaps with an old epoch
+	noEpoch       bool // the response has such a guess without its epoch
 
 	fetches engine.FetchGroup // the partitions of a fetch
 
