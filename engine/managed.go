@@ -221,11 +221,8 @@ func (m *managed) repeatLost(now time.Duration) {
 	m.membersChanged = true
 	m.home.replica.Reconsider()
 	m.register()
-	// Quiescent replicas are not in this list. They have a leader, so they need not ask whether
-	// they were removed.
-	for _, p := range m.n.ticking {
-		p.askWhetherRemoved(now)
-	}
+	m.guideSilent()
+	m.n.askWhetherRemoved(now)
 }
 
 // actOnState adapts this node to the newest metadata: it updates the partitions of this node, and

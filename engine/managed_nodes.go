@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -106,6 +107,19 @@ func (m *managed) guide(to env.NodeID) {
 	one, member := m.home.replica.Membership().OnNode(m.n.cfg.Node)
 	if member && !one.Learner && m.home.serves() {
 		m.sendVoters(to)
+	}
+}
+
+// guideSilent lets the controller guide the nodes that it can reach, but does not hear. They may not know it: it may
+// have had no vote yet when they connected, or its message may have been lost.
+func (m *managed) guideSilent() {
+	if !m.home.replica.Leading() {
+		return
+	}
+	for _, one := range m.nodes {
+		if m.n.peers.JudgedSilentFor(one.ID, peers.MissedAfter) && !m.n.peers.IsDisconnected(one.ID) {
+			m.guide(one.ID)
+		}
 	}
 }
 

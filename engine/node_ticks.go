@@ -25,6 +25,8 @@ func (n *Node) onTick() {
 	n.trackSilence(n.env.Clock.Monotonic())
 	if n.managed != nil {
 		n.managed.tick(n.env.Clock.Monotonic())
+	} else if n.removals.passed(n.env.Clock.Monotonic(), n.cfg.LostEvery) {
+		n.askWhetherRemoved(n.env.Clock.Monotonic())
 	}
 	n.releaseJournal()
 	n.reviewSpace()

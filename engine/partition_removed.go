@@ -14,19 +14,26 @@ type contact struct {
 	askedAt time.Duration // when the replica last asked whether it was removed; 0 if it has not
 }
 
+// askWhetherRemoved is called at the interval Config.LostEvery. Quiescent replicas have a leader, so they need not ask.
+func (n *Node) askWhetherRemoved(now time.Duration) {
+	for _, p := range n.ticking {
+		p.askWhetherRemoved(now)
+	}
+}
+
 // askWhetherRemoved asks the other nodes of the group whether the group has removed this replica,
 // for example while this node was down. A voter asks when it has had no leader for a while. An
 // election does not always tell it about the removal, because the members that it knows may have
-// been removed as well. A learner asks even if it knows a leader: it never campaigns, so it would
-// not notice that this leader is gone.
+// been removed as well. In a static cluster it does, because their nodes stay the same. A learner
+// asks even if it knows a leader: it never campaigns, so it would not notice that this leader is gone.
 func (p *partition) askWhetherRemoved(now time.Duration) {
 	n := p.node
-	if !p.serves() || p.leader() != 0 && !p.learns() {
+	if !p.serves() || (!p.learns() && (p.leader() != 0 || n.managed == nil)) {
 		p.contact.lostAt = now
 		return
 	}
 	every := n.cfg.LostEvery
-	if p == n.managed.home && p.learns() && p.replica.LeaderSilentFor() < n.transferTimeout() {
+	if n.managed != nil && p == n.managed.home && p.learns() && p.replica.LeaderSilentFor() < n.transferTimeout() {
 		// Learners of the metadata group ask less often while they hear their leader. In a large cluster,
 		// most nodes are such learners all the time, so their requests would be too many.
 		every *= 10
