@@ -72,7 +72,8 @@ var (
 		For: learnTheTime,
 		Plus: "two rounds in which nodes look for work and repeat what has failed, the time for the job's messages " +
 			"and writes, that for which a segment or a tombstone may stay, and 30 s if the disk has failed before; " +
-			"on a slow disk, each operation of a checkpoint on its directory may wait for one of every client",
+			"on a slow disk, each operation of a checkpoint on its directory may wait for one of every client, " +
+			"and for eight of each snapshot that the node fetches",
 	})
 	jobOutlastsRun = excuse.Declare(excuse.Excuse{
 		Name: "job-outlasts-run", Oracles: append(jobOracles[:], oracleCheckpoints),

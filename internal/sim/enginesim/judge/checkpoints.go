@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
@@ -69,20 +70,29 @@ func (c *Jobs) judgeCheckpoints(g *view.Group, r *view.Replica) {
 }
 
 // directoryTime returns what a slow disk adds to a checkpoint of so many bytes. A disk does one operation on its
-// directories at a time, so each may wait for one of every client, whose fetches open segments.
+// directories at a time, so each may wait for one of every client, whose fetches open segments, and for those of the
+// snapshots that the node fetches.
 func (c *Jobs) directoryTime(h *view.Host, bytes int64) time.Duration {
 	const (
 		// The directory is synced twice. Each of the two copies is created and renamed, and its predecessor is removed.
 		always = 2 + 2*3
 		// Each new segment gets an index file. The engine starts a further task for so many of them, up to a limit.
 		indexesOfATask, mostTasks = 32, 8
+		// A node fetches or verifies so many files of a snapshot at once.
+		filesOfASnapshot = 8
 	)
 	indexes := int64(1) // of the task that has most
 	if size := c.Schedule.Engine.SegmentBytes; size > 0 {
 		segments := 1 + bytes/size
 		indexes = max(min(segments, indexesOfATask), segments/mostTasks)
 	}
-	return time.Duration((always + indexes) * int64(1+c.Schedule.Workload.Clients) * h.SlowNs())
+	queue := int64(1 + c.Schedule.Workload.Clients)
+	for _, g := range c.Groups {
+		if h.Disk().Size(groupDir(g)+"/"+ship.Prefix+"manifest") > 0 {
+			queue += filesOfASnapshot
+		}
+	}
+	return time.Duration((always + indexes) * queue * h.SlowNs())
 }
 
 // keepsFiles reports whether a host's journal has more files than it can need.
