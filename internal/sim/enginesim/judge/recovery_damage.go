@@ -196,7 +196,8 @@ func (c *Recovery) copies(g *view.Group) *Group {
 			one.Status = &s
 		}
 		if m := r.Current(); m != nil && c.model(g).Partition != nil {
-			if mark, known := c.model(g).At(max(m.Truth.End, m.Applied)); known {
+			last := max(m.Truth.End, m.Applied)
+			if mark, known := c.model(g).At(last); known || last == 0 { // a new replica has no entry, so it ends at 0
 				one.End = &mark.End
 			}
 		}
