@@ -101,13 +101,17 @@ func (h *host) giveUpOldCopy() {
 	})
 }
 
-// unaware is the env.Tracer of a process that does not know that it runs on an old copy. No oracle gets its events.
+// unaware is the env.Tracer of a process that does not know that it runs on an old copy. The oracles get only its
+// acknowledgements, on which a leader may rely.
 type unaware process
 
 func (t *unaware) Trace(e env.Event) {
 	(*offline)(t).Trace(e)
 	if s := t.host.old.snapshot; s != nil && e.Kind == env.EventFenced {
 		s.fenced = true
+	}
+	if e.Kind == env.EventAckSent && int(e.Group) <= len(t.c.Groups) {
+		t.c.judge.Joins.Acknowledges(t.c.Groups[e.Group-1], &e)
 	}
 	if e.Kind == env.EventBooted {
 		t.Announced = e.Incarnation()

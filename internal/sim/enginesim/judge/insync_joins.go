@@ -41,9 +41,9 @@ type proposal struct {
 	acks                []ack
 }
 
-// acknowledges is called for each EventAckSent.
-func (c *Joins) acknowledges(m *view.Member, e *env.Event) {
-	all := c.acks.of(m.Group)
+// Acknowledges is called for each EventAckSent, also for those of a node that runs on an old copy.
+func (c *Joins) Acknowledges(g *view.Group, e *env.Event) {
+	all := c.acks.of(g)
 	switch i := slices.IndexFunc(*all, func(a ack) bool { return a.replica == e.Replica }); {
 	case i < 0:
 		*all = append(*all, ack{e.Replica, e.Term, e.Index})

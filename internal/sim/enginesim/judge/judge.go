@@ -134,7 +134,7 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Messages.noteAnswer(m, e)
 	case e.Kind == env.EventAckSent:
 		c.Messages.noteAnswer(m, e)
-		c.Joins.acknowledges(m, e)
+		c.Joins.Acknowledges(m.Group, e)
 	case e.Kind == env.EventEntry:
 		c.Joins.appends(m, e)
 	case e.Kind == env.EventCompacted:
