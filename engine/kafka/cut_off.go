@@ -119,7 +119,10 @@ func (s *Server) sendsAway(r *Request, body kmsg.Response, failed bool) bool {
 	now := s.Clock.Monotonic()
 	c := s.unhelped.note(r, now)
 	if useless && s.leadsNothing() {
-		return r.Age >= firstPause && !r.noEpoch // closing has not helped this client, so it needs the answer
+		if r.noEpoch { // closing has not helped this client, so it needs the time to ask once on each connection
+			return r.Age >= insistsAfter
+		}
+		return r.Age >= firstPause
 	}
 	if c == nil {
 		return r.Age >= longestPause

@@ -180,20 +180,32 @@ func (*loneNode) Metadata([]string) engine.MetadataResponse { return engine.Meta
 
 // TestAClientThatTakesACutOffNodeForTheLeaderIsHelped plays a client that connects again whenever it is sent away.
 func TestAClientThatTakesACutOffNodeForTheLeaderIsHelped(t *testing.T) {
-	node := &loneNode{}
-	s := &Server{node: node, Guide: node, Clock: node}
-	var got []string
-	for second := range time.Duration(7) {
-		node.now = (1 + second) * time.Second
-		r := &Request{Age: time.Second}
-		topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: 1, LeaderEpoch: 7, State: engine.StateServing}})
-		answer := fmt.Sprint(topic.Partitions[0].LeaderEpoch)
-		if s.sendsAway(r, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{topic}}, false) {
-			answer = "closed"
+	for _, c := range []struct {
+		version  int16
+		age      time.Duration
+		answered []int // the seconds in which it gets an answer
+	}{
+		{12, time.Second, []int{4, 5, 6}},
+		{12, 2 * time.Second, nil},
+		{4, time.Second, nil},
+	} {
+		node := &loneNode{}
+		s := &Server{node: node, Guide: node, Clock: node}
+		var answered []int
+		for second := 1; second <= 7; second++ {
+			node.now = time.Duration(second) * time.Second
+			r := &Request{Version: c.version, Age: c.age}
+			topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: 1, LeaderEpoch: 7, State: engine.StateServing}})
+			if s.sendsAway(r, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{topic}}, false) {
+				continue
+			}
+			answered = append(answered, second)
+			if epoch := topic.Partitions[0].LeaderEpoch; epoch != -1 {
+				t.Errorf("the answer has the epoch %d", epoch)
+			}
 		}
-		got = append(got, answer)
-	}
-	if want := []string{"closed", "closed", "closed", "-1", "-1", "-1", "closed"}; !slices.Equal(got, want) {
-		t.Errorf("the client gets %v, want %v", got, want)
+		if !slices.Equal(answered, c.answered) {
+			t.Errorf("version %d after %v: answers in the seconds %v, want %v", c.version, c.age, answered, c.answered)
+		}
 	}
 }
