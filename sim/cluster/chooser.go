@@ -130,10 +130,10 @@ func (ch *chooser) longestLike(h *host, g *view.Group, stopped []*host) *host {
 // its node is back and has stopped it. The operator forces a choice only if there is none.
 func (ch *chooser) awaitsLonger(h *host, g *view.Group, stopped []*host) bool {
 	c := ch.c
+	beforeTheStop := []engine.State{engine.StateOpening, engine.StateRepairing, engine.StateServing}
 	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
 		o := c.host(r.Host.ID)
-		state := o.Status(g.ID).State
-		mayStop := !o.Awake() || state == engine.StateOpening || state == engine.StateServing
+		mayStop := !o.Awake() || slices.Contains(beforeTheStop, o.Status(g.ID).State)
 		comes := mayStop && !o.Unaware && (!c.Healed() || o.InCore())
 		return comes && !slices.Contains(stopped, o) && c.judge.Differences.Extends(g, o.Host, h.Host)
 	})
