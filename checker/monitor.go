@@ -214,14 +214,19 @@ func (m *Monitor) replica(e *Event) *replica {
 	if g == nil {
 		g = m.addGroup(Group{ID: e.Group})
 	}
-	for g.before != nil && e.Replica != 0 && e.Replica < g.since {
-		g = g.before
-	}
-	m.recent = m.named(g, e.Replica)
+	m.recent = m.named(g.history(e.Replica), e.Replica)
 	if m.recent.node == 0 {
 		m.place(m.recent, e.Node)
 	}
 	return m.recent
+}
+
+// history returns the group as it was when a replica belonged to it, which may be before a takeover.
+func (g *group) history(id uint64) *group {
+	for g.before != nil && id != 0 && id < g.since {
+		g = g.before
+	}
+	return g
 }
 
 // named returns the replica of a group by its id. It adds the replica if it is new.

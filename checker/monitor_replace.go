@@ -72,11 +72,11 @@ func (m *Monitor) diskLost(e *Event) {
 	m.forgetDamage(e.Node, "")
 }
 
-// Believe tells the monitor that a node runs on an old copy of its lost disk, and that other nodes cannot know it. They
-// may then count its replicas as holders of entries.
-func (m *Monitor) Believe(node uint64) {
-	for _, r := range m.node(node).replicas {
-		r.believed = true
+// Believe tells the monitor that a replica runs on an old copy of a lost disk, and that other nodes cannot know it. They
+// may then count it as a holder of entries. The monitor gets none of its events.
+func (m *Monitor) Believe(group, replica uint64) {
+	if g := m.groups[group]; g != nil {
+		m.named(g.history(replica), replica).believed = true
 	}
 }
 

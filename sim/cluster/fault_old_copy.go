@@ -173,7 +173,11 @@ func (c *Cluster) believe(sender *host, f *wire.Frame) {
 	if !slices.ContainsFunc(f.Messages, func(m wire.Message) bool { return m.Raft != nil }) {
 		return
 	}
-	c.judge.Differences.Believe(sender.ID)
+	for _, m := range f.Messages {
+		if m.Raft != nil {
+			c.judge.Differences.Believe(m.Group, env.ReplicaID(m.Raft.GetFrom()))
+		}
+	}
 	if b := &c.Believed; b.HeardNs == 0 {
 		b.HeardNs, b.CopiedNs = c.Now(), sender.old.copiedNs
 		c.probes.Reach(probes.OldCopyBelieved)

@@ -61,8 +61,10 @@ func (c *Differences) Accepts(node, other env.NodeID, r Recognition, accepts boo
 	c.found.Rule(oracleOldCopy, problem)
 }
 
-// Believe is called when a node relies on the old copy on which another one runs.
-func (c *Differences) Believe(copied env.NodeID) { c.monitor.Believe(uint64(copied)) }
+// Believe is called when a node relies on a replica that runs on an old copy.
+func (c *Differences) Believe(g env.GroupID, id env.ReplicaID) {
+	c.monitor.Believe(uint64(g), uint64(id))
+}
 
 // These oracles cannot hold after an old copy was believed. The first excuse is for what replicas do from then on. The
 // second one is for the answers to clients, including those that were given between the copy and its return.
