@@ -101,8 +101,8 @@ func (h *host) giveUpOldCopy() {
 	})
 }
 
-// unaware is the env.Tracer of a process that does not know that it runs on an old copy. The oracles get only its
-// acknowledgements, on which a leader may rely.
+// unaware is the env.Tracer of a process that does not know that it runs on an old copy. The oracles get none of
+// its events, except with Fault.Unnoticed its acknowledgements, on which a leader may then rely.
 type unaware process
 
 func (t *unaware) Trace(e env.Event) {
@@ -110,7 +110,7 @@ func (t *unaware) Trace(e env.Event) {
 	if s := t.host.old.snapshot; s != nil && e.Kind == env.EventFenced {
 		s.fenced = true
 	}
-	if e.Kind == env.EventAckSent && int(e.Group) <= len(t.c.Groups) {
+	if e.Kind == env.EventAckSent && t.host.old.by.Unnoticed && int(e.Group) <= len(t.c.Groups) {
 		t.c.judge.Joins.Acknowledges(t.c.Groups[e.Group-1], &e)
 	}
 	if e.Kind == env.EventBooted {
