@@ -71,12 +71,14 @@ type Member struct {
 	Node    env.NodeID
 	Log     *view.Entries
 	Heard   bool // the leader receives the messages of the member
-	Healthy bool // the member serves, has a vote, and is connected with the leader in both directions
+	Healthy bool // the member serves, and is connected with the leader in both directions
 	Learner bool // the member has no vote
 	Fenced  bool // the node does not use the replica
 	Leaves  bool // the node stops or is down, so it may have asked to be removed from the set
 	Damaged bool // the member may have lost entries, so the truth is not known
 }
+
+func (m *Member) canBeInSync() bool { return m.Healthy && !m.Learner }
 
 // watch records when a follower was really caught up with its leader. A new watch begins when the
 // leader changes, or when the leader works again after an interruption.
@@ -177,7 +179,7 @@ func (s *Sight) onQuorum(index uint64) bool {
 		if !m.Learner {
 			voters++
 		}
-		if s.durableOn(m) >= index && m.Healthy && !m.Fenced {
+		if s.durableOn(m) >= index && m.canBeInSync() && !m.Fenced {
 			have++
 		}
 	}
@@ -192,7 +194,7 @@ func (t *Tenure) look(w *watch, s *Sight, m *Member) {
 			w.caughtUp = at
 		}
 	}
-	inReach := m.Healthy && now-w.caughtUp.True <= s.LagNs/2 && s.durableOn(m) >= s.Commit
+	inReach := m.canBeInSync() && now-w.caughtUp.True <= s.LagNs/2 && s.durableOn(m) >= s.Commit
 	if m.Leaves || m.Fenced {
 		w.known = view.Instant{}
 	}

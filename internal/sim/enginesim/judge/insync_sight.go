@@ -68,7 +68,7 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 			l := c.Link(r.Host.Addr(), leader.Addr())
 			m.Heard = l.Open() && (m.Healthy || r.Host.HandsOver() || l.Flushing())
 			m.Learner = isLearner(r)
-			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r) && !m.Learner
+			m.Healthy = m.Healthy && c.Connected(r.Host, leader) && !c.waitsForRoom(r)
 		}
 		s.Members = append(s.Members, m)
 	}

@@ -43,3 +43,27 @@ func TestEntriesOfAnEarlierTermDoNotCountAsCaughtUp(t *testing.T) {
 		}
 	}
 }
+
+// TestLearnersNeedNotBeInSync gives all members all entries. Only those with a vote must be in the set, and only they
+// are needed for a commit.
+func TestLearnersNeedNotBeInSync(t *testing.T) {
+	var l view.Entries
+	l.Recovered(view.Instant{}, 0)
+	l.Entry(view.Instant{True: int64(time.Second)}, 100)
+	l.Persisted(100)
+	s := &Sight{Leader: Leader{Node: 1}, Log: &l, Commit: 100, LagNs: int64(10 * time.Second), ToleranceNs: int64(time.Second)}
+	for node := range env.NodeID(4) {
+		s.Members = append(s.Members, Member{Node: node + 1, Log: &l, Heard: true, Healthy: true, Learner: node >= 2})
+	}
+	var tenure Tenure
+	for now := time.Second; now < 3*time.Second; now += 150 * time.Millisecond {
+		s.Now = view.Instant{True: int64(now), Local: int64(now)}
+		tenure.Look(s)
+	}
+	if truth := tenure.Truth(nil, s); truth[1].State != checker.InSync || truth[2].State == checker.InSync {
+		t.Errorf("a voter is %v, and a learner is %v", truth[1].State, truth[2].State)
+	}
+	if !s.onQuorum(100) {
+		t.Error("both voters are no quorum")
+	}
+}
