@@ -72,8 +72,8 @@ func (m *Monitor) diskLost(e *Event) {
 	m.forgetDamage(e.Node, "")
 }
 
-// Believe tells the monitor that a replica runs on an old copy of a lost disk, and that other nodes cannot know it. They
-// may then count it as a holder of entries. The monitor gets none of its events.
+// Believe tells the monitor that a replica runs on an old copy of a lost disk, and that other nodes cannot know it.
+// They may then count it as a holder of entries. The monitor gets none of its events.
 func (m *Monitor) Believe(group, replica uint64) {
 	if g := m.groups[group]; g != nil && g.alone == nil {
 		m.named(g.history(replica), replica).believed = true

@@ -195,7 +195,8 @@ func TestAClientThatTakesACutOffNodeForTheLeaderIsHelped(t *testing.T) {
 		for second := 1; second <= 7; second++ {
 			node.now = time.Duration(second) * time.Second
 			r := &Request{Version: c.version, Age: c.age}
-			topic := s.describe(r, []engine.PartitionStatus{{Topic: "t", Leader: 1, LeaderEpoch: 7, State: engine.StateServing}})
+			status := engine.PartitionStatus{Topic: "t", Leader: 1, LeaderEpoch: 7, State: engine.StateServing}
+			topic := s.describe(r, []engine.PartitionStatus{status})
 			if s.sendsAway(r, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{topic}}, false) {
 				continue
 			}

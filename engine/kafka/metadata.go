@@ -117,7 +117,7 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 		if up {
 			one.Leader = int32(leader)
 			if guessed && p.State != "" && s.omitsEpoch(r) {
-				one.LeaderEpoch = -1 // the client may take this node, which has a replica, for the leader
+				one.LeaderEpoch = -1       // the client may take this node, which has a replica, for the leader
 				r.noEpoch = r.Version >= 7 // earlier versions never have epochs
 			}
 		} else { // some clients would dial the empty address of a node that is not among the brokers

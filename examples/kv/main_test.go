@@ -71,7 +71,8 @@ func TestKillingNodesLosesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts and kills processes")
 	}
-	dir, port := t.TempDir(), livetest.Port(t, 103) // the ports for clients are 100 higher
+	dir := t.TempDir()
+	port := livetest.Port(t, 103) // the ports for clients are 100 higher
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	// serve creates the cluster and returns at once, because the context has ended.

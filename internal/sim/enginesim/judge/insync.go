@@ -173,7 +173,7 @@ func (s *Sight) committable() uint64 {
 }
 
 func (s *Sight) onQuorum(index uint64) bool {
-	voters, have := 0, 0
+	var voters, have int
 	for i := range s.Members {
 		m := &s.Members[i]
 		if !m.Learner {

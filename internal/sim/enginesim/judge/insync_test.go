@@ -51,7 +51,7 @@ func TestLearnersNeedNotBeInSync(t *testing.T) {
 	l.Recovered(view.Instant{}, 0)
 	l.Entry(view.Instant{True: int64(time.Second)}, 100)
 	l.Persisted(100)
-	s := &Sight{Leader: Leader{Node: 1}, Log: &l, Commit: 100, LagNs: int64(10 * time.Second), ToleranceNs: int64(time.Second)}
+	s := &Sight{Leader: Leader{Node: 1}, Log: &l, Commit: 100, LagNs: 10e9, ToleranceNs: 1e9}
 	for node := range env.NodeID(4) {
 		s.Members = append(s.Members, Member{Node: node + 1, Log: &l, Heard: true, Healthy: true, Learner: node >= 2})
 	}

@@ -119,7 +119,8 @@ func (c *Readiness) judgeReadiness(h *view.Host) {
 	if r.ready = why == ""; r.ready {
 		for _, o := range r.owed {
 			s := h.Status(o.group.ID)
-			lost := s.Fenced != "" && s.State != engine.StateDiffers && !strings.Contains(s.Fenced, journal.ErrBlank.Error())
+			blank := strings.Contains(s.Fenced, journal.ErrBlank.Error())
+			lost := s.Fenced != "" && s.State != engine.StateDiffers && !blank
 			if !c.found.Excuses(oracleReadiness, cannotCatchUp, lost) {
 				c.found.Rule(oracleReadiness, c.lags(h, o))
 			}
