@@ -184,15 +184,19 @@ func TestTheLossOfANodeLeavesTheOthersReady(t *testing.T) {
 	}
 }
 
-// TestANodeDoesNotWaitForALogThatHasStopped restarts the nodes while the replicas of a log differ. Only an
-// operator can end that.
-func TestANodeDoesNotWaitForALogThatHasStopped(t *testing.T) {
+// TestANodeWaitsOnlyBrieflyForALogThatHasStopped restarts the nodes while the replicas of a log differ. Only an
+// operator can end that, but a node needs a moment to learn whether one has done so while it was down.
+func TestANodeWaitsOnlyBrieflyForALogThatHasStopped(t *testing.T) {
 	w, g := topicT(t, true, func(*engine.Config) {})
 	w.forge(g)
 	w.awaitDiffers(w.nodes...)
 	w.sleep(3 * time.Second)
 	w.restartAll()
 	w.sleep(3 * time.Second)
+	if why := w.nodes[0].readiness(); !strings.Contains(why, "t/0 (differs)") {
+		t.Errorf("at first: %q", why)
+	}
+	w.sleep(4 * time.Second)
 	for _, h := range w.nodes {
 		if why := h.readiness(); why != "" {
 			t.Errorf("node %d: %s", h.id, why)
