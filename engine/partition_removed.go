@@ -24,8 +24,8 @@ func (n *Node) askWhetherRemoved(now time.Duration) {
 // askWhetherRemoved asks the other nodes of the group whether the group has removed this replica,
 // for example while this node was down. A voter asks when it has had no leader for a while. An
 // election does not always tell it about the removal, because the members that it knows may have
-// been removed as well. In a static cluster it does, because their nodes stay the same. A learner
-// asks even if it knows a leader: it never campaigns, so it would not notice that this leader is gone.
+// been removed as well. A voter of a static cluster need not ask, because its group never moves to other nodes.
+// A learner asks even if it knows a leader: it never campaigns, so it would not notice that this leader is gone.
 func (p *partition) askWhetherRemoved(now time.Duration) {
 	n := p.node
 	if !p.serves() || (!p.learns() && (p.leader() != 0 || n.managed == nil)) {
