@@ -42,8 +42,8 @@ var (
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
 		When: "no majority of the voters works, is undamaged, knows of the group " +
-			"and is connected for frames of any size",
-		Until: "there is such a majority",
+			"and is connected for frames of any size; or the voters have elected an old copy that they cannot recognize",
+		Until: "there is such a majority, and no old copy leads",
 	})
 	firstCommit = excuse.Declare(excuse.Excuse{
 		Name: "first-commit", Oracles: []string{OracleLeadership}, When: "a leader was elected, but a majority may need a snapshot first",

@@ -258,7 +258,20 @@ func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int6
 // connected with each other must have enough votes. While the members change, these replicas may
 // have different configurations. The votes must then be enough in each configuration.
 func (c *Outages) electable(g *view.Group) bool {
-	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
+	return !c.ledByOldCopy(g) &&
+		c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
+}
+
+// ledByOldCopy reports whether nodes that cannot recognize an old copy have made it the leader of a group. The oracles
+// get no events from such a leader, so they must ask it.
+func (c *Outages) ledByOldCopy(g *view.Group) bool {
+	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(h *view.Host) bool {
+		if !h.Unaware || !h.Serves() {
+			return false
+		}
+		r := h.Process.Node.Replica(g.ID)
+		return r != nil && r.Leader() == h.ID && r.Term() >= g.Term
+	})
 }
 
 // cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority

@@ -44,6 +44,7 @@ func NodeOf(n *engine.Node) *Node { return &Node{n, n} }
 type Raft interface {
 	Self() env.ReplicaID
 	Term() uint64
+	Leader() env.NodeID
 	Leased() bool
 	Promised() time.Duration
 	Stopped() bool
