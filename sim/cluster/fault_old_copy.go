@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -102,7 +103,7 @@ func (h *host) giveUpOldCopy() {
 }
 
 // unaware is the env.Tracer of a process that does not know that it runs on an old copy. The oracles get none of
-// its events, except with Fault.Unnoticed its acknowledgements, on which a leader may then rely.
+// its events, except with Fault.Unnoticed its acknowledgements and its roles, on which other nodes may then rely.
 type unaware process
 
 func (t *unaware) Trace(e env.Event) {
@@ -110,12 +111,15 @@ func (t *unaware) Trace(e env.Event) {
 	if s := t.host.old.snapshot; s != nil && e.Kind == env.EventFenced {
 		s.fenced = true
 	}
-	if e.Kind == env.EventAckSent && t.host.old.by.Unnoticed && int(e.Group) <= len(t.c.Groups) {
-		t.c.judge.Joins.Acknowledges(t.c.Groups[e.Group-1], &e)
-	}
-	if e.Kind == env.EventBooted {
+	switch {
+	case e.Kind == env.EventBooted:
 		t.Announced = e.Incarnation()
 		t.host.old.incarnations = append(t.host.old.incarnations, t.Announced)
+	case !t.host.old.by.Unnoticed || int(e.Group) > len(t.c.Groups):
+	case e.Kind == env.EventAckSent:
+		t.c.judge.Joins.Acknowledges(t.c.Groups[e.Group-1], &e)
+	case e.Kind == env.EventRole:
+		t.c.judge.Differences.TakesRole(t.c.Groups[e.Group-1], &e)
 	}
 }
 
@@ -146,7 +150,7 @@ func (w *witness) Receive(from env.NodeID, lane env.Lane, frame []byte) {
 			w.heard[from] = max(w.heard[from], f.Incarnation)
 		}
 	case w.sawAhead(sender), w.canTell(&f):
-	case sender.old.by.Unnoticed && !w.p.c.Healed():
+	case sender.old.by.Unnoticed && (!w.p.c.Healed() || w.p.c.regrows()):
 		w.p.c.believe(sender, &f)
 	default:
 		if w.p.c.Healed() && sender.Unaware {
@@ -166,6 +170,21 @@ func (w *witness) canTell(f *wire.Frame) bool {
 		}
 	}
 	return later(w.heard[f.From])
+}
+
+// regrows reports whether a group has too few voters to lose one, because an operator has chosen one of its replicas.
+// An old copy may be its second voter, or about to become that, so the copy must stay for now.
+func (c *Cluster) regrows() bool {
+	return slices.ContainsFunc(c.Groups, func(g *view.Group) bool {
+		knowsEnough := func(h *view.Host) bool {
+			if !h.Serves() || h.Unaware {
+				return false
+			}
+			r := h.Process.Node.Replica(g.ID)
+			return r != nil && r.Self() >= g.Since && len(r.Membership().ConfState().GetVoters()) >= min(3, c.Schedule.Replication)
+		}
+		return g.Since != 0 && !g.Deleted && !slices.ContainsFunc(c.Hosts, knowsEnough)
+	})
 }
 
 // believe is called for each frame of an old copy that reaches a node that cannot recognize it.

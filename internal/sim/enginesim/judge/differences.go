@@ -180,7 +180,7 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	case env.EventRecovered:
 		b.stoppedNs = 0
 	case env.EventRole:
-		d.forked = d.forked || e.Role == env.Leader && e.Index < d.highest
+		c.TakesRole(g, e)
 		if b.saved {
 			c.found.Rule(oracleDifferenceNoticed, fmt.Sprintf("node %d takes part in group %d again, although it had stopped and nobody has chosen a replica", p.Host.ID, g.ID))
 			b.saved = false
@@ -203,6 +203,13 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	}
 	if isLog {
 		b.followBatches(e, log)
+	}
+}
+
+// TakesRole is called when a replica gets a new role, also if it runs on an old copy.
+func (c *Differences) TakesRole(g *view.Group, e *env.Event) {
+	if d := c.of(g); d != nil && e.Replica >= g.Since && e.Role == env.Leader && e.Index < d.highest {
+		d.forked = true
 	}
 }
 
