@@ -202,7 +202,7 @@ func (p *partition) read(f *fetch, end int64, batches []byte, err error) {
 		p.answerFetch(f, OffsetOutOfRange, nil)
 	case err != nil:
 		p.answerFetch(f, KafkaStorageError, nil)
-	// The response has enough bytes, or further batches would exceed MaxBytes of the request.
+	// The response has enough bytes, further batches would exceed MaxBytes of the request, or the disk is slow.
 	case f.enough(batches), record.End(batches) < end:
 		p.answerRecords(f, batches)
 	case p.readEnd(f.request.ReadCommitted) != end, p.checkFetch(&f.request) != None:

@@ -172,7 +172,7 @@ func (w *witness) canTell(f *wire.Frame) bool {
 	return later(w.heard[f.From])
 }
 
-// regrows reports whether a group has too few voters to lose one, because an operator has chosen one of its replicas.
+// regrows reports whether a group may have too few voters to lose one, because an operator has chosen one of its replicas.
 // An old copy may be its second voter, or about to become that, so the copy must stay for now.
 func (c *Cluster) regrows() bool {
 	return slices.ContainsFunc(c.Groups, func(g *view.Group) bool {
@@ -181,7 +181,11 @@ func (c *Cluster) regrows() bool {
 				return false
 			}
 			r := h.Process.Node.Replica(g.ID)
-			return r != nil && r.Self() >= g.Since && len(r.Membership().ConfState().GetVoters()) >= min(3, c.Schedule.Replication)
+			if r == nil {
+				return false
+			}
+			voters := r.Membership().ConfState().GetVoters() // a new replica begins with those of the group's first start
+			return len(voters) >= min(3, c.Schedule.Replication) && env.ReplicaID(slices.Min(voters)) >= g.Since
 		}
 		return g.Since != 0 && !g.Deleted && !slices.ContainsFunc(c.Hosts, knowsEnough)
 	})

@@ -262,15 +262,16 @@ func (c *Outages) electable(g *view.Group) bool {
 		c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
 }
 
-// ledByOldCopy reports whether nodes that cannot recognize an old copy have made it the leader of a group. The oracles
-// get no events from such a leader, so they must ask it.
+// ledByOldCopy reports whether a replica follows a leader that runs on an old copy, and that it can reach. The oracles
+// get no events from such a leader, so they must ask the nodes.
 func (c *Outages) ledByOldCopy(g *view.Group) bool {
-	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(h *view.Host) bool {
-		if !h.Unaware || !h.Serves() {
-			return false
-		}
+	follows := func(h, leader *view.Host) bool {
 		r := h.Process.Node.Replica(g.ID)
-		return r != nil && r.Leader() == h.ID && r.Term() >= g.Term
+		return r != nil && r.Leader() == leader.ID
+	}
+	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(old *view.Host) bool {
+		led := func(h *view.Host) bool { return h.Fit() && c.Connected(h, old) && follows(h, old) }
+		return old.Unaware && old.Awake() && follows(old, old) && slices.ContainsFunc(c.Hosts, led)
 	})
 }
 
