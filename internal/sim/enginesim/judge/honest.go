@@ -201,12 +201,13 @@ func missedTurn(p *view.Process, a *clientAnswer) bool {
 }
 
 // replicates reports whether a leader has entries that it has not applied yet, whether or not a request waits for them.
+// An old copy may have such entries, because the oracles get none of its events.
 func replicates(p *view.Process, g *view.Group) bool {
 	if g == nil {
 		return false
 	}
 	m := p.Leading(g)
-	return m != nil && m.Applied < m.Truth.End
+	return p.Host.Unaware || m != nil && m.Applied < m.Truth.End
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the
