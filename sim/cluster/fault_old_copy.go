@@ -103,7 +103,7 @@ func (h *host) giveUpOldCopy() {
 }
 
 // unaware is the env.Tracer of a process that does not know that it runs on an old copy. The oracles get none of
-// its events, except with Fault.Unnoticed its acknowledgements and its roles, on which other nodes may then rely.
+// its events. With Fault.Unnoticed, they get those on which other nodes may act: acknowledgements, roles and a full disk.
 type unaware process
 
 func (t *unaware) Trace(e env.Event) {
@@ -120,6 +120,9 @@ func (t *unaware) Trace(e env.Event) {
 		t.c.judge.Joins.Acknowledges(t.c.Groups[e.Group-1], &e)
 	case e.Kind == env.EventRole:
 		t.c.judge.Differences.TakesRole(t.c.Groups[e.Group-1], &e)
+	case e.Kind == env.EventFull, e.Kind == env.EventSpace:
+		t.Full = e.Kind == env.EventFull
+		t.host.noteFull()
 	}
 }
 

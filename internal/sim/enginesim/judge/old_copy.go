@@ -73,7 +73,7 @@ var (
 		Name: "old-copy-believed",
 		Oracles: []string{
 			checker.ElectionSafety, checker.LeaderCompleteness, checker.LogMatching, checker.StateMachineSafety, checker.ReplicasEqual,
-			checker.GroupState, OracleLogState, OracleLogAnswers, checker.Recency, OracleLeases,
+			checker.Configuration, checker.GroupState, OracleLogState, OracleLogAnswers, checker.Recency, OracleLeases,
 		},
 		When: "a node that could not recognize an old copy of a disk has got its messages of raft", Until: excuse.EndOfRun,
 	})

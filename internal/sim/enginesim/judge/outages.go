@@ -258,21 +258,7 @@ func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int6
 // connected with each other must have enough votes. While the members change, these replicas may
 // have different configurations. The votes must then be enough in each configuration.
 func (c *Outages) electable(g *view.Group) bool {
-	return !c.ledByOldCopy(g) &&
-		c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
-}
-
-// ledByOldCopy reports whether a replica follows a leader that runs on an old copy, and that it can reach. The oracles
-// get no events from such a leader, so they must ask the nodes.
-func (c *Outages) ledByOldCopy(g *view.Group) bool {
-	follows := func(h, leader *view.Host) bool {
-		r := h.Process.Node.Replica(g.ID)
-		return r != nil && r.Leader() == leader.ID
-	}
-	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(old *view.Host) bool {
-		led := func(h *view.Host) bool { return h.Fit() && c.Connected(h, old) && follows(h, old) }
-		return old.Unaware && old.Awake() && follows(old, old) && slices.ContainsFunc(c.Hosts, led)
-	})
+	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
 }
 
 // cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority
