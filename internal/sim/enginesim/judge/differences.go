@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
 	"time"
 
@@ -228,10 +229,25 @@ func (d *differences) applied(b *branch, e *env.Event) {
 	if e.Offset != now.end {
 		now = logContent{e.Offset, sim.Mix(now.digest, entry)}
 	}
+	if before, known := b.content[e.Index]; known && before != now {
+		d.rewind(b, e.Index-1)
+	}
 	b.content[e.Index] = now
 	for _, o := range d.branches {
 		if its, known := o.content[e.Index]; known && its != now && !slices.Contains(b.conflicts, o) {
 			b.conflicts, o.conflicts = append(b.conflicts, o), append(o.conflicts, b)
+		}
+	}
+}
+
+// rewind forgets what a replica has applied after an index. A commit index need not be durable, so after a restart
+// the replica may not know that these entries were committed, and may rightly let a leader replace them.
+func (d *differences) rewind(b *branch, index uint64) {
+	maps.DeleteFunc(b.content, func(i uint64, _ logContent) bool { return i > index })
+	for _, o := range slices.Clone(b.conflicts) {
+		if its, known := o.content[index]; known && its == b.content[index] {
+			b.conflicts = slices.DeleteFunc(b.conflicts, func(x *branch) bool { return x == o })
+			o.conflicts = slices.DeleteFunc(o.conflicts, func(x *branch) bool { return x == b })
 		}
 	}
 }

@@ -295,7 +295,8 @@ func roomLackedAgo(p *view.Process, g *view.Group) int64 {
 	// the new set.
 	voters, full := g.VotersKnownTo(p.Known(g))[0], []int64(nil)
 	for _, r := range slices.Concat(g.Members, g.Others) {
-		if ago := fullAgo(r.Host, h); ago != neverNs && slices.Contains(voters, r.ID) {
+		votes := slices.Contains(voters, r.ID) || r.Host.Unaware // an old copy may have got a new id unseen
+		if ago := fullAgo(r.Host, h); ago != neverNs && votes {
 			full = append(full, ago)
 		}
 	}
