@@ -51,15 +51,16 @@ func (l *Log) ReadInto(memory Memory, offset, limit int64, maxBytes int, done fu
 	}
 }
 
-// slowRead is the time after which a read does not go on to a further segment. Each small segment may have to be
-// opened first. If the client gave up meanwhile and asked again, its reads would pile up and make the disk slower still.
+// slowRead is the time after which a read does not go on to a further segment, whose file may have to be opened first.
+// If the client gave up meanwhile and asked again, its reads would pile up and make the disk slower still.
 const slowRead = 100 * time.Millisecond
 
 // readDisk does the work of Read if the first batch is not in memory. Later batches may be in
 // memory.
 func (l *Log) readDisk(t *env.Task, memory Memory, offset, limit int64, maxBytes int) ([]byte, error) {
 	var batches []byte
-	replaced, began := l.replaced, l.env.Clock.Monotonic()
+	replaced := l.replaced
+	began := l.env.Clock.Monotonic()
 	for offset < limit {
 		piece, next, err := l.readPiece(t, memory, offset, limit, maxBytes-len(batches))
 		if l.replaced != replaced {
@@ -82,7 +83,8 @@ func (l *Log) readDisk(t *env.Task, memory Memory, offset, limit int64, maxBytes
 		default:
 			batches = append(batches, piece...)
 		}
-		if len(batches) >= maxBytes || len(batches) > 0 && l.env.Clock.Monotonic()-began >= slowRead {
+		slow := l.env.Clock.Monotonic()-began >= slowRead
+		if len(batches) >= maxBytes || (slow && len(batches) > 0) {
 			break
 		}
 		offset = next

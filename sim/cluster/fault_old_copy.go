@@ -103,7 +103,8 @@ func (h *host) giveUpOldCopy() {
 }
 
 // unaware is the env.Tracer of a process that does not know that it runs on an old copy. The oracles get none of
-// its events. With Fault.Unnoticed, they get those on which other nodes may act: acknowledgements, roles and a full disk.
+// its events. With Fault.Unnoticed, they get those on which other nodes may act: its acknowledgements, its roles and
+// its reports of a full disk.
 type unaware process
 
 func (t *unaware) Trace(e env.Event) {
@@ -121,7 +122,9 @@ func (t *unaware) Trace(e env.Event) {
 	case e.Kind == env.EventRole:
 		t.c.judge.Differences.TakesRole(t.c.Groups[e.Group-1], &e)
 	case e.Kind == env.EventFull, e.Kind == env.EventSpace:
-		t.Full = e.Kind == env.EventFull
+		if t.Full = e.Kind == env.EventFull; t.Full {
+			t.c.judge.Answers.JudgeFull(t.Host)
+		}
 		t.host.noteFull()
 	}
 }
@@ -175,8 +178,8 @@ func (w *witness) canTell(f *wire.Frame) bool {
 	return later(w.heard[f.From])
 }
 
-// regrows reports whether a group may have too few voters to lose one, because an operator has chosen one of its replicas.
-// An old copy may be its second voter, or about to become that, so the copy must stay for now.
+// regrows reports whether a group may have too few voters to lose one, because an operator has chosen one of its
+// replicas. An old copy may be its second voter, or about to become that, so the copy must stay for now.
 func (c *Cluster) regrows() bool {
 	return slices.ContainsFunc(c.Groups, func(g *view.Group) bool {
 		knowsEnough := func(h *view.Host) bool {
@@ -187,7 +190,8 @@ func (c *Cluster) regrows() bool {
 			if r == nil {
 				return false
 			}
-			voters := r.Membership().ConfState().GetVoters() // a new replica begins with those of the group's first start
+			// Until a new replica has a snapshot, it reports the voters of the group's first start.
+			voters := r.Membership().ConfState().GetVoters()
 			return len(voters) >= min(3, c.Schedule.Replication) && env.ReplicaID(slices.Min(voters)) >= g.Since
 		}
 		return g.Since != 0 && !g.Deleted && !slices.ContainsFunc(c.Hosts, knowsEnough)

@@ -115,6 +115,7 @@ type branch struct {
 	saved     bool          // the stop must be durable
 	batches   []storedBatch // those that it has appended since its last snapshot
 	end       int64         // its log end offset
+	recovered uint64        // the commit index with which its present process has started
 }
 
 type storedBatch struct {
@@ -180,6 +181,7 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	switch e.Kind {
 	case env.EventRecovered:
 		b.stoppedNs = 0
+		b.recovered = e.Index
 	case env.EventRole:
 		c.TakesRole(g, e)
 		if b.saved {
@@ -229,7 +231,7 @@ func (d *differences) applied(b *branch, e *env.Event) {
 	if e.Offset != now.end {
 		now = logContent{e.Offset, sim.Mix(now.digest, entry)}
 	}
-	if before, known := b.content[e.Index]; known && before != now {
+	if before, known := b.content[e.Index]; known && before != now && e.Index > b.recovered {
 		d.rewind(b, e.Index-1)
 	}
 	b.content[e.Index] = now

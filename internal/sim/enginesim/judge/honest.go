@@ -201,13 +201,21 @@ func missedTurn(p *view.Process, a *clientAnswer) bool {
 }
 
 // replicates reports whether a leader has entries that it has not applied yet, whether or not a request waits for them.
-// An old copy may have such entries, because the oracles get none of its events.
 func replicates(p *view.Process, g *view.Group) bool {
 	if g == nil {
 		return false
 	}
 	m := p.Leading(g)
-	return p.Host.Unaware || m != nil && m.Applied < m.Truth.End
+	return (m != nil && m.Applied < m.Truth.End) || leadsUnseen(p, g)
+}
+
+// leadsUnseen reports whether a leader runs on an old copy. The oracles do not know which entries it has.
+func leadsUnseen(p *view.Process, g *view.Group) bool {
+	if !p.Host.Unaware {
+		return false
+	}
+	r := p.Node.Replica(g.ID)
+	return r != nil && r.Leader() == p.Host.ID
 }
 
 // usesHalf reports whether a node has used at least half of a limit. The parameter `limit` is the
@@ -259,8 +267,8 @@ func (c *Answers) hasStorage(p *view.Process, g *view.Group) (truth string, judg
 	return "its disk is neither damaged nor full and has not failed", true
 }
 
-// judgeFull is called when a node reports that its disk is full. Several oracles excuse much after that.
-func (c *Answers) judgeFull(h *view.Host) {
+// JudgeFull is called when a node reports that its disk is full. Several oracles excuse much after that.
+func (c *Answers) JudgeFull(h *view.Host) {
 	problem := ""
 	if !h.RefusedRoom() {
 		problem = fmt.Sprintf("node %d says that its disk is full, but the disk has refused no operation for lack of room", h.ID)
@@ -295,8 +303,8 @@ func roomLackedAgo(p *view.Process, g *view.Group) int64 {
 	// the new set.
 	voters, full := g.VotersKnownTo(p.Known(g))[0], []int64(nil)
 	for _, r := range slices.Concat(g.Members, g.Others) {
-		votes := slices.Contains(voters, r.ID) || r.Host.Unaware // an old copy may have got a new id unseen
-		if ago := fullAgo(r.Host, h); ago != neverNs && votes {
+		renamed := r.Host.Unaware && g.Since != 0 // after a choice, an old copy gets a new id unseen
+		if ago := fullAgo(r.Host, h); ago != neverNs && (renamed || slices.Contains(voters, r.ID)) {
 			full = append(full, ago)
 		}
 	}

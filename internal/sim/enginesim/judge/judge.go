@@ -112,7 +112,7 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 	case env.EventPanicked:
 		c.Events.JudgePanic(p.Host, e)
 	case env.EventFull:
-		c.Answers.judgeFull(p.Host)
+		c.Answers.JudgeFull(p.Host)
 	case env.EventScrubbed:
 		c.Events.foundNoDamage(p.Host, e.Group)
 	default: // package checker gets the other events first

@@ -42,7 +42,8 @@ var (
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
 		When: "no majority of the voters works, is undamaged, knows of the group " +
-			"and is connected for frames of any size; or the voters have elected an old copy that they cannot recognize",
+			"and is connected for frames of any size; " +
+			"or the voters have elected an old copy that they cannot recognize",
 		Until: "there is such a majority, and no old copy leads",
 	})
 	firstCommit = excuse.Declare(excuse.Excuse{
@@ -68,7 +69,7 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 		o.budget, o.hindered = 0, c.electionsTried(g)
 		o.timer.Reset()
 		return
-	case c.found.Excuses(OracleLeadership, noElectorate, !c.canCommit(g) || c.ledByOldCopy(g)):
+	case c.found.Excuses(OracleLeadership, noElectorate, !c.canCommit(g)):
 		o.unknown = c.Now()
 		o.timer.Reset()
 	}
@@ -95,19 +96,6 @@ func (c *Leaders) canCommit(g *view.Group) bool {
 	}
 	linked := func(a, b *view.Host) bool { return c.Connected(a, b) && !losesLarge(a, b) && !losesLarge(b, a) }
 	return c.Outages.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.unheardOf), nil, linked)
-}
-
-// ledByOldCopy reports whether a replica follows a leader that runs on an old copy, and that it can reach. The oracles
-// get no events from such a leader, so they must ask the nodes.
-func (c *Leaders) ledByOldCopy(g *view.Group) bool {
-	follows := func(h, leader *view.Host) bool {
-		r := h.Process.Node.Replica(g.ID)
-		return r != nil && r.Leader() == leader.ID
-	}
-	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(old *view.Host) bool {
-		led := func(h *view.Host) bool { return h.Fit() && c.Connected(h, old) && follows(h, old) }
-		return old.Unaware && old.Awake() && follows(old, old) && slices.ContainsFunc(c.Hosts, led)
-	})
 }
 
 // electionsTried returns how many terms have begun since the group had a working leader.

@@ -148,10 +148,14 @@ func (c *Outages) linkDegraded(g *view.Group, h *view.Host) bool {
 	})
 }
 
-// lookAtDelays is called regularly, because no event tells when a disk begins or ceases to delay operations.
+// lookAtDelays is called regularly, because no event tells when a disk begins or ceases to delay operations, or an
+// old copy to lead.
 func (c *Outages) lookAtDelays(g *view.Group) {
 	if g.Unreplicated != nil || g.Deleted {
 		return
+	}
+	if c.Believed.HeardNs != 0 {
+		c.ReassessGroup(g)
 	}
 	o := c.of(g)
 	if o.election.runs() {
@@ -258,7 +262,32 @@ func waitedNs(ops []checker.Op, p *engine.Partition, from, to sim.Time) (ns int6
 // connected with each other must have enough votes. While the members change, these replicas may
 // have different configurations. The votes must then be enough in each configuration.
 func (c *Outages) electable(g *view.Group) bool {
+	if c.ledByOldCopy(g) {
+		return false
+	}
 	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
+}
+
+// ledByOldCopy reports whether a leader runs on an old copy, and has a majority with the replicas that follow it and
+// can reach it. The oracles get no events from such a leader, so they must ask the nodes.
+func (c *Outages) ledByOldCopy(g *view.Group) bool {
+	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(old *view.Host) bool {
+		follows := func(h *view.Host) bool {
+			r := h.Process.Node.Replica(g.ID)
+			return r != nil && r.Leader() == old.ID
+		}
+		if !old.Unaware || !old.Awake() || !follows(old) {
+			return false
+		}
+		voters := old.Process.Node.Replica(g.ID).Membership().ConfState().GetVoters()
+		votes := 1
+		for _, h := range c.Hosts {
+			if h.Fit() && c.Connected(h, old) && follows(h) {
+				votes++
+			}
+		}
+		return votes > len(voters)/2
+	})
 }
 
 // cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority
