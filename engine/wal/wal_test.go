@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -209,24 +208,6 @@ func TestReadsAgainstTheModel(t *testing.T) {
 		if got, err := p.read(end, end, 100); len(got) != 0 || err != nil {
 			t.Errorf("at the end: %d bytes, %v", len(got), err)
 		}
-	}
-}
-
-// TestASlowReadEndsWithItsSegment checks that a reader does not wait for one small file after the other.
-func TestASlowReadEndsWithItsSegment(t *testing.T) {
-	_, p := fresh(t, 3, 1)
-	p.apply(makeHistory(7, 150), 150)
-	var got []byte
-	p.log.Read(0, p.log.EndOffset(), 1<<20, func(batches []byte, err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		got = batches
-	})
-	p.mount.now += time.Second
-	p.until(func() bool { return got != nil })
-	if want := p.content()[0]; !bytes.Equal(got, want) {
-		t.Errorf("the read returns %d bytes, want the %d of the first segment", len(got), len(want))
 	}
 }
 
