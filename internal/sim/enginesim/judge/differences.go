@@ -209,9 +209,10 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	}
 }
 
-// TakesRole is called when a replica gets a new role, also if it runs on an old copy.
+// TakesRole is called when a replica gets a new role, also if it runs on an old copy. The index of a new leader
+// is that of its own first entry.
 func (c *Differences) TakesRole(g *view.Group, e *env.Event) {
-	if d := c.of(g); d != nil && e.Replica >= g.Since && e.Role == env.Leader && e.Index < d.highest {
+	if d := c.of(g); d != nil && e.Replica >= g.Since && e.Role == env.Leader && e.Index <= d.highest {
 		d.forked = true
 	}
 }
