@@ -3,7 +3,6 @@ package judge
 import (
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 	"time"
 
@@ -246,7 +245,12 @@ func (d *differences) applied(b *branch, e *env.Event) {
 // rewind forgets what a replica has applied after an index. A commit index need not be durable, so after a restart
 // the replica may not know that these entries were committed, and may rightly let a leader replace them.
 func (d *differences) rewind(b *branch, index uint64) {
-	maps.DeleteFunc(b.content, func(i uint64, _ logContent) bool { return i > index })
+	for i := index + 1; ; i++ {
+		if _, known := b.content[i]; !known {
+			break
+		}
+		delete(b.content, i)
+	}
 	for _, o := range slices.Clone(b.conflicts) {
 		if its, known := o.content[index]; known && its == b.content[index] {
 			b.conflicts = slices.DeleteFunc(b.conflicts, func(x *branch) bool { return x == o })
