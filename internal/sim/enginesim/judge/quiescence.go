@@ -85,8 +85,16 @@ func (c *Quiescence) judgeNeglect(m *view.Member) {
 }
 
 // followsToTheEnd reports whether the node of a follower is connected with the leader of the follower's
-// term, and the leader's log ends where the follower's log ends.
+// term, and the leader's log ends where the follower's log ends. If the leader runs on an old copy, the
+// end of its log is not known.
 func (c *Quiescence) followsToTheEnd(g *view.Group, follower *view.Member) bool {
+	unseenLeader := func(h *view.Host) bool {
+		return h.Awake() && leadsUnseen(h.Process, g) && h.Process.Node.Replica(g.ID).Term() == follower.Term &&
+			c.Connected(h, follower.Host)
+	}
+	if slices.ContainsFunc(c.Hosts, unseenLeader) {
+		return true
+	}
 	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool {
 		m := r.Current()
 		return m != nil && m.Role == env.Leader && m.Term == follower.Term && m.Truth.End == follower.Truth.End &&
