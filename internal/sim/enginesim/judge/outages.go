@@ -272,12 +272,12 @@ func (c *Outages) electable(g *view.Group) bool {
 // can reach it. The oracles get no events from such a leader, so they must ask the nodes.
 func (c *Outages) ledByOldCopy(g *view.Group) bool {
 	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(old *view.Host) bool {
+		if !old.Awake() || !leadsUnseen(old.Process, g) {
+			return false
+		}
 		follows := func(h *view.Host) bool {
 			r := h.Process.Node.Replica(g.ID)
 			return r != nil && r.Leader() == old.ID
-		}
-		if !old.Unaware || !old.Awake() || !follows(old) {
-			return false
 		}
 		voters := old.Process.Node.Replica(g.ID).Membership().ConfState().GetVoters()
 		votes := 1
