@@ -114,7 +114,7 @@ type branch struct {
 	saved     bool          // the stop must be durable
 	batches   []storedBatch // those that it has appended since its last snapshot
 	end       int64         // its log end offset
-	recovered uint64        // the commit index with which its present process has started
+	retained  uint64        // the index up to which no restart has let it forget that an applied entry is committed
 }
 
 type storedBatch struct {
@@ -180,7 +180,7 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	switch e.Kind {
 	case env.EventRecovered:
 		b.stoppedNs = 0
-		b.recovered = e.Index
+		b.retained = min(b.retained, e.Index)
 	case env.EventRole:
 		c.TakesRole(g, e)
 		if b.saved {
@@ -189,6 +189,7 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 		}
 	case env.EventApply:
 		d.applied(b, e)
+		b.retained = max(b.retained, e.Index)
 	case env.EventSnapshot:
 		if isLog && len(b.batches) > 0 && !c.found.Excuses(oracleDifferenceNoticed, batchUncomparable,
 			len(c.Logs.groups.of(g).compactionEnds) > 0 || p.Host.Damage.Any() || b.batches[len(b.batches)-1].end <= log.StartOffset()) {
@@ -231,7 +232,7 @@ func (d *differences) applied(b *branch, e *env.Event) {
 	if e.Offset != now.end {
 		now = logContent{e.Offset, sim.Mix(now.digest, entry)}
 	}
-	if before, known := b.content[e.Index]; known && before != now && e.Index > b.recovered {
+	if before, known := b.content[e.Index]; known && before != now && e.Index > b.retained {
 		d.rewind(b, e.Index-1)
 	}
 	b.content[e.Index] = now
