@@ -268,21 +268,21 @@ func (c *Outages) electable(g *view.Group) bool {
 	return c.electorate(slices.DeleteFunc(slices.Concat(g.Members, g.Others), c.cannotLearnOf), nil, c.Connected)
 }
 
-// ledByOldCopy reports whether a leader runs on an old copy, and has a majority with the replicas that follow it and
+// ledByOldCopy reports whether a leader runs on an old copy, and has a majority with the voters that follow it and
 // can reach it. The oracles get no events from such a leader, so they must ask the nodes.
 func (c *Outages) ledByOldCopy(g *view.Group) bool {
 	return c.Believed.HeardNs != 0 && slices.ContainsFunc(c.Hosts, func(old *view.Host) bool {
 		if !old.Awake() || !leadsUnseen(old.Process, g) {
 			return false
 		}
+		voters := old.Process.Node.Replica(g.ID).Membership().ConfState().GetVoters()
 		follows := func(h *view.Host) bool {
 			r := h.Process.Node.Replica(g.ID)
-			return r != nil && r.Leader() == old.ID
+			return r != nil && r.Leader() == old.ID && slices.Contains(voters, uint64(r.Self()))
 		}
-		voters := old.Process.Node.Replica(g.ID).Membership().ConfState().GetVoters()
 		votes := 1
 		for _, h := range c.Hosts {
-			if h.Fit() && c.Connected(h, old) && follows(h) {
+			if h != old && h.Awake() && c.Connected(h, old) && follows(h) {
 				votes++
 			}
 		}
@@ -335,12 +335,12 @@ func wins(r *view.Replica, votes []*view.Replica) bool {
 
 // servable reports whether a client can get an acknowledgement. For this, enough members must be
 // fit, connected with each other, and reachable by clients. If there is a leader, it must be one of
-// them.
+// them. A leader on an old copy does not count, because the oracles do not see its acknowledgements.
 func (c *Outages) servable(g *view.Group, led bool) bool {
 	able := func(h *view.Host) bool { return h.Fit() && c.reachable(h) }
 	need := max(g.Quorum(), g.Part.MinISR)
 	if !led {
-		return c.clique(g, nil, 0, need, able)
+		return !c.ledByOldCopy(g) && c.clique(g, nil, 0, need, able)
 	}
 	leader := g.Leader.Host
 	return able(leader) && c.clique(g, []*view.Host{leader}, 0, need, able)
