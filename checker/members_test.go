@@ -656,3 +656,28 @@ var retentionPlants = []historyPlant{
 	}},
 	{"replicas start at different offsets", checker.Retention, func(b *book) { b.h.Logs[0].Replicas[1].StartOffset = 1 }},
 }
+
+// TestCommitOfAnUnreportedSnapshot checks that the head of a journal file may repeat the commit index of a snapshot
+// whose installation the replica has not reported yet, and that no other record may store it.
+func TestCommitOfAnUnreportedSnapshot(t *testing.T) {
+	for name, tc := range map[string]struct {
+		offset int64
+		commit uint64
+		want   int
+	}{
+		"a head":                       {0, 44, 0},
+		"a head beyond the snapshot":   {0, 45, 1},
+		"a head before the snapshot":   {0, 43, 1},
+		"a record after a file's head": {1024, 44, 1},
+	} {
+		c := started(2)
+		f := c.r(2)
+		c.tell(f, checker.Event{Kind: checker.EventSnapshotStaged, Index: 44, Length: 100})
+		c.tell(f, checker.Event{
+			Kind: checker.EventWritten, Term: f.term, Vote: 1, Index: tc.commit, File: "f", Offset: tc.offset, Length: 10,
+		})
+		if got := violations(t, c.m.Finish(), checker.StoredCommit); got != tc.want {
+			t.Errorf("%s: %d violations, want %d", name, got, tc.want)
+		}
+	}
+}

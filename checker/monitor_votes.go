@@ -25,8 +25,12 @@ func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
 	if r.owed.Kind != EventNone {
 		known = max(known, r.owed.Index)
 	}
+	isHead := e.Offset == 0
 	m.checked[oStoredCommit]++
 	switch {
+	case m.excused(oStoredCommit, snapshotStaged, e.Index > reached && isHead && slices.Contains(r.staged, e.Index)):
+		// The record of a snapshot has no event. If it is written with the head of one file, the head of the next file
+		// may repeat its commit index before the replica learns that the record is durable.
 	case e.Index > reached:
 		m.object(oStoredCommit, e, "group %d: replica %d stores commit index %d, but its disk has the log only up to %d", r.group.ID, r.id, e.Index, reached)
 	case m.excused(oStoredCommit, snapshotStaged, len(r.staged) > 0 && slices.Max(r.staged) >= known):
