@@ -674,7 +674,8 @@ func TestCommitOfAnUnreportedSnapshot(t *testing.T) {
 		f := c.r(2)
 		c.tell(f, checker.Event{Kind: checker.EventSnapshotStaged, Index: 44, Length: 100})
 		c.tell(f, checker.Event{
-			Kind: checker.EventWritten, Term: f.term, Vote: 1, Index: tc.commit, File: "f", Offset: tc.offset, Length: 10,
+			Kind: checker.EventWritten, Term: f.term, Vote: 1, Index: tc.commit,
+			File: "f", Offset: tc.offset, Length: 10,
 		})
 		if got := violations(t, c.m.Finish(), checker.StoredCommit); got != tc.want {
 			t.Errorf("%s: %d violations, want %d", name, got, tc.want)
