@@ -657,26 +657,39 @@ var retentionPlants = []historyPlant{
 	{"replicas start at different offsets", checker.Retention, func(b *book) { b.h.Logs[0].Replicas[1].StartOffset = 1 }},
 }
 
-// TestCommitOfAnUnreportedSnapshot checks that the head of a journal file may repeat the commit index of a snapshot
-// whose installation the replica has not reported yet, and that no other record may store it.
+// TestCommitOfAnUnreportedSnapshot checks which journal records may store the commit index of a snapshot whose
+// installation the replica has not reported yet: the snapshot's own record, and the head of a file after it.
 func TestCommitOfAnUnreportedSnapshot(t *testing.T) {
+	type record struct {
+		offset           int64
+		termsAhead, upTo uint64
+	}
+	firstHead := record{}
 	for name, tc := range map[string]struct {
-		offset int64
-		commit uint64
-		want   int
+		records []record
+		want    int
 	}{
-		"a head":                       {0, 44, 0},
-		"a head beyond the snapshot":   {0, 45, 1},
-		"a head before the snapshot":   {0, 43, 1},
-		"a record after a file's head": {1024, 44, 1},
+		"the first head":             {[]record{{0, 0, 44}}, 1},
+		"the second head":            {[]record{firstHead, {0, 0, 44}}, 0},
+		"a head beyond the snapshot": {[]record{firstHead, {0, 0, 45}}, 1},
+		"a head before the snapshot": {[]record{firstHead, {0, 0, 43}}, 1},
+		"a record of the same term":  {[]record{firstHead, {1024, 0, 44}}, 1},
+		"a record of a new term":     {[]record{{1024, 1, 44}}, 0},
+		"a head after such a record": {[]record{{1024, 1, 44}, {0, 1, 44}}, 0},
 	} {
 		c := started(2)
 		f := c.r(2)
+		write := func(r record) {
+			c.tell(f, checker.Event{
+				Kind: checker.EventWritten, Term: f.term + r.termsAhead, Vote: 1, Index: r.upTo,
+				File: "f", Offset: r.offset, Length: 10,
+			})
+		}
+		write(firstHead) // a head from before the snapshot does not count
 		c.tell(f, checker.Event{Kind: checker.EventSnapshotStaged, Index: 44, Length: 100})
-		c.tell(f, checker.Event{
-			Kind: checker.EventWritten, Term: f.term, Vote: 1, Index: tc.commit,
-			File: "f", Offset: tc.offset, Length: 10,
-		})
+		for _, r := range tc.records {
+			write(r)
+		}
 		if got := violations(t, c.m.Finish(), checker.StoredCommit); got != tc.want {
 			t.Errorf("%s: %d violations, want %d", name, got, tc.want)
 		}

@@ -66,6 +66,8 @@ func (m *Monitor) written(r *replica, e *Event) {
 		r.early = append(r.early, early{Event: *e})
 		return
 	}
+	mayFollowSnapshot := r.mayFollowSnapshot(e)
+	r.mayHaveInstalled = r.mayHaveInstalled || e.Offset == 0 || mayFollowSnapshot
 	w := written{off: e.Offset, n: e.Length, file: e.File, commit: e.Index}
 	if e.First != 0 {
 		w.first, w.last, w.entryTerm = e.First, e.Last, e.Term
@@ -79,7 +81,7 @@ func (m *Monitor) written(r *replica, e *Event) {
 		r.rewritten(&w)
 	}
 	r.log.written = max(r.log.written, w.op)
-	m.writtenCommit(r, e, isNew)
+	m.writtenCommit(r, e, isNew, mayFollowSnapshot)
 	r.queue = append(r.queue, w)
 }
 

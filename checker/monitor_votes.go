@@ -11,7 +11,7 @@ import (
 // could forget that members were removed, and need their votes. This applies only to a record with
 // new entries, and not to a copy of an older record. In the events of earlier versions, the commit index
 // is 0.
-func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
+func (m *Monitor) writtenCommit(r *replica, e *Event, isNew, mayFollowSnapshot bool) {
 	l := &r.log
 	if !m.sawStart(oStoredCommit, l.placed && r.whole) || m.excused(oStoredCommit, entriesUnknown, l.vague) {
 		return
@@ -25,12 +25,11 @@ func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
 	if r.owed.Kind != EventNone {
 		known = max(known, r.owed.Index)
 	}
-	isHead := e.Offset == 0
+	ofSnapshot := mayFollowSnapshot && slices.Contains(r.staged, e.Index)
 	m.checked[oStoredCommit]++
 	switch {
-	case m.excused(oStoredCommit, snapshotStaged, e.Index > reached && isHead && slices.Contains(r.staged, e.Index)):
-		// The record of a snapshot has no event. If it is written with the head of one file, the head of the next file
-		// may repeat its commit index before the replica learns that the record is durable.
+	case m.excused(oStoredCommit, snapshotStaged, e.Index > reached && ofSnapshot):
+		// The journal has the record of a snapshot, but the replica does not know yet that it is durable.
 	case e.Index > reached:
 		m.object(oStoredCommit, e, "group %d: replica %d stores commit index %d, but its disk has the log only up to %d", r.group.ID, r.id, e.Index, reached)
 	case m.excused(oStoredCommit, snapshotStaged, len(r.staged) > 0 && slices.Max(r.staged) >= known):
@@ -38,6 +37,16 @@ func (m *Monitor) writtenCommit(r *replica, e *Event, isNew bool) {
 	case isNew && e.Index != 0 && max(e.Index, r.checkpoint) < min(known, reached):
 		m.object(oStoredCommit, e, "group %d: replica %d stores entries up to %d with commit index %d, but knows %d", r.group.ID, r.id, e.Last, e.Index, known)
 	}
+}
+
+// mayFollowSnapshot reports whether the hard state in a journal record may be that of a staged snapshot. The record
+// of a snapshot has an event only if it raises the term. It may also be written right after the head of a file, and
+// then the head of the next file repeats its state.
+func (r *replica) mayFollowSnapshot(e *Event) bool {
+	if e.Offset == 0 {
+		return r.mayHaveInstalled
+	}
+	return e.First == 0 && e.Term > r.writtenTerm
 }
 
 // Release says that a replica has stopped because its group has removed it.
