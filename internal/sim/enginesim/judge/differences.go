@@ -114,7 +114,8 @@ type branch struct {
 	saved     bool          // the stop must be durable
 	batches   []storedBatch // those that it has appended since its last snapshot
 	end       int64         // its log end offset
-	retained  uint64        // the index up to which no restart has let it forget that an applied entry is committed
+	retained  uint64        // the highest index that it has applied, lowered at each start to its commit index
+	staged    uint64        // the index of a snapshot whose files it has fetched; 0 once it is installed
 }
 
 type storedBatch struct {
@@ -181,6 +182,9 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	case env.EventRecovered:
 		b.stoppedNs = 0
 		b.retained = min(b.retained, e.Index)
+		if b.staged != 0 && b.staged == e.CheckpointIndex() && e.First > b.staged {
+			c.installed(p, g, b) // the previous process ended before it reported that
+		}
 	case env.EventRole:
 		c.TakesRole(g, e)
 		if b.saved {
@@ -190,12 +194,11 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	case env.EventApply:
 		d.applied(b, e)
 		b.retained = max(b.retained, e.Index)
+	case env.EventSnapshotStaged:
+		b.staged = e.Index
+		return
 	case env.EventSnapshot:
-		if isLog && len(b.batches) > 0 && !c.found.Excuses(oracleDifferenceNoticed, batchUncomparable,
-			len(c.Logs.groups.of(g).compactionEnds) > 0 || p.Host.Damage.Any() || b.batches[len(b.batches)-1].end <= log.StartOffset()) {
-			c.found.Rule(oracleDifferenceNoticed, overwritten(p, g, b, log))
-		}
-		d.forget(b)
+		c.installed(p, g, b)
 	case env.EventReplica:
 		if e.Index == 0 {
 			d.forget(b)
@@ -207,6 +210,16 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	if isLog {
 		b.followBatches(e, log)
 	}
+}
+
+// installed is called when a replica has installed a snapshot.
+func (c *Differences) installed(p *view.Process, g *view.Group, b *branch) {
+	log, isLog := p.Node.Log(g.ID)
+	if isLog && len(b.batches) > 0 && !c.found.Excuses(oracleDifferenceNoticed, batchUncomparable,
+		len(c.Logs.groups.of(g).compactionEnds) > 0 || p.Host.Damage.Any() || b.batches[len(b.batches)-1].end <= log.StartOffset()) {
+		c.found.Rule(oracleDifferenceNoticed, overwritten(p, g, b, log))
+	}
+	c.of(g).forget(b)
 }
 
 // TakesRole is called when a replica gets a new role, also if it runs on an old copy. The index of a new leader
