@@ -132,8 +132,8 @@
 // # Metrics
 //
 // Times are measured per partition. They exclude the time in which no cluster could have recovered:
-// a majority whose nodes cannot communicate, or whose disks hang, cannot elect a leader. They also
-// exclude the time in which an unnoticed old copy leads a majority, whose events the run does not get.
+// a majority whose nodes cannot communicate, or whose disks hang, cannot elect a leader. The clocks
+// are also reset while an unnoticed old copy leads a majority, because the run gets no events from it.
 //
 //   - Election: the time from the loss of a leader to the next working leader. A leader is lost
 //     when a majority cannot reach it, for whatever reason. The clock starts when a majority of the

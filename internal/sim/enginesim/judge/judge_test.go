@@ -183,3 +183,14 @@ func TestUnheardWithManyGroups(t *testing.T) {
 		}
 	}
 }
+
+// TestOnlyVotersMakeAMajority checks that learners do not count, and that no replica counts twice.
+func TestOnlyVotersMakeAMajority(t *testing.T) {
+	voters := []uint64{1, 2, 3}
+	if !isMajority([]uint64{1, 3}, voters) || !isMajority([]uint64{1}, nil) {
+		t.Error("a majority was not recognized")
+	}
+	if isMajority([]uint64{1, 4}, voters) || isMajority([]uint64{1, 1}, voters) || isMajority([]uint64{1}, voters[:2]) {
+		t.Error("a minority was taken for a majority")
+	}
+}

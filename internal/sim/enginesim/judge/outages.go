@@ -275,19 +275,31 @@ func (c *Outages) ledByOldCopy(g *view.Group) bool {
 		if !old.Awake() || !leadsUnseen(old.Process, g) {
 			return false
 		}
-		voters := old.Process.Node.Replica(g.ID).Membership().ConfState().GetVoters()
-		follows := func(h *view.Host) bool {
-			r := h.Process.Node.Replica(g.ID)
-			return r != nil && r.Leader() == old.ID && slices.Contains(voters, uint64(r.Self()))
-		}
-		votes := 1
+		leader := old.Process.Node.Replica(g.ID)
+		with := []uint64{uint64(leader.Self())}
 		for _, h := range c.Hosts {
-			if h != old && h.Awake() && c.Connected(h, old) && follows(h) {
-				votes++
+			if !h.Awake() || !c.Connected(h, old) {
+				continue
+			}
+			if r := h.Process.Node.Replica(g.ID); r != nil && r.Leader() == old.ID {
+				with = append(with, uint64(r.Self()))
 			}
 		}
-		return votes > len(voters)/2
+		members := leader.Membership().ConfState()
+		return isMajority(with, members.GetVoters()) && isMajority(with, members.GetVotersOutgoing())
 	})
+}
+
+// isMajority reports whether the replicas include a majority of the voters. As in raft, that holds if there are
+// no voters.
+func isMajority(replicas, voters []uint64) bool {
+	votes := 0
+	for _, v := range voters {
+		if slices.Contains(replicas, v) {
+			votes++
+		}
+	}
+	return len(voters) == 0 || votes > len(voters)/2
 }
 
 // cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority
