@@ -137,7 +137,7 @@ func (a *Administrator) Settle() {
 	for range a.topics {
 		last = append(last, (*Administrator).describeSettings)
 	}
-	if a.c.Schedule().Restart != "" && a.draw.Chance(1, 4) {
+	if a.c.Schedule().Restart != "" && a.draw.Chance(1, 4) && a.crowdFits() {
 		last = append(last, (*Administrator).addCrowd)
 	}
 	var next func()

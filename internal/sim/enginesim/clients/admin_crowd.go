@@ -8,6 +8,16 @@ import (
 	"github.com/lockstep-log/lockstep/input/decimal"
 )
 
+// crowdBytes is a batch limit with which nodes accept every request of addCrowd.
+const crowdBytes = 16 << 10
+
+// crowdFits reports whether the nodes can replicate the requests of addCrowd. They refuse a command that is larger
+// than a batch.
+func (a *Administrator) crowdFits() bool {
+	limit := a.c.Schedule().Engine.MaxBatchBytes
+	return limit == 0 || limit >= crowdBytes
+}
+
 // addCrowd creates so many users, access rules or quotas that their number does not fit into one byte. It is the last
 // request of some runs: nodes only have to store and load all of them.
 func (a *Administrator) addCrowd(next func()) {
