@@ -2,6 +2,7 @@ package world
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -69,10 +70,27 @@ type timer struct {
 }
 
 // arm plans a call of the method `fire` for the time at which the timer is due, assuming that the
-// clock keeps its present rate. If the clock runs slower than that, `fire` calls `arm` again.
+// clock keeps its present rate. If the clock runs slower than that, `fire` calls `arm` again. If it runs
+// faster, armAgain does.
 func (t *timer) arm() {
 	c := (*processClock)(t.process)
 	t.Event = c.w.Kernel.After(c.kernelTime(t.due-c.Monotonic()), t.fireFunc)
+	if len(c.armed) == cap(c.armed) {
+		c.armed = slices.DeleteFunc(c.armed, func(o *timer) bool { return !o.Event.Pending() })
+		c.armed = slices.Grow(c.armed, len(c.armed))
+	}
+	c.armed = append(c.armed, t)
+}
+
+// armAgain plans all pending timers anew. They would otherwise be late when the clock has begun to run faster.
+func (p *Process) armAgain() {
+	armed := p.armed
+	p.armed = nil
+	for _, t := range armed {
+		if t.Event.Stop() {
+			t.arm()
+		}
+	}
 }
 
 func (t *timer) fire() {

@@ -177,3 +177,36 @@ func TestClockConforms(t *testing.T) {
 		})
 	}
 }
+
+// TestTimersFollowAClockThatSpeedsUp checks that a timer is not late by its own clock when a slow drift ends or a fast
+// one begins, however many other timers have fired meanwhile.
+func TestTimersFollowAClockThatSpeedsUp(t *testing.T) {
+	for name, ppm := range map[string]int64{"slow": -500_000, "fast": 500_000} {
+		t.Run(name, func(t *testing.T) {
+			c := still(t, 3)
+			m := c.Machines[0]
+			clock := (*processClock)(m.process)
+			f := schedule.Fault{Kind: schedule.Drift, DriftPPM: ppm}
+			if ppm < 0 {
+				c.Inflict(&f, []*Machine{m})
+			}
+			due := clock.Monotonic() + 10*time.Second
+			var fired []time.Duration
+			clock.AfterFunc(10*time.Second, func() { fired = append(fired, clock.Monotonic()) })
+			clock.AfterFunc(10*time.Second, func() { t.Error("a stopped timer has fired") }).Stop()
+			for range 1000 {
+				clock.AfterFunc(0, func() {})
+				c.Kernel.Run(c.Now() + int64(time.Millisecond))
+			}
+			if ppm < 0 {
+				c.Lift(&f, []*Machine{m})
+			} else {
+				c.Inflict(&f, []*Machine{m})
+			}
+			c.Kernel.Run(c.Now() + int64(30*time.Second))
+			if len(fired) != 1 || fired[0] < due || fired[0] > due+time.Microsecond {
+				t.Errorf("drift %d: a timer that was due at %v fired at %v", ppm, due, fired)
+			}
+		})
+	}
+}

@@ -36,7 +36,11 @@ func (m *Machine) applyDrift() {
 		ppm += f.DriftPPM
 	}
 	if ppm = max(ppm, -slowestPPM); ppm != m.clock.ppm {
+		faster := ppm > m.clock.ppm
 		m.clock.setRate(m.w.Now(), ppm)
+		if faster && m.process != nil {
+			m.process.armAgain()
+		}
 		m.w.Watch.ClockChanged(m)
 	}
 }

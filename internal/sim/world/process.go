@@ -66,6 +66,7 @@ type Process struct {
 	w          *World
 	key        uint64 // together with `turn`, determines what crypto/rand.Reader returns
 	turn       uint64
+	armed      []*timer // the pending timers, among some that have fired or were stopped
 	heldTimers []*timer // timers that became due while the machine's clock stood still
 }
 
