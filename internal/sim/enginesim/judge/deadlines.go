@@ -44,7 +44,8 @@ var (
 var (
 	stepTime = excuse.Declare(excuse.Excuse{
 		Name: "step-time", Oracles: dutyOracles, When: "the task has only just made its last step", For: 5 * time.Second,
-		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, the round trips and syncs for the snapshots that replicas fetch, or 40 s for the return of a leader",
+		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, " +
+			"the round trips, syncs and throttling of the snapshots that replicas fetch, or 40 s for the return of a leader",
 	})
 	clusterDisturbed = excuse.Declare(excuse.Excuse{
 		Name: "cluster-disturbed", Oracles: dutyOracles, When: "a fault is in force, or a node does not work", Until: "all nodes work again",
@@ -176,9 +177,9 @@ func (c *Deadlines) stepTime(n *dutyName) time.Duration {
 	case n.oracle == oraclePreferred:
 		return firstReturns
 	case n.group != nil:
-		return step + c.copyTime(n.group) + c.fetchWaits(c.steadySince)
+		return step + c.copyTime(n.group) + c.throttledOthers(n.group) + c.fetchWaits(c.steadySince)
 	case n.what == draining:
-		return step + c.fetchWaits(c.steadySince)
+		return step + c.throttledOthers(nil) + c.fetchWaits(c.steadySince)
 	}
 	return step
 }

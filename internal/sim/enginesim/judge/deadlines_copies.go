@@ -46,6 +46,27 @@ func (c *Deadlines) throttledCopies() (all sim.Time) {
 	return all
 }
 
+// throttledOthers returns how long the snapshots of other groups than g may hold up a replica if the schedule limits
+// the speed of transfers. A node fetches only a few snapshots at a time, and they share that speed. The result covers
+// the snapshots that were under way since the last fault.
+func (c *Deadlines) throttledOthers(g *view.Group) (all time.Duration) {
+	if c.Schedule.Engine.ShipBytesPerSecond == 0 {
+		return 0
+	}
+	for _, o := range c.Groups {
+		if o != g && c.fetchedSince(o, c.steadySince) {
+			all += c.copyTime(o)
+		}
+	}
+	return all
+}
+
+// fetchedSince reports whether a replica of a group was seen to fetch a snapshot since the given time.
+func (c *Deadlines) fetchedSince(g *view.Group, since sim.Time) bool {
+	fetched := *c.fetchedNs.of(g)
+	return fetched != 0 && fetched >= since
+}
+
 // noteFetches notes the groups in which a replica that is behind has the manifest of a snapshot on its disk.
 func (c *Deadlines) noteFetches() {
 	for _, g := range c.Groups {
@@ -74,7 +95,7 @@ func (c *Deadlines) fetchWaits(since sim.Time) time.Duration {
 	allNs := int64(0)
 	for _, g := range c.Groups {
 		h := sender(g)
-		if fetched := *c.fetchedNs.of(g); fetched == 0 || fetched < since || h == nil {
+		if !c.fetchedSince(g, since) || h == nil {
 			continue
 		}
 		dir := groupDir(g) + "/"
