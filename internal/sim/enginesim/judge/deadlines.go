@@ -45,7 +45,8 @@ var (
 	stepTime = excuse.Declare(excuse.Excuse{
 		Name: "step-time", Oracles: dutyOracles, When: "the task has only just made its last step", For: 5 * time.Second,
 		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, " +
-			"the round trips, syncs and throttling of the snapshots that replicas fetch, or 40 s for the return of a leader",
+			"the round trips, syncs and throttling of the snapshots that replicas fetch, " +
+			"or 40 s for the return of a leader",
 	})
 	clusterDisturbed = excuse.Declare(excuse.Excuse{
 		Name: "cluster-disturbed", Oracles: dutyOracles, When: "a fault is in force, or a node does not work", Until: "all nodes work again",
