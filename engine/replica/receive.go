@@ -182,7 +182,7 @@ func (r *Replica) nodeOf(id env.ReplicaID) env.NodeID {
 }
 
 // cutToRoom shortens an append to the entries for which the disk and the journal have room. Raft
-// sends the other entries again. cutToRoom returns false if not even the first entry fits.
+// sends the other entries again. cutToRoom returns false if nothing of use is left.
 //
 // An entry may already be in the log of this replica. It then needs no room, because it is not
 // written again. If it were refused, the leader could not learn that this replica has it, and might
@@ -197,11 +197,18 @@ func (r *Replica) cutToRoom(m *raftpb.Message) bool {
 	for i, e := range m.GetEntries()[known:] {
 		if room -= int64(len(e.GetData())); room < 0 || !records && r.holdsRecords(e) {
 			m.Entries = m.Entries[:known+i]
-			return known+i > 0
+			return known+i > 0 || r.commitsOwnEntries(m)
 		}
 		r.expect(int64(len(e.GetData())))
 	}
 	return true
+}
+
+// commitsOwnEntries reports whether an append may commit entries that this replica has already. A replica without
+// room needs that: it cannot release their journal files before it has applied them. Heartbeats do not help, because
+// their commit index covers only what the replica has acknowledged to this leader.
+func (r *Replica) commitsOwnEntries(m *raftpb.Message) bool {
+	return m.GetIndex() <= r.lastIndex && min(m.GetIndex(), m.GetCommit()) > r.commit
 }
 
 // expect reserves room in the journal for an entry that raft keeps until the next Flush. Otherwise all appends that

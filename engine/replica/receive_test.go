@@ -298,6 +298,35 @@ func TestKnownEntriesNeedNoRoom(t *testing.T) {
 	}
 }
 
+// TestCommitIndexNeedsNoRoom checks that a follower without room takes the commit index from an append. It cannot
+// apply its entries without it, so its journal would stay full. It answers only once, or the leader would repeat the
+// append at once.
+func TestCommitIndexNeedsNoRoom(t *testing.T) {
+	w := newWorld(t, 101)
+	w.followLeader(102)
+	term := uint64(5)
+	sendEntry := func(index, commit uint64) (answers int) {
+		m := message(raftpb.MsgApp, 102, 101, term)
+		m.Index, m.Commit = new(index-1), &commit
+		if index > 1 {
+			m.LogTerm = &term
+		}
+		m.Entries = []*raftpb.Entry{{Index: &index, Term: &term, Data: isrCommand([]env.ReplicaID{101, 102})}}
+		w.sent = nil
+		w.step(m)
+		w.run(time.Second)
+		return len(w.takeSent(raftpb.MsgAppResp))
+	}
+	sendEntry(1, 0)
+	w.r.cfg.Accepts = func(int64) (int64, bool) { return 0, true }
+	if answers := sendEntry(2, 2); answers == 0 || w.r.commit != 1 || w.r.lastIndex != 1 {
+		t.Errorf("%d answers, commit index %d, last index %d", answers, w.r.commit, w.r.lastIndex)
+	}
+	if answers := sendEntry(2, 2); answers != 0 {
+		t.Errorf("%d answers to the repeated append", answers)
+	}
+}
+
 // TestInSyncSetWithBytesLeftOver checks the error for an entry that has more bytes than its in-sync
 // set. The error must match isr.ErrMalformed, as for an entry that has too few bytes.
 func TestInSyncSetWithBytesLeftOver(t *testing.T) {
