@@ -307,7 +307,8 @@ func TestCommitIndexNeedsNoRoom(t *testing.T) {
 	term := uint64(5)
 	sendEntry := func(index, commit uint64) (answers int) {
 		m := message(raftpb.MsgApp, 102, 101, term)
-		m.Index, m.Commit = new(index-1), &commit
+		m.Index = new(index - 1)
+		m.Commit = &commit
 		if index > 1 {
 			m.LogTerm = &term
 		}
