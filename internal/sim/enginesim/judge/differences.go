@@ -182,7 +182,7 @@ func (c *Differences) Follow(p *view.Process, g *view.Group, e *env.Event) {
 	case env.EventRecovered:
 		b.stoppedNs = 0
 		b.retained = min(b.retained, e.Index)
-		if b.staged != 0 && b.staged == e.CheckpointIndex() && e.First > b.staged {
+		if b.staged != 0 && e.First == b.staged+1 && e.Last == b.staged {
 			c.installed(p, g, b) // the previous process ended before it reported that
 		}
 	case env.EventRole:

@@ -26,7 +26,6 @@ func TestUnreportedSnapshotEndsAConflict(t *testing.T) {
 		recovered := env.Event{Kind: env.EventRecovered, First: 1, Last: 1}
 		if installed {
 			recovered = env.Event{Kind: env.EventRecovered, Index: 5, First: 6, Last: 5}
-			recovered.SetCheckpointIndex(5)
 		}
 		tell(1, recovered)
 		if got := c.Differences.Conflict(g, c.Hosts[1], c.Hosts[0]); got == installed {
