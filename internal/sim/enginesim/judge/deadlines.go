@@ -45,8 +45,7 @@ var (
 	stepTime = excuse.Declare(excuse.Excuse{
 		Name: "step-time", Oracles: dutyOracles, When: "the task has only just made its last step", For: 5 * time.Second,
 		Plus: "three repetitions of a lost request, the timeout of a snapshot and the time to copy the log, " +
-			"the round trips, syncs and throttling of the snapshots that replicas fetch, " +
-			"or 40 s for the return of a leader",
+			"the round trips and syncs for the snapshots that replicas fetch, or 40 s for the return of a leader",
 	})
 	clusterDisturbed = excuse.Declare(excuse.Excuse{
 		Name: "cluster-disturbed", Oracles: dutyOracles, When: "a fault is in force, or a node does not work", Until: "all nodes work again",
@@ -62,6 +61,11 @@ var (
 	movesQueued = excuse.Declare(excuse.Excuse{
 		Name: "moves-queued", Oracles: []string{OracleDeadlines},
 		When: "as many partitions move as may at a time, so that their steps count for the moves that wait", Until: "fewer move",
+	})
+	snapshotsQueued = excuse.Declare(excuse.Excuse{
+		Name: "snapshots-queued", Oracles: []string{OracleDeadlines, oracleCatchingUp},
+		When:  "a node fetches snapshots, so that their pieces count as steps for its replicas that wait",
+		Until: "no more pieces arrive",
 	})
 	outrunByRetention = excuse.Declare(excuse.Excuse{
 		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
@@ -81,6 +85,8 @@ type Deadlines struct {
 	outrun perMember[uint64]
 	// fetchedNs is when a replica of a group was last seen to fetch a snapshot.
 	fetchedNs perGroup[sim.Time]
+	// fetches has the snapshots that were being fetched at the last look.
+	fetches []snapshotFetch
 	// strayed says that a partition has been led by another node than its preferred one.
 	strayed bool
 }
@@ -117,6 +123,8 @@ type duty struct {
 type watchedDuty struct {
 	dutyName
 	timer timer
+	state uint64        // that of its last step
+	plus  time.Duration // the largest stepTime since then; retention may shrink a log while it is copied
 }
 
 // Look compares the unfinished duties with those of the last call. It objects to one that has made
@@ -152,7 +160,12 @@ func (c *Deadlines) judgeDuty(w *watchedDuty) {
 			w.timer.Reset()
 			return
 		}
-		task.Due, task.Progress, task.PlusNs = true, c.due[i].state, int64(c.stepTime(&w.dutyName))
+		if w.state != c.due[i].state || !w.timer.due {
+			w.state = c.due[i].state
+			w.plus = 0
+		}
+		w.plus = max(w.plus, c.stepTime(&w.dutyName))
+		task = excuse.Task{NowNs: c.Now(), Due: true, Progress: w.state, PlusNs: int64(w.plus)}
 	} else if g := w.group; w.timer.due && g != nil && !g.Deleted && c.found.Excuses(w.oracle, dutyWithoutLeader, g.LeaderHost() == nil) {
 		w.timer.Reset() // without a leader, nobody can tell whether it has finished
 		return
@@ -178,9 +191,9 @@ func (c *Deadlines) stepTime(n *dutyName) time.Duration {
 	case n.oracle == oraclePreferred:
 		return firstReturns
 	case n.group != nil:
-		return step + c.copyTime(n.group) + c.throttledOthers(n.group) + c.fetchWaits(c.steadySince)
+		return step + c.copyTime(n.group) + c.fetchWaits(c.steadySince)
 	case n.what == draining:
-		return step + c.throttledOthers(nil) + c.fetchWaits(c.steadySince)
+		return step + c.fetchWaits(c.steadySince)
 	}
 	return step
 }
@@ -223,7 +236,8 @@ func (c *Deadlines) listUnfinished() {
 				c.add(OracleDeadlines, replacing, g, r.Host.ID, uint64(r.ID))
 			case m.Applied >= g.Leader.Current().Applied || r.AppliedIndex() >= g.Leader.AppliedIndex(): // the first test is cheaper
 			default:
-				d := c.add(oracleCatchingUp, "the replica of group %[1]d on node %[2]v, which is behind its leader,", g, r.Host.ID, sim.Mix(m.Applied, *c.outrun.of(m)))
+				state := sim.Mix(m.Applied, *c.outrun.of(m), c.fetchedBeside(oracleCatchingUp, r))
+				d := c.add(oracleCatchingUp, behind, g, r.Host.ID, state)
 				d.excused = c.found.Excuses(oracleCatchingUp, logRepaired, r.StillDamaged() && r.Host.Status(g.ID).State == engine.StateRepairing)
 			}
 		}
@@ -251,6 +265,8 @@ func (c *Deadlines) noteOutrun(m *view.Member, e *env.Event) {
 }
 
 const (
+	// behind describes the one duty of oracleCatchingUp.
+	behind = "the replica of group %[1]d on node %[2]v, which is behind its leader,"
 	// draining describes the one duty of OracleDeadlines for which the end of a run does not wait.
 	draining = "the draining of node %[2]v"
 	// replacing describes the one duty that too much damage can make impossible while the group has a leader.
@@ -272,7 +288,7 @@ func (c *Deadlines) listChanges() {
 		state := sim.Mix(p.WishVersion, g.Configured)
 		for _, r := range g.Others {
 			if m := r.Current(); m != nil {
-				state = sim.Mix(state, m.Applied, *c.outrun.of(m))
+				state = sim.Mix(state, m.Applied, *c.outrun.of(m), c.fetchedBeside(OracleDeadlines, r))
 			}
 		}
 		d := c.add(OracleDeadlines, "the move of group %[1]d", g, nil, state)

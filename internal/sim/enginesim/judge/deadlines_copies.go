@@ -46,39 +46,42 @@ func (c *Deadlines) throttledCopies() (all sim.Time) {
 	return all
 }
 
-// throttledOthers returns how long the snapshots of other groups than g may hold up a replica if the schedule limits
-// the speed of transfers. A node fetches only a few snapshots at a time, and they share that speed. The result covers
-// the snapshots that were under way since the last fault.
-func (c *Deadlines) throttledOthers(g *view.Group) (all time.Duration) {
-	if c.Schedule.Engine.ShipBytesPerSecond == 0 {
-		return 0
-	}
-	for _, o := range c.Groups {
-		if o != g && c.fetchedSince(o, c.steadySince) {
-			all += c.copyTime(o)
-		}
-	}
-	return all
+// snapshotFetch is a snapshot that a replica is fetching.
+type snapshotFetch struct {
+	replica *view.Replica
+	bytes   int64 // the size of the group's files on the replica's disk, which include the fetched ones
 }
 
-// fetchedSince reports whether a replica of a group was seen to fetch a snapshot since the given time.
-func (c *Deadlines) fetchedSince(g *view.Group, since sim.Time) bool {
-	fetched := *c.fetchedNs.of(g)
-	return fetched != 0 && fetched >= since
-}
-
-// noteFetches notes the groups in which a replica that is behind has the manifest of a snapshot on its disk.
+// noteFetches notes the replicas that are behind and have the manifest of a snapshot on their disk.
 func (c *Deadlines) noteFetches() {
+	c.fetches = c.fetches[:0]
 	for _, g := range c.Groups {
 		if g.Deleted || g.Unreplicated != nil || g.LeaderHost() == nil {
 			continue
 		}
 		eachMember(g, func(m *view.Member) {
-			if m.Applied < g.Leader.Current().Applied && m.Replica.Host.Disk().Size(groupDir(g)+"/"+ship.Prefix+"manifest") > 0 {
+			disk := m.Replica.Host.Disk()
+			if m.Applied < g.Leader.Current().Applied && disk.Size(groupDir(g)+"/"+ship.Prefix+"manifest") > 0 {
 				*c.fetchedNs.of(g) = c.Now()
+				c.fetches = append(c.fetches, snapshotFetch{m.Replica, disk.SizeOf(groupDir(g))})
 			}
 		})
 	}
+}
+
+// fetchedBeside returns a number that changes while the node of a replica fetches the snapshots of other groups. A node
+// fetches only a few at a time, so the replica may have to wait for them.
+func (c *Deadlines) fetchedBeside(oracle string, r *view.Replica) uint64 {
+	bytes := int64(0)
+	for _, f := range c.fetches {
+		if f.replica != r && f.replica.Host == r.Host {
+			bytes += f.bytes
+		}
+	}
+	if !c.found.Excuses(oracle, snapshotsQueued, bytes > 0) {
+		return 0
+	}
+	return uint64(bytes)
 }
 
 // fetchWaits returns how long replicas may wait for answers and for their disks while they fetch the snapshots that
@@ -95,7 +98,7 @@ func (c *Deadlines) fetchWaits(since sim.Time) time.Duration {
 	allNs := int64(0)
 	for _, g := range c.Groups {
 		h := sender(g)
-		if !c.fetchedSince(g, since) || h == nil {
+		if fetched := *c.fetchedNs.of(g); fetched == 0 || fetched < since || h == nil {
 			continue
 		}
 		dir := groupDir(g) + "/"
