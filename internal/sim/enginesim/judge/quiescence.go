@@ -124,6 +124,14 @@ func (c *Quiescence) forgetful(g *view.Group, follower *view.Member) *view.Host 
 // are quiescent.
 const settledAfter = sim.Time(500 * time.Millisecond)
 
+// expires is called when the leader of a group decides to delete old records. Retention may wake a group every second,
+// so a group that is quiescent now counts as quiescent, even if less than settledAfter has passed.
+func (c *Quiescence) expires(g *view.Group) {
+	if g.QuietNs > 0 {
+		*c.restedNs.of(g) = c.Now()
+	}
+}
+
 // restless returns a message about a group that has not become quiescent since all nodes were
 // healed. It returns "" if there is none. It ignores groups that the cluster itself uses all the
 // time. These include a group that has lost too many machines for its min ISR, because its leader repeats the
