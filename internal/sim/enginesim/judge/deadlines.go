@@ -64,8 +64,8 @@ var (
 	})
 	snapshotsQueued = excuse.Declare(excuse.Excuse{
 		Name: "snapshots-queued", Oracles: []string{OracleDeadlines, oracleCatchingUp},
-		When:  "a node fetches snapshots, so that their pieces count as steps for its replicas that wait",
-		Until: "no more pieces arrive",
+		When:  "a node has refused a snapshot because it fetches others, whose new pieces then count as steps",
+		Until: "the waiting replica applies an entry or a snapshot",
 	})
 	outrunByRetention = excuse.Declare(excuse.Excuse{
 		Name: "outrun-by-retention", Oracles: []string{OracleDeadlines, oracleCatchingUp},
@@ -85,8 +85,9 @@ type Deadlines struct {
 	outrun perMember[uint64]
 	// fetchedNs is when a replica of a group was last seen to fetch a snapshot.
 	fetchedNs perGroup[sim.Time]
-	// fetches has the snapshots that were being fetched at the last look.
-	fetches []snapshotFetch
+	fetches   perMember[snapshotFetch]
+	// pieceNs is when a node was last seen to have fetched new pieces of a snapshot.
+	pieceNs perProcess[sim.Time]
 	// strayed says that a partition has been led by another node than its preferred one.
 	strayed bool
 }
@@ -236,7 +237,7 @@ func (c *Deadlines) listUnfinished() {
 				c.add(OracleDeadlines, replacing, g, r.Host.ID, uint64(r.ID))
 			case m.Applied >= g.Leader.Current().Applied || r.AppliedIndex() >= g.Leader.AppliedIndex(): // the first test is cheaper
 			default:
-				state := sim.Mix(m.Applied, *c.outrun.of(m), c.fetchedBeside(oracleCatchingUp, r))
+				state := sim.Mix(m.Applied, *c.outrun.of(m), c.fetchSteps(oracleCatchingUp, m))
 				d := c.add(oracleCatchingUp, behind, g, r.Host.ID, state)
 				d.excused = c.found.Excuses(oracleCatchingUp, logRepaired, r.StillDamaged() && r.Host.Status(g.ID).State == engine.StateRepairing)
 			}
@@ -288,7 +289,7 @@ func (c *Deadlines) listChanges() {
 		state := sim.Mix(p.WishVersion, g.Configured)
 		for _, r := range g.Others {
 			if m := r.Current(); m != nil {
-				state = sim.Mix(state, m.Applied, *c.outrun.of(m), c.fetchedBeside(OracleDeadlines, r))
+				state = sim.Mix(state, m.Applied, *c.outrun.of(m), c.fetchSteps(OracleDeadlines, m))
 			}
 		}
 		d := c.add(OracleDeadlines, "the move of group %[1]d", g, nil, state)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/sim"
@@ -46,42 +47,57 @@ func (c *Deadlines) throttledCopies() (all sim.Time) {
 	return all
 }
 
-// snapshotFetch is a snapshot that a replica is fetching.
+// snapshotFetch is how far a replica has got with a snapshot since it last applied an entry.
 type snapshotFetch struct {
-	replica *view.Replica
-	bytes   int64 // the size of the group's files on the replica's disk, which include the fetched ones
+	applied uint64
+	bytes   int64 // the largest size of the group's files on its disk; fetching the same files again does not raise it
+	refused bool  // its node was busy with other snapshots
 }
 
-// noteFetches notes the replicas that are behind and have the manifest of a snapshot on their disk.
+func (c *Deadlines) fetchOf(m *view.Member) *snapshotFetch {
+	f := c.fetches.of(m)
+	if f.applied != m.Applied {
+		*f = snapshotFetch{applied: m.Applied}
+	}
+	return f
+}
+
+// noteFetches looks at the replicas that are behind and have the manifest of a snapshot on their disk.
 func (c *Deadlines) noteFetches() {
-	c.fetches = c.fetches[:0]
 	for _, g := range c.Groups {
 		if g.Deleted || g.Unreplicated != nil || g.LeaderHost() == nil {
 			continue
 		}
 		eachMember(g, func(m *view.Member) {
 			disk := m.Replica.Host.Disk()
-			if m.Applied < g.Leader.Current().Applied && disk.Size(groupDir(g)+"/"+ship.Prefix+"manifest") > 0 {
-				*c.fetchedNs.of(g) = c.Now()
-				c.fetches = append(c.fetches, snapshotFetch{m.Replica, disk.SizeOf(groupDir(g))})
+			if m.Applied >= g.Leader.Current().Applied || disk.Size(groupDir(g)+"/"+ship.Prefix+"manifest") <= 0 {
+				return
+			}
+			*c.fetchedNs.of(g) = c.Now()
+			f := c.fetchOf(m)
+			if bytes := disk.SizeOf(groupDir(g)); bytes > f.bytes {
+				f.bytes = bytes
+				*c.pieceNs.of(m.Host.Process) = c.Now()
 			}
 		})
 	}
 }
 
-// fetchedBeside returns a number that changes while the node of a replica fetches the snapshots of other groups. A node
-// fetches only a few at a time, so the replica may have to wait for them.
-func (c *Deadlines) fetchedBeside(oracle string, r *view.Replica) uint64 {
-	bytes := int64(0)
-	for _, f := range c.fetches {
-		if f.replica != r && f.replica.Host == r.Host {
-			bytes += f.bytes
-		}
+// noteRefusal is called when a replica could not fetch a snapshot.
+func (c *Deadlines) noteRefusal(m *view.Member, e *env.Event) {
+	if strings.Contains(e.Text, ship.ErrBusy.Error()) {
+		c.fetchOf(m).refused = true
 	}
-	if !c.found.Excuses(oracle, snapshotsQueued, bytes > 0) {
-		return 0
+}
+
+// fetchSteps returns a number that changes when a replica gets new pieces of a snapshot. A node fetches only a few
+// snapshots at a time, so for a replica that has to wait for its turn, the pieces of the others count, too.
+func (c *Deadlines) fetchSteps(oracle string, m *view.Member) uint64 {
+	f := c.fetchOf(m)
+	if c.found.Excuses(oracle, snapshotsQueued, f.refused) {
+		return uint64(*c.pieceNs.of(m.Host.Process))
 	}
-	return uint64(bytes)
+	return uint64(f.bytes)
 }
 
 // fetchWaits returns how long replicas may wait for answers and for their disks while they fetch the snapshots that

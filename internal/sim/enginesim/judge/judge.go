@@ -141,6 +141,7 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Jobs.noteCompacted(m)
 	case e.Kind == env.EventSnapshotFailed:
 		c.Deadlines.noteOutrun(m, e)
+		c.Deadlines.noteRefusal(m, e)
 	default:
 		c.Jobs.noteSaved(m, e)
 	}
@@ -164,7 +165,7 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 		}
 	case env.EventRetention:
 		c.Retention.expires(p, c.Groups[e.Group-1], e)
-		c.Quiescence.expires(c.Groups[e.Group-1])
+		c.Quiescence.expires(c.Groups[e.Group-1], e)
 		c.Jobs.noteDone(p, c.Groups[e.Group-1], retentionJob)
 	case env.EventTrim:
 		c.Logs.trimmed(c.Groups[e.Group-1], e)
