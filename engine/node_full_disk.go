@@ -53,14 +53,10 @@ func (p *partition) slowDisk() bool { return p.admits(journal.NewRecords, 0) == 
 // roomFor returns how many bytes of a leader's append this node has room for, and whether these bytes may contain records.
 // The result is -1 if it does not even accept an empty entry.
 func (p *partition) roomFor(bytes int64) (room int64, records bool) {
-	why := p.admits(journal.ProposedRecords, bytes)
-	if why == journal.Admitted {
+	// A small journal may never have room for the whole append. It can make room for one file, which holds any entry.
+	bytes = min(bytes, max(p.node.journal.Room(), p.node.cfg.Journal.FileBytes))
+	if p.admits(journal.ProposedRecords, bytes) == journal.Admitted {
 		return bytes, true
-	}
-	// The journal may never have room for the whole append, but the part that fits lets the replica make progress.
-	if part := p.node.journal.Room(); why == journal.AtLimit && journal.SmallBytes < part && part < bytes &&
-		p.admits(journal.ProposedRecords, part) == journal.Admitted {
-		return part, true
 	}
 	if p.admits(journal.Control, journal.SmallBytes) == journal.Admitted {
 		return journal.SmallBytes, false

@@ -162,8 +162,8 @@ type Config struct {
 	// is nil, there are no such commands.
 	Fills func(command []byte) bool
 	// MaxMessageBytes limits the total size of the entries in an append message, but a single entry
-	// may be larger. A follower that lacks room for a whole message takes only its first entries, and
-	// the leader sends the others again. So the size should be small compared with the journal.
+	// may be larger. A follower may take only the first entries of a message (see Accepts), and the
+	// leader sends the others again. So the size should be small compared with the journal.
 	MaxMessageBytes int64
 	// Recycle is called with the buffer of a command that was passed to Propose, as soon as nothing
 	// refers to the buffer any more. Some buffers are left to the garbage collector instead, for
