@@ -321,3 +321,33 @@ func TestALongFileDoesNotKeepAppendsOut(t *testing.T) {
 		}
 	}
 }
+
+// The entries for which a long spare is made may be applied before it is ready. They are not moved then, so the spare
+// would release nothing, and would take the slots that the journal needs for its next file.
+func TestALongSpareIsNotUsedInVain(t *testing.T) {
+	n := newNode(t, 1, tightConfig(), 2)
+	n.open()
+	hasLongSpare := func() bool {
+		for name, file := range n.disk.names {
+			if strings.Contains(name, "spare") && int64(len(file.cache)) > n.cfg.FileBytes {
+				return true
+			}
+		}
+		return false
+	}
+	last := uint64(0)
+	for !hasLongSpare() {
+		if last++; last > 100 {
+			t.Fatal("no long spare was made")
+		}
+		done := false
+		n.j.Append(1, journal.HardState{Term: 1}, span(last, last, 1, strings.Repeat("w", large)), func() { done = true })
+		n.run(func() bool { return done || hasLongSpare() })
+	}
+	n.j.Append(1, journal.HardState{Term: 1, Commit: last - 1}, nil, func() {})
+	n.j.View(1).SetApplied(last - 1)
+	n.settle()
+	if over := n.excess(); over > 0 {
+		t.Errorf("the journal exceeds its limit by %d bytes", over)
+	}
+}
