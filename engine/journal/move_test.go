@@ -341,7 +341,8 @@ func TestALongSpareIsNotUsedInVain(t *testing.T) {
 			t.Fatal("no long spare was made")
 		}
 		done := false
-		n.j.Append(1, journal.HardState{Term: 1}, span(last, last, 1, strings.Repeat("w", large)), func() { done = true })
+		entry := span(last, last, 1, strings.Repeat("w", large))
+		n.j.Append(1, journal.HardState{Term: 1}, entry, func() { done = true })
 		n.run(func() bool { return done || hasLongSpare() })
 	}
 	n.j.Append(1, journal.HardState{Term: 1, Commit: last - 1}, nil, func() {})
