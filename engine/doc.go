@@ -269,8 +269,8 @@
 //   - Reads go on.
 //   - Produce requests get KAFKA_STORAGE_ERROR. A leader that has room gives the same answer while
 //     the voters with room are too few for a majority.
-//   - A follower accepts as much of an append as it has room for. An entry that does not fit is
-//     refused as a whole, so nothing is half-written.
+//   - A follower accepts the records of an append only if they all fit, or a journal file's worth of
+//     them. An entry that does not fit is refused as a whole, so nothing is half-written.
 //   - Some room in the journal is reserved for entries that keep a group alive and let it make
 //     checkpoints. Records do not use this room.
 //   - Consumer groups go on and transactions end, until they have used up a reserve in the journal

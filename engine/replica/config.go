@@ -153,9 +153,8 @@ type Config struct {
 	SlowDisk func() bool
 	// Accepts is called before a follower appends entries. The parameter `bytes` is the total size
 	// of the entries. The result `room` is how many of these bytes fit, or -1 if not even an empty
-	// entry does. If the result `records` is
-	// false, the disk is full, and the follower must not append records. The remaining space is
-	// reserved for entries that free space.
+	// entry does. If the result `records` is false, the disk or the journal lacks room, and the
+	// follower must not append records. The remaining space is reserved for entries that free space.
 	Accepts func(bytes int64) (room int64, records bool)
 	// Fills reports whether clients could fill the disk with commands like this one, for example
 	// with batches of records. A follower may refuse such commands while its disk is full. If Fills

@@ -207,8 +207,8 @@
 //   - Term and vote survive the installation of a snapshot, even if a crash interrupts it. Oracle:
 //     recovered-state.
 //   - While the disk is full, only small proposals that make room are accepted. Appends are cut to
-//     the available room, which is at least SmallAppendBytes; raft sends the rest again. A follower
-//     without any room still learns which of its entries are committed. Oracle: convergence.
+//     the room that Config.Accepts reports; raft sends the rest again. An append that is cut to
+//     nothing can still commit the entries before it. Oracle: convergence.
 //
 // # Limits and known gaps
 //
