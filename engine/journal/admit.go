@@ -92,9 +92,17 @@ func (j *Journal) Admit(c Class, bytes int64, n Neighbours) Refusal {
 		why = j.room(n).admit(c, bytes)
 	}
 	if why == AtLimit {
-		j.space.refused = max(j.space.refused, bytes, 1)
+		j.awaitRoom(bytes)
 	}
 	return why
+}
+
+// awaitRoom is called when entries of this length do not fit within the journal's limit.
+func (j *Journal) awaitRoom(bytes int64) {
+	if j.space.refused == 0 {
+		j.space.refusedSince = j.env.Clock.Monotonic()
+	}
+	j.space.refused = max(j.space.refused, bytes, 1)
 }
 
 // Room returns approximately how many bytes of records the journal can still take before it reaches its limit. Files that
@@ -165,7 +173,7 @@ func (j *Journal) Takes(bytes int64) bool {
 	if j.measure(); !j.writer.waits && max(bytes, 1) <= j.Room() {
 		return true
 	}
-	j.space.refused = max(j.space.refused, bytes, 1)
+	j.awaitRoom(bytes)
 	j.ReleaseSurplus()
 	return false
 }

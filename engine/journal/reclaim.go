@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -133,10 +134,22 @@ type space struct {
 	laggardFiles int   // groups should need only this many of the newest files; set by Laggards
 
 	surplusFrom uint64 // the oldest file when ReleaseSurplus last began a new one
+
+	refusedSince time.Duration // since when `refused` is not 0
 }
 
 // lacksRoom reports whether somebody waits until the journal has released files.
 func (j *Journal) lacksRoom() bool { return j.space.refused > 0 || j.writer.lacksFile }
+
+// commitPatience is how long refused entries wait before the journal exceeds its limit to move uncommitted ones. These
+// are usually committed much sooner, and then need no move.
+const commitPatience = time.Second
+
+// cannotWait reports whether somebody needs room so urgently that a move may exceed the limit.
+func (j *Journal) cannotWait() bool {
+	waited := j.env.Clock.Monotonic() - j.space.refusedSince
+	return j.writer.lacksFile || (j.space.refused > 0 && waited >= commitPatience)
+}
 
 // measure computes space.needed anew. The current file is always included.
 func (j *Journal) measure() {

@@ -193,8 +193,8 @@ func (j *Journal) wantLongSpare(size int64) {
 }
 
 // makeLongSpare creates the spare that wantLongSpare has asked for. If the account lacks the slots, it removes an ordinary
-// spare instead, and has to be called again. If that is not enough and somebody waits for room, it exceeds the limit, because
-// the journal might otherwise wait for ever. A lack of room on the disk is no error.
+// spare instead, and has to be called again. If that is not enough and somebody cannot wait, it exceeds the limit,
+// because the journal might otherwise wait for ever. A lack of room on the disk is no error.
 func (j *Journal) makeLongSpare(t *env.Task) error {
 	s := &j.spares
 	if !j.account.fits(s.longBytes) {
@@ -203,13 +203,14 @@ func (j *Journal) makeLongSpare(t *env.Task) error {
 			return nil
 		}
 	}
-	if last := len(s.ready) - 1; last >= 0 && !j.account.fits(s.longBytes) && (j.lacksRoom() || j.bytesFrom(0)+s.longBytes <= j.account.limitBytes) {
+	makesRoom := j.cannotWait() || j.bytesFrom(0)+s.longBytes <= j.account.limitBytes
+	if last := len(s.ready) - 1; last >= 0 && !j.account.fits(s.longBytes) && makesRoom {
 		f := s.ready[last]
 		s.ready = s.ready[:last]
 		return j.remove(t, f)
 	}
 	defer func() { s.longBytes = 0 }()
-	if !j.account.fits(s.longBytes) && (len(s.retired)+len(s.inHand) > 0 || !j.lacksRoom()) {
+	if !j.account.fits(s.longBytes) && (len(s.retired)+len(s.inHand) > 0 || !j.cannotWait()) {
 		return nil
 	}
 	f, err := j.makeSpare(t, s.longBytes)
