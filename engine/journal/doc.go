@@ -411,7 +411,7 @@
 //   - A move needs room for two copies of the entries. If uncommitted entries take more than about a third
 //     of the limit, the journal exceeds it during the move, because it might otherwise wait for ever. The
 //     engine's default of PendingBytes keeps them near that third in the smallest journals, and below it in others.
-//     Fewer suffice if they arrive when the journal is almost full, and stay uncommitted for a second.
+//     Fewer suffice if the journal is almost full, and has lacked room for a second, or the writer lacks a file.
 //   - The zeros between the records and the end of a batch have no checksum. They are never read.
 //   - Both directories of a small batch may be in the same sector. If that sector is lost, every
 //     group is fenced.
