@@ -220,6 +220,46 @@ func TestUncommittedEntriesThatGrowCanStillBeMoved(t *testing.T) {
 	}
 }
 
+// TestRecoveryCountsTheUncommittedEntriesOfTheLastFile crashes until the files of the recoveries have filled the
+// journal. The uncommitted entries of the first file alone can be moved into one slot. Together with those of the file
+// before the crash they need two, which the recovery must leave free.
+func TestRecoveryCountsTheUncommittedEntriesOfTheLastFile(t *testing.T) {
+	for crashes := 4; crashes <= 11; crashes++ {
+		n := newNode(t, 1, tightConfig(), 2)
+		n.open()
+		n.guardLimit(nil)
+		n.j.Laggards(3)
+		n.appendAdmitted(2, 4)
+		last := uint64(0)
+		commit := func(entries int) {
+			for ; entries > 0 && *n.appendsNow(1, last+1, large); entries-- {
+				last++
+				n.j.Append(1, journal.HardState{Term: 1, Commit: last}, nil, nil)
+				n.j.View(1).SetApplied(last)
+			}
+		}
+		for left := crashes; left > 0; left-- {
+			commit(3)
+			if left <= 2 {
+				n.appendsNow(2, n.j.Group(2).Last+1, large)
+			}
+			n.settle()
+			n.crash(-1)
+			n.guardLimit(nil)
+			n.open()
+			n.j.Laggards(3)
+			n.j.View(1).SetApplied(last)
+		}
+		n.j.Checkpointed(1, 1, last, 1)
+		commit(8)
+		n.now += 5 * time.Second
+		n.j.ReleaseSurplus()
+		if n.settle(); n.j.Stats().QueueLength > 0 {
+			t.Errorf("%d crashes: %+v", crashes, n.j.Stats())
+		}
+	}
+}
+
 // appendAdmitted appends up to `count` entries to a group, until the journal refuses one. It returns the last index.
 func (n *node) appendAdmitted(g env.GroupID, count uint64) (last uint64) {
 	last = n.j.Group(g).Last
