@@ -165,7 +165,7 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 		}
 	case env.EventRetention:
 		c.Retention.expires(p, c.Groups[e.Group-1], e)
-		c.Quiescence.expires(c.Groups[e.Group-1], e)
+		c.Recovery.expires(c.Groups[e.Group-1], e)
 		c.Jobs.noteDone(p, c.Groups[e.Group-1], retentionJob)
 	case env.EventTrim:
 		c.Logs.trimmed(c.Groups[e.Group-1], e)

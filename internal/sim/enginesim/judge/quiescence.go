@@ -34,11 +34,6 @@ var (
 		Name: "cannot-wake", Oracles: []string{OracleQuiescence},
 		When: "the node or disk of the replica that has to wake does not work, or faults delay the group of a quiescent leader", Until: "the fault ends",
 	})
-	retentionGoesOn = excuse.Declare(excuse.Excuse{
-		Name: "retention-goes-on", Oracles: []string{checker.Convergence},
-		When:  "retention still deletes records of a group after half of the time for recovery, which keeps it awake",
-		Until: excuse.EndOfRun,
-	})
 	// slowToRest is needed because a group that woke several times without need may take 16 times IdleNs to rest.
 	slowToRest = excuse.Declare(excuse.Excuse{
 		Name: "slow-to-rest", Oracles: []string{checker.Convergence},
@@ -53,8 +48,6 @@ type Quiescence struct {
 	neglect perMember[timer]
 	// restedNs is the last time when all replicas of a group had been quiescent for settledAfter, or 0.
 	restedNs perGroup[sim.Time]
-	// expired is the highest log start offset that retention has proposed.
-	expired perGroup[int64]
 }
 
 // judgeQuiescence reports a violation if a replica of the group stays quiescent for too long although it
@@ -130,17 +123,6 @@ func (c *Quiescence) forgetful(g *view.Group, follower *view.Member) *view.Host 
 // this time, the leader may still wake the group, because not all followers have confirmed that they
 // are quiescent.
 const settledAfter = sim.Time(500 * time.Millisecond)
-
-// expires is called when the leader of a group decides to delete old records. That wakes the group, and may go on for
-// as long as the load has lasted. The run does not wait for a group in which it goes on for too long.
-func (c *Quiescence) expires(g *view.Group, e *env.Event) {
-	expired := c.expired.of(g)
-	goesOn := e.Offset > *expired && c.Healed() && c.WholeCore() && c.Now()-c.WholeNs() > c.Schedule.HealNs/2
-	*expired = max(*expired, e.Offset)
-	if c.Schedule.Engine.IdleNs > 0 && c.found.Excuses(checker.Convergence, retentionGoesOn, goesOn) {
-		*c.restedNs.of(g) = c.Now()
-	}
-}
 
 // restless returns a message about a group that has not become quiescent since all nodes were
 // healed. It returns "" if there is none. It ignores groups that the cluster itself uses all the

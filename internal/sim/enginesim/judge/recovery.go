@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
@@ -21,6 +22,9 @@ type Recovery struct {
 
 	// copying has the time for throttled copies of the logs, as they were when a wait began.
 	copying struct{ begun, atFirst sim.Time }
+
+	expired   perGroup[int64] // the highest log start offset that retention has proposed
+	expiredNs sim.Time        // when that last rose in any group
 }
 
 // Down describes a healed node that does not serve, or returns "". The other methods need nodes that serve.
@@ -79,8 +83,8 @@ func (c *Recovery) Unfinished() string {
 }
 
 // SettledBy is like RecoveredBy, but adds the time for copies if the schedule limits their speed, and for the
-// round trips and syncs of the snapshots that replicas have fetched since. No replica can copy a log that has a lost
-// batch, so the time begins again when retention has deleted the last such batch.
+// round trips and syncs of the snapshots that replicas have fetched since, and for retention that goes on. No replica
+// can copy a log that has a lost batch, so the time begins again when retention has deleted the last such batch.
 func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	if c.Schedule.Beyond && (c.Now()-c.lookedNs >= sim.Time(time.Second) || c.Now() >= c.RecoveredBy(begun)) {
 		c.lookForLostBatches()
@@ -95,9 +99,23 @@ func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
 		copies := max(c.copying.atFirst, c.Deadlines.throttledCopies()) + sim.Time(c.Deadlines.fetchWaits(begun))
-		deadline = begun + recoveryTime.Limit(deadline-begun+copies)
+		deadline = begun + recoveryTime.Limit(c.afterRetention(deadline+copies)-begun)
 	}
 	return deadline
+}
+
+// expires is called when the leader of a group decides to delete old records.
+func (c *Recovery) expires(g *view.Group, e *env.Event) {
+	if expired := c.expired.of(g); e.Offset > *expired {
+		*expired, c.expiredNs = e.Offset, c.Now()
+	}
+}
+
+// afterRetention postpones a deadline, so that half of the time for recovery is left after retention has last deleted
+// records. Each deletion wakes a group, is replicated and leaves files to be removed, so the cluster may not be quiet
+// in between. Records expire at the pace at which they were written, so that takes at most as long as the load did.
+func (c *Recovery) afterRetention(deadline sim.Time) sim.Time {
+	return max(deadline, min(c.expiredNs, deadline+c.HealedNs())+c.Schedule.HealNs/2)
 }
 
 // Settled is called when the healed nodes have recovered. The wait for that has begun at the given time. It would have

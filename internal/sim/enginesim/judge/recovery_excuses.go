@@ -30,7 +30,9 @@ var (
 		},
 		When: "the faults, or the last step after them, have only just ended, or the last batch that no disk had " +
 			"whole was only just deleted",
-		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and copies that the schedule slows down, and the round trips and syncs for the snapshots that replicas fetch",
+		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and " +
+			"copies that the schedule slows down, the round trips and syncs for the snapshots that replicas fetch, " +
+			"and half of healNs after retention has last deleted records",
 	})
 )
 
