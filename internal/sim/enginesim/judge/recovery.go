@@ -25,6 +25,8 @@ type Recovery struct {
 
 	expired   perGroup[int64] // the highest log start offset that retention has proposed
 	expiredNs sim.Time        // when that last rose in any group
+
+	recoveredNs sim.Time // when Unfinished was last called
 }
 
 // Down describes a healed node that does not serve, or returns "". The other methods need nodes that serve.
@@ -68,6 +70,7 @@ func (c *Recovery) Unsettled() string {
 
 // Unfinished returns what nodes that have recovered and answered all clients must still do, or "".
 func (c *Recovery) Unfinished() string {
+	c.recoveredNs = c.Now()
 	// The check `restless` is cheap, and is usually the last one to pass. It comes before the two
 	// expensive checks below, so that these run only after `restless` has passed.
 	if problem := c.Quiescence.restless(); problem != "" {
@@ -82,9 +85,9 @@ func (c *Recovery) Unfinished() string {
 	return c.UnusedFile()
 }
 
-// SettledBy is like RecoveredBy, but adds the time for copies if the schedule limits their speed, and for the
-// round trips and syncs of the snapshots that replicas have fetched since, and for retention that goes on. No replica
-// can copy a log that has a lost batch, so the time begins again when retention has deleted the last such batch.
+// SettledBy is like RecoveredBy, but adds time for three things: copies whose speed the schedule limits, the round
+// trips and syncs of the snapshots that replicas have fetched since, and retention that still deletes records. No
+// replica can copy a log that has a lost batch, so the time begins again when retention has deleted the last one.
 func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	if c.Schedule.Beyond && (c.Now()-c.lookedNs >= sim.Time(time.Second) || c.Now() >= c.RecoveredBy(begun)) {
 		c.lookForLostBatches()
@@ -99,7 +102,7 @@ func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
 		copies := max(c.copying.atFirst, c.Deadlines.throttledCopies()) + sim.Time(c.Deadlines.fetchWaits(begun))
-		deadline = begun + recoveryTime.Limit(c.afterRetention(deadline+copies)-begun)
+		deadline = begun + recoveryTime.Limit(c.afterRetention(begun, deadline+copies)-begun)
 	}
 	return deadline
 }
@@ -107,14 +110,21 @@ func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 // expires is called when the leader of a group decides to delete old records.
 func (c *Recovery) expires(g *view.Group, e *env.Event) {
 	if expired := c.expired.of(g); e.Offset > *expired {
-		*expired, c.expiredNs = e.Offset, c.Now()
+		*expired = e.Offset
+		c.expiredNs = c.Now()
 	}
 }
 
-// afterRetention postpones a deadline, so that half of the time for recovery is left after retention has last deleted
-// records. Each deletion wakes a group, is replicated and leaves files to be removed, so the cluster may not be quiet
-// in between. Records expire at the pace at which they were written, so that takes at most as long as the load did.
-func (c *Recovery) afterRetention(deadline sim.Time) sim.Time {
+// afterRetention postpones the deadline of a wait, so that half of the time for recovery is left after retention has
+// last decided to delete records. Each deletion wakes a group, is replicated and leaves files to be removed, so the
+// cluster may not be quiet in between. But it must have recovered in all other respects at some moment.
+//
+// Records expire at the pace at which they were written, so the deletions last no longer than the load. This limits
+// the delay.
+func (c *Recovery) afterRetention(begun, deadline sim.Time) sim.Time {
+	if c.recoveredNs < begun {
+		return deadline
+	}
 	return max(deadline, min(c.expiredNs, deadline+c.HealedNs())+c.Schedule.HealNs/2)
 }
 
