@@ -133,21 +133,29 @@ func TestAStuckFollowerDoesNotKeepTheTurnToCatchUp(t *testing.T) {
 	}
 }
 
+// The append of a turn is sent when the follower answers a heartbeat, so each lost answer moves it to a later round.
 func TestALostAppendDoesNotWasteATurnToCatchUp(t *testing.T) {
-	w := awake(t, 1)
-	w.startWithOneLeader()
-	var sent []int64 // the first append, the one of the turn, and its repetition
-	w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
-		if to != 3 || m.Group != 1 || len(m.Raft.GetEntries()) == 0 {
-			return false
+	for lostAnswers := range 5 {
+		w := awake(t, 1)
+		w.startWithOneLeader()
+		var sent []int64 // the first append, the one of the turn, and its repetition
+		answers := 0
+		w.loseIf(func(from, to env.NodeID, m wire.Message) bool {
+			if from == 3 && m.Group == 1 && m.Raft.GetType() == raftpb.MsgHeartbeatResp {
+				answers++
+				return answers <= lostAnswers
+			}
+			if to != 3 || m.Group != 1 || len(m.Raft.GetEntries()) == 0 {
+				return false
+			}
+			sent = append(sent, w.k.Now())
+			return len(sent) < 3
+		})
+		w.produce("t", 0, "x")
+		w.until(func() bool { return len(sent) >= 3 }, "third append")
+		if waited := time.Duration(sent[2] - sent[1]); waited > 400*time.Millisecond {
+			t.Errorf("%d lost answers: the append is repeated after %v", lostAnswers, waited)
 		}
-		sent = append(sent, w.k.Now())
-		return len(sent) < 3
-	})
-	w.produce("t", 0, "x")
-	w.until(func() bool { return len(sent) >= 3 }, "third append")
-	if waited := time.Duration(sent[2] - sent[1]); waited > 400*time.Millisecond {
-		t.Errorf("the append is repeated after %v", waited)
 	}
 }
 

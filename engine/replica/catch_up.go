@@ -31,6 +31,7 @@ type catchUp struct {
 	ticket       uint64 // its place in the queue for a turn; 0 if it does not wait
 	target       uint64 // the index at which its turn ends; 0 if it is not its turn
 	sent         bool   // entries were sent since its last progress
+	sentTicks    int    // how long ago the first of them were sent
 }
 
 // endTurn lets the follower ask for a new turn, in which the entries are sent again. A follower that falls silent needs
@@ -94,7 +95,8 @@ func (r *Replica) reviewCatchUp(f *sharedFollower, peer *sharedPeer) {
 	// Raft may have had to wait for a read from the journal. Or the entries or their acknowledgement were lost. They
 	// are repeated only once in a turn, because the follower may just be slow.
 	patience := r.cfg.ElectionTicks / 2
-	if !c.sent || (c.stalledTicks >= patience && c.stalledTicks < patience+r.roundTicks()) {
+	c.sentTicks += r.roundTicks()
+	if !c.sent || (c.sentTicks >= patience && c.sentTicks < patience+r.roundTicks()) {
 		r.transmit(peer.node, raftHeartbeat(r.heartbeatTo(f.id)))
 	}
 }
@@ -122,6 +124,9 @@ func (s *sharing) dropsAppend(m *raftpb.Message) bool {
 	if f == nil {
 		return false
 	}
-	f.sent = f.sent || len(m.Entries) > 0
+	if !f.sent && len(m.Entries) > 0 {
+		f.sent = true
+		f.sentTicks = 0
+	}
 	return f.rejected
 }
