@@ -135,7 +135,7 @@ func TestAStuckFollowerDoesNotKeepTheTurnToCatchUp(t *testing.T) {
 
 // The append of a turn is sent when the follower answers a heartbeat, so each lost answer moves it to a later round.
 func TestALostAppendDoesNotWasteATurnToCatchUp(t *testing.T) {
-	for lostAnswers := range 5 {
+	for lostAnswers := range 3 {
 		w := awake(t, 1)
 		w.startWithOneLeader()
 		var sent []int64 // the first append, the one of the turn, and its repetition

@@ -31,7 +31,7 @@ type catchUp struct {
 	ticket       uint64 // its place in the queue for a turn; 0 if it does not wait
 	target       uint64 // the index at which its turn ends; 0 if it is not its turn
 	sent         bool   // entries were sent since its last progress
-	sentTicks    int    // how long ago the first of them were sent
+	sentTicks    int    // since `sent` became true; counted only in its turn
 }
 
 // endTurn lets the follower ask for a new turn, in which the entries are sent again. A follower that falls silent needs
@@ -93,7 +93,7 @@ func (r *Replica) reviewCatchUp(f *sharedFollower, peer *sharedPeer) {
 	}
 	peer.catchUps.nextBytes += cost
 	// Raft may have had to wait for a read from the journal. Or the entries or their acknowledgement were lost. They
-	// are repeated only once in a turn, because the follower may just be slow.
+	// are repeated only once, half an election timeout after they were sent, because the follower may just be slow.
 	patience := r.cfg.ElectionTicks / 2
 	c.sentTicks += r.roundTicks()
 	if !c.sent || (c.sentTicks >= patience && c.sentTicks < patience+r.roundTicks()) {

@@ -26,7 +26,7 @@ type Recovery struct {
 	expired   perGroup[int64] // the highest log start offset that retention has proposed
 	expiredNs sim.Time        // when that last rose in any group
 
-	recoveredNs sim.Time // when Unfinished was last called
+	recoveredNs sim.Time // when the nodes were last seen to have recovered and answered all clients
 }
 
 // Down describes a healed node that does not serve, or returns "". The other methods need nodes that serve.
@@ -68,7 +68,8 @@ func (c *Recovery) Unsettled() string {
 	return c.Readiness.unready()
 }
 
-// Unfinished returns what nodes that have recovered and answered all clients must still do, or "".
+// Unfinished returns what nodes that have recovered and answered all clients must still do, or "". It notes
+// that they have got so far.
 func (c *Recovery) Unfinished() string {
 	c.recoveredNs = c.Now()
 	// The check `restless` is cheap, and is usually the last one to pass. It comes before the two
@@ -117,7 +118,7 @@ func (c *Recovery) expires(g *view.Group, e *env.Event) {
 
 // afterRetention postpones the deadline of a wait, so that half of the time for recovery is left after retention has
 // last decided to delete records. Each deletion wakes a group, is replicated and leaves files to be removed, so the
-// cluster may not be quiet in between. But it must have recovered in all other respects at some moment.
+// cluster may not be quiet in between. The deadline moves only if the cluster has recovered once during the wait.
 //
 // Records expire at the pace at which they were written, so the deletions last no longer than the load. This limits
 // the delay.

@@ -32,8 +32,8 @@ var (
 			"whole was only just deleted",
 		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and " +
 			"copies that the schedule slows down, the round trips and syncs for the snapshots that replicas fetch, " +
-			"and, if the cluster has recovered but is not quiet, the time until half of healNs after the last " +
-			"deletion by retention, which counts for at most as long as the load lasted",
+			"and half of healNs after the last deletion by retention. That requires that the cluster has recovered " +
+			"once during the wait, and deletions count for at most as long as the load lasted",
 	})
 )
 
