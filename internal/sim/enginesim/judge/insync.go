@@ -58,10 +58,11 @@ func (s *Sight) allows(e *excuse.Excuse, sinceNs, lastsNs int64) bool {
 }
 
 // durableOn returns up to which index a member may have the leader's entries on its disk. A member that has never had one of
-// the leader's term may have a long log all the same, which the leader has yet to replace.
+// the leader's term may have a long log all the same, which the leader has yet to replace. But committed entries are
+// never replaced. They may be from a snapshot that a process installed just before it ended, without reporting it.
 func (s *Sight) durableOn(m *Member) uint64 {
 	if m.Log.Term < s.Leader.Term && s.OwnFirst > 0 {
-		return min(m.Log.Durable, s.OwnFirst-1)
+		return min(m.Log.Durable, max(s.OwnFirst-1, m.Commit))
 	}
 	return m.Log.Durable
 }
@@ -70,12 +71,13 @@ func (s *Sight) durableOn(m *Member) uint64 {
 type Member struct {
 	Node    env.NodeID
 	Log     *view.Entries
-	Heard   bool // the leader receives the messages of the member
-	Healthy bool // the member serves, and is connected with the leader in both directions
-	Learner bool // the member has no vote
-	Fenced  bool // the node does not use the replica
-	Leaves  bool // the node stops or is down, so it may have asked to be removed from the set
-	Damaged bool // the member may have lost entries, so the truth is not known
+	Commit  uint64 // the member's commit index, or 0 if it does not run or is fenced
+	Heard   bool   // the leader receives the messages of the member
+	Healthy bool   // the member serves, and is connected with the leader in both directions
+	Learner bool   // the member has no vote
+	Fenced  bool   // the node does not use the replica
+	Leaves  bool   // the node stops or is down, so it may have asked to be removed from the set
+	Damaged bool   // the member may have lost entries, so the truth is not known
 }
 
 func (m *Member) canBeInSync() bool { return m.Healthy && !m.Learner }

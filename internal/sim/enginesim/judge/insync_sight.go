@@ -61,6 +61,9 @@ func (c *InSync) lookAt(g *view.Group) *Sight {
 	for _, r := range g.Members {
 		m := Member{Node: r.Host.ID, Log: &r.Truth, Healthy: r.Host.Awake(), Fenced: r.Fenced(), Damaged: r.StillDamaged()}
 		m.Leaves = !r.Host.RunsNode() || r.Host.Process.Stopping()
+		if own := r.Current(); own != nil && !m.Fenced {
+			m.Commit = own.Commit
+		}
 		if r.Host != leader {
 			// The leader learns from the follower's messages which entries the follower has. So only
 			// the link from the follower to the leader is checked. If the other direction is cut, the

@@ -44,6 +44,15 @@ func TestEntriesOfAnEarlierTermDoNotCountAsCaughtUp(t *testing.T) {
 	}
 }
 
+func TestACommittedEntryCountsAsCaughtUpWhateverItsTerm(t *testing.T) {
+	s := &Sight{Leader: Leader{Term: 3}, OwnFirst: 8}
+	for commit, want := range map[uint64]uint64{5: 7, 9: 9, 30: 20} {
+		if got := s.durableOn(&Member{Log: &view.Entries{Term: 2, Durable: 20}, Commit: commit}); got != want {
+			t.Errorf("a log that is committed up to %d counts up to %d, want %d", commit, got, want)
+		}
+	}
+}
+
 // TestLearnersNeedNotBeInSync gives all members all entries. Only those with a vote must be in the set, and only they
 // are needed for a commit.
 func TestLearnersNeedNotBeInSync(t *testing.T) {
