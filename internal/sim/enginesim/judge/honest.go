@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
@@ -201,12 +202,13 @@ func missedTurn(p *view.Process, a *clientAnswer) bool {
 }
 
 // replicates reports whether a leader has entries that it has not applied yet, whether or not a request waits for them.
+// A new leader counts too, because requests wait until it has applied its first entry.
 func replicates(p *view.Process, g *view.Group) bool {
 	if g == nil {
 		return false
 	}
-	m := p.Leading(g)
-	return (m != nil && m.Applied < m.Truth.End) || leadsUnseen(p, g)
+	m := p.Known(g)
+	return (m != nil && m.Role == env.Leader && m.Applied < m.Truth.End) || leadsUnseen(p, g)
 }
 
 // leadsUnseen reports whether a leader runs on an old copy. The oracles do not know which entries it has.
