@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge/logmodel"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -20,6 +21,11 @@ import (
 type Group struct {
 	ID     env.GroupID
 	Copies []Copy // one for each voter
+
+	// Batches has the batches of the log's model, in the order of their offsets. It is nil if there is no model. Below
+	// CompactedTo, the files may have other batches.
+	Batches     []logmodel.Batch
+	CompactedTo int64
 }
 
 // Copy is a replica and its disk.
@@ -164,25 +170,43 @@ func (g *Group) lostIn(s wal.SegmentInfo) string {
 		copies[i] = r.segmentFile(g.ID, s.Base)
 	}
 	for pos, next := int64(0), s.Base; pos < s.Bytes; {
-		var whole record.Header
-		var why []string
-		for _, f := range copies {
-			h, damage := f.batch(pos, next)
-			if damage == "" && h.Bytes == 0 {
-				return "" // what this replica has here is unknown, or wrong without damage to its disk
-			}
-			if damage == "" {
-				whole = h
-				break
-			}
-			why = append(why, fmt.Sprintf("node %d: %s", f.copy.Node, damage))
+		whole, proof := batchOnAny(copies, pos, next)
+		if proof != "" {
+			return proof
 		}
-		if whole.Bytes == 0 {
-			return fmt.Sprintf("the batch at offset %d, because no disk has it whole (%s)", next, strings.Join(why, "; "))
+		if whole.Bytes > 0 {
+			pos, next = pos+int64(whole.Bytes), whole.NextOffset()
+			continue
 		}
-		pos, next = pos+int64(whole.Bytes), whole.NextOffset()
+		// A replica may have this batch only in its journal. A later one can be lost all the same.
+		i := slices.IndexFunc(g.Batches, func(b logmodel.Batch) bool { return b.Base == next })
+		if i < 0 || next < g.CompactedTo || g.Batches[i].Control { // the model does not know the length of a marker
+			return ""
+		}
+		pos += int64(g.Batches[i].Bytes)
+		next = g.Batches[i].Next
 	}
 	return ""
+}
+
+// batchOnAny returns the header of the batch at the position pos if a replica has it whole, or else a proof that none
+// has. Both are empty if what a replica has there is unknown, or wrong without damage to its disk.
+func batchOnAny(copies []segmentFile, pos, offset int64) (whole record.Header, proof string) {
+	var why []string
+	for _, f := range copies {
+		h, damage := f.batch(pos, offset)
+		if h.Bytes > 0 {
+			return h, ""
+		}
+		if damage != "" {
+			why = append(why, fmt.Sprintf("node %d: %s", f.copy.Node, damage))
+		}
+	}
+	if len(why) < len(copies) {
+		return record.Header{}, ""
+	}
+	proof = fmt.Sprintf("the batch at offset %d, because no disk has it whole (%s)", offset, strings.Join(why, "; "))
+	return record.Header{}, proof
 }
 
 // segmentFile is a replica's file of a segment.

@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge/logmodel"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -31,6 +33,64 @@ func TestABatchIsLostIfTheOnlyGoodDiskHasNeverGotIt(t *testing.T) {
 		}}
 		if proof := g.Unrecoverable(); strings.Contains(proof, "lost the batch at offset 10") != c.lost {
 			t.Errorf("if the other replica %s, the proof is %q", c.about, proof)
+		}
+	}
+}
+
+// TestABatchIsLostBehindOneThatOnlyAJournalHas damages the only file of a segment with two batches. The other
+// replica has not applied the first batch yet.
+func TestABatchIsLostBehindOneThatOnlyAJournalHas(t *testing.T) {
+	const name = "groups/1/00000000000000000010.log"
+	segments := []wal.SegmentInfo{{Name: name, Base: 10, End: 12, Bytes: 200}}
+	for _, c := range []struct {
+		about            string
+		damaged          []int64
+		end, compactedTo int64
+		marker, lost     bool
+	}{
+		{about: "no other replica has the second batch", damaged: []int64{10, 110}, end: 11, lost: true},
+		{about: "a journal has both batches", damaged: []int64{10, 110}, end: 12},
+		{about: "only the first batch is damaged", damaged: []int64{10}, end: 11},
+		{about: "only the first batch is damaged, and it is a marker", damaged: []int64{10}, end: 11, marker: true},
+		{about: "the segment was compacted", damaged: []int64{10, 110}, end: 11, compactedTo: 12},
+	} {
+		k := sim.New(1)
+		rotten := diskmodel.New(k, 1, diskmodel.Config{})
+		rotten.Place(name, make([]byte, 200), 0o600)
+		for _, at := range c.damaged {
+			rotten.Rot(name, at, 1)
+		}
+		batches := []logmodel.Batch{{Base: 10, Next: 11, Bytes: 100}, {Base: 11, Next: 12, Bytes: 100}}
+		if c.marker {
+			batches[0] = logmodel.Batch{Base: 10, Next: 11, Control: true}
+		}
+		g := Group{ID: 1, Batches: batches, CompactedTo: c.compactedTo, Copies: []Copy{
+			{Node: 1, Disk: rotten, Segments: segments},
+			{Node: 2, Disk: diskmodel.New(k, 2, diskmodel.Config{}), End: &c.end},
+		}}
+		if proof := g.Unrecoverable(); (proof != "") != c.lost {
+			t.Errorf("if %s, the proof is %q", c.about, proof)
+		}
+	}
+}
+
+// TestTheOrderOfTheCopiesDoesNotChangeTheProof has one replica with a whole first batch and a damaged second one. The
+// other has the first batch only in its journal.
+func TestTheOrderOfTheCopiesDoesNotChangeTheProof(t *testing.T) {
+	const name = "groups/1/00000000000000000000.log"
+	b := record.NewBuilder(1)
+	b.Add(1, nil, []byte("value"))
+	first := b.Build()
+	k := sim.New(1)
+	rotten := diskmodel.New(k, 1, diskmodel.Config{})
+	rotten.Place(name, append(first, make([]byte, 100)...), 0o600)
+	rotten.Rot(name, int64(len(first)), 1)
+	has := Copy{Node: 1, Disk: rotten, Segments: []wal.SegmentInfo{{Name: name, End: 2, Bytes: rotten.Size(name)}}}
+	lags := Copy{Node: 2, Disk: diskmodel.New(k, 2, diskmodel.Config{}), End: new(int64(1))}
+	for _, copies := range [][]Copy{{has, lags}, {lags, has}} {
+		g := Group{ID: 1, Copies: copies}
+		if proof := g.Unrecoverable(); !strings.Contains(proof, "lost the batch at offset 1,") {
+			t.Errorf("with node %d first, the proof is %q", copies[0].Node, proof)
 		}
 	}
 }

@@ -184,7 +184,10 @@ func isNewest(h *view.Host, name string) bool {
 
 // copies returns the members of a group with their disks, for proofs that data is lost.
 func (c *Recovery) copies(g *view.Group) *Group {
-	all := &Group{ID: g.ID}
+	all := &Group{ID: g.ID, CompactedTo: g.CompactedTo}
+	if m := c.model(g); m.Partition != nil {
+		all.Batches = m.Batches()
+	}
 	for _, r := range g.Members {
 		h := r.Host
 		one := Copy{
