@@ -167,6 +167,29 @@ func TestRotInTheJournalReplacesTheReplica(t *testing.T) {
 	h.healed(t, "journal/", w)
 }
 
+func TestANewReplicaIsALearnerBeforeItHasTheEntryThatAddedIt(t *testing.T) {
+	w := newWorld(t, 3, smallFiles)
+	w.formatAndStart()
+	w.fill(t, 0, 40)
+	h := follower(w)
+	old := h.node.Status(1).Replica
+	h.crash()
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, "journal/j-") {
+			h.disk.LoseEntry(name)
+		}
+	}
+	h.start()
+	w.until(func() bool {
+		s := h.node.Status(1)
+		return s.State == engine.StateServing && s.Replica != old
+	}, "new replica")
+	if s := h.node.Status(1); !s.Learner {
+		t.Errorf("the new replica seems to have a vote: %+v", s)
+	}
+	w.whole(t)
+}
+
 // healed waits until the node has found damage in a file whose name begins with `where`, and has
 // repaired all its damaged files.
 func (h *host) healed(t *testing.T, where string, w *world) {

@@ -93,8 +93,11 @@ func (r replicated) status(s PartitionStatus) PartitionStatus {
 		s.HighWatermark, s.LogStart = p.log.EndOffset(), p.log.StartOffset()
 	}
 	s.Replica, s.State = p.self(), p.phase.state()
-	if m, ok := p.replica.Membership().Member(s.Replica); ok {
+	members := p.replica.Membership()
+	if m, ok := members.Member(s.Replica); ok {
 		s.Learner = m.Learner
+	} else if r.serves() {
+		s.Learner = s.Replica >= members.Next // a new replica has not applied the entry that added it yet
 	}
 	s.Damaged = p.damagedRanges()
 	fetching := p.node.ship.Fetching(p.spec.Group)
