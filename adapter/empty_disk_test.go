@@ -115,6 +115,23 @@ func TestStatusNamesAPartitionThatCannotElectALeader(t *testing.T) {
 	}
 }
 
+func TestALearnerWithRecordsIsNamedIfNoOtherCopyIsLeft(t *testing.T) {
+	for records, want := range map[int64]string{0: "no copy is left", 200: `"adapter recover" on node 2`} {
+		held := []adapter.ReplicaStatus{
+			{Node: 1, State: "asking"},
+			{Node: 2, State: "serving", Learner: true, HighWatermark: records},
+		}
+		s := adapter.Status{
+			Nodes:      []adapter.NodeStatus{{ID: 1, Up: true, Ready: true}, {ID: 2, Up: true, Ready: true}},
+			Partitions: []adapter.PartitionStatus{{Topic: "t", Replicas: []uint64{1, 2}, Held: held}},
+		}
+		says := func(one adapter.Section) bool { return strings.Contains(one.Message, want) }
+		if !slices.ContainsFunc(s.Sections(), says) {
+			t.Errorf("with %d records on the learner, the status is %+v", records, s.Sections())
+		}
+	}
+}
+
 // TestNoAlarmWhileAMajorityOfTheCopiesIsLeft has partitions that lack a leader only for the moment.
 func TestNoAlarmWhileAMajorityOfTheCopiesIsLeft(t *testing.T) {
 	serving := func(node uint64) adapter.ReplicaStatus { return adapter.ReplicaStatus{Node: node, State: "serving"} }

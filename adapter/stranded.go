@@ -25,6 +25,21 @@ func (p *PartitionStatus) copies() (lost, left []uint64) {
 	return lost, left
 }
 
+// survivors returns the nodes on which the partition could be recovered. A learner may lack any number of records, so
+// it counts only if no other copy is left.
+func (p *PartitionStatus) survivors() []uint64 {
+	_, left := p.copies()
+	if len(left) > 0 {
+		return left
+	}
+	for i := range p.Held {
+		if r := &p.Held[i]; r.Learner && r.HighWatermark > 0 {
+			left = append(left, r.Node)
+		}
+	}
+	return left
+}
+
 // stranded reports whether a partition has lost too many copies to elect a leader. A node to which a partition moves
 // asks for a copy, too. So the lost copies must have been in sync, or all nodes must have said what they have.
 func (s *Status) stranded(p *PartitionStatus) bool {
@@ -61,7 +76,7 @@ func (s *Status) strandedProblems() (all []problem) {
 		if !s.stranded(p) {
 			continue
 		}
-		_, left := p.copies()
+		left := p.survivors()
 		at := slices.IndexFunc(places, func(nodes []uint64) bool { return slices.Equal(nodes, left) })
 		if at < 0 {
 			at, places, names = len(places), append(places, left), append(names, nil)
