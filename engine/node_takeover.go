@@ -211,13 +211,13 @@ func (p *partition) lastCopy(t *env.Task, rec journal.Recovered) (LastCopy, erro
 		c.Problem = found.Damage.Error()
 	case outdated:
 		c.Problem = "the other nodes had continued without this directory when it was last started, so newer records may be missing"
-	case !member:
+	case !member && rec.Replica < members.Next:
 		c.Problem = "the group had removed this replica, so the copy may be old"
 	// In a large cluster, most copies of the metadata are on nodes without a vote. Such a copy may
 	// be the only one that is left, so it counts as whole.
 	case self.Learner && p.spec.Group == metadataGroup:
 		c.Whole, c.Problem = true, "this node had no vote in the group, so the newest changes may be missing"
-	case self.Learner:
+	case self.Learner, !member: // a new replica may not have the entry that added it yet
 		c.Problem = "the replica was still being created, so any number of records may be missing"
 	case found.Behind:
 		c.Problem = "the replica was not in sync, so records are missing that others had"

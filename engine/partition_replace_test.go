@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -187,7 +188,13 @@ func TestANewReplicaIsALearnerBeforeItHasTheEntryThatAddedIt(t *testing.T) {
 	if s := h.node.Status(1); !s.Learner {
 		t.Errorf("the new replica seems to have a vote: %+v", s)
 	}
-	w.whole(t)
+	for _, o := range w.nodes {
+		o.crash()
+	}
+	r, _ := h.takeOver(errors.New("only look"))
+	if len(r.Copies) != 1 || r.Copies[0].Whole || !strings.Contains(r.Copies[0].Problem, "still being created") {
+		t.Errorf("a takeover finds the copies %+v", r.Copies)
+	}
 }
 
 // healed waits until the node has found damage in a file whose name begins with `where`, and has
