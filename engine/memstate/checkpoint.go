@@ -72,20 +72,15 @@ func (m *Machine[S]) inBackground(work, done func()) {
 // by mistake, the simulator notices.
 const backgroundDelay = 10 * time.Millisecond
 
-// commit makes the record r durable. It keeps the previous record in memory if other replicas are
-// reading that record. If the disk is full, the error is in the result `full`. Any other error is in
-// the result `failed`.
+// commit makes the record r durable. If the disk is full, the error is in the result `full`. Any other
+// error is in the result `failed`.
 func (m *Machine[S]) commit(t *env.Task, r *record) (full, failed error) {
 	return m.commitBy(r, func() (full, failed error) { return m.store.commit(t, r) })
 }
 
 // commitBy is like commit, and lets the function `write` make the record durable.
 func (m *Machine[S]) commitBy(r *record, write func() (full, failed error)) (full, failed error) {
-	before := m.store.durable
 	full, failed = write()
-	if m.store.durable.id == r.id {
-		m.shipped.replaced(before, m.now())
-	}
 	if full != nil && failed == nil {
 		m.store.AwaitSpace(r.fileBytes())
 	}

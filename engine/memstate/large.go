@@ -108,16 +108,16 @@ func (w *files) commit(t *env.Task, r *record) (full, failed error) {
 // shed drops the state of the durable record from memory if it is large, as soon as no other replica reads it.
 func (m *Machine[S]) shed() {
 	s := &m.store
-	if m.shedding || m.stream == nil || s.dead || len(s.durable.state()) <= m.keptBytes && len(m.shipped.older) == 0 {
+	if m.shedding || m.stream == nil || s.dead || (len(s.durable.state()) <= m.keptBytes && len(s.shipped.older) == 0) {
 		return
 	}
 	now := m.now()
-	m.shipped.drop(now)
-	used := m.shipped.any && now-m.shipped.newest < shippedFor
+	s.shipped.drop(now)
+	used := s.shipped.any && now-s.shipped.newest < shippedFor
 	if !used && len(s.durable.state()) > m.keptBytes {
 		s.durable = s.durable.head()
 	}
-	if used || len(m.shipped.older) > 0 {
+	if used || len(s.shipped.older) > 0 {
 		m.shedding = true
 		s.Clock.AfterFunc(shippedFor, func() {
 			m.shedding = false
@@ -171,7 +171,7 @@ func (m *Machine[S]) readLarge(file string, off int64, n int, done func([]byte, 
 			if r, err = m.readBack(t); err == nil && r.id == s.durable.id {
 				s.durable = r
 			} else if err == nil {
-				m.shipped.keep(r, m.now())
+				s.shipped.keep(r, m.now())
 			}
 		}
 		if err == nil {

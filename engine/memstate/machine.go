@@ -56,7 +56,6 @@ type Machine[S State] struct {
 
 	state       S
 	index, term uint64 // index and term of the last applied entry
-	shipped     shipped
 	background  func(work, done func())
 
 	stream     func(S, func(func(io.Writer) error, func()))

@@ -22,7 +22,7 @@ func (m *Machine[S]) Scrub(t *env.Task, pace func(t *env.Task, bytes int64)) err
 	if !m.opened || s.dead {
 		return ErrStopped
 	}
-	m.shipped.drop(m.now())
+	m.store.shipped.drop(m.now())
 	r := s.durable
 	for _, name := range recordFormat.Files(r.id) {
 		good := r.leftOut > 0 && s.holdsLarge(t, name, r, pace) || r.leftOut == 0 && s.holds(t, name, r.whole, pace)

@@ -38,7 +38,7 @@ func (m *Machine[S]) Snapshot() (machine.Manifest, error) {
 		return machine.Manifest{}, m.store.errLost()
 	}
 	r := m.store.durable
-	m.shipped.used(r, m.now())
+	m.store.shipped.used(r, m.now())
 	public := r.public()
 	public.Installed = false
 	return machine.Manifest{
@@ -50,7 +50,9 @@ func (m *Machine[S]) Snapshot() (machine.Manifest, error) {
 // ReadAt implements machine.Source for the state of the durable checkpoint, and for older ones
 // that other replicas are still reading. For any other file the error is env.ErrNotExist.
 func (m *Machine[S]) ReadAt(file string, off int64, n int, done func([]byte, error)) {
-	if r := m.store.durable; m.opened && !m.store.dead && r.leftOut > 0 && file == fileName(r.index) && m.shipped.find(file) == nil {
+	s := &m.store
+	r := s.durable
+	if m.opened && !s.dead && r.leftOut > 0 && file == fileName(r.index) && s.shipped.find(file) == nil {
 		m.readLarge(file, off, n, done)
 		return
 	}
@@ -64,7 +66,7 @@ func (m *Machine[S]) piece(file string, off int64, n int) ([]byte, error) {
 	if m.store.dead || !m.opened {
 		return nil, ErrStopped
 	}
-	r := m.shipped.find(file)
+	r := m.store.shipped.find(file)
 	if r == nil && file == fileName(m.store.durable.index) {
 		r = m.store.durable
 	}
@@ -75,7 +77,7 @@ func (m *Machine[S]) piece(file string, off int64, n int) ([]byte, error) {
 	if off < 0 || n < 0 || off > int64(len(state)-n) {
 		return nil, fmt.Errorf("%w: bytes %d to %d of %s, which has %d", env.ErrNotExist, off, off+int64(n), file, len(state))
 	}
-	m.shipped.used(r, m.now())
+	m.store.shipped.used(r, m.now())
 	return bytes.Clone(state[off:][:n]), nil
 }
 

@@ -223,6 +223,40 @@ func TestUnreadStatesDisplaceNone(t *testing.T) {
 	}
 }
 
+// TestAStateIsKeptFromTheMomentOfItsReplacement offers a snapshot and reads an older one while a checkpoint is durable
+// already, but still removes the files of the one before.
+func TestAStateIsKeptFromTheMomentOfItsReplacement(t *testing.T) {
+	h := history(120)
+	l := fresh(t, 5)
+	offer := func() string {
+		man, err := l.m.Snapshot()
+		l.must(err)
+		return man.Files[0].Name
+	}
+	l.apply(h, 30)
+	l.checkpoint("")
+	older := offer()
+
+	l.apply(h, 40)
+	ended := false
+	l.m.Checkpoint(nil, func(_ machine.Checkpoint, err error) { l.must(err); ended = true })
+	l.until(func() bool { return offer() != older })
+	newer := offer()
+	if ended {
+		t.Fatal("the checkpoint has ended as soon as it was durable")
+	}
+	if _, err := l.tryRead(older, 0, 1); err != nil {
+		t.Errorf("during the checkpoint: %v", err)
+	}
+	l.until(func() bool { return ended })
+
+	l.apply(h, 50)
+	l.checkpoint("")
+	if _, err := l.tryRead(newer, 0, 1); err != nil {
+		t.Errorf("after the next checkpoint: %v", err)
+	}
+}
+
 // TestReadsHaveTheirOwnBytes checks that a reader may overwrite the bytes it gets.
 func TestReadsHaveTheirOwnBytes(t *testing.T) {
 	h := history(30)

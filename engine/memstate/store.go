@@ -17,6 +17,7 @@ type store struct {
 	dead    bool    // the Machine has failed or was closed, so no operation completes any more
 	durable *record // the newest durable checkpoint; nil before Open
 	lost    bool    // its state is not in memory, and neither of its files is good
+	shipped shipped
 }
 
 // recordFormat tells package checkpoints how to name and read the records of a Machine.
@@ -66,7 +67,10 @@ func (s *store) commit(t *env.Task, r *record) (full, failed error) {
 }
 
 // adopt makes a record whose files are durable the newest checkpoint, and removes the files of older ones.
+// It keeps the previous record in memory if other replicas are reading it. That must happen before the removal, because
+// they go on reading meanwhile.
 func (s *store) adopt(t *env.Task, r *record) error {
+	s.shipped.replaced(s.durable, s.Clock.Monotonic())
 	s.durable, s.lost = r, false
 	names, _, err := s.List(t)
 	if err != nil {
