@@ -17,7 +17,8 @@ var (
 	ownerTime = excuse.Declare(excuse.Excuse{
 		Name: "new-owner", Oracles: []string{checker.GroupProgress},
 		When: "the group has only just changed for the last time, or its sessions began again at a new coordinator",
-		For:  10 * time.Second, Plus: "twice the longest timeout of its members",
+		For:  10 * time.Second,
+		Plus: "twice the longest timeout of its members, or three times if the network loses messages",
 	})
 	// groupDeleted is for the oracles of package checker. They do not know that offsets expire and that groups are
 	// deleted, after which generations begin anew. Package groupmodel does.
@@ -29,11 +30,16 @@ var (
 
 // ownersWithin returns how long a partition may have no owner at the end of a run, when the cluster works
 // and no member of the group comes or goes any more. In the worst case the members wait until the
-// session of a crashed member times out, and then for the rebalance timeout of another member.
+// session of a crashed member times out, and then for the rebalance timeout of another member. If the
+// network loses a JoinGroup or a SyncGroup, its member waits for the answer as long again.
 func (q *Consumers) ownersWithin() time.Duration {
 	s := q.c.Schedule()
 	longest := max(10*time.Second, time.Duration(s.Workload.GroupTimeoutNs), time.Duration(s.Engine.ConsumerSessionNs))
-	return time.Duration(ownerTime.Limit(int64(2 * longest)))
+	timeouts := 2 * longest
+	if s.Network.LossPPM > 0 {
+		timeouts += longest
+	}
+	return time.Duration(ownerTime.Limit(int64(timeouts)))
 }
 
 // lookEvery is the pause between two checks whether every partition has an owner.
