@@ -18,7 +18,7 @@ var (
 		Name: "new-owner", Oracles: []string{checker.GroupProgress},
 		When: "the group has only just changed for the last time, or its sessions began again at a new coordinator",
 		For:  10 * time.Second,
-		Plus: "twice the longest timeout of its members, or three times if the network loses messages",
+		Plus: "twice the longest timeout of its members, or three times in a classic group if messages get lost",
 	})
 	// groupDeleted is for the oracles of package checker. They do not know that offsets expire and that groups are
 	// deleted, after which generations begin anew. Package groupmodel does.
@@ -30,13 +30,13 @@ var (
 
 // ownersWithin returns how long a partition may have no owner at the end of a run, when the cluster works
 // and no member of the group comes or goes any more. In the worst case the members wait until the
-// session of a crashed member times out, and then for the rebalance timeout of another member. If the
-// network loses a JoinGroup or a SyncGroup, its member waits for the answer as long again.
-func (q *Consumers) ownersWithin() time.Duration {
+// session of a crashed member times out, and then for the rebalance timeout of another member. If `joins`
+// is true, the time also allows for one JoinGroup or SyncGroup that the network loses, and whose sender times out.
+func (q *Consumers) ownersWithin(joins bool) time.Duration {
 	s := q.c.Schedule()
 	longest := max(10*time.Second, time.Duration(s.Workload.GroupTimeoutNs), time.Duration(s.Engine.ConsumerSessionNs))
 	timeouts := 2 * longest
-	if s.Network.LossPPM > 0 {
+	if joins && s.Network.LossPPM+s.Network.CorruptPPM > 0 {
 		timeouts += longest
 	}
 	return time.Duration(ownerTime.Limit(int64(timeouts)))
@@ -286,9 +286,10 @@ func (q *Consumers) Close() {
 // Settle waits until every partition has an owner. Then it asks for all committed offsets once more,
 // and ends the processes of the members.
 func (q *Consumers) Settle() {
-	k, within := q.c.Kernel(), q.ownersWithin()
+	k := q.c.Kernel()
 	since := k.Now()
 	for _, g := range q.groups {
+		within := q.ownersWithin(!g.assigns || g.changes)
 		for {
 			missing := g.unowned()
 			moved := min(g.movedNs, since+int64(within)) // coordinators that change for ever are no excuse
@@ -309,7 +310,7 @@ func (q *Consumers) Settle() {
 	}
 	q.over = true
 	for _, g := range q.groups {
-		if !q.c.Until(within, g.auditor.last()) {
+		if !q.c.Until(q.ownersWithin(false), g.auditor.last()) {
 			q.c.Violate(checker.GroupProgress, fmt.Sprintf("nobody answers which offsets %s has committed", g.id), "")
 		}
 		g.auditor.silent = true
