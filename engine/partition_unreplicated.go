@@ -83,6 +83,7 @@ func (u *unreplicated) start(t *env.Task) error {
 	case errors.Is(err, env.ErrNoSpace), errors.Is(err, wal.ErrUnread), errors.Is(err, wal.ErrNotFormatted) && u.mayHaveEnded():
 		p.enter(phaseOpening, err)
 		u.startLater()
+	case errors.Is(err, wal.ErrStopped): // the log was closed while it opened, because the node stops
 	case direct.Own(err):
 		p.enter(phaseFenced, err)
 		p.trace(env.Event{Kind: env.EventFenced, Text: err.Error(), Cause: err})
