@@ -2,9 +2,11 @@ package scenarios_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -34,5 +36,24 @@ func TestAnElectionEndsWhenReplicasAreReplaced(t *testing.T) {
 	}
 	if longest := time.Duration(slices.Max(r.ElectionNs)); longest > 2*time.Second {
 		t.Errorf("an election is said to have taken %v", longest)
+	}
+}
+
+// The clients' pauses are allowed for, but they must not hide an election that has waited for raft's timeout.
+func TestASlowElectionAfterACrashIsReported(t *testing.T) {
+	r := runSaved(t, "regressions/false-alarms/client-pauses-after-an-election.json")
+	sc, err := scenarios.Lookup("leader-election")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found := sc.Check(r); len(found) > 0 {
+		t.Fatalf("the run itself fails: %v", found)
+	}
+	second := slices.IndexFunc(r.Timeline, func(m cluster.Mark) bool {
+		return m.Kind == cluster.MarkLeader && m.Term == 2
+	})
+	r.Timeline[second].AtNs += int64(450 * time.Millisecond)
+	if found := sc.Check(r); len(found) != 1 || !strings.Contains(found[0].Message, "an election took") {
+		t.Errorf("the violations are %v", found)
 	}
 }
