@@ -51,7 +51,9 @@ func retention() Scenario {
 		},
 		Check: func(r *cluster.Result) []checker.Violation {
 			v := verdict{scenario: name}
-			v.reached(r, "storage/trimmed", "storage/trimmed-by-size|storage/trimmed-by-time", "storage/follower-below-start-snapshot",
+			// The limits of size and age may have nothing left to delete, because clients delete at random.
+			// The oracle timely-retention checks that they delete what is due.
+			v.reached(r, "storage/trimmed", "storage/snapshot-installed",
 				"client/fetch-below-start", "client/delete-records-applied")
 			v.converged(r)
 			return v.found

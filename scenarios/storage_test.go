@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,5 +69,18 @@ func TestFilledDisksAreFreed(t *testing.T) {
 	}
 	if freed == 0 {
 		t.Error("no full disk was freed in 3 runs")
+	}
+}
+
+// TestRetentionDeletesInEachWay checks the situations of the scenario "retention" that a single run may miss by chance.
+func TestRetentionDeletesInEachWay(t *testing.T) {
+	shorttest.Skip(t)
+	results := firstResults(t, retention(), 3)
+	for _, probe := range []string{
+		"storage/trimmed-by-size", "storage/trimmed-by-time", "storage/follower-below-start-snapshot",
+	} {
+		if !slices.ContainsFunc(results, func(r *cluster.Result) bool { return r.Probes[probe] > 0 }) {
+			t.Errorf("none of %d runs came to %s", len(results), about(probe))
+		}
 	}
 }
