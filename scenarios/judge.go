@@ -63,8 +63,8 @@ func (v *verdict) boundSamples(what string, ns []int64, least int) {
 
 // promptLimit is how long the first election may take, and how long an election may take after the
 // leader's process has ended. In both cases replicas campaign early, because a connection between
-// nodes has opened or closed. So they do not wait for raft's election timeout, which is at least
-// 500 ms.
+// nodes has opened or closed. So they do not wait for raft's election timeout, which ends about
+// 500 ms after the last heartbeat at the earliest.
 const promptLimit = int64(300 * time.Millisecond)
 
 // allowPrompt shortens the rare long delays of messages and disks, which may be a hundred times TailNs. No engine could keep
@@ -76,20 +76,26 @@ func allowPrompt(s *cluster.Schedule) {
 }
 
 // prompt checks that the first election, and each one after the crash of a leader, took at most promptLimit. Clients
-// may take two of their pauses longer: one may have begun just before the election ended, and the attempt after it
-// may go to the dead node.
+// may wait two of their pauses longer than the slowest of these: one may have begun just before the election ended,
+// and the attempt after it may go to the dead node.
 func (v *verdict) prompt(r *cluster.Result) {
 	if leaders := marks(r, cluster.MarkLeader); len(leaders) > 0 && leaders[0].AtNs > promptLimit {
 		v.fail(leaders[0].AtNs, "the first leader was elected %v after the start, more than %v", time.Duration(leaders[0].AtNs), time.Duration(promptLimit))
 	}
+	var slowest time.Duration
 	for _, kill := range marks(r, cluster.MarkFault) {
 		next, elected := first(r, kill.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
-		if ns := next.AtNs - kill.AtNs; elected && strings.HasPrefix(kill.Text, cluster.Crash) && ns > promptLimit {
-			v.fail(next.AtNs, "an election took %v although the old leader had closed its connections; the limit is %v",
-				time.Duration(ns), time.Duration(promptLimit))
+		if !elected || !strings.HasPrefix(kill.Text, cluster.Crash) {
+			continue
 		}
+		took := time.Duration(next.AtNs - kill.AtNs)
+		if took > time.Duration(promptLimit) {
+			v.fail(next.AtNs, "an election took %v although the old leader had closed its connections; the limit is %v",
+				took, time.Duration(promptLimit))
+		}
+		slowest = max(slowest, took)
 	}
-	limit := time.Duration(promptLimit) + 2*client.DefaultConfig().MaxBackoff
+	limit := slowest + 2*client.DefaultConfig().MaxBackoff
 	for _, ns := range r.DisconnectedNs {
 		if waited := time.Duration(ns); waited > limit {
 			v.fail(0, "clients waited %v for a new leader although the old one had closed its connections; "+

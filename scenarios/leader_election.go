@@ -48,7 +48,7 @@ func leaderElection() Scenario {
 					v.fail(next.AtNs, "it took %v to elect a leader after node %d was killed", time.Duration(next.AtNs-kill.AtNs), kill.Nodes[0])
 				}
 			}
-			v.boundSamples("election", r.ElectionNs, len(kills))
+			v.boundSamples("election", r.ElectionNs, 1+len(kills)) // the first leader is elected, too
 			v.prompt(r)
 			return v.found
 		},
