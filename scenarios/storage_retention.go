@@ -51,9 +51,9 @@ func retention() Scenario {
 		},
 		Check: func(r *cluster.Result) []checker.Violation {
 			v := verdict{scenario: name}
-			// The limits of size and age may have nothing left to delete, because clients delete at random.
-			// The oracle timely-retention checks that they delete what is due.
-			v.reached(r, "storage/trimmed", "storage/snapshot-installed",
+			// In a rare run, the clients leave nothing for the limits of size and age to delete. So a test looks
+			// for those deletions in several runs.
+			v.reached(r, "storage/trimmed", "storage/follower-below-start-snapshot",
 				"client/fetch-below-start", "client/delete-records-applied")
 			v.converged(r)
 			return v.found

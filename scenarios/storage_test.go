@@ -76,9 +76,7 @@ func TestFilledDisksAreFreed(t *testing.T) {
 func TestRetentionDeletesInEachWay(t *testing.T) {
 	shorttest.Skip(t)
 	results := firstResults(t, retention(), 3)
-	for _, probe := range []string{
-		"storage/trimmed-by-size", "storage/trimmed-by-time", "storage/follower-below-start-snapshot",
-	} {
+	for _, probe := range []string{"storage/trimmed-by-size", "storage/trimmed-by-time"} {
 		if !slices.ContainsFunc(results, func(r *cluster.Result) bool { return r.Probes[probe] > 0 }) {
 			t.Errorf("none of %d runs came to %s", len(results), about(probe))
 		}
