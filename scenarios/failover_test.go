@@ -49,10 +49,10 @@ func TestASlowElectionAfterACrashIsReported(t *testing.T) {
 	if found := sc.Check(r); len(found) > 0 {
 		t.Fatalf("the run itself fails: %v", found)
 	}
-	second := slices.IndexFunc(r.Timeline, func(m cluster.Mark) bool {
-		return m.Kind == cluster.MarkLeader && m.Term == 2
-	})
-	r.Timeline[second].AtNs += int64(450 * time.Millisecond)
+	if len(r.CrashElectionNs) != 4 {
+		t.Fatalf("the elections after four crashes took %v", r.CrashElectionNs)
+	}
+	r.CrashElectionNs[0] = int64(450 * time.Millisecond)
 	if found := sc.Check(r); len(found) != 1 || !strings.Contains(found[0].Message, "an election took") {
 		t.Errorf("the violations are %v", found)
 	}

@@ -3,7 +3,6 @@ package scenarios
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -83,17 +82,12 @@ func (v *verdict) prompt(r *cluster.Result) {
 		v.fail(leaders[0].AtNs, "the first leader was elected %v after the start, more than %v", time.Duration(leaders[0].AtNs), time.Duration(promptLimit))
 	}
 	var slowest time.Duration
-	for _, kill := range marks(r, cluster.MarkFault) {
-		next, elected := first(r, kill.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
-		if !elected || !strings.HasPrefix(kill.Text, cluster.Crash) {
-			continue
-		}
-		took := time.Duration(next.AtNs - kill.AtNs)
-		if took > time.Duration(promptLimit) {
-			v.fail(next.AtNs, "an election took %v although the old leader had closed its connections; the limit is %v",
-				took, time.Duration(promptLimit))
-		}
-		slowest = max(slowest, took)
+	if len(r.CrashElectionNs) > 0 {
+		slowest = time.Duration(slices.Max(r.CrashElectionNs))
+	}
+	if slowest > time.Duration(promptLimit) {
+		v.fail(0, "an election took %v although the old leader had closed its connections; the limit is %v",
+			slowest, time.Duration(promptLimit))
 	}
 	limit := slowest + 2*client.DefaultConfig().MaxBackoff
 	for _, ns := range r.DisconnectedNs {

@@ -50,6 +50,7 @@ func (c *Cluster) result() *Result {
 	r.Unrecoverable, r.Elections, r.Probes, r.ISR, r.HistoryChecked = c.proof, int(c.count.elections), c.probed(ops), report.ISR, checked
 	r.ElectionNs, r.FailoverNs, r.DisconnectedNs, r.SilencedNs = o.ElectionNs, o.FailoverNs, o.DisconnectedNs, o.SilencedNs
 	r.LeftOutNs = o.LeftOutNs
+	r.CrashElectionNs = o.CrashElectionNs
 	r.Metrics = Metrics{
 		ElectionMs: QuantilesOf(o.ElectionNs), FailoverMs: QuantilesOf(o.FailoverNs), LeftOutMs: QuantilesOf(o.LeftOutNs),
 		ISRAccuracyPct: (*Thousandths)(report.ISR.AccuracyMilliPercent()),

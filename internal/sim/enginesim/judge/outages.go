@@ -17,6 +17,8 @@ import (
 type Outages struct {
 	*Judge
 	ElectionNs, FailoverNs []int64
+	// CrashElectionNs has those elements of ElectionNs that began when the leader's process ended.
+	CrashElectionNs []int64
 	// These are the durations of failovers: DisconnectedNs has those that began when the leader's
 	// process ended, and SilencedNs has those that began when the leader became unreachable.
 	DisconnectedNs, SilencedNs []int64
@@ -195,6 +197,9 @@ func (c *Outages) electionOver(g *view.Group) {
 			c.LeftOutNs = append(c.LeftOutNs, ns)
 		} else {
 			c.ElectionNs = append(c.ElectionNs, ns)
+			if o.loss == disconnected {
+				c.CrashElectionNs = append(c.CrashElectionNs, ns)
+			}
 		}
 	}
 	if g.Term == o.term {
