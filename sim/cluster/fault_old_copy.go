@@ -109,8 +109,8 @@ type unaware process
 
 func (t *unaware) Trace(e env.Event) {
 	(*offline)(t).Trace(e)
-	if s := t.host.old.snapshot; s != nil && e.Kind == env.EventFenced {
-		s.fenced = true
+	if s := t.host.old.snapshot; s != nil {
+		s.followRestored((*process)(t), &e)
 	}
 	switch {
 	case e.Kind == env.EventBooted:

@@ -28,7 +28,15 @@ type snapshot struct {
 	metBy   []*host         // hosts that got one whose sender had restarted, and not written yet
 	keptBy  []*host         // hosts that must remember that after a restart
 	damages uint64          // how often disks had been damaged when the snapshot was restored
-	fenced  bool            // a process on the snapshot has fenced a replica, so it may have given up its history
+	fenced  bool            // a process on the snapshot has fenced a replica
+	blurred bool            // a process has started after that, so its history may not show where the snapshot ends
+}
+
+// followRestored is called for each event of a process on the snapshot. A process keeps the history with which it has
+// started, so it must still be recognized if it fences a replica while it serves.
+func (s *snapshot) followRestored(p *process, e *env.Event) {
+	s.fenced = s.fenced || e.Kind == env.EventFenced
+	s.blurred = s.blurred || (s.fenced && !p.Ready())
 }
 
 func frameKey(frame []byte) string { return string(frame[:8]) }
@@ -139,6 +147,6 @@ func (w *witness) recognition(h *host) (r judge.Recognition, saw bool) {
 	}
 	return judge.Recognition{
 		Forgotten: !slices.Contains(s.seenBy, w.p) && (!slices.Contains(s.keptBy, own) || own.Damage.Any()),
-		Blurred:   s.fenced || s.damages != w.p.c.Damages() || h.Leaving || h.Absent(),
+		Blurred:   s.blurred || s.damages != w.p.c.Damages() || h.Leaving || h.Absent(),
 	}, true
 }

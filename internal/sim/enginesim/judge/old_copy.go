@@ -35,7 +35,9 @@ var (
 	})
 	snapshotBlurred = excuse.Declare(excuse.Excuse{
 		Name: "snapshot-blurred", Oracles: []string{oracleOldCopy},
-		When: "damage or a fenced replica may hide where the snapshot ends, or its node leaves the cluster and is forgotten", Until: excuse.EndOfRun,
+		When: "damage or a start with a fenced replica may hide where the snapshot ends, " +
+			"or its node leaves the cluster and is forgotten",
+		Until: excuse.EndOfRun,
 	})
 )
 
