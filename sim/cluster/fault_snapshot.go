@@ -29,7 +29,7 @@ type snapshot struct {
 	keptBy  []*host         // hosts that must remember that after a restart
 	damages uint64          // how often disks had been damaged when the snapshot was restored
 	fenced  bool            // a process on the snapshot has fenced a replica
-	blurred bool            // a process has started after that, so its history may not show where the snapshot ends
+	blurred bool            // a process has started with or after a fence, so it may have given up its history
 }
 
 // followRestored is called for each event of a process on the snapshot. A process keeps the history with which it has

@@ -133,7 +133,7 @@ type Result struct {
 	ElectionNs []int64 `json:"-"`
 	FailoverNs []int64 `json:"-"`
 	LeftOutNs  []int64 `json:"-"` // see Metrics.LeftOutMs
-	// CrashElectionNs has those elements of ElectionNs that began when the leader's process ended.
+	// CrashElectionNs has those elements of ElectionNs for which the old leader had closed its connections.
 	CrashElectionNs []int64 `json:"-"`
 	// DisconnectedNs has the durations of the failovers that began when the leader's process ended,
 	// which closes its connections. SilencedNs has the durations of the failovers that began when

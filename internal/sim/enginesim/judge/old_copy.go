@@ -35,7 +35,7 @@ var (
 	})
 	snapshotBlurred = excuse.Declare(excuse.Excuse{
 		Name: "snapshot-blurred", Oracles: []string{oracleOldCopy},
-		When: "damage or a start with a fenced replica may hide where the snapshot ends, " +
+		When: "damage or a start after a fence may hide where the snapshot ends, " +
 			"or its node leaves the cluster and is forgotten",
 		Until: excuse.EndOfRun,
 	})

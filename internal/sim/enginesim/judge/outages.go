@@ -17,7 +17,7 @@ import (
 type Outages struct {
 	*Judge
 	ElectionNs, FailoverNs []int64
-	// CrashElectionNs has those elements of ElectionNs that began when the leader's process ended.
+	// CrashElectionNs has those elements of ElectionNs for which the old leader had closed its connections.
 	CrashElectionNs []int64
 	// These are the durations of failovers: DisconnectedNs has those that began when the leader's
 	// process ended, and SilencedNs has those that began when the leader became unreachable.
