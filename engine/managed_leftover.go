@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/checkpoints"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -53,7 +54,7 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
 	}
 	for _, dir := range inPlace {
-		if err := removeAll(t, disk, dir, disk.Remove); err != nil {
+		if err := removeInPlace(t, disk, dir); err != nil {
 			return fmt.Errorf("engine: remove %s: %w", dir, err)
 		}
 	}
@@ -63,6 +64,29 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 		return fmt.Errorf("engine: sync %s: %w", groupsDir, err)
 	}
 	return nil
+}
+
+// removeInPlace removes a directory that has kept its name. The checkpoints go first, from the oldest to the newest, so
+// that a crash leaves none that lacks its segments. The next process knows what a missing checkpoint may mean (see
+// mayBeRemoved).
+func removeInPlace(t *env.Task, disk env.Disk, dir string) error {
+	names, err := t.List(disk, dir)
+	if err != nil && !errors.Is(err, env.ErrNotExist) {
+		return err
+	}
+	for _, name := range names {
+		if !checkpoints.Owns(name) {
+			continue
+		}
+		if err := t.Remove(disk, dir+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
+			return err
+		}
+		// If there is no room even for the sync, only the removal of the other files can help.
+		if err := t.SyncDir(disk, dir); err != nil && !errors.Is(err, env.ErrNoSpace) {
+			return err
+		}
+	}
+	return removeAll(t, disk, dir, disk.Remove)
 }
 
 // removalWait is how long other changes of replicas wait for the removal of files, which may take minutes.

@@ -82,10 +82,12 @@ func (h *host) onChange(f func(diskmodel.Step)) {
 	})
 }
 
-func (h *host) losePower() {
+func (h *host) losePower() { h.losePowerWith(diskmodel.LoseAll) }
+
+func (h *host) losePowerWith(loss diskmodel.LossMode) {
 	h.node.Kill()
 	h.loop.End()
-	h.disk.PowerLoss(diskmodel.LoseAll)
+	h.disk.PowerLoss(loss)
 	h.w.net.Close(h.id)
 }
 

@@ -63,6 +63,9 @@ func (p *partition) traceDamage(b wal.BadFile) {
 // the log repairs it at once, without reporting the damage first. So in this case, traceRepaired
 // traces an event for the damage, too.
 func (p *partition) traceRepaired(r wal.Repaired) {
+	if r.Missing && p.mayBeRemoved() {
+		return // the last process may have ended between the removals of the two copies
+	}
 	if r.Kind == "checkpoint" {
 		p.trace(env.Event{Kind: env.EventDamaged, File: r.File, Length: r.Bytes, Text: "one record of the checkpoint is missing or damaged, the other is intact"})
 	}
@@ -76,11 +79,17 @@ func (p *partition) lostCheckpoint(err error) {
 	if p.repair.noCheckpoint || !errors.Is(err, wal.ErrDamaged) && !errors.Is(err, wal.ErrUnread) && !errors.Is(err, wal.ErrNotFormatted) {
 		return
 	}
-	if errors.Is(err, wal.ErrNotFormatted) && p.mayBeRemoved() {
+	if lacksCheckpoint(err) && p.mayBeRemoved() {
 		return // the files were removed on purpose, and the journal will forget the group later
 	}
 	p.repair.noCheckpoint = true
 	p.trace(env.Event{Kind: env.EventDamaged, File: p.checkpointFile(), Text: err.Error()})
+}
+
+// lacksCheckpoint reports whether a state machine does not open because no file of a checkpoint exists. A removal of
+// the replica leaves it so, whether it is complete or was interrupted.
+func lacksCheckpoint(err error) bool {
+	return errors.Is(err, wal.ErrNotFormatted) || errors.Is(err, wal.ErrNoCheckpoint)
 }
 
 // mayBeRemoved reports whether this node may have removed the files of the replica on purpose. On a full disk it does so before

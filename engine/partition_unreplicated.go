@@ -66,7 +66,7 @@ func (u *unreplicated) build(env.ReplicaID) {
 //
 //   - The log cannot be read.
 //   - The log needs room on the disk.
-//   - The log has no files, and its topic may have been deleted (see mayHaveEnded).
+//   - The log has no checkpoint, and its topic may have been deleted (see mayHaveEnded).
 func (u *unreplicated) start(t *env.Task) error {
 	p := u.p
 	err := u.log.Open(t)
@@ -80,7 +80,7 @@ func (u *unreplicated) start(t *env.Task) error {
 		p.enter(phaseServing, nil)
 		p.applySettings()
 		p.traceSalvaged(u.log.Salvaged())
-	case errors.Is(err, env.ErrNoSpace), errors.Is(err, wal.ErrUnread), errors.Is(err, wal.ErrNotFormatted) && u.mayHaveEnded():
+	case errors.Is(err, env.ErrNoSpace), errors.Is(err, wal.ErrUnread), lacksCheckpoint(err) && u.mayHaveEnded():
 		p.enter(phaseOpening, err)
 		u.startLater()
 	case errors.Is(err, wal.ErrStopped): // the log was closed while it opened, because the node stops
@@ -93,7 +93,7 @@ func (u *unreplicated) start(t *env.Task) error {
 	return nil
 }
 
-// mayHaveEnded is called for a log that should exist, but has no files. It reports whether the
+// mayHaveEnded is called for a log that should exist, but has no checkpoint. It reports whether the
 // reason may be that the topic was deleted. If the newest file of the journal was lost, this node
 // may have forgotten the deletion. In a managed cluster, the result is true until this node has the
 // newest metadata, which shows whether the topic exists.

@@ -58,6 +58,9 @@ const (
 	copySuffix = ".b"
 )
 
+// Owns reports whether a file belongs to a checkpoint of any kind of state machine, finished or not.
+func Owns(name string) bool { return strings.HasPrefix(name, prefix) }
+
 // Files returns the names of a checkpoint's two files.
 func (f *Format[R]) Files(id uint64) [2]string {
 	name := fmt.Sprintf("%s%016x%s", prefix, id, f.Suffix)

@@ -3,6 +3,7 @@ package memstate
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/checkpoints"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -55,7 +56,7 @@ func (m *Machine[S]) recover(t *env.Task) error {
 	}
 	s.durable = r
 	if !checkpoints.IsDurable(ids, lost) {
-		if err := s.recommit(t, s.Damaged(r, names, ids, lost)); err != nil {
+		if err := s.recommit(t, names, s.Damaged(r, names, ids, lost)); err != nil {
 			return err
 		}
 	}
@@ -65,14 +66,15 @@ func (m *Machine[S]) recover(t *env.Task) error {
 }
 
 // recommit writes the newest checkpoint again, under the next id, because the names of its files
-// may not be durable (see package checkpoints). The parameter `damaged` lists its damaged files.
-func (s *store) recommit(t *env.Task, damaged []string) error {
+// may not be durable (see package checkpoints). The parameter `names` lists the directory, and `damaged` the
+// damaged files of the checkpoint.
+func (s *store) recommit(t *env.Task, names, damaged []string) error {
 	full, failed := s.commit(t, s.durable.again(s.NextID()))
 	if err := errors.Join(full, failed); err != nil {
 		return err
 	}
 	for _, name := range damaged {
-		s.repaired(name)
+		s.repaired(name, !slices.Contains(names, name))
 	}
 	return nil
 }

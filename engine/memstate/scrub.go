@@ -84,7 +84,7 @@ func (m *Machine[S]) rewrite(t *env.Task, id uint64, name string) (full, failed 
 	}
 	full, failed = s.Rewrite(t, r, name)
 	if full == nil && failed == nil {
-		s.repaired(name)
+		s.repaired(name, false)
 	}
 	return full, failed
 }

@@ -38,6 +38,8 @@ type Repaired struct {
 	File  string
 	Bytes int64
 	Kind  string // segment, index or checkpoint
+
+	Missing bool // the file is a copy of a checkpoint that did not exist when Open was called
 }
 
 // DamageError lists damaged segments. The checkpoint is good, and the log is complete once the
@@ -120,8 +122,12 @@ func (l *Log) noteBad(b BadFile) {
 }
 
 func (l *Log) repaired(file string, bytes int64, kind string) {
+	l.report(Repaired{File: file, Bytes: bytes, Kind: kind})
+}
+
+func (l *Log) report(r Repaired) {
 	if l.cfg.OnRepaired != nil {
-		l.cfg.OnRepaired(Repaired{File: file, Bytes: bytes, Kind: kind})
+		l.cfg.OnRepaired(r)
 	}
 }
 

@@ -15,6 +15,8 @@ var (
 	ErrUnread = errors.New("log cannot be read")
 	// ErrDamaged means that bytes are missing or wrong although they were written and synced.
 	ErrDamaged = errors.New("log is damaged")
+	// ErrNoCheckpoint comes with ErrDamaged if the directory has segments, but no file of a checkpoint.
+	ErrNoCheckpoint = errors.New("segments and no checkpoint")
 	// ErrVersion means that another version of the program wrote the checkpoint, and this program
 	// cannot read its format.
 	ErrVersion = errors.New("log was written by another version")

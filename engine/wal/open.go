@@ -132,7 +132,7 @@ func (l *Log) otherSegments(t *env.Task, ids []uint64, names []string) (files []
 func (l *Log) noCheckpoint(names []string) error {
 	for _, name := range names {
 		if _, _, ok := parseSegmentName(name); ok {
-			return fmt.Errorf("%w: %s has segments and no checkpoint", ErrDamaged, l.cfg.Dir)
+			return fmt.Errorf("%w: %s has %w", ErrDamaged, l.cfg.Dir, ErrNoCheckpoint)
 		}
 	}
 	return fmt.Errorf("%w: no checkpoint in %s", ErrNotFormatted, l.cfg.Dir)
@@ -163,7 +163,9 @@ func (l *Log) recommit(t *env.Task, names []string, existing int, damaged []stri
 		return err
 	}
 	for _, name := range damaged {
-		l.repaired(l.store.Path(name), int64(len(l.durable.record)), "checkpoint")
+		l.report(Repaired{
+			File: l.store.Path(name), Bytes: int64(len(l.durable.record)), Kind: "checkpoint", Missing: !slices.Contains(names, name),
+		})
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func (c *Events) mayFence(h *view.Host, g *view.Group, id env.ReplicaID, why cau
 	votes := slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host == h })
 	// On a full disk, a node deletes the files of an unwanted replica before the journal can record its end.
 	deleted := c.deleted(h, g)
-	halfDeleted := why.has(byNoFiles|byMissingFile) && h.Disk().Stats().NoSpace > 0 && (deleted || !slices.Contains(g.Targets, h))
+	halfDeleted := why.has(byNoFiles) && h.Disk().Stats().NoSpace > 0 && (deleted || !slices.Contains(g.Targets, h))
 	unwanted := (why.has(byRemoval|byNoID) || halfDeleted) && c.Schedule.Managed && (deleted || !votes)
 	notChosen := why.has(byRemoval) && id < g.Since
 	ofDamage := byDamage | byRemoval // the group removes a replica that it replaces

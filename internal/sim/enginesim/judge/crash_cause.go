@@ -60,10 +60,11 @@ func causeOf(err error) (all cause) {
 		}
 	}
 	// The journal stores only the text of a fence, and gives it to the next process as damage.
-	if all.has(byDamage) && strings.Contains(err.Error(), wal.ErrNotFormatted.Error()) {
+	says := func(target error) bool { return strings.Contains(err.Error(), target.Error()) }
+	if all.has(byDamage) && (says(wal.ErrNotFormatted) || says(wal.ErrNoCheckpoint)) {
 		all |= byNoFiles
 	}
-	if errors.Is(err, journal.ErrDamaged) && strings.Contains(err.Error(), engine.ErrOutdated.Error()) {
+	if errors.Is(err, journal.ErrDamaged) && says(engine.ErrOutdated) {
 		return byOldCopy
 	}
 	return all
