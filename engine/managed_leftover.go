@@ -30,8 +30,8 @@ func (m *managed) removeDropped(t *env.Task, groups []env.GroupID) error {
 // removedSuffix ends the name of a group's directory while its files are being removed.
 const removedSuffix = ".removed"
 
-// removeFiles removes the directories of groups. It renames them first. Otherwise a crash could leave some of a
-// log's files, and a later replica of the group would report the others as damage.
+// removeFiles removes the directories of groups. It renames them first if the disk allows it. Then a crash cannot
+// leave some of a log's files where a later replica of the group looks for them.
 func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 	if len(groups) == 0 {
 		return nil
@@ -66,14 +66,21 @@ func (m *managed) removeFiles(t *env.Task, groups []env.GroupID) error {
 	return nil
 }
 
-// removeInPlace removes a directory that has kept its name. The checkpoints go first, from the oldest to the newest, so
-// that a crash leaves none that lacks its segments. The next process knows what a missing checkpoint may mean (see
-// mayBeRemoved).
+// removeInPlace removes a directory that has kept its name. The checkpoints go first, so that a crash leaves none that
+// lacks its segments. The next process knows what a missing checkpoint may mean (see mayBeRemoved).
 func removeInPlace(t *env.Task, disk env.Disk, dir string) error {
 	names, err := t.List(disk, dir)
-	if err != nil && !errors.Is(err, env.ErrNotExist) {
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
+	// An earlier process may have removed a checkpoint, and ended before its sync.
+	if err := t.SyncDir(disk, dir); err != nil {
+		return err
+	}
+	// The sorted names begin with the oldest checkpoint, which must not become the newest.
 	for _, name := range names {
 		if !checkpoints.Owns(name) {
 			continue
@@ -81,8 +88,7 @@ func removeInPlace(t *env.Task, disk env.Disk, dir string) error {
 		if err := t.Remove(disk, dir+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
-		// If there is no room even for the sync, only the removal of the other files can help.
-		if err := t.SyncDir(disk, dir); err != nil && !errors.Is(err, env.ErrNoSpace) {
+		if err := t.SyncDir(disk, dir); err != nil {
 			return err
 		}
 	}

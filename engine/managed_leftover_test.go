@@ -53,9 +53,11 @@ func (r removal) begin(t *testing.T) (w *world, g env.GroupID) {
 	w.formatAndStart()
 	w.active(4)
 	nodes := [][]env.NodeID{{1, 2, 3}}
-	create := metadata.CreateTopic{Name: "a", Placement: nodes, Configs: []metadata.Setting{{Key: metadata.SegmentBytes, Value: 4 << 10}}}
+	small := []metadata.Setting{{Key: metadata.SegmentBytes, Value: 4 << 10}}
+	create := metadata.CreateTopic{Name: "a", Placement: nodes, Configs: small}
 	if r.unreplicated {
-		create.Placement, create.Unreplicated = [][]env.NodeID{{3}}, true
+		create.Placement = [][]env.NodeID{{3}}
+		create.Unreplicated = true
 	}
 	g = w.administer(create).(metadata.TopicCreated).First
 	w.administer(metadata.CreateTopic{Name: "busy", Placement: nodes})
@@ -67,7 +69,7 @@ func (r removal) begin(t *testing.T) (w *world, g env.GroupID) {
 	if r.cramped { // the disk fills up when the journal has taken a spare, and before it can prepare another
 		full := false
 		h.onChange(func(s diskmodel.Step) {
-			full = full || s.Kind == diskmodel.StepRename && strings.HasPrefix(s.Name, "journal/spare")
+			full = full || (s.Kind == diskmodel.StepRename && strings.HasPrefix(s.Name, "journal/spare"))
 			h.disk.SetFull(full)
 		})
 		for !full {
@@ -83,7 +85,8 @@ func (r removal) begin(t *testing.T) (w *world, g env.GroupID) {
 func (r removal) interrupt(t *testing.T, files int, loss diskmodel.LossMode) bool {
 	t.Helper()
 	w, g := r.begin(t)
-	h, left := w.nodes[2], files
+	h := w.nodes[2]
+	left := files
 	h.onChange(func(s diskmodel.Step) {
 		if s.Kind == diskmodel.StepRemove && strings.HasPrefix(s.Name, fmt.Sprintf("groups/%d/", g)) {
 			if left--; left == 0 {
@@ -114,7 +117,7 @@ func (r removal) interrupt(t *testing.T, files int, loss diskmodel.LossMode) boo
 		w.until(func() bool { return !h.hasDirectory(g) }, "end of the topic's files")
 	}
 	for _, e := range h.events {
-		if e.Kind == env.EventDamaged || e.Kind == env.EventFenced && r.unreplicated {
+		if e.Kind == env.EventDamaged || (e.Kind == env.EventFenced && r.unreplicated) {
 			t.Errorf("after %d files, group %d reports %v: %s", files, e.Group, e.Kind, e.Text)
 		}
 	}

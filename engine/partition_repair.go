@@ -61,9 +61,9 @@ func (p *partition) traceDamage(b wal.BadFile) {
 
 // traceRepaired traces the repair of a file. If one of the two copies of a checkpoint is damaged,
 // the log repairs it at once, without reporting the damage first. So in this case, traceRepaired
-// traces an event for the damage, too.
+// traces an event for the damage, too. It traces nothing for a copy that this node may have removed itself.
 func (p *partition) traceRepaired(r wal.Repaired) {
-	if r.Missing && p.mayBeRemoved() {
+	if r.Absent && p.mayBeRemoved() {
 		return // the last process may have ended between the removals of the two copies
 	}
 	if r.Kind == "checkpoint" {
@@ -80,7 +80,7 @@ func (p *partition) lostCheckpoint(err error) {
 		return
 	}
 	if lacksCheckpoint(err) && p.mayBeRemoved() {
-		return // the files were removed on purpose, and the journal will forget the group later
+		return // the files may have been removed on purpose
 	}
 	p.repair.noCheckpoint = true
 	p.trace(env.Event{Kind: env.EventDamaged, File: p.checkpointFile(), Text: err.Error()})
@@ -96,6 +96,9 @@ func lacksCheckpoint(err error) bool {
 // the journal records anything, so after a power loss it may not know any more that the command is committed. And if
 // the replica was fenced, the metadata may have returned the partition to this node since then. A new replica of the
 // metadata may know less than the old one did, until it has applied the entry that makes it a member.
+//
+// If the result is true, a checkpoint that the disk has really lost is not reported as damage either. The replica is
+// repaired or replaced all the same.
 func (p *partition) mayBeRemoved() bool {
 	m := p.node.managed
 	if m == nil || p == m.home {

@@ -80,8 +80,10 @@ func (s *store) adopt(t *env.Task, r *record) error {
 }
 
 // repaired calls Config.OnRepaired after a lost or damaged file was replaced.
-func (s *store) repaired(name string, missing bool) {
+func (s *store) repaired(name string, absent bool) {
 	if s.onRepaired != nil {
-		s.onRepaired(wal.Repaired{File: s.Path(name), Bytes: int64(s.durable.fileBytes()), Kind: "checkpoint", Missing: missing})
+		s.onRepaired(wal.Repaired{
+			File: s.Path(name), Bytes: int64(s.durable.fileBytes()), Kind: "checkpoint", Absent: absent,
+		})
 	}
 }

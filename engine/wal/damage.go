@@ -39,7 +39,7 @@ type Repaired struct {
 	Bytes int64
 	Kind  string // segment, index or checkpoint
 
-	Missing bool // the file is a copy of a checkpoint that did not exist when Open was called
+	Absent bool // the file is a copy of a checkpoint that did not exist when Open was called
 }
 
 // DamageError lists damaged segments. The checkpoint is good, and the log is complete once the

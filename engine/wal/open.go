@@ -18,7 +18,8 @@ import (
 // The errors are ErrNotFormatted, ErrForeign, ErrVersion, ErrUnread, ErrDamaged and those of the
 // disk. After an error the log stays closed, and Open may be called again. If the error is a
 // *DamageError, the checkpoint is good, but segments are damaged. The error lists all of them, and
-// Repair can replace them. Any other ErrDamaged means that the checkpoint is lost; see Reformat.
+// Repair can replace them. Any other ErrDamaged means that the checkpoint is lost; see Reformat
+// and ErrNoCheckpoint.
 func (l *Log) Open(done func(machine.Checkpoint, error)) {
 	if l.opened || l.busy {
 		panic("wal: Open called again")
@@ -164,7 +165,8 @@ func (l *Log) recommit(t *env.Task, names []string, existing int, damaged []stri
 	}
 	for _, name := range damaged {
 		l.report(Repaired{
-			File: l.store.Path(name), Bytes: int64(len(l.durable.record)), Kind: "checkpoint", Missing: !slices.Contains(names, name),
+			File: l.store.Path(name), Bytes: int64(len(l.durable.record)), Kind: "checkpoint",
+			Absent: !slices.Contains(names, name),
 		})
 	}
 	return nil
