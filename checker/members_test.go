@@ -660,36 +660,24 @@ var retentionPlants = []historyPlant{
 // TestCommitOfAnUnreportedSnapshot checks which journal records may store the commit index of a snapshot whose
 // installation the replica has not reported yet: the snapshot's own record, and the head of a file after it.
 func TestCommitOfAnUnreportedSnapshot(t *testing.T) {
-	type record struct {
+	for name, tc := range map[string]struct {
 		offset           int64
 		termsAhead, upTo uint64
-	}
-	firstHead := record{}
-	for name, tc := range map[string]struct {
-		records []record
-		want    int
+		want             int
 	}{
-		"the first head":             {[]record{{0, 0, 44}}, 1},
-		"the second head":            {[]record{firstHead, {0, 0, 44}}, 0},
-		"a head beyond the snapshot": {[]record{firstHead, {0, 0, 45}}, 1},
-		"a head before the snapshot": {[]record{firstHead, {0, 0, 43}}, 1},
-		"a record of the same term":  {[]record{firstHead, {1024, 0, 44}}, 1},
-		"a record of a new term":     {[]record{{1024, 1, 44}}, 0},
-		"a head after such a record": {[]record{{1024, 1, 44}, {0, 1, 44}}, 0},
+		"a head":                     {0, 0, 44, 0},
+		"a head beyond the snapshot": {0, 0, 45, 1},
+		"a head before the snapshot": {0, 0, 43, 1},
+		"a record of the same term":  {1024, 0, 44, 1},
+		"a record of a new term":     {1024, 1, 44, 0},
 	} {
 		c := started(2)
 		f := c.r(2)
-		write := func(r record) {
-			c.tell(f, checker.Event{
-				Kind: checker.EventWritten, Term: f.term + r.termsAhead, Vote: 1, Index: r.upTo,
-				File: "f", Offset: r.offset, Length: 10,
-			})
-		}
-		write(firstHead) // a head from before the snapshot does not count
 		c.tell(f, checker.Event{Kind: checker.EventSnapshotStaged, Index: 44, Length: 100})
-		for _, r := range tc.records {
-			write(r)
-		}
+		c.tell(f, checker.Event{
+			Kind: checker.EventWritten, Term: f.term + tc.termsAhead, Vote: 1, Index: tc.upTo,
+			File: "f", Offset: tc.offset, Length: 10,
+		})
 		if got := violations(t, c.m.Finish(), checker.StoredCommit); got != tc.want {
 			t.Errorf("%s: %d violations, want %d", name, got, tc.want)
 		}

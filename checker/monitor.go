@@ -132,8 +132,6 @@ type replica struct {
 	installed   uint64   // index of the newest snapshot that was installed
 	staged      []uint64 // indexes of newer snapshots whose files are on the replica's disk
 
-	mayHaveInstalled bool // the journal may have written the record of the snapshot that was staged last
-
 	rests                       []rest // when the replica became quiescent, the newest last
 	voteTerm, votePeer          uint64 // term and candidate of the newest vote that was sent
 	promisedTerm                uint64 // highest term in a message that was sent

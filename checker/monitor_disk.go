@@ -67,7 +67,6 @@ func (m *Monitor) written(r *replica, e *Event) {
 		return
 	}
 	mayFollowSnapshot := r.mayFollowSnapshot(e)
-	r.mayHaveInstalled = r.mayHaveInstalled || e.Offset == 0 || mayFollowSnapshot
 	w := written{off: e.Offset, n: e.Length, file: e.File, commit: e.Index}
 	if e.First != 0 {
 		w.first, w.last, w.entryTerm = e.First, e.Last, e.Term

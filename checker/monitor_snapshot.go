@@ -12,7 +12,6 @@ func (m *Monitor) staged(e *Event) {
 	r := m.replica(e)
 	r.staged = slices.DeleteFunc(r.staged, func(s uint64) bool { return s <= r.checkpoint || s == e.Index })
 	r.staged = append(r.staged, e.Index)
-	r.mayHaveInstalled = false
 }
 
 // snapshot judges an installed snapshot. It must be committed state and newer than the state of the

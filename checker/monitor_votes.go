@@ -40,13 +40,10 @@ func (m *Monitor) writtenCommit(r *replica, e *Event, isNew, mayFollowSnapshot b
 }
 
 // mayFollowSnapshot reports whether the hard state in a journal record may be that of a staged snapshot. The record
-// of a snapshot has an event only if it raises the term. It may also be written right after the head of a file, and
-// then the head of the next file repeats its state.
+// of a snapshot has an event only if it raises the term. So the head of any file may be the first to show its state.
+// The replica has not reported the snapshot by then if it has stopped, or if the record came with the previous head.
 func (r *replica) mayFollowSnapshot(e *Event) bool {
-	if e.Offset == 0 {
-		return r.mayHaveInstalled
-	}
-	return e.First == 0 && e.Term > r.writtenTerm
+	return e.Offset == 0 || (e.First == 0 && e.Term > r.writtenTerm)
 }
 
 // Release says that a replica has stopped because its group has removed it.
