@@ -29,7 +29,8 @@
 // invariants. leftover.go starts an empty log if the checkpoint is lost, and keeps
 // the old segments for reuse. inspect.go verifies single files without opening a log. alone.go and
 // salvage.go are for the logs of unreplicated partitions, which have no journal (package direct).
-// pool.go limits the open files of all logs of a node, and tails.go limits their memory.
+// pool.go limits the open files of all logs of a node, and tails.go limits their memory. remove.go
+// removes the files of segments that are no longer needed.
 //
 // # Promises
 //

@@ -120,6 +120,7 @@ type Log struct {
 	bad       []BadFile  // damaged segments, by offset
 	leftovers []leftover // old segments that stayed on the disk when the log lost its checkpoint
 	spared    []string   // files of trimmed segments that Open could not remove yet (see confirmShed)
+	removals  removals
 
 	waitingSegments []*segment // segments with bytes that wait for space on the disk
 	retryArmed      bool       // a timer is set to write the bytes of waitingSegments

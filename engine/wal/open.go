@@ -222,8 +222,8 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 	return l.nameMarkedAgain(t)
 }
 
-// trimUnlisted finds files that the method removeStrays would miss when a snapshot replaces the
-// log. removeStrays removes only those files of the old log that are in the list `names`. The old
+// trimUnlisted finds files that the method removeReplaced would miss when a snapshot replaces the
+// log. removeReplaced removes only those files of the old log that are in the list `names`. The old
 // log may create more files after the list was made, because another log can make the old log write
 // its tail at any time (Tails). trimUnlisted moves the segments of these files to l.trimmed, and
 // the method `become` then removes the files.
@@ -318,6 +318,11 @@ func (l *Log) checkContent(t *env.Task, e extent, terms []termStart) error {
 // them. removeStrays also keeps leftover segments, the files in the list `spare`, and files that
 // this package does not write.
 func (l *Log) removeStrays(t *env.Task, names, spare []string) error {
+	return l.store.Remove(t, l.strays(names, spare)...)
+}
+
+// strays returns the files that removeStrays removes.
+func (l *Log) strays(names, spare []string) (strays []string) {
 	keep := map[string]bool{}
 	for _, name := range spare {
 		keep[name] = true
@@ -331,13 +336,12 @@ func (l *Log) removeStrays(t *env.Task, names, spare []string) error {
 		keep[s.fileName()] = true
 	}
 	keep[leftoversName] = len(l.leftovers) > 0
-	var strays []string
 	for _, name := range names {
 		if isStray(name) && !keep[name] && !l.mayFollow(name) {
 			strays = append(strays, name)
 		}
 	}
-	return l.store.Remove(t, strays...)
+	return strays
 }
 
 // isStray reports whether a file with this name may be deleted if the log does not need it. This is

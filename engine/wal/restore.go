@@ -210,8 +210,8 @@ func (l *Log) discard(t *env.Task, first, second uint32) error {
 	return l.store.Remove(t, fetched...)
 }
 
-// replace loads the committed checkpoint of a snapshot and removes the files of the old log. Reads
-// of the old log that are under way get ErrReplaced.
+// replace loads the committed checkpoint of a snapshot and begins to remove the files of the old log.
+// Reads of the old log that are under way get ErrReplaced.
 func (l *Log) replace(t *env.Task) error {
 	names, err := t.List(l.env.Disk, l.cfg.Dir)
 	if err != nil {
@@ -228,7 +228,7 @@ func (l *Log) replace(t *env.Task) error {
 	for _, s := range leftovers {
 		s.file.retire(nil)
 	}
-	if err := l.removeStrays(t, names, nil); err != nil {
+	if err := l.removeReplaced(t, names); err != nil {
 		return err
 	}
 	return l.store.RemoveOthers(t, names, l.durable.id)

@@ -81,6 +81,7 @@ func (l *Log) shed(t *env.Task, start int64) (failed error) {
 	}
 	l.removeSegments(l.trimmed[:gone])
 	l.trimmed = slices.Delete(l.trimmed, 0, gone)
+	l.awaitRemovals(t) // the next checkpoint needs their room
 	spared := l.spared
 	l.spared = nil
 	return l.removeStrays(t, spared, nil)

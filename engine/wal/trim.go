@@ -1,11 +1,6 @@
 package wal
 
-import (
-	"errors"
-	"slices"
-
-	"github.com/lockstep-log/lockstep/engine/env"
-)
+import "slices"
 
 // trim deletes the records below the given offset, and returns the new log start offset. It never
 // lowers the log start offset. Segments that are entirely below the new log start offset are removed
@@ -67,34 +62,5 @@ func (s *state) dropTerms(segments []extent) {
 	}
 	for len(s.terms) > 1 && s.terms[1].Start <= first {
 		s.terms = s.terms[1:]
-	}
-}
-
-// removeSegments removes the files of trimmed segments. The caller must make sure that no durable
-// checkpoint names these segments. The files of a segment are removed when the last reader of the
-// segment has ended.
-func (l *Log) removeSegments(trimmed []*segment) {
-	for _, s := range trimmed {
-		if s.standIns != nil {
-			continue // the segment has no file yet; a compaction may be writing a file with its name
-		}
-		l.dropWaiting(s)
-		if s.bequeathed {
-			s.file.retire(nil)
-			continue
-		}
-		s.file.retire(func() {
-			names := []string{s.fileName(), s.indexFile()}
-			if s.marked {
-				names = append(names, s.repairMark())
-			}
-			for _, name := range names {
-				env.RemoveSlowly(l.env.Disk, l.store.Path(name), func(err error) {
-					if err != nil && !errors.Is(err, env.ErrNotExist) {
-						l.failed(err)
-					}
-				})
-			}
-		})
 	}
 }
