@@ -106,7 +106,7 @@ func (l *Log) persist(t *env.Task, c checkpoint, segments []*segment, trimmed in
 	}
 	l.removeSegments(l.trimmed[:trimmed])
 	l.trimmed = slices.Delete(l.trimmed, 0, trimmed)
-	l.awaitRemovals(t)
+	l.awaitRemovals(t) // so that a clean stop leaves no deleted records on the disk
 	if err := l.dropLeftovers(t); err != nil {
 		return nil, err
 	}

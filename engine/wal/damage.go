@@ -146,7 +146,6 @@ func (l *Log) report(r Repaired) {
 func (l *Log) Repair(t *env.Task, base int64, staged machine.Giver) error {
 	l.store.Lock.Acquire(t)
 	defer l.store.Lock.Release()
-	l.awaitRemovals(t) // a failed compaction may have left a file with the segment's name
 	i := slices.IndexFunc(l.bad, func(b BadFile) bool { return b.Base == base })
 	if i < 0 || l.dead {
 		return fmt.Errorf("%w: no damaged segment begins at %d", env.ErrNotExist, base)

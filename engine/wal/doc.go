@@ -111,8 +111,8 @@
 // that belong only to the other state.
 //
 //	checkpoint  Sync the segments, write the indexes, sync the directory. Commit the
-//	            record (package checkpoints). Remove the older record and the trimmed
-//	            segments.
+//	            record (package checkpoints). Remove the trimmed segments, and then the
+//	            older record.
 //	            Deciding step: the first rename of the record.
 //	trim        Apply it in memory. The next checkpoint leaves the segments out, and
 //	            their files are removed.
@@ -132,7 +132,8 @@
 //	            snapshot, and keep them. Replace equal leftover segments by synced copies.
 //	            Rename or copy the snapshot's other segments to file names with a new
 //	            generation (see Files). Sync the directory. Commit the record, flagged as
-//	            installed. Remove the files that only the old log used.
+//	            installed. Remove the files that only the old log used. The removal of
+//	            its segments goes on after Restore has ended.
 //	            Deciding step: as in a checkpoint.
 //	repair      Rename the good file over the damaged one and sync the directory. If the
 //	            segment is active or has grown since, overwrite its bytes instead and sync.

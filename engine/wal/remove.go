@@ -2,6 +2,7 @@ package wal
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -9,6 +10,7 @@ import (
 // removals is the queue of segments whose files are being removed. A disk carries out the operations on all its
 // directories in order. If the removals of a long log were requested at once, the journal could not begin its next
 // file until all of them had ended, and the node could neither vote nor acknowledge. So one segment goes at a time.
+// Each log has its own queue, so the wait still grows with the number of logs that remove files at the same time.
 type removals struct {
 	queue []removal // the first one is under way
 	wake  func()    // called when the queue is empty; nil if no task waits
@@ -40,22 +42,24 @@ func (l *Log) removeSegments(trimmed []*segment) {
 // of the old log's segments, because the replica cannot vote until the snapshot is installed.
 func (l *Log) removeReplaced(t *env.Task, names []string) error {
 	queued := map[string]bool{}
-	for _, r := range l.removals.queue {
-		queued[r.fileName()] = true
+	note := func(e extent) {
+		queued[e.fileName()] = true
+		queued[e.indexFile()] = true
 	}
-	var others []string
-	for _, name := range l.strays(names, nil) {
+	for _, r := range l.removals.queue {
+		note(r.extent)
+	}
+	strays := l.strays(names, nil)
+	for _, name := range strays {
 		base, generation, ok := parseSegmentName(name)
 		e := extent{Base: base, Generation: generation}
-		switch {
-		case !ok || generation == l.generation: // the new log may need this name
-			others = append(others, name)
-		case !queued[e.fileName()]:
-			queued[e.fileName()] = true
+		// A name of the new generation must be free at once, because the log may need it.
+		if ok && name == e.fileName() && generation != l.generation && !queued[name] {
+			note(e)
 			l.removeLater(removal{extent: e})
 		}
 	}
-	return l.store.Remove(t, others...)
+	return l.store.Remove(t, slices.DeleteFunc(strays, func(name string) bool { return queued[name] })...)
 }
 
 func (l *Log) removeLater(r removal) {
@@ -87,7 +91,7 @@ func (l *Log) removeNext() {
 	if s.marked {
 		l.env.Disk.Remove(l.store.Path(s.repairMark()), check)
 	}
-	// The index is small. When it has gone, so have the other names, even if the segment's space is not free yet.
+	// RemoveSlowly may answer long after it has had its turn. The index is small, so its removal sets the pace.
 	l.env.Disk.Remove(l.store.Path(s.indexFile()), func(err error) {
 		check(err)
 		r.queue = r.queue[1:]
@@ -95,7 +99,7 @@ func (l *Log) removeNext() {
 	})
 }
 
-// awaitRemovals returns when the queue is empty, or the log is closed. The caller must hold the store's lock.
+// awaitRemovals returns when the queue is empty. The caller must hold the store's lock.
 func (l *Log) awaitRemovals(t *env.Task) {
 	if r := &l.removals; len(r.queue) > 0 {
 		t.Await(func(done func()) { r.wake = done })
