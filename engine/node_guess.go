@@ -28,7 +28,20 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 			return last
 		}
 	}
+	if own := n.byGroup[p.Group]; own != nil && own.replica != nil {
+		if last := own.replica.LeaderOfTerm(); slices.Contains(p.Replicas, last) && n.mayLeadSilently(last) {
+			return last
+		}
+	}
 	return n.leaderOrGuess(p)
+}
+
+// mayLeadSilently reports whether a node serves clients, but does not hear this one. If it leads an idle group, the
+// group becomes quiescent without this node's replica, which then gets no heartbeats and cannot ask for any.
+func (n *Node) mayLeadSilently(node env.NodeID) bool {
+	now := n.env.Clock.Monotonic()
+	return n.peers.HasKafkaPorts() && n.peers.FramesOnlyArrive(node, now) && !n.peers.IsHidden(node, now) &&
+		!n.hasClosedPort(node)
 }
 
 // Hears reports whether the messages of a node arrive at this one. A node hears itself.
@@ -53,7 +66,7 @@ func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 		blind = blind || n.managed == nil || n.peers.HearsMost(p.Replicas, now)
 	}
 	unseen := slices.DeleteFunc(slices.Clone(p.Replicas), func(node env.NodeID) bool {
-		mayLead := n.peers.MayServeUnheard(node, now) ||
+		mayLead := n.peers.MayServeUnheard(node, now) || (p.Leader == 0 && n.mayLeadSilently(node)) ||
 			(blind && n.peers.FramesArrive(node, now) && !n.peers.IsHidden(node, now))
 		return !mayLead
 	})

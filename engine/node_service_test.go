@@ -188,6 +188,32 @@ func TestAFollowerThatIsCutOffKeepsNamingItsLeader(t *testing.T) {
 	}
 }
 
+// An idle group becomes quiescent without a replica that its leader does not hear, and then sends it no heartbeats.
+func TestANodeThatNobodyHearsNamesTheLeaderOfAnIdleGroup(t *testing.T) {
+	for _, nodes := range []int{3, 5} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%d nodes, restart %t", nodes, restarts), func(t *testing.T) {
+				w := kafkaCluster(t, nodes, nil)
+				w.place("t", w.nodes...)
+				mute := w.nodes[nodes-1]
+				for _, h := range w.nodes[:nodes-1] {
+					w.net.Cut(netmodel.Addr(mute.id), netmodel.Addr(h.id))
+				}
+				limit := time.Duration(0)
+				if restarts { // it forgets the leader, and names each replica for a second
+					mute.restart()
+					limit = time.Duration(nodes) * time.Second
+				}
+				w.produce("t", 0, "one")
+				w.sleep(5 * time.Second)
+				if outage := w.longestOutage("t", time.Minute, mute); outage > limit {
+					t.Errorf("the node named no leader for %v", outage)
+				}
+			})
+		}
+	}
+}
+
 func TestAStaticNodeWithoutAReplicaNamesOne(t *testing.T) {
 	w := newWorld(t, 3, func(c *engine.Config) {
 		servesKafka(c)

@@ -81,6 +81,12 @@ func (t *Table) FramesGoBothWays(node env.NodeID, now time.Duration) bool {
 	return node == t.cfg.Self || (t.FramesArrive(node, now) && !p.link.deaf && !p.ended)
 }
 
+// FramesOnlyArrive reports whether the frames of a node arrive, and it says that it does not hear this one.
+func (t *Table) FramesOnlyArrive(node env.NodeID, now time.Duration) bool {
+	p := t.of(node)
+	return t.FramesArrive(node, now) && p.link.deaf && !p.ended
+}
+
 // heardOnlyByOthers reports whether other nodes hear a node whose frames do not arrive here.
 func (t *Table) heardOnlyByOthers(node env.NodeID, now time.Duration) bool {
 	p := t.of(node)
