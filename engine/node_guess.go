@@ -28,6 +28,7 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 			return last
 		}
 	}
+	// A last leader that is still heard either leads, or refuses clients with a newer epoch. So this suits any group.
 	if own := n.byGroup[p.Group]; own != nil && own.replica != nil {
 		if last := own.replica.LeaderOfTerm(); slices.Contains(p.Replicas, last) && n.mayLeadSilently(last) {
 			return last

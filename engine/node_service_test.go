@@ -188,28 +188,49 @@ func TestAFollowerThatIsCutOffKeepsNamingItsLeader(t *testing.T) {
 	}
 }
 
+// mute cuts the links from the last node to all others, and returns that node.
+func (w *world) mute() *host {
+	last := w.nodes[len(w.nodes)-1]
+	for _, h := range w.nodes[:len(w.nodes)-1] {
+		w.net.Cut(netmodel.Addr(last.id), netmodel.Addr(h.id))
+	}
+	return last
+}
+
 // An idle group becomes quiescent without a replica that its leader does not hear, and then sends it no heartbeats.
 func TestANodeThatNobodyHearsNamesTheLeaderOfAnIdleGroup(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		for _, restarts := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%d nodes, restart %t", nodes, restarts), func(t *testing.T) {
-				w := kafkaCluster(t, nodes, nil)
-				w.place("t", w.nodes...)
-				mute := w.nodes[nodes-1]
-				for _, h := range w.nodes[:nodes-1] {
-					w.net.Cut(netmodel.Addr(mute.id), netmodel.Addr(h.id))
-				}
-				limit := time.Duration(0)
-				if restarts { // it forgets the leader, and names each replica for a second
-					mute.restart()
-					limit = time.Duration(nodes) * time.Second
-				}
-				w.produce("t", 0, "one")
-				w.sleep(5 * time.Second)
-				if outage := w.longestOutage("t", time.Minute, mute); outage > limit {
-					t.Errorf("the node named no leader for %v", outage)
-				}
-			})
+		w := kafkaCluster(t, nodes, nil)
+		w.place("t", w.nodes...)
+		mute := w.mute()
+		w.produce("t", 0, "one")
+		if outage := w.longestOutage("t", 30*time.Second, mute); outage > 0 {
+			t.Errorf("one of %d nodes named no leader for %v", nodes, outage)
+		}
+		w.nodes[0].restart()
+		if outage := w.longestOutage("t", time.Minute, mute); outage > 2*time.Second {
+			t.Errorf("after the leader's restart, one of %d nodes named no leader for %v", nodes, outage)
+		}
+	}
+}
+
+func TestANodeThatNobodyHearsNamesEachCoordinatorInTurn(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	find := func(h *host, group string) env.NodeID {
+		return ask(t, h, func(done func(env.NodeID)) { h.node.FindCoordinator(group, time.Second, done) })
+	}
+	find(w.nodes[0], "a") // this creates the topic of the groups
+	w.sleep(20 * time.Second)
+	mute := w.mute()
+	w.sleep(15 * time.Second)
+	for _, group := range []string{"a", "b", "c"} {
+		var named []env.NodeID
+		for range 2 {
+			named = append(named, find(mute, group))
+			w.sleep(time.Second)
+		}
+		if want := find(w.nodes[0], group); want == 0 || !slices.Contains(named, want) {
+			t.Errorf("group %s: the node names %v, and node %d is the coordinator", group, named, want)
 		}
 	}
 }

@@ -83,8 +83,7 @@ func (t *Table) FramesGoBothWays(node env.NodeID, now time.Duration) bool {
 
 // FramesOnlyArrive reports whether the frames of a node arrive, and it says that it does not hear this one.
 func (t *Table) FramesOnlyArrive(node env.NodeID, now time.Duration) bool {
-	p := t.of(node)
-	return t.FramesArrive(node, now) && p.link.deaf && !p.ended
+	return t.FramesArrive(node, now) && t.of(node).link.deaf
 }
 
 // heardOnlyByOthers reports whether other nodes hear a node whose frames do not arrive here.
