@@ -50,6 +50,14 @@ func (n *Node) Hears(node env.NodeID) bool {
 	return node == n.cfg.Node || n.peers.FramesArrive(node, n.env.Clock.Monotonic())
 }
 
+// MayMissReport reports whether a partition may have a new leader whose report cannot reach this node. That is so if the
+// node has no replica, and does not hear one that may serve clients.
+func (n *Node) MayMissReport(p *PartitionStatus) bool {
+	now := n.env.Clock.Monotonic()
+	unheard := func(node env.NodeID) bool { return n.peers.MayServeUnheard(node, now) }
+	return n.byGroup[p.Group] == nil && slices.ContainsFunc(p.Replicas, unheard)
+}
+
 // leaderOrGuess returns p.Leader, or else each replica in turn that may lead or know the leader.
 func (n *Node) leaderOrGuess(p *PartitionStatus) env.NodeID {
 	now := n.env.Clock.Monotonic()

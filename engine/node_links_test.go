@@ -199,6 +199,26 @@ func TestANodeWithoutAReplicaGivesUpALeaderThatIsGone(t *testing.T) {
 	}
 }
 
+func TestANodeWithoutAReplicaKnowsWhenItMayMissAReport(t *testing.T) {
+	w := kafkaCluster(t, 4, nil)
+	w.place("t", w.nodes[:3]...)
+	follower := w.nodes[2]
+	outsider := w.nodes[3]
+	check := func(when string, h *host, want bool) {
+		t.Helper()
+		w.sleep(3 * time.Second)
+		if p := h.partition("t"); h.node.MayMissReport(&p) != want {
+			t.Errorf("%s, node %d says %t", when, h.id, !want)
+		}
+	}
+	check("without a fault", outsider, false)
+	w.link(outsider, follower, w.net.Cut)
+	check("without a link to a follower", outsider, true)
+	check("with a replica", follower, false)
+	follower.crash()
+	check("when nobody hears the follower", outsider, false)
+}
+
 func TestANodeWithoutAReplicaGivesUpALeaderWhoseReplicaHasMoved(t *testing.T) {
 	w := kafkaCluster(t, 3, nil)
 	old, next, outsider := w.roles()

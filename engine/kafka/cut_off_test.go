@@ -134,6 +134,8 @@ func (*deafNode) LeaderForClients(p *engine.PartitionStatus) env.NodeID { return
 func (*deafNode) Cluster() *metadata.State                              { return nil }
 func (n *deafNode) Monotonic() time.Duration                            { return n.now }
 
+func (*deafNode) MayMissReport(p *engine.PartitionStatus) bool { return p.State == "" && p.Leader == 2 }
+
 func (*deafNode) ClientAddress(node env.NodeID) string {
 	return map[env.NodeID]string{1: "node1:9092", 2: "node2:9092"}[node]
 }
@@ -150,6 +152,7 @@ func TestAClientThatRejectsAnUnheardLeaderIsHelped(t *testing.T) {
 		{"the leader is heard", 2, engine.StateServing, always, false},
 		{"the partition is offline", 3, "", always, false},
 		{"no replica", 1, "", always, true},
+		{"no replica, and another one than the leader is not heard", 2, "", always, true},
 		{"a replica", 1, engine.StateServing, []int32{7, 7, 7, -1, -1, -1, 7, 7, 7, -1, 7}, true},
 	} {
 		node := &deafNode{}

@@ -7,7 +7,8 @@ import (
 
 // Guide is what a server needs of a node to lead clients through a failover; *engine.Node implements it.
 // If it also has the method Leading of engine.Node, a node that leads nothing sends its clients away sooner. With
-// the method Hears, it also sends away clients that reject the last leader that the node has heard of.
+// the methods Hears and MayMissReport, it also sends away clients that reject the last leader that the node has
+// heard of.
 type Guide interface {
 	CutOff() bool
 	LeaderForClients(p *engine.PartitionStatus) env.NodeID
@@ -26,6 +27,14 @@ func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
 func (s *Server) isUnheard(leader env.NodeID) bool {
 	node, knows := s.Guide.(interface{ Hears(env.NodeID) bool })
 	return knows && !node.Hears(leader)
+}
+
+// mayMissReport reports whether a partition may have a newer leader than this node can know of.
+func (s *Server) mayMissReport(p *engine.PartitionStatus) bool {
+	node, knows := s.Guide.(interface {
+		MayMissReport(*engine.PartitionStatus) bool
+	})
+	return knows && node.MayMissReport(p)
 }
 
 // askMetadata is Node.AskMetadata, but also waits for elections that have just begun.

@@ -109,7 +109,8 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 		leader := s.leaderOf(p)
 		unreplicated := len(p.Replicas) == 1 && p.LeaderEpoch == 0 // no client knows a newer epoch then
 		_, _, up := s.address(r, leader)
-		guessed := (leader != p.Leader || (up && s.isUnheard(leader))) && p.LeaderEpoch >= 0 && !unreplicated
+		doubtful := up && (s.isUnheard(leader) || s.mayMissReport(p))
+		guessed := (leader != p.Leader || doubtful) && p.LeaderEpoch >= 0 && !unreplicated
 		r.guessed = r.guessed || guessed
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch

@@ -29,6 +29,7 @@ type servedNode interface {
 	FullDisks() string
 	Hears(node env.NodeID) bool
 	Leading() int
+	MayMissReport(p *engine.PartitionStatus) bool
 }
 
 func (p *process) watched() watchedNode { return watchedNode{p.node, p} }
