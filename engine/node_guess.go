@@ -50,12 +50,24 @@ func (n *Node) Hears(node env.NodeID) bool {
 	return node == n.cfg.Node || n.peers.FramesArrive(node, n.env.Clock.Monotonic())
 }
 
-// MayMissReport reports whether a partition may have a new leader whose report cannot reach this node. That is so if the
-// node has no replica, and does not hear one that may serve clients.
+// MayMissReport reports whether a partition may have a new leader whose report cannot reach this node. That is so if
+// the node has no replica, and some replica that it does not hear may serve clients.
 func (n *Node) MayMissReport(p *PartitionStatus) bool {
 	now := n.env.Clock.Monotonic()
 	unheard := func(node env.NodeID) bool { return n.peers.MayServeUnheard(node, now) }
 	return n.byGroup[p.Group] == nil && slices.ContainsFunc(p.Replicas, unheard)
+}
+
+// coordinatorOrGuess is leaderOrGuess for a partition that stores groups. A former coordinator does not name the next
+// one. So if the last leader may be outdated, it takes turns with the replicas whose report would not arrive.
+func (n *Node) coordinatorOrGuess(p *PartitionStatus) env.NodeID {
+	last := n.leaderOrGuess(p)
+	if last != p.Leader || !n.MayMissReport(p) {
+		return last
+	}
+	now := n.env.Clock.Monotonic()
+	wouldReport := func(node env.NodeID) bool { return node != last && !n.peers.MayServeUnheard(node, now) }
+	return inTurn(slices.DeleteFunc(slices.Clone(p.Replicas), wouldReport), now)
 }
 
 // leaderOrGuess returns p.Leader, or else each replica in turn that may lead or know the leader.

@@ -214,9 +214,38 @@ func TestANodeWithoutAReplicaKnowsWhenItMayMissAReport(t *testing.T) {
 	check("without a fault", outsider, false)
 	w.link(outsider, follower, w.net.Cut)
 	check("without a link to a follower", outsider, true)
+	w.link(follower, w.nodes[1], w.net.Cut)
 	check("with a replica", follower, false)
 	follower.crash()
 	check("when nobody hears the follower", outsider, false)
+}
+
+func TestANodeWithoutAReplicaFindsACoordinatorBeyondABridge(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	find := func(h *host) env.NodeID {
+		return ask(t, h, func(done func(env.NodeID)) { h.node.FindCoordinator("g", time.Second, done) })
+	}
+	w.administer(metadata.CreateTopic{
+		Name: engine.GroupTopic, Groups: true, Placement: slices.Repeat([][]env.NodeID{{1, 2, 3}}, 16),
+	})
+	outsider := w.nodes[3]
+	w.sleep(5 * time.Second)
+	if first := find(outsider); first != 1 {
+		t.Fatalf("node %d is the first coordinator", first)
+	}
+	for _, far := range w.nodes[1:3] {
+		w.link(far, w.nodes[0], w.net.Cut)
+		w.link(far, outsider, w.net.Cut)
+	}
+	w.sleep(20 * time.Second)
+	var named []env.NodeID
+	for range 3 {
+		named = append(named, find(outsider))
+		w.sleep(time.Second)
+	}
+	if want := find(w.nodes[1]); want < 2 || !slices.Contains(named, want) {
+		t.Errorf("the node names %v, and node %d is the coordinator", named, want)
+	}
 }
 
 func TestANodeWithoutAReplicaGivesUpALeaderWhoseReplicaHasMoved(t *testing.T) {

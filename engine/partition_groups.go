@@ -257,7 +257,7 @@ func (n *Node) findCoordinator(number int32, timeout time.Duration, done func(en
 	coordinator := func(m *MetadataResponse) env.NodeID {
 		for i := range m.Partitions {
 			if p := &m.Partitions[i]; p.Partition == number {
-				return n.leaderOrGuess(p) // a former coordinator does not name the next one
+				return n.coordinatorOrGuess(p)
 			}
 		}
 		return 0

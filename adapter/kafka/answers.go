@@ -138,7 +138,7 @@ func (c *connection) write() {
 		if last := ready[sent-1].response; err == nil && last != nil && last.Close {
 			err = errRefused
 			if last.Elsewhere {
-				err = errEnded // the node has logged that it is cut off
+				err = errEnded // the cause is a broken link between nodes, and no mistake of the client
 			}
 		}
 		if err != nil {

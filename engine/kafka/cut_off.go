@@ -18,10 +18,12 @@ import (
 //
 // A node that misses only the other replicas of some partitions names them, too, with the newest epoch that it knows. A client
 // that knows a newer one ignores that answer, and asks again. So it is sent away as well, once it has done that for a while.
-// The same goes for a node without a replica that does not hear one of them, because its last leader may be outdated.
 // That does not help a client that takes this node for the leader, because it connects again at once. So if this node
 // has a replica, its guess then has no epoch, half of the time. Java's client accepts such an answer, and so does
 // librdkafka from version 2.8 on. Earlier versions and franz-go reject it, and need the other half.
+//
+// A node without a replica would miss the report of a new leader if there is any replica that it does not hear. It
+// cannot tell whether its last leader is outdated then, so it sends away clients that insist, even if it is right.
 
 const (
 	// firstPause is how old a connection must be before it is closed. For a client that returns, the pause doubles with each

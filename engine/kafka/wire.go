@@ -149,7 +149,7 @@ type Response struct {
 	// connection ends, the client asks which node leads the partitions now.
 	Close bool
 	// Elsewhere is set together with Close for another reason: the node is cut off from its cluster or from a
-	// partition, and other nodes know better. The client should connect to one of them.
+	// replica, and other nodes may know better. The client should connect to one of them.
 	Elsewhere bool
 
 	release []func() // the Release functions of the engine's fetch responses
