@@ -68,7 +68,7 @@ func (p *partition) coordinate() {
 		term := p.replica.Term()
 		c.term, c.transactions = term, p.newTransactionCoordinator(machine, term)
 		c.coordinator = groups.New(groups.Host{
-			Clock: p.node.env.Clock, Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.wallMs,
+			Clock: coordinatorClock{p.node.env.Clock, p}, Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.wallMs,
 			KnowsRetention: func() bool { return p.node.EveryNodeKnows(announce.OffsetRetention) },
 			Session:        cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
 			Retention:      p.node.cfg.OffsetRetention,
@@ -88,6 +88,20 @@ func (p *partition) coordinate() {
 			},
 		})
 	}
+}
+
+// coordinatorClock closes the coordinator of a partition before its timer runs, if the node does not lead any more.
+// Otherwise it could end a rebalance before the next tick, although the replica already has another leader's changes.
+type coordinatorClock struct {
+	env.Clock
+	p *partition
+}
+
+func (c coordinatorClock) AfterFunc(d time.Duration, f func()) env.Timer {
+	return c.Clock.AfterFunc(d, func() {
+		c.p.coordinate()
+		f()
+	})
 }
 
 // subscribable has the topics that consumers can subscribe to.
