@@ -48,7 +48,8 @@ func (c *Coordinators) newGroupModel() *groupmodel.Model {
 			c.Clocks.LookAtClocks()
 			return time.Duration(c.Clocks.majority.aheadNs + c.Clocks.majority.behindNs + c.Clocks.slackNs()), time.Duration(c.Clocks.lateNs() + c.Clocks.slackNs())
 		},
-		Rule: c.found.Rule, Excuses: &c.found.Tally, Session: cfg.ConsumerSession, Retention: cmp.Or(cfg.OffsetRetention, 7*24*time.Hour),
+		Rule: c.found.Rule, Excuses: &c.found.Tally, Tick: cfg.Tick,
+		Session: cfg.ConsumerSession, Retention: cmp.Or(cfg.OffsetRetention, 7*24*time.Hour),
 	})
 }
 

@@ -170,6 +170,26 @@ func TestPausesRenewSessions(t *testing.T) {
 	}
 }
 
+// A session that begins with an election may end a tick later, and so less than a second before the end of a pause.
+func TestAPauseNeedNotRenewTheFirstSession(t *testing.T) {
+	for late, renewed := range map[time.Duration]bool{1020 * time.Millisecond: false, 1080 * time.Millisecond: true} {
+		w := newWorld()
+		w.Tick = 50 * time.Millisecond
+		h := w.homeOf("g")
+		s := &groups.Consumer{ID: "m"}
+		h.groups["g"] = &record{Group: &groups.Group{ID: "g", Consumers: &groups.Consumers{Members: []*groups.Consumer{s}}}}
+		talk := h.at(1).talk("g")
+		end := h.at(1).consumerEnd(talk, s)
+		w.now = end - time.Second
+		w.Paused(1)
+		w.now = end + late
+		w.Resumed(1)
+		if got := h.at(1).consumerEnd(talk, s) > end; got != renewed {
+			t.Errorf("%v after its end, the session is renewed: %t", late, got)
+		}
+	}
+}
+
 // TestGenerationStoredTooLate lets a generation be stored after the coordinator has asked its member to join again. The
 // member may then be removed before its session ends, but not if it has got its partitions.
 func TestGenerationStoredTooLate(t *testing.T) {

@@ -39,6 +39,7 @@ type World struct {
 	// Excuses counts the checks that the model skips. It may be nil.
 	Excuses *excuse.Tally
 
+	Tick      time.Duration // how long after its election a coordinator may begin the sessions of its members
 	Session   time.Duration // session timeout of the consumer protocol
 	Retention time.Duration // how long offsets stay after their last use
 }
