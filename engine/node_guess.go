@@ -58,16 +58,22 @@ func (n *Node) MayMissReport(p *PartitionStatus) bool {
 	return n.byGroup[p.Group] == nil && slices.ContainsFunc(p.Replicas, unheard)
 }
 
-// coordinatorOrGuess is leaderOrGuess for a partition that stores groups. A former coordinator does not name the next
-// one. So if the last leader may be outdated, it takes turns with the replicas whose report would not arrive.
+// coordinatorOrGuess is leaderOrGuess for a partition that stores groups and transactions. A former coordinator does
+// not name the next one. So if the last leader may be outdated, it takes turns with the replicas whose report would not
+// arrive.
 func (n *Node) coordinatorOrGuess(p *PartitionStatus) env.NodeID {
 	last := n.leaderOrGuess(p)
-	if last != p.Leader || !n.MayMissReport(p) {
+	if last == 0 || last != p.Leader || !n.MayMissReport(p) {
 		return last
 	}
 	now := n.env.Clock.Monotonic()
-	wouldReport := func(node env.NodeID) bool { return node != last && !n.peers.MayServeUnheard(node, now) }
-	return inTurn(slices.DeleteFunc(slices.Clone(p.Replicas), wouldReport), now)
+	nodes := []env.NodeID{last} // during a move, it need not be among p.Replicas
+	for _, node := range p.Replicas {
+		if node != last && n.peers.MayServeUnheard(node, now) {
+			nodes = append(nodes, node)
+		}
+	}
+	return inTurn(nodes, now)
 }
 
 // leaderOrGuess returns p.Leader, or else each replica in turn that may lead or know the leader.

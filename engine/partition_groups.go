@@ -68,7 +68,8 @@ func (p *partition) coordinate() {
 		term := p.replica.Term()
 		c.term, c.transactions = term, p.newTransactionCoordinator(machine, term)
 		c.coordinator = groups.New(groups.Host{
-			Clock: coordinatorClock{p.node.env.Clock, p}, Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.wallMs,
+			Clock:   coordinatorClock{p.node.env.Clock, p},
+			Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.wallMs,
 			KnowsRetention: func() bool { return p.node.EveryNodeKnows(announce.OffsetRetention) },
 			Session:        cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
 			Retention:      p.node.cfg.OffsetRetention,
@@ -100,7 +101,7 @@ type coordinatorClock struct {
 func (c coordinatorClock) AfterFunc(d time.Duration, f func()) env.Timer {
 	return c.Clock.AfterFunc(d, func() {
 		c.p.coordinate()
-		f()
+		f() // this has no effect on a closed coordinator
 	})
 }
 

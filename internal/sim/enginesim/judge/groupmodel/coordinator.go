@@ -117,6 +117,7 @@ func (c *coordinator) renew(t *talk, g *groups.Group, now time.Duration) {
 	renew := func(id string, end time.Duration) {
 		e := t.member(id)
 		latest := end + max(0, e.asked-max(c.began, e.heard)) // if refused requests have extended the session
+		// The node makes its coordinator at the first tick after the election.
 		if e.heard <= c.began {
 			latest += c.m.Tick
 		}

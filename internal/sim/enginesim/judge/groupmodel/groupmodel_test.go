@@ -177,7 +177,8 @@ func TestAPauseNeedNotRenewTheFirstSession(t *testing.T) {
 		w.Tick = 50 * time.Millisecond
 		h := w.homeOf("g")
 		s := &groups.Consumer{ID: "m"}
-		h.groups["g"] = &record{Group: &groups.Group{ID: "g", Consumers: &groups.Consumers{Members: []*groups.Consumer{s}}}}
+		members := &groups.Consumers{Members: []*groups.Consumer{s}}
+		h.groups["g"] = &record{Group: &groups.Group{ID: "g", Consumers: members}}
 		talk := h.at(1).talk("g")
 		end := h.at(1).consumerEnd(talk, s)
 		w.now = end - time.Second
