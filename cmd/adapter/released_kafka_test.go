@@ -240,6 +240,24 @@ func (k *kafkaUse) endOffset(topic string) int64 {
 	return end.Offset
 }
 
+// offsets returns the committed offsets of a group. While a leader moves, the group has no coordinator for a moment,
+// and kadm does not ask again for that either.
+func (k *kafkaUse) offsets(group string) kadm.OffsetResponses {
+	k.t.Helper()
+	a := k.admin()
+	defer a.Close()
+	var offsets kadm.OffsetResponses
+	var err error
+	livetest.Eventually(func() bool {
+		offsets, err = a.FetchOffsets(k.t.Context(), group)
+		return !kerr.IsRetriable(err)
+	})
+	if err != nil {
+		k.t.Fatalf("the offsets of the group %s are unknown: %v", group, err)
+	}
+	return offsets
+}
+
 // readKeyed reads the compacted topic. It returns the number of records, and the newest value of each
 // key with its offset.
 func (k *kafkaUse) readKeyed() (records int, newest []string) {
@@ -280,11 +298,7 @@ func (k *kafkaUse) stored() string {
 	a := k.admin()
 	_, all := k.readKeyed()
 	for _, group := range []string{"classic", "consumer", "no members"} {
-		offsets, err := a.FetchOffsets(k.t.Context(), group)
-		if err != nil {
-			k.t.Fatal(err)
-		}
-		for _, o := range offsets.Sorted() {
+		for _, o := range k.offsets(group).Sorted() {
 			all = append(all, fmt.Sprintf("group %s: %s/%d at %d, %q, %v", group, o.Topic, o.Partition, o.At, o.Metadata, o.Err))
 		}
 	}

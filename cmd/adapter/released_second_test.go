@@ -76,11 +76,7 @@ func (k *kafkaUse) offsetsWithTheirOwnRetention(step int, upgraded bool) {
 		}
 	}
 	stored := func(partition int) bool {
-		offsets, err := k.admin().FetchOffsets(k.t.Context(), group)
-		if err != nil {
-			k.t.Fatal(err)
-		}
-		o, ok := offsets.Lookup("orders", int32(partition))
+		o, ok := k.offsets(group).Lookup("orders", int32(partition))
 		return ok && o.At == 5
 	}
 	commit()
