@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -103,32 +102,22 @@ func parseHeader(b []byte) (batchHeader, error) {
 		records: int(le.Uint32(b[52:])), body: int(le.Uint32(b[56:])), bodySum: le.Uint32(b[60:]),
 		watermark: position{seq: le.Uint64(b[64:]), offset: int64(le.Uint64(b[72:]))},
 	}
-	// The version is checked before the checksum, because another version may place and compute
-	// checksums differently.
-	if err := checkVersion(b[:92], le.Uint32(b[92:]), h.place()); err != nil {
-		return h, err
-	}
 	if h.place().sum(b[:92]) != le.Uint32(b[92:]) {
 		return h, errChecksum
+	}
+	if err := checkVersion(b); err != nil {
+		return h, err
 	}
 	return h, h.check()
 }
 
-// checkVersion returns ErrVersion if b was written in another version of the format. If only the
-// version field of b is damaged, it returns errChecksum instead. To detect that, it puts this
-// program's version into a copy of b, and compares the checksum of the copy with the stored one
-// (`sum`).
-func checkVersion(b []byte, sum uint32, at place) error {
-	le := binary.LittleEndian
-	v := le.Uint16(b[4:])
-	if v == version {
-		return nil
+// checkVersion returns ErrVersion if a header or a slot of the witness has another version of the format. The caller
+// must have verified the checksum, because damage can change the version, too.
+func checkVersion(b []byte) error {
+	if v := binary.LittleEndian.Uint16(b[4:]); v != version {
+		return fmt.Errorf("%w: format %d, this program reads %d", ErrVersion, v, version)
 	}
-	ours := bytes.Clone(b)
-	if le.PutUint16(ours[4:], version); at.sum(ours) == sum {
-		return errChecksum
-	}
-	return fmt.Errorf("%w: format %d, this program reads %d", ErrVersion, v, version)
+	return nil
 }
 
 // check returns an error if fields of the header are out of range or contradict each other. Without

@@ -221,11 +221,12 @@
 // The upper half of a position is the sequence number of a file, the lower half a sector in it. Programs
 // that know no history ignore it, and write zeros in its place.
 //
-// Magic and version stand at the same offsets in every version of the format. If a file has another
-// version, Open changes nothing and returns ErrVersion. There is one exception: if the checksum
-// shows that only the version field was changed by damage, the file counts as damaged. Every
-// checksum is a CRC32C, seeded with the incarnation of the file and the offset. So it also detects
+// Every checksum is a CRC32C, seeded with the incarnation of the file and the offset. So it also detects
 // bytes from an earlier use of the file, and bytes that were written to a wrong place.
+//
+// If a file has another version, Open changes nothing and returns ErrVersion. Only the checksum tells
+// such a file from one whose version was changed by damage. So in a header and in a slot of the witness,
+// every version must keep the places of the magic, the version and the checksum, and the checksum's method.
 //
 // # Promises
 //

@@ -45,43 +45,70 @@ func TestOpenRefusals(t *testing.T) {
 }
 
 // TestFileOfAnotherVersion checks that Open returns ErrVersion for a file of another version, and
-// does not report damage. If a flipped bit changed the version of only one copy of the head, Open
-// must use the other copy.
+// does not report damage, even if one copy of the head is damaged.
 func TestFileOfAnotherVersion(t *testing.T) {
-	n := filled(t)
-	file := n.inode("journal/" + n.current())
-	version := func(at, v int) { file.cache[at+4], file.durable[at+4] = byte(v), byte(v) }
-	version(0, 7)
-	version(512, 7)
-	// Byte 40 now contradicts the checksum. That is no sign of damage in a file of another version,
-	// which may use the byte for something else.
-	file.rot(40)
-	_, err := n.tryOpen()
-	if !errors.Is(err, journal.ErrVersion) || errors.Is(err, journal.ErrDamaged) {
-		t.Fatalf("open: %v", err)
-	}
-	for _, want := range []string{"journal/" + n.current(), "written by another version", "format 7", "reads 3"} {
-		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%q does not say %q", err, want)
+	for _, damaged := range [][]int64{nil, {0}, {4}, {40}, {512 + 4}} {
+		n := filled(t)
+		file := n.inode("journal/" + n.current())
+		file.setVersion(7)
+		for _, at := range damaged {
+			file.rot(at)
+		}
+		_, err := n.tryOpen()
+		if !errors.Is(err, journal.ErrVersion) || errors.Is(err, journal.ErrDamaged) {
+			t.Fatalf("damage at %v: %v", damaged, err)
+		}
+		for _, want := range []string{"journal/" + n.current(), "written by another version", "format 7", "reads 3"} {
+			if !strings.Contains(err.Error(), want) {
+				t.Errorf("%q does not say %q", err, want)
+			}
 		}
 	}
-	n.kill()
+}
+
+// setVersion gives both copies of a journal file's head, or both slots of a witness, another version.
+func (f *inode) setVersion(v uint16) {
+	for _, at := range []int{0, 512} {
+		journal.SetVersion(f.cache[at:], v)
+		journal.SetVersion(f.durable[at:], v)
+	}
+}
+
+// TestDamagedVersionInOneCopy checks that Open uses the other copy of the head.
+func TestDamagedVersionInOneCopy(t *testing.T) {
+	n := filled(t)
+	file := n.inode("journal/" + n.current())
+	file.rot(5)
 	file.rot(40)
-	version(512, 3)
 	n.open()
 	n.wantFenced()
 }
 
-// TestDamagedVersions flips bits in the version fields of both copies of a file's head. Open must not
-// report that another version wrote the file.
+// TestDamagedVersions damages both copies of a file's head, or both slots of the witness, and in at least
+// one of them the version. Neither Inspect nor Open may report that another version wrote the file.
 func TestDamagedVersions(t *testing.T) {
-	n := filled(t)
-	file := n.inode("journal/" + n.current())
-	for _, at := range []int64{5, 512 + 5} {
-		file.rot(at)
-	}
-	if _, err := n.tryOpen(); errors.Is(err, journal.ErrVersion) {
-		t.Errorf("open: %v", err)
+	for what, damaged := range map[string][]int64{
+		"both versions":                       {5, 512 + 5},
+		"a version and both headers":          {5, 40, 512 + 40},
+		"a version, its header and the magic": {5, 40, 512},
+		"both versions and both headers":      {5, 40, 512 + 5, 512 + 40},
+	} {
+		for _, inWitness := range []bool{false, true} {
+			n := filled(t)
+			name := "journal/" + n.current()
+			if inWitness {
+				name = witnessSlot
+			}
+			for _, at := range damaged {
+				n.inode(name).rot(at)
+			}
+			if _, err := n.inspected(name); !errors.Is(err, journal.ErrDamaged) {
+				t.Errorf("%s of %s: inspect: %v", what, name, err)
+			}
+			if _, err := n.tryOpen(); errors.Is(err, journal.ErrVersion) {
+				t.Errorf("%s of %s: open: %v", what, name, err)
+			}
+		}
 	}
 }
 

@@ -301,16 +301,16 @@ func (r *recovery) checkIdentity(name string, found Identity) error {
 	return nil
 }
 
-// findHead returns the head of the file. It decodes the second copy only if the first one is not
-// valid.
+// findHead returns the head of the file. It decodes the second copy only if the first one is
+// damaged.
 func (s *scanner) findHead() (head, error) {
 	h, first := s.headAt(0)
-	if first == nil {
-		return h, nil
+	if first == nil || errors.Is(first, ErrVersion) {
+		return h, first
 	}
 	for off := int64(sectorBytes); off < s.size; off *= 2 {
-		if h, err := s.headAt(off); err == nil {
-			return h, nil
+		if h, err := s.headAt(off); err == nil || errors.Is(err, ErrVersion) {
+			return h, err
 		}
 	}
 	return head{}, first

@@ -175,10 +175,7 @@ func TestInspect(t *testing.T) {
 	if items, err := n.inspected(witnessSlot); err != nil || len(items) != 2 {
 		t.Errorf("witness: %v, %v", items, err)
 	}
-	// This makes both copies of the head look like version 1, with checksums that do not match.
-	for _, at := range []int{0, 512} {
-		n.inode(file).cache[at+4], n.inode(file).cache[at+40] = 1, 77
-	}
+	n.inode(file).setVersion(1)
 	if _, err := n.inspected(file); !errors.Is(err, journal.ErrVersion) {
 		t.Errorf("version 1: %v", err)
 	}

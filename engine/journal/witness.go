@@ -81,14 +81,14 @@ func parseWitness(b []byte, slot int) (witnessSlot, error) {
 		incarnation: le.Uint64(b[48:]),
 		history:     parseHistory(b[witnessHistoryAt:witnessSumAt]),
 	}
-	if err := checkVersion(b[:witnessSumAt], le.Uint32(b[witnessSumAt:]), w.place()); err != nil {
+	if w.place().sum(b[:witnessSumAt]) != le.Uint32(b[witnessSumAt:]) {
+		return witnessSlot{}, errChecksum
+	}
+	if err := checkVersion(b); err != nil {
 		return witnessSlot{}, err
 	}
 	if w.counter%witnessSlots != uint64(slot) {
 		return witnessSlot{}, errPlace
-	}
-	if w.place().sum(b[:witnessSumAt]) != le.Uint32(b[witnessSumAt:]) {
-		return witnessSlot{}, errChecksum
 	}
 	return w, nil
 }

@@ -132,6 +132,11 @@ func TestLostWitnessIsWrittenAgain(t *testing.T) {
 		"one slot":  func(n *node) { n.inode(witnessSlot).rot(20) },
 		"the other": func(n *node) { n.inode(witnessSlot).rot(512 + 20) },
 		"both":      func(n *node) { n.inode(witnessSlot).zero(0, 1024) },
+		"both, and a version": func(n *node) {
+			for _, at := range []int64{5, 20, 512 + 20} {
+				n.inode(witnessSlot).rot(at)
+			}
+		},
 	} {
 		t.Run(what, func(t *testing.T) {
 			n := rolled(t)
@@ -143,6 +148,15 @@ func TestLostWitnessIsWrittenAgain(t *testing.T) {
 			n.lose(newest)
 			n.wantLost(newest, false)
 		})
+	}
+}
+
+// TestWitnessOfAnotherVersion checks that Open does not take such a witness for a damaged one.
+func TestWitnessOfAnotherVersion(t *testing.T) {
+	n := rolled(t)
+	n.inode(witnessSlot).setVersion(7)
+	if _, err := n.tryOpen(); !errors.Is(err, journal.ErrVersion) {
+		t.Errorf("open: %v", err)
 	}
 }
 
