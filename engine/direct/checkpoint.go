@@ -31,7 +31,6 @@ func (c *checkpoint) begin(l *Log) {
 		if l.closed {
 			return
 		}
-		l.start = l.wal.StartOffset()
 		if err == nil {
 			l.note.covered(end)
 			e := env.Event{Kind: env.EventCheckpoint}
@@ -69,19 +68,19 @@ func (l *Log) trim(offset int64, retries int, done func(start int64, err error))
 		done(-1, ErrClosed)
 		return
 	}
-	if offset = min(offset, l.end); offset <= l.start {
-		done(l.start, nil)
+	if offset = min(offset, l.end); offset <= l.StartOffset() {
+		done(l.StartOffset(), nil)
 		return
 	}
-	start := l.start
+	start := l.StartOffset()
 	l.checkpoint.from = max(l.checkpoint.from, offset)
 	l.checkpoint.then(l, func(err error) {
-		if l.start > start {
+		if l.StartOffset() > start {
 			retries = freedRetries
 		}
 		switch {
 		case err == nil:
-			done(l.start, nil)
+			done(l.StartOffset(), nil)
 		case errors.Is(err, env.ErrNoSpace) && retries > 0:
 			l.env.Clock.AfterFunc(fullRetry, func() { l.trim(offset, retries-1, done) })
 		default:

@@ -52,7 +52,7 @@ type Log struct {
 	wal   *wal.Log
 
 	opened, closed bool
-	start, end     int64 // log start offset; offset after the last durable record
+	end            int64 // offset after the last durable record
 	appended       int64 // bytes appended since Open
 
 	commit     commit
@@ -102,7 +102,7 @@ func (l *Log) NewestMs() int64 { return l.wal.NewestMs() }
 func (l *Log) Producers() []producer.State { return l.wal.Producers() }
 
 // StartOffset returns the durable log start offset.
-func (l *Log) StartOffset() int64 { return l.start }
+func (l *Log) StartOffset() int64 { return l.wal.StartOffset() }
 
 // Salvaged returns what Open found in the segments after the checkpoint.
 func (l *Log) Salvaged() wal.Salvaged { return l.salvaged }
@@ -128,8 +128,8 @@ func (l *Log) Scrub(t *env.Task, pace func(t *env.Task, bytes int64)) error {
 // durable records.
 func (l *Log) TrimPoint(nowMs int64) (offset int64, why string) {
 	offset, why = l.wal.TrimPoint(nowMs)
-	if offset = min(offset, l.end); offset <= l.start {
-		return l.start, ""
+	if offset = min(offset, l.end); offset <= l.StartOffset() {
+		return l.StartOffset(), ""
 	}
 	return offset, why
 }

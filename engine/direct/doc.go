@@ -31,8 +31,9 @@
 //     everything after them, so that a stale batch can never follow a new one.
 //   - A trim that was acknowledged survives a crash. Until the trim is durable, StartOffset does
 //     not change, and the old records can be read. If the disk has no space for a trim, the trim
-//     first removes whole segments that the last checkpoint names, and then uses their space. If
-//     there are no such segments, the trim changes nothing.
+//     first removes whole segments that the last checkpoint names, and then uses their space.
+//     That raises StartOffset durably, even if the trim then fails. If there are no such segments,
+//     the trim changes nothing.
 //   - If an idempotent producer sends a batch again, the log still has it only once (package
 //     producer). This also holds after a restart: the checkpoint has the producer table, and
 //     recovery adds the later batches to the table. If a crash loses a batch, the batch is missing

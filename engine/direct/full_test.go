@@ -105,6 +105,31 @@ func TestATrimFreesAFullDisk(t *testing.T) {
 	}
 }
 
+// TestStartOffsetFollowsATrimOnAFullDisk checks that the record at StartOffset can be read at every moment
+// of a trim that removes segments before its checkpoint ends.
+func TestStartOffsetFollowsATrimOnAFullDisk(t *testing.T) {
+	l := filled(t)
+	if start, err := l.trim(1); start != 1 || err != nil { // this trim makes a checkpoint
+		t.Fatal(start, err)
+	}
+	l.sleep(time.Second)
+	l.disk.SetFull(true)
+	ended := false
+	l.log.Trim(l.log.EndOffset()-1, func(int64, error) { ended = true })
+	for !ended {
+		start := l.log.StartOffset()
+		l.log.Read(start, l.log.EndOffset(), 1, func(_ []byte, err error) {
+			if err != nil && l.log.StartOffset() == start {
+				t.Fatalf("the log begins at %d, but a read from there fails: %v", start, err)
+			}
+		})
+		l.sleep(50 * time.Microsecond)
+	}
+	if l.log.StartOffset() == 1 {
+		t.Error("the trim has removed no segment")
+	}
+}
+
 // TestAppendsDuringATrimOfAllRecords checks that a batch that is appended during a trim of all
 // records gets into a new segment. If the batch were in a trimmed segment, a power loss could
 // remove it together with the segment.

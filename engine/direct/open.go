@@ -75,14 +75,14 @@ func (l *Log) Open(t *env.Task) error {
 		l.Kill()
 		return fmt.Errorf("direct: %s: %w", l.cfg.Log.Dir, err)
 	}
-	l.start, l.end = l.wal.StartOffset(), l.wal.EndOffset()
+	l.end = l.wal.EndOffset()
 	if err := l.renewNote(t); err != nil {
 		l.Kill()
 		return fmt.Errorf("direct: %s: record the durable end: %w", l.cfg.Log.Dir, err)
 	}
 	l.opened = true
 	e := env.Event{Kind: env.EventRecovered, Length: int64(l.ProducerStats().Told)}
-	e.SetOffsets(l.start, l.end)
+	e.SetOffsets(l.StartOffset(), l.end)
 	e.SetEndOffset(l.end)
 	l.cfg.Trace(e)
 	return nil

@@ -63,7 +63,7 @@ func (l *Log) Configure(s Settings) {
 // after a crash during the write the log may already begin at the new offset.
 //
 // If the disk is full, `done` gets env.ErrNoSpace. The log may then have removed whole old segments
-// to free space (shed.go).
+// to free space (shed.go), which raises the log start offset durably, and before `done` is called.
 func (l *Log) CheckpointFrom(offset int64, done func(machine.Checkpoint, error)) {
 	offset = min(offset, l.state.end)
 	if offset <= l.state.start {

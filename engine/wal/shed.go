@@ -73,7 +73,7 @@ func (l *Log) shed(t *env.Task, start int64) (failed error) {
 	}
 	l.durable = *next
 	if l.cfg.Alone && l.state.start < c.state.start {
-		l.dropBelow(c.state.start) // without a journal, only a checkpoint raises the log start offset
+		l.dropBelow(c.state.start) // without a journal, the overwritten checkpoint alone decides the start
 	}
 	gone := 0
 	for gone < len(l.trimmed) && l.trimmed[gone].End <= c.state.start {
