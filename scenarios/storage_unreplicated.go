@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -56,6 +57,12 @@ func unreplicated() Scenario {
 			if draw.Chance(2, 5) {
 				s.Faults = append(s.Faults, damageOnlyCopy(draw, s.DurationNs-drawNs(draw, 3*time.Second, 5*time.Second), node)...)
 			}
+			// The other faults may all strike right after a checkpoint, and leave nothing for a recovery to write
+			// again. A running log writes its durable end after new records, which a checkpoint seldom covers by then.
+			s.Faults = append(s.Faults, cluster.Fault{
+				AtNs: int64(time.Second), ForNs: int64(10 * time.Millisecond),
+				Kind: cluster.Crash, Nodes: []uint64{node}, On: schedule.OnCall, Where: "write durable end",
+			})
 			return s
 		},
 		Check: checkReached(name, "storage/direct-durable-end-written", "storage/direct-tail-resynced"),
