@@ -226,7 +226,8 @@
 //
 // If a file has another version, Open changes nothing and returns ErrVersion. Only the checksum tells
 // such a file from one whose version was changed by damage. So in a header and in a slot of the witness,
-// every version must keep the places of the magic, the version and the checksum, and the checksum's method.
+// every version must keep the checksum's method, and the places of the magic, the version, the checksum
+// and the fields that seed it.
 //
 // # Promises
 //

@@ -66,7 +66,7 @@ func TestFileOfAnotherVersion(t *testing.T) {
 	}
 }
 
-// setVersion gives both copies of a journal file's head, or both slots of a witness, another version.
+// setVersion gives both copies of a journal file's head another version.
 func (f *inode) setVersion(v uint16) {
 	for _, at := range []int{0, 512} {
 		journal.SetVersion(f.cache[at:], v)

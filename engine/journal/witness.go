@@ -93,13 +93,17 @@ func parseWitness(b []byte, slot int) (witnessSlot, error) {
 	return w, nil
 }
 
-// newestSlot returns the valid slot with the higher counter, or an error if neither slot is valid.
+// newestSlot returns the valid slot with the higher counter, or an error if neither slot is valid or one
+// has another version.
 func newestSlot(b []byte) (witnessSlot, error) {
 	var newest witnessSlot
 	var bad error
 	for slot := range witnessSlots {
 		w, err := parseWitness(b[min(len(b), slot*sectorBytes):], slot)
-		if err != nil && (bad == nil || errors.Is(err, ErrVersion)) {
+		if errors.Is(err, ErrVersion) {
+			return witnessSlot{}, err
+		}
+		if bad == nil {
 			bad = err
 		}
 		if err == nil && w.counter >= newest.counter {

@@ -151,12 +151,14 @@ func TestLostWitnessIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// TestWitnessOfAnotherVersion checks that Open does not take such a witness for a damaged one.
+// TestWitnessOfAnotherVersion checks that Open refuses a witness of which another version has written a slot.
 func TestWitnessOfAnotherVersion(t *testing.T) {
-	n := rolled(t)
-	n.inode(witnessSlot).setVersion(7)
-	if _, err := n.tryOpen(); !errors.Is(err, journal.ErrVersion) {
-		t.Errorf("open: %v", err)
+	for _, at := range []int{0, 512} {
+		n := rolled(t)
+		journal.SetVersion(n.inode(witnessSlot).cache[at:], 7)
+		if _, err := n.tryOpen(); !errors.Is(err, journal.ErrVersion) {
+			t.Errorf("slot at %d: %v", at, err)
+		}
 	}
 }
 
