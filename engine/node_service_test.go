@@ -560,3 +560,63 @@ func TestARemovedNodeLeavesTheInSyncSetsWhenItStops(t *testing.T) {
 		t.Errorf("the partition is %+v", p)
 	}
 }
+
+// TestTargetOfAMoveNamesTheLeader checks that a node keeps naming the reported leader, with its epoch, while its new
+// replica has heard of none.
+func TestTargetOfAMoveNamesTheLeader(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	from := w.nodes[0]
+	to := w.nodes[2]
+	w.administer(metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{from.id}}})
+	w.until(func() bool { return to.partition("a").Leader == from.id }, "report of the leader")
+	before := to.partition("a")
+	move := metadata.Reassign{Moves: []metadata.Move{{Group: before.Group, Nodes: []env.NodeID{to.id}}}}
+	from.node.AskController(move, time.Minute, func(engine.AdminResponse) {})
+	asked := false
+	w.until(func() bool {
+		p := to.partition("a")
+		if p.State == engine.StateAsking {
+			asked = true
+			if to.names("a") != from.id || p.LeaderEpoch != before.LeaderEpoch {
+				t.Fatalf("the node names %d in epoch %d", to.names("a"), p.LeaderEpoch)
+			}
+		}
+		return p.Leader == to.id
+	}, "end of the move")
+	if !asked {
+		t.Error("the new replica has never waited for its group")
+	}
+}
+
+// TestTargetOfAMoveDoubtsAReportedLeaderThatIsDown checks that the last report does not keep a node from guessing.
+func TestTargetOfAMoveDoubtsAReportedLeaderThatIsDown(t *testing.T) {
+	w := kafkaCluster(t, 5, nil)
+	w.place("t", w.nodes[1], w.nodes[2], w.nodes[3])
+	target := w.nodes[0]
+	w.until(func() bool { return target.partition("t").Leader == 2 }, "report of the leader")
+	g := target.partition("t").Group
+	w.loseIf(func(from, to env.NodeID, m wire.Message) bool { return m.Group == g && (from == 1 || to == 1) })
+	w.move(g, 2, 3, 4, 1)
+	w.sleep(3 * time.Second)
+	w.nodes[1].crash()
+	w.sleep(10 * time.Second)
+	if named := target.names("t"); named != 3 && named != 4 {
+		t.Errorf("the node names %d", named)
+	}
+}
+
+// TestReportFromBeforeAMoveHidesNoOutage checks that a node names no leader once all replicas have stopped.
+func TestReportFromBeforeAMoveHidesNoOutage(t *testing.T) {
+	w := kafkaCluster(t, 3, nil)
+	w.place("t", w.nodes[1], w.nodes[2])
+	target := w.nodes[0]
+	w.until(func() bool { return target.partition("t").Leader == 2 }, "report of the leader")
+	g := target.partition("t").Group
+	w.move(g, 2, 3, 1)
+	w.settled("t", 1, 2, 3)
+	w.forge(g)
+	w.awaitDiffers(w.nodes...)
+	if leader := target.partition("t").Leader; leader != 0 {
+		t.Errorf("the node says that node %d leads", leader)
+	}
+}
