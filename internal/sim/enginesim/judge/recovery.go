@@ -23,6 +23,9 @@ type Recovery struct {
 	// copying has the time for throttled copies of the logs, as they were when a wait began.
 	copying struct{ begun, atFirst sim.Time }
 
+	scrubbedNs   sim.Time // when the scrubs must have found the damage that the disks had when that wait began
+	unrepairedNs sim.Time // when a replica was last seen with damage that it must repair
+
 	expired   perGroup[int64] // the highest log start offset that retention has proposed
 	expiredNs sim.Time        // when that last rose in any group
 
@@ -86,8 +89,8 @@ func (c *Recovery) Unfinished() string {
 	return c.UnusedFile()
 }
 
-// SettledBy is like RecoveredBy, but adds time for three things: copies whose speed the schedule limits, the round
-// trips and syncs of the snapshots that replicas have fetched since, and retention that still deletes records. No
+// SettledBy is like RecoveredBy, but adds time for four things: scrubs and copies whose speed the schedule limits, the
+// round trips and syncs of the snapshots that replicas have fetched since, and retention that still deletes records. No
 // replica can copy a log that has a lost batch, so the time begins again when retention has deleted the last one.
 func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	if c.Schedule.Beyond && (c.Now()-c.lookedNs >= sim.Time(time.Second) || c.Now() >= c.RecoveredBy(begun)) {
@@ -99,10 +102,12 @@ func (c *Recovery) SettledBy(begun sim.Time) sim.Time {
 	if c.copying.begun != begun { // retention may shrink the logs while they are copied
 		c.copying.begun = begun
 		c.copying.atFirst = c.Deadlines.throttledCopies()
+		c.scrubbedNs = begun + c.scrubTime()
 	}
 	deadline := c.RecoveredBy(begun)
 	if c.Now() >= deadline {
 		copies := max(c.copying.atFirst, c.Deadlines.throttledCopies()) + sim.Time(c.Deadlines.fetchWaits(begun))
+		deadline = max(deadline, min(c.scrubbedNs, c.unrepairedNs)+c.Schedule.HealNs/2)
 		deadline = begun + recoveryTime.Limit(c.afterRetention(begun, deadline+copies)-begun)
 	}
 	return deadline

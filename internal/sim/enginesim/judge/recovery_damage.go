@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
@@ -13,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim"
 )
 
 // Unrepaired returns why a replica is not fully repaired yet, or "". If Schedule.Beyond is
@@ -32,10 +34,28 @@ func (c *Recovery) Unrepaired(r *view.Replica, s engine.PartitionStatus) string 
 		case c.found.Excuses(checker.Convergence, harmlessDamage, harmless(r, area, d)):
 		case area == schedule.AreaSegment && c.isLost(r.Group, schedule.BaseOf(d.Name), schedule.BaseOf(d.Name)+1):
 		default:
+			c.unrepairedNs = c.Now()
 			return "not repaired: " + Describe(d)
 		}
 	}
 	return ""
+}
+
+// scrubTime returns how long the scrubs may need to find the damage on the disks. A pass leaves out the files that are
+// created while it reads their log, so it may take two passes.
+func (c *Recovery) scrubTime() (longest sim.Time) {
+	rate := c.Schedule.Engine.ScrubBytesPerSecond
+	for _, h := range c.Core() {
+		if rate == 0 || len(h.OpenDamage()) == 0 {
+			continue
+		}
+		bytes := h.Disk().SizeOf(view.JournalDir)
+		for _, g := range c.Groups {
+			bytes += h.Disk().SizeOf(groupDir(g))
+		}
+		longest = max(longest, 2*bytes*sim.Time(time.Second)/rate)
+	}
+	return longest
 }
 
 // harmless reports whether damage to a file of a replica may stay. A damaged index is rebuilt in memory. A segment that

@@ -32,8 +32,9 @@ var (
 			"whole was only just deleted",
 		Plus: "the schedule's healNs, which starts over with each of ten plans to rebalance, the time for moves and " +
 			"copies that the schedule slows down, the round trips and syncs for the snapshots that replicas fetch, " +
-			"and half of healNs after the last deletion by retention. That requires that the cluster has recovered " +
-			"once during the wait, and deletions count for at most as long as the load lasted",
+			"half of healNs after damage was last seen, and half of healNs after the last deletion by retention. " +
+			"Damage counts for as long as two passes of the scrub take. Deletions count if the cluster has " +
+			"recovered once during the wait, and for at most as long as the load lasted",
 	})
 )
 
