@@ -24,6 +24,13 @@ import (
 // checkpoint would then release nothing.
 func (g *group) nothingToCheckpoint() bool { return g.view.applied <= g.checkpoint.index }
 
+// appliesSoon reports whether committed entries may be waiting for nothing but the writer. Raft applies no entry of
+// an append until the whole append is durable, and a long one takes many batches. If they wait for something else,
+// the result is false again when the group's writes have ended.
+func (g *group) appliesSoon() bool {
+	return g.commit > g.view.applied && g.view.durable < g.view.log.last
+}
+
 // entriesToMove returns the entries of a group that come after its checkpoint. The result is nil if
 // some of these entries are not in memory.
 func (g *group) entriesToMove() []*raftpb.Entry {
@@ -256,9 +263,9 @@ func (j *Journal) longMoveBytes(somebodyWaits bool) int64 {
 	return size
 }
 
-// awaitsCheckpoint reports whether the oldest needed file waits for a checkpoint, so that every move would be in
-// vain. It usually looks at one group, whereas movable looks at all. That matters because a full journal with
-// thousands of groups refuses thousands of appends a second.
+// awaitsCheckpoint reports whether the oldest needed file waits for a checkpoint of entries that are applied, or soon
+// will be. No file need be begun for a move then. It usually looks at one group, whereas movable looks at all. That
+// matters because a full journal with thousands of groups refuses thousands of appends a second.
 func (j *Journal) awaitsCheckpoint() bool {
 	few := j.hasFew()
 	for _, f := range j.files {
@@ -268,7 +275,8 @@ func (j *Journal) awaitsCheckpoint() bool {
 			if b.group == nil {
 				continue
 			}
-			if b.oldest == f.seq && !g.nothingToCheckpoint() && (!movable || !few(b)) {
+			covers := !g.nothingToCheckpoint() || g.appliesSoon()
+			if b.oldest == f.seq && covers && (!movable || !few(b)) {
 				return true
 			}
 			needed = true

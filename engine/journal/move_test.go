@@ -3,6 +3,7 @@ package journal_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
@@ -350,5 +351,29 @@ func TestALongSpareIsNotUsedInVain(t *testing.T) {
 	n.settle()
 	if over := n.excess(); over > 0 {
 		t.Errorf("the journal exceeds its limit by %d bytes", over)
+	}
+}
+
+// Raft applies the entries of an append only when all of them are durable. Those that a slow disk has written
+// so far need no move, which would exceed the limit.
+func TestCommittedEntriesOfALongAppendAreNotMoved(t *testing.T) {
+	cfg := tightConfig()
+	cfg.Spares = 2
+	n := newNode(t, 1, cfg, 2)
+	n.open()
+	n.settle()
+	n.guardLimit(nil)
+	const last = 46
+	done := false
+	n.j.Append(1, journal.HardState{Term: 1, Commit: last}, span(1, last, 1, strings.Repeat("w", large)), func() { done = true })
+	for !done {
+		if n.j.Admit(journal.ProposedRecords, 4*cfg.FileBytes, journal.Neighbours{}) != journal.AtLimit {
+			t.Fatal("the journal is not at its limit")
+		}
+		n.j.ReleaseSurplus()
+		n.now += 100 * time.Millisecond
+		if !n.step() {
+			t.Fatal("the append does not end")
+		}
 	}
 }

@@ -198,10 +198,10 @@ func (j *Journal) wantLongSpare(size int64) {
 func (j *Journal) makeLongSpare(t *env.Task) error {
 	s := &j.spares
 	if !j.account.fits(s.longBytes) {
-		// Entries may have been applied since the request, so that a checkpoint can cover them. A cramped purge
-		// would move them all the same, but it can wait for that checkpoint unless the writer waits, too.
+		// Entries may have been committed or applied since the request, so that a checkpoint can cover them.
+		// Only the writer cannot wait for that checkpoint.
 		s.longBytes = j.longMoveBytes(true)
-		if s.longBytes == 0 || (j.purgesInPlace() && !j.writer.lacksFile && j.awaitsCheckpoint()) {
+		if s.longBytes == 0 || (!j.writer.lacksFile && j.awaitsCheckpoint()) {
 			s.longBytes = 0
 			return nil
 		}
