@@ -61,4 +61,8 @@
 //
 // If the clocks of a majority are wrong in the same direction when a node starts, it uses their
 // time.
+//
+// A node that starts cannot tell a jump from a clock that it learns late. If one of the first
+// clocks that it learns is wrong, it may consider that time possible for a day. Old records then stay
+// longer if the clock is behind, and timestamps in the future are accepted if it is ahead.
 package clocks

@@ -92,8 +92,9 @@ func (c *Clocks) learnTime(p *view.Process) {
 	for _, h := range c.Present() {
 		if h == p.Host || h.Awake() && c.Connected(h, p.Host) {
 			connected++
-			c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, c.of(h).behindNs)
 		}
+		// A host that is not connected now may have been so for a moment since the last sample.
+		c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, c.of(h).behindNs)
 	}
 	switch {
 	case !p.Ready() || 2*connected <= len(c.Present()):
