@@ -37,7 +37,6 @@ var (
 
 // checkpoints is what the oracle knows about the checkpoints of a replica.
 type checkpoints struct {
-	saved uint64 // index of the newest checkpoint
 	from  uint64 // index of the checkpoint whose successor the oracle waits for
 	saves timer
 }
@@ -55,13 +54,13 @@ func (c *Jobs) judgeCheckpoints(g *view.Group, r *view.Replica) {
 		return
 	}
 	bytes := c.model(g).Bytes(own.from, m.Applied)
-	task := excuse.Task{NowNs: h.Local(), Due: bytes > 2*c.checkpointBytes(), Progress: own.saved}
+	task := excuse.Task{NowNs: h.Local(), Due: bytes > 2*c.checkpointBytes(), Progress: m.Saved}
 	if task.Due {
 		task.PlusNs = int64(c.jobRounds() + c.Leaders.electionTime(g) + retryTime(r) + c.directoryTime(h, bytes))
-		if own.saves.due && own.from == own.saved { // a disk that is fast again does not make up for lost time
+		if own.saves.due && own.from == m.Saved { // a disk that is fast again does not make up for lost time
 			task.PlusNs = max(task.PlusNs, own.saves.plusNs)
 		}
-		own.from = own.saved
+		own.from = m.Saved
 	}
 	if c.late(&own.saves, oracleCheckpoints, jobTime, task) {
 		c.found.Violate(oracleCheckpoints, fmt.Sprintf("group %d: a checkpoint has been due on node %d for %v: %d bytes were applied since the last one",
@@ -113,11 +112,11 @@ func (c *Jobs) checkpointBytes() int64 {
 func (c *Jobs) noteSaved(m *view.Member, e *env.Event) {
 	switch own := c.members.of(m); e.Kind {
 	case env.EventCheckpoint:
-		own.saved = e.Index
+		m.Saved = e.Index
 	case env.EventSnapshot:
-		own.saved, own.from = e.Index, e.Index
+		m.Saved, own.from = e.Index, e.Index
 	case env.EventRecovered:
-		own.saved, own.from = e.CheckpointIndex(), e.CheckpointIndex()
+		m.Saved, own.from = e.CheckpointIndex(), e.CheckpointIndex()
 	default:
 	}
 }

@@ -35,12 +35,16 @@ type Copy struct {
 	Segments []wal.SegmentInfo       // nil if the replica's log is not open
 	Status   *engine.PartitionStatus // nil if the node does not serve
 	End      *int64                  // where the log would end with all entries of its journal; nil if unknown
+	Saved    Offsets                 // of the log in its newest checkpoint; empty if unknown
 
 	Blank       bool // the disk was lost, and the new one is not formatted yet
 	Reformatted bool // the disk was lost, and the new one was formatted
 	Damaged     bool // the replica may have lost data
 	Fenced      bool // the node does not use the replica, because its data may be damaged
 }
+
+// Offsets is a range of offsets that includes Start, but not End.
+type Offsets struct{ Start, End int64 }
 
 // Unrecoverable returns a proof that no correct system could recover the group, or "" if there is none. The
 // proof uses the damage that the disk models have recorded, and replicas that could not be replaced
@@ -132,35 +136,56 @@ func (g *Group) LostBatch(from, end int64) string {
 	return ""
 }
 
-// Segments returns the segments of the replica that has the longest log. If no log is open, it
-// finds the segments by their files. The last one is then left out, because its length is unknown.
-func (g *Group) Segments() (longest []wal.SegmentInfo) {
+// Segments returns the segments of the longest log that is open, and those that only a log has which cannot be opened.
+// These are found by their files, so their size is unknown. The last one ends with the newest checkpoint, because later
+// batches are in the journal.
+func (g *Group) Segments() (segments []wal.SegmentInfo) {
+	end, saved := int64(0), int64(0)
 	for _, r := range g.Copies {
-		if s := r.Segments; len(s) > 0 && (len(longest) == 0 || s[len(s)-1].End > longest[len(longest)-1].End) {
-			longest = s
+		if s := r.Segments; len(s) > 0 && (segments == nil || s[len(s)-1].End > end) {
+			segments, end = s, s[len(s)-1].End
+		}
+		if len(r.Segments) == 0 && r.whyForgotten() == "" {
+			saved = max(saved, r.Saved.End)
 		}
 	}
-	if longest != nil {
-		return longest
+	bases := g.basesOfFiles()
+	if last := len(segments) - 1; last >= 0 {
+		if saved <= end || end < g.CompactedTo { // a compacted log has other files than one that lags
+			return segments
+		}
+		bases = slices.DeleteFunc(bases, func(base int64) bool { return base < end || base >= saved })
+		bases = slices.Compact(slices.Insert(bases, 0, segments[last].Base))
+		segments = slices.Clip(segments[:last])
 	}
-	bytes := map[int64]int64{}
-	var bases []int64
+	for i, base := range bases {
+		s := wal.SegmentInfo{Base: base, End: saved, Bytes: math.MaxInt64}
+		if i+1 < len(bases) {
+			s.End = bases[i+1]
+		}
+		segments = append(segments, s)
+	}
+	return segments
+}
+
+// basesOfFiles returns the base offsets of the segments that some disk has or has lost, in ascending order. It leaves
+// out lost ones that a compaction may have replaced.
+func (g *Group) basesOfFiles() (bases []int64) {
 	for _, r := range g.Copies {
-		for _, name := range r.Disk.Files() {
+		names := slices.Clip(r.Disk.Files())
+		for _, d := range r.Disk.Damaged() {
+			if d.Kind == diskmodel.KindLostEntry && schedule.BaseOf(d.Name) >= g.CompactedTo {
+				names = append(names, d.Name)
+			}
+		}
+		for _, name := range names {
 			if area, group := schedule.AreaOf(name); area == schedule.AreaSegment && group == g.ID {
-				base := schedule.BaseOf(name)
-				if _, known := bytes[base]; !known {
-					bases = append(bases, base)
-				}
-				bytes[base] = max(bytes[base], r.Disk.Size(name))
+				bases = append(bases, schedule.BaseOf(name))
 			}
 		}
 	}
 	slices.Sort(bases)
-	for i := range max(len(bases)-1, 0) {
-		longest = append(longest, wal.SegmentInfo{Base: bases[i], End: bases[i+1], Bytes: bytes[bases[i]]})
-	}
-	return longest
+	return slices.Compact(bases)
 }
 
 // lostIn returns the first batch of a segment that every replica lacks, or "".
@@ -169,7 +194,7 @@ func (g *Group) lostIn(s wal.SegmentInfo) string {
 	for i, r := range g.Copies {
 		copies[i] = r.segmentFile(g.ID, s.Base)
 	}
-	for pos, next := int64(0), s.Base; pos < s.Bytes; {
+	for pos, next := int64(0), s.Base; pos < s.Bytes && next < s.End; {
 		whole, proof := batchOnAny(copies, pos, next)
 		if proof != "" {
 			return proof
@@ -214,7 +239,8 @@ type segmentFile struct {
 	copy    *Copy
 	name    string
 	content []byte
-	missing string // the damage because of which there is no file; "" if there is none
+	// If there is no file, these say which damage has removed it. They are "" if there is no such damage.
+	forgotten, nameLost string
 }
 
 func (c *Copy) segmentFile(id env.GroupID, base int64) segmentFile {
@@ -237,10 +263,10 @@ func (c *Copy) segmentFile(id env.GroupID, base int64) segmentFile {
 		f.content, _ = c.Disk.ReadRaw(f.name)
 		return f
 	}
-	f.missing = c.whyForgotten()
+	f.forgotten = c.whyForgotten()
 	for _, d := range c.Disk.Damaged() {
 		if d.Kind == diskmodel.KindLostEntry && isIt(d.Name) {
-			f.missing = Describe(d)
+			f.nameLost = Describe(d)
 		}
 	}
 	return f
@@ -250,7 +276,7 @@ func (c *Copy) segmentFile(id env.GroupID, base int64) segmentFile {
 // returns why: the disk is damaged, or the replica is behind. Without such a reason, both results are empty.
 func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 	if pos >= int64(len(f.content)) {
-		return record.Header{}, cmp.Or(f.missing, f.damage(pos, 1), f.copy.endsBefore(next))
+		return record.Header{}, cmp.Or(f.missing(next), f.damage(pos, 1), f.copy.endsBefore(next))
 	}
 	if damage := f.damage(pos, record.HeaderBytes); damage != "" {
 		return record.Header{}, damage
@@ -267,6 +293,15 @@ func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 		return record.Header{}, ""
 	}
 	return h, ""
+}
+
+// missing returns the damage because of which a replica has no file for an offset, or "". A log that is not open needs
+// only the files of its checkpoint: earlier batches were deleted, and later ones are in the journal.
+func (f *segmentFile) missing(offset int64) string {
+	if c := f.copy; len(c.Segments) == 0 && (offset < c.Saved.Start || offset >= c.Saved.End) {
+		return f.forgotten
+	}
+	return cmp.Or(f.nameLost, f.forgotten)
 }
 
 // endsBefore says so if neither the replica's log nor its journal has reached an offset, and returns "" otherwise.

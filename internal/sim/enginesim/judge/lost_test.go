@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"encoding/binary"
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,6 +93,47 @@ func TestTheOrderOfTheCopiesDoesNotChangeTheProof(t *testing.T) {
 		g := Group{ID: 1, Copies: copies}
 		if proof := g.Unrecoverable(); !strings.Contains(proof, "lost the batch at offset 1,") {
 			t.Errorf("with node %d first, the proof is %q", copies[0].Node, proof)
+		}
+	}
+}
+
+// TestABatchIsLostThatOnlyALogHadWhichCannotBeOpened has one replica that has lost the name of a segment, and one
+// that has never got the second batch.
+func TestABatchIsLostThatOnlyALogHadWhichCannotBeOpened(t *testing.T) {
+	const first, second = "groups/1/00000000000000000000.log", "groups/1/00000000000000000001.log"
+	b := record.NewBuilder(1)
+	b.Add(1, nil, []byte("value"))
+	batch := b.Build()
+	next := slices.Clone(batch)
+	binary.BigEndian.PutUint64(next, 1)
+	for _, c := range []struct {
+		about, gone, kept string
+		saved             Offsets
+		compactedTo       int64
+		lost              bool
+	}{
+		{about: "the checkpoint has the second batch", gone: first, saved: Offsets{0, 2}, lost: true},
+		{about: "the journal has the second batch", gone: first, saved: Offsets{0, 1}},
+		{about: "the second batch has begun the lost segment", gone: second, saved: Offsets{0, 2}, lost: true},
+		{about: "the second batch has begun a further segment", gone: first, kept: second, saved: Offsets{0, 2}},
+		{about: "the lost segment was deleted", gone: second, saved: Offsets{2, 3}},
+		{about: "a compaction has replaced the lost segment", gone: second, saved: Offsets{0, 2}, compactedTo: 2},
+	} {
+		k := sim.New(1)
+		closed, behind := diskmodel.New(k, 1, diskmodel.Config{}), diskmodel.New(k, 2, diskmodel.Config{})
+		closed.Place(c.gone, batch, 0o600)
+		closed.LoseEntry(c.gone)
+		if c.kept != "" {
+			closed.Place(c.kept, next, 0o600)
+		}
+		behind.Place(first, batch, 0o600)
+		segments := []wal.SegmentInfo{{Name: first, End: 1, Bytes: int64(len(batch))}}
+		g := Group{ID: 1, CompactedTo: c.compactedTo, Copies: []Copy{
+			{Node: 1, Disk: closed, Saved: c.saved},
+			{Node: 2, Disk: behind, Segments: segments, End: new(int64(1))},
+		}}
+		if proof := g.Unrecoverable(); strings.Contains(proof, "lost the batch at offset 1,") != c.lost {
+			t.Errorf("if %s, the proof is %q", c.about, proof)
 		}
 	}
 }

@@ -224,6 +224,10 @@ func (c *Recovery) copies(g *view.Group) *Group {
 				one.End = &mark.End
 			}
 		}
+		if m := c.model(g); m.Partition != nil {
+			mark, _ := m.At(r.Saved)
+			one.Saved = Offsets{mark.Start, mark.End}
+		}
 		all.Copies = append(all.Copies, one)
 	}
 	return all

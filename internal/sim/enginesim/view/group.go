@@ -104,6 +104,7 @@ type Replica struct {
 	ID    env.ReplicaID
 	First env.ReplicaID // the id at the beginning, if the replica got a fresh one later; 0 if not
 	Truth Entries
+	Saved uint64 // index of the newest checkpoint that any process has made or has started from
 }
 
 // Current returns the replica's state in the present process of its host, or nil if no process
