@@ -67,9 +67,15 @@ func (at *atlas) countWithheld() {
 // is that fewer than half of the group's voters are damaged afterwards. If the voters are changing,
 // the condition applies to the old voters and to the new ones. If the partition is moving, the
 // condition also applies to the target nodes, as if they were voters already. A target node might
-// notice the damage only after it has become a voter.
+// notice the damage only after it has become a voter. The same holds for the targets of a move that
+// was cancelled (Group.FormerTargets).
 func (at *atlas) canLose(g *view.Group, h *view.Host) bool {
-	return mostStay(g, hostsOf(g.Members), h) && mostStay(g, hostsOf(g.Outgoing), h) && mostStay(g, g.Targets, h)
+	return !slices.ContainsFunc(voterSets(g), func(voters []*view.Host) bool { return !mostStay(g, voters, h) })
+}
+
+// voterSets returns each set of hosts whose majority a group needs, or may need soon.
+func voterSets(g *view.Group) [][]*view.Host {
+	return append([][]*view.Host{hostsOf(g.Members), hostsOf(g.Outgoing), g.Targets}, g.FormerTargets...)
 }
 
 func hostsOf(replicas []*view.Replica) []*view.Host {
@@ -177,7 +183,7 @@ func (at *atlas) mayBeLost(h *view.Host) bool {
 			all = append(all, slices.DeleteFunc(slices.Clone(c.Present()), func(o *view.Host) bool { return !gone(o) })...)
 		}
 		slices.SortFunc(all, func(a, b *view.Host) int { return int(a.ID) - int(b.ID) })
-		return !g.Deleted && slices.ContainsFunc([][]*view.Host{all, hostsOf(g.Members), hostsOf(g.Outgoing), g.Targets}, func(set []*view.Host) bool { return !mostOf(set, lost) })
+		return !g.Deleted && slices.ContainsFunc(append(voterSets(g), all), func(set []*view.Host) bool { return !mostOf(set, lost) })
 	})
 }
 

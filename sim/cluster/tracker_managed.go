@@ -82,6 +82,7 @@ func (t *tracker) configure(g *view.Group, s *metadata.State, p *metadata.Partit
 	}
 	if !slices.Equal(before, g.Targets) {
 		c.MovedNs = c.Now()
+		g.FormerTargets = append(g.FormerTargets, before)
 	}
 	get := func(k metadata.Key) int64 { return view.SettingOf(s, p, k) }
 	g.Part.MinISR, g.LagNs = int(get(metadata.MinISR)), get(metadata.LagMs)*million
@@ -131,6 +132,7 @@ func (t *tracker) reconfigure(g *view.Group, e *env.Event) {
 	if e.Index < g.Configured {
 		return
 	}
+	isNew := e.Index > g.Configured
 	g.Configured, g.Joint = e.Index, len(e.Outgoing) > 0
 	all := slices.Concat(g.Members, g.Others)
 	g.Outgoing = slices.DeleteFunc(slices.Clone(all), func(r *view.Replica) bool { return !slices.Contains(e.Outgoing, r.ID) })
@@ -143,6 +145,9 @@ func (t *tracker) reconfigure(g *view.Group, e *env.Event) {
 			others = append(others, r)
 		}
 	}
+	if isNew && !g.Joint && len(e.Learners) == 0 && areTargets(g, members) {
+		g.FormerTargets = nil
+	}
 	if slices.Equal(members, g.Members) {
 		return
 	}
@@ -151,6 +156,12 @@ func (t *tracker) reconfigure(g *view.Group, e *env.Event) {
 	sortMembers(g)
 	c.judge.InSync.MembersChanged(g)
 	c.judge.Outages.ReassessGroup(g)
+}
+
+// areTargets reports whether the replicas are on exactly the target nodes of their group.
+func areTargets(g *view.Group, replicas []*view.Replica) bool {
+	elsewhere := func(r *view.Replica) bool { return !slices.Contains(g.Targets, r.Host) }
+	return len(replicas) == len(g.Targets) && !slices.ContainsFunc(replicas, elsewhere)
 }
 
 func sortMembers(g *view.Group) {

@@ -40,6 +40,9 @@ type Group struct {
 	Targets          []*Host          // the nodes that should have the partition's replicas
 	// TargetsVersion is the index of the entry of the metadata that has set Targets.
 	TargetsVersion uint64
+	// FormerTargets has the earlier values of Targets, until the voters have reached the present one. A log may
+	// have an entry that makes such nodes the voters, and any later leader may commit it.
+	FormerTargets [][]*Host
 
 	CompactedTo int64    // offset up to which the log was compacted; 0 if it never was
 	Compactions uint64   // log index of the newest compaction; 0 if there was none
