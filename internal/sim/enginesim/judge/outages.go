@@ -47,6 +47,7 @@ type outage struct {
 	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
 	timed    sim.Time      // start of the last outage that the timer has got
 	budget   time.Duration // how long the present outage may last; see leadershipBudget
+	trial    trial
 	timer    timer
 	election stopwatch
 	failover stopwatch // time from the loss of a leader until clients are served again
