@@ -42,7 +42,7 @@ var (
 	})
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
-		When: "no majority of the voters works, is undamaged, knows of the group " +
+		When: "no majority of the voters works, is undamaged, can know that the group exists " +
 			"and is connected for frames of any size; " +
 			"or the voters have elected an old copy that they cannot recognize",
 		Until: "there is such a majority, and no old copy leads",

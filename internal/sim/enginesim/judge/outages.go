@@ -308,14 +308,25 @@ func isMajority(replicas, voters []uint64) bool {
 	return len(voters) == 0 || votes > len(voters)/2
 }
 
-// cannotLearnOf reports whether the node of a replica does not know the group yet, and faults keep it from a majority
-// of the metadata group.
+// cannotLearnOf reports whether the node of a replica does not know the group yet, or not whether it still exists, and
+// faults keep it from a majority of the metadata group.
 func (c *Outages) cannotLearnOf(r *view.Replica) bool {
-	if !c.Leaders.unheardOf(r) {
+	if !c.Leaders.unheardOf(r) && !c.createsLater(r) {
 		return false
 	}
 	metadata := c.Groups[0]
 	return !c.clique(metadata, nil, 0, metadata.Quorum(), func(h *view.Host) bool { return h.Fit() && c.Connected(h, r.Host) })
+}
+
+// createsLater reports whether the node of a replica has started without it, and has not had the newest metadata since.
+// Like a Kafka broker, it creates no replica until then, because the metadata on its disk may be of any age.
+func (c *Outages) createsLater(r *view.Replica) bool {
+	h := r.Host
+	if !c.Schedule.Managed || r.Group.IsMetadata || !h.Serves() || h.Process.Node.Replica(r.Group.ID) != nil {
+		return false
+	}
+	state, _ := h.Process.Node.Service()
+	return state == engine.ServiceLearning
 }
 
 // electorate reports whether the replicas in `chosen` can elect a leader, alone or together with
