@@ -114,9 +114,11 @@ func (c *Jobs) noteSaved(m *view.Member, e *env.Event) {
 	case env.EventCheckpoint:
 		m.Saved = e.Index
 	case env.EventSnapshot:
-		m.Saved, own.from = e.Index, e.Index
+		m.Saved = e.Index
+		own.from = m.Saved
 	case env.EventRecovered:
-		m.Saved, own.from = e.CheckpointIndex(), e.CheckpointIndex()
+		m.Saved = e.CheckpointIndex()
+		own.from = m.Saved
 	default:
 	}
 }

@@ -140,10 +140,11 @@ func (g *Group) LostBatch(from, end int64) string {
 // These are found by their files, so their size is unknown. The last one ends with the newest checkpoint, because later
 // batches are in the journal.
 func (g *Group) Segments() (segments []wal.SegmentInfo) {
-	end, saved := int64(0), int64(0)
+	var end, saved int64
 	for _, r := range g.Copies {
 		if s := r.Segments; len(s) > 0 && (segments == nil || s[len(s)-1].End > end) {
-			segments, end = s, s[len(s)-1].End
+			segments = s
+			end = s[len(s)-1].End
 		}
 		if len(r.Segments) == 0 && r.whyForgotten() == "" {
 			saved = max(saved, r.Saved.End)
@@ -223,6 +224,9 @@ func batchOnAny(copies []segmentFile, pos, offset int64) (whole record.Header, p
 		if h.Bytes > 0 {
 			return h, ""
 		}
+		if damage != "" && f.copy.needsNoFileFor(offset) {
+			damage = cmp.Or(f.copy.whyForgotten(), f.copy.endsBefore(offset))
+		}
 		if damage != "" {
 			why = append(why, fmt.Sprintf("node %d: %s", f.copy.Node, damage))
 		}
@@ -276,7 +280,7 @@ func (c *Copy) segmentFile(id env.GroupID, base int64) segmentFile {
 // returns why: the disk is damaged, or the replica is behind. Without such a reason, both results are empty.
 func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 	if pos >= int64(len(f.content)) {
-		return record.Header{}, cmp.Or(f.missing(next), f.damage(pos, 1), f.copy.endsBefore(next))
+		return record.Header{}, cmp.Or(f.nameLost, f.forgotten, f.damage(pos, 1), f.copy.endsBefore(next))
 	}
 	if damage := f.damage(pos, record.HeaderBytes); damage != "" {
 		return record.Header{}, damage
@@ -295,13 +299,10 @@ func (f *segmentFile) batch(pos, next int64) (record.Header, string) {
 	return h, ""
 }
 
-// missing returns the damage because of which a replica has no file for an offset, or "". A log that is not open needs
-// only the files of its checkpoint: earlier batches were deleted, and later ones are in the journal.
-func (f *segmentFile) missing(offset int64) string {
-	if c := f.copy; len(c.Segments) == 0 && (offset < c.Saved.Start || offset >= c.Saved.End) {
-		return f.forgotten
-	}
-	return cmp.Or(f.nameLost, f.forgotten)
+// needsNoFileFor reports whether the log is not open, and its checkpoint does not have an offset. Damage to a segment
+// proves nothing then: earlier batches were deleted, and later ones are in the journal.
+func (c *Copy) needsNoFileFor(offset int64) bool {
+	return len(c.Segments) == 0 && (offset < c.Saved.Start || offset >= c.Saved.End)
 }
 
 // endsBefore says so if neither the replica's log nor its journal has reached an offset, and returns "" otherwise.

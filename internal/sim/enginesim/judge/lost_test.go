@@ -120,7 +120,8 @@ func TestABatchIsLostThatOnlyALogHadWhichCannotBeOpened(t *testing.T) {
 		{about: "a compaction has replaced the lost segment", gone: second, saved: Offsets{0, 2}, compactedTo: 2},
 	} {
 		k := sim.New(1)
-		closed, behind := diskmodel.New(k, 1, diskmodel.Config{}), diskmodel.New(k, 2, diskmodel.Config{})
+		closed := diskmodel.New(k, 1, diskmodel.Config{})
+		behind := diskmodel.New(k, 2, diskmodel.Config{})
 		closed.Place(c.gone, batch, 0o600)
 		closed.LoseEntry(c.gone)
 		if c.kept != "" {
@@ -134,6 +135,28 @@ func TestABatchIsLostThatOnlyALogHadWhichCannotBeOpened(t *testing.T) {
 		}}
 		if proof := g.Unrecoverable(); strings.Contains(proof, "lost the batch at offset 1,") != c.lost {
 			t.Errorf("if %s, the proof is %q", c.about, proof)
+		}
+	}
+}
+
+// TestRotProvesNoLossOutsideTheCheckpoint has a batch that is rotten on both replicas. The log of one of them cannot
+// be opened.
+func TestRotProvesNoLossOutsideTheCheckpoint(t *testing.T) {
+	const name = "groups/1/00000000000000000001.log"
+	for saved, lost := range map[Offsets]bool{{0, 2}: true, {0, 1}: false, {2, 3}: false} {
+		k := sim.New(1)
+		closed := diskmodel.New(k, 1, diskmodel.Config{})
+		open := diskmodel.New(k, 2, diskmodel.Config{})
+		for _, d := range []*diskmodel.Disk{closed, open} {
+			d.Place(name, make([]byte, 100), 0o600)
+			d.Rot(name, 10, 1)
+		}
+		g := Group{ID: 1, Copies: []Copy{
+			{Node: 1, Disk: closed, Saved: saved},
+			{Node: 2, Disk: open, Segments: []wal.SegmentInfo{{Name: name, Base: 1, End: 2, Bytes: 100}}},
+		}}
+		if proof := g.Unrecoverable(); strings.Contains(proof, "lost the batch at offset 1,") != lost {
+			t.Errorf("with the offsets %v in the checkpoint, the proof is %q", saved, proof)
 		}
 	}
 }
