@@ -365,7 +365,8 @@ func TestCommittedEntriesOfALongAppendAreNotMoved(t *testing.T) {
 	n.guardLimit(nil)
 	const last = 46
 	done := false
-	n.j.Append(1, journal.HardState{Term: 1, Commit: last}, span(1, last, 1, strings.Repeat("w", large)), func() { done = true })
+	entries := span(1, last, 1, strings.Repeat("w", large))
+	n.j.Append(1, journal.HardState{Term: 1, Commit: last}, entries, func() { done = true })
 	for !done {
 		if n.j.Admit(journal.ProposedRecords, 4*cfg.FileBytes, journal.Neighbours{}) != journal.AtLimit {
 			t.Fatal("the journal is not at its limit")

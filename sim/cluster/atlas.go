@@ -183,7 +183,8 @@ func (at *atlas) mayBeLost(h *view.Host) bool {
 			all = append(all, slices.DeleteFunc(slices.Clone(c.Present()), func(o *view.Host) bool { return !gone(o) })...)
 		}
 		slices.SortFunc(all, func(a, b *view.Host) int { return int(a.ID) - int(b.ID) })
-		return !g.Deleted && slices.ContainsFunc(append(voterSets(g), all), func(set []*view.Host) bool { return !mostOf(set, lost) })
+		tooFew := func(set []*view.Host) bool { return !mostOf(set, lost) }
+		return !g.Deleted && slices.ContainsFunc(append(voterSets(g), all), tooFew)
 	})
 }
 
