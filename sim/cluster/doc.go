@@ -142,7 +142,8 @@
 //     the clock is reset, and starts again when there is a majority again. While the members
 //     change, there must be a majority of the old and of the new ones. A disk does not count as
 //     working if it is more than 50 ms (a tick of raft) slower than normal. A node that does not
-//     know of a new group yet only counts while it can reach a majority of the metadata group.
+//     know of a new group yet, or that has restarted before it created its replica, only counts while
+//     it can reach a majority of the metadata group.
 //   - The time of an election includes delays by split votes, by lossy links, by nodes that are cut
 //     off in only one direction, and by slower disks that still count as working. It also includes
 //     the transfer of a snapshot if a majority cannot store the first entry without it.
@@ -167,6 +168,7 @@
 //     without requests. On fast links and disks the limit is 5 s. If idle groups become quiescent,
 //     the limit is longer, because their nodes need more time to notice that a leader is gone.
 //     It is also longer if a fault has made several elections fail, because replicas then slow down.
+//     The time in which a slowed disk or link delays the first commit of a leader is added.
 //   - Data loss: acknowledged records that the agreed log lacks. Those with an excuse are counted
 //     apart: their only copy was destroyed, a node has continued alone, or an old copy of a disk was
 //     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A run that is proven

@@ -38,7 +38,7 @@ var (
 	electionsTake = excuse.Declare(excuse.Excuse{
 		Name: "election-time", Oracles: []string{OracleLeadership}, When: "an election has only just become possible",
 		Plus: "the time to notice that the leader is gone, five elections, the timeouts that faults have doubled, " +
-			"the time in which nodes get missing replicas, and the longest time for which `first-commit` has applied",
+			"the time in which nodes get missing replicas, and the time in which a fault has delayed a first commit",
 	})
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
@@ -54,7 +54,8 @@ var (
 )
 
 // judgeLeadership reports a violation if a group has had no working leader for longer than
-// leadershipBudget, although an election was possible during that whole time.
+// leadershipBudget, although an election was possible during that whole time. The time in which a fault delays the
+// first commit of an elected leader does not count.
 func (c *Leaders) judgeLeadership(g *view.Group) {
 	if g.Unreplicated != nil || g.Deleted {
 		return
@@ -63,11 +64,11 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 	task, since := excuse.Task{NowNs: c.Now()}, o.election.since
 	switch {
 	case o.leading:
-		o.budget, o.hindered, o.trial = 0, 0, trial{}
+		o.budget, o.hindered = 0, 0
 		c.late(&o.timer, OracleLeadership, electionsTake, task)
 		return
 	case c.found.Excuses(OracleLeadership, noElectorate, !o.election.on || since < 0):
-		o.budget, o.hindered, o.trial = 0, c.electionsTried(g), trial{}
+		o.budget, o.hindered = 0, c.electionsTried(g)
 		o.timer.Reset()
 		return
 	case c.found.Excuses(OracleLeadership, noElectorate, !c.canCommit(g)):
@@ -75,38 +76,44 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 		o.timer.Reset()
 	}
 	since = max(since, o.unknown)
+	if since != o.timed {
+		o.commitDelay = commitDelay{}
+	}
 	elects := c.elects(g)
-	o.trial.look(c.Now(), elects)
-	o.budget = max(o.budget, c.leadershipBudget(g)+o.trial.longest)
-	task.Due, task.Progress, task.PlusNs = true, uint64(since), int64(o.budget)
+	o.commitDelay.look(c.Now(), elects && c.Outages.delayed(g))
+	o.budget = max(o.budget, c.leadershipBudget(g))
+	allowed := o.budget + o.commitDelay.total
+	task.Due = true
+	task.Progress = uint64(since)
+	task.PlusNs = int64(allowed)
 	if began := task; since != o.timed { // the time has begun between two looks
 		o.timed, began.NowNs = since, since
 		c.late(&o.timer, OracleLeadership, electionsTake, began)
 	}
-	if c.found.Excuses(OracleLeadership, firstCommit, elects) || !c.late(&o.timer, OracleLeadership, electionsTake, task) {
+	if c.found.Excuses(OracleLeadership, firstCommit, elects) ||
+		!c.late(&o.timer, OracleLeadership, electionsTake, task) {
 		return
 	}
 	c.found.Violate(OracleLeadership, fmt.Sprintf("group %d has had no leader for %v although a majority of its replicas could elect one",
-		g.ID, o.budget.Round(time.Millisecond)))
+		g.ID, allowed.Round(time.Millisecond)))
 }
 
-// trial measures for how long an elected leader has tried to commit its first entry. If that leader is lost, the next
-// election needs its whole time. Only the longest trial counts, so that leaders which are deposed again and again
-// use up that time.
-type trial struct {
-	since   sim.Time // 0 if there was no such leader at the last look
-	longest time.Duration
+// commitDelay adds up the time of an outage in which a slowed disk or link has delayed the first commit of an elected
+// leader. If that leader is lost, the next election must not have less time because of this.
+type commitDelay struct {
+	looked sim.Time // the time of the last look, or 0 if there was no delay then
+	total  time.Duration
 }
 
-func (t *trial) look(now sim.Time, elected bool) {
-	switch {
-	case !elected:
-		t.since = 0
-	case t.since == 0:
-		t.since = now
-	default:
-		t.longest = max(t.longest, time.Duration(now-t.since))
+func (d *commitDelay) look(now sim.Time, delayed bool) {
+	if !delayed {
+		d.looked = 0
+		return
 	}
+	if d.looked != 0 {
+		d.total += time.Duration(now - d.looked)
+	}
+	d.looked = now
 }
 
 // canCommit reports whether a majority knows of a group, and could elect a leader that commits an entry. Votes get

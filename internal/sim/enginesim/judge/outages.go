@@ -47,10 +47,11 @@ type outage struct {
 	unknown  sim.Time      // when too few nodes last knew of the group to elect a leader
 	timed    sim.Time      // start of the last outage that the timer has got
 	budget   time.Duration // how long the present outage may last; see leadershipBudget
-	trial    trial
 	timer    timer
 	election stopwatch
 	failover stopwatch // time from the loss of a leader until clients are served again
+
+	commitDelay commitDelay
 }
 
 // loss is the way in which a group lost its leader. It determines how soon followers and clients
@@ -318,8 +319,8 @@ func (c *Outages) cannotLearnOf(r *view.Replica) bool {
 	return !c.clique(metadata, nil, 0, metadata.Quorum(), func(h *view.Host) bool { return h.Fit() && c.Connected(h, r.Host) })
 }
 
-// createsLater reports whether the node of a replica has started without it, and has not had the newest metadata since.
-// Like a Kafka broker, it creates no replica until then, because the metadata on its disk may be of any age.
+// createsLater reports whether the node of a replica has started without it, and is still learning about the cluster.
+// Like a Kafka broker, it creates no replica before it has the newest metadata, because that on its disk may be old.
 func (c *Outages) createsLater(r *view.Replica) bool {
 	h := r.Host
 	if !c.Schedule.Managed || r.Group.IsMetadata || !h.Serves() || h.Process.Node.Replica(r.Group.ID) != nil {
