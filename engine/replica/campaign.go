@@ -170,20 +170,28 @@ func (r *Replica) campaignIfNewer(m *raftpb.Message) {
 		return
 	}
 	r.campaign.newer = true
-	term, slow := r.term, time.Duration(r.elections.every())*r.electionTimeout()
+	term := r.term
+	vote := r.vote()
+	slow := time.Duration(r.elections.every()) * r.electionTimeout()
 	// Several members may have a newer log than the sender of the message. They wait for different
 	// times, so that votes do not split.
-	r.env.Clock.AfterFunc(slow+slow/4*time.Duration(r.rank(0))+r.jitter(), func() {
+	wait := slow/4*time.Duration(r.rank(0)) + r.jitter()
+	if vote != 0 || r.role != env.Follower {
+		wait += slow // the election in which this replica takes part may still succeed
+	}
+	r.env.Clock.AfterFunc(wait, func() {
 		r.guard(func() {
 			r.campaign.newer = false
-			// If the term has changed, this replica may have voted for a member that is about to
-			// lead. Then it does not campaign.
-			if r.leader == 0 && r.term == term {
+			// If this replica has voted since, another member may be about to lead.
+			if r.leader == 0 && r.term == term && r.vote() == vote {
 				r.campaignNow()
 			}
 		})
 	})
 }
+
+// vote returns the member for which this replica has voted in the present term, or 0.
+func (r *Replica) vote() env.ReplicaID { return env.ReplicaID(r.rn.BasicStatus().GetVote()) }
 
 // yields must be called for each message before raft gets it, and reports whether it has to be dropped. If two members
 // with equal logs ask for pre-votes at the same moment, each grants the other's, and their votes then split. So the one

@@ -143,3 +143,43 @@ func TestLeaderWithoutAMajorityDoesNotWork(t *testing.T) {
 		t.Errorf("the leader counts as working after %d ticks", w.r.elections.followed)
 	}
 }
+
+// TestNewerLogWaitsOnlyForAnElectionUnderWay has a replica at the slowest pace, which a member with an older log asks
+// for a pre-vote.
+func TestNewerLogWaitsOnlyForAnElectionUnderWay(t *testing.T) {
+	nothing := func(*world) {}
+	votes := func(w *world) {
+		m := message(raftpb.MsgVote, 103, 101, w.r.term)
+		m.LogTerm = new(w.r.term)
+		w.step(m)
+	}
+	asks := func(w *world) {
+		w.Do(func() {
+			_ = w.r.rn.Campaign()
+			w.r.drain()
+		})
+	}
+	for name, one := range map[string]struct {
+		before, after func(*world)
+		campaigns     bool
+	}{
+		"it has not voted":            {nothing, nothing, true},
+		"it has voted":                {votes, nothing, false},
+		"it votes while it waits":     {nothing, votes, false},
+		"it waits for pre-votes, too": {asks, nothing, false},
+	} {
+		w := newWorld(t, 101)
+		w.becomeLeader()
+		w.step(message(raftpb.MsgHeartbeatResp, 103, 101, w.r.term+1)) // ends the term
+		one.before(w)
+		w.run(2 * time.Second) // until planned repetitions are over
+		w.sent = nil
+		w.r.elections.failed = maxFailed
+		w.step(message(raftpb.MsgPreVote, 102, 101, w.r.term+1))
+		one.after(w)
+		w.run(time.Second)
+		if campaigns := len(w.takeSent(raftpb.MsgPreVote)) > 0; campaigns != one.campaigns {
+			t.Errorf("if %s, it campaigns within a second: %v", name, campaigns)
+		}
+	}
+}
