@@ -17,6 +17,9 @@ import (
 // lacks entries of another member, that one wins after at most two.
 const abstainTimeouts = 4
 
+// GivingWay is the text of the env.EventTransfer of a leader that gives way.
+const GivingWay = "its entries do not get through"
+
 // HeldUp reports whether this replica leads, and too few followers acknowledge its entries within the limit.
 func (r *Replica) HeldUp(limit time.Duration) bool {
 	s := &r.insync
@@ -63,7 +66,7 @@ func (r *Replica) GiveWay(avoid func(env.NodeID) bool) {
 	}
 	r.guard(func() {
 		r.campaign.abstainUntil = r.now() + abstainTimeouts*r.electionTimeout()
-		r.traceTransfer(to, "its entries do not get through")
+		r.traceTransfer(to, GivingWay)
 		r.askToCampaign(to)
 	})
 }

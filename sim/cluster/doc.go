@@ -168,7 +168,8 @@
 //     without requests. On fast links and disks the limit is 5 s. If idle groups become quiescent,
 //     the limit is longer, because their nodes need more time to notice that a leader is gone.
 //     It is also longer if a fault has made several elections fail, because replicas then slow down.
-//     The time in which a slowed disk or link delays the first commit of a leader is added.
+//     The time in which a slowed disk or link delays the first commit of a leader is added,
+//     and so is the time in which a leader that gives way waits for a successor with a slow disk.
 //   - Data loss: acknowledged records that the agreed log lacks. Those with an excuse are counted
 //     apart: their only copy was destroyed, a node has continued alone, or an old copy of a disk was
 //     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A run that is proven

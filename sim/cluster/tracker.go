@@ -175,6 +175,9 @@ func (t *tracker) followLeading(m *view.Member, e *env.Event) {
 	case env.EventTransfer:
 		l.HandsOver, l.HandOver = true, t.c.Now()
 		l.HandOverNs = m.Host.Local()
+		if e.Text == replica.GivingWay {
+			m.Group.GaveWay = t.c.Now()
+		}
 	case env.EventSnapshotSent:
 		l.Snapshots = append(without(l.Snapshots, e.Peer), e.Peer)
 	case env.EventSnapshotFailed:

@@ -38,7 +38,8 @@ var (
 	electionsTake = excuse.Declare(excuse.Excuse{
 		Name: "election-time", Oracles: []string{OracleLeadership}, When: "an election has only just become possible",
 		Plus: "the time to notice that the leader is gone, five elections, the timeouts that faults have doubled, " +
-			"the time in which nodes get missing replicas, and the time in which a fault has delayed a first commit",
+			"the time in which nodes get missing replicas, and the time in which a fault has delayed a first commit, " +
+			"or a slow disk the successor of a leader that gives way",
 	})
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
@@ -55,7 +56,7 @@ var (
 
 // judgeLeadership reports a violation if a group has had no working leader for longer than
 // leadershipBudget, although an election was possible during that whole time. The time in which a fault delays the
-// first commit of an elected leader does not count.
+// first commit of an elected leader, or the successor of one that gives way, does not count.
 func (c *Leaders) judgeLeadership(g *view.Group) {
 	if g.Unreplicated != nil || g.Deleted {
 		return
@@ -80,7 +81,7 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 		o.commitDelay = commitDelay{}
 	}
 	elects := c.elects(g)
-	o.commitDelay.look(c.Now(), elects && c.Outages.delayed(g))
+	o.commitDelay.look(c.Now(), (elects || c.awaitsSuccessor(g)) && c.Outages.delayed(g))
 	o.budget = max(o.budget, c.leadershipBudget(g))
 	allowed := o.budget + o.commitDelay.total
 	task.Due = true
@@ -99,7 +100,7 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 }
 
 // commitDelay adds up the time of an outage in which a slowed disk or link has delayed the first commit of an elected
-// leader. If that leader is lost, the next election must not have less time because of this.
+// leader, or its successor. If that leader is lost, the next election must not have less time because of this.
 type commitDelay struct {
 	looked sim.Time // the time of the last look, or 0 if there was no delay then
 	total  time.Duration
@@ -179,6 +180,16 @@ func (c *Leaders) elects(g *view.Group) bool {
 		m := r.Current()
 		return m != nil && r.Host.Fit() && m.Role == env.Leader && m.Term > c.Outages.of(g).term
 	})
+}
+
+// awaitsSuccessor reports whether a leader has just given way, and a fault slows down a disk of the group. That leader
+// stays out of elections so that a replica with a shorter log can win, but the votes may wait behind entries on that disk.
+func (c *Leaders) awaitsSuccessor(g *view.Group) bool {
+	const abstainTimeouts = 4 // as in package replica
+	if g.GaveWay == 0 || time.Duration(c.Now()-g.GaveWay) >= abstainTimeouts*electionTimeout() {
+		return false
+	}
+	return slices.ContainsFunc(g.Members, func(r *view.Replica) bool { return r.Host.Awake() && r.Host.SlowNs() > 0 })
 }
 
 // electionAttempts is how many elections a group may need to get a leader. Elections can fail

@@ -20,6 +20,7 @@ type Group struct {
 	Term         uint64           // the highest term whose leader has committed an entry of its own
 	Leader       *Replica         // the leader of the term Term; nil if there was none yet
 	Elections    int              // number of leaders that have committed an entry of their own
+	GaveWay      sim.Time         // when a leader whose entries did not get through last gave way, or 0
 	Elected      uint64           // the highest term in which a leader was elected
 
 	MayDiffer bool          // the schedule can make replicas differ, or they have stopped because they do
