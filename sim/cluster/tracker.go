@@ -87,7 +87,10 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 		c.judge.Outages.ReassessGroup(m.Group)
 	case env.EventMembers:
 		t.reconfigured(m, e)
+	case env.EventCheckpoint:
+		m.Saved = e.Index
 	case env.EventSnapshot:
+		m.Saved = e.Index
 		installed(m, e)
 	case env.EventRecovered:
 		t.recovered(m, e)
@@ -131,6 +134,7 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 func (t *tracker) recovered(m *view.Member, e *env.Event) {
 	m.Recovered = true
 	m.Commit = e.Index
+	m.Saved = e.CheckpointIndex()
 	m.Truth.Recovered(m.Host.Instant(), e.Last)
 	t.c.world.Mark(Mark{Kind: MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
 }

@@ -108,17 +108,13 @@ func (c *Jobs) checkpointBytes() int64 {
 	return engine.DefaultConfig().CheckpointBytes
 }
 
-// noteSaved is called when a replica has made a checkpoint, or has started from one.
-func (c *Jobs) noteSaved(m *view.Member, e *env.Event) {
+// noteStart is called for events of a replica, and notes the checkpoint or snapshot from which it starts.
+func (c *Jobs) noteStart(m *view.Member, e *env.Event) {
 	switch own := c.members.of(m); e.Kind {
-	case env.EventCheckpoint:
-		m.Saved = e.Index
 	case env.EventSnapshot:
-		m.Saved = e.Index
-		own.from = m.Saved
+		own.from = e.Index
 	case env.EventRecovered:
-		m.Saved = e.CheckpointIndex()
-		own.from = m.Saved
+		own.from = e.CheckpointIndex()
 	default:
 	}
 }

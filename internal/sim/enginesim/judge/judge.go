@@ -143,7 +143,7 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Deadlines.noteOutrun(m, e)
 		c.Deadlines.noteRefusal(m, e)
 	default:
-		c.Jobs.noteSaved(m, e)
+		c.Jobs.noteStart(m, e)
 	}
 }
 

@@ -183,7 +183,7 @@ func (c *Leaders) elects(g *view.Group) bool {
 }
 
 // awaitsSuccessor reports whether a leader has just given way, and a fault slows down a disk of the group. That leader
-// stays out of elections so that a replica with a shorter log can win, but the votes may wait behind entries on that disk.
+// stays out of elections so that a replica with a shorter log can win, but votes may wait behind entries on that disk.
 func (c *Leaders) awaitsSuccessor(g *view.Group) bool {
 	const abstainTimeouts = 4 // as in package replica
 	if g.GaveWay == 0 || time.Duration(c.Now()-g.GaveWay) >= abstainTimeouts*electionTimeout() {
