@@ -90,7 +90,6 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 	case env.EventCheckpoint:
 		m.Saved = e.Index
 	case env.EventSnapshot:
-		m.Saved = e.Index
 		installed(m, e)
 	case env.EventRecovered:
 		t.recovered(m, e)
@@ -210,6 +209,7 @@ func (t *tracker) elected(g *view.Group, m *view.Member) {
 // installed is called when the replica has installed a snapshot.
 func installed(m *view.Member, e *env.Event) {
 	m.Commit, m.Applied = max(m.Commit, e.Index), e.Index
+	m.Saved = e.Index
 	m.Truth.Recovered(m.Host.Instant(), e.Index)
 	m.Truth.Term = max(m.Truth.Term, e.Term)
 	received(m.Group, e.Replica)
