@@ -38,8 +38,8 @@ var (
 	electionsTake = excuse.Declare(excuse.Excuse{
 		Name: "election-time", Oracles: []string{OracleLeadership}, When: "an election has only just become possible",
 		Plus: "the time to notice that the leader is gone, five elections, the timeouts that faults have doubled, " +
-			"the time in which nodes get missing replicas, and the time in which a fault has delayed a first commit, " +
-			"or a slow disk the successor of a leader that gives way",
+			"the time in which nodes get missing replicas, the time in which a fault has delayed a first commit, " +
+			"and the time in which a leader that gives way waits for a successor with a slow disk",
 	})
 	noElectorate = excuse.Declare(excuse.Excuse{
 		Name: "no-electorate", Oracles: []string{OracleLeadership},
