@@ -102,7 +102,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		MaxUncommitted: n.cfg.MaxUncommitted, MaxWaiters: n.cfg.MaxWaiters, ReservedWaiters: p.reservedWaiters(),
 		CheckpointBytes: n.cfg.CheckpointBytes, Lease: n.cfg.Lease, Idle: n.idle, StallAfter: n.cfg.StallAfter,
 		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, SlowDisk: p.slowDisk,
-		Accepts: p.roomFor, Fills: p.fills,
+		Accepts: p.roomFor, Fills: p.fills, Begun: n.Begun,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,
 		Compares: n.compares, DigestTime: n.digestTime, Stopped: p.differs, Dropped: &n.dropped,
 		Leaving: n.peers.Leaving, Shuns: p.shuns, Hurry: func(d time.Duration) { n.ship.Hurry(p.spec.Group, d) },

@@ -109,6 +109,9 @@ type Config struct {
 	Opens   uint64 // how many replicas of this group the process has opened before
 	// Created means that this process has just created the replica, so no process has run it before.
 	Created bool
+	// Begun reports whether the node takes part in its cluster. Until then, the first voter of a new group puts off its
+	// campaign. It may be nil.
+	Begun func() bool
 
 	ElectionTicks   int
 	Tick            time.Duration

@@ -26,8 +26,20 @@ func (r *Replica) isNewGroup() bool { return r.term == 0 && r.lastIndex == 0 && 
 func (r *Replica) campaignAsFirstVoter() {
 	r.campaign.startedAt = r.now()
 	if r.isNewGroup() && r.rank(0) == 0 {
-		r.campaignAfter(r.promiseLeft(), func() bool { return r.role == env.Follower })
+		r.campaignOnceBegun(r.promiseLeft())
 	}
+}
+
+// campaignOnceBegun plans a campaign after the time `wait`, and puts it off until the node takes part in its cluster.
+// No other campaign can come that early, because the node gives its replicas neither ticks nor messages before.
+func (r *Replica) campaignOnceBegun(wait time.Duration) {
+	r.campaignAfter(wait, func() bool {
+		if r.cfg.Begun != nil && !r.cfg.Begun() {
+			r.campaignOnceBegun(r.cfg.Tick)
+			return false
+		}
+		return r.role == env.Follower
+	})
 }
 
 // firstRepeat is how long the first voter waits before it repeats its campaign for the first time.
