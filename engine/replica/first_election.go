@@ -31,7 +31,7 @@ func (r *Replica) campaignAsFirstVoter() {
 }
 
 // campaignOnceBegun plans a campaign after the time `wait`, and puts it off until the node takes part in its cluster.
-// No other campaign can come that early, because the node gives its replicas neither ticks nor messages before.
+// No other campaign needs this check, because replicas get neither ticks nor messages until then.
 func (r *Replica) campaignOnceBegun(wait time.Duration) {
 	r.campaignAfter(wait, func() bool {
 		if r.cfg.Begun != nil && !r.cfg.Begun() {
