@@ -97,7 +97,11 @@ func TestRecordShowsOnlyWhatWentWrong(t *testing.T) {
 		{"output", "TestB", "    the reason\n"},
 		{"skip", "TestB"},
 		{"output", "TestC", "    the mistake\n"},
+		{"output", "TestD", "    another mistake\n"},
+		{"output", "TestC", "--- FAIL: TestC (0s)\n"},
 		{"fail", "TestC"},
+		{"output", "TestD", "--- FAIL: TestD (0s)\n"},
+		{"fail", "TestD"},
 		{"output", "TestHangs", "panic: test timed out\n"},
 		{"output", "", "FAIL\tm/a\t1s\n"},
 		{"fail"},
@@ -107,7 +111,8 @@ func TestRecordShowsOnlyWhatWentWrong(t *testing.T) {
 	if err := record(strings.NewReader(in.String()), &short, &log); err != nil {
 		t.Fatal(err)
 	}
-	const wrong = "    the mistake\npanic: test timed out\nFAIL\tm/a\t1s\n"
+	const wrong = "--- FAIL: TestC (0s)\n    the mistake\n--- FAIL: TestD (0s)\n    another mistake\n" +
+		"panic: test timed out\nFAIL\tm/a\t1s\n"
 	if want := "go: a warning\na.go:1: an error\n" + wrong; short.String() != want {
 		t.Errorf("the output is %q, want %q", &short, want)
 	}

@@ -16,7 +16,7 @@ type event struct {
 }
 
 // record reads the output of go test -json. When a package has ended, it writes the output of the tests that have
-// failed or never ended to short, and the results of all tests to log, as go test -v prints them.
+// failed or never ended to short, and the results of all tests to log.
 func record(in io.Reader, short, log io.Writer) error {
 	running := map[string][]event{} // by package
 	for r := bufio.NewReader(in); ; {
@@ -53,7 +53,7 @@ func printPackage(events []event, short, log io.Writer) {
 			results[e.Test] = e.Action
 		}
 	}
-	for _, e := range events {
+	for _, e := range resultsFirst(events) {
 		result := results[e.Test]
 		if e.Output == "PASS\n" || strings.HasPrefix(e.Output, "=== ") {
 			continue
@@ -65,4 +65,28 @@ func printPackage(events []event, short, log io.Writer) {
 			fmt.Fprint(log, e.Output)
 		}
 	}
+}
+
+// resultsFirst moves the messages of each failed test behind the line with its result, where go test prints them
+// without -v. Otherwise, nothing in the output would say whose messages they are.
+func resultsFirst(events []event) (ordered []event) {
+	isFailure := func(e event) bool { return strings.Contains(e.Output, "--- FAIL: "+e.Test+" (") }
+	held := map[string][]event{} // by failed test, until its result
+	for _, e := range events {
+		if isFailure(e) {
+			held[e.Test] = nil
+		}
+	}
+	for _, e := range events {
+		switch messages, holds := held[e.Test]; {
+		case isFailure(e):
+			ordered = append(append(ordered, e), messages...)
+			delete(held, e.Test)
+		case holds:
+			held[e.Test] = append(messages, e)
+		default:
+			ordered = append(ordered, e)
+		}
+	}
+	return ordered
 }
