@@ -15,9 +15,14 @@ const LeaderlessChecks = leaderlessChecks
 // NextLeaderCheck returns a function that reports whether the node has checked its states for leaders since this call.
 func (n *Node) NextLeaderCheck() (made func() bool) {
 	const pending = "the next check is awaited"
-	n.loop.Call(func() { n.leaderless = pending })
+	n.loop.Call(func() { n.leaders.lasting = pending })
 	return func() (made bool) {
-		n.loop.Call(func() { made = n.leaderless != pending })
+		n.loop.Call(func() { made = n.leaders.lasting != pending })
 		return made
 	}
+}
+
+// ForgetLeaderChecks makes the node count its checks for leaders from the start.
+func (n *Node) ForgetLeaderChecks() {
+	n.loop.Call(func() { n.leaders.checks, n.leaders.lasting = nil, "" })
 }

@@ -64,9 +64,9 @@ type Node struct {
 	close       sync.Once
 
 	// The fields below must only be used on the event loop.
-	unlisted     bool   // the controller's list of nodes did not contain this node when it was last checked
-	checkingList bool   // the node is asking the controller whether its list contains this node
-	leaderless   string // names a state that has had no leader for some seconds, or is empty
+	unlisted     bool         // the controller's list of nodes did not contain this node when it was last checked
+	checkingList bool         // the node is asking the controller whether its list contains this node
+	leaders      *leaderWatch // nil on a node without states
 
 	secrets    [][]byte    // the secrets of the nodes; nil if none is configured
 	protection *protection // nil if clients need not log in
@@ -219,6 +219,9 @@ func (n *Node) run(p *ports) {
 			KnowsCluster: func(bool) { n.updateKafka() },
 		})
 		n.tracer.engine = n.engine
+		if n.cfg.NewMachine != nil {
+			n.leaders = newLeaderWatch(n.engine)
+		}
 	})
 	if n.cfg.servesKafka() {
 		connections /= 2 // the other half is for Kafka clients
@@ -247,7 +250,7 @@ func (n *Node) run(p *ports) {
 	if n.cfg.servesKafka() {
 		n.serves.Go(n.watchListeners)
 	}
-	if n.cfg.NewMachine != nil {
+	if n.leaders != nil {
 		n.serves.Go(n.watchLeaders)
 	}
 	// The error of Serve does not matter, because it only says that the server was stopped.

@@ -37,7 +37,12 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 			done(why)
 			return
 		}
-		n.engine.Readiness(quorumTime, done)
+		n.engine.Readiness(quorumTime, func(why string) {
+			if why == "" && n.leaders != nil {
+				why = n.leaders.lastObstacle()
+			}
+			done(why)
+		})
 	})
 	switch {
 	case errors.Is(err, osenv.ErrStopped):

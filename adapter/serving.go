@@ -35,7 +35,10 @@ func (n *Node) stateObstacle() string {
 	if n.cfg.NewMachine != nil && n.engine.AwaitsChoice() {
 		return `the copies of a state differ, and it has stopped; "adapter status" says what to do`
 	}
-	return n.leaderless
+	if n.leaders != nil {
+		return n.leaders.lasting
+	}
+	return ""
 }
 
 // AwaitRecovery waits until the node has read its data directory. It returns earlier if ctx ends, if the node stops,

@@ -20,10 +20,16 @@ const (
 // remembers the last leader for ever, or in a static cluster never hears of it. So it asks for a read index. It must
 // only be used on the event loop.
 type leaderWatch struct {
-	engine *engine.Node
-	checks map[env.GroupID]int  // how many checks in a row have found no leader
-	failed map[env.GroupID]bool // the last request for a read index has failed
-	turn   int
+	engine   *engine.Node
+	checks   map[env.GroupID]int  // how many checks in a row have found no leader
+	failed   map[env.GroupID]bool // the last request for a read index has failed
+	turn     int
+	lasting  string // names a state that has had no leader for some seconds, or is empty
+	wasReady bool   // the node has answered that it is ready
+}
+
+func newLeaderWatch(e *engine.Node) *leaderWatch {
+	return &leaderWatch{engine: e, failed: map[env.GroupID]bool{}}
 }
 
 // watchLeaders makes the node unready while one of the states has no leader. The other nodes may all run and answer,
@@ -31,38 +37,65 @@ type leaderWatch struct {
 func (n *Node) watchLeaders() {
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
-	w := leaderWatch{engine: n.engine, failed: map[env.GroupID]bool{}}
 	for {
 		select {
 		case <-every.C:
 		case <-n.ctx.Done():
 			return
 		}
-		n.loop.Call(func() { n.leaderless = w.check() })
+		n.loop.Call(n.leaders.check)
 	}
 }
 
-// check returns the reason why the node is not ready, or "".
-func (w *leaderWatch) check() (why string) {
+// check notes which states have no leader.
+func (w *leaderWatch) check() {
 	before := w.checks
-	w.checks = map[env.GroupID]int{}
+	w.checks, w.lasting = map[env.GroupID]int{}, ""
 	var remote []env.GroupID
 	for _, p := range w.engine.Metadata(nil).Partitions {
-		asks := p.State == "" || p.Leader != 0 && p.Learner
-		if asks {
+		if needsAsking(p) {
 			remote = append(remote, p.Group)
 		} else {
 			delete(w.failed, p.Group)
 		}
-		if (asks || p.Leader != 0) && !w.failed[p.Group] {
+		if !w.lacksLeader(p) {
 			continue
 		}
 		if w.checks[p.Group] = before[p.Group] + 1; w.checks[p.Group] >= leaderlessChecks {
-			why = fmt.Sprintf(`%s/%d has no leader that this node can reach; "adapter status" shows its copies`, p.Topic, p.Partition)
+			w.lasting = describeLeaderless(p)
 		}
 	}
 	w.ask(remote)
-	return why
+}
+
+// lastObstacle is called when nothing else keeps the node from being ready, and returns the reason why it is not, or "".
+// The checks are patient so that a ready node stays ready during an election. A node that has never been ready needs a
+// leader for each state at once, because the engine may stop waiting for one before the checks report it.
+func (w *leaderWatch) lastObstacle() string {
+	if w.wasReady {
+		return ""
+	}
+	for _, p := range w.engine.Metadata(nil).Partitions {
+		if w.lacksLeader(p) {
+			return describeLeaderless(p)
+		}
+	}
+	w.wasReady = true
+	return ""
+}
+
+func (w *leaderWatch) lacksLeader(p engine.PartitionStatus) bool {
+	if needsAsking(p) {
+		return w.failed[p.Group]
+	}
+	return p.Leader == 0
+}
+
+// needsAsking reports whether only a request shows if the state has a leader.
+func needsAsking(p engine.PartitionStatus) bool { return p.State == "" || p.Leader != 0 && p.Learner }
+
+func describeLeaderless(p engine.PartitionStatus) string {
+	return fmt.Sprintf(`%s/%d has no leader that this node can reach; "adapter status" shows its copies`, p.Topic, p.Partition)
 }
 
 // ask asks the leaders of the next groups, and of those that have failed.

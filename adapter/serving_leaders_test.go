@@ -1,6 +1,7 @@
 package adapter_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter"
@@ -29,4 +30,30 @@ func TestANodeOfAStaticClusterIsReadyWithoutACopy(t *testing.T) {
 	awaitReadiness(t, &all[0], 200, "ok")
 	nodes[2].Kill()
 	awaitReadiness(t, &all[0], 503, "demo/1 has no leader")
+}
+
+// TestANodeIsNotReadyBeforeItsStatesHaveLeaders lets the engine stop waiting for a leader before the node's checks
+// have missed it often enough, as they do on a busy machine.
+func TestANodeIsNotReadyBeforeItsStatesHaveLeaders(t *testing.T) {
+	shorttest.Skip(t)
+	t.Parallel()
+	all := configs(t, 3)
+	for i := range all {
+		all[i].NewMachine = store.NewMachine
+		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}} // on 1, 2 and on 2, 3
+	}
+	all[1].Admin = livetest.Address(t)
+	formatAll(t, all)
+	nodes, _ := start(t, all[:2])
+	code, body := 0, ""
+	livetest.Eventually(func() bool {
+		nodes[1].ForgetLeaderChecks()
+		code, body = get(t, "http://"+all[1].Admin+"/readyz")
+		return code == 200 || strings.Contains(body, "demo/1 has no leader")
+	})
+	if !strings.Contains(body, "demo/1 has no leader") {
+		t.Fatalf("node 2 answers %d %q, although demo/1 has no majority", code, body)
+	}
+	start(t, all[2:])
+	awaitReadiness(t, &all[1], 200, "ok")
 }

@@ -23,15 +23,17 @@ func TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader(t *testing.T) {
 		watched(t)(&configs[i])
 		nodes[i] = startAs(t, configs[i], newSum)
 	}
-	if _, err := nodes[0].Propose(limited(t), "", add{N: 1}); err != nil {
+	if _, err := nodes[0].ProposeOnce(limited(t), "", "first", add{N: 1}); err != nil {
 		t.Fatal(err)
 	}
 	var s adapter.Status
+	var answers [2]string
 	if !livetest.Eventually(func() bool {
 		s, _ = adapter.AskStatus(t.Context(), addresses[:1])
-		return s.Controller != 0 && page(t, configs[0], "/readyz") == "200 ok\n" && page(t, configs[1], "/readyz") == "200 ok\n"
+		answers = [2]string{page(t, configs[0], "/readyz"), page(t, configs[1], "/readyz")}
+		return s.Controller != 0 && answers == [2]string{"200 ok\n", "200 ok\n"}
 	}) {
-		t.Fatal("the nodes are not ready")
+		t.Fatalf("the controller is node %d, and /readyz answers %q", s.Controller, answers)
 	}
 	lost := 2 - s.Controller // the index of the other node
 	if err := nodes[lost].Stop(limited(t)); err != nil {
