@@ -2,6 +2,7 @@ package adapter
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
@@ -68,15 +69,19 @@ func (w *leaderWatch) check() {
 	w.ask(remote)
 }
 
-// lastObstacle is called when nothing else keeps the node from being ready, and returns the reason why it is not, or "".
-// The checks are patient so that a ready node stays ready during an election. A node that has never been ready needs a
-// leader for each state at once, because the engine may stop waiting for one before the checks report it.
+// lastObstacle is called when nothing else keeps the node from being ready. It returns the reason why the node is not
+// ready, or else "", and from then on always "".
+//
+// The checks are patient, so that a ready node stays ready during an election. But after a start, the engine may stop
+// waiting for a leader before the checks have missed it. So a node does not become ready while one of its own states
+// lacks a leader. Other states are left to the checks, because the first request often goes to a follower and fails.
 func (w *leaderWatch) lastObstacle() string {
 	if w.wasReady {
 		return ""
 	}
-	for _, p := range w.engine.Metadata(nil).Partitions {
-		if w.lacksLeader(p) {
+	m := w.engine.Metadata(nil)
+	for _, p := range m.Partitions {
+		if slices.Contains(p.Replicas, m.Node) && w.lacksLeader(p) {
 			return describeLeaderless(p)
 		}
 	}
