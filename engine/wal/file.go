@@ -24,7 +24,7 @@ type handle struct {
 	file    env.File
 	waiting []func(env.File, error)
 	pending int // number of operations that have begun and not ended
-	parked  int // how many of them wait for an index file, and let the pool close this file meanwhile
+	holds   int // how many of them only hold the segment, and let the pool close this file meanwhile
 
 	// writes is the number of writes that have begun, and `synced` is the number of them that a
 	// sync has covered. The file is not closed while the two differ, because an error of the
@@ -121,7 +121,7 @@ func (h *handle) done() {
 }
 
 // unused reports whether the pool may close the file to make room for another one.
-func (h *handle) unused() bool { return h.pending == h.parked && !h.opening }
+func (h *handle) unused() bool { return h.pending == h.holds && !h.opening }
 
 // retire closes the file for good when its operations have ended, and then calls the function
 // `freed`.
@@ -192,13 +192,8 @@ func (l *Log) flush() {
 	s.issued += int64(len(p))
 }
 
-// readIndexFile reads an index file of a segment that the caller holds. The file needs a place in the pool, which
-// may be that of the segment: otherwise readers could hold all places, and each wait for a second one. A failed
-// read is tried once more.
-func (l *Log) readIndexFile(t *env.Task, s *segment, name string) ([]byte, error) {
-	held := s.file
-	held.parked++
-	defer func() { held.parked-- }()
+// readIndexFile reads an index file. A failed read is tried once more.
+func (l *Log) readIndexFile(t *env.Task, name string) ([]byte, error) {
 	p, err := l.readPooled(t, name)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return l.readPooled(t, name)

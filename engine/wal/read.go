@@ -114,12 +114,18 @@ func (l *Log) readPiece(t *env.Task, memory Memory, offset, limit int64, maxByte
 	return piece, next, err
 }
 
-// hold keeps a segment's file open and its index in memory until the function `release` is called.
+// hold keeps a segment's file on the disk and its index in memory until the function `release` is called. The pool
+// may still close the file between two reads. Otherwise, readers could hold all places, and each wait for an index
+// file that needs one, too.
 func (l *Log) hold(s *segment) (release func()) {
 	h := s.file
 	h.pending++
+	h.holds++
 	l.touch(s)
-	return h.done
+	return func() {
+		h.holds--
+		h.done()
+	}
 }
 
 // largeSpanBytes is the distance between two index entries from which it pays to find the exact end of a read.
@@ -262,7 +268,7 @@ func (l *Log) loadIndex(t *env.Task, s *segment, e extent) *index {
 	if !s.hasIndexFile {
 		return nil
 	}
-	p, err := l.readIndexFile(t, s, e.indexFile())
+	p, err := l.readIndexFile(t, e.indexFile())
 	if err != nil {
 		return nil
 	}

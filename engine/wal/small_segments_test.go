@@ -61,3 +61,25 @@ func TestACheckpointAfterABurstWritesSeveralIndexesAtOnce(t *testing.T) {
 	}
 	p.kill()
 }
+
+// TestReadersThatWaitForAnIndexLeaveItAPlaceInThePool has a pool of one file, which the segment takes first.
+func TestReadersThatWaitForAnIndexLeaveItAPlaceInThePool(t *testing.T) {
+	_, p := fresh(t, 3, 1)
+	h := makeHistory(7, 150)
+	p.apply(h, 150)
+	p.checkpoint("")
+	p.mount.openFiles = 1
+	p, _ = p.reborn(crashOnly, machine.Checkpoint{})
+	end := p.log.Segments()[0].End
+	offsets := []int64{0, end - 1, end - 1} // the first read opens the segment, and needs no index
+	answered := 0
+	for _, offset := range offsets {
+		p.log.Read(offset, end, 1<<20, func(got []byte, err error) {
+			answered++
+			if problem := judge(expected(h), got, offset, end, 1<<20); err != nil || problem != "" {
+				t.Error(problem, err)
+			}
+		})
+	}
+	p.until(func() bool { return answered == len(offsets) })
+}
