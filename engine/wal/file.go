@@ -133,13 +133,13 @@ func (h *handle) retire(freed func()) {
 	}
 }
 
-// idle reports whether no operation uses the file.
+// idle reports whether no operation uses or holds the file.
 func (h *handle) idle() bool { return h.pending == 0 && !h.opening }
 
 // dirty reports whether there are writes that no sync has covered.
 func (h *handle) dirty() bool { return h.synced != h.writes }
 
-// release closes an idle file. The next use opens it again.
+// release closes an unused file. The next use opens it again.
 func (h *handle) release() {
 	if h.file != nil {
 		h.file.Close()

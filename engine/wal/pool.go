@@ -49,7 +49,7 @@ func (p *Pool) admit(h *handle) {
 }
 
 // serve opens waiting files up to the limit. If other files still wait to be opened, it closes an
-// idle file.
+// unused file.
 func (p *Pool) serve() {
 	for len(p.waiting) > 0 && p.count < p.limit {
 		h := p.waiting[0]
@@ -80,14 +80,14 @@ func (p *Pool) remove(h *handle) {
 	}
 }
 
-// idled is called when an open file has become idle. It closes a file if others wait to be opened.
+// idled is called when an open file has become unused. It closes a file if others wait to be opened.
 func (p *Pool) idled() {
 	if len(p.waiting) > 0 {
 		p.evict()
 	}
 }
 
-// evict closes the idle file that was used longest ago. It does nothing while another file is being
+// evict closes the unused file whose last use is the oldest. It does nothing while another file is being
 // closed.
 func (p *Pool) evict() {
 	if p.evicting {
@@ -100,7 +100,7 @@ func (p *Pool) evict() {
 		}
 	}
 	if oldest == nil {
-		return // the method `idled` tries again when a file becomes idle
+		return // the method `idled` tries again when a file becomes unused
 	}
 	p.evicting = true
 	p.shut(oldest, func() {
@@ -109,7 +109,7 @@ func (p *Pool) evict() {
 	})
 }
 
-// shut closes an idle file. If the file has unsynced writes, it is synced first. If the file is
+// shut closes an unused file. If the file has unsynced writes, it is synced first. If the file is
 // used during the sync, it stays open.
 func (p *Pool) shut(h *handle, done func()) {
 	if !h.dirty() {

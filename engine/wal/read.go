@@ -114,9 +114,9 @@ func (l *Log) readPiece(t *env.Task, memory Memory, offset, limit int64, maxByte
 	return piece, next, err
 }
 
-// hold keeps a segment's file on the disk and its index in memory until the function `release` is called. The pool
-// may still close the file between two reads. Otherwise, readers could hold all places, and each wait for an index
-// file that needs one, too.
+// hold delays the removal of a segment's file, and keeps its index in memory, until `release` is called. A restore, or
+// another segment that has inherited the file, may still remove it. The pool may close the file between two reads:
+// if readers kept their places, they could take all of them, and each wait for an index file that needs one, too.
 func (l *Log) hold(s *segment) (release func()) {
 	h := s.file
 	h.pending++
