@@ -46,8 +46,9 @@ func newMutants(r *explore.Registry) *cobra.Command {
 			"bug is not found within --budget seeds and --time, the exit code is 1.\n\n" +
 			"With --known, the seed that found a bug according to a page of --markdown is tried\n" +
 			"first. Usually it still finds the bug, so the other seeds need not be run.\n\n" +
-			"With --together, all bugs for the oracle \"any\" are in the same runs, so --time is spent\n" +
-			"once, by one worker. A bug counts as found only if a seed also fails with it alone.",
+			"With --together, all bugs for the oracle \"any\" in a scenario are in the same runs, so\n" +
+			"--time is spent once for them, by one worker. A bug counts as found only if a seed also\n" +
+			"fails with it alone.",
 		Example: "  sim mutants --only B01,B34 --budget 500\n" +
 			"  sim mutants --only B34 --keep out && out/B34 shrink --seed N     # N is the printed seed",
 		Args: core.NoArgs,

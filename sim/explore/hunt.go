@@ -30,7 +30,7 @@ type Hunt struct {
 	// Keep is the folder in which each binary with a planted bug is saved under the bug's id. If it
 	// is empty, no binary is saved.
 	Keep string
-	// Together switches all bugs on at once that any oracle may find in the scenario of the first bug. This is much
+	// Together switches all bugs on at once that any oracle may find in the same scenario. This is much
 	// faster if most of them are not found. Known is not used for these bugs.
 	Together bool
 }

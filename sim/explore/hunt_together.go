@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// together returns the results of the bugs to which Hunt.Together applies, by their ids. Of several bugs in one function,
-// only one can be on, so the others have to wait for another search.
+// together returns the results of the bugs to which Hunt.Together applies, by their ids. A search has one scenario, and
+// of several bugs in one function only one can be on, so the others have to wait for another search.
 func (h *Hunt) together(ctx context.Context, mutants []Mutant, built together) (map[string]*Catch, error) {
 	results := map[string]*Catch{}
 	left := slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
-		return !h.Together || m.Oracle != AnyOracle || m.Scenario != mutants[0].Scenario || !slices.Contains(built.ids, m.ID)
+		return !h.Together || m.Oracle != AnyOracle || !slices.Contains(built.ids, m.ID)
 	})
 	for len(left) > 0 {
 		var now []Mutant
@@ -28,11 +28,12 @@ func (h *Hunt) together(ctx context.Context, mutants []Mutant, built together) (
 	return results, nil
 }
 
-// apart divides bugs into as many as change different functions, and the rest.
+// apart divides bugs into as many as have the first one's scenario and change different functions, and the rest.
 func apart(mutants []Mutant, functions map[string][]string) (chosen, rest []Mutant) {
 	var taken []string
 	for _, m := range mutants {
-		if slices.ContainsFunc(functions[m.ID], func(f string) bool { return slices.Contains(taken, f) }) {
+		overlaps := slices.ContainsFunc(functions[m.ID], func(f string) bool { return slices.Contains(taken, f) })
+		if overlaps || m.Scenario != mutants[0].Scenario {
 			rest = append(rest, m)
 			continue
 		}

@@ -55,3 +55,24 @@ func TestBugsInOneFunctionAreNotOnTogether(t *testing.T) {
 		t.Errorf("first %v, then %v", chosen, rest)
 	}
 }
+
+func TestEachScenarioHasItsOwnSearchOfBugsTogether(t *testing.T) {
+	worker := filepath.Join(t.TempDir(), "worker")
+	if err := processes.WriteProgram(worker, []byte(flawedWorker)); err != nil {
+		t.Fatal(err)
+	}
+	mutants := []Mutant{
+		{ID: "A", Oracle: AnyOracle, Scenario: "mixed"},
+		{ID: "F", Oracle: AnyOracle, Scenario: "transactions"},
+	}
+	h := Hunt{Seeds: 8, Together: true, Pool: Pool{Budget: DefaultBudget()}}
+	got, err := h.together(t.Context(), mutants, together{binary: worker, ids: []string{"A", "F"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range mutants {
+		if c := got[m.ID]; c == nil || !c.Found || c.Scenario != m.Scenario {
+			t.Errorf("%s: %+v, want it found in %s", m.ID, c, m.Scenario)
+		}
+	}
+}
