@@ -24,5 +24,8 @@ func (n *Node) NextLeaderCheck() (made func() bool) {
 
 // ForgetLeaderChecks makes the node count its checks for leaders from the start.
 func (n *Node) ForgetLeaderChecks() {
-	n.loop.Call(func() { n.leaders.checks, n.leaders.lasting = nil, "" })
+	n.loop.Call(func() {
+		n.leaders.checks = nil
+		n.leaders.lasting = ""
+	})
 }

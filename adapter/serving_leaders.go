@@ -51,7 +51,8 @@ func (n *Node) watchLeaders() {
 // check notes which states have no leader.
 func (w *leaderWatch) check() {
 	before := w.checks
-	w.checks, w.lasting = map[env.GroupID]int{}, ""
+	w.checks = map[env.GroupID]int{}
+	w.lasting = ""
 	var remote []env.GroupID
 	for _, p := range w.engine.Metadata(nil).Partitions {
 		if needsAsking(p) {
@@ -100,7 +101,8 @@ func (w *leaderWatch) lacksLeader(p engine.PartitionStatus) bool {
 func needsAsking(p engine.PartitionStatus) bool { return p.State == "" || p.Leader != 0 && p.Learner }
 
 func describeLeaderless(p engine.PartitionStatus) string {
-	return fmt.Sprintf(`%s/%d has no leader that this node can reach; "adapter status" shows its copies`, p.Topic, p.Partition)
+	const format = `%s/%d has no leader that this node can reach; "adapter status" shows its copies`
+	return fmt.Sprintf(format, p.Topic, p.Partition)
 }
 
 // ask asks the leaders of the next groups, and of those that have failed.

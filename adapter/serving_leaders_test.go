@@ -40,12 +40,14 @@ func TestANodeIsNotReadyBeforeItsStatesHaveLeaders(t *testing.T) {
 	all := configs(t, 3)
 	for i := range all {
 		all[i].NewMachine = store.NewMachine
-		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}} // on 1, 2 and on 2, 3
+		// Partition 0 is on the nodes 1 and 2, and partition 1 on the nodes 2 and 3.
+		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}}
 	}
 	all[1].Admin = livetest.Address(t)
 	formatAll(t, all)
 	nodes, _ := start(t, all[:2])
-	code, body := 0, ""
+	var code int
+	var body string
 	livetest.Eventually(func() bool {
 		nodes[1].ForgetLeaderChecks()
 		code, body = get(t, "http://"+all[1].Admin+"/readyz")
