@@ -10,15 +10,22 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
+// withTwoStates configures a static cluster with demo/0 on the nodes 1 and 2, and demo/1 on the nodes 2 and 3.
+func withTwoStates(t *testing.T) []adapter.Config {
+	t.Helper()
+	all := configs(t, 3)
+	for i := range all {
+		all[i].NewMachine = store.NewMachine
+		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}}
+	}
+	return all
+}
+
 // TestANodeOfAStaticClusterIsReadyWithoutACopy has a state on nodes that never report its leader to the first node.
 func TestANodeOfAStaticClusterIsReadyWithoutACopy(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	all := configs(t, 3)
-	for i := range all {
-		all[i].NewMachine = store.NewMachine
-		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}} // on 1, 2 and on 2, 3
-	}
+	all := withTwoStates(t)
 	formatAll(t, all)
 	nodes, _ := start(t, all)
 	awaitReadiness(t, &all[0], 200, "ok")
@@ -33,16 +40,11 @@ func TestANodeOfAStaticClusterIsReadyWithoutACopy(t *testing.T) {
 }
 
 // TestANodeIsNotReadyBeforeItsStatesHaveLeaders lets the engine stop waiting for a leader before the node's checks
-// have missed it often enough, as they do on a busy machine.
+// have reported that there is none. That happens on a busy machine.
 func TestANodeIsNotReadyBeforeItsStatesHaveLeaders(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	all := configs(t, 3)
-	for i := range all {
-		all[i].NewMachine = store.NewMachine
-		// Partition 0 is on the nodes 1 and 2, and partition 1 on the nodes 2 and 3.
-		all[i].Topics = []adapter.TopicConfig{{Name: "demo", Partitions: 2, Replicas: 2, MinISR: 2}}
-	}
+	all := withTwoStates(t)
 	all[1].Admin = livetest.Address(t)
 	formatAll(t, all)
 	nodes, _ := start(t, all[:2])
