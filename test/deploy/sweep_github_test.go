@@ -107,8 +107,10 @@ func TestSweepOfProgramsInGitHubActions(t *testing.T) {
 	expect("verify", 0, "no saved failures")
 	seed := fmt.Sprint(readReport(t, report).Failures[0].Seed)
 	ends(t, inFolder(t, r.project, sim, "keep", "cluster.yaml", "--seed", seed, "--runs", "20"), 0, "cluster.failures")
+	expect("build", 0, "list=[0,1]") // the other jobs see a change of the project only through its build
 	expect("verify", 1, "still fails")
 	run(t, "sed", "-i", "s/${appendfsync}/& --appendfsync always/", cluster)
+	expect("build", 0, "list=[0,1]")
 	expect("verify", 0, "passes")
 }
 
