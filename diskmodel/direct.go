@@ -44,11 +44,13 @@ func (d *Disk) noteGap(n *node, upTo int64) {
 	}
 }
 
-// noteZeros is called when a sync makes the changes of a file durable. Only zeros leave no sign of that on the medium.
-func (n *node) noteZeros(by cover) {
+// fillGaps is called when a sync makes the changes of a file durable. Each block that they touch is then written, which
+// the medium does not show for a block of zeros.
+func (n *node) fillGaps(by cover) {
 	for i := 0; len(n.neverWritten) > 0 && i < len(n.changes); i++ {
-		if part := n.changes[i].within(by.off, by.end); part.zeros && part.n > 0 && part.sequence <= by.upTo {
-			n.neverWritten = n.neverWritten.without(part.off, part.off+part.n)
+		if part := n.changes[i].within(by.off, by.end); part.n > 0 && part.sequence <= by.upTo {
+			end := int64(pagesFor(part.off+part.n)) * pageBytes
+			n.neverWritten = n.neverWritten.without(part.off&^(pageBytes-1), end)
 		}
 	}
 }

@@ -48,3 +48,33 @@ func TestTheSyncOfAnotherFileSavesDirectOverwrites(t *testing.T) {
 		}
 	}
 }
+
+// A block is allocated when any of its bytes is synced, also if the block then holds only zeros.
+func TestASyncedWriteFillsAGap(t *testing.T) {
+	zeros := strings.Repeat("\x00", pageBytes)
+	for name, first := range map[string]string{
+		"with a page of zeros":  strings.Repeat("o", pageBytes) + zeros,
+		"with only zeros":       zeros + zeros,
+		"with a part of a page": zeros + "\x00",
+	} {
+		s := newProgram(t, 1, FileSystem{Journaling: true})
+		table := s.durableFile("table", "")
+		log := s.durableFile("log", "l")
+		table.Truncate(2*pageBytes, s.must)
+		s.settle()
+		s.write(table, first, 0)
+		table.Sync(s.must)
+		s.settle()
+
+		second := strings.Repeat("n", 2*pageBytes)
+		s.write(table, second, 0)
+		inode, _ := s.Lookup("table")
+		inode.WroteDirectly(0, 2*pageBytes)
+		log.Sync(s.must)
+		s.settle()
+		s.PowerLoss(LoseAll)
+		if data, _ := s.ReadRaw("table"); string(data) != second {
+			t.Errorf("after a write %s, the direct overwrite is lost", name)
+		}
+	}
+}

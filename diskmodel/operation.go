@@ -351,7 +351,7 @@ func (op *operation) write(bytes int) {
 	d.stats.BytesWritten += uint64(bytes)
 	if n.dirty > d.config.DirtyBytes {
 		d.commit(n.journaled)
-		n.noteZeros(cover{upTo: d.sequence, end: forever})
+		n.fillGaps(cover{upTo: d.sequence, end: forever})
 		n.sync(&d.pages)
 		d.stats.WrittenBack++
 	}

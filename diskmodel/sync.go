@@ -62,7 +62,7 @@ func (op *operation) sync() {
 // flush makes the covered changes of a file durable.
 func (d *Disk) flush(n *node, c cover) {
 	d.commit(c.journal)
-	n.noteZeros(c)
+	n.fillGaps(c)
 	flushes := d.inDevice && !n.writesThrough(c)
 	n.syncPart(c, &d.pages)
 	if flushes {
@@ -119,7 +119,7 @@ func (op *operation) flushAll(fails bool) {
 		case fails:
 			op.failFlush(n)
 		default:
-			n.noteZeros(c)
+			n.fillGaps(c)
 			n.syncPart(c, &d.pages)
 		}
 	}
