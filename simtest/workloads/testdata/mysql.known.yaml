@@ -27,6 +27,16 @@
   log: {regexp: 'InnoDB: Plugin initialization aborted with error (Tablespace already exists|Tablespace not found|Data structure corruption)'}
   timeline: {regexp: 'loses the renaming of \S+\.ibd'}
 
+- name: ddl-log-removed-unread
+  reason: >-
+    A real bug. A start that fails, as on a full disk, removes the log of unfinished DDL statements without having
+    replayed it. So a RENAME TABLE that a power loss has interrupted stays half done.
+  oracle: always
+  promise: "not true: a table keeps its values until it is emptied or dropped"
+  faults: [power-loss, full-disk]
+  timeline: [renames *.ibd to *, "Unknown/unsupported storage engine: InnoDB", removes /data/ddl_recovery.log]
+  within: 2s
+
 - name: no-write-without-server
   reason: &server-down The only server does not start any more, which is a violation of its own.
   promise: "not true: a new write reaches every server after the faults"
