@@ -32,38 +32,48 @@ step_whole() {
 step_any-program() {
   command -v musl-gcc >/dev/null || install musl-tools
   go_test -count=1 ./internal/sim/programs/whole -run 'InC.*/musl'
-  [ -x /usr/lib/postgresql/15/bin/postgres ] && command -v redis-server >/dev/null && /usr/bin/python3 -c 'import flask, gunicorn, psycopg2, redis' ||
-    install postgresql-15 redis-server gunicorn python3-flask python3-psycopg2 python3-redis
-  [ -x /usr/lib/postgresql/15/bin/postgres ] || { note "PostgreSQL 15 is not installed"; return "$skipped"; }
+  install_databases
   build_sim
   finds examples/shop/cluster.yaml 'was charged' 1..20 1
   LOCKSTEP_POSTGRES=1 go test -vet=off -count=1 -v -timeout "$test_limit" -run TestPostgresTutorial ./test/tutorial
   go -C test/expect test -count=1 -v -run TestThePythonClient . | tee "$out/python-client.txt"
   grep -q '^--- PASS: TestThePythonClient' "$out/python-client.txt" || { echo "TestThePythonClientOfTheManual has not passed"; return 1; }
-  simtest/workloads/testdata/check.sh "$sim" ${LOCKSTEP_LONG:+"$(capped 1..300)"}
-  if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    finds examples/postgres/cluster.yaml 'a committed write is lost' 1..40
-    finds examples/sentinel/cluster.yaml 'an acknowledged item is lost' 1..40
-    command -v debootstrap >/dev/null && command -v musl-gcc >/dev/null || install debootstrap musl-tools
-    test/images/run.sh --seeds "$(capped 1..20)"
-    [ -x /usr/bin/node ] || install nodejs
-    finds examples/node/cluster.yaml 'was given out twice' 1..40 1
-    passes_when_fixed node SYNC_FOLDER
-    LOCKSTEP_POSTGRES=1 go_test -count=1 -v -run TestSavedFailuresOutliveChanges ./test/tutorial
-    command -v cargo >/dev/null || install cargo-web # Debian's cargo is too old for tokio
-    cargo build --quiet --locked --release --manifest-path examples/rust/Cargo.toml --target-dir examples/rust/target
-    finds examples/rust/cluster.yaml 'was shown' 1..60 1
-    passes_when_fixed rust CLOSE_ON_TIMEOUT
-    command -v mvn >/dev/null || install default-jdk-headless maven
-    /usr/bin/python3 -m pip -V >/dev/null || install python3-pip
-    [ -x /usr/sbin/haproxy ] || install haproxy
-    test/untouched/run.sh "$sim"
-    go -C test/expect test -count=1 -v -timeout 20m -run TestTheSDKsOfOtherLanguages .
-    sh examples/apachekafka/install.sh 4.3.2 examples/apachekafka/jars
-    finds examples/apachekafka/cluster.yaml 'an acknowledged item is lost' 1..10 1
-    "$sim" sweep examples/apachekafka/lockstep.yaml --seeds "$(capped 1..30)" --artefacts "$out/artefacts/apachekafka"
-  fi
+  simtest/workloads/testdata/check.sh "$sim" ${LOCKSTEP_LONG:+"$(capped "$whole_seeds")"}
   all_reached
+}
+
+# The examples that take too long for step any-program: more databases, container images and more languages.
+step_languages() {
+  install_databases
+  build_sim
+  finds examples/postgres/cluster.yaml 'a committed write is lost' 1..40
+  finds examples/sentinel/cluster.yaml 'an acknowledged item is lost' 1..40
+  command -v debootstrap >/dev/null && command -v musl-gcc >/dev/null || install debootstrap musl-tools
+  test/images/run.sh --seeds "$(capped 1..20)"
+  [ -x /usr/bin/node ] || install nodejs
+  finds examples/node/cluster.yaml 'was given out twice' 1..40 1
+  passes_when_fixed node SYNC_FOLDER
+  LOCKSTEP_POSTGRES=1 go_test -count=1 -v -run TestSavedFailuresOutliveChanges ./test/tutorial
+  command -v cargo >/dev/null || install cargo-web # Debian's cargo is too old for tokio
+  cargo build --quiet --locked --release --manifest-path examples/rust/Cargo.toml --target-dir examples/rust/target
+  finds examples/rust/cluster.yaml 'was shown' 1..60 1
+  passes_when_fixed rust CLOSE_ON_TIMEOUT
+  command -v mvn >/dev/null || install default-jdk-headless maven
+  /usr/bin/python3 -m pip -V >/dev/null || install python3-pip
+  [ -x /usr/sbin/haproxy ] || install haproxy
+  test/untouched/run.sh "$sim"
+  go -C test/expect test -count=1 -v -timeout 20m -run TestTheSDKsOfOtherLanguages .
+  sh examples/apachekafka/install.sh 4.3.2 examples/apachekafka/jars
+  finds examples/apachekafka/cluster.yaml 'an acknowledged item is lost' 1..10 1
+  "$sim" sweep examples/apachekafka/lockstep.yaml --seeds "$(capped 1..30)" --artefacts "$out/artefacts/apachekafka"
+  all_reached
+}
+
+# install_databases installs PostgreSQL, Redis and their clients for Python.
+install_databases() {
+  [ -x /usr/lib/postgresql/15/bin/postgres ] && command -v redis-server >/dev/null && /usr/bin/python3 -c 'import flask, gunicorn, psycopg2, redis' ||
+    install postgresql-15 redis-server gunicorn python3-flask python3-psycopg2 python3-redis
+  [ -x /usr/lib/postgresql/15/bin/postgres ] || { note "PostgreSQL 15 is not installed"; return "$skipped"; }
 }
 
 # A compose file with a test suite, as the manual shows it, and the real test runners.
