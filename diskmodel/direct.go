@@ -44,13 +44,18 @@ func (d *Disk) noteGap(n *node, upTo int64) {
 	}
 }
 
-// fillGaps is called when a sync makes the changes of a file durable. Each block that they touch is then written, which
-// the medium does not show for a block of zeros.
+// fillGaps is called when a sync makes the changes of a file durable. Their blocks are then allocated, unless a later
+// truncation has freed them. The medium cannot show that for a block of zeros.
 func (n *node) fillGaps(by cover) {
-	for i := 0; len(n.neverWritten) > 0 && i < len(n.changes); i++ {
-		if part := n.changes[i].within(by.off, by.end); part.n > 0 && part.sequence <= by.upTo {
-			end := int64(pagesFor(part.off+part.n)) * pageBytes
-			n.neverWritten = n.neverWritten.without(part.off&^(pageBytes-1), end)
+	if len(n.neverWritten) == 0 {
+		return
+	}
+	for _, ch := range slices.Backward(n.changes) {
+		if ch.truncate {
+			by.end = min(by.end, ch.off)
+		} else if part := ch.within(by.off, by.end); part.n > 0 && part.sequence <= by.upTo {
+			pages := pagesOf(part.off, part.off+part.n)
+			n.neverWritten = n.neverWritten.without(pages.off, pages.end)
 		}
 	}
 }

@@ -30,8 +30,8 @@ type node struct {
 	failures  syncFailures
 	reserved  int64   // the file has room to grow up to this length; see Inode.Reserve
 	holes     extents // see Config.StrictRoom
-	// neverWritten has the gaps that were left when the file grew. It may include pages that have other bytes than
-	// zeros.
+	// neverWritten has the gaps that were left when the file grew, and that no sync has filled. A write that has
+	// survived a power loss may be in them.
 	neverWritten extents
 }
 
