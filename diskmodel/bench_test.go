@@ -2,6 +2,7 @@ package diskmodel
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -53,5 +54,29 @@ func BenchmarkDurable(b *testing.B) {
 		if !s.Durable("journal", 1000, 700) {
 			b.Fatal("not durable")
 		}
+	}
+}
+
+// BenchmarkFillSparseFile writes the pages of a sparse file out of order, so that it has many gaps for a while. The
+// time for a page should not grow with the file.
+func BenchmarkFillSparseFile(b *testing.B) {
+	page := strings.Repeat("x", pageBytes)
+	for _, pages := range []int64{1 << 12, 1 << 15} {
+		b.Run(fmt.Sprintf("pages=%d", pages), func(b *testing.B) {
+			for b.Loop() {
+				s := newProgram(b, 1, FileSystem{Journaling: true})
+				f := s.durableFile("table", "")
+				f.Truncate(pages*pageBytes, s.must)
+				for i := range pages {
+					const stride = 1237 // an odd number reaches each page
+					s.write(f, page, i*stride%pages*pageBytes)
+					if i%64 == 0 {
+						f.Sync(s.must)
+						s.settle()
+					}
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed())/float64(int64(b.N)*pages), "ns/page")
+		})
 	}
 }

@@ -1,6 +1,10 @@
 package diskmodel
 
-import "math"
+import (
+	"math"
+	"slices"
+	"sort"
+)
 
 // extent is the range [off, end) of a file.
 type extent struct{ off, end int64 }
@@ -11,14 +15,17 @@ const forever = math.MaxInt64
 // extents is a set of bytes as sorted ranges that do not overlap or touch.
 type extents []extent
 
+// overlapping returns the indexes [first, last) of the ranges that overlap [off, end).
+func (x extents) overlapping(off, end int64) (first, last int) {
+	first = sort.Search(len(x), func(i int) bool { return x[i].end > off })
+	last = sort.Search(len(x), func(i int) bool { return x[i].off >= end })
+	return first, last
+}
+
 // overlaps reports whether any byte of [off, end) is in the set.
 func (x extents) overlaps(off, end int64) bool {
-	for _, e := range x {
-		if e.off < end && off < e.end {
-			return true
-		}
-	}
-	return false
+	first, last := x.overlapping(off, end)
+	return first < last
 }
 
 // with returns the union of the set and [off, end).
@@ -37,21 +44,20 @@ func (x extents) with(off, end int64) extents {
 	return append(append(out, extent{off, end}), x[i:]...)
 }
 
-// without returns the set without the range [off, end).
+// without returns the set without the range [off, end). Like slices.Delete, it changes x.
 func (x extents) without(off, end int64) extents {
-	if off >= end || !x.overlaps(off, end) {
+	first, last := x.overlapping(off, end)
+	if off >= end || first == last {
 		return x
 	}
-	out := make(extents, 0, len(x)+1)
-	for _, e := range x {
-		if left := (extent{e.off, min(e.end, off)}); left.off < left.end {
-			out = append(out, left)
-		}
-		if right := (extent{max(e.off, end), e.end}); right.off < right.end {
-			out = append(out, right)
-		}
+	rest := make(extents, 0, 2)
+	if x[first].off < off {
+		rest = append(rest, extent{x[first].off, off})
 	}
-	return out
+	if x[last-1].end > end {
+		rest = append(rest, extent{end, x[last-1].end})
+	}
+	return slices.Replace(x, first, last, rest...)
 }
 
 // bytesIn returns how many bytes of [off, end) are in the set.
