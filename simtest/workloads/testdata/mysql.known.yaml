@@ -27,6 +27,7 @@
   log: {regexp: 'InnoDB: Plugin initialization aborted with error (Tablespace already exists|Tablespace not found|Data structure corruption)'}
   timeline: {regexp: 'loses the renaming of \S+\.ibd'}
 
+# This pattern is wider than its cause, because it also matches a rename that had ended before the power loss.
 - name: ddl-log-removed-unread
   reason: >-
     A real bug. A start that fails, as on a full disk, removes the log of unfinished DDL statements without having
