@@ -58,7 +58,7 @@ func BenchmarkDurable(b *testing.B) {
 }
 
 // BenchmarkFillSparseFile writes the pages of a sparse file out of order, so that it has many gaps for a while. The
-// time for a page should not grow with the file.
+// time for a page should be about the same at both sizes.
 func BenchmarkFillSparseFile(b *testing.B) {
 	page := strings.Repeat("x", pageBytes)
 	for _, pages := range []int64{1 << 12, 1 << 15} {

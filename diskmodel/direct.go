@@ -52,7 +52,7 @@ func (n *node) fillGaps(by cover) {
 	}
 	for _, ch := range slices.Backward(n.changes) {
 		if ch.truncate {
-			by.end = min(by.end, ch.off)
+			by.end = min(by.end, pagesOf(0, ch.off).end)
 		} else if part := ch.within(by.off, by.end); part.n > 0 && part.sequence <= by.upTo {
 			pages := pagesOf(part.off, part.off+part.n)
 			n.neverWritten = n.neverWritten.without(pages.off, pages.end)

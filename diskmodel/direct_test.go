@@ -79,26 +79,31 @@ func TestASyncedWriteFillsAGap(t *testing.T) {
 	}
 }
 
-// A sync does not bring back a block that a truncation has freed in the meantime.
+// A sync does not bring back a block that a truncation has freed in the meantime. A truncation within a block frees
+// only the blocks after it.
 func TestATruncationDuringASyncLeavesAGap(t *testing.T) {
-	s := newProgram(t, 1, FileSystem{Journaling: true})
-	table := s.durableFile("table", "")
-	log := s.durableFile("log", "l")
-	s.write(table, strings.Repeat("o", pageBytes), 0)
-	table.Sync(s.must)
-	table.Truncate(0, s.must)
-	table.Truncate(pageBytes, s.must)
-	s.settle()
-	table.Sync(s.must)
-	s.settle()
+	zeros := strings.Repeat("\x00", pageBytes)
+	overwrite := strings.Repeat("n", pageBytes)
+	for size, want := range map[int64]string{0: zeros, 1000: overwrite} {
+		s := newProgram(t, 1, FileSystem{Journaling: true})
+		table := s.durableFile("table", "")
+		log := s.durableFile("log", "l")
+		s.write(table, zeros[2000:], 2000)
+		table.Sync(s.must)
+		table.Truncate(size, s.must)
+		table.Truncate(pageBytes, s.must)
+		s.settle()
+		table.Sync(s.must)
+		s.settle()
 
-	s.write(table, strings.Repeat("n", pageBytes), 0)
-	inode, _ := s.Lookup("table")
-	inode.WroteDirectly(0, pageBytes)
-	log.Sync(s.must)
-	s.settle()
-	s.PowerLoss(LoseAll)
-	if data, _ := s.ReadRaw("table"); string(data) != strings.Repeat("\x00", pageBytes) {
-		t.Errorf("the file begins with %.8q, although the direct write went to a gap", data)
+		s.write(table, overwrite, 0)
+		inode, _ := s.Lookup("table")
+		inode.WroteDirectly(0, pageBytes)
+		log.Sync(s.must)
+		s.settle()
+		s.PowerLoss(LoseAll)
+		if data, _ := s.ReadRaw("table"); string(data) != want {
+			t.Errorf("after a truncation to %d bytes, the file begins with %.8q, want %.8q", size, data, want)
+		}
 	}
 }
