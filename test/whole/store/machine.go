@@ -21,7 +21,7 @@ import (
 
 // init serves at port 80. Without arguments, main runs all three nodes as usual, and the requests are passed on to one
 // of them. With the arguments NUMBER ADDRESS,ADDRESS,..., the process runs only that node of a cluster, and main is
-// never called. A second list takes the place of the first when the node starts again.
+// never called. When the node starts again, it takes the other nodes' addresses from a second list, if there is one.
 func init() {
 	if len(os.Args) == 1 {
 		proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
@@ -36,7 +36,9 @@ func init() {
 	}
 	config := lockstep.Config{Dir: "/var/lib/store", Node: number, Nodes: strings.Split(os.Args[2], ",")}
 	if _, err := os.Stat(config.Dir); err == nil && len(os.Args) > 3 {
+		own := config.Nodes[number-1] // a node cannot listen at the address of another machine
 		config.Nodes = strings.Split(os.Args[3], ",")
+		config.Nodes[number-1] = own
 	}
 	// Runs with larger files and more heartbeats take much longer.
 	config.Tuning.MaxBatchBytes, config.Tuning.JournalFileBytes, config.Tuning.CheckpointBytes = 256<<10, 512<<10, 1<<10
