@@ -215,10 +215,10 @@ func (f *features) group(protocol string, options ...kgo.Opt) error {
 		}
 		return limited.Err()
 	}
-	a, b := "a "+protocol, "b "+protocol
-	for { // until each member gets a record of its own partition
-		delete(got, a)
-		delete(got, b)
+	for round := 1; ; round++ { // until each member gets a record of its own partition
+		// A member that takes over a partition reads the earlier rounds again, so each round has its own values.
+		a := fmt.Sprint("a ", protocol, " ", round)
+		b := fmt.Sprint("b ", protocol, " ", round)
 		if err := f.send([]*kgo.Record{{Topic: f.shared, Value: []byte(a)}, {Topic: f.shared, Partition: 1, Value: []byte(b)}}); err != nil {
 			return err
 		}
