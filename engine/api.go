@@ -124,8 +124,8 @@ type FetchResponse struct {
 	// service transmits neither.
 	LastStable int64
 	Aborted    []wal.Aborted
-	// ReadFrom is the node to which a client with a Rack should send its next fetches, or 0. Without an error,
-	// it is a follower in that rack, and there are no batches. With an error, it leads back to the leader.
+	// ReadFrom is the node to which the client should send its next fetches, or 0. Without an error, it is a
+	// follower in the client's Rack, and there are no batches. With an error, it leads back to the leader.
 	ReadFrom env.NodeID
 	// Follower is true if the node has answered as a follower. Its offsets may be behind the leader's.
 	Follower bool

@@ -139,16 +139,17 @@ func followerCode(code Code) Code {
 	return code
 }
 
-// wayBack returns the node at which a client with a rack should go on after this node has refused its fetch,
-// or 0. Most clients return to the leader after any error. But franz-go stays at a follower until it sees a new
-// leader epoch, or is told another node. If there is a newer epoch, the client is left to find it.
+// wayBack returns the node at which a client should go on after this node has refused its fetch, or 0. If there is
+// a newer leader epoch, the client is left to find it. Otherwise it may stay here until it is told another node:
+// franz-go does so at the follower in its rack, and librdkafka at a former leader if two changes of leader reach it
+// at once.
 func (n *Node) wayBack(r *FetchRequest, a *FetchResponse) env.NodeID {
 	switch {
-	case r.Rack == "" || a.Err != NotLeaderOrFollower || r.LeaderEpoch < max(a.LeaderEpoch, 0):
+	case a.Err != NotLeaderOrFollower || r.LeaderEpoch < max(a.LeaderEpoch, 0):
 		return 0
 	case r.LeaderEpoch == a.LeaderEpoch && a.Leader != 0 && a.Leader != n.cfg.Node:
 		return a.Leader
-	case !n.inRack(n.cfg.Node, r.Rack):
+	case r.Rack == "" || !n.inRack(n.cfg.Node, r.Rack):
 		return 0
 	}
 	// This node does not know the leader. A replica in another rack leads, or names the leader, or makes the

@@ -38,11 +38,12 @@ func rackWorld(t *testing.T) (w *world, leader, follower *host) {
 
 // readIn fetches for a client in the rack of the host `near`.
 func (h *host) readIn(near *host, offset int64, epoch int32) engine.FetchResponse {
+	return h.fetchAndWait(engine.FetchRequest{Topic: "t", Offset: offset, LeaderEpoch: epoch, Rack: rackOf(near.id)})
+}
+
+func (h *host) fetchAndWait(r engine.FetchRequest) engine.FetchResponse {
 	var got *engine.FetchResponse
-	h.do(func() {
-		r := engine.FetchRequest{Topic: "t", Offset: offset, LeaderEpoch: epoch, Rack: rackOf(near.id)}
-		h.node.Fetch(r, func(a engine.FetchResponse) { got = &a })
-	})
+	h.do(func() { h.node.Fetch(r, func(a engine.FetchResponse) { got = &a }) })
 	h.w.until(func() bool { return got != nil }, "answer to a fetch")
 	return *got
 }
@@ -83,6 +84,22 @@ func TestAClientReadsFromTheFollowerInItsRack(t *testing.T) {
 	})
 	w.sleep(time.Second)
 	wantRead(t, "follower, before the start", f.readIn(f, 0, epoch), engine.NotLeaderOrFollower, l.id, false)
+}
+
+// TestAFollowerNamesTheLeaderToAClientWithoutARack matters to librdkafka, which can end up at a follower although it
+// knows the leader. New metadata does not move it, because nothing in there has changed.
+func TestAFollowerNamesTheLeaderToAClientWithoutARack(t *testing.T) {
+	w, l, f := rackWorld(t)
+	epoch := l.statusOf("t", 0).LeaderEpoch
+	read := func(epoch int32) engine.FetchResponse {
+		return f.fetchAndWait(engine.FetchRequest{Topic: "t", LeaderEpoch: epoch})
+	}
+	wantRead(t, "current epoch", read(epoch), engine.NotLeaderOrFollower, l.id, false)
+	wantRead(t, "old epoch", read(epoch-1), engine.NotLeaderOrFollower, 0, false)
+	wantRead(t, "no epoch", read(-1), engine.NotLeaderOrFollower, 0, false)
+	cutOffFollower(w, f)
+	w.sleep(time.Minute)
+	wantRead(t, "without a leader", read(epoch), engine.NotLeaderOrFollower, 0, false)
 }
 
 func TestAFollowerAnswersWaitingFetchesAtTheCommit(t *testing.T) {
