@@ -85,7 +85,9 @@ class Copier {
     }
 
     static void write() {
-        try (var producer = producer(Map.of())) {
+        // The limit is for each connection. With more than one request, the batches that an old leader has not answered can
+        // fall out of the five that a partition remembers while the new leader takes further ones.
+        try (var producer = producer(Map.of("max.in.flight.requests.per.connection", 1))) {
             List<Future<?>> sent = new ArrayList<>();
             for (int n = 1; n <= numbers; n++) {
                 for (int partition = 0; partition < PARTITIONS; partition++) {
