@@ -19,8 +19,8 @@ const guessFor = time.Second
 // LeaderForClients returns the node that Kafka clients should try for a partition, or 0 if there is none. Usually this
 // is p.Leader. A node that may have missed an election returns one of the other replicas.
 func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
-	// franz-go follows a refusal only to a newer epoch, so any other guess would hold it up for as long as that leader stays.
-	// If that leader is down, a group of three has no majority without this node.
+	// franz-go's producer follows a refusal only to a newer epoch, so any other guess would hold it up for as long as
+	// that leader stays. If that leader is down, a group of three has no majority without this node.
 	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.peers.HasKafkaPorts() {
 		now := n.env.Clock.Monotonic()
 		last := own.replica.LeaderOfTerm()
