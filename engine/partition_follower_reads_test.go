@@ -38,12 +38,11 @@ func rackWorld(t *testing.T) (w *world, leader, follower *host) {
 
 // readIn fetches for a client in the rack of the host `near`.
 func (h *host) readIn(near *host, offset int64, epoch int32) engine.FetchResponse {
-	return h.fetchAndWait(engine.FetchRequest{Topic: "t", Offset: offset, LeaderEpoch: epoch, Rack: rackOf(near.id)})
-}
-
-func (h *host) fetchAndWait(r engine.FetchRequest) engine.FetchResponse {
 	var got *engine.FetchResponse
-	h.do(func() { h.node.Fetch(r, func(a engine.FetchResponse) { got = &a }) })
+	h.do(func() {
+		r := engine.FetchRequest{Topic: "t", Offset: offset, LeaderEpoch: epoch, Rack: rackOf(near.id)}
+		h.node.Fetch(r, func(a engine.FetchResponse) { got = &a })
+	})
 	h.w.until(func() bool { return got != nil }, "answer to a fetch")
 	return *got
 }
@@ -92,7 +91,8 @@ func TestAFollowerNamesTheLeaderToAClientWithoutARack(t *testing.T) {
 	w, l, f := rackWorld(t)
 	epoch := l.statusOf("t", 0).LeaderEpoch
 	read := func(epoch int32) engine.FetchResponse {
-		return f.fetchAndWait(engine.FetchRequest{Topic: "t", LeaderEpoch: epoch})
+		r := engine.FetchRequest{Topic: "t", LeaderEpoch: epoch}
+		return ask(t, f, func(done func(engine.FetchResponse)) { f.node.Fetch(r, done) })
 	}
 	wantRead(t, "current epoch", read(epoch), engine.NotLeaderOrFollower, l.id, false)
 	wantRead(t, "old epoch", read(epoch-1), engine.NotLeaderOrFollower, 0, false)
