@@ -1,11 +1,14 @@
 package engine_test
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -29,6 +32,71 @@ func TestANodeStartsAlthoughAFullDiskRefusesARename(t *testing.T) {
 	w.until(func() bool { return w.leads(h.id, "a") }, "leader on the full disk")
 	if h.failed != nil || len(h.records("a")) != 1 {
 		t.Errorf("the node has %d records, and the error %v", len(h.records("a")), h.failed)
+	}
+}
+
+// TestAShortRefusalOfARenameCostsNoSpare matters to the next start, which needs a spare. Even the journal's own attempt
+// to create another spare takes the last room of a disk for a moment.
+func TestAShortRefusalOfARenameCostsNoSpare(t *testing.T) {
+	disks := diskmodel.DefaultConfig()
+	disks.StrictRoom = true
+	w := newManagedOn(t, 1, disks, smallJournal)
+	w.formatAndStart()
+	w.active(1)
+	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 1})
+	w.produce("a", 0, "x")
+	w.sleep(time.Second)
+	h := w.nodes[0]
+	refused := false
+	h.onChange(func(s diskmodel.Step) {
+		if s.Kind == diskmodel.StepSync && strings.HasSuffix(s.Name, ".b.tmp") && !refused {
+			for i := range 8 { // they take the vacant entries
+				h.disk.Place(fmt.Sprint(s.Name, "-other-", i), nil, 0o600)
+			}
+			h.bound(0)
+		}
+		refused = refused || (s.Kind == diskmodel.StepRename && errors.Is(s.Err, env.ErrNoSpace))
+	})
+	stop := h.stop()
+	w.until(func() bool { return refused }, "refusal of a checkpoint's rename")
+	w.sleep(200 * time.Millisecond)
+	h.bound(16 << 10) // enough for checkpoints, but not for a spare
+	if err := stop.end(t, w); err != nil {
+		t.Fatal(err)
+	}
+	h.checkUsualSpares()
+}
+
+func TestAShortRefusalOfAnOverwriteCostsNoSpare(t *testing.T) {
+	for _, file := range []string{"journal/j-", "journal.witness"} {
+		t.Run(file, func(t *testing.T) {
+			w := newSparesWorld(t, 1)
+			w.sleep(time.Second)
+			h := w.nodes[0]
+			refused := false
+			h.onChange(func(s diskmodel.Step) {
+				refused = refused || (strings.HasPrefix(s.Name, file) && errors.Is(s.Err, env.ErrNoSpace))
+				if s.Kind == diskmodel.StepTruncate && strings.HasPrefix(s.Name, "journal/spare-") {
+					t.Errorf("the journal gives up %s", s.Name)
+				}
+				if s.Kind == diskmodel.StepRename && strings.HasPrefix(s.To, "journal/j-") { // the witness is next
+					h.disk.SetShortage(diskmodel.Copies)
+				}
+			})
+			if file == "journal.witness" {
+				h.crash()
+				h.start()
+			} else {
+				h.disk.SetShortage(diskmodel.Copies)
+				r := engine.ProduceRequest{Topic: "load", Batch: batch("x"), LeaderEpoch: -1}
+				h.do(func() { h.node.Produce(r, func(engine.ProduceResponse) {}) })
+			}
+			w.until(func() bool { return refused }, "refusal of a write")
+			w.sleep(200 * time.Millisecond)
+			h.disk.Observe(nil)
+			h.disk.SetShortage(diskmodel.NoShortage)
+			w.produce("load", 0, "y")
+		})
 	}
 }
 

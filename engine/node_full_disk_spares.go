@@ -36,8 +36,8 @@ func (n *Node) makeRoom(t *env.Task) (made bool) {
 }
 
 // insistingDisk is the disk of all parts of a node but the journal. Their renames and removals come when a change can
-// no longer be undone, or are the way to more room. So if one lacks room, the journal makes some, and it is repeated.
-// Other operations overtake it meanwhile, as if it had been requested later.
+// no longer be undone, or are the way to more room. So one that lacks room is repeated, and the journal makes room if
+// that is not enough. Other operations overtake it meanwhile, as if it had been requested later.
 type insistingDisk struct {
 	*watchedDisk
 	n *Node
@@ -57,6 +57,11 @@ func (d insistingDisk) RemoveSlowly(name string, done func(error)) {
 }
 
 func (d insistingDisk) insist(operation func(result func(error)), done func(error)) {
+	d.attempt(1, operation, done)
+}
+
+// attempt makes the attempt with the given number, which counts from 1.
+func (d insistingDisk) attempt(number int, operation func(result func(error)), done func(error)) {
 	operation(func(err error) {
 		n := d.n
 		if !errors.Is(err, env.ErrNoSpace) || n.stopped {
@@ -64,14 +69,14 @@ func (d insistingDisk) insist(operation func(result func(error)), done func(erro
 			return
 		}
 		if n.journal != nil {
-			n.journal.MakeRoom()
+			n.journal.MakeRoom(number)
 		}
 		n.env.Clock.AfterFunc(journal.RefusalPause, func() {
 			if n.stopped { // the directory may belong to another node by now
 				done(err)
 				return
 			}
-			d.insist(operation, done)
+			d.attempt(number+1, operation, done)
 		})
 	})
 }

@@ -274,7 +274,7 @@
 //   - A full disk does not make the journal fail. Batches are written into files that have their
 //     full length already. When the next file is needed, the journal waits for room and tries again
 //     every 250 ms. Nothing is acknowledged meanwhile. If the disk refuses even a rename or an overwrite,
-//     the journal repeats it, and removes one spare each second to make room.
+//     the journal repeats it, and removes one spare after each second of refusals to make room.
 //   - If the disk returns an error for durable bytes, they may still be correct, so this does not
 //     count as damage. If a second attempt fails too, the groups that may have records there are
 //     fenced, but only until the process ends. During this time, new heads do not hold the state of

@@ -13,7 +13,7 @@ import (
 const (
 	// RefusalPause is the time after which such an operation is tried again.
 	RefusalPause = 50 * time.Millisecond
-	// yieldEvery is how long the room of one spare must have been in vain before the next one goes.
+	// yieldEvery is how long an operation waits before a spare goes, and again before each further one.
 	yieldEvery = time.Second
 )
 
@@ -24,11 +24,17 @@ type refusals struct {
 	yieldAt time.Duration // no further one goes before this time
 }
 
-// MakeRoom gives up a spare, because the disk has refused an operation without which no room can be freed. The caller
-// must try again after RefusalPause, and call MakeRoom again after each refusal.
-func (j *Journal) MakeRoom() {
-	r := &j.spares.refusals
+// MakeRoom is called when the disk has refused an operation without which no room can be freed. The caller must try
+// again after RefusalPause, and call MakeRoom after each refusal, with the number of this operation's refusals so far.
+//
+// The journal stops creating spares at once, because even an attempt that fails fills the disk for a moment. It gives
+// up a spare only if the refusals go on. A full disk may never have room for that spare again, and Open needs one.
+func (j *Journal) MakeRoom(refusals int) {
 	j.noteRefusal()
+	if time.Duration(refusals)*RefusalPause <= yieldEvery {
+		return
+	}
+	r := &j.spares.refusals
 	r.owed = j.env.Clock.Monotonic() >= r.yieldAt
 	if r.owed {
 		j.prepareSpares()
@@ -61,13 +67,13 @@ func (j *Journal) insist(t *env.Task, operation func() error) error {
 	return j.repeatRefused(t, operation, j.MakeRoom)
 }
 
-func (j *Journal) repeatRefused(t *env.Task, operation func() error, refused func()) error {
-	for {
+func (j *Journal) repeatRefused(t *env.Task, operation func() error, refused func(refusals int)) error {
+	for refusals := 1; ; refusals++ {
 		err := operation()
 		if !errors.Is(err, env.ErrNoSpace) || j.failed != nil || j.closed() {
 			return err
 		}
-		refused()
+		refused(refusals)
 		t.Sleep(j.env.Clock, RefusalPause)
 	}
 }

@@ -433,7 +433,7 @@ func (j *Journal) remove(t *env.Task, f *file) error {
 	f.handle.Close()
 	if err == nil || errors.Is(err, env.ErrNoSpace) { // some file systems need room to shorten a file
 		// No other spare can go meanwhile: this is the task that removes them, or Open has not found them all yet.
-		err = j.repeatRefused(t, func() error { return t.Remove(j.env.Disk, f.name) }, j.noteRefusal)
+		err = j.repeatRefused(t, func() error { return t.Remove(j.env.Disk, f.name) }, func(int) { j.noteRefusal() })
 	}
 	if err != nil {
 		return fmt.Errorf("journal: remove %s: %w", f.name, err)

@@ -45,7 +45,7 @@ type writer struct {
 	began       time.Duration // when the batch or file in flight was begun
 	flushPosted bool
 	encoded     []byte // the batch in flight
-	refused     bool   // the disk has had no room for it
+	refusals    int    // how often the disk has had no room for it
 
 	wishes     reason // why a file should be begun before the next batch
 	lacksFile  bool   // the journal's limit prevents a file that is needed
@@ -320,8 +320,12 @@ func (j *Journal) writeBatch() {
 }
 
 func (j *Journal) written(err error) {
-	j.writer.refused = errors.Is(err, env.ErrNoSpace)
-	if err != nil && !j.writer.refused {
+	if errors.Is(err, env.ErrNoSpace) {
+		j.writer.refusals++
+		return
+	}
+	j.writer.refusals = 0
+	if err != nil {
 		j.stop(fmt.Errorf("journal: write %s at %d: %w", j.current().name, j.writer.offset, err))
 	}
 }
@@ -330,7 +334,7 @@ func (j *Journal) synced(err error) {
 	if err != nil {
 		j.stop(fmt.Errorf("journal: sync %s: %w", j.current().name, err))
 	}
-	if j.writer.refused && j.failed == nil {
+	if j.writer.refusals > 0 && j.failed == nil {
 		j.writeAgain()
 		return
 	}
@@ -340,7 +344,7 @@ func (j *Journal) synced(err error) {
 
 // writeAgain repeats the batch in flight after a pause.
 func (j *Journal) writeAgain() {
-	j.MakeRoom()
+	j.MakeRoom(j.writer.refusals)
 	j.tasks.Go("journal write", func(t *env.Task) {
 		t.Sleep(j.env.Clock, RefusalPause)
 		if j.failed == nil && !j.closed() {
