@@ -3,6 +3,7 @@ package engine_test
 import (
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
-func TestANodeStartsAlthoughAFullDiskRefusesARename(t *testing.T) {
+// newStrictWorld returns a single node with one record in the topic "a". Its disk refuses renames when it is full.
+func newStrictWorld(t *testing.T) *world {
+	t.Helper()
 	disks := diskmodel.DefaultConfig()
 	disks.StrictRoom = true
 	w := newManagedOn(t, 1, disks, smallJournal)
@@ -22,36 +25,39 @@ func TestANodeStartsAlthoughAFullDiskRefusesARename(t *testing.T) {
 	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 1})
 	w.produce("a", 0, "x")
 	w.sleep(time.Second)
-	h := w.nodes[0]
+	return w
+}
+
+// checkStartsOnFullDisk starts the node of newStrictWorld without any room, and checks that it serves its record.
+func (h *host) checkStartsOnFullDisk() {
+	h.w.t.Helper()
+	h.bound(0)
+	h.start()
+	h.w.until(func() bool { return h.w.leads(h.id, "a") }, "leader on the full disk")
+	if h.failed != nil || len(h.records("a")) != 1 {
+		h.w.t.Errorf("the node has %d records, and the error %v", len(h.records("a")), h.failed)
+	}
+}
+
+func TestANodeStartsAlthoughAFullDiskRefusesARename(t *testing.T) {
+	h := newStrictWorld(t).nodes[0]
 	for _, name := range []string{"journal/other-1", "journal/other-2"} { // they take the vacant entries
 		h.disk.Place(name, nil, 0o600)
 	}
 	h.crash()
-	h.bound(0)
-	h.start()
-	w.until(func() bool { return w.leads(h.id, "a") }, "leader on the full disk")
-	if h.failed != nil || len(h.records("a")) != 1 {
-		t.Errorf("the node has %d records, and the error %v", len(h.records("a")), h.failed)
-	}
+	h.checkStartsOnFullDisk()
 }
 
-// TestAShortRefusalOfARenameCostsNoSpare matters to the next start, which needs a spare. Even the journal's own attempt
-// to create another spare takes the last room of a disk for a moment.
-func TestAShortRefusalOfARenameCostsNoSpare(t *testing.T) {
-	disks := diskmodel.DefaultConfig()
-	disks.StrictRoom = true
-	w := newManagedOn(t, 1, disks, smallJournal)
-	w.formatAndStart()
-	w.active(1)
-	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 1})
-	w.produce("a", 0, "x")
-	w.sleep(time.Second)
+// stopWithARefusedRename stops a node, and returns when its disk has had no room for the rename of a checkpoint.
+func stopWithARefusedRename(t *testing.T) (*host, *stopping) {
+	t.Helper()
+	w := newStrictWorld(t)
 	h := w.nodes[0]
 	refused := false
 	h.onChange(func(s diskmodel.Step) {
 		if s.Kind == diskmodel.StepSync && strings.HasSuffix(s.Name, ".b.tmp") && !refused {
 			for i := range 8 { // they take the vacant entries
-				h.disk.Place(fmt.Sprint(s.Name, "-other-", i), nil, 0o600)
+				h.disk.Place(path.Join(path.Dir(s.Name), fmt.Sprint("other-", i)), nil, 0o600)
 			}
 			h.bound(0)
 		}
@@ -59,12 +65,30 @@ func TestAShortRefusalOfARenameCostsNoSpare(t *testing.T) {
 	})
 	stop := h.stop()
 	w.until(func() bool { return refused }, "refusal of a checkpoint's rename")
-	w.sleep(200 * time.Millisecond)
+	h.disk.Observe(nil)
+	return h, stop
+}
+
+// TestAShortRefusalOfARenameCostsNoSpare matters to the next start, which needs a spare. Even the journal's own attempt
+// to create another spare takes the last room of a disk for a moment.
+func TestAShortRefusalOfARenameCostsNoSpare(t *testing.T) {
+	h, stop := stopWithARefusedRename(t)
+	h.w.sleep(200 * time.Millisecond)
 	h.bound(16 << 10) // enough for checkpoints, but not for a spare
-	if err := stop.end(t, w); err != nil {
+	if err := stop.end(t, h.w); err != nil {
 		t.Fatal(err)
 	}
 	h.checkUsualSpares()
+}
+
+func TestAStopGivesUpNoSpare(t *testing.T) {
+	h, stop := stopWithARefusedRename(t)
+	if err := stop.end(t, h.w); !errors.Is(err, env.ErrNoSpace) {
+		t.Errorf("the stop ends with %v, want a lack of room", err)
+	}
+	h.checkUsualSpares()
+	h.crash()
+	h.checkStartsOnFullDisk()
 }
 
 func TestAShortRefusalOfAnOverwriteCostsNoSpare(t *testing.T) {

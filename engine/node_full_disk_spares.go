@@ -64,7 +64,11 @@ func (d insistingDisk) insist(operation func(result func(error)), done func(erro
 func (d insistingDisk) attempt(number int, operation func(result func(error)), done func(error)) {
 	operation(func(err error) {
 		n := d.n
-		if !errors.Is(err, env.ErrNoSpace) || n.stopped {
+		refused := errors.Is(err, env.ErrNoSpace)
+		if refused && n.service.state == ServiceEnded && number > journal.ShortRefusals {
+			n.fail(err) // the next start can do without the last checkpoints, but not without a spare
+		}
+		if !refused || n.stopped {
 			done(err)
 			return
 		}

@@ -15,6 +15,8 @@ const (
 	RefusalPause = 50 * time.Millisecond
 	// yieldEvery is how long an operation waits before a spare goes, and again before each further one.
 	yieldEvery = time.Second
+	// ShortRefusals is how often an operation may be refused before it costs a spare.
+	ShortRefusals = int(yieldEvery / RefusalPause)
 )
 
 // refusals is what the journal knows about operations that cannot do without room.
@@ -31,7 +33,7 @@ type refusals struct {
 // up a spare only if the refusals go on. A full disk may never have room for that spare again, and Open needs one.
 func (j *Journal) MakeRoom(refusals int) {
 	j.noteRefusal()
-	if time.Duration(refusals)*RefusalPause <= yieldEvery {
+	if refusals <= ShortRefusals {
 		return
 	}
 	r := &j.spares.refusals
