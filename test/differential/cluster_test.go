@@ -100,6 +100,7 @@ func newCluster(t *testing.T, name string, addresses []string) *cluster {
 // These are error codes of Kafka.
 const (
 	requestTimedOut        = 7 // on a busy machine, the cluster may need longer than a request waits
+	notEnoughReplicas      = 19
 	topicAlreadyExists     = 36
 	concurrentTransactions = 51
 )

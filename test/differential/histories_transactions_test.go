@@ -229,13 +229,19 @@ func (w *writer) add() {
 	})
 }
 
-// write adds a record to the transaction, and returns the error code.
-func (w *writer) write() int16 {
-	if w.modern {
-		return w.produce(firstAddingProduce)
+// write adds a record to the transaction, and returns the error code. Like a client, it repeats the batch after
+// NOT_ENOUGH_REPLICAS, which both clusters answer if the leader cannot reach the coordinator for a moment.
+func (w *writer) write() (code int16) {
+	version := int16(firstAddingProduce)
+	if !w.modern {
+		w.add()
+		version--
 	}
-	w.add()
-	return w.produce(firstAddingProduce - 1)
+	livetest.Eventually(func() bool {
+		code = w.produce(version)
+		return code != notEnoughReplicas
+	})
+	return code
 }
 
 func (w *writer) produce(version int16) int16 {

@@ -2,6 +2,7 @@ package differential
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -114,11 +115,9 @@ var rackHistories = map[string]func(c *cluster, name string) string{
 	},
 	"a follower has an aborted, a committed and an open transaction": func(c *cluster, name string) string {
 		w := c.newWriter(name, true, longTimeout)
-		for _, commit := range []bool{false, true} {
-			w.write()
-			w.end(commit)
+		if codes := []int16{w.write(), w.end(false), w.write(), w.end(true), w.write()}; slices.Max(codes) != 0 {
+			panic(fmt.Sprintf("%s does not accept the transactions: errors %d", c.name, codes))
 		}
-		w.write()
 		all := c.followed(name, 0, 5)
 		committed := all
 		committed.isolation = 1
