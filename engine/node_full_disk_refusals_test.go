@@ -28,6 +28,14 @@ func newStrictWorld(t *testing.T) *world {
 	return w
 }
 
+// fillDirectory takes the vacant entries of a directory and all room on the disk, so that renames in it are refused.
+func (h *host) fillDirectory(dir string) {
+	for i := range 8 {
+		h.disk.Place(fmt.Sprint(dir, "/other-", i), nil, 0o600)
+	}
+	h.bound(0)
+}
+
 // checkStartsOnFullDisk starts the node of newStrictWorld without any room, and checks that it serves its record.
 func (h *host) checkStartsOnFullDisk() {
 	h.w.t.Helper()
@@ -41,9 +49,7 @@ func (h *host) checkStartsOnFullDisk() {
 
 func TestANodeStartsAlthoughAFullDiskRefusesARename(t *testing.T) {
 	h := newStrictWorld(t).nodes[0]
-	for _, name := range []string{"journal/other-1", "journal/other-2"} { // they take the vacant entries
-		h.disk.Place(name, nil, 0o600)
-	}
+	h.fillDirectory("journal")
 	h.crash()
 	h.checkStartsOnFullDisk()
 }
@@ -56,10 +62,7 @@ func stopWithARefusedRename(t *testing.T) (*host, *stopping) {
 	refused := false
 	h.onChange(func(s diskmodel.Step) {
 		if s.Kind == diskmodel.StepSync && strings.HasSuffix(s.Name, ".b.tmp") && !refused {
-			for i := range 8 { // they take the vacant entries
-				h.disk.Place(path.Join(path.Dir(s.Name), fmt.Sprint("other-", i)), nil, 0o600)
-			}
-			h.bound(0)
+			h.fillDirectory(path.Dir(s.Name))
 		}
 		refused = refused || (s.Kind == diskmodel.StepRename && errors.Is(s.Err, env.ErrNoSpace))
 	})
@@ -91,37 +94,89 @@ func TestAStopGivesUpNoSpare(t *testing.T) {
 	h.checkStartsOnFullDisk()
 }
 
-func TestAShortRefusalOfAnOverwriteCostsNoSpare(t *testing.T) {
-	for _, file := range []string{"journal/j-", "journal.witness"} {
+// refuseBriefly calls `arm` after each disk operation, until one of the given kind lacks room for a file with the
+// given prefix. The disk has room again 400 ms later, and the journal must keep all its files until then.
+func (h *host) refuseBriefly(kind diskmodel.StepKind, prefix string, arm func(diskmodel.Step)) {
+	h.w.t.Helper()
+	refused := false
+	h.disk.Observe(func(s diskmodel.Step) {
+		refused = refused || (s.Kind == kind && strings.HasPrefix(s.Name, prefix) && errors.Is(s.Err, env.ErrNoSpace))
+		if !refused {
+			arm(s)
+		} else if s.Kind == diskmodel.StepTruncate && strings.HasPrefix(s.Name, "journal/") {
+			h.w.t.Errorf("the journal gives up %s", s.Name)
+		}
+	})
+	h.w.until(func() bool { return refused }, "refusal")
+	h.w.sleep(400 * time.Millisecond)
+	h.disk.Observe(nil)
+	h.disk.SetShortage(diskmodel.NoShortage)
+	h.disk.SetCapacity(0)
+	h.w.produce("a", 0, "y")
+}
+
+// beginProduce sends a record to the topic "a", and does not wait for the answer.
+func (h *host) beginProduce() {
+	r := engine.ProduceRequest{Topic: "a", Batch: batch("x"), LeaderEpoch: -1}
+	h.do(func() { h.node.Produce(r, func(engine.ProduceResponse) {}) })
+}
+
+func TestAShortRefusalOfABatchCostsNoSpare(t *testing.T) {
+	h := newStrictWorld(t).nodes[0]
+	h.disk.SetShortage(diskmodel.Copies)
+	h.beginProduce()
+	h.refuseBriefly(diskmodel.StepWrite, "journal/j-", func(diskmodel.Step) {})
+}
+
+// TestAnEarlierRefusalCostsNoSpare begins with a refusal that outlasts all spares.
+func TestAnEarlierRefusalCostsNoSpare(t *testing.T) {
+	h := newStrictWorld(t).nodes[0]
+	h.onChange(func(s diskmodel.Step) { // only removals work
+		h.disk.SetShortage(diskmodel.Copies)
+		if s.Kind == diskmodel.StepTruncate {
+			h.disk.SetShortage(diskmodel.NoShortage)
+		}
+	})
+	h.disk.SetShortage(diskmodel.Copies)
+	h.beginProduce()
+	h.w.until(func() bool { return h.countFiles("journal/spare-") == 0 }, "removal of all spares")
+	h.w.sleep(2 * time.Second)
+	h.disk.Observe(nil)
+	h.disk.SetShortage(diskmodel.NoShortage)
+	h.bound(h.w.config(h.id).Journal.FileBytes * 3 / 2) // the journal keeps trying to create a second spare
+	h.w.sleep(time.Minute)
+	h.disk.SetShortage(diskmodel.Copies)
+	trim := engine.DeleteRecordsRequest{Topic: "a", Offset: 1, LeaderEpoch: -1}
+	h.do(func() { h.node.DeleteRecords(trim, func(engine.DeleteRecordsResponse) {}) })
+	h.refuseBriefly(diskmodel.StepWrite, "journal/j-", func(diskmodel.Step) {})
+}
+
+func TestAShortRefusalDuringAStartCostsNoSpare(t *testing.T) {
+	for _, file := range []string{"journal/spare-", "journal.witness"} {
 		t.Run(file, func(t *testing.T) {
-			w := newSparesWorld(t, 1)
-			w.sleep(time.Second)
-			h := w.nodes[0]
-			refused := false
-			h.onChange(func(s diskmodel.Step) {
-				refused = refused || (strings.HasPrefix(s.Name, file) && errors.Is(s.Err, env.ErrNoSpace))
-				if s.Kind == diskmodel.StepTruncate && strings.HasPrefix(s.Name, "journal/spare-") {
-					t.Errorf("the journal gives up %s", s.Name)
-				}
-				if s.Kind == diskmodel.StepRename && strings.HasPrefix(s.To, "journal/j-") { // the witness is next
+			h := newStrictWorld(t).nodes[0]
+			h.crash()
+			h.start()
+			h.refuseBriefly(diskmodel.StepWrite, file, func(s diskmodel.Step) {
+				opensSpare := s.Kind == diskmodel.StepSize && strings.HasPrefix(s.Name, "journal/spare-")
+				// The witness is written after the rename of the new file.
+				if (opensSpare && file == "journal/spare-") || s.Kind == diskmodel.StepRename {
 					h.disk.SetShortage(diskmodel.Copies)
 				}
 			})
-			if file == "journal.witness" {
-				h.crash()
-				h.start()
-			} else {
-				h.disk.SetShortage(diskmodel.Copies)
-				r := engine.ProduceRequest{Topic: "load", Batch: batch("x"), LeaderEpoch: -1}
-				h.do(func() { h.node.Produce(r, func(engine.ProduceResponse) {}) })
-			}
-			w.until(func() bool { return refused }, "refusal of a write")
-			w.sleep(200 * time.Millisecond)
-			h.disk.Observe(nil)
-			h.disk.SetShortage(diskmodel.NoShortage)
-			w.produce("load", 0, "y")
 		})
 	}
+}
+
+func TestAShortRefusalCostsNoFileThatIsRecycled(t *testing.T) {
+	h := newStrictWorld(t).nodes[0]
+	h.crash()
+	h.start()
+	h.refuseBriefly(diskmodel.StepRename, "journal/j-", func(s diskmodel.Step) {
+		if s.Kind == diskmodel.StepRename {
+			h.fillDirectory("journal")
+		}
+	})
 }
 
 func TestANodeReportsADiskThatRefusesOverwrites(t *testing.T) {

@@ -340,7 +340,7 @@ func (r *recovery) openSpares(numbers []uint64) error {
 			return err
 		}
 		if f.size == j.cfg.FileBytes && len(j.spares.ready) < j.cfg.Spares {
-			err := r.clearHeads(f)
+			err := j.retry(r.t, ShortRefusals, func() error { return r.clearHeads(f) })
 			if err == nil {
 				j.spares.ready = append(j.spares.ready, f)
 				continue

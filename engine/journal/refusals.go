@@ -2,6 +2,7 @@ package journal
 
 import (
 	"errors"
+	"math"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -21,24 +22,20 @@ const (
 
 // refusals is what the journal knows about operations that cannot do without room.
 type refusals struct {
-	until   time.Duration // one counts as waiting until this time, and no new spare takes its room
-	owed    bool          // a spare has to go
-	yieldAt time.Duration // no further one goes before this time
+	until     time.Duration // one counts as waiting until this time, and no new spare takes its room
+	owedUntil time.Duration // a spare has to go if one is ready before this time
+	yieldAt   time.Duration // no further one goes before this time
 }
 
 // MakeRoom is called when the disk has refused an operation without which no room can be freed. The caller must try
 // again after RefusalPause, and call MakeRoom after each refusal, with the number of this operation's refusals so far.
 //
-// The journal stops creating spares at once, because even an attempt that fails fills the disk for a moment. It gives
+// The journal begins no new spare meanwhile, because even an attempt that fails fills the disk for a moment. It gives
 // up a spare only if the refusals go on. A full disk may never have room for that spare again, and Open needs one.
 func (j *Journal) MakeRoom(refusals int) {
 	j.noteRefusal()
-	if refusals <= ShortRefusals {
-		return
-	}
-	r := &j.spares.refusals
-	r.owed = j.env.Clock.Monotonic() >= r.yieldAt
-	if r.owed {
+	if r := &j.spares.refusals; refusals > ShortRefusals && j.env.Clock.Monotonic() >= r.yieldAt {
+		r.owedUntil = r.until
 		j.prepareSpares()
 	}
 }
@@ -50,7 +47,7 @@ func (j *Journal) starves() bool { return j.env.Clock.Monotonic() < j.spares.ref
 
 // owesSpare reports whether yieldSpare has to be called.
 func (j *Journal) owesSpare() bool {
-	return j.spares.refusals.owed && j.starves() && len(j.spares.ready) > 0
+	return j.env.Clock.Monotonic() < j.spares.refusals.owedUntil && len(j.spares.ready) > 0
 }
 
 func (j *Journal) yieldSpare(t *env.Task) error {
@@ -59,20 +56,25 @@ func (j *Journal) yieldSpare(t *env.Task) error {
 	f := s.ready[last]
 	s.ready = s.ready[:last]
 	err := j.remove(t, f)
-	s.refusals.owed = false
+	s.refusals.owedUntil = 0
 	s.refusals.yieldAt = j.env.Clock.Monotonic() + yieldEvery
 	return err
 }
 
 // insist repeats an operation for as long as the disk has no room for it.
 func (j *Journal) insist(t *env.Task, operation func() error) error {
-	return j.repeatRefused(t, operation, j.MakeRoom)
+	return j.repeatRefused(t, math.MaxInt, operation, j.MakeRoom)
 }
 
-func (j *Journal) repeatRefused(t *env.Task, operation func() error, refused func(refusals int)) error {
+// retry repeats a refused operation at most so many times, and gives up no spare for it.
+func (j *Journal) retry(t *env.Task, times int, operation func() error) error {
+	return j.repeatRefused(t, times, operation, func(int) { j.noteRefusal() })
+}
+
+func (j *Journal) repeatRefused(t *env.Task, times int, operation func() error, refused func(refusals int)) error {
 	for refusals := 1; ; refusals++ {
 		err := operation()
-		if !errors.Is(err, env.ErrNoSpace) || j.failed != nil || j.closed() {
+		if !errors.Is(err, env.ErrNoSpace) || refusals > times || j.failed != nil || j.closed() {
 			return err
 		}
 		refused(refusals)

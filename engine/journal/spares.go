@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -433,7 +434,7 @@ func (j *Journal) remove(t *env.Task, f *file) error {
 	f.handle.Close()
 	if err == nil || errors.Is(err, env.ErrNoSpace) { // some file systems need room to shorten a file
 		// No other spare can go meanwhile: this is the task that removes them, or Open has not found them all yet.
-		err = j.repeatRefused(t, func() error { return t.Remove(j.env.Disk, f.name) }, func(int) { j.noteRefusal() })
+		err = j.retry(t, math.MaxInt, func() error { return t.Remove(j.env.Disk, f.name) })
 	}
 	if err != nil {
 		return fmt.Errorf("journal: remove %s: %w", f.name, err)
@@ -462,7 +463,14 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	s.inHand = append(s.inHand, f) // until addSpare
 	name := spareName(j.cfg.Dir, s.next)
 	s.next++
-	switch err := t.Rename(j.env.Disk, old, name); {
+	retries := 0
+	if len(s.ready) < j.cfg.Spares { // a full disk may have no room for a new file in its place
+		retries = ShortRefusals
+	}
+	switch err := j.retry(t, retries, func() error { return t.Rename(j.env.Disk, old, name) }); {
+	case errors.Is(err, env.ErrNoSpace) && j.closed(): // the next Open can use the file
+		f.handle.Close()
+		return nil
 	case errors.Is(err, env.ErrNoSpace): // the directory cannot grow
 		return j.remove(t, f)
 	case err != nil:
