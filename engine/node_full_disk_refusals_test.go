@@ -94,13 +94,13 @@ func TestAStopGivesUpNoSpare(t *testing.T) {
 	h.checkStartsOnFullDisk()
 }
 
-// refuseBriefly calls `arm` after each disk operation, until one of the given kind lacks room for a file with the
-// given prefix. The disk has room again 400 ms later, and the journal must keep all its files until then.
-func (h *host) refuseBriefly(kind diskmodel.StepKind, prefix string, arm func(diskmodel.Step)) {
+// refuseBriefly calls `arm` after each disk operation, until one lacks room for a file with the given prefix. The
+// disk has room again 400 ms later, and the journal must keep all its files until then.
+func (h *host) refuseBriefly(prefix string, arm func(diskmodel.Step)) {
 	h.w.t.Helper()
 	refused := false
 	h.disk.Observe(func(s diskmodel.Step) {
-		refused = refused || (s.Kind == kind && strings.HasPrefix(s.Name, prefix) && errors.Is(s.Err, env.ErrNoSpace))
+		refused = refused || (strings.HasPrefix(s.Name, prefix) && errors.Is(s.Err, env.ErrNoSpace))
 		if !refused {
 			arm(s)
 		} else if s.Kind == diskmodel.StepTruncate && strings.HasPrefix(s.Name, "journal/") {
@@ -125,7 +125,7 @@ func TestAShortRefusalOfABatchCostsNoSpare(t *testing.T) {
 	h := newStrictWorld(t).nodes[0]
 	h.disk.SetShortage(diskmodel.Copies)
 	h.beginProduce()
-	h.refuseBriefly(diskmodel.StepWrite, "journal/j-", func(diskmodel.Step) {})
+	h.refuseBriefly("journal/j-", func(diskmodel.Step) {})
 }
 
 // TestAnEarlierRefusalCostsNoSpare begins with a refusal that outlasts all spares.
@@ -148,7 +148,7 @@ func TestAnEarlierRefusalCostsNoSpare(t *testing.T) {
 	h.disk.SetShortage(diskmodel.Copies)
 	trim := engine.DeleteRecordsRequest{Topic: "a", Offset: 1, LeaderEpoch: -1}
 	h.do(func() { h.node.DeleteRecords(trim, func(engine.DeleteRecordsResponse) {}) })
-	h.refuseBriefly(diskmodel.StepWrite, "journal/j-", func(diskmodel.Step) {})
+	h.refuseBriefly("journal/j-", func(diskmodel.Step) {})
 }
 
 func TestAShortRefusalDuringAStartCostsNoSpare(t *testing.T) {
@@ -157,7 +157,7 @@ func TestAShortRefusalDuringAStartCostsNoSpare(t *testing.T) {
 			h := newStrictWorld(t).nodes[0]
 			h.crash()
 			h.start()
-			h.refuseBriefly(diskmodel.StepWrite, file, func(s diskmodel.Step) {
+			h.refuseBriefly(file, func(s diskmodel.Step) {
 				opensSpare := s.Kind == diskmodel.StepSize && strings.HasPrefix(s.Name, "journal/spare-")
 				// The witness is written after the rename of the new file.
 				if (opensSpare && file == "journal/spare-") || s.Kind == diskmodel.StepRename {
@@ -166,17 +166,6 @@ func TestAShortRefusalDuringAStartCostsNoSpare(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestAShortRefusalCostsNoFileThatIsRecycled(t *testing.T) {
-	h := newStrictWorld(t).nodes[0]
-	h.crash()
-	h.start()
-	h.refuseBriefly(diskmodel.StepRename, "journal/j-", func(s diskmodel.Step) {
-		if s.Kind == diskmodel.StepRename {
-			h.fillDirectory("journal")
-		}
-	})
 }
 
 func TestANodeReportsADiskThatRefusesOverwrites(t *testing.T) {

@@ -463,14 +463,7 @@ func (j *Journal) recycle(t *env.Task, f *file) error {
 	s.inHand = append(s.inHand, f) // until addSpare
 	name := spareName(j.cfg.Dir, s.next)
 	s.next++
-	retries := 0
-	if len(s.ready) < j.cfg.Spares { // a full disk may have no room for a new file in its place
-		retries = ShortRefusals
-	}
-	switch err := j.retry(t, retries, func() error { return t.Rename(j.env.Disk, old, name) }); {
-	case errors.Is(err, env.ErrNoSpace) && j.closed(): // the next Open can use the file
-		f.handle.Close()
-		return nil
+	switch err := t.Rename(j.env.Disk, old, name); {
 	case errors.Is(err, env.ErrNoSpace): // the directory cannot grow
 		return j.remove(t, f)
 	case err != nil:
