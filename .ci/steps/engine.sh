@@ -73,10 +73,15 @@ step_mutants() {
     echo "to look longer for a bug, and record its seed: go run ./cmd/sim mutants --only ID --markdown scenarios/mutants/README.md"
     return 1
   }
-  # Bugs for which nobody has prepared the simulator. How many it finds is a measure, and no condition.
-  if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    "$sim" mutants --dir scenarios/mutants/fresh --together --budget "$(capped 1..1000 | cut -d . -f 3)" || [ $? = 1 ]
-  fi
+  [ -z "${LOCKSTEP_LONG:-}" ] || can_be_planted scenarios/mutants/fresh
+}
+
+# can_be_planted checks that each bug in a folder applies and compiles. It need not be found.
+can_be_planted() {
+  local report
+  report=$("$sim" mutants --dir "$1" --budget 1) || [ $? = 1 ]
+  if grep UNUSABLE <<<"$report"; then return 1; fi
+  echo "all bugs in $1 can be planted"
 }
 
 # Each saved schedule still fails if its bug is planted.

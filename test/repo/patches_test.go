@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
-// TestFreshBugsMatchTheSource checks that the patches in scenarios/mutants/fresh apply. Only the long run of CI plants
-// them, and there a patch that does not apply counts as a bug that was not found, which is no failure.
+// TestFreshBugsMatchTheSource checks that the patches in scenarios/mutants/fresh apply. Only the long run of CI
+// compiles them.
 func TestFreshBugsMatchTheSource(t *testing.T) {
 	t.Chdir(repository)
 	names, err := filepath.Glob("scenarios/mutants/fresh/*.patch")
