@@ -137,11 +137,16 @@ step_workloads() {
 step_own-programs() {
   (cd test/whole && go mod tidy -diff && lint --disable forbidigo && go test -v ./gaps/...)
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    test/whole/run.sh "$(capped 1..1000)" --seed-timeout 10m
-    command -v mvn >/dev/null && /usr/bin/python3 -m pip -V >/dev/null || install default-jdk-headless maven python3-pip
-    test/whole/other-clients.sh "$(capped 1..100)"
+    flock "$out/whole.lock" test/whole/run.sh "$(capped 1..1000)" --seed-timeout 10m
   fi
   all_reached
+}
+
+# The adapter as a whole program, with Java's client and librdkafka. This takes too long for step own-programs. The lock
+# keeps the two steps apart, because both write the files in out/_whole.
+step_other-clients() {
+  command -v mvn >/dev/null && /usr/bin/python3 -m pip -V >/dev/null || install default-jdk-headless maven python3-pip
+  flock "$out/whole.lock" test/whole/other-clients.sh "$(capped 1..100)"
 }
 
 # For how long librdkafka, Java's client and franz-go wait after each fault, in virtual time.
