@@ -78,9 +78,8 @@ step_mutants() {
 
 # can_be_planted checks that each bug in a folder applies and compiles. It need not be found.
 can_be_planted() {
-  local report
-  report=$("$sim" mutants --dir "$1" --budget 1) || [ $? = 1 ]
-  if grep UNUSABLE <<<"$report"; then return 1; fi
+  "$sim" mutants --dir "$1" --budget 1 >"$out/planted.txt" || [ $? = 1 ]
+  if grep -A 5 UNUSABLE "$out/planted.txt"; then return 1; fi
   echo "all bugs in $1 can be planted"
 }
 

@@ -143,7 +143,8 @@ step_own-programs() {
 }
 
 # The adapter as a whole program, with Java's client and librdkafka. This takes too long for step own-programs. The lock
-# keeps the two steps apart, because both write the files in out/_whole.
+# keeps the two steps apart, because both write the files in out/_whole. Waiting for it counts against the time limit, so
+# do not name only these two in one run.
 step_other-clients() {
   command -v mvn >/dev/null && /usr/bin/python3 -m pip -V >/dev/null || install default-jdk-headless maven python3-pip
   flock "$out/whole.lock" test/whole/other-clients.sh "$(capped 1..100)"
