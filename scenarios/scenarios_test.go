@@ -294,7 +294,10 @@ func TestChecksFailWithoutFaults(t *testing.T) {
 				t.Fatal(err)
 			}
 			if r.Passed || r.History == nil {
-				t.Errorf("passed %v with nothing done to the cluster", r.Passed)
+				t.Fatalf("passed %v with nothing done to the cluster", r.Passed)
+			}
+			if len(sc.Check(r)) == 0 {
+				t.Errorf("the check finds nothing, and the run fails for another reason: %v", r.Violations)
 			}
 		})
 	}

@@ -41,12 +41,29 @@ func RunScenario(sc Scenario, run Func, s schedule.Schedule, o Options) (*Result
 	if sc.Check != nil {
 		found := sc.Check(r)
 		r.Fail(found...)
-		r.Oracles = append(r.Oracles, checker.Verdict{Oracle: sc.Name, Checked: 1, Violations: len(found)})
+		r.countCheck(sc.Name, len(found))
 	}
 	if r.Passed && !keep {
 		r.History = nil
 	}
 	return r, nil
+}
+
+// countCheck adds the result of a scenario's check to the verdicts. If an oracle has the same name, they share a
+// verdict, and a check that has passed is not counted. Otherwise an oracle that has checked nothing would look as if it
+// could have failed.
+func (r *Result) countCheck(scenario string, violations int) {
+	checked := uint64(1)
+	if slices.ContainsFunc(checker.AllOracles(), func(o checker.Oracle) bool { return o.Name == scenario }) {
+		checked = uint64(violations)
+	}
+	i := slices.IndexFunc(r.Oracles, func(v checker.Verdict) bool { return v.Oracle == scenario })
+	if i < 0 {
+		i = len(r.Oracles)
+		r.Oracles = append(r.Oracles, checker.Verdict{Oracle: scenario})
+	}
+	r.Oracles[i].Checked += checked
+	r.Oracles[i].Violations += violations
 }
 
 // Only is a filter for the faults of a scenario. It returns a copy of the scenario that has only

@@ -139,7 +139,7 @@ func (w *verification) count(s *schedule.Schedule, o *Outcome, nearby bool) bool
 		return false
 	}
 	w.progress(w.Neighbours, 0)
-	switch why := o.whyUnreached(s); {
+	switch why := w.withOwnCheck(s, o).whyUnreached(s); {
 	case nearby:
 	case why == "":
 		w.Reached++

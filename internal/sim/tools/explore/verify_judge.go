@@ -107,6 +107,18 @@ func (o *Outcome) whyUnreached(s *schedule.Schedule) string {
 	return ""
 }
 
+// withOwnCheck returns an outcome in which the check of the schedule's scenario counts, even if an oracle has its name.
+// A saved failure does not say which of the two has found it.
+func (w *verification) withOwnCheck(s *schedule.Schedule, o *Outcome) *Outcome {
+	scenario, err := w.Registry.Lookup(s.Scenario)
+	if err != nil || s.Scenario == "" || scenario.Check == nil {
+		return o
+	}
+	counted := *o
+	counted.Oracles = append(slices.Clone(o.Oracles), Verdict{Name: scenario.Name, Checked: 1})
+	return &counted
+}
+
 // activities returns what the run has of the things that Failure.Needs can list.
 func (o *Outcome) activities(saved *schedule.Failure) (all []string) {
 	oracle := saved.Oracle

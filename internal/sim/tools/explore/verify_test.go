@@ -231,3 +231,19 @@ func TestFaultsFollowTheirServers(t *testing.T) {
 		}
 	}
 }
+
+// TestTheCheckOfAScenarioMayHaveTheNameOfAnOracle verifies a fix with a file that needs a check by an oracle which
+// checks nothing. That is enough only if the scenario has a check with that name.
+func TestTheCheckOfAScenarioMayHaveTheNameOfAnOracle(t *testing.T) {
+	const name = checker.Durability
+	s := measuredShop(t, 2)
+	s.Scenario = name
+	s.Failure.Oracle = name
+	s.Failure.Needs = []string{"a check by the oracle " + name}
+	v := shopVersion(fixedShop).verifier()
+	scenario := &v.Registry.Scenarios[0]
+	scenario.Name = name
+	wantAnswer(t.Context(), t, v, s, Unproven, "a check by the oracle")
+	scenario.Check = func(*runs.Result) []checker.Violation { return nil }
+	wantAnswer(t.Context(), t, v, s, Passes, "")
+}
