@@ -3,8 +3,6 @@ package monitoring
 import (
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -15,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/internal/freeport"
 )
 
 // patience is how long the cluster may take for each step. It is long because the machine may be busy.
@@ -24,24 +24,6 @@ const patience = 3 * time.Minute
 type cluster struct {
 	binary                string // the adapter command
 	servers, admin, kafka []string
-}
-
-// ports returns free loopback ports from 10,000 to 29,999. Systems do not use this range for outgoing
-// connections, so no such connection can take a port before the cluster uses it.
-func ports(t *testing.T, n int) (all []string) {
-	t.Helper()
-	for tries := 0; len(all) < n && tries < 1000; tries++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(20_000)))
-		if err != nil {
-			continue
-		}
-		defer l.Close()
-		all = append(all, l.Addr().String())
-	}
-	if len(all) < n {
-		t.Fatalf("found only %d free ports", len(all))
-	}
-	return all
 }
 
 // eventually repeats a step until it succeeds.
@@ -59,7 +41,10 @@ func eventually(t *testing.T, what string, step func() error) {
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
 	dir := t.TempDir()
-	all := ports(t, 9)
+	all, err := freeport.Addresses(9)
+	if err != nil {
+		t.Fatal(err)
+	}
 	c := &cluster{binary: filepath.Join(dir, "adapter"), servers: all[:3], admin: all[3:6], kafka: all[6:]}
 	build := exec.Command("go", "build", "-C", "../..", "-o", c.binary, "./cmd/adapter")
 	if out, err := build.CombinedOutput(); err != nil {
