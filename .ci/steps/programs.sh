@@ -53,7 +53,7 @@ step_languages() {
   [ -x /usr/bin/node ] || install nodejs
   finds examples/node/cluster.yaml 'was given out twice' 1..40 1
   passes_when_fixed node SYNC_FOLDER
-  LOCKSTEP_POSTGRES=1 go_test -count=1 -v -run TestSavedFailuresOutliveChanges ./test/tutorial
+  LOCKSTEP_LONG=1 LOCKSTEP_POSTGRES=1 go_test -count=1 -v -run TestSavedFailuresOutliveChanges ./test/tutorial
   command -v cargo >/dev/null || install cargo-web # Debian's cargo is too old for tokio
   cargo build --quiet --locked --release --manifest-path examples/rust/Cargo.toml --target-dir examples/rust/target
   finds examples/rust/cluster.yaml 'was shown' 1..60 1

@@ -42,7 +42,7 @@ var elsewhere = []exception{
 	{dir: "test/tutorial", names: "TestComposePage", step: "suites"},
 	{dir: "test/tutorial", names: "TestPostgresTutorial", step: "any-program"},
 	{dir: "test/tutorial", names: "TestReadmeStory", step: "whole", long: true},
-	{dir: "test/tutorial", names: "TestSavedFailuresOutliveChanges", step: "languages", long: true},
+	{dir: "test/tutorial", names: "TestSavedFailuresOutliveChanges", step: "languages"},
 
 	{dir: "simtest", names: "TestFlawed|TestObserver|TestWorkers", step: child},
 	{dir: "simtest/programs", names: "TestChance|TestFlawedPrograms|TestLonelyClient|TestMockInACleanup|TestPlanted|TestSilent|TestTable", step: child},
@@ -68,7 +68,7 @@ var elsewhere = []exception{
 	{dir: "simtest/expect", names: ".*", step: "programs"},
 	{dir: "simtest/workloads/kafka", names: ".*", step: "workloads"},
 	{dir: "simtest/workloads/transactions", names: ".*", step: "workloads"},
-	{dir: "test/expect", names: "TestTheSDKsOfOtherLanguages", step: "languages", long: true},
+	{dir: "test/expect", names: "TestTheSDKsOfOtherLanguages", step: "languages"},
 	{dir: "test/expect", names: ".*", step: "programs"},
 	{dir: "test/monitoring", names: ".*", step: "monitoring"},
 	{dir: "test/whole/gaps/table", names: ".*", step: "own-programs"},
