@@ -220,4 +220,8 @@
 // After three elections have failed on slow disks or links, the members wait eight times as long before the next
 // one, and up to 24 times as long if the first voters are down. So a group may lack a leader for up to 24 s
 // after such a fault has ended, with the default tick.
+//
+// An answer to a pre-vote waits for the journal. If other groups keep a slow disk busy, a member may begin its own
+// campaign while its answer to a rival still waits. Both then become candidates at the same moment. If the majority
+// needs both, their votes split, and in rare cases they do so for several seconds.
 package replica
