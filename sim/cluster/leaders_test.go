@@ -66,6 +66,55 @@ func TestMissingLeaderIsFound(t *testing.T) {
 	}
 }
 
+// TestABacklogExcusesOnlyAGroupThatNeedsIt checks a group that has no leader while one replica stores a backlog of
+// entries on a slow disk. The oracle must wait for that only if the other replicas are no majority, and only as long as
+// the backlog lasts.
+func TestABacklogExcusesOnlyAGroupThatNeedsIt(t *testing.T) {
+	const from, to = 5 * time.Second, 13 * time.Second
+	for name, test := range map[string]struct {
+		needed  bool // one of the other replicas is down
+		backlog bool // there are more entries than the slow disk can store until the end
+	}{
+		"not needed":      {backlog: true},
+		"needed":          {needed: true, backlog: true},
+		"needed and done": {needed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := Defaults(3)
+			s.DurationNs = int64(to)
+			if test.backlog {
+				s.Workload.ValueBytes = 40_000
+				s.Workload.ProducesPerMinute = 2400
+			}
+			// A slower disk would keep the node out of every majority.
+			s.Faults = []Fault{{ForNs: int64(to), Kind: SlowDisk, Nodes: []uint64{3}, LatencyNs: int64(view.Slowest)}}
+			if test.needed {
+				crash := Fault{AtNs: int64(from), ForNs: int64(to - from), Kind: Crash, Nodes: []uint64{2}}
+				s.Faults = append(s.Faults, crash)
+			}
+			c := newCluster(s, Options{})
+			c.options.network = func(_ env.NodeID, n env.Network) env.Network {
+				return outOfOrder{n, c, sim.Time(from), sim.Time(2 * to)}
+			}
+			defer c.world.Enter()()
+			if !c.boot() {
+				t.Fatal(c.found.Violations())
+			}
+			c.world.RunFaults()
+			if slow := &c.Groups[0].Members[2].Truth; (slow.Durable < slow.End) != test.backlog {
+				t.Errorf("node 3 has stored %d of %d entries at the end", slow.Durable, slow.End)
+			}
+			c.world.Shutdown()
+			reported := slices.ContainsFunc(c.found.Violations(), func(v checker.Violation) bool {
+				return v.Oracle == judge.OracleLeadership
+			})
+			if want := !test.needed || !test.backlog; reported != want {
+				t.Errorf("the missing leader is reported: %v, want %v", reported, want)
+			}
+		})
+	}
+}
+
 // TestLeaseBeyondElectionIsFound lets clocks drift so much that another leader is elected before the
 // old leader's lease ends. The oracle must report this, unless it knows that the clocks are wrong.
 func TestLeaseBeyondElectionIsFound(t *testing.T) {

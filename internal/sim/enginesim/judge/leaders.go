@@ -39,6 +39,7 @@ var (
 		Name: "election-time", Oracles: []string{OracleLeadership}, When: "an election has only just become possible",
 		Plus: "the time to notice that the leader is gone, five elections, the timeouts that faults have doubled, " +
 			"the time in which nodes get missing replicas, the time in which a fault has delayed a first commit, " +
+			"the time in which every majority waits for replicas that store their backlog, " +
 			"and the time in which a leader that gives way waits for a successor with a slow disk",
 	})
 	noElectorate = excuse.Declare(excuse.Excuse{
@@ -56,7 +57,8 @@ var (
 
 // judgeLeadership reports a violation if a group has had no working leader for longer than
 // leadershipBudget, although an election was possible during that whole time. The time in which a fault delays the
-// first commit of an elected leader, or the successor of one that gives way, does not count.
+// first commit of an elected leader, or the successor of one that gives way, does not count. Nor does the time in which
+// every majority waits for replicas that store their backlog.
 func (c *Leaders) judgeLeadership(g *view.Group) {
 	if g.Unreplicated != nil || g.Deleted {
 		return
@@ -79,11 +81,17 @@ func (c *Leaders) judgeLeadership(g *view.Group) {
 	since = max(since, o.unknown)
 	if since != o.timed {
 		o.commitDelay = commitDelay{}
+		o.backlog = backlog{}
 	}
 	elects := c.elects(g)
-	o.commitDelay.look(c.Now(), (elects || c.awaitsSuccessor(g)) && c.Outages.delayed(g))
+	waits := (elects || c.awaitsSuccessor(g)) && c.Outages.delayed(g)
+	o.commitDelay.look(c.Now(), waits)
+	o.backlog.look(c.Now(), !waits && c.needsBacklog(g, &o.backlog))
+	if since != o.timed || elects { // a new leader may send a backlog, too, and be lost before it commits
+		o.backlog.note(slices.Concat(g.Members, g.Others))
+	}
 	o.budget = max(o.budget, c.leadershipBudget(g))
-	allowed := o.budget + o.commitDelay.total
+	allowed := o.budget + o.commitDelay.total + o.backlog.total
 	task.Due = true
 	task.Progress = uint64(since)
 	task.PlusNs = int64(allowed)

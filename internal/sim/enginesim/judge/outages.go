@@ -52,6 +52,7 @@ type outage struct {
 	failover stopwatch // time from the loss of a leader until clients are served again
 
 	commitDelay commitDelay
+	backlog     backlog
 }
 
 // loss is the way in which a group lost its leader. It determines how soon followers and clients
