@@ -12,8 +12,9 @@ import (
 // already received. A follower that is catching up may have enough of them for many seconds. Its vote is written after
 // these entries, and so is the first entry of the next leader.
 //
-// Only the entries that were noted count, and a wait counts only once some of them have become durable. So neither a
-// journal that is stuck nor a deposed leader that keeps appending can put the deadline off for ever.
+// The backlog is the entries that the replicas had when the outage began, or got from a newly elected leader. A wait
+// counts only once some of them have become durable. So neither a journal that is stuck nor a deposed leader that keeps
+// appending can put the deadline off for ever.
 type backlog struct {
 	unstored []unstored
 	waits    sim.Time // since when the group has waited for the next entry to become durable, or 0
@@ -26,7 +27,7 @@ type unstored struct {
 	durable, end uint64
 }
 
-// note remembers which entries the replicas have to store now.
+// note makes the entries that the replicas have not stored yet the backlog.
 func (b *backlog) note(replicas []*view.Replica) {
 	b.unstored = nil
 	for _, r := range replicas {
@@ -36,7 +37,7 @@ func (b *backlog) note(replicas []*view.Replica) {
 	}
 }
 
-// has reports whether a replica has not stored all of the noted entries yet.
+// has reports whether a replica has not stored all of its backlog yet.
 func (b *backlog) has(r *view.Replica) bool {
 	return slices.ContainsFunc(b.unstored, func(u unstored) bool {
 		return u.replica == r && r.Truth.Durable < min(u.end, r.Truth.End)
