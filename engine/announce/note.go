@@ -64,6 +64,9 @@ const (
 	// Links means that the program announces itself twice a second in every kind of cluster, and takes
 	// part in probes (wire.ControlProbe).
 	Links
+	// RevisedCommands means that the program knows the metadata commands, and the versions of them, that came
+	// after release 0.8.0.
+	RevisedCommands
 
 	featureCount
 )

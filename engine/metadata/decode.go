@@ -236,9 +236,7 @@ func (d *decoder) checkPartition(t *Topic, p *Partition) {
 			d.need(known && !slices.Contains(nodes[:i], n), "group %d: node %d is unknown or named twice", p.Group, n)
 		}
 	}
-	v, ok := t.Configs.Get(MinISR)
 	d.need(len(p.Wish) > 0 && len(p.Wish) <= MaxFactor && len(p.Before) <= MaxFactor, "group %d: %d and %d replicas", p.Group, len(p.Wish), len(p.Before))
-	d.need(!ok || v <= int64(p.fewestReplicas()), "group %d has fewer replicas than %s", p.Group, MinISR)
 	d.need(!t.Unreplicated || len(p.Wish) == 1 && !p.Moving(), "group %d is unreplicated, and moves or has several replicas", p.Group)
 	d.need(len(p.Tried) == 0 || p.Moving(), "group %d tried nodes without moving", p.Group)
 	d.need(slices.IsSorted(p.Tried) && slices.IsSorted(p.Dropped), "group %d: nodes out of order", p.Group)

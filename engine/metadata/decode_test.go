@@ -84,7 +84,6 @@ func TestDecodeRefusesContradictions(t *testing.T) {
 		"groups beyond the next, 5":         topic(1, func(t *Topic) { t.runs = []run{{2, 4}} }),
 		"topic t has no partitions":         topic(1, func(t *Topic) { t.runs = nil }),
 		"group 3 is there twice":            topic(2, func(t *Topic) { t.runs = []run{{3, 1}} }),
-		"fewer replicas than min.insync":    topic(1, func(t *Topic) { t.Configs.values[MinISR] = 3 }),
 		"t/1 is gone":                       func(s *State, e *edit) { s.groups.remove(e, 3) },
 		"topic old has no partition left":   func(s *State, e *edit) { s.groups.remove(e, 4) },
 		"group 3: node 9 is unknown":        partition(3, func(p *Partition) { p.Wish = []env.NodeID{9, 1} }),
@@ -119,5 +118,37 @@ func TestDecodeRefusesUnorderedSettings(t *testing.T) {
 	b := bytes.Replace(s.Append(nil), appendSettings(nil, ordered), appendSettings(nil, reversed), 1)
 	if _, err := Decode(b); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), "out of order") {
 		t.Errorf("%v", err)
+	}
+}
+
+// TestMinISRAboveTheReplicas checks that a state loads in which a partition has fewer replicas than
+// min.insync.replicas, and that the setting is in force as far as the replicas allow.
+func TestMinISRAboveTheReplicas(t *testing.T) {
+	s := sample(t)
+	do := func(c Command) {
+		t.Helper()
+		next, _, err := s.Do(s.Version()+1, c)
+		if err == nil {
+			s, err = Decode(next.Append(nil))
+		}
+		if err != nil {
+			t.Fatalf("%+v: %v", c, err)
+		}
+	}
+	all := []env.NodeID{1, 2, 3}
+	grow := func(g env.GroupID) {
+		do(Reassign{Moves: []Move{{Group: g, Nodes: all}}})
+		do(Settled{Group: g, Nodes: all, ConfigIndex: 9, WishVersion: s.Version()})
+	}
+	inForce := func(g env.GroupID) int64 { return s.ConfigsOf(s.Partition(g)).values[MinISR] }
+	do(CreateTopic{Name: "grown", Partitions: 1, Factor: 1})
+	grow(5)
+	do(AlterTopic{Name: "grown", Set: []Setting{{MinISR, 2}}})
+	do(AddPartitions{Name: "grown", Total: 2})
+	if inForce(5) != 2 || inForce(6) != 1 {
+		t.Fatalf("%d is in force with three replicas, and %d with one", inForce(5), inForce(6))
+	}
+	if grow(6); inForce(6) != 2 {
+		t.Errorf("%d is in force after the partition has got three replicas", inForce(6))
 	}
 }

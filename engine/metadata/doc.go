@@ -128,8 +128,8 @@
 //   - The targets of a partition never contain a node twice. When the targets were set, each of
 //     these nodes accepted new replicas or already had a replica of the partition. A removed node
 //     can be a target only if it was removed by force.
-//   - If a topic sets min.insync.replicas, the value is at most the number of replicas of each
-//     partition, both in Wish and in Before. ConfigsOf lowers a cluster default that is larger.
+//   - The min.insync.replicas in force for a partition (ConfigsOf) is the smaller of the setting and
+//     the number of its replicas, both in Wish and in Before. It rises again when the replicas are back.
 //   - These commands may be repeated, and change nothing the second time: RegisterNode, RemoveNode,
 //     DrainNode, UndrainNode, CreateTopic with a token (a random number that identifies the
 //     command), DeleteTopic with an id, ReportDropped, AlterTopic, Reassign, CancelReassign,
