@@ -9,7 +9,7 @@ umask 022
 
 supported=(linux/amd64 linux/arm64 darwin/arm64 windows/amd64)
 # The archives also have the manual, the templates for sweeps, and the examples that need no Go.
-sources=(LICENSE README.md docs deploy/sweep examples/{compose,node,postgres,rust,sentinel,shop})
+sources=(LICENSE README.md CHANGELOG.md docs deploy/sweep examples/{compose,node,postgres,rust,sentinel,shop})
 
 refuse() {
   echo "release.sh: $*" >&2

@@ -30,7 +30,7 @@
 //
 // A message needs no more than that, because a lost message is sent again. A metadata command stays in
 // the log: a node that does not know it panics at each start. So after the first one, no older program can
-// join or return, which docs/kafka/upgrading.md has to say. A value that needs no message of its own goes into a
+// join or return, which CHANGELOG.md has to say. A value that needs no message of its own goes into a
 // new field of the announcement.
 //
 // # Encoding

@@ -28,4 +28,4 @@ faults: [usual, full-disk, fail-sync]
 warmup: 3s # the release does not survive all faults during the first start of a cluster
 duration: ${duration}
 settle: 5m
-rollback: false # no node can return once all are upgraded: see docs/kafka/upgrading.md
+rollback: false # no node can return once all are upgraded: see CHANGELOG.md
