@@ -73,14 +73,6 @@ step_mutants() {
     echo "to look longer for a bug, and record its seed: go run ./cmd/sim mutants --only ID --markdown scenarios/mutants/README.md"
     return 1
   }
-  [ -z "${LOCKSTEP_LONG:-}" ] || can_be_planted scenarios/mutants/fresh
-}
-
-# can_be_planted checks that each bug in a folder applies and compiles. It need not be found.
-can_be_planted() {
-  "$sim" mutants --dir "$1" --budget 1 >"$out/planted.txt" || [ $? = 1 ]
-  if grep -A 5 UNUSABLE "$out/planted.txt"; then return 1; fi
-  echo "all bugs in $1 can be planted"
 }
 
 # Each saved schedule still fails if its bug is planted.

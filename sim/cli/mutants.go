@@ -22,16 +22,15 @@ import (
 )
 
 type mutantFlags struct {
-	only     []string
-	dir      string
-	keep     string
-	page     string
-	known    string
-	budget   uint64
-	time     time.Duration
-	workers  int
-	json     bool
-	together bool
+	only    []string
+	dir     string
+	keep    string
+	page    string
+	known   string
+	budget  uint64
+	time    time.Duration
+	workers int
+	json    bool
 }
 
 func newMutants(r *explore.Registry) *cobra.Command {
@@ -45,10 +44,7 @@ func newMutants(r *explore.Registry) *cobra.Command {
 			"in its header reports a violation; with the oracle \"any\", each of them will do. If a\n" +
 			"bug is not found within --budget seeds and --time, the exit code is 1.\n\n" +
 			"With --known, the seed that found a bug according to a page of --markdown is tried\n" +
-			"first. Usually it still finds the bug, so the other seeds need not be run.\n\n" +
-			"With --together, all bugs for the oracle \"any\" in a scenario are in the same runs, so\n" +
-			"--time is spent once for them, by one worker. A bug counts as found only if a seed also\n" +
-			"fails with it alone.",
+			"first. Usually it still finds the bug, so the other seeds need not be run.",
 		Example: "  sim mutants --only B01,B34 --budget 500\n" +
 			"  sim mutants --only B34 --keep out && out/B34 shrink --seed N     # N is the printed seed",
 		Args: core.NoArgs,
@@ -62,7 +58,6 @@ func newMutants(r *explore.Registry) *cobra.Command {
 	flags.StringVar(&f.known, "known", "", "first try the seeds that found the bugs according to this Markdown `FILE`")
 	flags.Uint64Var(&f.budget, "budget", 1000, "run at most this number of `SEEDS` for each bug")
 	flags.DurationVar(&f.time, "time", 0, "look for each bug only this long, such as 3m; without --budget, the number of seeds has no limit then")
-	flags.BoolVar(&f.together, "together", false, "look for all bugs at once that any oracle may find")
 	flags.IntVar(&f.workers, "workers", runtime.NumCPU(), "start `N` worker processes")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object")
 	return c
@@ -71,9 +66,6 @@ func newMutants(r *explore.Registry) *cobra.Command {
 func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if f.budget < 1 || f.budget > core.MaxSeeds || f.workers < 1 || f.workers > 1024 {
 		return core.BadInputf("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(core.MaxSeeds))
-	}
-	if f.together && f.keep != "" {
-		return core.BadInputf("--together and --keep cannot be combined: a saved sim has only one bug")
 	}
 	if f.time < 0 {
 		return core.BadInputf("--time %v: it must not be negative", f.time)
@@ -101,7 +93,7 @@ func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	hunt := &explore.Hunt{
-		Module: module, Seeds: f.budget, Time: f.time, Known: known, Keep: f.keep, Together: f.together,
+		Module: module, Seeds: f.budget, Time: f.time, Known: known, Keep: f.keep,
 		Pool: explore.Pool{Workers: f.workers, Budget: explore.DefaultBudget()},
 	}
 	out := c.OutOrStdout()

@@ -30,9 +30,6 @@ type Hunt struct {
 	// Keep is the folder in which each binary with a planted bug is saved under the bug's id. If it
 	// is empty, no binary is saved.
 	Keep string
-	// Together switches all bugs on at once that any oracle may find in the same scenario. This is much
-	// faster if most of them are not found. Known is not used for these bugs.
-	Together bool
 }
 
 // Catch says whether and how a planted bug was found.
@@ -45,7 +42,7 @@ type Catch struct {
 	By       string `json:"by,omitempty"` // the oracle that found the bug: Oracle, unless that is AnyOracle
 	// Seed is the lowest seed with which the expected oracle found the bug, or 0 if it did not find the
 	// bug. Seeds start at 1, so this is also the number of seeds that were needed. With
-	// Hunt.Known or Hunt.Together, a lower seed may find the bug, too.
+	// Hunt.Known, a lower seed may find the bug, too.
 	Seed    uint64 `json:"seed"`
 	Message string `json:"message,omitempty"`
 	Seeds   uint64 `json:"seeds"` // number of seeds that were run
@@ -79,11 +76,6 @@ func (h *Hunt) Each(ctx context.Context, mutants []Mutant, dir string) iter.Seq2
 		defer running.Wait()
 		defer stop()
 		shared := h.buildTogether(ctx, mutants, dir)
-		searched, err := h.together(ctx, mutants, shared)
-		if err != nil {
-			yield(nil, err)
-			return
-		}
 		var begun atomic.Int64
 		for range atOnce {
 			running.Go(func() {
@@ -92,15 +84,13 @@ func (h *Hunt) Each(ctx context.Context, mutants []Mutant, dir string) iter.Seq2
 					if i >= len(mutants) {
 						return
 					}
-					catch, err := searched[mutants[i].ID], error(nil)
-					switch {
-					case catch != nil:
-					case slices.Contains(shared.ids, mutants[i].ID):
-						catch, err = one.hunt(ctx, &mutants[i], shared.binary)
-					default:
-						catch, err = one.Run(ctx, &mutants[i], dir)
+					var r result
+					if slices.Contains(shared.ids, mutants[i].ID) {
+						r.catch, r.err = one.hunt(ctx, &mutants[i], shared.binary)
+					} else {
+						r.catch, r.err = one.Run(ctx, &mutants[i], dir)
 					}
-					results[i] <- result{catch, err}
+					results[i] <- r
 				}
 			})
 		}
@@ -116,8 +106,6 @@ func (h *Hunt) Each(ctx context.Context, mutants []Mutant, dir string) iter.Seq2
 type together struct {
 	binary string
 	ids    []string
-	// functions has the functions that each bug changes, as a file and a position.
-	functions map[string][]string
 }
 
 // buildTogether builds one binary with all bugs that can be merged. Each bug that is not in the
@@ -128,18 +116,11 @@ func (h *Hunt) buildTogether(ctx context.Context, mutants []Mutant, dir string) 
 	if len(mutants) < 2 || h.Keep != "" {
 		return together{}
 	}
-	built := together{functions: map[string][]string{}}
+	var built together
 	m := merger{tree: &tree{module: h.Module}, added: map[string]string{}}
 	for i := range mutants {
 		if err := m.add(ctx, &mutants[i]); err == nil {
 			built.ids = append(built.ids, mutants[i].ID)
-		}
-	}
-	for _, f := range m.files {
-		for _, i := range f.inserts {
-			if i.bug != "" {
-				built.functions[i.bug] = append(built.functions[i.bug], fmt.Sprint(f.path, ":", i.at))
-			}
 		}
 	}
 	var err error

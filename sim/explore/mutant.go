@@ -21,8 +21,8 @@ type Mutant struct {
 	files    []FilePatch
 }
 
-// AnyOracle stands for all oracles in the header of a patch. It is for bugs that were planted by somebody who does
-// not know the oracles.
+// AnyOracle stands for all oracles in the header of a patch. It is for bugs whose first symptom differs from run to
+// run.
 const AnyOracle = "any"
 
 // ErrMutant means that a planted bug or a mutation does not exist, cannot be read or cannot be

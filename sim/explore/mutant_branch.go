@@ -151,7 +151,7 @@ func (f *sourceFile) branch(id string, d declaration, patched *sourceFile, p dec
 		if to.Type.Results == nil {
 			text += "return\n" // otherwise the original body would run after the patched one
 		}
-		return []insertion{{at: f.offset(node.Body.Lbrace + 1), text: text + "}\n", bug: id}}, true
+		return []insertion{{at: f.offset(node.Body.Lbrace + 1), text: text + "}\n"}}, true
 	case *ast.TypeSpec:
 		from, ok := node.Type.(*ast.StructType)
 		to, isStruct := p.node.(*ast.TypeSpec).Type.(*ast.StructType)

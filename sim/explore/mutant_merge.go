@@ -67,7 +67,6 @@ type insertion struct {
 	at   int    // offset in the original file
 	name string // name of an added declaration or field; "" for a patched function body
 	text string
-	bug  string // id of the planted bug that a patched function body belongs to
 }
 
 // add plants another bug. If it returns an error, it has planted nothing.
