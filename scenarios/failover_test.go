@@ -41,7 +41,7 @@ func TestAnElectionEndsWhenReplicasAreReplaced(t *testing.T) {
 
 // The clients' pauses are allowed for, but they must not hide an election that has waited for raft's timeout.
 func TestASlowElectionAfterACrashIsReported(t *testing.T) {
-	r := runSaved(t, "regressions/false-alarms/client-pauses-after-an-election.json")
+	r := runSaved(t, "testdata/client-pauses-after-an-election.json")
 	sc, err := scenarios.Lookup("leader-election")
 	if err != nil {
 		t.Fatal(err)

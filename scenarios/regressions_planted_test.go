@@ -20,7 +20,7 @@ import (
 // beside the schedules is used and matches the source.
 func TestRegressionsNamePlantedBugs(t *testing.T) {
 	named := namedBugs(t)
-	for _, m := range loadBugs(t, engineBugs, falseAlarms) {
+	for _, m := range loadBugs(t, engineBugs) {
 		if !slices.ContainsFunc(named, func(o explore.Mutant) bool { return o.File == m.File }) {
 			t.Errorf("no schedule names %s as its proof", m.File)
 		}
@@ -87,7 +87,7 @@ func verifyFixed(t *testing.T, c *explore.Catch, update bool) {
 // the program in testdata/regressions knows as a scenario.
 func namedBugs(t *testing.T) (named []explore.Mutant) {
 	t.Helper()
-	known := loadBugs(t, engineBugs, falseAlarms, "mutants")
+	known := loadBugs(t, engineBugs, "mutants")
 	for _, r := range allRegressions(t) {
 		for _, id := range r.bugs {
 			i := slices.IndexFunc(known, func(m explore.Mutant) bool { return m.ID == id })

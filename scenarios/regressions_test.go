@@ -15,11 +15,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-// The schedules in engineBugs have revealed bugs of the engine, and those in falseAlarms mistakes of the simulator.
-const (
-	engineBugs  = "regressions"
-	falseAlarms = "regressions/false-alarms"
-)
+// engineBugs is the folder of the schedules that have revealed bugs of the engine.
+const engineBugs = "regressions"
 
 // regression is a saved schedule. Its probes and planted bugs are the proof that it still reaches its bug.
 type regression struct {
@@ -27,7 +24,7 @@ type regression struct {
 	probes, bugs []string
 }
 
-// TestRegressions runs the schedules that once revealed a bug or raised a false alarm, and checks that they pass now.
+// TestRegressions runs the schedules that once revealed a bug, and checks that they pass now.
 // Each one must name a proof, and reach the probes among these.
 func TestRegressions(t *testing.T) {
 	all := allRegressions(t)
@@ -107,7 +104,7 @@ var (
 
 func allRegressions(t *testing.T) []regression {
 	t.Helper()
-	return slices.Concat(readRegressions(t, engineBugs), readRegressions(t, falseAlarms))
+	return readRegressions(t, engineBugs)
 }
 
 // readRegressions returns the schedules of a folder, and checks that they are those in the table of its README.md.

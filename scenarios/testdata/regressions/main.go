@@ -21,13 +21,9 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	falseAlarms, err := filepath.Glob("regressions/false-alarms/*.json")
-	if err != nil {
-		log.Fatal(err)
-	}
 	registry := explore.Standard()
 	standard := enginetools.Registry(registry).Core()
-	for _, file := range append(files, falseAlarms...) {
+	for _, file := range files {
 		registry.Scenarios = append(registry.Scenarios, scenarios.Scenario{
 			Name: filepath.ToSlash(file),
 			Schedule: func(seed uint64) cluster.Schedule {
