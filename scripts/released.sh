@@ -3,7 +3,7 @@
 # them: bin/adapter, without an argument also bin/sim, and the source in src. Later calls find them there.
 #
 #   scripts/released.sh           the newest release; prints out/released/COMMIT
-#   scripts/released.sh 1e04403   an earlier release; the others are 8fbb8ade, 741a8ce1, 74781e88, acc26355 and e4689635
+#   scripts/released.sh 1e04403   an earlier release; CHANGELOG.md has their commits
 #
 # scripts/promises.sh compares today's version with the newest release. The tests of
 # upgrades in cmd/adapter also use the earlier ones. Whoever makes a release writes its
@@ -11,7 +11,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-released=${1:-f5c91d55}
+released=${1:-6f45d1aa}
 
 dir=$PWD/out/released/$released
 if [ ! -e "$dir/bin/adapter" ]; then

@@ -16,6 +16,13 @@ func (k *kafkaUse) newFeatures(step int, _ bool) {
 	k.nodesServe(true)
 }
 
+// featuresAfterSeventhRelease is like newFeatures, for an upgrade from the seventh release.
+func (k *kafkaUse) featuresAfterSeventhRelease(step int, _ bool) {
+	k.t.Helper()
+	k.noReplicasDiffer(step)
+	k.nodesServe(true)
+}
+
 // featuresAfterSixthRelease is like newFeatures, for an upgrade from the sixth release.
 func (k *kafkaUse) featuresAfterSixthRelease(step int, upgraded bool) {
 	k.t.Helper()

@@ -28,11 +28,12 @@ func TestReleasedNodeBesideTodays(t *testing.T) {
 		k.releaseCannotReturn(binary)
 	})
 	for release, features := range map[string]func(*kafkaUse, int, bool){
-		thirdRelease:  (*kafkaUse).featuresAfterThirdRelease,
-		fourthRelease: (*kafkaUse).featuresAfterFourthRelease,
-		fifthRelease:  (*kafkaUse).featuresAfterFifthRelease,
-		sixthRelease:  (*kafkaUse).featuresAfterSixthRelease,
-		newestRelease: (*kafkaUse).newFeatures,
+		thirdRelease:   (*kafkaUse).featuresAfterThirdRelease,
+		fourthRelease:  (*kafkaUse).featuresAfterFourthRelease,
+		fifthRelease:   (*kafkaUse).featuresAfterFifthRelease,
+		sixthRelease:   (*kafkaUse).featuresAfterSixthRelease,
+		seventhRelease: (*kafkaUse).featuresAfterSeventhRelease,
+		newestRelease:  (*kafkaUse).newFeatures,
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,20 +21,43 @@ import (
 	"github.com/lockstep-log/lockstep/internal/live"
 )
 
-// The versions that were released to users.
+// The commits of the releases.
 const (
-	firstRelease  = "1e04403"
-	secondRelease = "8fbb8ade"
-	thirdRelease  = "741a8ce1"
-	fourthRelease = "74781e88"
-	fifthRelease  = "acc26355"
-	sixthRelease  = "e4689635"
-	newestRelease = "f5c91d55"
+	firstRelease   = "1e04403"  // 0.1.0
+	secondRelease  = "8fbb8ade" // 0.2.0
+	thirdRelease   = "741a8ce1" // 0.3.0
+	fourthRelease  = "74781e88" // 0.4.0
+	fifthRelease   = "acc26355" // 0.5.0
+	sixthRelease   = "e4689635" // 0.6.0
+	seventhRelease = "f5c91d55" // 0.7.0
+	newestRelease  = "6f45d1aa" // 0.8.0
 )
 
-// releases has all releases, the oldest first.
+// releases has all releases, the oldest first. None is ever removed, because the data of each must open.
 var releases = []string{
-	firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, newestRelease,
+	firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, newestRelease,
+}
+
+// TestEveryReleaseIsTested checks that the tests of upgrades know the releases of the changelog.
+func TestEveryReleaseIsTested(t *testing.T) {
+	find := func(file, pattern string) (commits []string) {
+		text, err := os.ReadFile("../../" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
+			commits = append(commits, string(m[1]))
+		}
+		return commits
+	}
+	logged := find("CHANGELOG.md", `(?m)^## [\d.]+ \((\w+)\)$`)
+	slices.Reverse(logged)
+	if !slices.Equal(logged, releases) {
+		t.Errorf("CHANGELOG.md has the releases %v, and the tests have %v", logged, releases)
+	}
+	if built := find("scripts/released.sh", `released=\$\{1:-(\w+)\}`); !slices.Equal(built, []string{newestRelease}) {
+		t.Errorf("scripts/released.sh builds %v, and the newest release is %s", built, newestRelease)
+	}
 }
 
 // releasesFrom returns a release and all later ones.

@@ -18,14 +18,20 @@ import (
 // mixedFor is how long nodes of both versions run together after each step of an upgrade.
 const mixedFor = 3 * time.Second
 
-// TestEndToEndARollingUpgrade checks that a cluster of the released version can be upgraded node by
+// TestEndToEndARollingUpgrade checks that a cluster of the newest or the first release can be upgraded node by
 // node under load, while the configuration of each node changes as well. In the meantime, topics
 // are created, altered, extended and deleted with the commands of both versions. No acknowledged
 // record may be lost or duplicated. At the end, the new, larger limit for batches must apply, and
-// topics can have settings that the released version does not know.
+// topics can have settings that the first release does not know.
 func TestEndToEndARollingUpgrade(t *testing.T) {
 	onlyLive(t)
-	binary := released(t, firstRelease)
+	for _, release := range []string{newestRelease, firstRelease} {
+		t.Run(release, func(t *testing.T) { upgradeUnderLoad(t, release) })
+	}
+}
+
+func upgradeUnderLoad(t *testing.T, release string) {
+	binary := released(t, release)
 	nodes := releasedCluster(t, binary, true)
 	o := &operator{t: t, nodes: nodes}
 	o.begin()
@@ -41,7 +47,7 @@ func TestEndToEndARollingUpgrade(t *testing.T) {
 		sent := lines.sent.Load()
 		mixed := time.Now()
 		changeTopics(o, binary, i)
-		o.compactedTopic(i, i == len(nodes)-1)
+		o.compactedTopic(i, release != firstRelease || i == len(nodes)-1)
 		for time.Since(mixed) < mixedFor || lines.sent.Load() < sent+1000 {
 			select {
 			case err := <-lines.ended:
@@ -113,8 +119,8 @@ func changeTopics(o *operator, binary string, step int) {
 	}
 }
 
-// compactedTopic creates a topic with settings that the released version does not know. The cluster
-// must refuse this until all nodes are upgraded, whichever node is the controller.
+// compactedTopic creates a topic with settings that the first release does not know. The cluster
+// must refuse this until no node runs that release, whichever node is the controller.
 func (o *operator) compactedTopic(step int, upgraded bool) {
 	o.t.Helper()
 	err := o.command("topic create keyed-%d --set cleanup.policy=compact --set min.compaction.lag.ms=0", step)
