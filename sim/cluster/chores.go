@@ -66,7 +66,8 @@ func (c *Cluster) command(command metadata.Command) bool {
 // harm after the logs were read.
 func (c *Cluster) expireRecords() {
 	s := c.Schedule
-	if !s.Chores || !s.Managed || s.Engine.RetentionBytes == 0 && s.Engine.RetentionNs == 0 || !c.reader.readable || c.found.Failed() {
+	retains := s.Engine.RetentionBytes != 0 || s.Engine.RetentionNs != 0
+	if !s.Chores || !s.Managed || !retains || c.proof != "" || c.found.Failed() {
 		return
 	}
 	if c.command(metadata.AlterTopic{Name: Topic, Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 1}}}) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
@@ -89,6 +90,47 @@ func (c *Cluster) settle(who string) bool {
 	}
 	r.SettledLate()
 	return c.awaitOverdue()
+}
+
+// settleRest is called when the disks prove that some group cannot recover. The work that concerns the whole cluster
+// may depend on that group, but each group without a proof must recover. settleRest reports whether they all have.
+func (c *Cluster) settleRest() bool {
+	r := c.judge.Recovery
+	prove := func() {
+		for _, g := range c.Groups {
+			g.Unrecoverable = cmp.Or(g.Unrecoverable, r.Proof(g))
+		}
+	}
+	prove()
+	if _, ok := c.world.Settle(c.unsettledRest, r.RecoveredBy); ok {
+		return true
+	}
+	prove() // the nodes may have found more damage meanwhile
+	if home := c.Groups[view.MetadataGroup-1]; home.IsMetadata && home.Unrecoverable != "" {
+		for _, g := range c.Groups {
+			if r.UnsettledIn(g) != "" {
+				g.Unrecoverable = home.Unrecoverable
+			}
+		}
+	}
+	problem, ok := c.world.Settle(c.unsettledRest, r.RecoveredBy)
+	if !ok {
+		c.found.Rule(checker.Convergence, "the groups that can recover did not settle: "+problem)
+	}
+	return ok
+}
+
+// unsettledRest returns the first reason why the groups that are not proven unrecoverable have not recovered, or "".
+func (c *Cluster) unsettledRest() string {
+	for _, g := range c.Groups {
+		if problem := c.judge.Recovery.UnsettledIn(g); problem != "" {
+			return problem
+		}
+	}
+	if n := c.load.Pending(); n > 0 && !c.OwnMachine { // a user's clients may wait for any group
+		return fmt.Sprintf("%d operations have no answer, the first is %s", n, c.load.Stuck())
+	}
+	return ""
 }
 
 // awaitOverdue waits for the tasks that have missed their deadlines. It returns false if the cluster is stuck.

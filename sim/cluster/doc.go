@@ -86,9 +86,10 @@
 // everything was healed, or a log cannot be read, the run looks for a proof that no correct system
 // could recover. There are two kinds of proof. The first: because of damaged journals or lost
 // disks, less than a quorum of a group's replicas still know all their votes and acknowledged
-// entries. The second: some bytes of a log have no undamaged copy on any replica. With a proof, the
-// run ends there, and Result.Unrecoverable has the proof. The run then passes, unless an oracle
-// found a violation before. Without a proof the run fails.
+// entries. The second: some bytes of a log have no undamaged copy on any replica. Result.Unrecoverable
+// has the proof, which excuses only its own group. All other groups must settle, and their logs are
+// read and judged. Only if the metadata group is lost, those that do not settle are excused with it.
+// Without a proof the run fails.
 //
 // # Managed clusters
 //
@@ -172,9 +173,9 @@
 //     and so is the time in which a leader that gives way waits for a successor with a slow disk.
 //   - Data loss: acknowledged records that the agreed log lacks. Those with an excuse are counted
 //     apart: their only copy was destroyed, a node has continued alone, or an old copy of a disk was
-//     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A run that is proven
+//     believed. The counter unreplicatedRecordsLost has those of unreplicated partitions. A group that is proven
 //     unrecoverable has no agreed log, so its records count for neither. The counter runsWithDestroyedQuorum
-//     has these runs, and those in which a node has continued alone or an old copy was believed.
+//     has the runs with one, and those in which a node has continued alone or an old copy was believed.
 //   - ISR accuracy: the share of reported in-sync states that are true, over all samples and
 //     members for which the truth is known.
 //

@@ -184,6 +184,18 @@ func TestBeyondTheAtlasTheDisksProveTheLoss(t *testing.T) {
 	}
 }
 
+func TestAProofExcusesOnlyItsGroup(t *testing.T) {
+	s := lost(true)
+	s.Nodes = 4
+	s.Partitions = 2 // the second one is on the nodes 2 to 4
+	r := run(t, s, Options{KeepHistory: true})
+	mustPass(t, r)
+	logs := r.History.Logs
+	if r.Unrecoverable == "" || len(logs) != 1 || logs[0].Partition != 1 || r.HistoryChecked[checker.LostWrite] == 0 {
+		t.Errorf("proof %q, %d logs, checks %v", r.Unrecoverable, len(logs), r.HistoryChecked)
+	}
+}
+
 // TestDamageStrikesItsArea checks that a fault damages only the kind of files that Fault.Area
 // selects.
 func TestDamageStrikesItsArea(t *testing.T) {

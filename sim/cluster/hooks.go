@@ -37,6 +37,8 @@ func (c *Cluster) setLoad(l *world.Load) {
 		if c.converge() {
 			c.reader.readBack()
 			c.expireRecords()
+		} else if c.proof != "" && c.settleRest() {
+			c.reader.readBack()
 		}
 	}
 	l.Names = func() Names { return Names{} }

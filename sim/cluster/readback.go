@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -15,7 +16,7 @@ import (
 type reader struct {
 	c        *Cluster
 	logs     []checker.Log
-	readable bool // all logs could be read
+	readable bool // all logs could be read, except those of unrecoverable groups
 }
 
 // readBackBytes limits the size of each answer when the logs are read at the end of a run.
@@ -23,14 +24,14 @@ const readBackBytes = 1 << 20
 
 // readBack reads the agreed log of every partition from its leader, and computes a digest of every
 // replica's copy. It must be called only when the cluster has recovered from the faults, and all
-// replicas agree.
+// replicas agree. It leaves out the groups that are proven unrecoverable.
 func (rd *reader) readBack() {
 	c := rd.c
 	rd.readable = true
 	for _, g := range c.Groups {
 		log := checker.Log{Topic: g.Part.Topic, Partition: g.Part.Partition}
 		switch {
-		case g.Deleted:
+		case g.Deleted, g.Unrecoverable != "":
 			continue
 		case g.IsMetadata, g.Coordinates, g.Part.Topic == clients.TransactionTopic:
 			log.Replicas = rd.digest(g)
@@ -41,11 +42,11 @@ func (rd *reader) readBack() {
 			continue
 		}
 		if err := rd.readAgreed(g, &log); err != nil {
-			rd.readable = false
-			if proof := c.judge.Recovery.LostBatch(checker.Convergence, g); proof != "" {
-				c.proof = proof
+			if g.Unrecoverable = c.judge.Recovery.LostBatch(checker.Convergence, g); g.Unrecoverable != "" {
+				c.proof = cmp.Or(c.proof, g.Unrecoverable)
 				continue
 			}
+			rd.readable = false
 			c.found.Violate(checker.Convergence, fmt.Sprintf("the agreed log of group %d cannot be read back: %v", g.ID, err))
 			continue
 		}
@@ -53,7 +54,7 @@ func (rd *reader) readBack() {
 		c.judge.Logs.Complete(g, &log)
 		rd.logs = append(rd.logs, log)
 	}
-	if j, ok := c.load.(Judge); ok {
+	if j, ok := c.load.(Judge); ok && c.proof == "" { // a user's oracle needs all groups
 		c.found.Include(j.Judge()...)
 	}
 }

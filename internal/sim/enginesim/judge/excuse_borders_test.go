@@ -130,6 +130,13 @@ var borders = []struct {
 		},
 	},
 	{
+		excuse: "logs-unread", oracle: "lost-write",
+		inside: []step{losesWrite(1), provenLost(0)},
+		outside: [][]step{
+			{losesWrite(1), provenLost(1)},
+		},
+	},
+	{
 		excuse: "before-lost-disk", oracle: "linearizability",
 		inside: []step{readsStale(faultNs), (*scene).loseOnlyCopy},
 		outside: [][]step{

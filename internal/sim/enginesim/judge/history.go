@@ -21,7 +21,8 @@ var (
 	logsUnread = excuse.Declare(excuse.Excuse{
 		Name:    "logs-unread",
 		Oracles: append([]string{checker.GaplessOffsets, checker.ReplicasEqual, checker.Retention, checker.Compaction, checker.TopicExists}, historyOracles...),
-		When:    "the logs cannot be read at the end, because the run has failed or is proven unrecoverable", Until: excuse.EndOfRun,
+		When:    "the log cannot be read at the end, because the run has failed or its group is proven unrecoverable",
+		Until:   excuse.EndOfRun,
 	})
 	topicDeleted = excuse.Declare(excuse.Excuse{
 		Name: "topic-deleted", Oracles: historyOracles, When: "the topic of the operation was deleted", Until: excuse.EndOfRun,
@@ -97,7 +98,7 @@ func (c *Logs) ToldEnd(node env.NodeID, topic string, partition int32, code engi
 }
 
 // JudgedOps returns the clients' operations that the oracles can judge. It omits operations on
-// deleted topics, whose logs are gone.
+// deleted topics and unrecoverable groups, whose logs are gone.
 //
 // If the disk of an unreplicated log was lost, a new and empty log has replaced the old one. Of the
 // operations that began before the loss, JudgedOps keeps only the writes, and sets their outcome to
@@ -107,6 +108,13 @@ func (c *Logs) JudgedOps(all []checker.Op, abandoned func(topic string) bool) []
 	ops := c.sinceTakeOver(all)
 	if c.Schedule.Managed {
 		ops = slices.DeleteFunc(slices.Clone(ops), func(o checker.Op) bool { return c.excusesAll(topicDeleted, abandoned(o.Topic)) })
+	}
+	for _, g := range c.Groups {
+		if g.Unrecoverable != "" {
+			ops = slices.DeleteFunc(slices.Clone(ops), func(o checker.Op) bool {
+				return c.excusesAll(logsUnread, o.Topic == g.Part.Topic && o.Partition == g.Part.Partition)
+			})
+		}
 	}
 	if !slices.ContainsFunc(c.Groups, func(g *view.Group) bool { return g.Unreplicated != nil && g.Unreplicated.Lost }) {
 		return ops

@@ -48,6 +48,15 @@ func (s *scene) requireAllReplicas() { s.Schedule.MinISR = s.Schedule.Replicatio
 func (s *scene) believeOldCopy()     { s.Believed = view.Believed{CopiedNs: faultNs, HeardNs: 2 * faultNs} }
 func (s *scene) leaveUnread()        { s.unread = true }
 
+// provenLost finds a proof that a partition of the topic cannot be recovered.
+func provenLost(partition int32) step {
+	return func(s *scene) {
+		s.Groups[0].Part.Topic = "t"
+		s.Groups[0].Part.Partition = partition
+		s.Groups[0].Unrecoverable = "no disk is left"
+	}
+}
+
 func deletesTopic(name string) step { return func(s *scene) { s.deleted = name } }
 
 func startsAt(offset int64) step { return func(s *scene) { s.history.Logs[0].StartOffset = offset } }

@@ -52,23 +52,31 @@ func (c *Recovery) Unsettled() string {
 		}
 	}
 	for _, g := range c.Groups {
-		unsettled := c.unsettledGroup
-		switch {
-		case g.Deleted:
-			continue
-		case g.IsMetadata:
-			unsettled = c.unsettledMetadata
-		case g.Unreplicated != nil:
-			unsettled = c.unsettledUnreplicated
-		}
-		if problem := unsettled(g); problem != "" {
-			return fmt.Sprintf("group %d: %s", g.ID, problem)
+		if problem := c.UnsettledIn(g); problem != "" {
+			return problem
 		}
 	}
 	if !whole {
 		return ""
 	}
 	return c.Readiness.unready()
+}
+
+// UnsettledIn returns why a group has not recovered from the faults, or "".
+func (c *Recovery) UnsettledIn(g *view.Group) string {
+	unsettled := c.unsettledGroup
+	switch {
+	case g.Deleted, c.found.Excuses(checker.Convergence, unrecoverable, g.Unrecoverable != ""):
+		return ""
+	case g.IsMetadata:
+		unsettled = c.unsettledMetadata
+	case g.Unreplicated != nil:
+		unsettled = c.unsettledUnreplicated
+	}
+	if problem := unsettled(g); problem != "" {
+		return fmt.Sprintf("group %d: %s", g.ID, problem)
+	}
+	return ""
 }
 
 // Unfinished returns what nodes that have recovered and answered all clients must still do, or "". It notes

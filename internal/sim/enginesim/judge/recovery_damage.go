@@ -108,14 +108,19 @@ func (c *Recovery) damagesOnlyCopy(d checker.Damage) bool {
 	return d.Group != 0 && int(d.Group) <= len(c.Groups) && c.Groups[d.Group-1].Unreplicated != nil && c.Groups[d.Group-1].Members[0].Damaged()
 }
 
-// Unrecoverable returns a proof that no correct system could recover, or "" if there is none.
+// Proof returns a proof that no correct system could recover a group, or "" if there is none.
+func (c *Recovery) Proof(g *view.Group) string {
+	if g.Unreplicated != nil || g.Deleted {
+		return "" // an unreplicated partition may lose its only copy
+	}
+	return c.copies(g).Unrecoverable()
+}
+
+// Unrecoverable returns the proofs of all groups that have one.
 func (c *Recovery) Unrecoverable() string {
 	var lost []string
 	for _, g := range c.Groups {
-		if g.Unreplicated != nil || g.Deleted {
-			continue // an unreplicated partition may lose its only copy
-		}
-		if proof := c.copies(g).Unrecoverable(); proof != "" {
+		if proof := c.Proof(g); proof != "" {
 			lost = append(lost, proof)
 		}
 	}

@@ -42,7 +42,9 @@ var (
 var (
 	unrecoverable = excuse.Declare(excuse.Excuse{
 		Name: "unrecoverable", Oracles: []string{checker.Convergence, checker.ReplicasEqual},
-		When: "the schedule allows any damage, and the disks prove that no correct system could recover", Until: excuse.EndOfRun,
+		When: "the schedule allows any damage, and the disks prove that no correct system could recover the group, " +
+			"or the metadata without which it does not work",
+		Until: excuse.EndOfRun,
 	})
 	anyDamage = excuse.Declare(excuse.Excuse{
 		Name: "any-damage", Oracles: append([]string{checker.DamageRepaired}, dutyOracles...),

@@ -119,6 +119,9 @@ func (c *Cluster) CountKeepingUp(g *Group) int {
 
 // Acknowledgeable reports whether the cluster must acknowledge writes to a group now.
 func (c *Cluster) Acknowledgeable(g *Group) bool {
+	if g.Unrecoverable != "" {
+		return false
+	}
 	if g.Unreplicated != nil {
 		return c.Healed() && c.unreplicatedAcknowledges(g)
 	}

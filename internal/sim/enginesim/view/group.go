@@ -23,6 +23,9 @@ type Group struct {
 	GaveWay      sim.Time         // when a leader whose entries did not get through last gave way, or 0
 	Elected      uint64           // the highest term in which a leader was elected
 
+	// Unrecoverable is the proof that no correct system could recover the group, once the run has found one.
+	Unrecoverable string
+
 	MayDiffer bool          // the schedule can make replicas differ, or they have stopped because they do
 	Since     env.ReplicaID // lower ids are those of replicas from before an operator last chose one
 
