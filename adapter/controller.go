@@ -320,6 +320,11 @@ func (a *Admin) CreateTopic(ctx context.Context, c metadata.CreateTopic) error {
 // AddPartitions increases the number of partitions of a topic to c.Total. It waits for a while
 // if nodes are still starting.
 func (a *Admin) AddPartitions(ctx context.Context, c metadata.AddPartitions) error {
+	s, err := a.Cluster(ctx)
+	if err != nil {
+		return err
+	}
+	c.Revised = s.NeedsRevised(c) // a controller with an older program refuses it, and does not get it wrong
 	return a.whileNodesStart(ctx, c, func() error {
 		_, doubt, err := a.command(ctx, c)
 		if refusal, ok := errors.AsType[*Refusal](err); ok && doubt && refusal.Code == engine.Code(metadata.InvalidPartitions) {

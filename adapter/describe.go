@@ -16,8 +16,10 @@ type TopicInfo struct {
 	Name       string `json:"name"`
 	ID         uint64 `json:"id"`
 	Partitions int    `json:"partitions"`
-	Replicas   int    `json:"replicas"` // replication factor of new partitions; of the present ones for engine.GroupTopic
-	Deleting   bool   `json:"deleting,omitempty"`
+	Replicas   int    `json:"replicas"` // target replicas of each partition; the smallest number if they differ
+	// MostReplicas is the largest number of target replicas if the partitions differ, and 0 otherwise.
+	MostReplicas int  `json:"mostReplicas,omitempty"`
+	Deleting     bool `json:"deleting,omitempty"`
 	// Unreplicated is true if each partition has a single copy and no raft group. Such a partition
 	// cannot be moved to another node.
 	Unreplicated bool `json:"unreplicated,omitempty"`
@@ -33,14 +35,15 @@ type TopicInfo struct {
 // DescribeTopic returns the description of a topic.
 func DescribeTopic(s *metadata.State, t *metadata.Topic) TopicInfo {
 	info := TopicInfo{
-		Name: t.Name, ID: uint64(t.ID), Partitions: t.Partitions(), Replicas: t.Factor, Deleting: t.Deleting, Unreplicated: t.Unreplicated,
+		Name: t.Name, ID: uint64(t.ID), Partitions: t.Partitions(), Deleting: t.Deleting, Unreplicated: t.Unreplicated,
 		Settings: map[string]int64{}, Values: map[string]string{}, Set: []string{},
 	}
-	if t.Groups && !t.Deleting { // it grows with the cluster
-		info.Replicas = metadata.MaxFactor
-		for p := range s.Partitions(t) {
-			info.Replicas = min(info.Replicas, len(p.Wish))
-		}
+	fewest, most := metadata.MaxFactor, 0
+	for p := range s.Partitions(t) {
+		fewest, most = min(fewest, len(p.Wish)), max(most, len(p.Wish))
+	}
+	if info.Replicas = fewest; most > fewest {
+		info.MostReplicas = most
 	}
 	for _, d := range s.Describe(t) {
 		if !d.Own && !d.HasEffect() {

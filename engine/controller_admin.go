@@ -50,6 +50,9 @@ func (n *Node) administer(c metadata.Command, timeout time.Duration, done func(A
 	if bad == nil {
 		bad = m.refuseMoves(c)
 	}
+	if bad == nil && m.mayGoWrong(c) && !metadata.IsRevised(c) {
+		bad = errNotUpToDate()
+	}
 	if create, ok := c.(metadata.CreateTopic); ok && bad != nil && create.Token != 0 {
 		bad = m.unlessCreated(create, bad)
 	}

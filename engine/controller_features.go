@@ -26,6 +26,8 @@ func (m *managed) needOf(c metadata.Command) (need, bool) {
 		return need{announce.Groups, false, "can store consumer groups"}, true
 	case enables:
 		return need{announce.Transactions, m.current().HasTransactions(), "knows transactions"}, true
+	case metadata.IsRevised(c):
+		return need{announce.RevisedCommands, false, "can do this after the number of replicas has changed"}, true
 	case metadata.NeedsAccess(c):
 		return need{announce.Access, m.current().HasAccess(), "knows users, access rules and quotas"}, true
 	case metadata.NeedsGiven(c):
@@ -56,6 +58,20 @@ func (m *managed) shortened(c metadata.Command) metadata.Command {
 	return c
 }
 
+// versioned chooses the version of a command that has two. The first one serves wherever it does the same, so that it
+// works while a node is down or runs an older program.
+func (m *managed) versioned(c metadata.Command) metadata.Command {
+	revised := m.current().NeedsRevised(c) || m.mayGoWrong(c) && m.n.EveryNodeKnows(announce.RevisedCommands)
+	return metadata.WithVersion(c, revised)
+}
+
+// mayGoWrong reports whether entries that are not applied yet could make the first version of a command give new
+// partitions the wrong number of replicas. The first versions of moves can only refuse too much.
+func (m *managed) mayGoWrong(c metadata.Command) bool {
+	_, adds := c.(metadata.AddPartitions)
+	return adds && m.home.replica.Leading() && !m.home.replica.UpToDate()
+}
+
 // refuseUnknown returns an error if another node may not know the command. If the reason may only be that
 // a node has started a moment ago, the client tries again after the error.
 func (m *managed) refuseUnknown(c metadata.Command) *metadata.Error {
@@ -67,7 +83,7 @@ func (m *managed) refuseUnknown(c metadata.Command) *metadata.Error {
 	switch {
 	case one.feature == announce.Groups, m.n.maySoonKnow(one.feature):
 		bad.Code = int16(ThrottlingQuotaExceeded)
-	case one.feature == announce.Access:
+	case one.feature == announce.Access, metadata.IsRevised(c):
 		bad.Code = metadata.PolicyViolation
 	}
 	return bad

@@ -23,6 +23,7 @@ const placeSilence = peers.OfflineAfter
 //     knows which nodes are silent.
 //   - If another node may run an older program that does not know some of the settings, it removes
 //     what that program can do without (see shortened).
+//   - It chooses the version of the command (see versioned).
 //
 // Only the controller does this, so that nodes with different versions of the program apply the
 // command in the same way.
@@ -35,7 +36,7 @@ func (m *managed) placed(c metadata.Command) metadata.Command {
 	if create, ok := c.(metadata.CreateTopic); ok {
 		c = m.withSettings(m.withFactor(create))
 	}
-	c = m.shortened(c)
+	c = m.versioned(m.shortened(c))
 	if anySilent(s, silent) {
 		return s.Placed(c, silent)
 	}

@@ -26,6 +26,9 @@ func (n *Node) AskController(c metadata.Command, timeout time.Duration, done fun
 		return
 	}
 	done = n.withLeaders(timeout, done)
+	if _, adds := c.(metadata.AddPartitions); adds && m.current().NeedsRevised(c) {
+		c = metadata.WithVersion(c, true) // a controller with an older program refuses it, and does not get it wrong
+	}
 	create, ok := c.(metadata.CreateTopic)
 	if !ok {
 		m.passOn(c, timeout, done)
@@ -86,7 +89,7 @@ func (n *Node) Rehearse(c metadata.Command) (*metadata.State, AdminResponse) {
 	if create, ok := c.(metadata.CreateTopic); ok {
 		c = m.withSettings(m.withFactor(create))
 	}
-	data := metadata.AppendCommand(nil, m.placed(c))
+	data := metadata.AppendCommand(nil, m.placed(m.versioned(c)))
 	c, err := metadata.DecodeCommand(data) // refuses a command that other nodes could not decode
 	if err != nil {
 		return nil, AdminResponse{Err: Code(metadata.InvalidRequest), Text: err.Error(), Leader: m.home.leader()}

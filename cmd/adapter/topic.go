@@ -75,14 +75,20 @@ func (a *administration) reportSize(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return a.report(adapter.DescribeTopic(s, t), "topic %s has %s", t.Name, describeSize(t))
+	info := adapter.DescribeTopic(s, t)
+	return a.report(info, "topic %s has %s", t.Name, describeSize(&info))
 }
 
-func describeSize(t *metadata.Topic) string {
-	if t.Unreplicated {
-		return plural(t.Partitions(), "partition") + ", unreplicated"
+func describeSize(t *adapter.TopicInfo) string {
+	partitions := plural(t.Partitions, "partition")
+	switch {
+	case t.Unreplicated:
+		return partitions + ", unreplicated"
+	case t.MostReplicas > 0:
+		return fmt.Sprintf("%s, %d to %d replicas each", partitions, t.Replicas, t.MostReplicas)
+	default:
+		return fmt.Sprintf("%s, %s each", partitions, plural(t.Replicas, "replica"))
 	}
-	return fmt.Sprintf("%s, %s each", plural(t.Partitions(), "partition"), plural(t.Factor, "replica"))
 }
 
 func plural(n int, what string) string {
@@ -112,6 +118,9 @@ func topicListCommand() *cobra.Command {
 						note = " (being deleted)"
 					}
 					copies := strconv.Itoa(all[i].Replicas)
+					if most := all[i].MostReplicas; most > 0 {
+						copies += "-" + strconv.Itoa(most)
+					}
 					if all[i].Unreplicated {
 						copies += " (unreplicated)"
 					}
@@ -150,7 +159,7 @@ func topicDescribeCommand() *cobra.Command {
 			d := description{TopicInfo: adapter.DescribeTopic(s, t), Placement: adapter.DescribePartitions(s, t, &live)}
 			d.Notes = limitsOfSettings(t, &d.TopicInfo, live.MaxBatchBytes)
 			return a.print(&d, func(w io.Writer) {
-				fmt.Fprintf(w, "%s: %s\n\nSETTING\tVALUE\t\n", t.Name, describeSize(t))
+				fmt.Fprintf(w, "%s: %s\n\nSETTING\tVALUE\t\n", t.Name, describeSize(&d.TopicInfo))
 				for _, name := range slices.Sorted(maps.Keys(d.Values)) {
 					note := d.Notes[name]
 					if note == "" && !slices.Contains(d.Set, name) {
@@ -229,7 +238,8 @@ func topicDeleteCommand() *cobra.Command {
 
 func topicAddPartitionsCommand() *cobra.Command {
 	var place []string
-	cmd := administer("add-partitions NAME TOTAL", "Add partitions to a topic", `Add partitions to a topic, so that it has TOTAL partitions.
+	cmd := administer("add-partitions NAME TOTAL", "Add partitions to a topic", `Add partitions to a topic, so that it has TOTAL partitions. They get as many
+replicas as partition 0.
 
 Records with the same key may go to another partition afterwards, because the
 partition of a key depends on the number of partitions.`, cobra.ExactArgs(2),

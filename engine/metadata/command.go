@@ -49,6 +49,12 @@ const (
 	kindAlterTopicGiven  kind = 21
 
 	kindEnableTransactions kind = 22
+
+	// These kinds have the fields of kinds 9 to 11, and follow other rules (revised.go).
+
+	kindAddPartitionsRevised  kind = 23
+	kindReassignRevised       kind = 24
+	kindCancelReassignRevised kind = 25
 )
 
 // Command is a change of the state. Only types of this package implement it.
@@ -84,6 +90,10 @@ var bodies = [...]func(r *reader) Command{
 	kindCreateTopicGiven:   readCreateTopicGiven,
 	kindAlterTopicGiven:    readAlterTopicGiven,
 	kindEnableTransactions: func(*reader) Command { return EnableTransactions{} },
+
+	kindAddPartitionsRevised:  revised(readAddPartitions),
+	kindReassignRevised:       revised(readReassign),
+	kindCancelReassignRevised: revised(readCancelReassign),
 }
 
 // AppendCommand encodes a command. The bytes are the data of a log entry.

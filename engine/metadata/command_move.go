@@ -10,7 +10,12 @@ import (
 // Reassign changes the target replicas of partitions. If any of the moves is not allowed, the whole
 // command is rejected. If a move only changes the order of the nodes, no replica moves, but the
 // preferred leader may change. The answer is of type Moved.
-type Reassign struct{ Moves []Move }
+type Reassign struct {
+	Moves []Move
+	// Revised is set by the controller. The first version refuses fewer nodes than min.insync.replicas even if the
+	// partition has no more than these now.
+	Revised bool
+}
 
 // Move gives one partition new target replicas.
 type Move struct {
@@ -22,7 +27,12 @@ type Move struct {
 	Replaces uint64
 }
 
-func (c Reassign) kind() kind { return kindReassign }
+func (c Reassign) kind() kind {
+	if c.Revised {
+		return kindReassignRevised
+	}
+	return kindReassign
+}
 
 func (c Reassign) body(dst []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(c.Moves)))
@@ -34,7 +44,7 @@ func (c Reassign) body(dst []byte) []byte {
 }
 
 func readReassign(r *reader) Command {
-	return Reassign{list(r, MaxMoves, func() Move {
+	return Reassign{Moves: list(r, MaxMoves, func() Move {
 		return Move{env.GroupID(r.Uvarint()), r.nodes(), r.Uvarint()}
 	})}
 }
@@ -56,7 +66,7 @@ func (c Reassign) apply(t *transaction) (Answer, *Error) {
 			continue
 		}
 		if bad == nil {
-			bad = t.checkMove(p, m.Nodes)
+			bad = t.checkMove(p, m.Nodes, c.Revised)
 		}
 		if bad != nil {
 			return nil, bad
@@ -86,16 +96,15 @@ func (s *State) livePartition(g env.GroupID) (*Partition, *Error) {
 	return p, nil
 }
 
-func (s *State) checkMove(p *Partition, nodes []env.NodeID) *Error {
+func (s *State) checkMove(p *Partition, nodes []env.NodeID, revised bool) *Error {
 	where := s.describe(p)
 	switch {
 	case p.Unreplicated && !slices.Equal(nodes, p.Wish):
 		return reject(InvalidReplicaAssignment, "%s is unreplicated and cannot move: create a topic on the other node instead", where)
 	case len(nodes) < 1 || len(nodes) > MaxFactor:
 		return reject(InvalidReplicaAssignment, "%s: %d nodes are named: name 1 to %d", where, len(nodes), MaxFactor)
-	}
-	if v, ok := s.TopicByID(p.Topic).Configs.Get(MinISR); ok && v > int64(len(nodes)) {
-		return reject(InvalidReplicaAssignment, "%s: %d nodes, but %s is %d: name at least as many nodes, or lower the setting first", where, len(nodes), MinISR, v)
+	case !revised && len(nodes) < s.TopicByID(p.Topic).minISR():
+		return s.tooFewNodes(p, len(nodes))
 	}
 	return s.checkNodes(where, nodes, slices.Concat(p.Wish, p.Before))
 }
@@ -103,9 +112,17 @@ func (s *State) checkMove(p *Partition, nodes []env.NodeID) *Error {
 // CancelReassign restores the target replicas that partitions had before they began to move. It
 // skips partitions that are not moving, and is rejected if none is moving. Repeating it changes
 // nothing. The answer is of type Moved.
-type CancelReassign struct{ Groups []env.GroupID }
+type CancelReassign struct {
+	Groups  []env.GroupID
+	Revised bool // as in Reassign
+}
 
-func (c CancelReassign) kind() kind { return kindCancelReassign }
+func (c CancelReassign) kind() kind {
+	if c.Revised {
+		return kindCancelReassignRevised
+	}
+	return kindCancelReassign
+}
 
 func (c CancelReassign) body(dst []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(c.Groups)))
@@ -116,7 +133,7 @@ func (c CancelReassign) body(dst []byte) []byte {
 }
 
 func readCancelReassign(r *reader) Command {
-	return CancelReassign{list(r, MaxMoves, func() env.GroupID { return env.GroupID(r.Uvarint()) })}
+	return CancelReassign{Groups: list(r, MaxMoves, func() env.GroupID { return env.GroupID(r.Uvarint()) })}
 }
 
 func (c CancelReassign) apply(t *transaction) (Answer, *Error) {
@@ -133,7 +150,7 @@ func (c CancelReassign) apply(t *transaction) (Answer, *Error) {
 			answer.Skipped++
 			continue
 		}
-		if bad := t.checkMove(p, p.Before); bad != nil {
+		if bad := t.checkMove(p, p.Before, c.Revised); bad != nil {
 			return nil, bad
 		}
 		if next := p.withTarget(p.Before, t.index); next != p {

@@ -118,13 +118,13 @@ func (c CreateTopic) apply(t *transaction) (Answer, *Error) {
 	if bad != nil {
 		return nil, bad
 	}
-	configs, bad := c.configs(t.maxMessage, len(targets[0]))
-	if bad != nil {
-		return nil, bad
+	if bad := checkSettings(c.Configs, nil, t.maxMessage); bad != nil {
+		return nil, inTopic(c.Name, bad)
 	}
 	topic := &Topic{
-		ID: t.nextTopic, Name: c.Name, Created: t.index, ConfigVersion: t.index,
-		Factor: len(targets[0]), Unreplicated: c.Unreplicated, Groups: c.Groups, Configs: configs, Given: c.Given, Token: c.Token,
+		ID: t.nextTopic, Name: c.Name, Created: t.index, ConfigVersion: t.index, FirstFactor: len(targets[0]),
+		Unreplicated: c.Unreplicated, Groups: c.Groups, Configs: Configs{}.with(c.Configs, nil), Given: c.Given,
+		Token: c.Token,
 	}
 	if bad := topic.checkUnreplicated(); bad != nil {
 		return nil, bad
@@ -191,18 +191,6 @@ func (c CreateTopic) targets(s *State, silent Silent) ([][]env.NodeID, *Error) {
 	return s.place(c.Name, nil, partitions, factor, silent)
 }
 
-// configs checks and returns the settings of the new topic.
-func (c CreateTopic) configs(maxMessage int64, factor int) (Configs, *Error) {
-	if bad := checkSettings(c.Configs, nil, maxMessage); bad != nil {
-		return Configs{}, inTopic(c.Name, bad)
-	}
-	configs := Configs{}.with(c.Configs, nil)
-	if v, ok := configs.Get(MinISR); ok && v > int64(factor) {
-		return Configs{}, reject(InvalidConfig, "topic %s: %s is %d, but a partition has only %d replicas: lower it, or raise the replication factor", c.Name, MinISR, v, factor)
-	}
-	return configs, nil
-}
-
 func inTopic(name string, bad *Error) *Error {
 	return reject(bad.Code, "topic %s: %s", name, bad.Text)
 }
@@ -234,7 +222,7 @@ func (c DeleteTopic) apply(t *transaction) (Answer, *Error) {
 		return nil, bad
 	}
 	next := *topic
-	next.Deleting, next.alive = true, next.left
+	next.Deleting, next.alive, next.Factor = true, next.left, 0
 	t.putTopic(&next)
 	for p := range t.Partitions(topic) {
 		t.stopCounting(p)
@@ -375,36 +363,28 @@ func (c AlterTopic) apply(t *transaction) (Answer, *Error) {
 	if bad := next.checkUnreplicated(); bad != nil {
 		return nil, bad
 	}
-	was, _ := topic.Configs.Get(MinISR)
-	if v, ok := next.Configs.Get(MinISR); ok && v > was {
-		for p := range t.Partitions(topic) {
-			if v > int64(p.fewestReplicas()) {
-				return nil, reject(InvalidConfig, "topic %s: %s is %d, but partition %d has only %d replicas%s: lower it, or reassign the partition to more nodes", c.Name, MinISR, v, p.Number, p.fewestReplicas(), untilMoved(p))
-			}
-		}
-	}
 	t.putTopic(&next)
 	return Done{Changed: true}, nil
 }
 
-func untilMoved(p *Partition) string {
-	if p.Moving() {
-		return " until its reassignment is done"
-	}
-	return ""
-}
-
 // AddPartitions increases the number of partitions of a topic to Total. Placement lists the nodes
-// of the new partitions. If it is nil, the state chooses the nodes. The answer is of type
-// PartitionsAdded.
+// of the new partitions. If it is nil, the state chooses the nodes. Either way, each new partition has
+// Topic.Factor replicas. The answer is of type PartitionsAdded.
 type AddPartitions struct {
 	Name      string
 	ID        TopicID // 0 means any topic with that name
 	Total     int32
 	Placement [][]env.NodeID
+	// Revised is set by the controller. The first version takes Topic.FirstFactor, whatever min.insync.replicas is.
+	Revised bool
 }
 
-func (c AddPartitions) kind() kind { return kindAddPartitions }
+func (c AddPartitions) kind() kind {
+	if c.Revised {
+		return kindAddPartitionsRevised
+	}
+	return kindAddPartitions
+}
 
 func (c AddPartitions) body(dst []byte) []byte {
 	dst = binary.AppendUvarint(appendText(dst, c.Name), uint64(c.ID))
@@ -412,7 +392,7 @@ func (c AddPartitions) body(dst []byte) []byte {
 }
 
 func readAddPartitions(r *reader) Command {
-	return AddPartitions{r.Text(maxText), TopicID(r.Uvarint()), r.Int32(), r.placement()}
+	return AddPartitions{Name: r.Text(maxText), ID: TopicID(r.Uvarint()), Total: r.Int32(), Placement: r.placement()}
 }
 
 func (c AddPartitions) apply(t *transaction) (Answer, *Error) {
@@ -428,14 +408,18 @@ func (c AddPartitions) apply(t *transaction) (Answer, *Error) {
 	if bad := t.checkRoom(c.Name, more); bad != nil {
 		return nil, bad
 	}
+	factor := topic.Factor
+	if !c.Revised {
+		factor, t.unjudged = topic.FirstFactor, true
+	}
 	var targets [][]env.NodeID
 	switch {
 	case c.Placement == nil:
-		targets, bad = t.place(c.Name, topic, more, topic.Factor, None)
+		targets, bad = t.place(c.Name, topic, more, factor, None)
 	case len(c.Placement) != more:
 		bad = reject(InvalidReplicaAssignment, "topic %s grows by %d partitions, and the placement has %d: give one list of nodes for each new partition", c.Name, more, len(c.Placement))
 	default:
-		targets, bad = c.Placement, t.checkPlacement(c.Name, has, topic.Factor, c.Placement)
+		targets, bad = c.Placement, t.checkPlacement(c.Name, has, factor, c.Placement)
 	}
 	if bad != nil {
 		return nil, bad

@@ -10,8 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 
-// Decode reads the encoding that State.Append has written. It checks all invariants, so that every
-// command can be applied to the returned state.
+// Decode reads the encoding that State.Append has written. It checks the format, and the invariants without which
+// the program could not work with the state. What commands may do is not its concern: whatever they have committed
+// must load.
 func Decode(b []byte) (*State, error) {
 	if len(b) == 0 {
 		return nil, fmt.Errorf("%w: a state of no bytes", ErrMalformed)
@@ -83,7 +84,7 @@ func (d *decoder) head() {
 // configs reads settings. They must be ordered by key, and no key may appear twice.
 func (d *decoder) configs() Configs {
 	list := d.settings()
-	d.must(checkSettings(list, nil, d.t.maxMessage))
+	d.must(checkSettings(list, nil, maxBytes))
 	ordered := slices.IsSortedFunc(list, func(a, b Setting) int { return int(a.Key) - int(b.Key) })
 	d.need(ordered, "settings out of order")
 	if d.Bad {
@@ -95,12 +96,11 @@ func (d *decoder) configs() Configs {
 func (d *decoder) allNodes() {
 	last := env.NodeID(0)
 	for range d.Count(MaxNodes) {
-		id, state := env.NodeID(d.Uvarint()), NodeState(d.Byte())
+		id, state := env.NodeID(d.UpTo(MaxNodeID)), NodeState(d.Byte())
 		n := Node{id, d.Text(MaxText), d.Text(MaxText), d.Uvarint(), d.Uvarint(), state}
 		d.need(id > last, "node %d follows %d", id, last)
 		d.need(state >= Joining && state <= Gone, "node %d: state %d", id, state)
 		d.need(n.Disk != 0 || state != Active, "node %d is active without a disk", id)
-		d.must(checkNodeFields(RegisterNode{n.ID, n.Address, n.Rack, n.Disk, n.Incarnation}))
 		if d.Bad {
 			return
 		}
@@ -118,11 +118,10 @@ func (d *decoder) allTopics() {
 			return
 		}
 		last = topic.ID
-		d.partitions(topic)
-		if d.Bad {
+		d.t.putTopic(topic)
+		if d.partitions(topic); d.Bad {
 			return
 		}
-		d.t.putTopic(topic)
 		if !topic.Deleting || topic.alive > 0 {
 			d.need(d.t.colliding(topic.Name) == nil, "topic %s is there twice", topic.Name)
 			d.t.nameTopic(topic, true)
@@ -137,7 +136,7 @@ func (d *decoder) topic() *Topic {
 		t.Token = d.token()
 	}
 	t.Deleting, t.Unreplicated, t.Groups = flags&topicDeleting != 0, flags&topicUnreplicated != 0, flags&topicGroups != 0
-	t.Created, t.Factor = d.UpTo(d.t.version), int(d.UpTo(MaxFactor))
+	t.Created, t.FirstFactor = d.UpTo(d.t.version), int(d.UpTo(MaxFactor))
 	t.Configs, t.ConfigVersion = d.configs(), d.UpTo(d.t.version)
 	t.runs = list(&d.reader, MaxPartitions, func() run {
 		return run{env.GroupID(d.Uvarint()), int(d.UpTo(MaxPartitions))}
@@ -145,11 +144,8 @@ func (d *decoder) topic() *Topic {
 	if d.Bad {
 		return t
 	}
-	if err := ValidateTopicName(t.Name); err != nil {
-		d.need(false, "%v", err)
-	}
-	d.must(checkFactor(t.Name, t.Factor, t.Unreplicated))
-	d.must(t.checkUnreplicated())
+	d.need(t.FirstFactor > 0, "topic %s: the replication factor is 0", t.Name)
+	d.need(t.FirstFactor == 1 || !t.Unreplicated, "topic %s is unreplicated, and has several replicas", t.Name)
 	next, total := firstGroup, 0
 	for i, r := range t.runs {
 		// Topic.grown joins adjacent runs of groups, so there must be a gap between two runs.
@@ -162,7 +158,7 @@ func (d *decoder) topic() *Topic {
 	return t
 }
 
-// partitions reads the partitions of a topic and stores them. It does not store the topic itself.
+// partitions reads the partitions of a topic and stores them. It completes the fields of t that follow from them.
 func (d *decoder) partitions(t *Topic) {
 	for number, g := range t.numbered {
 		p := d.partition(t, number, g)
@@ -184,9 +180,12 @@ func (d *decoder) partitions(t *Topic) {
 			}
 			d.t.updateHolders(nil, p)
 			d.t.groups.set(d.t.edit, uint64(g), p)
-		} else {
-			d.t.putPartition(nil, p)
+			continue
 		}
+		if number == 0 {
+			t.Factor = len(p.Wish)
+		}
+		d.t.putPartition(nil, p)
 	}
 	d.need(t.left > 0, "topic %s has no partition left", t.Name)
 	d.need(d.t.groups.size <= MaxPartitions, "%d partitions", d.t.groups.size)
@@ -206,7 +205,7 @@ func (d *decoder) partition(t *Topic, number int32, g env.GroupID) *Partition {
 		nodes *[]env.NodeID
 	}{{partitionMoving, &p.Before}, {partitionTried, &p.Tried}, {partitionDropped, &p.Dropped}} {
 		if flags&f.flag != 0 {
-			*f.nodes = d.nodes()
+			*f.nodes = list(&d.reader, MaxNodes, func() env.NodeID { return env.NodeID(d.Uvarint()) })
 			d.need(len(*f.nodes) > 0, "group %d: an empty list", g)
 		}
 	}

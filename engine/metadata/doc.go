@@ -9,6 +9,8 @@
 // it. It returns the next State and an Answer, or an *Error.
 //
 //	command_*.go          the commands: for nodes, topics, moves, producers, users, access rules and quotas
+//	rules.go              judges what a command has changed, before it takes effect
+//	revised.go            the commands that have two versions
 //	node.go, topic.go,    parts of the state
 //	partition.go,
 //	config.go,
@@ -89,6 +91,9 @@
 // does not get all replicas of a new topic. Nodes that are joining, draining or gone get no
 // replicas. All nodes without a rack name form one rack.
 //
+// A partition that is added to a topic gets as many replicas as partition 0, as in Kafka. While that
+// partition moves, its targets count. Kafka counts its old and its new nodes together.
+//
 // Evacuate plans how replicas leave draining and removed nodes. Rebalance plans moves that make the
 // cluster more even. Both return a Reassign command that starts no more moves than a limit allows.
 // When the command is applied, it skips partitions whose targets have changed since the plan was
@@ -130,12 +135,14 @@
 //     can be a target only if it was removed by force.
 //   - The min.insync.replicas in force for a partition (ConfigsOf) is the smaller of the setting and
 //     the number of its replicas, both in Wish and in Before. It rises again when the replicas are back.
+//   - No request of an operator takes a partition further below its topic's min.insync.replicas. One
+//     that is below it, as after a recovery, can still be moved, and its topic can be changed.
 //   - These commands may be repeated, and change nothing the second time: RegisterNode, RemoveNode,
 //     DrainNode, UndrainNode, CreateTopic with a token (a random number that identifies the
 //     command), DeleteTopic with an id, ReportDropped, AlterTopic, Reassign, CancelReassign,
 //     Settled, AlterUser, CreateRules, DeleteRules, AlterQuota, EnableTransactions.
 //   - Every command that DecodeCommand accepts can be applied to every state that Decode accepts.
-//     Both can be encoded again.
+//     Both can be encoded again. Decode accepts every state that commands can reach.
 //
 // # Versions
 //
@@ -186,6 +193,9 @@
 //	21 AlterTopic         as 8, then the same list, and a list of the names of settings that lose
 //	                      their text
 //	22 EnableTransactions no fields
+//	23 AddPartitions      as 9, revised
+//	24 Reassign           as 10, revised
+//	25 CancelReassign     as 11, revised
 //
 // Settings with keys from 7 on need the kinds 14 and 15, because the first release does not know
 // these keys. It would decode and reject a command of kind 5 or 8 with such a key, while later
@@ -231,7 +241,7 @@
 //	list of nodes by id: id, state (1 byte), text address, text rack, disk,
 //	  incarnation
 //	list of topics by id: id, text name, flags (1: deleting, 2: unreplicated, 4: token
-//	  follows, 8: consumer groups), index of creation, factor, list of settings by key,
+//	  follows, 8: consumer groups), index of creation, first factor, list of settings by key,
 //	  index of their last change, list of runs (first group, partitions), then each
 //	  partition
 //	in version 2, list of sections by key: key, length in bytes, content
@@ -266,6 +276,4 @@
 //     that disk counts as new.
 //   - Rebalance moves one replica at a time. It does not find improvements that need two replicas
 //     to change places between racks.
-//   - A topic that grows keeps the replication factor it was created with, even if its partitions
-//     were reassigned to more or fewer nodes.
 package metadata

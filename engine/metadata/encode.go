@@ -79,7 +79,7 @@ func (s *State) appendTopic(dst []byte, t *Topic) []byte {
 	} else {
 		dst = append(dst, flags)
 	}
-	dst = binary.AppendUvarint(binary.AppendUvarint(dst, t.Created), uint64(t.Factor))
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, t.Created), uint64(t.FirstFactor))
 	dst = appendSettings(dst, t.Configs.List())
 	dst = binary.AppendUvarint(dst, t.ConfigVersion)
 	dst = binary.AppendUvarint(dst, uint64(len(t.runs)))

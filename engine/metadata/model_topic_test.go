@@ -53,6 +53,23 @@ func validSettings(list []metadata.Setting) bool {
 // have.
 func (t *mTopic) compacted() bool { return t.configs[metadata.CleanupPolicy] >= 2 }
 
+// factorNow returns the number of replicas that a new partition should get.
+func (t *mTopic) factorNow() int {
+	if t.deleting {
+		return 0
+	}
+	return len(t.parts[0].target)
+}
+
+// inForce returns the topic's min.insync.replicas, as far as the partition has the replicas for it.
+func (t *mTopic) inForce(p *mPart) int {
+	least := min(int(t.configs[metadata.MinISR]), len(p.target))
+	if p.before != nil {
+		return min(least, len(p.before))
+	}
+	return least
+}
+
 // taken reports whether the name of this topic is taken, so that no new topic may have it. A topic
 // that is being deleted keeps its name while one of its partitions may still be served. A partition
 // may be served while the nodes that have not dropped it could be a quorum.
@@ -104,20 +121,20 @@ func (m *model) create(index uint64, c metadata.CreateTopic, after *metadata.Sta
 	}
 	m.nextTopic++
 	m.topics[t.id] = t
-	m.extend(index, t, partitions, c.Placement, after)
+	m.extend(index, t, partitions, factor, c.Placement, after)
 	return 0
 }
 
 // extend adds partitions to a topic. If the command names no nodes for them, extend copies the
 // nodes that the state under test has chosen.
-func (m *model) extend(index uint64, t *mTopic, count int, placement [][]env.NodeID, after *metadata.State) {
+func (m *model) extend(index uint64, t *mTopic, count, factor int, placement [][]env.NodeID, after *metadata.State) {
 	for i := range count {
 		p := &mPart{group: m.nextGroup, targetVersion: index}
 		if placement != nil {
 			p.target = placement[i]
 		} else {
 			p.target = after.Partition(env.GroupID(p.group)).Wish
-			if len(p.target) != t.factor || !m.fit(p.target, nil) {
+			if len(p.target) != factor || !m.fit(p.target, nil) {
 				panic(fmt.Sprintf("placed on %v", p.target))
 			}
 		}
@@ -189,7 +206,8 @@ func (m *model) alter(index uint64, c metadata.AlterTopic) int16 {
 		delete(next, k)
 	}
 	for _, p := range t.parts {
-		if v := next[metadata.MinISR]; v > int64(len(p.target)) || p.before != nil && v > int64(len(p.before)) {
+		v := next[metadata.MinISR]
+		if v > t.configs[metadata.MinISR] && (v > int64(len(p.target)) || p.before != nil && v > int64(len(p.before))) {
 			return metadata.InvalidConfig
 		}
 	}
@@ -207,32 +225,38 @@ func (m *model) grow(index uint64, c metadata.AddPartitions, after *metadata.Sta
 	if t == nil {
 		return metadata.UnknownTopicOrPartition
 	}
-	more := int(c.Total) - len(t.parts)
+	more, factor := int(c.Total)-len(t.parts), t.factor
+	if c.Revised {
+		factor = t.factorNow()
+	}
 	switch {
 	case more < 1:
 		return metadata.InvalidPartitions
-	case c.Placement == nil && t.factor > len(m.active()):
+	case c.Placement == nil && factor > len(m.active()):
 		return metadata.InvalidReplicationFactor
 	case c.Placement != nil && len(c.Placement) != more:
 		return metadata.InvalidReplicaAssignment
 	}
 	for _, nodes := range c.Placement {
-		if len(nodes) != t.factor || !m.fit(nodes, nil) {
+		if len(nodes) != factor || !m.fit(nodes, nil) {
 			return metadata.InvalidReplicaAssignment
 		}
 	}
-	m.extend(index, t, more, c.Placement, after)
+	if c.Revised && t.configs[metadata.MinISR] > int64(factor) {
+		return metadata.InvalidReplicationFactor
+	}
+	m.extend(index, t, more, factor, c.Placement, after)
 	return 0
 }
 
-func (m *model) movable(g env.GroupID, nodes []env.NodeID) (p *mPart, code int16) {
+func (m *model) movable(g env.GroupID, nodes []env.NodeID, revised bool) (p *mPart, code int16) {
 	t, p := m.part(g)
 	switch {
 	case t == nil || t.deleting:
 		return nil, metadata.UnknownTopicOrPartition
 	case nodes == nil:
 		return p, 0
-	case t.alone && !slices.Equal(nodes, p.target), len(nodes) > 9, int64(len(nodes)) < t.configs[metadata.MinISR],
+	case t.alone && !slices.Equal(nodes, p.target), len(nodes) > 9, !revised && int64(len(nodes)) < t.configs[metadata.MinISR],
 		!m.fit(nodes, slices.Concat(p.target, p.before)):
 		return nil, metadata.InvalidReplicaAssignment
 	}
@@ -264,23 +288,28 @@ func (m *model) reassign(index uint64, c metadata.Reassign) int16 {
 		return metadata.InvalidRequest
 	}
 	var todo []func()
-	seen := map[env.GroupID]bool{}
+	seen, weakens := map[env.GroupID]bool{}, false
 	for _, mv := range c.Moves {
 		if seen[mv.Group] {
 			return metadata.InvalidRequest
 		}
 		seen[mv.Group] = true
-		p, code := m.movable(mv.Group, nil)
+		p, code := m.movable(mv.Group, nil, c.Revised)
 		if mv.Replaces != 0 && (code != 0 || p.targetVersion != mv.Replaces) {
 			continue
 		}
 		if code == 0 && len(mv.Nodes) == 0 {
 			return metadata.InvalidReplicaAssignment
 		}
-		if p, code = m.movable(mv.Group, mv.Nodes); code != 0 {
+		if p, code = m.movable(mv.Group, mv.Nodes, c.Revised); code != 0 {
 			return code
 		}
+		t, _ := m.part(mv.Group)
+		weakens = weakens || len(mv.Nodes) < t.inForce(p)
 		todo = append(todo, func() { p.retarget(mv.Nodes, index) })
+	}
+	if weakens {
+		return metadata.InvalidReplicaAssignment
 	}
 	for _, f := range todo {
 		f()
@@ -291,14 +320,14 @@ func (m *model) reassign(index uint64, c metadata.Reassign) int16 {
 func (m *model) cancel(index uint64, c metadata.CancelReassign) int16 {
 	var todo []func()
 	for _, g := range c.Groups {
-		p, code := m.movable(g, nil)
+		p, code := m.movable(g, nil, c.Revised)
 		if code != 0 {
 			return code
 		}
 		if p.before == nil {
 			continue
 		}
-		if _, code := m.movable(g, p.before); code != 0 {
+		if _, code := m.movable(g, p.before, c.Revised); code != 0 {
 			return code
 		}
 		todo = append(todo, func() { p.retarget(p.before, index) })

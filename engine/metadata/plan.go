@@ -149,8 +149,8 @@ func (s *State) NeededForMoves(node env.NodeID) *Error {
 // Grows reports whether a command gives a partition more replicas than it has now.
 func (s *State) Grows(c Command) bool { return len(s.growing(c)) > 0 }
 
-// growing returns those moves of a Reassign or CancelReassign that give a partition more replicas.
-func (s *State) growing(c Command) (moves []Move) {
+// movesOf returns the moves of a Reassign or CancelReassign in a new slice.
+func (s *State) movesOf(c Command) (moves []Move) {
 	switch c := c.(type) {
 	case Reassign:
 		moves = slices.Clone(c.Moves)
@@ -161,7 +161,12 @@ func (s *State) growing(c Command) (moves []Move) {
 			}
 		}
 	}
-	return slices.DeleteFunc(moves, func(m Move) bool {
+	return moves
+}
+
+// growing returns those moves of a Reassign or CancelReassign that give a partition more replicas.
+func (s *State) growing(c Command) []Move {
+	return slices.DeleteFunc(s.movesOf(c), func(m Move) bool {
 		p := s.Partition(m.Group)
 		return p == nil || len(m.Nodes) <= len(p.Wish)
 	})

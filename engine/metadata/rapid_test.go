@@ -362,7 +362,7 @@ func TestStateEqualsModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRun(t)
 		for range rapid.IntRange(10, 60).Draw(t, "steps") {
-			c := drawCommand(t, r.one.State())
+			c := metadata.WithVersion(drawCommand(t, r.one.State()), rapid.Bool().Draw(t, "revised"))
 			before := r.one.State()
 			r.step(c)
 			if r.one.State() != before && idempotent(c) && rapid.IntRange(0, 3).Draw(t, "repeat") == 0 {

@@ -18,8 +18,11 @@ type Topic struct {
 	Deleting bool
 	Created  uint64 // index of the entry that created it
 	Token    uint64 // token of the command that created it, or 0
-	// Factor is the replication factor of new partitions.
-	Factor       int
+	// Factor is the number of target replicas of partition 0, which new partitions get, too. Other partitions may have
+	// been reassigned to another number. It is not stored, and is 0 once the topic is being deleted.
+	Factor int
+	// FirstFactor is the replication factor with which the topic was created.
+	FirstFactor  int
 	Unreplicated bool // its partitions are logs without raft, see package direct
 	Groups       bool // its partitions store consumer groups, see package groups
 	// Configs has the values that this topic sets itself. State.ConfigsOf also includes the
@@ -57,6 +60,9 @@ func (t *Topic) Partitions() (count int) {
 	}
 	return count
 }
+
+// minISR returns the topic's own min.insync.replicas, or 0 if it has none.
+func (t *Topic) minISR() int { return int(t.Configs.values[MinISR]) }
 
 // Group returns the group of the partition with the given number, or 0 if there is no such
 // partition.

@@ -13,6 +13,10 @@ type transaction struct {
 	edit    *edit
 	index   uint64
 	changed bool
+	touched []env.GroupID // the partitions whose replicas or settings were changed
+	// unjudged exempts the command from judge. It is for versions of commands that were accepted without it, and for
+	// commands that record what has happened already.
+	unjudged bool
 }
 
 // Do applies a command from the entry at the given index, which must be larger than s.Version(). It
@@ -25,6 +29,9 @@ func (s *State) Do(index uint64, c Command) (*State, Answer, error) {
 	}
 	t := &transaction{State: *s, edit: new(edit), index: index}
 	answer, bad := c.apply(t)
+	if bad == nil && !t.unjudged {
+		bad = t.judge(s)
+	}
 	if bad != nil {
 		return s, nil, bad
 	}
@@ -62,6 +69,11 @@ func (t *transaction) putNode(n Node) {
 // putTopic stores a topic. The index of names stays as it is.
 func (t *transaction) putTopic(topic *Topic) {
 	t.changed = true
+	if was := t.TopicByID(topic.ID); was != nil && was.Configs != topic.Configs {
+		for _, g := range topic.numbered {
+			t.touched = append(t.touched, g)
+		}
+	}
 	t.topics.set(t.edit, uint64(topic.ID), topic)
 }
 
@@ -92,7 +104,12 @@ func (t *transaction) nameTopic(topic *Topic, named bool) {
 // of the nodes must not count the partitions of a deleted topic, and the index `moving` must not
 // contain them.
 func (t *transaction) putPartition(was, p *Partition) {
-	t.changed = true
+	t.changed, t.touched = true, append(t.touched, p.Group)
+	if topic := t.TopicByID(p.Topic); p.Number == 0 && topic.Factor != len(p.Wish) {
+		next := *topic
+		next.Factor = len(p.Wish)
+		t.putTopic(&next)
+	}
 	t.count(was, -1)
 	t.count(p, +1)
 	t.updateHolders(was, p)

@@ -44,6 +44,7 @@ func (t *tracker) learn(s *metadata.State) {
 		c.Groups = append(c.Groups, g)
 		if p := s.Partition(id); p != nil {
 			t.describe(g, s, p)
+			c.judge.Placement.JudgeAdded(s, p)
 			// The administrator may have chosen the nodes of its topics, perhaps in one of several requests.
 			if topic := s.TopicByID(p.Topic); !c.admin.Placed(&g.Part) && !strings.HasPrefix(topic.Name, clients.AdminTopics) && int(p.Number) == topic.Partitions()-1 && topic.Group(0) >= first { // all partitions are new
 				c.judge.Placement.JudgePlacement(s, topic)

@@ -315,7 +315,7 @@ func (a *Administrator) growTopics(next func()) {
 			} else if same && answer.ErrorCode == invalidPartitions {
 				return
 			}
-			o = a.outcomeOf("new partitions of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
+			o = a.outcomeOfNew("new partitions of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
 		}
 		if !request.ValidateOnly {
 			a.change(topicName(topic), strconv.Itoa(count), o)

@@ -95,7 +95,7 @@ func (c *Placement) JudgeSpread(s *metadata.State, t *metadata.Topic) {
 	problem := at.uneven()
 	if problem != "" {
 		problem = fmt.Sprintf("topic %s with %d partitions: %s", t.Name, t.Partitions(), problem)
-	} else if t.Partitions() == 1 && t.Factor >= len(at.nodes) {
+	} else if t.Partitions() == 1 && t.FirstFactor >= len(at.nodes) {
 		return // the controller had no choice
 	}
 	c.found.Rule(oraclePlacement, problem)

@@ -11,12 +11,32 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
-// oracleFactor is the oracle that checks how many replicas a topic gets if its creator does not
-// choose a number.
+// oracleFactor is the oracle that checks how many replicas new partitions get.
 var oracleFactor = runs.Declare(runs.Managed, checker.Oracle{
-	Name: "replication-factor", About: "a topic gets the default number of replicas if its creator does not choose one",
-	Meaning: "A topic got another number of replicas than the default, although its creator chose none.",
+	Name: "replication-factor",
+	About: "a topic gets the default number of replicas if its creator does not choose one, " +
+		"and partitions that are added later get as many as partition 0 has then",
+	Meaning: "A topic got another number of replicas than the default, although its creator chose none, " +
+		"or an added partition got another number than partition 0.",
 })
+
+// JudgeAdded checks the number of replicas of a partition that the simulator sees for the first time. The state shows
+// what partition 0 had when p was added only if neither has got other targets since.
+func (c *Placement) JudgeAdded(s *metadata.State, p *metadata.Partition) {
+	t := s.TopicByID(p.Topic)
+	first := s.Partition(t.Group(0))
+	unmoved := !p.Moving() &&
+		slices.EqualFunc(p.Genesis, p.Wish, func(o metadata.Origin, n env.NodeID) bool { return o.Node == n })
+	if first == nil || p.Number == 0 || !unmoved || first.WishVersion >= p.WishVersion {
+		return
+	}
+	problem := ""
+	if len(p.Wish) != len(first.Wish) {
+		problem = fmt.Sprintf("%s/%d was added with %d replicas, but partition 0 has %d",
+			t.Name, p.Number, len(p.Wish), len(first.Wish))
+	}
+	c.found.Rule(oracleFactor, problem)
+}
 
 // JudgeFactor checks the replication factor of a new topic whose creator did not choose one. The
 // parameter `asked` is the default at the time of the request. The factor of the topic must be equal to
@@ -29,14 +49,14 @@ func (c *Placement) JudgeFactor(t *metadata.Topic, asked int, nodeHasLeft bool) 
 			staying++
 		}
 	}
-	usual := t.Factor == asked || t.Factor == now
-	possible := t.Factor >= min(asked, staying) && t.Factor <= metadata.UsualFactor
+	usual := t.FirstFactor == asked || t.FirstFactor == now
+	possible := t.FirstFactor >= min(asked, staying) && t.FirstFactor <= metadata.UsualFactor
 	if asked == 0 || c.found.Excuses(oracleFactor, nodeLeaves, !usual && possible && (now == 0 || nodeHasLeft)) {
 		return
 	}
 	c.found.Count(oracleFactor, 1)
 	if !usual {
-		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.Factor, cmp.Or(now, asked)))
+		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.FirstFactor, cmp.Or(now, asked)))
 	}
 }
 
