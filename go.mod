@@ -16,8 +16,8 @@ ignore (
 	./test/lockstep
 	./test/plain
 	./test/platforms
+	./test/previous
 	./test/realbugs
-	./test/released
 	./test/rivals
 	./test/simspeed
 	./test/tutorial

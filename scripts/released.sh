@@ -5,9 +5,8 @@
 #   scripts/released.sh           the newest release; prints out/released/COMMIT
 #   scripts/released.sh 1e04403   an earlier release; CHANGELOG.md has their commits
 #
-# scripts/promises.sh compares today's version with the newest release. The tests of
-# upgrades in cmd/adapter also use the earlier ones. Whoever makes a release writes its
-# commit here.
+# test/previous uses the newest release. The tests of upgrades in cmd/adapter also use the
+# earlier ones. Whoever makes a release writes its commit here.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

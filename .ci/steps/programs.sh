@@ -22,8 +22,6 @@ step_whole() {
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     go_test -count=1 -v -run TestReadmeStory ./test/tutorial # the lost write of etcd
     finds examples/nats/default-sync.yaml 'an acknowledged message stays in the stream'
-  else
-    GOGC=400 scripts/promises.sh clusters # with --long, step promises runs them
   fi
   all_reached
 }

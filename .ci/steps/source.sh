@@ -78,12 +78,10 @@ step_lint() {
   done
 }
 
-# What the newest release offered is there. This needs a clone with the whole history. Without --long, the release's
-# cluster files are left to step whole.
+# What follows the user docs of the previous release works with today's code. This needs a clone with the whole history.
 step_promises() {
-  local parts=(api packages flags keys schedules)
-  [ -z "${LOCKSTEP_LONG:-}" ] || parts=()
-  GOGC=400 scripts/promises.sh "${parts[@]}"
+  go_test -count=1 -v -run TestPreviousRelease ./test/previous
+  all_reached
 }
 
 # The race detector runs where there are goroutines. TestPurity forbids them in the engine, which runs under the

@@ -42,7 +42,7 @@ var steps = []step{
 	},
 	{
 		name: "whole",
-		own:  []string{"examples/bbolt/", "scripts/promises.sh", "scripts/released.sh", "scripts/corrected.txt", "test/released/testdata/", "go.mod"},
+		own:  []string{"examples/bbolt/", "go.mod"},
 		code: slices.Concat(belowPrograms, []string{"internal/sim/programs/", "simtest/workloads/", "cmd/sim/", "sim/cli/", "sim/explore/"}),
 	},
 	{

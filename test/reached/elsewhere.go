@@ -38,6 +38,7 @@ var elsewhere = []exception{
 	{dir: "test/deploy", names: "TestSweepOfPrograms.*|TestInstallFromAClone", step: "deploy", long: true},
 	{dir: "test/deploy", names: ".*", step: "deploy"},
 	{dir: "test/differential", names: ".*OfApacheKafka", step: "differential"},
+	{dir: "test/previous", names: "TestPreviousRelease", step: "promises"},
 	{dir: "test/rivals", names: "TestCommandsOfThePage", step: "performance"},
 	{dir: "test/tutorial", names: "TestComposePage", step: "suites"},
 	{dir: "test/tutorial", names: "TestPostgresTutorial", step: "any-program"},

@@ -37,7 +37,7 @@ const floors = `
 	14: sim/explore
 	15: sim/cli
 	16: simtest
-	17: internal/sim/programs/workloads/compile cmd/... examples/... files/... scripts test/...
+	17: internal/sim/programs/workloads/compile cmd/... examples/... files/... test/...
 
 	# The engine never learns that a simulator exists, nor does the real world.
 	engine/...  !> sim/... netmodel diskmodel checker scenarios

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"bytes"
 	"go/ast"
 	"go/doc"
 	"go/parser"
@@ -12,14 +13,15 @@ import (
 	"testing"
 )
 
-// TestPackagesHaveExamples checks that each package in docs/reference/packages.md has an example for the whole package,
-// which runs and compares its output.
+// TestPackagesHaveExamples checks that each package in the first table of docs/reference/packages.md has an example for
+// the whole package, which runs and compares its output.
 func TestPackagesHaveExamples(t *testing.T) {
 	t.Chdir(repository)
 	page, err := os.ReadFile("docs/reference/packages.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+	page, _, _ = bytes.Cut(page, []byte("\n## "))
 	rows := regexp.MustCompile("(?m)^\\| \\[`lockstep/?([a-z/]*)`\\]").FindAllSubmatch(page, -1)
 	if len(rows) < 2 {
 		t.Fatalf("the table has %d packages", len(rows))
