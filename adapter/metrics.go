@@ -95,7 +95,7 @@ func (m *metrics) describePartitions(desc func(name, help string, labels ...stri
 	m.epoch = desc("partition_leader_epoch", "Leader epoch (raft term) known to this node.", partition...)
 	m.isr = desc("partition_in_sync_replicas", "Number of in-sync replicas known to this node.", partition...)
 	m.minISR = desc("partition_min_in_sync_replicas", "In-sync replicas on which a record must be durable before it is acknowledged.", partition...)
-	m.replicas = desc("partition_replicas", "Replicas of the partition.", partition...)
+	m.replicas = desc("partition_replicas", "Replicas of the partition, except those that are leaving.", partition...)
 	m.highWatermark = desc("partition_high_watermark", "Offset after the last record that is committed and applied on this node.", partition...)
 	m.logStart = desc("partition_log_start_offset", "Offset of the first record that this node keeps.", partition...)
 	m.applied = desc("partition_applied_index", "Raft index up to which this node has applied entries.", partition...)
@@ -139,7 +139,9 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 		m.collectDifferences(out, s.Metadata.Partitions)
 		node := uint64(s.Metadata.Node)
 		for i := range s.Metadata.Partitions {
-			p := partitionStatus(&s.Metadata.Partitions[i])
+			one := s.Metadata.Partitions[i]
+			one.Replicas = one.Targets() // otherwise a move would look like replicas that are out of sync
+			p := partitionStatus(&one)
 			m.collectPartition(out, node, &p)
 		}
 	}

@@ -189,7 +189,8 @@ type PartitionStatus struct {
 	Err           Code
 	Leader        env.NodeID // 0 if no leader is known
 	LeaderEpoch   int32
-	Replicas      []env.NodeID
+	Replicas      []env.NodeID // the preferred leader first; during a move, the new replicas and then Leaving
+	Leaving       []env.NodeID // the replicas that a move is going to remove
 	ISR           []env.NodeID
 	MinISR        int
 	HighWatermark int64  // -1 if this node has no replica

@@ -91,7 +91,7 @@ func (m *managed) describe(r *MetadataResponse, topics []string) {
 	add := func(t *metadata.Topic) {
 		for p := range s.Partitions(t) {
 			status := m.n.status(specOf(s, p))
-			status.Replicas = slices.Clone(p.Wish)
+			status.Replicas, status.Leaving = p.Replicas(), p.Leaving()
 			r.Partitions = append(r.Partitions, status)
 		}
 	}
@@ -108,6 +108,9 @@ func (m *managed) describe(r *MetadataResponse, topics []string) {
 		}
 	}
 }
+
+// Targets returns the replicas that the partition has once its move has ended.
+func (p *PartitionStatus) Targets() []env.NodeID { return p.Replicas[:len(p.Replicas)-len(p.Leaving)] }
 
 func (n *Node) status(spec *Partition) PartitionStatus {
 	s := PartitionStatus{

@@ -21,7 +21,8 @@ const guessFor = time.Second
 func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 	// franz-go's producer follows a refusal only to a newer epoch, so any other guess would hold it up for as long as
 	// that leader stays. If that leader is down, a group of three has no majority without this node.
-	if own := n.byGroup[p.Group]; own != nil && own.replica != nil && len(p.Replicas) <= 3 && n.peers.HasKafkaPorts() {
+	own := n.byGroup[p.Group]
+	if own != nil && own.replica != nil && len(p.Targets()) <= 3 && n.peers.HasKafkaPorts() {
 		now := n.env.Clock.Monotonic()
 		last := own.replica.LeaderOfTerm()
 		if last != 0 && n.peers.MayServeUnheard(last, now) && !n.peers.ClosedItsPortUnheard(last, now) {
@@ -29,7 +30,7 @@ func (n *Node) LeaderForClients(p *PartitionStatus) env.NodeID {
 		}
 	}
 	// A last leader that is still heard either leads, or refuses clients with a newer epoch. So this suits any group.
-	if own := n.byGroup[p.Group]; own != nil && own.replica != nil {
+	if own != nil && own.replica != nil {
 		if last := own.replica.LeaderOfTerm(); slices.Contains(p.Replicas, last) && n.mayLeadSilently(last) {
 			return last
 		}
@@ -67,7 +68,7 @@ func (n *Node) coordinatorOrGuess(p *PartitionStatus) env.NodeID {
 		return last
 	}
 	now := n.env.Clock.Monotonic()
-	nodes := []env.NodeID{last} // during a move, it need not be among p.Replicas
+	nodes := []env.NodeID{last} // just after a move, it need not be among p.Replicas
 	for _, node := range p.Replicas {
 		if node != last && n.peers.MayServeUnheard(node, now) {
 			nodes = append(nodes, node)

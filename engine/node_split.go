@@ -39,15 +39,15 @@ func (n *Node) reviewSplit(now time.Duration) {
 	}
 }
 
-// splitOffMajority returns the replicas of a partition that may be on the smaller side, or nil unless they are most of
-// them.
+// splitOffMajority returns the target replicas of a partition that may be on the smaller side, or nil unless they are
+// most of them.
 func (n *Node) splitOffMajority(p *PartitionStatus, now time.Duration) (away []env.NodeID) {
-	for _, node := range p.Replicas {
+	for _, node := range p.Targets() {
 		if n.peers.MayBeSplitOff(node, now) {
 			away = append(away, node)
 		}
 	}
-	if 2*len(away) <= len(p.Replicas) {
+	if 2*len(away) <= len(p.Targets()) {
 		return nil
 	}
 	return away
@@ -67,7 +67,7 @@ func (n *Node) guessSplitOff(p *PartitionStatus, now time.Duration) env.NodeID {
 	case slices.Contains(away, last):
 		return last // see LeaderForClients
 	case p.Leader != 0 && n.isMoving(p.Group):
-		return 0 // p.Replicas has the targets of the move, and the voters may still be here
+		return 0 // the targets of the move are away, but the voters may still be here
 	}
 	return inTurn(away, now)
 }

@@ -114,7 +114,7 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 		r.guessed = r.guessed || guessed
 		one := kmsg.NewMetadataResponseTopicPartition()
 		one.Partition, one.Leader, one.LeaderEpoch = p.Partition, -1, p.LeaderEpoch
-		one.Replicas, one.ISR = numbers(p.Replicas), numbers(p.ISR)
+		one.Replicas, one.ISR = listed(p, leader)
 		if up {
 			one.Leader = int32(leader)
 			if guessed && p.State != "" && s.omitsEpoch(r) {
@@ -133,6 +133,17 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 	}
 	slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
 	return t
+}
+
+// listed returns the replicas and the in-sync replicas of a partition. The replicas are from this node's metadata and
+// the rest is from the partition's group, so at the ends of a move one of them is behind. Clients rely on Kafka's rule
+// that the leader and the in-sync replicas are replicas.
+func listed(p *engine.PartitionStatus, leader env.NodeID) (replicas, inSync []int32) {
+	replicas = numbers(p.Replicas)
+	if leader != 0 && !slices.Contains(p.Replicas, leader) {
+		replicas = append(replicas, int32(leader))
+	}
+	return replicas, slices.DeleteFunc(numbers(p.ISR), func(id int32) bool { return !slices.Contains(replicas, id) })
 }
 
 // controller returns the node to which clients should send administrative requests. This is the

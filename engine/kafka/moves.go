@@ -139,10 +139,8 @@ func moving(state *metadata.State, wanted selection) (out []kmsg.ListPartitionRe
 		}
 		one := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
 		one.Partition = p.Number
-		one.AddingReplicas, one.RemovingReplicas = numbers(without(p.Wish, p.Before)), numbers(without(p.Before, p.Wish))
-		// Replicas contains the target replicas, and the replicas that will be removed. Clients
-		// compute the target replicas by subtracting RemovingReplicas.
-		one.Replicas = slices.Concat(numbers(p.Wish), one.RemovingReplicas)
+		one.AddingReplicas, one.RemovingReplicas = numbers(without(p.Wish, p.Before)), numbers(p.Leaving())
+		one.Replicas = numbers(p.Replicas()) // clients get the targets by subtracting RemovingReplicas
 		out[i].Partitions = append(out[i].Partitions, one)
 	}
 	return out

@@ -55,6 +55,17 @@ func (p *Partition) Holders() []env.NodeID {
 	return slices.DeleteFunc(list, func(n env.NodeID) bool { return slices.Contains(p.Dropped, n) })
 }
 
+// Leaving returns the nodes that may have a replica but are no targets, in ascending order.
+func (p *Partition) Leaving() []env.NodeID {
+	if !p.Moving() {
+		return nil
+	}
+	return slices.DeleteFunc(p.Holders(), func(n env.NodeID) bool { return slices.Contains(p.Wish, n) })
+}
+
+// Replicas returns the replicas as clients see them: the targets, and then those that are leaving (KIP-455).
+func (p *Partition) Replicas() []env.NodeID { return slices.Concat(p.Wish, p.Leaving()) }
+
 // alive is used if the topic of the partition is being deleted. It reports whether nodes that have
 // not deleted their replicas may still serve the partition. This is possible if there are two or
 // more such nodes, because they could be a quorum. A single node can be a quorum only if the

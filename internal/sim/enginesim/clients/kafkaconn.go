@@ -251,6 +251,9 @@ func (n *kafkaConn) Metadata(node env.NodeID, topics []string, done func(engine.
 		if number, twice := listedTwice(m); twice {
 			n.garbled(node, request, fmt.Errorf("partition %d of a topic is listed twice", number))
 		}
+		if err := outsideReplicas(m); err != nil {
+			n.garbled(node, request, err)
+		}
 		done(n.described(m), nil)
 	}, func(err error) { done(engine.MetadataResponse{}, err) })
 }
@@ -268,6 +271,20 @@ func listedTwice(m *kmsg.MetadataResponse) (partition int32, twice bool) {
 		}
 	}
 	return 0, false
+}
+
+// outsideReplicas returns an error if a leader or an in-sync replica is not among the replicas of its partition.
+func outsideReplicas(m *kmsg.MetadataResponse) error {
+	for i := range m.Topics {
+		for _, p := range m.Topics[i].Partitions {
+			outside := func(node int32) bool { return node > 0 && !slices.Contains(p.Replicas, node) }
+			if outside(p.Leader) || slices.ContainsFunc(p.ISR, outside) {
+				return fmt.Errorf("partition %d has the replicas %v, but the leader %d and the in-sync replicas %v",
+					p.Partition, p.Replicas, p.Leader, p.ISR)
+			}
+		}
+	}
+	return nil
 }
 
 // described converts a metadata response. If the response has no address for a leader, the leader
