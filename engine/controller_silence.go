@@ -46,13 +46,9 @@ func (m *managed) placed(c metadata.Command) metadata.Command {
 // withFactor chooses the number of replicas of a new topic if the command does not name it.
 func (m *managed) withFactor(c metadata.CreateTopic) metadata.CreateTopic {
 	if c.Factor == 0 && len(c.Placement) == 0 {
-		nodes := m.current().Capacity(m.firstNodes())
-		if c.Groups { // no group would work until the drain ends, and this topic grows by itself
-			nodes.Draining = nil
-		}
 		c.Factor = 1
 		if !c.Unreplicated {
-			c.Factor = int32(nodes.Factor())
+			c.Factor = int32(m.current().Capacity(m.firstNodes()).Factor())
 		}
 	}
 	return c

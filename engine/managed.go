@@ -81,6 +81,8 @@ type managed struct {
 	unsettled      bool   // moves were waiting or under way when the last plan was made
 
 	growFrom time.Duration // GroupTopic gets no further replicas before this time
+	// groupsRefused is the text with which the controller has last refused to create GroupTopic.
+	groupsRefused string
 }
 
 func newManaged(n *Node) *managed {

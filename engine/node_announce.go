@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"time"
+
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
@@ -75,10 +77,9 @@ func (n *Node) announce(to env.NodeID) {
 	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})
 }
 
-// EveryNodeKnows reports whether every node of the cluster has announced a feature, so that
-// messages and commands may use it. A node whose announcement has not arrived yet counts as not
-// having the feature. A node that is only listed in the configuration, and has never taken part in
-// the cluster, is ignored.
+// EveryNodeKnows reports whether every node of the cluster has a feature, so that messages and commands may use it.
+// A node whose announcement has not arrived counts as not having the feature, with two exceptions. A node that has
+// never taken part in the cluster is ignored, and one that stays away has at least the previous release.
 func (n *Node) EveryNodeKnows(f announce.Feature) bool { return n.without(f) == nil && n.Ready() }
 
 // without returns the nodes that have not announced a feature.
@@ -86,11 +87,34 @@ func (n *Node) without(f announce.Feature) (nodes []env.NodeID) {
 	for _, other := range n.nodes() {
 		switch {
 		case other.ID == n.cfg.Node, !n.peers.WasHeard(other.ID) && !n.takesPart(other.ID):
-		case !n.peers.Knows(other.ID, f):
+		case !n.peers.Knows(other.ID, f) && !n.presumes(other.ID, f):
 			nodes = append(nodes, other.ID)
 		}
 	}
 	return nodes
+}
+
+// presumes reports whether a feature may be used without the announcement of a node that stays away.
+func (n *Node) presumes(id env.NodeID, f announce.Feature) bool {
+	switch m := n.managed; {
+	case f == announce.Notes: // the caller needs the announcement itself
+		return false
+	case n.peers.Note(id) != nil || !n.staysAway(id, n.env.Clock.Monotonic()):
+		return false
+	case f <= announce.LastReleased:
+		return true
+	case m == nil || m.state == nil || m.caughtUp != m.home.opens: // an old copy of the metadata may lack the node
+		return false
+	default:
+		_, registered := m.state.Node(id)
+		return !registered
+	}
+}
+
+// staysAway reports whether a node has been silent for longer than one that is just starting. The silence of a node
+// that was never heard counts from the start of this one.
+func (n *Node) staysAway(id env.NodeID, now time.Duration) bool {
+	return now-max(n.wallTime.began, n.peers.HeardAt(id)) >= muteAfter
 }
 
 // StateVersion returns the newest version of the rules of a user's state machine that all nodes know (see

@@ -256,36 +256,3 @@ func (n *Node) findGroup(group string) (*partition, Code) {
 	}
 	return nil, NotLeaderOrFollower
 }
-
-// FindCoordinator finds the node that coordinates a group. It creates GroupTopic if the topic does
-// not exist yet. The function `done` gets 0 if the coordinator is not known in time, and the client
-// then asks again. It also gets 0 if there can be no coordinator, for example in a static cluster.
-func (n *Node) FindCoordinator(group string, timeout time.Duration, done func(env.NodeID)) {
-	n.findCoordinator(n.groupPartition(group), timeout, done)
-}
-
-func (n *Node) findCoordinator(number int32, timeout time.Duration, done func(env.NodeID)) {
-	if spec := n.lookUp(GroupTopic, number); spec != nil && !spec.Groups {
-		done(0) // the topic is from an earlier release, and stores records instead of groups
-		return
-	}
-	coordinator := func(m *MetadataResponse) env.NodeID {
-		for i := range m.Partitions {
-			if p := &m.Partitions[i]; p.Partition == number {
-				return n.coordinatorOrGuess(p)
-			}
-		}
-		return 0
-	}
-	n.AskMetadata([]string{GroupTopic}, timeout, func(m MetadataResponse) {
-		if len(m.Partitions) != 1 || m.Partitions[0].Err != UnknownTopicOrPartition || n.managed == nil {
-			done(coordinator(&m))
-			return
-		}
-		create := metadata.CreateTopic{Name: GroupTopic, Partitions: groupPartitions, Groups: true}
-		n.AskController(create, timeout, func(AdminResponse) {
-			m := n.Metadata([]string{GroupTopic})
-			done(coordinator(&m))
-		})
-	})
-}

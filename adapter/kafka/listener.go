@@ -125,6 +125,7 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 		s.ports = []*port{{Port: Port{TLS: cfg.TLS}}}
 	}
 	s.server.AutoCreateTopics, s.server.Missing = cfg.AutoCreateTopics, (&missingTopics{log: cfg.Log, now: loop.Monotonic}).add
+	s.server.NoCoordinator = (&missingCoordinators{log: cfg.Log, now: loop.Monotonic}).add
 	if cfg.Meter != nil {
 		s.server.Meter = cfg.Meter
 	}

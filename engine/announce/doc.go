@@ -23,7 +23,8 @@
 //  3. Before you send the message or propose the command, call engine.Node.EveryNodeKnows. As long as
 //     it returns false, do what the release does. It returns false until every node has sent its
 //     announcement to this one. An announcement is forgotten when its node restarts, because the node
-//     may return with an older program. Nodes that have never started do not count.
+//     may return with an older program. Nodes that have never started do not count. After the release,
+//     raise LastReleased: a node that is down then no longer holds up the feature.
 //  4. Use the feature in newFeatures (cmd/adapter/released_features_test.go), where it has to wait for
 //     the last node, and then to work. This replaces the nodes of a released cluster one by one:
 //     LOCKSTEP_E2E=1 go test ./cmd/adapter -run 'Upgrade|ReleasedNode'

@@ -71,6 +71,10 @@ const (
 	featureCount
 )
 
+// LastReleased is the newest feature of the previous release. Every node has it and those before it, because nodes are
+// upgraded from one release to the next.
+const LastReleased = Links
+
 // Exact means that the program reads the exact encoding of a user's state, and time zones in commands and results
 // (package internal/stable). No release has only one of Exact and Waits, so they have one number.
 const Exact = Waits

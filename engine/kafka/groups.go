@@ -1,6 +1,8 @@
 package kafka
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -53,7 +55,7 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 				one()
 				return
 			}
-			s.noCoordinator(func(code int16, message *string) {
+			s.noCoordinator(r, key, node, func(code int16, message *string) {
 				c.ErrorCode, c.ErrorMessage = code, message
 				one()
 			})
@@ -61,12 +63,45 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 	}
 }
 
+// MissingCoordinator is a coordinator that a client has looked for in vain.
+type MissingCoordinator struct {
+	Key           string // the group or the transactional id, as the client has sent it
+	Transactional bool
+	Client        string // see Request
+	Host          string
+	Reason        string
+}
+
+// explainer is a node that says why it has found no coordinator; *engine.Node implements it.
+type explainer interface {
+	WhyNoCoordinator(key string, transactional bool) string
+}
+
+// whyNoCoordinator reports and returns the reason why a client gets no coordinator. found is 0, or a coordinator for
+// which there is no address.
+func (s *Server) whyNoCoordinator(r *Request, key string, found env.NodeID) string {
+	transactional := r.Body.(*kmsg.FindCoordinatorRequest).CoordinatorType == transactionCoordinator
+	m := MissingCoordinator{Key: key, Transactional: transactional, Client: r.Client, Host: r.who().Host}
+	switch full := s.fullDisks(); {
+	case full != nil:
+		m.Reason = *full
+	case found != 0:
+		m.Reason = fmt.Sprintf("the coordinator is node %d, which is down or has no address on this listener", found)
+	case s.explainer != nil:
+		m.Reason = s.explainer.WhyNoCoordinator(key, transactional)
+	}
+	if s.NoCoordinator != nil {
+		s.NoCoordinator(m)
+	}
+	return m.Reason
+}
+
 // noCoordinator calls `then` with the reason why a group has no coordinator. Normally this is
 // CoordinatorNotAvailable, after which clients ask again. A static cluster has no consumer groups,
 // so its clients get a final error instead.
-func (s *Server) noCoordinator(then func(code int16, message *string)) {
+func (s *Server) noCoordinator(r *Request, key string, found env.NodeID, then func(code int16, message *string)) {
 	if s.node.Cluster() != nil {
-		then(int16(groups.CoordinatorNotAvailable), s.fullDisks())
+		then(int16(groups.CoordinatorNotAvailable), text(s.whyNoCoordinator(r, key, found)))
 		return
 	}
 	s.newest(metadataWait, func(_ *metadata.State, bad *metadata.Error) {

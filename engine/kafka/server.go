@@ -41,6 +41,7 @@ type Server struct {
 	transactions Transactions // nil if the node has none
 	creator      *creator
 	sessions     *fetchSessions
+	explainer    explainer // nil if the node does not say why there is no coordinator
 	// LogDir is the name of the directory with this node's logs, as Kafka's tools show it.
 	LogDir string
 	// Protected is true if the access rules of the cluster decide what a client may do. If it is
@@ -65,6 +66,8 @@ type Server struct {
 	// Missing is called, without any limit, when a client asks for a topic that does not exist and is not
 	// created. It may be nil.
 	Missing func(MissingTopic)
+	// NoCoordinator is called, without any limit, when a client finds no coordinator. It may be nil.
+	NoCoordinator func(MissingCoordinator)
 	// Guide tells clients where to go when leaders change or nodes lose contact. It may be nil. NewServer sets it if the
 	// node implements the interface.
 	Guide Guide
@@ -78,6 +81,7 @@ func NewServer(n Node) *Server {
 	s.creator = &creator{server: s, unfinished: map[string]bool{}}
 	s.transactions, _ = n.(Transactions)
 	s.Guide, _ = n.(Guide)
+	s.explainer, _ = n.(explainer)
 	return s
 }
 
