@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/direct"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -48,21 +49,25 @@ func (n *Node) compactLogs() {
 }
 
 // compact proposes to end the active segment if that segment is older than segment.ms, and proposes
-// the next command that the compaction of the log needs. If the topic is not compacted, compact
-// proposes the end of a segment only if segment.ms is set for the topic.
+// the next command that the compaction of the log needs. An unreplicated log ends its segment at once.
 //
-// The first release does not know these commands. But it does not know the topic's settings either,
-// so the controller refuses them while a node runs that release.
+// A topic has the settings of compaction only if all nodes know these commands.
 //
 // The parameter `nowMs` is the present time in milliseconds since the Unix epoch, or 0 if it is not
 // known. If the clocks of the nodes differ, it is the earliest possible time.
 func (p *partition) compact(nowMs int64) {
-	log, ok := p.machine.(*wal.Log)
-	if !ok || p.placed == nil || nowMs == 0 || !p.leads() || p.checkLeader() != nil {
+	if (p.placed == nil && p.node.managed != nil) || nowMs == 0 || !p.leads() {
 		return
 	}
 	set := p.configs.Compaction()
-	if _, wanted := p.configs.Get(metadata.SegmentMs); wanted || set.Compact {
+	if alone, ok := p.keeper.(*direct.Log); ok {
+		alone.EndOldSegment(nowMs, set.SegmentMs)
+	}
+	log, ok := p.machine.(*wal.Log)
+	if !ok || p.checkLeader() != nil {
+		return
+	}
+	if _, own := p.configs.Get(metadata.SegmentMs); own || set.Compact || p.node.EveryNodeKnows(announce.Compaction) {
 		p.propose(log.Seal(nowMs, set.SegmentMs), &p.compaction.sealing)
 	}
 	now := p.node.env.Clock.Monotonic()

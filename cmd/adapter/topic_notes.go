@@ -1,7 +1,6 @@
 package main
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -23,8 +22,6 @@ func limitsOfSettings(t *metadata.Topic, info *adapter.TopicInfo, maxBatchBytes 
 		case name == "min.insync.replicas" || name == "replica.lag.time.max.ms":
 		case t.Groups || t.Name == replicated.Topic:
 			notes[name] = "no effect: the topic has no records"
-		case name == "segment.ms" && !strings.Contains(policy, "compact") && !slices.Contains(info.Set, name):
-			notes[name] = "default, only if the topic is compacted"
 		case strings.HasPrefix(name, "retention.") && !strings.Contains(policy, "delete"):
 			notes[name] = "no effect without the cleanup.policy delete"
 		case name == "max.message.bytes" && maxBatchBytes > 0 && maxBatchBytes < info.Settings[name]-kafkasSurplus:

@@ -134,6 +134,13 @@ func (l *Log) TrimPoint(nowMs int64) (offset int64, why string) {
 	return offset, why
 }
 
+// EndOldSegment lets the next batch begin a new segment if the active one is older than segmentMs.
+func (l *Log) EndOldSegment(nowMs, segmentMs int64) {
+	if l.serves() {
+		l.wal.EndOldSegment(nowMs, segmentMs)
+	}
+}
+
 // NoSpace reports whether the disk has no space for this log.
 func (l *Log) NoSpace() bool { return l.wal.NoSpace() }
 

@@ -55,7 +55,8 @@ func (t *Topic) checkUnreplicated() *Error {
 	case t.Configs.Compaction().Compact:
 		return reject(InvalidConfig, "topic %s: %s is %s, but logs of unreplicated topics cannot be compacted: choose delete, or create the topic with replication", t.Name, CleanupPolicy, policyText(t.Configs.values[CleanupPolicy]))
 	case ends:
-		return reject(InvalidConfig, "topic %s: segments of unreplicated topics end by size only: leave out %s, or create the topic with replication", t.Name, SegmentMs)
+		return reject(InvalidConfig, "topic %s: segments of unreplicated topics end by size or after 7 days: "+
+			"leave out %s, or create the topic with replication", t.Name, SegmentMs)
 	}
 	return nil
 }

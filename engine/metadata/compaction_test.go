@@ -79,5 +79,6 @@ func TestUnreplicatedTopicsAreNotCompacted(t *testing.T) {
 	c.refused(metadata.InvalidConfig, metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 1, Unreplicated: true, Configs: compact}, "compact,delete")
 	c.do(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 1, Unreplicated: true, Configs: []metadata.Setting{{Key: metadata.MinCompactionLagMs, Value: 5}}})
 	c.refused(metadata.InvalidConfig, metadata.AlterTopic{Name: "t", Set: compact}, "unreplicated")
-	c.refused(metadata.InvalidConfig, metadata.AlterTopic{Name: "t", Set: []metadata.Setting{{Key: metadata.SegmentMs, Value: 5}}}, "by size only")
+	short := []metadata.Setting{{Key: metadata.SegmentMs, Value: 5}}
+	c.refused(metadata.InvalidConfig, metadata.AlterTopic{Name: "t", Set: short}, "after 7 days")
 }

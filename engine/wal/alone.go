@@ -55,6 +55,13 @@ func (l *Log) Configure(s Settings) {
 	l.configure(s)
 }
 
+// EndOldSegment is Seal for a log without a journal. The end is not stored, so it has to be called again after Open.
+func (l *Log) EndOldSegment(nowMs, segmentMs int64) {
+	if l.Seal(nowMs, segmentMs) != nil {
+		l.rollNext = true
+	}
+}
+
 // CheckpointFrom makes a checkpoint that raises the log start offset to the given offset. It never
 // lowers the log start offset. All records below the given offset must be durable.
 //

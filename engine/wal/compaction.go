@@ -260,8 +260,8 @@ func (l *Log) compactable(whole bool) []*segment {
 const millionth = 1_000_000
 
 // Seal returns a command that ends the active segment, or nil if the segment is younger than
-// segmentMs. Compaction never changes a segment that may grow, so a log that grows slowly would
-// otherwise not be compacted for a long time. Only the leader calls Seal.
+// segmentMs. Neither compaction nor retention frees a part of a segment that may grow, so a log that
+// grows slowly would otherwise keep its old records for a long time. Only the leader calls Seal.
 func (l *Log) Seal(nowMs, segmentMs int64) []byte {
 	s := l.active()
 	if !l.opened || l.dead || s == nil || l.state.compaction.sealed {
@@ -305,7 +305,7 @@ func (l *Log) SetReplayEnd(last uint64) { l.replayEnd = last }
 // early.
 func (l *Log) readBegin(s *segment, nowMs int64) {
 	latestMs := nowMs - (l.env.Clock.Monotonic() - s.addedAt).Milliseconds()
-	if s.begunBy > l.replayEnd || termAt(l.state.terms, s.Base) == l.state.term {
+	if s.begunBy > l.replayEnd || (!l.cfg.Alone && termAt(l.state.terms, s.Base) == l.state.term) {
 		l.since.ms, l.since.known = latestMs, true
 		return
 	}

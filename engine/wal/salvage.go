@@ -72,6 +72,7 @@ func (l *Log) Salvage(t *env.Task, durable int64) (Salvaged, error) {
 	if err := w.appendAgain(); err != nil {
 		return found, err
 	}
+	l.SetReplayEnd(l.state.index) // the segments that have just been begun again may be old
 	if s := l.active(); s != nil && l.store.Path(s.fileName()) != w.file && w.bytes > 0 {
 		return found, fmt.Errorf("%w: the last segment is %s, not %s", ErrDamaged, w.file, s.file.name)
 	}
